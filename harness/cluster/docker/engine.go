@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	stdlog "log"
 	"net"
 	"net/netip"
 	"net/url"
@@ -85,10 +87,11 @@ func newProvider() (*testcontainers.DockerProvider, error) {
 	}
 	// The first connection greets the user at length.
 	greeter := log.Default()
-	log.SetDefault(log.NewNoopLogger())
+	quiet := stdlog.New(io.Discard, "", 0)
+	log.SetDefault(quiet)
 	defer log.SetDefault(greeter)
 	return testcontainers.NewDockerProvider(
-		testcontainers.WithLogger(log.NewNoopLogger()),
+		testcontainers.WithLogger(quiet),
 		// Unless told that there is one, it puts all containers of all trials
 		// into a network that it makes.
 		testcontainers.WithDefaultBridgeNetwork(testcontainers.Bridge),
