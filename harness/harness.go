@@ -67,7 +67,7 @@ type Trial struct {
 	// Command is how to repeat the run, for its reports.
 	Command string
 	// Report, if not nil, is called with the run directory once result.json is
-	// written, such as reports.Write.
+	// written, such as runreport.Write.
 	Report func(dir string) error
 
 	layout    layout    // of the Nodes

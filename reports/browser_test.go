@@ -2,19 +2,17 @@ package reports
 
 import (
 	"context"
-	"math"
 	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/reports/internal/chromium"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
 // A visit is what Chromium saw and did when it opened a page.
@@ -85,11 +83,11 @@ func TestPageInChromium(t *testing.T) {
 		verdicts   []string
 		violations int
 	}{
-		{"run", []Entry{stale}, "raft reads=local: INVALID, as claimed – Rashomon", []string{verdictLine(enter(stale))}, 2},
+		{"run", []Entry{stale}, "raft reads=local: INVALID, as claimed – Rashomon", []string{view.VerdictLine(enter(stale))}, 2},
 		{"comparison", append([]Entry{stale}, others()...), "comparison – Rashomon",
-			[]string{verdictLine(enter(stale)), "raft: valid, as claimed", "lww: VACUOUS, no pass", "async: unknown"}, 3},
-		{"tight", []Entry{tight}, "raft reads=local: INVALID, as claimed – Rashomon", []string{verdictLine(enter(tight))}, 2},
-		{"hostile", []Entry{spoilt}, enter(spoilt).name() + ": " + enter(spoilt).Result.Judgement() + " – Rashomon", []string{verdictLine(enter(spoilt))}, 2},
+			[]string{view.VerdictLine(enter(stale)), "raft: valid, as claimed", "lww: VACUOUS, no pass", "async: unknown"}, 3},
+		{"tight", []Entry{tight}, "raft reads=local: INVALID, as claimed – Rashomon", []string{view.VerdictLine(enter(tight))}, 2},
+		{"hostile", []Entry{spoilt}, enter(spoilt).Name() + ": " + enter(spoilt).Result.Judgement() + " – Rashomon", []string{view.VerdictLine(enter(spoilt))}, 2},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -152,48 +150,5 @@ func TestPorcupineInChromium(t *testing.T) {
 	})()`)
 	if requests, trouble := traffic.All(); drawn < 2 || len(requests)+len(trouble) > 0 {
 		t.Errorf("%d boxes; the page asked for %q and caused %q", drawn, requests, trouble)
-	}
-}
-
-// Words keep the contrast of WCAG's level AA, and what is drawn that of graphics, in both schemes.
-func TestContrast(t *testing.T) {
-	luminance := func(colour string) (l float64) {
-		for i, weight := range []float64{.2126, .7152, .0722} {
-			value, err := strconv.ParseUint(colour[2*i:2*i+2], 16, 8)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if v := float64(value) / 255; v <= .04045 {
-				l += weight * v / 12.92
-			} else {
-				l += weight * math.Pow((v+.055)/1.055, 2.4)
-			}
-		}
-		return l
-	}
-	light, dark, _ := strings.Cut(styleSource, "@media")
-	dark, _, _ = strings.Cut(dark, "\nbody")
-	for scheme, css := range map[string]string{"light": light, "dark": dark} {
-		colours := map[string]string{}
-		for _, found := range regexp.MustCompile(`--([a-z0-9-]+): #([0-9a-f]+);`).FindAllStringSubmatch(css, -1) {
-			colours[found[1]] = found[2]
-		}
-		expect := func(one, other string, least float64) {
-			a, b := luminance(colours[one]), luminance(colours[other])
-			if contrast := (max(a, b) + .05) / (min(a, b) + .05); contrast < least {
-				t.Errorf("%s: %s on %s has a contrast of %.2f, want %g", scheme, one, other, contrast, least)
-			}
-		}
-		for _, ground := range []string{"paper", "panel", "good", "bad", "expected", "undecided", "unknown-pale"} {
-			expect("ink", ground, 4.5)
-		}
-		for _, words := range []string{"faint", "link", "bad-edge"} {
-			expect(words, "paper", 4.5)
-		}
-		expect("faint", "panel", 4.5)
-		expect("paper", "ok", 4.5)
-		for _, drawn := range append([]string{"ok", "failed", "unknown", "p50", "p99", "max"}, hues...) {
-			expect(drawn, "paper", 3)
-		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
 // campaignWorst bounds the cells of which a campaign tells the worst run.
@@ -25,7 +26,7 @@ func Campaign(w io.Writer, dir string, tallies []campaign.Tally) {
 	t, worst := campaignTable(tallies)
 	WriteTable(w, t.header, t.rows)
 	fmt.Fprintln(w, belowFigures)
-	for _, line := range lines(worst, campaignWorst, "\n… and %s with runs that are no pass.", "more cell", func(t campaign.Tally) string { return worstRun(dir, t.Worst) }) {
+	for _, line := range view.Lines(worst, campaignWorst, "\n… and %s with runs that are no pass.", "more cell", func(t campaign.Tally) string { return worstRun(dir, t.Worst) }) {
 		fmt.Fprintln(w, line)
 	}
 }
@@ -81,27 +82,27 @@ func campaignRow(t campaign.Tally) []string {
 		}
 		anomalies = append(anomalies, line)
 	}
-	trials := count(t.Trials)
+	trials := view.Count(t.Trials)
 	if t.Undecided > 0 {
 		trials += fmt.Sprintf("\n%d undecided", t.Undecided)
 	}
 	if t.Failures > 0 {
 		trials += fmt.Sprintf("\n%d failed", t.Failures)
 	}
-	first := unmeasured
+	first := view.Unmeasured
 	if t.First > 0 {
-		first = duration(t.First)
+		first = view.Duration(t.First)
 	}
 	of := func(n int) string {
 		if t.Trials == 0 {
-			return unmeasured
+			return view.Unmeasured
 		}
 		between := Interval{Wilson(n, t.Trials).Low, Wilson(min(n+t.Undecided, t.Trials), t.Trials).High}
-		return count(n) + interval95(&between, percent)
+		return view.Count(n) + interval95(&between, view.Percent)
 	}
 	return []string{
 		Clean(t.Cell.Target, 200), Clean(t.Cell.Workload+" "+t.Cell.Nemesis+" "+t.Cell.World, 200),
-		trials, of(t.Invalid), of(t.Broken), cmp.Or(strings.Join(anomalies, "\n"), unmeasured), first,
+		trials, of(t.Invalid), of(t.Broken), cmp.Or(strings.Join(anomalies, "\n"), view.Unmeasured), first,
 	}
 }
 

@@ -1,23 +1,14 @@
 package reports
 
 import (
-	"bytes"
 	"fmt"
 	"html/template"
-	"image/color"
-	"slices"
 	"strings"
-
-	"gonum.org/v1/plot"
-	"gonum.org/v1/plot/font"
-	"gonum.org/v1/plot/vg"
-	"gonum.org/v1/plot/vg/draw"
-	"gonum.org/v1/plot/vg/vgsvg"
+	"unicode/utf8"
 )
 
 // A paint is a colour by its role; page.css gives it a value for light and one
-// for dark. The SVG writer knows only colours, so each paint is written as a
-// colour that stands for it, and replaced in the SVG by its CSS variable.
+// for dark.
 type paint string
 
 // What a comparison draws.
@@ -27,62 +18,52 @@ const (
 	lost    paint = "bad-edge"
 )
 
-var paints = func() []paint {
-	all := []paint{"ink", "faint", "rule", refused, stale, lost}
-	for _, hue := range hues {
-		all = append(all, paint(hue), paint(hue+"-shade"))
-	}
-	return all
-}()
-
-func (p paint) color() color.Color {
-	return color.RGBA{0xDE, 0xC0, byte(slices.Index(paints, p)), 0xFF}
-}
-
-func (p paint) line(width vg.Length) draw.LineStyle {
-	return draw.LineStyle{Color: p.color(), Width: width}
-}
-
-var paintVariables = func() *strings.Replacer {
-	var pairs []string
-	for i, p := range paints {
-		pairs = append(pairs, fmt.Sprintf("#DEC0%02X", i), fmt.Sprintf("var(--%s)", p))
-	}
-	return strings.NewReplacer(pairs...)
-}()
-
 const (
 	chartWidth = 900
 	chartNames = 170 // width of the systems' names
+	fontSize   = 11
 )
 
-// sans is laid out as Liberation Sans, which page.css replaces by fonts of the
-// same widths.
-var sans = font.Font{Typeface: "Liberation", Variant: "Sans", Size: 11}
+// An anchor is the part of a label that is placed at its position.
+type anchor string
 
-// svg is an element of HTML with what is drawn; what it shows is a constant.
-func svg(height vg.Length, shows string, paint func(root draw.Canvas)) (template.HTML, error) {
-	canvas := vgsvg.New(chartWidth, height)
-	paint(draw.New(canvas))
-	var text bytes.Buffer
-	if _, err := canvas.WriteTo(&text); err != nil {
-		return "", fmt.Errorf("draw %s: %w", shows, err)
-	}
-	// An XML declaration does not belong into HTML.
-	_, element, _ := strings.Cut(text.String(), "<svg")
-	return template.HTML(`<svg class="chart" role="img" aria-label="` + shows + `"` + paintVariables.Replace(element)), nil
+const (
+	alignLeft   anchor = "start"
+	alignCenter anchor = "middle"
+	alignRight  anchor = "end"
+)
+
+// A canvas collects the elements of an SVG chart. Its origin is the bottom left corner,
+// and its unit is the point.
+type canvas struct {
+	height   float64
+	elements strings.Builder
 }
 
-func fill(c draw.Canvas, p paint, left, bottom, right, top vg.Length) {
-	c.FillPolygon(p.color(), []vg.Point{{X: left, Y: bottom}, {X: right, Y: bottom}, {X: right, Y: top}, {X: left, Y: top}})
+// svg returns the chart that draw draws, with description as its accessible name.
+func svg(height float64, description string, draw func(*canvas)) template.HTML {
+	c := canvas{height: height}
+	draw(&c)
+	return template.HTML(fmt.Sprintf(
+		`<svg class="chart" role="img" aria-label="%s" width="%dpt" height="%gpt" viewBox="0 0 %[2]d %[3]g" font-size="%d">%s</svg>`,
+		template.HTMLEscapeString(description), chartWidth, height, fontSize, c.elements.String()))
 }
 
-func label(align draw.XAlignment) draw.TextStyle {
-	return draw.TextStyle{
-		Color: paint("ink").color(), Font: sans, XAlign: align, YAlign: draw.YCenter, Handler: plot.DefaultTextHandler,
-	}
+// fill draws the rectangle that has these opposite corners.
+func (c *canvas) fill(p paint, x1, y1, x2, y2 float64) {
+	fmt.Fprintf(&c.elements, `<path d="M%.2f %.2fH%.2fV%.2fH%.2[1]fZ" style="fill:var(--%[5]s)"/>`+"\n", x1, c.height-y1, x2, c.height-y2, p)
 }
 
-// widthOf is the most that a label takes: where a browser has none of the fonts, the
-// one in their place is wider.
-func widthOf(text string) vg.Length { return 1.2 * label(draw.XLeft).Width(text) }
+func (c *canvas) line(p paint, width, x1, y1, x2, y2 float64) {
+	fmt.Fprintf(&c.elements, `<path d="M%.2f %.2fL%.2f %.2f" style="stroke:var(--%s);stroke-width:%g"/>`+"\n", x1, c.height-y1, x2, c.height-y2, p, width)
+}
+
+// label draws text that is centred vertically on y.
+func (c *canvas) label(at anchor, x, y float64, text string) {
+	fmt.Fprintf(&c.elements, `<text x="%.2f" y="%.2f" dy=".35em" text-anchor="%s" style="fill:var(--ink)">%s</text>`+"\n",
+		x, c.height-y, at, template.HTMLEscapeString(text))
+}
+
+// widthOf is the most that a label of digits or a phase's name takes, even in the wider
+// font that a browser uses when it has none of those in page.css.
+func widthOf(text string) float64 { return 0.65 * fontSize * float64(utf8.RuneCountInString(text)) }

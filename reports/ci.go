@@ -13,6 +13,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
 // JUnit writes a test case for each run, in the XML that CI servers read. What is not as claimed is
@@ -23,8 +24,8 @@ func JUnit(w io.Writer, entries ...Entry) error {
 		shown := enter(e)
 		manifest := shown.Run.Manifest
 		test := junit.Testcase{
-			Name: fmt.Sprintf("%s seed %d", shown.name(), manifest.Seed), Classname: manifest.Workload,
-			Time: fmt.Sprintf("%.3f", end(shown).Seconds()),
+			Name: fmt.Sprintf("%s seed %d", shown.Name(), manifest.Seed), Classname: manifest.Workload,
+			Time: fmt.Sprintf("%.3f", view.End(shown).Seconds()),
 		}
 		if why := troubled(shown); why != nil {
 			said := &junit.Result{Message: why[0], Type: shown.Result.Judgement(), Data: strings.Join(append(why[1:], again(shown)...), "\n")}
@@ -54,7 +55,7 @@ func Annotations(w io.Writer, entries ...Entry) {
 			if shown.Result.AsClaimed == checker.NotAsClaimed {
 				command = "error"
 			}
-			fmt.Fprintf(w, "::%s title=%s::%s\n", command, title.Replace(verdictLine(shown)), message.Replace(strings.Join(append(why, again(shown)...), "\n")))
+			fmt.Fprintf(w, "::%s title=%s::%s\n", command, title.Replace(view.VerdictLine(shown)), message.Replace(strings.Join(append(why, again(shown)...), "\n")))
 		}
 	}
 }
@@ -64,14 +65,14 @@ func Annotations(w io.Writer, entries ...Entry) {
 func Markdown(w io.Writer, entries ...Entry) {
 	for _, e := range entries {
 		shown := enter(e)
-		fmt.Fprintf(w, "### %s\n\n", plainMarkdown.Replace(verdictLine(shown)))
+		fmt.Fprintf(w, "### %s\n\n", plainMarkdown.Replace(view.VerdictLine(shown)))
 		for _, sentence := range troubled(shown) {
 			fmt.Fprintf(w, "- %s\n", plainMarkdown.Replace(sentence))
 		}
 		fmt.Fprintln(w)
 		table := tablewriter.NewTable(w, tablewriter.WithRenderer(renderer.NewMarkdown()), tablewriter.WithHeaderAutoFormat(tw.Off), tablewriter.WithRowAutoWrap(tw.WrapNone))
-		table.Header([]string{"figure", plainMarkdown.Replace(shown.name())})
-		for _, row := range rows(shown) {
+		table.Header([]string{"figure", plainMarkdown.Replace(shown.Name())})
+		for _, row := range view.Rows(shown) {
 			_ = table.Append([]string{row[0], plainMarkdown.Replace(row[1])}) // fails only where w does
 		}
 		_ = table.Render()
@@ -87,11 +88,11 @@ var plainMarkdown = strings.NewReplacer("<", "&lt;", "&", "&amp;", "|", "\\|", "
 
 // troubled says why a run is no pass: its violations, or else what is unknown. It is nil for one
 // that is as claimed.
-func troubled(e entry) (sentences []string) {
+func troubled(e view.Cleaned) (sentences []string) {
 	if e.Result.AsClaimed == checker.AsClaimed {
 		return nil
 	}
-	violations, all := e.violations(textViolations)
+	violations, all := e.Violations(textViolations)
 	for _, v := range violations {
 		sentences = append(sentences, v.Title()+": "+v.Sentence)
 	}
@@ -105,7 +106,7 @@ func troubled(e entry) (sentences []string) {
 }
 
 // again is how to repeat a run, and where its report is.
-func again(e entry) (lines []string) {
+func again(e view.Cleaned) (lines []string) {
 	if command := e.Run.Manifest.Command; command != "" {
 		lines = append(lines, "repeat with "+command)
 	}

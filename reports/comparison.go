@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
 // ComparisonFile is a comparison's data, in its directory.
@@ -96,8 +97,8 @@ type System struct {
 	P50During       Mean `json:"latency_seconds_p50_during"`
 	P99During       Mean `json:"latency_seconds_p99_during"`
 
-	first entry // the first run
-	shown entry // the run that a page shows: the first invalid one, else the first
+	first view.Cleaned // the first run
+	shown view.Cleaned // the run that a page shows: the first invalid one, else the first
 }
 
 // Judged is one run in a comparison.
@@ -141,7 +142,7 @@ type Interval struct {
 
 // NewComparison sums up what each system showed.
 func NewComparison(command string, all []Tried) Comparison {
-	runs := make([][]entry, len(all))
+	runs := make([][]view.Cleaned, len(all))
 	for i, tried := range all {
 		for _, e := range tried.Runs {
 			runs[i] = append(runs[i], enter(e))
@@ -192,12 +193,12 @@ func (s Share) value() float64 {
 	return min(float64(s.Count)/float64(s.Of), 1)
 }
 
-func newSystemOf(tried Tried, runs []entry) System {
-	s := System{Name: clean(tried.Name), Untried: clean(tried.Untried)}
+func newSystemOf(tried Tried, runs []view.Cleaned) System {
+	s := System{Name: view.CleanAll(tried.Name), Untried: view.CleanAll(tried.Untried)}
 	if len(runs) == 0 {
 		return s
 	}
-	s.Name, s.Claim, s.first, s.shown = runs[0].name(), admission(runs[0]), runs[0], runs[0]
+	s.Name, s.Claim, s.first, s.shown = runs[0].Name(), view.Admission(runs[0]), runs[0], runs[0]
 	var results []checker.Result
 	for _, entry := range runs {
 		r := entry.Result
@@ -210,7 +211,7 @@ func newSystemOf(tried Tried, runs []entry) System {
 			promises[i].Violation = nil
 		}
 		s.Runs = append(s.Runs, Judged{
-			Seed: entry.Run.Manifest.Seed, Dir: entry.unclean.Run.Dir, Verdict: r.Verdict, Vacuous: r.Vacuous != "", AsClaimed: r.AsClaimed, Parts: parts, Guarantees: promises, line: verdictLine(entry),
+			Seed: entry.Run.Manifest.Seed, Dir: entry.Unclean.Run.Dir, Verdict: r.Verdict, Vacuous: r.Vacuous != "", AsClaimed: r.AsClaimed, Parts: parts, Guarantees: promises, line: view.VerdictLine(entry),
 		})
 		if r.Verdict == checker.Invalid && s.shown.Result.Verdict != checker.Invalid {
 			s.shown = entry
@@ -246,8 +247,8 @@ func (s *System) measureAnswers(results []checker.Result) {
 	s.After = available(func(s statistics.Statistics) statistics.Service { return s.After })
 	s.Majority = available(func(s statistics.Statistics) statistics.Service { return s.Majority })
 	s.Minority = available(func(s statistics.Statistics) statistics.Service { return s.Minority })
-	s.LostCommits = anomalies(results, countsLostCommits, func(r checker.Result) (counts.Bounds, int) { return r.LostCommits, r.Statistics.Writes })
-	s.StaleReads = anomalies(results, countsStaleReads, func(r checker.Result) (counts.Bounds, int) { return r.StaleReads, r.Statistics.Reads })
+	s.LostCommits = anomalies(results, view.CountsLostCommits, func(r checker.Result) (counts.Bounds, int) { return r.LostCommits, r.Statistics.Writes })
+	s.StaleReads = anomalies(results, view.CountsStaleReads, func(r checker.Result) (counts.Bounds, int) { return r.StaleReads, r.Statistics.Reads })
 
 	stale := func(of func(*counts.Staleness) float64) Mean {
 		return meanOf(results, func(r checker.Result) (float64, bool) {
@@ -266,10 +267,10 @@ func (s *System) measureAnswers(results []checker.Result) {
 // measureRecovery sets how long other leaders and recoveries took.
 func (s *System) measureRecovery(results []checker.Result) {
 	s.LeaderChanges = shareOf(results, func(r checker.Result) part {
-		return part{len(seen(r.Statistics.LeaderChanges)), len(r.Statistics.LeaderChanges)}
+		return part{len(view.Seen(r.Statistics.LeaderChanges)), len(r.Statistics.LeaderChanges)}
 	})
 	s.NewLeader = meanOf(results, func(r checker.Result) (float64, bool) {
-		times := seen(r.Statistics.LeaderChanges)
+		times := view.Seen(r.Statistics.LeaderChanges)
 		if len(times) == 0 {
 			return 0, false
 		}
@@ -305,17 +306,6 @@ func (s *System) measureSpeed(results []checker.Result) {
 	s.PerSecondBefore, s.PerSecondDuring = service(before, perSecond), service(during, perSecond)
 	s.P50Before, s.P99Before = service(before, p50), service(before, p99)
 	s.P50During, s.P99During = service(during, p50), service(during, p99)
-}
-
-// seen are the times of the leader changes that were seen, in order.
-func seen(changes []statistics.LeaderChange) (times []time.Duration) {
-	for _, change := range changes {
-		if change.Took >= 0 {
-			times = append(times, change.Took)
-		}
-	}
-	slices.Sort(times)
-	return times
 }
 
 func plus(a, b counts.Sides) counts.Sides {

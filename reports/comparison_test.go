@@ -19,13 +19,14 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
 // compared is a comparison of systems with one run each.
 func compared(entries ...Entry) Comparison {
 	var all []Tried
 	for _, e := range entries {
-		all = append(all, Tried{Name: enter(e).name(), Runs: []Entry{e}})
+		all = append(all, Tried{Name: enter(e).Name(), Runs: []Entry{e}})
 	}
 	return NewComparison("rashomon compare --seed 42", all)
 }
@@ -107,7 +108,7 @@ func TestComparisonClaim(t *testing.T) {
 	run.Manifest.Claim = history.Claim{CAP: "CP", Expect: []string{string(anomaly.HeldTwice)}}
 	e.Run = &run
 	c := NewComparison("", systems)
-	which := slices.IndexFunc(c.Systems, func(s System) bool { return s.shown.unclean.Run == e.Run })
+	which := slices.IndexFunc(c.Systems, func(s System) bool { return s.shown.Unclean.Run == e.Run })
 	if !c.Systems[which].Claim.Linearizable() {
 		t.Errorf("claim %+v", c.Systems[which].Claim)
 	}
@@ -232,8 +233,8 @@ func TestWhatAModelDoesNotCountIsUnmeasured(t *testing.T) {
 		e := staleRaft()
 		e.Result.Model, e.Result.Statistics.Reads, e.Result.Statistics.Writes = test.model, 20, 30
 		e.Result.StaleReads, e.Result.LostCommits = counts.Bounds{Certain: 2, Possible: 2}, counts.Bounds{Certain: 3, Possible: 3}
-		shown := map[string]string{"stale reads": unmeasured, "lost commits": unmeasured, "wrong on a minority side": unmeasured}
-		for _, row := range rows(enter(e)) {
+		shown := map[string]string{"stale reads": view.Unmeasured, "lost commits": view.Unmeasured, "wrong on a minority side": view.Unmeasured}
+		for _, row := range view.Rows(enter(e)) {
 			shown[row[0]] = row[1]
 		}
 		side := strings.NewReplacer(" stale reads", "", " lost commits", "").Replace(shown["wrong on a minority side"])
@@ -244,7 +245,7 @@ func TestWhatAModelDoesNotCountIsUnmeasured(t *testing.T) {
 		e.Result.KeysUnknown = 1
 		system := compared(e).Systems[0]
 		for head, want := range map[string]string{"stale reads, of reads": test.stale, "lost commits, of writes": test.lost, "on minority side: stale, lost": test.side} {
-			if got := cell(t, system, head); (got == unmeasured) != (want == unmeasured) {
+			if got := cell(t, system, head); (got == view.Unmeasured) != (want == view.Unmeasured) {
 				t.Errorf("%s: %s is %q", test.model, head, got)
 			}
 		}
@@ -287,7 +288,7 @@ func TestScheduleTellsWhoseRoleMadeItDiffer(t *testing.T) {
 		leaderless[system].Runs[0].Run.Events = events
 	}
 	schedule = NewComparison("", leaderless).Schedules[0]
-	names := enter(leaderless[0].Runs[0]).name() + ", " + enter(leaderless[2].Runs[0]).name()
+	names := enter(leaderless[0].Runs[0]).Name() + ", " + enter(leaderless[2].Runs[0]).Name()
 	want = "seed 7: 4 faults, planned the same for every system; not on the same nodes: no. 2; random nodes in place of a leader in " + names + ", which have none; skipped in some systems: no. 4"
 	if got := schedule.line(); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
@@ -351,8 +352,8 @@ func TestManySystems(t *testing.T) {
 	if longest := slices.MaxFunc(strings.Split(b.String(), "\n"), func(a, b string) int { return len([]rune(a)) - len([]rune(b)) }); strings.ContainsAny(longest, "│┌└") && utf8.RuneCountInString(longest) > 120 {
 		t.Errorf("wider than a terminal: %s", longest)
 	}
-	if _, err := tradeChart(c); err != nil {
-		t.Error(err)
+	if drawn := strings.Count(string(tradeChart(c)), `<text x="0.00"`); drawn != maxBars {
+		t.Errorf("the chart names %d systems, want %d", drawn, maxBars)
 	}
 	if diff := cmp.Diff(100, len(tables(c)[0].rows)); diff != "" {
 		t.Error(diff)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
 // HuntFile is the page of the last hunt, beside its run directories.
@@ -39,12 +40,11 @@ type Group struct {
 // Write makes the page: each group with the drawing of one violation, and the ways to the reports
 // of its runs.
 func (f Findings) Write(path string) error {
-	lines := f.Lines
-	f.Lines = nil
-	for _, line := range lines {
-		f.Lines = append(f.Lines, Clean(line, 500))
+	overview := view.Findings{Table: f.table}
+	for _, line := range f.Lines {
+		overview.Lines = append(overview.Lines, Clean(line, 500))
 	}
-	p := page{Title: Clean(f.Title, 200), Policy: Policy, Style: style, Findings: &f}
+	p := view.Page{Title: Clean(f.Title, 200), Policy: Policy, Style: view.Style, Findings: &overview}
 	for _, group := range f.Groups {
 		shown, err := group.system(path)
 		if err != nil {
@@ -52,15 +52,15 @@ func (f Findings) Write(path string) error {
 		}
 		p.Systems = append(p.Systems, shown)
 	}
-	return p.write(path)
+	return p.Write(path)
 }
 
 // Table is the overview, if there is one.
 func (f *Findings) Table() table { return f.table }
 
 // system shows the group on the page at path.
-func (g Group) system(path string) (system, error) {
-	s := system{Name: Clean(g.Title, 300), Subtitle: Clean(g.Subtitle, 300), Line: Clean(g.Verdict, 500), Mood: g.Mood, Dir: Clean(g.Dir, 1000)}
+func (g Group) system(path string) (view.System, error) {
+	s := view.System{Name: Clean(g.Title, 300), Subtitle: Clean(g.Subtitle, 300), Line: Clean(g.Verdict, 500), Mood: g.Mood, Dir: Clean(g.Dir, 1000)}
 	for _, note := range g.Notes {
 		s.Notes = append(s.Notes, Clean(note, 500))
 	}
@@ -70,25 +70,25 @@ func (g Group) system(path string) (system, error) {
 	drawn, sentence, name := g.Dir, g.Sentence, "its report"
 	if hasResult(g.Smaller) {
 		drawn, sentence, name = g.Smaller, "", "as it was found" // the smaller run has a sentence of its own
-		s.Reports = append(s.Reports, reportLink{"made small", link(path, g.Smaller)})
+		s.Reports = append(s.Reports, view.ReportLink{"made small", view.Link(path, g.Smaller)})
 	}
 	if hasResult(g.Dir) {
-		s.Reports = append(s.Reports, reportLink{name, link(path, g.Dir)})
+		s.Reports = append(s.Reports, view.ReportLink{name, view.Link(path, g.Dir)})
 	}
 	if hasResult(drawn) {
 		of, err := foremostOf(drawn, sentence)
 		if err != nil {
-			return system{}, err
+			return view.System{}, err
 		}
 		s.Violations, s.Subtitle = of.Violations, cmp.Or(s.Subtitle, of.Subtitle)
 	} else if g.Sentence != "" {
-		s.Violations = []violation{{Sentence: Clean(g.Sentence, 1000)}}
+		s.Violations = []view.Violation{{Sentence: Clean(g.Sentence, 1000)}}
 	}
 	for i, dir := range g.Others {
 		if i == maxLinks {
 			break
 		}
-		s.Reports = append(s.Reports, reportLink{Clean(filepath.Base(dir), 100), link(path, dir)})
+		s.Reports = append(s.Reports, view.ReportLink{Clean(filepath.Base(dir), 100), view.Link(path, dir)})
 	}
 	return s, nil
 }
@@ -100,17 +100,17 @@ func hasResult(dir string) bool {
 }
 
 // foremostOf reads a run directory, and shows the violation of that sentence, or else the foremost.
-func foremostOf(dir, sentence string) (system, error) {
+func foremostOf(dir, sentence string) (view.System, error) {
 	run, err := history.ReadRun(dir)
 	if err != nil {
-		return system{}, err
+		return view.System{}, err
 	}
-	result, err := readResult(filepath.Join(dir, history.ResultFile))
+	result, err := view.ReadResultFile(filepath.Join(dir, history.ResultFile))
 	if err != nil {
-		return system{}, fmt.Errorf("%s: %w", dir, err)
+		return view.System{}, fmt.Errorf("%s: %w", dir, err)
 	}
 	if i := slices.IndexFunc(result.Violations, func(v anomaly.Violation) bool { return v.Sentence == sentence }); i >= 0 {
 		result.Violations = result.Violations[i : i+1]
 	}
-	return newSystem(enter(Entry{run, result}), 1), nil
+	return view.NewSystem(enter(Entry{run, result}), 1), nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
 // Each guarantee has its line, and what broke one comes before what is admitted.
@@ -46,7 +47,7 @@ func TestGuarantees(t *testing.T) {
 			t.Errorf("%q is missing in\n%s", want, &b)
 		}
 	}
-	page, err := newPage(entry)
+	page, err := view.NewPage(view.Entry(entry))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,12 +63,12 @@ func TestFiguresOfTransactions(t *testing.T) {
 		{Guarantee: history.Linearizable, Verdict: guarantees.NotJudged, Reason: "that is of single operations"},
 		{Guarantee: history.ReadCommitted, Verdict: guarantees.Holds},
 	}}
-	table := rows(enter(Entry{run, result}))
+	table := view.Rows(enter(Entry{run, result}))
 	if !slices.Equal(table[0], []string{"claims", "read committed"}) || slices.ContainsFunc(table, func(row []string) bool { return row[0] == history.Linearizable }) {
 		t.Errorf("%q", table)
 	}
 	run.Manifest.Claim, result.Guarantees = history.Claim{}, nil
-	if table = rows(enter(Entry{run, result})); !slices.Equal(table[0], []string{"claims", "strict serializable"}) {
+	if table = view.Rows(enter(Entry{run, result})); !slices.Equal(table[0], []string{"claims", "strict serializable"}) {
 		t.Errorf("%q", table)
 	}
 }

@@ -1,29 +1,21 @@
-// Package reports tells people what a run showed: as text for a terminal, and
-// as one self-contained HTML page.
+// Package reports presents runs, comparisons, hunts and campaigns as text for a terminal,
+// as self-contained HTML pages, and in the formats that CI servers read.
 //
-// # Design
+// Reports are pure functions of a history.Run and its checker.Result. Text that comes from
+// a run is escaped, and every list is bounded and says how many items it leaves out.
 //
-// Reports are pure functions of a history.Run and its checker.Result, and
-// decide nothing: what they show was counted by the checker. One list of
-// figures (figures.go) feeds the text table and the HTML table, and one file
-// (format.go) turns numbers into words, so that both faces always agree.
-//
-// A run may come from anywhere, so every text in it is hostile until shown
-// otherwise. A run and its result come in by one door (clean.go), where every text
-// passes through Clean, which leaves no control character for a terminal, no direction
-// override for a reader, and no more than fits; HTML passes through html/template on
-// top of that. The only template.HTML in the package is the charts' SVG, whose words
-// are ours, names of systems and of families, escaped. The page runs one script, which draws
-// the whole run and writes text only; its Content-Security-Policy forbids others, and requests.
-//
-// Every list on a page is bounded by a constant below, and says how many it
-// leaves out, so that a run of a million operations is a page of less than
-// 20 MB, nearly all of it operations. The figures themselves always count everything.
+// A test that needs only the HTML report of one run should import
+// [github.com/rashomon-io/rashomon/reports/runreport], which has far fewer dependencies.
 package reports
 
 import (
+	"html/template"
+	"io"
+
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
+	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
 // An Entry is one system in a comparison.
@@ -32,27 +24,42 @@ type Entry struct {
 	Result checker.Result
 }
 
-// The bounds of a report.
+// enter cleans every text of an entry.
+func enter(e Entry) view.Cleaned { return view.Enter(view.Entry(e)) }
+
+// The bounds of text reports and comparisons.
 const (
 	textViolations    = 5   // of one run, in Text
 	compareViolations = 3   // of one system, in a comparison
 	compareErrors     = 3   // classes of one system, in a comparison
-	maxWitness        = 8   // operations of a witness; the checker makes two to four
-	maxNeighbours     = 60  // operations around a violation, on its page
-	maxFaults         = 400 // faults drawn
-	maxEvents         = 400 // events listed
-	maxServices       = 64  // rows of a table by kind or node
 	maxPoints         = 600 // slices along a chart's time axis
 	maxSeeds          = 10  // runs of a system, or schedules, that are listed
 	maxLinks          = 100 // to the reports of a system's runs
-	maxNotes          = 5   // of each sort, on a run
-	maxReasons        = 8   // to skip faults
-	maxParts          = 20  // named verdicts of a run
 	maxBars           = 40  // systems in a chart
-
-	maxDrawn       = 1_000_000 // operations of the whole run
-	maxDrawnErrors = 1000      // of their errors
 )
 
-// name is the system's.
-func (e entry) name() string { return e.Run.Manifest.System() }
+// Write writes report.html in a run directory. It is the same as [runreport.Write].
+func Write(dir string) error { return runreport.Write(dir) }
+
+// WriteRun writes report.html for a run that has already been read. It is the same as
+// [runreport.WriteRun].
+func WriteRun(run *history.Run, result checker.Result) error { return runreport.WriteRun(run, result) }
+
+// ReadResult reads a result.json. It refuses input that no checker wrote.
+func ReadResult(in io.Reader) (result checker.Result, err error) { return view.ReadResult(in) }
+
+// Policy is the Content-Security-Policy of all pages. It allows their one script and no requests.
+var Policy = view.Policy
+
+// Style returns the CSS of all pages.
+func Style() template.CSS { return view.Style }
+
+// Mood returns the class in Style that gives a verdict its colour.
+func Mood(result checker.Result) string { return view.Mood(result) }
+
+// Clean makes text from a run safe to print on one line. It escapes unprintable characters
+// as Go does (\x1b, \n, \u202e) and replaces everything after the first limit runes with "…".
+func Clean(text string, limit int) string { return view.Clean(text, limit) }
+
+// Counted formats a number with its noun: "1 violation", "2,000 violations".
+func Counted(n int, noun string) string { return view.Counted(n, noun) }

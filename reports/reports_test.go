@@ -10,12 +10,15 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/rashomon-io/rashomon/reports/internal/view"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -68,12 +71,12 @@ func TestNamedVerdicts(t *testing.T) {
 	entry.Result.Violations[0].Part = "no lost <append>"
 	var text, compared bytes.Buffer
 	Text(&text, entry.Run, entry.Result)
-	p, err := newPage(entry)
+	p, err := view.NewPage(view.Entry(entry))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var page bytes.Buffer
-	if err := pageTemplate.Execute(&page, p); err != nil {
+	if err := p.Render(&page); err != nil {
 		t.Fatal(err)
 	}
 	other := staleRaft()
@@ -127,7 +130,7 @@ func TestVerdictLine(t *testing.T) {
 		{"raft: INVALID, not as claimed but VACUOUS (claims linearizability): little happened", nil, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed, Vacuous: "little happened"}},
 	} {
 		run := &history.Run{Manifest: history.Manifest{Target: "raft", Claim: history.Claim{CAP: "CP", Expect: test.expect}}}
-		if got := verdictLine(enter(Entry{run, test.result})); got != test.want {
+		if got := view.VerdictLine(enter(Entry{run, test.result})); got != test.want {
 			t.Errorf("got %q, want %q", got, test.want)
 		}
 	}
@@ -149,59 +152,6 @@ func TestReasonIsToldOnce(t *testing.T) {
 		}
 	}
 }
-
-func TestFormat(t *testing.T) {
-	for _, test := range []struct{ got, want string }{
-		{percent(-1), "–"}, {percent(0), "0 %"}, {percent(1), "100 %"},
-		{percent(0.99999), "99.9 %"}, {percent(0.00001), "< 0.1 %"}, {percent(0.29), "29.0 %"},
-		{duration(-1), "–"}, {duration(850 * time.Microsecond), "850 µs"}, {duration(2100 * time.Microsecond), "2.1 ms"},
-		{duration(187 * ms), "187 ms"}, {duration(1234 * ms), "1.23 s"}, {duration(61 * s), "61.0 s"}, {duration(125 * s), "2 min 5 s"},
-		{count(7), "7"}, {count(1234), "1,234"}, {count(1234567), "1,234,567"},
-		{Counted(1, "key"), "1 key"}, {Counted(1000, "key"), "1,000 keys"},
-		{Clean("n1 é →", 10), "n1 é →"}, {Clean("a\x1b[31m\n\u202e\xff", 100), `a\x1b[31m\n\u202e\xff`}, {Clean("12345", 3), "123…"},
-		{atLeast(checker.Result{Verdict: checker.Invalid}, counts.Bounds{Certain: 7, Possible: 1009}), "7–1,009"},
-		{atLeast(checker.Result{Verdict: checker.Valid}, counts.Bounds{}), "0"},
-		{atLeast(checker.Result{Verdict: checker.Valid}, counts.Bounds{Possible: 29}), "none certain, at most 29"},
-		{atLeast(checker.Result{Verdict: checker.Invalid, KeysUnknown: 1}, counts.Bounds{Certain: 7, Possible: 9}), "≥ 7"},
-		{tally(nil), "none"}, {tally(map[string]int{"pause": 0, "kill": 2}), "kill 2"},
-		{call(history.Operation{Kind: history.Read, Key: "k", Outcome: history.OK}, nil), "read(k) = nothing"},
-		{call(history.Operation{Kind: history.Read, Key: "k"}, nil), "read(k)"},
-		{call(history.Operation{Kind: history.CompareAndSet, Key: "k", Input: history.Ints(1, 2), Output: history.Ints(3), Outcome: history.Fail}, nil), "cas(k, 1, 2) saw 3"},
-		{call(history.Operation{Kind: history.ReadAll, Outcome: history.OK, Output: history.Ints(slices.Repeat([]int64{1}, 1010)...)}, nil), "read-all() = {1, 1, 1, 1, 1, 1, 1, 1, … 1,002 more}"},
-		{call(history.Operation{Kind: history.ReadAll, Outcome: history.OK, Output: history.Ints(5, 9)}, []int64{7, 5}), "read-all() with 5 without 7"},
-		{call(history.Operation{Kind: history.ReadAll, Outcome: history.OK}, []int64{7}), "read-all() without 7"},
-		{interval(history.Operation{Invoke: s, Complete: 2 * s}), "1.000000 s – ?"},
-	} {
-		if test.got != test.want {
-			t.Errorf("got %q, want %q", test.got, test.want)
-		}
-	}
-}
-
-// However many leader changes there were, the slowest and those not seen are told.
-func TestNewLeader(t *testing.T) {
-	var changes []statistics.LeaderChange
-	for i := range 10 {
-		changes = append(changes, statistics.LeaderChange{Took: time.Duration(10-i) * 100 * ms})
-	}
-	lost := statistics.LeaderChange{Took: -1}
-	for want, some := range map[string][]statistics.LeaderChange{
-		"–":               nil,
-		"not seen 1 time": {lost},
-		"600 ms, 700 ms, 1.00 s, not seen 1 time":                                          {changes[0], changes[3], lost, changes[4]},
-		"100 ms, 200 ms, 300 ms, 400 ms, 500 ms, 600 ms, 700 ms, 800 ms, not seen 2 times": append(slices.Clone(changes[2:]), lost, lost),
-		"10 times: median 600 ms, longest 1.00 s":                                          changes,
-		"10 times: median 600 ms, longest 1.00 s, not seen 2 times":                        append(slices.Clone(changes), lost, lost),
-	} {
-		if got := newLeader(some); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-}
-
-// hostile is what a system under test, or a forged run directory, may say.
-const hostile = `"><img src=x onerror="document.title='owned'"><script>document.title='owned';alert(1)</script>{{.}}` +
-	"\x1b[2J\x1b]0;owned\x07\r\n\t\u202e\u2028\x00\xff\xfe"
 
 // hostileEntry has a hostile text in every place that holds text.
 func hostileEntry(text string) Entry {
@@ -244,6 +194,8 @@ func hostileEntry(text string) Entry {
 	return e
 }
 
+var ownScript = regexp.MustCompile(`(?s)<script id="whole-run-script" type="module">.*?</script>`)
+
 func TestHostileTextStaysText(t *testing.T) {
 	for _, text := range []string{hostile, strings.Repeat(hostile, 1000), strings.Repeat("é", 100_000)} {
 		e := hostileEntry(text)
@@ -264,7 +216,7 @@ func TestHostileTextStaysText(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			page = bytes.ReplaceAll(page, []byte(wholeRunScript), nil)
+			page = ownScript.ReplaceAll(page, nil)
 			page = bytes.ReplaceAll(page, []byte(`<script id="whole-run-`), nil)
 			for _, markup := range []string{"<img", "<script", "<iframe", "javascript:", "\x1b", "\u202e", "\x00"} {
 				if bytes.Contains(page, []byte(markup)) {
@@ -296,12 +248,12 @@ func TestPageIsBounded(t *testing.T) {
 // writePage makes the page of a run, or of a comparison if there are several.
 func writePage(t testing.TB, path string, entries []Entry) {
 	t.Helper()
-	p, err := newPage(entries[0])
+	p, err := view.NewPage(view.Entry(entries[0]))
 	if len(entries) > 1 {
 		p, err = newComparisonPage(path, compared(entries...))
 	}
 	if err == nil {
-		err = p.write(path)
+		err = p.Write(path)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -420,85 +372,6 @@ func TestWriteRefusesWhatIsNoResult(t *testing.T) {
 	}
 }
 
-func TestLink(t *testing.T) {
-	for _, test := range []struct{ path, dir, want string }{
-		{"runs/compare.html", "runs/raft-1", "./raft-1/report.html"},
-		{"compare.html", "", ""},
-		{"runs/compare.html", "runs/a:b?c#d", "./a:b%3Fc%23d/report.html"},
-	} {
-		if got := link(test.path, test.dir); got != test.want {
-			t.Errorf("link(%q, %q) = %q, want %q", test.path, test.dir, got, test.want)
-		}
-	}
-}
-
-func TestFaults(t *testing.T) {
-	events := []history.Event{
-		{Time: 1, Type: history.Inject, Fault: 1, Family: "kill"},
-		{Time: 2, Type: history.Inject, Fault: 2, Family: "volcano"},
-		{Time: 3, Type: history.Skip, Fault: 3, Family: "pause"},
-		{Time: 4, Type: history.Heal, Fault: 1, Family: "kill"},
-		{Time: 5, Type: history.Heal, Fault: 9, Family: "kill"},
-		{Time: 6, Type: history.Inject, Fault: 10, Family: "flush", Own: &history.Family{Instant: true}},
-		{Time: 8, Type: history.Heal, Fault: 10, Family: "flush"},
-	}
-	want := []fault{{"kill", "kill", "kill", 1, 4, ""}, {"other", "volcano", "volcano", 2, 99, ""}, {"other", "flush", "flush", 6, 6, ""}}
-	if diff := cmp.Diff(want, faults(events, 99)); diff != "" {
-		t.Error(diff)
-	}
-	if diff := cmp.Diff(events[:6], happened(events)); diff != "" {
-		t.Error(diff)
-	}
-}
-
-// Families of a user's own have lanes of their own, up to a limit, and are told by name.
-func TestOwnFamiliesAreDrawn(t *testing.T) {
-	e := staleRaft()
-	for i := range maxLanes + 2 {
-		e.Run.Events = append(e.Run.Events, history.Event{
-			Time: 7 * s, Type: history.Inject, Fault: 100 + i, Family: fmt.Sprintf("flush%d", i), Shape: "leader", Nodes: []string{"n1"}, Leader: "n1", Own: &history.Family{Did: "been flushed"}})
-	}
-	drawn := faults(e.Run.Events, 20*s)
-	want := []string{"partition", "kill", "pause", "other", "flush0", "flush1", "flush2", "flush3", "flush4", "flush5"}
-	if diff := cmp.Diff(want, lanes(drawn)); diff != "" {
-		t.Error(diff)
-	}
-	if diff := cmp.Diff(want, newPackedRun(enter(e), 0).Families); diff != "" {
-		t.Error(diff)
-	}
-	page := pageOf(t, e)
-	for _, text := range []string{`<tr class="other"><td>7.000 s</td><td>inject</td><td>#107</td><td>flush7 leader n1</td>`} {
-		if !strings.Contains(page, text) {
-			t.Errorf("%q is missing on the page", text)
-		}
-	}
-}
-
-// What is in force when there are more faults than are drawn is drawn until it was
-// healed.
-func TestMoreFaultsThanAreDrawn(t *testing.T) {
-	var events []history.Event
-	for i := range maxFaults + 1 {
-		events = append(events, history.Event{Time: time.Duration(i), Type: history.Inject, Fault: i + 1})
-	}
-	events = append(events, history.Event{Time: 1000, Type: history.Heal, Fault: 1})
-	if drawn := faults(events, 9999); len(drawn) != maxFaults || drawn[0].To != 1000 {
-		t.Errorf("%d faults, the first until %d", len(drawn), drawn[0].To)
-	}
-}
-
-func TestThinKeepsCounts(t *testing.T) {
-	var series []statistics.Slice
-	for i := range 10 {
-		series = append(series, statistics.Slice{Start: time.Duration(i), OK: 1, Failed: 2, Unknown: 3})
-	}
-	got, step := thin(series, 1, 3)
-	want := []statistics.Slice{{Start: 0, OK: 4, Failed: 8, Unknown: 12}, {Start: 4, OK: 4, Failed: 8, Unknown: 12}, {Start: 8, OK: 2, Failed: 4, Unknown: 6}}
-	if diff := cmp.Diff(want, got); diff != "" || step != 4 {
-		t.Errorf("step %d\n%s", step, diff)
-	}
-}
-
 func FuzzReport(f *testing.F) {
 	e := staleRaft()
 	result, err := json.Marshal(e.Result)
@@ -524,7 +397,7 @@ func FuzzReport(f *testing.F) {
 		}
 		c := compared(e, e)
 		c.Text(&b)
-		p, err := newPage(e)
+		p, err := view.NewPage(view.Entry(e))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -532,9 +405,9 @@ func FuzzReport(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, p := range []page{p, several} {
+		for _, p := range []view.Page{p, several} {
 			b.Reset()
-			if err := pageTemplate.Execute(&b, p); err != nil {
+			if err := p.Render(&b); err != nil {
 				t.Fatal(err)
 			}
 			if strings.Contains(b.String(), "NaN") && !strings.Contains(string(result)+string(events), "NaN") {
@@ -542,34 +415,6 @@ func FuzzReport(f *testing.F) {
 			}
 		}
 	})
-}
-
-func TestDescribe(t *testing.T) {
-	for want, event := range map[string]history.Event{
-		"partition one n1 (reset)":             {Family: "partition", Shape: "one", Nodes: []string{"n1"}, Mode: "reset"},
-		"partition one n1 (reset, by nft)":     {Family: "partition", Shape: "one", Nodes: []string{"n1"}, Mode: "reset", Detail: "by nft"},
-		"latency all (50ms ± 20ms by nfqueue)": {Family: "latency", Shape: "all", Detail: "50ms ± 20ms by nfqueue"},
-		"clock leader n1 (jump, 3.2s behind)":  {Family: "clock", Shape: "leader", Nodes: []string{"n1"}, Mode: "jump", Detail: "3.2s behind"},
-		"partition rooms:n1/n2 n1 (n2 led)":    {Family: "partition", Shape: "rooms:n1/n2", Nodes: []string{"n1"}, Leader: "n2"},
-		"pause leader n1 @redis-server":        {Family: "pause", Shape: "leader", Nodes: []string{"n1"}, Processes: "redis-server"},
-	} {
-		if got := describe(event); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-}
-
-// Each family has its colours, in the light and in the dark.
-func TestFamiliesHaveColours(t *testing.T) {
-	page, err := os.ReadFile("page.css")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, family := range hues {
-		if found := strings.Count(string(page), "--"+family+": #"); found != 2 {
-			t.Errorf("%q is defined %d times", family, found)
-		}
-	}
 }
 
 // Of a long witness the last operations are shown, with the one that no order explains.
@@ -580,12 +425,13 @@ func TestLongWitness(t *testing.T) {
 		v.Witness = append(v.Witness, history.Operation{Process: i, Kind: history.Read, Key: "x", Invoke: at, Complete: at + time.Second/2, Outcome: history.OK})
 	}
 	v.Witness[3].Process, v.Witness[3].Complete = 99, 100*time.Second
-	shown := lastOf(v.Witness)
-	if len(shown) != maxWitness || shown[0].Process != 99 || shown[len(shown)-1].Process != 19 {
+	e := enter(Entry{Run: &history.Run{}, Result: checker.Result{Verdict: checker.Invalid, Violations: []anomaly.Violation{v}}})
+	violations, _ := e.Violations(1)
+	shown := violations[0].Witness
+	if len(shown) != 8 || shown[0].Process != 99 || shown[len(shown)-1].Process != 19 {
 		t.Errorf("shown are %v", shown)
 	}
 	var out strings.Builder
-	e := enter(Entry{Run: &history.Run{}, Result: checker.Result{Verdict: checker.Invalid, Violations: []anomaly.Violation{v}}})
 	writeViolations(&out, e, 1)
 	if text := out.String(); !strings.Contains(text, "p99") || !strings.Contains(text, "12 operations before them belong to it, too") {
 		t.Error(text)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
 // A Schedule is what the nemesis had planned under one seed, and what became of
@@ -55,7 +56,7 @@ func (p plan) same(other plan) bool {
 }
 
 // schedules collects the plans of all seeds from the runs' events.
-func schedules(all [][]entry) []Schedule {
+func schedules(all [][]view.Cleaned) []Schedule {
 	bySeed := map[uint64]*Schedule{}
 	var seeds []uint64
 	for i, runs := range all {
@@ -78,7 +79,7 @@ func schedules(all [][]entry) []Schedule {
 
 // add tells what the faults became in one system. The first event of a number
 // is what was done about that fault; later ones heal it.
-func (s *Schedule) add(entry entry, system, systems int) {
+func (s *Schedule) add(entry view.Cleaned, system, systems int) {
 	done := map[int]bool{}
 	leads := true
 	for _, e := range entry.Run.Events {
@@ -90,7 +91,7 @@ func (s *Schedule) add(entry entry, system, systems int) {
 		planned := plan{e.Planned, e.Family, e.Shape, e.Mode, e.Processes, e.Condition, e.Clock}
 		i, found := slices.BinarySearchFunc(s.Faults, e.Fault, func(f ScheduledFault, number int) int { return cmp.Compare(f.Number, number) })
 		if !found {
-			s.Faults = slices.Insert(s.Faults, i, ScheduledFault{Number: e.Fault, At: e.Planned, Became: slices.Repeat([]string{unmeasured}, systems), plan: planned})
+			s.Faults = slices.Insert(s.Faults, i, ScheduledFault{Number: e.Fault, At: e.Planned, Became: slices.Repeat([]string{view.Unmeasured}, systems), plan: planned})
 		}
 		fault := &s.Faults[i]
 		if !fault.plan.same(planned) && (s.Differs == 0 || e.Fault < s.Differs) {
@@ -98,12 +99,12 @@ func (s *Schedule) add(entry entry, system, systems int) {
 		}
 		if !found || strings.Contains(fault.plan.shape, history.Random) { // better the words of a system that has leaders
 			fault.plan = planned
-			fault.Fault = describe(history.Event{Family: e.Family, Shape: e.Shape, Mode: e.Mode, Processes: e.Processes, Detail: e.Detail, Moment: awaited(e.Moment)})
+			fault.Fault = view.Describe(history.Event{Family: e.Family, Shape: e.Shape, Mode: e.Mode, Processes: e.Processes, Detail: e.Detail, Moment: awaited(e.Moment)})
 		}
 		fault.Became[system] = became(e)
 	}
 	if !leads {
-		s.leaderless = append(s.leaderless, entry.name())
+		s.leaderless = append(s.leaderless, entry.Name())
 	}
 }
 
@@ -117,7 +118,7 @@ func awaited(moment *history.Moment) *history.Moment {
 
 // became is whom a fault hit, or why nobody.
 func became(e history.Event) string {
-	hit := foremost(e.Nodes, " ")
+	hit := view.Foremost(e.Nodes, " ")
 	switch {
 	case e.Type == history.Skip:
 		return "skipped: " + e.Reason
@@ -145,7 +146,7 @@ func (s Schedule) line() string {
 			switch {
 			case strings.HasPrefix(became, "skipped") || strings.HasPrefix(became, "failed"):
 				lacking = true
-			case became != unmeasured:
+			case became != view.Unmeasured:
 				nodes, _, _ := strings.Cut(became, " (")
 				hits = append(hits, nodes)
 			}
@@ -159,25 +160,17 @@ func (s Schedule) line() string {
 		}
 	}
 	if len(elsewhere) > 0 {
-		line += "; not on the same nodes: no. " + foremost(elsewhere, " ")
+		line += "; not on the same nodes: no. " + view.Foremost(elsewhere, " ")
 	}
 	switch len(s.leaderless) {
 	case 0:
 	case 1:
 		line += "; random nodes in place of a leader in " + s.leaderless[0] + ", which has none"
 	default:
-		line += "; random nodes in place of a leader in " + foremost(s.leaderless, ", ") + ", which have none"
+		line += "; random nodes in place of a leader in " + view.Foremost(s.leaderless, ", ") + ", which have none"
 	}
 	if len(skipped) > 0 {
-		line += "; skipped in some systems: no. " + foremost(skipped, " ")
+		line += "; skipped in some systems: no. " + view.Foremost(skipped, " ")
 	}
 	return line
-}
-
-func foremost(names []string, separator string) string {
-	const limit = 12
-	if len(names) > limit {
-		names = append(slices.Clone(names[:limit]), "…")
-	}
-	return strings.Join(names, separator)
 }

@@ -6,8 +6,7 @@ import (
 	"math"
 	"time"
 
-	"gonum.org/v1/plot/vg"
-	"gonum.org/v1/plot/vg/draw"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
 const (
@@ -20,19 +19,19 @@ const (
 
 // A timeAxis maps a run's time to the width of a chart.
 type timeAxis struct {
-	left, right vg.Length
+	left, right float64
 	end         time.Duration
 }
 
 // x puts what lies outside on the edge.
-func (a timeAxis) x(t time.Duration) vg.Length {
-	return a.left + (a.right-a.left)*vg.Length(min(max(t.Seconds()/a.end.Seconds(), 0), 1))
+func (a timeAxis) x(t time.Duration) float64 {
+	return a.left + (a.right-a.left)*min(max(t.Seconds()/a.end.Seconds(), 0), 1)
 }
 
 // sideBySide draws the systems' runs under the first seed, one below the other on one axis of
 // time: what each refused, when it was wrong, and the faults meanwhile. Empty if no run tells.
-func sideBySide(c Comparison) (template.HTML, error) {
-	var drawn []entry
+func sideBySide(c Comparison) template.HTML {
+	var drawn []view.Cleaned
 	axis := timeAxis{left: chartNames, right: chartWidth - 12}
 	for _, s := range c.Systems {
 		if len(s.Runs) == 0 || len(s.first.Result.Statistics.Series) == 0 || len(drawn) == maxBars {
@@ -42,48 +41,48 @@ func sideBySide(c Comparison) (template.HTML, error) {
 			continue
 		}
 		drawn = append(drawn, s.first)
-		axis.end = max(axis.end, end(s.first))
+		axis.end = max(axis.end, view.End(s.first))
 	}
 	if len(drawn) == 0 {
-		return "", nil
+		return ""
 	}
-	planned := faults(drawn[0].Run.Events, end(drawn[0]))
-	families := lanes(planned)
-	above := vg.Length(sidePhase + sideLane*len(families) + sideGap)
-	height := above + vg.Length((sideRow+sideGap)*len(drawn)) + sideAxis
-	return svg(height, "what each system refused over time, and when it was wrong", func(root draw.Canvas) {
-		bottom := root.Min.Y + sideAxis
+	planned := view.Faults(drawn[0].Run.Events, view.End(drawn[0]))
+	families := view.Lanes(planned)
+	above := float64(sidePhase + sideLane*len(families) + sideGap)
+	height := above + float64((sideRow+sideGap)*len(drawn)) + sideAxis
+	return svg(height, "what each system refused over time, and when it was wrong", func(root *canvas) {
+		bottom := float64(sideAxis)
 		for _, second := range round(axis.end.Seconds()) {
 			x := axis.x(time.Duration(second * float64(time.Second)))
-			root.StrokeLine2(paint("rule").line(0.5), x, bottom, x, root.Max.Y-above)
-			if text := fmt.Sprintf("%.4g s", second); x+widthOf(text)/2 < root.Max.X {
-				root.FillText(label(draw.XCenter), vg.Point{X: x, Y: bottom - sideAxis/2}, text)
+			root.line("rule", 0.5, x, bottom, x, root.height-above)
+			if text := fmt.Sprintf("%.4g s", second); x+widthOf(text)/2 < chartWidth {
+				root.label(alignCenter, x, bottom-sideAxis/2, text)
 			}
 		}
-		drawSchedule(root, axis, families, planned, phases(drawn[0].Run.Events), bottom)
+		drawSchedule(root, axis, families, planned, view.Phases(drawn[0].Run.Events), bottom)
 		for i, e := range drawn {
-			drawServed(root, axis, e, root.Max.Y-above-vg.Length((sideRow+sideGap)*i))
+			drawServed(root, axis, e, root.height-above-float64((sideRow+sideGap)*i))
 		}
 	})
 }
 
 // drawSchedule names phases, and the families of faults that were in force.
-func drawSchedule(root draw.Canvas, axis timeAxis, families []string, planned []fault, phases []phase, bottom vg.Length) {
-	free := vg.Length(0)
+func drawSchedule(root *canvas, axis timeAxis, families []string, planned []view.Fault, phases []view.Phase, bottom float64) {
+	free := float64(0)
 	for _, phase := range phases {
 		x := axis.x(phase.From)
-		root.StrokeLine2(paint("faint").line(0.5), x, bottom, x, root.Max.Y)
-		if end := x + 3 + widthOf(phase.Name); x >= free && end < root.Max.X {
-			root.FillText(label(draw.XLeft), vg.Point{X: x + 3, Y: root.Max.Y - sidePhase/2}, phase.Name)
+		root.line("faint", 0.5, x, bottom, x, root.height)
+		if end := x + 3 + widthOf(phase.Name); x >= free && end < chartWidth {
+			root.label(alignLeft, x+3, root.height-sidePhase/2, phase.Name)
 			free = end
 		}
 	}
 	for i, family := range families {
-		y := root.Max.Y - sidePhase - vg.Length(sideLane*i)
-		root.FillText(label(draw.XRight), vg.Point{X: axis.left - 8, Y: y - sideLane/2}, Clean(family, 20))
+		y := root.height - sidePhase - float64(sideLane*i)
+		root.label(alignRight, axis.left-8, y-sideLane/2, Clean(family, 20))
 		for _, f := range planned {
 			if f.Lane == family {
-				fill(root, paint(f.Hue), axis.x(f.From), y-sideLane+2, max(axis.x(f.To), axis.x(f.From)+1.5), y-2)
+				root.fill(paint(f.Hue), axis.x(f.From), y-sideLane+2, max(axis.x(f.To), axis.x(f.From)+1.5), y-2)
 			}
 		}
 	}
@@ -91,21 +90,21 @@ func drawSchedule(root draw.Canvas, axis timeAxis, families []string, planned []
 
 // drawServed draws one system below top: from above what it refused, on the ground when it was
 // wrong, and its own faults behind.
-func drawServed(root draw.Canvas, axis timeAxis, e entry, top vg.Length) {
+func drawServed(root *canvas, axis timeAxis, e view.Cleaned, top float64) {
 	const ground = 6
 	bottom := top - sideRow
-	root.FillText(label(draw.XLeft), vg.Point{X: root.Min.X, Y: (top + bottom) / 2}, Clean(e.name(), 26))
-	for _, f := range faults(e.Run.Events, end(e)) {
-		fill(root, paint(f.Hue+"-shade"), axis.x(f.From), bottom, max(axis.x(f.To), axis.x(f.From)+1.5), top)
+	root.label(alignLeft, 0, (top+bottom)/2, Clean(e.Name(), 26))
+	for _, f := range view.Faults(e.Run.Events, view.End(e)) {
+		root.fill(paint(f.Hue+"-shade"), axis.x(f.From), bottom, max(axis.x(f.To), axis.x(f.From)+1.5), top)
 	}
-	series, step := thin(e.Result.Statistics.Series, e.Result.Statistics.SeriesStep, maxPoints)
+	series, step := view.Thin(e.Result.Statistics.Series, e.Result.Statistics.SeriesStep, maxPoints)
 	for _, s := range series {
 		if all := s.OK + s.Failed + s.Unknown; s.OK < all {
-			fill(root, refused, axis.x(s.Start), top-(sideRow-ground)*vg.Length(all-s.OK)/vg.Length(all), axis.x(s.Start+step), top)
+			root.fill(refused, axis.x(s.Start), top-(sideRow-ground)*float64(all-s.OK)/float64(all), axis.x(s.Start+step), top)
 		}
 	}
 	tick := func(p paint, at time.Duration) {
-		fill(root, p, axis.x(at)-0.75, bottom, axis.x(at)+0.75, bottom+ground)
+		root.fill(p, axis.x(at)-0.75, bottom, axis.x(at)+0.75, bottom+ground)
 	}
 	if e.Result.Staleness != nil {
 		for _, read := range e.Result.Staleness.Oldest {
@@ -117,7 +116,7 @@ func drawServed(root draw.Canvas, axis timeAxis, e entry, top vg.Length) {
 			tick(lost, loss.At)
 		}
 	}
-	root.StrokeLine2(paint("ink").line(0.5), axis.left, bottom, axis.right, bottom)
+	root.line("ink", 0.5, axis.left, bottom, axis.right, bottom)
 }
 
 // round are six to thirteen round numbers from 0 to end.

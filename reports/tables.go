@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
 // A table of a comparison has a system in each row, so that many systems make
@@ -51,9 +52,9 @@ var comparisonTables = []struct {
 	{"How wrong, and where", []column{
 		{"stale by, p50", func(s System) string { return span(s.AgeP50) }},
 		{"stale by, p99", func(s System) string { return span(s.AgeP99) }},
-		{"at most", func(s System) string { return none(s.AgeP50, duration(s.AgeMax)) }},
+		{"at most", func(s System) string { return none(s.AgeP50, view.Duration(s.AgeMax)) }},
 		{"versions behind, p50 / p99 / max", func(s System) string {
-			return none(s.VersionsP50, fmt.Sprintf("%.3g / %.3g / %s", s.VersionsP50.Mean, s.VersionsP99.Mean, count(s.VersionsMax)))
+			return none(s.VersionsP50, fmt.Sprintf("%.3g / %.3g / %s", s.VersionsP50.Mean, s.VersionsP99.Mean, view.Count(s.VersionsMax)))
 		}},
 		{"on majority side: stale, lost", func(s System) string { return wrong(s, s.Majority, s.MajorityWrong) }},
 		{"on minority side: stale, lost", func(s System) string { return wrong(s, s.Minority, s.MinorityWrong) }},
@@ -83,7 +84,7 @@ func tables(c Comparison) []table {
 		for _, system := range c.Systems {
 			row := []string{system.Name}
 			for _, column := range of.columns {
-				cell := unmeasured
+				cell := view.Unmeasured
 				if len(system.Runs) > 0 {
 					cell = column.cell(system)
 				}
@@ -112,7 +113,7 @@ func namedVerdicts(title string, systems []System, verdicts func(Judged) [][2]st
 		for _, run := range system.Runs {
 			for _, said := range verdicts(run) {
 				name, verdict := said[0], said[1]
-				if !slices.Contains(t.header, name) && len(t.header) <= maxParts {
+				if !slices.Contains(t.header, name) && len(t.header) <= view.MaxParts {
 					t.header = append(t.header, name)
 				}
 				if cells[i][name] == nil {
@@ -129,7 +130,7 @@ func namedVerdicts(title string, systems []System, verdicts func(Judged) [][2]st
 			for _, verdict := range slices.Sorted(maps.Keys(cells[i][name])) {
 				runs = append(runs, fmt.Sprintf("%d × %s", cells[i][name][verdict], verdict))
 			}
-			row = append(row, cmp.Or(strings.Join(runs, ", "), unmeasured))
+			row = append(row, cmp.Or(strings.Join(runs, ", "), view.Unmeasured))
 		}
 		t.rows = append(t.rows, row)
 	}
@@ -174,11 +175,11 @@ func (c Comparison) Text(w io.Writer) {
 		for _, line := range system.verdictLines() {
 			fmt.Fprintln(w, line)
 		}
-		for _, note := range notes(system.shown) {
+		for _, note := range view.Notes(system.shown) {
 			fmt.Fprintln(w, note)
 		}
 		if system.shown.Result.Vacuous != "" {
-			rows := errorRows(system.shown.Result.Statistics.Errors)
+			rows := view.ErrorRows(system.shown.Result.Statistics.Errors)
 			for _, row := range rows[:min(len(rows), compareErrors)] {
 				fmt.Fprintf(w, "%s × %s, %s: %s\n", row[0], row[1], row[2], row[3])
 			}
@@ -196,12 +197,12 @@ func (c Comparison) hint() string {
 }
 
 func (c Comparison) schedule() []string {
-	return lines(c.Schedules, maxSeeds, "… and %s, in "+ComparisonFile+".", "more seed", Schedule.line)
+	return view.Lines(c.Schedules, maxSeeds, "… and %s, in "+ComparisonFile+".", "more seed", Schedule.line)
 }
 
 func (c Comparison) untried() (all []string) {
 	for _, s := range c.Systems {
-		untried := lines(s.Untried, maxSeeds, "… and %s that could not be tried.", "more run", func(u Untried) string {
+		untried := view.Lines(s.Untried, maxSeeds, "… and %s that could not be tried.", "more run", func(u Untried) string {
 			return fmt.Sprintf("not tried with seed %d: %s", u.Seed, u.Reason)
 		})
 		for _, line := range untried {
@@ -216,7 +217,7 @@ func (s System) verdictLines() []string {
 	if len(s.Runs) == 1 {
 		return []string{s.Runs[0].line}
 	}
-	return lines(s.Runs, maxSeeds, "… and %s.", "more run", func(run Judged) string { return fmt.Sprintf("seed %d: %s", run.Seed, run.line) })
+	return view.Lines(s.Runs, maxSeeds, "… and %s.", "more run", func(run Judged) string { return fmt.Sprintf("seed %d: %s", run.Seed, run.line) })
 }
 
 func verdicts(s System) string {
@@ -242,43 +243,43 @@ func verdicts(s System) string {
 }
 
 func runs(s Share) string {
-	return fmt.Sprintf("%d of %d", s.Count, s.Of) + interval95(s.Interval, percent)
+	return fmt.Sprintf("%d of %d", s.Count, s.Of) + interval95(s.Interval, view.Percent)
 }
 
 func share(s Share) string {
 	if s.Of == 0 {
-		return unmeasured
+		return view.Unmeasured
 	}
-	return percent(s.value()) + interval95(s.Interval, percent)
+	return view.Percent(s.value()) + interval95(s.Interval, view.Percent)
 }
 
 // withCount shows none as none, and else the share with its count.
 func withCount(s Share) string {
 	if s.Of == 0 && s.Count == 0 && !s.AtLeast {
-		return unmeasured
+		return view.Unmeasured
 	}
 	least := ""
 	if s.AtLeast {
 		least = "≥ "
 	}
-	n := least + count(s.Count)
+	n := least + view.Count(s.Count)
 	if s.Possible > 0 {
-		n += "–" + count(s.Possible)
+		n += "–" + view.Count(s.Possible)
 	}
 	if s.Of > 0 && s.Possible+s.Count > 0 {
-		n = least + percent(s.value()) + "\n" + n
+		n = least + view.Percent(s.value()) + "\n" + n
 	}
-	return n + " of " + count(s.Of) + interval95(s.Interval, percent)
+	return n + " of " + view.Count(s.Of) + interval95(s.Interval, view.Percent)
 }
 
 func span(m Mean) string {
 	return none(m, seconds(m.Mean)+interval95(m.Interval, seconds))
 }
 
-func seconds(s float64) string { return duration(time.Duration(s * float64(time.Second))) }
+func seconds(s float64) string { return view.Duration(time.Duration(s * float64(time.Second))) }
 
 func rate(m Mean) string {
-	perSecond := func(n float64) string { return count(int(n + 0.5)) }
+	perSecond := func(n float64) string { return view.Count(int(n + 0.5)) }
 	return none(m, perSecond(m.Mean)+interval95(m.Interval, perSecond))
 }
 
@@ -290,7 +291,7 @@ func latencies(p50, p99 Mean) string {
 // took longest. Of a single run, it says so only if that is news.
 func ofSeen(s System, m Mean, seen Share) string {
 	if seen.Of == 0 {
-		return unmeasured
+		return view.Unmeasured
 	}
 	text := "not seen"
 	if m.Runs > 0 {
@@ -303,16 +304,16 @@ func ofSeen(s System, m Mean, seen Share) string {
 }
 
 func wrong(s System, side Share, wrong counts.Sides) string {
-	if side.Of == 0 || !countsSides(s.shown.Result) {
-		return unmeasured
+	if side.Of == 0 || !view.CountsSides(s.shown.Result) {
+		return view.Unmeasured
 	}
-	return count(wrong.StaleReads) + ", " + count(wrong.LostCommits)
+	return view.Count(wrong.StaleReads) + ", " + view.Count(wrong.LostCommits)
 }
 
 // none is for figures that no run tells.
 func none(m Mean, text string) string {
 	if m.Runs == 0 {
-		return unmeasured
+		return view.Unmeasured
 	}
 	return text
 }
@@ -332,3 +333,7 @@ func interval95(i *Interval, show func(float64) string) string {
 	}
 	return "\n" + low + "–" + high
 }
+
+func (t table) Title() string    { return t.title }
+func (t table) Header() []string { return t.header }
+func (t table) Rows() [][]string { return t.rows }

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
 // Text writes the summary of one run: the verdict in a line, the figures, the
@@ -24,18 +25,18 @@ import (
 // not reported.
 func Text(w io.Writer, run *history.Run, result checker.Result) {
 	entry := enter(Entry{run, result})
-	line := verdictLine(entry)
+	line := view.VerdictLine(entry)
 	if w == io.Writer(os.Stdout) { // of which the library knows whether it has colours, and whether they are wanted
 		line = color.New(colours[Mood(entry.Result)], color.Bold).Sprint(line)
 	}
 	fmt.Fprintf(w, "%s\n\n", line)
-	WriteTable(w, []string{"", entry.name()}, rows(entry))
-	fmt.Fprintln(w, decisions(entry.Result))
-	for _, note := range notes(entry) {
+	WriteTable(w, []string{"", entry.Name()}, view.Rows(entry))
+	fmt.Fprintln(w, view.Decisions(entry.Result))
+	for _, note := range view.Notes(entry) {
 		fmt.Fprintf(w, "%s\n", note)
 	}
-	if rows := errorRows(entry.Result.Statistics.Errors); rows != nil {
-		WriteTable(w, errorHeader, rows)
+	if rows := view.ErrorRows(entry.Result.Statistics.Errors); rows != nil {
+		WriteTable(w, view.ErrorHeader, rows)
 	}
 	writeViolations(w, entry, textViolations)
 	fmt.Fprintln(w)
@@ -95,20 +96,20 @@ func cellWidth(columns int, rows [][]string) int {
 
 // writeViolations writes up to limit violations: a sentence, then the
 // operations that prove it, which some do not need: a node that ended by itself.
-func writeViolations(w io.Writer, entry entry, limit int) {
-	violations, all := entry.violations(limit)
+func writeViolations(w io.Writer, entry view.Cleaned, limit int) {
+	violations, all := entry.Violations(limit)
 	for _, violation := range violations {
 		fmt.Fprintf(w, "\n%s: %s\n", violation.Title(), violation.Sentence)
 		columns := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 		for _, o := range violation.Witness {
-			cells := []string{client(o), call(o, violation.Elements), interval(o), outcome(o)}
+			cells := []string{view.Client(o), view.Call(o, violation.Elements), view.Span(o), view.Outcome(o)}
 			if entry.Run.History.Untimed {
 				cells = slices.Delete(cells, 2, 3)
 			}
 			fmt.Fprintf(columns, "    %s\n", strings.Join(cells, "\t"))
 		}
 		columns.Flush()
-		if more := violation.more(); more != "" {
+		if more := violation.More(); more != "" {
 			fmt.Fprintf(w, "    %s\n", more)
 		}
 	}

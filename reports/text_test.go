@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
 // Wide cells share what narrow ones leave.
@@ -33,15 +34,15 @@ func TestFaultlessRun(t *testing.T) {
 	run := staleRaft()
 	run.Run.Manifest.Nemesis = "none"
 	shown := enter(run)
-	for _, row := range rows(shown) {
+	for _, row := range view.Rows(shown) {
 		if strings.HasSuffix(row[0], " faults") {
 			t.Errorf("there is %q", row)
 		}
 	}
-	if i := slices.IndexFunc(rows(shown), func(row []string) bool { return row[0] == "available" }); i < 0 {
+	if i := slices.IndexFunc(view.Rows(shown), func(row []string) bool { return row[0] == "available" }); i < 0 {
 		t.Error("nothing tells how available it was")
 	}
-	if phases := phases(shown.Run.Events); len(phases) != 4 || phases[1].Name != "load" {
+	if phases := view.Phases(shown.Run.Events); len(phases) != 4 || phases[1].Name != "load" {
 		t.Errorf("the phases are %v", phases)
 	}
 }
@@ -51,10 +52,10 @@ func TestWholeHistoryIsNoKey(t *testing.T) {
 	run := staleRaft()
 	run.Result.Keys = 1
 	run.Result.Decisions = []checker.Decision{{Engine: "polynomial", Why: "a fixture", Keys: []string{""}}}
-	if got := decisions(run.Result); got != "Decided: the whole history by polynomial (a fixture)." {
+	if got := view.Decisions(run.Result); got != "Decided: the whole history by polynomial (a fixture)." {
 		t.Error(got)
 	}
-	for _, row := range rows(enter(run)) {
+	for _, row := range view.Rows(enter(run)) {
 		if row[0] == "checked" && !strings.HasPrefix(row[1], "the whole history by polynomial in ") {
 			t.Errorf("%q", row)
 		}

@@ -3,8 +3,7 @@ package reports
 import (
 	"html/template"
 
-	"gonum.org/v1/plot/vg"
-	"gonum.org/v1/plot/vg/draw"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
 const (
@@ -17,7 +16,7 @@ const (
 // tradeChart draws the trade: to the left what each system refused, to the
 // right what it got wrong, each with its confidence interval. Empty if no run
 // tells.
-func tradeChart(c Comparison) (template.HTML, error) {
+func tradeChart(c Comparison) template.HTML {
 	var drawn []System
 	highest := 0.0
 	for _, s := range c.Systems {
@@ -32,27 +31,27 @@ func tradeChart(c Comparison) (template.HTML, error) {
 		}
 	}
 	if len(drawn) == 0 {
-		return "", nil
+		return ""
 	}
 	scale := scaleTo(highest)
-	height := vg.Length(tradeTop + tradeRow*len(drawn) + tradeAxis)
-	return svg(height, "what each system refused, and what it got wrong", func(root draw.Canvas) {
-		side := (root.Max.X - root.Min.X - chartNames - tradeMiddle - 50) / 2
-		left := root.Min.X + chartNames + side // where the left bars begin
+	height := float64(tradeTop + tradeRow*len(drawn) + tradeAxis)
+	return svg(height, "what each system refused, and what it got wrong", func(root *canvas) {
+		side := float64(chartWidth-chartNames-tradeMiddle-50) / 2
+		left := chartNames + side // where the left bars begin
 		right := left + tradeMiddle
-		bottom := root.Min.Y + tradeAxis
-		top := root.Max.Y - tradeTop
-		root.FillText(label(draw.XRight), vg.Point{X: left, Y: top + tradeTop/2}, "refused")
-		root.FillText(label(draw.XLeft), vg.Point{X: right, Y: top + tradeTop/2}, "wrong")
+		bottom := float64(tradeAxis)
+		top := root.height - tradeTop
+		root.label(alignRight, left, top+tradeTop/2, "refused")
+		root.label(alignLeft, right, top+tradeTop/2, "wrong")
 		for _, share := range []float64{0, 0.25, 0.5, 0.75, 1} {
-			x := left - side*vg.Length(share)
-			tradeMark(root, x, bottom, top, percent(share))
-			x = right + side*vg.Length(share)
-			tradeMark(root, x, bottom, top, percent(share*scale))
+			x := left - side*share
+			tradeMark(root, x, bottom, top, view.Percent(share))
+			x = right + side*share
+			tradeMark(root, x, bottom, top, view.Percent(share*scale))
 		}
 		for i, s := range drawn {
-			y := top - vg.Length(tradeRow*i)
-			root.FillText(label(draw.XLeft), vg.Point{X: root.Min.X, Y: y - tradeRow/2}, Clean(s.Name, 28))
+			y := top - float64(tradeRow*i)
+			root.label(alignLeft, 0, y-tradeRow/2, Clean(s.Name, 28))
 			shareBar{refused, s.served(), true, 1, left, -side, y - 5, y - tradeRow + 5}.draw(root)
 			shareBar{lost, s.LostCommits, false, scale, right, side, y - 5, y - tradeRow/2}.draw(root)
 			shareBar{stale, s.StaleReads, false, scale, right, side, y - tradeRow/2, y - tradeRow + 5}.draw(root)
@@ -60,9 +59,9 @@ func tradeChart(c Comparison) (template.HTML, error) {
 	})
 }
 
-func tradeMark(root draw.Canvas, x, bottom, top vg.Length, text string) {
-	root.StrokeLine2(paint("rule").line(0.5), x, bottom, x, top)
-	root.FillText(label(draw.XCenter), vg.Point{X: x, Y: bottom - tradeAxis/2}, text)
+func tradeMark(root *canvas, x, bottom, top float64, text string) {
+	root.line("rule", 0.5, x, bottom, x, top)
+	root.label(alignCenter, x, bottom-tradeAxis/2, text)
 }
 
 // scaleTo is the round share at the end of an axis that shows the highest.
@@ -79,30 +78,30 @@ func scaleTo(highest float64) float64 {
 type shareBar struct {
 	paint        paint
 	share        Share
-	refused      bool      // show the rest of the share
-	scale        float64   // the share at the side's end
-	from, length vg.Length // of the side; negative to the left
-	top, bottom  vg.Length
+	refused      bool    // show the rest of the share
+	scale        float64 // the share at the side's end
+	from, length float64 // of the side; negative to the left
+	top, bottom  float64
 }
 
-func (b shareBar) draw(root draw.Canvas) {
+func (b shareBar) draw(root *canvas) {
 	if b.share.Of == 0 {
 		return
 	}
-	x := func(share float64) vg.Length {
+	x := func(share float64) float64 {
 		if b.refused {
 			share = 1 - share
 		}
-		return b.from + b.length*vg.Length(min(max(share/b.scale, 0), 1))
+		return b.from + b.length*min(max(share/b.scale, 0), 1)
 	}
 	end := x(b.share.value())
-	fill(root, b.paint, b.from, b.bottom, end, b.top)
+	root.fill(b.paint, b.from, b.bottom, end, b.top)
 	if b.share.Interval != nil {
 		middle := (b.top + b.bottom) / 2
 		low, high := x(b.share.Low), x(b.share.High)
-		for _, tick := range []vg.Length{low, high} {
-			root.StrokeLine2(paint("ink").line(1), tick, middle-3, tick, middle+3)
+		for _, tick := range []float64{low, high} {
+			root.line("ink", 1, tick, middle-3, tick, middle+3)
 		}
-		root.StrokeLine2(paint("ink").line(1), low, middle, high, middle)
+		root.line("ink", 1, low, middle, high, middle)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/nemesis"
-	"github.com/rashomon-io/rashomon/reports"
+	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
 // trial is one of the store with some options, of which the primary compacts its log
@@ -27,7 +27,7 @@ func trial(t *testing.T, options string) harness.Trial {
 		Target: store, Workload: appends, Nemesis: faults, Nodes: 3, Duration: 8 * time.Second,
 		Rate: 300, Concurrency: 6, // so many appends at most may be of unknown outcome after a kill
 		Timeout: 10 * time.Second, // none is because a disk is busy: clients notice a kill at once
-		Dir:     t.ArtifactDir(), Progress: t.Output(), Report: reports.Write,
+		Dir:     t.ArtifactDir(), Progress: t.Output(), Report: runreport.Write,
 	}
 }
 

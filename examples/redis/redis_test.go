@@ -20,7 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/nemesis"
-	"github.com/rashomon-io/rashomon/reports"
+	"github.com/rashomon-io/rashomon/reports/runreport"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -53,7 +53,7 @@ func TestKilledRedisLosesCommits(t *testing.T) {
 		Nemesis:  nemesis.Kills(),
 		Nodes:    1,
 		Duration: 4 * time.Second,
-		Report:   reports.Write,
+		Report:   runreport.Write,
 	})
 	if result.LostCommits.Certain == 0 {
 		t.Error("no lost commit was found")

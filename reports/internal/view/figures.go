@@ -1,4 +1,4 @@
-package reports
+package view
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -17,84 +18,84 @@ import (
 // A figure is one line of every summary, in text and in HTML.
 type figure struct {
 	name  string
-	value func(entry) string
+	value func(Cleaned) string
 }
 
 var figures = []figure{
 	{"claims", claim},
-	{"verdict", func(e entry) string { return e.Result.Judgement() }},
-	{"stale reads", func(e entry) string {
-		if !countsStaleReads(e.Result) {
-			return unmeasured
+	{"verdict", func(e Cleaned) string { return e.Result.Judgement() }},
+	{"stale reads", func(e Cleaned) string {
+		if !CountsStaleReads(e.Result) {
+			return Unmeasured
 		}
 		return atLeast(e.Result, e.Result.StaleReads)
 	}},
-	{"lost commits", func(e entry) string {
-		if !countsLostCommits(e.Result) {
-			return unmeasured
+	{"lost commits", func(e Cleaned) string {
+		if !CountsLostCommits(e.Result) {
+			return Unmeasured
 		}
 		return atLeast(e.Result, e.Result.LostCommits)
 	}},
 	{"stale by p50/p99/max", timed(staleness(func(s *counts.Staleness) []string {
-		return []string{duration(s.AgeP50), duration(s.AgeP99), duration(s.AgeMax)}
+		return []string{Duration(s.AgeP50), Duration(s.AgeP99), Duration(s.AgeMax)}
 	}))},
 	{"… in versions", staleness(func(s *counts.Staleness) []string {
-		return []string{count(s.VersionsP50), count(s.VersionsP99), count(s.VersionsMax)}
+		return []string{Count(s.VersionsP50), Count(s.VersionsP99), Count(s.VersionsMax)}
 	})},
-	{"first violation at", timed(func(e entry) string {
+	{"first violation at", timed(func(e Cleaned) string {
 		if e.Result.FirstViolation == 0 {
-			return unmeasured
+			return Unmeasured
 		}
-		return duration(e.Result.FirstViolation)
+		return Duration(e.Result.FirstViolation)
 	})},
-	{"available before faults", func(e entry) string { return availability(e.Result.Statistics.Before) }},
-	{"available during faults", func(e entry) string { return availability(e.Result.Statistics.During) }},
-	{"available after faults", func(e entry) string { return availability(e.Result.Statistics.After) }},
-	{"… on a majority side", func(e entry) string { return availability(e.Result.Statistics.Majority) }},
-	{"… on a minority side", func(e entry) string { return availability(e.Result.Statistics.Minority) }},
-	{"wrong on a majority side", func(e entry) string { return sideFigure(e.Result, e.Result.Statistics.Majority, e.Result.Majority) }},
-	{"wrong on a minority side", func(e entry) string { return sideFigure(e.Result, e.Result.Statistics.Minority, e.Result.Minority) }},
-	{"new leader after", func(e entry) string { return newLeader(e.Result.Statistics.LeaderChanges) }},
-	{"recovery took", func(e entry) string {
+	{"available before faults", func(e Cleaned) string { return availability(e.Result.Statistics.Before) }},
+	{"available during faults", func(e Cleaned) string { return availability(e.Result.Statistics.During) }},
+	{"available after faults", func(e Cleaned) string { return availability(e.Result.Statistics.After) }},
+	{"… on a majority side", func(e Cleaned) string { return availability(e.Result.Statistics.Majority) }},
+	{"… on a minority side", func(e Cleaned) string { return availability(e.Result.Statistics.Minority) }},
+	{"wrong on a majority side", func(e Cleaned) string { return sideFigure(e.Result, e.Result.Statistics.Majority, e.Result.Majority) }},
+	{"wrong on a minority side", func(e Cleaned) string { return sideFigure(e.Result, e.Result.Statistics.Minority, e.Result.Minority) }},
+	{"new leader after", func(e Cleaned) string { return newLeader(e.Result.Statistics.LeaderChanges) }},
+	{"recovery took", func(e Cleaned) string {
 		switch s := e.Result.Statistics; {
 		case len(s.Faults) == 0:
-			return unmeasured
+			return Unmeasured
 		case s.Recovery < 0:
 			return "not seen"
 		default:
-			return duration(s.Recovery)
+			return Duration(s.Recovery)
 		}
 	}},
-	{"p50 / p99 before faults", func(e entry) string { return latency(e.Result.Statistics.Before) }},
-	{"p50 / p99 during faults", func(e entry) string { return latency(e.Result.Statistics.During) }},
-	{"operations", func(e entry) string { return count(e.Result.Statistics.Operations) }},
-	{"answered / failed / unknown", func(e entry) string {
+	{"p50 / p99 before faults", func(e Cleaned) string { return latency(e.Result.Statistics.Before) }},
+	{"p50 / p99 during faults", func(e Cleaned) string { return latency(e.Result.Statistics.During) }},
+	{"operations", func(e Cleaned) string { return Count(e.Result.Statistics.Operations) }},
+	{"answered / failed / unknown", func(e Cleaned) string {
 		s := e.Result.Statistics
-		return count(s.OK) + " / " + count(s.Failed) + " / " + count(s.Unknown)
+		return Count(s.OK) + " / " + Count(s.Failed) + " / " + Count(s.Unknown)
 	}},
-	{"faults landed", func(e entry) string {
+	{"faults landed", func(e Cleaned) string {
 		if !e.Run.IsTrial() && len(e.Run.Events) == 0 { // nobody knows
-			return unmeasured
+			return Unmeasured
 		}
 		return tally(e.Result.Statistics.Faults)
 	}},
-	{"checked", func(e entry) string {
-		return fmt.Sprintf("%s by %s in %s", judgedKeys(e.Result.Keys, e.Result.Decisions), engines(e.Result), duration(e.Result.Took))
+	{"checked", func(e Cleaned) string {
+		return fmt.Sprintf("%s by %s in %s", judgedKeys(e.Result.Keys, e.Result.Decisions), engines(e.Result), Duration(e.Result.Took))
 	}},
 }
 
 // newLeader names all times, or sums them up if they are many.
 func newLeader(changes []statistics.LeaderChange) string {
 	if len(changes) == 0 {
-		return unmeasured
+		return Unmeasured
 	}
-	times := seen(changes)
+	times := Seen(changes)
 	var parts []string
 	for _, took := range times {
-		parts = append(parts, duration(took))
+		parts = append(parts, Duration(took))
 	}
 	if n := len(times); n > 8 {
-		parts = []string{fmt.Sprintf("%s: median %s, longest %s", Counted(n, "time"), duration(times[n/2]), duration(times[n-1]))}
+		parts = []string{fmt.Sprintf("%s: median %s, longest %s", Counted(n, "time"), Duration(times[n/2]), Duration(times[n-1]))}
 	}
 	if unseen := len(changes) - len(times); unseen > 0 {
 		parts = append(parts, "not seen "+Counted(unseen, "time"))
@@ -102,19 +103,19 @@ func newLeader(changes []statistics.LeaderChange) string {
 	return strings.Join(parts, ", ")
 }
 
-// countsStaleReads says whether the checker counts them in the result's model. What
+// CountsStaleReads says whether the checker counts them in the result's model. What
 // it does not count is 0 in a result, and unmeasured in a report.
-func countsStaleReads(result checker.Result) bool {
+func CountsStaleReads(result checker.Result) bool {
 	return isOf(result, checker.Register, checker.VersionedRegister, checker.Set, checker.Log, checker.Counter, checker.Bank(0, 0))
 }
 
-// countsLostCommits is the same of lost commits: balances, say, do not tell them.
-func countsLostCommits(result checker.Result) bool {
+// CountsLostCommits is the same of lost commits: balances, say, do not tell them.
+func CountsLostCommits(result checker.Result) bool {
 	return isOf(result, checker.Register, checker.Set, checker.Log, checker.Counter, checker.Queue)
 }
 
-// countsSides is the same of both on either side of a partition.
-func countsSides(result checker.Result) bool {
+// CountsSides is the same of both on either side of a partition.
+func CountsSides(result checker.Result) bool {
 	return isOf(result, checker.Register, checker.Set, checker.Log)
 }
 
@@ -123,33 +124,33 @@ func isOf(result checker.Result, models ...checker.Model) bool {
 }
 
 func sideFigure(result checker.Result, side statistics.Service, wrong counts.Sides) string {
-	if side.Operations == 0 || !countsSides(result) {
-		return unmeasured
+	if side.Operations == 0 || !CountsSides(result) {
+		return Unmeasured
 	}
 	return Counted(wrong.StaleReads, "stale read") + ", " + Counted(wrong.LostCommits, "lost commit")
 }
 
 // timed figures are not to be had of a history without times.
-func timed(figure func(entry) string) func(entry) string {
-	return func(e entry) string {
+func timed(figure func(Cleaned) string) func(Cleaned) string {
+	return func(e Cleaned) string {
 		if e.Run.History.Untimed {
-			return unmeasured
+			return Unmeasured
 		}
 		return figure(e)
 	}
 }
 
-func staleness(pick func(*counts.Staleness) []string) func(entry) string {
-	return func(e entry) string {
+func staleness(pick func(*counts.Staleness) []string) func(Cleaned) string {
+	return func(e Cleaned) string {
 		if e.Result.Staleness == nil {
-			return unmeasured
+			return Unmeasured
 		}
 		return strings.Join(pick(e.Result.Staleness), " / ")
 	}
 }
 
-// rows is the whole summary of a run: a row a figure, its name first, but none that was not measured.
-func rows(e entry) [][]string {
+// Rows is the whole summary of a run: a row a figure, its name first, but none that was not measured.
+func Rows(e Cleaned) [][]string {
 	var table [][]string
 	for _, figure := range figures {
 		name, when, _ := strings.Cut(figure.name, " during ")
@@ -161,9 +162,9 @@ func rows(e entry) [][]string {
 		}
 		table = append(table, []string{name, figure.value(e)})
 	}
-	table = slices.DeleteFunc(table, func(row []string) bool { return row[1] == unmeasured })
+	table = slices.DeleteFunc(table, func(row []string) bool { return row[1] == Unmeasured })
 	table = append(table, countRows(e.Result)...)
-	for _, part := range e.Result.Parts[:min(len(e.Result.Parts), maxParts)] {
+	for _, part := range e.Result.Parts[:min(len(e.Result.Parts), MaxParts)] {
 		verdict := string(part.Verdict)
 		if reason := part.Reason; reason != "" {
 			verdict += ": " + reason
@@ -175,7 +176,7 @@ func rows(e entry) [][]string {
 
 // claim is what the system promises: "CP, linearizable". A history alone tells
 // no side of CAP.
-func claim(e entry) string {
+func claim(e Cleaned) string {
 	promise := strings.TrimPrefix(strings.Join(promised(e), ", "), "claims ")
 	if promise == "" {
 		promise = "linearizable"
@@ -192,9 +193,9 @@ func claim(e entry) string {
 // countable are the names of anomalies that have a plural.
 var countable = regexp.MustCompile(` (read|commit|swap|count|id)$`)
 
-// admission is the target's claim without anomalies that the trial's model cannot
+// Admission is the target's claim without anomalies that the trial's model cannot
 // show, such as what becomes of locks in a trial of registers.
-func admission(e entry) history.Claim {
+func Admission(e Cleaned) history.Claim {
 	claim := e.Run.Manifest.Claim
 	claim.Expect = slices.DeleteFunc(slices.Clone(claim.Expect), func(name string) bool {
 		model := anomaly.Name(name).Of()
@@ -206,9 +207,9 @@ func admission(e entry) history.Claim {
 // mostExpected anomalies are named; the manifest has all.
 const mostExpected = 4
 
-func expected(e entry) string {
+func expected(e Cleaned) string {
 	var anomalies []string
-	for _, anomaly := range admission(e).Expect {
+	for _, anomaly := range Admission(e).Expect {
 		if countable.MatchString(anomaly) {
 			anomaly += "s"
 		}
@@ -220,11 +221,11 @@ func expected(e entry) string {
 	return strings.Join(anomalies, ", ")
 }
 
-// verdictLine is the judgement in one line, with its reasons.
-func verdictLine(e entry) string {
-	line := e.name() + ": " + e.Result.Judgement()
+// VerdictLine is the judgement in one line, with its reasons.
+func VerdictLine(e Cleaned) string {
+	line := e.Name() + ": " + e.Result.Judgement()
 	promises := promised(e)
-	if len(admission(e).Expect) > 0 && e.Result.Verdict == checker.Valid {
+	if len(Admission(e).Expect) > 0 && e.Result.Verdict == checker.Valid {
 		promises[0] += ", and showed none"
 	}
 	if e.Result.Transactions != nil && e.Result.Verdict == checker.Invalid {
@@ -248,13 +249,13 @@ func verdictLine(e entry) string {
 func atLeast(result checker.Result, n counts.Bounds) string {
 	switch {
 	case result.Verdict == checker.Unknown || result.KeysUnknown > 0:
-		return "≥ " + count(n.Certain)
+		return "≥ " + Count(n.Certain)
 	case n.Certain == 0 && n.Possible > 0:
-		return "none certain, at most " + count(n.Possible)
+		return "none certain, at most " + Count(n.Possible)
 	case n.Certain < n.Possible:
-		return count(n.Certain) + "–" + count(n.Possible)
+		return Count(n.Certain) + "–" + Count(n.Possible)
 	}
-	return count(n.Certain)
+	return Count(n.Certain)
 }
 
 // tally is "kill 3, partition 4", ordered by name.
@@ -266,7 +267,7 @@ func tally(counts map[string]int) string {
 			break
 		}
 		if counts[name] > 0 {
-			parts = append(parts, name+" "+count(counts[name]))
+			parts = append(parts, name+" "+Count(counts[name]))
 		}
 	}
 	if len(parts) == 0 {
@@ -275,31 +276,31 @@ func tally(counts map[string]int) string {
 	return strings.Join(parts, ", ")
 }
 
-// notes are what a reader must know before believing the figures.
-func notes(e entry) []string {
+// Notes are what a reader must know before believing the figures.
+func Notes(e Cleaned) []string {
 	var notes []string
 	if e.Run.Manifest.Virtual {
 		notes = append(notes, "Times are virtual: only what is waited for takes any.")
 	}
 	for _, event := range e.Run.Events {
 		if event.Type == history.Stop {
-			notes = append(notes, fmt.Sprintf("Stopped at %s: %s", duration(event.Time), event.Reason))
+			notes = append(notes, fmt.Sprintf("Stopped at %s: %s", Duration(event.Time), event.Reason))
 		}
 	}
 	if e.Result.KeysUnknown > 0 {
-		notes = append(notes, fmt.Sprintf("Undecided, wholly or in part: %s of %s.", Counted(e.Result.KeysUnknown, "key"), count(e.Result.Keys)))
+		notes = append(notes, fmt.Sprintf("Undecided, wholly or in part: %s of %s.", Counted(e.Result.KeysUnknown, "key"), Count(e.Result.Keys)))
 	}
 	s := e.Result.Statistics
 	return slices.Concat(notes,
-		lines(e.Result.Warnings, maxNotes, "… and %s.", "more warning", func(warning string) string { return "Warning: " + warning }),
-		lines(s.Troubles, maxNotes, "… and %s.", "more trouble", func(trouble string) string { return "Trouble: " + trouble }),
-		lines(slices.Sorted(maps.Keys(s.Skipped)), maxReasons, "… and faults skipped for %s.", "more reason", func(reason string) string {
+		Lines(e.Result.Warnings, maxNotes, "… and %s.", "more warning", func(warning string) string { return "Warning: " + warning }),
+		Lines(s.Troubles, maxNotes, "… and %s.", "more trouble", func(trouble string) string { return "Trouble: " + trouble }),
+		Lines(slices.Sorted(maps.Keys(s.Skipped)), maxReasons, "… and faults skipped for %s.", "more reason", func(reason string) string {
 			return fmt.Sprintf("%s skipped: %s", Counted(s.Skipped[reason], "fault"), reason)
 		}))
 }
 
-// decisions says which engine decided how many keys, and why that one.
-func decisions(result checker.Result) string {
+// Decisions says which engine decided how many keys, and why that one.
+func Decisions(result checker.Result) string {
 	const limit = 3 // two lines of a terminal
 	var parts []string
 	for i, decision := range result.Decisions {
@@ -333,4 +334,15 @@ func engines(result checker.Result) string {
 		}
 	}
 	return strings.Join(names, ", ")
+}
+
+// Seen are the times of the leader changes that were seen, in order.
+func Seen(changes []statistics.LeaderChange) (times []time.Duration) {
+	for _, change := range changes {
+		if change.Took >= 0 {
+			times = append(times, change.Took)
+		}
+	}
+	slices.Sort(times)
+	return times
 }

@@ -1,4 +1,4 @@
-package reports
+package view
 
 import (
 	"bytes"
@@ -56,7 +56,7 @@ type packedRun struct {
 	Lanes    []packedLane       `json:"lanes"`
 	Families []string           `json:"families"` // of faults, each with a lane of its own
 	Faults   []packedFault      `json:"faults"`
-	Phases   []phase            `json:"phases"`
+	Phases   []Phase            `json:"phases"`
 	States   []state            `json:"states"`
 	Leaders  []leader           `json:"leaders"`
 	Stale    []counts.StaleRead `json:"stale"`
@@ -86,7 +86,7 @@ type packedFault struct {
 }
 
 // newWholeRun packs the run, which e shows. It is nil if no operation has a place in time.
-func newWholeRun(run *history.Run, e entry) (*wholeRun, error) {
+func newWholeRun(run *history.Run, e Cleaned) (*wholeRun, error) {
 	if run.History.Untimed {
 		return nil, nil
 	}
@@ -103,7 +103,7 @@ func newWholeRun(run *history.Run, e entry) (*wholeRun, error) {
 	}
 	whole := &wholeRun{Script: template.JS(wholeRunScript)}
 	if shown := len(packing.operations); shown < total {
-		whole.Note = fmt.Sprintf("These are the first %s of %s, until %s.", count(shown), Counted(total, "operation"), duration(until))
+		whole.Note = fmt.Sprintf("These are the first %s of %s, until %s.", Count(shown), Counted(total, "operation"), Duration(until))
 	}
 	columns, text := packing.columns()
 	slices.Sort(notable)
@@ -116,13 +116,13 @@ func newWholeRun(run *history.Run, e entry) (*wholeRun, error) {
 }
 
 // newPackedRun has everything but operations.
-func newPackedRun(e entry, moment time.Duration) packedRun {
+func newPackedRun(e Cleaned, moment time.Duration) packedRun {
 	packed := packedRun{
-		Moment: moment, Phases: append([]phase{}, phases(e.Run.Events)...), Faults: []packedFault{},
-		States: states(e.Run, end(e)), Stale: []counts.StaleRead{},
+		Moment: moment, Phases: append([]Phase{}, Phases(e.Run.Events)...), Faults: []packedFault{},
+		States: states(e.Run, End(e)), Stale: []counts.StaleRead{},
 	}
-	all := faults(e.Run.Events, end(e))
-	packed.Families = append([]string{}, lanes(all)...)
+	all := Faults(e.Run.Events, End(e))
+	packed.Families = append([]string{}, Lanes(all)...)
 	for _, f := range all {
 		packed.Faults = append(packed.Faults, packedFault{f.Hue, f.Lane, f.Label, f.Nodes, f.From, f.To})
 	}
@@ -133,12 +133,12 @@ func newPackedRun(e entry, moment time.Duration) packedRun {
 }
 
 // moments are when something happened that a reader may look for, the first violation first.
-func moments(e entry) []time.Duration {
+func moments(e Cleaned) []time.Duration {
 	var all []time.Duration
-	for _, v := range e.unclean.Result.Foremost(e.unclean.Run.Manifest.Claim) {
+	for _, v := range e.Unclean.Result.Foremost(e.Unclean.Run.Manifest.Claim) {
 		all = append(all, v.At())
 	}
-	for _, f := range faults(e.Run.Events, end(e)) {
+	for _, f := range Faults(e.Run.Events, End(e)) {
 		all = append(all, f.From, f.To)
 	}
 	return append(all, 0)

@@ -1,4 +1,4 @@
-package reports
+package view
 
 import (
 	"bytes"
@@ -29,53 +29,22 @@ var pageSource string
 //go:embed page.css
 var styleSource string
 
-var style = template.CSS(styleSource + tints())
-
 // Style is the CSS of all pages.
-func Style() template.CSS { return style }
+var Style = template.CSS(styleSource + tints())
 
 var pageTemplate = template.Must(template.New("page").Parse(pageSource))
-
-// Write makes report.html in a run directory, from the rest of it. A report
-// that is there already is replaced whole, or not at all.
-func Write(dir string) error {
-	run, err := history.ReadRun(dir)
-	if err != nil {
-		return err
-	}
-	result, err := readResult(filepath.Join(dir, history.ResultFile))
-	if err != nil {
-		return err
-	}
-	return WriteRun(run, result)
-}
 
 // WriteRun makes report.html in the run's directory, of what has been read already.
 func WriteRun(run *history.Run, result checker.Result) error {
 	path := filepath.Join(run.Dir, history.ReportFile)
-	page, err := newPage(Entry{run, result})
+	page, err := NewPage(Entry{run, result})
 	if err != nil {
 		return fmt.Errorf("report %s: %w", path, err)
 	}
-	return page.write(path)
+	return page.Write(path)
 }
 
-// WriteComparison makes report.html and comparison.json in a directory, as Write
-// does. The page shows one run of each system, which it reads from the run's
-// directory, and links to the reports of all.
-func WriteComparison(dir string, c Comparison) error {
-	if err := history.WriteJSON(filepath.Join(dir, ComparisonFile), c); err != nil {
-		return err
-	}
-	path := filepath.Join(dir, history.ReportFile)
-	page, err := newComparisonPage(path, c)
-	if err != nil {
-		return fmt.Errorf("report %s: %w", path, err)
-	}
-	return page.write(path)
-}
-
-func readResult(path string) (checker.Result, error) {
+func ReadResultFile(path string) (checker.Result, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return checker.Result{}, fmt.Errorf("%w (rashomon check makes it)", err)
@@ -107,20 +76,13 @@ func ReadResult(in io.Reader) (result checker.Result, err error) {
 	return result, nil
 }
 
-// Page writes the comparison's page. Where runs have directories, it links to their reports as
-// one in the directory above them does.
-func (c Comparison) Page(w io.Writer) error {
-	page, err := newComparisonPage(history.ReportFile, c)
-	if err != nil {
-		return err
-	}
-	return pageTemplate.Execute(w, page)
-}
+// Render writes the page as HTML.
+func (p Page) Render(w io.Writer) error { return pageTemplate.Execute(w, p) }
 
-// write puts the page next to path and renames it, so that nobody sees half.
-func (p page) write(path string) error {
+// Write puts the page next to path and renames it, so that nobody sees half.
+func (p Page) Write(path string) error {
 	var content bytes.Buffer
-	if err := pageTemplate.Execute(&content, p); err != nil {
+	if err := p.Render(&content); err != nil {
 		return fmt.Errorf("report %s: %w", path, err)
 	}
 	temporary, err := os.CreateTemp(filepath.Dir(path), ".report-*.html")
@@ -138,39 +100,51 @@ func (p page) write(path string) error {
 
 // The types below are what page.html shows, every text of them clean.
 
-type page struct {
+type Page struct {
 	Title      string
 	Policy     string
 	Style      template.CSS
-	Comparison *comparisonView // nil on other pages
-	Findings   *Findings       // nil on other pages
-	Systems    []system
+	Comparison *Comparison // nil on other pages
+	Findings   *Findings   // nil on other pages
+	Systems    []System
 }
 
-type comparisonView struct {
+// A Table is a titled table on the page of a comparison or campaign.
+type Table interface {
+	Title() string
+	Header() []string
+	Rows() [][]string
+}
+
+type Findings struct {
+	Lines []string
+	Table Table
+}
+
+type Comparison struct {
 	Trade     template.HTML // a chart, as Times is
 	Times     template.HTML
-	Tables    []table
+	Tables    []Table
 	Hint      string
 	Untried   []string
-	Schedules []scheduleView
+	Schedules []Schedule
 	More      string
 	Command   string
 }
 
-type scheduleView struct {
+type Schedule struct {
 	Line   string
 	Header []string
 	Rows   [][]string
 	More   string
 }
 
-type system struct {
+type System struct {
 	Name, Subtitle string
 	Line, Mood     string
 	Notes          []string
 	Figures        [][]string // of a single run: pairs
-	Violations     []violation
+	Violations     []Violation
 	More           string
 	Whole          *wholeRun // of a single run
 	Porcupine      string    // a link to its own drawing of a violation, if there is one
@@ -179,16 +153,12 @@ type system struct {
 	Events         []eventRow
 	MoreEvents     string
 	Command, Dir   string
-	Reports        []reportLink // from a comparison
+	Reports        []ReportLink // from a comparison
 }
 
-type reportLink struct{ Name, Link string }
+type ReportLink struct{ Name, Link string }
 
-func (t table) Title() string    { return t.title }
-func (t table) Header() []string { return t.header }
-func (t table) Rows() [][]string { return t.rows }
-
-type violation struct {
+type Violation struct {
 	Anomaly, Sentence string
 	Open              bool
 	Timeline          *timeline
@@ -209,79 +179,23 @@ type serviceRow struct {
 	Name, Operations, Availability, PerSecond, Latency string
 }
 
-func newPage(of Entry) (page, error) {
-	entry := enter(of)
+func NewPage(of Entry) (Page, error) {
+	entry := Enter(of)
 	whole, err := newWholeRun(of.Run, entry)
 	if err != nil {
-		return page{}, fmt.Errorf("%s: %w", entry.name(), err)
+		return Page{}, fmt.Errorf("%s: %w", entry.Name(), err)
 	}
-	s := newSystem(entry, checker.MaxViolations)
+	s := NewSystem(entry, checker.MaxViolations)
 	s.Whole = whole
 	if _, err := os.Stat(filepath.Join(of.Run.Dir, history.PorcupineFile)); err == nil && of.Run.Dir != "" {
 		s.Porcupine = "./" + history.PorcupineFile
 	}
-	s.Figures = rows(entry)
-	return page{Title: entry.name() + ": " + entry.Result.Judgement(), Policy: Policy, Style: style, Systems: []system{s}}, nil
+	s.Figures = Rows(entry)
+	return Page{Title: entry.Name() + ": " + entry.Result.Judgement(), Policy: Policy, Style: Style, Systems: []System{s}}, nil
 }
 
-func newComparisonPage(path string, c Comparison) (page, error) {
-	trade, err := tradeChart(c)
-	if err != nil {
-		return page{}, err
-	}
-	times, err := sideBySide(c)
-	if err != nil {
-		return page{}, err
-	}
-	view := comparisonView{Trade: trade, Times: times, Tables: tables(c), Hint: c.hint(), Untried: c.untried(), Command: c.Command}
-	for i, schedule := range c.Schedules {
-		if i == maxSeeds {
-			view.More = fmt.Sprintf("… and %s, in %s.", Counted(len(c.Schedules)-maxSeeds, "more seed"), ComparisonFile)
-			break
-		}
-		view.Schedules = append(view.Schedules, newScheduleView(schedule, c.Systems))
-	}
-	p := page{Title: "comparison", Policy: Policy, Style: style, Comparison: &view}
-	for _, of := range c.Systems {
-		if len(of.Runs) == 0 {
-			continue
-		}
-		shown := of.shown
-		if from := shown.unclean.Run; len(from.History.Operations) == 0 && from.Dir != "" {
-			run, err := history.ReadRun(from.Dir)
-			if err != nil {
-				return page{}, err
-			}
-			shown = enter(Entry{run, shown.unclean.Result})
-		}
-		s := newSystem(shown, compareViolations)
-		for i, run := range of.Runs {
-			if to := link(path, run.Dir); to != "" && i < maxLinks {
-				s.Reports = append(s.Reports, reportLink{fmt.Sprintf("seed %d", run.Seed), to})
-			}
-		}
-		p.Systems = append(p.Systems, s)
-	}
-	return p, nil
-}
-
-func newScheduleView(s Schedule, systems []System) scheduleView {
-	view := scheduleView{Line: s.line(), Header: []string{"", "planned at", "fault"}}
-	for _, system := range systems {
-		view.Header = append(view.Header, system.Name)
-	}
-	for i, f := range s.Faults {
-		if i == maxEvents {
-			view.More = fmt.Sprintf("… and %s, in %s.", Counted(len(s.Faults)-maxEvents, "more fault"), ComparisonFile)
-			break
-		}
-		view.Rows = append(view.Rows, append([]string{"#" + strconv.Itoa(f.Number), fmt.Sprintf("%.3f s", f.At.Seconds()), f.Fault}, f.Became...))
-	}
-	return view
-}
-
-// link leads from the page at path to the report of a run directory.
-func link(path, dir string) string {
+// Link leads from the page at path to the report of a run directory.
+func Link(path, dir string) string {
 	if dir == "" {
 		return ""
 	}
@@ -292,15 +206,15 @@ func link(path, dir string) string {
 	return (&url.URL{Path: "./" + filepath.ToSlash(relative)}).String()
 }
 
-func newSystem(e entry, limit int) system {
+func NewSystem(e Cleaned, limit int) System {
 	manifest, measured := e.Run.Manifest, e.Result.Statistics
-	s := system{
-		Name: e.name(), Subtitle: subtitle(manifest), Line: verdictLine(e), Mood: Mood(e.Result), Notes: notes(e),
-		Services: services(measured), Errors: errorRows(measured.Errors),
+	s := System{
+		Name: e.Name(), Subtitle: subtitle(manifest), Line: VerdictLine(e), Mood: Mood(e.Result), Notes: Notes(e),
+		Services: services(measured), Errors: ErrorRows(measured.Errors),
 		Command: manifest.Command, Dir: e.Run.Dir,
 	}
-	faults := faults(e.Run.Events, end(e))
-	violations, all := e.violations(limit)
+	faults := Faults(e.Run.Events, End(e))
+	violations, all := e.Violations(limit)
 	for i, v := range violations {
 		s.Violations = append(s.Violations, newViolation(v, faults, i == 0))
 	}
@@ -309,8 +223,8 @@ func newSystem(e entry, limit int) system {
 	}
 	events := happened(e.Run.Events)
 	for i, event := range events {
-		if i == maxEvents {
-			s.MoreEvents = fmt.Sprintf("… and %s, in nemesis.jsonl.", Counted(len(events)-maxEvents, "more event"))
+		if i == MaxEvents {
+			s.MoreEvents = fmt.Sprintf("… and %s, in nemesis.jsonl.", Counted(len(events)-MaxEvents, "more event"))
 			break
 		}
 		s.Events = append(s.Events, newEvent(event))
@@ -343,8 +257,8 @@ func Mood(result checker.Result) string {
 	return "good"
 }
 
-func newViolation(v told, faults []fault, open bool) violation {
-	shown := violation{Anomaly: v.Title(), Sentence: v.Sentence, Open: open, More: v.more()}
+func newViolation(v told, faults []Fault, open bool) Violation {
+	shown := Violation{Anomaly: v.Title(), Sentence: v.Sentence, Open: open, More: v.More()}
 	if len(v.Witness) == 0 {
 		return shown
 	}
@@ -367,13 +281,13 @@ func newViolation(v told, faults []fault, open bool) violation {
 func operationRows(operations []history.Operation, about []int64) []operationRow {
 	var all []operationRow
 	for _, o := range operations {
-		all = append(all, operationRow{interval(o), client(o), call(o, about), outcome(o)})
+		all = append(all, operationRow{Span(o), Client(o), Call(o, about), Outcome(o)})
 	}
 	return all
 }
 
 func newEvent(event history.Event) eventRow {
-	row := eventRow{Time: fmt.Sprintf("%.3f s", event.Time.Seconds()), Type: string(event.Type), What: describe(event)}
+	row := eventRow{Time: fmt.Sprintf("%.3f s", event.Time.Seconds()), Type: string(event.Type), What: Describe(event)}
 	if event.Family != "" {
 		row.Hue = hue(event.Family)
 	}
@@ -391,9 +305,9 @@ func newEvent(event history.Event) eventRow {
 	if event.Fault > 0 {
 		row.Fault = "#" + strconv.Itoa(event.Fault)
 	}
-	row.Links = foremost(event.Links, " ")
+	row.Links = Foremost(event.Links, " ")
 	if event.Took > 0 {
-		row.Took = duration(event.Took)
+		row.Took = Duration(event.Took)
 	}
 	return row
 }
@@ -403,7 +317,7 @@ func services(s statistics.Statistics) []serviceRow {
 	var all []serviceRow
 	add := func(name string, s statistics.Service) {
 		if len(all) < maxServices {
-			all = append(all, serviceRow{name, count(s.Operations), availability(s), fmt.Sprintf("%.1f", s.PerSecond), latency(s)})
+			all = append(all, serviceRow{name, Count(s.Operations), availability(s), fmt.Sprintf("%.1f", s.PerSecond), latency(s)})
 		}
 	}
 	for _, kind := range slices.Sorted(maps.Keys(s.Kinds)) {

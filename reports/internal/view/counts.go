@@ -1,4 +1,4 @@
-package reports
+package view
 
 import (
 	"cmp"
@@ -57,7 +57,7 @@ func countRows(r checker.Result) (rows [][]string) {
 	if c := r.AtomicCommit; c != nil {
 		add("transactions: committed / aborted / unknown", slashed(c.Committed, c.Aborted, c.Unknown))
 		add("transactions: in doubt meanwhile / in the end", slashed(c.InDoubt, c.Undecided))
-		add("accounts locked: median, longest", duration(c.HeldMedian)+", "+duration(c.HeldMax))
+		add("accounts locked: median, longest", Duration(c.HeldMedian)+", "+Duration(c.HeldMax))
 	}
 	if t := r.Transactions; t != nil {
 		add("transactions: committed / aborted / unknown", slashed(t.Committed, t.Aborted, t.Unknown))
@@ -80,14 +80,14 @@ func membersChanged(changes []statistics.MemberChange) string {
 	}
 	slices.Sort(took)
 	return fmt.Sprintf("%s: median %s, longest %s; meanwhile %s of %s not answered", Counted(len(changes), "time"),
-		duration(took[len(took)/2]), duration(took[len(took)-1]), count(unanswered), Counted(operations, "operation"))
+		Duration(took[len(took)/2]), Duration(took[len(took)-1]), Count(unanswered), Counted(operations, "operation"))
 }
 
 // slashed is counts side by side: "12 / 3".
 func slashed(counts ...int) string {
 	var texts []string
 	for _, n := range counts {
-		texts = append(texts, count(n))
+		texts = append(texts, Count(n))
 	}
 	return strings.Join(texts, " / ")
 }

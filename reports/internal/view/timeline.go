@@ -1,4 +1,4 @@
-package reports
+package view
 
 import (
 	"cmp"
@@ -40,7 +40,7 @@ type lane struct {
 }
 
 type shade struct {
-	fault
+	Fault
 	X, Y, Width, Height float64
 	LabelX, LabelY      float64
 }
@@ -68,7 +68,7 @@ const (
 
 // newTimeline lays out a witness, which must not be empty, and its neighbours. What
 // is shown of a set's reads is as call does it.
-func newTimeline(witness, neighbours []history.Operation, about []int64, edges []anomaly.Edge, faults []fault) timeline {
+func newTimeline(witness, neighbours []history.Operation, about []int64, edges []anomaly.Edge, faults []Fault) timeline {
 	scale := newScale(witness)
 	t := timeline{Width: timelineWidth, Left: laneLabels}
 
@@ -90,7 +90,7 @@ func newTimeline(witness, neighbours []history.Operation, about []int64, edges [
 		if to > from && len(t.Faults) < maxShades {
 			labelX := min(from, timelineRight-220) + 4
 			f.Label = fitting(f.Label, timelineRight-labelX)
-			t.Faults = append(t.Faults, shade{fault: f, X: from, Y: y, Width: to - from, LabelX: labelX, LabelY: y + 12})
+			t.Faults = append(t.Faults, shade{Fault: f, X: from, Y: y, Width: to - from, LabelX: labelX, LabelY: y + 12})
 			y += shadeLabel
 		}
 	}
@@ -110,7 +110,7 @@ func newTimeline(witness, neighbours []history.Operation, about []int64, edges [
 				height += arrowRoom
 			}
 		}
-		lanes[o.Process] = lane{y + height/2, fitting(client(o), laneLabels-8)}
+		lanes[o.Process] = lane{y + height/2, fitting(Client(o), laneLabels-8)}
 		t.Lanes = append(t.Lanes, lanes[o.Process])
 		y += height
 	}
@@ -122,10 +122,10 @@ func newTimeline(witness, neighbours []history.Operation, about []int64, edges [
 	for i, o := range all {
 		from, to := scale.x(o.Invoke), scale.x(o.Complete)
 		b := bar{X: from, Width: max(to-from, 3), Height: otherLane - 8, Outcome: o.Outcome,
-			Title: strings.Join([]string{client(o), call(o, about), o.Outcome.String(), interval(o)}, " · ")}
+			Title: strings.Join([]string{Client(o), Call(o, about), o.Outcome.String(), Span(o)}, " · ")}
 		if i < len(witness) {
 			b.Witness, b.Height = true, witnessLane-12
-			b.Label, b.LabelX = fitting(call(o, about), min(scale.room(o, witness[i+1:])-5, 40*letter)), from+5
+			b.Label, b.LabelX = fitting(Call(o, about), min(scale.room(o, witness[i+1:])-5, 40*letter)), from+5
 		}
 		if o.Outcome == history.Info {
 			b.Rest = timelineRight - b.X

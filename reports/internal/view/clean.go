@@ -1,4 +1,4 @@
-package reports
+package view
 
 import (
 	"cmp"
@@ -15,16 +15,16 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// An entry is an Entry that has come in: every text in it is clean. Its operations and
-// violations are shown by violations alone.
-type entry struct {
+// A Cleaned is an Entry that has come in: every text in it is clean. Its operations and
+// violations are shown by Violations alone.
+type Cleaned struct {
 	Entry
-	unclean Entry
+	Unclean Entry
 }
 
-// enter is the only way from an Entry to what a report shows. Of a packed history, it
+// Enter is the only way from an Entry to what a report shows. Of a packed history, it
 // unpacks the keys of the violations.
-func enter(e Entry) entry {
+func Enter(e Entry) Cleaned {
 	run, result := *e.Run, e.Result
 	if packed := run.History.Packed; packed != nil {
 		keys := map[string]bool{}
@@ -45,21 +45,21 @@ func enter(e Entry) entry {
 			run.Events[i].Phase = history.Load
 		}
 	}
-	return entry{clean(Entry{&run, result}), e}
+	return Cleaned{CleanAll(Entry{&run, result}), e}
 }
 
 // isFaultless reports whether there were to be no faults.
 func isFaultless(m history.Manifest) bool { return m.Nemesis == "none" }
 
-// violations returns the foremost ones, at most limit, and how many there are.
-func (e entry) violations(limit int) (foremost []told, all int) {
-	unclean := e.unclean.Result.Foremost(e.unclean.Run.Manifest.Claim)
+// Violations returns the foremost ones, at most limit, and how many there are.
+func (e Cleaned) Violations(limit int) (foremost []told, all int) {
+	unclean := e.Unclean.Result.Foremost(e.Unclean.Run.Manifest.Claim)
 	for _, v := range unclean[:min(len(unclean), limit)] {
 		shown := v
 		if shown.Witness = lastOf(v.Witness); len(shown.Witness) < len(v.Witness) {
 			shown.Edges = nil
 		}
-		foremost = append(foremost, told{clean(shown), shown, len(v.Witness) - len(shown.Witness), e.unclean.Run.History.Operations})
+		foremost = append(foremost, told{CleanAll(shown), shown, len(v.Witness) - len(shown.Witness), e.Unclean.Run.History.Operations})
 	}
 	return foremost, len(unclean)
 }
@@ -85,8 +85,8 @@ type told struct {
 	operations []history.Operation
 }
 
-// more says what of the witness is not shown; empty if all is.
-func (t told) more() string {
+// More says what of the witness is not shown; empty if all is.
+func (t told) More() string {
 	if t.omitted == 0 {
 		return ""
 	}
@@ -96,7 +96,7 @@ func (t told) more() string {
 // neighbours are the operations around it, and how many there were.
 func (t told) neighbours() (nearest []history.Operation, total int) {
 	nearest, total = neighbours(t.unclean.Key, t.unclean.Witness, t.operations)
-	return clean(nearest), total
+	return CleanAll(nearest), total
 }
 
 // limits are in runes, by where a text stands; elsewhere it is textLimit.
@@ -110,9 +110,9 @@ var limits = map[string]int{
 
 const textLimit = 40
 
-// clean is a copy of data in which every text, also the keys of maps, has passed through
+// CleanAll is a copy of data in which every text, also the keys of maps, has passed through
 // Clean.
-func clean[T any](data T) T {
+func CleanAll[T any](data T) T {
 	return cleaned(reflect.ValueOf(&data).Elem(), textLimit).Interface().(T)
 }
 

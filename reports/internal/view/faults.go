@@ -1,4 +1,4 @@
-package reports
+package view
 
 import (
 	"cmp"
@@ -11,8 +11,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// A fault is a stretch of the run with one fault in force.
-type fault struct {
+// A Fault is a stretch of the run with one fault in force.
+type Fault struct {
 	Hue      string // one of hues
 	Lane     string // its family, or "other"
 	Label    string
@@ -54,10 +54,10 @@ func tints() string {
 	return b.String()
 }
 
-// faults pairs each of the first maxFaults injections with its healing, and has
+// Faults pairs each of the first maxFaults injections with its healing, and has
 // each crash among them. What was never healed lasts until end.
-func faults(events []history.Event, end time.Duration) []fault {
-	var all []fault
+func Faults(events []history.Event, end time.Duration) []Fault {
+	var all []Fault
 	open := map[int]int{} // from a fault's number to its place in all
 	for _, event := range events {
 		switch event.Type {
@@ -73,7 +73,7 @@ func faults(events []history.Event, end time.Duration) []fault {
 				if event.Of().On == history.OnMembers {
 					from -= event.Took
 				}
-				all = append(all, fault{hue(event.Family), cmp.Or(event.Family, other), describe(event), from, until, strings.Join(event.Nodes, " ")})
+				all = append(all, Fault{hue(event.Family), cmp.Or(event.Family, other), Describe(event), from, until, strings.Join(event.Nodes, " ")})
 			}
 		case history.Heal:
 			if i, found := open[event.Fault]; found {
@@ -82,7 +82,7 @@ func faults(events []history.Event, end time.Duration) []fault {
 			}
 		case history.Crash: // a moment; when the node came back, other events tell
 			if len(all) < maxFaults {
-				all = append(all, fault{crash, crash, describe(event), event.Time, event.Time, strings.Join(event.Nodes, " ")})
+				all = append(all, Fault{crash, crash, Describe(event), event.Time, event.Time, strings.Join(event.Nodes, " ")})
 			}
 		}
 	}
@@ -98,9 +98,9 @@ func happened(events []history.Event) []history.Event {
 	})
 }
 
-// lanes are the families of faults, in the order of hues, and then of the faults. Those
+// Lanes are the families of faults, in the order of hues, and then of the faults. Those
 // beyond maxLanes share one.
-func lanes(faults []fault) []string {
+func Lanes(faults []Fault) []string {
 	var own []string
 	for i, f := range faults {
 		switch {
@@ -112,12 +112,12 @@ func lanes(faults []fault) []string {
 		}
 	}
 	return slices.DeleteFunc(slices.Concat(hues, own), func(lane string) bool {
-		return !slices.ContainsFunc(faults, func(f fault) bool { return f.Lane == lane })
+		return !slices.ContainsFunc(faults, func(f Fault) bool { return f.Lane == lane })
 	})
 }
 
-// describe is a fault in a few words: "partition majority-minority n1 n2".
-func describe(event history.Event) string {
+// Describe is a fault in a few words: "partition majority-minority n1 n2".
+func Describe(event history.Event) string {
 	const limit = 12
 	words := []string{event.Family, event.Shape}
 	if event.Type == history.Crash {
@@ -125,7 +125,7 @@ func describe(event history.Event) string {
 	}
 	for i, node := range event.Nodes {
 		if i == limit {
-			words = append(words, "and "+count(len(event.Nodes)-limit)+" more")
+			words = append(words, "and "+Count(len(event.Nodes)-limit)+" more")
 			break
 		}
 		words = append(words, node)
@@ -148,25 +148,25 @@ func describe(event history.Event) string {
 	return strings.Join(slices.DeleteFunc(words, func(word string) bool { return word == "" }), " ")
 }
 
-// A phase is where one begins.
-type phase struct {
+// A Phase is where one begins.
+type Phase struct {
 	Name string        `json:"name"`
 	From time.Duration `json:"from"`
 }
 
-func phases(events []history.Event) []phase {
-	var all []phase
+func Phases(events []history.Event) []Phase {
+	var all []Phase
 	for _, event := range events {
 		known := []history.Phase{history.Quiet, history.Faults, history.Load, history.Recovery, history.Final}
 		if event.Type == history.PhaseBegins && slices.Contains(known, event.Phase) && len(all) < len(known) {
-			all = append(all, phase{string(event.Phase), event.Time})
+			all = append(all, Phase{string(event.Phase), event.Time})
 		}
 	}
 	return all
 }
 
-// end is when the run was over, as far as anything tells.
-func end(e entry) time.Duration {
+// End is when the run was over, as far as anything tells.
+func End(e Cleaned) time.Duration {
 	var latest time.Duration
 	if n := len(e.Run.Events); n > 0 {
 		latest = e.Run.Events[n-1].Time
@@ -177,9 +177,9 @@ func end(e entry) time.Duration {
 	return latest
 }
 
-// thin joins neighbouring slices until at most limit are left, and sums up what they count. It
+// Thin joins neighbouring slices until at most limit are left, and sums up what they count. It
 // returns the new step.
-func thin(series []statistics.Slice, step time.Duration, limit int) ([]statistics.Slice, time.Duration) {
+func Thin(series []statistics.Slice, step time.Duration, limit int) ([]statistics.Slice, time.Duration) {
 	factor := max(1, (len(series)+limit-1)/limit)
 	var thinned []statistics.Slice
 	for some := range slices.Chunk(series, factor) {

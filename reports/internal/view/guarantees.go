@@ -1,4 +1,4 @@
-package reports
+package view
 
 import (
 	"slices"
@@ -7,7 +7,7 @@ import (
 
 // promised is what a claim admits, or promises in place of linearizability alone: "expects
 // stale reads", "claims monotonic reads". Empty if that is nothing.
-func promised(e entry) []string {
+func promised(e Cleaned) []string {
 	var parts []string
 	if text := expected(e); text != "" {
 		parts = append(parts, "expects "+text)
@@ -19,7 +19,7 @@ func promised(e entry) []string {
 }
 
 // guaranteeRows has a line for each guarantee that is claimed, but none for those of other workloads.
-func guaranteeRows(e entry) (rows [][]string) {
+func guaranteeRows(e Cleaned) (rows [][]string) {
 	judged := e.Result.Judged(e.Run.Manifest.Claim.Guarantees)
 	for _, g := range e.Result.Guarantees {
 		if !slices.Contains(judged, g.Guarantee) {

@@ -1,4 +1,4 @@
-package reports
+package view
 
 import (
 	"encoding/json"
@@ -97,12 +97,12 @@ func TestTransactionsInWords(t *testing.T) {
 		if output != "" {
 			o.Output = history.JSON(json.RawMessage(output))
 		}
-		if got := call(o, nil); got != want {
+		if got := Call(o, nil); got != want {
 			t.Errorf("%s: %s, want %s", output, got, want)
 		}
 	}
 	long := "[" + strings.Repeat(`["w","z",1],`, 99_999) + `["w","z",1]]`
-	got := call(history.Operation{Kind: history.Transact, Input: history.JSON(json.RawMessage(long))}, nil)
+	got := Call(history.Operation{Kind: history.Transact, Input: history.JSON(json.RawMessage(long))}, nil)
 	if len(got) > 400 || !strings.HasSuffix(got, ", w(z, 1), … 99,966 more") {
 		t.Errorf("of 100,000 micro-operations: %s", got)
 	}

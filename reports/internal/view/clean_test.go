@@ -1,4 +1,4 @@
-package reports
+package view
 
 import (
 	"fmt"
@@ -73,8 +73,8 @@ func TestEveryTextIsClean(t *testing.T) {
 	if spoilt < 60 {
 		t.Errorf("only %d texts were spoilt", spoilt)
 	}
-	in := enter(e)
-	told, _ := in.violations(9)
+	in := Enter(e)
+	told, _ := in.Violations(9)
 	near, _ := told[0].neighbours()
 	for name, data := range map[string]any{"entry": in.Entry, "violations": told[0].Violation, "neighbours": near} {
 		texts(name, reflect.ValueOf(data), nil, func(at, text string) {
@@ -97,12 +97,12 @@ func TestEveryTextIsClean(t *testing.T) {
 // What has nothing to clean comes in as it is.
 func TestCleanTextStays(t *testing.T) {
 	e := staleRaft()
-	got := clean(e)
+	got := CleanAll(e)
 	if diff := cmp.Diff(e, got, cmp.Exporter(func(reflect.Type) bool { return true })); diff != "" {
 		t.Error(diff)
 	}
 	kinds := map[history.Kind]statistics.Service{"write": {OK: 1}, "read": {OK: 2}}
-	if diff := cmp.Diff(kinds, clean(kinds)); diff != "" {
+	if diff := cmp.Diff(kinds, CleanAll(kinds)); diff != "" {
 		t.Error(diff)
 	}
 }

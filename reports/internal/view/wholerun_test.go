@@ -1,4 +1,4 @@
-package reports
+package view
 
 import (
 	"cmp"
@@ -17,13 +17,14 @@ import (
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/reports/internal/chromium"
+	"github.com/rashomon-io/rashomon/reports/internal/fixture"
 )
 
 // explored is a run of so many operations, the witness of its first violation among them.
 func explored(operations int) Entry {
 	e := staleRaft()
 	e.Run.History.Operations = nil
-	load(e.Run, &e.Result, 20*s, operations-3)
+	fixture.Load(e.Run, &e.Result, 20*s, operations-3)
 	witness := slices.Clone(e.Result.Violations[0].Witness)
 	for i := range witness {
 		witness[i].Process += 1 << 20 // of clients that do nothing else
@@ -43,8 +44,7 @@ func explored(operations int) Entry {
 // whole opens a page and waits until the whole run is drawn.
 func whole(t testing.TB, e Entry) (browser context.Context, seen *chromium.Traffic) {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "page.html")
-	writePage(t, path, []Entry{e})
+	path := writePage(t, e)
 	browser, seen = browse(t, path)
 	reached(t, browser, "whole run ready")
 	return browser, seen
@@ -169,7 +169,7 @@ func TestUntimedRun(t *testing.T) {
 	e := explored(10)
 	for _, untimed := range []bool{false, true} {
 		e.Run.History.Untimed = untimed
-		if drawn, err := newWholeRun(e.Run, enter(e)); err != nil || (drawn == nil) != untimed {
+		if drawn, err := newWholeRun(e.Run, Enter(e)); err != nil || (drawn == nil) != untimed {
 			t.Errorf("untimed %t: %v, %v", untimed, drawn, err)
 		}
 	}
@@ -188,7 +188,7 @@ func TestManyErrors(t *testing.T) {
 
 func TestWholeRun(t *testing.T) {
 	for _, operations := range []int{1000, 1_000_000} {
-		t.Run(count(operations), func(t *testing.T) {
+		t.Run(Count(operations), func(t *testing.T) {
 			e := explored(operations)
 			browser, seen := whole(t, e)
 			expect := func(what, want string) {
@@ -197,7 +197,7 @@ func TestWholeRun(t *testing.T) {
 					t.Errorf("%s: %q, want %q", what, got, want)
 				}
 			}
-			all := fmt.Sprintf("%s of %[1]s operations, ", count(operations))
+			all := fmt.Sprintf("%s of %[1]s operations, ", Count(operations))
 			expect("at first", all+"0.000000 s – 20.000000 s")
 			act(t, browser, chromedp.Focus("#whole-run canvas"), chromedp.KeyEvent("++"))
 			expect("after zooming twice", all+"7.500000 s – 12.500000 s")
@@ -221,9 +221,9 @@ func TestWholeRun(t *testing.T) {
 				}
 			}
 			act(t, browser, chromedp.Click(`#whole-run input[name="ok"]`), chromedp.Click(`#whole-run input[name="info"]`))
-			expect("what failed", fmt.Sprintf("%s of %s operations, 2.835000 s – 3.485000 s", count(fails), count(operations)))
+			expect("what failed", fmt.Sprintf("%s of %s operations, 2.835000 s – 3.485000 s", Count(fails), Count(operations)))
 			act(t, browser, chromedp.Click(`#whole-run input[name="ok"]`), chromedp.SendKeys(`#whole-run input[name="value"]`, "-7"))
-			expect("what has a value", fmt.Sprintf("3 of %s operations, 2.835000 s – 3.485000 s", count(operations)))
+			expect("what has a value", fmt.Sprintf("3 of %s operations, 2.835000 s – 3.485000 s", Count(operations)))
 			if requests, trouble := seen.All(); len(requests)+len(trouble) > 0 {
 				t.Errorf("the page asked for %q and caused %q", requests, trouble)
 			}
@@ -233,8 +233,7 @@ func TestWholeRun(t *testing.T) {
 
 // The page of a million operations: its size, when it is drawn, and how often it is as one zooms.
 func BenchmarkWholeRun(b *testing.B) {
-	path := filepath.Join(b.TempDir(), "page.html")
-	writePage(b, path, []Entry{explored(1_000_000)})
+	path := writePage(b, explored(1_000_000))
 	info, err := os.Stat(path)
 	if err != nil {
 		b.Fatal(err)

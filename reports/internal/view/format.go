@@ -1,4 +1,4 @@
-package reports
+package view
 
 import (
 	"encoding/json"
@@ -13,14 +13,14 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// unmeasured stands for a figure that the run has no data for.
-const unmeasured = "–"
+// Unmeasured stands for a figure that the run has no data for.
+const Unmeasured = "–"
 
-// percent never rounds a failure away: 100 % means all of them, 0 % none.
-func percent(share float64) string {
+// Percent never rounds a failure away: 100 % means all of them, 0 % none.
+func Percent(share float64) string {
 	switch {
 	case share < 0:
-		return unmeasured
+		return Unmeasured
 	case share == 0:
 		return "0 %"
 	case share >= 1:
@@ -32,11 +32,11 @@ func percent(share float64) string {
 	return fmt.Sprintf("%.1f %%", math.Floor(share*1000+slack)/10)
 }
 
-// duration keeps two or three digits.
-func duration(d time.Duration) string {
+// Duration keeps two or three digits.
+func Duration(d time.Duration) string {
 	switch {
 	case d < 0:
-		return unmeasured
+		return Unmeasured
 	case d < time.Millisecond:
 		return fmt.Sprintf("%d µs", d.Microseconds())
 	case d < 10*time.Millisecond:
@@ -55,10 +55,10 @@ func duration(d time.Duration) string {
 // the point of showing them.
 func instant(d time.Duration) string { return fmt.Sprintf("%.6f s", d.Seconds()) }
 
-// count groups digits by thousands.
-func count(n int) string {
+// Count groups digits by thousands.
+func Count(n int) string {
 	if n < 0 {
-		return unmeasured
+		return Unmeasured
 	}
 	digits := strconv.Itoa(n)
 	for i := len(digits) - 3; i > 0; i -= 3 {
@@ -72,12 +72,12 @@ func Counted(n int, noun string) string {
 	if n != 1 {
 		noun += "s"
 	}
-	return count(n) + " " + noun
+	return Count(n) + " " + noun
 }
 
-// lines are those of the first, at most so many, and one for the rest, in which %s stands
+// Lines are those of the first, at most so many, and one for the rest, in which %s stands
 // for how many there are of the noun.
-func lines[T any](all []T, most int, rest, noun string, line func(T) string) (some []string) {
+func Lines[T any](all []T, most int, rest, noun string, line func(T) string) (some []string) {
 	for i, one := range all {
 		if i == most {
 			return append(some, fmt.Sprintf(rest, Counted(len(all)-most, noun)))
@@ -87,26 +87,26 @@ func lines[T any](all []T, most int, rest, noun string, line func(T) string) (so
 	return some
 }
 
-func availability(s statistics.Service) string { return percent(s.Availability()) }
+func availability(s statistics.Service) string { return Percent(s.Availability()) }
 
 func latency(s statistics.Service) string {
 	if s.OK == 0 {
-		return unmeasured
+		return Unmeasured
 	}
-	return duration(s.P50) + " / " + duration(s.P99)
+	return Duration(s.P50) + " / " + Duration(s.P99)
 }
 
-// client is who called: "p7 on n2".
-func client(o history.Operation) string {
+// Client is who called: "p7 on n2".
+func Client(o history.Operation) string {
 	if o.Node == "" {
 		return fmt.Sprintf("p%d", o.Process)
 	}
 	return fmt.Sprintf("p%d on %s", o.Process, o.Node)
 }
 
-// call is an operation without its time: "cas(k1, 4, 7) saw 5". Of a set's read in
+// Call is an operation without its time: "cas(k1, 4, 7) saw 5". Of a set's read in
 // a witness, it tells about these elements alone; nil means all that it saw.
-func call(o history.Operation, about []int64) string {
+func Call(o history.Operation, about []int64) string {
 	if o.Kind == history.Transact {
 		return transaction(o)
 	}
@@ -134,7 +134,7 @@ func transaction(o history.Operation) string {
 	var b strings.Builder
 	for i, step := range steps {
 		if b.Len() >= limit {
-			fmt.Fprintf(&b, ", … %s more", count(len(steps)-i))
+			fmt.Fprintf(&b, ", … %s more", Count(len(steps)-i))
 			break
 		}
 		if i > 0 {
@@ -193,7 +193,7 @@ func elements(value history.Value) string {
 	var b strings.Builder
 	for i, element := range value.Ints() {
 		if i == limit {
-			fmt.Fprintf(&b, ", … %s more", count(value.Len()-limit))
+			fmt.Fprintf(&b, ", … %s more", Count(value.Len()-limit))
 			break
 		}
 		if i > 0 {
@@ -208,18 +208,26 @@ func elements(value history.Value) string {
 	return b.String()
 }
 
-// outcome adds to an operation's outcome what the client was told.
-func outcome(o history.Operation) string {
+// Outcome adds to an operation's outcome what the client was told.
+func Outcome(o history.Operation) string {
 	if o.Error == "" {
 		return o.Outcome.String()
 	}
 	return o.Outcome.String() + ": " + o.Error
 }
 
-// interval is when an operation was under way. Nobody knows when an info ends.
-func interval(o history.Operation) string {
+// Span is when an operation was under way. Nobody knows when an info ends.
+func Span(o history.Operation) string {
 	if o.Outcome == history.Info {
 		return instant(o.Invoke) + " – ?"
 	}
 	return instant(o.Invoke) + " – " + instant(o.Complete)
+}
+
+func Foremost(names []string, separator string) string {
+	const limit = 12
+	if len(names) > limit {
+		names = append(slices.Clone(names[:limit]), "…")
+	}
+	return strings.Join(names, separator)
 }

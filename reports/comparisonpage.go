@@ -1,0 +1,87 @@
+package reports
+
+import (
+	"fmt"
+	"io"
+	"path/filepath"
+	"strconv"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
+)
+
+// WriteComparison makes report.html and comparison.json in a directory, as Write
+// does. The page shows one run of each system, which it reads from the run's
+// directory, and links to the reports of all.
+func WriteComparison(dir string, c Comparison) error {
+	if err := history.WriteJSON(filepath.Join(dir, ComparisonFile), c); err != nil {
+		return err
+	}
+	path := filepath.Join(dir, history.ReportFile)
+	page, err := newComparisonPage(path, c)
+	if err != nil {
+		return fmt.Errorf("report %s: %w", path, err)
+	}
+	return page.Write(path)
+}
+
+// Page writes the comparison's page. Where runs have directories, it links to their reports as
+// one in the directory above them does.
+func (c Comparison) Page(w io.Writer) error {
+	page, err := newComparisonPage(history.ReportFile, c)
+	if err != nil {
+		return err
+	}
+	return page.Render(w)
+}
+
+func newComparisonPage(path string, c Comparison) (view.Page, error) {
+	overview := view.Comparison{Trade: tradeChart(c), Times: sideBySide(c), Hint: c.hint(), Untried: c.untried(), Command: c.Command}
+	for _, t := range tables(c) {
+		overview.Tables = append(overview.Tables, t)
+	}
+	for i, schedule := range c.Schedules {
+		if i == maxSeeds {
+			overview.More = fmt.Sprintf("… and %s, in %s.", Counted(len(c.Schedules)-maxSeeds, "more seed"), ComparisonFile)
+			break
+		}
+		overview.Schedules = append(overview.Schedules, newScheduleView(schedule, c.Systems))
+	}
+	p := view.Page{Title: "comparison", Policy: Policy, Style: view.Style, Comparison: &overview}
+	for _, of := range c.Systems {
+		if len(of.Runs) == 0 {
+			continue
+		}
+		shown := of.shown
+		if from := shown.Unclean.Run; len(from.History.Operations) == 0 && from.Dir != "" {
+			run, err := history.ReadRun(from.Dir)
+			if err != nil {
+				return view.Page{}, err
+			}
+			shown = enter(Entry{run, shown.Unclean.Result})
+		}
+		s := view.NewSystem(shown, compareViolations)
+		for i, run := range of.Runs {
+			if to := view.Link(path, run.Dir); to != "" && i < maxLinks {
+				s.Reports = append(s.Reports, view.ReportLink{fmt.Sprintf("seed %d", run.Seed), to})
+			}
+		}
+		p.Systems = append(p.Systems, s)
+	}
+	return p, nil
+}
+
+func newScheduleView(s Schedule, systems []System) view.Schedule {
+	shown := view.Schedule{Line: s.line(), Header: []string{"", "planned at", "fault"}}
+	for _, system := range systems {
+		shown.Header = append(shown.Header, system.Name)
+	}
+	for i, f := range s.Faults {
+		if i == view.MaxEvents {
+			shown.More = fmt.Sprintf("… and %s, in %s.", Counted(len(s.Faults)-view.MaxEvents, "more fault"), ComparisonFile)
+			break
+		}
+		shown.Rows = append(shown.Rows, append([]string{"#" + strconv.Itoa(f.Number), fmt.Sprintf("%.3f s", f.At.Seconds()), f.Fault}, f.Became...))
+	}
+	return shown
+}
