@@ -100,7 +100,7 @@ func (r *run) program(place cluster.Place) (program cluster.Program) {
 	defer r.guard("the target's Program", &err)
 	place.Members = r.members.foundBy(place.Node)
 	program = r.versions.program(r.Target, place)
-	if program.Run != nil && program.Path == "" && program.Args == nil && program.Container.Image == "" {
+	if program.Run != nil && program.Path == "" && program.Args == nil && program.Container.Image == "" && program.Image == "" { //nolint:staticcheck // The deprecated field still selects an image.
 		program.Args = r.Target.runs(place)
 	}
 	if run := program.Run; run != nil && place.Members != nil {

@@ -270,6 +270,13 @@ type Program struct {
 	// relative one such as "conf/store.conf" in Place.Data, an absolute one in the
 	// container. Worlds without containers refuse absolute ones.
 	Files map[string][]byte
+
+	// Deprecated: Use Container.Image.
+	Image string
+	// Deprecated: Use Container.Only.
+	ImageOnly bool
+	// Deprecated: Use Container.Equivalent.
+	Equivalent string
 }
 
 // A Container is what a world of containers needs to know of a program. Other worlds
@@ -359,7 +366,7 @@ func (s Spec) ProgramAt(place Place) (program Program, err error) {
 			err = fmt.Errorf("the function Program panicked: %v", problem)
 		}
 	}()
-	program = s.Program(place)
+	program = s.Program(place).withContainer()
 	for name := range program.Files {
 		if within := strings.TrimPrefix(name, "/"); !fs.ValidPath(within) || within == "." {
 			return Program{}, fmt.Errorf("file %q: want a name such as conf/store.conf, which is in Place.Data, or /etc/store.conf", name)

@@ -112,6 +112,11 @@ type Import struct {
 	Accounts []string
 	// Bank is what Options tell of it; nil if they tell neither Initial nor Total.
 	Bank *Bank
+	// Balance is the initial balance of every account if Options.Initial is an integer,
+	// and otherwise 0.
+	//
+	// Deprecated: Use Bank.
+	Balance int64
 }
 
 // A Bank is what is known of a bank beforehand.
@@ -246,6 +251,7 @@ func convert(calls []call, o Options) (Import, error) {
 			return made, err
 		}
 		made.Accounts, made.Bank, c.functions = bank.names(), bank.known, bank.functions()
+		made.Balance = o.commonBalance()
 	} else if o.Total != "" {
 		return made, fmt.Errorf("the total %.40q is of a bank, and this was judged as %s", o.Total, m.name)
 	}
