@@ -18,9 +18,10 @@ import (
 	"github.com/rashomon-io/rashomon/checker/replicas"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/fileversion"
 )
 
-const resultVersion = 1
+const resultVersion = fileversion.Result
 
 // latest is a time after which there is room for more, so that none can overflow.
 const latest = history.Never / 2

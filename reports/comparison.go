@@ -10,13 +10,14 @@ import (
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/fileversion"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
 // ComparisonFile is a comparison's data, in its directory.
 const ComparisonFile = "comparison.json"
 
-const comparisonVersion = 1
+const comparisonVersion = fileversion.Comparison
 
 // Tried is one system of a comparison: its runs, each under another seed. The
 // histories are not looked at and may be dropped; pages read them again.

@@ -23,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/jepsen"
 	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/fileversion"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -96,6 +97,9 @@ func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jeps
 		run.Manifest.Claim = history.Claim{CAP: run.Manifest.Claim.CAP, Guarantees: claim}
 	}
 	if run.Dir != "" && claim == nil {
+		if err := fileversion.CheckDir(run.Dir); err != nil { // before any file is rewritten
+			return judged, err
+		}
 		options.Drawing = filepath.Join(run.Dir, history.PorcupineFile)
 	}
 	result, err := c.judge(command, paths[0], run, made, foreign.Model, options)

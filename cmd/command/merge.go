@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/fileversion"
 )
 
 func (c Command) mergeCommand() *cobra.Command {
@@ -135,6 +137,9 @@ func merge(to *campaign.Database, dir string) ([]campaign.Campaign, error) {
 // have been carried out again since.
 func copyRun(to, from string) error {
 	if _, err := os.Stat(filepath.Join(to, history.ResultFile)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := cmp.Or(fileversion.CheckDir(from), fileversion.CheckDir(to)); err != nil {
 		return err
 	}
 	part := to + ".part"

@@ -24,6 +24,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/internal/fileversion"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -353,6 +354,9 @@ func judged(outcome pool.Outcome) (run campaign.Run, begun bool) {
 // keep makes the run directory, in place of what was left of it when the campaign was killed.
 func (n *night) keep(run campaign.Run, outcome pool.Outcome) error {
 	dir := filepath.Join(n.dir, run.Dir)
+	if err := fileversion.CheckDir(dir); err != nil {
+		return err
+	}
 	if err := os.RemoveAll(dir); err != nil {
 		return err
 	}

@@ -28,6 +28,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/shrink"
+	"github.com/rashomon-io/rashomon/internal/fileversion"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -207,6 +208,9 @@ func (s *shrinking) read(dir string) (*history.Run, []anomaly.Violation, error) 
 	}
 	if link, err := filepath.EvalSymlinks(whole); err == nil {
 		whole = link // runs/latest will be another
+	}
+	if err := fileversion.CheckDir(dir); err != nil {
+		return nil, nil, err
 	}
 	run, err := history.ReadRun(history.PlanOf(whole))
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/fileversion"
 )
 
 // flags are those of the command.
@@ -78,7 +79,7 @@ func (f flags) run(c *cobra.Command, systems []harness.System, claims []Claim, n
 	if p.dir, err = history.CreateRunDir("runs", "textbook", time.Now()); err != nil {
 		return err
 	}
-	book := Textbook{Version: 1, Command: strings.Join(append([]string{p.command}, names...), " "), World: f.world, Seed: f.seed, Began: time.Now().UTC()}
+	book := Textbook{Version: fileversion.Textbook, Command: strings.Join(append([]string{p.command}, names...), " "), World: f.world, Seed: f.seed, Began: time.Now().UTC()}
 	book.Claims = p.play(c.Context(), claims)
 	book.Took = time.Since(book.Began)
 	if err := book.publish(p.dir); err != nil {

@@ -16,10 +16,12 @@ import (
 	"unicode"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/rashomon-io/rashomon/internal/fileversion"
 )
 
 // Version is of the run directory's layout and of every file in it.
-const Version = 2
+const Version = fileversion.Run
 
 const headerLine = `{"rashomon":"history","version":2}` + "\n"
 
@@ -140,7 +142,8 @@ func readHeader(lines *lines) (version int, err error) {
 	if !lines.Scan() && lines.Err() != nil {
 		return 0, lines.Err()
 	}
-	if err := decode(lines.Bytes(), &header); err != nil || header.Rashomon != "history" {
+	// A newer header may have more fields.
+	if err := decode(lines.Bytes(), &header); err != nil && header.Version <= Version || header.Rashomon != "history" {
 		return 0, &LineError{1, fmt.Errorf("not a history: want the header %s", strings.TrimSpace(headerLine))}
 	}
 	if header.Version < 1 || header.Version > Version {

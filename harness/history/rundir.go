@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/fileversion"
 )
 
 // What a run directory holds, and the link beside it.
@@ -92,8 +94,12 @@ func WriteManifest(dir string, m Manifest) error {
 }
 
 // WriteJSON writes value to the file at path, indented. A reader finds the old
-// file or the whole new one, also after a crash.
+// file or the whole new one, also after a crash. It does not replace a trial.json,
+// result.json, comparison.json or textbook.json that a newer version wrote.
 func WriteJSON(path string, value any) (err error) {
+	if err := fileversion.CheckFile(path); err != nil {
+		return err
+	}
 	text, err := json.MarshalIndent(value, "", "  ")
 	if err != nil {
 		return fmt.Errorf("cannot write %s: %w", path, err)
@@ -122,6 +128,9 @@ func ReadPackedRun(dir string) (*Run, error) { return readRun(dir, true) }
 
 // ReadManifest reads trial.json.
 func ReadManifest(dir string) (m Manifest, err error) {
+	if err := fileversion.CheckFile(filepath.Join(dir, TrialFile)); err != nil {
+		return m, err
+	}
 	err = readFile(dir, TrialFile, func(r *os.File) error { return json.NewDecoder(r).Decode(&m) })
 	if err == nil && (m.Version < 1 || m.Version > Version) {
 		err = fmt.Errorf("%s is of version %d; this build reads versions 1 to %d", dir, m.Version, Version)

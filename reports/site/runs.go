@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/fileversion"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -158,7 +159,11 @@ func newTrial(dir string, m history.Manifest, result checker.Result) trial {
 func (s *Site) read(dir string) (run *history.Run, result checker.Result, err error) {
 	run = &history.Run{}
 	err = s.decode(path.Join(dir, history.TrialFile), func(in io.Reader) error {
-		return json.NewDecoder(io.LimitReader(in, maxManifest)).Decode(&run.Manifest)
+		text, err := io.ReadAll(io.LimitReader(in, maxManifest))
+		if err = cmp.Or(err, fileversion.Check(text, fileversion.Run)); err != nil {
+			return err
+		}
+		return json.Unmarshal(text, &run.Manifest)
 	})
 	if err != nil {
 		return run, result, err

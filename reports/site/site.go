@@ -24,6 +24,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/fileversion"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -151,6 +152,10 @@ func (s *Site) compare(w http.ResponseWriter, r *http.Request) {
 				run.Events, err = history.ReadEvents(in)
 				return err
 			})
+		}
+		if errors.Is(err, fileversion.ErrNewer) {
+			http.Error(w, "run "+reports.Clean(dir, 200)+" cannot be compared: "+err.Error(), http.StatusNotFound)
+			return
 		}
 		if err != nil {
 			http.Error(w, "run "+reports.Clean(dir, 200)+" cannot be compared: it has no result, or none that can be read", http.StatusNotFound)

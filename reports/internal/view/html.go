@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/fileversion"
 )
 
 //go:embed page.html
@@ -66,6 +67,9 @@ func ReadResult(in io.Reader) (result checker.Result, err error) {
 	}
 	if len(text) > limit {
 		return result, fmt.Errorf("larger than %d bytes; no check writes so much", limit)
+	}
+	if err := fileversion.Check(text, fileversion.Result); err != nil {
+		return result, err
 	}
 	if err := json.Unmarshal(text, &result); err != nil {
 		return result, fmt.Errorf("not a result (rashomon check makes it anew): %w", err)
