@@ -1,0 +1,319 @@
+package command_test
+
+import (
+	"database/sql"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/cmd/command"
+	"github.com/rashomon-io/rashomon/cmd/textbook"
+	"github.com/rashomon-io/rashomon/harness/campaign"
+	"github.com/rashomon-io/rashomon/harness/cluster/attach"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/reports"
+	"github.com/rashomon-io/rashomon/reports/runreport"
+	"github.com/rashomon-io/rashomon/targets/fromfile"
+	"github.com/rashomon-io/rashomon/workloads"
+)
+
+// releases has a directory for each release, with files that the release wrote or read.
+// Do not edit or regenerate them.
+const releases = "testdata/releases"
+
+func TestReleasedRunsKeepTheirVerdictsAndCounts(t *testing.T) {
+	manifests, _ := fs.Glob(os.DirFS(releases), "*/*/"+history.TrialFile)
+	if len(manifests) < 8 {
+		t.Fatalf("found only %q", manifests)
+	}
+	for _, manifest := range manifests {
+		t.Run(filepath.Dir(manifest), func(t *testing.T) {
+			dir := copyOf(t, filepath.Dir(manifest))
+			if err := runreport.Write(dir); err != nil {
+				t.Errorf("report of the stored result: %v", err)
+			}
+			stored := counts(t, dir)
+			if err := os.Remove(filepath.Join(dir, history.ResultFile)); err != nil {
+				t.Fatal(err)
+			}
+			if code, _, stderr := command.Execute("check", dir); code != 0 {
+				t.Fatalf("check: exit code %d: %s", code, stderr)
+			}
+			checked := counts(t, dir)
+			if stored["parts"] == nil { // bef4e7d had none
+				checked["parts"] = nil
+			}
+			if diff := cmp.Diff(stored, checked); diff != "" {
+				t.Errorf("-stored +checked again:\n%s", diff)
+			}
+		})
+	}
+}
+
+// counts returns the verdict and the counts of a run's result.json.
+func counts(t *testing.T, dir string) map[string]any {
+	r, err := reports.ReadResult(strings.NewReader(read(t, filepath.Join(dir, history.ResultFile))))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := r.Statistics
+	all := map[string]any{
+		"verdict": r.Verdict, "as claimed": r.AsClaimed, "keys": []int{r.Keys, r.KeysInvalid, r.KeysUnknown},
+		"stale reads": r.StaleReads, "lost commits": r.LostCommits, "violations": len(r.Violations),
+		"operations": []int{s.Operations, s.OK, s.Failed, s.Unknown}, "faults": s.Faults,
+		"set": r.Set, "lock": r.Lock, "bank": r.Bank, "transactions": r.Transactions, "commits": r.AtomicCommit, "parts": nil,
+	}
+	if len(r.Parts) > 0 {
+		parts := map[string]checker.Verdict{}
+		for _, part := range r.Parts {
+			parts[part.Name] = part.Verdict
+		}
+		all["parts"] = parts
+	}
+	return all
+}
+
+// No command reads these files, but programs decode them into the exported types.
+func TestReleasedSummariesDecodeWithoutLoss(t *testing.T) {
+	for file, into := range map[string]any{
+		"bef4e7d/compare/comparison.json": &reports.Comparison{},
+		"c37197a/compare/comparison.json": &reports.Comparison{},
+		"c37197a/textbook/textbook.json":  &textbook.Textbook{},
+	} {
+		text := []byte(read(t, filepath.Join(releases, file)))
+		if err := json.Unmarshal(text, into); err != nil {
+			t.Fatalf("%s: %v", file, err)
+		}
+		encoded, err := json.Marshal(into)
+		var stored, again any
+		if err := errors.Join(err, json.Unmarshal(text, &stored), json.Unmarshal(encoded, &again)); err != nil {
+			t.Fatalf("%s: %v", file, err)
+		}
+		requireSubset(t, file+": ", stored, again)
+	}
+}
+
+// requireSubset reports the parts of the JSON value want that are missing or different in got.
+func requireSubset(t *testing.T, path string, want, got any) {
+	switch want := want.(type) {
+	case map[string]any:
+		object, _ := got.(map[string]any)
+		for key := range want {
+			requireSubset(t, path+"."+key, want[key], object[key])
+		}
+	case []any:
+		array, _ := got.([]any)
+		if len(array) != len(want) {
+			t.Errorf("%s has %d elements, want %d", path, len(array), len(want))
+			return
+		}
+		for i := range want {
+			requireSubset(t, fmt.Sprintf("%s[%d]", path, i), want[i], array[i])
+		}
+	default:
+		if !reflect.DeepEqual(want, got) {
+			t.Errorf("%s = %v, want %v", path, got, want)
+		}
+	}
+}
+
+func TestReleasedCampaignDatabaseOpens(t *testing.T) {
+	dir := copyOf(t, "c37197a/campaign")
+	for filter, want := range map[string]int{"--campaign=nightly-1": 4, "--verdict=invalid": 3, "--verdict=valid": 1, "--anomaly=lost commit": 1, "--target=lww": 2} {
+		code, stdout, stderr := command.Execute("runs", "--dir", dir, filter)
+		if got := strings.Count(stdout, "\n") - 1; code != 0 || got != want {
+			t.Errorf("runs %s: exit code %d and %d runs, want 0 and %d\n%s%s", filter, code, got, want, stdout, stderr)
+		}
+	}
+}
+
+func TestReleasedInputFilesOpen(t *testing.T) {
+	dir := filepath.Join(releases, "c37197a", "files")
+	if target, err := fromfile.Target(filepath.Join(dir, "target.yaml")); err != nil || target.Name != "etcd-http" {
+		t.Errorf("target file: name %q, %v", target.Name, err)
+	}
+	workload, claim, err := workloads.Weighed(filepath.Join(dir, "workload.yaml"))
+	wantClaim := &history.Claim{CAP: "AP", Expect: []string{"stale read"}, Guarantees: []string{"monotonic reads"}}
+	if register, _ := workload.(workloads.Register); err != nil || register.Keys != 20 || register.ReadPercent != 90 || !reflect.DeepEqual(claim, wantClaim) {
+		t.Errorf("workload file: %+v, %+v, %v", workload, claim, err)
+	}
+	cluster, err := attach.Read(filepath.Join(dir, "attach.json"))
+	cluster.Consent = "staging"
+	if err := errors.Join(err, cluster.Validate()); err != nil || len(cluster.Nodes) != 3 {
+		t.Errorf("attach file: %d nodes, %v", len(cluster.Nodes), err)
+	}
+	c, _, err := root().Find([]string{"campaign"})
+	if err == nil {
+		err = command.ReadCampaignFile(filepath.Join(dir, "campaign.yaml"), c.Flags())
+	}
+	if got := c.Flag("target").Value.String(); err != nil || !strings.Contains(got, "raft:reads=any") || c.Flag("seeds").Value.String() != "2" {
+		t.Errorf("campaign file: targets %s, %v", got, err)
+	}
+}
+
+// A format without a version number is recognized as newer by what this build does not know.
+func TestNewerFilesAreRefusedAndLeftUntouched(t *testing.T) {
+	const run = "register-stale"
+	const version, newer = `"version": ?\d`, `"version":99,"seed":{},"verdict":[]`
+	const check, export, shrink, replay = "check " + run, "export --edn " + run, "shrink " + run, "run --replay " + run
+	for _, test := range []struct {
+		file, old, new, want string
+		commands             []string
+	}{
+		{run + "/trial.json", version, newer, "trial.json: the file is of version 99", []string{check, export, shrink, replay, "compare --replay " + run}},
+		{run + "/result.json", version, newer, "result.json: the file is of version 99", []string{check, shrink}},
+		{run + "/history.jsonl", version, newer, "version 99", []string{check, export, shrink, check + "/history.jsonl"}},
+		{run + "/nemesis.jsonl", `"inject"`, `"future"`, `unknown type "future"`, []string{check, export, shrink, replay}},
+		{run + "/nemesis.jsonl", `"type"`, `"future":1,"type"`, `unknown field "future"`, []string{check, export, shrink, replay}},
+		{"raft/replicas/n1.log", `append`, `future`, "n1.log:", []string{"check raft", "export --edn raft", "shrink raft"}},
+		{"files/target.yaml", `name:`, "future: 1\nname:", `"future"`, []string{"run files/target.yaml", "check-target files/target.yaml", "hunt files/target.yaml"}},
+		{"files/workload.yaml", `keys:`, "future: 1\nkeys:", `"future"`, []string{"run lww --workload files/workload.yaml"}},
+		{"files/campaign.yaml", `name:`, "future: 1\nname:", `"future"`, []string{"campaign files/campaign.yaml"}},
+		{"files/attach.json", `"prefix"`, `"future":1,"prefix"`, `"future"`, []string{"run lww --world attach:files/attach.json"}},
+	} {
+		t.Run(test.file, func(t *testing.T) {
+			t.Chdir(copyOf(t, "c37197a"))
+			edit(t, test.file, test.old, test.new)
+			requireRefused(t, test.want, test.commands...)
+		})
+	}
+
+	t.Run(campaign.File, func(t *testing.T) {
+		t.Chdir(copyOf(t, "c37197a"))
+		if err := os.CopyFS("newer", os.DirFS("campaign")); err != nil {
+			t.Fatal(err)
+		}
+		db, err := sql.Open("sqlite", filepath.Join("newer", campaign.File))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = db.Exec("PRAGMA user_version = 99")
+		if err := errors.Join(err, db.Close()); err != nil {
+			t.Fatal(err)
+		}
+		requireRefused(t, "version 99", "runs --dir newer", "campaign files/campaign.yaml --dir newer",
+			"campaign merge newer --dir campaign", "campaign merge campaign --dir newer")
+		if _, page := get(t, "newer", "/"); !strings.Contains(page, "version 99") {
+			t.Errorf("serve does not report the version:\n%s", page)
+		}
+	})
+
+	t.Run("merge", func(t *testing.T) {
+		t.Chdir(copyOf(t, "c37197a"))
+		const kept = "nightly-1/1-lww-register-seed-1"
+		for _, dir := range []string{kept, "nightly-1/1-lww-register-seed-2", "nightly-1/2-raft-reads-any-register-seed-1"} {
+			if err := os.CopyFS("campaign/"+dir, os.DirFS(run)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		edit(t, "campaign/"+kept+"/result.json", version, newer)
+		code, _, stderr := command.Execute("campaign", "merge", "campaign", "--dir", "merged")
+		if _, err := os.Stat("merged/" + kept); code == 0 || !strings.Contains(stderr, "version 99") || err == nil {
+			t.Errorf("exit code %d, copied: %t, error %q", code, err == nil, stderr)
+		}
+	})
+
+	for _, file := range []string{history.TrialFile, history.ResultFile} {
+		t.Run("serve and report/"+file, func(t *testing.T) {
+			dir := copyOf(t, "c37197a")
+			edit(t, filepath.Join(dir, run, file), version, newer)
+			for _, url := range []string{"/", "/compare?run=raft&run=" + run} {
+				if _, page := get(t, dir, url); !strings.Contains(page, "version 99") {
+					t.Errorf("GET %s does not report the version", url)
+				}
+			}
+			if err := runreport.Write(filepath.Join(dir, run)); err == nil || !strings.Contains(err.Error(), "version 99") {
+				t.Errorf("runreport.Write returned %v", err)
+			}
+		})
+	}
+
+	for file, rewrite := range map[string]func() error{
+		run + "/trial.json":       func() error { return history.WriteRun(run, &history.Run{}) },
+		run + "/result.json":      func() error { return history.WriteJSON(run+"/result.json", checker.Result{}) },
+		"compare/comparison.json": func() error { return reports.WriteComparison("compare", reports.Comparison{}) },
+		"textbook/textbook.json":  func() error { return history.WriteJSON("textbook/textbook.json", textbook.Textbook{}) },
+	} {
+		t.Run("rewrite/"+file, func(t *testing.T) {
+			t.Chdir(copyOf(t, "c37197a"))
+			edit(t, file, version, newer)
+			before := contents(t)
+			if err := rewrite(); err == nil || !strings.Contains(err.Error(), "version 99") || !maps.Equal(before, contents(t)) {
+				t.Errorf("got error %v; want a refusal that changes no file", err)
+			}
+		})
+	}
+}
+
+// requireRefused checks that each command fails with the message, and changes no file in the
+// current directory.
+func requireRefused(t *testing.T, message string, commands ...string) {
+	t.Helper()
+	before := contents(t)
+	for _, line := range commands {
+		if code, _, stderr := command.Execute(strings.Fields(line)...); code < 254 || !strings.Contains(stderr, message) {
+			t.Errorf("%s: exit code %d, error %q; want an error with %q", line, code, stderr, message)
+		}
+		if !maps.Equal(before, contents(t)) {
+			t.Fatalf("%s changed files", line)
+		}
+	}
+}
+
+// contents returns the files below the current directory.
+func contents(t *testing.T) map[string]string {
+	files := map[string]string{}
+	err := filepath.WalkDir(".", func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() {
+			files[path] = read(t, path)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+func copyOf(t *testing.T, name string) string {
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS(filepath.Join(releases, name))); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// edit replaces the first match of a regular expression in a file.
+func edit(t *testing.T, path, pattern, replacement string) {
+	text := read(t, path)
+	at := regexp.MustCompile(pattern).FindStringIndex(text)
+	if at == nil {
+		t.Fatalf("%s does not contain %s", path, pattern)
+	}
+	write(t, path, text[:at[0]]+replacement+text[at[1]:])
+}
+
+func read(t *testing.T, path string) string {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func write(t *testing.T, path, text string) {
+	if err := os.WriteFile(path, []byte(text), 0o666); err != nil {
+		t.Fatal(err)
+	}
+}
