@@ -229,6 +229,10 @@ vacuous or interrupted; 254 usage; 255 the trial could not be carried out.`,
 	})
 	root.AddCommand(c.runCommand(), c.huntCommand(), c.checkTargetCommand(), c.shrinkCommand(), c.compareCommand(), c.campaignCommand(), c.runsCommand(), c.serveCommand(), c.checkCommand(), c.exportCommand(), c.listCommand(), doctorCommand(), c.imagesCommand(), c.versionCommand(), c.trialCommand(), c.testCommand())
 	root.AddCommand(c.Commands...)
+	// Programs may have had their own init before the built-in one existed.
+	if !slices.ContainsFunc(c.Commands, func(own *cobra.Command) bool { return own.Name() == "init" || own.HasAlias("init") }) {
+		root.AddCommand(c.initCommand())
+	}
 	return root
 }
 

@@ -1,0 +1,73 @@
+package command
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rashomon-io/rashomon/cmd/command/internal/scaffold"
+)
+
+func (c Command) initCommand() *cobra.Command {
+	var source string
+	var options scaffold.Options
+	command := &cobra.Command{
+		Use:   "init [DIR]",
+		Short: "Create a passing first test and a GitHub Actions workflow",
+		Long: `Creates a test of a small placeholder store in DIR (default faulttest), which must be
+new or empty. The parts to edit for your system are marked REPLACE. It also creates a
+workflow at the repository root that runs the test and uploads its report. No existing
+file is changed.
+
+The test is a YAML target file or, with --go, a nested Go module that uses the same
+dependency versions as the module around it.`,
+		Example: c.example("  NAME init\n  NAME init --go\n  NAME init --go test/faults"),
+		Args:    operands(0, 1, "want at most one directory"),
+		RunE: func(command *cobra.Command, args []string) (err error) {
+			options.Dir, options.Progress = "faulttest", command.ErrOrStderr()
+			if len(args) > 0 {
+				options.Dir = args[0]
+			}
+			if source == "" {
+				options.Rashomon = scaffold.OwnSource(command.Context())
+			} else if options.Rashomon, err = scaffold.ParseSource(source); err != nil {
+				return fmt.Errorf("--rashomon: %w", err)
+			}
+			result, err := scaffold.Write(command.Context(), options)
+			if err != nil {
+				return failureError{fmt.Errorf("init: %w", err)}
+			}
+			c.printScaffold(command, options, result)
+			return nil
+		},
+	}
+	command.Flags().BoolVar(&options.Go, "go", false, "create a Go test module instead of a YAML target")
+	command.Flags().StringVar(&source, "rashomon", "", "version, commit or checkout of Rashomon for the test to use (default: that of this binary)")
+	return command
+}
+
+func (c Command) printScaffold(command *cobra.Command, options scaffold.Options, result scaffold.Result) {
+	out := command.OutOrStdout()
+	cwd, _ := os.Getwd() // Without it, paths are printed in full.
+	cwd, _ = filepath.EvalSymlinks(cwd)
+	for _, file := range result.Files {
+		if relative, err := filepath.Rel(cwd, file); err == nil {
+			file = relative
+		}
+		fmt.Fprintln(out, "created", file)
+	}
+	for _, note := range result.Notes {
+		fmt.Fprintf(out, "\n%s\n", note)
+	}
+	next := []string{"go", "test", "-C", options.Dir, "-v", "-artifacts"}
+	if !options.Go {
+		next = []string{c.Name, "run", filepath.Join(options.Dir, scaffold.TargetFile)}
+		if _, err := exec.LookPath("python3"); err != nil {
+			fmt.Fprintln(out, "\nThe placeholder store needs python3, which is not in PATH.")
+		}
+	}
+	fmt.Fprintf(out, "\nRun the test, then edit the parts marked REPLACE:\n    %s\n", shell(next))
+}

@@ -1,0 +1,177 @@
+package scaffold
+
+import (
+	"io"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/testtier"
+)
+
+func tryGo(t *testing.T, dir string, args ...string) (string, error) {
+	out, err := exec.CommandContext(t.Context(), "go", append([]string{"-C", dir}, args...)...).CombinedOutput()
+	return string(out), err
+}
+
+func goIn(t *testing.T, dir string, args ...string) string {
+	t.Helper()
+	out, err := tryGo(t, dir, args...)
+	if err != nil {
+		t.Fatalf("go %s: %v\n%s", strings.Join(args, " "), err, out)
+	}
+	return out
+}
+
+func checkout(t *testing.T) string {
+	dir, err := rebuild.Sources(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// raftModule returns a user's module that builds on hashicorp/raft.
+func raftModule(t *testing.T) string {
+	testtier.Full(t, "builds a user's module")
+	t.Parallel()
+	dir := tree(t, map[string]string{
+		".git": "",
+		"go.mod": `module example.com/store
+go 1.22
+require github.com/hashicorp/raft v1.7.2
+require github.com/hashicorp/raft-boltdb/v2 v2.3.1
+`,
+		"store.go": `package store
+import "github.com/hashicorp/raft"
+import boltdb "github.com/hashicorp/raft-boltdb/v2"
+func Open(path string) (raft.LogStore, error) { return boltdb.NewBoltStore(path) }
+`})
+	goIn(t, dir, "mod", "tidy")
+	return dir
+}
+
+// versions returns the versions of the modules that provide the packages and their imports.
+func versions(t *testing.T, dir string, packages string) map[string]string {
+	p := map[string]string{}
+	for line := range strings.Lines(goIn(t, dir, "list", "-deps", "-f", "{{with .Module}}{{.Path}} {{(or .Replace .).Version}}{{end}}", packages)) {
+		if path, version, _ := strings.Cut(strings.TrimSpace(line), " "); path != "go:" { // not a progress message
+			p[path] = version
+		}
+	}
+	return p
+}
+
+func TestAddingTheCheckerKeepsTheUsersRaft(t *testing.T) {
+	dir := raftModule(t)
+	before := versions(t, dir, ".")
+	const use = "package store\nimport \"" + rebuild.Module + "/checker\"\nvar Model = checker.Register\n"
+	if err := os.WriteFile(filepath.Join(dir, "check.go"), []byte(use), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	goIn(t, dir, "mod", "edit", "-require="+rebuild.Module+"@v0.0.0", "-replace="+rebuild.Module+"="+checkout(t))
+	goIn(t, dir, "mod", "tidy")
+	goIn(t, dir, "build", "./...")
+
+	after := versions(t, dir, ".")
+	unavoidable := []string{"github.com/fatih/color", "github.com/mattn/go-colorable", "github.com/mattn/go-isatty", "golang.org/x/sys"}
+	for path, version := range before {
+		if after[path] != version && !slices.Contains(unavoidable, path) {
+			t.Errorf("%s was upgraded from %s to %s", path, version, after[path])
+		}
+	}
+	if got := after["github.com/hashicorp/raft"]; got != "v1.7.2" {
+		t.Errorf("hashicorp/raft is at %q, want v1.7.2", got)
+	}
+}
+
+// writeGo creates the Go scaffold in root/dir, and checks that no existing file has changed.
+func writeGo(t *testing.T, root, dir string) (path, notes string) {
+	before := contents(t, root)
+	path = filepath.Join(root, dir)
+	result, err := Write(t.Context(), Options{Dir: path, Go: true, Rashomon: Source{Dir: checkout(t)}, Progress: io.Discard})
+	if err != nil {
+		t.Fatal(err)
+	}
+	after := contents(t, root)
+	maps.DeleteFunc(after, func(name, _ string) bool {
+		return strings.HasPrefix(name+"/", dir+"/") || strings.HasPrefix(name, ".github")
+	})
+	if !maps.Equal(before, after) {
+		t.Errorf("files before: %q\nafter: %q", before, after)
+	}
+	return path, strings.Join(result.Notes, "\n")
+}
+
+func TestGoScaffoldPassesWithProductionVersions(t *testing.T) {
+	root := raftModule(t)
+	dir, _ := writeGo(t, root, "faulttest")
+	if shipped, tested := versions(t, root, "."), versions(t, dir, "example.com/store"); !maps.Equal(shipped, tested) {
+		t.Errorf("production builds with %v, the test with %v", shipped, tested)
+	}
+
+	in, commands, upload := workflowSteps(t, contents(t, root)[".github/workflows/rashomon-faulttest.yml"])
+	for line := range strings.Lines(commands) {
+		if words := strings.Fields(line); len(words) > 0 {
+			goIn(t, filepath.Join(root, in), words[1:]...)
+		}
+	}
+	uploaded := slices.Collect(maps.Keys(contents(t, filepath.Join(root, upload))))
+	if !slices.ContainsFunc(uploaded, func(name string) bool { return filepath.Base(name) == "report.html" }) {
+		t.Errorf("the workflow uploads no report, only %q", uploaded)
+	}
+
+	// Production upgrades a dependency that the test module has pinned.
+	goIn(t, root, "get", "golang.org/x/sys@v0.47.0")
+	goIn(t, dir, "mod", "tidy", "-e")
+	if out, err := tryGo(t, dir, "test", "-vet=off", "-run=TestProductionVersions"); err == nil || !strings.Contains(out, "production uses golang.org/x/sys@v0.47.0") {
+		t.Errorf("the outdated pin was not reported: %v\n%s", err, out)
+	}
+}
+
+func TestGoScaffoldInAWorkspace(t *testing.T) {
+	testtier.Full(t, "builds a user's module")
+	t.Parallel()
+	const porcupine = "github.com/anishathalye/porcupine"
+	root := tree(t, map[string]string{
+		".git":    "",
+		"go.work": "go 1.22\nuse ./server\nuse ./shared\nreplace " + porcupine + " => ./old\n",
+		"server/go.mod": `module example.com/server/v2
+go 1.22
+require example.com/fork v1.0.0
+require ` + porcupine + ` v0.1.0
+replace example.com/fork v1.0.0 => "../my fork"
+`,
+		"server/internal/kv/kv.go": "package kv\nimport (_ \"example.com/fork\"; _ \"example.com/shared\"; _ \"" + porcupine + "\")\n",
+		"shared/go.mod":            "module example.com/shared\ngo 1.22\n",
+		"shared/shared.go":         "package shared\n",
+		"my fork/go.mod":           "module example.com/fork\ngo 1.22\n",
+		"my fork/fork.go":          "package fork\n",
+		// Rashomon does not compile with this version.
+		"old/go.mod":       "module " + porcupine + "\ngo 1.22\n",
+		"old/porcupine.go": "package porcupine\n",
+	})
+	dir, notes := writeGo(t, root, "server/faulttest")
+	if !strings.Contains(notes, "the test uses newer ones:\n    "+porcupine+" (production: ../../old)\nTo test") {
+		t.Errorf("the notes do not name the one conflict:\n%s", notes)
+	}
+	// With the tag, the test imports production's internal package.
+	goIn(t, dir, "test", "-tags=tidy", "-run=TestProductionVersions")
+}
+
+func TestGoScaffoldWithoutAProductionModule(t *testing.T) {
+	testtier.Full(t, "builds a user's module")
+	t.Parallel()
+	dir, notes := writeGo(t, tree(t, map[string]string{".git": ""}), "faulttest")
+	if !strings.Contains(notes, "no go.mod") {
+		t.Errorf("notes: %s", notes)
+	}
+	if got := versions(t, dir, rebuild.Module+"/reports/runreport"); len(got) > 20 {
+		t.Errorf("the report needs %d modules: %v", len(got), got)
+	}
+}
