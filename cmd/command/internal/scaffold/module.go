@@ -103,7 +103,10 @@ func (s *scaffold) writeGoMod(ctx context.Context) error {
 	var sums []byte
 	if p := s.Production; p != nil {
 		// A path below production's lets the test import its internal packages.
-		name = path.Join(p.Path, unsafeInName.ReplaceAllString(filepath.Base(s.Dir), "-"))
+		name = p.Path
+		for element := range strings.SplitSeq(strings.TrimPrefix(s.Dir, p.dir), string(filepath.Separator)) {
+			name = path.Join(name, unsafeInName.ReplaceAllString(element, "-"))
+		}
 		if version.Compare("go"+p.goVersion, "go"+goVersion) > 0 {
 			goVersion = p.goVersion
 		}

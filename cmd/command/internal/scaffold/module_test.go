@@ -156,8 +156,11 @@ replace example.com/fork v1.0.0 => "../my fork"
 		"old/go.mod":       "module " + porcupine + "\ngo 1.22\n",
 		"old/porcupine.go": "package porcupine\n",
 	})
-	dir, notes := writeGo(t, root, "server/faulttest")
-	if !strings.Contains(notes, "the test uses newer ones:\n    "+porcupine+" (production: ../../old)\nTo test") {
+	dir, notes := writeGo(t, root, "server/internal/my faults")
+	if name := strings.TrimSpace(goIn(t, dir, "list", "-m")); name != "example.com/server/v2/internal/my-faults" {
+		t.Errorf("the module is named %s", name)
+	}
+	if !strings.Contains(notes, "the test uses newer ones:\n    "+porcupine+" (production: ../../../old)\nTo test") {
 		t.Errorf("the notes do not name the one conflict:\n%s", notes)
 	}
 	// With the tag, the test imports production's internal package.
