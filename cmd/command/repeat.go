@@ -23,13 +23,22 @@ func repeating(command *cobra.Command, world cluster.World) string {
 	if _, virtual := world.(cluster.Virtual); !virtual || overlay.Repeats() || testing.Testing() {
 		return ""
 	}
-	defer live.To(command.ErrOrStderr()).Time("building this program so that trials repeat", "%.0f s so far …")()
-	path, err := overlay.Binary(command.Context(), rebuild.Command, nil)
+	path, err := overlayBinary(command)
 	if err != nil {
 		tellUnrepeated(command, err)
 		return ""
 	}
 	return path
+}
+
+// overlayBinary returns the path of this program with the overlay applied, and builds it if the
+// running binary lacks the overlay.
+func overlayBinary(command *cobra.Command) (string, error) {
+	if overlay.Applied() {
+		return os.Executable()
+	}
+	defer live.To(command.ErrOrStderr()).Time("building this program so that trials repeat", "%.0f s so far …")()
+	return overlay.Binary(command.Context(), rebuild.Command, nil)
 }
 
 func tellUnrepeated(command *cobra.Command, why error) {
@@ -77,16 +86,34 @@ Everything after the word test is go test's, and so is the exit code.`,
 			if err != nil {
 				return failureError{fmt.Errorf("tests need the Go toolchain: %w", err)}
 			}
-			words := []string{"go", "test"}
-			if flags, err := overlay.Flags(command.Context(), "."); err != nil {
+			dir, chdir, args := cutChdir(args)
+			words := append([]string{"go", "test"}, chdir...)
+			toolchain, err := overlay.Prepare(command.Context(), dir)
+			if err != nil {
 				tellUnrepeated(command, err)
 			} else {
-				words = append(append(words, flags...), "-exec=env "+strings.Join(overlay.Environment, " "))
+				tool = toolchain.Go
+				words = append(append(words, toolchain.Flags...), "-exec=env "+strings.Join(overlay.Environment, " "))
 			}
 			if tool, err = filepath.Abs(tool); err == nil {
-				err = replaceProcess(tool, append(words, args...), nil)
+				err = replaceProcess(tool, append(words, args...), toolchain.Env)
 			}
 			return failureError{err}
 		},
 	}
+}
+
+// cutChdir splits off the go command's -C flag, which must stay the first flag. The module in
+// its directory selects the toolchain.
+func cutChdir(args []string) (dir string, flag, rest []string) {
+	if len(args) > 0 {
+		switch name, value, joined := strings.Cut(args[0], "="); {
+		case name != "-C" && name != "--C":
+		case joined:
+			return value, args[:1], args[1:]
+		case len(args) > 1:
+			return args[1], args[:2], args[2:]
+		}
+	}
+	return ".", nil, args
 }

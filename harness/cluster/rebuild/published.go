@@ -76,11 +76,11 @@ func (p Published) compile(ctx context.Context, goos, goarch, path string) error
 		return err
 	}
 	env := append(os.Environ(), "CGO_ENABLED=0", "GOOS="+goos, "GOARCH="+goarch, "GOTMPDIR="+work, "GOWORK=off")
-	if err := toolchain(ctx, env, "get", "-C", work, p.Module+"@v"+p.Version); err != nil {
+	if err := toolchain(ctx, "go", env, "get", "-C", work, p.Module+"@v"+p.Version); err != nil {
 		return err
 	}
 	built := filepath.Join(work, "server")
-	if err := toolchain(ctx, env, "build", "-C", work, "-mod=mod", "-buildvcs=false", "-ldflags=-s -w", "-o", built, what); err != nil {
+	if err := toolchain(ctx, "go", env, "build", "-C", work, "-mod=mod", "-buildvcs=false", "-ldflags=-s -w", "-o", built, what); err != nil {
 		return err
 	}
 	return os.Rename(built, path)

@@ -4,7 +4,9 @@ package rebuild
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/fnv"
@@ -45,6 +47,8 @@ type Kind struct {
 	Purpose      string // such as "for containers"
 	GOOS, GOARCH string
 	Flags        []string // of go build
+	Go           string   // path of the go command; empty means the one in PATH
+	Env          []string // additional environment variables for the go command
 }
 
 // Own is the package of the running binary. The command takes the place of this module's own.
@@ -170,15 +174,15 @@ func (p Program) compile(ctx context.Context, kind Kind, path, work string) erro
 		args, env = append(args, "-mod=readonly"), append(env, "GOWORK=off")
 	}
 	args = append(append(args, kind.Flags...), "-buildvcs=false", "-ldflags=-s -w", "-o", path, p.Path)
-	if err := toolchain(ctx, env, args...); err != nil {
+	if err := toolchain(ctx, cmp.Or(kind.Go, "go"), append(env, kind.Env...), args...); err != nil {
 		return p.failed(ctx, fmt.Errorf("go %s %s: %w", args[0], p.Path, err))
 	}
 	return nil
 }
 
 // toolchain runs the Go toolchain. Its error has the first line that says what is wrong.
-func toolchain(ctx context.Context, env []string, args ...string) error {
-	tool := exec.CommandContext(ctx, "go", args...)
+func toolchain(ctx context.Context, goCommand string, env []string, args ...string) error {
+	tool := exec.CommandContext(ctx, goCommand, args...)
 	tool.Env = env
 	// A group of its own, so that compilers and linkers end with it.
 	tool.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -221,14 +225,33 @@ func complaint(output []byte) string {
 
 // Sources returns the root of the sources that this program was built from: a
 // checkout, or a directory in the module cache. If the program does not know, the
-// toolchain does, in a module that requires them.
+// toolchain does: by the version that go install recorded, or in a module that requires them.
 func Sources(ctx context.Context) (string, error) {
 	_, file, _, _ := runtime.Caller(0) // relative if built with -trimpath
 	root := filepath.Join(file, "../../../..")
 	if _, err := os.Stat(filepath.Join(root, "go.mod")); err == nil && filepath.IsAbs(root) {
 		return root, nil
 	}
+	if info, known := debug.ReadBuildInfo(); known && info.Main.Path == Module && info.Main.Sum != "" {
+		return downloaded(ctx, info.Main.Version)
+	}
 	return listed(ctx)
+}
+
+// downloaded returns the directory of a version of this module in the module cache, and
+// downloads it if necessary.
+func downloaded(ctx context.Context, version string) (string, error) {
+	download := exec.CommandContext(ctx, "go", "mod", "download", "-json", Module+"@"+version)
+	download.Dir = "/" // outside the user's module, whose go.sum must not change
+	output, err := download.Output()
+	var module struct{ Dir, Error string }
+	if json.Unmarshal(output, &module) == nil && module.Error != "" {
+		err = errors.New(module.Error)
+	}
+	if err != nil {
+		return "", fmt.Errorf("download the sources of %s@%s: %w", Module, version, err)
+	}
+	return module.Dir, nil
 }
 
 // listed returns the root of the sources that the working directory's module uses.
@@ -236,7 +259,7 @@ func listed(ctx context.Context) (string, error) {
 	output, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", Module).Output()
 	root := string(bytes.TrimSpace(output))
 	if err != nil || root == "" {
-		return "", fmt.Errorf("the sources of %s are not to be found (run this in a module that requires it, or build this program with CGO_ENABLED=0)", Module)
+		return "", fmt.Errorf("the sources of %s were not found (install Go and run this in a module that requires them, or use a release archive, which needs neither)", Module)
 	}
 	return root, nil
 }

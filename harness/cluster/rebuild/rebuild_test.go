@@ -44,7 +44,7 @@ func TestSources(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if root, err := listed(t.Context()); err == nil || !strings.Contains(err.Error(), "CGO_ENABLED=0") {
+	if root, err := listed(t.Context()); err == nil || !strings.Contains(err.Error(), "release archive") || strings.Contains(err.Error(), "CGO_ENABLED") {
 		t.Errorf("outside of any module, the sources are %s, %v", root, err)
 	}
 }

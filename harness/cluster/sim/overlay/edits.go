@@ -38,7 +38,7 @@ var edits = []edit{
 	// and crypto/rand.
 	{"runtime/runtime1.go", "	{name: \"cgocheck\", value: &debug.cgocheck},\n", "	{name: \"bubbleseed\", atomic: &bubbleSeed}, {name: \"cgocheck\", value: &debug.cgocheck},\n"},
 	{"runtime/rand.go", "	mp := getg().m\n	c := &mp.chacha8\n", "	if bubbled() { return bubbleRandom() }; mp := getg().m\n	c := &mp.chacha8\n"},
-	{"runtime/rand.go", "	mp.cheaprand = rand()\n", "	mp.cheaprand = bootstrapRand()\n"},
+	{"runtime/rand.go", "func mrandinit(mp *m) {\n", "func mrandinit(mp *m) { rand := bootstrapRand\n"},
 	{"runtime/select.go", "		j := cheaprandn(uint32(norder + 1))\n", "		j := cheaprandn(uint32(norder + 1)); if bubbled() { j = uint32(bubbleRandom()>>32) % uint32(norder+1) }\n"},
 	{"runtime/iface.go", "func typeAssert(s *abi.TypeAssert, t *_type) *itab {\n", "func typeAssert(s *abi.TypeAssert, t *_type) *itab { cheaprand := steadyRandom\n"},
 	{"runtime/iface.go", "func interfaceSwitch(s *abi.InterfaceSwitch, t *_type) (int, *itab) {\n", "func interfaceSwitch(s *abi.InterfaceSwitch, t *_type) (int, *itab) { cheaprand := steadyRandom\n"},

@@ -19,16 +19,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/fnv"
 	"maps"
 	"os"
-	"os/exec"
 	"path"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
 	"sync"
+	_ "unsafe" // for linkname
 
 	"golang.org/x/sys/unix"
 
@@ -46,6 +45,15 @@ const setting = "bubbleseed="
 // time says so. A load without bound makes more of it than machines have room for, and then it is
 // collected earlier. One process repeats one trial, the first.
 var Environment = []string{"GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=2GiB", "GODEBUG=" + setting + "1"}
+
+// applied is set by _runtime/turns.go.
+//
+//go:linkname applied
+var applied bool
+
+// Applied reports whether this program was compiled with the overlay, as released binaries are.
+// Such a program repeats when it is started with [Environment], and needs no toolchain.
+func Applied() bool { return applied }
 
 // Repeats returns whether this process was started to repeat.
 func Repeats() bool { return strings.Contains(os.Getenv("GODEBUG"), setting) }
@@ -104,36 +112,32 @@ func Binary(ctx context.Context, command string, progress func(string)) (string,
 	if err != nil {
 		return "", err
 	}
-	flags, err := Flags(ctx, program.In)
+	toolchain, err := Prepare(ctx, program.In)
 	if err != nil {
 		return "", err
 	}
-	return program.Build(ctx, rebuild.Kind{Purpose: "so that trials repeat", GOOS: runtime.GOOS, GOARCH: runtime.GOARCH, Flags: flags}, progress)
+	return program.Build(ctx, rebuild.Kind{
+		Purpose: "so that trials repeat", GOOS: runtime.GOOS, GOARCH: runtime.GOARCH,
+		// Build may ignore the workspace, which must not select a toolchain that the flags do not fit.
+		Go: toolchain.Go, Env: append(toolchain.Env, "GOTOOLCHAIN=local"), Flags: toolchain.Flags,
+	}, progress)
 }
 
 // Flags are those with which the toolchain of a module compiles programs that repeat: of go
 // build, go run and go test. In is a directory of the module.
+//
+// Deprecated: Use [Prepare]. Flags alone cannot apply the overlay to a toolchain in the module
+// cache, so Flags returns an error for such a toolchain.
 func Flags(ctx context.Context, in string) ([]string, error) {
-	ask := exec.CommandContext(ctx, "go", "env", "GOROOT", "GOVERSION")
-	ask.Dir = in
-	answer, err := ask.Output()
-	if err != nil {
-		return nil, fmt.Errorf("ask the Go toolchain for its sources: %w", err)
-	}
-	goroot, version, _ := strings.Cut(strings.TrimSpace(string(answer)), "\n")
-	cache, err := rebuild.Cache()
+	selected, err := selectedIn(ctx, in)
 	if err != nil {
 		return nil, err
 	}
-	files, err := edited(goroot)
-	if err != nil {
-		return nil, fmt.Errorf("the runtime of %s cannot be changed so that trials repeat: %w", version, err)
+	if selected.inModuleCache() {
+		return nil, fmt.Errorf("%s is in the module cache, where flags alone cannot change its runtime; use overlay.Prepare", selected.GOVERSION)
 	}
-	which := fnv.New32a() // another release of this module may build at the same time
-	if err := json.NewEncoder(which).Encode(files); err != nil {
-		return nil, err
-	}
-	return write(files, goroot, filepath.Join(cache, fmt.Sprintf("%s-%x", version, which.Sum32())))
+	toolchain, err := selected.prepare()
+	return toolchain.Flags, err
 }
 
 // edited returns the files of the toolchain's sources as they should be.
@@ -147,11 +151,10 @@ func edited(goroot string) (map[string]string, error) {
 			}
 			files[e.file] = string(text)
 		}
-		before, after, found := strings.Cut(files[e.file], e.old)
-		if !found || strings.Contains(after, e.old) {
-			return nil, fmt.Errorf("%s has not once %q", e.file, e.old)
+		if n := strings.Count(files[e.file], e.old); n != 1 {
+			return nil, fmt.Errorf("expected %q once in src/%s, found it %d times", strings.TrimSpace(e.old), e.file, n)
 		}
-		files[e.file] = before + e.new + after
+		files[e.file] = strings.Replace(files[e.file], e.old, e.new, 1)
 	}
 	return files, nil
 }
@@ -159,9 +162,6 @@ func edited(goroot string) (map[string]string, error) {
 // write writes the files into the directory, and returns the flags that have them take the
 // place of the toolchain's own.
 func write(files map[string]string, goroot, dir string) ([]string, error) {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, err
-	}
 	replace, named := map[string]string{}, map[string]string{}
 	for _, file := range slices.Sorted(maps.Keys(files)) {
 		here := filepath.Join(dir, strings.ReplaceAll(file, "/", "-"))

@@ -8,11 +8,19 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // One seed has one history, in whatever directory and environment, also after garbage was
 // collected. Another seed has another.
 func TestRepeats(t *testing.T) {
+	testtier.Full(t, "builds a program with the overlay")
+	checkRepeats(t)
+}
+
+// checkRepeats builds testdata/trial with the selected toolchain, checks that its seeds repeat,
+// and returns its path.
+func checkRepeats(t *testing.T) string {
 	binary, err := Binary(t.Context(), rebuild.Module+"/harness/cluster/sim/overlay/testdata/trial", func(step string) { t.Log(step) })
 	if err != nil {
 		t.Fatal(err)
@@ -41,19 +49,23 @@ func TestRepeats(t *testing.T) {
 	if run("2", "short") == first {
 		t.Error("two seeds have one history")
 	}
+	if !strings.Contains(first, `"pause"`) || strings.Contains(first, "skipped") {
+		t.Error("nodes were not paused")
+	}
+	return binary
 }
 
 // Nodes are paused where the runtime can: the tests of that are package sim's. They are compiled
 // here, as one after the other takes half as long as two packages at once that find nothing in
 // the toolchain's cache.
 func TestPauses(t *testing.T) {
-	flags, err := Flags(t.Context(), ".")
+	testtier.Full(t, "builds the tests of package sim with the overlay")
+	toolchain, err := Prepare(t.Context(), ".")
 	if err != nil {
 		t.Fatal(err)
 	}
-	words := append([]string{"test", "-vet=off", "-run=Pause", "-count=1", "-v", "-exec=env " + strings.Join(Environment, " ")}, flags...)
-	test := exec.CommandContext(t.Context(), "go", append(words, rebuild.Module+"/harness/cluster/sim")...)
-	test.Env = append(os.Environ(), "CGO_ENABLED=0")
+	test := toolchain.Command(t.Context(), "test", "-vet=off", "-run=Pause", "-count=1", "-v", "-exec=env "+strings.Join(Environment, " "), rebuild.Module+"/harness/cluster/sim")
+	test.Env = append(test.Env, "CGO_ENABLED=0")
 	said, err := test.CombinedOutput()
 	if err != nil || strings.Contains(string(said), "--- SKIP") || !strings.Contains(string(said), "--- PASS: TestPause") {
 		t.Errorf("%v:\n%s", err, said)

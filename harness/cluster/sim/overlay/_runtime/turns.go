@@ -151,6 +151,11 @@ var (
 	simHold    = hold
 )
 
+// overlayApplied initializes a variable of package overlay, which is false in other runtimes.
+//
+//go:linkname overlayApplied github.com/rashomon-io/rashomon/harness/cluster/sim/overlay.applied
+var overlayApplied = true
+
 // setNode has the caller, and whatever it begins from now on, be of the node with that number,
 // from 1 to 64, or with 0 of none. The field is free: it is for builds for Valgrind.
 //

@@ -1,0 +1,118 @@
+package overlay
+
+import (
+	"debug/buildinfo"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
+)
+
+// newerToolchain is the supported Go release after the one in go.mod. The go command downloads
+// it into the module cache.
+const newerToolchain = "go1.27.3"
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestRepeatsWithNewerToolchain(t *testing.T) {
+	testtier.Full(t, "builds a program with "+newerToolchain)
+	t.Setenv("GOTOOLCHAIN", newerToolchain)
+	info, err := buildinfo.ReadFile(checkRepeats(t))
+	must(t, err)
+	if info.GoVersion != newerToolchain {
+		t.Errorf("built with %s, want %s", info.GoVersion, newerToolchain)
+	}
+}
+
+// The toolchain line of the user's go.mod decides, and not the toolchain that built this test.
+func TestModuleSelectsToolchain(t *testing.T) {
+	testtier.Full(t, "builds a program with "+newerToolchain)
+	t.Setenv("GOTOOLCHAIN", "go1.26.0+auto")
+	dir := t.TempDir()
+	must(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module user\n\ngo 1.26.0\n\ntoolchain "+newerToolchain+"\n"), 0o644))
+	// Only the overlay's runtime has this function.
+	must(t, os.WriteFile(filepath.Join(dir, "main.go"), []byte(`package main
+
+import (
+	"runtime"
+	_ "unsafe"
+)
+
+//go:linkname bubbled runtime.bubbled
+func bubbled() bool
+
+func main() { print(runtime.Version(), " ", bubbled()) }
+`), 0o644))
+	toolchain, err := Prepare(t.Context(), dir)
+	must(t, err)
+	run := toolchain.Command(t.Context(), "run", ".")
+	run.Dir, run.Env = dir, append(run.Env, "CGO_ENABLED=0")
+	if output, err := run.CombinedOutput(); err != nil || string(output) != newerToolchain+" false" {
+		t.Errorf("got %q, %v", output, err)
+	}
+}
+
+// copyEditedFiles returns a GOROOT in dir that has only the files that the overlay edits.
+func copyEditedFiles(t *testing.T, dir string) string {
+	env, err := selectedIn(t.Context(), ".")
+	must(t, err)
+	goroot := filepath.Join(dir, "toolchain")
+	for _, e := range edits {
+		text, err := os.ReadFile(filepath.Join(env.GOROOT, "src", e.file))
+		must(t, err)
+		path := filepath.Join(goroot, "src", e.file)
+		must(t, os.MkdirAll(filepath.Dir(path), 0o755))
+		must(t, os.WriteFile(path, text, 0o644))
+	}
+	return goroot
+}
+
+func TestToolchainInModuleCache(t *testing.T) {
+	modules := t.TempDir()
+	env := goEnv{GOROOT: copyEditedFiles(t, modules), GOVERSION: "go1.26.0", GOMODCACHE: modules}
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	for range 2 { // the second call finds the link
+		toolchain, err := env.prepare()
+		must(t, err)
+		overlay, err := os.ReadFile(strings.TrimPrefix(toolchain.Flags[0], "-overlay="))
+		must(t, err)
+		if strings.Contains(string(overlay), modules) {
+			t.Errorf("the overlay replaces files in the module cache:\n%s", overlay)
+		}
+		if target, err := os.Readlink(strings.TrimPrefix(toolchain.Env[0], "GOROOT=")); target != env.GOROOT {
+			t.Errorf("GOROOT links to %q, %v; want %q", target, err, env.GOROOT)
+		}
+	}
+}
+
+func TestEditThatDoesNotApply(t *testing.T) {
+	env := goEnv{GOROOT: copyEditedFiles(t, t.TempDir()), GOVERSION: "go1.99.0"}
+	must(t, os.WriteFile(filepath.Join(env.GOROOT, "src", "runtime", "select.go"), []byte("package runtime\n"), 0o644))
+	_, err := env.prepare()
+	for _, want := range []string{"cannot patch the runtime of go1.99.0", supported, "GOTOOLCHAIN", "src/runtime/select.go, found it 0 times"} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got error %v, want %q in it", err, want)
+		}
+	}
+}
+
+func TestUnusableToolchain(t *testing.T) {
+	for _, test := range []struct{ variable, value, want string }{
+		{"PATH", "", "install Go, or use a release archive"},
+		{"GOTOOLCHAIN", "nonsense", `invalid GOTOOLCHAIN "nonsense"`},
+	} {
+		t.Run(test.variable, func(t *testing.T) {
+			t.Setenv(test.variable, test.value)
+			if _, err := Prepare(t.Context(), "."); err == nil || !strings.Contains(err.Error(), test.want) {
+				t.Errorf("got error %v, want %q in it", err, test.want)
+			}
+		})
+	}
+}
