@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/moby/moby/client"
 	"github.com/spf13/cobra"
 
 	"github.com/rashomon-io/rashomon/harness"
@@ -27,10 +26,7 @@ func (c Command) imagesCommand() *cobra.Command {
 					return failureError{err}
 				}
 			}
-			if err := docker.Contact(command.Context()); err != nil {
-				return failureError{err}
-			}
-			engine, err := client.New(client.FromEnv)
+			engine, err := docker.Client(command.Context())
 			if err != nil {
 				return failureError{err}
 			}

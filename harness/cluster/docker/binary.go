@@ -1,19 +1,22 @@
 package docker
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"debug/elf"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"io/fs"
 	"os"
 	"runtime"
 	"slices"
 
 	"github.com/containerd/errdefs"
-	"github.com/testcontainers/testcontainers-go"
+	"github.com/moby/moby/api/types/jsonstream"
+	"github.com/moby/moby/client"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
@@ -56,27 +59,44 @@ func (e *engine) image(ctx context.Context, of func(context.Context) (rebuild.Pr
 		return "", err
 	}
 	hash := sha256.Sum256(slices.Concat([]byte(dockerfile), content))
-	repository, tag := "rashomon", hex.EncodeToString(hash[:])
-	name := repository + ":" + tag
+	name := "rashomon:" + hex.EncodeToString(hash[:])
 	if _, err := e.api.ImageInspect(ctx, name); !errdefs.IsNotFound(err) {
 		return name, err
 	}
-	sources, err := archive(map[string][]byte{"/Dockerfile": []byte(dockerfile), "/rashomon": content})
-	if err != nil {
-		return "", err
-	}
-	_, err = e.tc.BuildImage(ctx, &testcontainers.ContainerRequest{FromDockerfile: testcontainers.FromDockerfile{
-		ContextArchive: bytes.NewReader(sources.Bytes()), Repo: repository, Tag: tag, KeepImage: true,
-	}})
-	if err != nil {
+	if err := e.buildImage(ctx, name, map[string][]byte{"/Dockerfile": []byte(dockerfile), "/rashomon": content}); err != nil {
 		return "", fmt.Errorf("the engine cannot build the image %s: %w", name, err)
 	}
 	e.built = true
 	return name, nil
 }
 
-// executable returns the path of an executable for that platform: of this very
-// binary if it serves there, else of the program, which the Go toolchain builds.
+// buildImage builds an image from a Dockerfile and its files. It sends no registry credentials,
+// so the Dockerfile must not need a pull.
+func (e *engine) buildImage(ctx context.Context, name string, files map[string][]byte) error {
+	sources, err := archive(files)
+	if err != nil {
+		return err
+	}
+	response, err := e.api.ImageBuild(ctx, sources, client.ImageBuildOptions{Tags: []string{name}, Remove: true, ForceRemove: true})
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	for decoder := json.NewDecoder(response.Body); ; {
+		var message jsonstream.Message
+		switch err := decoder.Decode(&message); {
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
+			return err
+		case message.Error != nil:
+			return message.Error
+		}
+	}
+}
+
+// executable returns the path of an executable for that platform: of this very binary if it
+// serves there, else of the one shipped beside it, else of the program, which the Go toolchain builds.
 func executable(ctx context.Context, of func(context.Context) (rebuild.Program, error), goos, goarch string, progress func(string)) (string, error) {
 	path, err := os.Executable()
 	if err != nil {
@@ -85,6 +105,12 @@ func executable(ctx context.Context, of func(context.Context) (rebuild.Program, 
 	why := runsAs(path, goos, goarch)
 	if why == nil {
 		return path, nil
+	}
+	switch shipped, err := shippedBeside(path, goos, goarch); {
+	case err == nil:
+		return shipped, nil
+	case !errors.Is(err, fs.ErrNotExist):
+		why = fmt.Errorf("%w, %w", why, err)
 	}
 	what, err := of(ctx)
 	if err == nil {

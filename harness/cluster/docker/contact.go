@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
@@ -21,26 +22,41 @@ const contactTimeout = 10 * time.Second
 // accepts connections and does not answer for ten seconds, or its socket is for others
 // only. It returns early when ctx ends.
 func Contact(ctx context.Context) error {
+	engine, err := Client(ctx)
+	if err != nil {
+		return err
+	}
+	return engine.Close()
+}
+
+// Client returns a client of the engine that this world uses, or the error of [Contact]. The
+// caller must close it. If DOCKER_HOST is set, only that engine is tried. Otherwise Client uses
+// the first that answers of: tc.host in ~/.testcontainers.properties, the default socket,
+// docker.host in that file, and the sockets of rootless Docker and Docker Desktop.
+func Client(ctx context.Context) (*client.Client, error) {
 	var why error
-	for _, host := range hosts() {
-		err := greet(ctx, host)
+	properties := readProperties()
+	for _, host := range hosts(properties) {
+		engine, err := greet(ctx, host, properties.tls()...)
 		if err == nil || ctx.Err() != nil || errors.Is(err, errSilent) {
-			return err
+			return engine, err
 		}
 		if why == nil || errors.Is(err, fs.ErrPermission) && !errors.Is(why, fs.ErrPermission) {
 			why = err
 		}
 	}
-	return why
+	return nil, why
 }
 
-// hosts are where an engine may be, the likeliest first: the one that is named, or
-// else the usual sockets, as testcontainers knows them.
-func hosts() []string {
+// defaultHost is a variable so that tests can hide the machine's engine.
+var defaultHost = client.DefaultDockerHost
+
+// hosts returns the addresses that Client tries, in order.
+func hosts(properties properties) []string {
 	if named := os.Getenv(client.EnvOverrideHost); named != "" {
 		return []string{named}
 	}
-	all := []string{client.DefaultDockerHost}
+	all := slices.DeleteFunc([]string{properties["tc.host"], defaultHost, properties["docker.host"]}, func(host string) bool { return host == "" })
 	home, _ := os.UserHomeDir()
 	for _, socket := range []string{
 		filepath.Join(os.Getenv("XDG_RUNTIME_DIR"), "docker.sock"),
@@ -48,7 +64,7 @@ func hosts() []string {
 		filepath.Join(home, ".docker/desktop/docker.sock"),
 		filepath.Join("/run/user", strconv.Itoa(os.Getuid()), "docker.sock"),
 	} {
-		if _, err := os.Stat(socket); err == nil {
+		if _, err := os.Stat(socket); err == nil && filepath.IsAbs(socket) {
 			all = append(all, "unix://"+socket)
 		}
 	}
@@ -57,19 +73,26 @@ func hosts() []string {
 
 var errSilent = errors.New("the engine accepts connections and does not answer")
 
-// greet returns nil once the engine there has answered, whatever that was.
-func greet(ctx context.Context, host string) error {
-	bounded, cancel := context.WithTimeoutCause(ctx, contactTimeout, errSilent)
-	defer cancel()
+// greet returns a client once the engine there has answered, whatever that was.
+func greet(ctx context.Context, host string, options ...client.Opt) (*client.Client, error) {
 	advice := "start it, or set DOCKER_HOST"
 	if os.Getenv(client.EnvOverrideHost) != "" {
 		advice = "start it, or change DOCKER_HOST"
 	}
-	engine, err := client.New(client.FromEnv, client.WithHost(host))
+	engine, err := client.New(append([]client.Opt{client.FromEnv, client.WithHost(host)}, options...)...)
 	if err != nil {
-		return fmt.Errorf("%s is no Docker engine's address (%s): %w", host, advice, err)
+		return nil, fmt.Errorf("%s is no Docker engine's address (%s): %w", host, advice, err)
 	}
-	defer engine.Close()
+	if err := ping(ctx, engine, host, advice); err != nil {
+		engine.Close()
+		return nil, err
+	}
+	return engine, nil
+}
+
+func ping(ctx context.Context, engine *client.Client, host, advice string) error {
+	bounded, cancel := context.WithTimeoutCause(ctx, contactTimeout, errSilent)
+	defer cancel()
 	if u, err := client.ParseHostURL(host); err == nil && u.Scheme == "unix" {
 		conn, err := new(net.Dialer).DialContext(bounded, "unix", u.Host)
 		if errors.Is(err, fs.ErrPermission) {
@@ -79,7 +102,7 @@ func greet(ctx context.Context, host string) error {
 			conn.Close()
 		}
 	}
-	_, err = engine.Ping(bounded, client.PingOptions{})
+	_, err := engine.Ping(bounded, client.PingOptions{})
 	switch {
 	case ctx.Err() != nil:
 		return fmt.Errorf("interrupted while the Docker engine at %s did not answer: %w", host, context.Cause(ctx))

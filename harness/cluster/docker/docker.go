@@ -51,8 +51,8 @@
 //
 // Holder, agent and gate are one binary, in an image that contains nothing else: the
 // harness's own, if that is for Linux and static, and then it is also the nodes that are
-// this very binary; or else the small sidecar, which the Go toolchain builds, as it does
-// the package of those nodes.
+// this very binary; or the Linux binary that a release archive for macOS ships beside it; or
+// else the small sidecar, which the Go toolchain builds, as it does the package of those nodes.
 //
 // # Leaving nothing behind
 //

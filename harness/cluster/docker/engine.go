@@ -1,24 +1,16 @@
 package docker
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	stdlog "log"
 	"net"
 	"net/netip"
 	"net/url"
-	"os"
-	"sync"
 	"time"
 
 	"github.com/containerd/errdefs"
-	"github.com/moby/moby/api/pkg/authconfig"
 	"github.com/moby/moby/client"
-	"github.com/testcontainers/testcontainers-go"
-	"github.com/testcontainers/testcontainers-go/log"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/tell"
@@ -30,7 +22,7 @@ const engineTimeout = 2 * time.Minute
 
 // An engine is a connection to a Docker engine that runs Linux containers.
 type engine struct {
-	tc   *testcontainers.DockerProvider
+	tc   testProvider
 	api  client.APIClient
 	arch string // as GOARCH names it
 	// built says that an image of ours is new, so that old ones may not be needed any more.
@@ -40,27 +32,16 @@ type engine struct {
 	host string
 }
 
-// connecting guards what testcontainers keeps in global variables.
-var connecting sync.Mutex
+// testProvider gets its methods from tests that still create containers with testcontainers.
+type testProvider struct{}
 
-// connect connects to the engine that testcontainers finds: the one of
-// DOCKER_HOST, or of the default socket.
+// connect connects to the engine that Client finds.
 func connect(ctx context.Context) (*engine, error) {
-	// testcontainers would wait for ever, and may know other places.
-	unreachable := Contact(ctx)
-	if ctx.Err() != nil || errors.Is(unreachable, errSilent) {
-		return nil, unreachable
-	}
-	provider, err := newProvider()
+	api, err := Client(ctx)
 	if err != nil {
-		return nil, cmp.Or(unreachable, fmt.Errorf("no Docker engine is to be found (start one, or set DOCKER_HOST): %w", err))
+		return nil, err
 	}
-	e := &engine{tc: provider, api: provider.Client()}
-	// testcontainers falls back on another engine. Nobody who names one wants that.
-	if named := os.Getenv(client.EnvOverrideHost); named != "" && named != e.api.DaemonHost() {
-		e.close()
-		return nil, cmp.Or(unreachable, fmt.Errorf("the Docker engine does not answer at %s (start it, or change DOCKER_HOST)", named))
-	}
+	e := &engine{api: api}
 	ctx, cancel := context.WithTimeout(ctx, engineTimeout)
 	defer cancel()
 	version, err := e.api.ServerVersion(ctx, client.ServerVersionOptions{})
@@ -75,27 +56,6 @@ func connect(ctx context.Context) (*engine, error) {
 	e.arch = version.Arch
 	e.bind, e.host = reach(e.api.DaemonHost())
 	return e, nil
-}
-
-func newProvider() (*testcontainers.DockerProvider, error) {
-	connecting.Lock()
-	defer connecting.Unlock()
-	// Its reaper is an image to be pulled, and cleans up only what is its own:
-	// see session.go for ours.
-	if err := os.Setenv("TESTCONTAINERS_RYUK_DISABLED", "true"); err != nil {
-		return nil, err
-	}
-	// The first connection greets the user at length.
-	greeter := log.Default()
-	quiet := stdlog.New(io.Discard, "", 0)
-	log.SetDefault(quiet)
-	defer log.SetDefault(greeter)
-	return testcontainers.NewDockerProvider(
-		testcontainers.WithLogger(quiet),
-		// Unless told that there is one, it puts all containers of all trials
-		// into a network that it makes.
-		testcontainers.WithDefaultBridgeNetwork(testcontainers.Bridge),
-	)
 }
 
 // reach returns where an engine must publish ports, and where this machine
@@ -133,17 +93,14 @@ func (e *engine) imageOf(ctx context.Context, container cluster.Container, progr
 }
 
 func (e *engine) pull(ctx context.Context, image string) error {
-	options := client.ImagePullOptions{}
 	// Without credentials, an image may be public.
-	if _, credentials, err := testcontainers.DockerImageAuth(ctx, image); err == nil {
-		if options.RegistryAuth, err = authconfig.Encode(credentials); err != nil {
-			return err
-		}
-	}
-	// testcontainers' own pull tries again for many minutes.
-	progress, err := e.api.ImagePull(ctx, image, options)
+	auth, authErr := registryAuth(image)
+	progress, err := e.api.ImagePull(ctx, image, client.ImagePullOptions{RegistryAuth: auth})
 	if err == nil {
 		err = errors.Join(progress.Wait(ctx), progress.Close())
+	}
+	if err != nil && authErr != nil {
+		err = fmt.Errorf("%w (pulled without credentials: %w)", err, authErr)
 	}
 	if err != nil {
 		return fmt.Errorf("image %s is not here and cannot be pulled (`rashomon images TARGET`, with its options, builds a local equivalent of what a built-in target needs): %w", image, err)

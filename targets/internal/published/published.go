@@ -9,8 +9,6 @@ import (
 	"runtime"
 	"slices"
 
-	"github.com/moby/moby/client"
-
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
@@ -64,7 +62,7 @@ func (s Server) install(ctx context.Context, world, version string, progress fun
 	if world != docker.World().Name() {
 		return nil // who has the engines gets the image
 	}
-	engine, err := client.New(client.FromEnv)
+	engine, err := docker.Client(ctx)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,188 @@
+package docker
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/moby/moby/api/pkg/authconfig"
+	"github.com/moby/moby/api/types/registry"
+	"github.com/moby/moby/client"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+)
+
+// serveEngine serves a fake engine on a Unix socket and returns its address.
+func serveEngine(t *testing.T, socket string, pull http.HandlerFunc) string {
+	t.Helper()
+	must(t, os.MkdirAll(filepath.Dir(socket), 0o755))
+	listener, err := net.Listen("unix", socket)
+	must(t, err)
+	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/images/create") {
+			pull(w, r)
+			return
+		}
+		io.WriteString(w, `{"Os":"linux","Arch":"amd64"}`)
+	})}
+	go server.Serve(listener)
+	t.Cleanup(func() { server.Close() })
+	return "unix://" + socket
+}
+
+// shortTempDir returns a directory whose name leaves room for the path of a Unix socket.
+func shortTempDir(t *testing.T) string {
+	dir, err := os.MkdirTemp("", "engine")
+	must(t, err)
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return dir
+}
+
+func TestEngineDiscovery(t *testing.T) {
+	for _, test := range []struct {
+		name       string
+		sockets    []string // that answer; the first must be chosen
+		named      string
+		properties string
+	}{
+		{name: "default", sockets: []string{"default.sock", "run/docker.sock"}},
+		{name: "rootless", sockets: []string{"run/docker.sock"}},
+		{name: "desktop", sockets: []string{".docker/run/docker.sock"}},
+		{name: "DOCKER_HOST", sockets: []string{"named.sock", "default.sock", "tc.sock"}, named: "named.sock", properties: "tc.host=unix://HOME/tc.sock"},
+		{name: "tc.host", sockets: []string{"tc.sock", "default.sock"}, properties: "\uFEFFtc.host = unix\\://HOME/tc.sock \r\n#tc.host=none\r\n"},
+		{name: "stale tc.host", sockets: []string{"default.sock"}, properties: "tc.host=unix://HOME/gone.sock"},
+		{name: "docker.host", sockets: []string{"other.sock", "run/docker.sock"}, properties: "docker.host: unix://HOME/other.sock"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			home := shortTempDir(t)
+			t.Setenv("HOME", home)
+			t.Setenv("XDG_RUNTIME_DIR", filepath.Join(home, "run"))
+			t.Setenv("DOCKER_HOST", "")
+			if test.named != "" {
+				t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(home, test.named))
+			}
+			defer func(host string) { defaultHost = host }(defaultHost)
+			defaultHost = "unix://" + filepath.Join(home, "default.sock")
+			must(t, os.WriteFile(filepath.Join(home, ".testcontainers.properties"), []byte(strings.ReplaceAll(test.properties, "HOME", home)), 0o644))
+			for _, socket := range test.sockets {
+				serveEngine(t, filepath.Join(home, socket), http.NotFound)
+			}
+
+			e, err := connect(t.Context())
+			must(t, err)
+			defer e.close()
+			if got, want := e.api.DaemonHost(), "unix://"+filepath.Join(home, test.sockets[0]); got != want {
+				t.Errorf("connected to %s, want %s", got, want)
+			}
+		})
+	}
+}
+
+// useCredentialHelpers configures a working and a failing credential helper, and stored credentials.
+func useCredentialHelpers(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"docker-credential-failing": "#!/bin/sh\necho token expired >&2\nexit 1\n",
+		"docker-credential-working": "#!/bin/sh\necho '{\"Username\":\"helper\",\"Secret\":\"secret\"}'\n",
+		"config.json": `{"credHelpers": {"127.0.0.1:1": "failing", "127.0.0.1:2": "working"},
+			"auths": {"https://127.0.0.1:3/v1/": {"auth": "dXNlcjpwYXNz"}, "https://index.docker.io/v1/": {"identitytoken": "token"}}}`,
+	} {
+		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o755))
+	}
+	t.Setenv("DOCKER_CONFIG", dir)
+	t.Setenv("DOCKER_AUTH_CONFIG", "")
+	t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
+}
+
+func TestPullUsesOnlyItsRegistrysCredentials(t *testing.T) {
+	useCredentialHelpers(t)
+	sent := make(chan string, 1)
+	t.Setenv("DOCKER_HOST", serveEngine(t, filepath.Join(shortTempDir(t), "docker.sock"), func(w http.ResponseWriter, r *http.Request) {
+		sent <- r.Header.Get(registry.AuthHeader)
+		http.NotFound(w, r)
+	}))
+	e, err := connect(t.Context())
+	must(t, err)
+	defer e.close()
+	for image, want := range map[string]registry.AuthConfig{
+		"127.0.0.1:1/store": {},
+		"127.0.0.1:2/store": {Username: "helper", Password: "secret"},
+		"127.0.0.1:3/store": {Username: "user", Password: "pass"},
+		"127.0.0.1:4/store": {},
+		"store:1":           {IdentityToken: "token"},
+	} {
+		pullErr := e.pull(t.Context(), image)
+		got, err := authconfig.Decode(<-sent)
+		if err != nil || *got != want {
+			t.Errorf("%s: sent %+v, %v; want %+v", image, got, err, want)
+		}
+		if pullErr == nil || strings.Contains(pullErr.Error(), "token expired") != (image == "127.0.0.1:1/store") {
+			t.Errorf("%s: got error %v; only the failing helper's registry should mention it", image, pullErr)
+		}
+	}
+}
+
+func TestImageBuildIgnoresCredentialHelpers(t *testing.T) {
+	needEngine(t)
+	useCredentialHelpers(t)
+	e, err := connect(t.Context())
+	must(t, err)
+	defer e.close()
+	name := "rashomon-test:" + string(newSession())
+	must(t, e.buildImage(t.Context(), name, map[string][]byte{"/Dockerfile": []byte("FROM scratch\nCOPY file /\n"), "/file": []byte(name)}))
+	_, err = e.api.ImageRemove(context.WithoutCancel(t.Context()), name, client.ImageRemoveOptions{PruneChildren: true})
+	must(t, err)
+
+	err = e.buildImage(t.Context(), name, map[string][]byte{"/Dockerfile": []byte("FROM scratch\nCOPY missing /\n")})
+	if err == nil || !strings.Contains(err.Error(), "missing") {
+		t.Errorf("a failed build returned %v", err)
+	}
+}
+
+func TestHubPrefixIsIgnored(t *testing.T) {
+	t.Setenv("TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX", "127.0.0.1:1/mirror")
+	c := built(t, cluster.Spec{Nodes: cluster.Names(1), Program: func(cluster.Place) cluster.Program { return cluster.Program{Args: idle} }})
+	holder, err := c.engine.api.ContainerInspect(t.Context(), c.nodes["n1"].holder, client.ContainerInspectOptions{})
+	must(t, err)
+	if got := holder.Container.Config.Image; got != c.image {
+		t.Errorf("the holder runs %s, want %s", got, c.image)
+	}
+}
+
+func TestShippedBeside(t *testing.T) {
+	self, err := os.Executable()
+	must(t, err)
+	content, err := os.ReadFile(self)
+	must(t, err)
+	dir, err := filepath.EvalSymlinks(t.TempDir())
+	must(t, err)
+	program, link := filepath.Join(dir, "rashomon"), filepath.Join(t.TempDir(), "link")
+	must(t, os.WriteFile(program, content, 0o755))
+	must(t, os.Symlink(program, link))
+	if _, err := shippedBeside(link, "linux", "arm64"); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("without a shipped binary: %v", err)
+	}
+
+	shipped := program + "-linux-arm64"
+	must(t, os.Symlink(self, shipped))
+	if got, err := shippedBeside(link, "linux", "arm64"); got != shipped || err != nil {
+		t.Errorf("got %q, %v; want %q", got, err, shipped)
+	}
+
+	other, err := exec.LookPath("gofmt")
+	if err != nil {
+		t.Skip(err)
+	}
+	must(t, os.Symlink(other, program+"-linux-amd64"))
+	if _, err := shippedBeside(link, "linux", "amd64"); err == nil || !strings.Contains(err.Error(), "another release") {
+		t.Errorf("with another program: %v", err)
+	}
+}
