@@ -20,6 +20,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/containerd/errdefs"
 	"github.com/moby/moby/client"
 )
 
@@ -89,10 +90,25 @@ func build(ctx context.Context, engine *client.Client, d Definition, say func(st
 	root.Close()
 	unpacked.Wait()
 	if err := cmp.Or(context.Cause(ctx), unpackErr); err != nil {
+		if left := discard(ctx, engine, d); left != nil {
+			return fmt.Errorf("%w; the incomplete image %s may remain: %w", err, d.Local(), left)
+		}
 		return err
 	}
 	say(fmt.Sprintf("built %s in %v", d.Local(), time.Since(start).Round(time.Second)))
 	return nil
+}
+
+// discard removes what a failed import left. The containerd image store tags an image before it
+// unpacks it, and keeps the tag if that fails. The lock must be held.
+func discard(ctx context.Context, engine *client.Client, d Definition) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanUpGrace)
+	defer cancel()
+	_, err := engine.ImageRemove(ctx, d.Local(), client.ImageRemoveOptions{})
+	if errdefs.IsNotFound(err) {
+		return nil
+	}
+	return err
 }
 
 // programs is where a published server's is.

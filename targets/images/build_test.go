@@ -6,10 +6,13 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -52,7 +55,7 @@ func TestFailedBuildLeavesNoImage(t *testing.T) {
 		{"after the end", `cat "$DIR/root.tar"; sleep 0.3; exit 25`, "mmdebstrap: exit status 25"},
 		{"killed", `cat "$DIR/root.tar"; kill -9 $$`, "mmdebstrap: signal: killed"},
 		{"no privilege", `echo "E: unable to pick chroot mode automatically" >&2; exit 1`, "mmdebstrap may not unpack here: run as root once, or apt-get install uidmap"},
-		{"not a tar", `yes | head -c 1000000`, "Error response from daemon"},
+		{"not a tar", `yes | head -c 1000000`, "invalid tar header"}, // in the errors of both image stores
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			fakeMmdebstrap(t, test.script)
@@ -65,6 +68,45 @@ func TestFailedBuildLeavesNoImage(t *testing.T) {
 				t.Errorf("present: %v, %v", found, err)
 			}
 		})
+	}
+}
+
+// The containerd image store accepts any stream, tags it, and only then fails to unpack it.
+func TestFailedUnpackLeavesNoImage(t *testing.T) {
+	var tagged atomic.Bool
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /v1.41/version", func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `{"Arch":"amd64"}`) })
+	mux.HandleFunc("POST /v1.41/images/create", func(w http.ResponseWriter, r *http.Request) {
+		io.Copy(io.Discard, r.Body)
+		tagged.Store(true)
+		http.Error(w, "failed to unpack image: archive/tar: invalid tar header", http.StatusInternalServerError)
+	})
+	mux.HandleFunc("/v1.41/images/", func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case !tagged.Load():
+			http.NotFound(w, r)
+		case r.Method == http.MethodDelete:
+			tagged.Store(false)
+			io.WriteString(w, "[]")
+		default:
+			io.WriteString(w, "{}")
+		}
+	})
+	server := httptest.NewServer(mux)
+	defer server.Close()
+	engine, err := client.New(client.WithHost("tcp://"+server.Listener.Addr().String()), client.WithAPIVersion("1.41"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer engine.Close()
+
+	fakeMmdebstrap(t, `echo not a tar`)
+	d := Definition{Image: "throw-away:1", Packages: []string{"some"}}
+	if err := build(t.Context(), engine, d, quiet); err == nil || !strings.HasSuffix(err.Error(), "invalid tar header") {
+		t.Errorf("error is %v", err)
+	}
+	if found, err := present(t.Context(), engine, d.Local()); found || err != nil {
+		t.Errorf("present: %v, %v", found, err)
 	}
 }
 
