@@ -19,11 +19,15 @@ func (c Command) versionCommand() *cobra.Command {
 			if !ok {
 				return failureError{fmt.Errorf("this binary has no build information; build it with the go command")}
 			}
+			build.Main.Version = cmp.Or(releaseVersion, build.Main.Version)
 			fmt.Fprintln(command.OutOrStdout(), version(c.Name, build))
 			return nil
 		},
 	}
 }
+
+// releaseVersion is set by the linker in release archives; see internal/release.
+var releaseVersion string
 
 // module is this one, which a user's command requires.
 const module = "github.com/rashomon-io/rashomon"
