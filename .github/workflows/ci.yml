@@ -8,7 +8,7 @@ permissions:
   contents: read
 
 jobs:
-  # Everything, containers included: see .ci/run.
+  # Everything, containers and lint included: see .ci/run.
   test:
     runs-on: ubuntu-latest
     timeout-minutes: 40
@@ -16,22 +16,13 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x
+          check-latest: true
+      # mmdebstrap builds Debian images, and Ubuntu lacks the keys to verify their packages.
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq debian-archive-keyring
       # As root: it installs packages, and makes network namespaces. Git does not
       # tell root about a clone that is another user's.
       - run: sudo env "PATH=$PATH" GOFLAGS=-buildvcs=false .ci/run
-
-  lint:
-    runs-on: ubuntu-latest
-    timeout-minutes: 15
-    steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
-        with:
-          go-version-file: go.mod
-      - uses: golangci/golangci-lint-action@v8
-        with:
-          version: v2.15.0
 
   macos:
     runs-on: macos-latest
@@ -40,6 +31,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x
+          check-latest: true
       - run: go build ./...
       - run: go vet ./...
