@@ -61,11 +61,13 @@ func TestGoInstall(t *testing.T) {
 	modules := goEnv(t, "GOMODCACHE")
 	t.Cleanup(func() { removeFromModuleCache(t, modules, version) })
 	env = append(env, "GOPROXY=file://"+filepath.Join(modules, "cache", "download"), "GONOPROXY="+rebuild.Module, "GONOSUMDB=*")
-	run(t, bin, append(env, "GOBIN="+bin, "CGO_ENABLED=0"), "go", "install", "-modcacherw", "-ldflags=-s -w", rebuild.Command+"@"+version)
+	// This module is compiled twice from a new directory, which is faster without optimization.
+	env = append(env, "GOFLAGS=-modcacherw '-gcflags="+rebuild.Module+"/...=-N -l -dwarf=false'")
+	run(t, bin, append(env, "GOBIN="+bin, "CGO_ENABLED=0"), "go", "install", "-ldflags=-s -w", rebuild.Command+"@"+version)
 
 	// The binary must fetch its sources again after "go clean -modcache".
 	must(t, os.RemoveAll(filepath.Join(modules, rebuild.Module+"@"+version)))
-	checkInstalled(t, filepath.Join(bin, "rashomon"), version, append(env, "GOFLAGS=-modcacherw"))
+	checkInstalled(t, filepath.Join(bin, "rashomon"), version, env)
 }
 
 // gitConfig redirects this module's URL to a local repository, and allows no other kind of URL.

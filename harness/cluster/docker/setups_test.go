@@ -18,6 +18,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // serveEngine serves a fake engine on a Unix socket and returns its address.
@@ -148,6 +149,7 @@ func TestImageBuildIgnoresCredentialHelpers(t *testing.T) {
 }
 
 func TestHubPrefixIsIgnored(t *testing.T) {
+	testtier.Full(t, "builds the sidecar and its image")
 	t.Setenv("TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX", "127.0.0.1:1/mirror")
 	c := built(t, cluster.Spec{Nodes: cluster.Names(1), Program: func(cluster.Place) cluster.Program { return cluster.Program{Args: idle} }})
 	holder, err := c.engine.api.ContainerInspect(t.Context(), c.nodes["n1"].holder, client.ContainerInspectOptions{})
