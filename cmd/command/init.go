@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -31,7 +32,7 @@ dependency versions as the module around it.`,
 			if len(args) > 0 {
 				options.Dir = args[0]
 			}
-			if source == "" {
+			if source = cmp.Or(source, releaseVersion); source == "" {
 				options.Rashomon = scaffold.OwnSource(command.Context())
 			} else if options.Rashomon, err = scaffold.ParseSource(source); err != nil {
 				return fmt.Errorf("--rashomon: %w", err)

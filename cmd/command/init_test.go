@@ -1,6 +1,7 @@
 package command
 
 import (
+	"os"
 	"os/exec"
 	"strings"
 	"testing"
@@ -32,6 +33,16 @@ func TestInitWritesAValidTargetOnce(t *testing.T) {
 	}
 	if code, _, stderr := Execute("init", "other", "--rashomon", "nowhere"); code != exitUsage || !strings.Contains(stderr, "--rashomon") {
 		t.Errorf("init with a bad --rashomon: exit code %d: %s", code, stderr)
+	}
+}
+
+func TestInitUsesTheVersionOfAReleaseArchive(t *testing.T) {
+	defer func(before string) { releaseVersion = before }(releaseVersion)
+	releaseVersion = "v1.2.3"
+	initHere(t)
+	workflow, err := os.ReadFile(".github/workflows/rashomon-faulttest.yml")
+	if err != nil || !strings.Contains(string(workflow), "cmd/rashomon@v1.2.3") {
+		t.Errorf("%v\n%s", err, workflow)
 	}
 }
 
