@@ -5,18 +5,14 @@ import (
 	"crypto/sha256"
 	"debug/elf"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"runtime"
 	"slices"
 
 	"github.com/containerd/errdefs"
-	"github.com/moby/moby/api/types/jsonstream"
-	"github.com/moby/moby/client"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
@@ -68,31 +64,6 @@ func (e *engine) image(ctx context.Context, of func(context.Context) (rebuild.Pr
 	}
 	e.built = true
 	return name, nil
-}
-
-// buildImage builds an image from a Dockerfile and its files. It sends no registry credentials,
-// so the Dockerfile must not need a pull.
-func (e *engine) buildImage(ctx context.Context, name string, files map[string][]byte) error {
-	sources, err := archive(files)
-	if err != nil {
-		return err
-	}
-	response, err := e.api.ImageBuild(ctx, sources, client.ImageBuildOptions{Tags: []string{name}, Remove: true, ForceRemove: true})
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	for decoder := json.NewDecoder(response.Body); ; {
-		var message jsonstream.Message
-		switch err := decoder.Decode(&message); {
-		case errors.Is(err, io.EOF):
-			return nil
-		case err != nil:
-			return err
-		case message.Error != nil:
-			return message.Error
-		}
-	}
 }
 
 // executable returns the path of an executable for that platform: of this very binary if it

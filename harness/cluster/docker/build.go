@@ -16,6 +16,7 @@ import (
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
+	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
@@ -36,35 +37,19 @@ func (c *containers) port() int { return cmp.Or(c.spec.Services.Port, usualPort)
 // exposed is what a container's configuration calls a port.
 func exposed(port int) network.Port { return network.MustParsePort(strconv.Itoa(port) + "/tcp") }
 
-// A containerRequest describes a container to create.
-type containerRequest struct {
-	Image              string   // which the engine must have: nothing is pulled
-	Entrypoint, Cmd    []string // nil means the image's
-	Aliases            []string // names in the cluster's network; nil if the container does not join it
-	ConfigModifier     func(*container.Config)
-	HostConfigModifier func(*container.HostConfig)
-}
-
 // create creates a container of the session, which starts later.
-func (c *containers) create(ctx context.Context, name string, request containerRequest) (id string, err error) {
-	options := client.ContainerCreateOptions{
-		Name:   c.session.name(name),
-		Config: &container.Config{Image: request.Image, Entrypoint: request.Entrypoint, Cmd: request.Cmd, Labels: c.session.labels()},
-		// We have the logs, and the engine's would have no bound.
-		HostConfig: &container.HostConfig{LogConfig: container.LogConfig{Type: "none"}},
+func (c *containers) create(ctx context.Context, name string, request testcontainers.ContainerRequest) (id string, err error) {
+	request.Name, request.Labels = c.session.name(name), c.session.labels()
+	configure := request.HostConfigModifier
+	request.HostConfigModifier = func(host *container.HostConfig) {
+		host.LogConfig.Type = "none" // we have the logs, and the engine's would have no bound
+		configure(host)
 	}
-	if request.Aliases != nil {
-		options.NetworkingConfig = &network.NetworkingConfig{EndpointsConfig: map[string]*network.EndpointSettings{c.network: {Aliases: request.Aliases}}}
-	}
-	if request.ConfigModifier != nil {
-		request.ConfigModifier(options.Config)
-	}
-	request.HostConfigModifier(options.HostConfig)
-	created, err := c.engine.api.ContainerCreate(ctx, options)
+	created, err := c.engine.createContainer(ctx, request)
 	if err != nil {
-		return "", fmt.Errorf("create container %s: %w", options.Name, err)
+		return "", fmt.Errorf("create container %s: %w", request.Name, err)
 	}
-	return created.ID, nil
+	return created.GetContainerID(), nil
 }
 
 // names are the host name of a node or companion, and all by which others find it.
@@ -77,19 +62,21 @@ func (c *containers) names(name string) (host string, all []string) {
 // createHolder creates and starts the holder, learns the node's addresses, and
 // gives it an agent.
 func (n *node) createHolder(ctx context.Context) error {
-	ports := network.PortSet{}
+	var ports []string
 	bindings := network.PortMap{}
 	for i := range 1 + len(n.spec.Ports) {
-		ports[exposed(n.port()+i)] = struct{}{}
+		ports = append(ports, exposed(n.port()+i).String())
 		bindings[exposed(n.port()+i)] = []network.PortBinding{{HostIP: n.engine.bind}}
 	}
 	host, names := n.names(n.name)
 	var err error
-	n.holder, err = n.create(ctx, n.name+"-holder", containerRequest{
+	n.holder, err = n.create(ctx, n.name+"-holder", testcontainers.ContainerRequest{
 		Image:          n.image,
 		Cmd:            []string{"holder"},
-		Aliases:        names,
-		ConfigModifier: func(config *container.Config) { config.Hostname, config.ExposedPorts = host, ports },
+		ExposedPorts:   ports,
+		Networks:       []string{n.network},
+		NetworkAliases: map[string][]string{n.network: names},
+		ConfigModifier: func(config *container.Config) { config.Hostname = host },
 		HostConfigModifier: func(host *container.HostConfig) {
 			host.NetworkMode = container.NetworkMode(n.network)
 			host.ExtraHosts = n.spec.Services.Hosts[n.name].Knows
@@ -135,7 +122,7 @@ func (n *node) join(host *container.HostConfig) {
 
 // createAgent creates and starts the agent, and asks what it can do.
 func (n *node) createAgent(ctx context.Context) error {
-	id, err := n.create(ctx, n.name+"-agent", containerRequest{
+	id, err := n.create(ctx, n.name+"-agent", testcontainers.ContainerRequest{
 		Image: n.image,
 		Cmd:   []string{"agent"},
 		ConfigModifier: func(config *container.Config) {
@@ -203,7 +190,7 @@ func (n *node) createTarget(ctx context.Context, program cluster.Program) error 
 		}
 		entrypoint, command = whole[:2], whole[2:]
 	}
-	id, err := n.create(ctx, n.name, containerRequest{
+	id, err := n.create(ctx, n.name, testcontainers.ContainerRequest{
 		Image:      image,
 		Entrypoint: entrypoint,
 		Cmd:        command,
@@ -296,7 +283,7 @@ func (c *containers) gateMount(readOnly bool) mount.Mount {
 // fillGate makes the volume of the gate. An empty volume is filled from the
 // image when a container that mounts it is created; this one never starts.
 func (c *containers) fillGate(ctx context.Context) error {
-	_, err := c.create(ctx, "gate", containerRequest{
+	_, err := c.create(ctx, "gate", testcontainers.ContainerRequest{
 		Image:              c.image,
 		HostConfigModifier: func(host *container.HostConfig) { host.Mounts = []mount.Mount{c.gateMount(false)} },
 	})

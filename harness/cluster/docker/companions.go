@@ -15,6 +15,7 @@ import (
 	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
+	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
@@ -103,11 +104,12 @@ func (c *containers) createCompanion(ctx context.Context, name string) (id strin
 	host, names := c.names(name)
 	ctx, cancel := uninterrupted(ctx)
 	defer cancel()
-	id, err = c.create(ctx, "companion-"+name, containerRequest{
-		Image:      image,
-		Entrypoint: entrypoint,
-		Cmd:        program.Args,
-		Aliases:    names,
+	id, err = c.create(ctx, "companion-"+name, testcontainers.ContainerRequest{
+		Image:          image,
+		Entrypoint:     entrypoint,
+		Cmd:            program.Args,
+		Networks:       []string{c.network},
+		NetworkAliases: map[string][]string{c.network: names},
 		ConfigModifier: func(config *container.Config) {
 			configure(config, program)
 			config.Hostname = host

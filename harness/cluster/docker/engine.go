@@ -11,6 +11,7 @@ import (
 
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/client"
+	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/tell"
@@ -22,7 +23,7 @@ const engineTimeout = 2 * time.Minute
 
 // An engine is a connection to a Docker engine that runs Linux containers.
 type engine struct {
-	tc   testProvider
+	tc   *testcontainers.DockerProvider
 	api  client.APIClient
 	arch string // as GOARCH names it
 	// built says that an image of ours is new, so that old ones may not be needed any more.
@@ -32,16 +33,18 @@ type engine struct {
 	host string
 }
 
-// testProvider gets its methods from tests that still create containers with testcontainers.
-type testProvider struct{}
-
 // connect connects to the engine that Client finds.
 func connect(ctx context.Context) (*engine, error) {
 	api, err := Client(ctx)
 	if err != nil {
 		return nil, err
 	}
-	e := &engine{api: api}
+	provider, err := newProvider(api)
+	if err != nil {
+		api.Close()
+		return nil, fmt.Errorf("connect testcontainers to the Docker engine at %s: %w", api.DaemonHost(), err)
+	}
+	e := &engine{tc: provider, api: api}
 	ctx, cancel := context.WithTimeout(ctx, engineTimeout)
 	defer cancel()
 	version, err := e.api.ServerVersion(ctx, client.ServerVersionOptions{})

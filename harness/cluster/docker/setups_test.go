@@ -150,12 +150,40 @@ func TestImageBuildIgnoresCredentialHelpers(t *testing.T) {
 
 func TestHubPrefixIsIgnored(t *testing.T) {
 	testtier.Full(t, "builds the sidecar and its image")
-	t.Setenv("TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX", "127.0.0.1:1/mirror")
+	const variable, prefix = "TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX", "127.0.0.1:1/mirror"
+	if os.Getenv(variable) != prefix { // testcontainers reads it once per process
+		skipWithoutEngine(t)
+		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestHubPrefixIsIgnored$")
+		child.Env = append(os.Environ(), variable+"="+prefix)
+		if output, err := child.CombinedOutput(); err != nil {
+			t.Errorf("%v: %s", err, output)
+		}
+		return
+	}
 	c := built(t, cluster.Spec{Nodes: cluster.Names(1), Program: func(cluster.Place) cluster.Program { return cluster.Program{Args: idle} }})
 	holder, err := c.engine.api.ContainerInspect(t.Context(), c.nodes["n1"].holder, client.ContainerInspectOptions{})
 	must(t, err)
 	if got := holder.Container.Config.Image; got != c.image {
 		t.Errorf("the holder runs %s, want %s", got, c.image)
+	}
+}
+
+// A companion is reached only from the cluster's network, whatever ports its image exposes.
+func TestCompanionsPublishNoPorts(t *testing.T) {
+	needEngine(t)
+	e, err := connect(t.Context())
+	must(t, err)
+	t.Cleanup(e.close)
+	image := imageOf(t, e, "EXPOSE 7000")
+	c := built(t, cluster.Spec{Nodes: cluster.Names(1), Program: echo, Services: cluster.Services{
+		Companions: map[string]cluster.Program{"front": {Path: theirs, Args: []string{"echo", "front", ":7000", ""}, Container: cluster.Container{Image: image}}},
+	}})
+	must(t, c.Start(t.Context(), "n1"))
+	must(t, c.AwaitCompanions(t.Context()))
+	front, err := e.api.ContainerInspect(t.Context(), c.session.name("companion-front"), client.ContainerInspectOptions{})
+	must(t, err)
+	if host := front.Container.HostConfig; len(host.PortBindings) > 0 || host.PublishAllPorts {
+		t.Errorf("the companion publishes %v", host.PortBindings)
 	}
 }
 
