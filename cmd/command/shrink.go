@@ -179,10 +179,10 @@ func (s *shrinking) binary(command *cobra.Command, run *history.Run) (binary poo
 	build.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // compilers end with it
 	build.Cancel = func() error { return syscall.Kill(-build.Process.Pid, syscall.SIGKILL) }
 	if run.Manifest.Virtual {
-		if flags, err := overlay.Flags(command.Context(), binary.Dir); err != nil {
+		if toolchain, err := overlay.Prepare(command.Context(), binary.Dir); err != nil {
 			tellUnrepeated(command, err)
 		} else {
-			build.Args = append(build.Args, flags...)
+			build.Path, build.Args, build.Env = toolchain.Go, append(build.Args, toolchain.Flags...), append(build.Env, toolchain.Env...)
 			binary.Env, binary.Repeats = append(binary.Env, overlay.Environment...), true
 		}
 	}
