@@ -70,7 +70,8 @@ func Markdown(w io.Writer, entries ...Entry) {
 			fmt.Fprintf(w, "- %s\n", plainMarkdown.Replace(sentence))
 		}
 		fmt.Fprintln(w)
-		table := tablewriter.NewTable(w, tablewriter.WithRenderer(renderer.NewMarkdown()), tablewriter.WithHeaderAutoFormat(tw.Off), tablewriter.WithRowAutoWrap(tw.WrapNone))
+		table := tablewriter.NewTable(w, tablewriter.WithRenderer(renderer.NewMarkdown()), tablewriter.WithHeaderAutoFormat(tw.Off), tablewriter.WithRowAutoWrap(tw.WrapNone),
+			tablewriter.WithHeaderAlignment(tw.AlignLeft), tablewriter.WithRowAlignment(tw.AlignLeft))
 		table.Header([]string{"figure", plainMarkdown.Replace(shown.Name())})
 		for _, row := range view.Rows(shown) {
 			_ = table.Append([]string{row[0], plainMarkdown.Replace(row[1])}) // fails only where w does
