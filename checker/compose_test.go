@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -82,9 +83,9 @@ func TestPartsShareTheTime(t *testing.T) {
 		{Kind: history.Read, Output: history.Ints(1), Invoke: 3, Complete: 4, Outcome: history.OK},
 	}}}
 	var got Result
-	for budget := time.Second; got.Verdict != Invalid && budget < time.Minute; budget *= 4 { // a busy machine may be away for a whole share
-		got = Check(t.Context(), run, Compose(hungry, hungry, Register), Options{Budget: Budget{Time: budget}})
-	}
+	synctest.Test(t, func(t *testing.T) {
+		got = Check(t.Context(), run, Compose(hungry, hungry, Register), Options{Budget: Budget{Time: time.Second}})
+	})
 	if got.Verdict != Invalid || got.Parts[0].Verdict != Unknown || got.Parts[1].Verdict != Unknown {
 		t.Errorf("%s: %+v, want a phantom read", got.Verdict, got.Parts)
 	}

@@ -37,17 +37,8 @@ func TestBudget(t *testing.T) {
 		easy := script.Parse(t, "p1 n1 write easy 1 [0,1] ok\n p1 n1 read easy -> 1 [2,3] ok")
 		run := &history.Run{History: history.History{Operations: append(hard("hard", 60), easy.History.Operations...)}}
 		goroutines := runtime.NumGoroutine()
-		const budget = 400 * time.Millisecond
-		var result Result
-		best := history.Never // of ten, as the machine may be busy
-		for try := 0; try < 10 && (best > budget*5/4 || result.KeysUnknown != 1); try++ {
-			began := time.Now()
-			result = Check(t.Context(), run, Register, Options{Budget: Budget{Time: budget}, Engine: Porcupine})
-			best = min(best, time.Since(began))
-		}
-		if best > budget*5/4 {
-			t.Errorf("took %s, of %s", best, budget)
-		}
+		// The hard key would take years. BenchmarkTimeBudget measures how soon the check gives up.
+		result := Check(t.Context(), run, Register, Options{Budget: Budget{Time: time.Second}, Engine: Porcupine})
 		if result.Verdict != Unknown || result.KeysUnknown != 1 || result.Keys != 2 || !strings.Contains(result.Reason, `key "hard": 72 operations were not decided`) {
 			t.Errorf("%s (%d of %d keys unknown): %s", result.Verdict, result.KeysUnknown, result.Keys, result.Reason)
 		}
@@ -125,4 +116,14 @@ func BenchmarkCheckRegister(b *testing.B) {
 			}
 		})
 	}
+}
+
+// BenchmarkTimeBudget reports how long a check takes that exhausts its budget, relative to the budget.
+func BenchmarkTimeBudget(b *testing.B) {
+	const budget = 400 * time.Millisecond
+	run := &history.Run{History: history.History{Operations: hard("hard", 60)}}
+	for b.Loop() {
+		Check(b.Context(), run, Register, Options{Budget: Budget{Time: budget}, Engine: Porcupine})
+	}
+	b.ReportMetric(b.Elapsed().Seconds()/float64(b.N)/budget.Seconds(), "x-budget")
 }

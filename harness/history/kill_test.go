@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"strconv"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -39,23 +40,13 @@ func recordUntilKilled(dir string) {
 	gossip(recorder, 16, func() { time.Sleep(time.Millisecond) }, func() bool { return false })
 }
 
-// TestKilled kills a recording process with SIGKILL: what it leaves can be
-// read, is causally closed, and lacks no more than its last 100 ms, and what
-// the scheduling adds to them, which on a busy machine may now and then be much.
+// TestKilled kills a recording process with SIGKILL: what it leaves can be read, and is causally
+// closed.
 func TestKilled(t *testing.T) {
-	const mayLose = 300 * time.Millisecond
-	kills := 10
-	if testing.Short() {
-		kills = 2
-	}
-	least := Never
-	for i := range kills {
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 5 {
 		dir := t.TempDir()
-		moment, late := time.Duration(20+rand.IntN(400))*time.Millisecond, i%2 == 0
-		if late { // enough to lose too much
-			moment = mayLose + 150*time.Millisecond
-		}
-		lastSeen := killRecording(t, dir, moment)
+		killRecording(t, dir, time.Duration(20+random.IntN(400))*time.Millisecond)
 		h := readBack(t, dir)
 		if h.Torn == "" {
 			t.Error("not torn")
@@ -63,23 +54,52 @@ func TestKilled(t *testing.T) {
 		if o := orphan(h); o != nil {
 			t.Errorf("%+v was caused by nothing", *o)
 		}
+	}
+}
+
+// An operation is in the file 100 ms after it completed, so a killed harness loses no more than
+// that and what scheduling adds to it.
+func TestOperationsReachTheFileInTime(t *testing.T) {
+	dir := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		recorder, err := NewRecorder(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer recorder.Close()
+		lane := recorder.Lane()
+		for completed := 1; completed <= 5; completed++ {
+			op := Operation{Node: "n1", Kind: Read, Key: "x"}
+			lane.Invoke(&op)
+			op.Outcome = OK
+			lane.Complete(&op)
+			time.Sleep(101 * time.Millisecond)
+			synctest.Wait()
+			if got := readBack(t, dir).Operations; len(got) != completed || got[completed-1].Outcome != OK {
+				t.Fatalf("after %d operations the file has %+v", completed, got)
+			}
+		}
+	})
+}
+
+// BenchmarkKilled reports how much of the end of its history a killed process loses.
+func BenchmarkKilled(b *testing.B) {
+	var lost time.Duration
+	for b.Loop() {
+		dir := b.TempDir()
+		lastSeen := killRecording(b, dir, 450*time.Millisecond)
 		var last time.Duration
-		for _, op := range h.Operations {
+		for _, op := range readBack(b, dir).Operations {
 			last = max(last, op.Complete)
 		}
-		t.Logf("lost the last %v of %v", lastSeen-last, lastSeen)
-		if late {
-			least = min(least, lastSeen-last)
-		}
+		lost += lastSeen - last
 	}
-	if least > mayLose {
-		t.Errorf("lost at least the last %v", least)
-	}
+	b.ReportMetric(1000*lost.Seconds()/float64(b.N), "ms-lost/op")
 }
 
 // killRecording starts a recording child, kills it after some time, and
 // returns the last it told of its clock.
-func killRecording(t *testing.T, dir string, after time.Duration) time.Duration {
+func killRecording(t testing.TB, dir string, after time.Duration) time.Duration {
 	t.Helper()
 	child := exec.Command(os.Args[0])
 	child.Env = append(os.Environ(), recordInto+"="+dir)

@@ -121,7 +121,7 @@ func TestObserver(t *testing.T) {
 	}
 }
 
-func readBack(t *testing.T, dir string) History {
+func readBack(t testing.TB, dir string) History {
 	t.Helper()
 	f, err := os.Open(filepath.Join(dir, HistoryFile))
 	if err != nil {

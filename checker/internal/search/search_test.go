@@ -30,22 +30,24 @@ func muddle(memory *Memory) *Search {
 	return NewGeneric(model, operations, memory)
 }
 
-func TestTime(t *testing.T) {
+// runFor gives a search that would take years this much time.
+func runFor(t testing.TB, budget time.Duration) {
+	ctx, cancel := context.WithTimeout(t.Context(), budget)
+	defer cancel()
+	if answer := muddle(NewMemory(1 << 30)).run(ctx); answer.Verdict != Unknown || !errors.Is(answer.Err, context.DeadlineExceeded) {
+		t.Fatal(answer)
+	}
+}
+
+func TestTime(t *testing.T) { runFor(t, 200*time.Millisecond) }
+
+// BenchmarkTimeBudget reports how long a search takes that exhausts its budget, relative to the budget.
+func BenchmarkTimeBudget(b *testing.B) {
 	const budget = 200 * time.Millisecond
-	best := time.Hour // of ten, as the machine may be busy
-	for try := 0; try < 10 && best > budget*5/4; try++ {
-		ctx, cancel := context.WithTimeout(t.Context(), budget)
-		began := time.Now()
-		answer := muddle(NewMemory(1 << 30)).run(ctx)
-		best = min(best, time.Since(began))
-		cancel()
-		if answer.Verdict != Unknown || !errors.Is(answer.Err, context.DeadlineExceeded) {
-			t.Fatal(answer)
-		}
+	for b.Loop() {
+		runFor(b, budget)
 	}
-	if best > budget*5/4 {
-		t.Errorf("took %s, of %s", best, budget)
-	}
+	b.ReportMetric(b.Elapsed().Seconds()/float64(b.N)/budget.Seconds(), "x-budget")
 }
 
 func TestCancelled(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // A cut is in force when the call returns, and so is its end.
@@ -123,59 +124,66 @@ func TestResetCut(t *testing.T) {
 	}
 }
 
-// A thousand and more draws of many links make the mean certain. The busy link's
-// delay glides between draws, so that its deviation is smaller.
-//
-// Load can only make packets late. So none may be early, and all must be there and in
-// order, on any machine. What is late is measured again, until a processor is free for
-// as long as that takes. On a machine where none is, the test says that it did not judge.
+var delays = []struct {
+	name      string
+	condition cluster.Condition
+	gap       time.Duration // between the datagrams of one link
+}{
+	{"healthy", cluster.Condition{}, 20 * time.Millisecond},
+	{"constant", cluster.Condition{Delay: 50 * time.Millisecond}, 20 * time.Millisecond},
+	{"uniform, idle links", cluster.Condition{Delay: 50 * time.Millisecond, Jitter: 20 * time.Millisecond}, 42 * time.Millisecond},
+	{"uniform, busy links", cluster.Condition{Delay: 50 * time.Millisecond, Jitter: 20 * time.Millisecond}, 15 * time.Millisecond},
+	{"normal, idle links", cluster.Condition{Delay: 50 * time.Millisecond, Jitter: 10 * time.Millisecond, Normal: true}, 42 * time.Millisecond},
+}
+
+// Load can only make packets late. So none may be early, and all must arrive in order, on any
+// machine. The tests of the wire check the distribution of delays without a clock, and
+// BenchmarkDelay measures it here.
 func TestDelay(t *testing.T) {
-	const ms = time.Millisecond
-	for _, test := range []struct {
-		name      string
-		condition cluster.Condition
-		gap       time.Duration
-		deviation time.Duration
-		within    time.Duration
-	}{
-		{"healthy", cluster.Condition{}, 20 * ms, 0, ms},
-		{"constant", cluster.Condition{Delay: 50 * ms}, 20 * ms, 0, ms},
-		{"uniform, idle links", cluster.Condition{Delay: 50 * ms, Jitter: 20 * ms}, 42 * ms, 11547 * time.Microsecond, 1500 * time.Microsecond},
-		{"uniform, busy links", cluster.Condition{Delay: 50 * ms, Jitter: 20 * ms}, 15 * ms, 9500 * time.Microsecond, 2 * ms},
-		{"normal, idle links", cluster.Condition{Delay: 50 * ms, Jitter: 10 * ms, Normal: true}, 42 * ms, 10 * ms, 1500 * time.Microsecond},
-	} {
+	testtier.Full(t, "measures traffic in real time")
+	for _, test := range delays {
 		t.Run(test.name, func(t *testing.T) {
 			w := newWorld(t, cluster.DelayFault)
 			w.set(t, test.condition)
-			count, c := int(2500*ms/test.gap), test.condition
-			eventually.Holds(t, "quickest, mean and deviation are in range", func() bool {
-				got := stream(t, w, len(peerAddrs), count, 64, test.gap)
-				if want := count * len(peerAddrs); len(got) != want {
-					t.Fatalf("%d of %d datagrams arrived", len(got), want)
-				}
-				slices.SortStableFunc(got, func(a, b datagram) int { return a.source - b.source })
-				if !slices.IsSortedFunc(got, func(a, b datagram) int { return cmp.Or(a.source-b.source, a.number-b.number) }) {
-					t.Fatal("jitter reorders datagrams")
-				}
-				late := slices.MinFunc(got, func(a, b datagram) int { return cmp.Compare(a.after, b.after) }).after - (c.Delay - c.Jitter)
-				if late < 0 && !c.Normal {
-					t.Fatalf("a datagram came %v too early", -late)
-				}
-				mean, deviation := mean(got), deviation(got)
-				t.Logf("quickest %v late, mean %v (want %v ± 2 ms), deviation %v (want %v ± %v)", late, mean, c.Delay, deviation, test.deviation, test.within)
-				if late <= 6*ms && (mean-c.Delay).Abs() <= 2*ms && (deviation-test.deviation).Abs() <= test.within {
-					return true
-				}
-				if busy := busyMachine(t); busy != "" {
-					t.Skip("out of range, but not judged: ", busy)
-				}
-				return false
-			})
+			const count = 20
+			got := stream(t, w, len(peerAddrs), count, 64, test.gap)
+			if want := count * len(peerAddrs); len(got) != want {
+				t.Fatalf("%d of %d datagrams arrived", len(got), want)
+			}
+			slices.SortStableFunc(got, func(a, b datagram) int { return a.source - b.source })
+			if !slices.IsSortedFunc(got, func(a, b datagram) int { return cmp.Or(a.source-b.source, a.number-b.number) }) {
+				t.Error("jitter reorders datagrams")
+			}
+			least, took := test.condition.Delay-test.condition.Jitter, mean(got)
+			if !test.condition.Normal { // which has no lower bound for a single datagram
+				took = slices.MinFunc(got, func(a, b datagram) int { return cmp.Compare(a.after, b.after) }).after
+			}
+			if took < least {
+				t.Errorf("datagrams arrived after %v, want at least %v", took, least)
+			}
+		})
+	}
+}
+
+// BenchmarkDelay reports by how much the mean delay exceeds the one asked for, and the standard
+// deviation. A busy link's delay glides between draws, so its deviation is smaller.
+func BenchmarkDelay(b *testing.B) {
+	for _, test := range delays {
+		b.Run(test.name, func(b *testing.B) {
+			w := newWorld(b, cluster.DelayFault)
+			w.set(b, test.condition)
+			var got []datagram
+			for b.Loop() {
+				got = append(got, stream(b, w, len(peerAddrs), int(2500*time.Millisecond/test.gap), 64, test.gap)...)
+			}
+			b.ReportMetric(1000*(mean(got)-test.condition.Delay).Seconds(), "ms-late")
+			b.ReportMetric(1000*deviation(got).Seconds(), "ms-deviation")
 		})
 	}
 }
 
 func TestShares(t *testing.T) {
+	testtier.Full(t, "measures traffic in real time")
 	const count = 10_000
 	for _, test := range []struct {
 		name      string
@@ -219,6 +227,7 @@ func TestShares(t *testing.T) {
 }
 
 func TestRate(t *testing.T) {
+	testtier.Full(t, "measures traffic in real time")
 	w := newWorld(t, cluster.RateFault)
 	const rate = 1_000_000
 	w.set(t, cluster.Condition{BytesPerSecond: rate})

@@ -3,13 +3,10 @@ package agent
 import (
 	"bytes"
 	"encoding/binary"
-	"fmt"
 	"maps"
 	"math"
 	"math/bits"
 	"net"
-	"os"
-	"runtime"
 	"slices"
 	"testing"
 	"time"
@@ -166,22 +163,4 @@ func overtakable(got []datagram) (count int) {
 		}
 	}
 	return count
-}
-
-// busyMachine says that no processor is free, if so: more threads than there are
-// processors wanted to run during the last minute.
-func busyMachine(t testing.TB) string {
-	t.Helper()
-	text, err := os.ReadFile("/proc/loadavg")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var load float64
-	if _, err := fmt.Sscan(string(text), &load); err != nil {
-		t.Fatal(err)
-	}
-	if processors := runtime.NumCPU(); load > float64(processors) {
-		return fmt.Sprintf("the load is %v on %d processors", load, processors)
-	}
-	return ""
 }
