@@ -7,9 +7,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/targets"
+	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -39,29 +39,29 @@ func (moat) Play(ctx context.Context, stage harness.Stage) error {
 }
 
 // Clients that are cut off from a node get no answer through it, and only they; the
-// nodes go on, and it serves again once the cut is healed. Others may get too few answers on a
-// busy machine; then it is tried again.
+// nodes go on, and it serves again once the cut is healed.
 func TestClientsCutOff(t *testing.T) {
 	t.Parallel()
-	target, err := targets.Parse("lww")
-	if err != nil {
-		t.Fatal(err)
-	}
-	caught(t, func(seed uint64) bool {
-		run, result := carryOut(t, harness.Trial{
-			Target: target, World: process.World(), Workload: workloads.Register{}, Nemesis: moat{}, Nodes: 3, Seed: seed,
-			Quiet: time.Second, Duration: 4 * time.Second, Recovery: time.Second, Timeout: time.Second,
+	for _, world := range []cluster.World{virtual, processes} {
+		t.Run(world.Name(), func(t *testing.T) {
+			t.Parallel()
+			if world == processes {
+				testtier.Full(t, "injects faults in real time")
+			}
+			run, result := nodetest.Run(t, harness.Trial{
+				Target: parse(t, "lww"), World: world, Workload: workloads.Register{}, Nemesis: moat{}, Nodes: 3, Rate: 100,
+				Quiet: time.Second, Duration: 4 * time.Second, Recovery: time.Second, Timeout: 2 * time.Second,
+			})
+			if parted := result.Statistics.Minority.Operations; parted > 0 {
+				t.Errorf("%d operations are told to be of a minority", parted)
+			}
+			onlyOneIsCutOff(t, run)
 		})
-		if parted := result.Statistics.Minority.Operations; parted > 0 {
-			t.Errorf("%d operations are told to be of a minority", parted)
-		}
-		return onlyOneIsCutOff(t, run)
-	})
+	}
 }
 
-func onlyOneIsCutOff(t *testing.T, run *history.Run) bool {
+func onlyOneIsCutOff(t *testing.T, run *history.Run) {
 	t.Helper()
-	well := true
 	var cut, healed time.Duration
 	for _, e := range run.Events {
 		switch e.Type {
@@ -70,8 +70,7 @@ func onlyOneIsCutOff(t *testing.T, run *history.Run) bool {
 		case history.Heal:
 			healed = e.Time
 		case history.Unserved, history.Trouble, history.Skip:
-			t.Logf("%+v", e)
-			well = false
+			t.Errorf("%+v", e)
 		}
 	}
 	answered, asked := map[string]int{}, map[string]int{}
@@ -86,6 +85,7 @@ func onlyOneIsCutOff(t *testing.T, run *history.Run) bool {
 	if answered["n1"] > 0 {
 		t.Errorf("of %d operations through n1, %d were answered", asked["n1"], answered["n1"])
 	}
-	t.Logf("asked: %v, answered: %v", asked, answered)
-	return well && asked["n1"] > 0 && answered["n2"] > asked["n2"]*9/10 && answered["n3"] > asked["n3"]*9/10
+	if asked["n1"] == 0 || answered["n2"] <= asked["n2"]*9/10 || answered["n3"] <= asked["n3"]*9/10 {
+		t.Errorf("asked: %v, answered: %v", asked, answered)
+	}
 }

@@ -4,16 +4,18 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets"
+	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
 // Protocols of atomic commitment keep what they claim, in short trials. How they err is
 // certain once a coordinator stops at the wrong moment, and tested in their own packages.
 func TestCommitment(t *testing.T) {
+	testtier.Full(t, "injects faults in real time")
 	t.Parallel()
 	for _, c := range []struct {
 		target, faults string
@@ -33,13 +35,11 @@ func TestCommitment(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			sound(t, func(seed uint64) checker.Result {
-				_, result := carryOut(t, harness.Trial{
-					Target: system, Workload: c.workload, Nemesis: attack, Quiet: 300 * time.Millisecond, Duration: 3 * time.Second, Recovery: 500 * time.Millisecond,
-					Concurrency: 10, Rate: 200, Seed: seed,
-				})
-				return result
+			_, result := nodetest.Run(t, harness.Trial{
+				Target: system, Workload: c.workload, Nemesis: attack, Quiet: 300 * time.Millisecond, Duration: 3 * time.Second, Recovery: 500 * time.Millisecond,
+				Concurrency: 10, Rate: 200, Timeout: time.Second,
 			})
+			nodetest.WantAsClaimed(t, result)
 		})
 	}
 }

@@ -24,21 +24,20 @@ func TestGuarantees(t *testing.T) {
 		t.Run(c.target, func(t *testing.T) {
 			t.Parallel()
 			missing := slices.Clone(c.broken)
-			caught(t, func(seed uint64) bool {
-				run, _ := tryIn(t, virtual, c.target, c.faults, workloads.Register{}, seed)
-				run.Manifest.Claim.Guarantees = slices.Concat(c.kept, c.broken)
-				for _, g := range (workloads.Register{}).Check(t.Context(), run, checker.Options{}).Guarantees {
-					switch {
-					case slices.Contains(c.kept, g.Guarantee) && g.Verdict != guarantees.Holds:
-						t.Errorf("seed %d: %s: %s %s %+v", seed, g.Guarantee, g.Verdict, g.Reason, g.Violation)
-					case g.Verdict == guarantees.Broken:
-						t.Logf("seed %d: %s: %s", seed, g.Guarantee, g.Violation.Sentence)
-						missing = slices.DeleteFunc(missing, func(name string) bool { return name == g.Guarantee })
-					}
+			run, _ := tryIn(t, virtual, c.target, c.faults, workloads.Register{})
+			run.Manifest.Claim.Guarantees = slices.Concat(c.kept, c.broken)
+			for _, g := range (workloads.Register{}).Check(t.Context(), run, checker.Options{}).Guarantees {
+				switch {
+				case slices.Contains(c.kept, g.Guarantee) && g.Verdict != guarantees.Holds:
+					t.Errorf("%s: %s %s %+v", g.Guarantee, g.Verdict, g.Reason, g.Violation)
+				case g.Verdict == guarantees.Broken:
+					t.Logf("%s: %s", g.Guarantee, g.Violation.Sentence)
+					missing = slices.DeleteFunc(missing, func(name string) bool { return name == g.Guarantee })
 				}
-				t.Logf("seed %d: not broken yet: %q", seed, missing)
-				return len(missing) == 0
-			})
+			}
+			if len(missing) > 0 {
+				t.Errorf("not broken: %q", missing)
+			}
 		})
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
@@ -31,7 +32,9 @@ func joined(run *history.Run) (nodes []string) {
 // Clients and faults follow the members, and nothing is lost.
 func TestMembersChange(t *testing.T) {
 	for seed := range uint64(4) {
-		run, result := tryIn(t, sim.World(), "raft", "members,kill,partition,overlap", workloads.Set{}, seed+1)
+		trial := newTrial(t, nemesis.DefaultInterval, virtual, "raft", "members,kill,partition,overlap", workloads.Set{})
+		trial.Seed = seed + 1
+		run, result := nodetest.Run(t, trial)
 		if result.AsClaimed != checker.AsClaimed {
 			t.Errorf("seed %d: %s (%s %s): %v", seed+1, result.Verdict, result.Reason, result.Vacuous, result.Violations)
 		}
@@ -43,10 +46,8 @@ func TestMembersChange(t *testing.T) {
 
 // Who joins must not found a cluster of its own: two nodes lead one term then.
 func TestBootstrap(t *testing.T) {
-	caught(t, func(seed uint64) bool {
-		_, result := tryIn(t, sim.World(), "raft:bug=bootstrap", "members:grow", workloads.Register{}, seed)
-		return slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool { return v.Anomaly == anomaly.ElectionSafety })
-	})
+	_, result := tryIn(t, sim.World(), "raft:bug=bootstrap", "members:grow", workloads.Register{})
+	nodetest.WantAnomaly(t, result, anomaly.ElectionSafety)
 }
 
 // A system whose target does not say how nodes join refuses, in a line.
@@ -67,6 +68,7 @@ func TestNoMembers(t *testing.T) {
 
 // Real systems as processes: all nodes are replaced, while clients go on.
 func TestMembersOfProcesses(t *testing.T) {
+	testtier.Full(t, "replaces nodes in real time")
 	t.Parallel()
 	attack, err := nemesis.Parse("members:renew", 10*time.Second)
 	if err != nil {
@@ -82,16 +84,14 @@ func TestMembersOfProcesses(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			sound(t, func(seed uint64) checker.Result {
-				run, result := carryOut(t, harness.Trial{
-					Target: target, World: process.World(), Workload: workloads.Set{}, Nemesis: attack, Nodes: 3, Rate: 60, Timeout: time.Second,
-					Quiet: time.Second, Duration: 10 * time.Second, Recovery: 2 * time.Second, Seed: seed,
-				})
-				if result.AsClaimed == checker.AsClaimed && len(joined(run)) == 0 {
-					t.Errorf("no node joined and served: %+v", result.Statistics.MemberChanges)
-				}
-				return result
+			run, result := nodetest.Run(t, harness.Trial{
+				Target: target, World: process.World(), Workload: workloads.Set{}, Nemesis: attack, Nodes: 3, Rate: 60, Timeout: time.Second,
+				Quiet: time.Second, Duration: 10 * time.Second, Recovery: 2 * time.Second,
 			})
+			if len(joined(run)) == 0 {
+				t.Errorf("no node joined and served: %+v", result.Statistics.MemberChanges)
+			}
+			nodetest.WantAsClaimed(t, result)
 		})
 	}
 }

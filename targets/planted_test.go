@@ -2,8 +2,6 @@ package targets_test
 
 import (
 	"context"
-	"fmt"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -84,20 +82,15 @@ func TestFounding(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			caught(t, func(seed uint64) bool {
-				run, result, err := harness.Run(t.Context(), harness.Trial{
-					Target: founding(target), World: processes, Workload: c.workload, Nemesis: attack, Nodes: 3, Rate: 60, Timeout: time.Second,
-					Quiet: time.Second, Duration: 5 * time.Second, Recovery: time.Second, Seed: seed,
-					Dir: filepath.Join(t.ArtifactDir(), fmt.Sprint("seed-", seed)), Progress: t.Output(),
-				})
-				if err != nil { // such as servers that did not start in time
-					t.Log(err)
-					return false
-				}
-				return slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool {
-					return v.Anomaly == c.anomaly && slices.ContainsFunc(v.Witness, func(o history.Operation) bool { return slices.Contains(joined(run), o.Node) })
-				})
+			run, result := nodetest.Run(t, harness.Trial{
+				Target: founding(target), World: processes, Workload: c.workload, Nemesis: attack, Nodes: 3, Rate: 60, Timeout: 2 * time.Second,
+				Quiet: time.Second, Duration: 3 * time.Second, Recovery: 3 * time.Second,
 			})
+			if !slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool {
+				return v.Anomaly == c.anomaly && slices.ContainsFunc(v.Witness, func(o history.Operation) bool { return slices.Contains(joined(run), o.Node) })
+			}) {
+				t.Errorf("%s, want %s through one of %q: %v", result.Judgement(), c.anomaly, joined(run), result.Violations)
+			}
 		})
 	}
 }

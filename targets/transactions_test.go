@@ -1,9 +1,6 @@
 package targets_test
 
 import (
-	"path/filepath"
-	"slices"
-	"strconv"
 	"testing"
 	"time"
 
@@ -12,11 +9,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets"
+	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
 // isolation runs a workload of transactions for some seconds of virtual time.
-func isolation(t *testing.T, target, faults, name string, seed uint64) checker.Result {
+func isolation(t *testing.T, target, faults, name string) checker.Result {
 	t.Helper()
 	system, err := targets.Parse(target)
 	if err != nil {
@@ -30,13 +28,13 @@ func isolation(t *testing.T, target, faults, name string, seed uint64) checker.R
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, result, err := harness.Run(t.Context(), harness.Trial{
+	trial := harness.Trial{
 		Target: system, World: virtual, Workload: workload, Nemesis: attack, Rate: 300, Quiet: 300 * time.Millisecond, Duration: 4 * time.Second, Recovery: time.Second,
-		Seed: seed, Dir: filepath.Join(t.ArtifactDir(), strconv.FormatUint(seed, 10)), Progress: t.Output(),
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
+	if faults == "none" { // only overlapping transactions show anything, so no client waits
+		trial.Rate, trial.Quiet, trial.Duration, trial.Recovery = -1, 50*time.Millisecond, 100*time.Millisecond, 50*time.Millisecond
+	}
+	_, result := nodetest.Run(t, trial)
 	return result
 }
 
@@ -54,7 +52,7 @@ func TestTransactionsAreIsolated(t *testing.T) {
 		for _, mix := range c.mixes {
 			t.Run(c.target+" "+mix.Name, func(t *testing.T) {
 				t.Parallel()
-				r := isolation(t, c.target, c.faults, mix.Name, 1)
+				r := isolation(t, c.target, c.faults, mix.Name)
 				undecided := mix.Registers && r.AsClaimed == checker.Undecided // as they may not tell enough
 				if r.AsClaimed != checker.AsClaimed && !undecided || len(r.Transactions.Refuted) > 0 || r.Vacuous != "" || len(r.Gaps) > 0 {
 					t.Errorf("%s (%s): %+v %v", r.Judgement(), r.Why(), r.Transactions, r.Violations)
@@ -84,11 +82,7 @@ func TestTransactionsAreCaught(t *testing.T) {
 	} {
 		t.Run(c.target+" "+c.workload, func(t *testing.T) {
 			t.Parallel()
-			caught(t, func(seed uint64) bool {
-				r := isolation(t, c.target, c.faults, c.workload, seed)
-				t.Logf("seed %d: %s: %v", seed, r.Judgement(), r.Transactions)
-				return slices.ContainsFunc(r.Violations, func(v anomaly.Violation) bool { return slices.Contains(c.anomalies, v.Anomaly) })
-			})
+			nodetest.WantAnomaly(t, isolation(t, c.target, c.faults, c.workload), c.anomalies...)
 		})
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -17,8 +16,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets"
+	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/targets/raft"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -28,94 +29,42 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// tryIn runs one trial of about fifteen seconds.
-func tryIn(t *testing.T, world cluster.World, target, faults string, workload harness.Workload, seed uint64) (*history.Run, checker.Result) {
+func parse(t testing.TB, name string) harness.Target {
 	t.Helper()
-	return tryEvery(t, nemesis.DefaultInterval, world, target, faults, workload, seed)
-}
-
-// tryEvery has a fault in each interval.
-func tryEvery(t *testing.T, interval time.Duration, world cluster.World, target, faults string, workload harness.Workload, seed uint64) (*history.Run, checker.Result) {
-	t.Helper()
-	system, err := targets.Parse(target)
+	target, err := targets.Parse(name)
 	if err != nil {
 		t.Fatal(err)
 	}
+	return target
+}
+
+// newTrial returns a trial of about fifteen seconds, with a fault in each interval.
+func newTrial(t testing.TB, interval time.Duration, world cluster.World, target, faults string, workload harness.Workload) harness.Trial {
+	t.Helper()
+	system := parse(t, target)
 	attack, err := nemesis.Parse(faults, interval)
 	if err != nil {
 		t.Fatal(err)
 	}
-	nodes := 5
+	trial := harness.Trial{
+		Target: system, World: world, Workload: workload, Nemesis: attack, Nodes: 5, Rate: 200,
+		Quiet: time.Second, Duration: 10 * time.Second, Recovery: 2 * time.Second, Timeout: time.Second,
+	}
 	if programs[system.Name] != nil { // servers that take seconds to start
-		nodes = 3
+		trial.Nodes = 3
 	}
-	return carryOut(t, harness.Trial{
-		Target: system, World: world, Workload: workload, Nemesis: attack, Nodes: nodes,
-		Quiet: time.Second, Duration: 10 * time.Second, Recovery: 2 * time.Second, Timeout: time.Second, Seed: seed,
-	})
+	return trial
 }
 
-// carryOut runs the trial, and again if it could not be carried out: on a busy machine, a cluster may not
-// start in time.
-func carryOut(t *testing.T, trial harness.Trial) (*history.Run, checker.Result) {
+// tryIn runs a newTrial with the default interval.
+func tryIn(t testing.TB, world cluster.World, target, faults string, workload harness.Workload) (*history.Run, checker.Result) {
 	t.Helper()
-	trial.Progress = t.Output()
-	for attempt := 1; ; attempt++ {
-		trial.Dir = filepath.Join(t.ArtifactDir(), fmt.Sprintf("seed-%d-%d", trial.Seed, attempt))
-		run, result, err := harness.Run(t.Context(), trial)
-		if err == nil {
-			return run, result
-		}
-		if attempt == 3 {
-			t.Fatal(err)
-		}
-		t.Log(err)
-	}
-}
-
-// caught tries seeds until one shows what must be found. That is a matter of chance, so there
-// are so many that a busy machine has them all, too.
-func caught(t *testing.T, try func(seed uint64) bool) {
-	t.Helper()
-	const trials = 20
-	for seed := range uint64(trials) {
-		if try(seed+1) || t.Failed() {
-			return
-		}
-	}
-	t.Errorf("not caught in %d trials", trials)
-}
-
-// sound fails the test unless a trial is as claimed. Another seed is tried if a busy machine
-// left one undecided.
-func sound(t *testing.T, try func(seed uint64) checker.Result) {
-	t.Helper()
-	const trials = 5
-	for seed := range uint64(trials) {
-		result := try(seed + 1)
-		if result.AsClaimed == checker.AsClaimed {
-			return
-		}
-		told := fmt.Sprintf("seed %d: %s (%s %s): %v", seed+1, result.Verdict, result.Reason, result.Vacuous, result.Violations)
-		if result.AsClaimed == checker.NotAsClaimed {
-			t.Fatal(told)
-		}
-		t.Log(told)
-	}
-	t.Errorf("none of %d trials was decided", trials)
+	return nodetest.Run(t, newTrial(t, nemesis.DefaultInterval, world, target, faults, workload))
 }
 
 // What differs from another trial by its workload or a bug alone is tried in virtual time, where
 // it takes a second.
 var processes, virtual = process.World(), sim.World()
-
-// another returns the workload for that seed's trial: a lock's serves one.
-func another(workload harness.Workload, seed uint64) harness.Workload {
-	if seed > 1 {
-		workload, _ = workloads.ByName(workload.Name())
-	}
-	return workload
-}
 
 // Who names an image gets no other, neither the usual one nor a program in PATH.
 func TestImage(t *testing.T) {
@@ -133,58 +82,6 @@ func TestImage(t *testing.T) {
 	}
 }
 
-// Each row is a system that must be caught, by the design's weakness or by a
-// planted bug, under the faults that make it visible. What takes more luck, such as raft-redis:reads=local,
-// whose leader answers for less than a millisecond after a pause, is caught by its
-// own package.
-func TestCaught(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		world          cluster.World
-		target, faults string
-		workload       harness.Workload
-		anomalies      []anomaly.Name // any of these
-	}{
-		{processes, "raft:reads=any", "partition,kill,pause", workloads.Register{}, []anomaly.Name{anomaly.StaleRead}},
-		{processes, "raft:reads=local", "pause:leader", workloads.Register{}, []anomaly.Name{anomaly.StaleRead}},
-		{processes, "async", "partition,kill,pause", workloads.Set{}, []anomaly.Name{anomaly.LostCommit}},
-		{processes, "lww", "partition,kill,pause", workloads.Register{}, []anomaly.Name{anomaly.StaleRead, anomaly.LostCommit, anomaly.DoubleSwap}},
-		{virtual, "async", "partition,kill", workloads.Queue{}, []anomaly.Name{anomaly.LostCommit, anomaly.DequeuedTwice}},
-		{virtual, "async", "partition:leader", &workloads.Lock{}, []anomaly.Name{anomaly.HeldTwice}},
-		{virtual, "async", "partition:leader,kill:leader", workloads.Counter{}, []anomaly.Name{anomaly.LostCommit}},
-		{virtual, "async", "partition:leader", workloads.Bank{}, []anomaly.Name{anomaly.StaleRead}},
-		{virtual, "async", "partition:leader", workloads.IDs{}, []anomaly.Name{anomaly.DuplicateID}},
-		{virtual, "async", "partition:leader", workloads.Log{}, []anomaly.Name{anomaly.OffsetReused}},
-		{virtual, "lww", "none", workloads.Log{}, []anomaly.Name{anomaly.OffsetReused}},
-		{virtual, "lww", "none", workloads.Counter{}, []anomaly.Name{anomaly.LostCommit}},
-		{virtual, "lww", "none", workloads.Bank{}, []anomaly.Name{anomaly.WrongCount}},
-		{virtual, "lww", "none", workloads.IDs{}, []anomaly.Name{anomaly.DuplicateID}},
-
-		{virtual, "raft:bug=ack-before-commit", "partition:leader,kill:leader", workloads.Set{}, []anomaly.Name{anomaly.LostCommit}},
-		{virtual, "raft:bug=stale-follower", "partition", workloads.Register{}, []anomaly.Name{anomaly.StaleRead}},
-		{virtual, "raft:bug=blind-cas", "none", workloads.Register{}, nil},
-		{virtual, "raft:bug=short-snapshot", "kill:all", workloads.Set{}, []anomaly.Name{anomaly.LostCommit}},
-		{virtual, "raft:bug=double-apply", "latency", workloads.Register{}, nil},
-		{virtual, "raft:bug=double-apply", "latency", workloads.Queue{}, []anomaly.Name{anomaly.LostCommit, anomaly.OutOfOrder}},
-		{virtual, "raft:bug=double-apply", "latency", workloads.Counter{}, []anomaly.Name{anomaly.WrongCount}},
-		{virtual, "raft:bug=double-apply", "latency", workloads.Log{}, []anomaly.Name{anomaly.AppendedTwice}},
-	} {
-		t.Run(c.target+" "+c.workload.Name(), func(t *testing.T) {
-			t.Parallel()
-			caught(t, func(seed uint64) bool {
-				_, result := tryIn(t, c.world, c.target, c.faults, another(c.workload, seed), seed)
-				for _, violation := range result.Violations {
-					t.Logf("seed %d: %s: %s", seed, violation.Anomaly, violation.Sentence)
-					if c.anomalies == nil || slices.Contains(c.anomalies, violation.Anomaly) {
-						return true
-					}
-				}
-				return false
-			})
-		})
-	}
-}
-
 // What is wrong with the nodes' logs shows there while clients see nothing of it.
 func TestBrokenLogs(t *testing.T) {
 	t.Parallel()
@@ -195,26 +92,26 @@ func TestBrokenLogs(t *testing.T) {
 	} {
 		t.Run(string(bug), func(t *testing.T) {
 			t.Parallel()
-			caught(t, func(seed uint64) bool {
-				_, result := carryOut(t, harness.Trial{
-					Target: raft.Target(raft.Options{Bug: bug}), World: process.World(), Workload: workloads.Register{}, Nemesis: lostTail{},
-					Quiet: 200 * time.Millisecond, Duration: 1500 * time.Millisecond, Recovery: 100 * time.Millisecond, Seed: seed,
-				})
-				i := slices.IndexFunc(result.Violations, func(v anomaly.Violation) bool { return v.Anomaly == broken && v.Part == checker.LogsPart })
-				if i < 0 || result.Parts[0].Verdict == checker.Invalid {
-					t.Logf("seed %d: %+v", seed, result.Parts)
-					return false
-				}
-				t.Logf("seed %d: %s", seed, result.Violations[i].Sentence)
-				return true
-			})
+			trial := harness.Trial{
+				Target: raft.Target(raft.Options{Bug: bug}), World: virtual, Workload: workloads.Register{}, Nemesis: lostTail{},
+				Quiet: 200 * time.Millisecond, Rate: 200, Duration: time.Second, Recovery: 2 * time.Second,
+			}
+			if bug == raft.Boast {
+				trial.Workload = laggardAtTheCentre.workload()
+				trial = laggardAtTheCentre.script.Apply(trial)
+			}
+			_, result := nodetest.Run(t, trial)
+			inLogs := slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool { return v.Anomaly == broken && v.Part == checker.LogsPart })
+			if !inLogs || result.Parts[0].Verdict == checker.Invalid {
+				t.Errorf("%+v, want %s in the logs alone: %v", result.Parts, broken, result.Violations)
+			}
 		})
 	}
 }
 
 // A lostTail cuts the leader and one follower off, for less than an election takes, and
-// kills the leader. So the follower has entries that are on no majority, and the others
-// stand for election before it does.
+// kills the leader. So the follower has entries that are on no majority. It is connected
+// again once one of the others leads.
 type lostTail struct{}
 
 func (lostTail) Name() string           { return "lost tail" }
@@ -224,29 +121,30 @@ func (lostTail) Possible(context.Context, cluster.World, []cluster.Node, map[clu
 }
 
 func (lostTail) Play(ctx context.Context, stage harness.Stage) error {
-	undisturbed := context.WithoutCancel(ctx)
-	for ctx.Err() == nil {
-		leader, err := stage.Leader(ctx)
-		if err != nil {
-			continue
-		}
-		others := slices.DeleteFunc(slices.Clone(stage.Cluster.Nodes()), func(n cluster.Node) bool { return n == leader })
-		var links []cluster.Link
-		for _, far := range others[1:] {
-			for _, near := range []cluster.Node{leader, others[0]} {
-				link := cluster.Link{From: near, To: far}
-				links = append(links, link, link.Opposite())
-			}
-		}
-		err = stage.Cluster.SetLinks(undisturbed, links, cluster.Condition{Cut: cluster.Reset})
-		last(ctx, 150*time.Millisecond)
-		err = errors.Join(err, stage.Cluster.Kill(undisturbed, leader), stage.Cluster.SetLinks(undisturbed, links, cluster.Condition{}))
-		last(ctx, 600*time.Millisecond)
-		if err := errors.Join(err, stage.Cluster.Start(undisturbed, leader)); err != nil {
-			return err
+	ctx = context.WithoutCancel(ctx)
+	leader, err := stage.Leader(ctx)
+	if err != nil {
+		return err
+	}
+	others := slices.DeleteFunc(slices.Clone(stage.Cluster.Nodes()), func(n cluster.Node) bool { return n == leader })
+	var links []cluster.Link
+	for _, far := range others[1:] {
+		for _, near := range []cluster.Node{leader, others[0]} {
+			link := cluster.Link{From: near, To: far}
+			links = append(links, link, link.Opposite())
 		}
 	}
-	return nil
+	err = stage.Cluster.SetLinks(ctx, links, cluster.Condition{Cut: cluster.Reset})
+	last(ctx, 150*time.Millisecond)
+	err = errors.Join(err, stage.Cluster.Kill(ctx, leader))
+	// No longer than the election takes, or the follower would get a snapshot instead of entries.
+	for range 1000 {
+		if next, err := stage.Leader(ctx); err == nil && slices.Contains(others[1:], next) {
+			break
+		}
+		last(ctx, 10*time.Millisecond)
+	}
+	return errors.Join(err, stage.Cluster.SetLinks(ctx, links, cluster.Condition{}), stage.Cluster.Start(ctx, leader))
 }
 
 // last returns after that time, or when ctx ends.
@@ -278,10 +176,11 @@ func TestNoFalseAlarm(t *testing.T) {
 	} {
 		t.Run(fmt.Sprintf("%s %s %s", c.target, c.workload.Name(), c.faults), func(t *testing.T) {
 			t.Parallel()
-			sound(t, func(seed uint64) checker.Result {
-				_, result := tryIn(t, c.world, c.target, c.faults, another(c.workload, seed), seed)
-				return result
-			})
+			if c.world == processes {
+				testtier.Full(t, "injects faults in real time")
+			}
+			_, result := tryIn(t, c.world, c.target, c.faults, c.workload)
+			nodetest.WantAsClaimed(t, result)
 		})
 	}
 }

@@ -2,10 +2,8 @@ package targets_test
 
 import (
 	"context"
-	"fmt"
-	"path/filepath"
+	"errors"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -16,13 +14,14 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets"
+	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
 // Nodes are replaced one by one until all run the other version, and back; and what is wrong
 // with that version shows, though none began with it.
 func TestUpgrade(t *testing.T) {
-	upgraded := func(to string, seed uint64) (*history.Run, checker.Result) {
+	upgraded := func(to string) (*history.Run, checker.Result) {
 		raft, err := targets.Parse("raft")
 		if err != nil {
 			t.Fatal(err)
@@ -36,17 +35,12 @@ func TestUpgrade(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		run, result, err := harness.Run(t.Context(), harness.Trial{
-			Target: raft, World: virtual, Workload: workloads.Register{}, Nemesis: attack, Quiet: time.Second, Duration: 12 * time.Second, Recovery: time.Second,
-			Seed: seed, Dir: filepath.Join(t.ArtifactDir(), fmt.Sprint(strings.ReplaceAll(to, ":", "-"), "-", seed)), Progress: t.Output(),
+		return nodetest.Run(t, harness.Trial{
+			Target: raft, World: virtual, Workload: workloads.Register{}, Nemesis: attack, Rate: 200, Quiet: time.Second, Duration: 12 * time.Second, Recovery: time.Second,
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return run, result
 	}
 
-	run, result := upgraded("raft", 1)
+	run, result := upgraded("raft")
 	if result.AsClaimed != checker.AsClaimed {
 		t.Errorf("%s (%s %s): %v", result.Verdict, result.Reason, result.Vacuous, result.Violations)
 	}
@@ -66,10 +60,8 @@ func TestUpgrade(t *testing.T) {
 		}
 	}
 
-	caught(t, func(seed uint64) bool {
-		_, result := upgraded("raft:reads=any", seed)
-		return slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool { return v.Anomaly == anomaly.StaleRead })
-	})
+	_, result = upgraded("raft:reads=any")
+	nodetest.WantAnomaly(t, result, anomaly.StaleRead)
 }
 
 // An elsewhere is the disk of a version that does not look for its data where the other one left them.
@@ -88,8 +80,8 @@ func (e elsewhere) Open(name string, flags int) (cluster.File, error) {
 func (e elsewhere) Rename(from, to string) error { return e.Disk.Rename(e.name(from), e.name(to)) }
 func (e elsewhere) Remove(name string) error     { return e.Disk.Remove(e.name(name)) }
 
-// An upgrade that loses the data of each node, one after the other, loses what was acknowledged as soon as
-// a node is cut off that has it still.
+// An upgrade that loses the data of each node, one after the other, loses what was acknowledged if the
+// nodes cannot copy it to each other in between.
 func TestUpgradeForgets(t *testing.T) {
 	raft, err := targets.Parse("raft")
 	if err != nil {
@@ -104,20 +96,25 @@ func TestUpgradeForgets(t *testing.T) {
 		}
 		return program
 	}}
-	attack, err := nemesis.Parse("upgrade,partition:one,overlap", time.Second)
+	upgrade, err := nemesis.Parse("upgrade", time.Second)
 	if err != nil {
 		t.Fatal(err)
 	}
-	caught(t, func(seed uint64) bool {
-		_, result, err := harness.Run(t.Context(), harness.Trial{
-			Target: raft, World: virtual, Workload: workloads.Set{}, Nemesis: attack, Nodes: 3, Rate: 100, Quiet: time.Second, Duration: 24 * time.Second, Recovery: time.Second,
-			Seed: seed, Dir: filepath.Join(t.ArtifactDir(), fmt.Sprint("seed-", seed)),
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool { return v.Anomaly == anomaly.LostCommit })
-	})
+	apart := nodetest.Script{
+		Needs: append(upgrade.Needs(), cluster.CutFault),
+		Steps: func(ctx context.Context, s *nodetest.Stage) error {
+			if err := errors.Join(s.Isolate(ctx, "n1"), s.Cut(ctx, "n2", "n3")); err != nil {
+				return err
+			}
+			stage := s.Stage
+			stage.Duration = 3 * time.Second // one replacement of each node
+			return upgrade.Play(ctx, stage)
+		},
+	}
+	_, result := nodetest.Run(t, apart.Apply(harness.Trial{
+		Target: raft, World: virtual, Workload: workloads.Set{}, Nodes: 3, Rate: 100, Quiet: time.Second, Recovery: 2 * time.Second,
+	}))
+	nodetest.WantAnomaly(t, result, anomaly.LostCommit)
 }
 
 // A replay replaces the same nodes in the same order, also if there is no way back in the end.

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -160,21 +161,15 @@ func textTrial(t *testing.T, appends string) harness.Trial {
 // A store on real processes, behind partitions, is valid in a workload that is its user's
 // own, and invalid if its appends are torn. A run directory is judged alike again.
 func TestAnOwnWorkload(t *testing.T) {
+	testtier.Full(t, "injects faults in real time")
 	for appends, want := range map[string]checker.Verdict{"atomic": checker.Valid, "torn": checker.Invalid} {
 		t.Run(appends, func(t *testing.T) {
-			var run *history.Run
-			var result checker.Result
-			for seed := uint64(1); ; seed++ { // on a busy machine, a trial may show nothing
-				trial := textTrial(t, appends)
-				trial.Seed = seed
-				var err error
-				run, result, err = harness.Run(t.Context(), trial)
-				if err == nil && result.Verdict == want && result.Vacuous == "" && (result.AsClaimed == checker.AsClaimed) == (want == checker.Valid) {
-					break
-				}
-				if result.Verdict == checker.Invalid || seed == 10 {
-					t.Fatalf("want %s: %v, %s", want, err, harness.Summary(run, result))
-				}
+			run, result, err := harness.Run(t.Context(), textTrial(t, appends))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if result.Verdict != want || result.Vacuous != "" || (result.AsClaimed == checker.AsClaimed) != (want == checker.Valid) {
+				t.Fatalf("want %s: %s", want, harness.Summary(run, result))
 			}
 			if s := result.Statistics; s.Reads == 0 || s.Writes == 0 {
 				t.Errorf("%d reads and %d writes are told from each other", s.Reads, s.Writes)

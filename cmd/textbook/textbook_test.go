@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/targets"
 )
@@ -131,9 +132,6 @@ func TestClaimsArePossible(t *testing.T) {
 
 // Three quick ones, with trials of the built-in systems alone.
 func TestQuickClaims(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it tries real processes")
-	}
 	claims, err := byName([]string{"raft-majority", "raft-cut-off-leader", "raft-compaction"})
 	if err != nil {
 		t.Fatal(err)
@@ -144,31 +142,16 @@ func TestQuickClaims(t *testing.T) {
 		claims[i].Setups = []Setup{once}
 	}
 	p := player{
-		systems: targets.All, worlds: map[string]cluster.World{"process": process.World()}, world: "process",
-		command: "rashomon textbook", progress: t.Output(),
+		systems: targets.All, worlds: map[string]cluster.World{"sim": sim.World()}, world: "sim",
+		command: "rashomon textbook", progress: t.Output(), seed: 1, dir: t.TempDir(),
 	}
-	var book Textbook
-	for len(claims) > 0 { // on a busy machine, a trial may show nothing, and is tried again
-		p.seed++
-		p.dir = t.TempDir()
-		var left []Claim
-		for i, judged := range p.play(t.Context(), claims) {
-			shown := true
-			for _, finding := range judged.Findings {
-				if finding.Verdict == finding.Expected {
-					continue
-				}
-				if shown = false; finding.Verdict == Refuted || p.seed == 10 {
-					t.Fatalf("%s: %q is %s, want it %s", judged.Name, finding.Sentence, finding, finding.Expected)
-				}
-			}
-			if shown {
-				book.Claims = append(book.Claims, judged)
-			} else {
-				left = append(left, claims[i])
+	book := Textbook{Claims: p.play(t.Context(), claims)}
+	for _, judged := range book.Claims {
+		for _, finding := range judged.Findings {
+			if finding.Verdict != finding.Expected {
+				t.Errorf("%s: %q is %s, want it %s", judged.Name, finding.Sentence, finding, finding.Expected)
 			}
 		}
-		claims = left
 	}
 	if err := book.publish(p.dir); err != nil {
 		t.Error(err)

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"fmt"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -44,21 +42,18 @@ func TestOwnReadsAreStale(t *testing.T) {
 	}
 }
 
-// What is appended while the log is compacted is gone after a kill. That takes a kill of all
-// soon after a compaction, which not every schedule has.
+// What is appended while the log is compacted is gone after the next kill. Without overlap, faults
+// take turns, so that a kill follows a compaction before another one can repair the log.
 func TestHastyCompactionLosesAppends(t *testing.T) {
-	const trials = 20
-	for seed := range uint64(trials) {
-		trial := trial(t, "compaction=hasty")
-		trial.Seed, trial.Dir = 1+seed, filepath.Join(trial.Dir, fmt.Sprint(1+seed))
-		run, result, err := harness.Run(t.Context(), trial)
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Log(harness.Summary(run, result))
-		if slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool { return v.Anomaly == "lost append" }) {
-			return
-		}
+	trial := trial(t, "compaction=hasty")
+	faults := nemesis.Combine(nemesis.With(compaction), nemesis.Kills("all"))
+	faults.Interval = 500 * time.Millisecond
+	trial.Nemesis, trial.Rate, trial.Seed = faults, 600, 1
+	run, result, err := harness.Run(t.Context(), trial)
+	if err != nil {
+		t.Fatal(err)
 	}
-	t.Errorf("no lost append was found in %d trials", trials)
+	if !slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool { return v.Anomaly == "lost append" }) {
+		t.Errorf("no lost append was found: %s", harness.Summary(run, result))
+	}
 }

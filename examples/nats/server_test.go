@@ -32,7 +32,7 @@ func target(t *testing.T) harness.Target {
 	build.Stderr = &stderr
 	path, err := build.Output()
 	if err != nil {
-		t.Skipf("nats-server cannot be built: %v: %s", err, stderr.String())
+		t.Fatalf("nats-server cannot be built: %v: %s", err, stderr.String())
 	}
 	return harness.Target{
 		Name:  "nats",

@@ -2,9 +2,6 @@ package etcd
 
 import (
 	"context"
-	"path/filepath"
-	"slices"
-	"strconv"
 	"testing"
 	"time"
 
@@ -46,30 +43,18 @@ func (c careless) Transact(ctx context.Context, transaction []workloads.MicroOp)
 func TestTransactions(t *testing.T) {
 	t.Parallel()
 	nodetest.Installed(t, []string{"etcd"})
-	try := func(t *testing.T, target harness.Target, seed uint64) checker.Result {
-		_, r, err := harness.Run(t.Context(), harness.Trial{
-			Target: target, World: process.World(), Workload: &workloads.Transactions{}, Nodes: 3, Rate: 300,
-			Quiet: time.Second, Duration: time.Second, Recovery: 100 * time.Millisecond, Timeout: 2 * time.Second,
-			Seed: seed, Dir: filepath.Join(t.ArtifactDir(), strconv.FormatUint(seed, 10)), Progress: t.Output(),
+	try := func(t *testing.T, target harness.Target) checker.Result {
+		_, r := nodetest.Run(t, harness.Trial{
+			Target: target, World: process.World(), Workload: &workloads.Transactions{}, Nodes: 3, Rate: -1, Operations: 600,
+			Quiet: 100 * time.Millisecond, Duration: time.Minute, Recovery: 100 * time.Millisecond, Timeout: 5 * time.Second,
 		})
-		if err != nil { // such as a cluster that did not start in time
-			t.Log(err)
-		}
-		t.Logf("%s: %+v", r.Judgement(), r.Transactions)
 		return r
 	}
-	const trials = 15
 	t.Run("as they are", func(t *testing.T) {
-		for seed := range uint64(trials) {
-			r := try(t, Target(Options{}), seed+1)
-			if r.Verdict == checker.Invalid || r.Transactions != nil && len(r.Transactions.Refuted) > 0 {
-				t.Fatalf("%s (%s): %v", r.Judgement(), r.Why(), r.Violations)
-			}
-			if r.Transactions != nil && r.Transactions.Committed > 0 {
-				return
-			}
+		r := try(t, Target(Options{}))
+		if r.Verdict == checker.Invalid || r.Transactions == nil || len(r.Transactions.Refuted) > 0 || r.Transactions.Committed == 0 {
+			t.Errorf("%s (%s): %+v %v", r.Judgement(), r.Why(), r.Transactions, r.Violations)
 		}
-		t.Errorf("no transaction committed in %d trials", trials)
 	})
 	t.Run("careless", func(t *testing.T) {
 		target := Target(Options{})
@@ -81,14 +66,6 @@ func TestTransactions(t *testing.T) {
 			}
 			return careless{opened.(*client)}, nil
 		}
-		for seed := range uint64(trials) {
-			r := try(t, target, seed+1)
-			if slices.ContainsFunc(r.Violations, func(v anomaly.Violation) bool {
-				return v.Anomaly == anomaly.LostUpdate || v.Anomaly == anomaly.IncompatibleOrder
-			}) {
-				return
-			}
-		}
-		t.Errorf("no lost update in %d trials", trials)
+		nodetest.WantAnomaly(t, try(t, target), anomaly.LostUpdate, anomaly.IncompatibleOrder)
 	})
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -47,25 +46,23 @@ func TestMain(m *testing.M) {
 // A store in Python is tried by its file and its client alone, and so are one that reads from what
 // it once saw, and one that counts twice what it tries again.
 func TestPython(t *testing.T) {
-	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skip(err)
-	}
+	nodetest.Installed(t, []string{"python3"})
 	kills := nemesis.Kills("n1")
-	kills.Interval = 300 * time.Millisecond
+	kills.Interval = time.Second
 	pauses := nemesis.Pauses("n1")
 	pauses.Interval = time.Second
 	registers := workloads.Register{Keys: 1}
 	for _, test := range []struct {
-		options  string
-		workload harness.Workload
-		faults   harness.Nemesis
-		most     time.Duration
-		verdict  checker.Verdict
-		finds    anomaly.Name
+		options       string
+		workload      harness.Workload
+		faults        harness.Nemesis
+		most, timeout time.Duration
+		verdict       checker.Verdict
+		finds         anomaly.Name
 	}{
-		{"", registers, kills, time.Second, checker.Valid, ""},
-		{":bug=stale-reads", registers, nil, time.Minute, checker.Invalid, anomaly.StaleRead}, // it ends with the first
-		{":bug=double-retry", workloads.Counter{}, pauses, 4 * time.Second, checker.Invalid, anomaly.WrongCount},
+		{"", registers, kills, 3 * time.Second, 2 * time.Second, checker.Valid, ""},
+		{":bug=stale-reads", registers, nil, time.Minute, 2 * time.Second, checker.Invalid, anomaly.StaleRead}, // it ends with the first
+		{":bug=double-retry", workloads.Counter{}, pauses, 8 * time.Second, 250 * time.Millisecond, checker.Invalid, anomaly.WrongCount},
 	} {
 		t.Run(test.options, func(t *testing.T) {
 			t.Parallel()
@@ -73,18 +70,12 @@ func TestPython(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			var result checker.Result
-			for seed := uint64(1); ; seed++ { // on a busy machine, hardly anything may be answered
-				_, result, err = harness.Run(t.Context(), harness.Trial{
-					Target: target, World: process.World(), Workload: test.workload, Nemesis: test.faults, Nodes: 3, Concurrency: 6, Rate: 300,
-					Quiet: 200 * time.Millisecond, Duration: test.most, FailFast: test.workload == registers, Recovery: time.Second, Seed: seed, Dir: t.TempDir(),
-				})
-				if err == nil && result.Verdict == test.verdict && result.Vacuous == "" {
-					break
-				}
-				if result.Verdict == checker.Invalid || seed == 10 {
-					t.Fatalf("%s, %v: %s%s %v", result.Verdict, err, result.Reason, result.Vacuous, result.Violations)
-				}
+			_, result := nodetest.Run(t, harness.Trial{
+				Target: target, World: process.World(), Workload: test.workload, Nemesis: test.faults, Nodes: 3, Concurrency: 6, Rate: 300, Timeout: test.timeout,
+				Quiet: time.Second, Duration: test.most, FailFast: test.workload == registers, Recovery: time.Second,
+			})
+			if result.Verdict != test.verdict || result.Vacuous != "" {
+				t.Fatalf("%s: %s%s %v", result.Verdict, result.Reason, result.Vacuous, result.Violations)
 			}
 			if test.finds != "" && !slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool { return v.Anomaly == test.finds }) {
 				t.Errorf("no %s among %v", test.finds, result.Violations)

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -18,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/nemesis"
+	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -176,9 +176,7 @@ func TestAMemberThatJoinsLater(t *testing.T) {
 
 // Nodes of a real cluster join by its file. One that founds a cluster of its own instead is found.
 func TestMembersOfEtcd(t *testing.T) {
-	if _, err := exec.LookPath("etcd"); err != nil {
-		t.Skip(err)
-	}
+	nodetest.Installed(t, []string{"etcd"})
 	sound, err := os.ReadFile("../../examples/files/etcd.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -196,20 +194,13 @@ func TestMembersOfEtcd(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for seed := range uint64(10) { // on a busy machine, nobody may join in time
-				_, result, err := harness.Run(t.Context(), harness.Trial{
-					Target: target, World: process.World(), Workload: workloads.Register{Keys: 1}, Nemesis: grow, Nodes: 3, Rate: 100, Timeout: time.Second,
-					Quiet: 200 * time.Millisecond, Duration: 3 * time.Second, Recovery: time.Second, Seed: seed + 1, Dir: t.TempDir(),
-				})
-				if result.Verdict == checker.Invalid && verdict == checker.Valid {
-					t.Fatal(result.Violations)
-				}
-				if err == nil && result.Verdict == verdict && len(result.Statistics.MemberChanges) > 0 {
-					return
-				}
-				t.Logf("seed %d: %s %s, %d changes, %v", seed+1, result.Verdict, result.Vacuous, len(result.Statistics.MemberChanges), err)
+			_, result := nodetest.Run(t, harness.Trial{
+				Target: target, World: process.World(), Workload: workloads.Register{Keys: 1}, Nemesis: grow, Nodes: 3, Rate: 100, Timeout: time.Second,
+				Quiet: 200 * time.Millisecond, Duration: 3 * time.Second, Recovery: 3 * time.Second,
+			})
+			if result.Verdict != verdict || len(result.Statistics.MemberChanges) == 0 {
+				t.Errorf("%s %s, %d changes: %v", result.Verdict, result.Vacuous, len(result.Statistics.MemberChanges), result.Violations)
 			}
-			t.Errorf("never %s", verdict)
 		})
 	}
 }

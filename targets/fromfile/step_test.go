@@ -232,17 +232,9 @@ func works(t *testing.T, file string, world cluster.World, nodes int, samplers .
 	if err != nil {
 		t.Fatal(err)
 	}
-	var found harness.Examination
-	const looks = 5
-	for look := 1; ; look++ { // on a busy machine, a system may not start in time, or be without a leader just then
-		found, err = harness.Examine(t.Context(), harness.Trial{Target: target, World: world, Nodes: nodes, Timeout: 5 * time.Second, Dir: t.TempDir()}, samplers)
-		if err == nil && (target.Leader == nil || found.Leader != "") && found.Return > 0 {
-			break
-		}
-		if look == looks {
-			t.Fatalf("%v: %+v", err, found)
-		}
-		t.Logf("%v: %+v", err, found)
+	found, err := harness.Examine(t.Context(), harness.Trial{Target: target, World: world, Nodes: nodes, Timeout: 5 * time.Second, Dir: t.TempDir()}, samplers)
+	if err != nil || target.Leader != nil && found.Leader == "" || found.Return <= 0 {
+		t.Fatalf("%v: %+v", err, found)
 	}
 	for _, look := range found.Looks {
 		if !look.Works() || look.Result.AsClaimed == checker.NotAsClaimed {

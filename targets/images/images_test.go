@@ -18,6 +18,8 @@ import (
 	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // The equivalents are built unless they are present already, and stay.
@@ -208,6 +210,7 @@ func fakeEngine(t *testing.T, pull http.HandlerFunc) *client.Client {
 }
 
 func realEngine(t *testing.T) *client.Client {
+	testtier.Full(t, "builds images")
 	engine, err := client.New(client.FromEnv)
 	if err != nil {
 		t.Fatal(err)

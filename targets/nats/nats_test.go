@@ -96,16 +96,10 @@ func TestElementsAreAll(t *testing.T) {
 	}
 }
 
-// trio runs a test on three servers that are prepared, and skips it, with the reason, where
-// the server cannot be built.
+// trio runs a test on three servers that are prepared.
 func trio(t *testing.T, options Options, test func(*testing.T, *nodetest.Cluster, harness.Target)) {
 	t.Parallel()
 	target, world := Target(options), process.World()
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-	defer cancel()
-	if err := target.Install(ctx, world.Name(), func(step string) { t.Log(step) }); err != nil {
-		t.Skip(err)
-	}
 	c := nodetest.StartIn(t, world, target, 3, cluster.CutFault, cluster.KillFault)
 	test(t, c, target)
 }

@@ -1,7 +1,6 @@
 package paxos
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -146,18 +145,12 @@ func TestTrial(t *testing.T) {
 	for bug, want := range map[Bug]checker.Verdict{"": checker.Valid, OwnValue: checker.Invalid} {
 		t.Run(string(bug), func(t *testing.T) {
 			t.Parallel()
-			for seed := uint64(1); ; seed++ { // on a busy machine, it may show nothing
-				_, result, err := harness.Run(t.Context(), harness.Trial{
-					Target: Target(Options{Bug: bug}), World: process.World(), Workload: workloads.Register{}, Nodes: 3, Timeout: time.Second,
-					Quiet: 300 * time.Millisecond, Duration: time.Second, Recovery: 300 * time.Millisecond, Seed: seed,
-					Dir: filepath.Join(t.ArtifactDir(), fmt.Sprint("seed-", seed)), Progress: t.Output(),
-				})
-				if err == nil && result.Verdict == want {
-					return
-				}
-				if result.Verdict == checker.Invalid || seed == 10 {
-					t.Fatalf("%s %s, want %s: %v %v", result.Verdict, result.Reason, want, result.Violations, err)
-				}
+			_, result := nodetest.Run(t, harness.Trial{
+				Target: Target(Options{Bug: bug}), World: process.World(), Workload: workloads.Register{}, Nodes: 3, Timeout: 5 * time.Second,
+				Quiet: 300 * time.Millisecond, Operations: 500, Duration: time.Minute, Recovery: 300 * time.Millisecond,
+			})
+			if result.Verdict != want {
+				t.Errorf("%s %s, want %s: %v", result.Verdict, result.Reason, want, result.Violations)
 			}
 		})
 	}

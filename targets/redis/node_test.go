@@ -31,11 +31,7 @@ type alone struct {
 }
 
 func newAlone(t *testing.T) *alone {
-	for _, program := range []string{"redis-server", "redis-cli", "pgrep"} {
-		if _, err := exec.LookPath(program); err != nil {
-			t.Skip(err)
-		}
-	}
+	nodetest.Installed(t, []string{"redis-server", "redis-cli", "pgrep"})
 	n := &alone{T: t, system: &system{}, place: cluster.Place{
 		Node: "n1", Data: t.TempDir(), Peers: map[cluster.Node]string{"n1": ""}, Ports: map[string]cluster.Port{}, Public: map[cluster.Node]map[string]string{"n1": {}},
 	}}

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 )
 
@@ -43,13 +44,14 @@ func Start(t *testing.T, target harness.Target, nodes int) *Cluster {
 	return StartIn(t, process.World(), target, nodes)
 }
 
-// StartIn does the same in any world, which is to inject the faults. The test is skipped if
-// the target cannot be installed.
+// StartIn does the same in any world, which is to inject the faults. A target that must be
+// installed first belongs to the full tier.
 func StartIn(t *testing.T, world cluster.World, target harness.Target, nodes int, faults ...cluster.Fault) *Cluster {
 	t.Helper()
 	if target.Install != nil {
+		testtier.Full(t, "installs "+target.Name)
 		if err := target.Install(t.Context(), world.Name(), func(step string) { t.Log(step) }); err != nil {
-			t.Skip(err)
+			t.Fatal(err)
 		}
 	}
 	logs := t.TempDir()

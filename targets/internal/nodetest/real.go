@@ -11,19 +11,18 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/moby/moby/client"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/images"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
-// InWorlds runs a test of a real system in containers and among processes, and
-// skips it, with the reason, where the image cannot be had or a program is not in
-// PATH, or a file not where its absolute path says.
+// InWorlds runs a test of a real system in containers and among processes. See Containers and
+// Installed for when it is skipped.
 func InWorlds(t *testing.T, image string, programs []string, test func(*testing.T, cluster.World)) {
 	t.Helper()
 	t.Run("docker", func(t *testing.T) {
@@ -37,25 +36,27 @@ func InWorlds(t *testing.T, image string, programs []string, test func(*testing.
 	})
 }
 
-// Containers returns the world of containers, in which there is the image. Without that it skips the
-// test, with the reason.
+// Containers pulls or builds the image and returns the Docker world. The test belongs to the full
+// tier, and is skipped if there is no usable engine.
 func Containers(t *testing.T, image string) cluster.World {
 	t.Helper()
+	testtier.Full(t, "runs the image "+image)
 	world := docker.World()
 	if err := world.Supports(t.Context(), cluster.CutFault); err != nil {
 		t.Skipf("world docker: %v", err)
 	}
 	if err := ensure(t.Context(), image); err != nil {
-		t.Skipf("world docker: %v", err)
+		t.Fatal(err)
 	}
 	return world
 }
 
-// Installed skips the test, with the reason, where a program is not in PATH, or a
-// file not where its absolute path says.
+// Installed puts a test that runs other programs in the full tier. It skips the test where a
+// program is not in PATH, or a file not where its absolute path says.
 func Installed(t *testing.T, programs []string) {
 	t.Helper()
 	for _, program := range programs {
+		testtier.Full(t, "runs "+program)
 		_, err := exec.LookPath(program)
 		if filepath.IsAbs(program) {
 			_, err = os.Stat(program) // a library
@@ -67,7 +68,7 @@ func Installed(t *testing.T, programs []string) {
 }
 
 func ensure(ctx context.Context, image string) error {
-	engine, err := client.New(client.FromEnv)
+	engine, err := docker.Client(ctx)
 	if err != nil {
 		return err
 	}

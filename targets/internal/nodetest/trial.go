@@ -2,57 +2,73 @@ package nodetest
 
 import (
 	"cmp"
-	"path/filepath"
+	"os"
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
-// Admits runs trials of a database, on one node of the image, until one shows the anomaly, which the
-// target's claim must allow. Without an anomaly, one must be as claimed; another is run only if a busy
-// machine left that undecided.
+// Run runs the trial once, by default with seed 1. An error fails the test.
+func Run(t testing.TB, trial harness.Trial) (*history.Run, checker.Result) {
+	t.Helper()
+	dir, err := os.MkdirTemp(t.ArtifactDir(), "run-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	trial.Dir, trial.Progress, trial.Seed = dir, t.Output(), cmp.Or(trial.Seed, 1)
+	run, result, err := harness.Run(t.Context(), trial)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return run, result
+}
+
+// WantAsClaimed fails the test unless the target kept its claim. An undecided or vacuous
+// result is a failure.
+func WantAsClaimed(t testing.TB, result checker.Result) {
+	t.Helper()
+	if result.AsClaimed != checker.AsClaimed {
+		t.Errorf("%s (%s), want as claimed: %v", result.Judgement(), result.Why(), result.Violations)
+	}
+}
+
+// Shows reports whether the result has one of the anomalies or, if none is named, any violation.
+func Shows(result checker.Result, anomalies ...anomaly.Name) bool {
+	return slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool {
+		return len(anomalies) == 0 || slices.Contains(anomalies, v.Anomaly)
+	})
+}
+
+// WantAnomaly fails the test unless the result [Shows] one of the anomalies.
+func WantAnomaly(t testing.TB, result checker.Result, anomalies ...anomaly.Name) {
+	t.Helper()
+	if !Shows(result, anomalies...) {
+		t.Errorf("%s (%s), want a violation of %q: %v", result.Judgement(), result.Why(), anomalies, result.Violations)
+	}
+}
+
+// Admits runs a trial of a database on one node of the image. The result must be as claimed and,
+// unless want is empty, show that anomaly. The trial is bounded by a number of operations, so that
+// a slow machine sees as many conflicts as a fast one.
 func Admits(t *testing.T, image string, target harness.Target, workload string, want anomaly.Name) {
 	t.Helper()
 	target.World = Containers(t, image)
-	trials := uint64(15)
-	if want == "" {
-		trials = 5
+	clients, err := workloads.ByName(workload)
+	if err != nil {
+		t.Fatal(err)
 	}
-	for seed := range trials {
-		clients, err := workloads.ByName(workload)
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, result, err := harness.Run(t.Context(), harness.Trial{
-			Target: target, Workload: clients, Nodes: 1, Concurrency: 20, Rate: -1,
-			Quiet: 100 * time.Millisecond, Duration: 2 * time.Second, Recovery: 100 * time.Millisecond, Timeout: 5 * time.Second,
-			Seed: seed + 1, Dir: filepath.Join(t.ArtifactDir(), strconv.FormatUint(seed, 10)), Progress: t.Output(),
-		})
-		if err != nil { // such as a server that did not start in time
-			t.Log(err)
-			continue
-		}
-		if result.AsClaimed == checker.NotAsClaimed {
-			t.Fatalf("%s (%s): %v", result.Judgement(), result.Why(), result.Violations)
-		}
-		t.Logf("seed %d: %s, %+v", seed+1, result.Judgement(), result.Transactions)
-		if shows(result, want) {
-			return
-		}
+	_, result := Run(t, harness.Trial{
+		Target: target, Workload: clients, Nodes: 1, Concurrency: 20, Rate: -1, Operations: 3000,
+		Quiet: 100 * time.Millisecond, Duration: time.Minute, Recovery: 100 * time.Millisecond, Timeout: 5 * time.Second,
+	})
+	WantAsClaimed(t, result)
+	if want != "" {
+		WantAnomaly(t, result, want)
 	}
-	t.Errorf("none of %d trials shows %s", trials, cmp.Or(string(want), "that it is as claimed"))
-}
-
-// shows: the result has the anomaly or, if none is wanted, is as claimed.
-func shows(result checker.Result, want anomaly.Name) bool {
-	if want == "" {
-		return result.AsClaimed == checker.AsClaimed
-	}
-	return slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool { return v.Anomaly == want })
 }
