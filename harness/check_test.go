@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -43,6 +44,7 @@ func innerServer(t *testing.T, script string) string {
 // A trial that has passed runs again, since its server may be another one by now. A test
 // without a trial is cached, which shows that this test can fail.
 func TestAPassIsNotCached(t *testing.T) {
+	testtier.Full(t, "runs go test")
 	server := innerServer(t, "exec sleep 60")
 	for test, want := range map[string]bool{"TestPasses": false, "TestWithoutTrial": true} {
 		first := goTest(t, server, test)
@@ -61,6 +63,7 @@ func TestAPassIsNotCached(t *testing.T) {
 // The run directory of a failed trial is kept and named; a pass leaves none, and says
 // how to have one.
 func TestRunDirectoryOfAFailedTest(t *testing.T) {
+	testtier.Full(t, "runs go test")
 	server := innerServer(t, "exec sleep 60")
 	runs := filepath.Join("testdata", "inner", "rashomon-runs")
 	os.RemoveAll(runs) // of a test that was killed
@@ -84,6 +87,7 @@ func TestRunDirectoryOfAFailedTest(t *testing.T) {
 
 // A trial that did not begin leaves a run directory if a node has said something.
 func TestRunDirectoryOfATrialThatDidNotBegin(t *testing.T) {
+	testtier.Full(t, "runs go test")
 	runs := filepath.Join("testdata", "inner", "rashomon-runs")
 	t.Cleanup(func() { os.RemoveAll(runs) })
 	for script, kept := range map[string]bool{"exit 2": false, "echo unknown flag >&2; exit 2": true} {
@@ -102,6 +106,7 @@ func TestRunDirectoryOfATrialThatDidNotBegin(t *testing.T) {
 
 // A trial that cannot end in time is refused at once, in a line.
 func TestATrialTooLongForGoTest(t *testing.T) {
+	testtier.Full(t, "runs go test")
 	text := goTest(t, innerServer(t, "exec sleep 60"), "TestLong", "-timeout=30s")
 	if !regexp.MustCompile(`and go test ends it in \d+s: use a -timeout that is`).MatchString(text) || strings.Contains(text, "goroutine ") {
 		t.Error(text)

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/attach"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // staging starts three nodes by hand, and writes the file that describes them.
@@ -113,6 +114,7 @@ func awaitFault(t *testing.T, runs string) {
 
 // A cluster that exists is tried, without its data being touched, and runs afterwards.
 func TestAttach(t *testing.T) {
+	testtier.Full(t, "injects faults in real time")
 	dir := t.TempDir()
 	file, c := staging(t, dir)
 	allAnswer(t, c)
@@ -148,6 +150,7 @@ func TestAttach(t *testing.T) {
 
 // A cluster that a killed harness has left broken is mended.
 func TestAttachedClusterOfAKilledHarness(t *testing.T) {
+	testtier.Full(t, "kills harnesses in real time")
 	for _, faults := range []string{"kill:all", "pause:all", "kill,pause"} {
 		t.Run(faults, func(t *testing.T) {
 			t.Parallel()

@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/attach"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets"
 )
 
@@ -42,12 +43,21 @@ func TestMain(m *testing.M) {
 }
 
 func TestScripts(t *testing.T) {
-	testscript.Run(t, testscript.Params{Dir: "testdata/script"})
+	testscript.Run(t, testscript.Params{
+		Dir: "testdata/script",
+		Condition: func(name string) (bool, error) {
+			if name != "full" {
+				return false, fmt.Errorf("unknown condition %q", name)
+			}
+			return testtier.Enabled(), nil
+		},
+	})
 }
 
 // The harness is killed with SIGKILL at random moments of a trial: no process
 // and no directory is left, and the history is readable.
 func TestNothingIsLeftBehindByAKilledHarness(t *testing.T) {
+	testtier.Full(t, "kills harnesses in real time")
 	if _, err := os.Stat("/proc/self/cmdline"); err != nil {
 		t.Skip("looking for processes left behind needs /proc")
 	}

@@ -12,11 +12,13 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // Whatever is replayed, the test is a Go program that vet accepts as it is. All are of one
 // package here, so that vet runs once.
 func TestGeneratedTestsCompile(t *testing.T) {
+	testtier.Full(t, "builds another module")
 	dir, vet := t.TempDir(), []string{"vet"}
 	for i, test := range []replayTest{
 		{BuiltIn: true, World: "sim"},

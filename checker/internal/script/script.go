@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // Parse reads a history, one operation or event a line, times in seconds:
@@ -141,8 +142,9 @@ func List(operations []history.Operation) string {
 	return text
 }
 
-// Histories is how many histories a differential fuzz draws; RASHOMON_HISTORIES sets it. The
-// default kills the same mutants as three times as many, but where a test takes more.
+// Histories is how many histories a differential fuzz draws; RASHOMON_HISTORIES sets it. The full
+// tier's default kills the same mutants as three times as many, but where a test takes more. The fast
+// tier draws a tenth of that.
 func Histories(t testing.TB) int {
 	t.Helper()
 	if text := os.Getenv("RASHOMON_HISTORIES"); text != "" {
@@ -152,5 +154,8 @@ func Histories(t testing.TB) int {
 		}
 		return n
 	}
-	return 10_000
+	if testtier.Enabled() {
+		return 10_000
+	}
+	return 1000
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/internal/register"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // random returns a small history: sessions of reads, writes, compare-and-sets and refusals,
@@ -107,7 +108,7 @@ func judge(t *testing.T, h History) Verdict {
 
 func TestAgainstAllOrders(t *testing.T) {
 	n := 20_000
-	if testing.Short() {
+	if !testtier.Enabled() {
 		n = 2_000
 	}
 	r := rand.New(rand.NewPCG(1, 2))

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker/internal/register"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // random returns a small history: sessions whose operations follow one another, some
@@ -179,7 +180,7 @@ func judgeAll(t *testing.T, h History, broken map[Guarantee]int) {
 
 func TestAgainstAllOrders(t *testing.T) {
 	n := 20_000
-	if testing.Short() {
+	if !testtier.Enabled() {
 		n = 2_000
 	}
 	r := rand.New(rand.NewPCG(1, 2))

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker/internal/register"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // random returns a small history of up to four clients; some values are written twice.
@@ -141,7 +142,7 @@ func judge(t *testing.T, r *rand.Rand, tally tally) {
 
 func TestAgainstAllOrders(t *testing.T) {
 	n := 20_000
-	if testing.Short() {
+	if !testtier.Enabled() {
 		n = 2_000
 	}
 	r := rand.New(rand.NewPCG(1, 2))

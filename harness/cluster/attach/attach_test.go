@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // The test binary is also the nodes, and the harness that is killed.
@@ -327,6 +328,7 @@ func breakAndWait(file, logs string) {
 
 // Whenever the harness is killed, all nodes run again.
 func TestKilledHarness(t *testing.T) {
+	testtier.Full(t, "kills harnesses in real time")
 	for range 5 {
 		moment := time.Duration(rand.IntN(400)) * time.Millisecond
 		t.Run(moment.String(), func(t *testing.T) {

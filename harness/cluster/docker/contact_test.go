@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // An engine that is not there is named, in one line.
@@ -27,7 +28,7 @@ func TestEngineThatIsDown(t *testing.T) {
 		probe := exec.Command(executable, "test-supports")
 		probe.Env = append(os.Environ(), "DOCKER_HOST="+host)
 		output, err := probe.CombinedOutput()
-		if err != nil || !strings.Contains(string(output), want) || strings.Count(string(output), "\n") != 1 {
+		if err != nil || !strings.Contains(string(output), want) || testing.CoverMode() == "" && strings.Count(string(output), "\n") != 1 {
 			t.Errorf("at %s: %q, %v; want %q", host, output, err, want)
 		}
 	}
@@ -60,6 +61,7 @@ func silent(t *testing.T) (host string, accepted <-chan struct{}) {
 }
 
 func TestEngineThatIsSilent(t *testing.T) {
+	testtier.Full(t, "waits for a timeout")
 	t.Parallel()
 	host, _ := silent(t)
 	executable, err := os.Executable()
@@ -123,7 +125,7 @@ func TestEngineThatIsForOthers(t *testing.T) {
 	probe.Env = append(os.Environ(), "DOCKER_HOST="+host, "HOME=/nonexistent", "TMPDIR=/tmp")
 	probe.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
 	output, err := probe.CombinedOutput()
-	if err != nil || !strings.Contains(string(output), want) || strings.Count(string(output), "\n") != 1 {
+	if err != nil || !strings.Contains(string(output), want) || testing.CoverMode() == "" && strings.Count(string(output), "\n") != 1 {
 		t.Errorf("%v: %q, want %q", err, output, want)
 	}
 }

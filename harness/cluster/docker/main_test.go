@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // In tests, nodes that are this binary are the one of testdata, also under the race
@@ -39,8 +40,16 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// needEngine skips a test where there is no engine.
-var needEngine = func() func(testing.TB) {
+// needEngine puts a test in the full tier, and skips it where there is no engine.
+func needEngine(t testing.TB) {
+	t.Helper()
+	if _, isTest := t.(*testing.T); isTest {
+		testtier.Full(t, "starts containers")
+	}
+	skipWithoutEngine(t)
+}
+
+var skipWithoutEngine = func() func(testing.TB) {
 	find := sync.OnceValue(func() error {
 		e, err := connect(context.Background())
 		if err == nil {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // What a user has: a module that requires this one, and its test.
@@ -127,9 +128,7 @@ func goTest(ctx context.Context, t *testing.T, dir string, args ...string) *exec
 func TestOutsideModule(t *testing.T) {
 	t.Parallel()
 	needEngine(t)
-	if testing.Short() {
-		t.Skip("compiles for minutes at the first time")
-	}
+	testtier.Full(t, "builds another module")
 	dir := t.TempDir()
 	writeOutside(t, dir)
 	if output, err := goTest(t.Context(), t, dir).CombinedOutput(); err != nil {

@@ -21,6 +21,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // runHarness builds, uses and closes clusters until it is killed.
@@ -73,7 +74,7 @@ func left(t *testing.T, e *engine, o owner) (found []string) {
 func TestKilledHarnessLeavesNothing(t *testing.T) {
 	needEngine(t)
 	rounds := 5
-	if testing.Short() {
+	if !testtier.Enabled() {
 		rounds = 1
 	}
 	for range rounds {

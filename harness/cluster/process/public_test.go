@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // publicProgram is a node whose peers call it at its further ports, for each of
@@ -141,6 +142,7 @@ func TestPublicPortsCutOldConnections(t *testing.T) {
 
 // Real servers: a replica loses its primary with the link, and finds it again.
 func TestRedisReplicatesOverPublicPorts(t *testing.T) {
+	testtier.Full(t, "runs Redis")
 	server, err := exec.LookPath("redis-server")
 	if err != nil {
 		t.Skip(err)

@@ -14,6 +14,7 @@ import (
 	"olympos.io/encoding/edn"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // What Clojure's printer writes is read, and printed so that equal values are
@@ -50,6 +51,7 @@ func TestJSON(t *testing.T) {
 }
 
 func TestBounds(t *testing.T) {
+	testtier.Full(t, "reads hundreds of megabytes")
 	for _, test := range []struct{ begin, then, want string }{
 		{`"`, "a", "longer than 64 MiB"},
 		{"[", "1 ", "more than 4194304 values"},

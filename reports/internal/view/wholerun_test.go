@@ -16,6 +16,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/reports/internal/chromium"
 	"github.com/rashomon-io/rashomon/reports/internal/fixture"
 )
@@ -189,6 +190,9 @@ func TestManyErrors(t *testing.T) {
 func TestWholeRun(t *testing.T) {
 	for _, operations := range []int{1000, 1_000_000} {
 		t.Run(Count(operations), func(t *testing.T) {
+			if operations > 1000 {
+				testtier.Full(t, "draws a million operations")
+			}
 			e := explored(operations)
 			browser, seen := whole(t, e)
 			expect := func(what, want string) {

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 const year = 365 * 24 * time.Hour
@@ -57,6 +58,7 @@ func TestJump(t *testing.T) {
 }
 
 func TestDrift(t *testing.T) {
+	testtier.Full(t, "runs other programs in real time")
 	n := newNode(t)
 	reader := n.start(role("reader"))
 	for _, clock := range []cluster.Clock{
@@ -107,6 +109,7 @@ func TestStrobe(t *testing.T) {
 }
 
 func TestRestartsThroughGate(t *testing.T) {
+	testtier.Full(t, "runs other programs in real time")
 	n := newNode(t)
 	readings := 0
 	check := func(clock cluster.Clock, command ...string) {

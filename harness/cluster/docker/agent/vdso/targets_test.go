@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // programs that are not Go's.
@@ -54,6 +55,7 @@ func build(t *testing.T, file, source string, command ...string) string {
 }
 
 func TestC(t *testing.T) {
+	testtier.Full(t, "runs other programs in real time")
 	program := filepath.Join(build(t, "reader.c", readerC, "gcc", "-O2", "-o", "reader"), "reader")
 	n := newNode(t)
 	check := func(r reading, clock cluster.Clock) {
@@ -212,6 +214,7 @@ func TestRedis(t *testing.T) {
 }
 
 func TestJava(t *testing.T) {
+	testtier.Full(t, "runs other programs in real time")
 	needs(t, "java")
 	dir := build(t, "Reader.java", readerJava, "javac")
 	n := newNode(t)

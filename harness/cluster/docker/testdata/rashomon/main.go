@@ -16,7 +16,9 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
+	"github.com/rashomon-io/rashomon/targets/lww"
 )
 
 // began is as early as a reading of the clock can be, about.
@@ -24,6 +26,7 @@ var began = time.Now()
 
 func main() {
 	docker.Main()
+	harness.NodeMain([]harness.System{{Name: "lww", Node: lww.Node}})
 	if len(os.Args) > 2 && os.Args[1] == "echo" {
 		serve(os.Args[2], os.Args[3], os.Args[4])
 	}
