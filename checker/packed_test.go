@@ -20,7 +20,7 @@ import (
 // memory: with the same witnesses, counts and statistics.
 func TestPackedIsJudgedTheSame(t *testing.T) {
 	seen := map[string]int{}
-	for seed := range uint64(script.Histories(t) / 5) {
+	for seed := range uint64(max(500, script.Histories(t)/5)) {
 		random := rand.New(rand.NewPCG(seed, 7))
 		text := written(t, random, haphazard(random))
 		run := &history.Run{History: read(t, text)}
