@@ -63,7 +63,7 @@ func newComparisonPage(path string, c Comparison) (view.Page, error) {
 		s := view.NewSystem(shown, compareViolations)
 		for i, run := range of.Runs {
 			if to := view.Link(path, run.Dir); to != "" && i < maxLinks {
-				s.Reports = append(s.Reports, view.ReportLink{fmt.Sprintf("seed %d", run.Seed), to})
+				s.Reports = append(s.Reports, view.ReportLink{Name: fmt.Sprintf("seed %d", run.Seed), Link: to})
 			}
 		}
 		p.Systems = append(p.Systems, s)

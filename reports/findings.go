@@ -70,10 +70,10 @@ func (g Group) system(path string) (view.System, error) {
 	drawn, sentence, name := g.Dir, g.Sentence, "its report"
 	if hasResult(g.Smaller) {
 		drawn, sentence, name = g.Smaller, "", "as it was found" // the smaller run has a sentence of its own
-		s.Reports = append(s.Reports, view.ReportLink{"made small", view.Link(path, g.Smaller)})
+		s.Reports = append(s.Reports, view.ReportLink{Name: "made small", Link: view.Link(path, g.Smaller)})
 	}
 	if hasResult(g.Dir) {
-		s.Reports = append(s.Reports, view.ReportLink{name, view.Link(path, g.Dir)})
+		s.Reports = append(s.Reports, view.ReportLink{Name: name, Link: view.Link(path, g.Dir)})
 	}
 	if hasResult(drawn) {
 		of, err := foremostOf(drawn, sentence)
@@ -88,7 +88,7 @@ func (g Group) system(path string) (view.System, error) {
 		if i == maxLinks {
 			break
 		}
-		s.Reports = append(s.Reports, view.ReportLink{Clean(filepath.Base(dir), 100), view.Link(path, dir)})
+		s.Reports = append(s.Reports, view.ReportLink{Name: Clean(filepath.Base(dir), 100), Link: view.Link(path, dir)})
 	}
 	return s, nil
 }
