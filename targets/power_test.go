@@ -55,23 +55,32 @@ func TestDisksExplainExits(t *testing.T) {
 	if err := processes.Supports(t.Context(), cluster.DiskFault); err != nil {
 		t.Skip(err)
 	}
-	for faults, back := range map[string]bool{"eio:n1:sync-errors": true, "rollback:n1": false} {
+	for faults, back := range map[string]bool{"eio:follower:sync-errors": true, "rollback:follower": false} {
 		t.Run(faults, func(t *testing.T) {
 			t.Parallel()
-			// If n1 leads at the first fault, it may learn what it forgot from the next leader. It is
-			// a follower at the later ones.
-			trial := newTrial(t, 3*time.Second, processes, "etcd", faults, workloads.Register{})
-			run, result := nodetest.Run(t, trial)
-			nodetest.WantAsClaimed(t, result)
-			if !slices.ContainsFunc(run.Events, func(e history.Event) bool { return e.Type == history.Crash && e.Nodes[0] == "n1" }) {
-				t.Error("n1 did not exit")
+			// A follower that was rolled back exits when its leader refers to entries that it had
+			// acknowledged. So the fault comes late, and elections are slow enough to keep that leader.
+			fault, err := nemesis.Parse(faults, 0)
+			if err != nil {
+				t.Fatal(err)
 			}
+			run, result := nodetest.Run(t, harness.Trial{
+				Target: parse(t, "etcd:timeouts=default"), World: processes, Workload: workloads.Register{}, Nodes: 3, Rate: 100,
+				Nemesis: nemesis.Script{{Fault: fault.(nemesis.Schedule), At: 3 * time.Second, For: 3 * time.Second}},
+				Quiet:   time.Second, Duration: 7 * time.Second, Recovery: 2 * time.Second, Timeout: 2 * time.Second,
+			})
+			nodetest.WantAsClaimed(t, result)
+			crash := slices.IndexFunc(run.Events, func(e history.Event) bool { return e.Type == history.Crash })
+			if crash < 0 {
+				t.Fatal("no node exited")
+			}
+			victim := run.Events[crash].Nodes[0]
 			served := false
 			for o := range run.History.Each() {
-				served = served || o.Node == "n1" && o.Invoke > run.Healed() && o.Answered()
+				served = served || o.Node == victim && o.Invoke > run.Healed() && o.Answered()
 			}
 			if back && !served {
-				t.Error("n1 has not served again")
+				t.Errorf("%s has not served again", victim)
 			}
 		})
 	}

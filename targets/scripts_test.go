@@ -33,16 +33,17 @@ func oneRegister() harness.Workload {
 	return workloads.Register{Keys: 1, KeyLife: time.Hour, CompareAndSetPercent: -1}
 }
 
-func oneSet() harness.Workload { return workloads.Set{} }
+func oneSet() harness.Workload { return workloads.Set{ReadPercent: 20} }
 
 func readThrough(node cluster.Node) func(history.Operation) bool {
-	return func(o history.Operation) bool { return through(node, history.Read)(o) || through(node, history.ReadAll)(o) }
+	return func(o history.Operation) bool {
+		return through(node, history.Read)(o) || through(node, history.ReadAll)(o)
+	}
 }
 
 func through(node cluster.Node, kind history.Kind) func(history.Operation) bool {
 	return func(o history.Operation) bool { return o.Node == node && o.Kind == kind }
 }
-
 
 // awaitStaleRead waits until an isolated node has answered a read of a key that the other nodes
 // have since updated.
@@ -117,14 +118,19 @@ var deposedPrimary = scenario{oneSet, nodetest.Script{
 		if err := s.Isolate(ctx, primary); err != nil {
 			return err
 		}
-		if _, err := s.Await(ctx, "an add through the isolated primary", through(primary, history.Add)); err != nil {
-			return err
-		}
-		successor, err := s.AwaitLeader(ctx, primary)
+		lost, err := s.Await(ctx, "an add through the isolated primary", through(primary, history.Add))
 		if err != nil {
 			return err
 		}
-		_, err = s.Await(ctx, "an add through the new primary", through(successor, history.Add))
+		if _, err := s.AwaitLeader(ctx, primary); err != nil {
+			return err
+		}
+		if err := s.Heal(ctx); err != nil {
+			return err
+		}
+		_, err = s.Await(ctx, "the old primary to give up the element", func(o history.Operation) bool {
+			return through(primary, history.ReadAll)(o) && !slices.Contains(o.Output.Ints(), lost.Input.At(0))
+		})
 		return err
 	},
 }}

@@ -52,17 +52,24 @@ func (n scriptedNemesis) Play(ctx context.Context, stage harness.Stage) error {
 	defer cancel()
 	s := &Stage{Stage: stage, log: n.log}
 	err := n.script.Steps(steps, s)
-	for _, heal := range slices.Backward(s.heals) {
-		err = errors.Join(err, heal(ctx))
-	}
-	return err
+	return errors.Join(err, s.Heal(ctx))
 }
 
 // A Stage is what the steps of a script work on.
 type Stage struct {
 	harness.Stage
-	log   *operationLog
-	heals []func(context.Context) error
+	log    *operationLog
+	faults int // injected so far
+	heals  []func(context.Context) error
+}
+
+// Heal undoes all active faults.
+func (s *Stage) Heal(ctx context.Context) (err error) {
+	for _, heal := range slices.Backward(s.heals) {
+		err = errors.Join(err, heal(ctx))
+	}
+	s.heals = nil
+	return err
 }
 
 // inject sets a fault, records it, and arranges for it to be healed.
@@ -70,7 +77,8 @@ func (s *Stage) inject(ctx context.Context, event history.Event, set func(ctx co
 	if err := set(ctx, true); err != nil {
 		return err
 	}
-	event.Type, event.Fault, event.Shape = history.Inject, len(s.heals)+1, "script"
+	s.faults++
+	event.Type, event.Fault, event.Shape = history.Inject, s.faults, "script"
 	s.Record(event)
 	s.heals = append(s.heals, func(ctx context.Context) error {
 		event.Type = history.Heal
@@ -190,7 +198,7 @@ func (w observedWorkload) Bind(client harness.Client) (harness.Invoke, error) {
 		output, err := invoke(ctx, operation)
 		if err == nil && ctx.Err() == nil {
 			w.log.mu.Lock()
-			w.log.operations[index].Outcome = history.OK
+			w.log.operations[index].Outcome, w.log.operations[index].Output = history.OK, output
 			w.log.mu.Unlock()
 		}
 		return output, err
