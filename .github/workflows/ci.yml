@@ -14,6 +14,8 @@ jobs:
     timeout-minutes: 40
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # .ci/lint compares with a release
       - uses: actions/setup-go@v5
         with:
           go-version: 1.26.x
