@@ -18,14 +18,15 @@ environment:
   NACOS_APPLICATION_PORT: "{{port .Listen}}"
   JVM_XMS: 256m
   JVM_XMX: 256m
+  JVM_XMN: 128m # the default is larger than this heap
 
 client:
   read: {http: "GET /nacos/v1/cs/configs?group=rashomon&dataId={{.Key}}"}
   write:
     http: POST /nacos/v1/cs/configs?group=rashomon&dataId={{.Key}}&content={{.Value}}
     answer: '{{if eq (print .Reply) "true"}}ok{{else if eq .Status 200}}unknown: {{.Reply}}{{end}}'
-  add:
-    http: 'POST /nacos/v1/ns/instance?serviceName=rashomon&ip=10.0.0.1&port={{.Value}}&ephemeral={{eq .Options.mode "ap"}}'
+  add: # Nacos probes the address of a persistent instance, so it must be loopback
+    http: 'POST /nacos/v1/ns/instance?serviceName=rashomon&ip=127.0.0.1&port={{.Value}}&ephemeral={{eq .Options.mode "ap"}}'
   read-all:
     http: GET /nacos/v1/ns/instance/list?serviceName=rashomon
     answer: '{{if eq .Status 200}}ok {{range .Reply.hosts}}{{.port}} {{end}}{{end}}'
