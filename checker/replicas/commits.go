@@ -19,15 +19,18 @@ type commit struct {
 // commit holds what a node takes for committed against what others do.
 func (j *judge) commit(l *log, s history.Step) {
 	known := min(s.Index, l.last())
+	// A node's own term can be out of date: a leader that was elected again may still send
+	// requests under its old term, with the entries and the commit index of the new one.
+	in := max(s.Term, l.termAt(l.last()))
 	for index := max(l.committed+1, l.base); index <= known; index++ { // indices may have gaps of billions
 		term := l.termAt(index)
 		if term == 0 {
 			continue
 		}
-		j.upTo[s.Term] = max(j.upTo[s.Term], index)
+		j.upTo[in] = max(j.upTo[in], index)
 		first, seen := j.commits[index]
 		if !seen {
-			j.commits[index] = commit{term, l.node, s.Term}
+			j.commits[index] = commit{term, l.node, in}
 			continue
 		}
 		j.agreed = j.agreed || first.node != l.node

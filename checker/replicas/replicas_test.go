@@ -62,6 +62,8 @@ func TestProperties(t *testing.T) {
 		{"a leader has another", []string{"append 1 1 a, append 2 2 b, commit 2 2", "append 1 1 a, append 1 2 x, lead 3 2, append 3 3 c"}, anomaly.LeaderCompleteness,
 			[]string{`entry 2 of term 2, "b"`, `n2 won term 3`, `entry 2 of term 1, "x"`}},
 		{"it was committed later", []string{one + ", commit 3 2", "append 1 1 a, lead 2 1, append 2 2 c"}, "", nil},
+		{"a follower learns of a commit under an old term", []string{one + ", append 2 3 c, commit 1 3", one + ", lead 2 2, append 2 3 c"}, "", nil},
+		{"a later leader lacks that commit", []string{one + ", append 2 3 c, commit 1 3", one + ", lead 3 2, append 3 3 d"}, anomaly.LeaderCompleteness, []string{"n2 won term 3"}},
 		{"it is in the leader's snapshot", []string{one + ", commit 1 2", "snapshot 1 2, lead 2 2, append 2 3 c"}, "", nil},
 		{"a vote for an equal log", []string{one + ", vote 2 2 n2", one + ", vote 2 2 n2"}, "", nil},
 		{"a vote for a shorter log", []string{one + ", vote 2 2 n2", "append 1 1 a, vote 2 1 n2"}, anomaly.LeaderCompleteness,
