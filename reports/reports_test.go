@@ -121,7 +121,8 @@ func TestVerdictLine(t *testing.T) {
 		{"raft: INVALID, as claimed (expects stale reads)", admits, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.AsClaimed}},
 		{"raft: INVALID, not as claimed (expects stale reads)", admits, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed}},
 		{"raft: INVALID, not as claimed (claims linearizability)", nil, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed}},
-		{"raft: INVALID, not as claimed (not strict serializable)", nil, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed, Transactions: &counts.Transactions{}}},
+		{"raft: INVALID, not as claimed (not strict serializable)", nil, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed, Transactions: &counts.Transactions{Refuted: []string{history.StrictSerializable}}}},
+		{"raft: INVALID, not as claimed", nil, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed, Transactions: &counts.Transactions{}}}, // such as a crash
 		{"raft: unknown: out of time", nil, checker.Result{Verdict: checker.Unknown, AsClaimed: checker.Undecided, Reason: "out of time"}},
 		{"raft: VACUOUS, no pass: nothing happened", nil, checker.Result{Verdict: checker.Valid, AsClaimed: checker.Undecided, Vacuous: "nothing happened"}},
 		{"raft: undecided: key k2", nil, checker.Result{Verdict: checker.Valid, AsClaimed: checker.Undecided, Reason: "key k2"}},

@@ -228,13 +228,14 @@ func VerdictLine(e Cleaned) string {
 	if len(Admission(e).Expect) > 0 && e.Result.Verdict == checker.Valid {
 		promises[0] += ", and showed none"
 	}
-	if e.Result.Transactions != nil && e.Result.Verdict == checker.Invalid {
+	if e.Result.Transactions != nil && e.Result.Verdict == checker.Invalid && len(e.Result.Transactions.Refuted) > 0 {
 		promises = slices.Insert(promises, 0, "not "+history.StrictSerializable)
 	}
 	switch {
 	case e.Result.AsClaimed != checker.AsClaimed && e.Result.AsClaimed != checker.NotAsClaimed:
 	case len(promises) > 0:
 		line += " (" + strings.Join(promises, ", ") + ")"
+	case e.Result.Transactions != nil: // the transactions are not what is wrong
 	case e.Result.Verdict == checker.Invalid:
 		line += " (claims linearizability)"
 	}
