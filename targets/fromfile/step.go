@@ -125,7 +125,7 @@ func (s *step) complete(example question) error {
 	}
 	s.usual = fixed(usual)
 	if !s.Answer.isEmpty() {
-		s.Answer.template.Option("missingkey=default") // of a reply, anything may be missing
+		s.Answer.template.Funcs(comparisons).Option("missingkey=default") // of a reply, anything may be missing
 	}
 	if s.Address.isEmpty() {
 		s.Address = fixed("{{.Address}}")
@@ -278,6 +278,9 @@ func (a *asker) askHTTP(ctx context.Context, address string, s *step, q question
 			return 0, nil, harness.Definite(err)
 		}
 		request.Header.Set(name, said)
+		if strings.EqualFold(name, "Host") { // which net/http does not take from Header
+			request.Host = said
+		}
 	}
 	response, err := a.http.Do(request)
 	if dialled, ok := errors.AsType[*net.OpError](err); ok && dialled.Op == "dial" && !sent.Load() {
@@ -299,7 +302,7 @@ func (a *asker) askHTTP(ctx context.Context, address string, s *step, q question
 	if values.Decode(&body) != nil || values.More() { // of which a text may have several
 		body = string(content)
 	}
-	return response.StatusCode, body, nil
+	return response.StatusCode, withIntegers(body), nil
 }
 
 // run returns what a program writes.
