@@ -81,7 +81,7 @@ func TestCaughtByScript(t *testing.T) {
 		worlds   []string
 	}{
 		{"raft:reads=any", isolatedFollower, anomaly.StaleRead, []string{"sim", "process", "docker"}},
-		{"lww", isolatedWriter, anomaly.StaleRead, []string{"sim", "process", "docker"}},
+		{"lww", isolatedFollower, anomaly.StaleRead, []string{"sim", "process", "docker"}},
 		{"async", deposedPrimary, anomaly.LostCommit, []string{"sim", "process", "docker"}},
 		{"raft:reads=lease", leaseHolderInThePast, anomaly.StaleRead, []string{"sim", "docker"}},
 	} {

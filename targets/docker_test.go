@@ -67,7 +67,7 @@ func TestFollowersAreBehind(t *testing.T) {
 		anomaly       anomaly.Name
 	}{
 		{"etcd", "reads=serializable", isolatedFollower, anomaly.StaleRead},
-		{"zookeeper", "reads=plain", isolatedFollower, anomaly.StaleRead},
+		{"zookeeper", "reads=plain,timeouts=default", isolatedFollower, anomaly.StaleRead},
 		{"etcd", "lease=1s", isolatedLockHolder, anomaly.HeldTwice},
 		{"zookeeper", "session=1s", isolatedLockHolder, anomaly.HeldTwice},
 	} {

@@ -29,39 +29,40 @@ func (s scenario) run(t *testing.T, world cluster.World, target string) checker.
 	return result
 }
 
-func oneRegister() harness.Workload {
-	return workloads.Register{Keys: 1, KeyLife: time.Hour, CompareAndSetPercent: -1}
-}
+// A splitSet is the set workload in which every other client only reads, so that reads continue on a
+// node whose adds hang. Unlike an old value of a register, a missing element cannot be explained by
+// a concurrent update.
+type splitSet struct{ workloads.Set }
 
-func oneSet() harness.Workload { return workloads.Set{ReadPercent: 20} }
-
-func readThrough(node cluster.Node) func(history.Operation) bool {
-	return func(o history.Operation) bool {
-		return through(node, history.Read)(o) || through(node, history.ReadAll)(o)
+func (splitSet) Generators(workers []harness.Worker) []harness.Generator {
+	generators := workloads.Set{}.Generators(workers)
+	for i, reader := range (workloads.Set{ReadPercent: 100}).Generators(workers) {
+		if i%2 == 1 {
+			generators[i] = reader
+		}
 	}
+	return generators
 }
+
+func oneSet() harness.Workload { return splitSet{} }
 
 func through(node cluster.Node, kind history.Kind) func(history.Operation) bool {
 	return func(o history.Operation) bool { return o.Node == node && o.Kind == kind }
 }
 
-// awaitStaleRead waits until an isolated node has answered a read of a key that the other nodes
-// have since updated.
+// awaitStaleRead waits until an isolated node has answered a read after the other nodes have added
+// an element.
 func awaitStaleRead(ctx context.Context, s *nodetest.Stage, isolated cluster.Node) error {
-	write, err := s.Await(ctx, "a write through the other nodes", func(o history.Operation) bool {
-		return o.Node != isolated && (o.Kind == history.Write || o.Kind == history.Add)
-	})
+	_, err := s.Await(ctx, "an add through the other nodes", func(o history.Operation) bool { return o.Node != isolated && o.Kind == history.Add })
 	if err != nil {
 		return err
 	}
-	_, err = s.Await(ctx, "a read through the isolated node", func(o history.Operation) bool {
-		return readThrough(isolated)(o) && o.Key == write.Key
-	})
+	_, err = s.Await(ctx, "a read through the isolated node", through(isolated, history.ReadAll))
 	return err
 }
 
 // isolatedFollower forces a stale read where any node answers reads from its own copy.
-var isolatedFollower = scenario{oneRegister, nodetest.Script{
+var isolatedFollower = scenario{oneSet, nodetest.Script{
 	Needs: []cluster.Fault{cluster.CutFault},
 	Steps: func(ctx context.Context, s *nodetest.Stage) (err error) {
 		var leader cluster.Node
@@ -72,7 +73,7 @@ var isolatedFollower = scenario{oneRegister, nodetest.Script{
 		}
 		nodes := s.Cluster.Nodes()
 		follower := nodes[(slices.Index(nodes, leader)+1)%len(nodes)]
-		if _, err := s.Await(ctx, "a read through the follower", readThrough(follower)); err != nil {
+		if _, err := s.Await(ctx, "a read through the follower", through(follower, history.ReadAll)); err != nil {
 			return err
 		}
 		if err := s.Isolate(ctx, follower); err != nil {
@@ -82,19 +83,15 @@ var isolatedFollower = scenario{oneRegister, nodetest.Script{
 	},
 }}
 
-// isolatedWriter is isolatedFollower for a node that also accepts writes. Those could hide a stale
-// register, but not a missing element.
-var isolatedWriter = scenario{oneSet, isolatedFollower.script}
-
 // leaseHolderInThePast forces a stale read where the leader trusts a lease by its wall clock.
-var leaseHolderInThePast = scenario{oneRegister, nodetest.Script{
+var leaseHolderInThePast = scenario{oneSet, nodetest.Script{
 	Needs: []cluster.Fault{cluster.CutFault, cluster.ClockFault},
 	Steps: func(ctx context.Context, s *nodetest.Stage) error {
 		leader, err := s.AwaitLeader(ctx)
 		if err != nil {
 			return err
 		}
-		if _, err := s.Await(ctx, "a read that takes the lease", readThrough(leader)); err != nil {
+		if _, err := s.Await(ctx, "a read that takes the lease", through(leader, history.ReadAll)); err != nil {
 			return err
 		}
 		if err := s.Isolate(ctx, leader); err != nil {
@@ -136,19 +133,20 @@ var deposedPrimary = scenario{oneSet, nodetest.Script{
 }}
 
 // isolatedLockHolder forces two holders of a lock that expires with a lease or session. Clients
-// contend for one lock, and the first holder keeps it for longer than a failover takes.
+// contend for one lock, and the first holder keeps it while it cannot reach its node. The nodes stay
+// connected, so no election is needed.
 var isolatedLockHolder = scenario{
 	func() harness.Workload {
 		return &workloads.Lock{Locks: 1, LockLife: time.Hour, Hold: 40 * time.Second, LongHold: 40 * time.Second}
 	},
 	nodetest.Script{
-		Needs: []cluster.Fault{cluster.CutFault},
+		Needs: []cluster.Fault{cluster.CutFault, cluster.ClientFault},
 		Steps: func(ctx context.Context, s *nodetest.Stage) error {
 			first, err := s.AwaitAny(ctx, "a holder", func(o history.Operation) bool { return o.Kind == history.Acquire })
 			if err != nil {
 				return err
 			}
-			if err := s.Isolate(ctx, first.Node); err != nil {
+			if err := s.Cut(ctx, first.Node, cluster.Clients); err != nil {
 				return err
 			}
 			_, err = s.AwaitAny(ctx, "a second holder", func(o history.Operation) bool { return o.Kind == history.Acquire && o.Process != first.Process })
