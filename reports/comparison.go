@@ -100,6 +100,7 @@ type System struct {
 
 	first view.Cleaned // the first run
 	shown view.Cleaned // the run that a page shows: the first invalid one, else the first
+	worst view.Cleaned // the first run of the highest severity
 }
 
 // Judged is one run in a comparison.
@@ -200,6 +201,7 @@ func newSystemOf(tried Tried, runs []view.Cleaned) System {
 		return s
 	}
 	s.Name, s.Claim, s.first, s.shown = runs[0].Name(), view.Admission(runs[0]), runs[0], runs[0]
+	s.worst = runs[0]
 	var results []checker.Result
 	for _, entry := range runs {
 		r := entry.Result
@@ -216,6 +218,9 @@ func newSystemOf(tried Tried, runs []view.Cleaned) System {
 		})
 		if r.Verdict == checker.Invalid && s.shown.Result.Verdict != checker.Invalid {
 			s.shown = entry
+		}
+		if severity(r) > severity(s.worst.Result) {
+			s.worst = entry
 		}
 		s.AsClaimed.Of++
 		if r.AsClaimed == checker.AsClaimed {

@@ -102,21 +102,26 @@ func cellWidth(columns int, rows [][]string) int {
 func writeViolations(w io.Writer, entry view.Cleaned, limit int) {
 	violations, all := entry.Violations(limit)
 	for _, violation := range violations {
-		fmt.Fprintf(w, "\n%s: %s\n", violation.Title(), violation.Sentence)
-		columns := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-		for _, o := range violation.Witness {
-			cells := []string{view.Client(o), view.Call(o, violation.Elements), view.Span(o), view.Outcome(o)}
-			if entry.Run.History.Untimed {
-				cells = slices.Delete(cells, 2, 3)
-			}
-			fmt.Fprintf(columns, "    %s\n", strings.Join(cells, "\t"))
-		}
-		columns.Flush()
-		if more := violation.More(); more != "" {
-			fmt.Fprintf(w, "    %s\n", more)
-		}
+		fmt.Fprintln(w)
+		writeViolation(w, entry, violation)
 	}
 	if more := all - len(violations); more > 0 {
 		fmt.Fprintf(w, "\n… and %s, in the HTML report\n", Counted(more, "more violation"))
+	}
+}
+
+func writeViolation(w io.Writer, entry view.Cleaned, violation view.Explained) {
+	fmt.Fprintf(w, "%s: %s\n", violation.Title(), violation.Sentence)
+	columns := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	for _, o := range violation.Witness {
+		cells := []string{view.Client(o), view.Call(o, violation.Elements), view.Span(o), view.Outcome(o)}
+		if entry.Run.History.Untimed {
+			cells = slices.Delete(cells, 2, 3)
+		}
+		fmt.Fprintf(columns, "    %s\n", strings.Join(cells, "\t"))
+	}
+	columns.Flush()
+	if more := violation.More(); more != "" {
+		fmt.Fprintf(w, "    %s\n", more)
 	}
 }

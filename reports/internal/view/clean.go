@@ -202,3 +202,6 @@ func Clean(text string, limit int) string {
 	}
 	return b.String()
 }
+
+// Explained is a violation as [Cleaned.Violations] returns it.
+type Explained = told
