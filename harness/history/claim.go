@@ -98,7 +98,7 @@ func ParseGuarantee(text string) (Guarantee, error) {
 	if bound, timed := strings.CutPrefix(text, within); timed {
 		limit, err := time.ParseDuration(bound)
 		if err != nil || limit <= 0 {
-			return Guarantee{}, fmt.Errorf("the guarantee %q: want a positive time, as in %q", text, within+"2s")
+			return Guarantee{}, fmt.Errorf("invalid guarantee %q: want a positive duration, as in %q", text, within+"2s")
 		}
 		return Guarantee{Name: Converges, Time: limit}, nil
 	}
@@ -107,18 +107,18 @@ func ParseGuarantee(text string) (Guarantee, error) {
 		if slices.Contains(guaranteeForms, text) {
 			return Guarantee{Name: text}, nil
 		}
-		return Guarantee{}, fmt.Errorf("no guarantee %q (there are: %s)", text, strings.Join(guaranteeForms, ", "))
+		return Guarantee{}, fmt.Errorf("unknown guarantee %q (available: %s)", text, strings.Join(guaranteeForms, ", "))
 	}
 	if number, counted := strings.CutSuffix(strings.TrimSuffix(bound, "s"), " version"); counted {
 		n, err := strconv.Atoi(number)
 		if err != nil || n < 1 || n > MaxVersions {
-			return Guarantee{}, fmt.Errorf("the guarantee %q: want 1 to %d versions, as in %q", text, MaxVersions, staleBy+"2 versions")
+			return Guarantee{}, fmt.Errorf("invalid guarantee %q: want 1 to %d versions, as in %q", text, MaxVersions, staleBy+"2 versions")
 		}
 		return Guarantee{Name: StaleByVersions, Versions: n}, nil
 	}
 	limit, err := time.ParseDuration(bound)
 	if err != nil || limit <= 0 {
-		return Guarantee{}, fmt.Errorf("the guarantee %q: want a positive time or number of versions, as in %q or %q", text, staleBy+"500ms", staleBy+"2 versions")
+		return Guarantee{}, fmt.Errorf("invalid guarantee %q: want a positive duration or number of versions, as in %q or %q", text, staleBy+"500ms", staleBy+"2 versions")
 	}
 	return Guarantee{Name: StaleByTime, Time: limit}, nil
 }

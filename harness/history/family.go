@@ -14,7 +14,7 @@ type Family struct {
 	// On is what it acts on.
 	On Surface `json:"on,omitempty"`
 	// Did is what had happened, after "had": to the nodes ("been killed"), to their
-	// clocks or to their links. Empty means "suffered" and the name.
+	// clocks or to their links. Empty means "been affected by" and the name.
 	Did string `json:"did,omitempty"`
 	// Cuts means that nothing comes over its links.
 	Cuts bool `json:"cuts,omitempty"`
@@ -68,9 +68,9 @@ var (
 	FamilyENOSPC    = Family{Name: "enospc", Did: "had a full disk", Exits: true}
 	FamilySlowDisk  = Family{Name: "slowdisk", Did: "had a slow disk"}
 	FamilyBitFlip   = Family{Name: "bitflip", Did: "been killed, with a bit flipped on disk", Away: true, Ends: true, Exits: true}
-	FamilyTruncate  = Family{Name: "truncate", Did: "been killed, with a file cut off on disk", Away: true, Ends: true, Exits: true}
-	FamilyRollback  = Family{Name: "rollback", Did: "been killed, with its disk set back to an earlier copy", Away: true, Ends: true, Exits: true}
-	FamilyUpgrade   = Family{Name: "upgrade", Did: "been replaced by another version", Instant: true}
+	FamilyTruncate  = Family{Name: "truncate", Did: "been killed, with a file truncated on disk", Away: true, Ends: true, Exits: true}
+	FamilyRollback  = Family{Name: "rollback", Did: "been killed, with its disk rolled back to an earlier state", Away: true, Ends: true, Exits: true}
+	FamilyUpgrade   = Family{Name: "upgrade", Did: "been restarted with another version", Instant: true}
 	FamilyMembers   = Family{Name: "members", On: OnMembers, Instant: true}
 )
 
@@ -100,6 +100,6 @@ func (e Event) Of() Family {
 	if e.Own != nil {
 		known = *e.Own
 	}
-	known.Name, known.Did = e.Family, cmp.Or(known.Did, "suffered "+e.Family)
+	known.Name, known.Did = e.Family, cmp.Or(known.Did, "been affected by "+e.Family)
 	return known
 }

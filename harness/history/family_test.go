@@ -52,7 +52,7 @@ func TestOwnFamily(t *testing.T) {
 	if diff := cmp.Diff(want, e.Of()); diff != "" {
 		t.Errorf("%s (-written +read):\n%s", text, diff)
 	}
-	if diff := cmp.Diff(Family{Name: "flood", Did: "suffered flood"}, Event{Family: "flood"}.Of()); diff != "" {
+	if diff := cmp.Diff(Family{Name: "flood", Did: "been affected by flood"}, Event{Family: "flood"}.Of()); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -47,7 +47,7 @@ func readHistory(r io.Reader, packed *Packed) (History, error) {
 		torn = fmt.Sprintf("the history ends after line %d without an end line", lines.number)
 	}
 	if torn != "" {
-		torn = fmt.Sprintf("%s, as when the harness is killed or the disk is full: the %d events before that were read", torn, pairs.events)
+		torn = fmt.Sprintf("%s (the harness may have been killed, or the disk was full); read the %d events before that point", torn, pairs.events)
 	}
 	if packed != nil {
 		return History{Packed: packed, Torn: torn}, packed.finish(pairs.now)
@@ -144,10 +144,10 @@ func readHeader(lines *lines) (version int, err error) {
 	}
 	// A newer header may have more fields.
 	if err := decode(lines.Bytes(), &header); err != nil && header.Version <= Version || header.Rashomon != "history" {
-		return 0, &LineError{1, fmt.Errorf("not a history: want the header %s", strings.TrimSpace(headerLine))}
+		return 0, &LineError{1, fmt.Errorf("not a history file: want the header %s", strings.TrimSpace(headerLine))}
 	}
 	if header.Version < 1 || header.Version > Version {
-		return 0, &LineError{1, fmt.Errorf("version %d of the history's form is not known: this build reads versions 1 to %d", header.Version, Version)}
+		return 0, &LineError{1, fmt.Errorf("unsupported history format version %d: this build reads versions 1 to %d", header.Version, Version)}
 	}
 	return header.Version, nil
 }
@@ -159,7 +159,7 @@ func decode(line []byte, into any) error {
 	decoder.DisallowUnknownFields()
 	decoder.UseNumber()
 	if err := decoder.Decode(into); err != nil {
-		return errors.New(clip(err.Error(), errorLimit)) // it may quote the line
+		return errors.New(clip(describeJSONError(err).Error(), errorLimit)) // it may quote the line
 	}
 	if rest := bytes.Trim(line[decoder.InputOffset():], " \t\r\n"); len(rest) > 0 {
 		return fmt.Errorf("more than one JSON value: %.20q", rest)
@@ -181,7 +181,7 @@ func unique(decoder *json.Decoder) error {
 		if token == json.Delim('{') {
 			name, _ := decoder.Token()
 			if seen[name] {
-				return fmt.Errorf("the field %.40q stands twice", name)
+				return fmt.Errorf("duplicate field %.40q", name)
 			}
 			seen[name] = true
 		}
@@ -228,22 +228,22 @@ const (
 func (p *pairing) add(r *record) error {
 	switch {
 	case r.Time == absent:
-		return errors.New("no time")
+		return errors.New(`missing field "time"`)
 	case r.Type == "end":
 		p.ended = true
 		return p.advance(r.Time)
 	case p.ended:
-		return errors.New("an event after the end line")
+		return errors.New("unexpected event after the end line")
 	case r.Process == absent:
-		return errors.New("no process")
+		return errors.New(`missing field "process"`)
 	}
 	if p.version == 1 && !r.Value.IsInts() {
-		return fmt.Errorf("the value %.40s, which version 1 of the form cannot have (want integers)", r.Value)
+		return fmt.Errorf("value %.40s is not allowed in format version 1 (want integers)", r.Value)
 	}
 	op := Operation{Process: r.Process, Node: r.Node, Kind: r.Kind, Key: r.Key, Error: r.Error}
 	if r.Type == "invoke" {
 		if r.Error != "" {
-			return errors.New("an invocation with an error")
+			return errors.New("an invocation must not have an error")
 		}
 		op.Invoke, op.Input = r.Time, r.Value
 		return p.invoke(op)
@@ -252,7 +252,7 @@ func (p *pairing) add(r *record) error {
 		return fmt.Errorf("unknown type %.40q (want invoke, ok, fail, info or end)", r.Type)
 	}
 	if r.Node != "" {
-		return errors.New("a completion with a node; it belongs to the invocation")
+		return errors.New("a completion must not have a node; put it on the invocation")
 	}
 	op.Complete, op.Output = r.Time, r.Value
 	return p.complete(op)
@@ -261,7 +261,7 @@ func (p *pairing) add(r *record) error {
 // invoke takes all of op but its completion.
 func (p *pairing) invoke(op Operation) error {
 	if op.Kind == "" {
-		return errors.New("no op")
+		return errors.New(`missing field "op"`)
 	}
 	for _, text := range []string{string(op.Kind), op.Key, op.Node} {
 		// Different ones of these would become one when they are written.
@@ -271,9 +271,9 @@ func (p *pairing) invoke(op Operation) error {
 	}
 	switch i, busy := p.current[op.Process]; {
 	case busy && i == retired:
-		return fmt.Errorf("process %d goes on after its info", op.Process)
+		return fmt.Errorf("process %d continues after an info outcome; use a new process number", op.Process)
 	case busy:
-		return fmt.Errorf("process %d invokes %.40q while its %.40q is open", op.Process, op.Kind, p.at(i).Kind)
+		return fmt.Errorf("process %d invokes %.40q while its %.40q is pending", op.Process, op.Kind, p.at(i).Kind)
 	}
 	if p.current == nil {
 		p.current = map[int]int{}

@@ -134,7 +134,7 @@ func parseAll[T any](lines *lines, parser func() func([]byte, *T) error, use fun
 		if b.wrong != nil {
 			if b.torn {
 				if _, more := <-blocks; !more {
-					return fmt.Sprintf("line %d is cut off", b.wrong.Line), lines.Err()
+					return fmt.Sprintf("line %d is truncated", b.wrong.Line), lines.Err()
 				}
 			}
 			return "", b.wrong

@@ -170,7 +170,7 @@ func (r *Recorder) Err() error {
 }
 
 func (r *Recorder) fail(name string, err error) {
-	err = fmt.Errorf("%s is cut off at %v: %w", name, r.Now().Round(time.Millisecond), err)
+	err = fmt.Errorf("%s is truncated at %v: %w", name, r.Now().Round(time.Millisecond), err)
 	r.failure.CompareAndSwap(nil, &err)
 }
 

@@ -396,7 +396,7 @@ func TestDevFull(t *testing.T) {
 		t.Skip(err)
 	}
 	recorder := newRecorder(disk, &memory{})
-	if err := recorder.Close(); err == nil || !strings.Contains(err.Error(), "history.jsonl is cut off at") || strings.Contains(err.Error(), "\n") {
+	if err := recorder.Close(); err == nil || !strings.Contains(err.Error(), "history.jsonl is truncated at") || strings.Contains(err.Error(), "\n") {
 		t.Errorf("got error %v", err)
 	}
 }

@@ -131,16 +131,16 @@ func ReadManifest(dir string) (m Manifest, err error) {
 	if err := fileversion.CheckFile(filepath.Join(dir, TrialFile)); err != nil {
 		return m, err
 	}
-	err = readFile(dir, TrialFile, func(r *os.File) error { return json.NewDecoder(r).Decode(&m) })
+	err = readFile(dir, TrialFile, func(r *os.File) error { return describeJSONError(json.NewDecoder(r).Decode(&m)) })
 	if err == nil && (m.Version < 1 || m.Version > Version) {
-		err = fmt.Errorf("%s is of version %d; this build reads versions 1 to %d", dir, m.Version, Version)
+		err = fmt.Errorf("%s has format version %d; this build reads versions 1 to %d", dir, m.Version, Version)
 	}
 	return m, err
 }
 
 func readRun(dir string, pack bool) (*Run, error) {
 	if !isDir(dir) {
-		return nil, fmt.Errorf("there is no directory %s; want a run directory, such as runs/%s", dir, LatestLink)
+		return nil, fmt.Errorf("%s is not a directory; want a run directory, such as runs/%s", dir, LatestLink)
 	}
 	manifest, err := ReadManifest(dir)
 	run := &Run{Dir: dir, Manifest: manifest}
@@ -152,7 +152,7 @@ func readRun(dir string, pack bool) (*Run, error) {
 		switch {
 		case err != nil:
 		case info.Size() == 0:
-			run.History.Torn = "the history is empty, as when the harness is killed while it begins one"
+			run.History.Torn = "the history is empty (the harness may have been killed at startup)"
 		case pack && info.Size() > PackAbove:
 			run.History, err = ReadPacked(f)
 		default:
@@ -233,7 +233,7 @@ func readFile(dir, name string, read func(*os.File) error) error {
 	path := filepath.Join(dir, name)
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return missingError(fmt.Sprintf("%s holds no %s; want a run directory, such as %s", dir, name, someRun(dir)))
+		return missingError(fmt.Sprintf("%s contains no %s; want a run directory, such as %s", dir, name, someRun(dir)))
 	}
 	if err != nil {
 		return err

@@ -174,11 +174,12 @@ func TestReadRunRefuses(t *testing.T) {
 		damage func(dir string) error
 		want   string
 	}{
-		{"no directory", remove(""), "there is no directory "},
-		{"no manifest", remove(TrialFile), "holds no trial.json; want a run directory"},
-		{"no history", remove(HistoryFile), "holds no history.jsonl; want a run directory"},
-		{"version", overwrite(TrialFile, `{"version":9}`), "is of version 9; this build reads versions 1 to 2"},
+		{"no directory", remove(""), " is not a directory; want a run directory"},
+		{"no manifest", remove(TrialFile), "contains no trial.json; want a run directory"},
+		{"no history", remove(HistoryFile), "contains no history.jsonl; want a run directory"},
+		{"version", overwrite(TrialFile, `{"version":9}`), "has format version 9; this build reads versions 1 to 2"},
 		{"manifest", overwrite(TrialFile, `{"version":`), "trial.json: unexpected EOF"},
+		{"wrong type", overwrite(TrialFile, `{"version":2,"nemesis":3}`), `trial.json: field "nemesis": want a string, got number`},
 		{"history", overwrite(HistoryFile, "x\n"), "history.jsonl:1: not a history"},
 		{"nemesis", overwrite(NemesisFile, `{"time_ns":1,"type":"x"}`), "nemesis.jsonl:1: unknown type"},
 	} {

@@ -119,7 +119,7 @@ func ParseSteps(text string) ([]Step, error) {
 }
 
 // tooMany is the last step of a log that has more.
-var tooMany = Step{Type: Cut, Text: fmt.Sprintf("only its first %d steps are looked at", MaxSteps)}
+var tooMany = Step{Type: Cut, Text: fmt.Sprintf("only the first %d steps were checked", MaxSteps)}
 
 func parseStep(line string) (Step, error) {
 	word, rest, _ := strings.Cut(line, " ")
@@ -135,7 +135,7 @@ func parseStep(line string) (Step, error) {
 			return step, nil
 		}
 	}
-	return Step{}, fmt.Errorf("%.100q is no step (want TYPE TERM INDEX TEXT, such as append 3 18 set x 590)", line)
+	return Step{}, fmt.Errorf("%.100q is not a valid step (want TYPE TERM INDEX TEXT, such as append 3 18 set x 590)", line)
 }
 
 // WriteSteps writes a node's steps into a run directory, all or none.

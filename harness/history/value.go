@@ -50,7 +50,7 @@ func JSON(v any) Value {
 	text, err := json.Marshal(v)
 	unslashed := bytes.ReplaceAll(text, []byte(`\\`), nil)
 	if err == nil && bytes.Contains(unslashed, []byte(`\ufffd`)) { // which it writes for nothing else
-		err = errors.New("a string is not UTF-8; let it be []byte")
+		err = errors.New("a string is not UTF-8; use []byte instead")
 	}
 	var value Value
 	if err == nil {
@@ -146,7 +146,7 @@ func (v *Value) UnmarshalJSON(text []byte) error {
 		return fmt.Errorf("value %.40q %w", text, err)
 	}
 	if bytes.ContainsRune(other, utf8.RuneError) && !bytes.ContainsRune(text, utf8.RuneError) {
-		return fmt.Errorf("value %.40q has an escape that is no character", text)
+		return fmt.Errorf("value %.40q has an invalid Unicode escape", text)
 	}
 	own := string(other)
 	*v = Value{other: &own}

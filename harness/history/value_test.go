@@ -113,7 +113,7 @@ func TestNotJSON(t *testing.T) {
 	}{
 		{make(chan int), "history.JSON of a chan int: json: unsupported type"},
 		{math.NaN(), "history.JSON of a float64: "},
-		{"\xff", "history.JSON of a string: a string is not UTF-8; let it be []byte"},
+		{"\xff", "history.JSON of a string: a string is not UTF-8; use []byte instead"},
 		{map[string]string{"\xff": "a"}, "a string is not UTF-8"},
 		{deep, "is nested deeper than 64 levels"},
 	} {

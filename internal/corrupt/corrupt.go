@@ -174,5 +174,5 @@ func (e *Evidence) Misconfigured(o *history.Operation) string {
 	if p := e.parsed[o.Kind]; p != nil && p.value {
 		what = "a missing value"
 	}
-	return fmt.Sprintf("no answer to %q could be parsed as %s, so the client or the target file's answer is probably wrong: %s", o.Kind, what, Detail(o))
+	return fmt.Sprintf("no response to %q could be parsed as %s, so the client or the \"answer\" setting in the target file is probably wrong: %s", o.Kind, what, Detail(o))
 }

@@ -51,7 +51,7 @@ func Check(text []byte, current int) error {
 			if current > 1 {
 				known = fmt.Sprintf("versions 1 to %d", current)
 			}
-			return fmt.Errorf("the file is of version %v; this build reads %s; %w", version, known, ErrNewer)
+			return fmt.Errorf("the file has format version %v; this build reads %s; %w", version, known, ErrNewer)
 		}
 	}
 	return nil

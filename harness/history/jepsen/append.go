@@ -82,14 +82,14 @@ func (k *texts) add(c *call) error {
 			c.output = datum{kind: text}
 		}
 		if c.outcome == history.OK && c.output.kind != text {
-			return fmt.Errorf("a key of strings that are appended to shows %.40s", c.output)
+			return fmt.Errorf("a read returned %.40s; want a string, because the history uses :append", c.output)
 		}
 		if c.outcome == history.OK {
 			k.gets = append(k.gets, c)
 		}
 	case "put", "write", "append":
 		if c.input.kind != text || c.f == "append" && c.input.text == "" {
-			return fmt.Errorf(":%s of %.40s; where there are appends, every value must be a string, and nothing is appended that is empty", c.f, c.input)
+			return fmt.Errorf(":%s of %.40s; in a history with :append, all values must be strings and appended strings must not be empty", c.f, c.input)
 		}
 		kind := k.puts
 		if c.f == "append" {
@@ -102,7 +102,7 @@ func (k *texts) add(c *call) error {
 			c.f = "put" // neither happened
 		}
 	default:
-		return fmt.Errorf("unknown :f :%s (with appends there can be :get, :put and :append)", clip(c.f))
+		return fmt.Errorf("unknown :f :%s (a history with :append may use only :get, :put and :append)", clip(c.f))
 	}
 	return nil
 }
@@ -162,7 +162,7 @@ func (k *texts) unambiguous() error {
 		}
 		if before := k.pieces[i-1]; strings.HasPrefix(piece, before) {
 			long := append(k.appends[piece], k.puts[piece]...)[0]
-			return &history.LineError{Line: long.line, Err: fmt.Errorf("%.40q begins with %.40q, so what was appended when cannot be told from what was read; appends are judged only where no piece begins another", piece, before)}
+			return &history.LineError{Line: long.line, Err: fmt.Errorf("%.40q begins with %.40q, so reads do not determine the order of appends; no written string may be a prefix of another", piece, before)}
 		}
 	}
 	return nil
@@ -233,7 +233,7 @@ func (k *texts) creator(s *state) (*call, error) {
 	}
 	if len(candidates) > 1 {
 		slices.SortFunc(candidates, func(a, b *call) int { return cmp.Compare(a.line, b.line) })
-		return nil, &history.LineError{Line: candidates[1].line, Err: fmt.Errorf("%.40q was written on line %d, too, and it cannot be told which of the two a :get of %.40q showed; appends are judged only where it can", s.piece, candidates[0].line, s.before+s.piece)}
+		return nil, &history.LineError{Line: candidates[1].line, Err: fmt.Errorf("%.40q was also written on line %d, so a :get of %.40q could have seen either write; use unique values", s.piece, candidates[0].line, s.before+s.piece)}
 	}
 	return creator, nil
 }

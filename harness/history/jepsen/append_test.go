@@ -49,7 +49,7 @@ func TestResolveAppendsAgreesWithPorcupine(t *testing.T) {
 		want := porcupine.CheckOperations(maybe(textModel), operations)
 		made, err := convert(calls, Options{Model: "register"})
 		if err != nil {
-			if !strings.Contains(err.Error(), "appends are judged only") && !strings.Contains(err.Error(), "model") {
+			if !strings.Contains(err.Error(), "a prefix of another") && !strings.Contains(err.Error(), "could have seen either write") && !strings.Contains(err.Error(), "model") {
 				t.Fatal(err)
 			}
 			refused++

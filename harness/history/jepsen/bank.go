@@ -93,18 +93,18 @@ func (o Options) bank() (initial datum, known *Bank, err error) {
 	known = &Bank{NegativeBalances: o.NegativeBalances}
 	switch {
 	case o.Initial != "" && o.Total != "":
-		return initial, nil, errors.New("a bank's initial balances tell its total; give either the initial balances or the total")
+		return initial, nil, errors.New("give either the initial balances or the total, not both; the balances determine the total")
 	case o.Total != "":
 		d, err := newEDNReader(strings.NewReader(o.Total)).value(0)
 		if err != nil || d.kind != integer {
-			return initial, nil, fmt.Errorf("the total %.40q is not what all accounts of a bank hold together, which is an integer", o.Total)
+			return initial, nil, fmt.Errorf("invalid total %.40q: want an integer, the sum of all balances", o.Total)
 		}
 		known.Total = d.number
 		return initial, known, nil
 	case o.Initial != "":
 		initial, err = newEDNReader(strings.NewReader(o.Initial)).value(0)
 		if err != nil || !slices.Contains([]kind{integer, mapping, vector}, initial.kind) {
-			return initial, nil, fmt.Errorf("the initial value %.40q is not the balance of an account, which is an integer, nor a map from accounts to balances", o.Initial)
+			return initial, nil, fmt.Errorf("invalid initial value %.40q: want an integer balance or a map from accounts to balances", o.Initial)
 		}
 		return initial, known, nil
 	}
@@ -135,10 +135,10 @@ func (a accounts) transfer(_ *numbers, d datum) (history.Value, error) {
 		name := d.field(side).String()
 		number, ok := a.numbers[name]
 		if amount.kind != integer || !ok {
-			return history.Value{}, fmt.Errorf("has the :value %.60s; want {:from account, :to account, :amount n}", d)
+			return history.Value{}, fmt.Errorf("has :value %.60s; want {:from account, :to account, :amount n}", d)
 		}
 		if a.known != nil && a.known.Balances != nil && a.known.Balances[number] == history.NoBalance {
-			return history.Value{}, fmt.Errorf("names the account %.40s, of which the initial balances do not tell", name)
+			return history.Value{}, fmt.Errorf("uses account %.40s, which has no initial balance", name)
 		}
 		value[i] = number
 	}
@@ -148,14 +148,14 @@ func (a accounts) transfer(_ *numbers, d datum) (history.Value, error) {
 // read is a balance for each account, history.NoBalance where none was shown.
 func (a accounts) read(_ *numbers, d datum) (history.Value, error) {
 	if d = d.untagged(); d.kind != mapping && d.kind != vector && d.kind != list && d.kind > null {
-		return history.Value{}, fmt.Errorf("has the :value %.40s; want the balances of accounts", d)
+		return history.Value{}, fmt.Errorf("has :value %.40s; want account balances", d)
 	}
 	value := slices.Repeat([]int64{history.NoBalance}, len(a.numbers))
 	for account, balance := range shown(d) {
 		switch {
 		case balance.kind == null || account.kind <= null:
 		case balance.kind != integer:
-			return history.Value{}, fmt.Errorf("has the balance %.40s; want an integer", balance)
+			return history.Value{}, fmt.Errorf("has balance %.40s; want an integer", balance)
 		default:
 			value[a.numbers[account.String()]] = balance.number
 		}

@@ -89,7 +89,7 @@ func (r *ednReader) next() (byte, error) {
 		return 0, r.fault("%w", err)
 	}
 	if r.size++; r.size > sizeLimit {
-		return 0, r.fault("one operation is longer than %d MiB", sizeLimit>>20)
+		return 0, r.fault("an operation is longer than %d MiB", sizeLimit>>20)
 	}
 	if c == '\n' {
 		r.line++
@@ -156,7 +156,7 @@ func (r *ednReader) value(depth int) (datum, error) {
 // valueFrom reads the value whose first byte, c, is read already.
 func (r *ednReader) valueFrom(c byte, depth int) (datum, error) {
 	if r.elements++; r.elements > elementLimit {
-		return datum{}, r.fault("one operation has more than %d values", elementLimit)
+		return datum{}, r.fault("an operation has more than %d values", elementLimit)
 	}
 	switch c {
 	case '(':

@@ -62,7 +62,7 @@ func readMaps(in io.Reader, isJSON bool, use func(event) error) (torn string, er
 		line := r.line
 		d, err := r.valueFrom(c, 1)
 		if errors.Is(err, errCutOff) {
-			return fmt.Sprintf("line %d is cut off", line), nil
+			return fmt.Sprintf("line %d is truncated", line), nil
 		}
 		if err != nil {
 			return "", err
@@ -108,7 +108,7 @@ func ednEvent(d datum) (event, error) {
 	process := d.field("process")
 	switch {
 	case process.kind == absent:
-		return e, errors.New("an operation without a :process")
+		return e, errors.New("the operation has no :process")
 	case process.kind == integer && int64(int(process.number)) == process.number:
 		e.process = int(process.number)
 	default:
@@ -130,7 +130,7 @@ func (e event) check() error {
 	case !slices.Contains([]string{"invoke", "ok", "fail", "info"}, e.what):
 		return fmt.Errorf("unknown :type %.40q (want :invoke, :ok, :fail or :info)", e.what)
 	case e.f == "":
-		return errors.New("an operation without an :f")
+		return errors.New("the operation has no :f")
 	}
 	return nil
 }
@@ -198,7 +198,7 @@ func logEvent(match [][]byte) (event, error) {
 		}
 		return e, nil
 	} else {
-		return e, fmt.Errorf("the process %.40q is out of range", match[1])
+		return e, fmt.Errorf("process %.40q is out of range", match[1])
 	}
 	if err == nil {
 		err = e.check()
@@ -289,10 +289,10 @@ func (p *pairing) add(e event) error {
 	i, busy := p.open[e.process]
 	if e.what == "invoke" {
 		if line, retired := p.retired[e.process]; retired {
-			return fmt.Errorf("p%d invokes :%s, but retired with the :info of line %d: nobody knows whether that operation is over, so a new process must go on", e.process, clip(e.f), line)
+			return fmt.Errorf("p%d invokes :%s after its :info on line %d; that operation may still be running, so the client must continue with a new process number", e.process, clip(e.f), line)
 		}
 		if busy {
-			return fmt.Errorf("p%d invokes :%s, but its :%s of line %d is still open", e.process, clip(e.f), clip(p.calls[i].f), p.calls[i].line)
+			return fmt.Errorf("p%d invokes :%s, but its :%s on line %d is still pending", e.process, clip(e.f), clip(p.calls[i].f), p.calls[i].line)
 		}
 		p.open[e.process] = len(p.calls)
 		p.calls = append(p.calls, call{
@@ -302,11 +302,11 @@ func (p *pairing) add(e event) error {
 		return nil
 	}
 	if !busy {
-		return fmt.Errorf("p%d completes :%s, but it has no open operation", e.process, clip(e.f))
+		return fmt.Errorf("p%d completes :%s, but it has no pending operation", e.process, clip(e.f))
 	}
 	c := &p.calls[i]
 	if c.f != e.f {
-		return fmt.Errorf("p%d completes :%s, but its open operation is the :%s of line %d", e.process, clip(e.f), clip(c.f), c.line)
+		return fmt.Errorf("p%d completes :%s, but its pending operation is the :%s on line %d", e.process, clip(e.f), clip(c.f), c.line)
 	}
 	delete(p.open, e.process)
 	c.completed, c.complete, c.output, c.saw = e.line, now, e.value, e.saw

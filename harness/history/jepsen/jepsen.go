@@ -183,11 +183,11 @@ func Read(r io.Reader, o Options) (Import, error) {
 	}
 	switch {
 	case len(pairs.calls) == 0 && torn != "":
-		return Import{}, fmt.Errorf("holds no whole operation: %s", torn)
+		return Import{}, fmt.Errorf("contains no complete operation: %s", torn)
 	case len(pairs.calls) == 0:
-		return Import{}, errors.New("holds no operation of a client")
+		return Import{}, errors.New("contains no client operations")
 	case torn != "":
-		torn = fmt.Sprintf("%s: the %d operations before that were read", torn, len(pairs.calls))
+		torn = fmt.Sprintf("%s; read the %d operations before that point", torn, len(pairs.calls))
 	}
 	pairs.finish()
 	made, err := convert(pairs.calls, o)
@@ -206,7 +206,7 @@ func convert(calls []call, o Options) (Import, error) {
 		made.Independent = !ofTransactions && looksIndependent(calls)
 	case No:
 	default:
-		return made, fmt.Errorf("independent %.40q is neither auto, yes nor no", o.Independent)
+		return made, fmt.Errorf("invalid value %.40q for independent: want auto, yes or no", o.Independent)
 	}
 	for i := range calls {
 		if err := splitTuples(&calls[i], made.Independent); err != nil {
@@ -253,7 +253,7 @@ func convert(calls []call, o Options) (Import, error) {
 		made.Accounts, made.Bank, c.functions = bank.names(), bank.known, bank.functions()
 		made.Balance = o.commonBalance()
 	} else if o.Total != "" {
-		return made, fmt.Errorf("the total %.40q is of a bank, and this was judged as %s", o.Total, m.name)
+		return made, fmt.Errorf("the total %.40q applies only to the bank model, but this history uses the %s model", o.Total, m.name)
 	}
 	made.History.Operations, err = c.operations(calls, initial)
 	return made, err
@@ -307,7 +307,7 @@ func splitTuples(c *call, independent bool) error {
 	}
 	key, value, ok := c.tuple(c.input)
 	if !ok {
-		return &history.LineError{Line: c.line, Err: fmt.Errorf("the :value %.60s is no [key value] tuple", c.input)}
+		return &history.LineError{Line: c.line, Err: fmt.Errorf(":value %.60s is not a [key value] tuple", c.input)}
 	}
 	name := key.String()
 	c.key, c.input = key, value
@@ -316,7 +316,7 @@ func splitTuples(c *call, independent bool) error {
 	case ok && key.String() == name:
 		c.output = value
 	case c.outcome == history.OK:
-		return &history.LineError{Line: c.completed, Err: fmt.Errorf("p%d completes :%s of the key %.40s with %.60s; want a [key value] tuple of that key", c.process, clip(c.f), name, c.output)}
+		return &history.LineError{Line: c.completed, Err: fmt.Errorf("p%d completes :%s on key %.40s with %.60s; want a [key value] tuple for that key", c.process, clip(c.f), name, c.output)}
 	default:
 		c.output = datum{}
 	}
@@ -342,7 +342,7 @@ func initially(calls []call, m model, asked string) (datum, error) {
 	if asked != "" && m.name != "bank" {
 		d, err := newEDNReader(strings.NewReader(asked)).value(0)
 		if err != nil || m.name != "register" && m.name != "versioned-register" {
-			return d, fmt.Errorf("the initial value %.40q is not one EDN value of a register", asked)
+			return d, fmt.Errorf("invalid initial value %.40q: want a single EDN value, and a register or bank model", asked)
 		}
 		return d, nil
 	}
@@ -417,7 +417,7 @@ func (c *conversion) operations(calls []call, initial datum) ([]history.Operatio
 // operation returns what a call did; several operations if it drained a queue.
 func (c *conversion) operation(call *call) ([]history.Operation, error) {
 	fault := func(line int, err error) error {
-		return &history.LineError{Line: line, Err: fmt.Errorf("the :%s of p%d %w", clip(call.f), call.process, err)}
+		return &history.LineError{Line: line, Err: fmt.Errorf("p%d's :%s %w", call.process, clip(call.f), err)}
 	}
 	f, known := c.functions[call.f]
 	if _, queue := c.functions["dequeue"]; queue && call.f == "drain" {
@@ -429,7 +429,7 @@ func (c *conversion) operation(call *call) ([]history.Operation, error) {
 	}
 	if !known {
 		names := strings.Join(slices.Sorted(maps.Keys(c.functions)), ", :")
-		return nil, &history.LineError{Line: call.line, Err: fmt.Errorf("unknown :f :%s (there are :%s); is it another --model?", clip(call.f), names)}
+		return nil, &history.LineError{Line: call.line, Err: fmt.Errorf("unknown :f :%s (this model supports :%s); try a different --model", clip(call.f), names)}
 	}
 	key, err := c.key(call.key)
 	if err != nil {
@@ -460,7 +460,7 @@ func (c *conversion) operation(call *call) ([]history.Operation, error) {
 // that found the queue empty, which is how a drain ends.
 func (c *conversion) drain(call *call) ([]history.Operation, error) {
 	if call.outcome == history.Info {
-		return nil, errors.New("has no known outcome, so nobody knows what it took out of the queue, and nothing can be judged")
+		return nil, errors.New("has an unknown outcome, so the elements it removed are unknown and the history cannot be checked")
 	}
 	if call.outcome == history.Fail {
 		return nil, nil
@@ -500,7 +500,7 @@ func (c *conversion) key(d datum) (string, error) {
 		key = d.text
 	}
 	if stands, taken := c.keys[key]; taken && stands != name {
-		return "", fmt.Errorf("has the key %.40s, which cannot be told from %.40s", name, stands)
+		return "", fmt.Errorf("has key %.40s, which is indistinguishable from %.40s", name, stands)
 	}
 	if strings.ContainsRune(key, utf8.RuneError) {
 		return "", fmt.Errorf("has a key that is not UTF-8: %.40q", key)

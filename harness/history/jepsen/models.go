@@ -90,7 +90,7 @@ func Models() []string {
 func modelByName(name string) (model, error) {
 	i := slices.IndexFunc(models, func(m model) bool { return m.name == name })
 	if i < 0 {
-		return model{}, fmt.Errorf("no model %.40q for Jepsen's histories (there are: %s)", name, strings.Join(Models(), ", "))
+		return model{}, fmt.Errorf("unknown model %.40q for a Jepsen history (available: %s)", name, strings.Join(Models(), ", "))
 	}
 	return models[i], nil
 }
@@ -131,7 +131,7 @@ func guess(calls []call) (model, string, error) {
 	}
 	switch {
 	case len(fitting) != 1:
-		return model{}, "", fmt.Errorf("no model is recognized by the operations, which are :%s; name it with --model", clip(strings.Join(functions, ", :")))
+		return model{}, "", fmt.Errorf("cannot infer a model from the operations :%s; specify one with --model", clip(strings.Join(functions, ", :")))
 	}
 	return fitting[0], why, nil
 }
@@ -174,7 +174,7 @@ func (n *numbers) of(d datum) (int64, error) {
 		return number, nil
 	}
 	if n.next == math.MaxInt64 {
-		return 0, fmt.Errorf("%.40s cannot be numbered, because the history uses the greatest integer", name)
+		return 0, fmt.Errorf("cannot map %.40s to an integer, because the history already uses the largest 64-bit integer", name)
 	}
 	n.next++
 	n.known[name], n.names[n.next] = n.next, name
@@ -202,7 +202,7 @@ func optional(n *numbers, d datum) (history.Value, error) {
 // exact is an integer that counts.
 func exact(_ *numbers, d datum) (history.Value, error) {
 	if d.kind != integer {
-		return history.Value{}, fmt.Errorf("has the :value %.40s; want an integer", d)
+		return history.Value{}, fmt.Errorf("has :value %.40s; want an integer", d)
 	}
 	return history.Ints(d.number), nil
 }
@@ -220,7 +220,7 @@ func isPair(d datum) bool { return (d.kind == vector || d.kind == list) && len(d
 
 func pair(n *numbers, d datum) (history.Value, error) {
 	if !isPair(d) {
-		return history.Value{}, fmt.Errorf("has the :value %.40s; want [expected new]", d)
+		return history.Value{}, fmt.Errorf("has :value %.40s; want [expected new]", d)
 	}
 	return elements(n, d)
 }
@@ -228,12 +228,12 @@ func pair(n *numbers, d datum) (history.Value, error) {
 // elements are those of a collection, none if it is nil.
 func elements(n *numbers, d datum) (history.Value, error) {
 	if d = d.untagged(); d.kind != vector && d.kind != list && d.kind != set && d.kind > null {
-		return history.Value{}, fmt.Errorf("has the :value %.40s; want a collection", d)
+		return history.Value{}, fmt.Errorf("has :value %.40s; want a collection", d)
 	}
 	value := make([]int64, 0, len(d.items))
 	for _, item := range d.items {
 		if item.kind == null {
-			return history.Value{}, fmt.Errorf("has the :value %.40s; it cannot hold nil", d)
+			return history.Value{}, fmt.Errorf("has :value %.40s; elements must not be nil", d)
 		}
 		number, err := n.of(item)
 		if err != nil {

@@ -25,7 +25,7 @@ func transaction(n *numbers, d datum) (history.Value, error) {
 			value, err = transactionValue(n, item.items[2])
 		}
 		if does := item.items[0].text; err == nil && value == nil && does != "r" {
-			err = fmt.Errorf("has the micro-operation %.40s, which writes nil: that cannot be told from what was never written", item)
+			err = fmt.Errorf("has the micro-operation %.40s, which writes nil; nil is indistinguishable from an unwritten key", item)
 		}
 		if err != nil {
 			return history.Value{}, err
@@ -47,7 +47,7 @@ func transactionKey(d datum) (any, error) {
 	case d.kind == text, d.kind == keyword:
 		return d.String(), nil
 	}
-	return nil, fmt.Errorf("has the key %.40s; want an integer, a keyword or a string", d)
+	return nil, fmt.Errorf("has key %.40s; want an integer, a keyword or a string", d)
 }
 
 func looksLikeEDN(key string) bool { return strings.HasPrefix(key, ":") || strings.HasPrefix(key, `"`) }

@@ -44,7 +44,7 @@ func version(_ *numbers, d datum) (history.Value, error) {
 	case d.kind <= null || isPair(d) && d.items[0].kind == null:
 		return history.Value{}, nil
 	case !isPair(d) || d.items[0].kind != integer || d.items[0].number < 0:
-		return history.Value{}, fmt.Errorf("has the :value %.40s; want [version value]", d)
+		return history.Value{}, fmt.Errorf("has :value %.40s; want [version value]", d)
 	}
 	return history.Ints(d.items[0].number), nil
 }
@@ -67,14 +67,14 @@ func versioned(n *numbers, d datum) (history.Value, error) {
 
 func versionedWrite(n *numbers, d datum) (history.Value, error) {
 	if !isPair(d) {
-		return history.Value{}, fmt.Errorf("has the :value %.40s; want [version value]", d)
+		return history.Value{}, fmt.Errorf("has :value %.40s; want [version value]", d)
 	}
 	return one(n, d.items[1])
 }
 
 func versionedPair(n *numbers, d datum) (history.Value, error) {
 	if !isPair(d) {
-		return history.Value{}, fmt.Errorf("has the :value %.40s; want [version [expected new]]", d)
+		return history.Value{}, fmt.Errorf("has :value %.40s; want [version [expected new]]", d)
 	}
 	return pair(n, d.items[1])
 }

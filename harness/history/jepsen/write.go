@@ -91,11 +91,11 @@ func clientLines(operations []history.Operation, kinds history.Kinds) ([]line, e
 		o := &operations[i]
 		f := cmp.Or(kinds.Of(o.Kind).Jepsen, string(o.Kind))
 		if !isName(f) {
-			return nil, fmt.Errorf("operation %d (p%d): Jepsen's histories have no word for %.40q", i+1, o.Process, o.Kind)
+			return nil, fmt.Errorf("operation %d (p%d): kind %.40q is not a valid Jepsen :f keyword", i+1, o.Process, o.Kind)
 		}
 		before, some := last[o.Process]
 		if o.Invoke < 0 || o.Complete < o.Invoke || some && o.Invoke < before.time || before.retired {
-			return nil, fmt.Errorf("operation %d (p%d %s) overlaps with another of its process, or completes before it is invoked", i+1, o.Process, o.Kind)
+			return nil, fmt.Errorf("operation %d (p%d %s) overlaps another operation of the same process, or completes before it is invoked", i+1, o.Process, o.Kind)
 		}
 		key := datum{kind: text, text: o.Key}
 		value := func(d datum) datum {
