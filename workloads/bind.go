@@ -41,7 +41,7 @@ func bind[C any](workload string, client harness.Client, invoke Invoke[C]) (harn
 		case !output.IsInts():
 			want = "integers"
 		case most != history.Any && output.Len() > most:
-			want = fmt.Sprintf("at most %d of them", most)
+			want = fmt.Sprintf("at most %d values", most)
 		default:
 			return output, err
 		}
@@ -52,7 +52,7 @@ func bind[C any](workload string, client harness.Client, invoke Invoke[C]) (harn
 // malformed returns the error for an AnyClient's output that does not fit the operation. If the
 // output was read from the system, the error reports a corrupt read.
 func malformed(operation history.Operation, output history.Value, want string, read bool) error {
-	detail := fmt.Sprintf("the client answers %s with %.*s (want %s)", operation.Kind, corrupt.MaxQuoted, output, want)
+	detail := fmt.Sprintf("the client's %s returned %.*s (want %s)", operation.Kind, corrupt.MaxQuoted, output, want)
 	if read {
 		return &corrupt.Error{Detail: detail}
 	}
@@ -77,7 +77,7 @@ func bindOwn[C any](workload string, client harness.Client, invoke Invoke[C]) (h
 // (see workloads.SetClient)".
 func wanted(want reflect.Type, client harness.Client) string {
 	if want.Kind() != reflect.Interface {
-		return fmt.Sprintf("a client that is a %s, and not a %T", want, client)
+		return fmt.Sprintf("a client of type %s, not %T", want, client)
 	}
 	var methods []string
 	for i := range want.NumMethod() {
@@ -89,7 +89,7 @@ func wanted(want reflect.Type, client harness.Client) string {
 	if last := len(methods) - 1; last > 0 {
 		list = strings.Join(methods[:last], ", ") + " and " + methods[last]
 	}
-	return fmt.Sprintf("a client with %s; %T is none (see %s)", list, client, want)
+	return fmt.Sprintf("a client with %s; %T does not implement %s", list, client, want)
 }
 
 // noOperation is the error of an operation that a workload does not have.

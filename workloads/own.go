@@ -45,7 +45,7 @@ func New[C any](own Own[C]) harness.Workload {
 		missing = "Model"
 	}
 	if missing != "" {
-		panic(fmt.Sprintf("workloads: the workload %q lacks its %s", own.Name, missing))
+		panic(fmt.Sprintf("workloads: workload %q has no %s", own.Name, missing))
 	}
 	return made[C]{own}
 }

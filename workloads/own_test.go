@@ -188,7 +188,7 @@ func TestAnOwnWorkload(t *testing.T) {
 
 func TestAClientWithoutTheMethodsIsRefused(t *testing.T) {
 	_, err := Texts.Bind(scripted{})
-	if err == nil || err.Error() != "the texts workload needs a client with Append, Get and Put; workloads_test.scripted is none (see workloads_test.TextClient)" {
+	if err == nil || err.Error() != "the texts workload needs a client with Append, Get and Put; workloads_test.scripted does not implement workloads_test.TextClient" {
 		t.Error(err)
 	}
 	own := workloads.Own[*textConn]{Name: "x", Plan: Texts.Generators, Model: checker.Register,
@@ -196,14 +196,14 @@ func TestAClientWithoutTheMethodsIsRefused(t *testing.T) {
 			return history.Value{}, nil
 		}}
 	_, err = workloads.New(own).Bind(scripted{})
-	if err == nil || err.Error() != "the x workload needs a client that is a *workloads_test.textConn, and not a workloads_test.scripted" {
+	if err == nil || err.Error() != "the x workload needs a client of type *workloads_test.textConn, not workloads_test.scripted" {
 		t.Error(err)
 	}
 }
 
 func TestAnOwnWorkloadIsComplete(t *testing.T) {
 	defer func() {
-		if problem := recover(); problem != `workloads: the workload "half" lacks its Plan` {
+		if problem := recover(); problem != `workloads: workload "half" has no Plan` {
 			t.Error(problem)
 		}
 	}()

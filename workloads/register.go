@@ -38,7 +38,7 @@ type Mismatch struct {
 
 func (m *Mismatch) Error() string {
 	if !m.Found {
-		return "nothing there"
+		return "key not found"
 	}
 	return fmt.Sprintf("saw %d", m.Value)
 }

@@ -169,7 +169,7 @@ func (t *Transactions) Bind(client harness.Client) (harness.Invoke, error) {
 		}
 		seen, err := client.Transact(ctx, transaction)
 		if err == nil && len(seen) != len(transaction) {
-			err = fmt.Errorf("the client tells what %d micro-operations saw, of %d", len(seen), len(transaction))
+			err = fmt.Errorf("the client returned %d results for %d micro-operations", len(seen), len(transaction))
 		}
 		if err != nil {
 			return history.Value{}, err
@@ -185,7 +185,7 @@ func (t *Transactions) Bind(client harness.Client) (harness.Invoke, error) {
 		case errors.Is(err, harness.ErrPrecondition):
 			return history.Value{}, err
 		case err == nil && t.answered().ReplaceAllString(output.String(), "${1}null]") != operation.Input.String():
-			want := fmt.Sprintf("the same, with what is read, of %.100s", operation.Input)
+			want := fmt.Sprintf("%.100s with the read values filled in", operation.Input)
 			return history.Value{}, malformed(operation, output, want, history.Kinds(nil).OfOperation(&operation).Reads)
 		}
 		return output, err
@@ -235,7 +235,7 @@ func (t *Transactions) asked(value history.Value) (transaction []MicroOp, err er
 	for step := range strings.SplitSeq(strings.Trim(value.String(), "[]"), "],[") {
 		parts := strings.Split(step, ",")
 		if len(parts) != 3 {
-			return nil, fmt.Errorf("%.100s is no transaction of this workload", value)
+			return nil, fmt.Errorf("%.100s is not a valid transaction for this workload", value)
 		}
 		changes := parts[0] != `"r"`
 		op := MicroOp{Does: t.does(changes), Key: strings.Trim(parts[1], `"`)}

@@ -136,7 +136,7 @@ func TestTransactionsOfAnyClient(t *testing.T) {
 				t.Fatal(err)
 			}
 			output, err := invoke(t.Context(), history.Operation{Kind: history.Transact, Input: history.JSON(json.RawMessage(`[["w","y",4],["r","x",null]]`))})
-			if (err == nil) != ok || err != nil && (harness.IsDefinite(err) || errors.Is(err, harness.ErrPrecondition) || !strings.Contains(err.Error(), "want the same")) {
+			if (err == nil) != ok || err != nil && (harness.IsDefinite(err) || errors.Is(err, harness.ErrPrecondition) || !strings.Contains(err.Error(), "with the read values filled in")) {
 				t.Errorf("registers %t: %s: %v %v", registers, answer, output, err)
 			}
 		}

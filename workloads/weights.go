@@ -40,13 +40,13 @@ func Weighed(path string) (harness.Workload, *history.Claim, error) {
 		return nil, nil, fmt.Errorf("%s is empty; it should name a workload", path)
 	}
 	if err == nil && !errors.Is(documents.Decode(new(any)), io.EOF) {
-		err = errors.New("want one document, and no more after ---")
+		err = errors.New("want a single YAML document; remove everything after ---")
 	}
 	if err != nil {
 		if wrong, ok := errors.AsType[yaml.Error](err); ok && wrong.GetToken() != nil {
 			at, message := wrong.GetToken().Position, wrong.GetMessage()
-			if other, ok := errors.AsType[*yaml.TypeError](err); ok && other.DstType.Kind() == reflect.Int {
-				message = "want a whole number"
+			if other, ok := errors.AsType[*yaml.TypeError](err); ok {
+				message = "want " + yamlType(other.DstType)
 			}
 			return nil, nil, fmt.Errorf("%s:%d:%d: %s", path, at.Line, at.Column, message)
 		}
@@ -64,6 +64,22 @@ type weights struct {
 	Weights  map[history.Kind]int
 	Keys     int
 	Claims   *history.Claim
+}
+
+// yamlType names the YAML type that decodes into t, which is the type of a field of weights.
+func yamlType(t reflect.Type) string {
+	switch t.Kind() {
+	case reflect.Int:
+		return "a whole number"
+	case reflect.String:
+		return "a string"
+	case reflect.Slice:
+		return "a list"
+	case reflect.Bool:
+		return "true or false"
+	default:
+		return "a mapping"
+	}
 }
 
 func (f weights) workload() (harness.Workload, error) {
@@ -95,7 +111,7 @@ func (f weights) workload() (harness.Workload, error) {
 	case *Transactions:
 		return &Transactions{Mix: usual.Mix, Keys: f.Keys}, nil
 	}
-	return nil, fmt.Errorf("the workload %s has no weights; register, set, counter, queue, bank and log have", f.Workload)
+	return nil, fmt.Errorf("the %s workload does not support weights; only register, set, counter, queue, bank and log do", f.Workload)
 }
 
 // percent is the kind's share of all operations, and at least 1 if it has a weight.
@@ -109,7 +125,7 @@ func (f weights) percent(kind history.Kind) int {
 
 func (f weights) validate(usual harness.Workload) error {
 	if _, ok := usual.(*Transactions); ok && f.Weights != nil {
-		return fmt.Errorf("the workload %s has no weights, but keys", f.Workload)
+		return fmt.Errorf("the %s workload does not support weights; set keys instead", f.Workload)
 	} else if !ok {
 		if err := f.validateWeights(usual); err != nil {
 			return err
@@ -119,7 +135,7 @@ func (f weights) validate(usual harness.Workload) error {
 	case Register, Queue, *Transactions:
 	default:
 		if f.Keys != 0 {
-			return fmt.Errorf("keys: the workload %s has always the same; register, queue and the workloads of transactions have keys", f.Workload)
+			return fmt.Errorf("keys: the %s workload has a fixed number of keys; only register, queue and the transactional workloads support this setting", f.Workload)
 		}
 	}
 	if f.Keys < 0 || f.Keys > 10_000 {
@@ -139,7 +155,7 @@ func (f weights) validateWeights(usual harness.Workload) error {
 		}
 		known = append(known, string(o.Kind))
 		if f.Weights[o.Kind] <= 0 && !history.Kinds(nil).Of(o.Kind).Compares {
-			return fmt.Errorf("weights: %s needs one, more than 0", o.Kind)
+			return fmt.Errorf("weights: %s needs a weight greater than 0", o.Kind)
 		}
 	}
 	for kind, weight := range f.Weights {

@@ -30,5 +30,5 @@ func ByName(name string, own ...harness.Workload) (harness.Workload, error) {
 		}
 		names = append(names, workload.Name())
 	}
-	return nil, fmt.Errorf("no workload %q (there are: %s)", name, strings.Join(names, ", "))
+	return nil, fmt.Errorf("unknown workload %q (available: %s)", name, strings.Join(names, ", "))
 }

@@ -75,7 +75,7 @@ func (c *Client) do(ctx context.Context, conn *sql.Conn, op workloads.MicroOp) (
 	case workloads.WriteRegister:
 		_, err = conn.ExecContext(ctx, c.dialect.Write, op.Key, op.Value)
 	default:
-		err = fmt.Errorf("no micro-operation %d", op.Does)
+		err = fmt.Errorf("unknown micro-operation %d", op.Does)
 	}
 	return nil, err
 }
@@ -129,7 +129,7 @@ func (c *Client) CompareAndSet(ctx context.Context, key string, old, new int64) 
 		}
 		seen, err = read(ctx, conn, c.dialect.ReadRegister, key)
 		if err == nil && slices.Contains(seen, old) {
-			err = errors.New("it was changed meanwhile")
+			err = errors.New("the row was changed concurrently")
 		}
 		return err
 	})
