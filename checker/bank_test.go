@@ -48,7 +48,7 @@ func TestCheckBank(t *testing.T) {
 			bank:    counts.Bank{Transferred: 1, Reads: 1, WrongTotal: 1},
 			anomaly: anomaly.WrongCount,
 			witness: []string{"read-all -> 10 14 10"},
-			says:    "p4 read balances through n2 at 3.000 s that sum up to 34, and not to 30.",
+			says:    "p4 read balances via n2 at 3.000 s that sum to 34 instead of 30.",
 		},
 		{
 			name:    "nearly too much money",
@@ -57,7 +57,7 @@ func TestCheckBank(t *testing.T) {
 			bank:    counts.Bank{Reads: 1, WrongTotal: 1},
 			anomaly: anomaly.WrongCount,
 			witness: []string{"read-all -> 9223372036854775807 9223372036854775807 32"},
-			says:    "p4 read balances through n2 at 3.000 s that sum up to 9223372036854775807, and not to 30.",
+			says:    "p4 read balances via n2 at 3.000 s that sum to 9223372036854775807 instead of 30.",
 		},
 		{
 			name: "overdrawn",
@@ -69,7 +69,7 @@ func TestCheckBank(t *testing.T) {
 			bank:    counts.Bank{Transferred: 1, Unknown: 1, Reads: 1, Negative: 1},
 			anomaly: anomaly.WrongCount,
 			witness: []string{"read-all -> -2 22 10"},
-			says:    "p4 read balances through n2 at 3.000 s of which that of account 0 is -2; n1 had been cut off from n2 n3 since 0.000 s.",
+			says:    "p4 read balances via n2 at 3.000 s in which account 0 has -2; n1 had been cut off from n2 and n3 since 0.000 s.",
 		},
 		{
 			name: "a transfer is missing",
@@ -80,7 +80,7 @@ func TestCheckBank(t *testing.T) {
 			bank:    counts.Bank{Transferred: 2, Reads: 1},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"transfer 0 1 4", "read-all -> 10 9 11"},
-			says:    "p4 read account 0 = 10 through n2 at 2.000 s, but the transfers acknowledged before, and those under way that help, come to 6 at most.",
+			says:    "p4 read account 0 = 10 via n2 at 2.000 s, but the transfers acknowledged earlier, plus any of the concurrent ones, allow at most 6.",
 		},
 		{
 			name: "back in time",
@@ -91,7 +91,7 @@ func TestCheckBank(t *testing.T) {
 			bank:    counts.Bank{Unknown: 1, Reads: 2},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"read-all -> 6 14 10", "read-all -> 10 10 10"},
-			says:    "p5 read account 0 = 10 through n2 at 4.000 s, but p4 had read account 0 = 6 through n2 at 3.000 s, and the transfers since then, with those under way that help, come to 6 at most.",
+			says:    "p5 read account 0 = 10 via n2 at 4.000 s, but p4 had read account 0 = 6 via n2 at 3.000 s, and the transfers since then, plus any of the concurrent ones, allow at most 6.",
 		},
 		{
 			name: "out of nowhere",
@@ -101,7 +101,7 @@ func TestCheckBank(t *testing.T) {
 			bank:    counts.Bank{Transferred: 1, Reads: 1},
 			anomaly: anomaly.WrongCount,
 			witness: []string{"transfer 0 1 4", "read-all -> 1 19 10"},
-			says:    "p4 read account 0 = 1 through n2 at 3.000 s, but the transfers invoked by then come to 6 at least.",
+			says:    "p4 read account 0 = 1 via n2 at 3.000 s, but the transfers invoked by then allow at least 6.",
 		},
 		{
 			name: "old as a whole",
@@ -113,7 +113,7 @@ func TestCheckBank(t *testing.T) {
 			bank:    counts.Bank{Transferred: 2, Reads: 2},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"transfer 0 1 4", "transfer 1 0 7", "read-all -> 10 10 10"},
-			says:    "no order of 3 operations explains what was answered until 9.000 s: whatever the order, a read was stale.",
+			says:    "no ordering of 3 operations explains the results returned until 9.000 s: in every ordering, some read is stale.",
 		},
 		{
 			name: "never there as a whole",
@@ -124,7 +124,7 @@ func TestCheckBank(t *testing.T) {
 			bank:    counts.Bank{Transferred: 2, Reads: 1},
 			anomaly: anomaly.Disorder,
 			witness: []string{"transfer 0 1 4", "transfer 1 0 7", "read-all -> 8 12 10"},
-			says:    "no order of 3 operations explains what was answered until 9.000 s.",
+			says:    "no ordering of 3 operations explains the results returned until 9.000 s.",
 		},
 		{
 			name: "not only old",
@@ -136,7 +136,7 @@ func TestCheckBank(t *testing.T) {
 			bank:    counts.Bank{Transferred: 2, Refused: 1, Reads: 1},
 			anomaly: anomaly.Disorder,
 			witness: []string{"transfer 0 1 4", "transfer 1 0 7", "read-all -> 10 10 10"},
-			says:    "no order of 3 operations explains what was answered until 9.000 s.",
+			says:    "no ordering of 3 operations explains the results returned until 9.000 s.",
 		},
 		{
 			name: "each account for itself",
@@ -153,7 +153,7 @@ func TestCheckBank(t *testing.T) {
 			bank:    counts.Bank{Transferred: 2, Refused: 3, Reads: 2},
 			anomaly: anomaly.Disorder,
 			witness: []string{"transfer 0 1 4", "transfer 2 0 4", "transfer 1 0 10"},
-			says:    "no order of 3 operations explains what was answered until 9.000 s.",
+			says:    "no ordering of 3 operations explains the results returned until 9.000 s.",
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -174,9 +174,9 @@ func TestCheckBank(t *testing.T) {
 
 func TestBankUnknown(t *testing.T) {
 	for _, test := range []struct{ history, reason string }{
-		{"p1 n1 read-all b -> 10 10 [0,1] ok", "p1 read 2 balances at 0.000 s, and the bank has 3 accounts"},
+		{"p1 n1 read-all b -> 10 10 [0,1] ok", "p1 read 2 balances at 0.000 s, but the bank has 3 accounts"},
 		{"p1 n1 transfer b 0 3 1 [0,1] ok", "from account 0 to 3; the bank has 3 accounts"},
-		{"p1 n1 transfer b 0 1 -1 [0,1] info", "amounts are not negative"},
+		{"p1 n1 transfer b 0 1 -1 [0,1] info", "amounts must not be negative"},
 		{"p1 n1 transfer b 0 1 1152921504606846977 [0,1] ok", "more than 2^60"},
 	} {
 		if r := Check(t.Context(), script.Parse(t, test.history), Bank(3, 10), Options{}); r.Verdict != Unknown || !strings.Contains(r.Reason, test.reason) {
@@ -204,11 +204,11 @@ func hardBank() *history.Run {
 // What the bank property does not decide is left open, and said.
 func TestBankPropertyAlone(t *testing.T) {
 	r := Check(t.Context(), hardBank(), Bank(2, 1_000_000), Options{Budget: Budget{Time: 5 * time.Second}})
-	if r.Verdict != Valid || r.Bank.Ordered || r.Decisions[0].Engine != Polynomial || !strings.Contains(r.Decisions[0].Why, "neither found nor excluded") {
+	if r.Verdict != Valid || r.Bank.Ordered || r.Decisions[0].Engine != Polynomial || !strings.Contains(r.Decisions[0].Why, "the search for an ordering was inconclusive") {
 		t.Errorf("%s, ordered %v: %v", r.Verdict, r.Bank.Ordered, r.Decisions)
 	}
 	r = Check(t.Context(), hardBank(), Bank(2, 1_000_000), Options{Budget: Budget{Time: 300 * time.Millisecond}, Engine: Porcupine})
-	if r.Verdict != Unknown || r.Bank.Ordered || !strings.Contains(r.Reason, "were not decided") {
+	if r.Verdict != Unknown || r.Bank.Ordered || !strings.Contains(r.Reason, "could not be checked") {
 		t.Errorf("%s, ordered %v: %s", r.Verdict, r.Bank.Ordered, r.Reason)
 	}
 	r = Check(t.Context(), hardBank(), Bank(2, 1_000_000), Options{Engine: Polynomial})
@@ -387,15 +387,15 @@ func TestBankRules(t *testing.T) {
 	}{
 		{"not alike", BankRules{Accounts: 2, Balances: []int64{9, 0}}, "p1 n1 transfer b 0 1 4 [0,1] ok\n p1 n1 read-all b -> 5 4 [2,3] ok", Valid, ""},
 		{"the total alone", BankRules{Accounts: 2, Total: 9}, "p1 n1 transfer b 0 1 4 [0,1] ok\n p1 n1 read-all b -> 9 0 [2,3] ok", Valid, ""},
-		{"another total", BankRules{Accounts: 2, Total: 9}, "p1 n1 read-all b -> 9 1 [2,3] ok", Invalid, "p1 read balances through n1 at 3.000 s that sum up to 10, and not to 9."},
-		{"in debt", BankRules{Accounts: 2, Total: 9}, "p1 n1 read-all b -> 10 -1 [2,3] ok", Invalid, "p1 read balances through n1 at 3.000 s of which that of account 1 is -1."},
+		{"another total", BankRules{Accounts: 2, Total: 9}, "p1 n1 read-all b -> 9 1 [2,3] ok", Invalid, "p1 read balances via n1 at 3.000 s that sum to 10 instead of 9."},
+		{"in debt", BankRules{Accounts: 2, Total: 9}, "p1 n1 read-all b -> 10 -1 [2,3] ok", Invalid, "p1 read balances via n1 at 3.000 s in which account 1 has -1."},
 		{"in debt, as it may be", BankRules{Accounts: 2, Total: 9, Negative: true}, "p1 n1 read-all b -> 10 -1 [2,3] ok", Valid, ""},
 		{"large debts", BankRules{Accounts: 2, Total: 9, Negative: true}, "p1 n1 read-all b -> 9007199254741001 -9007199254740992 [2,3] ok", Valid, ""},
-		{"a balance is missing", BankRules{Accounts: 2, Total: 9}, "p1 n1 read-all b -> 9 -9223372036854775808 [2,3] ok", Invalid, "p1 read balances through n1 at 3.000 s without that of account 1."},
-		{"an account too much", BankRules{Accounts: 2, Balances: []int64{9, history.NoBalance}}, "p1 n1 read-all b -> 9 0 [2,3] ok", Invalid, "p1 read balances through n1 at 3.000 s with 0 in account 1, which does not exist."},
+		{"a balance is missing", BankRules{Accounts: 2, Total: 9}, "p1 n1 read-all b -> 9 -9223372036854775808 [2,3] ok", Invalid, "p1 read balances via n1 at 3.000 s that omit account 1."},
+		{"an account too much", BankRules{Accounts: 2, Balances: []int64{9, history.NoBalance}}, "p1 n1 read-all b -> 9 0 [2,3] ok", Invalid, "p1 read balances via n1 at 3.000 s with 0 in account 1, which does not exist."},
 		{"no account too much", BankRules{Accounts: 2, Balances: []int64{9, history.NoBalance}}, "p1 n1 read-all b -> 9 -9223372036854775808 [2,3] ok", Valid, ""},
-		{"a transfer to nowhere", BankRules{Accounts: 2, Balances: []int64{9, history.NoBalance}}, "p1 n1 transfer b 0 1 4 [0,1] ok", Unknown, "account 1, which does not exist in the beginning"},
-		{"debt at first", BankRules{Accounts: 1, Balances: []int64{-9}}, "p1 n1 read-all b -> -9 [2,3] ok", Unknown, "account 0 with -9 at first cannot be judged"},
+		{"a transfer to nowhere", BankRules{Accounts: 2, Balances: []int64{9, history.NoBalance}}, "p1 n1 transfer b 0 1 4 [0,1] ok", Unknown, "account 1, which has no initial balance"},
+		{"debt at first", BankRules{Accounts: 1, Balances: []int64{-9}}, "p1 n1 read-all b -> -9 [2,3] ok", Unknown, "account 0 has an initial balance of -9, which is out of range"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			result := drawn(t, script.Parse(t, test.history), BankOf(test.rules))

@@ -87,13 +87,13 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	if run.IsTrial() {
 		result.judgeTrial(run)
 	} else if run.History.Torn != "" {
-		result.leave("The history was cut off, so what is missing may be what it would show.")
+		result.leave("The history is truncated, and the missing part may contain a violation.")
 	}
 	result.Violations = foremost(result.Violations)
 	result.Lost = foremostLosses(result.Lost)
 	if options.Drawing != "" && ctx.Err() == nil { // else that of an older check is worth more
 		if err := model.draw(run, result.Foremost(run.Manifest.Claim), options.Drawing); err != nil {
-			result.Warnings = append(result.Warnings, fmt.Sprintf("Porcupine's page of the violation could not be written: %v.", err))
+			result.Warnings = append(result.Warnings, fmt.Sprintf("Could not write the Porcupine visualization: %v.", err))
 		}
 	}
 	if result.Verdict != Invalid { // a proven violation is one, however little else was tested
@@ -135,7 +135,7 @@ func unpacked(run *history.Run) *history.Run {
 // decide has the model judge a history, if it is one of its own.
 func (m Model) decide(ctx context.Context, run *history.Run, options Options, result *Result) {
 	if m.judge == nil {
-		result.Verdict, result.Reason = Unknown, "there is no model; choose one, such as checker.Register"
+		result.Verdict, result.Reason = Unknown, "no model was given; choose one, such as checker.Register"
 		return
 	}
 	if reason := m.malformed(run.History.Operations); reason != "" {
@@ -144,7 +144,7 @@ func (m Model) decide(ctx context.Context, run *history.Run, options Options, re
 	}
 	if options.Engine != "" && m.engines != nil && !slices.Contains(m.engines, options.Engine) {
 		result.Verdict = Unknown
-		result.Reason = fmt.Sprintf("the engine %q cannot decide the model %s; use one of %v, or none", options.Engine, m, m.engines)
+		result.Reason = fmt.Sprintf("engine %q cannot check the %s model; use one of %v, or leave the engine unset", options.Engine, m, m.engines)
 		return
 	}
 	m.judge(ctx, run, options, result)
@@ -168,17 +168,17 @@ func (m Model) malformed(operations []history.Operation) string {
 		want := &wants[(kind+len(wants))%len(wants)]
 		switch {
 		case !own && kind < 0:
-			problem = "is of a kind that the model does not know"
+			problem = "has a kind that the model does not support"
 		case !own && !m.json && !o.Input.IsInts():
-			problem = fmt.Sprintf("has the input %.40s (want integers)", o.Input)
+			problem = fmt.Sprintf("has input %.40s (want integers)", o.Input)
 		case !own && !m.json && !o.Output.IsInts():
-			problem = fmt.Sprintf("has the output %.40s (want integers)", o.Output)
+			problem = fmt.Sprintf("has output %.40s (want integers)", o.Output)
 		case !own && want.Input != history.Any && o.Input.Len() != want.Input:
 			problem = fmt.Sprintf("has %d input values (want %d)", o.Input.Len(), want.Input)
 		case !own && want.Output != history.Any && o.Output.Len() > want.Output:
 			problem = fmt.Sprintf("has %d output values (want at most %d)", o.Output.Len(), want.Output)
 		case o.Outcome > history.Fail:
-			problem = fmt.Sprintf("has the outcome %d (want ok, fail or info)", o.Outcome)
+			problem = fmt.Sprintf("has outcome %d (want ok, fail or info)", o.Outcome)
 		case o.Invoke < 0 || max(o.Invoke, o.Complete) > latest:
 			problem = "has a time out of range"
 		case o.Outcome != history.Info && o.Complete < o.Invoke:
@@ -186,7 +186,7 @@ func (m Model) malformed(operations []history.Operation) string {
 		default:
 			continue
 		}
-		return fmt.Sprintf("operation %d (p%d %q %q at %s) %s; a %s history cannot be judged with it",
+		return fmt.Sprintf("operation %d (p%d %q %q at %s) %s, so the %s model cannot check this history",
 			i+1, o.Process, o.Kind, o.Key, sentence.Seconds(o.Invoke), problem, m.name)
 	}
 	return ""
@@ -254,7 +254,7 @@ func (r *Result) judgeLogs(run *history.Run) {
 	part := Result{Verdict: Valid, Violations: violations, Parts: []Part{{Name: LogsPart, Verdict: Valid, Reason: report.String()}}}
 	if report.Cut != "" {
 		part.Parts[0].Verdict = Unknown
-		r.leave("The nodes' logs are not whole: " + report.Cut + ".")
+		r.leave("The nodes' logs are incomplete: " + report.Cut + ".")
 	}
 	if len(violations) > 0 {
 		part.Verdict, part.Parts[0].Verdict = Invalid, Invalid

@@ -21,13 +21,13 @@ func TestMalformed(t *testing.T) {
 		change func(*history.Operation)
 		says   string
 	}{
-		{"kind", func(o *history.Operation) { o.Kind = "append" }, "a kind that the model does not know"},
+		{"kind", func(o *history.Operation) { o.Kind = "append" }, "a kind that the model does not support"},
 		{"too little", func(o *history.Operation) { o.Input = history.Value{} }, "0 input values (want 1)"},
 		{"too much", func(o *history.Operation) { o.Input = history.Ints(1, 2) }, "2 input values (want 1)"},
 		{"output", func(o *history.Operation) {
 			o.Kind, o.Input, o.Output = history.Read, history.Value{}, history.Ints(1, 2)
 		}, "2 output values"},
-		{"outcome", func(o *history.Operation) { o.Outcome = 9 }, "the outcome 9"},
+		{"outcome", func(o *history.Operation) { o.Outcome = 9 }, "has outcome 9"},
 		{"negative", func(o *history.Operation) { o.Invoke = -1 }, "a time out of range"},
 		{"infinite", func(o *history.Operation) { o.Complete = history.Never }, "a time out of range"},
 		{"nearly infinite", func(o *history.Operation) { o.Complete = history.Never - 1 }, "a time out of range"},
@@ -103,17 +103,17 @@ func TestConformance(t *testing.T) {
 		{name: "worse than admitted", history: staleToo, expect: []string{"lost commit"}, want: NotAsClaimed},
 		{name: "admitted, but not all is known", history: staleToo + twice, expect: []string{"stale read"}, engine: Zones, want: Undecided},
 		{name: "not linearizable, and not all is known", history: staleToo + twice, engine: Zones, want: NotAsClaimed},
-		{name: "no fault landed", history: long, nemesis: "partition", want: Undecided, vacuous: "no fault landed"},
+		{name: "no fault landed", history: long, nemesis: "partition", want: Undecided, vacuous: "No fault was injected"},
 		{name: "no fault landed, yet broken", history: staleToo, nemesis: "partition", want: NotAsClaimed},
 		{name: "no nemesis", history: long, nemesis: "none", want: AsClaimed},
 		{name: "a fault landed", history: long + "partition n1 from 3 to 4\n", nemesis: "partition", want: AsClaimed},
 		{name: "empty", want: Undecided, vacuous: "None of 0"},
 		{name: "few", history: "p1 n1 read x [0,1] ok", want: Undecided, vacuous: "Only 1 of 1"},
 		{name: "unobserved", history: strings.ReplaceAll(long, "read x -> 2", "cas x 2 2"), want: Undecided, vacuous: "nothing was observed"},
-		{name: "no swap", history: long + strings.Repeat("p9 n1 cas x 7 8 -> 2 [60,61] fail\n", 20), want: Undecided, vacuous: `None of 20 operations of the kind "cas" was acknowledged`},
+		{name: "no swap", history: long + strings.Repeat("p9 n1 cas x 7 8 -> 2 [60,61] fail\n", 20), want: Undecided, vacuous: `None of the 20 "cas" operations succeeded`},
 		{name: "no compare-and-set", history: long + strings.Repeat("p9 n1 cas x 7 8 [60,61] fail unsupported\n", 20), want: AsClaimed},
 		{name: "hardly a swap", history: long + strings.Repeat("p9 n1 cas x 7 8 -> 2 [60,61] fail\n", 19), want: AsClaimed},
-		{name: "no read", history: strings.ReplaceAll(long, "read x -> 2", "cas x 2 2") + strings.Repeat("p9 n1 read x [60,61] fail\n", 20), want: Undecided, vacuous: `None of 20 operations of the kind "read" was acknowledged`},
+		{name: "no read", history: strings.ReplaceAll(long, "read x -> 2", "cas x 2 2") + strings.Repeat("p9 n1 read x [60,61] fail\n", 20), want: Undecided, vacuous: `None of the 20 "read" operations succeeded`},
 		{name: "nothing written", history: strings.Repeat("p1 n1 read x [0,1] ok\n", 12), want: Undecided, vacuous: "No update was acknowledged"},
 		{name: "hardly any", history: long + strings.Repeat("p9 n1 read x [60,61] info\n", 150), want: Undecided, vacuous: "less than 10 %"},
 	} {

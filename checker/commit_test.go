@@ -34,11 +34,11 @@ func TestCheckAtomicCommit(t *testing.T) {
 			`p1 n1 commit b 7 1 2 3 [0,0.2] info
 			 p2 n2 decisions b -> 7 1 5 [1,2] ok
 			 p3 n3 decisions b -> 7 -1 5 [2,3] ok`, []anomaly.Name{anomaly.SplitDecision},
-			"n3 told p3 at 3.000 s that it had aborted transaction 7, but n2 had told p2 at 2.000 s that it had committed it."},
+			"n3 reported to p3 at 3.000 s that it had aborted transaction 7, but n2 had reported to p2 at 2.000 s that it had committed it."},
 		{"a participant disagrees with the client's answer",
 			`p1 n1 commit b 7 1 2 [0,0.2] ok
 			 p2 n2 decisions b -> 7 -1 5 [1,2] ok`, []anomaly.Name{anomaly.SplitDecision},
-			"n2 told p2 at 2.000 s that it had aborted transaction 7, but n1 had told p1 at 0.200 s that it was committed."},
+			"n2 reported to p2 at 2.000 s that it had aborted transaction 7, but n1 had reported to p1 at 0.200 s that it was committed."},
 		{"different transactions of one number in two batches",
 			`p2 n2 decisions b -> 7 1 5 [1,2] ok
 			 p3 n3 decisions c -> 7 -1 5 [2,3] ok`, nil, ""},
@@ -46,20 +46,20 @@ func TestCheckAtomicCommit(t *testing.T) {
 		{"a decision is reversed",
 			`p2 n2 decisions b -> 7 1 5 [1,2] ok
 			 p3 n2 decisions b -> 7 -1 5 [3,4] ok`, []anomaly.Name{anomaly.DecisionReversed},
-			"n2 told p3 at 4.000 s that it had aborted transaction 7, but n2 had told p2 at 2.000 s that it had committed it."},
+			"n2 reported to p3 at 4.000 s that it had aborted transaction 7, but n2 had reported to p2 at 2.000 s that it had committed it."},
 		{"a decision is made",
 			`p2 n2 decisions b -> 7 0 5 [1,2] ok
 			 p3 n2 decisions b -> 7 -1 5 [3,4] ok`, nil, ""},
 
 		{"committed against a no",
 			`p1 n1 commit b 7 1 -2 [0,0.2] ok`, []anomaly.Name{anomaly.ForcedCommit},
-			"n1 told p1 at 0.200 s that transaction 7 was committed, which n2 had to refuse."},
+			"n1 reported to p1 at 0.200 s that transaction 7 was committed, although n2 was required to vote no."},
 		{"aborted for a no",
 			`p1 n1 commit b 7 1 -2 [0,0.01] fail`, nil, ""},
 
 		{"aborted for no reason",
 			`p1 n1 commit b 7 1 2 [3,3.02] fail`, []anomaly.Name{anomaly.NeedlessAbort},
-			"n1 told p1 at 3.020 s that transaction 7 was aborted, although n1 n2 could all commit it: the answer came after 20 ms, before any time-out was over."},
+			"n1 reported to p1 at 3.020 s that transaction 7 was aborted, although n1 and n2 could all commit it: the call returned after 20 ms, before any timeout could expire."},
 		{"aborted after a time-out", `p1 n1 commit b 7 1 2 [3,3.12] fail`, nil, ""},
 		{"never begun", `p1 n1 commit b 7 1 2 [3,3.02] fail connection refused`, nil, ""},
 		{"aborted soon after a fault",
@@ -76,7 +76,7 @@ func TestCheckAtomicCommit(t *testing.T) {
 			`p1 n1 commit b 7 1 2 [3,3.2] info
 			 partition n1 from 2 to 9
 			 p2 n2 decisions b -> 7 0 9 [15,15.1] ok`, []anomaly.Name{anomaly.Undecided},
-			"n2 told p2 at 15.100 s that it had not decided transaction 7, 11.800 s after its client's call had ended; n1 had been cut off from n2 n3 from 2.000 s to 9.000 s."},
+			"n2 reported to p2 at 15.100 s that it had not decided transaction 7, 11.800 s after the client's call had ended; n1 had been cut off from n2 and n3 from 2.000 s to 9.000 s."},
 		{"not decided soon after a fault",
 			`p1 n1 commit b 7 1 2 [3,3.2] info
 			 partition n1 from 2 to 11
@@ -88,7 +88,7 @@ func TestCheckAtomicCommit(t *testing.T) {
 		{"committed without a vote",
 			`p1 n1 commit b 7 1 2 [3,3.2] ok
 			 p2 n2 decisions b [4,4.1] ok`, []anomaly.Name{anomaly.ForcedCommit},
-			"n2 told p2 at 4.100 s that it knew nothing of transaction 7, and so has not voted yes, but n1 had told p1 at 3.200 s that it was committed."},
+			"n2 reported to p2 at 4.100 s that it had no record of transaction 7, so it cannot have voted yes, but n1 had reported to p1 at 3.200 s that it was committed."},
 		{"committed after it was asked",
 			`p1 n1 commit b 7 1 2 [3,3.2] ok
 			 p2 n2 decisions b [3.1,4.1] ok`, nil, ""},
@@ -158,10 +158,10 @@ func TestAtomicCommitCounts(t *testing.T) {
 
 func TestAtomicCommitRefuses(t *testing.T) {
 	for text, want := range map[string]string{
-		"p1 n1 commit b 7 [0,1] ok":                                    "b: a commit's input is the transaction's number and its participants",
-		"p1 n1 commit b 7 1 9 [0,1] ok":                                "b: a participant is none of the nodes",
-		"p1 n1 commit b 7 1 2 [0,1] ok\np1 n1 commit b 7 1 2 [2,3] ok": "b: two transactions have one number",
-		"p1 n1 decisions b -> 7 1 [0,1] ok":                            "b: decisions are numbers in threes: the transaction, its decision, and microseconds",
+		"p1 n1 commit b 7 [0,1] ok":                                    "b: the input of a commit must be the transaction number followed by its participants",
+		"p1 n1 commit b 7 1 9 [0,1] ok":                                "b: a participant is not a node of the cluster",
+		"p1 n1 commit b 7 1 2 [0,1] ok\np1 n1 commit b 7 1 2 [2,3] ok": "b: two transactions have the same number",
+		"p1 n1 decisions b -> 7 1 [0,1] ok":                            "b: the output of a decisions operation must consist of triples: transaction, decision, microseconds",
 	} {
 		r := Check(t.Context(), script.Parse(t, text), AtomicCommit, Options{})
 		if got := fmt.Sprintf("transactions %q", "b") + want[1:]; r.Verdict != Unknown || r.Reason != got {

@@ -32,7 +32,7 @@ func (r *Result) checkAnswers(run *history.Run) {
 	first := marked[0]
 	marked = slices.DeleteFunc(marked, func(o history.Operation) bool { return !evidence.Violation(&o) })
 	if len(marked) == 0 {
-		r.leave("Some answers were not checked: " + evidence.Misconfigured(&first) + ".")
+		r.leave("Some responses were not checked: " + evidence.Misconfigured(&first) + ".")
 		return
 	}
 	var found []anomaly.Violation

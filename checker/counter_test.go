@@ -64,7 +64,7 @@ func TestCheckCounter(t *testing.T) {
 			counter: counts.Counter{Acknowledged: 2, FinalLeast: 2, FinalMost: 2},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"increment 1", "increment 1", "read -> 1"},
-			says:    "p3 read c = 1 through n3 at 4.000 s, 2.000 s after 2 increments by 2 in all had been acknowledged; n1 had been cut off from n2 n3 from 0.000 s to 3.000 s.",
+			says:    "p3 read c = 1 via n3 at 4.000 s, 2.000 s after 2 increments totalling 2 had been acknowledged; n1 had been cut off from n2 and n3 from 0.000 s to 3.000 s.",
 		},
 		{
 			name: "stale, of what another read",
@@ -77,7 +77,7 @@ func TestCheckCounter(t *testing.T) {
 			counter: counts.Counter{Acknowledged: 1, Unknown: 1, FinalLeast: 1, FinalMost: 2},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"read -> 2", "read -> 1"},
-			says:    "p4 read c = 1 through n3 at 6.000 s, 2.000 s after p3 had read c = 2 through n2.",
+			says:    "p4 read c = 1 via n3 at 6.000 s, 2.000 s after p3 had read c = 2 via n2.",
 		},
 		{
 			name: "stale, of what was acknowledged after another read",
@@ -91,7 +91,7 @@ func TestCheckCounter(t *testing.T) {
 			counter: counts.Counter{Acknowledged: 2, Unknown: 1, FinalLeast: 2, FinalMost: 3},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"read -> 2", "increment 1", "read -> 2"},
-			says:    "p4 read c = 2 through n3 at 7.000 s, 1.000 s after p3 had read c = 2 through n2 and then 1 increment by 1 in all had been acknowledged.",
+			says:    "p4 read c = 2 via n3 at 7.000 s, 1.000 s after p3 had read c = 2 via n2 and then 1 increment totalling 1 had been acknowledged.",
 		},
 		{
 			name: "stale, of what only the older of two reads proves",
@@ -109,7 +109,7 @@ func TestCheckCounter(t *testing.T) {
 			counter: counts.Counter{Acknowledged: 3, Unknown: 3, FinalLeast: 3, FinalMost: 6},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"read -> 1", "increment 1", "increment 1", "increment 1", "read -> 3"},
-			says:    "p4 read c = 3 through n2 at 7.000 s, 1.000 s after p4 had read c = 1 through n2 and then 3 increments by 3 in all had been acknowledged.",
+			says:    "p4 read c = 3 via n2 at 7.000 s, 1.000 s after p4 had read c = 1 via n2 and then 3 increments totalling 3 had been acknowledged.",
 		},
 		{
 			name: "lost",
@@ -125,7 +125,7 @@ func TestCheckCounter(t *testing.T) {
 			counter: counts.Counter{Acknowledged: 10, FinalLeast: 10, FinalMost: 10, LostLeast: 5, LostMost: 5},
 			anomaly: anomaly.LostCommit,
 			witness: []string{"read -> 10", "read -> 0"},
-			says:    "p3 had read c = 10 through n2 at 4.000 s, yet p3 read c = 0 through n2 at 21.000 s; and when it had to be 10 in the end, nobody read more than 5: at least 5 of it is lost; n1 had been cut off from n2 n3 from 0.000 s to 9.000 s.",
+			says:    "p3 had read c = 10 via n2 at 4.000 s, yet p3 read c = 0 via n2 at 21.000 s; the final value should have been 10, but no final read exceeded 5: at least 5 is lost; n1 had been cut off from n2 and n3 from 0.000 s to 9.000 s.",
 		},
 		{
 			name: "stale, as nobody knows how it ended",
@@ -136,7 +136,7 @@ func TestCheckCounter(t *testing.T) {
 			counter: counts.Counter{Acknowledged: 5, FinalLeast: 5, FinalMost: 5},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"increment 5", "read -> 0"},
-			says:    "p3 read c = 0 through n2 at 3.000 s, 2.000 s after 1 increment by 5 in all had been acknowledged.",
+			says:    "p3 read c = 0 via n2 at 3.000 s, 2.000 s after 1 increment totalling 5 had been acknowledged.",
 		},
 		{
 			name: "lost, and nobody had seen it",
@@ -150,7 +150,7 @@ func TestCheckCounter(t *testing.T) {
 			counter: counts.Counter{Acknowledged: 2, FinalLeast: 2, FinalMost: 2, LostLeast: 1, LostMost: 1},
 			anomaly: anomaly.LostCommit,
 			witness: []string{"increment 1", "increment 1", "read -> 1"},
-			says:    "p4 read c = 1 through n2 at 21.000 s, 19.000 s after 2 increments by 2 in all had been acknowledged; and when it had to be 2 in the end, nobody read more than 1: at least 1 of it is lost; n1 had been cut off from n2 n3 from 0.000 s to 9.000 s.",
+			says:    "p4 read c = 1 via n2 at 21.000 s, 19.000 s after 2 increments totalling 2 had been acknowledged; the final value should have been 2, but no final read exceeded 1: at least 1 is lost; n1 had been cut off from n2 and n3 from 0.000 s to 9.000 s.",
 		},
 		{
 			name: "what is unknown may make up for a loss",
@@ -170,7 +170,7 @@ func TestCheckCounter(t *testing.T) {
 			counter: counts.Counter{Acknowledged: 4, Unknown: 2, FinalLeast: 4, FinalMost: 6},
 			anomaly: anomaly.WrongCount,
 			witness: []string{"increment 2", "increment 2", "read -> 6"},
-			says:    "p3 read c = 6 through n2 at 4.000 s, but the increments invoked by then come to 4 at most.",
+			says:    "p3 read c = 6 via n2 at 4.000 s, but the increments invoked by then allow at most 4.",
 		},
 		{
 			name: "too little for anything",
@@ -180,7 +180,7 @@ func TestCheckCounter(t *testing.T) {
 			counter: counts.Counter{Acknowledged: 2, FinalLeast: 2, FinalMost: 2},
 			anomaly: anomaly.WrongCount,
 			witness: []string{"read -> -1"},
-			says:    "p3 read c = -1 through n2 at 4.000 s, but the increments invoked by then come to 0 at least.",
+			says:    "p3 read c = -1 via n2 at 4.000 s, but the increments invoked by then allow at least 0.",
 		},
 		{
 			name: "not a multiple",
@@ -191,7 +191,7 @@ func TestCheckCounter(t *testing.T) {
 			counter: counts.Counter{Acknowledged: 10, FinalLeast: 10, FinalMost: 10},
 			anomaly: anomaly.WrongCount,
 			witness: []string{"increment 6", "increment 4", "read -> 7"},
-			says:    "p3 read c = 7 through n2 (invoked at 0.000 s, answered at 4.000 s), but all increments are multiples of 2.",
+			says:    "p3 read c = 7 via n2 (invoked at 0.000 s, returned at 4.000 s), but all increments are multiples of 2.",
 		},
 		{
 			name: "upside down",
@@ -203,7 +203,7 @@ func TestCheckCounter(t *testing.T) {
 			counter: counts.Counter{Acknowledged: -1, FinalLeast: -1, FinalMost: -1},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"increment -1", "read"},
-			says:    "p3 read c = 0 through n2 at 3.000 s, 2.000 s after 1 increment by -1 in all had been acknowledged.",
+			says:    "p3 read c = 0 via n2 at 3.000 s, 2.000 s after 1 increment totalling -1 had been acknowledged.",
 		},
 		{
 			name: "up and down",
@@ -215,7 +215,7 @@ func TestCheckCounter(t *testing.T) {
 			counter: counts.Counter{Acknowledged: 3, Unknown: 1, FinalLeast: 3, FinalMost: 4},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"increment 5", "increment -2", "read -> 2"},
-			says:    "p3 read c = 2 through n2 at 3.000 s, but the increments acknowledged before, and those under way that help, come to 3 at least.",
+			says:    "p3 read c = 2 via n2 at 3.000 s, but the increments acknowledged earlier, plus any of the concurrent ones, allow at least 3.",
 		},
 		{
 			name: "up and down, and back in time",
@@ -227,7 +227,7 @@ func TestCheckCounter(t *testing.T) {
 			counter: counts.Counter{Unknown: 3, FinalLeast: -2, FinalMost: 5},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"increment -2", "read -> 5", "read"},
-			says:    "p3 read c = 0 through n2 at 4.000 s, but p3 had read c = 5 through n2 at 3.000 s, and the increments since then, with those under way that help, come to 3 at least.",
+			says:    "p3 read c = 0 via n2 at 4.000 s, but p3 had read c = 5 via n2 at 3.000 s, and the increments since then, plus any of the concurrent ones, allow at least 3.",
 		},
 		{
 			name: "down and up, and back in time",
@@ -240,7 +240,7 @@ func TestCheckCounter(t *testing.T) {
 			counter: counts.Counter{Acknowledged: 3, Unknown: -3, FinalLeast: -2, FinalMost: 5},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"increment 2", "read -> -2", "read -> 1"},
-			says:    "p3 read c = 1 through n2 at 4.000 s, but p3 had read c = -2 through n2 at 3.000 s, and the increments since then, with those under way that help, come to 0 at most.",
+			says:    "p3 read c = 1 via n2 at 4.000 s, but p3 had read c = -2 via n2 at 3.000 s, and the increments since then, plus any of the concurrent ones, allow at most 0.",
 		},
 		{
 			name: "within all bounds",
@@ -254,7 +254,7 @@ func TestCheckCounter(t *testing.T) {
 			counter: counts.Counter{Acknowledged: 7, FinalLeast: 7, FinalMost: 7, LostMost: 0},
 			anomaly: anomaly.Disorder,
 			witness: []string{"increment 2", "increment 3", "increment 2", "read -> 6"},
-			says:    "no order of the 3 increments invoked by then explains that p3 read c = 6 through n2 at 4.000 s.",
+			says:    "no ordering of the 3 increments invoked by then explains these reads: p3 read c = 6 via n2 at 4.000 s.",
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -314,7 +314,7 @@ func TestCounterUnknown(t *testing.T) {
 		t.Errorf("%s: %s", r.Verdict, r.Reason)
 	}
 	unequal := script.Parse(t, "p1 n1 increment c 1 [0,1] ok\n p1 n1 increment c 2 [0,1] ok\n p1 n1 read c -> 3 [2,3] ok")
-	if r := Check(t.Context(), unequal, Counter, Options{Engine: Polynomial}); r.Verdict != Unknown || !strings.Contains(r.Reason, "only the engine porcupine") {
+	if r := Check(t.Context(), unequal, Counter, Options{Engine: Polynomial}); r.Verdict != Unknown || !strings.Contains(r.Reason, "only the porcupine engine") {
 		t.Errorf("%s: %s", r.Verdict, r.Reason)
 	}
 	// Forty concurrent increments, and a sum that they do not have.

@@ -17,7 +17,7 @@ func TestDirtyReads(t *testing.T) {
 		want          anomaly.Name
 		says          string
 	}{
-		{"the old value stays", exposed + "p4 n2 read x -> 1 [6,7] ok", anomaly.DirtyRead, "p2's write of x = 2 through n1 was never acknowledged"},
+		{"the old value stays", exposed + "p4 n2 read x -> 1 [6,7] ok", anomaly.DirtyRead, "p2's write of x = 2 via n1 was never acknowledged"},
 		{"the key is absent again", "p2 n1 write x 2 [2,3] info; p3 n1 read x -> 2 [4,5] ok; p4 n2 read x [6,7] ok", anomaly.DirtyRead, "rolled back"},
 		{"the old value is swapped", exposed + "p4 n2 cas x 1 4 [6,7] ok" + overwritten, anomaly.DirtyRead, "rolled back"},
 		{"the node itself goes back", exposed + "p4 n1 read x -> 1 [6,7] ok" + overwritten, anomaly.DirtyRead, "rolled back"},

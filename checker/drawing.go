@@ -36,7 +36,7 @@ func (m Model) draw(run *history.Run, violations []anomaly.Violation, path strin
 	}
 	defer func() {
 		if problem := recover(); problem != nil { // a user's DescribeOperation or DescribeState
-			err = fmt.Errorf("its model panicked: %v", problem)
+			err = fmt.Errorf("the model panicked: %v", problem)
 		}
 	}()
 	began := time.Now()

@@ -48,7 +48,7 @@ func TestDrawing(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, want := range []string{`"Metadata":"p207 through n2"`, `"Tag":"pause"`, `"Description":"‹n2›"`, "script-src 'sha256-"} {
+			for _, want := range []string{`"Metadata":"p207 via n2"`, `"Tag":"pause"`, `"Description":"‹n2›"`, "script-src 'sha256-"} {
 				if !strings.Contains(string(page), want) {
 					t.Errorf("%s is missing", want)
 				}

@@ -35,7 +35,7 @@ func ExampleCheck_register() {
 	fmt.Println(result.Violations[0].Sentence)
 	// Output:
 	// invalid with 1 stale read
-	// p7 read k3 = 41 through n3 at 6.000 s, 2.000 s after k3 = 57 had been acknowledged to p2 through n1.
+	// p7 read k3 = 41 via n3 at 6.000 s, 2.000 s after k3 = 57 had been acknowledged to p2 via n1.
 }
 
 // A write of unknown outcome may have taken effect, at any time; two reads may
@@ -61,7 +61,7 @@ func ExampleCheck_reason() {
 	fmt.Println(result.Reason)
 	// Output:
 	// unknown
-	// operation 1 (p1 "write" "k3" at 0.020 s) completes before it is invoked; a register history cannot be judged with it
+	// operation 1 (p1 "write" "k3" at 0.020 s) completes before it is invoked, so the register model cannot check this history
 }
 
 func ExampleCheck_set() {
@@ -82,7 +82,7 @@ func ExampleCheck_counter() {
 	)
 	// Output:
 	// invalid
-	// p2 read the counter = 3 at 0.040 s, but the increments invoked by then come to 2 at most.
+	// p2 read the counter = 3 at 0.040 s, but the increments invoked by then allow at most 2.
 }
 
 func ExampleCheck_queue() {
@@ -92,7 +92,7 @@ func ExampleCheck_queue() {
 	)
 	// Output:
 	// invalid
-	// the enqueue of 17 had been acknowledged to p1 at 0.010 s, yet p2 found queue jobs empty at 0.020 s, and nobody ever dequeued 17: the element is lost.
+	// the enqueue of 17 had been acknowledged to p1 at 0.010 s, yet p2 found queue jobs empty at 0.020 s, and no client ever dequeued 17: the element is lost.
 }
 
 func ExampleCheck_lock() {
@@ -103,7 +103,7 @@ func ExampleCheck_lock() {
 	)
 	// Output:
 	// invalid
-	// p2 acquired lock leader at 0.030 s, while p1 held it, from 0.010 s to 0.040 s at least.
+	// p2 acquired lock leader at 0.030 s, while p1 held it from 0.010 s until at least 0.040 s.
 }
 
 func ExampleBank() {
@@ -113,7 +113,7 @@ func ExampleBank() {
 	)
 	// Output:
 	// invalid
-	// p2 read balances at 0.030 s that sum up to 195, and not to 200.
+	// p2 read balances at 0.030 s that sum to 195 instead of 200.
 }
 
 func ExampleCheck_uniqueIDs() {
@@ -123,7 +123,7 @@ func ExampleCheck_uniqueIDs() {
 	)
 	// Output:
 	// invalid
-	// p2 got the id 8 at 0.015 s, 5 ms after p1 had got it.
+	// p2 received id 8 at 0.015 s, 5 ms after p1 had received the same id.
 }
 
 // An engine is forced for a second opinion; a budget that does not suffice makes
@@ -145,7 +145,7 @@ func ExampleOptions() {
 	// valid
 	//
 	// unknown
-	// key "": Porcupine needs more than the memory budget of 0 MiB for 2 operations, at least 1 MiB; raise it, or spread the operations over more keys
+	// key "": Porcupine needs more than the memory budget of 0 MiB for 2 operations (at least 1 MiB); raise --check-memory, or spread the operations over more keys
 }
 
 // A model that is written for Porcupine, here of a stack, and its histories.
@@ -186,7 +186,7 @@ func ExampleCheckOperations() {
 	}
 	// Output:
 	// invalid
-	// no order explains p1's pop of "a" from 40 to 50 together with 2 operations that had returned by then, whatever became of 1 operation that had not.
+	// no ordering explains p1's pop of "a" from 40 to 50, given 2 operations that had returned by then, regardless of the outcome of 1 pending operation.
 	//    push a ok
 	//    push b ok
 	//    pop of "a" ok
@@ -207,5 +207,5 @@ func ExampleStream() {
 	}
 	fmt.Println(stream.Alarm())
 	// Output:
-	// stale read of "x" by p2, answered at 0.050 s
+	// stale read of "x" by p2, returned at 0.050 s
 }

@@ -29,7 +29,7 @@ func (m Model) judgeGuarantees(ctx context.Context, run *history.Run, budget Bud
 	}
 	linearizable, reason := linearizable(parts, verdicts)
 	if result.Transactions != nil && len(levelsOf(run.Manifest.Claim)) > 0 {
-		linearizable, reason = guarantees.NotJudged, "that is of single operations"
+		linearizable, reason = guarantees.NotJudged, "linearizability applies to single operations, not transactions"
 	}
 	trial := guarantees.Trial{
 		Run: run, Model: name, Reason: reason, MemoryBytes: budget.MemoryBytes, Linearizable: linearizable,
@@ -62,12 +62,12 @@ func named(parts []Model, run *history.Run) (name string, known bool) {
 			known = true
 		}
 	}
-	return "of your own", known // whatever its name
+	return "custom", known // whatever its name
 }
 
 // linearizable is the worst verdict of those models that say so, with its reason.
 func linearizable(parts []Model, verdicts []Part) (guarantees.Verdict, string) {
-	worst, reason := guarantees.NotJudged, "what it was held against is a function, which says nothing of that"
+	worst, reason := guarantees.NotJudged, "a custom check function does not test linearizability"
 	for i, part := range parts {
 		if part.function {
 			continue
@@ -88,13 +88,13 @@ func linearizable(parts []Model, verdicts []Part) (guarantees.Verdict, string) {
 func (r *Result) isolation(level string) (guarantees.Verdict, string) {
 	switch t := r.Transactions; {
 	case t == nil:
-		return guarantees.NotJudged, "that takes transactions"
+		return guarantees.NotJudged, "the check needs a transactional workload"
 	case slices.Contains(t.Refuted, level):
 		return guarantees.Broken, ""
 	case slices.Contains(t.Held, level):
 		return guarantees.Holds, ""
 	}
-	return guarantees.Unknown, cmp.Or(r.Reason, "no cycle that refutes it was found, and no order of writes that proves it")
+	return guarantees.Unknown, cmp.Or(r.Reason, "the check found neither a cycle that refutes it nor a write order that proves it")
 }
 
 // ofOrder are the anomalies that a guarantee weaker than linearizability may allow: they

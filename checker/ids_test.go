@@ -46,7 +46,7 @@ func TestCheckIDs(t *testing.T) {
 			verdict: Invalid,
 			ids:     counts.IDs{Acknowledged: 4, Duplicated: 1, DuplicatedIDs: []int64{7}},
 			witness: []string{"generate -> 7", "generate -> 7"},
-			says:    "p2 got the id 7 through n2 (invoked at 2.000 s, answered at 4.000 s), 3.000 s after p1 had got it through n1; n1 had been cut off from n2 n3 since 2.000 s.",
+			says:    "p2 received id 7 via n2 (invoked at 2.000 s, returned at 4.000 s), 3.000 s after p1 had received the same id via n1; n1 had been cut off from n2 and n3 since 2.000 s.",
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -60,13 +60,13 @@ func (r Result) Why() string {
 	for _, g := range r.Guarantees {
 		switch {
 		case g.Verdict == guarantees.Unknown:
-			all = append(all, g.Guarantee+" is not decided: "+g.Reason)
+			all = append(all, g.Guarantee+" is undecided: "+g.Reason)
 		case g.Verdict == guarantees.NotJudged && !judges:
 			unjudged[g.Reason] = append(unjudged[g.Reason], g.Guarantee)
 		}
 	}
 	for _, reason := range slices.Sorted(maps.Keys(unjudged)) {
-		all = append(all, "not judged: "+strings.Join(unjudged[reason], ", ")+", as "+reason)
+		all = append(all, "cannot check "+strings.Join(unjudged[reason], ", ")+": "+reason)
 	}
 	for _, reason := range all {
 		if reason = strings.TrimSuffix(reason, "."); reason != "" && !strings.Contains(strings.Join(reasons, "; "), reason) {

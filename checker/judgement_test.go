@@ -52,9 +52,9 @@ func TestWhyIsToldOnce(t *testing.T) {
 		"":                             {},
 		"little happened; k2; cut off": {Vacuous: "little happened.", Reason: "k2", Torn: "cut off"},
 		"interrupted: cut off":         {Reason: "interrupted: cut off", Torn: "cut off"},
-		"not judged: monotonic reads, monotonic writes, as that takes registers": {Guarantees: []guarantees.Result{
-			{Guarantee: "monotonic reads", Verdict: guarantees.NotJudged, Reason: "that takes registers"},
-			{Guarantee: "monotonic writes", Verdict: guarantees.NotJudged, Reason: "that takes registers"},
+		"cannot check monotonic reads, monotonic writes: the check needs a register workload": {Guarantees: []guarantees.Result{
+			{Guarantee: "monotonic reads", Verdict: guarantees.NotJudged, Reason: "the check needs a register workload"},
+			{Guarantee: "monotonic writes", Verdict: guarantees.NotJudged, Reason: "the check needs a register workload"},
 		}},
 	} {
 		if got := result.Why(); got != want {
@@ -89,7 +89,7 @@ func TestForemostViolations(t *testing.T) {
 // Without a model nothing is decided.
 func TestCheckWithoutModel(t *testing.T) {
 	result := Check(t.Context(), &history.Run{}, Model{}, Options{})
-	if result.Verdict != Unknown || !strings.Contains(result.Reason, "there is no model") {
+	if result.Verdict != Unknown || !strings.Contains(result.Reason, "no model was given") {
 		t.Errorf("%s: %s", result.Verdict, result.Reason)
 	}
 }

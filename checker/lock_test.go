@@ -75,7 +75,7 @@ func TestCheckLock(t *testing.T) {
 			lock:    counts.Lock{Holds: 2, HeldTwice: 1, Uses: 3, Corrupted: 3},
 			anomaly: anomaly.HeldTwice,
 			witness: []string{"acquire", "acquire", "release"},
-			says:    "p2 acquired lock l through n2 at 3.000 s, while p1 held it, from 1.000 s to 12.000 s at least; n1 had been cut off from n2 n3 from 0.000 s to 4.000 s.",
+			says:    "p2 acquired lock l via n2 at 3.000 s, while p1 held it from 1.000 s until at least 12.000 s; n1 had been cut off from n2 and n3 from 0.000 s to 4.000 s.",
 		},
 		{
 			name: "held by three",
@@ -88,7 +88,7 @@ func TestCheckLock(t *testing.T) {
 			lock:    counts.Lock{Holds: 3, HeldTwice: 2},
 			anomaly: anomaly.HeldTwice,
 			witness: []string{"acquire", "acquire", "release"},
-			says:    "p2 acquired lock l through n2 at 3.000 s, while p1 held it, from 1.000 s to 8.000 s at least.",
+			says:    "p2 acquired lock l via n2 at 3.000 s, while p1 held it from 1.000 s until at least 8.000 s.",
 		},
 		{
 			name: "held twice, and refused by the fence",
@@ -100,7 +100,7 @@ func TestCheckLock(t *testing.T) {
 			lock:    counts.Lock{Holds: 2, HeldTwice: 1, Uses: 1, Refused: 1},
 			anomaly: anomaly.HeldTwice,
 			witness: []string{"acquire -> 1", "acquire -> 2", "use 1 -> 2"},
-			says:    "p2 acquired lock l with token 2 through n2 at 3.000 s, while p1 held it with token 1, from 1.000 s to 7.000 s at least.",
+			says:    "p2 acquired lock l with token 2 via n2 at 3.000 s, while p1 held it with token 1 from 1.000 s until at least 7.000 s.",
 		},
 		{
 			name: "held twice, from the same moment",
@@ -112,7 +112,7 @@ func TestCheckLock(t *testing.T) {
 			lock:    counts.Lock{Holds: 2, HeldTwice: 1},
 			anomaly: anomaly.HeldTwice,
 			witness: []string{"acquire", "acquire", "release", "release"},
-			says:    "p2 acquired lock l through n2 at 1.000 s, while p1 held it, from 1.000 s to 2.000 s at least.",
+			says:    "p2 acquired lock l via n2 at 1.000 s, while p1 held it from 1.000 s until at least 2.000 s.",
 		},
 		{
 			name: "held twice, as the tokens tell",
@@ -123,7 +123,7 @@ func TestCheckLock(t *testing.T) {
 			lock:    counts.Lock{Holds: 2, HeldTwice: 1},
 			anomaly: anomaly.HeldTwice,
 			witness: []string{"acquire -> 8", "acquire -> 7", "release"},
-			says:    "p2 acquired lock l with token 8 through n2 (invoked at 0.000 s, answered at 10.000 s), although p1, whose token 7 is older, held it until 30.000 s at least.",
+			says:    "p2 acquired lock l with token 8 via n2 (invoked at 0.000 s, returned at 10.000 s), although p1, whose token 7 is older, held it until at least 30.000 s.",
 		},
 		{
 			name: "a holder's failed acquire says nothing",
@@ -135,7 +135,7 @@ func TestCheckLock(t *testing.T) {
 			lock:    counts.Lock{Holds: 2, HeldTwice: 1},
 			anomaly: anomaly.HeldTwice,
 			witness: []string{"acquire", "acquire", "release"},
-			says:    "p2 acquired lock l through n2 at 5.000 s, while p1 held it, from 1.000 s to 6.000 s at least.",
+			says:    "p2 acquired lock l via n2 at 5.000 s, while p1 held it from 1.000 s until at least 6.000 s.",
 		},
 		{
 			name: "a release that failed did not happen",
@@ -148,7 +148,7 @@ func TestCheckLock(t *testing.T) {
 			lock:    counts.Lock{Holds: 3, HeldTwice: 1},
 			anomaly: anomaly.HeldTwice,
 			witness: []string{"acquire", "acquire", "release"},
-			says:    "p2 acquired lock l through n2 (invoked at 2.000 s, answered at 4.000 s), while p1 held it, from 1.000 s to 5.000 s at least.",
+			says:    "p2 acquired lock l via n2 (invoked at 2.000 s, returned at 4.000 s), while p1 held it from 1.000 s until at least 5.000 s.",
 		},
 		{
 			name: "acquired twice",
@@ -159,7 +159,7 @@ func TestCheckLock(t *testing.T) {
 			lock:    counts.Lock{Holds: 2, HeldTwice: 1},
 			anomaly: anomaly.HeldTwice,
 			witness: []string{"acquire", "acquire"},
-			says:    "p1 acquired lock l through n1 at 3.000 s, which it held since 1.000 s and had not given back.",
+			says:    "p1 acquired lock l via n1 at 3.000 s, although it had held the lock since 1.000 s and had not released it.",
 		},
 		{
 			name: "acquired twice, as reentrant locks can be", model: ReentrantLock,
@@ -182,7 +182,7 @@ func TestCheckLock(t *testing.T) {
 			lock:    counts.Lock{Holds: 2, HeldTwice: 1},
 			anomaly: anomaly.HeldTwice,
 			witness: []string{"acquire", "acquire", "release"},
-			says:    "p2 acquired lock l through n2 at 7.000 s, while p1 held it, from 1.000 s to 8.000 s at least.",
+			says:    "p2 acquired lock l via n2 at 7.000 s, while p1 held it from 1.000 s until at least 8.000 s.",
 		},
 		{
 			name: "token went back",
@@ -193,7 +193,7 @@ func TestCheckLock(t *testing.T) {
 			lock:    counts.Lock{Holds: 2, TokenWentBack: 1},
 			anomaly: anomaly.TokenWentBack,
 			witness: []string{"acquire -> 7", "acquire -> 6"},
-			says:    "p2 acquired lock l with token 6 through n2 at 5.000 s, after p1 acquired lock l with token 7 through n1 at 1.000 s: the token did not grow.",
+			says:    "p2 acquired lock l with token 6 via n2 at 5.000 s, after p1 acquired lock l with token 7 via n1 at 1.000 s: the token did not increase.",
 		},
 		{
 			name: "one token for two",
@@ -203,7 +203,7 @@ func TestCheckLock(t *testing.T) {
 			lock:    counts.Lock{Holds: 2, TokenWentBack: 1},
 			anomaly: anomaly.TokenWentBack,
 			witness: []string{"acquire -> 7", "acquire -> 7"},
-			says:    "p1 acquired lock l with token 7 through n1 (invoked at 0.000 s, answered at 3.000 s), after p2 acquired lock l with token 7 through n2 at 2.000 s: the token did not grow.",
+			says:    "p1 acquired lock l with token 7 via n1 (invoked at 0.000 s, returned at 3.000 s), after p2 acquired lock l with token 7 via n2 at 2.000 s: the token did not increase.",
 		},
 		{
 			name: "fence broken",
@@ -216,7 +216,7 @@ func TestCheckLock(t *testing.T) {
 			lock:    counts.Lock{Holds: 2, Uses: 2, Corrupted: 1},
 			anomaly: anomaly.FenceBroken,
 			witness: []string{"use 8", "use 7"},
-			says:    "p1 used what lock l protects with token 7 at 9.000 s, after p2 used what lock l protects with token 8 at 7.000 s: an older token was accepted after a newer one.",
+			says:    "p1 used the resource guarded by lock l with token 7 at 9.000 s, after p2 used the resource guarded by lock l with token 8 at 7.000 s: an older token was accepted after a newer one.",
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -239,8 +239,8 @@ func TestLockUnknown(t *testing.T) {
 	for _, test := range []struct{ history, reason string }{
 		{"p1 n1 use l 1 2 [0,1] ok", `lock "l": a use at 0.000 s has 2 input values`},
 		{"p1 n1 acquire l 1 [0,1] ok", "has 1 input values (want 0)"},
-		{"p1 n1 read l [0,1] ok", "a kind that the model does not know"},
-		{"p1 n1 acquire l [0,4] ok\np1 n1 release l [3,5] ok", `p1 invokes "release" at 3.000 s, before its "acquire" has completed at 4.000 s`},
+		{"p1 n1 read l [0,1] ok", "a kind that the model does not support"},
+		{"p1 n1 acquire l [0,4] ok\np1 n1 release l [3,5] ok", `p1 invokes "release" at 3.000 s, before its "acquire" completes at 4.000 s`},
 	} {
 		if r := Check(t.Context(), script.Parse(t, test.history), Lock, Options{}); r.Verdict != Unknown || !strings.Contains(r.Reason, test.reason) {
 			t.Errorf("%s: %s", r.Verdict, r.Reason)

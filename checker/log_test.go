@@ -51,7 +51,7 @@ func TestCheckLog(t *testing.T) {
 			log:     counts.Log{Acknowledged: 3, Lost: 2},
 			anomaly: anomaly.LostCommit,
 			witness: []string{"append 11 -> 2", "read-log 0 9"},
-			says:    "11 at offset 2 had been acknowledged to p1 through n1 at 3.000 s, yet p2 read log l without 11 through n2 at 6.000 s: the entry is lost, as 1 more.",
+			says:    "11 at offset 2 had been acknowledged to p1 via n1 at 3.000 s, yet p2 read log l without 11 via n2 at 6.000 s: the entry is lost; the read also missed 1 more.",
 		},
 		{
 			name: "lost in the middle, of a read that did not come to the end",
@@ -63,7 +63,7 @@ func TestCheckLog(t *testing.T) {
 			log:     counts.Log{Acknowledged: 3, Lost: 1},
 			anomaly: anomaly.LostCommit,
 			witness: []string{"append 11 -> 2", "append 12 -> 3", "read-log 0 1 -> 3 12"},
-			says:    "11 at offset 2 had been acknowledged to p1 through n1 at 3.000 s, yet p2 read log l without 11 through n2 at 6.000 s: the entry is lost.",
+			says:    "11 at offset 2 had been acknowledged to p1 via n1 at 3.000 s, yet p2 read log l without 11 via n2 at 6.000 s: the entry is lost.",
 		},
 		{
 			name: "stale",
@@ -74,7 +74,7 @@ func TestCheckLog(t *testing.T) {
 			log:     counts.Log{Acknowledged: 1, Stale: 1},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"append 10 -> 1", "read-log 0 9"},
-			says:    "p2 read log l without 10 through n2 at 3.000 s, 2.000 s after 10 at offset 1 had been acknowledged to p1 through n1.",
+			says:    "p2 read log l without 10 via n2 at 3.000 s, 2.000 s after 10 at offset 1 had been acknowledged to p1 via n1.",
 		},
 		{
 			name: "missed by a follower, and not looked for in the end",
@@ -90,7 +90,7 @@ func TestCheckLog(t *testing.T) {
 			log:     counts.Log{Acknowledged: 2, Stale: 1},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"append 11 -> 2", "read-log 2 9"},
-			says:    "p2 read log l without 11 through n2 at 4.000 s, 2.000 s after 11 at offset 2 had been acknowledged to p1 through n1; no fault was in force.",
+			says:    "p2 read log l without 11 via n2 at 4.000 s, 2.000 s after 11 at offset 2 had been acknowledged to p1 via n1; no fault was active.",
 		},
 		{
 			name: "what stands behind was there already",
@@ -101,7 +101,7 @@ func TestCheckLog(t *testing.T) {
 			log:     counts.Log{Acknowledged: 2},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"append 10 -> 1", "append 11 -> 2", "read-log 0 9 -> 2 11"},
-			says:    "p2 read log l with 11 without 10 through n2 at 4.000 s, although 10 stands before it, at offset 1 and not 2.",
+			says:    "p2 read log l with 11 but without 10 via n2 at 4.000 s, although the missing 10 is at offset 1, before offset 2.",
 		},
 		{
 			name: "never appended",
@@ -111,7 +111,7 @@ func TestCheckLog(t *testing.T) {
 			log:     counts.Log{Unexpected: 1},
 			anomaly: anomaly.PhantomRead,
 			witness: []string{"read-log 0 9 -> 1 10"},
-			says:    "p2 read log l with 10 through n2 at 4.000 s, but p1's append of 10 through n1 had failed at 1.000 s.",
+			says:    "p2 read log l with 10 via n2 at 4.000 s, but p1's append of 10 via n1 had failed at 1.000 s.",
 		},
 		{
 			name: "never appended, and no read's number",
@@ -121,7 +121,7 @@ func TestCheckLog(t *testing.T) {
 			log:     counts.Log{Unexpected: 1},
 			anomaly: anomaly.PhantomRead,
 			witness: []string{"read-log 0 9 -> 1 10"},
-			says:    "p2 read log l with 10 through n2 at 4.000 s, but nobody ever appended 10.",
+			says:    "p2 read log l with 10 via n2 at 4.000 s, but no client ever appended 10.",
 		},
 		{
 			name: "two values at one offset",
@@ -131,8 +131,8 @@ func TestCheckLog(t *testing.T) {
 			log:     counts.Log{Acknowledged: 2, Reused: 1},
 			anomaly: anomaly.OffsetReused,
 			witness: []string{"append 10 -> 1", "append 11 -> 1"},
-			says: "p2 appended 11 to log l at offset 1 through n2 (invoked at 0.000 s, answered at 8.000 s), and " +
-				"p1 appended 10 to log l at offset 1 through n1 (invoked at 0.000 s, answered at 9.000 s): offset 1 has two values.",
+			says: "p2 appended 11 to log l at offset 1 via n2 (invoked at 0.000 s, returned at 8.000 s), and " +
+				"p1 appended 10 to log l at offset 1 via n1 (invoked at 0.000 s, returned at 9.000 s): offset 1 has two values.",
 		},
 		{
 			name: "one value at two offsets",
@@ -142,7 +142,7 @@ func TestCheckLog(t *testing.T) {
 			log:     counts.Log{Recovered: 1, Twice: 1},
 			anomaly: anomaly.AppendedTwice,
 			witness: []string{"append 10", "read-log 0 9 -> 1 10 2 10"},
-			says:    "p2 read log l with 10 through n2 at 4.000 s: 10 stands at the offsets 1 and 2.",
+			says:    "p2 read log l with 10 via n2 at 4.000 s: 10 appears at offsets 1 and 2.",
 		},
 		{
 			name: "a later append before an earlier one",
@@ -152,7 +152,7 @@ func TestCheckLog(t *testing.T) {
 			log:     counts.Log{Acknowledged: 2, WentBack: 1},
 			anomaly: anomaly.OffsetWentBack,
 			witness: []string{"append 10 -> 2", "append 11 -> 1"},
-			says: "p2 appended 11 to log l at offset 1 through n2 at 4.000 s, 2.000 s after 10 at offset 2 had been acknowledged to p1 through n1: " +
+			says: "p2 appended 11 to log l at offset 1 via n2 at 4.000 s, 2.000 s after 10 at offset 2 had been acknowledged to p1 via n1: " +
 				"the offset went back from 2 to 1.",
 		},
 		{
@@ -164,7 +164,7 @@ func TestCheckLog(t *testing.T) {
 			log:     counts.Log{Acknowledged: 2, Gaps: 1},
 			anomaly: anomaly.Gap,
 			witness: []string{"append 10 -> 1", "append 11 -> 3", "read-log 0 9 -> 1 10 3 11"},
-			says:    "p2 read log l with 10 11 through n2 at 5.000 s, at the offsets 1 and 3, and nothing between them.",
+			says:    "p2 read log l with 10 and 11 via n2 at 5.000 s, at offsets 1 and 3 with no entry between them.",
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -184,9 +184,9 @@ func TestLogUnknown(t *testing.T) {
 	for text, reason := range map[string]string{
 		"p1 n1 append l 1 [0,1] ok":                                   "without an offset",
 		"p1 n1 append l 1 -> 1 [0,1] ok\np1 n1 append l 1 [2,3] info": "appended twice",
-		"p1 n1 read-log l 0 9 -> 2 1 1 2 [0,1] ok":                    "in their order",
-		"p1 n1 read-log l 5 9 -> 2 1 [0,1] ok":                        "from offset 5 on",
-		"p1 n1 read-log l -9223372036854775808 9 [0,1] ok":            "from offset -9223372036854775808 on",
+		"p1 n1 read-log l 0 9 -> 2 1 1 2 [0,1] ok":                    "did not return entries in order",
+		"p1 n1 read-log l 5 9 -> 2 1 [0,1] ok":                        "starting at offset 5;",
+		"p1 n1 read-log l -9223372036854775808 9 [0,1] ok":            "starting at offset -9223372036854775808;",
 	} {
 		if r := Check(t.Context(), script.Parse(t, text), Log, Options{}); r.Verdict != Unknown || !strings.Contains(r.Reason, reason) {
 			t.Errorf("%s: %s: %s", text, r.Verdict, r.Reason)

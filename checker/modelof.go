@@ -74,7 +74,7 @@ func modelOf(name string, model porcupine.Model, declared func(Call, Answer) boo
 			partitions, err := partitionsOf(whole, options.Engine, func() ([][]porcupine.Operation, error) {
 				parts := whole.Partition(operations)
 				if held := len(slices.Concat(parts...)); held < len(operations) {
-					return nil, fmt.Errorf("the Partition of the model %s leaves out %d of %d operations, which nobody would judge; have it put each one into a part", name, len(operations)-held, len(operations))
+					return nil, fmt.Errorf("the Partition function of model %s omits %d of %d operations, which would go unchecked; it must assign every operation to a partition", name, len(operations)-held, len(operations))
 				}
 				return parts, nil
 			})
@@ -93,7 +93,7 @@ func modelOf(name string, model porcupine.Model, declared func(Call, Answer) boo
 				if model.Partition == nil {
 					p.key = p.Operations[0].Input.(Call).Key
 					p.name = fmt.Sprintf("key %q", p.key)
-					p.where = fmt.Sprintf("of key %q, ", p.key)
+					p.where = fmt.Sprintf("for key %q, ", p.key)
 				}
 			}
 			result.take(judgePartitions(ctx, partitions, options, othersTime))

@@ -130,7 +130,7 @@ func TestPartitionLeavesOut(t *testing.T) {
 	}
 	run := &history.Run{History: history.History{Operations: operations}}
 	got := Check(t.Context(), run, ModelOf("text", model), Options{})
-	if got.Verdict != Unknown || !strings.Contains(got.Reason, "leaves out 1 of 2 operations") {
+	if got.Verdict != Unknown || !strings.Contains(got.Reason, "omits 1 of 2 operations") {
 		t.Errorf("%s: %s", got.Verdict, got.Reason)
 	}
 }
@@ -232,7 +232,7 @@ func TestModelOfTells(t *testing.T) {
 	if r.Verdict != Invalid || r.Keys != 2 || r.KeysInvalid != 1 {
 		t.Fatalf("%s, %d of %d keys: %s", r.Verdict, r.KeysInvalid, r.Keys, r.Reason)
 	}
-	const want = `of key "x", no order explains p3's get -> [2] through n3 at 4.000 s together with 1 operation that had returned by then, whatever became of 1 operation that had not.`
+	const want = `for key "x", no ordering explains p3's get -> [2] via n3 at 4.000 s, given 1 operation that had returned by then, regardless of the outcome of 1 pending operation.`
 	v := r.Violations[0]
 	if v.Sentence != want || v.Key != "x" || len(v.Witness) != 3 || v.Witness[2].Node != "n3" || r.FirstViolation != 4*time.Second {
 		t.Errorf("%s\n%+v", v.Sentence, v.Witness)
@@ -248,7 +248,7 @@ func TestModelOfPanics(t *testing.T) {
 	run := script.Parse(t, "p1 n1 read x -> 1 [0,1] ok\n p1 n1 read x -> 2 [2,3] ok\n")
 	for _, engine := range []Engine{"", Search, Porcupine} {
 		result := Check(t.Context(), run, model, Options{Engine: engine})
-		if result.Verdict != Unknown || !strings.Contains(result.Reason, "the model's step panicked, of read -> [1] in the state 0: runtime error") {
+		if result.Verdict != Unknown || !strings.Contains(result.Reason, "the model's Step panicked on read -> [1] in state 0: runtime error") {
 			t.Errorf("%q: %s, %s", engine, result.Verdict, result.Reason)
 		}
 	}
@@ -273,7 +273,7 @@ func TestModelOfManyUnknown(t *testing.T) {
 		t.Errorf("%s (%s), want valid", r.Verdict, r.Reason)
 	}
 	operations[len(operations)-1].Output = history.Ints(7)
-	const want = `key "x", with 9 operations of unknown outcome: 14 operations were not decided`
+	const want = `key "x" (9 operations with unknown outcome): 14 operations could not be checked`
 	if r := check(10 * time.Millisecond); r.Verdict != Unknown || !strings.HasPrefix(r.Reason, want) {
 		t.Errorf("%s (%s), want %s", r.Verdict, r.Reason, want)
 	}
@@ -288,8 +288,8 @@ func TestOwnWords(t *testing.T) {
 	run := &history.Run{History: history.History{Operations: operations}}
 	run.Manifest.Kinds = history.Kinds{"get": {Reads: true, Words: history.Words{Did: "got {output} from {object}", Bare: "found nothing in {object}"}}}
 	for output, want := range map[int64]string{
-		2: `of key "x", no order explains that p2 got 2 from x through n2 at 4.000 s together with 1 operation that had returned by then.`,
-		0: `of key "x", no order explains that p2 found nothing in x through n2 at 4.000 s together with 1 operation that had returned by then.`,
+		2: `for key "x", no ordering explains why p2 got 2 from x via n2 at 4.000 s, given 1 operation that had returned by then.`,
+		0: `for key "x", no ordering explains why p2 found nothing in x via n2 at 4.000 s, given 1 operation that had returned by then.`,
 	} {
 		if operations[1].Output = history.Ints(output); output == 0 {
 			operations[1].Output = history.Value{}

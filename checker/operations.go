@@ -87,12 +87,12 @@ func pairEvents(events []porcupine.Event) ([]porcupine.Operation, error) {
 		i, known := open[e.Id]
 		switch {
 		case e.Kind == porcupine.CallEvent && known:
-			return nil, fmt.Errorf("event %d calls %d, which another has called; give each operation an Id of its own", at, e.Id)
+			return nil, fmt.Errorf("event %d is a second call with Id %d; give each operation a unique Id", at, e.Id)
 		case e.Kind == porcupine.CallEvent:
 			open[e.Id] = len(operations)
 			operations = append(operations, porcupine.Operation{ClientId: e.ClientId, Input: e.Value, Call: int64(at), Return: -1})
 		case !known || i < 0:
-			return nil, fmt.Errorf("event %d returns %d, which is not open; a call must come first, and return once", at, e.Id)
+			return nil, fmt.Errorf("event %d is a return with Id %d, which has no pending call; each call must come first and return once", at, e.Id)
 		default:
 			open[e.Id] = -1
 			operations[i].Output, operations[i].Return = e.Value, int64(at)
@@ -100,7 +100,7 @@ func pairEvents(events []porcupine.Event) ([]porcupine.Operation, error) {
 	}
 	for _, o := range operations {
 		if o.Return < 0 {
-			return nil, fmt.Errorf("event %d is a call that never returns; if its outcome is unknown, let it return at the end, with an output that the model always accepts", o.Call)
+			return nil, fmt.Errorf("event %d is a call that never returns; if its outcome is unknown, add a return at the end of the history, with an output that the model always accepts", o.Call)
 		}
 	}
 	return operations, nil
@@ -123,7 +123,7 @@ func checkPartitions(ctx context.Context, model porcupine.Model, count int, opti
 	}
 	result.Violations = foremost(result.Violations)
 	if count == 0 {
-		result.Vacuous = "There are no operations."
+		result.Vacuous = "The history has no operations."
 	}
 	result.AsClaimed = conformance(history.Claim{}, &result)
 	result.Took = time.Since(began)
@@ -142,9 +142,9 @@ type partition struct {
 func partitionsOf(model porcupine.Model, engine Engine, split func() ([][]porcupine.Operation, error)) ([]partition, error) {
 	switch {
 	case engine != "" && engine != Search && engine != Porcupine:
-		return nil, fmt.Errorf("the engine %q cannot decide Porcupine's models; use %q, %q, or none", engine, Search, Porcupine)
+		return nil, fmt.Errorf("engine %q cannot check a Porcupine model; use %q or %q, or leave the engine unset", engine, Search, Porcupine)
 	case model.Init == nil || model.Step == nil && model.StepContext == nil:
-		return nil, errors.New("the model lacks Init, or both of Step and StepContext; it needs one of these")
+		return nil, errors.New("the model must set Init and either Step or StepContext")
 	}
 	parts, err := split()
 	if err != nil {
@@ -157,7 +157,7 @@ func partitionsOf(model porcupine.Model, engine Engine, split func() ([][]porcup
 	for i, operations := range parts {
 		for _, o := range operations {
 			if o.Return < o.Call {
-				return nil, fmt.Errorf("the operation of client %d that is called at %d returns at %d, which is earlier", o.ClientId, o.Call, o.Return)
+				return nil, fmt.Errorf("client %d has an operation that is called at %d but returns earlier, at %d", o.ClientId, o.Call, o.Return)
 			}
 		}
 		partitions[i].Problem = anymodel.Problem{Model: model, Operations: operations}
@@ -171,7 +171,7 @@ func partitionsOf(model porcupine.Model, engine Engine, split func() ([][]porcup
 }
 
 // Why an engine decided a partition.
-const whySideBySide = "two searches and Porcupine, side by side"
+const whySideBySide = "two searches and Porcupine ran in parallel"
 
 // judgePartitions gives the partitions others, at least, once one is known to be invalid.
 func judgePartitions(ctx context.Context, partitions []partition, options Options, others time.Duration) *model.Answer {
@@ -217,7 +217,7 @@ func (p *partition) undecided() string {
 	if unknown == 0 {
 		return p.name
 	}
-	return fmt.Sprintf("%s, with %s of unknown outcome", p.name, sentence.Several(unknown, "operation"))
+	return fmt.Sprintf("%s (%s with unknown outcome)", p.name, sentence.Several(unknown, "operation"))
 }
 
 // violation tells of operations that no order explains.
@@ -242,19 +242,19 @@ func (p *partition) violation(answer anymodel.Answer) anomaly.Violation {
 		}
 		v.Witness = append(v.Witness, shown)
 	}
-	v.Sentence = p.where + "no order explains " + p.told(answer.Last)
+	v.Sentence = p.where + "no ordering explains " + p.told(answer.Last)
 	if others > 0 {
-		v.Sentence += fmt.Sprintf(" together with %s that had returned by then", sentence.Several(others, "operation"))
+		v.Sentence += fmt.Sprintf(", given %s that had returned by then", sentence.Several(others, "operation"))
 	}
 	if open > 0 {
-		v.Sentence += fmt.Sprintf(", whatever became of %s that had not", sentence.Several(open, "operation"))
+		v.Sentence += fmt.Sprintf(", regardless of the outcome of %s", sentence.Several(open, "pending operation"))
 	}
 	if o := p.recorded(answer.Last); o != nil {
 		v.Sentence += sentence.Faults(p.run, sentence.SpanOf(o), o.Node)
 	}
 	v.Sentence += "."
 	if v.NotShortest {
-		v.Sentence += " Fewer operations may suffice to show it; the time did not suffice to find them."
+		v.Sentence += " The witness may not be minimal, because time ran out while shrinking it."
 	}
 	return v
 }
@@ -288,7 +288,7 @@ func (p *partition) shown(operation int) history.Operation {
 // any, and else of its model.
 func (p *partition) told(operation int) string {
 	if o := p.recorded(operation); o != nil && o.Outcome == history.OK && p.run.Manifest.Kinds[o.Kind].Words.Did != "" {
-		return "that " + sentence.Teller{Run: p.run, Key: o.Key}.Dated(o)
+		return "why " + sentence.Teller{Run: p.run, Key: o.Key}.Dated(o)
 	}
 	return fmt.Sprintf("p%d's %s%s", p.Operations[operation].ClientId, p.describe(operation), p.when(operation))
 }

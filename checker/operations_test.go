@@ -271,7 +271,7 @@ func TestCheckOperationsTells(t *testing.T) {
 		if r.Verdict != Invalid || len(r.Violations) != 1 {
 			t.Fatalf("%s (%s), %d violations", r.Verdict, r.Reason, len(r.Violations))
 		}
-		const want = "no order explains p3's read -> 0 from 30 to 40 together with 1 operation that had returned by then, whatever became of 1 operation that had not."
+		const want = "no ordering explains p3's read -> 0 from 30 to 40, given 1 operation that had returned by then, regardless of the outcome of 1 pending operation."
 		v := r.Violations[0]
 		if v.Sentence != want || len(v.Witness) != 3 || v.Anomaly != anomaly.Disorder || r.FirstViolation != 40 || r.AsClaimed != NotAsClaimed {
 			t.Errorf("%s: %s\n%+v", engine, v.Sentence, v.Witness)
@@ -308,7 +308,7 @@ func TestCheckOperationsWitnessBudget(t *testing.T) {
 			t.Fatalf("%s: %s (%s)", test.name, r.Verdict, r.Reason)
 		}
 		v := r.Violations[0]
-		if len(v.Witness) != test.witness || v.NotShortest != test.notShortest || strings.Contains(v.Sentence, "did not suffice") != test.notShortest {
+		if len(v.Witness) != test.witness || v.NotShortest != test.notShortest || strings.Contains(v.Sentence, "may not be minimal") != test.notShortest {
 			t.Errorf("%s: %d operations, want %d; %s", test.name, len(v.Witness), test.witness, v.Sentence)
 		}
 	}
@@ -411,10 +411,10 @@ func TestCheckOperationsRefuses(t *testing.T) {
 		operations   []porcupine.Operation
 		engine       Engine
 	}{
-		{"engine", `the engine "zones" cannot decide`, theRegister, fine, Zones},
-		{"no init", "lacks Init", porcupine.Model{Step: theRegister.Step}, fine, ""},
-		{"no step", "lacks Init, or both", porcupine.Model{Init: theRegister.Init}, fine, ""},
-		{"backwards", "client 4 that is called at 7 returns at 3", theRegister, []porcupine.Operation{{ClientId: 4, Input: call{}, Call: 7, Return: 3}}, ""},
+		{"engine", `engine "zones" cannot check`, theRegister, fine, Zones},
+		{"no init", "must set Init", porcupine.Model{Step: theRegister.Step}, fine, ""},
+		{"no step", "must set Init and either", porcupine.Model{Init: theRegister.Init}, fine, ""},
+		{"backwards", "client 4 has an operation that is called at 7 but returns earlier, at 3", theRegister, []porcupine.Operation{{ClientId: 4, Input: call{}, Call: 7, Return: 3}}, ""},
 		{"states", "state of type []int, which == cannot compare", shallow, fine, ""},
 		{"states", "state of type []int, which == cannot compare", shallow, fine, Porcupine},
 	} {
@@ -426,10 +426,10 @@ func TestCheckOperationsRefuses(t *testing.T) {
 	called := porcupine.Event{Kind: porcupine.CallEvent, Id: 7, Value: call{"write", "", 1}}
 	returned := porcupine.Event{Kind: porcupine.ReturnEvent, Id: 7}
 	for reason, events := range map[string][]porcupine.Event{
-		"event 0 is a call that never returns": {called},
-		"event 1 calls 7, which another has":   {called, called, returned},
-		"event 0 returns 7, which is not open": {returned, called},
-		"event 2 returns 7, which is not open": {called, returned, returned},
+		"event 0 is a call that never returns":                     {called},
+		"event 1 is a second call with Id 7":                       {called, called, returned},
+		"event 0 is a return with Id 7, which has no pending call": {returned, called},
+		"event 2 is a return with Id 7, which has no pending call": {called, returned, returned},
 	} {
 		if r := CheckEvents(t.Context(), theRegister, events, Options{}); r.Verdict != Unknown || !strings.Contains(r.Reason, reason) {
 			t.Errorf("%s: %s, want %s", r.Verdict, r.Reason, reason)

@@ -39,7 +39,7 @@ func TestBudget(t *testing.T) {
 		goroutines := runtime.NumGoroutine()
 		// The hard key would take years. BenchmarkTimeBudget measures how soon the check gives up.
 		result := Check(t.Context(), run, Register, Options{Budget: Budget{Time: time.Second}, Engine: Porcupine})
-		if result.Verdict != Unknown || result.KeysUnknown != 1 || result.Keys != 2 || !strings.Contains(result.Reason, `key "hard": 72 operations were not decided`) {
+		if result.Verdict != Unknown || result.KeysUnknown != 1 || result.Keys != 2 || !strings.Contains(result.Reason, `key "hard": 72 operations could not be checked`) {
 			t.Errorf("%s (%d of %d keys unknown): %s", result.Verdict, result.KeysUnknown, result.Keys, result.Reason)
 		}
 		for deadline := time.Now().Add(time.Minute); runtime.NumGoroutine() > goroutines; runtime.Gosched() {

@@ -85,7 +85,7 @@ func TestCheckQueue(t *testing.T) {
 			queue:   counts.Queue{Dequeued: 2, Unexpected: 2},
 			anomaly: anomaly.PhantomRead,
 			witness: []string{"dequeue -> 1"},
-			says:    "p2 dequeued 1 from queue q through n2 at 3.000 s, but p1's enqueue of 1 to queue q through n1 had failed at 1.000 s.",
+			says:    "p2 dequeued 1 from queue q via n2 at 3.000 s, but p1's enqueue of 1 to queue q via n1 had failed at 1.000 s.",
 		},
 		{
 			name: "dequeued before it was enqueued",
@@ -95,7 +95,7 @@ func TestCheckQueue(t *testing.T) {
 			queue:   counts.Queue{Attempted: 1, Acknowledged: 1, Dequeued: 1, Unexpected: 1},
 			anomaly: anomaly.PhantomRead,
 			witness: []string{"dequeue -> 1", "enqueue 1"},
-			says:    "p2 dequeued 1 from queue q through n2 at 3.000 s, 1.000 s before p1's enqueue of 1 to queue q through n1 was invoked.",
+			says:    "p2 dequeued 1 from queue q via n2 at 3.000 s, 1.000 s before p1's enqueue of 1 to queue q via n1 was invoked.",
 		},
 		{
 			name: "dequeued twice",
@@ -107,7 +107,7 @@ func TestCheckQueue(t *testing.T) {
 			queue:   counts.Queue{Attempted: 1, Dequeued: 1, Recovered: 1, Duplicated: 1},
 			anomaly: anomaly.DequeuedTwice,
 			witness: []string{"enqueue 1", "dequeue -> 1", "dequeue -> 1"},
-			says:    "p2 dequeued 1 from queue q through n2 at 3.000 s and p3 dequeued 1 from queue q through n3 (invoked at 2.000 s, answered at 4.000 s): one element was given to two; n2 had been cut off from n1 since 0.000 s.",
+			says:    "p2 dequeued 1 from queue q via n2 at 3.000 s and p3 dequeued 1 from queue q via n3 (invoked at 2.000 s, returned at 4.000 s): the same element was dequeued twice; n2 had been cut off from n1 since 0.000 s.",
 		},
 		{
 			name: "out of order",
@@ -119,7 +119,7 @@ func TestCheckQueue(t *testing.T) {
 			queue:   counts.Queue{Attempted: 2, Acknowledged: 2, Dequeued: 2, OutOfOrder: 1},
 			anomaly: anomaly.OutOfOrder,
 			witness: []string{"enqueue 1", "enqueue 2", "dequeue -> 2", "dequeue -> 1"},
-			says:    "p2 dequeued 2 from queue q through n2 at 5.000 s, although the enqueue of 1 had been acknowledged to p1 through n1 at 1.000 s, before the enqueue of 2 was invoked at 2.000 s, and p3 dequeued 1 through n3 only later at 6.000 s.",
+			says:    "p2 dequeued 2 from queue q via n2 at 5.000 s, although the enqueue of 1 had been acknowledged to p1 via n1 at 1.000 s, before the enqueue of 2 was invoked at 2.000 s, and p3 dequeued 1 via n3 only later at 6.000 s.",
 		},
 		{
 			name: "out of order, and never dequeued",
@@ -132,7 +132,7 @@ func TestCheckQueue(t *testing.T) {
 			queue:   counts.Queue{Attempted: 3, Acknowledged: 3, Dequeued: 1, OutOfOrder: 1},
 			anomaly: anomaly.OutOfOrder,
 			witness: []string{"enqueue 1", "enqueue 2", "enqueue 3", "dequeue", "dequeue -> 3"},
-			says:    "p2 dequeued 3 from queue q through n2 at 9.000 s, although the enqueue of 1 had been acknowledged to p1 through n1 at 1.000 s, before the enqueue of 3 was invoked at 4.000 s, and nobody dequeued 1; of 2 elements that nobody dequeued, dequeues of unknown outcome can have taken 1.",
+			says:    "p2 dequeued 3 from queue q via n2 at 9.000 s, although the enqueue of 1 had been acknowledged to p1 via n1 at 1.000 s, before the enqueue of 3 was invoked at 4.000 s, and no client dequeued 1; of the 2 elements never seen dequeued, dequeues with unknown outcome account for at most 1.",
 		},
 		{
 			name: "lost",
@@ -144,7 +144,7 @@ func TestCheckQueue(t *testing.T) {
 			queue:   counts.Queue{Attempted: 2, Acknowledged: 2, Dequeued: 1, Lost: counts.Bounds{Certain: 1, Possible: 1}, OutOfOrder: 1, NotEmpty: 1},
 			anomaly: anomaly.LostCommit,
 			witness: []string{"enqueue 1", "dequeue"},
-			says:    "the enqueue of 1 had been acknowledged to p1 through n1 at 1.000 s, yet p3 found queue q empty through n3 at 6.000 s, and nobody ever dequeued 1: the element is lost.",
+			says:    "the enqueue of 1 had been acknowledged to p1 via n1 at 1.000 s, yet p3 found queue q empty via n3 at 6.000 s, and no client ever dequeued 1: the element is lost.",
 		},
 		{
 			name: "lost, one of two",
@@ -156,7 +156,7 @@ func TestCheckQueue(t *testing.T) {
 			queue:   counts.Queue{Attempted: 2, Acknowledged: 2, Lost: counts.Bounds{Certain: 1, Possible: 2}, NotEmpty: 1},
 			anomaly: anomaly.LostCommit,
 			witness: []string{"enqueue 1", "enqueue 2", "dequeue", "dequeue"},
-			says:    "p3 found queue q empty through n3 at 6.000 s, although the enqueues of 2 elements had been acknowledged that nobody is known to have dequeued, 1 and 2, and only 1 dequeue of unknown outcome may have taken one: at least 1 of 2 is lost.",
+			says:    "p3 found queue q empty via n3 at 6.000 s, although 2 acknowledged elements (1 and 2) are not known to have been dequeued, and only 1 dequeue with unknown outcome may have taken one: at least 1 of 2 is lost.",
 		},
 		{
 			name: "lost, two of three",
@@ -169,7 +169,7 @@ func TestCheckQueue(t *testing.T) {
 			queue:   counts.Queue{Attempted: 3, Acknowledged: 3, Lost: counts.Bounds{Certain: 2, Possible: 3}, NotEmpty: 1},
 			anomaly: anomaly.LostCommit,
 			witness: []string{"enqueue 1", "enqueue 2", "dequeue", "dequeue"},
-			says:    "p3 found queue q empty through n3 at 6.000 s, although the enqueues of 3 elements had been acknowledged that nobody is known to have dequeued, 1, 2 and 3, and only 1 dequeue of unknown outcome may have taken one: at least 2 of 3 are lost.",
+			says:    "p3 found queue q empty via n3 at 6.000 s, although 3 acknowledged elements (1, 2 and 3) are not known to have been dequeued, and only 1 dequeue with unknown outcome may have taken one: at least 2 of 3 are lost.",
 		},
 		{
 			name: "two of which dequeues before and after may have taken one each",
@@ -182,7 +182,7 @@ func TestCheckQueue(t *testing.T) {
 			queue:   counts.Queue{Attempted: 2, Acknowledged: 2, Lost: counts.Bounds{Certain: 0, Possible: 2}, NotEmpty: 1},
 			anomaly: anomaly.OutOfOrder,
 			witness: []string{"enqueue 1", "enqueue 2", "dequeue", "dequeue"},
-			says:    "p3 found queue q empty through n3 at 6.000 s, although the enqueues of 2 elements had been acknowledged that nobody is known to have dequeued, 1 and 2, and only 1 can have been taken by then; whether any is lost is not known, for there are 2 dequeues of unknown outcome.",
+			says:    "p3 found queue q empty via n3 at 6.000 s, although 2 acknowledged elements (1 and 2) are not known to have been dequeued, and at most 1 could have been taken by then; they may or may not be lost, because the history has 2 dequeues with unknown outcome.",
 		},
 		{
 			name: "one that two later dequeues may have taken",
@@ -194,7 +194,7 @@ func TestCheckQueue(t *testing.T) {
 			queue:   counts.Queue{Attempted: 1, Acknowledged: 1, Lost: counts.Bounds{Certain: 0, Possible: 1}, NotEmpty: 1},
 			anomaly: anomaly.OutOfOrder,
 			witness: []string{"enqueue 1", "dequeue"},
-			says:    "the enqueue of 1 had been acknowledged to p1 through n1 at 1.000 s, yet p3 found queue q empty through n3 at 2.000 s, when nobody can have dequeued 1; whether it is lost is not known, for 2 dequeues of unknown outcome came later.",
+			says:    "the enqueue of 1 had been acknowledged to p1 via n1 at 1.000 s, yet p3 found queue q empty via n3 at 2.000 s, before any client could have dequeued 1; it may or may not be lost, because 2 dequeues with unknown outcome came later.",
 		},
 		{
 			name: "many lost, told once",
@@ -208,7 +208,7 @@ func TestCheckQueue(t *testing.T) {
 			queue:   counts.Queue{Attempted: 4, Acknowledged: 4, Lost: counts.Bounds{Certain: 4, Possible: 4}, NotEmpty: 2},
 			anomaly: anomaly.LostCommit, violations: 1,
 			witness: []string{"enqueue 1", "dequeue"},
-			says:    "p3 found queue q empty through n3 at 6.000 s, although the enqueues of 4 elements had been acknowledged that nobody is known to have dequeued, such as 1, 2 and 3: they are lost.",
+			says:    "p3 found queue q empty via n3 at 6.000 s, although 4 acknowledged elements (such as 1, 2 and 3) are not known to have been dequeued: they are lost.",
 		},
 		{
 			name: "not empty",
@@ -221,7 +221,7 @@ func TestCheckQueue(t *testing.T) {
 			queue:   counts.Queue{Attempted: 2, Acknowledged: 2, Dequeued: 2, NotEmpty: 1},
 			anomaly: anomaly.OutOfOrder,
 			witness: []string{"enqueue 1", "enqueue 2", "dequeue", "dequeue -> 1", "dequeue -> 2"},
-			says:    "p3 found queue q empty through n3 (invoked at 3.000 s, answered at 7.000 s), although it was never empty meanwhile: it held 1 from 1.000 s to 5.000 s, 2 from 4.000 s to 8.000 s.",
+			says:    "p3 found queue q empty via n3 (invoked at 3.000 s, returned at 7.000 s), although the queue was never empty during that call: it held 1 from 1.000 s to 5.000 s, 2 from 4.000 s to 8.000 s.",
 		},
 		{
 			name: "out of order with the later of two, of which either could come first",
@@ -235,7 +235,7 @@ func TestCheckQueue(t *testing.T) {
 			queue:   counts.Queue{Attempted: 3, Acknowledged: 3, Dequeued: 3, OutOfOrder: 1},
 			anomaly: anomaly.OutOfOrder,
 			witness: []string{"enqueue 1", "enqueue 3", "dequeue -> 3", "dequeue -> 1"},
-			says:    "p3 dequeued 3 from queue q through n3 at 9.000 s, although the enqueue of 1 had been acknowledged to p1 through n1 at 2.000 s, before the enqueue of 3 was invoked at 4.000 s, and p3 dequeued 1 through n3 only later at 10.000 s.",
+			says:    "p3 dequeued 3 from queue q via n3 at 9.000 s, although the enqueue of 1 had been acknowledged to p1 via n1 at 2.000 s, before the enqueue of 3 was invoked at 4.000 s, and p3 dequeued 1 via n3 only later at 10.000 s.",
 		},
 		{
 			name: "not empty, and one may have been inside for no time at all",
@@ -248,7 +248,7 @@ func TestCheckQueue(t *testing.T) {
 			queue:   counts.Queue{Attempted: 2, Acknowledged: 2, Dequeued: 2, NotEmpty: 1},
 			anomaly: anomaly.OutOfOrder,
 			witness: []string{"enqueue 1", "dequeue", "dequeue -> 1"},
-			says:    "p3 found queue q empty through n3 at 6.000 s, although it was never empty meanwhile: it held 1 from 1.000 s to 7.000 s.",
+			says:    "p3 found queue q empty via n3 at 6.000 s, although the queue was never empty during that call: it held 1 from 1.000 s to 7.000 s.",
 		},
 		{
 			name: "not empty, thanks to one that may be lost",
@@ -261,7 +261,7 @@ func TestCheckQueue(t *testing.T) {
 			queue:   counts.Queue{Attempted: 2, Acknowledged: 2, Dequeued: 1, NotEmpty: 1},
 			anomaly: anomaly.OutOfOrder,
 			witness: []string{"enqueue 1", "enqueue 2", "dequeue", "dequeue -> 1"},
-			says:    "p3 found queue q empty through n3 (invoked at 3.000 s, answered at 9.000 s), although it was never empty meanwhile: it held 1 from 1.000 s to 5.000 s, 2 from 4.000 s.",
+			says:    "p3 found queue q empty via n3 (invoked at 3.000 s, returned at 9.000 s), although the queue was never empty during that call: it held 1 from 1.000 s to 5.000 s, 2 from 4.000 s.",
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -349,7 +349,7 @@ func TestQueueUnknown(t *testing.T) {
 	for _, test := range []struct{ history, reason string }{
 		{"p1 n1 enqueue q 1 [0,1] ok\n p1 n1 enqueue q 1 [2,3] info", `queue "q": element 1 is enqueued twice, at 0.000 s and at 2.000 s`},
 		{"p1 n1 enqueue q 1 2 [0,1] ok", "has 2 input values (want 1)"},
-		{"p1 n1 add q 1 [0,1] ok", "a kind that the model does not know"},
+		{"p1 n1 add q 1 [0,1] ok", "a kind that the model does not support"},
 	} {
 		if r := Check(t.Context(), script.Parse(t, test.history), Queue, Options{}); r.Verdict != Unknown || !strings.Contains(r.Reason, test.reason) {
 			t.Errorf("%s: %s", r.Verdict, r.Reason)

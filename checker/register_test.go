@@ -56,7 +56,7 @@ func TestCheckRegister(t *testing.T) {
 			          partition n3 from 2 to 9`,
 			verdict: Invalid, anomaly: anomaly.StaleRead, stale: 1,
 			witness: []string{"write 1", "write 2", "read -> 1"},
-			says:    "p3 read x = 1 through n3 at 5.000 s, 2.000 s after x = 2 had been acknowledged to p1 through n1; n3 had been cut off from n1 n2 since 2.000 s.",
+			says:    "p3 read x = 1 via n3 at 5.000 s, 2.000 s after x = 2 had been acknowledged to p1 via n1; n3 had been cut off from n1 and n2 since 2.000 s.",
 		},
 		{
 			name: "stale nothing",
@@ -65,7 +65,7 @@ func TestCheckRegister(t *testing.T) {
 			          partition n3 from 5 to 9`,
 			verdict: Invalid, anomaly: anomaly.StaleRead, stale: 1,
 			witness: []string{"write 1", "read"},
-			says:    "p2 found no x through n2 at 2.000 s, 1.000 s after x = 1 had been acknowledged to p1 through n1; no fault was in force.",
+			says:    "p2 found no x via n2 at 2.000 s, 1.000 s after x = 1 had been acknowledged to p1 via n1; no fault was active.",
 		},
 		{
 			name: "a failed compare-and-set saw something stale",
@@ -74,7 +74,7 @@ func TestCheckRegister(t *testing.T) {
 			          p2 n2 cas x 7 8 -> 1 [4,5] fail`,
 			verdict: Invalid, anomaly: anomaly.StaleRead, stale: 1,
 			witness: []string{"write 1", "write 2", "cas 7 8 -> 1"},
-			says:    "a failed compare-and-set of p2 through n2 saw x = 1 at 4.000 s, 1.000 s after x = 2 had been acknowledged to p1 through n1.",
+			says:    "p2's failed compare-and-set via n2 saw x = 1 at 4.000 s, 1.000 s after x = 2 had been acknowledged to p1 via n1.",
 		},
 		{
 			name: "a stale read behind a chain of swaps",
@@ -124,7 +124,7 @@ func TestCheckRegister(t *testing.T) {
 			          final at 20`,
 			verdict: Invalid, anomaly: anomaly.LostCommit, stale: 2, lost: 1,
 			witness: []string{"write 1", "write 2", "read -> 1"},
-			says:    "x = 2 had been acknowledged to p1 through n1 at 3.000 s, yet p1 read x = 1 through n1 at 21.000 s: a commit is lost; n1 had been cut off from n2 n3 from 1.000 s to 9.000 s.",
+			says:    "x = 2 had been acknowledged to p1 via n1 at 3.000 s, yet p1 read x = 1 via n1 at 21.000 s: a commit is lost; n1 had been cut off from n2 and n3 from 1.000 s to 9.000 s.",
 		},
 		{
 			name: "a read that misses what is read again is stale, though that is lost in the end",
@@ -136,7 +136,7 @@ func TestCheckRegister(t *testing.T) {
 			          final at 20`,
 			verdict: Invalid, anomaly: anomaly.StaleRead, stale: 2, lost: 1, further: 1,
 			witness: []string{"write 1", "write 2", "read -> 1"},
-			says:    "p2 read x = 1 through n2 at 4.000 s, 1.000 s after x = 2 had been acknowledged to p1 through n1; no fault was in force.",
+			says:    "p2 read x = 1 via n2 at 4.000 s, 1.000 s after x = 2 had been acknowledged to p1 via n1; no fault was active.",
 		},
 		{
 			name: "final reads show an older value, whose write is of unknown outcome",
@@ -147,7 +147,7 @@ func TestCheckRegister(t *testing.T) {
 			          final at 20`,
 			verdict: Invalid, anomaly: anomaly.LostCommit, stale: 1, lost: 1,
 			witness: []string{"write 1", "read -> 1", "write 2", "read -> 1"},
-			says:    "x = 2 had been acknowledged to p3 through n3 at 4.000 s, yet p2 read x = 1 through n2 at 21.000 s: a commit is lost; no fault was in force.",
+			says:    "x = 2 had been acknowledged to p3 via n3 at 4.000 s, yet p2 read x = 1 via n2 at 21.000 s: a commit is lost; no fault was active.",
 		},
 		{
 			name: "one of the final reads shows the newer value",
@@ -174,7 +174,7 @@ func TestCheckRegister(t *testing.T) {
 			          p2 n2 cas x 1 5 [4,5] ok`,
 			verdict: Invalid, anomaly: anomaly.LostCommit, lost: 1,
 			witness: []string{"write 1", "write 2", "cas 1 5"},
-			says:    "x = 2 had been acknowledged to p1 through n1 at 3.000 s, yet p2 swapped x from 1 to 5 through n2 at 4.000 s: a commit is lost.",
+			says:    "x = 2 had been acknowledged to p1 via n1 at 3.000 s, yet p2 swapped x from 1 to 5 via n2 at 4.000 s: a commit is lost.",
 		},
 		{
 			name: "overwritten is not lost",
@@ -190,7 +190,7 @@ func TestCheckRegister(t *testing.T) {
 			history: `p1 n1 read x -> 7 [0,1] ok`,
 			verdict: Invalid, anomaly: anomaly.PhantomRead,
 			witness: []string{"read -> 7"},
-			says:    "p1 read x = 7 through n1 at 1.000 s, but nobody ever wrote 7.",
+			says:    "p1 read x = 7 via n1 at 1.000 s, but no client ever wrote 7.",
 		},
 		{
 			name: "phantom: the write failed",
@@ -198,7 +198,7 @@ func TestCheckRegister(t *testing.T) {
 			          p2 n2 read x -> 7 [2,3] ok`,
 			verdict: Invalid, anomaly: anomaly.PhantomRead,
 			witness: []string{"read -> 7"},
-			says:    "p2 read x = 7 through n2 at 3.000 s, but p1's write of x = 7 through n1 had failed at 1.000 s.",
+			says:    "p2 read x = 7 via n2 at 3.000 s, but p1's write of x = 7 via n1 had failed at 1.000 s.",
 		},
 		{
 			name: "phantom: the write failed, but not yet",
@@ -206,15 +206,15 @@ func TestCheckRegister(t *testing.T) {
 			          p1 n1 write x 7 [2,4] fail`,
 			verdict: Invalid, anomaly: anomaly.PhantomRead,
 			witness: []string{"read -> 7"},
-			says:    "p2 read x = 7 through n2 at 3.000 s, but p1's write of x = 7 through n1 failed at 4.000 s.",
+			says:    "p2 read x = 7 via n2 at 3.000 s, but p1's write of x = 7 via n1 failed at 4.000 s.",
 		},
 		{
 			name:    "phantom: the write failed with an error",
 			history: "p1 n1 write x 7 [0,1] fail leadership \x1b[31m\"lost\" " + strings.Repeat("é", 500) + "\np2 n2 read x -> 7 [2,3] ok",
 			verdict: Invalid, anomaly: anomaly.PhantomRead,
 			witness: []string{"read -> 7"},
-			says: `p2 read x = 7 through n2 at 3.000 s, but p1's write of x = 7 through n1 had failed at 1.000 s ("leadership \x1b[31m\"lost\" ` +
-				strings.Repeat("é", (sentence.QuoteBytes-len("leadership \x1b[31m\"lost\" "))/2) + `", which its client called definite).`,
+			says: `p2 read x = 7 via n2 at 3.000 s, but p1's write of x = 7 via n1 had failed at 1.000 s ("leadership \x1b[31m\"lost\" ` +
+				strings.Repeat("é", (sentence.QuoteBytes-len("leadership \x1b[31m\"lost\" "))/2) + `", which the client reported as a definite failure).`,
 		},
 		{
 			name: "phantom: a later write failed",
@@ -222,7 +222,7 @@ func TestCheckRegister(t *testing.T) {
 			          p1 n1 write x 7 [4,5] fail`,
 			verdict: Invalid, anomaly: anomaly.PhantomRead,
 			witness: []string{"read -> 7"},
-			says:    "p2 read x = 7 through n2 at 3.000 s, but nobody ever wrote 7.",
+			says:    "p2 read x = 7 via n2 at 3.000 s, but no client ever wrote 7.",
 		},
 		{
 			name: "phantom: read before it was written",
@@ -230,7 +230,7 @@ func TestCheckRegister(t *testing.T) {
 			          p1 n1 write x 7 [3,4] ok`,
 			verdict: Invalid, anomaly: anomaly.PhantomRead,
 			witness: []string{"read -> 7", "write 7"},
-			says:    "p2 read x = 7 through n2 at 1.000 s, 2.000 s before p1's write of x = 7 through n1 was invoked.",
+			says:    "p2 read x = 7 via n2 at 1.000 s, 2.000 s before p1's write of x = 7 via n1 was invoked.",
 		},
 		{
 			name: "double swap",
@@ -239,7 +239,7 @@ func TestCheckRegister(t *testing.T) {
 			          p2 n2 cas x 1 3 [3,5] ok`,
 			verdict: Invalid, anomaly: anomaly.DoubleSwap,
 			witness: []string{"write 1", "cas 1 2", "cas 1 3"},
-			says:    "p1 swapped x from 1 to 2 through n1 (invoked at 2.000 s, answered at 6.000 s) and p2 swapped x from 1 to 3 through n2 (invoked at 3.000 s, answered at 5.000 s): both replaced the one 1.",
+			says:    "p1 swapped x from 1 to 2 via n1 (invoked at 2.000 s, returned at 6.000 s) and p2 swapped x from 1 to 3 via n2 (invoked at 3.000 s, returned at 5.000 s): both replaced the same write of 1.",
 		},
 		{
 			name: "double swap to one value",
@@ -268,7 +268,7 @@ func TestCheckRegister(t *testing.T) {
 			          p3 n3 read x -> 1 [5,6] ok`,
 			verdict: Invalid, anomaly: anomaly.StaleRead, stale: 1,
 			witness: []string{"write 1", "write 2", "read -> 1", "read -> 2", "read -> 1"},
-			says:    "p3 read x = 1 through n3 at 6.000 s, after p3 read x = 2 through n3 at 4.000 s, and before that p3 read x = 1 through n3 at 2.000 s: an overwritten value came back.",
+			says:    "p3 read x = 1 via n3 at 6.000 s, after p3 read x = 2 via n3 at 4.000 s, and before that p3 read x = 1 via n3 at 2.000 s: an overwritten value came back.",
 		},
 		{
 			name: "an overwritten value came back, and a write of its chain is unknown",
@@ -280,7 +280,7 @@ func TestCheckRegister(t *testing.T) {
 			          partition n3 from 4 to 6`,
 			verdict: Invalid, anomaly: anomaly.Resurrected, lostMore: 1,
 			witness: []string{"write 1", "cas 1 2", "cas 2 3", "write 9", "cas 3 4"},
-			says:    "p2 swapped x from 3 to 4 through n2 at 10.000 s, after p3 wrote x = 9 through n3 at 5.000 s, and before that p2 swapped x from 1 to 2 through n2 at 2.000 s: an overwritten value came back; n3 had been cut off from n1 n2 from 4.000 s to 6.000 s.",
+			says:    "p2 swapped x from 3 to 4 via n2 at 10.000 s, after p3 wrote x = 9 via n3 at 5.000 s, and before that p2 swapped x from 1 to 2 via n2 at 2.000 s: an overwritten value came back; n3 had been cut off from n1 and n2 from 4.000 s to 6.000 s.",
 		},
 		{
 			name: "a commit is lost to a value that was seen before its write was acknowledged",
@@ -290,7 +290,7 @@ func TestCheckRegister(t *testing.T) {
 			          p2 n2 cas x 1 5 [6,7] ok`,
 			verdict: Invalid, anomaly: anomaly.LostCommit, lost: 1,
 			witness: []string{"write 1", "read -> 1", "write 2", "cas 1 5"},
-			says:    "x = 2 had been acknowledged to p3 through n3 at 4.000 s, yet p2 swapped x from 1 to 5 through n2 at 6.000 s: a commit is lost.",
+			says:    "x = 2 had been acknowledged to p3 via n3 at 4.000 s, yet p2 swapped x from 1 to 5 via n2 at 6.000 s: a commit is lost.",
 		},
 		{
 			name: "a stale read of a value that was seen before its write was acknowledged",
@@ -300,7 +300,7 @@ func TestCheckRegister(t *testing.T) {
 			          p2 n2 read x -> 1 [6,7] ok`,
 			verdict: Invalid, anomaly: anomaly.StaleRead, stale: 1,
 			witness: []string{"write 1", "read -> 1", "write 2", "read -> 1"},
-			says:    "p2 read x = 1 through n2 at 6.000 s, 2.000 s after x = 2 had been acknowledged to p3 through n3.",
+			says:    "p2 read x = 1 via n2 at 6.000 s, 2.000 s after x = 2 had been acknowledged to p3 via n3.",
 		},
 		{
 			name: "nothing came back",
@@ -309,7 +309,7 @@ func TestCheckRegister(t *testing.T) {
 			          p3 n3 read x [4,5] ok`,
 			verdict: Invalid, anomaly: anomaly.DirtyRead, stale: 1,
 			witness: []string{"write 1", "read -> 1", "read"},
-			says:    "p3 read x = 1 through n3 at 3.000 s, although p1's write of x = 1 through n1 was never acknowledged; afterwards p3 found no x through n3 at 5.000 s: the write was read and then rolled back.",
+			says:    "p3 read x = 1 via n3 at 3.000 s, although p1's write of x = 1 via n1 was never acknowledged; afterwards p3 found no x via n3 at 5.000 s: the write was read and then rolled back.",
 		},
 		{
 			name: "two readers disagree",
@@ -328,7 +328,7 @@ func TestCheckRegister(t *testing.T) {
 			          p2 n2 cas x 2 1 [0,9] ok`,
 			verdict: Invalid, anomaly: anomaly.Disorder,
 			witness: []string{"cas 1 2", "cas 2 1"},
-			says:    "no order explains that p1 swapped x from 1 to 2 through n1 (invoked at 0.000 s, answered at 9.000 s), that p2 swapped x from 2 to 1 through n2 (invoked at 0.000 s, answered at 9.000 s).",
+			says:    "no ordering explains these operations: p1 swapped x from 1 to 2 via n1 (invoked at 0.000 s, returned at 9.000 s), p2 swapped x from 2 to 1 via n2 (invoked at 0.000 s, returned at 9.000 s).",
 		},
 		{
 			name: "refused although the value was there",
@@ -338,7 +338,7 @@ func TestCheckRegister(t *testing.T) {
 			          p3 n3 read x -> 1 [6,7] ok`,
 			verdict: Invalid, anomaly: anomaly.Disorder,
 			witness: []string{"write 1", "cas 1 2", "read -> 1"},
-			says:    "a compare-and-set of p2 through n2 found that x was not 1 at 5.000 s, after p1 wrote x = 1 through n1 at 1.000 s, and after that p3 read x = 1 through n3 at 7.000 s: the value was there.",
+			says:    "p2's compare-and-set via n2 found that x was not 1 at 5.000 s, after p1 wrote x = 1 via n1 at 1.000 s, and after that p3 read x = 1 via n3 at 7.000 s: the expected value was present.",
 		},
 		{
 			name: "refused although nothing had replaced the value",
@@ -348,7 +348,7 @@ func TestCheckRegister(t *testing.T) {
 			          p3 n3 write x 8 [6,7] info`,
 			verdict: Invalid, anomaly: anomaly.Disorder,
 			witness: []string{"write 1", "cas 1 2"},
-			says:    "a compare-and-set of p2 through n2 found that x was not 1 at 5.000 s, after p1 wrote x = 1 through n1 at 3.000 s: nothing can have been written in between.",
+			says:    "p2's compare-and-set via n2 found that x was not 1 at 5.000 s, after p1 wrote x = 1 via n1 at 3.000 s: no write could have happened in between.",
 		},
 		{
 			name: "refused between the swaps of a chain",
@@ -513,17 +513,17 @@ func TestEngines(t *testing.T) {
 	}{
 		{"zones by itself", once, "", Valid, Zones, "no value is written twice", ""},
 		{"zones finds a violation", stale, "", Invalid, Zones, "no value is written twice", ""},
-		{"zones asked for", once, Zones, Valid, Zones, "it was asked for", ""},
-		{"Porcupine asked for", once, Porcupine, Valid, Porcupine, "it was asked for", ""},
-		{"search asked for", once, Search, Valid, Search, "it was asked for", ""},
-		{"search asked for a violation", stale, Search, Invalid, Search, "it was asked for", ""},
-		{"Porcupine asked for a violation", stale, Porcupine, Invalid, Porcupine, "it was asked for", ""},
+		{"zones asked for", once, Zones, Valid, Zones, "this engine was requested", ""},
+		{"Porcupine asked for", once, Porcupine, Valid, Porcupine, "this engine was requested", ""},
+		{"search asked for", once, Search, Valid, Search, "this engine was requested", ""},
+		{"search asked for a violation", stale, Search, Invalid, Search, "this engine was requested", ""},
+		{"Porcupine asked for a violation", stale, Porcupine, Invalid, Porcupine, "this engine was requested", ""},
 		{"beyond zones by itself", twice, "", Valid, Search, "a value is written twice", ""},
-		{"beyond zones, asked for", twice, Zones, Unknown, Zones, "it was asked for",
-			`key "x": the value 1 is written twice, again by p1 at 4.000 s, which zones cannot decide; leave the choice of the engine to the check`},
-		{"no place found by itself", open, "", Invalid, Search, "a compare-and-set failed without telling what it saw, and no place for it is obvious", ""},
-		{"no place found, asked for", open, Zones, Unknown, Zones, "it was asked for",
-			`key "x": zones finds no place for the failed compare-and-set of p4 at 4.000 s, and no proof that there is none; leave the choice of the engine to the check`},
+		{"beyond zones, asked for", twice, Zones, Unknown, Zones, "this engine was requested",
+			`key "x": the value 1 is written twice (again by p1 at 4.000 s), which the zones engine cannot check; leave the engine unset`},
+		{"no place found by itself", open, "", Invalid, Search, "a failed compare-and-set did not report the value it saw", ""},
+		{"no place found, asked for", open, Zones, Unknown, Zones, "this engine was requested",
+			`key "x": the zones engine cannot order p4's failed compare-and-set at 4.000 s; leave the engine unset`},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			result := Check(t.Context(), script.Parse(t, test.history), Register, Options{Engine: test.asked})

@@ -61,7 +61,7 @@ func TestCheckSet(t *testing.T) {
 			set:     counts.Set{Attempted: 1, Acknowledged: 1, Lost: 1, LostElements: []int64{17}},
 			anomaly: anomaly.LostCommit,
 			witness: []string{"add 17", "read-all"},
-			says:    "element 17 had been acknowledged to p1 through n1 at 1.000 s, yet p3 read set s without 17 through n3 at 6.000 s: the element is lost; n1 had been cut off from n2 n3 from 0.000 s to 3.000 s.",
+			says:    "element 17 had been acknowledged to p1 via n1 at 1.000 s, yet p3 read set s without 17 via n3 at 6.000 s: the element is lost; n1 had been cut off from n2 and n3 from 0.000 s to 3.000 s.",
 		},
 		{
 			name: "stale, as another final read shows it",
@@ -73,7 +73,7 @@ func TestCheckSet(t *testing.T) {
 			set:     counts.Set{Attempted: 1, Acknowledged: 1, Stale: 1, StaleElements: []int64{17}, StaleMedian: 23 * time.Second, StaleMax: 23 * time.Second},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"add 17", "read-all"},
-			says:    "p3 read set s without 17 through n3 at 24.000 s, 23.000 s after element 17 had been acknowledged to p1 through n1; no fault was in force.",
+			says:    "p3 read set s without 17 via n3 at 24.000 s, 23.000 s after element 17 had been acknowledged to p1 via n1; no fault was active.",
 		},
 		{
 			name: "stale, as nobody knows how it ended",
@@ -84,7 +84,7 @@ func TestCheckSet(t *testing.T) {
 			set:     counts.Set{Attempted: 1, Acknowledged: 1, Stale: 1, StaleElements: []int64{17}, StaleMedian: 3 * time.Second, StaleMax: 3 * time.Second},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"add 17", "read-all"},
-			says:    "p3 read set s without 17 through n3 at 4.000 s, 3.000 s after element 17 had been acknowledged to p1 through n1.",
+			says:    "p3 read set s without 17 via n3 at 4.000 s, 3.000 s after element 17 had been acknowledged to p1 via n1.",
 		},
 		{
 			name: "stale, known by a read",
@@ -96,7 +96,7 @@ func TestCheckSet(t *testing.T) {
 			set:     counts.Set{Attempted: 1, Recovered: 1, Stale: 1, StaleElements: []int64{17}, StaleMedian: 2 * time.Second, StaleMax: 2 * time.Second},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"add 17", "read-all -> 17", "read-all"},
-			says:    "p3 read set s without 17 through n3 at 5.000 s, 2.000 s after p2 had read set s with 17 through n2.",
+			says:    "p3 read set s without 17 via n3 at 5.000 s, 2.000 s after p2 had read set s with 17 via n2.",
 		},
 		{
 			name: "unexpected",
@@ -106,7 +106,7 @@ func TestCheckSet(t *testing.T) {
 			set:     counts.Set{Unexpected: 2, UnexpectedElements: []int64{3, 9}},
 			anomaly: anomaly.PhantomRead,
 			witness: []string{"read-all -> 3"},
-			says:    "p2's read of set s through n2 at 2.000 s shows 2 elements that nobody can have added by then, 3 and 9: it shows 3, but p1's add of 3 through n1 had failed at 1.000 s.",
+			says:    "p2's read of set s via n2 at 2.000 s returned 2 elements that could not have been added by then, 3 and 9: it returned 3, but p1's add of 3 via n1 had failed at 1.000 s.",
 		},
 		{
 			name: "stale and then lost",
@@ -118,7 +118,7 @@ func TestCheckSet(t *testing.T) {
 			set:     counts.Set{Attempted: 1, Acknowledged: 1, Lost: 1, LostElements: []int64{17}},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"add 17", "read-all"},
-			says:    "p3 read set s without 17 through n3 at 4.000 s, 3.000 s after element 17 had been acknowledged to p1 through n1.",
+			says:    "p3 read set s without 17 via n3 at 4.000 s, 3.000 s after element 17 had been acknowledged to p1 via n1.",
 		},
 		{
 			name: "many stale in one read",
@@ -132,7 +132,7 @@ func TestCheckSet(t *testing.T) {
 			set:     counts.Set{Attempted: 4, Acknowledged: 4, Stale: 4, StaleElements: []int64{17, 18, 19, 20}, StaleMedian: 2 * time.Second, StaleMax: 4 * time.Second},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"add 17", "read-all"},
-			says:    "p3's read of set s through n3 at 5.000 s misses 4 acknowledged elements, such as 17, 18 and 19; it was invoked 4.000 s after element 17 had been acknowledged to p1 through n1.",
+			says:    "p3's read of set s via n3 at 5.000 s is missing 4 acknowledged elements, such as 17, 18 and 19; it was invoked 4.000 s after element 17 had been acknowledged to p1 via n1.",
 		},
 		{
 			name: "too early",
@@ -142,7 +142,7 @@ func TestCheckSet(t *testing.T) {
 			set:     counts.Set{Attempted: 1, Acknowledged: 1, Unexpected: 1, UnexpectedElements: []int64{3}},
 			anomaly: anomaly.PhantomRead,
 			witness: []string{"read-all -> 3", "add 3"},
-			says:    "p2 read set s with 3 through n2 at 3.000 s, 1.000 s before p1's add of 3 through n1 was invoked.",
+			says:    "p2 read set s with 3 via n2 at 3.000 s, 1.000 s before p1's add of 3 via n1 was invoked.",
 		},
 		{
 			name: "each element is fine, but the reads disagree",
@@ -154,7 +154,7 @@ func TestCheckSet(t *testing.T) {
 			set:     counts.Set{Attempted: 2, Acknowledged: 2, OK: 2},
 			anomaly: anomaly.StaleRead,
 			witness: []string{"add 1", "add 2", "read-all -> 1", "read-all -> 2"},
-			says:    "no order explains that p1 added 1 to set s through n1 (invoked at 0.000 s, answered at 9.000 s), that p2 added 2 to set s through n2 (invoked at 0.000 s, answered at 9.000 s), that p3 read set s with 1 without 2 through n3 (invoked at 1.000 s, answered at 8.000 s), that p4 read set s with 2 without 1 through n3 (invoked at 1.000 s, answered at 8.000 s): whatever the order, a read was stale.",
+			says:    "no ordering explains these operations: p1 added 1 to set s via n1 (invoked at 0.000 s, returned at 9.000 s), p2 added 2 to set s via n2 (invoked at 0.000 s, returned at 9.000 s), p3 read set s with 1 but without 2 via n3 (invoked at 1.000 s, returned at 8.000 s), p4 read set s with 2 but without 1 via n3 (invoked at 1.000 s, returned at 8.000 s): in every ordering, some read is stale.",
 		},
 		{
 			name: "each element is fine, but the adds disagree",
@@ -216,10 +216,10 @@ func TestManyLostAtOnce(t *testing.T) {
 			Process: 1, Node: "n1", Kind: history.Add, Key: "s", Input: history.Ints(int64(17 + i)), Invoke: at, Complete: at + 1, Outcome: history.OK})
 	}
 	expectSentences(t, run, Set,
-		"p9's read of set s through n2 at 9002.000 s misses 2 elements that had been read, 9999 and 9998, and no later read shows them: they are lost; "+
-			"p7 had read set s with 9999 through n1 at 4.000 s (p8's add of 9999 through n1 was never acknowledged, so the read that showed it was a dirty read); no fault was in force.",
-		"p9's read of set s through n2 at 9002.000 s misses 648 acknowledged elements, such as 17, 18 and 19, and no later read shows them: they are lost; "+
-			"element 17 had been acknowledged to p1 through n1 at 5.000 s; no fault was in force.")
+		"p9's read of set s via n2 at 9002.000 s is missing 2 elements that had been read, 9999 and 9998, and no later read returned them: they are lost; "+
+			"p7 had read set s with 9999 via n1 at 4.000 s (p8's add of 9999 via n1 was never acknowledged, so the read that returned it was a dirty read); no fault was active.",
+		"p9's read of set s via n2 at 9002.000 s is missing 648 acknowledged elements, such as 17, 18 and 19, and no later read returned them: they are lost; "+
+			"element 17 had been acknowledged to p1 via n1 at 5.000 s; no fault was active.")
 	if r := Check(t.Context(), run, Set, Options{}); r.Set.Lost != 650 || r.LostCommits != (counts.Bounds{Certain: 650, Possible: 650}) || r.StaleReads != (counts.Bounds{}) {
 		t.Errorf("%+v, %s lost, %s stale", r.Set, r.LostCommits, r.StaleReads)
 	}
@@ -241,7 +241,7 @@ func TestSetUnknown(t *testing.T) {
 		t.Errorf("%s: %s", r.Verdict, r.Reason)
 	}
 	write := script.Parse(t, "p1 n1 write s 1 [0,1] ok")
-	if r := Check(t.Context(), write, Set, Options{}); r.Verdict != Unknown || !strings.Contains(r.Reason, "a kind that the model does not know") {
+	if r := Check(t.Context(), write, Set, Options{}); r.Verdict != Unknown || !strings.Contains(r.Reason, "a kind that the model does not support") {
 		t.Errorf("%s: %s", r.Verdict, r.Reason)
 	}
 }

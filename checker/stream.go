@@ -64,9 +64,9 @@ type Alarm struct {
 	Operations []history.Operation
 }
 
-// String is the alarm in a few words: `stale read of "x" by p3, answered at 1.200 s`.
+// String is the alarm in a few words: `stale read of "x" by p3, returned at 1.200 s`.
 func (a *Alarm) String() string {
-	return fmt.Sprintf("%s of %q by p%d, answered at %s", a.Anomaly, a.Key, a.Operations[0].Process, sentence.Seconds(a.At))
+	return fmt.Sprintf("%s of %q by p%d, returned at %s", a.Anomaly, a.Key, a.Operations[0].Process, sentence.Seconds(a.At))
 }
 
 // NewStream returns a stream that has been told nothing.
@@ -91,13 +91,13 @@ func (s *Stream) Invoke(o *history.Operation) {
 	_, busy := s.open[o.Process]
 	switch {
 	case !known || !o.Input.IsInts() || o.Input.Len() != history.Kinds(nil).Of(o.Kind).Input:
-		s.turnOff("p%d invokes %.40q with %d values, which is no operation of a register", o.Process, o.Kind, o.Input.Len())
+		s.turnOff("p%d invokes %.40q with %d values, which is not a register operation", o.Process, o.Kind, o.Input.Len())
 		return
 	case o.Invoke < s.now || o.Invoke <= s.completed:
-		s.turnOff("the invocation of p%d at %s is told too late, after what happened at %s", o.Process, sentence.Seconds(o.Invoke), sentence.Seconds(s.now))
+		s.turnOff("p%d's invocation at %s was reported out of order, after an event at %s", o.Process, sentence.Seconds(o.Invoke), sentence.Seconds(s.now))
 		return
 	case busy:
-		s.turnOff("p%d invokes %q while another operation of it is under way", o.Process, o.Kind)
+		s.turnOff("p%d invokes %q while its previous operation is still pending", o.Process, o.Kind)
 		return
 	}
 	s.now = o.Invoke
@@ -128,7 +128,7 @@ func (s *Stream) Invoke(o *history.Operation) {
 	}
 	s.writes += register.Remembered() - before
 	if len(s.registers)+len(s.open)+s.writes > StreamLimit {
-		s.turnOff("too many values may still be observed: %d keys, %d operations under way and %d writes are more than %d together",
+		s.turnOff("too much state to track: %d keys, %d pending operations and %d writes exceed the combined limit of %d",
 			len(s.registers), len(s.open), s.writes, StreamLimit)
 	}
 }
@@ -148,10 +148,10 @@ func (s *Stream) Complete(o *history.Operation) {
 		s.turnOff("p%d completes %q of key %q, which it did not invoke", o.Process, o.Kind, o.Key)
 		return
 	case !o.Output.IsInts() || o.Output.Len() > 1 || o.Outcome > history.Fail:
-		s.turnOff("p%d completes %q with %d values and the outcome %s, which is no operation of a register", o.Process, o.Kind, o.Output.Len(), o.Outcome)
+		s.turnOff("p%d completes %q with %d values and outcome %s, which is not a register operation", o.Process, o.Kind, o.Output.Len(), o.Outcome)
 		return
 	case o.Complete < s.now:
-		s.turnOff("the completion of p%d at %s is told too late, after what happened at %s", o.Process, sentence.Seconds(o.Complete), sentence.Seconds(s.now))
+		s.turnOff("p%d's completion at %s was reported out of order, after an event at %s", o.Process, sentence.Seconds(o.Complete), sentence.Seconds(s.now))
 		return
 	}
 	s.now, s.completed = o.Complete, o.Complete

@@ -218,7 +218,7 @@ func TestStream(t *testing.T) {
 				p1 n1 write x 1 [0,1] ok
 				p2 n1 write x 2 [2,3] ok
 				p3 n2 read x -> 1 [4,5] ok`,
-			alarm: `stale read of "x" by p3, answered at 5.000 s, 3`,
+			alarm: `stale read of "x" by p3, returned at 5.000 s, 3`,
 		}, {
 			name: "stale read of what is forgotten",
 			history: `
@@ -227,7 +227,7 @@ func TestStream(t *testing.T) {
 				p4 n1 read x -> 2 [4,5] ok
 				p4 n1 read x -> 2 [6,7] ok
 				p3 n2 read x -> 1 [8,9] ok`,
-			alarm: `stale read of "x" by p3, answered at 9.000 s, 1`,
+			alarm: `stale read of "x" by p3, returned at 9.000 s, 1`,
 		}, {
 			name: "stale read while all is remembered, as a read is under way",
 			history: `
@@ -236,13 +236,13 @@ func TestStream(t *testing.T) {
 				p8 n3 read x -> 2 [0.5,90] ok
 				p2 n1 write x 2 [2,3] ok
 				p3 n2 read x -> 1 [4,5] ok`,
-			alarm: `stale read of "x" by p3, answered at 5.000 s, 3`,
+			alarm: `stale read of "x" by p3, returned at 5.000 s, 3`,
 		}, {
 			name: "nothing was read of what had been written",
 			history: `
 				p1 n1 write x 1 [0,1] ok
 				p3 n2 read x [4,5] ok`,
-			alarm: `stale read of "x" by p3, answered at 5.000 s, 2`,
+			alarm: `stale read of "x" by p3, returned at 5.000 s, 2`,
 		}, {
 			name: "keys are apart",
 			history: `
@@ -258,13 +258,13 @@ func TestStream(t *testing.T) {
 				p5 n2 read x -> 1 [8,9] ok
 				p6 n2 write x 4 [10,11] ok
 				p7 n2 read x -> 1 [12,13] ok`,
-			alarm: `stale read of "x" by p7, answered at 13.000 s, 3`,
+			alarm: `stale read of "x" by p7, returned at 13.000 s, 3`,
 		}, {
 			name: "a value is observed before its write has returned, which then fails",
 			history: `
 				p1 n1 write x 1 [0,10] fail
 				p4 n2 read x -> 1 [6,7] ok`,
-			alarm: `phantom read of "x" by p1, answered at 10.000 s, 2`,
+			alarm: `phantom read of "x" by p1, returned at 10.000 s, 2`,
 		}, {
 			name: "swaps of unknown outcome follow from what is observed",
 			history: `
@@ -273,7 +273,7 @@ func TestStream(t *testing.T) {
 				p3 n1 cas x 2 3 [2,3] info
 				p4 n2 read x -> 3 [6,7] ok
 				p5 n2 read x -> 2 [8,9] ok`,
-			alarm: `stale read of "x" by p5, answered at 9.000 s, 3`,
+			alarm: `stale read of "x" by p5, returned at 9.000 s, 3`,
 		}, {
 			name: "two swaps of one value, both of unknown outcome",
 			history: `
@@ -282,26 +282,26 @@ func TestStream(t *testing.T) {
 				p3 n1 cas x 1 3 [2,3] info
 				p4 n2 read x -> 3 [6,7] ok
 				p5 n2 read x -> 2 [8,9] ok`,
-			alarm: `double swap of "x" by p5, answered at 9.000 s, 3`,
+			alarm: `double swap of "x" by p5, returned at 9.000 s, 3`,
 		}, {
 			name: "a swap of an old value",
 			history: `
 				p1 n1 write x 1 [0,1] ok
 				p2 n1 write x 2 [2,3] ok
 				p3 n1 cas x 1 3 [4,5] ok`,
-			alarm: `lost commit of "x" by p3, answered at 5.000 s, 3`,
+			alarm: `lost commit of "x" by p3, returned at 5.000 s, 3`,
 		}, {
 			name: "swaps that lead to each other",
 			history: `
 				p1 n1 cas x 1 2 [0,1] info
 				p2 n1 cas x 2 1 [2,3] info
 				p3 n1 read x -> 1 [4,5] ok`,
-			alarm: `disorder of "x" by p3, answered at 5.000 s, 3`,
+			alarm: `disorder of "x" by p3, returned at 5.000 s, 3`,
 		}, {
 			name: "a swap that leads to itself",
 			history: `
 				p1 n1 cas x 1 1 [0,1] ok`,
-			alarm: `disorder of "x" by p1, answered at 1.000 s, 1`,
+			alarm: `disorder of "x" by p1, returned at 1.000 s, 1`,
 		}, {
 			name: "a refused value may be written again",
 			history: `
@@ -316,20 +316,20 @@ func TestStream(t *testing.T) {
 				p3 n1 read x [4,5] ok
 				p4 n1 write y 1 [6,7] ok
 				p5 n1 read y [8,9] ok`,
-			alarm: `stale read of "y" by p5, answered at 9.000 s, 2`,
+			alarm: `stale read of "y" by p5, returned at 9.000 s, 2`,
 			off:   `off for key "x": 1 is written twice`,
 		}, {
 			name:    "an operation of another model",
 			history: `p1 n1 add s 1 [0,1] ok`,
-			off:     `off: p1 invokes "add" with 1 values, which is no operation of a register`,
+			off:     `off: p1 invokes "add" with 1 values, which is not a register operation`,
 		}, {
 			name:    "two operations of a process",
 			history: "p1 n1 read x [0,2] ok\np1 n1 read x [1,3] ok",
-			off:     `off: p1 invokes "read" while another operation of it is under way`,
+			off:     `off: p1 invokes "read" while its previous operation is still pending`,
 		}, {
 			name:    "two outputs",
 			history: "p1 n1 read x -> 1 2 [0,2] ok",
-			off:     `off: p1 completes "read" with 2 values and the outcome ok, which is no operation of a register`,
+			off:     `off: p1 completes "read" with 2 values and outcome ok, which is not a register operation`,
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -386,7 +386,7 @@ func TestStreamLimit(t *testing.T) {
 			break
 		}
 	}
-	const want = "off: too many values may still be observed: 1 keys, 1 operations under way and 99999 writes are more than 100000 together"
+	const want = "off: too much state to track: 1 keys, 1 pending operations and 99999 writes exceed the combined limit of 100000"
 	if s.Off() != want {
 		t.Errorf("off: %q, want %q", s.Off(), want)
 	}

@@ -44,7 +44,7 @@ func TestCheckTotalQueue(t *testing.T) {
 			lost:    counts.Bounds{Certain: 1, Possible: 1},
 			anomaly: anomaly.LostCommit,
 			witness: []string{"enqueue 1"},
-			says:    "the enqueue of 1 had been acknowledged to p1 through n1 at 1.000 s, yet the history ends, and nobody ever dequeued 1: the element is lost.",
+			says:    "the enqueue of 1 had been acknowledged to p1 via n1 at 1.000 s, yet the history ends, and no client ever dequeued 1: the element is lost.",
 		},
 		{
 			name: "perhaps dequeued",
@@ -61,7 +61,7 @@ func TestCheckTotalQueue(t *testing.T) {
 			verdict: Invalid,
 			anomaly: anomaly.DequeuedTwice,
 			witness: []string{"enqueue 1", "dequeue -> 1", "dequeue -> 1"},
-			says:    "p2 dequeued 1 from queue q through n1 at 3.000 s and p2 dequeued 1 from queue q through n1 at 5.000 s: one element was given to two.",
+			says:    "p2 dequeued 1 from queue q via n1 at 3.000 s and p2 dequeued 1 from queue q via n1 at 5.000 s: the same element was dequeued twice.",
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {

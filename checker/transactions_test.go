@@ -71,7 +71,7 @@ var isolations = []struct {
 		p1 1 5 ok [["append","x",1],["append","y",1]]
 		p2 1 5 ok [["append","x",2],["append","y",2]]
 		p3 6 7 ok [["r","x",[1,2]],["r","y",[2,1]]]`,
-		"none", []anomaly.Name{anomaly.G0}, "p1 through n1 at 5.000 s wrote 1 to y after p2 through n1 at 5.000 s had written there, and p2 wrote 2 to x after p1 had written there: no order allows that."},
+		"none", []anomaly.Name{anomaly.G0}, "p1 (via n1 at 5.000 s) wrote 1 to y after p2 (via n1 at 5.000 s) had written to it, and p2 wrote 2 to x after p1 had written to it: these dependencies form a cycle."},
 	{"G0, or a write that was rolled back", `
 		p1 1 5 info [["append","x",1],["append","y",1]]
 		p2 1 5 ok [["append","x",2],["append","y",2]]
@@ -81,7 +81,7 @@ var isolations = []struct {
 	{"G1a", `
 		p1 1 2 fail [["append","x",1]]
 		p2 1 5 ok [["r","x",[1]]]`,
-		"read uncommitted", []anomaly.Name{anomaly.G1a}, "p2 through n1 at 5.000 s saw the 1 that p1 through n1 at 2.000 s wrote to x, in a transaction that failed."},
+		"read uncommitted", []anomaly.Name{anomaly.G1a}, "p2 (via n1 at 5.000 s) saw the 1 that p1 (via n1 at 2.000 s) wrote to x, in a transaction that failed."},
 	{"G1a that others did not see", `
 		p1 1 2 fail [["append","x",1]]
 		p2 1 5 ok [["r","x",[1]]]
@@ -95,11 +95,11 @@ var isolations = []struct {
 	{"G1b", `
 		p1 1 5 ok [["append","x",1],["append","x",2]]
 		p2 1 5 ok [["r","x",[1]]]`,
-		"read uncommitted", []anomaly.Name{anomaly.G1b}, "p2 through n1 at 5.000 s saw the 1 that p1 through n1 at 5.000 s wrote to x, but not what the same transaction wrote there next."},
+		"read uncommitted", []anomaly.Name{anomaly.G1b}, "p2 (via n1 at 5.000 s) saw the 1 that p1 (via n1 at 5.000 s) wrote to x, but not that transaction's next write to the same key."},
 	{"G1c", `
 		p1 1 5 ok [["append","x",1],["r","y",[2]]]
 		p2 1 5 ok [["append","y",2],["r","x",[1]]]`,
-		"read uncommitted", []anomaly.Name{anomaly.G1c}, "p1 through n1 at 5.000 s saw the 2 that p2 through n1 at 5.000 s wrote to y, and p2 saw the 1 that p1 wrote to x: no order allows that."},
+		"read uncommitted", []anomaly.Name{anomaly.G1c}, "p1 (via n1 at 5.000 s) saw the 2 that p2 (via n1 at 5.000 s) wrote to y, and p2 saw the 1 that p1 wrote to x: these dependencies form a cycle."},
 	{"dirty update", `
 		p1 1 2 fail [["append","x",1]]
 		p2 1 5 ok [["append","x",2]]
@@ -110,7 +110,7 @@ var isolations = []struct {
 		p2 1 5 ok [["append","x",2]]
 		p3 1 5 ok [["r","x",[1,2]]]
 		p4 1 5 ok [["r","x",[2,1]]]`,
-		"read uncommitted", []anomaly.Name{anomaly.IncompatibleOrder}, "p4 through n1 at 5.000 s saw 2 in x where p3 through n1 at 5.000 s saw 1."},
+		"read uncommitted", []anomaly.Name{anomaly.IncompatibleOrder}, "p4 (via n1 at 5.000 s) saw 2 in x where p3 (via n1 at 5.000 s) saw 1."},
 	{"incompatible order, so nobody knows the right one", `
 			p1 1 5 ok [["append","x",1],["append","y",1]]
 			p2 1 5 ok [["append","x",2],["append","y",2]]
@@ -121,17 +121,17 @@ var isolations = []struct {
 	{"duplicate elements", `
 		p1 1 5 ok [["append","x",1]]
 		p3 6 7 ok [["r","x",[1,1]]]`,
-		"none", []anomaly.Name{anomaly.DuplicateElements}, "p3 through n1 at 7.000 s saw 1 twice in x, to which p1 through n1 at 5.000 s appended it once."},
+		"none", []anomaly.Name{anomaly.DuplicateElements}, "p3 (via n1 at 7.000 s) saw 1 twice in x, but p1 (via n1 at 5.000 s) appended it only once."},
 	{"written again after a failure that was none", `
 		p1 1 2 fail [["append","x",1]]
 		p2 3 4 ok [["append","x",1]]
 		p3 6 7 ok [["r","x",[1,1]]]`,
-		"read uncommitted", []anomaly.Name{anomaly.G1a}, "p3 through n1 at 7.000 s saw 1 twice in x, to which p2 through n1 at 4.000 s appended it, and p1 through n1 at 2.000 s in a transaction that failed."},
+		"read uncommitted", []anomaly.Name{anomaly.G1a}, "p3 (via n1 at 7.000 s) saw 1 twice in x: p2 (via n1 at 4.000 s) appended it once, and p1 (via n1 at 2.000 s) appended it in a transaction that failed."},
 	{"seen before it was written again", `
 		p1 1 2 fail [["append","x",1]]
 		p3 3 4 ok [["r","x",[1]]]
 		p2 5 6 ok [["append","x",1]]`,
-		"read uncommitted", []anomaly.Name{anomaly.G1a}, "p3 through n1 at 4.000 s saw the 1 that p1 through n1 at 2.000 s wrote to x, in a transaction that failed."},
+		"read uncommitted", []anomaly.Name{anomaly.G1a}, "p3 (via n1 at 4.000 s) saw the 1 that p1 (via n1 at 2.000 s) wrote to x, in a transaction that failed."},
 	{"changed before it was written again", `
 		p1 1 2 fail [["append","x",1]]
 		p3 3 4 ok [["append","x",2],["r","x",[1,2]]]
@@ -153,9 +153,9 @@ var isolations = []struct {
 		p2 3 4 ok [["append","x",1]]
 		p3 6 7 ok [["r","x",[1,1,1]]]`,
 		"none", []anomaly.Name{anomaly.G1a, anomaly.DuplicateElements}, ""},
-	{"phantom read", `p3 6 7 ok [["r","x",[9]]]`, "none", []anomaly.Name{anomaly.PhantomRead}, "p3 through n1 at 7.000 s saw 9 in x, but nobody ever wrote that."},
+	{"phantom read", `p3 6 7 ok [["r","x",[9]]]`, "none", []anomaly.Name{anomaly.PhantomRead}, "p3 (via n1 at 7.000 s) saw 9 in x, but no transaction ever wrote that value."},
 	{"internal", `p3 6 7 ok [["append","x",9],["r","x",null]]`, "monotonic atomic view", []anomaly.Name{anomaly.Internal},
-		"p3 through n1 at 7.000 s read x = [], which is not what the same transaction had read or written there before."},
+		"p3 (via n1 at 7.000 s) read x = [], which contradicts the transaction's own earlier reads or writes of that key."},
 	{"no isolation at all", `
 		p1 1 5 ok [["append","x",1],["r","x",[1,2]]]
 		p2 1 5 ok [["append","x",2]]`,
@@ -164,31 +164,31 @@ var isolations = []struct {
 	{"fractured read", `
 		p1 1 5 ok [["append","x",1],["append","y",1]]
 		p2 1 5 ok [["r","x",[1]],["r","y",null]]`,
-		"read committed", []anomaly.Name{anomaly.FracturedRead, anomaly.Vanished}, "p2 through n1 at 5.000 s saw the 1 that p1 through n1 at 5.000 s wrote to x, but did not see the 1 that p1 wrote to y: no order allows that."},
+		"read committed", []anomaly.Name{anomaly.FracturedRead, anomaly.Vanished}, "p2 (via n1 at 5.000 s) saw the 1 that p1 (via n1 at 5.000 s) wrote to x, but did not see the 1 that p1 wrote to y: these dependencies form a cycle."},
 	{"fractured read of registers", `
 		p1 1 5 ok [["w","x",1],["w","y",1]]
 		p2 1 5 ok [["w","x",2],["w","y",2]]
 		p3 1 5 ok [["r","x",1],["r","y",2]]`,
 		"monotonic atomic view", []anomaly.Name{anomaly.FracturedRead},
-		"p3 through n1 at 5.000 s saw the 2 that p2 through n1 at 5.000 s wrote to y, but knew of p1 through n1 at 5.000 s, which had written there, too, and p3 saw the 1 that p1 wrote to x, but knew of p2, which had written there, too: no order allows that."},
+		"p3 (via n1 at 5.000 s) saw the 2 that p2 (via n1 at 5.000 s) wrote to y, but depended on p1 (via n1 at 5.000 s), which had also written to that key, and p3 saw the 1 that p1 wrote to x, but depended on p2, which had also written to that key: these dependencies form a cycle."},
 	{"fractured read, long after", `
 		p1 1 5 ok [["append","x",1],["append","y",1]]
 		p2 1 5 ok [["append","x",2],["append","y",2]]
 		p3 1 5 ok [["append","x",3],["append","y",3]]
 		p4 1 5 ok [["r","x",null],["r","y",[1,2,3]]]
 		p5 6 7 ok [["r","x",[1,2,3]]]`,
-		"monotonic atomic view", []anomaly.Name{anomaly.FracturedRead}, "p4 through n1 at 5.000 s saw the 3 that p3 through n1 at 5.000 s wrote to y, but did not see the 3 that p3 wrote to x: no order allows that."},
+		"monotonic atomic view", []anomaly.Name{anomaly.FracturedRead}, "p4 (via n1 at 5.000 s) saw the 3 that p3 (via n1 at 5.000 s) wrote to y, but did not see the 3 that p3 wrote to x: these dependencies form a cycle."},
 	{"what a transaction had seen is not there when it looks again", `
 		p1 1 5 ok [["append","x",1],["append","y",1]]
 		p2 1 5 ok [["r","y",null],["r","x",[1]],["r","y",null]]`,
-		"read committed", []anomaly.Name{anomaly.FracturedRead, anomaly.Vanished}, "p2 through n1 at 5.000 s saw the 1 that p1 through n1 at 5.000 s wrote to x, and then read y without the 1 that p1 wrote there."},
+		"read committed", []anomaly.Name{anomaly.FracturedRead, anomaly.Vanished}, "p2 (via n1 at 5.000 s) saw the 1 that p1 (via n1 at 5.000 s) wrote to x, and then read y without the 1 that p1 wrote to it."},
 	{"the same of registers", `
 		p1 1 5 ok [["w","x",1],["w","y",1]]
 		p2 1 5 ok [["w","x",2],["w","y",2]]
 		p3 1 5 ok [["r","x",1],["r","y",2]]
 		p4 1 5 ok [["r","x",2],["r","y",1]]`,
 		"read committed", []anomaly.Name{anomaly.FracturedRead, anomaly.Vanished},
-		"p3 through n1 at 5.000 s saw the 2 that p2 through n1 at 5.000 s wrote to y, but knew of p1 through n1 at 5.000 s, which had written there, too, and p4 through n1 at 5.000 s saw the 1 that p1 wrote to y, but knew of p2, which had written there, too: no order allows that."},
+		"p3 (via n1 at 5.000 s) saw the 2 that p2 (via n1 at 5.000 s) wrote to y, but depended on p1 (via n1 at 5.000 s), which had also written to that key, and p4 (via n1 at 5.000 s) saw the 1 that p1 wrote to y, but depended on p2, which had also written to that key: these dependencies form a cycle."},
 	{"causality violation", `
 		p1 1 5 ok [["append","x",1]]
 		p2 1 5 ok [["r","x",[1]],["append","y",2]]
@@ -198,11 +198,11 @@ var isolations = []struct {
 		p1 1 5 ok [["r","x",null],["append","x",1]]
 		p2 1 5 ok [["r","x",null],["append","x",2]]
 		p3 6 7 ok [["r","x",[1,2]]]`,
-		"causal", []anomaly.Name{anomaly.LostUpdate}, "p2 through n1 at 5.000 s wrote 2 to x after p1 through n1 at 5.000 s had written there, but did not see the 1 that p1 wrote to x: no order allows that."},
+		"causal", []anomaly.Name{anomaly.LostUpdate}, "p2 (via n1 at 5.000 s) wrote 2 to x after p1 (via n1 at 5.000 s) had written to it, but did not see the 1 that p1 wrote to x: these dependencies form a cycle."},
 	{"lost update of a register", `
 		p1 1 5 ok [["r","x",null],["w","x",1]]
 		p2 1 5 ok [["r","x",null],["w","x",2]]`,
-		"causal", []anomaly.Name{anomaly.LostUpdate}, "p2 through n1 at 5.000 s wrote 2 to x, and p1 through n1 at 5.000 s wrote 1, after both had read the same there: one of them took no notice of the other."},
+		"causal", []anomaly.Name{anomaly.LostUpdate}, "p2 (via n1 at 5.000 s) wrote 2 to x, and p1 (via n1 at 5.000 s) wrote 1, after both had read the same version of it: one update ignored the other."},
 	{"more lost updates than are told", `
 		p1 1 2 ok [["r","x",null],["w","x",1]]
 		p2 1 2 ok [["r","x",null],["w","x",2]]
@@ -225,12 +225,12 @@ var isolations = []struct {
 		p3 1 5 ok [["r","x",[1]],["r","y",null]]
 		p4 1 5 ok [["r","x",null],["r","y",[2]]]`,
 		"causal", []anomaly.Name{anomaly.GNonadjacent},
-		"p3 through n1 at 5.000 s saw the 1 that p1 through n1 at 5.000 s wrote to x, but did not see the 2 that p2 through n1 at 5.000 s wrote to y, and p4 through n1 at 5.000 s saw the 2 that p2 wrote to y, but did not see the 1 that p1 wrote to x: no order allows that long fork."},
+		"p3 (via n1 at 5.000 s) saw the 1 that p1 (via n1 at 5.000 s) wrote to x, but did not see the 2 that p2 (via n1 at 5.000 s) wrote to y, and p4 (via n1 at 5.000 s) saw the 2 that p2 wrote to y, but did not see the 1 that p1 wrote to x: these dependencies form a cycle (long fork)."},
 	{"write skew", `
 		p1 1 5 ok [["r","x",null],["append","y",1]]
 		p2 1 5 ok [["r","y",null],["append","x",2]]`,
 		"strong snapshot isolation", []anomaly.Name{anomaly.G2Item},
-		"p1 through n1 at 5.000 s did not see the 2 that p2 through n1 at 5.000 s wrote to x, and p2 did not see the 1 that p1 wrote to y: no order allows that write skew."},
+		"p1 (via n1 at 5.000 s) did not see the 2 that p2 (via n1 at 5.000 s) wrote to x, and p2 did not see the 1 that p1 wrote to y: these dependencies form a cycle (write skew)."},
 	{"write skew, beside writes that nobody read", `
 			p1 1 2 ok [["append","z",1]]
 			p2 3 4 ok [["append","z",2]]
@@ -260,12 +260,12 @@ var isolations = []struct {
 		p1 3 4 ok [["append","z",3]]
 		p1 4 7 ok [["r","x",null]]`,
 		"serializable", []anomaly.Name{anomaly.CausalityViolation},
-		"p1 through n1 at 7.000 s came after p1 through n1 at 2.000 s in the same process, but did not see the 1 that p1 at 2.000 s wrote to x: no order allows that."},
+		"p1 (via n1 at 7.000 s) came after p1 (via n1 at 2.000 s) in the same process, but did not see the 1 that p1 (at 2.000 s) wrote to x: these dependencies form a cycle."},
 	{"a stale read", `
 		p1 1 2 ok [["append","x",1]]
 		p2 3 7 ok [["r","x",null]]`,
 		"strong session serializable", []anomaly.Name{anomaly.GSingle.InRealTime()},
-		"p2 through n1 at 7.000 s began 1.000 s after p1 through n1 at 2.000 s had been acknowledged, but did not see the 1 that p1 wrote to x: no order allows that."},
+		"p2 (via n1 at 7.000 s) began 1.000 s after p1 (via n1 at 2.000 s) had been acknowledged, but did not see the 1 that p1 wrote to x: these dependencies form a cycle."},
 }
 
 func TestCheckTransactions(t *testing.T) {
@@ -308,7 +308,7 @@ func TestReadTwice(t *testing.T) {
 	result := Check(t.Context(), transact(t, `
 		p1 1 5 ok [["append","x",1]]
 		p2 1 5 ok [["r","x",null],["r","x",[1]]]`), Transactions, Options{})
-	const want = "p2 through n1 at 5.000 s saw the 1 that p1 through n1 at 5.000 s wrote to x with one read, but not with another: no order allows that."
+	const want = "p2 (via n1 at 5.000 s) saw the 1 that p1 (via n1 at 5.000 s) wrote to x in one read but not in another: these dependencies form a cycle."
 	if !slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool { return v.Sentence == want }) {
 		t.Errorf("%+v", result.Violations)
 	}
@@ -338,7 +338,7 @@ func TestSearchForTransactions(t *testing.T) {
 		p3 10 11 ok [["w","z",4]]`)
 	r := Check(t.Context(), run, Transactions, Options{})
 	if len(r.Violations) != 1 || r.Violations[0].Anomaly != anomaly.G2Item.InRealTime() || len(r.Violations[0].Witness) != 3 ||
-		!strings.HasPrefix(r.Violations[0].Sentence, "no order explains what p1 through n1 at 9.000 s and p2 through n1 at 9.000 s saw and wrote") {
+		!strings.HasPrefix(r.Violations[0].Sentence, "no ordering explains what p1 (via n1 at 9.000 s) and p2 (via n1 at 9.000 s) read and wrote") {
 		t.Errorf("%s %s: %v", r.Verdict, r.Reason, r.Violations)
 	}
 }
@@ -384,7 +384,7 @@ func TestTransactionsThatAreLost(t *testing.T) {
 		{history: `p1 1 2 ok [["append","x",1]]
 		           p2 31 32 ok [["r","x",null]]
 		           p3 33 34 ok [["r","x",null]]`, lost: 1, want: NotAsClaimed,
-			says: "p3 through n1 at 34.000 s did not see the 1 that p1 through n1 at 2.000 s wrote to x, and no other final read did: it is lost"},
+			says: "p3 (via n1 at 34.000 s) did not see the 1 that p1 (via n1 at 2.000 s) wrote to x, and no other final read did: the write is lost"},
 		{history: `p1 1 2 ok [["append","x",1]]
 		           p1 3 4 ok [["append","x",2]]
 		           p2 31 32 ok [["r","x",[1]]]`, expect: append(anomaly.OfIsolation(), string(anomaly.LostCommit)), lost: 1, want: AsClaimed},
@@ -448,18 +448,18 @@ func TestCheckTransactionsWithoutTime(t *testing.T) {
 
 func TestCheckTransactionsRefuses(t *testing.T) {
 	for text, want := range map[string]string{
-		`p1 1 2 ok [["append","x",1],["append","x",1]]`: "every value must be written once",
+		`p1 1 2 ok [["append","x",1],["append","x",1]]`: "values must be unique per key",
 		`p1 1 2 ok [["append","x","a"]]`:                `writes "a" to x; want an integer`,
 		`p1 1 2 ok [["append","x",1],["w","x",2]]`:      "both as a list and as a register",
-		`p1 1 2 ok [["r","x",[[1]]]]`:                   "is not made of",
-		`p1 1 2 ok [["swap","x",1]]`:                    "is not made of",
-		`p1 1 2 ok [["r","x"]]`:                         "is not made of",
-		`p1 1 2 ok [1,2]`:                               "is not made of",
-		`p1 1 2 ok [["r","x",["a"]],["append","x",1]]`:  "no integer",
+		`p1 1 2 ok [["r","x",[[1]]]]`:                   "is malformed",
+		`p1 1 2 ok [["swap","x",1]]`:                    "is malformed",
+		`p1 1 2 ok [["r","x"]]`:                         "is malformed",
+		`p1 1 2 ok [1,2]`:                               "is malformed",
+		`p1 1 2 ok [["r","x",["a"]],["append","x",1]]`:  "non-integer element",
 		`p1 1 2 ok [["r","x",["a"]],["r","x",[1,2,3]]]`: "want integers",
 		`p1 1 2 ok [["r","x",{"a":1}]]`:                 "want integers",
 		`p1 1 2 info []
-		 p2 3 4 ok [["r","x",1]]`: "does not say what it was to do",
+		 p2 3 4 ok [["r","x",1]]`: "has an unknown outcome and no recorded input",
 	} {
 		if r := Check(t.Context(), transact(t, text), Transactions, Options{}); r.Verdict != Unknown || !strings.Contains(r.Reason, want) {
 			t.Errorf("%s: %s %q, want %q", text, r.Verdict, r.Reason, want)
@@ -473,7 +473,7 @@ func TestTransactionsThatProveNothing(t *testing.T) {
 		`p1 1 2 fail [["append","x",1]]
 		 p2 3 4 fail [["r","x",null]]`: "No transaction committed.",
 		`p1 1 2 ok []
-		 p2 3 4 fail [["r","x",null]]`: "No transaction tells what it read.",
+		 p2 3 4 fail [["r","x",null]]`: "No transaction recorded what it read.",
 		`p1 1 2 ok [["append","x",1]]`: "",
 	} {
 		if r := Check(t.Context(), transact(t, text), Transactions, Options{}); r.Vacuous != want {
@@ -500,7 +500,7 @@ func TestTransactionsWithoutUpdates(t *testing.T) {
 	}
 	run.Events = append(run.Events, history.Event{Type: history.Unserved, Time: 35 * time.Second, Took: 30 * time.Second})
 	r := Check(t.Context(), run, Transactions, Options{})
-	if len(r.Violations) != 1 || r.Violations[0].Anomaly != anomaly.NoRecovery || !strings.Contains(r.Violations[0].Sentence, "no update was acknowledged (19 were tried), such as with read-only") {
+	if len(r.Violations) != 1 || r.Violations[0].Anomaly != anomaly.NoRecovery || !strings.Contains(r.Violations[0].Sentence, "no update was acknowledged (19 attempted); example error: read-only") {
 		t.Errorf("%s %s: %v", r.Verdict, r.Reason, r.Violations)
 	}
 }
@@ -517,7 +517,7 @@ func TestAnswersWithOtherWrites(t *testing.T) {
 			p1 1 2 ok [["append","x",1],["r","x",null],["append","y",2]]
 			p2 3 4 ok [["r","x",[1]]]`)
 		run.History.Operations[0].Output = history.JSON(json.RawMessage(answer))
-		if r := Check(t.Context(), run, Transactions, Options{}); r.Verdict != want || want == Unknown && !strings.Contains(r.Reason, "its answer has other writes") {
+		if r := Check(t.Context(), run, Transactions, Options{}); r.Verdict != want || want == Unknown && !strings.Contains(r.Reason, "returned different writes") {
 			t.Errorf("%s: %s %q %v", answer, r.Verdict, r.Reason, r.Violations)
 		}
 	}

@@ -41,49 +41,49 @@ func TestTrial(t *testing.T) {
 	}{
 		{name: "whole", history: served() + lastRead + healed, verdict: Valid, want: AsClaimed},
 		{name: "nothing was read after the faults", history: served() + "p1 n2 read x [310,311] fail stream not found\n" + healed, verdict: Unknown, want: Undecided,
-			says: "12 of 12 acknowledged updates were not looked for after the faults, such as 12 of x"},
+			says: "12 of 12 acknowledged updates were not read back after the faults (including 12 on x)"},
 		{name: "one key was not read", history: served() + lastRead + "p2 n1 write y 1 [50,51] ok\n" + healed, verdict: Unknown, want: Undecided, says: "1 of 13 acknowledged updates"},
 		{name: "acknowledged after the last read", history: served() + lastRead + "p2 n1 write x 99 [310.5,312] ok\n" + healed, verdict: Unknown, want: Undecided, says: "1 of 13"},
 		{name: "a swap reads", history: served() + "p1 n2 cas x 12 13 [310,311] ok\n p1 n2 read x -> 13 [312,313] ok\n" + healed, verdict: Valid, want: AsClaimed},
-		{name: "a violation, and the rest is open", history: served() + "p2 n2 read x -> 3 [60,61] ok\n" + healed, expect: []string{"stale read"}, verdict: Invalid, want: Undecided, says: "not looked for"},
+		{name: "a violation, and the rest is open", history: served() + "p2 n2 read x -> 3 [60,61] ok\n" + healed, expect: []string{"stale read"}, verdict: Invalid, want: Undecided, says: "not read back"},
 		{name: "a violation that is not admitted", history: served() + "p2 n2 read x -> 3 [60,61] ok\n" + healed, verdict: Invalid, want: NotAsClaimed, says: "stale"},
-		{name: "cut off", history: served() + lastRead + "recovery at 100\n final at 300\n", verdict: Unknown, want: Undecided, says: "cut off before its final phase ended"},
+		{name: "cut off", history: served() + lastRead + "recovery at 100\n final at 300\n", verdict: Unknown, want: Undecided, says: "stopped before its final reads finished"},
 		{name: "cut off, yet broken", history: served() + "p2 n2 read x -> 3 [60,61] ok\n recovery at 100\n", verdict: Invalid, want: NotAsClaimed, says: "cut off"},
 
-		{name: "a crash", history: served() + lastRead + "crash n2 at 30: exit status 2\n" + healed, verdict: Invalid, want: NotAsClaimed, says: "n2 ended by itself at 30.000 s with exit status 2"},
+		{name: "a crash", history: served() + lastRead + "crash n2 at 30: exit status 2\n" + healed, verdict: Invalid, want: NotAsClaimed, says: "n2 crashed at 30.000 s with exit status 2"},
 		{name: "crashes", history: served() + lastRead + "crash n2 at 30: exit status 2\n crash n2 at 40: exit status 3\n" + healed, verdict: Invalid, want: NotAsClaimed,
-			says: "n2 ended by itself 2 times, first at 30.000 s with exit status 2"},
+			says: "n2 crashed 2 times, first at 30.000 s with exit status 2"},
 		{name: "a crash that is admitted", history: served() + lastRead + "crash n2 at 30: exit status 2\n" + healed, expect: []string{"node crashed"}, verdict: Invalid, want: AsClaimed},
 
 		{name: "never again", history: served() + "p1 n1 read x [120,121] fail stream not found\n p1 n1 write x 77 [122,123] info EOF\n unserved n1 n2 n3 at 215 after 115\n" + healed,
-			verdict: Invalid, want: NotAsClaimed, says: "no read and no update was acknowledged (2 were tried), such as with stream not found; nothing was served by n1 n2 n3"},
+			verdict: Invalid, want: NotAsClaimed, says: "no read or update was acknowledged (2 attempted); example error: stream not found; n1, n2 and n3 served no requests"},
 		{name: "never again, admitted", history: served() + "p1 n1 read x [120,121] fail stream not found\n unserved n1 n2 n3 at 215 after 115\n" + healed,
 			expect: []string{"no recovery"}, verdict: Invalid, want: AsClaimed},
-		{name: "reads alone", history: served() + lastRead + "p1 n1 write x 77 [122,123] info EOF\n unserved at 215 after 115\n" + healed, verdict: Invalid, want: NotAsClaimed, says: "no update was acknowledged (1 were tried), such as with EOF"},
+		{name: "reads alone", history: served() + lastRead + "p1 n1 write x 77 [122,123] info EOF\n unserved at 215 after 115\n" + healed, verdict: Invalid, want: NotAsClaimed, says: "no update was acknowledged (1 attempted); example error: EOF"},
 		{name: "swaps that are refused are no updates", history: served() + lastRead + "p1 n1 cas x 5 77 -> 12 [122,123] fail\n unserved at 215 after 115\n" + healed, verdict: Invalid, want: NotAsClaimed, says: "no update was acknowledged"},
-		{name: "updates alone", history: served() + "p1 n1 write x 77 [122,123] ok\n unserved at 215 after 115\n" + healed, verdict: Invalid, want: NotAsClaimed, says: "no read was acknowledged (0 were tried)"},
+		{name: "updates alone", history: served() + "p1 n1 write x 77 [122,123] ok\n unserved at 215 after 115\n" + healed, verdict: Invalid, want: NotAsClaimed, says: "no read was acknowledged (0 attempted)"},
 		{name: "one node", history: served() + "p1 n1 write x 77 [122,123] ok\n p1 n1 read x -> 77 [320,321] ok\n unserved n3 at 215 after 115\n" + healed, verdict: Unknown, want: Undecided,
-			says: "n3 served nothing in the 115.000 s after the faults were healed, although all nodes ran and all links were whole"},
+			says: "n3 served no requests in the 115.000 s after the faults were healed, although all nodes were running and all links were up"},
 		{name: "one node, late", history: served() + "p1 n3 write x 77 [222,223] ok\n p1 n1 read x -> 77 [320,321] ok\n unserved n3 at 215 after 115\n" + healed, verdict: Valid, want: AsClaimed},
 		{name: "one node, when the load has ended", history: served() + lastRead + strings.Repeat("p2 n3 read x [310,311] fail refused\n", 3) + healed, verdict: Unknown, want: Undecided,
-			says: "n3 served nothing from 100.000 s on, though it was asked 3 times."},
+			says: "n3 served no requests after 100.000 s (3 attempted)."},
 		{name: "one node, once", history: served() + lastRead + "p2 n3 read x [310,311] fail refused\n" + healed, verdict: Valid, want: AsClaimed},
 		{name: "one node, without faults", nemesis: "none", history: served() + "p1 n1 write x 77 [122,123] ok\n p1 n1 read x -> 77 [320,321] ok\n unserved n3 at 215 after 115\n" + healed, verdict: Unknown, want: Undecided,
-			says: "n3 served nothing in the 115.000 s from 100.000 s on, although"},
+			says: "n3 served no requests for 115.000 s starting at 100.000 s, although"},
 		{name: "no more, without faults", nemesis: "none", history: served() + lastRead + "p1 n1 write x 77 [122,123] info EOF\n unserved at 215 after 115\n" + healed, verdict: Invalid, want: NotAsClaimed,
-			says: "The cluster does not serve any more: there was no fault, all nodes ran and all links were whole, yet in the 115.000 s from 100.000 s on no update was acknowledged (1 were tried) through any node, such as with EOF."},
-		{name: "not read, without faults", nemesis: "none", history: served() + healed, verdict: Unknown, want: Undecided, says: "12 of 12 acknowledged updates were not looked for in the end, such as"},
-		{name: "not all nodes run", history: served() + lastRead + "unserved n3 at 215 after 115: n3 is paused\n" + healed, verdict: Unknown, want: Undecided, says: "n3 served nothing in the 115.000 s after the faults were healed, n3 is paused"},
+			says: "The cluster stopped serving requests: no fault was injected, all nodes were running and all links were up, but for 115.000 s starting at 100.000 s no update was acknowledged (1 attempted) on any node; example error: EOF."},
+		{name: "not read, without faults", nemesis: "none", history: served() + healed, verdict: Unknown, want: Undecided, says: "12 of 12 acknowledged updates were not read back at the end of the run (including"},
+		{name: "not all nodes run", history: served() + lastRead + "unserved n3 at 215 after 115: n3 is paused\n" + healed, verdict: Unknown, want: Undecided, says: "n3 served no requests in the 115.000 s after the faults were healed, n3 is paused"},
 		{name: "not all nodes run, and nothing is written", history: served() + lastRead + "p1 n1 write x 77 [122,123] info EOF\n unserved n3 at 215 after 115: n3 is exited\n" + healed, verdict: Unknown, want: Undecided,
-			says: "No update was acknowledged in the 115.000 s after the faults were healed (1 were tried), n3 is exited."},
+			says: "No update was acknowledged in the 115.000 s after the faults were healed (1 attempted), n3 is exited."},
 		{name: "locks are only refused", model: Lock, history: sixHolds() + "p2 n1 acquire l [90,91] ok\n p2 n1 use l [101,102] ok\n p1 n1 acquire l [122,123] fail\n unserved at 215 after 115\n" + healed, verdict: Unknown, want: Undecided,
-			says: "No update was acknowledged in the 115.000 s after the faults were healed (1 were tried), although all nodes ran"},
+			says: "No update was acknowledged in the 115.000 s after the faults were healed (1 attempted), although all nodes were running"},
 		{name: "locks are refused, for one is held", model: Lock, history: sixHolds() + "p2 n1 acquire l [90,91] ok\n p2 n1 use l [190,191] ok\n p1 n1 acquire l [122,123] fail\n unserved at 215 after 115\n" + healed, verdict: Valid, want: AsClaimed},
 
 		{name: "a set", model: Set, history: strings.Repeat("p1 n1 add s 1 [0,1] ok\n", 1) + strings.Repeat("p1 n1 read-all s -> 1 [2,3] ok\n", 10) + healed, verdict: Unknown, want: Undecided, says: "1 of 1 acknowledged updates"},
 		{name: "a queue, drained", model: Queue, history: strings.Repeat("p1 n1 dequeue q [2,3] ok\n", 10) + "p1 n1 enqueue q 7 [4,5] ok\n p1 n1 dequeue q -> 7 [6,7] ok\n" + healed, verdict: Valid, want: AsClaimed},
 		{name: "a queue, not drained", model: Queue, history: strings.Repeat("p1 n1 dequeue q [2,3] ok\n", 10) + "p1 n1 enqueue q 7 [4,5] ok\n p1 n1 enqueue q 8 [5,6] ok\n p1 n1 dequeue q -> 7 [6,7] ok\n" + healed, verdict: Unknown, want: Undecided,
-			says: "1 of 2 acknowledged updates were not looked for after the faults, such as 1 of q: nobody dequeued them, and no later dequeue found the queue empty"},
+			says: "1 of 2 acknowledged updates were not read back after the faults (including 1 on q): no client dequeued them, and no later dequeue found the queue empty"},
 		{name: "a log, read on", model: Log, history: twelveEntries() + "p2 n1 read-log l 12 9 -> 12 12 [310,311] ok\n" + healed, verdict: Unknown, want: Undecided, says: "11 of 12 acknowledged updates"},
 		{name: "a log, read in part", model: Log, history: twelveEntries() + "p2 n1 read-log l 0 2 -> 1 1 2 2 [310,311] ok\n" + healed, verdict: Unknown, want: Undecided, says: "10 of 12 acknowledged updates"},
 		{name: "a log, read from its beginning", model: Log, history: twelveEntries() + "p2 n1 read-log l 0 99 -> 1 1 2 2 3 3 4 4 5 5 6 6 7 7 8 8 9 9 10 10 11 11 12 12 [310,311] ok\n" + healed, verdict: Valid, want: AsClaimed},
@@ -220,7 +220,7 @@ func TestForbiddenLines(t *testing.T) {
 	run.Events = append(run.Events, history.Event{Time: 399 * time.Second, Type: history.Logged, Nodes: []string{"n1"}, Detail: "stderr.log", Reason: "WARNING: DATA RACE"})
 	result := Check(t.Context(), run, Register, Options{})
 	if result.AsClaimed != NotAsClaimed || len(result.Violations) != 1 || result.Violations[0].Anomaly != anomaly.LogPattern ||
-		result.Violations[0].Sentence != "n1 logged what no log may hold, in stderr.log: WARNING: DATA RACE" || result.Violations[0].At() != 399*time.Second {
+		result.Violations[0].Sentence != "n1 logged a line that matches a forbidden pattern, in stderr.log: WARNING: DATA RACE" || result.Violations[0].At() != 399*time.Second {
 		t.Errorf("%s: %v", result.AsClaimed, result.Violations)
 	}
 	run.Manifest.Claim.Expect = []string{"log pattern"}
@@ -260,8 +260,8 @@ func TestFewAnswersDuringTheFaults(t *testing.T) {
 		landed          bool
 		want            []string
 	}{
-		{"hardly any", 3, 35, true, []string{"Only 8.6 % of the operations during the faults were answered, so little was tested then: use a longer interval (--interval, Schedule.Interval), or another fault."}},
-		{"none", 0, 7, true, []string{"Only 0.0 % of the operations during the faults were answered, so little was tested then: use a longer interval (--interval, Schedule.Interval), or another fault."}},
+		{"hardly any", 3, 35, true, []string{"Only 8.6 % of operations got a response during faults, so little was tested; use a longer interval (--interval, Schedule.Interval) or a different fault."}},
+		{"none", 0, 7, true, []string{"Only 0.0 % of operations got a response during faults, so little was tested; use a longer interval (--interval, Schedule.Interval) or a different fault."}},
 		{"a tenth", 1, 10, true, nil},
 		{"no fault landed", 3, 35, false, nil},
 		{"nothing was tried", 0, 0, true, nil},
@@ -292,7 +292,7 @@ func TestWhatNeverCame(t *testing.T) {
 	run.Manifest.Version = history.Version
 	run.Manifest.Kinds = history.Kinds{history.Read: {Reads: true}, "pop": {Updates: true}}
 	result := Check(t.Context(), run, Register, Options{})
-	if want := []string{`No operation of the kind "pop" came, which the workload declares.`}; !slices.Equal(result.Warnings, want) || result.Verdict != Valid {
+	if want := []string{`The workload declares "pop" operations, but none was invoked.`}; !slices.Equal(result.Warnings, want) || result.Verdict != Valid {
 		t.Errorf("%s, warns %q, want %q", result.Verdict, result.Warnings, want)
 	}
 }
@@ -316,7 +316,7 @@ func TestFaultsTooShort(t *testing.T) {
 				{Time: 52 * time.Second, Type: history.Heal, Fault: 1, Family: "kill", Leader: test.leader},
 			}, run.Events...)
 			result := Check(t.Context(), run, Register, Options{})
-			want := "In 1 fault at the leader, the longest of 2.000 s, no other node came to lead. If this system elects leaders, its elections take longer: leave --interval and --duration unset so that faults last until a failover, or use an interval of 8s (--interval, Schedule.Interval), and a longer trial."
+			want := "During 1 fault on the leader (longest: 2.000 s), no other node became leader. If this system elects leaders, the faults were too short: leave --interval and --duration unset so that faults last until a failover, or run a longer trial with an interval of 8s (--interval, Schedule.Interval)."
 			if test.warns != (len(result.Warnings) == 1 && result.Warnings[0] == want) || len(result.Warnings) > 1 {
 				t.Errorf("warns %q", result.Warnings)
 			}
@@ -332,7 +332,7 @@ func TestUnlinkedAndCutOffFromClients(t *testing.T) {
 	run := script.Parse(t, served()+"partition n1 from 100 to 200\n recovery at 201\n final at 300\n done at 400\n")
 	run.Manifest.Version, run.Manifest.Nemesis = history.Version, "partition"
 	run.Events = append(run.Events, history.Event{Time: 399 * time.Second, Type: history.Unlinked, Reason: "no node met another"})
-	if result := Check(t.Context(), run, Register, Options{}); !strings.Contains(result.Vacuous, "separated nothing") {
+	if result := Check(t.Context(), run, Register, Options{}); !strings.Contains(result.Vacuous, "did not separate any nodes") {
 		t.Errorf("of nodes: vacuous %q", result.Vacuous)
 	}
 	for i, e := range run.Events {
@@ -340,7 +340,7 @@ func TestUnlinkedAndCutOffFromClients(t *testing.T) {
 			run.Events[i].Links = []string{"clients>n1", "n1>clients"}
 		}
 	}
-	if result := Check(t.Context(), run, Register, Options{}); strings.Contains(result.Vacuous, "separated nothing") {
+	if result := Check(t.Context(), run, Register, Options{}); strings.Contains(result.Vacuous, "did not separate any nodes") {
 		t.Errorf("of clients: vacuous %q", result.Vacuous)
 	}
 }
@@ -364,7 +364,7 @@ func TestBypassedPartitions(t *testing.T) {
 			run.Manifest.Version, run.Manifest.Nemesis = history.Version, "partition"
 			run.Events = append(run.Events, history.Event{Time: 399 * time.Second, Type: history.Unlinked, Reason: "n1 was connected to n2", Links: test.links})
 			result := Check(t.Context(), run, Register, Options{})
-			if test.vacuous != strings.Contains(result.Vacuous, "separated nothing: n1 was connected to n2") ||
+			if test.vacuous != strings.Contains(result.Vacuous, "did not separate any nodes: n1 was connected to n2") ||
 				test.vacuous == slices.ContainsFunc(result.Warnings, func(w string) bool { return strings.Contains(w, "did not separate all nodes: n1 was connected to n2") }) {
 				t.Errorf("vacuous %q, warnings %q, %s %s", result.Vacuous, result.Warnings, result.Verdict, result.Reason)
 			}
@@ -374,7 +374,7 @@ func TestBypassedPartitions(t *testing.T) {
 
 // Clients that are cut off from a node through which none of them goes miss nothing.
 func TestCutOffFromNobody(t *testing.T) {
-	for node, want := range map[string]string{"n1": "", "n9": `The nemesis "partition:clients" was asked for, and no fault landed.`} {
+	for node, want := range map[string]string{"n1": "", "n9": `No fault was injected, although the nemesis is "partition:clients". Check for skipped faults, or run longer.`} {
 		run := script.Parse(t, served()+"recovery at 201\n final at 300\n done at 400\n")
 		run.Manifest.Version, run.Manifest.Nemesis = history.Version, "partition:clients"
 		run.Events = append([]history.Event{

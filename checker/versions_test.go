@@ -45,7 +45,7 @@ func TestCheckVersionedRegister(t *testing.T) {
 			verdict: Invalid, stale: 1,
 			anomaly: anomaly.StaleRead,
 			witness: []string{"write 3 -> 2", "read -> 1 3"},
-			says:    "p2 read x = 3 in version 1 through n2 at 5.000 s, after p1 wrote x = 3 in version 2 through n1 at 3.000 s; n2 had been cut off from n1 n3 since 0.000 s.",
+			says:    "p2 read x = 3 (version 1) via n2 at 5.000 s, after p1 wrote x = 3 (version 2) via n1 at 3.000 s; n2 had been cut off from n1 and n3 since 0.000 s.",
 		},
 		{
 			name: "two values of a version",
@@ -54,7 +54,7 @@ func TestCheckVersionedRegister(t *testing.T) {
 			verdict: Invalid,
 			anomaly: anomaly.Disorder,
 			witness: []string{"write 4 -> 1", "write 3 -> 1"},
-			says:    "p2 wrote x = 4 in version 1 through n1 (invoked at 0.000 s, answered at 9.000 s) and p1 wrote x = 3 in version 1 through n1 (invoked at 0.000 s, answered at 9.000 s): one version cannot be both.",
+			says:    "p2 wrote x = 4 (version 1) via n1 (invoked at 0.000 s, returned at 9.000 s) and p1 wrote x = 3 (version 1) via n1 (invoked at 0.000 s, returned at 9.000 s): they cannot share a version.",
 		},
 		{
 			name: "an older version for a later write",
@@ -63,7 +63,7 @@ func TestCheckVersionedRegister(t *testing.T) {
 			verdict: Invalid,
 			anomaly: anomaly.Disorder,
 			witness: []string{"write 3 -> 2", "write 4 -> 1"},
-			says:    "p2 wrote x = 4 in version 1 through n1 at 3.000 s, after p1 wrote x = 3 in version 2 through n1 at 1.000 s.",
+			says:    "p2 wrote x = 4 (version 1) via n1 at 3.000 s, after p1 wrote x = 3 (version 2) via n1 at 1.000 s.",
 		},
 		{
 			name:    "never written",
@@ -71,7 +71,7 @@ func TestCheckVersionedRegister(t *testing.T) {
 			verdict: Invalid,
 			anomaly: anomaly.PhantomRead,
 			witness: []string{"read -> 1 9"},
-			says:    "p2 read x = 9 in version 1 through n1 at 1.000 s, but nobody ever wrote 9.",
+			says:    "p2 read x = 9 (version 1) via n1 at 1.000 s, but no client ever wrote 9.",
 		},
 		{
 			name: "a swap of another value",
@@ -82,7 +82,7 @@ func TestCheckVersionedRegister(t *testing.T) {
 			verdict: Invalid,
 			anomaly: anomaly.Disorder,
 			witness: []string{"cas 4 5 -> 2", "write 4 -> 3"},
-			says:    "no order of 2 operations explains the versions and values that were told until 5.000 s.",
+			says:    "no ordering of 2 operations explains the versions and values returned until 5.000 s.",
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {

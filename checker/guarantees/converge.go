@@ -29,13 +29,13 @@ func (j *judge) converges(i int, within time.Duration) {
 	}
 	switch {
 	case j.Model != "set" && j.Model != "counter" && !registers(j.Model):
-		j.results[i].Verdict, j.results[i].Reason = NotJudged, fmt.Sprintf("that takes registers, sets or counters, and this is a history of the model %s", j.Model)
+		j.results[i].Verdict, j.results[i].Reason = NotJudged, fmt.Sprintf("the check needs a register, set or counter workload, not a %s workload", j.Model)
 		return
 	case final == history.Never || healed == history.Never:
-		j.unknown(i, "the history has no final phase, so nobody knows since when its reads should agree")
+		j.unknown(i, "the history has no final phase, so there are no final reads to compare")
 		return
 	case since < healed:
-		j.unknown(i, fmt.Sprintf("the final phase began %.3f s after the faults were healed, which is less than that; let the recovery phase be longer", (final-healed).Seconds()))
+		j.unknown(i, fmt.Sprintf("the final phase began only %.3f s after the faults were healed, sooner than the claimed bound; lengthen the recovery phase (--recovery)", (final-healed).Seconds()))
 		return
 	}
 	objects := j.objects(since, final)
@@ -50,10 +50,10 @@ func (j *judge) converges(i int, within time.Duration) {
 		}
 		reads := []int32{o.reads[a], o.reads[b]}
 		key := func(int32) string { return name }
-		j.broken(i, name, reads, fmt.Sprintf("%.3f s after what they differ in, the final reads do not agree: %s", (final-since).Seconds(), j.told(key, reads)))
+		j.broken(i, name, reads, fmt.Sprintf("the final reads still disagree about updates that are at least %.3f s old: %s", (final-since).Seconds(), j.told(key, reads)))
 	}
 	if !compared {
-		j.unknown(i, "no key was read through two nodes in the final phase")
+		j.unknown(i, "no key was read via two different nodes in the final phase")
 	}
 }
 

@@ -92,7 +92,7 @@ func Judge(ctx context.Context, t Trial) []Result {
 	}
 	for i, g := range j.claimed {
 		if g.Name != "" && g.Name != history.Linearizable && g.Name != history.Converges && !slices.Contains(history.Isolation, g.Name) {
-			j.results[i].Verdict, j.results[i].Reason = NotJudged, fmt.Sprintf("that takes registers, and this is a history of the model %s", t.Model)
+			j.results[i].Verdict, j.results[i].Reason = NotJudged, fmt.Sprintf("the check needs a register workload, not a %s workload", t.Model)
 		}
 	}
 	return j.results
@@ -150,4 +150,4 @@ func (j *judge) told(key func(int32) string, operations []int32) string {
 // confirmTime bounds the confirmation of one witness.
 const confirmTime = 10 * time.Second
 
-const unconfirmed = "a contradiction was found that was not confirmed within the budget; raise it"
+const unconfirmed = "a possible violation could not be confirmed within the budget; raise --check-time or --check-memory"

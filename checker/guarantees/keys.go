@@ -134,9 +134,9 @@ func (j *judge) noSessions() string {
 		switch {
 		case before == nil:
 		case before.Outcome == history.Info:
-			return fmt.Sprintf("p%d goes on after an operation of unknown outcome, so it is no session", o.Process)
+			return fmt.Sprintf("p%d continues after an operation with unknown outcome, so it is not a session", o.Process)
 		case o.Invoke < before.Complete:
-			return fmt.Sprintf("p%d has operations that overlap, so it is no session", o.Process)
+			return fmt.Sprintf("p%d has overlapping operations, so it is not a session", o.Process)
 		case o.Invoke == before.Complete:
 			j.apart = false
 		}

@@ -35,7 +35,7 @@ func (j *judge) registers(ctx context.Context) {
 		case g.Name == history.Sequential:
 			j.sequential(ctx, i)
 		case g.Name == history.StaleByTime && j.Run.History.Untimed:
-			j.unknown(i, "the history has no times")
+			j.unknown(i, "the history has no timestamps")
 		case g.Name == history.StaleByTime, g.Name == history.StaleByVersions, g.Name == history.LinearizableWrites:
 			j.stale(ctx, i, g)
 		}
@@ -60,7 +60,7 @@ func (j *judge) sessions(ctx context.Context, asked sessions.Guarantee) {
 	reason := ""
 	for _, k := range j.keys {
 		if ctx.Err() != nil {
-			reason = "the time budget ended before all keys were judged; raise it"
+			reason = "the time budget ran out before all keys were checked; raise --check-time"
 			break
 		}
 		h, of := j.sessionsOf(k, order)
@@ -71,9 +71,9 @@ func (j *judge) sessions(ctx context.Context, asked sessions.Guarantee) {
 		}
 		switch {
 		case answer.Repeated:
-			reason = fmt.Sprintf("key %q: a value is written twice, so nobody knows which write a read saw", k.name)
+			reason = fmt.Sprintf("key %q: a value is written twice, so reads cannot be matched to writes; write unique values", k.name)
 		case answer.Disordered:
-			reason = fmt.Sprintf("key %q: its versions contradict each other, so they are no order of its writes", k.name)
+			reason = fmt.Sprintf("key %q: the versions contradict each other, so they do not define a write order", k.name)
 		}
 		tested |= answer.Tested
 		for _, c := range answer.Broken {
@@ -87,7 +87,7 @@ func (j *judge) sessions(ctx context.Context, asked sessions.Guarantee) {
 		case reason != "":
 			j.unknown(i, reason)
 		case tested&session == 0:
-			j.unknown(i, "no process did on one key what it is about, one after the other")
+			j.unknown(i, "no process ran the sequence of operations on one key that would test it; run longer or use fewer keys")
 		}
 	}
 }
@@ -112,7 +112,7 @@ func (j *judge) contradiction(k *key, h sessions.History, of []int32, c sessions
 			steps = append(steps, text)
 		}
 	}
-	text := fmt.Sprintf("%s; no order of these writes gives %s", strings.Join(steps, "; "), sentence.And(slices.Compact(names)))
+	text := fmt.Sprintf("%s; no ordering of these writes satisfies %s", strings.Join(steps, "; "), sentence.And(slices.Compact(names)))
 	for i, g := range j.claimed {
 		switch {
 		case c.Together&sessionGuarantees[g.Name] == 0:
@@ -194,21 +194,21 @@ func (j *judge) tooStale(ctx context.Context, i int, g history.Guarantee, k *key
 	memory := court.NewMemory(j.MemoryBytes)
 	var explained bool
 	var err error
-	allowed := "though every read may be as stale as that"
+	allowed := "even with the claimed staleness allowed"
 	if g.Name == history.StaleByVersions {
 		explained, err = court.Linearizable[stale.Window](ctx, memory, windowed(part, g.Versions))
 	} else {
 		explained, err = court.Linearizable[register.Value](ctx, memory, moved(part, int64(g.Time)))
 	}
 	if g.Name == history.LinearizableWrites {
-		allowed = "though reads are left out"
+		allowed = "even with reads ignored"
 	}
 	if err != nil || explained {
 		j.unknown(i, fmt.Sprintf("key %q: %s", k.name, unconfirmed))
 		return
 	}
 	key := func(int32) string { return k.name }
-	j.broken(i, k.name, operations, fmt.Sprintf("no order explains, %s, that %s", allowed, j.told(key, operations)))
+	j.broken(i, k.name, operations, fmt.Sprintf("%s, no ordering explains these operations: %s", allowed, j.told(key, operations)))
 }
 
 // sequential judges all keys together.
@@ -232,9 +232,9 @@ func (j *judge) sequential(ctx context.Context, i int) {
 	answer := sequential.Decide(ctx, h)
 	switch answer.Verdict {
 	case sequential.Repeated:
-		j.unknown(i, "a value is written twice to one key, so nobody knows which write a read saw")
+		j.unknown(i, "a value is written twice to one key, so reads cannot be matched to writes; write unique values")
 	case sequential.Unknown:
-		j.unknown(i, fmt.Sprintf("%v; raise the budget, or try fewer operations", answer.Err))
+		j.unknown(i, fmt.Sprintf("%v; raise the budget, or run fewer operations", answer.Err))
 	case sequential.Invalid:
 		j.disordered(ctx, i, h, of, answer.Witness)
 	}
@@ -269,5 +269,5 @@ func (j *judge) disordered(ctx context.Context, i int, h sequential.History, of,
 		name = j.Run.History.Operations[operations[0]].Key
 	}
 	key := func(o int32) string { return j.Run.History.Operations[o].Key }
-	j.broken(i, name, operations, "no order that is each process's own explains that "+j.told(key, operations))
+	j.broken(i, name, operations, "no ordering that preserves each process's order explains these operations: "+j.told(key, operations))
 }

@@ -37,9 +37,9 @@ func (j *judge) commit(l *log, s history.Step) {
 		if first.term != term {
 			who := first.node + " and " + l.node
 			if first.node == l.node {
-				who = l.node + ", at two times,"
+				who = l.node + ", at different times,"
 			}
-			j.tell(anomaly.StateMachineSafety, "%s took different entries for committed: %s and %s.", who,
+			j.tell(anomaly.StateMachineSafety, "%s committed different entries at the same index: %s and %s.", who,
 				j.describe(position{index, first.term}), j.describe(position{index, term}))
 		}
 	}
@@ -67,11 +67,11 @@ func (j *judge) completeness() {
 		if node, known := j.leaders[term]; known {
 			leader = node
 		}
-		has := "which ended before it"
+		has := "its log ended before that index"
 		if instead > 0 {
-			has = "which had " + j.describe(position{lacking, instead})
+			has = "its log had " + j.describe(position{lacking, instead})
 		}
-		j.tell(anomaly.LeaderCompleteness, "%s knew in term %d that %s was committed, and %s won term %d with a log without it, %s.",
+		j.tell(anomaly.LeaderCompleteness, "%s knew in term %d that %s was committed, but %s won term %d without that entry: %s.",
 			c.node, c.in, j.describe(position{lacking, c.term}), leader, term, has)
 	}
 }
@@ -122,7 +122,7 @@ func (j *judge) unbacked() {
 	for o := range j.run.History.Each() {
 		if at := places[lastWords(o)]; at != nil && 2*j.backed(at) <= len(j.members) {
 			j.counted.Unbacked++
-			j.tell(anomaly.LostCommit, "%s, was acknowledged to p%d through %s, and in the end no majority of the nodes has it in its log.", j.describe(at[0]), o.Process, o.Node)
+			j.tell(anomaly.LostCommit, "%s was acknowledged to p%d via %s, but is not in a majority of the nodes' logs at the end of the run.", j.describe(at[0]), o.Process, o.Node)
 		}
 	}
 }

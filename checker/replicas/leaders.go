@@ -55,7 +55,7 @@ func (j *judge) elections() {
 			count[v.candidate]++
 			candidate, asked := votes[v.candidate]
 			if asked && candidate.candidate == v.candidate && shorter(candidate.last, v.last) {
-				j.tell(anomaly.LeaderCompleteness, "%s, whose log ended with %s, voted in term %d for %s, whose log ended with %s: who may lack what is committed must not get its vote.",
+				j.tell(anomaly.LeaderCompleteness, "%s, whose log ended with %s, voted in term %d for %s, whose log ended with %s: a node must not vote for a candidate whose log is less up to date than its own.",
 					voter, j.describe(v.last), term, v.candidate, j.describe(candidate.last))
 			}
 		}
@@ -113,9 +113,9 @@ func (j *judge) removed() {
 		}
 		change := j.removals[r]
 		if change.by == nil {
-			j.tell(anomaly.LeaderAppendOnly, "%s led term %d, and removed %s, %q, from its log.", r.node, r.term, change.old, change.command)
+			j.tell(anomaly.LeaderAppendOnly, "%s led term %d and removed %s (%q) from its log.", r.node, r.term, change.old, change.command)
 			continue
 		}
-		j.tell(anomaly.LeaderAppendOnly, "%s led term %d, and replaced %s in its log: %q became %q.", r.node, r.term, change.old, change.command, change.by.command)
+		j.tell(anomaly.LeaderAppendOnly, "%s led term %d and replaced %s in its log: %q became %q.", r.node, r.term, change.old, change.command, change.by.command)
 	}
 }

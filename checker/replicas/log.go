@@ -123,15 +123,15 @@ func (j *judge) match(l *log, at position, mine entry) {
 	j.shared = j.shared || known.node != l.node
 	switch {
 	case known.command != mine.command && known.node != l.node:
-		j.tell(anomaly.LogMatching, "%s and %s both have %s, and not the same: %q and %q.", known.node, l.node, at, known.command, mine.command)
+		j.tell(anomaly.LogMatching, "%s and %s both have %s, but with different commands: %q and %q.", known.node, l.node, at, known.command, mine.command)
 	case known.before == 0:
 		known.before = mine.before
 	case mine.before != 0 && mine.before != known.before:
 		whose := fmt.Sprintf("%s and %s both have", known.node, l.node)
 		if known.node == l.node {
-			whose = l.node + " had, at two times,"
+			whose = l.node + ", at different times, had"
 		}
-		j.tell(anomaly.LogMatching, "%s %s, and not the same before it: %s and %s.", whose, at,
+		j.tell(anomaly.LogMatching, "%s %s, but with different preceding entries: %s and %s.", whose, at,
 			j.describe(position{at.index - 1, known.before}), j.describe(position{at.index - 1, mine.before}))
 	}
 }
@@ -139,7 +139,7 @@ func (j *judge) match(l *log, at position, mine entry) {
 // describe is the entry with its command.
 func (j *judge) describe(at position) string {
 	if e := j.entries[at]; e != nil && e.command != "" {
-		return fmt.Sprintf("%s, %q", at, e.command)
+		return fmt.Sprintf("%s (%q)", at, e.command)
 	}
 	return at.String()
 }

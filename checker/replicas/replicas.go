@@ -166,11 +166,11 @@ func (j *judge) report() Report {
 		shown bool
 		lacks string
 	}{
-		{anomaly.ElectionSafety, len(j.leaders) > 0, "the logs do not tell who led"},
-		{anomaly.LeaderAppendOnly, len(j.leaders) > 0 && !j.undated, "the logs do not tell who led, or in which term something was removed"},
-		{anomaly.LogMatching, j.shared, "no entry is in two logs"},
-		{anomaly.LeaderCompleteness, len(j.upTo) > 0 && j.told[anomaly.LogMatching] == 0, "the logs do not match, or do not tell what was committed"},
-		{anomaly.StateMachineSafety, j.agreed, "the logs do not tell of two nodes what was committed"},
+		{anomaly.ElectionSafety, len(j.leaders) > 0, "the logs do not identify the leaders"},
+		{anomaly.LeaderAppendOnly, len(j.leaders) > 0 && !j.undated, "the logs do not identify the leaders, or the terms in which entries were removed"},
+		{anomaly.LogMatching, j.shared, "no entry appears in more than one log"},
+		{anomaly.LeaderCompleteness, len(j.upTo) > 0 && j.told[anomaly.LogMatching] == 0, "the logs do not match, or do not record commits"},
+		{anomaly.StateMachineSafety, j.agreed, "no index is recorded as committed by two nodes"},
 	} {
 		property := Property{Name: p.name, Verdict: Holds}
 		switch {
@@ -191,7 +191,7 @@ func (r Report) String() string {
 		parts = append(parts, fmt.Sprintf("conflicting tails truncated: %d, entries in the longest: %d", r.Truncated, r.Deepest))
 	}
 	if r.Unbacked > 0 {
-		parts = append(parts, fmt.Sprintf("%d acknowledged updates on no majority", r.Unbacked))
+		parts = append(parts, fmt.Sprintf("acknowledged updates not stored on a majority: %d", r.Unbacked))
 	}
 	for _, verdict := range []Verdict{Broken, NotShown} {
 		var names []string

@@ -43,39 +43,39 @@ func TestProperties(t *testing.T) {
 		{"two votes in a term", []string{"vote 2 0 n3, start 2 0, vote 2 0 n2"}, anomaly.ElectionSafety, []string{"n1 voted in term 2 for n3, and then for n2"}},
 
 		{"a follower mends its tail", []string{"lead 1 0, " + one + ", truncate 2 2, append 2 2 c", "append 1 1 a, lead 2 1, append 2 2 c"}, "", nil},
-		{"a leader removes an entry", []string{"lead 1 0, " + one + ", truncate 1 2"}, anomaly.LeaderAppendOnly, []string{`n1 led term 1, and removed entry 2 of term 1, "b"`}},
+		{"a leader removes an entry", []string{"lead 1 0, " + one + ", truncate 1 2"}, anomaly.LeaderAppendOnly, []string{`n1 led term 1 and removed entry 2 of term 1 ("b")`}},
 		{"a leader rewrites an entry", []string{"lead 1 0, " + one + ", append 1 2 c"}, anomaly.LeaderAppendOnly, []string{`entry 2 of term 1`, `"b" became "c"`}},
 		{"a known leader by votes does", []string{"vote 1 0 n1, " + one + ", append 1 2 c", "vote 1 0 n1"}, anomaly.LeaderAppendOnly, nil},
 		{"it might have been another", []string{"vote 1 0 n1, " + one + ", append 1 2 c", "vote 1 0 n2"}, "", nil},
 		{"an entry is written again", []string{"lead 1 0, " + one + ", append 1 2 b"}, "", nil},
 
 		{"logs match", []string{one, one, one + ", append 2 3 c"}, "", nil},
-		{"one entry, two commands", []string{one, "append 1 1 a, append 1 2 x"}, anomaly.LogMatching, []string{`n1 and n2 both have entry 2 of term 1, and not the same: "b" and "x"`}},
+		{"one entry, two commands", []string{one, "append 1 1 a, append 1 2 x"}, anomaly.LogMatching, []string{`n1 and n2 both have entry 2 of term 1, but with different commands: "b" and "x"`}},
 		{"a conflicting tail is kept", []string{"append 1 1 a, append 2 2 c, append 2 3 d", one + ", append 2 3 d"}, anomaly.LogMatching,
-			[]string{"n1 and n2 both have entry 3 of term 2", `entry 2 of term 2, "c" and entry 2 of term 1, "b"`}},
+			[]string{"n1 and n2 both have entry 3 of term 2", `entry 2 of term 2 ("c") and entry 2 of term 1 ("b")`}},
 		{"what is before is not known", []string{"append 1 1 a, append 2 2 c, append 2 3 d", "append 1 1 a, append 2 3 d"}, "", nil},
 		{"nor beneath a snapshot", []string{"append 1 1 a, append 2 2 c, append 2 3 d", one + ", snapshot 2 2, append 2 3 d"}, "", nil},
 
 		{"a leader has what is committed", []string{"lead 1 0, " + one + ", commit 1 2", one + ", lead 2 2, append 2 3 c"}, "", nil},
 		{"a leader lacks it", []string{"lead 1 0, " + one + ", commit 1 2", "append 1 1 a, lead 2 1, append 2 2 c"}, anomaly.LeaderCompleteness,
-			[]string{`n1 knew in term 1 that entry 2 of term 1, "b" was committed, and n2 won term 2`, "ended before it"}},
+			[]string{`n1 knew in term 1 that entry 2 of term 1 ("b") was committed, but n2 won term 2`, "its log ended before that index"}},
 		{"a leader has another", []string{"append 1 1 a, append 2 2 b, commit 2 2", "append 1 1 a, append 1 2 x, lead 3 2, append 3 3 c"}, anomaly.LeaderCompleteness,
-			[]string{`entry 2 of term 2, "b"`, `n2 won term 3`, `entry 2 of term 1, "x"`}},
+			[]string{`entry 2 of term 2 ("b")`, `n2 won term 3`, `entry 2 of term 1 ("x")`}},
 		{"it was committed later", []string{one + ", commit 3 2", "append 1 1 a, lead 2 1, append 2 2 c"}, "", nil},
 		{"a follower learns of a commit under an old term", []string{one + ", append 2 3 c, commit 1 3", one + ", lead 2 2, append 2 3 c"}, "", nil},
 		{"a later leader lacks that commit", []string{one + ", append 2 3 c, commit 1 3", one + ", lead 3 2, append 3 3 d"}, anomaly.LeaderCompleteness, []string{"n2 won term 3"}},
 		{"it is in the leader's snapshot", []string{one + ", commit 1 2", "snapshot 1 2, lead 2 2, append 2 3 c"}, "", nil},
 		{"a vote for an equal log", []string{one + ", vote 2 2 n2", one + ", vote 2 2 n2"}, "", nil},
 		{"a vote for a shorter log", []string{one + ", vote 2 2 n2", "append 1 1 a, vote 2 1 n2"}, anomaly.LeaderCompleteness,
-			[]string{`n1, whose log ended with entry 2 of term 1, "b", voted in term 2 for n2, whose log ended with entry 1 of term 1`}},
+			[]string{`n1, whose log ended with entry 2 of term 1 ("b"), voted in term 2 for n2, whose log ended with entry 1 of term 1`}},
 		{"a longer log of an older term", []string{"append 1 1 a, append 2 2 b, vote 3 2 n2", "append 1 1 a, append 1 2 x, append 1 3 y, vote 3 3 n2"}, anomaly.LeaderCompleteness, nil},
 		{"a vote whose voter's log is not known", []string{one + ", vote 2 0 n2", "append 1 1 a, vote 2 0 n2"}, "", nil},
 
 		{"one state", []string{one + ", commit 1 2", one + ", commit 2 1, start 2 2, commit 2 2"}, "", nil},
-		{"a node that forgets its state", []string{one + ", commit 1 2, truncate 2 2, append 2 2 c, commit 2 2"}, anomaly.StateMachineSafety, []string{`n1, at two times, took different entries`}},
+		{"a node that forgets its state", []string{one + ", commit 1 2, truncate 2 2, append 2 2 c, commit 2 2"}, anomaly.StateMachineSafety, []string{`n1, at different times, committed different entries`}},
 		{"indices that begin anew, far above, with each term", []string{"append 1 1 a, append 9 38654705665 b, commit 9 38654705665", "append 9 38654705665 b, commit 9 38654705665"}, "", nil},
 		{"two states", []string{one + ", commit 1 2", "append 1 1 a, append 2 2 c, commit 2 2"}, anomaly.StateMachineSafety,
-			[]string{`n1 and n2 took different entries for committed: entry 2 of term 1, "b" and entry 2 of term 2, "c"`}},
+			[]string{`n1 and n2 committed different entries at the same index: entry 2 of term 1 ("b") and entry 2 of term 2 ("c")`}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			report, violations := Judge(runOf(t, test.logs...))
@@ -149,7 +149,7 @@ func TestUnbacked(t *testing.T) {
 				t.Errorf("%d, want %d", report.Unbacked, test.want)
 			}
 			told := slices.ContainsFunc(violations, func(v anomaly.Violation) bool {
-				return v.Anomaly == anomaly.LostCommit && strings.Contains(v.Sentence, `"set x 7", was acknowledged to p3 through n1`)
+				return v.Anomaly == anomaly.LostCommit && strings.Contains(v.Sentence, `("set x 7") was acknowledged to p3 via n1`)
 			})
 			if told != (test.want > 0) {
 				t.Errorf("%+v", violations)

@@ -184,7 +184,7 @@ func (e ErrorClass) Became() string {
 }
 
 // String is the class in one line of its own words: "3 × write, unknown: i/o timeout
-// (through n2)".
+// (via n2)".
 func (e ErrorClass) String() string {
 	what := string(e.Kind) + ", " + e.Became()
 	if e.Kind == "" {
@@ -192,7 +192,7 @@ func (e ErrorClass) String() string {
 	}
 	text := fmt.Sprintf("%d × %s: %s", e.Count, what, e.Example)
 	if e.Node != "" {
-		text += " (through " + e.Node + ")"
+		text += " (via " + e.Node + ")"
 	}
 	return text
 }

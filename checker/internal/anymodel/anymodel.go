@@ -217,7 +217,7 @@ func (r *runner) step(state, input, output any) (after any, possible bool) {
 	}
 	defer func() {
 		if problem := recover(); problem != nil {
-			r.stopped = court.Reason(fmt.Sprintf("the model's step panicked, of %v -> %v in the state %v: %v", input, output, state, problem))
+			r.stopped = court.Reason(fmt.Sprintf("the model's Step panicked on %v -> %v in state %v: %v", input, output, state, problem))
 			after, possible = nil, false
 		}
 	}()
@@ -251,7 +251,7 @@ func (r *runner) incomparable(state any) bool {
 		return false
 	}
 	if state != nil && !reflect.ValueOf(state).Comparable() {
-		r.stopped = court.Reason(fmt.Sprintf("the model has a state of type %T, which == cannot compare; give the model an Equal", state))
+		r.stopped = court.Reason(fmt.Sprintf("the model has a state of type %T, which == cannot compare; set the model's Equal function", state))
 		return true
 	}
 	if plain(is) {

@@ -192,10 +192,10 @@ func (c *contest) note(by *search.Answer, found search.Answer) {
 	c.cancel()
 }
 
-const errDeclared = court.Reason("the engines do not agree; the model may declare an operation read-only that changes a state")
+const errDeclared = court.Reason("the engines disagree; check that no operation declared read-only changes the model's state")
 
 // errDetails means that another object was known to be invalid.
-const errDetails = court.Reason("another one is invalid, and the time for this one did not suffice after that; raise the budget for the witness")
+const errDetails = court.Reason("not fully checked, because time ran out after a violation was found elsewhere; raise Budget.Witness")
 
 // hurry gives the other objects the time for details, as one is invalid, and so is the whole.
 func (r *race) hurry() {

@@ -63,7 +63,7 @@ const (
 // newBank takes operations by invocation.
 func newBank(key string, rules Rules, operations []*history.Operation) (*bank, error) {
 	if rules.Accounts < 1 || rules.Accounts > MaxAccounts {
-		return nil, court.Reason(fmt.Sprintf("%d accounts cannot be judged; use 1 to %d", rules.Accounts, MaxAccounts))
+		return nil, court.Reason(fmt.Sprintf("cannot check a bank with %d accounts; use 1 to %d", rules.Accounts, MaxAccounts))
 	}
 	b := &bank{key: key, rules: rules, total: rules.Total}
 	if rules.Balances != nil {
@@ -74,7 +74,7 @@ func newBank(key string, rules Rules, operations []*history.Operation) (*bank, e
 			balance = 0 // and never anything else
 		}
 		if balance < -maxBalance || balance > maxBalance || balance < 0 && !rules.Negative {
-			return nil, court.Reason(fmt.Sprintf("account %d with %d at first cannot be judged; use 0 to 2^40, or more than -2^40 where balances may be negative", i, balance))
+			return nil, court.Reason(fmt.Sprintf("account %d has an initial balance of %d, which is out of range; use 0 to 2^40, or -2^40 to 2^40 if negative balances are allowed", i, balance))
 		}
 		b.total += balance
 		b.accounts = append(b.accounts, counters.NewAccount(key, fmt.Sprintf("account %d", i), balance))
@@ -85,7 +85,7 @@ func newBank(key string, rules Rules, operations []*history.Operation) (*bank, e
 		case o.Kind == history.ReadAll && o.Outcome != history.OK, o.Outcome == history.Fail && (o.Error != "" || rules.Negative):
 			continue // says nothing
 		case o.Kind == history.ReadAll && o.Output.Len() != rules.Accounts:
-			return nil, court.Reason(fmt.Sprintf("p%d read %d balances at %s, and the bank has %d accounts; read all of them", o.Process, o.Output.Len(), sentence.Seconds(o.Invoke), rules.Accounts))
+			return nil, court.Reason(fmt.Sprintf("p%d read %d balances at %s, but the bank has %d accounts; a read must return every balance", o.Process, o.Output.Len(), sentence.Seconds(o.Invoke), rules.Accounts))
 		case o.Kind == history.ReadAll:
 			b.read(step)
 		default:
@@ -114,12 +114,12 @@ func (b *bank) transfer(step *step) error {
 	from, to, amount := step.Input.At(0), step.Input.At(1), step.Input.At(2)
 	accounts := int64(b.rules.Accounts)
 	if min(from, to) < 0 || max(from, to) >= accounts || amount < 0 {
-		return court.Reason(fmt.Sprintf("p%d asked at %s for a transfer of %d from account %d to %d; the bank has %d accounts, and amounts are not negative",
+		return court.Reason(fmt.Sprintf("p%d's transfer at %s of %d from account %d to %d is invalid: the bank has %d accounts, and amounts must not be negative",
 			step.Process, sentence.Seconds(step.Invoke), amount, from, to, accounts))
 	}
 	for _, account := range []int64{from, to} {
 		if b.accounts != nil && b.rules.Balances[account] == history.NoBalance {
-			return court.Reason(fmt.Sprintf("p%d asked at %s for a transfer with account %d, which does not exist in the beginning", step.Process, sentence.Seconds(step.Invoke), account))
+			return court.Reason(fmt.Sprintf("p%d's transfer at %s uses account %d, which has no initial balance", step.Process, sentence.Seconds(step.Invoke), account))
 		}
 	}
 	if from == to || step.Outcome == history.Fail || b.accounts == nil {
@@ -137,12 +137,12 @@ func (b *bank) decide(ctx context.Context, memory *court.Memory, engine string, 
 	}
 	if b.accounts == nil {
 		counts.Ordered = false
-		answer.Decided(model.Polynomial, "totals and signs hold; what each account held at first is not known", b.key)
+		answer.Decided(model.Polynomial, "totals and signs hold; the initial balances are unknown", b.key)
 		return model.Confirmed{}, ctx.Err()
 	}
 	if engine == model.Polynomial {
 		counts.Ordered = false
-		answer.Decided(model.Polynomial, "totals, signs and bounds hold; no order was searched for", b.key)
+		answer.Decided(model.Polynomial, "totals, signs and bounds hold; orderings were not searched", b.key)
 		return model.Confirmed{}, ctx.Err()
 	}
 	part := ctx
@@ -154,10 +154,10 @@ func (b *bank) decide(ctx context.Context, memory *court.Memory, engine string, 
 	explained, err := b.explained(part, memory, b.steps)
 	switch {
 	case err == nil && explained:
-		answer.Decided(model.Porcupine, "an order explains all transfers and reads", b.key)
+		answer.Decided(model.Porcupine, "an ordering explains all transfers and reads", b.key)
 		return model.Confirmed{}, nil
 	case err == nil:
-		answer.Decided(model.Porcupine, "no order explains all transfers and reads", b.key)
+		answer.Decided(model.Porcupine, "no ordering explains all transfers and reads", b.key)
 		found := b.disorder(ctx, memory)
 		if found.Anomaly == anomaly.StaleRead && len(candidates) == 0 {
 			answer.StaleReads.Certain++
@@ -168,7 +168,7 @@ func (b *bank) decide(ctx context.Context, memory *court.Memory, engine string, 
 		return model.Confirmed{}, err
 	}
 	counts.Ordered = false
-	answer.Decided(model.Polynomial, "totals, signs and bounds hold; an order was searched for in a tenth of the budget and neither found nor excluded", b.key)
+	answer.Decided(model.Polynomial, "totals, signs and bounds hold; the search for an ordering was inconclusive", b.key)
 	return model.Confirmed{}, nil
 }
 
@@ -226,11 +226,11 @@ func (b *bank) miscounted(s *step) model.Candidate {
 		case shown:
 			return fmt.Sprintf("%s with %d in account %d, which does not exist", saw, s.Output.At(missing), missing)
 		case missing >= 0:
-			return fmt.Sprintf("%s without that of account %d", saw, missing)
+			return fmt.Sprintf("%s that omit account %d", saw, missing)
 		case negative >= 0:
-			return fmt.Sprintf("%s of which that of account %d is %d", saw, negative, s.Output.At(negative))
+			return fmt.Sprintf("%s in which account %d has %d", saw, negative, s.Output.At(negative))
 		}
-		return fmt.Sprintf("%s that sum up to %d, and not to %d", saw, s.sum(), b.total)
+		return fmt.Sprintf("%s that sum to %d instead of %d", saw, s.sum(), b.total)
 	}
 	told := []*history.Operation{s.Operation}
 	return model.Candidate{
@@ -272,10 +272,10 @@ func (b *bank) disorder(ctx context.Context, memory *court.Memory) model.Candida
 	c := model.Candidate{Anomaly: anomaly.Disorder, Key: b.key, Told: told, Witness: model.Witness(told), During: sentence.SpanOf(told...)}
 	because := ""
 	if old, err := b.explained(ctx, memory, b.aged()); err == nil && old {
-		c.Anomaly, because = anomaly.StaleRead, ": whatever the order, a read was stale"
+		c.Anomaly, because = anomaly.StaleRead, ": in every ordering, some read is stale"
 	}
 	c.Text = func(t sentence.Teller) string {
-		return fmt.Sprintf("no order of %s explains what was answered%s%s", sentence.Several(len(told), "operation"), t.Until(told[0].Complete), because)
+		return fmt.Sprintf("no ordering of %s explains the results returned%s%s", sentence.Several(len(told), "operation"), t.Until(told[0].Complete), because)
 	}
 	return c
 }
@@ -295,7 +295,7 @@ func (b *bank) aged() []*step {
 
 func (b *bank) explained(ctx context.Context, memory *court.Memory, steps []*step) (bool, error) {
 	if b.rules.Accounts > len(balances{}) {
-		return false, court.Reason(fmt.Sprintf("%d accounts are too many to search for an order; use %d", b.rules.Accounts, len(balances{})))
+		return false, court.Reason(fmt.Sprintf("cannot search orderings for %d accounts; use at most %d", b.rules.Accounts, len(balances{})))
 	}
 	return court.Linearizable[balances](ctx, memory, steps)
 }

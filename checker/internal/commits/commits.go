@@ -97,7 +97,7 @@ func read(run *history.Run, operations []*history.Operation) (*batch, error) {
 			continue
 		}
 		if o.Output.Len()%3 != 0 {
-			return nil, court.Reason("decisions are numbers in threes: the transaction, its decision, and microseconds")
+			return nil, court.Reason("the output of a decisions operation must consist of triples: transaction, decision, microseconds")
 		}
 		b.last[o.Node] = o
 		for told := range slices.Chunk(o.Output.Ints(), 3) {
@@ -124,17 +124,17 @@ func read(run *history.Run, operations []*history.Operation) (*batch, error) {
 func (b *batch) ask(o *history.Operation) error {
 	nodes := b.run.Nodes()
 	if o.Input.Len() < 2 {
-		return court.Reason("a commit's input is the transaction's number and its participants")
+		return court.Reason("the input of a commit must be the transaction number followed by its participants")
 	}
 	t := b.of(o.Input.At(0))
 	if t.asked != nil {
-		return court.Reason("two transactions have one number")
+		return court.Reason("two transactions have the same number")
 	}
 	t.asked = o
 	for _, participant := range o.Input.Ints()[1:] {
 		i := max(participant, -participant) - 1
 		if i < 0 || i >= int64(len(nodes)) {
-			return court.Reason("a participant is none of the nodes")
+			return court.Reason("a participant is not a node of the cluster")
 		}
 		t.nodes = append(t.nodes, nodes[i])
 		if participant < 0 {

@@ -30,33 +30,33 @@ func (t *transaction) String() string { return fmt.Sprint("transaction ", t.numb
 
 func conflict(of *transaction, later, earlier *answer) func(sentence.Teller) string {
 	return func(t sentence.Teller) string {
-		return said(t, later, "told", of.String()) + ", but " + said(t, earlier, "had told", "it")
+		return said(t, later, "reported to", of.String()) + ", but " + said(t, earlier, "had reported to", "it")
 	}
 }
 
 func forced(of *transaction, committed *answer) func(sentence.Teller) string {
 	return func(t sentence.Teller) string {
-		return fmt.Sprintf("%s, which %s had to refuse", said(t, committed, "told", of.String()), of.refusing)
+		return fmt.Sprintf("%s, although %s was required to vote no", said(t, committed, "reported to", of.String()), of.refusing)
 	}
 }
 
 func needless(of *transaction) func(sentence.Teller) string {
 	return func(t sentence.Teller) string {
 		a := of.first(history.DecidedAbort)
-		return fmt.Sprintf("%s, although %s could all commit it: the answer came after %.3g ms, before any time-out was over",
-			said(t, a, "told", of.String()), strings.Join(of.nodes, " "), float64(of.asked.Complete-of.asked.Invoke)/float64(time.Millisecond))
+		return fmt.Sprintf("%s, although %s could all commit it: the call returned after %.3g ms, before any timeout could expire",
+			said(t, a, "reported to", of.String()), sentence.And(of.nodes), float64(of.asked.Complete-of.asked.Invoke)/float64(time.Millisecond))
 	}
 }
 
 func unvoted(of *transaction, last, committed *answer) func(sentence.Teller) string {
 	return func(t sentence.Teller) string {
-		text := strings.Replace(said(t, last, "told", of.String()), "had not decided", "knew nothing of", 1)
-		return text + ", and so has not voted yes, but " + said(t, committed, "had told", "it")
+		text := strings.Replace(said(t, last, "reported to", of.String()), "had not decided", "had no record of", 1)
+		return text + ", so it cannot have voted yes, but " + said(t, committed, "had reported to", "it")
 	}
 }
 
 func undecided(of *transaction, last *answer) func(sentence.Teller) string {
 	return func(t sentence.Teller) string {
-		return fmt.Sprintf("%s, %s after its client's call had ended", said(t, last, "told", of.String()), sentence.Seconds(last.Invoke-of.asked.Complete))
+		return fmt.Sprintf("%s, %s after the client's call had ended", said(t, last, "reported to", of.String()), sentence.Seconds(last.Invoke-of.asked.Complete))
 	}
 }

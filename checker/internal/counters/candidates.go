@@ -88,7 +88,7 @@ func (c *Counter) come(sum int64, most string) string {
 	if c.sign < 0 {
 		most = map[string]string{"most": "least", "least": "most"}[most]
 	}
-	return fmt.Sprintf("come to %d at %s", c.start+c.sign*sum, most)
+	return fmt.Sprintf("allow at %s %d", most, c.start+c.sign*sum)
 }
 
 // outside tells of a read of a mixed counter, which misses what must count
@@ -102,14 +102,14 @@ func (c *Counter) outside(r *reading) model.Candidate {
 	}
 	from, until := time.Duration(-1), time.Duration(-1) // the earlier read's interval
 	text := func(t sentence.Teller) string {
-		return fmt.Sprintf("%s%s, but the %ss acknowledged before, and those under way that help, %s",
+		return fmt.Sprintf("%s%s, but the %ss acknowledged earlier, plus any of the concurrent ones, %s",
 			c.did(r), t.When(r.Operation, r.Invoke), c.update, c.come(bound, most))
 	}
 	if r.doneUp+r.low <= r.value && r.value <= r.doneDown+r.high {
 		e.anchor = r.since
 		from, until = r.since.Invoke, r.since.Complete
 		text = func(t sentence.Teller) string {
-			return fmt.Sprintf("%s%s, but %s%s, and the %ss since then, with those under way that help, %s",
+			return fmt.Sprintf("%s%s, but %s%s, and the %ss since then, plus any of the concurrent ones, %s",
 				c.did(r), t.When(r.Operation, r.Invoke), c.had(r.since), t.At(r.since.Complete), c.update, c.come(bound, most))
 		}
 	}
@@ -168,7 +168,7 @@ func (c *Counter) missing(r *reading, level int64) model.Candidate {
 		had, at = append(had, c.had(e.anchor)), e.anchor.Complete
 	}
 	if n := len(e.must); n > 0 {
-		had, at = append(had, fmt.Sprintf("%s by %d in all had been acknowledged", sentence.Several(n, c.update), c.sign*sum)), e.must[n-1].ret
+		had, at = append(had, fmt.Sprintf("%s totalling %d had been acknowledged", sentence.Several(n, c.update), c.sign*sum)), e.must[n-1].ret
 	}
 	return c.candidate(e, anomaly.StaleRead, func(t sentence.Teller) string {
 		return c.did(r) + t.When(r.Operation, r.Invoke) + t.After(r.Invoke-at) + strings.Join(had, " and then ")
@@ -201,7 +201,7 @@ func (c *Counter) gone(lost loss) model.Candidate {
 	how := fell.Text
 	fell.Anomaly = anomaly.LostCommit
 	fell.Text = func(t sentence.Teller) string {
-		return how(t) + fmt.Sprintf("; and when it had to be %d in the end, nobody read more than %d: at least %d of it is lost",
+		return how(t) + fmt.Sprintf("; the final value should have been %d, but no final read exceeded %d: at least %d is lost",
 			c.start+c.sign*lost.last.floor, c.start+c.sign*lost.shown, c.sign*lost.amount())
 	}
 	return fell
@@ -323,9 +323,9 @@ func (c *Counter) search(ctx context.Context, memory *court.Memory) (model.Confi
 		for _, r := range reads[:min(maxReads, len(reads))] {
 			saw = append(saw, c.did(r)+t.When(r.Operation, r.Complete))
 		}
-		text := fmt.Sprintf("no order of the %s invoked by then explains that %s", sentence.Several(len(told)-len(reads), c.update), strings.Join(saw, ", that "))
+		text := fmt.Sprintf("no ordering of the %s invoked by then explains these reads: %s", sentence.Several(len(told)-len(reads), c.update), strings.Join(saw, ", "))
 		if more := len(reads) - len(saw); more > 0 {
-			text += fmt.Sprintf(", and %s more", sentence.Several(more, "read"))
+			text += fmt.Sprintf(", and %s", sentence.Several(more, "more read"))
 		}
 		return text
 	}

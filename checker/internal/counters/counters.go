@@ -190,7 +190,7 @@ func (c *Counter) Add(o *history.Operation, amount int64) error {
 		return nil
 	}
 	if amount < -maxSum || amount > maxSum || c.sum+max(amount, -amount) > maxSum {
-		return court.Reason(fmt.Sprintf("the %ss sum up to more than 2^60; count in larger units", c.update))
+		return court.Reason(fmt.Sprintf("the %ss sum to more than 2^60; use smaller amounts", c.update))
 	}
 	size := max(amount, -amount)
 	c.sum += size
@@ -234,7 +234,7 @@ func (c *Counter) decide(ctx context.Context, memory *court.Memory, engine strin
 		answer.Decided(model.Polynomial, "all increments are equal", c.key)
 		return model.Confirmed{}, ctx.Err()
 	case engine == model.Polynomial:
-		return model.Confirmed{}, court.Reason("increments are unequal and no read is out of bounds; only the engine porcupine can decide this")
+		return model.Confirmed{}, court.Reason("increments are unequal and no read is out of bounds, so only the porcupine engine can check this; leave the engine unset")
 	}
 	answer.Decided(model.Porcupine, "increments are unequal", c.key)
 	return c.search(ctx, memory)

@@ -23,10 +23,10 @@ func (r Reason) Error() string { return string(r) }
 const (
 	// ErrDisagree means that Porcupine explains what a checker took for a violation:
 	// one of them is wrong, so there is no verdict.
-	ErrDisagree = Reason("an engine found a contradiction, and Porcupine does not agree; one of the two is wrong, please report it")
+	ErrDisagree = Reason("an engine found a violation, but Porcupine disagrees; this is a checker bug, please report it")
 	// ErrUnconfirmed means that a search found a contradiction, and Porcupine did not
 	// say the same within the budget.
-	ErrUnconfirmed = Reason("the search finds no order, and Porcupine could not confirm that within the budget; raise it")
+	ErrUnconfirmed = Reason("the search found no valid ordering, but Porcupine could not confirm that within the budget; raise --check-time or --check-memory")
 )
 
 // A Budget bounds a check.
@@ -42,15 +42,15 @@ func Exhausted(err error, what string, operations int, budget Budget) string {
 	case errors.As(err, &reason):
 		return fmt.Sprintf("%s: %s", what, reason)
 	case errors.Is(err, search.ErrMemory):
-		return fmt.Sprintf("%s: the search needs more than the memory budget of %d MiB for %d operations; raise it, or spread the operations over more keys",
+		return fmt.Sprintf("%s: the search needs more than the memory budget of %d MiB for %d operations; raise --check-memory, or spread the operations over more keys",
 			what, budget.MemoryBytes>>20, operations)
 	case errors.Is(err, ErrMemory):
-		return fmt.Sprintf("%s: Porcupine needs more than the memory budget of %d MiB for %d operations, at least %d MiB; raise it, or spread the operations over more keys",
+		return fmt.Sprintf("%s: Porcupine needs more than the memory budget of %d MiB for %d operations (at least %d MiB); raise --check-memory, or spread the operations over more keys",
 			what, budget.MemoryBytes>>20, operations, (configurationBytes(operations)*int64(operations))>>20+1)
 	case errors.Is(err, context.Canceled):
-		return fmt.Sprintf("%s: the check was cancelled before %d operations were decided; run it again", what, operations)
+		return fmt.Sprintf("%s: the check was cancelled with %d operations unchecked; run it again", what, operations)
 	default:
-		return fmt.Sprintf("%s: %d operations were not decided within their share of the time budget of %s; raise it, or spread the operations over more keys",
+		return fmt.Sprintf("%s: %d operations could not be checked within their share of the time budget of %s; raise --check-time, or spread the operations over more keys",
 			what, operations, budget.Time)
 	}
 }

@@ -25,13 +25,13 @@ const maxNamed = 100
 func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.Answer, *counts.IDs) {
 	answer, ids := model.NewAnswer(), &counts.IDs{}
 	answer.EachKey(ctx, run, budget, "ids", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
-		answer.Decided(model.Polynomial, "no id may be given twice", key)
+		answer.Decided(model.Polynomial, "ids must be unique", key)
 		given := map[int64][]*history.Operation{}
 		var err error
 		for _, o := range operations {
 			switch {
 			case o.Outcome == history.OK && o.Output.Len() == 0:
-				err = cmp.Or(err, error(court.Reason(fmt.Sprintf("p%d was acknowledged at %s without an id; record the id that it got", o.Process, sentence.Seconds(o.Complete)))))
+				err = cmp.Or(err, error(court.Reason(fmt.Sprintf("p%d's operation succeeded at %s without an id; the client must return the id it received", o.Process, sentence.Seconds(o.Complete)))))
 			case o.Outcome == history.OK:
 				ids.Acknowledged++
 				given[o.Output.At(0)] = append(given[o.Output.At(0)], o)
@@ -65,7 +65,7 @@ func duplicates(key string, given map[int64][]*history.Operation) []model.Candid
 		candidates = append(candidates, model.Candidate{
 			Anomaly: anomaly.DuplicateID, Key: key, Told: told, Witness: model.Witness(told), During: sentence.SpanOf(told...),
 			Text: func(t sentence.Teller) string {
-				return fmt.Sprintf("%s%sp%d had got it%s", t.Dated(second), t.After(second.Complete-first.Complete), first.Process, sentence.Through(first))
+				return fmt.Sprintf("%s%sp%d had received the same id%s", t.Dated(second), t.After(second.Complete-first.Complete), first.Process, sentence.Through(first))
 			},
 			First: second.Complete,
 			Explained: func(ctx context.Context, memory *court.Memory) (bool, error) {

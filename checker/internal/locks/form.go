@@ -11,7 +11,7 @@ import (
 func FormOf(reentrant bool, witness []history.Operation) model.Form {
 	return model.FormOf[state](newSteps(reentrant, witness), func(s *step) (*history.Operation, string) {
 		if s.end > 0 {
-			return s.of, "holds it no more"
+			return s.of, "no longer holds the lock"
 		}
 		return s.of, model.Words(s.of)
 	})

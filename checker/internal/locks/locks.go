@@ -69,14 +69,14 @@ import (
 func Decide(ctx context.Context, run *history.Run, budget court.Budget, reentrant bool) (*model.Answer, *counts.Lock) {
 	answer, counts := model.NewAnswer(), &counts.Lock{}
 	answer.EachKey(ctx, run, budget, "lock", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
-		answer.Decided(model.Polynomial, "holds are intervals", key)
+		answer.Decided(model.Polynomial, "lock holds are compared as intervals", key)
 		last := map[int]*history.Operation{} // of each process
 		for _, o := range operations {
 			if o.Kind == history.Use && o.Input.Len() > 1 {
 				return model.Confirmed{}, court.Reason(fmt.Sprintf("a use at %s has %d input values (want a token, or none)", sentence.Seconds(o.Invoke), o.Input.Len()))
 			}
 			if before := last[o.Process]; before != nil && before.Complete > o.Invoke {
-				return model.Confirmed{}, court.Reason(fmt.Sprintf("p%d invokes %q at %s, before its %q has completed at %s, so it is not known what it held; give each client that works alone a process of its own",
+				return model.Confirmed{}, court.Reason(fmt.Sprintf("p%d invokes %q at %s, before its %q completes at %s, so the locks it held are unknown; give each concurrent client its own process number",
 					o.Process, o.Kind, sentence.Seconds(o.Invoke), before.Kind, sentence.Seconds(before.Complete)))
 			}
 			last[o.Process] = o
@@ -446,7 +446,7 @@ func text(t sentence.Teller, name anomaly.Name, told []*history.Operation) strin
 	case anomaly.HeldTwice:
 		end := told[2]
 		if end == later {
-			return fmt.Sprintf("%s, which it held%s%s and had not given back", t.Dated(later), withToken(earlier.Output), t.Since(earlier.Complete))
+			return fmt.Sprintf("%s, although it had held the lock%s%s and had not released it", t.Dated(later), withToken(earlier.Output), t.Since(earlier.Complete))
 		}
 		if t.Run.History.Untimed {
 			return fmt.Sprintf("%s, while p%d held it%s", t.Did(later), earlier.Process, withToken(earlier.Output))
@@ -458,11 +458,11 @@ func text(t sentence.Teller, name anomaly.Name, told []*history.Operation) strin
 			until = max(until, end.Invoke)
 		}
 		if later.Complete < earlier.Complete {
-			return fmt.Sprintf("%s, although p%d, whose token %d is older, held it until %s at least", t.Dated(later), earlier.Process, earlier.Output.At(0), sentence.Seconds(until))
+			return fmt.Sprintf("%s, although p%d, whose token %d is older, held it until at least %s", t.Dated(later), earlier.Process, earlier.Output.At(0), sentence.Seconds(until))
 		}
-		return fmt.Sprintf("%s, while p%d held it%s, from %s to %s at least", t.Dated(later), earlier.Process, withToken(earlier.Output), sentence.Seconds(earlier.Complete), sentence.Seconds(until))
+		return fmt.Sprintf("%s, while p%d held it%s from %s until at least %s", t.Dated(later), earlier.Process, withToken(earlier.Output), sentence.Seconds(earlier.Complete), sentence.Seconds(until))
 	case anomaly.TokenWentBack:
-		return fmt.Sprintf("%s, after %s: the token did not grow", t.Dated(later), t.Dated(earlier))
+		return fmt.Sprintf("%s, after %s: the token did not increase", t.Dated(later), t.Dated(earlier))
 	default:
 		return fmt.Sprintf("%s, after %s: an older token was accepted after a newer one", t.Dated(later), t.Dated(earlier))
 	}

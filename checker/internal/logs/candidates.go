@@ -160,7 +160,7 @@ func (l *log) miss(name anomaly.Name, read *history.Operation, missed []*entry) 
 			text = t.Lost(read, e.known, "the entry") + t.Dirty(e.append)
 		}
 		if more := len(missed) - 1; more > 0 {
-			text += fmt.Sprintf(", as %d more", more)
+			text += fmt.Sprintf("; the read also missed %d more", more)
 		}
 		return text
 	}, about...)
@@ -192,7 +192,7 @@ func (l *log) entry(offset, value int64) *entry {
 func (l *log) passed(e *entry) model.Candidate {
 	read, behind := e.passed.Operation, l.lastOf(e.passed.Operation)
 	return l.candidate(anomaly.StaleRead, []*history.Operation{read, e.known}, func(t sentence.Teller) string {
-		return fmt.Sprintf("%s, although %d stands before it, at offset %d and not %d", t.Dated(read), e.value, e.offset, behind.offset)
+		return fmt.Sprintf("%s, although the missing %d is at offset %d, before offset %d", t.Dated(read), e.value, e.offset, behind.offset)
 	}, e, behind)
 }
 
@@ -218,7 +218,7 @@ func (l *log) atOdds() []model.Candidate {
 			all = append(all, l.odd(anomaly.OffsetReused, fmt.Sprintf("offset %d has two values", e.offset), l.entries[i-1], e))
 		}
 		if other := first[e.value]; other != nil {
-			all = append(all, l.odd(anomaly.AppendedTwice, fmt.Sprintf("%d stands at the offsets %d and %d", e.value, other.offset, e.offset), other, e))
+			all = append(all, l.odd(anomaly.AppendedTwice, fmt.Sprintf("%d appears at offsets %d and %d", e.value, other.offset, e.offset), other, e))
 		} else {
 			first[e.value] = e
 		}
@@ -292,7 +292,7 @@ func (l *log) gap(r *read, after int) model.Candidate {
 	from, a := r.at(after - 1)
 	to, b := r.at(after)
 	c := l.candidate(anomaly.Gap, []*history.Operation{r.Operation}, func(t sentence.Teller) string {
-		return fmt.Sprintf("%s, at the offsets %d and %d, and nothing between them", t.Dated(r.Operation), from, to)
+		return fmt.Sprintf("%s, at offsets %d and %d with no entry between them", t.Dated(r.Operation), from, to)
 	}, l.entry(from, a), l.entry(to, b))
 	c.Explained = func(ctx context.Context, memory *court.Memory) (bool, error) {
 		return court.Linearizable[int64](ctx, memory, []neighbours{{r.Operation, from, to}})

@@ -145,7 +145,7 @@ func newLog(key string, operations []*history.Operation) (*log, error) {
 			}
 			l.appends[value] = o
 			if o.Outcome == history.OK && o.Output.Len() == 0 {
-				return nil, court.Reason(fmt.Sprintf("p%d's append was acknowledged at %s without an offset; record the one that it got", o.Process, sentence.Seconds(o.Complete)))
+				return nil, court.Reason(fmt.Sprintf("p%d's append was acknowledged at %s without an offset; the client must return the offset it received", o.Process, sentence.Seconds(o.Complete)))
 			}
 			if o.Outcome == history.OK {
 				tell(o.Output.At(0), value, o)
@@ -185,7 +185,7 @@ func newRead(o *history.Operation) (*read, error) {
 		r.last = offset
 	}
 	if !ordered {
-		return nil, court.Reason(fmt.Sprintf("what p%d read at %s is not entries from offset %d on, in their order; record [offset, value, …]",
+		return nil, court.Reason(fmt.Sprintf("p%d's read at %s did not return entries in order starting at offset %d; the client must return [offset, value, …]",
 			o.Process, sentence.Seconds(o.Complete), r.from))
 	}
 	return r, nil

@@ -26,7 +26,7 @@ const (
 )
 
 // Asked is why an engine decided that was chosen by name.
-const Asked = "it was asked for"
+const Asked = "this engine was requested"
 
 // A Decision names the keys that one engine decided for one reason.
 type Decision struct {

@@ -216,7 +216,7 @@ func Candidates(key string, ordered bool, operations []*history.Operation, count
 	for _, i := range model.Few(twice) {
 		first, second := i.dequeues[0], i.dequeues[1]
 		all = append(all, q.candidate(anomaly.DequeuedTwice, i.dequeues[:2], model.Copies(i.enqueue, first, second), func(t sentence.Teller) string {
-			return fmt.Sprintf("%s and %s: one element was given to two", t.Dated(first), t.Dated(second))
+			return fmt.Sprintf("%s and %s: the same element was dequeued twice", t.Dated(first), t.Dated(second))
 		}))
 	}
 	for _, p := range model.Few(overtaken) {
@@ -436,7 +436,7 @@ func (q *fifo) cover(e *history.Operation) model.Candidate {
 			}
 			stays = append(stays, text)
 		}
-		return fmt.Sprintf("%s, although it was never empty meanwhile: it held %s%s", t.Dated(e), strings.Join(stays, ", "), unsureOf(witness))
+		return fmt.Sprintf("%s, although the queue was never empty during that call: it held %s%s", t.Dated(e), strings.Join(stays, ", "), unsureOf(witness))
 	})
 }
 
@@ -455,7 +455,7 @@ func (q *fifo) overtook(later *item, earlier, late *history.Operation, more []hi
 		if late != nil {
 			return text + fmt.Sprintf(", and p%d dequeued %d%s only later%s", late.Process, earlier.Input.At(0), sentence.Through(late), t.When(late, late.Invoke))
 		}
-		return text + fmt.Sprintf(", and nobody dequeued %d", earlier.Input.At(0)) + unsureOf(witness)
+		return text + fmt.Sprintf(", and no client dequeued %d", earlier.Input.At(0)) + unsureOf(witness)
 	})
 }
 
@@ -539,15 +539,15 @@ func (g gone) text(t sentence.Teller) string {
 	if len(g.inside) == 1 {
 		text := fmt.Sprintf("%s%s, yet %s", t.Had(enqueue), t.At(enqueue.Complete), found)
 		if g.lost() > 0 {
-			return text + fmt.Sprintf(", and nobody ever dequeued %d: the element is lost", enqueue.Input.At(0))
+			return text + fmt.Sprintf(", and no client ever dequeued %d: the element is lost", enqueue.Input.At(0))
 		}
-		return text + fmt.Sprintf(", when nobody can have dequeued %d; whether it is lost is not known, for %s came later", enqueue.Input.At(0), unsureDequeues(g.unsure))
+		return text + fmt.Sprintf(", before any client could have dequeued %d; it may or may not be lost, because %s came later", enqueue.Input.At(0), unsureDequeues(g.unsure))
 	}
 	var elements []int64
 	for _, i := range g.inside {
 		elements = append(elements, i.number)
 	}
-	text := fmt.Sprintf("%s, although the enqueues of %d elements had been acknowledged that nobody is known to have dequeued, %s", found, len(elements), sentence.Few(elements))
+	text := fmt.Sprintf("%s, although %d acknowledged elements (%s) are not known to have been dequeued", found, len(elements), sentence.Few(elements))
 	switch {
 	case g.unsure == 0:
 		return text + ": they are lost"
@@ -561,11 +561,11 @@ func (g gone) text(t sentence.Teller) string {
 		}
 		return text + fmt.Sprintf(", and only %s may have taken %s: at least %d of %d %s lost", unsureDequeues(g.unsure), taken, g.lost(), len(elements), is)
 	}
-	return text + fmt.Sprintf(", and only %d can have been taken by then; whether any is lost is not known, for there are %s", g.taken, unsureDequeues(g.unsure))
+	return text + fmt.Sprintf(", and at most %d could have been taken by then; they may or may not be lost, because the history has %s", g.taken, unsureDequeues(g.unsure))
 }
 
 func unsureDequeues(n int) string {
-	return sentence.Several(n, "dequeue") + " of unknown outcome"
+	return sentence.Several(n, "dequeue") + " with unknown outcome"
 }
 
 // unsureOf tells of dequeues of unknown outcome that cannot have taken every
@@ -586,7 +586,7 @@ func unsureOf(witness []history.Operation) string {
 	if unsure == 0 {
 		return ""
 	}
-	return fmt.Sprintf("; of %d elements that nobody dequeued, dequeues of unknown outcome can have taken %d", enqueued-dequeued, unsure)
+	return fmt.Sprintf("; of the %d elements never seen dequeued, dequeues with unknown outcome account for at most %d", enqueued-dequeued, unsure)
 }
 
 // countBefore returns how many of sorted times are less than t, countUpTo how

@@ -46,7 +46,7 @@ func (c confirmed) text(t sentence.Teller) string {
 	case anomaly.PhantomRead:
 		return t.Phantom(o, c.told[1])
 	case anomaly.DoubleSwap:
-		return fmt.Sprintf("%s and %s: both replaced the one %d", t.Dated(o), t.Dated(c.told[1]), o.Input.At(0))
+		return fmt.Sprintf("%s and %s: both replaced the same write of %d", t.Dated(o), t.Dated(c.told[1]), o.Input.At(0))
 	case anomaly.Resurrected:
 		text := fmt.Sprintf("%s, after %s", t.Dated(o), t.Dated(c.told[1]))
 		if early := c.told[2]; early != nil {
@@ -56,13 +56,13 @@ func (c confirmed) text(t sentence.Teller) string {
 	case refused:
 		text := fmt.Sprintf("%s, after %s", t.Dated(o), t.Dated(c.told[1]))
 		if after := c.told[2]; after != nil {
-			return text + fmt.Sprintf(", and after that %s: the value was there", t.Dated(after))
+			return text + fmt.Sprintf(", and after that %s: the expected value was present", t.Dated(after))
 		}
-		return text + ": nothing can have been written in between"
+		return text + ": no write could have happened in between"
 	}
 	text := t.NoOrder(c.told)
 	if c.atOdds {
-		text += ": whatever the order, a read was stale"
+		text += ": in every ordering, some read is stale"
 	}
 	return text
 }

@@ -217,8 +217,8 @@ type verdict struct {
 const (
 	whyZones    = "no value is written twice"
 	whyRepeated = "a value is written twice"
-	whyRefusal  = "a compare-and-set failed without telling what it saw, and no place for it is obvious"
-	whyPlain    = "a few operations contradict each other, whatever the others did"
+	whyRefusal  = "a failed compare-and-set did not report the value it saw"
+	whyPlain    = "a few operations contradict each other, regardless of the rest"
 	// whyUnconfirmed happens if the budget does not suffice for a witness.
 	whyUnconfirmed = "zones found a contradiction that could not be confirmed"
 )
@@ -266,9 +266,9 @@ func (h *object) byZones(ctx context.Context, memory *court.Memory, answer zones
 func (h *object) undecidedByZones(answer zones.Answer) error {
 	o := h.operation(int32(answer.Step))
 	if answer.Verdict == zones.Undecided {
-		return court.Reason(fmt.Sprintf("zones finds no place for the failed compare-and-set of p%d at %s, and no proof that there is none; leave the choice of the engine to the check", o.Process, sentence.Seconds(o.Invoke)))
+		return court.Reason(fmt.Sprintf("the zones engine cannot order p%d's failed compare-and-set at %s; leave the engine unset", o.Process, sentence.Seconds(o.Invoke)))
 	}
-	return court.Reason(fmt.Sprintf("the value %d is written twice, again by p%d at %s, which zones cannot decide; leave the choice of the engine to the check", o.Input.At(o.Input.Len()-1), o.Process, sentence.Seconds(o.Invoke)))
+	return court.Reason(fmt.Sprintf("the value %d is written twice (again by p%d at %s), which the zones engine cannot check; leave the engine unset", o.Input.At(o.Input.Len()-1), o.Process, sentence.Seconds(o.Invoke)))
 }
 
 // measure counts the key's stale reads and lost commits.

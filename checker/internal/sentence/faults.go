@@ -88,13 +88,13 @@ func Faults(run *history.Run, during Span, nodes ...string) string {
 		return ""
 	case len(told) == 0:
 		if last := tell(faults[:min(1, len(faults))], nodes, timed); len(last) > 0 {
-			return "; no fault was in force; earlier, " + last[0]
+			return "; no fault was active; earlier, " + last[0]
 		}
-		return "; no fault was in force"
+		return "; no fault was active"
 	case more > 0:
 		told = append(told[:maxFaultsTold], fmt.Sprintf("and %d more", more))
 	}
-	return "; " + strings.Join(told, ", ")
+	return "; " + strings.Join(told, "; ")
 }
 
 // understood is whether it is known of each event until a time what it did to the
@@ -186,7 +186,7 @@ func tell(faults []Fault, nodes []string, timed bool) []string {
 		text := f.text(nodes)
 		if text == "" {
 			if text = f.text(victims([]Fault{f})); text != "" && len(nodes) > 0 {
-				text = "elsewhere " + text
+				text = "elsewhere, " + text
 			}
 		}
 		if text == "" {
@@ -214,9 +214,9 @@ func (n note) words(timed bool) string {
 	text, last := n.text, ""
 	switch {
 	case n.count == 2:
-		text, last = text+" twice", ", last"
+		text, last = text+" twice", ", most recently"
 	case n.count > 2:
-		text, last = fmt.Sprintf("%s %d times", text, n.count), ", last"
+		text, last = fmt.Sprintf("%s %d times", text, n.count), ", most recently"
 	}
 	f := n.last
 	point := f.Of().Ends || f.Type == history.Crash // what happens at one moment
@@ -238,10 +238,10 @@ func (n note) words(timed bool) string {
 // text says what happened, as seen by one of the nodes; empty if it hit none of them.
 func (f Fault) text(nodes []string) string {
 	if f.Of().On == history.OnMembers {
-		return "the members had been changed" + f.detail()
+		return "the membership had changed" + f.detail()
 	}
 	if len(f.Links) == 0 && len(f.Nodes) == 0 {
-		return fmt.Sprintf("nodes that are not known had suffered %s%s", cmp.Or(f.Family, "a "+string(f.Type)), f.detail())
+		return fmt.Sprintf("unknown nodes had been affected by %s%s", cmp.Or(f.Family, "a "+string(f.Type)), f.detail())
 	}
 	node, text := "", ""
 	for _, n := range nodes {
@@ -272,7 +272,7 @@ func (f Fault) about(node string) string {
 	case family.Away || family.Cuts:
 		return who + " had " + family.Did
 	case family.On == history.OnLinks: // nobody knows which
-		return who + " had suffered " + f.Family + f.detail()
+		return who + " had been affected by " + f.Family + f.detail()
 	default:
 		return who + " had " + family.Did + f.detail()
 	}
@@ -299,8 +299,8 @@ func (f Fault) aboutLinks(node string) string {
 		cut, spoil string
 	}{
 		{both, "%s had been cut off from %s", "%s's links with %s had "},
-		{in, "%s had not heard %s", "%s's links from %s had "},
-		{out, "%s had not been heard by %s", "%s's links to %s had "},
+		{in, "%s had been unable to receive from %s", "%s's links from %s had "},
+		{out, "%s had been unable to send to %s", "%s's links to %s had "},
 	} {
 		switch {
 		case len(direction.peers) == 0:
@@ -338,5 +338,5 @@ func peers(nodes []string) string {
 	nodes = slices.SortedFunc(slices.Values(nodes), func(a, b string) int { // n2 before n10
 		return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b))
 	})
-	return strings.Join(nodes, " ")
+	return And(nodes)
 }

@@ -56,7 +56,7 @@ func (t Teller) When(o *history.Operation, moment time.Duration) string {
 	if t.Run.History.Untimed || !changes && o.Complete-o.Invoke <= long {
 		return t.At(moment)
 	}
-	return fmt.Sprintf(" (invoked at %s, answered at %s)", Seconds(o.Invoke), Seconds(o.Complete))
+	return fmt.Sprintf(" (invoked at %s, returned at %s)", Seconds(o.Invoke), Seconds(o.Complete))
 }
 
 // After is ", 2.000 s after ", and Before is "2.000 s before".
@@ -111,11 +111,11 @@ func (t Teller) Did(o *history.Operation) string {
 	who := fmt.Sprintf("p%d", o.Process)
 	switch refused := o.Kind == history.CompareAndSet && o.Outcome == history.Fail; {
 	case refused && o.Output.IsNone():
-		return t.fill("a compare-and-set of "+who+Through(o)+" found that {object} was not {expected}", o)
+		return t.fill(who+"'s compare-and-set"+Through(o)+" found that {object} was not {expected}", o)
 	case refused:
-		return t.fill("a failed compare-and-set of "+who+Through(o)+" saw {object} = {output}", o)
+		return t.fill(who+"'s failed compare-and-set"+Through(o)+" saw {object} = {output}", o)
 	case o.Outcome == history.Info:
-		return who + " " + t.What(o) + Through(o) + ", with unknown outcome"
+		return who + " " + t.What(o) + Through(o) + " (outcome unknown)"
 	}
 	return who + " " + t.What(o) + Through(o)
 }
@@ -202,10 +202,13 @@ func (t Teller) contents(o *history.Operation) string {
 	}
 	text := ""
 	if len(with) > 0 {
-		text = " with " + strings.Join(with, " ")
+		text = " with " + And(with)
+	}
+	if len(with) > 0 && len(without) > 0 {
+		text += " but"
 	}
 	if len(without) > 0 {
-		text += " without " + strings.Join(without, " ")
+		text += " without " + And(without)
 	}
 	return text
 }
@@ -236,7 +239,7 @@ func (t Teller) Nowhere(o, late *history.Operation) string {
 		}
 		return fmt.Sprintf("but %s %s%s%s", t.Intent(w), failed, t.At(w.Complete), definite(w))
 	}
-	return fmt.Sprintf("but nobody ever %s %d", t.meaning(o.Kind).Words.Made, observed)
+	return fmt.Sprintf("but no client ever %s %d", t.meaning(o.Kind).Words.Made, observed)
 }
 
 // definite quotes the error of an operation that failed, if there is one: where the
@@ -246,7 +249,7 @@ func definite(o *history.Operation) string {
 	if text == "" {
 		return ""
 	}
-	return fmt.Sprintf(" (%q, which its client called definite)", text)
+	return fmt.Sprintf(" (%q, which the client reported as a definite failure)", text)
 }
 
 // Intent names what an operation was to do: "p2's write of k3 = 57".
@@ -260,7 +263,7 @@ func Through(o *history.Operation) string {
 	if o.Node == "" || o.Kind == history.Use { // which is not of the system
 		return ""
 	}
-	return " through " + o.Node
+	return " via " + o.Node
 }
 
 // maxTold bounds the operations that a sentence tells of.
@@ -283,7 +286,7 @@ func (t Teller) Dirty(write *history.Operation) string {
 	if write == nil || write.Outcome != history.Info {
 		return ""
 	}
-	return fmt.Sprintf(" (%s was never acknowledged, so the read that showed it was a dirty read)", t.Intent(write))
+	return fmt.Sprintf(" (%s was never acknowledged, so the read that returned it was a dirty read)", t.Intent(write))
 }
 
 // Phantom tells of an observer of what had not been written: late was invoked too
@@ -298,12 +301,12 @@ func (t Teller) NoOrder(told []*history.Operation) string {
 	for _, o := range told[:min(maxTold, len(told))] {
 		all = append(all, t.Dated(o))
 	}
-	return "no order explains that " + List(all, len(told))
+	return "no ordering explains these operations: " + List(all, len(told))
 }
 
 // List joins the first few of so many clauses: "a, that b, and 3 more".
 func List(clauses []string, of int) string {
-	text := strings.Join(clauses[:min(maxTold, len(clauses))], ", that ")
+	text := strings.Join(clauses[:min(maxTold, len(clauses))], ", ")
 	if more := of - maxTold; more > 0 {
 		text += fmt.Sprintf(", and %d more", more)
 	}

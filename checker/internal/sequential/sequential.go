@@ -67,7 +67,7 @@ type Answer struct {
 }
 
 // ErrBudget means that the search ended before it had seen all orders.
-var ErrBudget = errors.New("the search for an order of all keys ended at its budget")
+var ErrBudget = errors.New("the search for an ordering across all keys exhausted its budget")
 
 // effort bounds a search: the writes that it tries. It takes some seconds, and about a
 // hundred bytes for each of them.

@@ -391,7 +391,7 @@ func (c candidate) text(t sentence.Teller) string {
 	case len(c.alike) > 1:
 		return c.severalText(t)
 	case c.disorder:
-		return t.NoOrder(c.told) + ": whatever the order, a read was stale"
+		return t.NoOrder(c.told) + ": in every ordering, some read is stale"
 	case c.anomaly == anomaly.StaleRead:
 		return t.Stale(c.told[0], c.told[1])
 	case c.anomaly == anomaly.LostCommit:
@@ -406,16 +406,16 @@ func (c candidate) severalText(t sentence.Teller) string {
 	read, known := c.told[0], c.told[1]
 	saw := fmt.Sprintf("p%d's read of %s%s%s", read.Process, t.Name(read.Kind), sentence.Through(read), t.When(read, read.Invoke))
 	if c.anomaly == anomaly.PhantomRead {
-		return fmt.Sprintf("%s shows %d elements that nobody can have added by then, %s: it shows %d, %s",
+		return fmt.Sprintf("%s returned %d elements that could not have been added by then, %s: it returned %d, %s",
 			saw, len(c.alike), sentence.Few(c.alike), c.alike[0], t.Nowhere(read, known))
 	}
 	what := "%d acknowledged elements"
 	if known.Kind == history.ReadAll {
 		what = "%d elements that had been read"
 	}
-	missed := fmt.Sprintf("%s misses "+what+", %s", saw, len(c.alike), sentence.Few(c.alike))
+	missed := fmt.Sprintf("%s is missing "+what+", %s", saw, len(c.alike), sentence.Few(c.alike))
 	if c.anomaly == anomaly.LostCommit {
-		return fmt.Sprintf("%s, and no later read shows them: they are lost; %s%s", missed, t.Had(known), t.At(known.Complete)) + t.Dirty(c.told[2])
+		return fmt.Sprintf("%s, and no later read returned them: they are lost; %s%s", missed, t.Had(known), t.At(known.Complete)) + t.Dirty(c.told[2])
 	}
 	return fmt.Sprintf("%s; it was invoked%s%s", missed, strings.TrimPrefix(t.After(read.Invoke-known.Complete), ","), t.Had(known))
 }

@@ -57,7 +57,7 @@ type Answer struct {
 }
 
 // ErrBudget means that a search ended at its budget.
-var ErrBudget = errors.New("the search ended at its budget")
+var ErrBudget = errors.New("the search exhausted its budget")
 
 const (
 	// effort bounds a search, in search's units: some seconds.

@@ -233,7 +233,7 @@ func (l *latecomers) lostUpdate(h *observation, readers map[int32]int) {
 		default:
 			a := h.writes[a]
 			h.find(finding{name: anomaly.LostUpdate, told: []int32{b.transaction, a.transaction}, keys: []int32{a.key}, text: func(n *narrator) string {
-				return fmt.Sprintf("%s wrote %d to %s, and %s wrote %d, after both had read the same there: one of them took no notice of the other",
+				return fmt.Sprintf("%s wrote %d to %s, and %s wrote %d, after both had read the same version of it: one update ignored the other",
 					n.who(b.transaction), b.value, name(h.objects[a.key].name), n.who(a.transaction), a.value)
 			}})
 			return

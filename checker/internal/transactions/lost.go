@@ -47,7 +47,7 @@ func (h *observation) lost(final time.Duration) {
 			continue
 		}
 		h.find(finding{name: anomaly.LostCommit, told: []int32{reader, w.transaction}, keys: []int32{w.key}, scope: realTimes, text: func(n *narrator) string {
-			return fmt.Sprintf("%s did not see the %d that %s wrote to %s, and no other final read did: it is lost",
+			return fmt.Sprintf("%s did not see the %d that %s wrote to %s, and no other final read did: the write is lost",
 				n.who(reader), w.value, n.who(w.transaction), name(h.objects[w.key].name))
 		}})
 	}

@@ -94,7 +94,7 @@ func observe(operations []*history.Operation) (*observation, error) {
 	}
 	for i, o := range operations {
 		if err := h.take(int32(i), o); err != nil {
-			return nil, court.Reason(fmt.Sprintf("the transaction of p%d at %s %s", o.Process, sentence.Seconds(o.Invoke), err))
+			return nil, court.Reason(fmt.Sprintf("p%d's transaction at %s %s", o.Process, sentence.Seconds(o.Invoke), err))
 		}
 	}
 	if err := h.index(); err != nil {
@@ -105,7 +105,7 @@ func observe(operations []*history.Operation) (*observation, error) {
 	}
 	for _, o := range operations {
 		if o.Outcome == history.Info && o.Input.IsNone() {
-			return nil, court.Reason(fmt.Sprintf("something was read that nobody is known to have written, and the transaction of p%d at %s, whose outcome is unknown, does not say what it was to do",
+			return nil, court.Reason(fmt.Sprintf("a read returned a value with no known writer, and p%d's transaction at %s has an unknown outcome and no recorded input; record the micro-operations of every invocation",
 				o.Process, sentence.Seconds(o.Invoke)))
 		}
 	}
@@ -140,9 +140,9 @@ func (h *observation) take(t int32, o *history.Operation) error {
 	}
 	switch {
 	case c.bad:
-		return fmt.Errorf(`is not made of ["append",KEY,INTEGER], ["w",KEY,INTEGER] and ["r",KEY,VALUE], but is %.60s`, told)
+		return fmt.Errorf(`is malformed: %.60s; want a list of ["append",KEY,INTEGER], ["w",KEY,INTEGER] or ["r",KEY,VALUE]`, told)
 	case tells && !o.Input.IsNone() && !sameWrites(o.Input, told):
-		return fmt.Errorf("was to do %.60s, and its answer has other writes: %.60s", o.Input, told)
+		return fmt.Errorf("was invoked as %.60s but returned different writes: %.60s", o.Input, told)
 	}
 	return nil
 }
@@ -216,7 +216,7 @@ func (h *observation) index() error {
 				h.failures[version] = append(h.failures[version], before)
 			default:
 				one, other := h.operations[h.writes[id].transaction], h.operations[h.writes[before].transaction]
-				return court.Reason(fmt.Sprintf("the transaction of p%d at %s writes %d to %s, and so does that of p%d at %s; every value must be written once",
+				return court.Reason(fmt.Sprintf("p%d's transaction at %s writes %d to %s, and so does p%d's at %s; values must be unique per key",
 					one.Process, sentence.Seconds(one.Invoke), version.value, name(h.objects[key].name), other.Process, sentence.Seconds(other.Invoke)))
 			}
 		}
@@ -266,7 +266,7 @@ func (h *observation) read(t, key int32, s step) error {
 			_, shown = difference(text, join(x.saw, added))
 		}
 		h.find(finding{name: anomaly.Internal, told: []int32{t}, keys: []int32{key}, shown: shown, text: func(n *narrator) string {
-			return fmt.Sprintf("%s read %s, which is not what the same transaction had read or written there before", n.who(t), n.found(key, text))
+			return fmt.Sprintf("%s read %s, which contradicts the transaction's own earlier reads or writes of that key", n.who(t), n.found(key, text))
 		}})
 	}
 	if !own {

@@ -27,7 +27,7 @@ func (h *observation) search(ctx context.Context, memory *court.Memory, known *l
 		if more := len(n.told) - most; more > 0 {
 			all = append(all, fmt.Sprintf("%d more", more))
 		}
-		return fmt.Sprintf("no order explains what %s saw and wrote", sentence.And(all))
+		return fmt.Sprintf("no ordering explains what %s read and wrote", sentence.And(all))
 	}}
 	for t := range int32(len(h.operations)) {
 		if h.committed[t] {

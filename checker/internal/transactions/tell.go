@@ -33,7 +33,7 @@ type narrator struct {
 	met  map[int32]bool
 }
 
-// who is "p3 through n1 at 1.234 s" when it is told of first, and "p3" afterwards.
+// who is "p3 (via n1 at 1.234 s)" when it is told of first, and "p3" afterwards.
 func (n *narrator) who(t int32) string {
 	o := n.operations[t]
 	again := slices.ContainsFunc(n.told, func(other int32) bool { return other != t && n.operations[other].Process == o.Process })
@@ -41,15 +41,18 @@ func (n *narrator) who(t int32) string {
 	if o.Outcome == history.Info {
 		moment = o.Invoke
 	}
-	text := fmt.Sprintf("p%d", o.Process)
+	detail := ""
 	if !n.met[t] {
-		text += sentence.Through(o)
+		detail += sentence.Through(o)
 	}
 	if !n.met[t] || again {
-		text += n.At(moment)
+		detail += n.At(moment)
 	}
 	n.met[t] = true
-	return text
+	if detail == "" {
+		return fmt.Sprintf("p%d", o.Process)
+	}
+	return fmt.Sprintf("p%d (%s)", o.Process, strings.TrimSpace(detail))
 }
 
 // found is what a read found at a key: "x = [3,7]".
@@ -85,7 +88,7 @@ func (n *narrator) cycle(links []link) string {
 		switch {
 		case next.kind != rw:
 		case before.kind == wr && before.write == next.write:
-			clause += " with one read, but not with another"
+			clause += " in one read but not in another"
 		case before.kind != rw:
 			clause += ", but" + n.did(next)
 		default:
@@ -93,7 +96,7 @@ func (n *narrator) cycle(links []link) string {
 		}
 		clauses = append(clauses, clause)
 	}
-	return strings.Join(clauses, ", and ") + ": no order allows that" + known(links)
+	return strings.Join(clauses, ", and ") + ": these dependencies form a cycle" + known(links)
 }
 
 // known is what people call some cycles (Berenson et al. 1995: A5B; Cerone, Bernardi & Gotsman 2015).
@@ -104,9 +107,9 @@ func known(links []link) string {
 	}
 	switch {
 	case slices.Equal(kinds, []kind{rw, rw}):
-		return " write skew"
+		return " (write skew)"
 	case slices.Equal(kinds, []kind{rw, wr, rw, wr}):
-		return " long fork"
+		return " (long fork)"
 	}
 	return ""
 }
@@ -121,7 +124,7 @@ func (n *narrator) did(l link) string {
 	}
 	switch l.kind {
 	case ww:
-		return fmt.Sprintf(" wrote %d to %s after %s had written there", w.value, key, n.who(l.from))
+		return fmt.Sprintf(" wrote %d to %s after %s had written to it", w.value, key, n.who(l.from))
 	case wr:
 		return fmt.Sprintf(" saw the %d that %s wrote to %s", w.value, n.who(l.from), key)
 	case rw:

@@ -56,7 +56,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-const errOpen = court.Reason("no order of the transactions was found that explains every read, and none is ruled out, because registers do not tell the order of their writes; lists that are appended to do")
+const errOpen = court.Reason("the check could neither find nor rule out a valid ordering, because registers do not reveal the order of their writes; use the list-append workload")
 
 // Decide judges a history of transactions. Valid means strictly serializable; the counts say
 // which levels of isolation it had.
@@ -65,7 +65,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 	judged := 0
 	answer.EachKey(ctx, run, budget, "transactions", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
 		judged++
-		answer.Decided(model.Polynomial, "what transactions read tells their order", key)
+		answer.Decided(model.Polynomial, "reads reveal the order of transactions", key)
 		for _, o := range operations {
 			figures.Add(o.Outcome)
 		}

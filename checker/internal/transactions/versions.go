@@ -22,10 +22,10 @@ func (h *observation) order() error {
 	for key := range h.objects {
 		x := &h.objects[key]
 		if x.list && x.register {
-			return court.Reason(fmt.Sprintf("%s is used both as a list and as a register; use one key for each", name(x.name)))
+			return court.Reason(fmt.Sprintf("%s is used both as a list and as a register; use separate keys", name(x.name)))
 		}
 		if x.list && !h.versions(int32(key)) {
-			return court.Reason(fmt.Sprintf("a list of %s has an element that is no integer", name(x.name)))
+			return court.Reason(fmt.Sprintf("a list read from %s has a non-integer element", name(x.name)))
 		}
 	}
 	for i := range h.reads {
@@ -99,13 +99,13 @@ func (h *observation) repeated(x *object, again []int32) {
 		failures := h.failures[element{w.key, w.value}]
 		if times[id]++; times[id] > len(failures) {
 			h.find(finding{name: anomaly.DuplicateElements, told: []int32{x.observer, w.transaction}, keys: []int32{w.key}, text: func(n *narrator) string {
-				return fmt.Sprintf("%s saw %d twice in %s, to which %s appended it once", n.who(x.observer), w.value, name(x.name), n.who(w.transaction))
+				return fmt.Sprintf("%s saw %d twice in %s, but %s appended it only once", n.who(x.observer), w.value, name(x.name), n.who(w.transaction))
 			}})
 			continue
 		}
 		failed := h.writes[failures[times[id]-1]].transaction
 		h.find(finding{name: anomaly.G1a, told: []int32{x.observer, failed, w.transaction}, keys: []int32{w.key}, text: func(n *narrator) string {
-			return fmt.Sprintf("%s saw %d twice in %s, to which %s appended it, and %s in a transaction that failed", n.who(x.observer), w.value, name(x.name), n.who(w.transaction), n.who(failed))
+			return fmt.Sprintf("%s saw %d twice in %s: %s appended it once, and %s appended it in a transaction that failed", n.who(x.observer), w.value, name(x.name), n.who(w.transaction), n.who(failed))
 		}})
 		if w.place > 0 {
 			x.order[w.place-1], w.place = none, none
@@ -119,7 +119,7 @@ func (h *observation) dirty(aborted, id int32) {
 	failed, w := h.writes[aborted], h.writes[id]
 	observer := h.objects[w.key].observer
 	h.failure(failed, finding{name: anomaly.DirtyUpdate, told: []int32{w.transaction, failed.transaction, observer}, keys: []int32{w.key}, text: func(n *narrator) string {
-		return fmt.Sprintf("%s appended %d to %s behind the %d of %s, whose transaction had failed", n.who(w.transaction), w.value, name(h.objects[w.key].name), failed.value, n.who(failed.transaction))
+		return fmt.Sprintf("%s appended %d to %s after the %d appended by %s, whose transaction had failed", n.who(w.transaction), w.value, name(h.objects[w.key].name), failed.value, n.who(failed.transaction))
 	}})
 }
 
@@ -134,7 +134,7 @@ func (h *observation) failure(w write, f finding) {
 
 func (h *observation) phantom(reader, key int32, value int64) {
 	h.find(finding{name: anomaly.PhantomRead, told: []int32{reader}, keys: []int32{key}, shown: fmt.Sprint(value), text: func(n *narrator) string {
-		return fmt.Sprintf("%s saw %d in %s, but nobody ever wrote that", n.who(reader), value, name(h.objects[key].name))
+		return fmt.Sprintf("%s saw %d in %s, but no transaction ever wrote that value", n.who(reader), value, name(h.objects[key].name))
 	}})
 }
 
@@ -195,7 +195,7 @@ func (h *observation) intermediate(r *read, id int32) {
 		return
 	}
 	h.find(finding{name: anomaly.G1b, told: []int32{reader, w.transaction}, keys: []int32{w.key}, text: func(n *narrator) string {
-		return fmt.Sprintf("%s saw the %d that %s wrote to %s, but not what the same transaction wrote there next", n.who(reader), w.value, n.who(w.transaction), name(h.objects[w.key].name))
+		return fmt.Sprintf("%s saw the %d that %s wrote to %s, but not that transaction's next write to the same key", n.who(reader), w.value, n.who(w.transaction), name(h.objects[w.key].name))
 	}})
 }
 

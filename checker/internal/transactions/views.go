@@ -117,7 +117,7 @@ func (h *observation) mustSee(edges []edge, r *read, saw, write int32) []edge {
 	if !h.refuted[anomaly.Vanished] {
 		first, reader := h.writes[saw], r.transaction
 		h.find(finding{name: anomaly.Vanished, told: []int32{reader, w.transaction}, keys: []int32{first.key, w.key}, text: func(n *narrator) string {
-			return fmt.Sprintf("%s saw the %d that %s wrote to %s, and then read %s without the %d that %s wrote there",
+			return fmt.Sprintf("%s saw the %d that %s wrote to %s, and then read %s without the %d that %s wrote to it",
 				n.who(reader), first.value, n.who(w.transaction), name(h.objects[first.key].name), name(h.objects[w.key].name), w.value, n.who(w.transaction))
 		}})
 	}

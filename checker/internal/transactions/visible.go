@@ -289,10 +289,10 @@ func (h *observation) tellKnown(g *graph, a axiom, cycle []link) {
 				continue
 			}
 			w := h.writes[l.write]
-			clauses = append(clauses, fmt.Sprintf("%s saw the %d that %s wrote to %s, but knew of %s, which had written there, too",
+			clauses = append(clauses, fmt.Sprintf("%s saw the %d that %s wrote to %s, but depended on %s, which had also written to that key",
 				n.who(reader[i]), w.value, n.who(l.to), name(h.objects[w.key].name), n.who(l.from)))
 		}
-		return strings.Join(clauses, ", and ") + ": no order allows that"
+		return strings.Join(clauses, ", and ") + ": these dependencies form a cycle"
 	}
 	h.find(f)
 }

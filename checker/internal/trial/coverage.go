@@ -36,7 +36,7 @@ func leaderRow(changes []statistics.LeaderChange) counts.Coverage {
 	}
 	row := counts.Coverage{
 		Name: "leader changes", Faults: len(changes), Reach: counts.NoEffect,
-		Counts: map[string]int64{"leader_changes": seen}, Detail: quantity(seen, "new leader") + " during faults at the leader",
+		Counts: map[string]int64{"leader_changes": seen}, Detail: quantity(seen, "new leader") + " during faults on the leader",
 	}
 	if seen > 0 {
 		row.Reach = counts.Reached
@@ -125,7 +125,7 @@ func (f *familyCoverage) add(e history.Event) {
 
 func (f *familyCoverage) conclude() {
 	if f.Faults = len(f.injects); f.Faults == 0 {
-		f.Reach, f.Detail = counts.NotInjected, cmp.Or(f.failure, "the trial ended before its turn")
+		f.Reach, f.Detail = counts.NotInjected, cmp.Or(f.failure, "the trial ended before this fault was due")
 		return
 	}
 	for counter, n := range f.effects {
@@ -185,7 +185,7 @@ func (f *familyCoverage) coverLinks(family history.Family) {
 	switch {
 	case betweenNodes && f.total.Bypass != "":
 		from, to, _ := strings.Cut(f.total.Bypass, ">")
-		f.unreachable(fmt.Sprintf("%s connected to %s directly at %s, where no fault applies", from, to, f.total.BypassAddress), peerAdvice(manifest))
+		f.unreachable(fmt.Sprintf("%s connected to %s directly at %s, bypassing fault injection", from, to, f.total.BypassAddress), peerAdvice(manifest))
 		f.misconfigured = true
 	case betweenNodes && f.unused(history.Packets):
 		f.unreachable("no traffic crossed the links between nodes", peerAdvice(manifest))
@@ -196,7 +196,7 @@ func (f *familyCoverage) coverLinks(family history.Family) {
 }
 
 func (f *familyCoverage) coverClocks() {
-	f.measured("clock read", "while the clock was wrong", history.ClockReads)
+	f.measured("clock read", "during clock faults", history.ClockReads)
 	if f.unused(history.ClockReads) {
 		f.unreachable("no node read its clock", clockAdvice)
 	}
@@ -232,13 +232,13 @@ func (f *familyCoverage) coverDisks(family history.Family) {
 	case len(f.total.Outside) > 0:
 		f.unreachable(fmt.Sprintf("the %s world cannot put %s on the faulted disk", manifest.World, strings.Join(f.total.Outside, ", ")), diskAdvice(manifest))
 	case f.total.NoData && len(f.total.OtherFiles) > 0:
-		f.unreachable("the faulted disk saw no write except to "+strings.Join(f.total.OtherFiles, ", "), diskAdvice(manifest))
+		f.unreachable("the faulted disk saw no writes except to "+strings.Join(f.total.OtherFiles, ", "), diskAdvice(manifest))
 	case f.total.NoData:
-		f.unreachable("the faulted disk saw no write to a data file", diskAdvice(manifest))
+		f.unreachable("the faulted disk saw no writes to data files", diskAdvice(manifest))
 	case writes == 0 && f.effects[history.FailedCalls] == 0:
-		f.unreachable("the faulted disk saw no write", diskAdvice(manifest))
+		f.unreachable("the faulted disk saw no writes", diskAdvice(manifest))
 	case onlySyncs && syncs == 0 && f.Reach != counts.Reached:
-		f.unreachable("the faulted disk saw no sync", syncAdvice)
+		f.unreachable("the faulted disk saw no syncs", syncAdvice)
 	}
 }
 

@@ -22,11 +22,11 @@ func tooLittleService(run *history.Run, s statistics.Statistics) string {
 	before := s.Before.Availability()
 	switch {
 	case float64(s.OK) < enoughShare*float64(s.Operations) && (between < enough || before < 0.5):
-		return fmt.Sprintf("Only %d of %d operations succeeded, less than %.0f %%.", s.OK, s.Operations, 100*enoughShare)
+		return fmt.Sprintf("Only %d of %d operations succeeded, less than %.0f %%. Check the client errors and the node logs.", s.OK, s.Operations, 100*enoughShare)
 	case s.Before.Operations >= few && before < enoughShare:
-		return fmt.Sprintf("Only %d of %d operations succeeded before any fault; make the readiness check wait until the system serves.", s.Before.OK, s.Before.Operations)
+		return fmt.Sprintf("Only %d of %d operations succeeded before any fault; make the readiness check wait until the system can serve requests.", s.Before.OK, s.Before.Operations)
 	case faults >= minFaults && span >= minSpan && between == 0 && s.During.Operations >= few:
-		return fmt.Sprintf("No operation succeeded between the first and the last of %d faults; leave --interval and --duration unset so that the schedule waits for service.", faults)
+		return fmt.Sprintf("No operation succeeded between the first and the last of %d faults; leave --interval and --duration unset so that the nemesis waits for the system to recover.", faults)
 	}
 	return ""
 }

@@ -32,7 +32,7 @@ func Violations(run *history.Run) []anomaly.Violation {
 // what became of acknowledged updates, of which so many were not looked for.
 func Gaps(run *history.Run) (gaps []string, uncoveredUpdates int) {
 	if run.PhaseBegins(history.Done) == history.Never {
-		return []string{"The trial was cut off before its final phase ended, so what it lost would not show."}, 0
+		return []string{"The trial stopped before its final reads finished, so lost writes could go undetected. Run it again."}, 0
 	}
 	if run.Manifest.Replayed || len(noRecovery(run)) > 0 { // which says that nothing could be read
 		return nil, 0
@@ -54,12 +54,12 @@ func Warnings(run *history.Run, s statistics.Statistics) []string {
 func neverCame(run *history.Run, s statistics.Statistics) (all []string) {
 	for _, e := range run.Events {
 		if e.Type == history.Unbegun {
-			all = append(all, fmt.Sprintf("The load ended before %s of the workload's plan began: end the phases before it earlier, or make the trial longer.", e.Reason))
+			all = append(all, fmt.Sprintf("The load ended before %s of the workload's plan began; shorten the earlier phases or run a longer trial.", e.Reason))
 		}
 	}
 	for _, kind := range slices.Sorted(maps.Keys(run.Manifest.Kinds)) {
 		if s.Kinds[kind].Operations == 0 {
-			all = append(all, fmt.Sprintf("No operation of the kind %q came, which the workload declares.", kind))
+			all = append(all, fmt.Sprintf("The workload declares %q operations, but none was invoked.", kind))
 		}
 	}
 	return all
@@ -119,14 +119,14 @@ func crashesOf(run *history.Run, name anomaly.Name, crashes []history.Event) []a
 		if times[node] > 1 {
 			often = fmt.Sprintf(" %d times, first", times[node])
 		}
-		text := fmt.Sprintf("%s ended by itself%s at %s", node, often, sentence.Seconds(e.Time))
+		text := fmt.Sprintf("%s crashed%s at %s", node, often, sentence.Seconds(e.Time))
 		if e.Detail != "" {
 			text += " with " + e.Detail
 		}
 		before := e.Time - 1
 		text += sentence.Faults(run, sentence.Span{From: before, To: before}, node)
 		if e.Reason != "" {
-			text += "; the last lines of its log: " + sentence.OneLine(e.Reason)
+			text += "; its log ends with: " + sentence.OneLine(e.Reason)
 		}
 		all = append(all, anomaly.Violation{Anomaly: name, Time: e.Time, Sentence: strings.TrimRight(text, ".") + "."})
 	}
@@ -159,7 +159,7 @@ func forbiddenLines(run *history.Run) []anomaly.Violation {
 		if e.Type == history.Logged && len(e.Nodes) > 0 && !excused(run, e) {
 			all = append(all, anomaly.Violation{
 				Anomaly: anomaly.LogPattern, Time: e.Time,
-				Sentence: fmt.Sprintf("%s logged what no log may hold, in %s: %s", e.Nodes[0], e.Detail, sentence.OneLine(e.Reason)),
+				Sentence: fmt.Sprintf("%s logged a line that matches a forbidden pattern, in %s: %s", e.Nodes[0], e.Detail, sentence.OneLine(e.Reason)),
 			})
 		}
 	}
@@ -189,25 +189,25 @@ func noRecovery(run *history.Run) []anomaly.Violation {
 	var what string
 	switch {
 	case reads.none() && updates.none():
-		what = fmt.Sprintf("no read and no update was acknowledged (%d were tried)", reads.tried+updates.tried)
+		what = fmt.Sprintf("no read or update was acknowledged (%d attempted)", reads.tried+updates.tried)
 	case reads.none():
-		what = fmt.Sprintf("no read was acknowledged (%d were tried)", reads.tried)
+		what = fmt.Sprintf("no read was acknowledged (%d attempted)", reads.tried)
 	case updates.none():
-		what = fmt.Sprintf("no update was acknowledged (%d were tried)", updates.tried)
+		what = fmt.Sprintf("no update was acknowledged (%d attempted)", updates.tried)
 	default:
 		return nil
 	}
-	text := fmt.Sprintf("The cluster did not serve again: from %s on all faults were healed, all nodes ran and all links were whole, yet through no node, in the %s that followed, %s",
+	text := fmt.Sprintf("The cluster did not recover: by %s all faults were healed, all nodes were running and all links were up, but in the next %s %s on any node",
 		sentence.Seconds(healed), sentence.Seconds(e.Took), what)
 	if faultless(run) {
-		text = fmt.Sprintf("The cluster does not serve any more: there was no fault, all nodes ran and all links were whole, yet in the %s from %s on %s through any node",
+		text = fmt.Sprintf("The cluster stopped serving requests: no fault was injected, all nodes were running and all links were up, but for %s starting at %s %s on any node",
 			sentence.Seconds(e.Took), sentence.Seconds(healed), what)
 	}
 	if example := cmp.Or(reads.example, updates.example); example != "" {
-		text += ", such as with " + sentence.OneLine(example)
+		text += "; example error: " + sentence.OneLine(example)
 	}
 	if len(e.Nodes) > 0 {
-		text += fmt.Sprintf("; nothing was served by %s", strings.Join(e.Nodes, " "))
+		text += fmt.Sprintf("; %s served no requests", sentence.And(e.Nodes))
 	}
 	return []anomaly.Violation{{Anomaly: anomaly.NoRecovery, Time: e.Time, Sentence: text + ". If the system needs longer, raise --recovery-timeout."}}
 }
@@ -274,24 +274,24 @@ func unserved(run *history.Run) (gaps []string) {
 			updates.add(o, healed, used || m.Changed(o) || m.Granted(o))
 		}
 	}
-	why := ", although all nodes ran and all links were whole"
+	why := ", although all nodes were running and all links were up"
 	if e.Reason != "" {
 		why = ", " + sentence.OneLine(e.Reason)
 	}
 	when := fmt.Sprintf(" in the %s after the faults were healed", sentence.Seconds(e.Took))
 	if faultless(run) {
-		when = fmt.Sprintf(" in the %s from %s on", sentence.Seconds(e.Took), sentence.Seconds(healed))
+		when = fmt.Sprintf(" for %s starting at %s", sentence.Seconds(e.Took), sentence.Seconds(healed))
 	}
 	missing := slices.DeleteFunc(slices.Clone(e.Nodes), func(node string) bool { return served[node] })
 	if len(missing) > 0 {
-		gaps = append(gaps, strings.Join(missing, " ")+" served nothing"+when+why+".")
+		gaps = append(gaps, sentence.And(missing)+" served no requests"+when+why+".")
 	}
 	for _, lack := range []struct {
 		of   tally
 		what string
 	}{{reads, "read"}, {updates, "update"}} {
 		if lack.of.none() && lack.of.tried > 0 {
-			gaps = append(gaps, fmt.Sprintf("No %s was acknowledged%s (%d were tried)%s.", lack.what, when, lack.of.tried, why))
+			gaps = append(gaps, fmt.Sprintf("No %s was acknowledged%s (%d attempted)%s.", lack.what, when, lack.of.tried, why))
 		}
 	}
 	return gaps
@@ -329,7 +329,7 @@ func askedInVain(run *history.Run) (gaps []string) {
 	}
 	for _, node := range run.Members(history.Never) {
 		if tried[node] >= again && !settled[node] {
-			gaps = append(gaps, fmt.Sprintf("%s served nothing from %s on, though it was asked %d times.", node, sentence.Seconds(healed), tried[node]))
+			gaps = append(gaps, fmt.Sprintf("%s served no requests after %s (%d attempted).", node, sentence.Seconds(healed), tried[node]))
 		}
 	}
 	return gaps
@@ -376,7 +376,7 @@ func uncovered(run *history.Run) (gap string, count int) {
 		count++
 		keys[o.Key]++
 		if o.Kind == history.Enqueue {
-			why = "nobody dequeued them, and no later dequeue found the queue empty"
+			why = "no client dequeued them, and no later dequeue found the queue empty"
 		}
 	}
 	if count == 0 {
@@ -384,13 +384,13 @@ func uncovered(run *history.Run) (gap string, count int) {
 	}
 	where := ""
 	if key := earliestKey(keys); key != "" {
-		where = fmt.Sprintf(", such as %d of %s", keys[key], key)
+		where = fmt.Sprintf(" (including %d on %s)", keys[key], key)
 	}
 	when := "after the faults"
 	if faultless(run) {
-		when = "in the end"
+		when = "at the end of the run"
 	}
-	return fmt.Sprintf("%d of %d acknowledged updates were not looked for %s%s: %s, so whether they are lost is not known.",
+	return fmt.Sprintf("%d of %d acknowledged updates were not read back %s%s: %s, so they may or may not be lost.",
 		count, acknowledged, when, where, why), count
 }
 
@@ -474,9 +474,9 @@ func unlinked(run *history.Run, s statistics.Statistics) (why string, wholly boo
 	wholly = len(run.Events[i].Links) == 0 || s.Minority.Availability() >= bypassShare
 	what := "did not separate all nodes"
 	if wholly {
-		what = "separated nothing"
+		what = "did not separate any nodes"
 	}
-	return fmt.Sprintf("The faults of links (%s) %s: %s.", run.Events[fault].Family, what, run.Events[i].Reason), wholly
+	return fmt.Sprintf("The network faults (%s) %s: %s.", run.Events[fault].Family, what, run.Events[i].Reason), wholly
 }
 
 // bypassed warns of nodes that met past a link, where partitions separated some all the
@@ -517,11 +517,11 @@ func shortFaults(run *history.Run, changes []statistics.LeaderChange) []string {
 	}
 	for _, e := range run.Events {
 		if e.Type == history.Waited && e.Detail == history.ForFailover && e.Reason != "" {
-			return []string{fmt.Sprintf("In %s at the leader, no other node became leader, so failover was not tested: %s.", sentence.Several(len(changes), "fault"), e.Reason)}
+			return []string{fmt.Sprintf("During %s on the leader, no other node became leader, so failover was not tested: %s.", sentence.Several(len(changes), "fault"), e.Reason)}
 		}
 	}
 	interval := max(4*longest, 6*time.Second).Round(time.Second)
-	return []string{fmt.Sprintf("In %s at the leader, the longest of %s, no other node came to lead. If this system elects leaders, its elections take longer: leave --interval and --duration unset so that faults last until a failover, or use an interval of %v (--interval, Schedule.Interval), and a longer trial.",
+	return []string{fmt.Sprintf("During %s on the leader (longest: %s), no other node became leader. If this system elects leaders, the faults were too short: leave --interval and --duration unset so that faults last until a failover, or run a longer trial with an interval of %v (--interval, Schedule.Interval).",
 		sentence.Several(len(changes), "fault"), sentence.Seconds(longest), interval)}
 }
 
@@ -532,5 +532,5 @@ func fewAnswers(s statistics.Statistics) []string {
 	if len(s.Faults) == 0 || share < 0 || share >= enoughShare {
 		return nil
 	}
-	return []string{fmt.Sprintf("Only %.1f %% of the operations during the faults were answered, so little was tested then: use a longer interval (--interval, Schedule.Interval), or another fault.", 100*share)}
+	return []string{fmt.Sprintf("Only %.1f %% of operations got a response during faults, so little was tested; use a longer interval (--interval, Schedule.Interval) or a different fault.", 100*share)}
 }

@@ -32,7 +32,7 @@ func Unreached(run *history.Run) (vacuous string, warnings []string) {
 				required = f.misconfigured && f.total.Bypass != ""
 			}
 		case f.Reach == counts.NotInjected && f.unsupported && named[f.Name] && !slices.Contains(defaultFamilies, f.Name):
-			reason = fmt.Sprintf("No %s fault can be injected: %s. Change that, or remove %[1]s from the nemesis.", f.Name, strings.TrimSuffix(f.Detail, "."))
+			reason = fmt.Sprintf("No %s fault can be injected: %s. Fix that, or remove %[1]s from the nemesis.", f.Name, strings.TrimSuffix(f.Detail, "."))
 			required = true
 		default:
 			continue
@@ -83,9 +83,9 @@ func peerAdvice(m history.Manifest) string {
 	case m.Virtual:
 		return "Connect the nodes with Env.Network and the addresses in Place.Peers, or remove network faults from the nemesis."
 	case m.File != "":
-		return "Give nodes only {{.Peers.NODE}} or {{.Ports.NAME.Public}} as addresses to dial and advertise, or use --world docker."
+		return "Make nodes dial and advertise only {{.Peers.NODE}} or {{.Ports.NAME.Public}}, or use --world docker."
 	}
-	return "Give nodes only Place.Peers or Port.Public as addresses to dial and advertise, or use containers (--world docker, docker.World())."
+	return "Make nodes dial and advertise only Place.Peers or Port.Public, or use containers (--world docker, docker.World())."
 }
 
 func clientAdvice(m history.Manifest) string {

@@ -29,12 +29,12 @@ func Vacuous(run *history.Run, s statistics.Statistics) string {
 	})
 	switch {
 	case s.OK == 0:
-		return fmt.Sprintf("None of %d operations succeeded.", s.Operations)
+		return fmt.Sprintf("None of %d operations succeeded. Check the client errors.", s.Operations)
 	case !run.IsTrial():
 		return ""
 	case run.Manifest.Replayed: // clients did as little as they should
 	case s.OK < enough:
-		return fmt.Sprintf("Only %d of %d operations succeeded; fewer than %d test nothing.", s.OK, s.Operations, enough)
+		return fmt.Sprintf("Only %d of %d operations succeeded; a meaningful trial needs at least %d. Run longer, or check the client errors.", s.OK, s.Operations, enough)
 	default:
 		if reason := cmp.Or(tooLittleService(run, s), idle(run)); reason != "" {
 			return reason
@@ -44,7 +44,7 @@ func Vacuous(run *history.Run, s statistics.Statistics) string {
 		return why
 	}
 	if wanted != "" && wanted != "none" && !landed {
-		return fmt.Sprintf("The nemesis %q was asked for, and no fault landed.", wanted)
+		return fmt.Sprintf("No fault was injected, although the nemesis is %q. Check for skipped faults, or run longer.", wanted)
 	}
 	return ""
 }
@@ -58,7 +58,7 @@ func untold(run *history.Run) string {
 		case o.Kind != history.Transact, o.Outcome == history.OK && !o.Output.IsNone():
 			return ""
 		case o.Outcome == history.OK:
-			reason = "No transaction tells what it read."
+			reason = "No transaction recorded what it read."
 		}
 	}
 	return cmp.Or(reason, "No transaction committed.")
@@ -108,7 +108,7 @@ func idle(run *history.Run) string {
 			continue // a system may have no compare-and-set
 		}
 		if (meaning.Observes() || meaning.Updates) && acknowledged[kind] == 0 && issued[kind] >= few {
-			return fmt.Sprintf("None of %d operations of the kind %q was acknowledged.", issued[kind], kind)
+			return fmt.Sprintf("None of the %d %q operations succeeded. Check the client errors.", issued[kind], kind)
 		}
 	}
 	switch {

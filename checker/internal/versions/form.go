@@ -30,7 +30,7 @@ func (s state) String() string {
 		text = fmt.Sprint(s.value)
 	}
 	if s.exact {
-		text += fmt.Sprintf(" in version %d", s.next-1)
+		text += fmt.Sprintf(" at version %d", s.next-1)
 	}
 	return text
 }

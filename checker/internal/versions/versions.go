@@ -35,7 +35,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) *model.A
 		stale, candidates := Candidates(key, operations)
 		answer.StaleReads.Add(counts.Bounds{Certain: stale, Possible: stale})
 		if len(candidates) > 0 {
-			answer.Decided(model.Porcupine, "versions are at odds", key)
+			answer.Decided(model.Porcupine, "versions contradict each other", key)
 			return model.Confirm(ctx, memory, candidates)
 		}
 		v := newVersions(key, operations)
@@ -144,9 +144,9 @@ func (v *versions) candidate(name anomaly.Name, s, other *step) model.Candidate 
 	text := func(t sentence.Teller) string {
 		switch {
 		case other == nil:
-			return fmt.Sprintf("%s, but nobody ever wrote %d", s.did(t), s.value)
+			return fmt.Sprintf("%s, but no client ever wrote %d", s.did(t), s.value)
 		case s.version == other.version:
-			return fmt.Sprintf("%s and %s: one version cannot be both", s.did(t), other.did(t))
+			return fmt.Sprintf("%s and %s: they cannot share a version", s.did(t), other.did(t))
 		}
 		return s.did(t) + ", after " + other.did(t)
 	}
@@ -180,7 +180,7 @@ func (v *versions) disorder(ctx context.Context, memory *court.Memory) model.Can
 	}
 	slices.SortStableFunc(told, func(a, b *history.Operation) int { return model.ByCompletion(b, a) })
 	text := func(t sentence.Teller) string {
-		return fmt.Sprintf("no order of %s explains the versions and values that were told%s", sentence.Several(len(told), "operation"), t.Until(told[0].Complete))
+		return fmt.Sprintf("no ordering of %s explains the versions and values returned%s", sentence.Several(len(told), "operation"), t.Until(told[0].Complete))
 	}
 	return model.Candidate{Anomaly: anomaly.Disorder, Key: v.key, Told: told, Witness: model.Witness(told), During: sentence.SpanOf(told...), Text: text}
 }
@@ -209,7 +209,7 @@ func (s *step) did(t sentence.Teller) string {
 	}
 	text := fmt.Sprintf("p%d %s", s.Process, t.What(&plain))
 	if s.version != history.NoVersion {
-		text += fmt.Sprintf(" in version %d", s.version)
+		text += fmt.Sprintf(" (version %d)", s.version)
 	}
 	return text + sentence.Through(s.Operation) + t.When(s.Operation, s.Complete)
 }
