@@ -175,7 +175,7 @@ func TestCheckBank(t *testing.T) {
 func TestBankUnknown(t *testing.T) {
 	for _, test := range []struct{ history, reason string }{
 		{"p1 n1 read-all b -> 10 10 [0,1] ok", "p1 read 2 balances at 0.000 s, but the bank has 3 accounts"},
-		{"p1 n1 transfer b 0 3 1 [0,1] ok", "from account 0 to 3; the bank has 3 accounts"},
+		{"p1 n1 transfer b 0 3 1 [0,1] ok", "from account 0 to 3 is invalid: the bank has 3 accounts"},
 		{"p1 n1 transfer b 0 1 -1 [0,1] info", "amounts must not be negative"},
 		{"p1 n1 transfer b 0 1 1152921504606846977 [0,1] ok", "more than 2^60"},
 	} {

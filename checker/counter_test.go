@@ -325,7 +325,7 @@ func TestCounterUnknown(t *testing.T) {
 	}
 	hard.History.Operations = append(hard.History.Operations, history.Operation{
 		Process: 40, Kind: history.Read, Output: history.Ints(500_000), Invoke: 1, Complete: 2, Outcome: history.OK})
-	if r := Check(t.Context(), hard, Counter, Options{Budget: Budget{Time: 200 * time.Millisecond}}); r.Verdict != Unknown || !strings.Contains(r.Reason, "not decided") {
+	if r := Check(t.Context(), hard, Counter, Options{Budget: Budget{Time: 200 * time.Millisecond}}); r.Verdict != Unknown || !strings.Contains(r.Reason, "could not be checked") {
 		t.Errorf("%s: %s", r.Verdict, r.Reason)
 	}
 }

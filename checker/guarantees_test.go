@@ -72,7 +72,7 @@ var guaranteeCases = []struct {
 
 	{"too stale by time", stale, Register, []string{"stale by at most 900ms"}, []guarantees.Verdict{broken}, NotAsClaimed, 3, "even with the claimed staleness allowed"},
 	{"stale by less", stale, Register, []string{"stale by at most 1s"}, []guarantees.Verdict{holds}, AsClaimed, 0, ""},
-	{"too stale by versions", twoWrites + "p1 n1 write x 3 [4,5] ok\n p2 n1 read x -> 1 [6,7] ok\n", Register, []string{"stale by at most 1 version", "stale by at most 2 versions"}, []guarantees.Verdict{broken, holds}, NotAsClaimed, 4, "that p1 wrote x = 1"},
+	{"too stale by versions", twoWrites + "p1 n1 write x 3 [4,5] ok\n p2 n1 read x -> 1 [6,7] ok\n", Register, []string{"stale by at most 1 version", "stale by at most 2 versions"}, []guarantees.Verdict{broken, holds}, NotAsClaimed, 4, "explains these operations: p1 wrote x = 1"},
 
 	{"a value twice, and a refusal", "p1 n1 write x 1 [0,1] ok\n p2 n1 write x 1 [0,1] ok\n p1 n1 cas x 1 2 [2,3] fail\n", Register, []string{"stale by at most 1 version", "stale by at most 2 versions"}, []guarantees.Verdict{broken, holds}, NotAsClaimed, 3, "even with the claimed staleness allowed"},
 

@@ -64,7 +64,7 @@ func TestBudget(t *testing.T) {
 	t.Run("memory before searching", func(t *testing.T) {
 		run := &history.Run{History: history.History{Operations: simulate.Valid(2000, 1, 5)}}
 		result := Check(t.Context(), run, Register, Options{Budget: Budget{MemoryBytes: 1 << 20}, Engine: Porcupine})
-		if result.Verdict != Unknown || !strings.Contains(result.Reason, "2000 operations, at least 2 MiB") {
+		if result.Verdict != Unknown || !strings.Contains(result.Reason, "2000 operations (at least 2 MiB)") {
 			t.Errorf("%s: %s", result.Verdict, result.Reason)
 		}
 	})

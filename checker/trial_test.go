@@ -48,7 +48,7 @@ func TestTrial(t *testing.T) {
 		{name: "a violation, and the rest is open", history: served() + "p2 n2 read x -> 3 [60,61] ok\n" + healed, expect: []string{"stale read"}, verdict: Invalid, want: Undecided, says: "not read back"},
 		{name: "a violation that is not admitted", history: served() + "p2 n2 read x -> 3 [60,61] ok\n" + healed, verdict: Invalid, want: NotAsClaimed, says: "stale"},
 		{name: "cut off", history: served() + lastRead + "recovery at 100\n final at 300\n", verdict: Unknown, want: Undecided, says: "stopped before its final reads finished"},
-		{name: "cut off, yet broken", history: served() + "p2 n2 read x -> 3 [60,61] ok\n recovery at 100\n", verdict: Invalid, want: NotAsClaimed, says: "cut off"},
+		{name: "cut off, yet broken", history: served() + "p2 n2 read x -> 3 [60,61] ok\n recovery at 100\n", verdict: Invalid, want: NotAsClaimed, says: "stopped before its final reads"},
 
 		{name: "a crash", history: served() + lastRead + "crash n2 at 30: exit status 2\n" + healed, verdict: Invalid, want: NotAsClaimed, says: "n2 crashed at 30.000 s with exit status 2"},
 		{name: "crashes", history: served() + lastRead + "crash n2 at 30: exit status 2\n crash n2 at 40: exit status 3\n" + healed, verdict: Invalid, want: NotAsClaimed,
@@ -71,7 +71,7 @@ func TestTrial(t *testing.T) {
 		{name: "one node, without faults", nemesis: "none", history: served() + "p1 n1 write x 77 [122,123] ok\n p1 n1 read x -> 77 [320,321] ok\n unserved n3 at 215 after 115\n" + healed, verdict: Unknown, want: Undecided,
 			says: "n3 served no requests for 115.000 s starting at 100.000 s, although"},
 		{name: "no more, without faults", nemesis: "none", history: served() + lastRead + "p1 n1 write x 77 [122,123] info EOF\n unserved at 215 after 115\n" + healed, verdict: Invalid, want: NotAsClaimed,
-			says: "The cluster stopped serving requests: no fault was injected, all nodes were running and all links were up, but for 115.000 s starting at 100.000 s no update was acknowledged (1 attempted) on any node; example error: EOF."},
+			says: "The cluster stopped serving requests: no fault was injected, all nodes were running and all links were up, but for 115.000 s starting at 100.000 s no update was acknowledged (1 attempted); example error: EOF."},
 		{name: "not read, without faults", nemesis: "none", history: served() + healed, verdict: Unknown, want: Undecided, says: "12 of 12 acknowledged updates were not read back at the end of the run (including"},
 		{name: "not all nodes run", history: served() + lastRead + "unserved n3 at 215 after 115: n3 is paused\n" + healed, verdict: Unknown, want: Undecided, says: "n3 served no requests in the 115.000 s after the faults were healed, n3 is paused"},
 		{name: "not all nodes run, and nothing is written", history: served() + lastRead + "p1 n1 write x 77 [122,123] info EOF\n unserved n3 at 215 after 115: n3 is exited\n" + healed, verdict: Unknown, want: Undecided,

@@ -23,7 +23,7 @@ func (a anything) Apply(state bool) (bool, bool) { return state, true }
 // A candidate that Porcupine does not confirm is no verdict, in either direction.
 func TestUnconfirmedIsUnknown(t *testing.T) {
 	run := script.Parse(t, "p1 n1 enqueue q 1 [0,1] ok")
-	for bytes, reason := range map[uint64]string{1 << 30: "Porcupine does not agree", 1: "memory budget"} {
+	for bytes, reason := range map[uint64]string{1 << 30: "Porcupine disagrees", 1: "memory budget"} {
 		a := NewAnswer()
 		a.EachKey(t.Context(), run, court.Budget{Time: time.Minute, MemoryBytes: bytes}, "queue",
 			func(ctx context.Context, memory *court.Memory, _ string, operations []*history.Operation) (Confirmed, error) {

@@ -64,7 +64,7 @@ func TestFaultsInWords(t *testing.T) {
 		{"clients cut off", []string{"n1"}, []history.Event{
 			inject(1, 1, history.Event{Family: "partition", Nodes: []string{"n1"}, Links: []string{"clients>n1", "n1>clients"}}),
 			inject(2, 2, history.Event{Family: "latency", Nodes: []string{"n1"}, Links: []string{"n1>clients"}, Detail: "50ms"}),
-		}, "; n1 had been cut off from clients since 1.000 s, n1's links to clients had been delayed (50ms) since 2.000 s"},
+		}, "; n1 had been cut off from clients since 1.000 s; n1's links to clients had been delayed (50ms) since 2.000 s"},
 		{"clients of another node", []string{"n4"}, []history.Event{inject(1, 1, history.Event{Family: "partition", Nodes: []string{"n1"}, Links: []string{"n1>clients"}})},
 			"; elsewhere, n1 had been unable to send to clients since 1.000 s"},
 		{"other nodes' come second", []string{"n3"}, []history.Event{inject(1, 1, pause("n5")), inject(2, 3, cut)}, "; n3 had been cut off from n1 and n2 since 3.000 s; elsewhere, n5 had been paused since 1.000 s"},

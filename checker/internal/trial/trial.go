@@ -197,10 +197,10 @@ func noRecovery(run *history.Run) []anomaly.Violation {
 	default:
 		return nil
 	}
-	text := fmt.Sprintf("The cluster did not recover: by %s all faults were healed, all nodes were running and all links were up, but in the next %s %s on any node",
+	text := fmt.Sprintf("The cluster did not recover: by %s all faults were healed, all nodes were running and all links were up, but in the next %s %s",
 		sentence.Seconds(healed), sentence.Seconds(e.Took), what)
 	if faultless(run) {
-		text = fmt.Sprintf("The cluster stopped serving requests: no fault was injected, all nodes were running and all links were up, but for %s starting at %s %s on any node",
+		text = fmt.Sprintf("The cluster stopped serving requests: no fault was injected, all nodes were running and all links were up, but for %s starting at %s %s",
 			sentence.Seconds(e.Took), sentence.Seconds(healed), what)
 	}
 	if example := cmp.Or(reads.example, updates.example); example != "" {
