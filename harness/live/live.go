@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -30,7 +31,7 @@ type Display struct {
 	mu       sync.Mutex
 	out      io.Writer
 	terminal *cupwriter.Writer // onto out; nil if that is none
-	shown    []*string         // a line each
+	shown    []*Notice         // a line each
 }
 
 // Terminal returns the display of a whole program, whose standard error is out. While it shows
@@ -89,21 +90,68 @@ func (d *Display) draw() error {
 	width, _, _ := d.terminal.GetTermSize()
 	lines := 0
 	for _, line := range d.shown {
-		if *line != "" {
-			fmt.Fprintln(d.terminal, runewidth.Truncate(*line, cmp.Or(width, 80)-1, "…"))
+		if line.text != "" {
+			fmt.Fprintln(d.terminal, runewidth.Truncate(line.text, cmp.Or(width, 80)-1, "…"))
 			lines++
 		}
 	}
 	return d.terminal.Flush(lines)
 }
 
-// Show shows what now returns, which it calls again and again, until stop is called. An empty text
-// is not shown.
-func (d *Display) Show(now func() string) (stop func()) {
-	ended, line := make(chan struct{}), new(string)
+// A Notice is a waiting message. In a terminal, it is a status line that shows the latest text.
+// Elsewhere, only its first text is printed. It starts no goroutine or timer, so using one does not
+// change the schedule of a simulation.
+type Notice struct {
+	display *Display
+	updates bool   // outside a terminal, print every text that differs from the previous one
+	text    string // the latest text in a terminal; elsewhere, the last one printed
+}
+
+// Notice returns an empty notice, which the caller must close.
+func (d *Display) Notice() *Notice { return d.add(&Notice{display: d}) }
+
+func (d *Display) add(n *Notice) *Notice {
 	d.mu.Lock()
-	d.shown = append(d.shown, line)
-	d.mu.Unlock()
+	defer d.mu.Unlock()
+	d.shown = append(d.shown, n)
+	return n
+}
+
+// Set changes the text. An empty text is not shown.
+func (n *Notice) Set(text string) {
+	d := n.display
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch {
+	case d.terminal != nil:
+		n.text = strings.ReplaceAll(text, "\n", " ") // draw counts one line per notice
+		_ = d.draw()
+	case text != "" && text != n.text && (n.text == "" || n.updates):
+		n.text = text
+		fmt.Fprintln(d.out, text)
+	}
+}
+
+// Close removes the notice from the terminal.
+func (n *Notice) Close() {
+	d := n.display
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.shown = slices.DeleteFunc(d.shown, func(other *Notice) bool { return other == n })
+	if d.terminal != nil {
+		_ = d.draw() // a failure affects only the status lines
+	}
+}
+
+// Show calls now periodically and shows the result, until stop is called. An empty text is not
+// shown. Outside a terminal, a text is printed only if it differs from the previous one.
+func (d *Display) Show(now func() string) (stop func()) {
+	return d.poll(d.add(&Notice{display: d, updates: true}), now)
+}
+
+// poll keeps the line up to date until stop is called, and then closes it.
+func (d *Display) poll(line *Notice, now func() string) (stop func()) {
+	ended := make(chan struct{})
 	var showing sync.WaitGroup
 	showing.Go(func() {
 		wait := first
@@ -117,7 +165,7 @@ func (d *Display) Show(now func() string) (stop func()) {
 			case <-ended:
 				return
 			case <-again.C:
-				d.show(line, now())
+				line.Set(now())
 			}
 			again.Reset(wait)
 			if d.terminal == nil {
@@ -128,28 +176,13 @@ func (d *Display) Show(now func() string) (stop func()) {
 	return func() {
 		close(ended)
 		showing.Wait()
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		d.shown = slices.DeleteFunc(d.shown, func(other *string) bool { return other == line })
-		if d.terminal != nil {
-			_ = d.draw() // who cannot see it has lost nothing else
-		}
+		line.Close()
 	}
 }
 
-func (d *Display) show(line *string, now string) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	switch *line = now; {
-	case d.terminal != nil:
-		_ = d.draw()
-	case now != "":
-		fmt.Fprintln(d.out, now)
-	}
-}
-
-// Time shows for how many seconds something has been done, which the format has: "checking, %.0f s …".
+// Time shows a waiting message with the elapsed seconds, in a format such as "checking, %.0f s …".
+// Outside a terminal, the message is printed once, after two seconds.
 func (d *Display) Time(of, format string) (stop func()) {
 	began := time.Now()
-	return d.Show(func() string { return of + ": " + fmt.Sprintf(format, time.Since(began).Seconds()) })
+	return d.poll(d.Notice(), func() string { return of + ": " + fmt.Sprintf(format, time.Since(began).Seconds()) })
 }

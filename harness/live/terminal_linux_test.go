@@ -101,6 +101,22 @@ func TestTerminal(t *testing.T) {
 	}
 }
 
+func TestNoticeUpdatesInTerminal(t *testing.T) {
+	t.Setenv("TERM", "xterm")
+	terminal, behind := openTerminal(t)
+	display := Terminal(terminal)
+	fmt.Fprintln(display, "first")
+	notice := display.Notice()
+	notice.Set("waiting for n1")
+	notice.Set("waiting for\nn2")
+	notice.Close()
+	fmt.Fprintln(display, "end")
+	want := []string{"first", "first|waiting for n1", "first|waiting for n2", "first|end"}
+	if seen := screen(t, behind); !slices.Equal(seen, want) {
+		t.Errorf("the terminal showed %q, want %q", seen, want)
+	}
+}
+
 func TestColumns(t *testing.T) {
 	terminal, _ := openTerminal(t)
 	if wide, narrow, none := Columns(terminal, 120), Columns(terminal, 20), Columns(new(strings.Builder), 120); wide != 30 || narrow != 20 || none != 120 {

@@ -7,7 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/live"
 )
 
-// Progress tells now and then what is being done, until the returned function is called.
+// Progress reports the step once if the returned function is not called within two seconds.
 func Progress(progress func(string), step string) (done func()) {
 	if progress == nil {
 		return func() {}

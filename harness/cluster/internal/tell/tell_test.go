@@ -14,7 +14,7 @@ func TestProgress(t *testing.T) {
 		time.Sleep(16*time.Second - time.Millisecond) // of virtual time
 		done()
 		time.Sleep(time.Minute)
-		if want := []string{"pulling: 2 s so far …", "pulling: 4 s so far …", "pulling: 8 s so far …"}; !slices.Equal(told, want) {
+		if want := []string{"pulling: 2 s so far …"}; !slices.Equal(told, want) {
 			t.Errorf("told %q, want %q", told, want)
 		}
 	})
