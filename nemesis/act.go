@@ -93,7 +93,7 @@ type (
 )
 
 func (e *panicked) Error() string { return e.what }
-func (e *hung) Error() string     { return e.family + " ignores its context and has not returned" }
+func (e *hung) Error() string     { return e.family + " ignored context cancellation and has not returned" }
 
 // call has a family's own function work on the victims. That it panics is an error, and
 // the end of the schedule. If it has not returned some time after ctx has ended, it is

@@ -12,15 +12,16 @@ import (
 // What disks forget while their nodes are down. It stays so: a node may rightly refuse to
 // start, and a system may lose what a majority has forgotten.
 var (
-	bitFlip  = atRest(history.FamilyBitFlip, "one bit of a file flips", cluster.Flipped)
-	truncate = atRest(history.FamilyTruncate, "the tail of a file goes", cluster.Truncated)
-	rollback = atRest(history.FamilyRollback, "their files are those of the beginning of the faults", cluster.RolledBack)
+	bitFlip  = atRest(history.FamilyBitFlip, "flip one bit in a file", cluster.Flipped)
+	truncate = atRest(history.FamilyTruncate, "truncate a file", cluster.Truncated)
+	rollback = atRest(history.FamilyRollback, "restore old data files", cluster.RolledBack)
 )
 
 func atRest(known history.Family, what string, harm cluster.Harm) Family {
 	return Family{
 		Family: known,
-		Doc:    "nodes are killed, " + what + ", and they are restarted; that stays, so name a minority, as in " + known.Name + ":n1,n2",
+		Doc:    what + " while a node is down; the damage is permanent, so name a minority, as in " + known.Name + ":n1,n2",
+		action: what + " on",
 		Needs:  []cluster.Fault{cluster.KillFault, cluster.DiskFault},
 		Shapes: minorities,
 		ByName: true,
@@ -47,7 +48,7 @@ func harmSome(ctx context.Context, hit Hit, harm cluster.Harm) (note string, err
 		return err
 	})
 	if err != nil && harmed.Load() {
-		return "but " + oneLine(err), nil
+		return "partly failed: " + oneLine(err), nil
 	}
 	return "", err
 }

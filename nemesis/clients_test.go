@@ -145,7 +145,7 @@ func TestRoles(t *testing.T) {
 		if diff := cmp.Diff(want, hit); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
 		}
-		if skip := "0s skip pause role=controller no node is a controller"; f.count(history.Skip) != 1 || f.told()[0] != skip {
+		if skip := "0s skip pause role=controller no node has the role controller"; f.count(history.Skip) != 1 || f.told()[0] != skip {
 			t.Errorf("%v", f.told())
 		}
 	})

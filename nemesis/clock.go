@@ -16,19 +16,20 @@ import (
 // these faults is two.
 var clock = Family{
 	Family: history.FamilyClock,
-	Doc:    "wall clocks of nodes are wrong",
+	Doc:    "skew the wall clock on nodes",
+	action: "skew the clock on",
 	Needs:  []cluster.Fault{cluster.ClockFault},
 	Shapes: Roles(),
 	Modes: []Mode{
-		{Name: "jump", Doc: "by half a second to ten years, ahead or behind, mostly seconds", Draw: func(rng *rand.Rand) Effect { return wrong(cluster.Clock{Offset: jump(rng)}) }},
-		{Name: "drift", Doc: "1 to 20 % fast or slow", Draw: func(rng *rand.Rand) Effect { return wrong(cluster.Clock{Drift: drift(rng)}) }},
-		{Name: "strobe", Doc: "to and fro, each for 10 to 500 ms", Draw: func(rng *rand.Rand) Effect {
+		{Name: "jump", Doc: "move a clock forward or back by 0.5 s to 10 years, usually by seconds", Draw: func(rng *rand.Rand) Effect { return wrong(cluster.Clock{Offset: jump(rng)}) }},
+		{Name: "drift", Doc: "make a clock run 1 to 20% fast or slow", Draw: func(rng *rand.Rand) Effect { return wrong(cluster.Clock{Drift: drift(rng)}) }},
+		{Name: "strobe", Doc: "toggle a clock between the right and a wrong time every 10 to 500 ms", Draw: func(rng *rand.Rand) Effect {
 			return wrong(cluster.Clock{
 				Offset: sign(rng, logDuration(rng, 100*time.Millisecond, 10*time.Second)),
 				Strobe: logDuration(rng, 10*time.Millisecond, 500*time.Millisecond),
 			})
 		}},
-		{Name: "mixed", Doc: "a jump and a drift", Draw: func(rng *rand.Rand) Effect { return wrong(cluster.Clock{Offset: jump(rng), Drift: drift(rng)}) }},
+		{Name: "mixed", Doc: "make a clock both jump and drift", Draw: func(rng *rand.Rand) Effect { return wrong(cluster.Clock{Offset: jump(rng), Drift: drift(rng)}) }},
 	},
 }
 

@@ -78,7 +78,7 @@ func TestClockStaysWrong(t *testing.T) {
 		}
 		return []fault{worse(1, &clock, find(t, &clock, "one"), wrong(cluster.Clock{Offset: 1}), 1, 2, "n1", "n2", "n3")}
 	}, func(t *testing.T, f *fake, err error) {
-		if err == nil || err.Error() != "nemesis: the cluster is not healed: the agent is gone" {
+		if err == nil || err.Error() != "nemesis: cannot heal the cluster: the agent is gone" {
 			t.Errorf("error %v", err)
 		}
 	})
@@ -114,7 +114,7 @@ func TestSingleProcesses(t *testing.T) {
 		wantHealed(t, f, err)
 		wantEvents(t, f,
 			"1s inject pause one redis-server [n1]",
-			"2s skip pause minority [n1] nobody is left to hit: n1 lacks its redis-server",
+			"2s skip pause minority [n1] no node is available for this fault: n1 already has a fault on its process redis-server",
 			"3s heal pause one redis-server [n1]",
 			"3s inject kill one redis-server [n2]",
 			"4s heal kill one redis-server [n2]",
@@ -139,7 +139,7 @@ func TestProcessStaysStopped(t *testing.T) {
 		planned.processes = "java"
 		return []fault{planned}
 	}, func(t *testing.T, f *fake, err error) {
-		if err == nil || err.Error() != "nemesis: the cluster is not healed: pause of n1: no way" || len(f.signals) != 4 {
+		if err == nil || err.Error() != "nemesis: cannot heal the cluster: pause on n1: no way" || len(f.signals) != 4 {
 			t.Errorf("error %v, signals %q", err, f.signals)
 		}
 	})

@@ -105,7 +105,7 @@ func TestOneTroubleOfADisk(t *testing.T) {
 		}.Play(t.Context(), f.stage(4*time.Second, 1)))
 		wantEvents(t, f,
 			"0s inject eio sync-errors [n1]",
-			"1s skip slowdisk [n1] nobody is left to hit: n1 has eio already",
+			"1s skip slowdisk [n1] no node is available for this fault: n1 already has a disk fault (eio)",
 			"1.5s inject enospc [n2]",
 			"2s heal eio sync-errors [n1]",
 			"3.5s heal enospc [n2]",

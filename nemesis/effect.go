@@ -53,7 +53,7 @@ func (e Effect) String() string {
 	c := e.Condition
 	switch {
 	case c.Jitter > 0 && c.Normal:
-		say("%v ± %v normal", c.Delay, c.Jitter)
+		say("%v ± %v (normal distribution)", c.Delay, c.Jitter)
 	case c.Jitter > 0:
 		say("%v ± %v", c.Delay, c.Jitter)
 	case c.Delay > 0:
@@ -61,8 +61,8 @@ func (e Effect) String() string {
 	}
 	share(c.Loss, "lost")
 	share(c.Reorder, "reordered")
-	share(c.Duplicate, "twice")
-	share(c.Corrupt, "corrupt")
+	share(c.Duplicate, "duplicated")
+	share(c.Corrupt, "corrupted")
 	if c.BytesPerSecond > 0 {
 		say("%.4g KiB/s", float64(c.BytesPerSecond)/1024)
 	}
@@ -72,7 +72,7 @@ func (e Effect) String() string {
 		say("%s", away(k.Offset))
 	}
 	if k.Strobe > 0 {
-		say("to and fro every %v", k.Strobe)
+		say("toggling every %v", k.Strobe)
 	}
 	switch {
 	case k.Drift > 0:
@@ -81,7 +81,7 @@ func (e Effect) String() string {
 		say("%.3g%% slow", -100*k.Drift)
 	}
 	if k.Monotonic {
-		say("the monotonic clock too")
+		say("including the monotonic clock")
 	}
 	return strings.Join(words, ", ")
 }
@@ -123,7 +123,7 @@ func recordedEffect(event history.Event) (e Effect, err error) {
 	if k := event.Clock; k != nil {
 		e.Clock = *k
 		if k.Strobe < 0 || !(k.Drift > -1 && k.Drift <= 1000) {
-			return e, fmt.Errorf("a clock with strobe %v and drift %v (want at least 0, and more than -1)", k.Strobe, k.Drift)
+			return e, fmt.Errorf("invalid clock fault: strobe %v, drift %v (want strobe >= 0 and -1 < drift <= 1000)", k.Strobe, k.Drift)
 		}
 	}
 	return e, nil

@@ -59,21 +59,21 @@ func TestTogether(t *testing.T) {
 func TestEffectString(t *testing.T) {
 	const day = 24 * time.Hour
 	for want, e := range map[string]Effect{
-		"":                      severed(cluster.Silent),
-		"50ms":                  {Condition: cluster.Condition{Delay: 50 * ms}},
-		"50ms ± 20ms":           {Condition: cluster.Condition{Delay: 50 * ms, Jitter: 20 * ms}},
-		"50ms ± 20ms normal":    {Condition: cluster.Condition{Delay: 50 * ms, Jitter: 20 * ms, Normal: true}},
-		"64 KiB/s":              {Condition: cluster.Condition{BytesPerSecond: 64 << 10}},
-		"0.5 KiB/s":             {Condition: cluster.Condition{BytesPerSecond: 512}},
-		"12% lost":              {Condition: cluster.Condition{Loss: 0.12}},
-		"1% lost, 7% reordered": {Condition: cluster.Condition{Loss: 0.01, Reorder: 0.07}},
-		"30% twice, 5% corrupt": {Condition: cluster.Condition{Duplicate: 0.3, Corrupt: 0.05}},
-		"3.2s ahead":            {Clock: cluster.Clock{Offset: 3200 * ms}},
-		"3.2s behind":           {Clock: cluster.Clock{Offset: -3200 * ms}},
-		"3650 days behind":      {Clock: cluster.Clock{Offset: -3650 * day}},
-		"1s ahead, 20% slow":    {Clock: cluster.Clock{Offset: time.Second, Drift: -0.2}},
-		"7% fast":               {Clock: cluster.Clock{Drift: 0.07}},
-		"1s ahead, to and fro every 10ms, the monotonic clock too": {Clock: cluster.Clock{Offset: time.Second, Strobe: 10 * ms, Monotonic: true}},
+		"":                                  severed(cluster.Silent),
+		"50ms":                              {Condition: cluster.Condition{Delay: 50 * ms}},
+		"50ms ± 20ms":                       {Condition: cluster.Condition{Delay: 50 * ms, Jitter: 20 * ms}},
+		"50ms ± 20ms (normal distribution)": {Condition: cluster.Condition{Delay: 50 * ms, Jitter: 20 * ms, Normal: true}},
+		"64 KiB/s":                          {Condition: cluster.Condition{BytesPerSecond: 64 << 10}},
+		"0.5 KiB/s":                         {Condition: cluster.Condition{BytesPerSecond: 512}},
+		"12% lost":                          {Condition: cluster.Condition{Loss: 0.12}},
+		"1% lost, 7% reordered":             {Condition: cluster.Condition{Loss: 0.01, Reorder: 0.07}},
+		"30% duplicated, 5% corrupted":      {Condition: cluster.Condition{Duplicate: 0.3, Corrupt: 0.05}},
+		"3.2s ahead":                        {Clock: cluster.Clock{Offset: 3200 * ms}},
+		"3.2s behind":                       {Clock: cluster.Clock{Offset: -3200 * ms}},
+		"3650 days behind":                  {Clock: cluster.Clock{Offset: -3650 * day}},
+		"1s ahead, 20% slow":                {Clock: cluster.Clock{Offset: time.Second, Drift: -0.2}},
+		"7% fast":                           {Clock: cluster.Clock{Drift: 0.07}},
+		"1s ahead, toggling every 10ms, including the monotonic clock": {Clock: cluster.Clock{Offset: time.Second, Strobe: 10 * ms, Monotonic: true}},
 	} {
 		if e.String() != want {
 			t.Errorf("got %q, want %q", e, want)

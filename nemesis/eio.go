@@ -10,14 +10,15 @@ import (
 // eio has disks fail. A node may rightly end then.
 var eio = Family{
 	Family: history.FamilyEIO,
-	Doc:    "disks fail, and are repaired; then their nodes are restarted",
+	Doc:    "cause disk I/O errors, then repair the disk and restart the node",
+	action: "cause disk I/O errors on",
 	Needs:  []cluster.Fault{cluster.KillFault, cluster.DiskFault},
 	Shapes: minorities,
 	ByName: true,
 	Modes: []Mode{
-		{Name: string(cluster.ReadErrors), Doc: "whatever is read"},
-		{Name: string(cluster.WriteErrors), Doc: "whatever is written"},
-		{Name: string(cluster.SyncErrors), Doc: "whatever is synced"},
+		{Name: string(cluster.ReadErrors), Doc: "make disk reads fail with EIO"},
+		{Name: string(cluster.WriteErrors), Doc: "make disk writes fail with EIO"},
+		{Name: string(cluster.SyncErrors), Doc: "make fsync fail with EIO"},
 	},
 	Inject: func(ctx context.Context, hit Hit) (string, error) {
 		return "", harmLiving(ctx, hit, cluster.Harm(hit.Mode))

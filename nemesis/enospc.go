@@ -10,7 +10,8 @@ import (
 // enospc has disks run full. A node may rightly end then.
 var enospc = Family{
 	Family: history.FamilyENOSPC,
-	Doc:    "disks are full for a while; then their nodes are restarted",
+	Doc:    "fill the disk, then free the space and restart the node",
+	action: "fill the disk on",
 	Needs:  []cluster.Fault{cluster.KillFault, cluster.DiskFault},
 	Shapes: minorities,
 	ByName: true,

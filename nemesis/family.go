@@ -21,7 +21,7 @@ type Family struct {
 	// lower-case letters, digits and "-", at most 20. Away, Ends and Exits are of
 	// families that act on nodes, Cuts is of one that acts on links.
 	history.Family
-	// Doc is a line for lists: "nodes are killed, and later restarted".
+	// Doc is a line for lists: "kill nodes and restart them later".
 	Doc string
 	// Needs are what the world must be able to inject; it grants nothing else.
 	Needs []cluster.Fault
@@ -47,6 +47,9 @@ type Family struct {
 	Heal func(context.Context, Hit) error
 
 	files bool // a mode may be part of a path: only files are hit that have it
+	// action makes a line of List out of a shape's Doc, which is appended to it: "drop packets on".
+	// It is empty if the shapes' Docs are complete, and in custom families.
+	action string
 }
 
 // A Hit is what Inject and Heal work on. Links and clocks of the cluster are the
@@ -115,10 +118,10 @@ func families(own []Family) ([]*Family, error) {
 			}
 		}
 		if err := f.validate(); err != nil {
-			return nil, fmt.Errorf("the family %q: %w", f.Name, err)
+			return nil, fmt.Errorf("fault family %q: %w", f.Name, err)
 		}
 		if slices.ContainsFunc(all, func(g *Family) bool { return g.Name == f.Name }) {
-			return nil, fmt.Errorf("the family %q: there are two of that name", f.Name)
+			return nil, fmt.Errorf("fault family %q: the name is already in use", f.Name)
 		}
 		all = append(all, &f)
 	}
@@ -133,39 +136,39 @@ var reserved = []string{"none", "all", "overlap", "rooms", "crash", "other"}
 func (f *Family) validate() error {
 	switch {
 	case !isName.MatchString(f.Name) || slices.Contains(reserved, f.Name):
-		return fmt.Errorf("want a name of lower-case letters, digits and -, at most 20, and none of %s", strings.Join(reserved, ", "))
+		return fmt.Errorf("invalid name: use at most 20 lower-case letters, digits and hyphens, and none of the reserved words %s", strings.Join(reserved, ", "))
 	case !slices.Contains([]history.Surface{history.OnNodes, history.OnLinks, history.OnClocks}, f.On):
-		return fmt.Errorf("it acts on %q (want nodes, links or clocks)", f.On)
+		return fmt.Errorf("On is %q (want nodes, links or clocks)", f.On)
 	case f.On == history.OnNodes && f.Inject == nil:
-		return fmt.Errorf("it has no Inject")
+		return fmt.Errorf("a family that acts on nodes needs an Inject function")
 	case f.On != history.OnNodes && (f.Inject != nil || f.Heal != nil || f.ByProcess || f.Away || f.Ends || f.Exits):
-		return fmt.Errorf("Inject, Heal, ByProcess, Away, Ends and Exits are of faults of nodes, and it acts on %s", f.On)
+		return fmt.Errorf("Inject, Heal, ByProcess, Away, Ends and Exits apply only to node faults, but this family acts on %s", f.On)
 	case f.On != history.OnNodes && len(f.Modes) == 0:
-		return fmt.Errorf("it has no Modes, and so nothing happens to the %s", f.On)
+		return fmt.Errorf("a family that acts on %s needs at least one entry in Modes", f.On)
 	case f.On != history.OnLinks && f.Cuts:
-		return fmt.Errorf("it cuts, but does not act on links")
+		return fmt.Errorf("Cuts is set, but the family does not act on links")
 	}
 	var names []string
 	for _, s := range f.Shapes {
 		if !isName.MatchString(s.Name) || strings.HasPrefix(s.Name, history.Random) || s.Choose == nil {
-			return fmt.Errorf("the shape %q: want a lower-case name that does not begin with %q, and Choose", s.Name, history.Random)
+			return fmt.Errorf("shape %q needs a Choose function and a lower-case name that does not start with %q", s.Name, history.Random)
 		}
 		names = append(names, s.Name)
 	}
 	for _, m := range f.Modes {
 		switch {
 		case !isName.MatchString(m.Name) && (m.Name != "" || len(f.Modes) > 1):
-			return fmt.Errorf("the mode %q: want a lower-case name", m.Name)
+			return fmt.Errorf("mode %q needs a lower-case name", m.Name)
 		case (f.On != history.OnNodes) != (m.Draw != nil):
-			return fmt.Errorf("the mode %q: want Draw for links and clocks, and for nothing else", m.Name)
+			return fmt.Errorf("mode %q: Draw is required for link and clock faults, and not allowed for node faults", m.Name)
 		case f.Cuts && m.Name != string(cluster.Silent) && m.Name != string(cluster.Reset):
-			return fmt.Errorf("the mode %q of what cuts links: want %q or %q", m.Name, cluster.Silent, cluster.Reset)
+			return fmt.Errorf("mode %q: the modes of a family that cuts links must be named %q or %q", m.Name, cluster.Silent, cluster.Reset)
 		}
 		names = append(names, m.Name)
 	}
 	slices.Sort(names)
 	if len(slices.Compact(slices.Clone(names))) < len(names) {
-		return fmt.Errorf("two of its shapes and modes have the same name")
+		return fmt.Errorf("two of its shapes or modes have the same name")
 	}
 	return nil
 }
@@ -200,16 +203,16 @@ func (s Shape) atRandom() Shape {
 // a system without majority answers nothing, and what answers nothing cannot be
 // wrong; they are there for what must survive on disk.
 var roles = []Shape{
-	{Name: "one", Doc: "any node", Weight: 2, AtLeast: 1, Choose: first},
+	{Name: "one", Doc: "one random node", Weight: 2, AtLeast: 1, Choose: first},
 	{Name: "leader", Doc: "the leader", Leader: true, Weight: 2, AtLeast: 1, Choose: first},
-	{Name: "follower", Doc: "a node that does not lead", Follower: true, Weight: 1, AtLeast: 2, Choose: first},
-	{Name: "minority", Doc: "as many as a majority can do without", Weight: 2, AtLeast: 3,
+	{Name: "follower", Doc: "one follower", Follower: true, Weight: 1, AtLeast: 2, Choose: first},
+	{Name: "minority", Doc: "the largest minority of nodes", Weight: 2, AtLeast: 3,
 		Choose: func(order []cluster.Node) Victims { return Victims{Nodes: order[:minority(order)]} }},
-	{Name: "leader-minority", Doc: "a minority with the leader among them", Leader: true, Weight: 1, AtLeast: 3,
+	{Name: "leader-minority", Doc: "a minority that includes the leader", Leader: true, Weight: 1, AtLeast: 3,
 		Choose: func(order []cluster.Node) Victims { return Victims{Nodes: order[:minority(order)]} }},
-	{Name: "majority", Doc: "just more than half", Weight: 1, AtLeast: 1,
+	{Name: "majority", Doc: "the smallest majority of nodes", Weight: 1, AtLeast: 1,
 		Choose: func(order []cluster.Node) Victims { return Victims{Nodes: order[:majority(order)]} }},
-	{Name: "all", Doc: "every node", Weight: 1, AtLeast: 1,
+	{Name: "all", Doc: "all nodes", Weight: 1, AtLeast: 1,
 		Choose: func(order []cluster.Node) Victims { return Victims{Nodes: order} }},
 }
 
@@ -242,7 +245,7 @@ func named(shapes []Shape, names []string) []Shape {
 	for _, name := range names {
 		i := slices.IndexFunc(shapes, func(s Shape) bool { return s.Name == name })
 		if i < 0 {
-			panic(fmt.Sprintf("nemesis: there is no shape %q", name))
+			panic(fmt.Sprintf("nemesis: unknown shape %q", name))
 		}
 		some = append(some, shapes[i])
 	}

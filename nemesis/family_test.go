@@ -113,7 +113,7 @@ func TestOwnFamily(t *testing.T) {
 			if err := json.Unmarshal(text, &events); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := Replay(events); err == nil || !strings.Contains(err.Error(), `unknown family "freeze"`) || strings.Contains(err.Error(), "\n") {
+			if _, err := Replay(events); err == nil || !strings.Contains(err.Error(), `unknown fault family "freeze"`) || strings.Contains(err.Error(), "\n") {
 				t.Errorf("replayed without the family: %v", err)
 			}
 			again, err := Replay(events, z.family())
@@ -205,14 +205,14 @@ func TestOwnFamilyThatDoesNotHeal(t *testing.T) {
 			"1s skip odd one [n1] not here: unsupported operation", ""},
 		{"nothing to undo", func(context.Context) error { return nil }, nil, "1s inject odd one [n1]; 3s heal odd one [n1]", ""},
 		{"never healed", func(context.Context) error { return nil }, func(context.Context) error { return errors.New("no way") },
-			"1s inject odd one [n1]; 3s error odd one [n1] no way; 10s error odd one [n1] no way", "nemesis: the cluster is not healed: odd of n1: no way"},
+			"1s inject odd one [n1]; 3s error odd one [n1] no way; 10s error odd one [n1] no way", "nemesis: cannot heal the cluster: odd on n1: no way"},
 		{"a healing that always panics", func(context.Context) error { return nil }, func(context.Context) error { panic("boom") },
 			"1s inject odd one [n1]; 3s error odd one [n1] odd panicked: boom; 3s error odd one [n1] odd panicked: boom", "odd panicked: boom"},
 		{"bounded", func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }, nil,
 			"11s error odd one [n1] context deadline exceeded; 11s heal odd one [n1]", ""},
 		{"ignores its context", func(context.Context) error { <-hang; return nil }, nil,
-			"12s error odd one [n1] odd ignores its context and has not returned; 12s heal odd one [n1]",
-			"nemesis: the cluster is not healed: odd ignores its context and has not returned"},
+			"12s error odd one [n1] odd ignored context cancellation and has not returned; 12s heal odd one [n1]",
+			"nemesis: cannot heal the cluster: odd ignored context cancellation and has not returned"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -340,21 +340,21 @@ func TestUnsoundFamilies(t *testing.T) {
 		f.On, f.Inject, f.Modes = history.OnLinks, nil, []Mode{{Name: "silent", Draw: draw}}
 	}
 	for want, f := range map[string]Family{
-		`the family "": want a name`:                sound(func(f *Family) { f.Name = "" }),
-		`the family "a b": want a name`:             sound(func(f *Family) { f.Name = "a b" }),
-		`the family "overlap": want a name`:         sound(func(f *Family) { f.Name = "overlap" }),
-		`the family "kill": there are two`:          sound(func(f *Family) { f.Name = "kill" }),
-		`it acts on "disks"`:                        sound(func(f *Family) { f.On = "disks" }),
-		`it has no Inject`:                          sound(func(f *Family) { f.Inject = nil }),
-		`it acts on links`:                          sound(func(f *Family) { onLinks(f); f.Away = true }),
-		`it has no Modes`:                           sound(func(f *Family) { onLinks(f); f.Modes = nil }),
-		`does not act on links`:                     sound(func(f *Family) { f.Cuts = true }),
-		`the shape "random-one"`:                    sound(func(f *Family) { f.Shapes = []Shape{{Name: "random-one", Choose: first}} }),
-		`the shape "one"`:                           sound(func(f *Family) { f.Shapes = []Shape{{Name: "one"}} }),
-		`the mode "": want a lower-case name`:       sound(func(f *Family) { f.Modes = []Mode{{}, {}} }),
-		`the mode "a": want Draw`:                   sound(func(f *Family) { f.Modes = []Mode{{Name: "a", Draw: draw}} }),
-		`the mode "loud" of what cuts links`:        sound(func(f *Family) { onLinks(f); f.Cuts, f.Modes[0].Name = true, "loud" }),
-		`two of its shapes and modes have the same`: sound(func(f *Family) { f.Modes = []Mode{{Name: "one"}} }),
+		`fault family "": invalid name`:                      sound(func(f *Family) { f.Name = "" }),
+		`fault family "a b": invalid name`:                   sound(func(f *Family) { f.Name = "a b" }),
+		`fault family "overlap": invalid name`:               sound(func(f *Family) { f.Name = "overlap" }),
+		`fault family "kill": the name is already in use`:    sound(func(f *Family) { f.Name = "kill" }),
+		`On is "disks"`:                                      sound(func(f *Family) { f.On = "disks" }),
+		`needs an Inject function`:                           sound(func(f *Family) { f.Inject = nil }),
+		`this family acts on links`:                          sound(func(f *Family) { onLinks(f); f.Away = true }),
+		`needs at least one entry in Modes`:                  sound(func(f *Family) { onLinks(f); f.Modes = nil }),
+		`does not act on links`:                              sound(func(f *Family) { f.Cuts = true }),
+		`shape "random-one"`:                                 sound(func(f *Family) { f.Shapes = []Shape{{Name: "random-one", Choose: first}} }),
+		`shape "one"`:                                        sound(func(f *Family) { f.Shapes = []Shape{{Name: "one"}} }),
+		`mode "" needs a lower-case name`:                    sound(func(f *Family) { f.Modes = []Mode{{}, {}} }),
+		`mode "a": Draw is required`:                         sound(func(f *Family) { f.Modes = []Mode{{Name: "a", Draw: draw}} }),
+		`mode "loud": the modes of a family that cuts links`: sound(func(f *Family) { onLinks(f); f.Cuts, f.Modes[0].Name = true, "loud" }),
+		`two of its shapes or modes have the same`:           sound(func(f *Family) { f.Modes = []Mode{{Name: "one"}} }),
 	} {
 		for who, err := range map[string]error{
 			"Parse":  func() error { _, err := Parse("all", 0, f); return err }(),
@@ -369,7 +369,7 @@ func TestUnsoundFamilies(t *testing.T) {
 		t.Error(err)
 	}
 	defer func() {
-		if r, _ := recover().(string); !strings.Contains(r, `the family "kill": there are two`) {
+		if r, _ := recover().(string); !strings.Contains(r, `fault family "kill": the name is already in use`) {
 			t.Errorf("With panics with %q", r)
 		}
 	}()
@@ -380,7 +380,7 @@ func TestUnsoundFamilies(t *testing.T) {
 func TestShapesThatChooseNobody(t *testing.T) {
 	for want, hit := range map[string]Victims{
 		`1s skip flush odd [n9] odd chose "n9", which is not in the cluster`: {Nodes: []cluster.Node{"n9"}},
-		`1s skip flush odd odd chose nobody`:                                 {},
+		`1s skip flush odd odd chose no nodes or links`:                      {},
 	} {
 		run(t, 3, func(f *fake) []fault {
 			own := Family{Family: history.Family{Name: "flush"}}

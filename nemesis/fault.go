@@ -45,7 +45,7 @@ func (i injection) unsupported(ctx context.Context, world cluster.World) error {
 // possible returns nil, or why the shape cannot be had with these nodes.
 func (i injection) possible(s Shape, nodes []cluster.Node, roles map[cluster.Node]string) error {
 	if len(nodes) < s.AtLeast {
-		return fmt.Errorf("%s needs %d nodes, and there are %d", s.Name, s.AtLeast, len(nodes))
+		return fmt.Errorf("%s needs at least %d nodes, but the cluster has %d", s.Name, s.AtLeast, len(nodes))
 	}
 	for _, node := range s.members {
 		if !slices.Contains(nodes, node) {
@@ -53,10 +53,10 @@ func (i injection) possible(s Shape, nodes []cluster.Node, roles map[cluster.Nod
 		}
 	}
 	if s.role != "" && !slices.ContainsFunc(nodes, func(node cluster.Node) bool { return roles[node] == s.role }) {
-		return fmt.Errorf("no node is a %s", s.role)
+		return fmt.Errorf("no node has the role %s", s.role)
 	}
 	if s.writer && i.moment == noMoment {
-		return fmt.Errorf(`%s is who writes the line that a fault waits for, as in %s:%s@log:"…"`, s.Name, i.family.Name, s.Name)
+		return fmt.Errorf(`%s needs a log trigger, as in %s:%s@log:"…"`, s.Name, i.family.Name, s.Name)
 	}
 	return nil
 }
@@ -160,4 +160,12 @@ func (f fault) event(what history.EventType) history.Event {
 	}
 	f.Effect.record(&event)
 	return event
+}
+
+// describeState returns a phrase such as "n1 is paused" or "n1 has exited".
+func describeState(node cluster.Node, state cluster.State) string {
+	if state == cluster.Exited {
+		return node + " has exited"
+	}
+	return fmt.Sprintf("%s is %s", node, state)
 }

@@ -13,7 +13,8 @@ import (
 // claims to survive those that do not.
 var flaky = Family{
 	Family: history.FamilyFlaky,
-	Doc:    "links lose, delay, reorder, duplicate and corrupt, a little of each",
+	Doc:    "drop, delay, reorder, duplicate and corrupt a small share of packets",
+	action: "drop, delay and damage packets on",
 	Needs:  []cluster.Fault{cluster.LossFault, cluster.DelayFault},
 	Shapes: Paths(),
 	Modes: []Mode{{Draw: func(rng *rand.Rand) Effect {

@@ -11,7 +11,8 @@ import (
 // kill ends nodes at once, and starts them again on the same data.
 var kill = Family{
 	Family:    history.FamilyKill,
-	Doc:       "nodes are killed, and later restarted",
+	Doc:       "kill nodes and restart them later",
+	action:    "kill and later restart",
 	Needs:     []cluster.Fault{cluster.KillFault},
 	Shapes:    Roles(),
 	ByProcess: true,

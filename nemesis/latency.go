@@ -14,7 +14,8 @@ import (
 // or by node are what makes a system that believes in time order things wrongly.
 var latency = Family{
 	Family: history.FamilyLatency,
-	Doc:    "links are delayed by 10 to 300 ms, with jitter",
+	Doc:    "delay network traffic by 10 to 300 ms, with jitter",
+	action: "add latency to",
 	Needs:  []cluster.Fault{cluster.DelayFault},
 	Shapes: slices.Concat(paths, clientPaths),
 	Modes: []Mode{{Draw: func(rng *rand.Rand) Effect {

@@ -10,32 +10,32 @@ import (
 
 // paths are the shapes of families that make links worse without cutting them.
 var paths = []Shape{
-	{Name: "all", Doc: "every link", Weight: 2, AtLeast: 2, Choose: isolated},
-	{Name: "leader", Doc: "the leader's links, both ways", Leader: true, Weight: 2, AtLeast: 2, Choose: alone},
-	{Name: "leader-out", Doc: "links from the leader", Leader: true, Weight: 1, AtLeast: 2, Choose: mute},
-	{Name: "leader-in", Doc: "links to the leader", Leader: true, Weight: 1, AtLeast: 2, Choose: deaf},
-	{Name: "one", Doc: "any node's links, both ways", Weight: 1, AtLeast: 2, Choose: alone},
-	{Name: "minority", Doc: "links between a minority and the rest", Weight: 1, AtLeast: 3, Choose: majorityMinority},
+	{Name: "all", Doc: "all links between nodes", Weight: 2, AtLeast: 2, Choose: isolated},
+	{Name: "leader", Doc: "the links to and from the leader", Leader: true, Weight: 2, AtLeast: 2, Choose: alone},
+	{Name: "leader-out", Doc: "the links from the leader to other nodes", Leader: true, Weight: 1, AtLeast: 2, Choose: mute},
+	{Name: "leader-in", Doc: "the links from other nodes to the leader", Leader: true, Weight: 1, AtLeast: 2, Choose: deaf},
+	{Name: "one", Doc: "the links to and from one random node", Weight: 1, AtLeast: 2, Choose: alone},
+	{Name: "minority", Doc: "the links between a minority and the other nodes", Weight: 1, AtLeast: 3, Choose: majorityMinority},
 }
 
 // clientPaths are those of links between clients and nodes.
 var clientPaths = []Shape{
-	{Name: "clients-all", Doc: "links between clients and nodes", clients: true, Weight: 1, AtLeast: 1, Choose: clientsOfAll},
-	{Name: "clients-leader", Doc: "links between clients and the leader", Leader: true, clients: true, Weight: 2, AtLeast: 1, Choose: clientsOfFirst},
-	{Name: "clients-leader-out", Doc: "links from the leader to clients", Leader: true, clients: true, Weight: 1, AtLeast: 1, Choose: answersOfFirst},
-	{Name: "clients-one", Doc: "links between clients and any node", clients: true, Weight: 1, AtLeast: 1, Choose: clientsOfFirst},
-	{Name: "clients-minority", Doc: "links between clients and a minority", clients: true, Weight: 1, AtLeast: 3, Choose: clientsOfMinority},
+	{Name: "clients-all", Doc: "the links between clients and all nodes", clients: true, Weight: 1, AtLeast: 1, Choose: clientsOfAll},
+	{Name: "clients-leader", Doc: "the links between clients and the leader", Leader: true, clients: true, Weight: 2, AtLeast: 1, Choose: clientsOfFirst},
+	{Name: "clients-leader-out", Doc: "the links from the leader to clients", Leader: true, clients: true, Weight: 1, AtLeast: 1, Choose: answersOfFirst},
+	{Name: "clients-one", Doc: "the links between clients and one random node", clients: true, Weight: 1, AtLeast: 1, Choose: clientsOfFirst},
+	{Name: "clients-minority", Doc: "the links between clients and a minority of nodes", clients: true, Weight: 1, AtLeast: 3, Choose: clientsOfMinority},
 }
 
 // clientCuts are the shapes of partitions that cut clients off, and leave the links
 // between nodes whole.
 var clientCuts = []Shape{
-	{Name: "clients-leader", Doc: "clients from the leader", Leader: true, clients: true, Weight: 2, AtLeast: 1, Choose: clientsOfFirst},
-	{Name: "clients-leader-mute", Doc: "the leader hears clients, and they do not hear it", Leader: true, clients: true, Weight: 1, AtLeast: 1, Choose: answersOfFirst},
-	{Name: "clients-one", Doc: "clients from any node", clients: true, Weight: 1, AtLeast: 1, Choose: clientsOfFirst},
-	{Name: "clients-minority", Doc: "clients from a minority", clients: true, Weight: 1, AtLeast: 3, Choose: clientsOfMinority},
-	{Name: "clients-one-way", Doc: "a minority hears clients, and they do not hear it", clients: true, Weight: 1, AtLeast: 3, Choose: answersOfMinority},
-	{Name: "clients-all", Doc: "clients from every node", clients: true, Weight: 1, AtLeast: 1, Choose: clientsOfAll},
+	{Name: "clients-leader", Doc: "cut clients off from the leader", Leader: true, clients: true, Weight: 2, AtLeast: 1, Choose: clientsOfFirst},
+	{Name: "clients-leader-mute", Doc: "deliver clients' requests to the leader but block its replies", Leader: true, clients: true, Weight: 1, AtLeast: 1, Choose: answersOfFirst},
+	{Name: "clients-one", Doc: "cut clients off from one random node", clients: true, Weight: 1, AtLeast: 1, Choose: clientsOfFirst},
+	{Name: "clients-minority", Doc: "cut clients off from a minority of nodes", clients: true, Weight: 1, AtLeast: 3, Choose: clientsOfMinority},
+	{Name: "clients-one-way", Doc: "deliver clients' requests to a minority of nodes but block the replies", clients: true, Weight: 1, AtLeast: 3, Choose: answersOfMinority},
+	{Name: "clients-all", Doc: "cut clients off from all nodes", clients: true, Weight: 1, AtLeast: 1, Choose: clientsOfAll},
 }
 
 var clients = []cluster.Node{cluster.Clients}

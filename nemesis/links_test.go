@@ -136,7 +136,7 @@ func TestMeans(t *testing.T) {
 				got = append(got, e.Detail)
 			}
 		}
-		if diff := cmp.Diff([]string{"1ms by nfqueue", "10% lost by nft, nfqueue", "by nft"}, got); diff != "" {
+		if diff := cmp.Diff([]string{"1ms via nfqueue", "10% lost via nft, nfqueue", "via nft"}, got); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
 		}
 	})

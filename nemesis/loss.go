@@ -11,7 +11,8 @@ import (
 // lost, so connections slow down, and some stand still for seconds.
 var loss = Family{
 	Family: history.FamilyLoss,
-	Doc:    "links lose 5 to 40 % of their packets",
+	Doc:    "drop 5 to 40% of packets",
+	action: "drop packets on",
 	Needs:  []cluster.Fault{cluster.LossFault},
 	Shapes: Paths(),
 	Modes: []Mode{{Draw: func(rng *rand.Rand) Effect {

@@ -29,15 +29,15 @@ const mostAdded = 2
 // members has nodes join and leave. What was changed stays so.
 var members = Family{
 	Family: history.FamilyMembers,
-	Doc:    "nodes join and leave, where the target says how",
+	Doc:    "add and remove cluster members, if the target supports it",
 	Needs:  []cluster.Fault{cluster.MembersFault},
 	ByName: true,
 	Shapes: []Shape{
-		{Name: grow, Doc: "a new node joins, until there are two more than at first", Weight: 2, Choose: func([]cluster.Node) Victims { return Victims{} }},
-		{Name: shrink, Doc: "a node leaves, if three are left", Choose: first},
-		{Name: "leader", Doc: "the leader leaves, and a new node joins", Leader: true, AtLeast: 2, Choose: first},
-		{Name: replace, Doc: "a node dies for good and is removed, and a new one joins", AtLeast: 3, Choose: first},
-		{Name: renew, Doc: "new nodes take the places of all, one by one", Choose: func(order []cluster.Node) Victims { return Victims{Nodes: order} }},
+		{Name: grow, Doc: "add a node, up to two more than the initial cluster size", Weight: 2, Choose: func([]cluster.Node) Victims { return Victims{} }},
+		{Name: shrink, Doc: "remove a node, as long as at least three remain", Choose: first},
+		{Name: "leader", Doc: "remove the leader and add a new node", Leader: true, AtLeast: 2, Choose: first},
+		{Name: replace, Doc: "kill a node permanently, remove it and add a new node", AtLeast: 3, Choose: first},
+		{Name: renew, Doc: "replace every node with a new one, one at a time", Choose: func(order []cluster.Node) Victims { return Victims{Nodes: order} }},
 	},
 }
 
@@ -45,15 +45,15 @@ var members = Family{
 func (p *player) allows(f fault) error {
 	switch count := len(p.stage.Cluster.Nodes()); {
 	case p.changing:
-		return errors.New("the members are being changed already")
+		return errors.New("another membership change is in progress")
 	case f.shape.Name == shrink && count <= fewestMembers:
-		return fmt.Errorf("there are only %d members", count)
+		return fmt.Errorf("the cluster has only %d members", count)
 	case count == 1 && f.shape.Name != grow && f.shape.Name != renew:
 		return fmt.Errorf("%s is the only member", f.hit.Nodes[0])
 	case f.shape.Name == grow && count >= p.members+mostAdded:
-		return fmt.Errorf("there are %d members already", count)
+		return fmt.Errorf("the cluster already has %d members", count)
 	case f.shape.Name != shrink && p.spares == 0:
-		return errors.New("there is no node left that could join")
+		return errors.New("no spare node is left to add")
 	}
 	return nil
 }
@@ -108,7 +108,7 @@ func (p *player) change(ctx context.Context, f fault) (note string, err error) {
 	case len(done) > 0 && errors.Is(err, errors.ErrUnsupported):
 		err = nil // no more than that was possible
 	case len(done) == 0 && err == nil:
-		err = fmt.Errorf("the faults are over: %w", errors.ErrUnsupported)
+		err = fmt.Errorf("the fault phase has ended: %w", errors.ErrUnsupported)
 	}
 	return strings.Join(done, ", "), err
 }
@@ -121,7 +121,7 @@ func (p *player) removeDead(ctx context.Context, node cluster.Node, leave func(c
 	}
 	err := leave(node)
 	if err != nil { // not by %w: the node was killed, so something was done
-		err = join(fmt.Errorf("%s was killed, and not removed: %v", node, err), runNode(ctx, p.stage.Cluster, node))
+		err = join(fmt.Errorf("%s was killed but could not be removed: %v", node, err), runNode(ctx, p.stage.Cluster, node))
 	}
 	return err
 }

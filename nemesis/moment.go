@@ -22,10 +22,10 @@ var noMoment history.Moment
 // newMoment refuses what cannot come, or not be said in a schedule's words.
 func newMoment(node cluster.Node, pattern string) (history.Moment, error) {
 	if node != "" && !isNode.MatchString(node) {
-		return noMoment, fmt.Errorf(`%q is not a node; write moments as @n1:log:"…" or @log:"…"`, node)
+		return noMoment, fmt.Errorf(`%q is not a node name; write a log trigger as @n1:log:"…" or @log:"…"`, node)
 	}
 	if pattern == "" || strings.ContainsAny(pattern, "\"\n") {
-		return noMoment, errors.New(`after log: comes what a line must match, in quotes, with \x22 for a quote`)
+		return noMoment, errors.New(`log: must be followed by a regular expression in double quotes; write \x22 for a quote inside it`)
 	}
 	_, err := regexp.Compile(pattern)
 	return history.Moment{Node: node, Pattern: pattern}, err
@@ -67,7 +67,7 @@ func WhenNode(node cluster.Node, pattern string, schedule Schedule) Schedule {
 	schedule.picks = nil
 	for _, p := range picks {
 		if p.moment != noMoment {
-			panic(fmt.Sprintf("nemesis: %s waits for a moment already", p.word))
+			panic(fmt.Sprintf("nemesis: %s already has a log trigger", p.word))
 		}
 		p.moment = m
 		p.word += "@" + m.String()
@@ -175,6 +175,6 @@ func (p *player) tellMissed() {
 		if f.moment.Node != "" {
 			who = f.moment.Node
 		}
-		p.skip(f, fmt.Errorf("%s line of %s matched %q in time", how, who, f.moment.Pattern))
+		p.skip(f, fmt.Errorf("%s log line from %s matched %q in time", how, who, f.moment.Pattern))
 	}
 }

@@ -105,7 +105,7 @@ func TestMomentThatDoesNotCome(t *testing.T) {
 		got := f.told()
 		slices.Sort(got)
 		if diff := cmp.Diff([]string{
-			`10s heal kill [n1]`, `10s skip pause no line of n3 matched "sent" in time`, `9.9s inject kill [n1] n2 logged "sent"`,
+			`10s heal kill [n1]`, `10s skip pause no log line from n3 matched "sent" in time`, `9.9s inject kill [n1] n2 logged "sent"`,
 		}, got); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
 		}
@@ -135,19 +135,19 @@ func TestScript(t *testing.T) {
 		t.Errorf("its name is %q", n.Name())
 	}
 	playOn(t, n, 1, nil, nil, func(f, _ *fake) {
-		wantEvents(t, f, "0s skip kill it begins after 1m0s, and this faults phase is over then",
+		wantEvents(t, f, "0s skip kill it would start at 1m0s, after the end of the fault phase",
 			"0s inject latency all 50ms", "1s inject kill [n1]", "2s inject partition silent [n2 n3]", "3s heal kill [n1]", "9s heal latency all 50ms", "10s heal partition silent [n2 n3]")
 		if cut := f.events[4]; len(cut.Links) != 12 {
 			t.Errorf("cut are %v", cut.Links)
 		}
 	})
 	for want, step := range map[string]Step{
-		"step 1, none: it has no fault":                      {},
-		"a time is negative":                                 {Fault: Kills(), At: -1},
-		"a kill cannot have this Effect":                     {Fault: Kills(), Effect: Effect{Condition: late}},
-		"a partition cannot have this Effect":                {Fault: Partitions(), Effect: Effect{Condition: late}},
-		"a latency cannot have this Effect":                  {Fault: Latency(), Effect: Effect{Clock: cluster.Clock{Offset: 1}}},
-		"delay -1ns":                                         {Fault: Latency(), Effect: Effect{Condition: cluster.Condition{Delay: -1}}},
+		"step 1, none: the step has no fault":        {},
+		"must not be negative":                       {Fault: Kills(), At: -1},
+		"Effect does not apply to a kill fault":      {Fault: Kills(), Effect: Effect{Condition: late}},
+		"Effect does not apply to a partition fault": {Fault: Partitions(), Effect: Effect{Condition: late}},
+		"Effect does not apply to a latency fault":   {Fault: Latency(), Effect: Effect{Clock: cluster.Clock{Offset: 1}}},
+		"delay -1ns": {Fault: Latency(), Effect: Effect{Condition: cluster.Condition{Delay: -1}}},
 		"the schedule names n9, which is not in the cluster": {Fault: Kills("n9")},
 	} {
 		f := newFake(5)
@@ -181,11 +181,11 @@ func TestWhen(t *testing.T) {
 		}
 	}
 	for want, wrong := range map[string]func(){
-		"missing closing )":           func() { When("(", Kills()) },
-		"waits for a moment already":  func() { When("a", When("b", Kills())) },
-		`"x" is not a node`:           func() { WhenNode("x", "a", Kills()) },
-		"what a line must match":      func() { When("", Kills()) },
-		"comes what a line must matc": func() { When("a\nb", Kills()) },
+		"missing closing )":                func() { When("(", Kills()) },
+		"already has a log trigger":        func() { When("a", When("b", Kills())) },
+		`"x" is not a node`:                func() { WhenNode("x", "a", Kills()) },
+		"followed by a regular expression": func() { When("", Kills()) },
+		"log: must be followed by":         func() { When("a\nb", Kills()) },
 	} {
 		func() {
 			defer func() {

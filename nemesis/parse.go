@@ -19,76 +19,11 @@ const (
 	writer      = "writer" // a shape
 )
 
-// An Entry is a word that Parse accepts, and what it means.
-type Entry struct{ Word, Meaning string }
-
-// List describes all words that Parse accepts, with these families. It panics as With
-// does.
-func List(own ...Family) []Entry {
-	all, err := families(own)
-	if err != nil {
-		panic("nemesis: " + err.Error())
-	}
-	var list []Entry
-	for _, f := range all {
-		doc := f.Doc
-		if len(f.Shapes) > 1 {
-			doc += "; in all of these ways, two of three times at the leader:"
-		}
-		list = append(list, Entry{f.Name, doc})
-		grouped := false
-		for _, s := range f.Shapes {
-			if s.clients && !grouped {
-				list = append(list, Entry{f.Name + ":" + cluster.Clients, "not those between nodes but between clients and nodes; in all of these ways:"})
-				grouped = true
-			}
-			list = append(list, Entry{f.Name + ":" + s.Name, s.Doc})
-		}
-		if f == &partition {
-			list = append(list, Entry{roomsPrefix + "n1,n2,n3/n4,n5", "groups of nodes see each other no more, such as data centres"})
-		}
-		if f.files {
-			list = append(list, Entry{f.Name + ":n1:snapshots", "a file whose path has that part; after any of its ways"})
-		}
-		if f.ByProcess {
-			list = append(list, Entry{f.Name + ":leader@redis-server", "processes of that name alone; after any " + f.Name})
-		}
-		list = append(list, f.listModes()...)
-	}
-	return append(list,
-		Entry{"kill:role=router", "any node of that role, where a system has roles; after any kind of fault"},
-		Entry{"kill:n1,n3", "these nodes; after any kind of fault"},
-		Entry{`pause@log:"election won"`, "when a node logs a line that matches, not at a planned time; after any fault"},
-		Entry{`pause@n1:log:"election won"`, "likewise, when n1 does"},
-		Entry{`kill:writer@log:"election won"`, "the node that wrote the line; after any kind of fault"},
-		Entry{"all", "every family but eio, enospc, bitflip, truncate, rollback, upgrade and members; those that the world cannot inject are skipped"},
-		Entry{"overlap", "together with others: faults may begin before the previous one is healed"},
-		Entry{"none", "no faults"})
-}
-
-// listModes describes the ways, and that each may be chosen.
-func (f *Family) listModes() (list []Entry) {
-	if len(f.Modes) < 2 {
-		return nil
-	}
-	var names []string
-	for _, m := range f.Modes {
-		if names = append(names, m.Name); m.Doc != "" {
-			list = append(list, Entry{f.Name + ":" + m.Name, m.Doc})
-		}
-	}
-	last := len(names) - 1
-	return append(list, Entry{
-		f.Name + ":" + f.Shapes[0].Name + ":" + names[last],
-		strings.Join(names[:last], ", ") + " or " + names[last] + ", instead of any at random; after any " + f.Name,
-	})
-}
-
 // Parse returns the schedule that text describes: words of List, joined by
 // commas, where the user's own families have theirs. The interval is a Schedule's.
 func Parse(text string, interval time.Duration, own ...Family) (harness.Nemesis, error) {
 	if interval < 0 {
-		return nil, fmt.Errorf("the interval between faults is %v: it must be positive", interval)
+		return nil, fmt.Errorf("the fault interval must be positive, got %v", interval)
 	}
 	known, err := families(own)
 	if err != nil {
@@ -100,7 +35,7 @@ func Parse(text string, interval time.Duration, own ...Family) (harness.Nemesis,
 		switch word {
 		case "none":
 			if len(words) > 1 {
-				return nil, errors.New(`"none" goes with no other word`)
+				return nil, errors.New(`"none" cannot be combined with other faults`)
 			}
 		case "overlap":
 			s.Overlap = true
@@ -119,7 +54,7 @@ func Parse(text string, interval time.Duration, own ...Family) (harness.Nemesis,
 		}
 	}
 	if s.Overlap && len(s.picks) == 0 {
-		return nil, errors.New(`"overlap" needs faults, such as "all,overlap"`)
+		return nil, errors.New(`"overlap" must be combined with faults, as in "all,overlap"`)
 	}
 	return s, nil
 }
@@ -194,12 +129,12 @@ func parseFault(word string, known []*Family) (pick, error) {
 		return f.Name == name || f == &partition && name+":" == roomsPrefix
 	})
 	if i < 0 {
-		return pick{}, fmt.Errorf("there is no fault %q; possible are %s, joined by commas", word, vocabulary(known))
+		return pick{}, fmt.Errorf("unknown fault %q; use a comma-separated list of: %s", word, vocabulary(known))
 	}
 	p := everything(known[i])
 	p.word = word
 	if single && (!p.family.ByProcess || !isProcess.MatchString(process)) {
-		return p, fmt.Errorf("%q: after @, %s take the name of a process, of at most 15 characters", word, byProcess(known))
+		return p, fmt.Errorf("%q: only %s accept @PROCESS, and the process name must have 1 to 15 characters", word, byProcess(known))
 	}
 	p.processes = process
 	for _, m := range p.family.Modes {
@@ -226,7 +161,7 @@ func parseFault(word string, known []*Family) (pick, error) {
 			return p, err
 		}
 		if len(p.shapes) == 0 {
-			return p, fmt.Errorf("%q: there is no such %s; possible are %s", word, p.family.Name, names(p.family))
+			return p, fmt.Errorf("%q: unknown %s variant; choose from: %s", word, p.family.Name, names(p.family))
 		}
 	}
 	return p, nil
@@ -251,7 +186,7 @@ func (p *pick) choose(name string) error {
 		p.shapes = []Shape{these}
 		return err
 	case strings.HasPrefix(name, cluster.Clients) && slices.Contains(p.family.Needs, cluster.LossFault):
-		return fmt.Errorf("%s:%s: links of clients are TCP proxies in every world, and no packet is lost in a proxy; choose partition, latency or slow", p.family.Name, name)
+		return fmt.Errorf("%s:%s is not supported: client links are TCP proxies, which cannot drop packets; use partition, latency or slow", p.family.Name, name)
 	case name == cluster.Clients:
 		p.take(func(s Shape) bool { return s.clients })
 	default:
@@ -265,7 +200,7 @@ func (p *pick) choose(name string) error {
 func (f *Family) these(nodes []cluster.Node) (Shape, error) {
 	for i, node := range nodes {
 		if !isNode.MatchString(node) || slices.Contains(nodes[:i], node) {
-			return Shape{}, fmt.Errorf("%s:%s: %q is not a node, or there twice; write %s:n1,n3", f.Name, strings.Join(nodes, ","), node, f.Name)
+			return Shape{}, fmt.Errorf("%s:%s: %q is not a node name or is listed twice; write the list as %s:n1,n3", f.Name, strings.Join(nodes, ","), node, f.Name)
 		}
 	}
 	return Shape{members: nodes, AtLeast: 1, Choose: func(order []cluster.Node) Victims {
@@ -284,20 +219,20 @@ func parseRooms(text string) (Shape, error) {
 		nodes := strings.Split(room, ",")
 		for _, node := range nodes {
 			if !isNode.MatchString(node) {
-				return Shape{}, fmt.Errorf("%q: %q is not a node; write rooms as rooms:n1,n2,n3/n4,n5", text, node)
+				return Shape{}, fmt.Errorf("%q: %q is not a node name; write the groups as rooms:n1,n2,n3/n4,n5", text, node)
 			}
 			if seen[node] {
-				return Shape{}, fmt.Errorf("%q: %s is in two rooms", text, node)
+				return Shape{}, fmt.Errorf("%q: %s is listed more than once", text, node)
 			}
 			seen[node] = true
 		}
 		groups = append(groups, nodes)
 	}
 	if len(groups) < 2 {
-		return Shape{}, fmt.Errorf("%q: it takes two rooms; write them as rooms:n1,n2,n3/n4,n5", text)
+		return Shape{}, fmt.Errorf("%q: at least two groups are required, as in rooms:n1,n2,n3/n4,n5", text)
 	}
 	if len(seen) > harness.MaxNodes {
-		return Shape{}, fmt.Errorf("rooms of %d nodes: a cluster has at most %d", len(seen), harness.MaxNodes)
+		return Shape{}, fmt.Errorf("rooms: %d nodes are listed, but a cluster has at most %d", len(seen), harness.MaxNodes)
 	}
 	return rooms(text, groups), nil
 }

@@ -1,11 +1,14 @@
 package nemesis
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/rashomon-io/rashomon/harness/history"
 )
 
 func TestParse(t *testing.T) {
@@ -44,40 +47,40 @@ func TestParse(t *testing.T) {
 
 func TestParseErrors(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                      `there is no fault ""; possible are none, all, overlap, partition, partition:SHAPE, kill,`,
-		"parttion":              `there is no fault "parttion"; possible are none, all`,
-		"kill,":                 `there is no fault ""`,
-		"kill:boss":             `"kill:boss": there is no such kill; possible are one, leader, follower, minority`,
-		"partition:":            `"partition:": there is no such partition; possible are leader, `,
-		"kill:leader:reset":     `"kill:leader:reset": there is no such kill; possible are one, leader, `,
-		"clock:leader:later":    `"clock:leader:later": there is no such clock; possible are one, leader, follower, minority, leader-minority, majority, all, jump, drift, strobe, mixed`,
-		"partition::silent":     `there is no such partition`,
-		"latency:silent":        `there is no such latency; possible are all, leader, leader-out, leader-in, one, minority`,
-		"kill@":                 `after @, kill and pause take the name of a process`,
-		"pause:one@a/b":         `after @, kill and pause take`,
-		"clock:one@java":        `after @, kill and pause take`,
-		"kill@longer-than-15-c": `of at most 15 characters`,
-		"loss:clients":          `loss:clients: links of clients are TCP proxies in every world, and no packet is lost in a proxy`,
-		"flaky:clients-leader":  `flaky:clients-leader: links of clients are TCP proxies`,
-		"kill:n1,n1":            `kill:n1,n1: "n1" is not a node, or there twice`,
+		"":                      `unknown fault ""; use a comma-separated list of: none, all, overlap, partition, partition:SHAPE, kill,`,
+		"parttion":              `unknown fault "parttion"; use a comma-separated list of: none, all`,
+		"kill,":                 `unknown fault ""`,
+		"kill:boss":             `"kill:boss": unknown kill variant; choose from: one, leader, follower, minority`,
+		"partition:":            `"partition:": unknown partition variant; choose from: leader, `,
+		"kill:leader:reset":     `"kill:leader:reset": unknown kill variant; choose from: one, leader, `,
+		"clock:leader:later":    `"clock:leader:later": unknown clock variant; choose from: one, leader, follower, minority, leader-minority, majority, all, jump, drift, strobe, mixed`,
+		"partition::silent":     `unknown partition variant`,
+		"latency:silent":        `unknown latency variant; choose from: all, leader, leader-out, leader-in, one, minority`,
+		"kill@":                 `only kill and pause accept @PROCESS, and the process name`,
+		"pause:one@a/b":         `only kill and pause accept @PROCESS`,
+		"clock:one@java":        `only kill and pause accept @PROCESS`,
+		"kill@longer-than-15-c": `must have 1 to 15 characters`,
+		"loss:clients":          `loss:clients is not supported: client links are TCP proxies, which cannot drop packets`,
+		"flaky:clients-leader":  `flaky:clients-leader is not supported: client links are TCP proxies`,
+		"kill:n1,n1":            `kill:n1,n1: "n1" is not a node name or is listed twice`,
 		"kill:n1,n2x":           `kill:n1,n2x: "n2x" is not a node`,
-		"kill@log:":             `"kill@log:": after log: comes what a line must match, in quotes`,
-		`kill@log:"a`:           `after log: comes`,
-		`kill@log:"a" b`:        `after log: comes`,
-		`kill@x:log:"a"`:        `"x" is not a node; write moments as @n1:log:"…"`,
+		"kill@log:":             `"kill@log:": log: must be followed by a regular expression in double quotes`,
+		`kill@log:"a`:           `log: must be followed by`,
+		`kill@log:"a" b`:        `log: must be followed by`,
+		`kill@x:log:"a"`:        `"x" is not a node name; write a log trigger as @n1:log:"…"`,
 		`kill@log:"("`:          `missing closing )`,
-		`kil@log:"a"`:           `there is no fault "kil"`,
-		"kill:clients":          `there is no such kill`,
-		"kill:role=":            `there is no such kill`,
-		"kill:role=a b":         `there is no such kill`,
-		"none,kill":             `"none" goes with no other word`,
-		"overlap":               `"overlap" needs faults`,
-		"rooms:":                `"" is not a node; write rooms as rooms:n1,n2,n3/n4,n5`,
-		"rooms:n1,n2":           `it takes two rooms`,
-		"rooms:n1,n2/n2":        `n2 is in two rooms`,
+		`kil@log:"a"`:           `unknown fault "kil"`,
+		"kill:clients":          `unknown kill variant`,
+		"kill:role=":            `unknown kill variant`,
+		"kill:role=a b":         `unknown kill variant`,
+		"none,kill":             `"none" cannot be combined with other faults`,
+		"overlap":               `"overlap" must be combined with faults`,
+		"rooms:":                `"" is not a node name; write the groups as rooms:n1,n2,n3/n4,n5`,
+		"rooms:n1,n2":           `at least two groups are required`,
+		"rooms:n1,n2/n2":        `n2 is listed more than once`,
 		"rooms:n1/x2":           `"x2" is not a node`,
 		"rooms:n1/n2,n3:x":      `"n3:x" is not a node`,
-		"partition:rooms:n1":    `there is no such partition`,
+		"partition:rooms:n1":    `unknown partition variant`,
 	} {
 		_, err := Parse(text, 0)
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
@@ -101,6 +104,29 @@ func TestListRoundTrip(t *testing.T) {
 		}
 		if got := parse(t, entry.Word, 0).Name(); got != entry.Word {
 			t.Errorf("%q became %q", entry.Word, got)
+		}
+	}
+}
+
+func TestListEntriesStandAlone(t *testing.T) {
+	flush := Family{Family: history.Family{Name: "flush"}, Doc: "flush the cache", Inject: func(context.Context, Hit) (string, error) { return "", nil }}
+	meanings, words := map[string]string{}, map[string]string{}
+	for _, entry := range List(flush) {
+		if other, repeated := words[entry.Meaning]; repeated {
+			t.Errorf("%s and %s are both described as %q", other, entry.Word, entry.Meaning)
+		}
+		meanings[entry.Word], words[entry.Meaning] = entry.Meaning, entry.Word
+	}
+	for word, want := range map[string]string{
+		"kill:leader":       "kill and later restart the leader",
+		"loss:all":          "drop packets on all links between nodes",
+		"partition:leader":  "isolate the leader from all other nodes",
+		"partition:clients": "cut clients off from nodes (random variant)",
+		"flush":             "flush the cache",
+		"flush:leader":      "inject flush on the leader",
+	} {
+		if got := meanings[word]; got != want {
+			t.Errorf("%s: got %q, want %q", word, got, want)
 		}
 	}
 }
@@ -131,7 +157,7 @@ func TestConstructors(t *testing.T) {
 		t.Errorf("interval %v", got)
 	}
 	defer func() {
-		if r, _ := recover().(string); !strings.Contains(r, "possible are one, leader") {
+		if r, _ := recover().(string); !strings.Contains(r, "choose from: one, leader") {
 			t.Errorf("Kills with an unknown role panics with %q", r)
 		}
 	}()

@@ -12,7 +12,8 @@ import (
 // has jumped when they go on.
 var pause = Family{
 	Family:    history.FamilyPause,
-	Doc:       "nodes are stopped, and later go on where they were",
+	Doc:       "pause nodes and resume them later",
+	action:    "pause and later resume",
 	Needs:     []cluster.Fault{cluster.PauseFault},
 	Shapes:    Roles(),
 	ByProcess: true,

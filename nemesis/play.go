@@ -102,7 +102,7 @@ func play(ctx context.Context, stage harness.Stage, faults []fault) (err error) 
 	// Two deferred calls, so that a panic in the first leaves the second.
 	defer func() {
 		if left := p.sweep(ctx); left != nil {
-			err = fmt.Errorf("nemesis: the cluster is not healed: %w", left)
+			err = fmt.Errorf("nemesis: cannot heal the cluster: %w", left)
 		}
 		if p.panicked != "" {
 			panic(p.panicked)
@@ -222,10 +222,10 @@ func (p *player) inject(ctx context.Context, f fault) {
 			event.Moment.Delay = time.Since(f.sighting.at)
 		}
 		if f.leaderless {
-			event.Reason = "the system has no leader: a random node in its place"
+			event.Reason = "the system has no leader, so a random node was chosen"
 		}
 		if means := p.means(f); means != "" {
-			note = strings.TrimSpace("by " + means + " " + note)
+			note = strings.TrimSpace("via " + means + " " + note)
 		}
 		event.Detail = strings.TrimSpace(event.Detail + " " + note)
 		if err != nil {
@@ -242,7 +242,7 @@ func (p *player) inject(ctx context.Context, f fault) {
 func (p *player) aim(ctx context.Context, f *fault) error {
 	order := p.present(f.order)
 	if members := len(p.stage.Cluster.Nodes()); members < f.shape.AtLeast {
-		return fmt.Errorf("%s needs %d nodes, and there are %d", f.shape.Name, f.shape.AtLeast, members)
+		return fmt.Errorf("%s needs at least %d nodes, but the cluster has %d", f.shape.Name, f.shape.AtLeast, members)
 	}
 	switch {
 	case (f.shape.Leader || f.shape.Follower) && p.stage.Leader == nil:
@@ -292,7 +292,7 @@ func (p *player) narrow(f *fault) error {
 		return p.allows(*f)
 	}
 	if f.family.On == history.OnLinks && len(f.hit.Links) == 0 || f.family.On != history.OnLinks && len(f.hit.Nodes) == 0 {
-		return fmt.Errorf("%s chose nobody", f.shape.Name)
+		return fmt.Errorf("%s chose no nodes or links", f.shape.Name)
 	}
 	if f.family.On != history.OnNodes {
 		return nil
@@ -361,12 +361,12 @@ func (p *player) awaitLeader(ctx context.Context, f fault) (leader cluster.Node,
 		leader, failed := p.stage.Leader(asking)
 		if failed == nil {
 			if !slices.Contains(p.stage.Cluster.Nodes(), leader) {
-				return "", fmt.Errorf("no leader: %q is not in the cluster", leader)
+				return "", fmt.Errorf("no leader: the reported leader %q is not in the cluster", leader)
 			}
 			return leader, nil
 		}
 		if err == nil || asking.Err() == nil { // prefer an error that is not our own time-out
-			err = fmt.Errorf("no leader in time: %w", failed)
+			err = fmt.Errorf("no leader was found in time: %w", failed)
 		}
 		select {
 		case <-asking.Done():
@@ -394,9 +394,9 @@ func (p *player) suffers(node cluster.Node, f fault) string {
 		switch {
 		case !slices.Contains(other.hit.Nodes, node):
 		case other.processes != "":
-			return "lacks its " + other.processes
+			return "already has a fault on its process " + other.processes
 		case f.family.troublesDisks() && other.family.troublesDisks():
-			return "has " + other.family.Name + " already"
+			return "already has a disk fault (" + other.family.Name + ")"
 		}
 	}
 	return ""
@@ -410,7 +410,7 @@ func (p *player) free(f fault) (free []cluster.Node, err error) {
 		state, suffers := p.stage.Cluster.State(node), p.suffers(node, f)
 		switch {
 		case state != cluster.Running:
-			states = append(states, fmt.Sprintf("%s is %s", node, state))
+			states = append(states, describeState(node, state))
 		case suffers != "":
 			states = append(states, node+" "+suffers)
 		default:
@@ -418,7 +418,7 @@ func (p *player) free(f fault) (free []cluster.Node, err error) {
 		}
 	}
 	if len(free) == 0 {
-		return nil, errors.New("nobody is left to hit: " + strings.Join(states, ", "))
+		return nil, errors.New("no node is available for this fault: " + strings.Join(states, ", "))
 	}
 	return free, nil
 }
@@ -475,11 +475,11 @@ func (p *player) sweep(ctx context.Context) error {
 		case cluster.Exited: // it was started, and has ended again by itself: no matter of healing
 			return nil
 		default:
-			return fmt.Errorf("%s is %s", node, state)
+			return errors.New(describeState(node, state))
 		}
 		p.stage.Record(history.Event{
 			Type: history.Heal, Nodes: []string{node},
-			Reason: fmt.Sprintf("%s was %s at the end, and runs again", node, before),
+			Reason: fmt.Sprintf("%s was not running (%s) at the end of the fault phase and is running again", node, before),
 		})
 		return nil
 	}))
@@ -487,7 +487,7 @@ func (p *player) sweep(ctx context.Context) error {
 		if f.processes != "" || f.family.own() != nil || slices.Contains(f.family.Needs, cluster.DiskFault) { // which no node's state shows
 			if _, failed := f.heal(ctx, p); failed != nil {
 				p.note(failed)
-				err = join(err, fmt.Errorf("%s of %s: %w", f.family.Name, strings.Join(f.hit.Nodes, " "), failed))
+				err = join(err, fmt.Errorf("%s on %s: %w", f.family.Name, strings.Join(f.hit.Nodes, " "), failed))
 			}
 		}
 	}

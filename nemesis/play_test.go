@@ -157,7 +157,7 @@ func TestOverlappingNodes(t *testing.T) {
 		wantHealed(t, f, err)
 		wantEvents(t, f,
 			"1s inject pause one [n1]",
-			"2s skip kill one [n1] nobody is left to hit: n1 is paused",
+			"2s skip kill one [n1] no node is available for this fault: n1 is paused",
 			"3s inject kill all [n2 n3]",
 			"4s heal kill all [n2 n3]",
 			"5s heal pause one [n1]",
@@ -186,7 +186,7 @@ func TestLeader(t *testing.T) {
 			return leader(t)
 		}, func(t *testing.T, f *fake, err error) {
 			wantHealed(t, f, err)
-			wantEvents(t, f, "2s skip kill leader-minority no leader in time: they disagree")
+			wantEvents(t, f, "2s skip kill leader-minority no leader was found in time: they disagree")
 		})
 	})
 	t.Run("late", func(t *testing.T) {
@@ -223,7 +223,7 @@ func TestLeader(t *testing.T) {
 			f.leader = func() (cluster.Node, error) { return "n9", nil }
 			return leader(t)
 		}, func(t *testing.T, f *fake, err error) {
-			wantEvents(t, f, `1s skip kill leader-minority no leader: "n9" is not in the cluster`)
+			wantEvents(t, f, `1s skip kill leader-minority no leader: the reported leader "n9" is not in the cluster`)
 		})
 	})
 	t.Run("never any", func(t *testing.T) {
@@ -232,7 +232,7 @@ func TestLeader(t *testing.T) {
 			stage := f.stage(10*time.Second, 1)
 			stage.Leader = nil
 			wantHealed(t, f, play(t.Context(), stage, leader(t)))
-			wantEvents(t, f, "1s inject kill random-minority [n1 n2] the system has no leader: a random node in its place",
+			wantEvents(t, f, "1s inject kill random-minority [n1 n2] the system has no leader, so a random node was chosen",
 				"3s heal kill random-minority [n1 n2]")
 		})
 	})
@@ -305,8 +305,8 @@ func TestExit(t *testing.T) {
 	}, func(t *testing.T, f *fake, err error) {
 		wantHealed(t, f, err)
 		wantEvents(t, f,
-			"3s skip kill one [n3] nobody is left to hit: n3 is exited",
-			"10s heal [n3] n3 was exited at the end, and runs again",
+			"3s skip kill one [n3] no node is available for this fault: n3 has exited",
+			"10s heal [n3] n3 was not running (exited) at the end of the fault phase and is running again",
 		)
 	})
 }
@@ -327,7 +327,7 @@ func TestVictimsChangeMeanwhile(t *testing.T) {
 			"1s inject kill one [n2]",
 			"2s heal pause one [n1]",
 			"2s heal kill one [n2]",
-			"10s heal [n1] n1 was exited at the end, and runs again",
+			"10s heal [n1] n1 was not running (exited) at the end of the fault phase and is running again",
 		)
 	})
 }
@@ -386,7 +386,7 @@ func TestHealFails(t *testing.T) {
 	})
 	t.Run("for good", func(t *testing.T) {
 		start(t, time.Hour, func(t *testing.T, f *fake, err error) {
-			want := "nemesis: the cluster is not healed: cannot start n2: no such program"
+			want := "nemesis: cannot heal the cluster: cannot start n2: no such program"
 			if err == nil || err.Error() != want {
 				t.Errorf("got %v, want %s", err, want)
 			}

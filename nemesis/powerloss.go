@@ -11,12 +11,13 @@ import (
 // synced is sure to be there when they start again.
 var powerLoss = Family{
 	Family: history.FamilyPowerLoss,
-	Doc:    "nodes lose power, and what they have not synced; later they are restarted",
+	Doc:    "cut the power to nodes, losing unsynced writes, and restart them later",
+	action: "cut the power to",
 	Needs:  []cluster.Fault{cluster.KillFault, cluster.DiskFault},
 	Shapes: Roles(),
 	Modes: []Mode{
-		{Name: string(cluster.Unsynced), Doc: "all that was not synced is lost"},
-		{Name: string(cluster.Torn), Doc: "of that, sectors of 512 bytes stay at random"},
+		{Name: string(cluster.Unsynced), Doc: "cut the power and lose all unsynced writes"},
+		{Name: string(cluster.Torn), Doc: "cut the power and keep random 512-byte sectors of the unsynced writes"},
 	},
 	Inject: func(ctx context.Context, hit Hit) (string, error) {
 		return "", harmDead(ctx, hit, cluster.Harm(hit.Mode))

@@ -30,7 +30,7 @@ func Replay(events []history.Event, own ...Family) (harness.Nemesis, error) {
 		return e.Type == history.PhaseBegins && e.Phase == history.Faults
 	})
 	if start < 0 {
-		return nil, errors.New("replay: these events never begin the faults phase: is this the nemesis.jsonl of a run?")
+		return nil, errors.New("replay: the events contain no fault phase; is this a run's nemesis.jsonl?")
 	}
 	began := events[start].Time
 	var faults replay
@@ -84,12 +84,12 @@ func recorded(e history.Event, known []*Family) (fault, error) {
 	f := fault{number: e.Fault, mode: e.Mode, shape: Shape{Name: e.Shape, members: e.Nodes}}
 	i := slices.IndexFunc(known, func(f *Family) bool { return f.Name == e.Family })
 	if e.Fault < 1 || i < 0 {
-		return f, fmt.Errorf("unknown family %q, or no number; give a family of your own to Replay", e.Family)
+		return f, fmt.Errorf("unknown fault family %q or missing fault number; pass custom families to Replay", e.Family)
 	}
 	family := known[i]
 	f.injection = injection{family: family, processes: e.Processes}
 	if f.processes != "" && (!family.ByProcess || !isProcess.MatchString(f.processes)) {
-		return f, fmt.Errorf("a %s of the processes %q alone", e.Family, e.Processes)
+		return f, fmt.Errorf("a %s fault cannot be limited to the process %q", e.Family, e.Processes)
 	}
 	var err error
 	if f.Effect, err = recordedEffect(e); err != nil {
@@ -116,11 +116,11 @@ func recorded(e history.Event, known []*Family) (fault, error) {
 	switch onLinks := family.On == history.OnLinks; {
 	case onLinks && len(hit.Links) == 0,
 		family.Cuts && f.Condition.Cut != cluster.Silent && f.Condition.Cut != cluster.Reset:
-		return f, fmt.Errorf("a %s of %d links with mode %q", e.Family, len(hit.Links), e.Mode)
+		return f, fmt.Errorf("invalid %s fault: %d links with mode %q", e.Family, len(hit.Links), e.Mode)
 	case !onLinks && (len(hit.Nodes) == 0 && family.On != history.OnMembers || len(hit.Links) > 0):
-		return f, fmt.Errorf("a %s of %d nodes and %d links", e.Family, len(hit.Nodes), len(hit.Links))
+		return f, fmt.Errorf("invalid %s fault: %d nodes and %d links", e.Family, len(hit.Nodes), len(hit.Links))
 	case (onLinks && !family.Cuts) != (e.Condition != nil), (family.On == history.OnClocks) != (e.Clock != nil):
-		return f, fmt.Errorf("a %s that has no condition or clock, or one that it must not have", e.Family)
+		return f, fmt.Errorf("invalid %s fault: its condition or clock field is missing or not allowed", e.Family)
 	}
 	f.shape.Choose = func([]cluster.Node) Victims { return hit }
 	if e.Moment == nil {
@@ -129,7 +129,7 @@ func recorded(e history.Event, known []*Family) (fault, error) {
 	if e.Shape == writer { // whoever that is then
 		p := everything(family)
 		if err := p.choose(writer); err != nil || len(p.shapes) == 0 {
-			return f, fmt.Errorf("a %s of the writer", e.Family)
+			return f, fmt.Errorf("a %s fault does not support the writer variant", e.Family)
 		}
 		f.shape = p.shapes[0]
 	}
@@ -170,7 +170,7 @@ func playListed(ctx context.Context, stage harness.Stage, listed []fault) error 
 		}
 		err := f.possible(f.shape, append(stage.Cluster.Nodes(), stage.Spares...), rolesOf(stage.Cluster))
 		if err == nil && f.begin >= stage.Duration {
-			err = fmt.Errorf("it begins after %v, and this faults phase is over then", f.begin)
+			err = fmt.Errorf("it would start at %v, after the end of the fault phase", f.begin)
 		}
 		if err != nil {
 			event := f.event(history.Skip)

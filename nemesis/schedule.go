@@ -23,10 +23,10 @@ func (s Schedule) plan(nodes []cluster.Node, roles map[cluster.Node]string, dura
 		interval = DefaultInterval
 	}
 	if interval < 0 {
-		return nil, nil, fmt.Errorf("nemesis: the interval is %v: it must be positive", interval)
+		return nil, nil, fmt.Errorf("nemesis: the fault interval must be positive, got %v", interval)
 	}
 	if duration/interval >= maxFaults {
-		return nil, nil, fmt.Errorf("nemesis: faults every %v for %v are more than %d: use a longer interval", interval, duration, maxFaults)
+		return nil, nil, fmt.Errorf("nemesis: one fault every %v for %v exceeds the limit of %d faults; use a longer interval", interval, duration, maxFaults)
 	}
 	decks, skipped := s.decks(nodes, roles)
 	if len(decks) == 0 || duration <= 0 {
@@ -151,7 +151,7 @@ func sumUp(skipped []history.Event, tooLarge []int, nodes int) {
 		return
 	}
 	for _, i := range tooLarge {
-		skipped[i].Reason = fmt.Sprintf("a cluster of %d is too small for them", nodes)
+		skipped[i].Reason = fmt.Sprintf("a %d-node cluster is too small", nodes)
 	}
 }
 

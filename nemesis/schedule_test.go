@@ -163,7 +163,7 @@ func TestPlanSaysWhatIsImpossible(t *testing.T) {
 		reasons = append(reasons, fmt.Sprintf("%s %s: %s", e.Type, e.Family, e.Reason))
 	}
 	want := []string{
-		"skip partition: majorities-ring needs 4 nodes, and there are 3",
+		"skip partition: majorities-ring needs at least 4 nodes, but the cluster has 3",
 		"skip partition: rooms:n1,n2/n3,n9 names n9, which is not in the cluster",
 	}
 	if diff := cmp.Diff(want, reasons); diff != "" {
@@ -181,7 +181,7 @@ func TestPlanSumsUpWhatIsTooLarge(t *testing.T) {
 		t.Errorf("%d faults, %d skipped", len(faults), len(skipped))
 	}
 	for _, e := range skipped {
-		if e.Shape == "" || e.Reason != "a cluster of 1 is too small for them" {
+		if e.Shape == "" || e.Reason != "a 1-node cluster is too small" {
 			t.Errorf("skipped %s %q: %s", e.Family, e.Shape, e.Reason)
 		}
 	}
@@ -208,10 +208,10 @@ func TestPossible(t *testing.T) {
 		{parse(t, "clock", 0), "no clock here"},
 		{parse(t, "rooms:n1,n2/n3,n9,clock", 0), "rooms:n1,n2/n3,n9 names n9, which is not in the cluster"},
 		{parse(t, "rooms:n1,n2/n3,n9,rooms:n1,n2/n3", 0), ""},
-		{parse(t, "kill:role=controller", 0), "no node is a controller"},
+		{parse(t, "kill:role=controller", 0), "no node has the role controller"},
 		{parse(t, "kill:role=router", 0), ""},
 		{parse(t, "kill:n1,n9", 0), "the schedule names n9, which is not in the cluster"},
-		{Kills("writer"), `writer is who writes the line that a fault waits for, as in kill:writer@log:"…"`},
+		{Kills("writer"), `writer needs a log trigger, as in kill:writer@log:"…"`},
 		{parse(t, `kill:writer@log:"x"`, 0), ""},
 		{foreign, "leader names n7, which is not in the cluster"},
 	} {

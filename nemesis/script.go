@@ -99,15 +99,15 @@ func (s Script) Possible(ctx context.Context, world cluster.World, nodes []clust
 
 func (s Step) validate() error {
 	if len(s.Fault.picks) == 0 {
-		return errors.New("it has no fault")
+		return errors.New("the step has no fault")
 	}
 	if min(s.At, s.For) < 0 {
-		return fmt.Errorf("at %v for %v: a time is negative", s.At, s.For)
+		return fmt.Errorf("At (%v) and For (%v) must not be negative", s.At, s.For)
 	}
 	for _, p := range s.Fault.picks {
 		links, clocks := s.Effect.Condition != cluster.Condition{}, s.Effect.Clock != cluster.Clock{}
 		if links && (p.family.On != history.OnLinks || p.family.Cuts) || clocks && p.family.On != history.OnClocks {
-			return fmt.Errorf("a %s cannot have this Effect", p.family.Name)
+			return fmt.Errorf("this Effect does not apply to a %s fault", p.family.Name)
 		}
 	}
 	return s.Effect.Condition.Validate()

@@ -12,7 +12,8 @@ import (
 // backlog after a partition) holds up everything behind it.
 var slow = Family{
 	Family: history.FamilySlow,
-	Doc:    "links carry no more than 16 to 256 KiB/s",
+	Doc:    "limit network bandwidth to between 16 and 256 KiB/s",
+	action: "limit the bandwidth of",
 	Needs:  []cluster.Fault{cluster.RateFault},
 	Shapes: slices.Concat(paths, clientPaths),
 	Modes: []Mode{{Draw: func(rng *rand.Rand) Effect {

@@ -10,7 +10,8 @@ import (
 // slowDisk has syncs take their time, which no system may mind but for its speed.
 var slowDisk = Family{
 	Family: history.FamilySlowDisk,
-	Doc:    "each sync takes 10 ms to 1 s longer",
+	Doc:    "delay each fsync by 10 ms to 1 s",
+	action: "delay each fsync on",
 	Needs:  []cluster.Fault{cluster.DiskFault},
 	Shapes: Roles(),
 	Inject: func(ctx context.Context, hit Hit) (string, error) {

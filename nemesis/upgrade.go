@@ -11,9 +11,9 @@ import (
 // cluster is mixed.
 var upgrade = Family{
 	Family: history.FamilyUpgrade,
-	Doc:    "one node after the other is ended, and started in the target's other version; then back",
+	Doc:    "restart the nodes one at a time with the target's other version, then downgrade them again",
 	Needs:  []cluster.Fault{cluster.KillFault, cluster.VersionFault},
-	Shapes: []Shape{{Name: "next", Doc: "a node that is not replaced yet", AtLeast: 1, Choose: first}},
+	Shapes: []Shape{{Name: "next", Doc: "restart the next node with the target's other version", AtLeast: 1, Choose: first}},
 	ByName: true,
 	Inject: func(ctx context.Context, hit Hit) (note string, err error) {
 		for _, node := range hit.Nodes {

@@ -1,0 +1,93 @@
+package nemesis
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+)
+
+// An Entry is a word that Parse accepts, and what it means.
+type Entry struct{ Word, Meaning string }
+
+// List describes all words that Parse accepts, including those of the custom families. Each
+// Meaning is one line that can be read on its own. List panics as With does.
+func List(own ...Family) []Entry {
+	all, err := families(own)
+	if err != nil {
+		panic("nemesis: " + err.Error())
+	}
+	var list []Entry
+	for _, f := range all {
+		list = slices.Concat(list, []Entry{{f.Name, f.Doc}}, f.listShapes(), f.listSelectors(), f.listModes())
+	}
+	return append(list,
+		Entry{"kill:role=router", "kill one node that has the given role; works with other faults too"},
+		Entry{"kill:n1,n3", "kill the named nodes; works with other faults too"},
+		Entry{`pause@log:"election won"`, "log trigger: inject the fault when any node logs a line that matches the regular expression"},
+		Entry{`pause@n1:log:"election won"`, "log trigger: inject the fault when the named node logs a matching line"},
+		Entry{`kill:writer@log:"election won"`, "log trigger: inject the fault on the node that logged the matching line"},
+		Entry{"all", "every fault that the world supports, except eio, enospc, bitflip, truncate, rollback, upgrade and members"},
+		Entry{"overlap", "let a fault start before the previous one is healed, as in all,overlap"},
+		Entry{"none", "inject no faults"})
+}
+
+// listShapes describes each shape, and the word that selects all shapes of client links.
+func (f *Family) listShapes() (list []Entry) {
+	grouped := false
+	for _, s := range f.Shapes {
+		if s.clients && !grouped {
+			grouped = true
+			doc := f.describe("the links between clients and nodes")
+			if f == &partition {
+				doc = "cut clients off from nodes"
+			}
+			list = append(list, Entry{f.Name + ":" + cluster.Clients, doc + " (random variant)"})
+		}
+		list = append(list, Entry{f.Name + ":" + s.Name, f.describe(s.Doc)})
+	}
+	return list
+}
+
+// describe completes the Doc of one of the family's shapes.
+func (f *Family) describe(victims string) string {
+	switch {
+	case f.action != "":
+		return f.action + " " + victims
+	case slices.Contains(builtin, f) || victims == "":
+		return victims
+	}
+	return "inject " + f.Name + " on " + victims
+}
+
+// listSelectors gives an example of each selector that only some families accept.
+func (f *Family) listSelectors() (list []Entry) {
+	if f == &partition {
+		list = append(list, Entry{roomsPrefix + "n1,n2,n3/n4,n5", "partition the named groups of nodes from each other, like separate data centres"})
+	}
+	if f.files {
+		list = append(list, Entry{f.Name + ":n1:snapshots", f.describe("n1") + `, choosing among files whose path contains "snapshots"; works with any variant`})
+	}
+	if f.ByProcess {
+		list = append(list, Entry{f.Name + ":leader@redis-server", f.describe("only the leader's processes named redis-server") + "; works with any variant"})
+	}
+	return list
+}
+
+// listModes describes the modes, and how to combine one with a shape.
+func (f *Family) listModes() (list []Entry) {
+	if len(f.Modes) < 2 {
+		return nil
+	}
+	var names []string
+	for _, m := range f.Modes {
+		if names = append(names, m.Name); m.Doc != "" {
+			list = append(list, Entry{f.Name + ":" + m.Name, m.Doc})
+		}
+	}
+	last := len(names) - 1
+	return append(list, Entry{
+		f.Name + ":" + f.Shapes[0].Name + ":" + names[last],
+		"add a mode to any " + f.Name + " variant: " + strings.Join(names[:last], ", ") + " or " + names[last] + " (default: random)",
+	})
+}
