@@ -68,16 +68,16 @@ func Check(t testing.TB, trial Trial) checker.Result {
 	summary := Summary(run, result)
 	switch {
 	case result.AsClaimed == checker.NotAsClaimed && ours:
-		t.Errorf("%s\nrun directory: %s\nmake it small: rashomon shrink %[2]s", summary, trial.Dir)
+		t.Errorf("%s\nrun directory: %s\nto shrink it: rashomon shrink %[2]s", summary, trial.Dir)
 	case result.AsClaimed != checker.AsClaimed:
 		t.Errorf("%s\nrun directory: %s", summary, trial.Dir)
 	case ours && err == nil && !artifacts():
 		removeCheckDir(t, trial.Dir)
-		kept := "go test -artifacts keeps it"
+		kept := "use go test -artifacts to keep it"
 		if trial.Report != nil {
-			kept += ", with its report"
+			kept += " and its report"
 		}
-		t.Logf("%s\nno run directory is kept of a pass; %s", summary, kept)
+		t.Logf("%s\nthe trial passed, so its run directory was removed; %s", summary, kept)
 	default:
 		t.Log(summary)
 	}

@@ -69,7 +69,7 @@ func TestRunDirectoryOfAFailedTest(t *testing.T) {
 	os.RemoveAll(runs) // of a test that was killed
 	t.Cleanup(func() { os.RemoveAll(runs) })
 	pass := goTest(t, server, "TestPasses", "-count=1", "-v")
-	if !strings.Contains(pass, "no run directory is kept of a pass; go test -artifacts keeps it\n") {
+	if !strings.Contains(pass, "the trial passed, so its run directory was removed; use go test -artifacts to keep it\n") {
 		t.Errorf("a pass says\n%s", pass)
 	}
 	if _, err := os.Stat(runs); err == nil {
@@ -77,7 +77,7 @@ func TestRunDirectoryOfAFailedTest(t *testing.T) {
 	}
 	failure := goTest(t, server, "TestFails")
 	named := regexp.MustCompile(`run directory: (\S+)`).FindStringSubmatch(failure)
-	if named == nil || !strings.Contains(failure, "FAIL") || !strings.Contains(failure, "make it small: rashomon shrink "+named[1]) {
+	if named == nil || !strings.Contains(failure, "FAIL") || !strings.Contains(failure, "to shrink it: rashomon shrink "+named[1]) {
 		t.Fatalf("the failure names no run directory:\n%s", failure)
 	}
 	if _, err := os.Stat(filepath.Join(named[1], "result.json")); err != nil || !strings.Contains(named[1], runs) {
@@ -92,7 +92,7 @@ func TestRunDirectoryOfATrialThatDidNotBegin(t *testing.T) {
 	t.Cleanup(func() { os.RemoveAll(runs) })
 	for script, kept := range map[string]bool{"exit 2": false, "echo unknown flag >&2; exit 2": true} {
 		text := goTest(t, innerServer(t, script), "TestNeverServes")
-		if !strings.Contains(text, "ended by itself before the cluster served: exit status 2: ") {
+		if !strings.Contains(text, "exited before the cluster was ready: exit status 2: ") {
 			t.Errorf("%s: %s", script, text)
 		}
 		if _, err := os.Stat(runs); kept != (err == nil) || kept != strings.Contains(text, "run directory: ") || kept != strings.Contains(text, "; see ") {
@@ -108,7 +108,7 @@ func TestRunDirectoryOfATrialThatDidNotBegin(t *testing.T) {
 func TestATrialTooLongForGoTest(t *testing.T) {
 	testtier.Full(t, "runs go test")
 	text := goTest(t, innerServer(t, "exec sleep 60"), "TestLong", "-timeout=30s")
-	if !regexp.MustCompile(`and go test ends it in \d+s: use a -timeout that is`).MatchString(text) || strings.Contains(text, "goroutine ") {
+	if !regexp.MustCompile(`but go test times out in \d+s; increase -timeout by`).MatchString(text) || strings.Contains(text, "goroutine ") {
 		t.Error(text)
 	}
 }

@@ -15,10 +15,10 @@ type lost struct{ error }
 func (r *run) lost(name, how string) {
 	said := strings.Join(firstAndLastWords(filepath.Join(r.watch.logs, name), name), " | ")
 	if said == "" {
-		said = "it has logged nothing"
+		said = "its log is empty"
 	}
 	if _, companion := r.Target.Services.Companions[name]; companion {
-		name = "the companion " + name
+		name = "auxiliary service " + name
 	}
 	r.fail(lost{fmt.Errorf("%s %s: %s", name, how, said)})
 }

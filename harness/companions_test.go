@@ -19,11 +19,11 @@ func TestLostCompanionEndsTheTrial(t *testing.T) {
 		world := mortalWorld{built: func(c *mortal) {
 			time.AfterFunc(2*time.Second, func() {
 				c.log("front", "stderr.log", "no port left\n")
-				c.spec.Lost("front", "has ended: exit status 1")
+				c.spec.Lost("front", "exited: exit status 1")
 			})
 		}}
 		_, _, err := harness.Run(t.Context(), harness.Trial{Target: target, World: world, Workload: workloads.Register{}, Nodes: 3, Seed: 1, Dir: t.TempDir()})
-		if err == nil || !strings.Contains(err.Error(), "ended at 2.0 s: the companion front has ended: exit status 1: no port left; ") {
+		if err == nil || !strings.Contains(err.Error(), "aborted at 2.0 s: auxiliary service front exited: exit status 1: no port left; ") {
 			t.Errorf("%v", err)
 		}
 	})

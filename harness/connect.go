@@ -37,7 +37,7 @@ func (r *run) connectClients(ctx context.Context) []*session {
 		})
 	}
 	if err := group.Wait(); err != nil {
-		r.tell("not all clients could be started before the load: %v", err)
+		r.tell("could not connect all clients before starting the workload: %v", err)
 	}
 	return sessions
 }

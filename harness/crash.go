@@ -49,11 +49,11 @@ func newWatch(t *Trial, logs string) *watch {
 // exited is a cluster.Spec's Exited.
 func (r *run) exited(node cluster.Node, status string) {
 	if r.members.mayEnd(node) {
-		r.tell("%s ended by itself, and is no member: %s", node, status)
+		r.tell("%s exited while it was not a cluster member: %s", node, status)
 		return
 	}
 	if !r.harmsDisks(context.Background()) && slices.ContainsFunc(lastWords(filepath.Join(r.watch.logs, node), node), saysFull) {
-		r.lost(node, "ended by itself, and tells of a full disk, which no fault has filled")
+		r.lost(node, "exited and reported a full disk, but no disk fault was injected")
 		return
 	}
 	r.watch.exited(node, status)
@@ -83,7 +83,7 @@ func (w *watch) exited(node cluster.Node, status string) {
 		return
 	}
 	w.quoted[node] = append(w.quoted[node], words[:len(told)]...)
-	w.trial.tell("%s ended by itself: %s", node, strings.Join(append([]string{status}, told...), " | "))
+	w.trial.tell("%s exited unexpectedly: %s", node, strings.Join(append([]string{status}, told...), " | "))
 	event := history.Event{Type: history.Crash, Nodes: []string{node}, Detail: status, Reason: strings.Join(told, "\n")}
 	if w.record == nil {
 		w.pending = append(w.pending, event)
@@ -96,12 +96,12 @@ func (w *watch) exited(node cluster.Node, status string) {
 func tooEarly(dir string, node cluster.Node, status string) error {
 	said := strings.Join(firstAndLastWords(dir, node), " | ")
 	if said == "" {
-		said = "it has logged nothing"
+		said = "its log is empty"
 	}
 	if strings.HasSuffix(status, "status 0") {
-		status += " (a node must stay in the foreground)"
+		status += " (a node must run in the foreground)"
 	}
-	return fmt.Errorf("%s ended by itself before the cluster served: %s: %s", node, status, said)
+	return fmt.Errorf("%s exited before the cluster was ready: %s: %s", node, status, said)
 }
 
 // begin says that the cluster serves now. It returns the error of a node that ended

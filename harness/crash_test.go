@@ -129,7 +129,7 @@ func TestCrash(t *testing.T) {
 				if !slices.Equal(e.Nodes, []string{"n2"}) || e.Detail != "exit status 2" || e.Reason != want || (e.Time-at).Abs() > 100*time.Millisecond {
 					t.Errorf("recorded %+v", e)
 				}
-				if !strings.Contains(progress.String(), "n2 ended by itself: exit status 2 | panic: index out of range | goroutine 1") {
+				if !strings.Contains(progress.String(), "n2 exited unexpectedly: exit status 2 | panic: index out of range | goroutine 1") {
 					t.Errorf("progress says\n%s", progress.String())
 				}
 				if took := time.Since(began); took > 8*time.Second {
@@ -256,8 +256,8 @@ func TestExitBeforeReady(t *testing.T) {
 		"long lines":        {"exit status 2", cause + "\n" + strings.Repeat(strings.Repeat("x", 3000)+"\n", 11), "exit status 2: " + cause + " | " + strings.Repeat("x", 1024-len(cause)-1) + " | … | " + strings.Repeat("x", 1024)},
 		"a panic":           {"exit status 2", strings.Repeat("up\n", 20) + "panic: boom\n", "exit status 2: panic: boom"},
 		"marks":             {"exit status 2", "--- n3 start 1, 2026 ---\n" + cause + "--- n3 exited with status 2 0.1 s after start, 2026 ---\n", "exit status 2: " + cause},
-		"nothing":           {"signal: killed", "", "signal: killed: it has logged nothing"},
-		"to the background": {"exit status 0", "", "exit status 0 (a node must stay in the foreground): it has logged nothing"},
+		"nothing":           {"signal: killed", "", "signal: killed: its log is empty"},
+		"to the background": {"exit status 0", "", "exit status 0 (a node must run in the foreground): its log is empty"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -269,7 +269,7 @@ func TestExitBeforeReady(t *testing.T) {
 				}}
 				began := time.Now()
 				_, result, err := harness.Run(t.Context(), harness.Trial{Target: target, Workload: workloads.Register{}, Nodes: 3, Dir: t.TempDir()})
-				want := "n3 ended by itself before the cluster served: " + c.want
+				want := "n3 exited before the cluster was ready: " + c.want
 				if c.stderr != "" {
 					want += "; see /"
 				}

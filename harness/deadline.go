@@ -18,7 +18,7 @@ const (
 	closeReserve = 5 * time.Second
 )
 
-var errOutOfTime = errors.New("the -timeout of go test is near")
+var errOutOfTime = errors.New("go test is about to reach its -timeout")
 
 // inTime returns an error if the trial cannot end before its deadline.
 func (t *Trial) inTime() error {
@@ -27,7 +27,7 @@ func (t *Trial) inTime() error {
 	}
 	needs := startReserve + t.Quiet + t.Duration + t.afterFaults()
 	if left := time.Until(t.deadline); left < needs {
-		return fmt.Errorf("trial: it needs %v or more, and go test ends it in %v: use a -timeout that is %v longer",
+		return fmt.Errorf("trial: needs at least %v, but go test times out in %v; increase -timeout by %v",
 			needs.Round(time.Second), left.Round(time.Second), (needs - left + time.Second).Round(time.Second))
 	}
 	return nil

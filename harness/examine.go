@@ -74,13 +74,13 @@ func Examine(ctx context.Context, trial Trial, workloads []Sampler) (found Exami
 		}
 	}
 	if trial.Workload == nil {
-		return found, cmp.Or(lacks, errors.New("there is no workload to try"))
+		return found, cmp.Or(lacks, errors.New("no workload to run"))
 	}
 	if err := trial.complete(ctx); err != nil {
 		return found, err
 	}
 	if _, virtual := trial.World.(cluster.Virtual); virtual {
-		return found, fmt.Errorf("in the world %s there is nothing to look at before a trial: choose another", trial.World.Name())
+		return found, fmt.Errorf("the target cannot be examined in the %s world; choose another world", trial.World.Name())
 	}
 	if err := trial.makeDir(); err != nil {
 		return found, err
@@ -115,7 +115,7 @@ func (e *examiner) examine(ctx context.Context, workloads []Sampler) error {
 	}
 	for i, workload := range workloads {
 		if look := &e.Looks[i]; look.Lack == nil {
-			e.tell("trying the workload %s …", workload.Name())
+			e.tell("testing the %s workload …", workload.Name())
 			e.Workload = workload
 			e.sample(ctx, workload, look)
 		}
@@ -126,7 +126,7 @@ func (e *examiner) examine(ctx context.Context, workloads []Sampler) error {
 	restarted := time.Now()
 	for i, workload := range workloads {
 		if look := &e.Looks[i]; look.Works() {
-			e.tell("reading what the workload %s has left …", workload.Name())
+			e.tell("reading back the data of the %s workload …", workload.Name())
 			e.Workload = workload
 			e.readBack(ctx, look, restarted)
 			look.Result = workload.Check(ctx, &history.Run{
@@ -151,7 +151,7 @@ func (e *examiner) restart(ctx context.Context) error {
 	if slices.Contains(e.Serving, e.Leader) { // of others, no client learns whether they are back
 		e.Killed = e.Leader
 	}
-	e.tell("killing %s, and starting it again …", e.Killed)
+	e.tell("killing and restarting %s …", e.Killed)
 	if err := e.cluster.Kill(ctx, e.Killed); err != nil {
 		return err
 	}
@@ -183,7 +183,7 @@ func (e *examiner) sample(ctx context.Context, workload Sampler, look *Look) {
 		v.leave()
 	}
 	if look.Restart = len(look.Operations); look.Restart == 0 {
-		look.Lack = errors.New("the system has none of its operations")
+		look.Lack = errors.New("the system supports none of this workload's operations")
 	}
 }
 
@@ -248,7 +248,7 @@ func (v *visit) try(ctx context.Context, o history.Operation) history.Operation 
 	o.Node, o.Process, o.Invoke = v.node, v.process, v.stamp()
 	var output history.Value
 	if err == nil {
-		output, err = within(ctx, v.run, "a client's call", func(ctx context.Context) (history.Value, error) {
+		output, err = within(ctx, v.run, "a client call", func(ctx context.Context) (history.Value, error) {
 			return v.session.invoke(ctx, o)
 		})
 	}

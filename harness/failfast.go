@@ -20,7 +20,7 @@ type Streamer interface {
 // if they are.
 func CanFailFast(workload Workload) error {
 	if _, streams := workload.(Streamer); !streams {
-		return fmt.Errorf("fail-fast is not available for the workload %s, whose violations only show afterwards", workload.Name())
+		return fmt.Errorf("fail-fast is not available for the %s workload, which can only be checked after the run", workload.Name())
 	}
 	return nil
 }

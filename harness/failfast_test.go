@@ -243,7 +243,7 @@ func TestFailFastWithoutViolationRunsToTheEnd(t *testing.T) {
 func TestFailFastNeedsAStream(t *testing.T) {
 	s := &store{}
 	_, _, err := harness.Run(t.Context(), harness.Trial{Target: s.target(), Workload: workloads.Set{}, FailFast: true, Dir: t.TempDir()})
-	if err == nil || !strings.Contains(err.Error(), "not available for the workload set") {
+	if err == nil || !strings.Contains(err.Error(), "not available for the set workload") {
 		t.Errorf("error %v", err)
 	}
 }

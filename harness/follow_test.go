@@ -122,7 +122,7 @@ func TestFollow(t *testing.T) {
 // A log that cannot be read is not one in which nothing was found.
 func TestSearchWhatCannotBeRead(t *testing.T) {
 	s := newSearch(DefaultLogPatterns, newWatch(&Trial{}, ""))
-	if err := s.file(t.TempDir(), "n4/stderr.log", "n4"); err == nil || !strings.Contains(err.Error(), "not searched to its end") {
+	if err := s.file(t.TempDir(), "n4/stderr.log", "n4"); err == nil || !strings.Contains(err.Error(), "cannot search all of") {
 		t.Errorf("error %v", err)
 	}
 }

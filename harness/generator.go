@@ -28,7 +28,7 @@ type Weighted struct {
 func Mix(r *rand.Rand, parts ...Weighted) Generator {
 	for _, part := range parts {
 		if part.Weight < 0 {
-			panic(fmt.Sprintf("harness: a part of a mix has the weight %d", part.Weight))
+			panic(fmt.Sprintf("harness: Mix called with negative weight %d", part.Weight))
 		}
 	}
 	parts = append([]Weighted(nil), parts...)
@@ -180,7 +180,7 @@ func UntilOK(generator Generator) Generator {
 // not positive.
 func Zipf(r *rand.Rand, count int, exponent float64) func() int {
 	if count <= 0 {
-		panic(fmt.Sprintf("harness: Zipf draws one of %d", count))
+		panic(fmt.Sprintf("harness: Zipf needs a positive count, got %d", count))
 	}
 	until := make([]float64, count) // sums of the weights, up to each
 	sum := 0.0

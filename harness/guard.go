@@ -83,9 +83,9 @@ func within[T any](ctx context.Context, r *run, what string, call func(context.C
 		return a.value, a.err
 	case <-timer.C:
 	}
-	r.tell("%s ignores its context; a call of it that still hangs is left behind", what)
+	r.tell("%s ignored context cancellation; abandoning the call", what)
 	var none T
-	return none, fmt.Errorf("%s ignores its context and has not returned: %w", what, context.Cause(ctx))
+	return none, fmt.Errorf("%s ignored context cancellation and has not returned: %w", what, context.Cause(ctx))
 }
 
 // program is the target's. One that panics gets a path at which there is nothing, as
@@ -131,7 +131,7 @@ func (c clientSide) PortAddress(node cluster.Node, port string) string {
 	return c.ClientAddress(node, port)
 }
 
-var errNoClient = errors.New("Open returned no client and no error")
+var errNoClient = errors.New("Open returned a nil client and a nil error")
 
 // shut closes a client.
 func (r *run) shut(client Client) (err error) {

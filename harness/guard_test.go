@@ -238,10 +238,10 @@ func TestCallsThatIgnoreTheirContext(t *testing.T) {
 	}{
 		"Ready": {func(trial *harness.Trial, hang func()) {
 			trial.Target.Ready = func(context.Context, cluster.Cluster) error { hang(); return nil }
-		}, "not ready within the start timeout of 3m0s (--start-timeout, or Trial.Timeouts.Start); last: the target's Ready ignores its context", 181 * time.Second},
+		}, "not ready within the start timeout of 3m0s (--start-timeout, or Trial.Timeouts.Start); last error: the target's Ready ignored context cancellation", 181 * time.Second},
 		"Prepare": {func(trial *harness.Trial, hang func()) {
 			trial.Target.Prepare = func(context.Context, cluster.Cluster) error { hang(); return nil }
-		}, "prepare memory: the target's Prepare ignores its context and has not returned: not ready within the start timeout of 3m0s", 181 * time.Second},
+		}, "prepare memory: the target's Prepare ignored context cancellation and has not returned: not ready within the start timeout of 3m0s", 181 * time.Second},
 		"Leader": {func(trial *harness.Trial, hang func()) {
 			trial.Target.Leader = func(context.Context, cluster.Cluster) (cluster.Node, error) { hang(); return "n1", nil }
 			trial.Nemesis = asker{}
@@ -265,7 +265,7 @@ func TestCallsThatIgnoreTheirContext(t *testing.T) {
 				if took := time.Since(began); took > c.within {
 					t.Errorf("it took %v", took)
 				}
-				if told := strings.Count(progress.String(), name+" ignores its context"); told != 1 {
+				if told := strings.Count(progress.String(), name+" ignored context cancellation"); told != 1 {
 					t.Errorf("told %d times:\n%s", told, progress.String())
 				}
 			})
@@ -317,16 +317,16 @@ func TestRefusedBeforeAnythingStarts(t *testing.T) {
 		Model:  checker.Compose(checker.Register, checker.ModelFunc("lost append", nil)),
 	})
 	for want, change := range map[string]func(*harness.Trial){
-		"-3 nodes":       func(trial *harness.Trial) { trial.Nodes = -3 },
-		"a rate of NaN":  func(trial *harness.Trial) { trial.Rate = math.NaN() },
-		"a rate of +Inf": func(trial *harness.Trial) { trial.Rate = math.Inf(1) },
-		`expects "stale reads", which is no anomaly (want some of ["stale read" "dirty read" "lost commit"`: func(trial *harness.Trial) {
+		"-3 nodes":          func(trial *harness.Trial) { trial.Nodes = -3 },
+		"invalid rate NaN":  func(trial *harness.Trial) { trial.Rate = math.NaN() },
+		"invalid rate +Inf": func(trial *harness.Trial) { trial.Rate = math.Inf(1) },
+		`expects the unknown anomaly "stale reads" (available: ["stale read" "dirty read" "lost commit"`: func(trial *harness.Trial) {
 			trial.Target.Claim.Expect = []string{"lost commit", "stale reads"}
 		},
-		`expects "lost append", which is no anomaly (want some of ["stale read"`: func(trial *harness.Trial) {
+		`expects the unknown anomaly "lost append" (available: ["stale read"`: func(trial *harness.Trial) {
 			trial.Target.Claim.Expect = []string{"lost append"}
 		},
-		"-4 nodes": func(trial *harness.Trial) { // but the claim is sound
+		"node count -4": func(trial *harness.Trial) { // but the claim is sound
 			trial.Workload, trial.Target.Claim.Expect, trial.Nodes = own, []string{"lost append", "stale read"}, -4
 		},
 		`no guarantee "monotone reads" (there are: linearizable, `: func(trial *harness.Trial) {
@@ -372,7 +372,7 @@ func TestRefusedBeforeNodesRun(t *testing.T) {
 	target := (&store{}).target()
 	target.Ready = func(context.Context, cluster.Cluster) error { t.Error("the nodes were started"); return nil }
 	_, _, err := harness.Run(t.Context(), harness.Trial{Target: target, Workload: workloads.Set{}, Dir: t.TempDir(), Progress: &progress})
-	if err == nil || !strings.Contains(err.Error(), "memory cannot serve this workload: the set workload needs a client with Add and Elements") {
+	if err == nil || !strings.Contains(err.Error(), "memory does not support this workload: the set workload needs a client with Add and Elements") {
 		t.Errorf("error %v", err)
 	}
 }
@@ -394,7 +394,7 @@ func TestOpenReturnsNothing(t *testing.T) {
 	target := (&store{}).target()
 	target.Open = func(context.Context, cluster.Cluster, cluster.Node) (harness.Client, error) { return nil, nil }
 	_, _, err := harness.Run(t.Context(), harness.Trial{Target: target, Workload: workloads.Register{}, Dir: t.TempDir()})
-	if err == nil || !strings.Contains(err.Error(), "Open returned no client and no error") {
+	if err == nil || !strings.Contains(err.Error(), "Open returned a nil client and a nil error") {
 		t.Errorf("error %v", err)
 	}
 }

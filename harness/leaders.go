@@ -66,7 +66,7 @@ func (q *leaderQuery) leader(ctx context.Context) (cluster.Node, error) {
 		return leaders[0], nil
 	}
 	if time.Since(began) >= timeout {
-		err = fmt.Errorf("%w; the query reached %s", err, q.run.describeTimeout("Leader", timeout))
+		err = fmt.Errorf("%w; the query exceeded %s", err, q.run.describeTimeout("Leader", timeout))
 	}
 	return "", err
 }
@@ -127,14 +127,14 @@ func (q *leaderQuery) ask(ctx context.Context, timeout time.Duration, query func
 	select {
 	case q.calling <- struct{}{}:
 	case <-ctx.Done():
-		return nil, errors.New("the target's Leader has not returned since it was asked last")
+		return nil, errors.New("the previous call to the target's Leader has not returned")
 	}
 	leaders, err := within(ctx, q.run, "the target's Leader", func(ctx context.Context) ([]cluster.Node, error) {
 		defer func() { <-q.calling }()
 		return query(ctx)
 	})
 	if err == nil && len(leaders) == 0 {
-		err = errors.New("no node leads")
+		err = errors.New("no node is the leader")
 	}
 	if err != nil {
 		leaders = nil

@@ -136,6 +136,6 @@ func (l *load) close() error {
 	case <-home:
 		return nil
 	case <-timer.C:
-		return fmt.Errorf("some client calls ignore their context and Close, and still hang after %v", stopBudget)
+		return fmt.Errorf("some client calls ignored context cancellation and Close, and are still blocked after %v", stopBudget)
 	}
 }

@@ -65,7 +65,7 @@ func (r *run) searchLogs(ctx context.Context) {
 	}
 	for _, pattern := range files {
 		if found, err := fs.Glob(os.DirFS(root), "*/data/"+pattern); err == nil && len(found) == 0 {
-			r.tell("no node has a log in its data that matches %s", pattern)
+			r.tell("no log file in any node's data directory matches %s", pattern)
 		}
 	}
 	search := newSearch(append(append([]*regexp.Regexp{}, DefaultLogPatterns...), r.Target.LogPatterns...), r.watch)
@@ -90,17 +90,17 @@ func (r *run) searchLogs(ctx context.Context) {
 			}
 		}
 		if search.full != "" && !r.harmsDisks(ctx) {
-			trouble(node, fmt.Errorf("no fault filled a disk, and one was full: %s", clip(search.full, loggedBytes)))
+			trouble(node, fmt.Errorf("a disk was full, but no disk fault was injected: %s", clip(search.full, loggedBytes)))
 		}
 		search.full = ""
 	}
 	for i, event := range search.found {
 		if i == maxLogged {
-			r.tell("%d further lines of logs match a pattern and are not recorded", len(search.found)-maxLogged)
+			r.tell("%d more log lines match a forbidden pattern and were not recorded", len(search.found)-maxLogged)
 			break
 		}
 		r.recorder.Event(event)
-		r.tell("a log has a line that it must not have: %s: %s", event.Detail, event.Reason)
+		r.tell("forbidden log line in %s: %s", event.Detail, event.Reason)
 	}
 }
 
@@ -160,7 +160,7 @@ func (s *search) file(path, name string, node cluster.Node) error {
 			break
 		}
 		if err != nil {
-			return fmt.Errorf("%s was not searched to its end: %w", name, err)
+			return fmt.Errorf("cannot search all of %s: %w", name, err)
 		}
 		left = s.line(strings.TrimRight(string(text), " \t\r"), name, node, left)
 		for rest && err == nil {
@@ -177,9 +177,9 @@ func (s *search) file(path, name string, node cluster.Node) error {
 	}
 	switch {
 	case s.gap || info.Size() < max(at, before.Size()): // it was trimmed, maybe only now
-		return fmt.Errorf("%s was longer than %d MiB, and what was left out of it was not searched", name, logs.Limit>>20)
+		return fmt.Errorf("%s exceeded %d MiB and was trimmed; the removed part was not searched", name, logs.Limit>>20)
 	case info.Size() > searchedBytes && len(left) > 0:
-		return fmt.Errorf("%s has %d MiB, of which only the first %d were searched", name, info.Size()>>20, searchedBytes>>20)
+		return fmt.Errorf("%s is %d MiB; only the first %d MiB were searched", name, info.Size()>>20, searchedBytes>>20)
 	}
 	return nil
 }

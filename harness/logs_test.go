@@ -203,14 +203,14 @@ func TestLogFilesThatAreNotThere(t *testing.T) {
 			trial.Target.LogFiles, trial.Progress = []string{"log/*.txt", "logs/*.txt"}, &progress
 			trial.World = mortalWorld{built: func(c *mortal) { c.log("n3", "data/log/server.txt", "fine\n") }}
 		})
-		if text := progress.String(); strings.Count(text, "no node has a log in its data that matches") != 1 || !strings.Contains(text, "matches logs/*.txt\n") {
+		if text := progress.String(); strings.Count(text, "no log file in any node's data directory matches") != 1 || !strings.Contains(text, "matches logs/*.txt\n") {
 			t.Errorf("progress says\n%s", text)
 		}
 	})
 	target := (&store{}).target()
 	target.LogFiles = []string{"log/[a-.txt"}
 	_, _, err := harness.Run(t.Context(), harness.Trial{Target: target, Workload: workloads.Register{}, Dir: t.TempDir()})
-	if err == nil || !strings.Contains(err.Error(), `LogFiles has "log/[a-.txt"`) {
+	if err == nil || !strings.Contains(err.Error(), `invalid pattern "log/[a-.txt" in the target's LogFiles`) {
 		t.Errorf("error %v", err)
 	}
 }
@@ -219,7 +219,7 @@ func TestLogFilesThatAreNotThere(t *testing.T) {
 func TestFullDisk(t *testing.T) {
 	const line = "write wal: no space left on device"
 	_, troubles := logged(t, func(c *mortal) { c.log("n1", "stderr.log", "inotify: no space left on device\n"+line+"\n") })
-	if want := []string{"logs: no fault filled a disk, and one was full: " + line}; !slices.Equal(troubles, want) {
+	if want := []string{"logs: a disk was full, but no disk fault was injected: " + line}; !slices.Equal(troubles, want) {
 		t.Errorf("troubles %q, want %q", troubles, want)
 	}
 	synctest.Test(t, func(t *testing.T) {
@@ -227,7 +227,7 @@ func TestFullDisk(t *testing.T) {
 			time.AfterFunc(2*time.Second, func() { c.exit("n2", "exit status 1", line+"\n") })
 		}}
 		_, _, err := harness.Run(t.Context(), harness.Trial{Target: (&store{}).target(), World: world, Workload: workloads.Register{}, Nodes: 3, Seed: 1, Dir: t.TempDir()})
-		if err == nil || !strings.Contains(err.Error(), "n2 ended by itself, and tells of a full disk, which no fault has filled: "+line) {
+		if err == nil || !strings.Contains(err.Error(), "n2 exited and reported a full disk, but no disk fault was injected: "+line) {
 			t.Errorf("%v", err)
 		}
 	})
@@ -236,8 +236,8 @@ func TestFullDisk(t *testing.T) {
 // A log that is too large is searched in part, and that is said. What a node still writes to is also shortened.
 func TestHugeLog(t *testing.T) {
 	for name, want := range map[string]string{
-		"stderr.log":  "logs: n1/stderr.log was longer than 256 MiB, and what was left out of it was not searched",
-		"data/server": "logs: n1/data/server has 300 MiB, of which only the first 256 were searched",
+		"stderr.log":  "logs: n1/stderr.log exceeded 256 MiB and was trimmed; the removed part was not searched",
+		"data/server": "logs: n1/data/server is 300 MiB; only the first 256 MiB were searched",
 	} {
 		_, troubles := logged(t, func(c *mortal) {
 			c.log("n1", name, "start\n")

@@ -76,13 +76,13 @@ func newMembership(r *run) *membership {
 func (t *Trial) changeable() error {
 	switch {
 	case t.isShared():
-		return errors.New("members cannot change: the cluster is not the trial's own")
+		return errors.New("membership changes are not supported on an attached cluster")
 	case t.Target.Join == nil || t.Target.Leave == nil || t.Target.Members == nil:
-		return fmt.Errorf("members cannot change: the target %s has no Join, Leave and Members", t.Target.Name)
+		return fmt.Errorf("membership changes are not supported: target %s does not define Join, Leave and Members", t.Target.Name)
 	case t.Target.MembersIn != "" && t.Target.MembersIn != t.World.Name():
-		return fmt.Errorf("members cannot change: those of %s can in the world %s only", t.Target.Name, t.Target.MembersIn)
+		return fmt.Errorf("membership changes are not supported here: target %s supports them only in the %s world", t.Target.Name, t.Target.MembersIn)
 	case len(t.Target.Roles) > 0:
-		return fmt.Errorf("members cannot change: the nodes of %s have roles", t.Target.Name)
+		return fmt.Errorf("membership changes are not supported: the nodes of %s have roles", t.Target.Name)
 	}
 	return nil
 }
@@ -98,7 +98,7 @@ func (c changeable) Supports(ctx context.Context, fault cluster.Fault) error {
 	case fault == cluster.MembersFault:
 		return c.trial.changeable()
 	case fault == cluster.VersionFault && c.trial.Target.Upgrade == nil:
-		return fmt.Errorf("%s names no other version, as etcd:version=3.5.21,upgrade=3.6.5 does", c.trial.Target)
+		return fmt.Errorf("target %s has no version to upgrade to; set one, as in etcd:version=3.5.21,upgrade=3.6.5", c.trial.Target)
 	}
 	return c.World.Supports(ctx, fault)
 }
@@ -167,7 +167,7 @@ func (m *membership) join(ctx context.Context) (node cluster.Node, err error) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		if len(m.spares) == 0 {
-			return change{}, fmt.Errorf("there is no node left that could join: %w", errors.ErrUnsupported)
+			return change{}, fmt.Errorf("no spare node is left to add: %w", errors.ErrUnsupported)
 		}
 		node, m.spares = m.spares[0], m.spares[1:]
 		m.found[node] = slices.Clone(m.members)
@@ -181,7 +181,7 @@ func (m *membership) join(ctx context.Context) (node cluster.Node, err error) {
 func (m *membership) leave(ctx context.Context, node cluster.Node) error {
 	return m.change(ctx, func() (change, error) {
 		if !slices.Contains(m.Nodes(), node) {
-			return change{}, fmt.Errorf("%s has left already: %w", node, errors.ErrUnsupported)
+			return change{}, fmt.Errorf("%s has already left: %w", node, errors.ErrUnsupported)
 		}
 		m.measure(node, func(s *stretch, size int64) { s.to = size }) // it may not like to be removed
 		return change{node: node}, nil
@@ -214,7 +214,7 @@ func (m *membership) change(ctx context.Context, next func() (change, error)) er
 	case m.turn <- struct{}{}:
 		defer func() { <-m.turn }()
 	case <-ctx.Done():
-		return fmt.Errorf("the change before took too long: %w", errors.ErrUnsupported)
+		return fmt.Errorf("the previous membership change took too long: %w", errors.ErrUnsupported)
 	}
 	if m.open != nil {
 		if err := m.carryOut(ctx); err != nil {
@@ -259,7 +259,7 @@ func (m *membership) carryOut(ctx context.Context) error {
 			if m.believed(c) {
 				return m.agree(ctx, c, refusal)
 			}
-			return fmt.Errorf("nobody knows whether %s: %w; the change reached %s", c, refusal, m.run.describeTimeout("Membership", m.run.membershipTimeout()))
+			return fmt.Errorf("cannot determine whether %s: %w; the change exceeded %s", c, refusal, m.run.describeTimeout("Membership", m.run.membershipTimeout()))
 		}
 	}
 }

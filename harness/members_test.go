@@ -47,7 +47,7 @@ func TestAnswersOfMembers(t *testing.T) {
 		"at once":    {0, true, []string{"n2", "n3", "n4"}, ""},
 		"in the end": {5, true, []string{"n2", "n3", "n4"}, ""},
 		"believed":   {1000, true, []string{"n2", "n3", "n4"}, ""},
-		"never":      {1000, false, []string{"n1", "n2", "n3"}, "nobody knows whether n4 has joined: no answer"},
+		"never":      {1000, false, []string{"n1", "n2", "n3"}, "cannot determine whether n4 has joined: no answer"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -217,7 +217,7 @@ func (p *pacer) awaitFailover(ctx context.Context, next history.Event) {
 			reference = slices.Max(slices.Collect(maps.Values(p.slowest)))
 		}
 		if bound := max(reference*3/2, minHold); reference > 0 && bound < limit.length {
-			limit = waitLimit{bound, "no failover within one and a half times the slowest one"}
+			limit = waitLimit{bound, "no failover within 1.5 times the slowest failover so far"}
 		}
 		done := p.wait(ctx, next, history.ForFailover, limit, func() bool {
 			state, _ = p.run.monitor.only()
@@ -290,7 +290,7 @@ type waitLimit struct {
 func (p *pacer) limit(cause string, useReserve bool) waitLimit {
 	timeout := p.run.failoverTimeout()
 	if left := p.left(useReserve); left < timeout {
-		return waitLimit{left, fmt.Sprintf("no %s in the time that was left for waits; use a longer --duration", cause)}
+		return waitLimit{left, fmt.Sprintf("no %s in the remaining wait time; use a longer --duration", cause)}
 	}
 	return waitLimit{timeout, fmt.Sprintf("no %s within %s", cause, p.run.describeTimeout("Failover", timeout))}
 }

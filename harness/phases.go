@@ -46,7 +46,7 @@ func (r *run) phases(ctx, clean context.Context) error {
 		}
 	}
 	if errors.Is(context.Cause(clean), errOutOfTime) && ctx.Err() == nil {
-		r.tell("the load is cut short at %.1f s: %v", r.recorder.Now().Seconds(), errOutOfTime)
+		r.tell("stopping the workload early at %.1f s: %v", r.recorder.Now().Seconds(), errOutOfTime)
 	}
 	if violation, ok := errors.AsType[violated](context.Cause(clean)); ok {
 		r.stopAt(ctx, violation)
@@ -54,7 +54,7 @@ func (r *run) phases(ctx, clean context.Context) error {
 	if err := heal(); errors.As(err, new(*panicked)) {
 		return r.failure(ctx)
 	} else if err != nil {
-		return errors.Join(r.failure(ctx), fmt.Errorf("the nemesis %q: %w", r.Nemesis.Name(), err))
+		return errors.Join(r.failure(ctx), fmt.Errorf("nemesis %q: %w", r.Nemesis.Name(), err))
 	}
 
 	if err := r.updateManifest(); err != nil {
@@ -117,9 +117,9 @@ func (r *run) failure(ctx context.Context) error {
 	}
 	how := "interrupted"
 	if cause := context.Cause(ctx); errors.As(cause, new(*panicked)) || errors.As(cause, new(*unkeyed)) || errors.As(cause, new(misconfigured)) || errors.As(cause, new(lost)) {
-		how = "ended"
+		how = "aborted"
 	}
-	return fmt.Errorf("%s at %.1f s: %w; what was recorded is in %s", how, r.recorder.Now().Seconds(), context.Cause(ctx), r.Dir)
+	return fmt.Errorf("%s at %.1f s: %w; the partial run is in %s", how, r.recorder.Now().Seconds(), context.Cause(ctx), r.Dir)
 }
 
 // final has the final operations carried out.
@@ -129,7 +129,7 @@ func (r *run) final(ctx context.Context) {
 	known := func(worker Worker) Generator { return without(r.Target.Lacks, r.Workload.Final(worker)) }
 	r.load.run(ctx, known, finalTries, max(finalPatience, 2*r.Timeout))
 	if errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
-		r.tell("the final operations did not end in time and were cut short")
+		r.tell("the final operations timed out and were stopped")
 	}
 }
 

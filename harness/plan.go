@@ -24,7 +24,7 @@ type Plan func(workers []Worker) []Generator
 func (p Plan) generators(workers []Worker) []Generator {
 	all := p(workers)
 	if len(all) != len(workers) {
-		panic(fmt.Sprintf("harness: a plan has %d generators for %d workers", len(all), len(workers)))
+		panic(fmt.Sprintf("harness: a Plan returned %d generators for %d workers", len(all), len(workers)))
 	}
 	return all
 }

@@ -93,6 +93,9 @@ func (r *run) progress() func() string {
 		if phase == history.Faults && len(r.needs()) == 0 {
 			phase = history.Load
 		}
+		if phase == history.Quiet {
+			phase = "warm-up"
+		}
 		return fmt.Sprintf("%s: %5.1f s  %-8s  %.0f operations/s, %d failed, %d unknown%s",
 			r.Target, now.Seconds(), phase, rate, counts.failed.Load(), counts.unknown.Load(), faults)
 	}

@@ -54,7 +54,7 @@ func (s *services) note(operation *history.Operation, kinds history.Kinds) {
 type recovery struct {
 	waits    bool           // something has not served that may still come
 	unserved []cluster.Node // that are down, or were asked in vain
-	down     []string       // of these: "n2 is exited"
+	down     []string       // of these: "n2 has exited"
 	lacks    []string       // asked for in vain: "update", "read"
 }
 
@@ -72,6 +72,9 @@ func (r *run) recovery(since time.Duration) (now recovery) {
 		}
 		state := r.cluster.State(node)
 		switch {
+		case state == cluster.Exited:
+			now.down = append(now.down, node+" has exited")
+			now.unserved = append(now.unserved, node)
 		case state != cluster.Running:
 			now.down = append(now.down, fmt.Sprintf("%s is %s", node, state))
 			now.unserved = append(now.unserved, node)
@@ -153,26 +156,26 @@ func (r *run) awaitRecovery(ctx context.Context, healed time.Duration) {
 	excuses := reached.down
 	switch {
 	case outOfTime:
-		excuses = append([]string{"as " + errOutOfTime.Error()}, excuses...)
+		excuses = append([]string{"because " + errOutOfTime.Error()}, excuses...)
 	case len(starting) > 0:
 		limit := r.describeTimeout("Start", r.startTimeout())
 		if r.Timeouts.Recovery > 0 {
 			limit = r.describeTimeout("Recovery", r.Timeouts.Recovery)
 		}
-		excuses = append(excuses, fmt.Sprintf("as %s may still be starting: no port was open within %s", strings.Join(starting, " "), limit))
+		excuses = append(excuses, fmt.Sprintf("because %s may still be starting: no port was open within %s", strings.Join(starting, " "), limit))
 	}
 	event := history.Event{Type: history.Unserved, Nodes: reached.unserved, Took: took, Reason: strings.Join(excuses, ", ")}
 	if len(reached.lacks) > 0 {
 		event.Detail = "no " + strings.Join(reached.lacks, " and no ") + " was acknowledged"
 	}
 	r.recorder.Event(event)
-	r.tell("%.1f s after the recovery phase began, %s", took.Seconds(), unservedText(event))
+	r.tell("%.1f s into the recovery phase, %s", took.Seconds(), unservedText(event))
 }
 
 func unservedText(event history.Event) string {
 	var parts []string
 	if len(event.Nodes) > 0 {
-		parts = append(parts, "not served again: "+strings.Join(event.Nodes, " "))
+		parts = append(parts, "still not serving: "+strings.Join(event.Nodes, " "))
 	}
 	for _, part := range []string{event.Detail, event.Reason} {
 		if part != "" {

@@ -115,7 +115,7 @@ func TestUnservedNodeThatServedBefore(t *testing.T) {
 			}}
 		})
 		i := slices.IndexFunc(recorded.Events, func(e history.Event) bool { return e.Type == history.Unserved })
-		if i < 0 || !slices.Equal(recorded.Events[i].Nodes, []string{"n2"}) || recorded.Events[i].Reason != "n2 is exited" {
+		if i < 0 || !slices.Equal(recorded.Events[i].Nodes, []string{"n2"}) || recorded.Events[i].Reason != "n2 has exited" {
 			t.Errorf("events %+v", recorded.Events)
 		}
 	})

@@ -111,7 +111,7 @@ func (t Trial) Replay(dir string) (Trial, error) {
 			return t, err
 		}
 	case slices.ContainsFunc(run.Events, func(e history.Event) bool { return e.Type == history.Inject }):
-		return t, fmt.Errorf("replay: %s has faults, and the trial's Nemesis cannot play recorded ones: use nemesis.Schedule{}, or nemesis.With your own", dir)
+		return t, fmt.Errorf("replay: %s contains faults, but the trial's Nemesis cannot replay them; use nemesis.Schedule{}, or nemesis.With for custom faults", dir)
 	}
 	was := run.Manifest
 	t.Workload = Again(t.Workload, run)

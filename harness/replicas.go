@@ -113,7 +113,7 @@ func (r *run) keepLogs(ctx context.Context) {
 		won, unread := r.won(node, all)
 		all = append(all, won...)
 		if err != nil {
-			err = fmt.Errorf("the log of %s is not whole: %w", node, err)
+			err = fmt.Errorf("the replicated log of %s is incomplete: %w", node, err)
 			all = append(all, history.Step{Type: history.Cut, Text: history.CommandText(err.Error())})
 		}
 		return errors.Join(err, unread, history.WriteSteps(r.files, node, all))

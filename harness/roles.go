@@ -70,14 +70,14 @@ func (t Target) layOut(count int) (layout, error) {
 			anyServe = true
 			all.serving = append(all.serving, nodes...)
 		}
-		all.stages = append(all.stages, stage{nodes, "Ready of the role " + role.Name, role.ready()})
+		all.stages = append(all.stages, stage{nodes, "the Ready function of role " + role.Name, role.ready()})
 	}
 	all.stages = append(all.stages, stage{nil, whole, t.Ready})
 	if !anyServe {
 		all.serving = cluster.Names(count)
 	}
 	if len(all.serving) == 0 {
-		return layout{}, fmt.Errorf("trial: of %d nodes of %s, none has a role that serves clients", count, t)
+		return layout{}, fmt.Errorf("trial: none of the %d nodes of %s has a role that serves clients", count, t)
 	}
 	return all, nil
 }
@@ -89,7 +89,7 @@ func (r Role) ready() func(context.Context, cluster.Cluster) error {
 	}
 	return func(ctx context.Context, c cluster.Cluster) error {
 		if err := r.Ready(ctx, c); err != nil {
-			return fmt.Errorf("the role %s: %w", r.Name, err)
+			return fmt.Errorf("role %s: %w", r.Name, err)
 		}
 		return nil
 	}
@@ -107,12 +107,12 @@ func (t Target) shares(count int) ([]int, error) {
 		case role.Count != nil:
 			shares[i] = role.Count(count)
 		case rest >= 0:
-			return nil, fmt.Errorf("trial: %s and %s of %s both have no Count; one role at most takes the nodes that are left", t.Roles[rest].Name, role.Name, t)
+			return nil, fmt.Errorf("trial: roles %s and %s of %s both lack a Count; only one role can take the remaining nodes", t.Roles[rest].Name, role.Name, t)
 		default:
 			rest = i
 		}
 		if shares[i] < 0 {
-			return nil, fmt.Errorf("trial: %d nodes of %s have the role %s (want 0 or more)", shares[i], t, role.Name)
+			return nil, fmt.Errorf("trial: invalid node count %d in %s for role %s (want 0 or more)", shares[i], t, role.Name)
 		}
 		left -= shares[i]
 		told = append(told, fmt.Sprintf("%d %s", shares[i], role.Name))
@@ -121,7 +121,7 @@ func (t Target) shares(count int) ([]int, error) {
 		shares[rest], left = left, 0
 	}
 	if left != 0 {
-		return nil, fmt.Errorf("trial: %s has %s, and the trial %d nodes", t, strings.Join(told, ", "), count)
+		return nil, fmt.Errorf("trial: the roles of %s (%s) do not add up to the trial's %d nodes", t, strings.Join(told, ", "), count)
 	}
 	return shares, nil
 }

@@ -117,7 +117,7 @@ func TestRoleThatIsNeverReady(t *testing.T) {
 		}
 		began := time.Now()
 		_, _, err := harness.Run(t.Context(), harness.Trial{Target: target, World: diaryWorld{diary: d}, Workload: workloads.Register{}, Dir: t.TempDir()})
-		if want := "start memory: not ready within the start timeout of 3m0s (--start-timeout, or Trial.Timeouts.Start); last: the role controller: no quorum"; err == nil || err.Error() != want {
+		if want := "start memory: not ready within the start timeout of 3m0s (--start-timeout, or Trial.Timeouts.Start); last error: role controller: no quorum"; err == nil || err.Error() != want {
 			t.Errorf("error %v, want %s", err, want)
 		}
 		if len(d.entries) != 1 || time.Since(began) > 4*time.Minute {
@@ -128,12 +128,12 @@ func TestRoleThatIsNeverReady(t *testing.T) {
 
 func TestRolesThatDoNotFit(t *testing.T) {
 	for want, roles := range map[string][]harness.Role{
-		"memory has 3 controller, 1 router, and the trial 5 nodes":  {{Name: "controller", Count: exactly(3)}, {Name: "router", Count: exactly(1)}},
-		"memory has 6 controller, 0 store, and the trial 5 nodes":   {{Name: "controller", Count: exactly(6)}, {Name: "store"}},
-		"a and b of memory both have no Count":                      {{Name: "a"}, {Name: "b"}},
-		"-1 nodes of memory have the role a":                        {{Name: "a", Count: exactly(-1)}, {Name: "b"}},
-		"of 5 nodes of memory, none has a role that serves clients": {{Name: "a"}, {Name: "b", Count: exactly(0), Serves: true}},
-		`two roles of memory are named "a"`:                         {{Name: "a"}, {Name: "a", Count: exactly(1)}},
+		"the roles of memory (3 controller, 1 router) do not add up to the trial's 5 nodes": {{Name: "controller", Count: exactly(3)}, {Name: "router", Count: exactly(1)}},
+		"the roles of memory (6 controller, 0 store) do not add up to the trial's 5 nodes":  {{Name: "controller", Count: exactly(6)}, {Name: "store"}},
+		"a and b of memory both lack a Count":                                               {{Name: "a"}, {Name: "b"}},
+		"invalid node count -1 in memory for role a":                                        {{Name: "a", Count: exactly(-1)}, {Name: "b"}},
+		"none of the 5 nodes of memory has a role that serves clients":                      {{Name: "a"}, {Name: "b", Count: exactly(0), Serves: true}},
+		`two roles of memory are named "a"`:                                                 {{Name: "a"}, {Name: "a", Count: exactly(1)}},
 	} {
 		target := (&store{}).target()
 		target.Roles = roles

@@ -74,7 +74,7 @@ func TestOperationsWithoutKeyAreRefusedInAStandingCluster(t *testing.T) {
 	trial := harness.Trial{Target: target, World: standing{}, Workload: workloads.Set{}, Dir: t.TempDir(), Seed: 1}
 	synctest.Test(t, func(t *testing.T) {
 		_, _, err := harness.Run(t.Context(), trial)
-		if err == nil || !strings.Contains(err.Error(), "ended at 0.0 s: the workload set has an operation without a key, ") || strings.Contains(err.Error(), "\n") {
+		if err == nil || !strings.Contains(err.Error(), "aborted at 0.0 s: the set workload has an operation without a key (") || strings.Contains(err.Error(), "\n") {
 			t.Errorf("got %v", err)
 		}
 	})

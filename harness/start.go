@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/live"
 )
 
 // start brings up every node, waits until the target serves, and prepares it.
@@ -34,7 +35,7 @@ func (r *run) start(ctx context.Context) error {
 	}
 	if accompanied, ok := r.members.Cluster.(cluster.Accompanied); ok {
 		if err := accompanied.AwaitCompanions(starting); err != nil {
-			return fmt.Errorf("start the companions of %s: %w", r.Target, err)
+			return fmt.Errorf("start the auxiliary services of %s: %w", r.Target, err)
 		}
 	}
 	if err := r.watch.begin(); err != nil {
@@ -121,6 +122,8 @@ func (r *run) pollReady(ctx context.Context, stage stage) error {
 	defer retry.Stop()
 	progress := time.NewTicker(progressEvery)
 	defer progress.Stop()
+	waiting := live.To(r.Progress).Notice()
+	defer waiting.Close()
 	nodes := time.Duration(r.Nodes)
 	timeout, longest := cmp.Or(nodes*r.Timeouts.Ready, firstReadyTimeout), nodes*cmp.Or(r.Timeouts.Ready, maxReadyTimeout)
 	var last error
@@ -135,22 +138,22 @@ func (r *run) pollReady(ctx context.Context, stage stage) error {
 		case err == nil:
 			return nil
 		case ctx.Err() != nil && last != nil && errors.Is(err, ctx.Err()): // the interrupted attempt says less than the one before
-			return fmt.Errorf("%w; last: %w", context.Cause(ctx), last)
+			return fmt.Errorf("%w; last error: %w", context.Cause(ctx), last)
 		case ctx.Err() != nil:
-			return fmt.Errorf("%w; last: %w", context.Cause(ctx), err)
+			return fmt.Errorf("%w; last error: %w", context.Cause(ctx), err)
 		case time.Since(began) < timeout*4/5:
 		case timeout < longest:
 			timeout = min(2*timeout, longest)
 		default:
-			err = fmt.Errorf("%w; the check reached %s", err, r.describeTimeout("Ready", longest/nodes))
+			err = fmt.Errorf("%w; the readiness check exceeded %s", err, r.describeTimeout("Ready", longest/nodes))
 		}
 		last = err
 		select {
 		case <-retry.C:
 		case <-progress.C:
-			r.tell("waiting for the cluster: %v", err)
+			waiting.Set(fmt.Sprintf("%s: waiting for the cluster: %v", r.Target, err))
 		case <-ctx.Done():
-			return fmt.Errorf("%w; last: %w", context.Cause(ctx), last)
+			return fmt.Errorf("%w; last error: %w", context.Cause(ctx), last)
 		}
 	}
 }
@@ -163,7 +166,7 @@ func (r *run) fits(ctx context.Context) error {
 	case lack != nil:
 		return lack
 	case errors.Is(err, errNoClient), errors.As(err, new(*panicked)):
-		return fmt.Errorf("open a client of %s: %w", r.Target, err)
+		return fmt.Errorf("open a client for %s: %w", r.Target, err)
 	}
 	return nil // else it may be possible later, and is tried for each operation
 }
@@ -182,7 +185,7 @@ func (r *run) binds(ctx context.Context) (lack, err error) {
 		_, isConnector := client.(Connector)
 		connects.Store(isConnector)
 		if _, err := r.bind(client); err != nil {
-			lack = fmt.Errorf("%s cannot serve this workload: %w", r.Target, err)
+			lack = fmt.Errorf("%s does not support this workload: %w", r.Target, err)
 		}
 		return lack, r.shut(client)
 	})

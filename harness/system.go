@@ -43,7 +43,7 @@ func ParseTarget(systems []System, text string) (Target, error) {
 		return Target{}, err
 	}
 	if options != "" && len(system.Options) == 0 {
-		return Target{}, fmt.Errorf("target %s has no options, and %q is one", name, options)
+		return Target{}, fmt.Errorf("target %s takes no options, got %q", name, options)
 	}
 	target, err := system.Target(options)
 	if err != nil {
@@ -60,7 +60,7 @@ func systemByName(systems []System, name string) (System, error) {
 		}
 		names = append(names, system.Name)
 	}
-	return System{}, fmt.Errorf("no target %q (there are: %s)", name, strings.Join(names, ", "))
+	return System{}, fmt.Errorf("unknown target %q (available: %s)", name, strings.Join(names, ", "))
 }
 
 // NodeMain runs a node of one of the systems, and exits, if the command line asks
@@ -77,11 +77,11 @@ func NodeMain(systems []System) {
 	system, err := systemByName(systems, name)
 	switch {
 	case err != nil: // in a container, this may be another binary than the trial's
-		err = fmt.Errorf("%w; if it is a target of your own, build its command with CGO_ENABLED=0", err)
+		err = fmt.Errorf("%w; if this is a custom target, build its command with CGO_ENABLED=0", err)
 	case system.Node == nil && len(os.Args) == 4:
 		err = system.run(options, os.Args[3])
 	case system.Node == nil:
-		err = errors.New("its nodes are not of this program")
+		err = errors.New("this program does not contain the target's node code")
 	default:
 		err = system.Node(os.Args[3:])
 	}
@@ -110,7 +110,7 @@ func (s System) run(options, text string) error {
 	}
 	program := target.Program(place)
 	if program.Run == nil {
-		return errors.New("its cluster.Program has no Run")
+		return errors.New("the target's cluster.Program has no Run function")
 	}
 	return env.Run(place, program.Run)
 }

@@ -63,11 +63,11 @@ func (t *Trial) applyDefaults() error {
 
 	t.Timeouts = withDefaults(t.Timeouts, d.Timeouts)
 	if o := t.Timeouts; min(o.Start, o.Ready, o.Leader, o.Failover, o.Recovery, o.Membership) < 0 {
-		return errors.New("trial: Timeouts has a negative duration")
+		return errors.New("trial: Timeouts must not be negative")
 	}
 	for _, wait := range t.Waits {
 		if wait.Length <= 0 || wait.Fault < 1 {
-			return fmt.Errorf("trial: Waits has %v (want a fault from 1 and a positive length)", wait)
+			return fmt.Errorf("trial: invalid entry %v in Waits (want a fault number of at least 1 and a positive length)", wait)
 		}
 	}
 	return nil

@@ -57,7 +57,7 @@ func Run(ctx context.Context, trial Trial) (*history.Run, checker.Result, error)
 	}
 	if trial.Report != nil {
 		if err := trial.Report(trial.Dir); err != nil {
-			return recorded, result, errors.Join(fmt.Errorf("report of %s: %w", trial.Dir, err), left)
+			return recorded, result, errors.Join(fmt.Errorf("write the report for %s: %w", trial.Dir, err), left)
 		}
 	}
 	return recorded, result, left
@@ -73,7 +73,7 @@ func (t *Trial) makeDir() error {
 		t.Dir = dir
 	}
 	if _, err := os.Stat(filepath.Join(t.Dir, history.HistoryFile)); err == nil {
-		return fmt.Errorf("trial: %s is a run's already; choose another directory", t.Dir)
+		return fmt.Errorf("trial: %s already contains a run; choose another directory", t.Dir)
 	}
 	return os.MkdirAll(filepath.Join(t.Dir, history.LogsDir), 0o755)
 }
@@ -82,10 +82,10 @@ func (t *Trial) makeDir() error {
 func (t *Trial) complete(ctx context.Context) error {
 	standing, _ := cmp.Or(t.World, t.Target.World).(cluster.Standing)
 	if t.Target.Program == nil && standing == nil || t.Target.Open == nil {
-		return errors.New("trial: the target needs Program and Open")
+		return errors.New("trial: the target must set Program and Open")
 	}
 	if t.Workload == nil {
-		return errors.New("trial: no workload (such as workloads.Register{})")
+		return errors.New("trial: Workload is not set; use one such as workloads.Register{}")
 	}
 	if err := t.validateClaim(); err != nil {
 		return err
@@ -100,7 +100,7 @@ func (t *Trial) complete(ctx context.Context) error {
 	}
 	t.World = cmp.Or(t.World, t.Target.World)
 	if t.World == nil {
-		return fmt.Errorf("trial: no world to run %s in (such as process.World())", t.Target)
+		return fmt.Errorf("trial: no world to run %s in; set World, for example to process.World()", t.Target)
 	}
 	if standing != nil {
 		// The word is the trial's own, as what the one before has written is there still.
@@ -112,7 +112,7 @@ func (t *Trial) complete(ctx context.Context) error {
 	}
 	t.Nodes = cmp.Or(t.Nodes, 5)
 	if t.Nodes < 1 || t.Nodes > MaxNodes {
-		return fmt.Errorf("trial: %d nodes (want 1 to %d)", t.Nodes, MaxNodes)
+		return fmt.Errorf("trial: invalid node count %d (want 1 to %d)", t.Nodes, MaxNodes)
 	}
 	var err error
 	if t.layout, err = t.Target.layOut(t.Nodes); err != nil {
@@ -120,22 +120,22 @@ func (t *Trial) complete(ctx context.Context) error {
 	}
 	t.Concurrency = cmp.Or(t.Concurrency, 4*len(t.layout.serving))
 	if t.Concurrency < 1 || t.Concurrency > MaxConcurrency {
-		return fmt.Errorf("trial: %d clients (want 1 to %d)", t.Concurrency, MaxConcurrency)
+		return fmt.Errorf("trial: invalid client count %d (want 1 to %d)", t.Concurrency, MaxConcurrency)
 	}
 	t.Rate = cmp.Or(t.Rate, defaultRateFor(t.ValueSize))
 	if math.IsNaN(t.Rate) || math.IsInf(t.Rate, 0) {
-		return fmt.Errorf("trial: a rate of %v (want operations per second, or a negative number for as fast as possible)", t.Rate)
+		return fmt.Errorf("trial: invalid rate %v (want operations per second, or a negative number for no limit)", t.Rate)
 	}
 	t.Quiet = cmp.Or(t.Quiet, 2*time.Second)
 	t.Duration = cmp.Or(t.Duration, DefaultDuration)
 	t.Recovery = cmp.Or(t.Recovery, 3*time.Second)
 	t.Timeout = cmp.Or(t.Timeout, defaultTimeout)
 	if min(t.Quiet, t.Duration, t.Recovery, t.Timeout) < 0 {
-		return errors.New("trial: a negative duration")
+		return errors.New("trial: the warm-up, duration, recovery and timeout must not be negative")
 	}
 	for _, pattern := range t.Target.LogFiles {
 		if _, err := path.Match(pattern, ""); err != nil {
-			return fmt.Errorf("trial: the target's LogFiles has %q, which is no pattern of path.Match", pattern)
+			return fmt.Errorf("trial: invalid pattern %q in the target's LogFiles (see path.Match for the syntax)", pattern)
 		}
 	}
 	t.Seed = cmp.Or(t.Seed, rand.Uint64N(1_000_000))
@@ -154,9 +154,9 @@ func (t *Trial) canInject(ctx context.Context, progress *live.Display) error {
 	if t.Nemesis == nil {
 		return nil
 	}
-	defer progress.Time(t.Target.String()+": finding out which faults can be injected", "%.0f s so far …")()
+	defer progress.Time(t.Target.String()+": checking which faults can be injected", "%.0f s so far …")()
 	if err := t.Nemesis.Possible(ctx, changeable{t.World, t}, cluster.Names(t.Nodes), t.layout.roles); err != nil {
-		return fmt.Errorf("the nemesis %q would inject nothing: %w", t.Nemesis.Name(), err)
+		return fmt.Errorf("nemesis %q cannot inject any fault: %w", t.Nemesis.Name(), err)
 	}
 	return nil
 }
@@ -164,7 +164,7 @@ func (t *Trial) canInject(ctx context.Context, progress *live.Display) error {
 // validateClaim refuses a claim of what nobody can judge.
 func (t *Trial) validateClaim() error {
 	if err := t.Target.Claim.Validate(); err != nil {
-		return fmt.Errorf("trial: the claim of %s: %w", t.Target, err)
+		return fmt.Errorf("trial: invalid claim for %s: %w", t.Target, err)
 	}
 	anomalies := anomaly.All
 	if own, ok := t.Workload.(OwnAnomalies); ok {
@@ -172,7 +172,7 @@ func (t *Trial) validateClaim() error {
 	}
 	for _, name := range t.Target.Claim.Expect {
 		if !slices.Contains(anomalies, anomaly.Name(name)) {
-			return fmt.Errorf("trial: the claim of %s expects %q, which is no anomaly (want some of %q)", t.Target, name, anomalies)
+			return fmt.Errorf("trial: the claim of %s expects the unknown anomaly %q (available: %q)", t.Target, name, anomalies)
 		}
 	}
 	return nil
@@ -272,7 +272,7 @@ func (r *run) live(ctx context.Context) (recorded *history.Run, result checker.R
 	case o := <-told:
 		return o.recorded, o.result, errors.Join(o.left, standstill), o.err
 	default: // it goes on, without time
-		return &history.Run{Dir: r.Dir}, result, nil, fmt.Errorf("%w; what was recorded is in %s", standstill, r.Dir)
+		return &history.Run{Dir: r.Dir}, result, nil, fmt.Errorf("%w; the partial run is in %s", standstill, r.Dir)
 	}
 }
 
@@ -355,7 +355,7 @@ func (r *run) updateManifest() (err error) {
 
 // build has the world lay out the cluster.
 func (r *run) build(ctx context.Context) (err error) {
-	r.tell("starting a cluster of %d (world %s, seed %d) …", r.Nodes, r.World.Name(), r.Seed)
+	r.tell("starting a %d-node cluster (world %s, seed %d) …", r.Nodes, r.World.Name(), r.Seed)
 	for _, note := range r.Target.Notes {
 		r.tell("%s", note)
 	}
@@ -375,7 +375,7 @@ func (r *run) build(ctx context.Context) (err error) {
 		Exited: r.exited, Lost: r.lost, Progress: progress,
 	})
 	if err != nil {
-		return fmt.Errorf("build a cluster of %d × %s: %w", r.Nodes, r.Target, err)
+		return fmt.Errorf("build a %d-node cluster of %s: %w", r.Nodes, r.Target, err)
 	}
 	r.members.Cluster, r.cluster = all, r.members
 	r.gate = newGate(logSaver{r.cluster, r})
@@ -442,7 +442,7 @@ func (r *run) record(ctx context.Context) (err error) {
 		return errors.Join(err, fmt.Errorf("record the history in %s: %w", r.Dir, closeErr))
 	}
 	if r.FailFast && stream.Off() != "" {
-		r.tell("the trial may have gone on after its first violation: the watch was %s", stream.Off())
+		r.tell("the trial may have continued past its first violation: live checking was %s", stream.Off())
 	}
 	return err
 }

@@ -145,7 +145,7 @@ func TestOutcomes(t *testing.T) {
 		retires bool
 	}{
 		{"refused", func(context.Context) error { return harness.Definite(errReset) }, history.Fail, "reset", 5 * time.Millisecond, false},
-		{"says nothing", func(context.Context) error { return harness.Definite(errors.New("")) }, history.Fail, "without a text", 5 * time.Millisecond, false},
+		{"says nothing", func(context.Context) error { return harness.Definite(errors.New("")) }, history.Fail, "with an empty message", 5 * time.Millisecond, false},
 		{"wrapped refusal", func(context.Context) error { return fmt.Errorf("n1: %w", harness.Definite(errReset)) }, history.Fail, "n1: connection reset", 5 * time.Millisecond, false},
 		{"reset", func(context.Context) error { return errReset }, history.Info, "reset", 5 * time.Millisecond, true},
 		{"times out", func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }, history.Info, "deadline exceeded", 250 * time.Millisecond, true},
@@ -268,9 +268,9 @@ func TestUnusableTrials(t *testing.T) {
 		want  string
 	}{
 		{harness.Trial{}, "Program and Open"},
-		{harness.Trial{Target: good}, "no workload"},
-		{harness.Trial{Target: good, Workload: &workloads.Lock{}, Dir: t.TempDir()}, "cannot serve this workload: the lock workload needs a client with Acquire"},
-		{harness.Trial{Target: good, Workload: workloads.Register{}, Nemesis: nemesis.Clocks(), Dir: t.TempDir()}, `the nemesis "clock" would inject nothing: memory cannot inject clock`},
+		{harness.Trial{Target: good}, "Workload is not set"},
+		{harness.Trial{Target: good, Workload: &workloads.Lock{}, Dir: t.TempDir()}, "does not support this workload: the lock workload needs a client with Acquire"},
+		{harness.Trial{Target: good, Workload: workloads.Register{}, Nemesis: nemesis.Clocks(), Dir: t.TempDir()}, `nemesis "clock" cannot inject any fault: memory cannot inject clock`},
 		{harness.Trial{Target: good, Workload: workloads.Register{}, Nodes: 65}, "65 nodes"},
 		{harness.Trial{Target: good, Workload: workloads.Register{}, Concurrency: -1}, "-1 clients"},
 		{harness.Trial{Target: good, Workload: workloads.Register{}, Quiet: -1}, "negative"},
@@ -341,7 +341,7 @@ func TestJudgedThoughNotRemoved(t *testing.T) {
 		before, _ := history.ReadRun(trial.Dir)
 		_, _, err = harness.Run(t.Context(), trial)
 		after, _ := history.ReadRun(trial.Dir)
-		if err == nil || !strings.Contains(err.Error(), "is a run's already") || after.Manifest.Seed != before.Manifest.Seed {
+		if err == nil || !strings.Contains(err.Error(), "already contains a run") || after.Manifest.Seed != before.Manifest.Seed {
 			t.Errorf("seed %d became %d, error %v", before.Manifest.Seed, after.Manifest.Seed, err)
 		}
 	})
@@ -377,7 +377,7 @@ func TestCheckFailsTheTestUnlessItIsAsClaimed(t *testing.T) {
 		{"sound", nil, nil, ""},
 		{"loses writes", forget, nil, "memory: INVALID, not as claimed"},
 		{"admits to it", forget, []string{"stale read", "lost commit", "double swap", "value resurrected", "disorder"}, ""},
-		{"refuses everything", refuse, nil, "operations was answered, before any fault: "},
+		{"refuses everything", refuse, nil, "operations in the warm-up got an answer: "},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

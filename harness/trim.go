@@ -42,9 +42,9 @@ func (r *run) trimLogs() (stop func()) {
 				case told[log] || !trimmed && err == nil:
 					continue
 				case err != nil:
-					r.tell("%s grows without a bound: %v", log, err)
+					r.tell("cannot trim %s, so it may grow without limit: %v", log, err)
 				default:
-					r.tell("%s is longer than %d MiB, of which the first half is kept, and what comes last", log, logs.Limit>>20)
+					r.tell("%s exceeds %d MiB; keeping only its beginning and its latest lines", log, logs.Limit>>20)
 				}
 				told[log] = true
 			}

@@ -39,7 +39,7 @@ func (v *Versions) Due(nodes []cluster.Node) ([]cluster.Node, error) {
 	left := slices.DeleteFunc(slices.Clone(nodes), isUpgraded)
 	switch {
 	case len(left) == 0 && v.upgrade.Final:
-		return nil, fmt.Errorf("all nodes run %s, and there is no way back", v.upgrade.To)
+		return nil, fmt.Errorf("all nodes already run %s, and the target does not support downgrades", v.upgrade.To)
 	case len(left) == len(nodes):
 		v.back = false
 	case len(left) == 0, len(left) == 1 && v.upgrade.Final && !v.returned:

@@ -180,7 +180,7 @@ func (r *run) warmUp(ctx context.Context) error {
 			break
 		}
 		if first && counts.answered.Load() == 0 && counts.all() >= enoughFailures {
-			r.tell("none of %d operations was answered so far, such as %s; waiting …", counts.all(), counts.example.Load())
+			r.tell("none of the first %d operations got an answer, for example %s; extending the warm-up …", counts.all(), counts.example.Load())
 		}
 		deadline := max(planned, raised) + max(answerTimeout, enoughAnswers*calibration.currentTimeout())
 		if r.recorder.Now() >= min(deadline, planned+maxWarmUp) || !r.load.wait(ctx, 10*time.Millisecond, r.Operations) && counts.answered.Load() > 0 || r.load.finished() {
@@ -189,13 +189,13 @@ func (r *run) warmUp(ctx context.Context) error {
 		r.Quiet = max(r.Quiet, r.recorder.Now().Round(time.Millisecond))
 	}
 	if counts.answered.Load() == 0 && counts.all() >= enoughFailures && ctx.Err() == nil {
-		return fmt.Errorf("none of %d operations was answered, before any fault: %d failed and %d are unknown, such as %s; check the client, the target's Ready and Prepare, and the time-out of %v",
+		return fmt.Errorf("none of the %d operations in the warm-up got an answer: %d failed and %d have an unknown outcome, for example %s; check the client, the target's Ready and Prepare, and the timeout of %v",
 			counts.all(), counts.failed.Load(), counts.unknown.Load(), counts.example.Load(), calibration.currentTimeout())
 	}
 	calibration.finish(r.Concurrency)
 	timeout, rate := calibration.currentTimeout(), calibration.currentRate()
 	if timeout != r.Timeout || rate != r.Rate {
-		r.tell("the system answers slowly; using a timeout of %v and a rate of %g operations/s", timeout, rate)
+		r.tell("the system responds slowly; using a timeout of %v and a rate of %g operations/s", timeout, rate)
 	}
 	r.Timeout, r.Rate = timeout, rate
 	return nil

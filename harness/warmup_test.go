@@ -2,6 +2,7 @@ package harness_test
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -79,7 +80,7 @@ func TestExplicitTimeoutIsNotRaised(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &store{around: func(ctx context.Context, _, _ string, _ func()) error { return delay(ctx, 300*time.Millisecond) }}
 		_, _, err := harness.Run(t.Context(), harness.Trial{Target: s.target(), Workload: workloads.Register{}, Timeout: 100 * time.Millisecond, Dir: t.TempDir()})
-		if err == nil || !strings.Contains(err.Error(), "time-out of 100ms") {
+		if err == nil || !strings.Contains(err.Error(), "timeout of 100ms") {
 			t.Errorf("error %v", err)
 		}
 	})
@@ -94,6 +95,26 @@ func TestTargetDefaultsYieldToTheTrial(t *testing.T) {
 		m := recorded.Manifest
 		if len(m.Nodes) != 2 || m.RatePerSecond != 300 || m.Timeout != time.Second || m.Derived.Timeout || m.Timeouts != (harness.Timeouts{Start: time.Hour, Recovery: time.Minute}) {
 			t.Errorf("%+v", m)
+		}
+	})
+}
+
+func TestWaitingForTheClusterIsPrintedOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var progress strings.Builder
+		began := time.Now()
+		run(t, &store{}, func(trial *harness.Trial) {
+			trial.Progress, trial.Quiet = &progress, 3*time.Second
+			trial.Target.Ready = func(context.Context, cluster.Cluster) error {
+				if waited := time.Since(began); waited < time.Minute {
+					return fmt.Errorf("no leader after %v", waited)
+				}
+				return nil
+			}
+		})
+		text := progress.String()
+		if strings.Count(text, "memory: waiting for the cluster: no leader") != 1 || !strings.Contains(text, " s  warm-up ") {
+			t.Errorf("want one waiting message and a warm-up line, got\n%s", text)
 		}
 	})
 }

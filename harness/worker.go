@@ -293,13 +293,13 @@ type unkeyed struct {
 }
 
 func (u *unkeyed) Error() string {
-	return fmt.Sprintf("the workload %s has an operation without a key, %s, and in a cluster that others use every key must have a prefix: choose one whose operations all have keys, such as register", u.workload, u.kind)
+	return fmt.Sprintf("the %s workload has an operation without a key (%s), but every key in an attached cluster needs a prefix; choose a workload whose operations all have keys, such as register", u.workload, u.kind)
 }
 
 // guard is run.guard, and says what was called.
 func (c *call) guard(err *error) {
 	if value := recover(); value != nil {
-		what := fmt.Sprintf("a client's call (%s %s through %s)", c.operation.Kind, c.operation.Key, c.operation.Node)
+		what := fmt.Sprintf("a client call (%s %s on %s)", c.operation.Kind, c.operation.Key, c.operation.Node)
 		c.seat.trial.panicked(what, value, err)
 	}
 }
@@ -336,7 +336,7 @@ func conclude(o *history.Operation, output history.Value, err error) {
 	if refused := o.Outcome == history.Fail && errors.Is(err, ErrPrecondition); err == nil || refused {
 		o.Output = output
 	} else {
-		o.Error = cmp.Or(corrupt.Text(err), "an error without a text") // a refusal has none
+		o.Error = cmp.Or(corrupt.Text(err), "error with an empty message") // a refusal has none
 	}
 }
 
@@ -374,7 +374,7 @@ func (s *seat) complete(operation *history.Operation) {
 		s.leave()
 	}
 	if operation.Error != "" {
-		s.counts.example.Store(fmt.Sprintf("%q (%s through %s)", operation.Error, operation.Kind, operation.Node))
+		s.counts.example.Store(fmt.Sprintf("%q (%s on %s)", operation.Error, operation.Kind, operation.Node))
 	}
 }
 
@@ -398,7 +398,7 @@ type session struct {
 func (r *run) openSession(ctx context.Context, node cluster.Node) (*session, error) {
 	client, err := r.open(ctx, node)
 	if err != nil {
-		return nil, fmt.Errorf("open a client of %s: %w", node, err)
+		return nil, fmt.Errorf("open a client for %s: %w", node, err)
 	}
 	invoke, err := r.bind(client)
 	if err != nil {

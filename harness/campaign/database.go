@@ -127,7 +127,7 @@ func (d *Database) Close() error { return d.db.Close() }
 func (d *Database) version(from interface{ QueryRow(string, ...any) *sql.Row }) (version int, err error) {
 	err = from.QueryRow("PRAGMA user_version").Scan(&version)
 	if err == nil && version > form {
-		err = fmt.Errorf("it is of version %d, and this program reads %d; use a newer one", version, form)
+		err = fmt.Errorf("the database has schema version %d, but this program supports up to %d; upgrade rashomon", version, form)
 	}
 	return version, err
 }

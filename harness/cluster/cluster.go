@@ -105,11 +105,11 @@ func (c Condition) Validate() error {
 		return fmt.Errorf("delay %v ± %v is out of range (want 0 to %v)", c.Delay, c.Jitter, MaxDelay)
 	}
 	if c.BytesPerSecond < 0 {
-		return fmt.Errorf("rate of %d bytes per second is negative (0 means unbounded)", c.BytesPerSecond)
+		return fmt.Errorf("rate of %d bytes per second is negative (0 means unlimited)", c.BytesPerSecond)
 	}
 	for _, share := range []float64{c.Loss, c.Reorder, c.Duplicate, c.Corrupt} {
 		if !(share >= 0 && share <= 1) {
-			return fmt.Errorf("share %v of packets is out of range (want 0 to 1)", share)
+			return fmt.Errorf("packet fraction %v is out of range (want 0 to 1)", share)
 		}
 	}
 	return nil
@@ -374,17 +374,17 @@ type Spec struct {
 func (s Spec) ProgramAt(place Place) (program Program, err error) {
 	defer func() {
 		if problem := recover(); problem != nil {
-			err = fmt.Errorf("the function Program panicked: %v", problem)
+			err = fmt.Errorf("the target's Program panicked: %v", problem)
 		}
 	}()
 	program = s.Program(place).withContainer()
 	for name := range program.Files {
 		if within := strings.TrimPrefix(name, "/"); !fs.ValidPath(within) || within == "." {
-			return Program{}, fmt.Errorf("file %q: want a name such as conf/store.conf, which is in Place.Data, or /etc/store.conf", name)
+			return Program{}, fmt.Errorf("invalid file name %q: want a path relative to the data directory, such as conf/store.conf, or an absolute path, such as /etc/store.conf", name)
 		}
 	}
 	if len(program.DataDirs) > MaxDataDirs {
-		return Program{}, fmt.Errorf("%d data directories (want at most %d)", len(program.DataDirs), MaxDataDirs)
+		return Program{}, fmt.Errorf("too many data directories: %d (want at most %d)", len(program.DataDirs), MaxDataDirs)
 	}
 	for _, dir := range program.DataDirs {
 		if place.Data != "" && (!path.IsAbs(dir) || path.Clean(dir) == "/") {
@@ -403,14 +403,14 @@ var nodeName = regexp.MustCompile(`^[a-z]([a-z0-9-]{0,30}[a-z0-9])?$`)
 // Validate returns what no world can build, in a line.
 func (s Spec) Validate() error {
 	if len(s.Nodes) < 1 || len(s.Nodes) > MaxNodes {
-		return fmt.Errorf("%d nodes (want 1 to %d)", len(s.Nodes), MaxNodes)
+		return fmt.Errorf("invalid node count %d (want 1 to %d)", len(s.Nodes), MaxNodes)
 	}
 	for i, name := range s.Nodes {
 		if !nodeName.MatchString(name) {
-			return fmt.Errorf("%q cannot name a node (want a name such as n1)", name)
+			return fmt.Errorf("invalid node name %q (want a name such as n1)", name)
 		}
 		if name == Clients {
-			return fmt.Errorf("%q cannot name a node (it stands for all clients)", name)
+			return fmt.Errorf("invalid node name %q (it is reserved for the clients)", name)
 		}
 		if slices.Contains(s.Nodes[:i], name) {
 			return fmt.Errorf("two nodes are named %q", name)
@@ -418,18 +418,18 @@ func (s Spec) Validate() error {
 	}
 	for node, role := range s.Roles {
 		if !slices.Contains(s.Nodes, node) {
-			return fmt.Errorf("%q has a role and is no node", node)
+			return fmt.Errorf("%q has a role but is not a node", node)
 		}
 		if !nodeName.MatchString(role) {
-			return fmt.Errorf("%q cannot name the role of %s (want a word such as router)", role, node)
+			return fmt.Errorf("invalid role name %q for %s (want a word such as router)", role, node)
 		}
 	}
 	if len(s.Ports) > MaxPorts {
-		return fmt.Errorf("%d further ports (want at most %d)", len(s.Ports), MaxPorts)
+		return fmt.Errorf("too many extra ports: %d (want at most %d)", len(s.Ports), MaxPorts)
 	}
 	for name := range s.Services.Companions {
 		if slices.Contains(s.Nodes, name) || name == Clients {
-			return fmt.Errorf("a companion cannot be named %q, as a node or all clients are", name)
+			return fmt.Errorf("an auxiliary service cannot be named %q; a node or the clients already use that name", name)
 		}
 	}
 	if s.Program == nil {
@@ -437,10 +437,10 @@ func (s Spec) Validate() error {
 	}
 	info, err := os.Stat(s.Logs)
 	if err != nil {
-		return fmt.Errorf("the directory for logs: %w", err)
+		return fmt.Errorf("log directory: %w", err)
 	}
 	if !info.IsDir() {
-		return fmt.Errorf("the directory for logs: %s is a file", s.Logs)
+		return fmt.Errorf("log directory: %s is not a directory", s.Logs)
 	}
 	return nil
 }
@@ -561,7 +561,7 @@ type Bypass struct {
 }
 
 func (b *Bypass) Error() string {
-	return fmt.Sprintf("%s was connected to %s at %s, past the links; have nodes tell each other Place.Peers or Port.Public only", b.Link.From, b.Link.To, b.Address)
+	return fmt.Sprintf("%s connected to %s directly at %s, bypassing network faults; nodes must advertise only the addresses in Place.Peers or Port.Public", b.Link.From, b.Link.To, b.Address)
 }
 
 // A State is a node's, as its world sees it.

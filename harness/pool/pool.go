@@ -51,7 +51,7 @@ type Outcome struct {
 // Keep copies the run directory to where there is none yet, or an empty one.
 func (o *Outcome) Keep(dir string) error {
 	if err := os.CopyFS(dir, os.DirFS(o.Dir)); err != nil {
-		return fmt.Errorf("keep the run directory: %w", err)
+		return fmt.Errorf("save the run directory: %w", err)
 	}
 	o.Dir = dir
 	return nil
@@ -79,7 +79,7 @@ type Pool struct {
 func New(ctx context.Context, binary Binary, ahead int, limit time.Duration) (*Pool, error) {
 	room, err := makeRoom()
 	if err != nil {
-		return nil, fmt.Errorf("room for run directories: %w", err)
+		return nil, fmt.Errorf("create a temporary directory for runs: %w", err)
 	}
 	p := &Pool{binary: binary, limit: limit, room: room, ready: make(chan *process, max(ahead-1, 0))}
 	p.ctx, p.cancel = context.WithCancel(ctx)
@@ -189,7 +189,7 @@ func Serve(ctx context.Context, in, out *os.File, try func(ctx context.Context, 
 	return nil
 }
 
-var errOrphaned = errors.New("the process that waits for the trial has died")
+var errOrphaned = errors.New("the trial's parent process has exited")
 
 // CrashFile is in the run directory of a trial whose process died: what it said last.
 const CrashFile = history.LogsDir + "/crash.log"

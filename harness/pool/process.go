@@ -35,7 +35,7 @@ type Death struct {
 }
 
 func (d *Death) Error() string {
-	return strings.TrimSuffix(fmt.Sprintf("the process of the trial died (%s): %s", d.Status, d.Words), ": ")
+	return strings.TrimSuffix(fmt.Sprintf("the trial's process crashed (%s): %s", d.Status, d.Words), ": ")
 }
 
 var (

@@ -68,7 +68,7 @@ func parseOptions(args []string, usage io.Writer) (o options, err error) {
 	for name := range strings.SplitSeq(*platforms, ",") {
 		name = strings.TrimSpace(name)
 		if !slices.Contains(strings.Split(allPlatforms, ","), name) {
-			return o, fmt.Errorf("-platforms: unknown platform %q; want some of %s", name, allPlatforms)
+			return o, fmt.Errorf("-platforms: unknown platform %q; choose from %s", name, allPlatforms)
 		}
 		goos, goarch, _ := strings.Cut(name, "/")
 		if p := (platform{goos, goarch}); !slices.Contains(o.platforms, p) {

@@ -42,7 +42,7 @@ func parse(address string) (server *url.URL, name, prefix string, err error) {
 		name, prefix, _ = strings.Cut(strings.Trim(server.Path, "/"), "/")
 	}
 	if err != nil || server.Scheme != "https" && server.Scheme != "http" || server.Host == "" || name == "" || strings.ContainsAny(address, "@?#") {
-		return nil, "", "", errors.New("want a bucket as https://HOST/BUCKET or https://HOST/BUCKET/PREFIX, without credentials, and without @, ? and #")
+		return nil, "", "", errors.New("invalid bucket URL: want https://HOST/BUCKET or https://HOST/BUCKET/PREFIX, with no credentials and no @, ? or #")
 	}
 	return server, name, prefix, nil
 }
@@ -64,7 +64,7 @@ func Credentials() (*credentials.Credentials, error) {
 		}
 	}
 	if keys[0] == "" || keys[1] == "" {
-		return nil, fmt.Errorf("the bucket needs credentials in %s and %s", secret[0], secret[1])
+		return nil, fmt.Errorf("no credentials for the bucket; set %s and %s", secret[0], secret[1])
 	}
 	return credentials.NewStaticV4(keys[0], keys[1], keys[2]), nil
 }
@@ -88,7 +88,7 @@ func (b *Bucket) Put(ctx context.Context, name, dir string) error {
 	go func() { in.CloseWithError(pack(in, dir)) }()
 	_, err := b.client.PutObject(ctx, b.name, b.key(name), packed, -1, minio.PutObjectOptions{ContentType: "application/gzip", PartSize: partSize})
 	if err != nil {
-		return fmt.Errorf("put %s into the bucket %s: %w", b.key(name), b.name, err)
+		return fmt.Errorf("upload %s to bucket %s: %w", b.key(name), b.name, err)
 	}
 	return nil
 }
@@ -111,7 +111,7 @@ func (b *Bucket) Get(ctx context.Context, name, dir string) (found bool, err err
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("get %s from the bucket %s: %w", b.key(name), b.name, err)
+		return false, fmt.Errorf("download %s from bucket %s: %w", b.key(name), b.name, err)
 	}
 	return true, nil
 }
@@ -188,7 +188,7 @@ func (b *Bucket) Names(ctx context.Context) (names []string, err error) {
 	}
 	for object := range b.client.ListObjects(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix}) {
 		if object.Err != nil {
-			return nil, fmt.Errorf("list the bucket %s: %w", b.name, object.Err)
+			return nil, fmt.Errorf("list bucket %s: %w", b.name, object.Err)
 		}
 		if name, kept := strings.CutSuffix(strings.TrimPrefix(object.Key, prefix), suffix); kept {
 			names = append(names, name)

@@ -61,7 +61,7 @@ func (c *Cluster) Start(ctx context.Context, j Job) error {
 		objects := c.client.Resource(kinds[object.GetKind()]).Namespace(c.Namespace)
 		_, err := objects.Apply(ctx, object.GetName(), &object, meta.ApplyOptions{FieldManager: "rashomon"})
 		if refused.IsInvalid(err) && strings.Contains(err.Error(), "field is immutable") {
-			return errors.New("there is a job of this name that does something else; choose another name, or delete it")
+			return errors.New("a job with this name already exists with different settings; choose another name or delete that job")
 		}
 		if err != nil {
 			return err
@@ -117,7 +117,7 @@ func statusOf(job *unstructured.Unstructured) (s Status) {
 		case "Complete":
 			s.ended = true
 		case "Failed":
-			s.ended, s.failed = true, fmt.Errorf("the job %s has failed: %v: %v", job.GetName(), c["reason"], c["message"])
+			s.ended, s.failed = true, fmt.Errorf("job %s failed: %v: %v", job.GetName(), c["reason"], c["message"])
 		}
 	}
 	return s

@@ -42,14 +42,14 @@ type Job struct {
 // Validate says what is wrong with the job.
 func (j Job) Validate() error {
 	if j.Image == "" || (j.Claim == "") == (j.Bucket == "") || (j.Bucket == "") != (j.Secret == "") {
-		return errors.New("a job needs an image, and either a PersistentVolumeClaim for its results, or a bucket and the Secret with its credentials")
+		return errors.New("a job needs an image and one place for its results: either a PersistentVolumeClaim, or a bucket and a Secret with its credentials")
 	}
 	if wrong := validation.IsDNS1123Label(j.Name); len(wrong) > 0 {
-		return fmt.Errorf("the name %q is none that Kubernetes takes: %s", j.Name, wrong[0])
+		return fmt.Errorf("%q is not a valid Kubernetes name: %s", j.Name, wrong[0])
 	}
 	for _, quantity := range []string{j.CPU, j.Memory} {
 		if _, err := resource.ParseQuantity(quantity); err != nil {
-			return fmt.Errorf("%q is no quantity of Kubernetes, such as 500m or 2Gi: %w", quantity, err)
+			return fmt.Errorf("%q is not a Kubernetes quantity such as 500m or 2Gi: %w", quantity, err)
 		}
 	}
 	return nil

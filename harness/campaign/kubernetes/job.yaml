@@ -1,4 +1,4 @@
-# It has no rights, and no pod gets its token.
+# This service account has no permissions, and its token is not mounted in any pod.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: rashomon}
@@ -12,11 +12,11 @@ spec:
   completions: {{.Shards}}
   parallelism: {{.Parallel}}
   backoffLimitPerIndex: 5
-  ttlSecondsAfterFinished: 86400 # until then, logs can be read
+  ttlSecondsAfterFinished: 86400 # keep the logs for a day
   podFailurePolicy:
     rules:
-      # A command line that cannot be understood fails all. Whom the cluster disturbs is not to blame. All else is
-      # tried again, and goes on where it was.
+      # A usage error fails the whole job. Pod disruptions do not count as failures. After any other failure, the
+      # pod is retried and resumes where it stopped.
       - action: FailJob
         onExitCodes: {containerName: trials, operator: In, values: [{{.Usage}}]}
       - action: Ignore
@@ -29,7 +29,7 @@ spec:
       enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65532 # who is nobody
+        runAsUser: 65532 # an unprivileged user
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}

@@ -40,7 +40,7 @@ func TestResults(t *testing.T) {
 	}{
 		{job: Job{Claim: "results"}, volume: "persistentVolumeClaim"},
 		{job: Job{Bucket: "https://s3.example.com/results", Secret: "store"}, volume: "emptyDir", secret: "store"},
-		{job: Job{Bucket: "https://s3.example.com/results"}, want: "the Secret with its credentials"},
+		{job: Job{Bucket: "https://s3.example.com/results"}, want: "a Secret with its credentials"},
 		{job: Job{Bucket: "https://s3.example.com/results", Secret: "store", Claim: "results"}, want: "either"},
 		{want: "either"},
 	} {
@@ -82,7 +82,7 @@ func TestStatus(t *testing.T) {
 	for text, want := range map[string]string{
 		`{status: {active: 2}}`: "",
 		`{status: {conditions: [{type: SuccessCriteriaMet, status: "True"}, {type: Complete, status: "True"}]}}`:                  "ended",
-		`{metadata: {name: x}, status: {conditions: [{type: Failed, status: "True", reason: PodFailurePolicy, message: usage}]}}`: "the job x has failed: PodFailurePolicy: usage",
+		`{metadata: {name: x}, status: {conditions: [{type: Failed, status: "True", reason: PodFailurePolicy, message: usage}]}}`: "job x failed: PodFailurePolicy: usage",
 	} {
 		var job unstructured.Unstructured
 		if err := yaml.Unmarshal([]byte(text), &job.Object); err != nil {

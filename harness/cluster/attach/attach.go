@@ -41,8 +41,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -108,39 +110,59 @@ func Read(path string) (Cluster, error) {
 	decoder := json.NewDecoder(file)
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&c); err != nil {
-		return Cluster{}, fmt.Errorf("%s does not describe a cluster: %w", path, err)
+		return Cluster{}, fmt.Errorf("%s is not a valid cluster file: %w", path, explainJSON(err))
 	}
 	return c, nil
+}
+
+// explainJSON rewords the decoding errors that name Go types or say only "EOF".
+func explainJSON(err error) error {
+	mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err)
+	switch {
+	case errors.Is(err, io.EOF):
+		return errors.New("the file is empty")
+	case !ok:
+		return err
+	case mismatch.Field == "":
+		return fmt.Errorf("want a JSON object, got a JSON %s", mismatch.Value)
+	}
+	want := "an object"
+	if kind := mismatch.Type.Kind(); kind == reflect.Slice {
+		want = "an array"
+	} else if kind == reflect.String {
+		want = "a string"
+	}
+	return fmt.Errorf("field %q: want %s, got a JSON %s", mismatch.Field, want, mismatch.Value)
 }
 
 // Validate returns what no trial can use, in a line.
 func (c Cluster) Validate() error {
 	switch {
 	case c.Name == "" || c.Name != strings.TrimSpace(c.Name):
-		return fmt.Errorf("the attached cluster is named %q (want a name, which consent must repeat)", c.Name)
+		return fmt.Errorf("invalid name %q for the attached cluster (want a non-empty name with no surrounding spaces)", c.Name)
 	case c.Consent != c.Name:
-		return fmt.Errorf("the cluster %q is not touched without consent that faults may break it: give its name as consent, and not %q", c.Name, c.Consent)
+		return fmt.Errorf("faults may damage the cluster %q, so your consent is required: pass its name to --consent (got %q)", c.Name, c.Consent)
 	case c.Prefix == "" || strings.ContainsFunc(c.Prefix, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }):
-		return fmt.Errorf("the cluster %q has the key prefix %q (want one without spaces, such as rashomon/)", c.Name, c.Prefix)
+		return fmt.Errorf("cluster %q has the invalid key prefix %q (want a non-empty prefix without spaces, such as rashomon/)", c.Name, c.Prefix)
 	case len(c.Nodes) < 1 || len(c.Nodes) > cluster.MaxNodes:
-		return fmt.Errorf("the cluster %q has %d nodes (want 1 to %d)", c.Name, len(c.Nodes), cluster.MaxNodes)
+		return fmt.Errorf("cluster %q has %d nodes (want 1 to %d)", c.Name, len(c.Nodes), cluster.MaxNodes)
 	case len(c.Kill) > 0 && len(c.Start) == 0:
-		return fmt.Errorf("the cluster %q has a command that kills nodes, and none that starts them again", c.Name)
+		return fmt.Errorf("cluster %q has a kill command but no start command", c.Name)
 	case len(c.Pause) > 0 && len(c.Resume) == 0:
-		return fmt.Errorf("the cluster %q has a command that pauses nodes, and none that resumes them", c.Name)
+		return fmt.Errorf("cluster %q has a pause command but no resume command", c.Name)
 	case len(c.Cut) > 0 && len(c.Heal) == 0:
-		return fmt.Errorf("the cluster %q has a command that cuts links, and none that heals them", c.Name)
+		return fmt.Errorf("cluster %q has a cut command but no heal command", c.Name)
 	}
 	for i, node := range c.Nodes {
 		if node.Name == "" {
-			return fmt.Errorf("node %d of %q has no name", i+1, c.Name)
+			return fmt.Errorf("node %d of cluster %q has no name", i+1, c.Name)
 		}
 		if slices.ContainsFunc(c.Nodes[:i], func(other Node) bool { return other.Name == node.Name || other.Address == node.Address }) {
-			return fmt.Errorf("%s (%s) is twice among the nodes of %q", node.Name, node.Address, c.Name)
+			return fmt.Errorf("node %s (%s) is listed twice in cluster %q", node.Name, node.Address, c.Name)
 		}
 		for _, address := range append([]string{node.Address}, values(node.Ports)...) {
 			if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" {
-				return fmt.Errorf("%s of %q is at %q (want HOST:PORT)", node.Name, c.Name, address)
+				return fmt.Errorf("node %s of cluster %q has the invalid address %q (want HOST:PORT)", node.Name, c.Name, address)
 			}
 		}
 	}
@@ -175,13 +197,13 @@ func (w world) Supports(_ context.Context, fault cluster.Fault) error {
 	case fault == cluster.KillFault && len(w.of.Kill) > 0, fault == cluster.PauseFault && len(w.of.Pause) > 0, fault == cluster.CutFault && len(w.of.Cut) > 0:
 		return nil
 	case fault == cluster.KillFault:
-		return fmt.Errorf("no commands were given that kill and start a node of %q", w.of.Name)
+		return fmt.Errorf("cluster %q has no kill and start commands", w.of.Name)
 	case fault == cluster.PauseFault:
-		return fmt.Errorf("no commands were given that pause and resume a node of %q", w.of.Name)
+		return fmt.Errorf("cluster %q has no pause and resume commands", w.of.Name)
 	case fault == cluster.CutFault:
-		return fmt.Errorf("no commands were given that cut and heal a link of %q", w.of.Name)
+		return fmt.Errorf("cluster %q has no cut and heal commands", w.of.Name)
 	}
-	return errors.New("an attached cluster's nodes are killed and paused, and its links cut; its clocks, disks and programs are not touched")
+	return errors.New("an attached cluster supports only kill, pause and partition faults")
 }
 
 // Build implements cluster.World. No node is touched before it is killed or paused.
@@ -210,12 +232,12 @@ func (w world) fits(spec cluster.Spec) error {
 		return err
 	}
 	if len(spec.Nodes) != len(w.of.Nodes) {
-		return fmt.Errorf("the trial wants %d nodes, and %q has %d", len(spec.Nodes), w.of.Name, len(w.of.Nodes))
+		return fmt.Errorf("the trial needs %d nodes, but cluster %q has %d", len(spec.Nodes), w.of.Name, len(w.of.Nodes))
 	}
 	for _, port := range spec.Ports {
 		for _, node := range w.of.Nodes {
 			if node.Ports[port] == "" {
-				return fmt.Errorf("the target needs the address of %s's port %q, among its ports", node.Name, port)
+				return fmt.Errorf("node %s has no address for port %q, which the target needs; add it to the node's ports", node.Name, port)
 			}
 		}
 	}

@@ -263,7 +263,7 @@ func TestLogsThatEnd(t *testing.T) {
 	must(t, built.Start(t.Context(), "n2"))
 	_, err = os.ReadFile(open)
 	must(t, err)
-	const want = "which reads a node's log, ended before the trial: exit status 3"
+	const want = "exited before the end of the trial: exit status 3"
 	if err := built.Close(); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %s", err, want)
 	}
@@ -277,7 +277,7 @@ func TestTwoTrials(t *testing.T) {
 	a := build(t, c)
 	second := c
 	second.Name, second.Consent = "other", "other"
-	want := fmt.Sprintf(`cannot attach to "other": another trial has db1 (process %d, since `, os.Getpid())
+	want := fmt.Sprintf(`cannot attach to "other": another trial is using db1 (process %d, since `, os.Getpid())
 	if _, err := World(second).Build(t.Context(), spec(t.TempDir())); err == nil || !strings.HasPrefix(err.Error(), want) || strings.Contains(err.Error(), "\n") {
 		t.Errorf("got %v, want %s", err, want)
 	}

@@ -29,7 +29,7 @@ func (h *hand) claim() error {
 	for _, node := range h.of.Nodes {
 		lock, err := lockFile(filepath.Join(dir, "attach-"+strings.ReplaceAll(node.Address, "/", "_")+".lock"))
 		if owner, taken := errors.AsType[takenError](err); taken {
-			return fmt.Errorf("another trial has %s (%w); wait until it has ended", node.Name, owner)
+			return fmt.Errorf("another trial is using %s (%w); wait for it to finish", node.Name, owner)
 		}
 		if err != nil {
 			return err

@@ -87,7 +87,7 @@ func (a *attached) State(name cluster.Node) cluster.State {
 func (a *attached) Start(ctx context.Context, name cluster.Node) error {
 	return a.act(ctx, start, name, func(n *node) error {
 		if state := n.currentState(); state != cluster.Down {
-			return fmt.Errorf("it is %s already; kill it first", state)
+			return fmt.Errorf("it is already %s; kill it first", state)
 		}
 		what := start
 		if !n.found {
@@ -176,7 +176,7 @@ func (a *attached) SetLinks(ctx context.Context, links []cluster.Link, condition
 	case len(a.of.Cut) == 0:
 		return a.unsupported(cluster.CutFault)
 	case condition != cluster.Condition{Cut: cluster.Silent}:
-		return fmt.Errorf("links of an attached cluster are cut silently, and nothing else (partition:silent): %w", errors.ErrUnsupported)
+		return fmt.Errorf("an attached cluster supports no network fault other than partition:silent: %w", errors.ErrUnsupported)
 	}
 	a.linking.Lock()
 	defer a.linking.Unlock()
@@ -219,7 +219,7 @@ func (a *attached) Signal(context.Context, cluster.Node, string, syscall.Signal)
 
 // Collect copies nothing.
 func (a *attached) Collect(_ context.Context, name cluster.Node, _ string, _ ...string) error {
-	return fmt.Errorf("nothing is copied of %s (%s): the data of an attached cluster stays where it is: %w", name, a.nodes[name].Name, errors.ErrUnsupported)
+	return fmt.Errorf("cannot copy the data of %s (%s) from an attached cluster: %w", name, a.nodes[name].Name, errors.ErrUnsupported)
 }
 
 func (a *attached) Linked() error              { return nil }

@@ -107,7 +107,7 @@ type guardian struct {
 	waiting map[cluster.Node]chan reply
 }
 
-var errNoMain = errors.New("this program does not call attach.Main, nor rashomon.Command.Main, which does: call it first thing in main, or in a test's func TestMain(m *testing.M) { attach.Main(); os.Exit(m.Run()) }")
+var errNoMain = errors.New("this program must call attach.Main or rashomon.Command.Main at the start of main; in a test, add func TestMain(m *testing.M) { attach.Main(); os.Exit(m.Run()) }")
 
 func startGuardian(of Cluster, spec cluster.Spec) (*guardian, error) {
 	if !called {
@@ -148,11 +148,11 @@ func startGuardian(of Cluster, spec cluster.Spec) (*guardian, error) {
 	if err := g.process.Start(); err != nil {
 		stdin.Close()
 		replies.Close()
-		return nil, fmt.Errorf("the guardian, which undoes faults if the harness is killed, did not start: %w", err)
+		return nil, fmt.Errorf("cannot start the cleanup watchdog, which undoes faults if the harness is killed: %w", err)
 	}
 	go g.listen(replies)
 	if err := json.NewEncoder(stdin).Encode(charge{of, spec.Nodes, logs, os.Getpid()}); err != nil {
-		return nil, errors.Join(fmt.Errorf("the guardian does not listen: %w", err), g.dismiss())
+		return nil, errors.Join(fmt.Errorf("cannot reach the cleanup watchdog: %w", err), g.dismiss())
 	}
 	return g, nil
 }
@@ -173,7 +173,7 @@ func (g *guardian) listen(replies *os.File) {
 	}
 }
 
-var errGone = errors.New("the guardian, which carries out the commands, has ended")
+var errGone = errors.New("the cleanup watchdog, which runs the fault commands, has exited")
 
 // carryOut has the guardian do it to the node, or link. No two calls are for the same. It
 // does not end with the context: half a fault is neither injected nor healed, and each
@@ -225,7 +225,7 @@ func (g *guardian) dismiss() error {
 	}
 	if err != nil {
 		if said, readErr := os.ReadFile(g.log); readErr == nil {
-			return fmt.Errorf("the attached cluster needs a look: %s", strings.Join(strings.Fields(string(said)), " "))
+			return fmt.Errorf("cleanup failed; check the attached cluster manually: %s", strings.Join(strings.Fields(string(said)), " "))
 		}
 	}
 	return errors.Join(closeErr, err)

@@ -93,7 +93,7 @@ func (h *hand) owed(name cluster.Node) verb {
 
 // carryOut does it to the node, and returns when it is done.
 func (h *hand) carryOut(do verb, name cluster.Node) error {
-	ctx, cancel := context.WithTimeoutCause(context.Background(), CommandTimeout, fmt.Errorf("it has not ended after %v", CommandTimeout))
+	ctx, cancel := context.WithTimeoutCause(context.Background(), CommandTimeout, fmt.Errorf("timed out after %v", CommandTimeout))
 	defer cancel()
 	switch do {
 	case claim:
@@ -134,7 +134,7 @@ func (h *hand) carryOut(do verb, name cluster.Node) error {
 			return err
 		}
 	default:
-		return fmt.Errorf("nobody knows how to %s a node", do)
+		return fmt.Errorf("unknown node action %q", do)
 	}
 	h.owes(name, "")
 	return nil
@@ -145,13 +145,13 @@ func (h *hand) find(ctx context.Context, name cluster.Node) error {
 	node := h.nodes[name]
 	if len(h.of.Runs) == 0 {
 		if err := serves(ctx, node.Address); err != nil {
-			return fmt.Errorf("it does not serve, and was not touched: %w", err)
+			return fmt.Errorf("the node does not accept connections and was left untouched: %w", err)
 		}
 		return nil
 	}
 	runs, err := h.runs(ctx, name)
 	if err == nil && !runs {
-		err = errors.New("it does not run, and was not touched; start it first")
+		err = errors.New("the node is not running and was left untouched; start it first")
 	}
 	return err
 }
@@ -170,8 +170,8 @@ func (h *hand) await(ctx context.Context, name cluster.Node, want bool) error {
 			return nil
 		}
 		if err == nil {
-			told := map[bool]string{true: "does not run", false: "still runs"}[want]
-			err = fmt.Errorf("by %q, it %s", strings.Join(h.words(h.of.Runs, name), " "), told)
+			told := map[bool]string{true: "is not running", false: "is still running"}[want]
+			err = fmt.Errorf("%q reports that the node %s", strings.Join(h.words(h.of.Runs, name), " "), told)
 		}
 		if why == nil || ctx.Err() == nil { // an answer that was cut short says less than the one before
 			why = err
@@ -243,7 +243,7 @@ func (h *hand) command(ctx context.Context, command []string, name cluster.Node)
 	}
 	told := strings.Join(strings.Fields(string(said[:n])), " ")
 	if told == "" {
-		told = "it said nothing"
+		told = "no output"
 	}
 	return fmt.Errorf("%q: %w: %s", strings.Join(words, " "), err, told)
 }
@@ -295,5 +295,5 @@ func (h *hand) undoOn(name cluster.Node) (err error) {
 	if own := h.nodes[name].Name; own != "" {
 		name += " (" + own + ")"
 	}
-	return fmt.Errorf("%s is left as it is, %s it by hand: %w", name, undo, err)
+	return fmt.Errorf("cannot restore %s; %s it manually: %w", name, undo, err)
 }

@@ -47,7 +47,7 @@ func (h *hand) endLogs() error {
 	for _, reader := range h.readers {
 		_ = syscall.Kill(-reader.Process.Pid, syscall.SIGKILL)
 		if exit, failed := errors.AsType[*exec.ExitError](reader.Wait()); !failed || exit.Exited() {
-			errs = append(errs, fmt.Errorf("%q, which reads a node's log, ended before the trial: %v", strings.Join(reader.Args, " "), reader.ProcessState))
+			errs = append(errs, fmt.Errorf("log command %q exited before the end of the trial: %v", strings.Join(reader.Args, " "), reader.ProcessState))
 		}
 	}
 	return errors.Join(errs...)

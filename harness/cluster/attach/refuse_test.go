@@ -28,10 +28,10 @@ func TestErrorsOfCommands(t *testing.T) {
 	testtier.Full(t, "waits for timeouts")
 	for want, command := range map[string][]string{
 		`cannot kill n1 (db1): "sh -c echo no db1 here; exit 3": exit status 3: no db1 here`: {"sh", "-c", "echo no {name} here; exit 3"},
-		`cannot kill n1 (db1): "sh -c exit 4": exit status 4: it said nothing`:               {"sh", "-c", "exit 4"},
-		`executable file not found`:        {"no-such-program"},
-		`it still runs after 10s`:          {"true"},
-		`it has not ended after 10s: slow`: {"sh", "-c", "echo slow; sleep 100"},
+		`cannot kill n1 (db1): "sh -c exit 4": exit status 4: no output`:                     {"sh", "-c", "exit 4"},
+		`executable file not found`:                        {"no-such-program"},
+		`reports that the node is still running after 10s`: {"true"},
+		`timed out after 10s: slow`:                        {"sh", "-c", "echo slow; sleep 100"},
 	} {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()
@@ -70,7 +70,7 @@ func TestWhatCannotBeUndoneIsTold(t *testing.T) {
 	a := build(t, c)
 	must(t, a.Pause(t.Context(), "n2"))
 	err := a.Close()
-	if want := `n2 (db2) is left as it is, resume it by hand: "sh -c echo in vain; exit 1": exit status 1: in vain`; err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
+	if want := `cannot restore n2 (db2); resume it manually: "sh -c echo in vain; exit 1": exit status 1: in vain`; err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
 		t.Errorf("got %v, want %s", err, want)
 	}
 }
@@ -79,18 +79,18 @@ func TestWhatCannotBeUndoneIsTold(t *testing.T) {
 func TestRefused(t *testing.T) {
 	c := three(t, t.TempDir())
 	for want, change := range map[string]func(*Cluster){
-		"without consent":             func(c *Cluster) { c.Consent = "" },
-		`and not "production"`:        func(c *Cluster) { c.Consent = "production" },
-		"key prefix":                  func(c *Cluster) { c.Prefix = "" },
-		`is named ""`:                 func(c *Cluster) { c.Name, c.Consent = "", "" },
-		"none that starts them again": func(c *Cluster) { c.Start = nil },
-		"none that heals them":        func(c *Cluster) { c.Cut = []string{"cut"} },
-		"none that resumes them":      func(c *Cluster) { c.Resume = nil },
-		"has 0 nodes":                 func(c *Cluster) { c.Nodes = nil },
-		"node 1 of":                   func(c *Cluster) { c.Nodes = []Node{{Address: "a:1"}} },
-		"is twice":                    func(c *Cluster) { c.Nodes = []Node{c.Nodes[0], c.Nodes[0]} },
-		"want HOST:PORT":              func(c *Cluster) { c.Nodes = []Node{{Name: "a", Address: "a"}} },
-		"wants 3 nodes":               func(c *Cluster) { c.Nodes = c.Nodes[:2] },
+		"consent is required": func(c *Cluster) { c.Consent = "" },
+		`(got "production")`:  func(c *Cluster) { c.Consent = "production" },
+		"key prefix":          func(c *Cluster) { c.Prefix = "" },
+		`invalid name ""`:     func(c *Cluster) { c.Name, c.Consent = "", "" },
+		"no start command":    func(c *Cluster) { c.Start = nil },
+		"no heal command":     func(c *Cluster) { c.Cut = []string{"cut"} },
+		"no resume command":   func(c *Cluster) { c.Resume = nil },
+		"has 0 nodes":         func(c *Cluster) { c.Nodes = nil },
+		"node 1 of":           func(c *Cluster) { c.Nodes = []Node{{Address: "a:1"}} },
+		"is listed twice":     func(c *Cluster) { c.Nodes = []Node{c.Nodes[0], c.Nodes[0]} },
+		"want HOST:PORT":      func(c *Cluster) { c.Nodes = []Node{{Name: "a", Address: "a"}} },
+		"needs 3 nodes":       func(c *Cluster) { c.Nodes = c.Nodes[:2] },
 	} {
 		changed := c
 		change(&changed)
@@ -119,7 +119,7 @@ func TestRefused(t *testing.T) {
 		c.Runs = runs
 		other, err := World(c).Build(t.Context(), spec(t.TempDir()))
 		must(t, err)
-		if err := other.Start(t.Context(), "n2"); err == nil || !strings.Contains(err.Error(), "cannot start n2 (db2): it does not") || !strings.Contains(err.Error(), "was not touched") {
+		if err := other.Start(t.Context(), "n2"); err == nil || !strings.Contains(err.Error(), "cannot start n2 (db2): the node ") || !strings.Contains(err.Error(), "was left untouched") {
 			t.Errorf("got %v", err)
 		}
 		must(t, other.Close())
@@ -153,6 +153,24 @@ func TestRead(t *testing.T) {
 		must(t, os.WriteFile(path, []byte(text), 0o666))
 		if c, err := Read(path); err == nil || !strings.Contains(err.Error(), path) {
 			t.Errorf("%q: %v, %v", text, c, err)
+		}
+	}
+}
+
+func TestReadErrorsNameNoGoTypes(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "cluster.json")
+	for text, want := range map[string]string{
+		``:               "the file is empty",
+		`[]`:             "want a JSON object, got a JSON array",
+		`{"kill": "k"}`:  `field "kill": want an array, got a JSON string`,
+		`{"name": 1}`:    `field "name": want a string, got a JSON number`,
+		`{"nodes": [1]}`: `field "nodes": want an object, got a JSON number`,
+	} {
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := Read(path); err == nil || !strings.HasSuffix(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", text, err, want)
 		}
 	}
 }

@@ -60,7 +60,7 @@ func (e *engine) image(ctx context.Context, of func(context.Context) (rebuild.Pr
 		return name, err
 	}
 	if err := e.buildImage(ctx, name, map[string][]byte{"/Dockerfile": []byte(dockerfile), "/rashomon": content}); err != nil {
-		return "", fmt.Errorf("the engine cannot build the image %s: %w", name, err)
+		return "", fmt.Errorf("cannot build the Docker image %s: %w", name, err)
 	}
 	e.built = true
 	return name, nil
@@ -88,7 +88,7 @@ func executable(ctx context.Context, of func(context.Context) (rebuild.Program, 
 		path, err = what.Build(ctx, rebuild.Kind{Purpose: "for containers", GOOS: goos, GOARCH: goarch}, progress)
 	}
 	if err != nil && ctx.Err() == nil {
-		err = fmt.Errorf("no program for %s/%s: %w, and it cannot be built again: %w", goos, goarch, why, err)
+		err = fmt.Errorf("no executable for %s/%s: %w, and rebuilding it failed: %w", goos, goarch, why, err)
 	}
 	return path, err
 }
@@ -97,7 +97,7 @@ func executable(ctx context.Context, of func(context.Context) (rebuild.Program, 
 // that platform, and on Linux needs nothing but itself.
 var runsAs = func(path, goos, goarch string) error {
 	if goos != runtime.GOOS || goarch != runtime.GOARCH {
-		return fmt.Errorf("this program is for %s/%s", runtime.GOOS, runtime.GOARCH)
+		return fmt.Errorf("this program was built for %s/%s", runtime.GOOS, runtime.GOARCH)
 	}
 	if goos != "linux" {
 		return nil
@@ -108,7 +108,7 @@ var runsAs = func(path, goos, goarch string) error {
 	}
 	defer file.Close()
 	if slices.ContainsFunc(file.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_INTERP }) {
-		return errors.New("this program is linked dynamically (CGO_ENABLED=0 makes it static)")
+		return errors.New("this program is dynamically linked (build it with CGO_ENABLED=0)")
 	}
 	return nil
 }

@@ -94,7 +94,7 @@ func (n *node) createHolder(ctx context.Context) error {
 		return err
 	}
 	if _, err := n.engine.api.ContainerStart(ctx, n.holder, client.ContainerStartOptions{}); err != nil {
-		return fmt.Errorf("start the holder: %w", err)
+		return fmt.Errorf("start the node's network container: %w", err)
 	}
 	inspected, err := n.engine.api.ContainerInspect(ctx, n.holder, client.ContainerInspectOptions{})
 	if err != nil {
@@ -102,10 +102,10 @@ func (n *node) createHolder(ctx context.Context) error {
 	}
 	settings := inspected.Container.NetworkSettings
 	if settings == nil || settings.Networks[n.network] == nil || slices.ContainsFunc(slices.Collect(maps.Keys(bindings)), func(p network.Port) bool { return len(settings.Ports[p]) == 0 }) {
-		return fmt.Errorf("the holder has no address or published port; see %s", n.holderLog.Name())
+		return fmt.Errorf("the node's network container has no address or published port; see %s", n.holderLog.Name())
 	}
 	if len(settings.Networks) > 1 {
-		return fmt.Errorf("the holder is in networks %q, and nodes that can meet in two are never cut off", slices.Sorted(maps.Keys(settings.Networks)))
+		return fmt.Errorf("the node is attached to several networks (%q), so a partition could not isolate it", slices.Sorted(maps.Keys(settings.Networks)))
 	}
 	n.ip = settings.Networks[n.network].IPAddress
 	for i := range len(bindings) {
@@ -162,7 +162,7 @@ func (n *node) createAgent(ctx context.Context) error {
 // createTarget creates the target, which start starts.
 func (n *node) createTarget(ctx context.Context, program cluster.Program) error {
 	if program.Container.Image == "" && program.Path != "" {
-		return fmt.Errorf("%s is a program of this machine, which no container has; name an image that has it", program.Path)
+		return fmt.Errorf("%s is a path on the host and is not available in a container; set an image that contains the program", program.Path)
 	}
 	image := cmp.Or(n.own, n.image)
 	if program.Container.Image != "" {
@@ -261,7 +261,7 @@ func (e *engine) write(ctx context.Context, container string, files map[string][
 	}
 	_, err = e.api.CopyToContainer(ctx, container, client.CopyToContainerOptions{DestinationPath: "/", Content: content})
 	if err != nil {
-		return fmt.Errorf("put files into the container: %w", err)
+		return fmt.Errorf("copy files into the container: %w", err)
 	}
 	return nil
 }
@@ -314,7 +314,7 @@ func (e *engine) commandLine(ctx context.Context, image string, entrypoint, comm
 	}
 	command = slices.Concat(entrypoint, command)
 	if len(command) == 0 {
-		return nil, fmt.Errorf("image %s has no command of its own: name the program that a node runs", image)
+		return nil, fmt.Errorf("image %s has no default command; set the program that nodes run", image)
 	}
 	return command, nil
 }

@@ -82,7 +82,7 @@ func (c *containers) createCompanions(ctx context.Context) error {
 	for _, name := range slices.Sorted(maps.Keys(c.spec.Services.Companions)) {
 		id, err := c.createCompanion(ctx, name)
 		if err != nil {
-			return fmt.Errorf("cannot create the companion %s: %w", name, err)
+			return fmt.Errorf("cannot create auxiliary service %s: %w", name, err)
 		}
 		c.company.running.Go(func() { c.company.accompany(name, id) })
 	}
@@ -134,7 +134,7 @@ func (c *company) accompany(name, id string) {
 	}
 	output, err := logs.OpenOutput(filepath.Join(c.spec.Logs, name), name, "start 1")
 	if err != nil {
-		c.lose(name, "has no log: "+err.Error())
+		c.lose(name, "could not open its log: "+err.Error())
 		return
 	}
 	defer output.Close()
@@ -142,7 +142,7 @@ func (c *company) accompany(name, id string) {
 	defer cancel()
 	r, err := c.engine.run(ctx, id, output, nil)
 	if err != nil {
-		c.lose(name, "does not start: "+err.Error())
+		c.lose(name, "failed to start: "+err.Error())
 		return
 	}
 	c.started(name, func() string { return id })
@@ -151,11 +151,11 @@ func (c *company) accompany(name, id string) {
 	var end string
 	switch ending := r.End(); {
 	case c.life.Err() != nil:
-		end = "was ended with the cluster"
+		end = "was stopped with the cluster"
 	case ending.Lost != nil:
 		end = ending.Lost.Error()
 	default:
-		end = "has ended: " + ending.Status()
+		end = "exited: " + ending.Status()
 	}
 	output.Stderr.Mark(end)
 	if r.err != nil || r.status != 0 {

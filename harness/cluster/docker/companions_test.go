@@ -76,7 +76,7 @@ func TestLostCompanions(t *testing.T) {
 		stage   cluster.Stage
 		want    string
 	}{
-		"ends":         {[]string{"job", "/value", "3"}, cluster.Completed, "has ended: exit status 3"},
+		"ends":         {[]string{"job", "/value", "3"}, cluster.Completed, "exited: exit status 3"},
 		"never serves": {[]string{"echo", "it", ":7000", ""}, cluster.Healthy, "is not healthy after 1ns: ["},
 	} {
 		t.Run(name, func(t *testing.T) {

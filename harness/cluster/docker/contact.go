@@ -71,7 +71,7 @@ func hosts(properties properties) []string {
 	return all
 }
 
-var errSilent = errors.New("the engine accepts connections and does not answer")
+var errSilent = errors.New("the Docker engine accepts connections but does not respond")
 
 // greet returns a client once the engine there has answered, whatever that was.
 func greet(ctx context.Context, host string, options ...client.Opt) (*client.Client, error) {
@@ -81,7 +81,7 @@ func greet(ctx context.Context, host string, options ...client.Opt) (*client.Cli
 	}
 	engine, err := client.New(append([]client.Opt{client.FromEnv, client.WithHost(host)}, options...)...)
 	if err != nil {
-		return nil, fmt.Errorf("%s is no Docker engine's address (%s): %w", host, advice, err)
+		return nil, fmt.Errorf("invalid Docker engine address %s (%s): %w", host, advice, err)
 	}
 	if err := ping(ctx, engine, host, advice); err != nil {
 		engine.Close()
@@ -96,7 +96,7 @@ func ping(ctx context.Context, engine *client.Client, host, advice string) error
 	if u, err := client.ParseHostURL(host); err == nil && u.Scheme == "unix" {
 		conn, err := new(net.Dialer).DialContext(bounded, "unix", u.Host)
 		if errors.Is(err, fs.ErrPermission) {
-			return fmt.Errorf("%w on the socket %s of the Docker engine (add yourself to the group docker: sudo usermod -aG docker $USER, and log in again)", fs.ErrPermission, u.Host)
+			return fmt.Errorf("%w on the Docker socket %s (run sudo usermod -aG docker $USER to join the docker group, then log in again)", fs.ErrPermission, u.Host)
 		}
 		if err == nil {
 			conn.Close()
@@ -105,11 +105,11 @@ func ping(ctx context.Context, engine *client.Client, host, advice string) error
 	_, err := engine.Ping(bounded, client.PingOptions{})
 	switch {
 	case ctx.Err() != nil:
-		return fmt.Errorf("interrupted while the Docker engine at %s did not answer: %w", host, context.Cause(ctx))
+		return fmt.Errorf("interrupted while waiting for the Docker engine at %s: %w", host, context.Cause(ctx))
 	case bounded.Err() != nil:
-		return fmt.Errorf("%w, at %s within %v (restart it, or set DOCKER_HOST)", errSilent, host, contactTimeout)
+		return fmt.Errorf("%w at %s within %v (restart it, or set DOCKER_HOST)", errSilent, host, contactTimeout)
 	case client.IsErrConnectionFailed(err):
-		return fmt.Errorf("the Docker engine does not answer at %s (%s): %w", host, advice, err)
+		return fmt.Errorf("cannot connect to the Docker engine at %s (%s): %w", host, advice, err)
 	}
 	return nil
 }

@@ -22,8 +22,8 @@ func TestEngineThatIsDown(t *testing.T) {
 	executable, err := os.Executable()
 	must(t, err)
 	for host, want := range map[string]string{
-		"unix:///no/such.sock": "the Docker engine does not answer at unix:///no/such.sock (start it, or change DOCKER_HOST)",
-		"tcp://127.0.0.1:1":    "the Docker engine does not answer at tcp://127.0.0.1:1 (start it, or change DOCKER_HOST)",
+		"unix:///no/such.sock": "cannot connect to the Docker engine at unix:///no/such.sock (start it, or change DOCKER_HOST)",
+		"tcp://127.0.0.1:1":    "cannot connect to the Docker engine at tcp://127.0.0.1:1 (start it, or change DOCKER_HOST)",
 	} {
 		probe := exec.Command(executable, "test-supports")
 		probe.Env = append(os.Environ(), "DOCKER_HOST="+host)
@@ -73,7 +73,7 @@ func TestEngineThatIsSilent(t *testing.T) {
 	if took := time.Since(began); took > 3*contactTimeout {
 		t.Errorf("it took %v", took)
 	}
-	want := errSilent.Error() + ", at " + host + " within 10s (restart it, or set DOCKER_HOST)\n"
+	want := errSilent.Error() + " at " + host + " within 10s (restart it, or set DOCKER_HOST)\n"
 	if err != nil || strings.Count(string(output), want) != 3 || strings.Count(string(output), "\n") != 3 {
 		t.Errorf("%v: %q, want three times %q", err, output, want)
 	}
@@ -105,7 +105,7 @@ func TestEngineThatIsForOthers(t *testing.T) {
 	host, _ := silent(t)
 	socket := strings.TrimPrefix(host, "unix://")
 	must(t, os.Chmod(socket, 0))
-	want := "permission denied on the socket " + socket + " of the Docker engine (add yourself to the group docker"
+	want := "permission denied on the Docker socket " + socket + " (run sudo usermod -aG docker $USER to join the docker group"
 	if os.Getuid() != 0 {
 		t.Setenv("DOCKER_HOST", host)
 		if err := Contact(t.Context()); !errors.Is(err, fs.ErrPermission) || !strings.HasPrefix(err.Error(), want) {

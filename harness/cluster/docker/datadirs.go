@@ -75,7 +75,7 @@ func dataDirs(program cluster.Program, imageVolumes []string, shared map[string]
 		switch {
 		case within(dir, data):
 		case i >= 0 && named:
-			return nil, fmt.Errorf("the data directory %s cannot be put on the faulted disk: %s is %s", dir, mounts[i], reserved[mounts[i]])
+			return nil, fmt.Errorf("cannot inject disk faults into the data directory %s: %s is %s", dir, mounts[i], reserved[mounts[i]])
 		case named || i < 0 && dir != "/" && !withinAny(dir, notData):
 			dirs = append(dirs, dir)
 		}
@@ -150,7 +150,7 @@ func (n *node) seedDataDirs(ctx context.Context) error {
 			err = n.engine.write(ctx, n.target, map[string][]byte{dir + "/": nil, n.stored(dir) + "/": nil})
 		}
 		if err != nil {
-			return fmt.Errorf("copy the data directory %s to the faulted disk: %w", dir, err)
+			return fmt.Errorf("copy the data directory %s to the fault-injection disk: %w", dir, err)
 		}
 	}
 	return nil

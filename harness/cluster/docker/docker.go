@@ -110,12 +110,12 @@ func (w *world) Supports(ctx context.Context, fault cluster.Fault) error {
 
 func (w *world) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
 	if err := spec.Validate(); err != nil {
-		return nil, fmt.Errorf("cannot build a cluster of containers: %w", err)
+		return nil, fmt.Errorf("cannot build the Docker cluster: %w", err)
 	}
 	c := &containers{spec: spec, session: newSession(), nodes: nodes{}, clients: proxy.NewNetwork()}
 	c.company = newCompany(c)
 	if err := c.build(ctx); err != nil {
-		return nil, errors.Join(fmt.Errorf("cannot build a cluster of containers: %w", err), c.Close())
+		return nil, errors.Join(fmt.Errorf("cannot build the Docker cluster: %w", err), c.Close())
 	}
 	lacks := map[cluster.Fault]error{}
 	for _, fault := range spec.Faults {
@@ -156,7 +156,7 @@ func (c *containers) build(ctx context.Context) error {
 	if !serves {
 		return errNoMain
 	}
-	defer tell.Progress(c.spec.Progress, "making the containers")()
+	defer tell.Progress(c.spec.Progress, "creating containers")()
 	var err error
 	if c.engine, err = connect(ctx); err != nil {
 		return err
@@ -197,7 +197,7 @@ func (c *containers) keepClean(ctx context.Context) error {
 			ctx, cancel := uninterrupted(ctx)
 			defer cancel()
 			if err := c.engine.sweep(ctx); err != nil {
-				return fmt.Errorf("remove what dead trials have left: %w", err)
+				return fmt.Errorf("clean up after earlier trials: %w", err)
 			}
 			return nil
 		},
@@ -275,7 +275,7 @@ func (c *containers) createTargets(ctx context.Context) error {
 			return err
 		}
 		if image != wanted && c.spec.Progress != nil { // versions may differ
-			c.spec.Progress(fmt.Sprintf("the image %s is not here; %s takes its place", wanted, image))
+			c.spec.Progress(fmt.Sprintf("image %s is not available locally; using %s instead", wanted, image))
 		}
 		pulled[wanted] = true
 	}
@@ -358,11 +358,11 @@ func (c *containers) SetClock(ctx context.Context, name cluster.Node, clock clus
 }
 
 func (c *containers) HarmDisk(ctx context.Context, name cluster.Node, harm cluster.Harm) error {
-	return c.Act(ctx, "harm the disk of", name, func(n *node, ctx context.Context) error { return n.harm(ctx, harm) })
+	return c.Act(ctx, "inject a disk fault on", name, func(n *node, ctx context.Context) error { return n.harm(ctx, harm) })
 }
 
 func (c *containers) Signal(ctx context.Context, name cluster.Node, process string, signal syscall.Signal) error {
-	return c.Act(ctx, "signal processes of", name, func(n *node, ctx context.Context) error { return n.signal(ctx, process, signal) })
+	return c.Act(ctx, "signal processes on", name, func(n *node, ctx context.Context) error { return n.signal(ctx, process, signal) })
 }
 
 // Linked is nil because every address of a container lies behind its links.

@@ -227,7 +227,7 @@ func TestProgramThatPanics(t *testing.T) {
 	e, err := connect(t.Context())
 	must(t, err)
 	defer e.close()
-	const want = "n1: the function Program panicked: no luck"
+	const want = "n1: the target's Program panicked: no luck"
 	refused(t, cluster.Spec{Nodes: cluster.Names(1), Program: func(cluster.Place) cluster.Program { panic("no luck") }, Logs: t.TempDir()}, want)
 	if found := left(t, e, thisProcess()); len(found) > 0 {
 		t.Errorf("there is left: %q", found)
@@ -254,10 +254,10 @@ func TestBuildRefusesPrograms(t *testing.T) {
 		program cluster.Program
 		want    string
 	}{
-		"image that is nowhere":   {cluster.Program{Container: cluster.Container{Image: "rashomon.invalid/nowhere:1"}}, "image rashomon.invalid/nowhere:1 is not here and cannot be pulled (`rashomon images TARGET`"},
+		"image that is nowhere":   {cluster.Program{Container: cluster.Container{Image: "rashomon.invalid/nowhere:1"}}, "image rashomon.invalid/nowhere:1 is not available locally and cannot be pulled (for a built-in target, run `rashomon images TARGET`"},
 		"image that has no name":  {cluster.Program{Container: cluster.Container{Image: "No Name"}}, "No Name"},
-		"program of this machine": {cluster.Program{Path: "/bin/sh"}, "/bin/sh is a program of this machine"},
-		"file that is nowhere":    {cluster.Program{Files: map[string][]byte{"../file": nil}}, `n1: file "../file": want a name such as`},
+		"program of this machine": {cluster.Program{Path: "/bin/sh"}, "/bin/sh is a path on the host"},
+		"file that is nowhere":    {cluster.Program{Files: map[string][]byte{"../file": nil}}, `n1: invalid file name "../file": want a path relative to`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			program := func(cluster.Place) cluster.Program { return test.program }
@@ -278,7 +278,7 @@ func TestEquivalentImageTakesThePlace(t *testing.T) {
 		c := built(t, cluster.Spec{Nodes: cluster.Names(1), Progress: func(step string) { told = append(told, step) }, Program: func(cluster.Place) cluster.Program {
 			return cluster.Program{Container: cluster.Container{Image: test.image, Equivalent: test.equivalent}}
 		}})
-		if tells := slices.ContainsFunc(told, func(step string) bool { return strings.Contains(step, test.want+" takes its place") }); tells != (test.want != test.image) {
+		if tells := slices.ContainsFunc(told, func(step string) bool { return strings.Contains(step, "using "+test.want+" instead") }); tells != (test.want != test.image) {
 			t.Errorf("of %s in the place of %s it tells %q", test.want, test.image, told)
 		}
 		inspected, err := c.engine.api.ContainerInspect(t.Context(), c.nodes["n1"].target, client.ContainerInspectOptions{})

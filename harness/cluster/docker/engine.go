@@ -50,7 +50,7 @@ func connect(ctx context.Context) (*engine, error) {
 	version, err := e.api.ServerVersion(ctx, client.ServerVersionOptions{})
 	if err != nil {
 		e.close()
-		return nil, fmt.Errorf("the Docker engine does not answer at %s (start it, or set DOCKER_HOST): %w", e.api.DaemonHost(), err)
+		return nil, fmt.Errorf("cannot connect to the Docker engine at %s (start it, or set DOCKER_HOST): %w", e.api.DaemonHost(), err)
 	}
 	if version.Os != "linux" {
 		e.close()
@@ -91,7 +91,7 @@ func (e *engine) imageOf(ctx context.Context, container cluster.Container, progr
 			return image, err
 		}
 	}
-	defer tell.Progress(progress, "pulling the image "+container.Image)()
+	defer tell.Progress(progress, "pulling image "+container.Image)()
 	return container.Image, e.pull(ctx, container.Image)
 }
 
@@ -106,7 +106,7 @@ func (e *engine) pull(ctx context.Context, image string) error {
 		err = fmt.Errorf("%w (pulled without credentials: %w)", err, authErr)
 	}
 	if err != nil {
-		return fmt.Errorf("image %s is not here and cannot be pulled (`rashomon images TARGET`, with its options, builds a local equivalent of what a built-in target needs): %w", image, err)
+		return fmt.Errorf("image %s is not available locally and cannot be pulled (for a built-in target, run `rashomon images TARGET` with the same options to build an equivalent image): %w", image, err)
 	}
 	return nil
 }

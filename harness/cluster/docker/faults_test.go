@@ -65,7 +65,7 @@ func TestSetLinksRefuses(t *testing.T) {
 	for want, links := range map[string][]cluster.Link{
 		"n1>n9: no such link": {{From: "n1", To: "n2"}, {From: "n1", To: "n9"}},
 		"n1>n1: no such link": {{From: "n1", To: "n1"}},
-		"named no fault":      {{From: "n1", To: "n2"}},
+		"were not enabled":    {{From: "n1", To: "n2"}},
 	} {
 		if err := c.SetLinks(t.Context(), links, cluster.Condition{Cut: cluster.Silent}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("error %v does not say %q", err, want)

@@ -56,9 +56,9 @@ func (n *node) start(ctx context.Context) error {
 		}
 		program.Run = nil // is for worlds of goroutines, and functions are never equal
 		if !reflect.DeepEqual(program, n.program) {
-			output.Stderr.Mark("has another program, so a new container, which has nothing but the data directory of the old one")
+			output.Stderr.Mark("runs a different program in a new container; only the data directory is kept")
 			if _, err := n.engine.api.ContainerRemove(ctx, n.target, client.ContainerRemoveOptions{RemoveVolumes: true}); unlessGone(err) != nil {
-				return nil, fmt.Errorf("remove the container of its former program: %w", err)
+				return nil, fmt.Errorf("remove the node's previous container: %w", err)
 			}
 			if err := n.createTarget(ctx, program); err != nil {
 				return nil, err

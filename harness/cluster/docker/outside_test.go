@@ -136,7 +136,7 @@ func TestOutsideModule(t *testing.T) {
 	}
 	must(t, os.Remove(filepath.Join(dir, "main_test.go")))
 	output, err := goTest(t.Context(), t, dir).CombinedOutput()
-	if want := "cannot build a cluster of containers: " + errNoMain.Error() + "\n"; err == nil || !strings.Contains(string(output), want) {
+	if want := "cannot build the Docker cluster: " + errNoMain.Error() + "\n"; err == nil || !strings.Contains(string(output), want) {
 		t.Errorf("without TestMain: %v:\n%s", err, output)
 	}
 }

@@ -57,7 +57,7 @@ func (e *engine) prune(ctx context.Context, label, older string) error {
 	defer cancel()
 	_, err = e.api.ImagePrune(ctx, client.ImagePruneOptions{Filters: labelled(label).Add("dangling", "false").Add("until", older)})
 	if err != nil && !errdefs.IsConflict(err) { // a conflict: somebody else prunes
-		return fmt.Errorf("remove old images of rashomon: %w", err)
+		return fmt.Errorf("remove old rashomon images: %w", err)
 	}
 	return nil
 }

@@ -43,7 +43,7 @@ func startReaper(e *engine, s session) (*reaper, error) {
 	}
 	if err := process.Start(); err != nil {
 		pipe.Close()
-		return nil, fmt.Errorf("the reaper, which removes containers if the harness is killed, did not start: %w", err)
+		return nil, fmt.Errorf("cannot start the cleanup watchdog, which removes containers if the harness is killed: %w", err)
 	}
 	return &reaper{process, pipe}, nil
 }
@@ -52,7 +52,7 @@ func startReaper(e *engine, s session) (*reaper, error) {
 func (r *reaper) dismiss() error {
 	_, err := io.WriteString(r.pipe, dismissed)
 	if err := errors.Join(err, r.pipe.Close(), r.process.Wait()); err != nil {
-		return fmt.Errorf("the reaper did not end orderly: %w", err)
+		return fmt.Errorf("the cleanup watchdog did not exit cleanly: %w", err)
 	}
 	return nil
 }
@@ -60,7 +60,7 @@ func (r *reaper) dismiss() error {
 // reap is the process, given the session as its argument.
 func reap(args []string) error {
 	if len(args) != 1 {
-		return errors.New("want the session as the only argument")
+		return errors.New("expected the session ID as the only argument")
 	}
 	if word, err := io.ReadAll(io.LimitReader(os.Stdin, int64(len(dismissed)))); err != nil || string(word) == dismissed {
 		return err

@@ -62,7 +62,7 @@ func (r *run) Signal(ctx context.Context, signal syscall.Signal) error {
 	case <-r.ended:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("the engine has killed it, and has not seen its end yet: %w", ctx.Err())
+		return fmt.Errorf("the container was killed but has not exited yet: %w", ctx.Err())
 	}
 }
 

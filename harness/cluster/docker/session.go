@@ -48,7 +48,7 @@ func (e *engine) remove(ctx context.Context, s session, patience time.Duration) 
 		select {
 		case <-retry.C:
 		case <-ctx.Done():
-			return fmt.Errorf("containers, networks or volumes are left, see `docker ps -a --filter label=%s=%s`: %w",
+			return fmt.Errorf("could not remove all containers, networks and volumes; see `docker ps -a --filter label=%s=%s`: %w",
 				sessionLabel, s, errors.Join(err, ctx.Err()))
 		}
 	}

@@ -40,7 +40,7 @@ func Connect() (config *rest.Config, namespace string, err error) {
 	files.WarnIfAllMissing = false // the error does
 	all := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(files, nil)
 	if config, err = all.ClientConfig(); clientcmd.IsEmptyConfig(err) {
-		return nil, "", errors.New("no Kubernetes cluster is named: set KUBECONFIG, or have kubectl know one")
+		return nil, "", errors.New("no Kubernetes cluster is configured; set KUBECONFIG or configure kubectl")
 	} else if err != nil {
 		return nil, "", err
 	}
@@ -143,7 +143,7 @@ func (a *api) remove(ctx context.Context, labels map[string]string) error {
 		select {
 		case <-again.C:
 		case <-ctx.Done():
-			return fmt.Errorf("pods are left, see `kubectl get pods -n %s -l %s`: %w", a.namespace, selector(labels), errors.Join(err, ctx.Err()))
+			return fmt.Errorf("could not remove all pods; see `kubectl get pods -n %s -l %s`: %w", a.namespace, selector(labels), errors.Join(err, ctx.Err()))
 		}
 	}
 }
@@ -154,11 +154,11 @@ var hopeless = map[string]bool{"ImagePullBackOff": true, "ErrImageNeverPull": tr
 
 // progressOf returns the address of a pod that runs, or what it waits for; and an error if it never will run.
 func progressOf(pod unstructured.Unstructured) (address, waits string, err error) {
-	waits = "its machine"
+	waits = "the kubelet"
 	conditions, _, _ := unstructured.NestedSlice(pod.Object, "status", "conditions")
 	for _, condition := range conditions {
 		if c, _ := condition.(map[string]any); c["type"] == "PodScheduled" && c["status"] == "False" {
-			waits = fmt.Sprintf("a machine: %v", c["message"])
+			waits = fmt.Sprintf("scheduling: %v", c["message"])
 		}
 	}
 	running := 0
@@ -172,14 +172,14 @@ func progressOf(pod unstructured.Unstructured) (address, waits string, err error
 				running++
 			case state["waiting"] != nil:
 				waiting, _ := state["waiting"].(map[string]any)
-				waits = fmt.Sprintf("its container %v: %v %v", c["name"], waiting["reason"], clean(waiting["message"]))
+				waits = fmt.Sprintf("container %v: %v %v", c["name"], waiting["reason"], clean(waiting["message"]))
 				if reason, _ := waiting["reason"].(string); hopeless[reason] {
-					return "", waits, fmt.Errorf("%v, with the image %v: %v", reason, c["image"], clean(waiting["message"]))
+					return "", waits, fmt.Errorf("%v for image %v: %v", reason, c["image"], clean(waiting["message"]))
 				}
 			case state["terminated"] != nil:
 				ended, _ := state["terminated"].(map[string]any)
 				if status, _ := ended["exitCode"].(int64); status != 0 || c["name"] != "install" {
-					return "", waits, fmt.Errorf("its container %v has ended with status %d: %v", c["name"], status, clean(ended["message"]))
+					return "", waits, fmt.Errorf("container %v exited with status %d: %v", c["name"], status, clean(ended["message"]))
 				}
 			}
 		}

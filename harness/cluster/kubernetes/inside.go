@@ -29,11 +29,11 @@ const patience = 30 * time.Second
 func Main() {
 	agent.Serve(map[string]func([]string) error{agent.PodRole: func(args []string) error {
 		if len(args) == 0 {
-			return errors.New("want what to do")
+			return errors.New("missing subcommand")
 		}
 		role := map[string]func([]string) error{"install": install, "agent": await, "supervise": supervise, "relay": relay, "pack": pack}[args[0]]
 		if role == nil {
-			return fmt.Errorf("nothing here is called %q", args[0])
+			return fmt.Errorf("unknown subcommand %q", args[0])
 		}
 		return role(args[1:])
 	}})
@@ -42,7 +42,7 @@ func Main() {
 // install copies this binary into a directory that all containers of the pod see.
 func install(args []string) error {
 	if len(args) != 1 {
-		return errors.New("want a directory")
+		return errors.New("expected a directory as the only argument")
 	}
 	own, err := os.Open("/proc/self/exe")
 	if err != nil {
@@ -67,7 +67,7 @@ func await(args []string) error {
 		case err != nil:
 			return err
 		case n == 0:
-			return fmt.Errorf("nobody has spoken to the agent within %v", patience)
+			return fmt.Errorf("the agent received no request within %v", patience)
 		default:
 			return agent.Main(args)
 		}

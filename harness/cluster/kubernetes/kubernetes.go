@@ -70,8 +70,8 @@ const (
 
 // never is what no pod can do.
 var never = map[cluster.Fault]error{
-	cluster.DiskFault:    errors.New("a pod may not mount disks of its own; --world docker does"),
-	cluster.VersionFault: errors.New("a pod keeps its image; --world docker has new containers"),
+	cluster.DiskFault:    errors.New("disk faults need a mount, which pods may not create; use --world docker"),
+	cluster.VersionFault: errors.New("upgrades need a new image, and a pod keeps its image; use --world docker"),
 }
 
 // World returns the world of pods.
@@ -94,7 +94,7 @@ func (w *world) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, 
 		err = c.build(ctx)
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("cannot build a cluster of pods: %w", err), c.Close())
+		return nil, errors.Join(fmt.Errorf("cannot build the Kubernetes cluster: %w", err), c.Close())
 	}
 	lacks := map[cluster.Fault]error{}
 	for _, fault := range c.spec.Faults {
@@ -131,10 +131,10 @@ func (c *pods) labels() map[string]string { return map[string]string{sessionLabe
 
 func (c *pods) build(ctx context.Context) (err error) {
 	if services := c.spec.Services; len(services.Names)+len(services.Companions)+services.Port > 0 {
-		return errors.New("the services of a compose file need --world docker")
+		return errors.New("services from a compose file require --world docker")
 	}
 	if c.own = os.Getenv(Image); c.own == "" {
-		return fmt.Errorf("%s names no image of this program for agents in pods (docs/kubernetes.md tells how to make one)", Image)
+		return fmt.Errorf("%s is not set; set it to an image that contains this program (see docs/kubernetes.md)", Image)
 	}
 	if c.api, err = connect(); err != nil {
 		return err
@@ -174,28 +174,28 @@ func (c *pods) lay(addresses map[cluster.Node]netip.Addr) {
 func (c *pods) await(ctx context.Context) error {
 	limited, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	defer tell.Progress(c.spec.Progress, "starting pods in the namespace "+c.api.namespace)()
+	defer tell.Progress(c.spec.Progress, "starting pods in namespace "+c.api.namespace)()
 	again := time.NewTicker(poll)
 	defer again.Stop()
 	for {
 		all, err := c.api.pods(limited, c.labels())
-		addresses, missing := map[cluster.Node]netip.Addr{}, "no pod has been made yet"
+		addresses, missing := map[cluster.Node]netip.Addr{}, "no pod has been created yet"
 		for _, pod := range all {
 			name := pod.GetLabels()[nodeLabel]
 			address, waits, err := progressOf(pod)
 			if err != nil {
-				return fmt.Errorf("the pod of %s does not start: %w", name, err)
+				return fmt.Errorf("the pod for %s failed to start: %w", name, err)
 			}
 			if address == "" {
-				missing = fmt.Sprintf("%s waits for %s", name, waits)
+				missing = fmt.Sprintf("%s is waiting for %s", name, waits)
 				continue
 			}
 			if addresses[name], err = netip.ParseAddr(address); err != nil || !addresses[name].Is4() {
-				return fmt.Errorf("the pod of %s has the address %s, and faults of links need IPv4", name, address)
+				return fmt.Errorf("the pod for %s has the address %s, but network faults require IPv4", name, address)
 			}
 			if n := c.nodes[name]; n.pod == "" {
 				n.pod = pod.GetName()
-				if err := c.Act(ctx, "speak to the agent of", name, (*node).meet); err != nil {
+				if err := c.Act(ctx, "connect to the agent on", name, (*node).meet); err != nil {
 					return err
 				}
 			}
@@ -210,7 +210,7 @@ func (c *pods) await(ctx context.Context) error {
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
-			return fmt.Errorf("pods do not run after %v: %w", startTimeout, cmp.Or(err, errors.New(missing)))
+			return fmt.Errorf("the pods are not running after %v: %w", startTimeout, cmp.Or(err, errors.New(missing)))
 		}
 	}
 }
@@ -272,11 +272,11 @@ func (c *pods) SetClock(ctx context.Context, name cluster.Node, clock cluster.Cl
 }
 
 func (c *pods) HarmDisk(_ context.Context, name cluster.Node, _ cluster.Harm) error {
-	return fmt.Errorf("cannot harm the disk of %s: %w", name, never[cluster.DiskFault])
+	return fmt.Errorf("cannot inject a disk fault on %s: %w", name, never[cluster.DiskFault])
 }
 
 func (c *pods) Signal(ctx context.Context, name cluster.Node, process string, signal syscall.Signal) error {
-	return c.Act(ctx, "signal processes of", name, func(n *node, ctx context.Context) error { return n.signal(ctx, process, signal) })
+	return c.Act(ctx, "signal processes on", name, func(n *node, ctx context.Context) error { return n.signal(ctx, process, signal) })
 }
 
 // Linked is nil because every address of a pod lies behind its links.

@@ -14,7 +14,7 @@ import (
 func TestRefused(t *testing.T) {
 	nowhere := t.TempDir() + "/config"
 	for _, test := range []struct{ image, config, want string }{
-		{want: "RASHOMON_IMAGE names no image"},
+		{want: "RASHOMON_IMAGE is not set"},
 		{image: "local/rashomon:1", config: nowhere, want: "set KUBECONFIG"},
 		{image: "local/rashomon:1", want: "set KUBECONFIG"},
 	} {
@@ -33,14 +33,14 @@ func TestRefused(t *testing.T) {
 // A pod runs, waits for what is told, or never will run.
 func TestProgress(t *testing.T) {
 	for status, want := range map[string]string{
-		`{}`: "waits for its machine",
-		`{conditions: [{type: PodScheduled, status: "False", message: "0/1 nodes are available"}]}`:                                                                "waits for a machine: 0/1 nodes are available",
-		`{initContainerStatuses: [{name: target, image: x, state: {waiting: {reason: PodInitializing}}}]}`:                                                         "waits for its container target: PodInitializing",
-		`{initContainerStatuses: [{name: target, image: x, state: {waiting: {reason: ImagePullBackOff, message: "not\n found"}}}]}`:                                "ImagePullBackOff, with the image x: not found",
-		`{initContainerStatuses: [{name: install, state: {terminated: {exitCode: 1, message: "no"}}}]}`:                                                            "its container install has ended with status 1: no",
-		`{podIP: 10.0.0.7, initContainerStatuses: [{name: install, state: {terminated: {exitCode: 0}}}, {name: target, state: {running: {}}}]}`:                    "waits for its machine",
+		`{}`: "waits for the kubelet",
+		`{conditions: [{type: PodScheduled, status: "False", message: "0/1 nodes are available"}]}`:                                                                "waits for scheduling: 0/1 nodes are available",
+		`{initContainerStatuses: [{name: target, image: x, state: {waiting: {reason: PodInitializing}}}]}`:                                                         "waits for container target: PodInitializing",
+		`{initContainerStatuses: [{name: target, image: x, state: {waiting: {reason: ImagePullBackOff, message: "not\n found"}}}]}`:                                "ImagePullBackOff for image x: not found",
+		`{initContainerStatuses: [{name: install, state: {terminated: {exitCode: 1, message: "no"}}}]}`:                                                            "container install exited with status 1: no",
+		`{podIP: 10.0.0.7, initContainerStatuses: [{name: install, state: {terminated: {exitCode: 0}}}, {name: target, state: {running: {}}}]}`:                    "waits for the kubelet",
 		`{podIP: 10.0.0.7, initContainerStatuses: [{name: target, state: {running: {}}}], containerStatuses: [{name: agent, state: {running: {}}}]}`:               "10.0.0.7",
-		`{podIP: 10.0.0.7, initContainerStatuses: [{name: target, state: {running: {}}}], containerStatuses: [{name: agent, state: {terminated: {exitCode: 0}}}]}`: "its container agent has ended with status 0",
+		`{podIP: 10.0.0.7, initContainerStatuses: [{name: target, state: {running: {}}}], containerStatuses: [{name: agent, state: {terminated: {exitCode: 0}}}]}`: "container agent exited with status 0",
 	} {
 		var pod unstructured.Unstructured
 		must(t, yaml.Unmarshal([]byte("{status: "+status+"}"), &pod.Object))

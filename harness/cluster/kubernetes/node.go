@@ -137,15 +137,15 @@ func (n *node) order(program cluster.Program) (o order, err error) {
 	o = order{Command: append([]string{program.Path}, program.Args...), Env: program.Env, Files: program.Files}
 	switch {
 	case program.Container.Image != n.image:
-		return o, fmt.Errorf("it has the image %s, and cannot have %s now: %w", n.image, program.Container.Image, never[cluster.VersionFault])
+		return o, fmt.Errorf("cannot change the image from %s to %s: %w", n.image, program.Container.Image, never[cluster.VersionFault])
 	case len(program.Container.Volumes)+len(program.Container.Files) > 0 || !reflect.ValueOf(program.Container.Settings).IsZero():
-		return o, errors.New("nodes with volumes, files or settings of their containers need --world docker")
+		return o, errors.New("nodes with container volumes, files or settings require --world docker")
 	case program.Path == "" && n.image != "":
-		return o, fmt.Errorf("the cluster does not tell which program the image %s runs; name it", n.image)
+		return o, fmt.Errorf("Kubernetes does not report the default command of image %s; set the program that nodes run", n.image)
 	case program.Path == "":
 		o.Command[0], o.Dir = agent.Binary, agent.Data
 	case n.image == "":
-		return o, fmt.Errorf("%s is a program of this machine, which no pod has; name an image that has it", program.Path)
+		return o, fmt.Errorf("%s is a path on the host and is not available in a pod; set an image that contains the program", program.Path)
 	}
 	if slices.Contains(n.spec.Faults, cluster.ClockFault) && n.hello.Lacks[cluster.ClockFault] == "" {
 		o.Command = append([]string{agent.Binary, "gate"}, o.Command...)
@@ -178,7 +178,7 @@ func (n *node) run(ctx context.Context, o order, output logs.Output) (_ *run, er
 	case <-begun:
 		return &run{n, supervisor}, nil
 	case <-supervisor.ended:
-		return nil, fmt.Errorf("it ended at once, with status %d; see %s", supervisor.status, output.Stderr.Name())
+		return nil, fmt.Errorf("it exited immediately with status %d; see %s", supervisor.status, output.Stderr.Name())
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}

@@ -68,7 +68,7 @@ func (a *api) stream(ctx context.Context, pod, action string, query url.Values, 
 	}
 	conn, err := upgrade.Negotiate(transport, holder, request, remotecommand.StreamProtocolV5Name)
 	if err != nil {
-		return nil, fmt.Errorf("%s in the pod %s: %w", action, pod, err)
+		return nil, fmt.Errorf("%s in pod %s: %w", action, pod, err)
 	}
 	return newStream(conn, pingPeriod, stdout, stderr), nil
 }
@@ -107,7 +107,7 @@ func (s *stream) read(outputs map[byte]io.Writer) (status int, err error) {
 		_, message, err := s.conn.ReadMessage()
 		switch {
 		case err != nil:
-			return 0, fmt.Errorf("the connection to it has ended: %w", err)
+			return 0, fmt.Errorf("connection to the pod lost: %w", err)
 		case len(message) == 0:
 		case message[0] == remotecommand.StreamErr:
 			return exitStatus(message[1:])
@@ -122,7 +122,7 @@ func (s *stream) read(outputs map[byte]io.Writer) (status int, err error) {
 func exitStatus(said []byte) (int, error) {
 	var status meta.Status
 	if err := json.Unmarshal(said, &status); err != nil {
-		return 0, fmt.Errorf("%.200q is no status: %w", said, err)
+		return 0, fmt.Errorf("invalid exit status %.200q: %w", said, err)
 	}
 	if status.Status == meta.StatusSuccess {
 		return 0, nil

@@ -15,7 +15,7 @@ import (
 // whenever a cut is lifted, and at the end, the kernel is asked whether a connection has
 // nodes at both of its ends. One that comes and goes can be missed.
 
-var errUnlinked = errors.New("no node ever connected to another at Place.Peers or at a Port.Public, which lead over the links")
+var errUnlinked = errors.New("no node connected to another through Place.Peers or Port.Public, the only addresses that network faults affect")
 
 func (l *loopback) Linked() error {
 	if len(l.names) == 1 {

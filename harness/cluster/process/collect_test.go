@@ -35,7 +35,7 @@ func TestCollect(t *testing.T) {
 	}
 
 	must(t, syscall.Mkfifo(filepath.Join(deep, "pipe"), 0o600))
-	if err := c.Collect(t.Context(), "n1", dir); err == nil || !strings.Contains(err.Error(), `cannot copy the data of n1: 1 entries, such as "wal/1/pipe"`) {
+	if err := c.Collect(t.Context(), "n1", dir); err == nil || !strings.Contains(err.Error(), `cannot copy the data of n1: skipped 1 entries that are not regular files, such as "wal/1/pipe"`) {
 		t.Errorf("a pipe is left out, and the error is %v", err)
 	}
 	if c.Collect(t.Context(), "n9", dir) == nil {

@@ -11,7 +11,7 @@ import (
 
 const mountScript = ""
 
-var errNoDisks = errors.New("a disk of the node's own takes Linux; choose the world docker or sim")
+var errNoDisks = errors.New("disk faults in the process world require Linux; use --world docker or --world sim")
 
 func lackOfDisks() error               { return errNoDisks }
 func ownMounts(_ *syscall.SysProcAttr) {}

@@ -58,7 +58,7 @@ var lackOfDisks = sync.OnceValue(func() error {
 		probe.Wait()
 	}
 	if err != nil {
-		return fmt.Errorf("a node's own file system cannot be mounted: %w %s; it takes /dev/fuse, and root or user namespaces, in a container --privileged",
+		return fmt.Errorf("cannot mount a file system for disk faults: %w %s; this requires /dev/fuse and either root or user namespaces (in a container, use --privileged)",
 			err, strings.Join(strings.Fields(said.String()), " "))
 	}
 	return nil
@@ -91,7 +91,7 @@ func (d *disk) serve(ctx context.Context, leader int, stdin io.Writer) error {
 			unix.Close(device)
 		}
 		if !groupRuns(leader) {
-			return errors.New("it has ended")
+			return errors.New("the process has exited")
 		}
 		if err != nil && err != unix.EBADF { // which it is until the script gets there
 			return os.NewSyscallError("pidfd_getfd", err)

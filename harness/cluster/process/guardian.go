@@ -101,7 +101,7 @@ func (g *guardian) startReaper(data string) error {
 	read.Close()
 	if err != nil {
 		write.Close()
-		return fmt.Errorf("the reaper, which kills nodes if the harness is killed, did not start: %w", err)
+		return fmt.Errorf("cannot start the cleanup watchdog, which kills nodes if the harness is killed: %w", err)
 	}
 	g.reaper, g.pipe = reaper, write
 	return nil
@@ -145,7 +145,7 @@ func (g *guardian) dismiss() error {
 	_, err := fmt.Fprintln(g.pipe, "dismissed")
 	err = errors.Join(err, g.pipe.Close(), g.reaper.Wait())
 	if err != nil {
-		return fmt.Errorf("the reaper did not end orderly: %w", err)
+		return fmt.Errorf("the cleanup watchdog did not exit cleanly: %w", err)
 	}
 	return nil
 }

@@ -76,7 +76,7 @@ func (n *node) program() (cluster.Program, error) {
 	n.files.note(program)
 	for name := range program.Files {
 		if path.IsAbs(name) {
-			return program, fmt.Errorf("file %s: an absolute path is a container's; name it within Place.Data, or choose the world docker", name)
+			return program, fmt.Errorf("file %s: absolute paths work only in containers; use a path relative to the data directory, or --world docker", name)
 		}
 	}
 	return program, err
@@ -106,7 +106,7 @@ func (n *node) write(files map[string][]byte) error {
 // command is how the program is run, all but its streams.
 func (n *node) command(program cluster.Program) (*exec.Cmd, error) {
 	if program.Container.Only {
-		return nil, fmt.Errorf("it is to run the image %s, and only containers have images: choose the world docker", program.Container.Image)
+		return nil, fmt.Errorf("the node runs the image %s, which requires a container; use --world docker", program.Container.Image)
 	}
 	find := os.Executable
 	if program.Path != "" {
@@ -137,7 +137,7 @@ func lookUp(program string) (string, error) {
 func (n *node) harm(_ context.Context, harm cluster.Harm) error {
 	defer n.life.Hold()() // so that it does not start meanwhile
 	if n.disk == nil {
-		return errors.New("the trial named no fault of disks in advance")
+		return errors.New("disk faults were not enabled when the cluster was built")
 	}
 	if err := n.life.AtRest(); harm.AtRest() && err != nil {
 		return err

@@ -36,5 +36,5 @@ func reservePort() (string, io.Closer, error) {
 			return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)), held, nil
 		}
 	}
-	return "", nil, fmt.Errorf("no port of %d to %d could be reserved in %d attempts: %w", lowestPort, lowestPort+ports-1, portAttempts, err)
+	return "", nil, fmt.Errorf("cannot reserve a port between %d and %d after %d attempts: %w", lowestPort, lowestPort+ports-1, portAttempts, err)
 }

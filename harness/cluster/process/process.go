@@ -92,7 +92,7 @@ const closeTimeout = time.Minute
 
 // errNode: a binary that runs all its tests as a node, with clusters of their own,
 // would never come to an end.
-var errNode = errors.New("this process was started as a node of a cluster: its program is to hand its arguments to targets.Main, or to harness.NodeMain for systems of its own, first thing in main, or in a test's func TestMain(m *testing.M) { targets.Main(); os.Exit(m.Run()) }")
+var errNode = errors.New("this process was started as a cluster node, so it must call targets.Main (or harness.NodeMain for custom systems) at the start of main; in a test, add func TestMain(m *testing.M) { targets.Main(); os.Exit(m.Run()) }")
 
 // worldName is what --world takes.
 const worldName = "process"
@@ -109,24 +109,24 @@ func (world) Supports(_ context.Context, fault cluster.Fault) error {
 	case cluster.CutFault, cluster.DelayFault, cluster.RateFault, cluster.ClientFault, cluster.KillFault, cluster.PauseFault, cluster.VersionFault:
 		return nil
 	case cluster.SignalFault:
-		return errors.New("kill and pause reach the processes of a node all together; the docker world can hit them by name")
+		return errors.New("the process world can only kill or pause all of a node's processes together; use --world docker to select one by name")
 	case cluster.LossFault:
 		return proxy.ErrNoLoss
 	case cluster.ClockFault:
-		return errors.New("processes share the machine's clock, which is never touched")
+		return errors.New("local processes share the host's clock; use --world docker or --world sim for clock faults")
 	case cluster.DiskFault:
 		return lackOfDisks()
 	}
-	return fmt.Errorf("processes on loopback know no fault %q", fault)
+	return fmt.Errorf("the process world does not support the fault %q", fault)
 }
 
 func (world) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
 	if err := spec.Validate(); err != nil {
-		return nil, fmt.Errorf("cannot build a cluster of processes: %w", err)
+		return nil, fmt.Errorf("cannot build the process cluster: %w", err)
 	}
 	l := &loopback{names: slices.Clone(spec.Nodes), roles: maps.Clone(spec.Roles), nodes: nodes{}, network: proxy.NewNetwork()}
 	if err := l.build(ctx, spec); err != nil {
-		return nil, errors.Join(fmt.Errorf("cannot build a cluster of processes: %w", err), l.Close())
+		return nil, errors.Join(fmt.Errorf("cannot build the process cluster: %w", err), l.Close())
 	}
 	return l, nil
 }
@@ -220,7 +220,7 @@ func (l *loopback) openFront(ports []string) error {
 		for _, port := range append([]string{""}, ports...) {
 			address, err := n.reserve()
 			if err != nil {
-				return fmt.Errorf("clients of %s: %w", name, err)
+				return fmt.Errorf("client link to %s: %w", name, err)
 			}
 			l.front[name][port] = address
 			n.doors = append(n.doors, l.network.Door(cluster.Link{From: cluster.Clients, To: name}, address, l.listens(name, port)))
@@ -321,11 +321,11 @@ func (l *loopback) SetClock(ctx context.Context, _ cluster.Node, _ cluster.Clock
 }
 
 func (l *loopback) HarmDisk(ctx context.Context, name cluster.Node, harm cluster.Harm) error {
-	return l.Act(ctx, "harm the disk of", name, func(n *node, ctx context.Context) error { return n.harm(ctx, harm) })
+	return l.Act(ctx, "inject a disk fault on", name, func(n *node, ctx context.Context) error { return n.harm(ctx, harm) })
 }
 
 func (l *loopback) Signal(ctx context.Context, node cluster.Node, process string, _ syscall.Signal) error {
-	return fmt.Errorf("%s: cannot signal %s alone: %w: %w", node, process, World().Supports(ctx, cluster.SignalFault), errors.ErrUnsupported)
+	return fmt.Errorf("%s: cannot signal only %s: %w: %w", node, process, World().Supports(ctx, cluster.SignalFault), errors.ErrUnsupported)
 }
 
 func (l *loopback) Means(cluster.Fault) string { return "" }

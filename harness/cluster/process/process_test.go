@@ -40,7 +40,7 @@ func TestBuildRefusesBadSpecs(t *testing.T) {
 	if err == nil {
 		c.Close()
 	}
-	if err == nil || !strings.Contains(err.Error(), "0 nodes") {
+	if err == nil || !strings.Contains(err.Error(), "node count 0") {
 		t.Errorf("error %v", err)
 	}
 }
@@ -76,7 +76,7 @@ func TestNodesThatMeetPastLinks(t *testing.T) {
 		}
 		must(t, c.SetLinks(t.Context(), both, cluster.Condition{Cut: cluster.Silent}))
 		must(t, c.SetLinks(t.Context(), both, cluster.Condition{}))
-		if err := c.Linked(); (err != nil) != meet.past || err != nil && !strings.Contains(err.Error(), "n1 was connected to n2 at "+c.Address("n2")) {
+		if err := c.Linked(); (err != nil) != meet.past || err != nil && !strings.Contains(err.Error(), "n1 connected to n2 directly at "+c.Address("n2")) {
 			t.Errorf("%s: %v", meet.at, err)
 		}
 	}
@@ -308,7 +308,7 @@ func TestNodeThatEndsByItself(t *testing.T) {
 		want   []string
 	}{
 		"status": {"echo first >&2; echo out of luck >&2; echo >&2; exit 7", []string{"exited with status 7", " s after start: out of luck; see "}},
-		"signal": {"kill -s SEGV $$", []string{"ended by signal 11"}},
+		"signal": {"kill -s SEGV $$", []string{"terminated by signal 11"}},
 		"quiet":  {"exit 0", []string{"exited with status 0", " s after start; see "}},
 		"family": {"sleep 300 & exit 1", []string{"exited with status 1"}},
 	} {
@@ -370,9 +370,9 @@ func TestFiles(t *testing.T) {
 		text = next
 	}
 	for name, want := range map[string]string{
-		"/etc/story": "n1: file /etc/story: an absolute path is a container's",
-		"../story":   `n1: file "../story": want a name such as`,
-		"":           `n1: file "": want a name such as`,
+		"/etc/story": "n1: file /etc/story: absolute paths work only in containers",
+		"../story":   `n1: invalid file name "../story": want a path relative to`,
+		"":           `n1: invalid file name "": want a path relative to`,
 	} {
 		refused(t, want, func(cluster.Place) cluster.Program {
 			return cluster.Program{Path: "true", Files: map[string][]byte{name: nil}}
@@ -400,7 +400,7 @@ func refused(t *testing.T, want string, program func(cluster.Place) cluster.Prog
 
 // A panic of Program is an error that names the node, and leaves nothing.
 func TestProgramThatPanics(t *testing.T) {
-	const want = "n1: the function Program panicked: no luck"
+	const want = "n1: the target's Program panicked: no luck"
 	refused(t, want, func(cluster.Place) cluster.Program { panic("no luck") })
 	calls := 0
 	c, _ := build(t, 1, func(place cluster.Place) cluster.Program {

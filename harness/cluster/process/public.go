@@ -30,7 +30,7 @@ func (l *loopback) openPorts(names []string) error {
 		return nil
 	}
 	if err := canIdentify(); err != nil {
-		return fmt.Errorf("this target needs further ports: %w", err)
+		return fmt.Errorf("this target needs extra ports: %w", err)
 	}
 	public := map[cluster.Node]map[string]string{}
 	for _, to := range l.names {
@@ -80,4 +80,4 @@ func (l *loopback) groups() map[int]cluster.Node {
 }
 
 // errStranger means that no node's process has the other end of a connection.
-var errStranger = errors.New("the caller is no node")
+var errStranger = errors.New("the connection does not come from a node")

@@ -6,7 +6,7 @@ import (
 )
 
 func canIdentify() error {
-	return errors.New("who calls a node's further ports can be told on Linux only; use --world docker")
+	return errors.New("identifying the peer on a node's extra ports requires Linux; use --world docker")
 }
 
 func caller(*net.TCPConn, []int) (group int, err error) { return 0, canIdentify() }

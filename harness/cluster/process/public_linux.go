@@ -26,7 +26,7 @@ func caller(conn *net.TCPConn, groups []int) (group int, err error) {
 		return 0, err
 	}
 	if inode == 0 {
-		return 0, errors.New("the caller has gone")
+		return 0, errors.New("the peer has closed the connection")
 	}
 	name := fmt.Sprintf("socket:[%d]", inode)
 	processes, err := os.ReadDir("/proc")
@@ -68,7 +68,7 @@ func inodeOf(local, remote netip.AddrPort) (uint32, error) {
 		return 0, err
 	}
 	if len(answers) != 1 || len(answers[0]) < inode+4 {
-		return 0, errors.New("the kernel's answer is too short")
+		return 0, errors.New("the kernel's sock_diag response is too short")
 	}
 	return binary.NativeEndian.Uint32(answers[0][inode:]), nil
 }

@@ -73,7 +73,7 @@ func (r *run) kill(ctx context.Context) error {
 	case <-r.gone:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("process %d has got SIGKILL but is not gone yet; kill again to wait on: %w", r.pid, ctx.Err())
+		return fmt.Errorf("process %d was sent SIGKILL but has not exited yet; kill it again to keep waiting: %w", r.pid, ctx.Err())
 	}
 }
 
@@ -148,10 +148,10 @@ func statusOf(state *os.ProcessState) string {
 // describe says how a process ended.
 func describe(state *os.ProcessState) string {
 	if state == nil {
-		return "ended in an unknown way"
+		return "exited with an unknown status"
 	}
 	if status, ok := state.Sys().(syscall.WaitStatus); ok && status.Signaled() {
-		return fmt.Sprintf("was ended by signal %d (%s)", status.Signal(), status.Signal())
+		return fmt.Sprintf("was terminated by signal %d (%s)", status.Signal(), status.Signal())
 	}
 	return fmt.Sprintf("exited with status %d", state.ExitCode())
 }

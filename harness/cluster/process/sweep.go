@@ -27,7 +27,7 @@ func sweep() error {
 		defer again.Stop()
 		for end := time.Now().Add(settleTimeout); killAll(data) > 0; <-again.C {
 			if time.Now().After(end) {
-				return errors.New("its processes do not die")
+				return errors.New("its processes did not exit after SIGKILL")
 			}
 		}
 		return nil

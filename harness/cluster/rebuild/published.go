@@ -39,7 +39,7 @@ func (p Published) Build(ctx context.Context, goos, goarch string, progress func
 	if _, err := os.Stat(path); err == nil {
 		return path, nil
 	}
-	defer tell.Progress(progress, fmt.Sprintf("building %s, by the Go toolchain", p))()
+	defer tell.Progress(progress, fmt.Sprintf("building %s with the Go toolchain", p))()
 	unlock, err := lock(ctx, path+".lock")
 	if err == nil {
 		defer unlock()
@@ -47,9 +47,9 @@ func (p Published) Build(ctx context.Context, goos, goarch string, progress func
 	}
 	switch {
 	case ctx.Err() != nil:
-		return "", fmt.Errorf("interrupted while %s was built: %w", p, context.Cause(ctx))
+		return "", fmt.Errorf("interrupted while building %s: %w", p, context.Cause(ctx))
 	case errors.Is(err, exec.ErrNotFound):
-		return "", fmt.Errorf("%s is built of its published module, and there is no Go toolchain: install Go, or put go into PATH", p)
+		return "", fmt.Errorf("building %s requires the Go toolchain; install Go or add go to PATH", p)
 	case err != nil:
 		return "", fmt.Errorf("build %s: %w", p, err)
 	}

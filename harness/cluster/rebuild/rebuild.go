@@ -64,7 +64,7 @@ func Own(ctx context.Context, command string) (Program, error) {
 // ownOf is Own, of a binary that says that it was built from that.
 func ownOf(built string) (Program, error) {
 	if built == "" || built == "command-line-arguments" {
-		return Program{}, errors.New("it was built from files, and not from a package (go run . does that)")
+		return Program{}, errors.New("it was built from a list of files, not a package (use go run . instead)")
 	}
 	path, test := strings.CutSuffix(built, ".test")
 	return Program{path, StartedIn, test}, nil
@@ -89,7 +89,7 @@ func (p Program) Build(ctx context.Context, kind Kind, progress func(string)) (s
 	if path := builds.paths[name]; path != "" {
 		return path, nil
 	}
-	defer tell.Progress(progress, "building "+p.Path+" "+kind.Purpose+", by the Go toolchain")()
+	defer tell.Progress(progress, "building "+p.Path+" "+kind.Purpose+" with the Go toolchain")()
 	dir, err := Cache()
 	if err != nil {
 		return "", err
@@ -197,7 +197,7 @@ func toolchain(ctx context.Context, goCommand string, env []string, args ...stri
 // failed returns why the program was not built: err, unless ctx has ended.
 func (p Program) failed(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
-		return fmt.Errorf("interrupted while %s was built: %w", p.Path, context.Cause(ctx))
+		return fmt.Errorf("interrupted while building %s: %w", p.Path, context.Cause(ctx))
 	}
 	return err
 }
@@ -220,7 +220,7 @@ func complaint(output []byte) string {
 			return line
 		}
 	}
-	return "it does not say why"
+	return "no error message"
 }
 
 // Sources returns the root of the sources that this program was built from: a
@@ -259,7 +259,7 @@ func listed(ctx context.Context) (string, error) {
 	output, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", Module).Output()
 	root := string(bytes.TrimSpace(output))
 	if err != nil || root == "" {
-		return "", fmt.Errorf("the sources of %s were not found (install Go and run this in a module that requires them, or use a release archive, which needs neither)", Module)
+		return "", fmt.Errorf("cannot find the sources of %s (install Go and run this inside a module that requires it, or use a release archive, which needs neither)", Module)
 	}
 	return root, nil
 }

@@ -70,7 +70,7 @@ func TestInterruptedBuild(t *testing.T) {
 		eventually.Holds(t, what, under)
 		cancel()
 		err := <-failed
-		if !errors.Is(err, context.Canceled) || !strings.HasPrefix(err.Error(), "interrupted while github.com/rashomon-io/rashomon/harness/cluster/docker/sidecar was built") || strings.Contains(err.Error(), "\n") {
+		if !errors.Is(err, context.Canceled) || !strings.HasPrefix(err.Error(), "interrupted while building github.com/rashomon-io/rashomon/harness/cluster/docker/sidecar:") || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%s: error %v", what, err)
 		}
 	}
@@ -123,7 +123,7 @@ func goCache(t *testing.T) string {
 func TestComplaint(t *testing.T) {
 	for output, want := range map[string]string{
 		"go: downloading example.com/a v1.0.0\n# example.com/b\nb.go:1:2: no luck\nb.go:3:4: either\n": "b.go:1:2: no luck",
-		"": "it does not say why",
+		"": "no error message",
 	} {
 		if got := complaint([]byte(output)); got != want {
 			t.Errorf("%q: %q, want %q", output, got, want)

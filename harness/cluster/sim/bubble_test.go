@@ -55,12 +55,12 @@ func TestStandstill(t *testing.T) {
 		want       []string
 	}{
 		"left":    {standstill, func() { go waitForever(); go waitForever() }, []string{"blocked goroutines remain", "2 × select (no cases) in sim.waitForever (bubble_test.go:"}},
-		"outside": {50 * time.Millisecond, func() { waitOutside(outside) }, []string{"stands still", "chan receive in sim.waitOutside (bubble_test.go:"}},
+		"outside": {50 * time.Millisecond, func() { waitOutside(outside) }, []string{"virtual time cannot advance", "chan receive in sim.waitOutside (bubble_test.go:"}},
 		"mutex": {50 * time.Millisecond, func() {
 			mutex.Lock()
 			go lockAgain(mutex)
 			time.Sleep(time.Second)
-		}, []string{"stands still", "sync.Mutex.Lock in sim.lockAgain (bubble_test.go:"}},
+		}, []string{"virtual time cannot advance", "sync.Mutex.Lock in sim.lockAgain (bubble_test.go:"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name == "mutex" && canPause() == nil {

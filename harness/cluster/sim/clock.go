@@ -19,7 +19,7 @@ type clock struct {
 
 func (c *clock) set(skew cluster.Clock) error {
 	if skew.Monotonic {
-		return fmt.Errorf("timers follow virtual time, which is the same for all nodes: %w", errors.ErrUnsupported)
+		return fmt.Errorf("the simulation cannot skew monotonic clocks, because all nodes' timers share one virtual clock: %w", errors.ErrUnsupported)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

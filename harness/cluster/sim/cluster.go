@@ -52,7 +52,7 @@ func build(spec cluster.Spec) (*simulation, error) {
 		}
 		n := &node{simulation: s, number: i + 1, place: place, disk: newDisk(), state: cluster.Down}
 		if _, err := n.program(); err != nil {
-			return nil, fmt.Errorf("cannot build a cluster in virtual time: %s: %w", name, err)
+			return nil, fmt.Errorf("cannot build the simulated cluster: %s: %w", name, err)
 		}
 		if err := os.MkdirAll(filepath.Join(spec.Logs, name), 0o777); err != nil {
 			return nil, err
@@ -120,7 +120,7 @@ func (s *simulation) Resume(_ context.Context, name cluster.Node) error {
 }
 
 func (s *simulation) Signal(ctx context.Context, name cluster.Node, process string, _ syscall.Signal) error {
-	return fmt.Errorf("%s: cannot signal %s alone: %w: %w", name, process, world{}.Supports(ctx, cluster.SignalFault), errors.ErrUnsupported)
+	return fmt.Errorf("%s: cannot signal only %s: %w: %w", name, process, world{}.Supports(ctx, cluster.SignalFault), errors.ErrUnsupported)
 }
 
 func (s *simulation) SetLinks(_ context.Context, links []cluster.Link, condition cluster.Condition) error {
@@ -132,7 +132,7 @@ func (s *simulation) SetClock(_ context.Context, name cluster.Node, clock cluste
 }
 
 func (s *simulation) HarmDisk(_ context.Context, name cluster.Node, harm cluster.Harm) error {
-	return s.act("harm the disk of", name, func(n *node) error { return n.harm(harm) })
+	return s.act("inject a disk fault on", name, func(n *node) error { return n.harm(harm) })
 }
 
 func (s *simulation) Linked() error              { return nil }
@@ -158,7 +158,7 @@ func (s *simulation) Close() error {
 		select {
 		case <-ended:
 		case <-bound.C:
-			s.failure = fmt.Errorf("a node's Run has not returned %v after the node was killed", endBudget)
+			s.failure = fmt.Errorf("a node's Run function has not returned %v after the node was killed", endBudget)
 		}
 	})
 	return s.failure

@@ -143,7 +143,7 @@ func (n *network) set(links []cluster.Link, condition cluster.Condition) error {
 	}
 	for _, way := range links {
 		if n.links[way] == nil {
-			return fmt.Errorf("cannot change the link %s: there is none", way)
+			return fmt.Errorf("cannot change link %s: no such link", way)
 		}
 	}
 	for _, way := range links {

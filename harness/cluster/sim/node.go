@@ -50,7 +50,7 @@ func (n *node) alive() bool { return n.state == cluster.Running || n.state == cl
 func (n *node) program() (cluster.Program, error) {
 	program, err := n.simulation.spec.ProgramAt(n.place)
 	if err == nil && program.Run == nil {
-		err = errors.New("its program has no Run, the node as a Go function; choose another world")
+		err = errors.New("simulation requires a node written as a Go function (Program.Run); choose another world")
 	}
 	return program, err
 }
@@ -63,7 +63,7 @@ func (n *node) start() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.alive() {
-		return fmt.Errorf("it is %s already; kill it first", n.state)
+		return fmt.Errorf("it is already %s; kill it first", n.state)
 	}
 	n.starts++
 	file, err := logs.Open(filepath.Join(n.simulation.spec.Logs, n.place.Node), "stderr.log", n.place.Node, fmt.Sprint("start ", n.starts))
@@ -112,12 +112,12 @@ func (n *node) kill() {
 
 func (n *node) harm(harm cluster.Harm) error {
 	if harm == cluster.SlowSyncs && !overlay.Repeats() {
-		return fmt.Errorf("nodes hold locks while they sync, for which time stands still but in what rashomon run, hunt and test build: %w", errors.ErrUnsupported)
+		return fmt.Errorf("slow disks in a simulation require the patched Go runtime; use rashomon run, hunt or test: %w", errors.ErrUnsupported)
 	}
 	n.mu.Lock() // so that it does not start meanwhile
 	defer n.mu.Unlock()
 	if n.alive() && harm.AtRest() {
-		return errors.New("it runs; kill it first")
+		return errors.New("it is running; kill it first")
 	}
 	return n.disk.suffer(harm)
 }

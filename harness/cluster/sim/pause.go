@@ -32,7 +32,7 @@ func belong(node int) {
 // canPause returns nil, or why nodes cannot be paused.
 func canPause() error {
 	if hold == nil {
-		return errors.New("only a program that rashomon run, hunt or test builds can stop goroutines")
+		return errors.New("pausing a simulated node requires the patched Go runtime; use rashomon run, hunt or test")
 	}
 	return nil
 }

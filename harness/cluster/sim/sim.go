@@ -56,14 +56,14 @@ func (world) Supports(_ context.Context, fault cluster.Fault) error {
 	case cluster.PauseFault:
 		return canPause()
 	case cluster.SignalFault:
-		return errors.New("a node has no processes here")
+		return errors.New("simulated nodes have no processes to signal")
 	}
-	return fmt.Errorf("virtual time knows no fault %q", fault)
+	return fmt.Errorf("the simulation does not support the fault %q", fault)
 }
 
 func (world) Build(_ context.Context, spec cluster.Spec) (cluster.Cluster, error) {
 	if err := spec.Validate(); err != nil {
-		return nil, fmt.Errorf("cannot build a cluster in virtual time: %w", err)
+		return nil, fmt.Errorf("cannot build the simulated cluster: %w", err)
 	}
 	return build(spec)
 }

@@ -34,7 +34,7 @@ func TestSupports(t *testing.T) {
 
 func TestBuildRefuses(t *testing.T) {
 	for want, program := range map[string]cluster.Program{
-		"its program has no Run": {Path: "redis-server"},
+		"requires a node written as a Go function": {Path: "redis-server"},
 	} {
 		_, err := World().Build(t.Context(), cluster.Spec{Nodes: cluster.Names(1), Logs: t.TempDir(), Program: func(cluster.Place) cluster.Program { return program }})
 		if err == nil || !strings.Contains(err.Error(), want) {

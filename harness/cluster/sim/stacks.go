@@ -46,7 +46,7 @@ func (all goroutines) String() string {
 		}
 	}
 	if more := len(places) - maxTold; more > 0 {
-		places = append(places[:maxTold], fmt.Sprintf("and %d more places", more))
+		places = append(places[:maxTold], fmt.Sprintf("and %d more locations", more))
 	}
 	return strings.Join(places, ", ")
 }
@@ -103,7 +103,7 @@ func place(lines []string) string {
 		}
 	}
 	if best+1 >= len(lines) {
-		return "an unknown place"
+		return "an unknown location"
 	}
 	function := path.Base(lines[best])
 	file, _, _ := strings.Cut(strings.TrimSpace(lines[best+1]), " ")

@@ -60,7 +60,7 @@ func Sweep(pattern string, end func(dir string) error) error {
 	var errs []error
 	for _, lock := range locks {
 		if err := sweep(filepath.Dir(lock), lock, end); err != nil {
-			errs = append(errs, fmt.Errorf("remove what a dead trial has left in %s: %w", filepath.Dir(lock), err))
+			errs = append(errs, fmt.Errorf("clean up %s after an earlier trial: %w", filepath.Dir(lock), err))
 		}
 	}
 	return errors.Join(errs...)

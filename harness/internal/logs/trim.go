@@ -20,7 +20,7 @@ const (
 	newest = 1 << 20
 )
 
-var gap = fmt.Sprintf("has logged more than %d MiB: what followed here is left out", Limit>>20)
+var gap = fmt.Sprintf("logged more than %d MiB; lines were removed here", Limit>>20)
 
 // Trim leaves out the middle of a log that is longer than Limit, and returns whether it was. The log may grow
 // meanwhile if who writes there appends. What comes in the microseconds before it becomes shorter may be lost.

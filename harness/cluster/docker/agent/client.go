@@ -57,7 +57,7 @@ func (c *Client) Do(ctx context.Context, request Request) (Response, error) {
 	defer cancel()
 	response, err := c.do(ctx, request)
 	if err != nil {
-		err = fmt.Errorf("%s: %w (%s may tell more)", c.node, err, c.log)
+		err = fmt.Errorf("%s: %w (see %s)", c.node, err, c.log)
 	}
 	return response, err
 }
@@ -130,7 +130,7 @@ func (c *Client) write() {
 		select {
 		case line := <-c.lines:
 			if _, err := c.conn.Write(line); err != nil {
-				c.end(fmt.Errorf("agent: the connection has ended: %w", err))
+				c.end(fmt.Errorf("agent: connection lost: %w", err))
 				return
 			}
 		case <-c.ended:
@@ -144,12 +144,12 @@ func (c *Client) read() {
 	for {
 		line, err := readLine(lines)
 		if err != nil {
-			c.end(fmt.Errorf("agent: the connection has ended: %w", err))
+			c.end(fmt.Errorf("agent: connection lost: %w", err))
 			return
 		}
 		var response Response
 		if err := json.Unmarshal(line, &response); err != nil {
-			c.end(fmt.Errorf("agent: what answers is no agent: %.80q", line))
+			c.end(fmt.Errorf("agent: invalid response: %.80q", line))
 			return
 		}
 		c.mu.Lock()

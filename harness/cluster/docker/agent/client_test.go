@@ -59,9 +59,9 @@ func TestClientFailsPendingCalls(t *testing.T) {
 		end  func(*Client, net.Conn)
 		want string
 	}{
-		{"the agent ends", func(_ *Client, there net.Conn) { there.Close() }, "the connection has ended: EOF"},
+		{"the agent ends", func(_ *Client, there net.Conn) { there.Close() }, "connection lost: EOF"},
 		{"the client is closed", func(client *Client, _ net.Conn) { client.Close() }, "the connection was closed"},
-		{"no agent answers", func(_ *Client, there net.Conn) { there.Write([]byte("sh: not found\n")) }, `no agent: "sh: not found`},
+		{"no agent answers", func(_ *Client, there net.Conn) { there.Write([]byte("sh: not found\n")) }, `invalid response: "sh: not found`},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			client, there := rawPeer(t)

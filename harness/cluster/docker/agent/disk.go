@@ -28,7 +28,7 @@ const (
 // returns only if that fails.
 func onDisk(args []string) error {
 	if len(args) == 0 {
-		return errors.New("want a command and its arguments")
+		return errors.New("missing command to run")
 	}
 	conn, err := net.Dial("unix", diskAddress)
 	if err != nil {

@@ -29,7 +29,7 @@ type disk struct {
 func newDisk() *disk {
 	d := &disk{disk: lossy.New(Data), files: changed.NewTracker(Data)}
 	if _, err := os.Stat(Data); err != nil {
-		d.lack = errors.New("the trial named no fault of disks in advance")
+		d.lack = errors.New("disk faults were not enabled when the cluster was built")
 		return d
 	}
 	if d.lack = d.mount(os.Getpid(), true); d.lack != nil {
@@ -103,11 +103,11 @@ func peer(conn net.Conn) (pid int, err error) {
 func (d *disk) mount(pid int, try bool) error {
 	const path = "/dev/fuse"
 	if err := unix.Mknod(path, unix.S_IFCHR|0o600, int(unix.Mkdev(10, 229))); err != nil && err != unix.EEXIST {
-		return fmt.Errorf("make %s: %w", path, err)
+		return fmt.Errorf("create %s: %w", path, err)
 	}
 	device, err := unix.Open(path, unix.O_RDWR|unix.O_CLOEXEC, 0)
 	if err != nil {
-		return fmt.Errorf("open %s: %w; the engine's machine needs the kernel module fuse", path, err)
+		return fmt.Errorf("open %s: %w; load the fuse kernel module on the Docker host", path, err)
 	}
 	at, bound := Data, d.bound.Load()
 	if bound != nil {

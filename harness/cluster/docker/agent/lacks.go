@@ -35,7 +35,7 @@ func (l *Lacks) Learn(lacks map[cluster.Fault]error) {
 // node, whose agent tells. Who asks about all faults is not to wait each time for an error that lasts.
 func (l *Lacks) Of(ctx context.Context, world cluster.World, fault cluster.Fault, idle cluster.Program, lasts func(error) bool) error {
 	if !slices.Contains(cluster.Faults, fault) {
-		return fmt.Errorf("the world %s knows no fault %q", world.Name(), fault)
+		return fmt.Errorf("the %s world does not support the fault %q", world.Name(), fault)
 	}
 	l.mu.Lock()
 	lack, known := l.known[fault]

@@ -38,14 +38,14 @@ func (l Links) Set(ctx context.Context, links []cluster.Link, condition cluster.
 	}
 	if len(clients) > 0 {
 		if err := l.Clients.Set(clients, condition); err != nil {
-			return fmt.Errorf("cannot set links of clients: %w", err)
+			return fmt.Errorf("cannot set client links: %w", err)
 		}
 	}
 	if !slices.Contains(Capabilities(l.Faults), "NET_ADMIN") && len(sources) > 0 {
 		if condition == (cluster.Condition{}) {
 			return nil // whole they are: nobody here could have changed them
 		}
-		return errors.New("cannot set links: the trial named no fault of links in advance")
+		return errors.New("cannot set links: network faults were not enabled when the cluster was built")
 	}
 	var asking sync.WaitGroup
 	errs := make(chan error, len(sources))

@@ -69,7 +69,7 @@ func (l *links) set(request LinksRequest) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.undone {
-		return errors.New("the agent is about to exit")
+		return errors.New("the agent is shutting down")
 	}
 	next := maps.Clone(l.peers)
 	var opened []*queue
@@ -158,7 +158,7 @@ func (l *links) undo() error {
 	}
 	clear(l.peers)
 	if err := errors.Join(err, l.nft.remove(tableName)); err != nil {
-		return fmt.Errorf("faults of links are still in force: %w", err)
+		return fmt.Errorf("network faults are still active: %w", err)
 	}
 	return nil
 }

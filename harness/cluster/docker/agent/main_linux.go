@@ -18,7 +18,7 @@ import (
 // that it cannot keep in force, a panic), is an error.
 func Main(args []string) error {
 	if len(args) > 0 {
-		return fmt.Errorf("the agent takes no arguments, and got %q", args)
+		return fmt.Errorf("the agent takes no arguments, got %q", args)
 	}
 	// A harness that is gone must not kill the agent before it has undone.
 	ossignal.Ignore(syscall.SIGPIPE)

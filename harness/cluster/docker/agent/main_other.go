@@ -6,5 +6,5 @@ import "errors"
 
 // Main is the agent's. Here it fails.
 func Main([]string) error {
-	return errors.New("the agent runs on Linux only, in the containers of a node")
+	return errors.New("the agent runs only on Linux, inside a node's containers")
 }

@@ -52,7 +52,7 @@ func (l *links) probe() {
 		case errors.Is(err, unix.EPERM):
 			l.lacks[fault] = fmt.Sprintf("%v (grant the agent CAP_NET_ADMIN)", err)
 		default:
-			l.lacks[fault] = fmt.Sprintf("%v (load %s, or take a kernel that has them)", err, modules)
+			l.lacks[fault] = fmt.Sprintf("%v (load the kernel modules %s, or use a kernel that includes them)", err, modules)
 		}
 	}
 	const queues = "nfnetlink_queue with nft_queue, or nft_compat with xt_NFQUEUE"

@@ -30,7 +30,7 @@ const (
 func signal(request SignalRequest) error {
 	if request.Process == "" {
 		if namespace, err := os.Readlink("/proc/self/ns/pid"); err != nil || namespace == initialNamespace {
-			return errors.New("the agent has no PID namespace of its own, and will not signal every process of the machine")
+			return errors.New("refusing to signal every process on the host: the agent is not in its own PID namespace")
 		}
 	}
 	signalled := make(map[int]bool)
@@ -59,19 +59,19 @@ func signal(request SignalRequest) error {
 		case len(signalled) > 0:
 			return settle(signalled, request.Signal)
 		case request.Process == "":
-			return errors.New("no process runs on the node")
+			return errors.New("no process is running on the node")
 		default:
 			return fmt.Errorf("no process is named %q", request.Process)
 		}
 	}
-	return fmt.Errorf("processes named %q multiply faster than %v reaches them", request.Process, request.Signal)
+	return fmt.Errorf("processes named %q are starting faster than the signal (%v) can be sent to them", request.Process, request.Signal)
 }
 
 // processes returns those that may be signalled and are not dead yet.
 func processes(name string) ([]int, error) {
 	dirs, err := filepath.Glob("/proc/[0-9]*")
 	if err != nil || len(dirs) == 0 {
-		return nil, errors.New("/proc is not mounted, so that no process can be found")
+		return nil, errors.New("cannot list processes: /proc is not mounted")
 	}
 	var found []int
 	for _, dir := range dirs {
@@ -129,7 +129,7 @@ func settle(pids map[int]bool, signal syscall.Signal) error {
 			select {
 			case <-again.C:
 			case <-timeout:
-				return fmt.Errorf("process %d still runs %v after %v", pid, settleTimeout, signal)
+				return fmt.Errorf("process %d is still running %v after the signal (%v)", pid, settleTimeout, signal)
 			}
 		}
 	}

@@ -43,7 +43,7 @@ func parseRequest(line []byte) (Request, error) {
 		err = request.validate()
 	}
 	if _, more := decoder.Token(); err == nil && more != io.EOF {
-		err = errors.New("something follows the request on its line")
+		err = errors.New("unexpected data after the request")
 	}
 	if err != nil {
 		return Request{ID: request.ID}, fmt.Errorf("bad request: %w", err)
@@ -81,18 +81,18 @@ func (r Request) validate() error {
 		asked++
 	}
 	if asked != 1 {
-		return fmt.Errorf("%d things are asked for (want exactly one of links, clock, signal, disk, bind, activity, hello)", asked)
+		return fmt.Errorf("the request has %d actions (want exactly one of links, clock, signal, disk, bind, activity, hello)", asked)
 	}
 	return err
 }
 
 func (r LinksRequest) validate() error {
 	if len(r.Peers) == 0 {
-		return errors.New("no peers are named")
+		return errors.New("the request lists no peers")
 	}
 	for _, peer := range r.Peers {
 		if !peer.Is4() {
-			return fmt.Errorf("peer %q is not an IPv4 address, and no other links have faults", peer)
+			return fmt.Errorf("peer %q is not an IPv4 address; network faults support only IPv4", peer)
 		}
 	}
 	return r.Condition.Validate()
@@ -103,7 +103,7 @@ func (r SignalRequest) validate() error {
 		return fmt.Errorf("signal %d (%v) is not one of SIGKILL, SIGSTOP, SIGCONT", int(r.Signal), r.Signal)
 	}
 	if strings.ContainsAny(r.Process, "/\n\x00") {
-		return fmt.Errorf("%q is not a process name (want what /proc/PID/comm says)", r.Process)
+		return fmt.Errorf("%q is not a process name (want the name in /proc/PID/comm)", r.Process)
 	}
 	return nil
 }

@@ -72,7 +72,7 @@ func TestServeUndoesAtPanic(t *testing.T) {
 		undo:   func() error { undone = true; return errors.New("half of it") },
 	})
 	_, err := client.Do(t.Context(), Request{Signal: &SignalRequest{Signal: 9}})
-	if err == nil || !strings.Contains(err.Error(), "connection has ended") {
+	if err == nil || !strings.Contains(err.Error(), "connection lost") {
 		t.Errorf("the request that panics: %v", err)
 	}
 	err = outcome(t, result)
@@ -94,7 +94,7 @@ func TestServeAnswersBadRequests(t *testing.T) {
 		request Request
 		want    string
 	}{
-		{Request{}, "0 things are asked for"},
+		{Request{}, "has 0 actions"},
 		{Request{Signal: &SignalRequest{Signal: 15}}, "is not one of"},
 		{Request{Signal: &SignalRequest{Signal: 9}}, "not today"},
 		{Request{Links: &LinksRequest{Peers: make([]netip.Addr, maxLine)}}, tooLong},

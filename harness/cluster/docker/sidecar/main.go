@@ -11,6 +11,6 @@ import (
 
 func main() {
 	agent.Serve(nil)
-	fmt.Fprintln(os.Stderr, "sidecar: want holder, agent or gate")
+	fmt.Fprintln(os.Stderr, "usage: sidecar holder|agent|gate")
 	os.Exit(2)
 }

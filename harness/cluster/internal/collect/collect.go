@@ -102,10 +102,10 @@ func (c *Copy) Omit(name string) {
 func (c *Copy) Close() error {
 	err := c.root.Close()
 	if c.tooMuch > 0 {
-		err = errors.Join(err, fmt.Errorf("the copy is cut: %d files, such as %q, would make it larger than %d MiB", c.tooMuch, c.example, c.limit>>20))
+		err = errors.Join(err, fmt.Errorf("the copy is incomplete: skipped %d files, such as %q, to stay within %d MiB", c.tooMuch, c.example, c.limit>>20))
 	}
 	if c.strange > 0 {
-		err = errors.Join(err, fmt.Errorf("%d entries, such as %q, are no regular files and were not copied", c.strange, c.example))
+		err = errors.Join(err, fmt.Errorf("skipped %d entries that are not regular files, such as %q", c.strange, c.example))
 	}
 	return err
 }

@@ -23,7 +23,7 @@ func TestCopy(t *testing.T) {
 	}
 	c.Omit("socket")
 	err = c.Close()
-	for _, want := range []string{"cut: 1 files", "larger than 0 MiB", "1 entries", `"socket"`} {
+	for _, want := range []string{"incomplete: skipped 1 files", "within 0 MiB", "1 entries", `"socket"`} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("the error %v does not say %q", err, want)
 		}

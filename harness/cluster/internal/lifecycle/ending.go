@@ -10,7 +10,7 @@ type Ending struct {
 	How    string        // such as "exited with status 3"
 	Status func() string // the same in the words of package os, for Spec.Exited; only called for it
 	Killed bool          // by SIGKILL, whoever sent it
-	Lost   error         // what is known instead, if that says nothing of the program: "was lost sight of: EOF"
+	Lost   error         // what is known instead, if that says nothing of the program: "could no longer be monitored: EOF"
 }
 
 // NotBegun is how the last line begins that a node logs, if what comes before its program has failed. A status would not
@@ -20,7 +20,7 @@ const NotBegun = "rashomon, before the node's program: "
 // Exit is the ending of a run of which the exit status is known, as a shell tells it, or else why not.
 func Exit(status int, err error) Ending {
 	if err != nil { // and so it may go on
-		err = fmt.Errorf("was lost sight of: %w", err)
+		err = fmt.Errorf("could no longer be monitored: %w", err)
 	}
 	return Ending{
 		How: fmt.Sprintf("exited with status %d", status), Status: func() string { return Status(status) },

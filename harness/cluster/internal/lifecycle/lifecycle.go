@@ -134,7 +134,7 @@ func (n *Node[R]) await(l *life[R]) {
 	n.mu.Unlock()
 	ending, last := l.run.End(), l.output.LastLine()
 	if ending.Lost == nil && strings.HasPrefix(last, NotBegun) {
-		ending.Lost = errors.New("has not come to its program")
+		ending.Lost = errors.New("failed before its program started")
 	}
 	state, said, tell := cluster.Exited, "", func() {}
 	switch {
@@ -175,7 +175,7 @@ func (n *Node[R]) awaitEnd(ctx context.Context) error {
 	case <-n.last.gone:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("it has got SIGKILL, and its end has not been seen yet: %w", ctx.Err())
+		return fmt.Errorf("it was sent SIGKILL but has not exited yet: %w", ctx.Err())
 	}
 }
 

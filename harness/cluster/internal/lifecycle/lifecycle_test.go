@@ -145,7 +145,7 @@ func TestLost(t *testing.T) {
 		f.end()
 		n.Wait()
 	}
-	if want := []string{"was lost sight of: EOF", "has not come to its program"}; !slices.Equal(lost, want) {
+	if want := []string{"could no longer be monitored: EOF", "failed before its program started"}; !slices.Equal(lost, want) {
 		t.Errorf("told %q, want %q", lost, want)
 	}
 }

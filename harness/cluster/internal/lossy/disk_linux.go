@@ -84,7 +84,7 @@ func (d *Disk) rest() error {
 	case <-ended:
 		return nil
 	case <-time.After(restTimeout):
-		return errors.New("a process still uses the disk; has one left the node's process group?")
+		return errors.New("a process is still using the disk; it may have left the node's process group")
 	}
 }
 
@@ -309,7 +309,7 @@ func restore(path string, kept *os.File, info fs.FileInfo) error {
 	}
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
-		return fmt.Errorf("take back a removal: %w", err)
+		return fmt.Errorf("restore a removed file: %w", err)
 	}
 	return errors.Join(copyInto(file, kept), file.Chmod(info.Mode()), file.Close(), os.Chtimes(path, info.ModTime(), info.ModTime()))
 }

@@ -27,7 +27,7 @@ func Spoil(files []*Content, harm cluster.Harm) error {
 	kind, part := harm.Files()
 	switch {
 	case total == 0 && part != "":
-		return fmt.Errorf("no file that holds anything has %s in its path", part)
+		return fmt.Errorf("no non-empty file has %s in its path", part)
 	case total == 0:
 		return nil
 	}

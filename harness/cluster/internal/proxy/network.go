@@ -15,7 +15,7 @@ import (
 )
 
 // ErrNoLoss is why a link cannot have a condition.
-var ErrNoLoss = errors.New("a TCP proxy carries streams, in which no packet can be lost; cuts, delay and rate are what it can do")
+var ErrNoLoss = errors.New("a TCP proxy cannot drop packets; it can only cut, delay or throttle a link")
 
 // A Network is links, and the proxies that lead over them. All of it is connected before
 // anything else is done.
@@ -57,7 +57,7 @@ func (n *Network) Front(nodes []cluster.Node, ports []string, destination func(n
 		for _, port := range append([]string{""}, ports...) {
 			address, err := n.Connect(cluster.Link{From: cluster.Clients, To: node}, destination(node, port))
 			if err != nil {
-				return nil, fmt.Errorf("clients of %s: %w", node, err)
+				return nil, fmt.Errorf("client link to %s: %w", node, err)
 			}
 			front[node][port] = address
 		}

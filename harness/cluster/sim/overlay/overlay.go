@@ -117,7 +117,7 @@ func Binary(ctx context.Context, command string, progress func(string)) (string,
 		return "", err
 	}
 	return program.Build(ctx, rebuild.Kind{
-		Purpose: "so that trials repeat", GOOS: runtime.GOOS, GOARCH: runtime.GOARCH,
+		Purpose: "for deterministic simulation", GOOS: runtime.GOOS, GOARCH: runtime.GOARCH,
 		// Build may ignore the workspace, which must not select a toolchain that the flags do not fit.
 		Go: toolchain.Go, Env: append(toolchain.Env, "GOTOOLCHAIN=local"), Flags: toolchain.Flags,
 	}, progress)

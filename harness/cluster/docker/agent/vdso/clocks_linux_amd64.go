@@ -42,7 +42,7 @@ func New() *Clocks {
 	}
 	listener, err := net.Listen("unix", gateAddress)
 	if err != nil {
-		return &Clocks{broken: fmt.Errorf("serve the gate: %w (is there another agent in this network namespace?)", err)}
+		return &Clocks{broken: fmt.Errorf("listen on the clock gate socket: %w (is another agent running in this network namespace?)", err)}
 	}
 	changed := make(chan os.Signal, 1)
 	signal.Notify(changed, unix.SIGCHLD)
@@ -65,7 +65,7 @@ func (c *Clocks) Set(clock cluster.Clock) error {
 		return c.undo()
 	}
 	if namespace, err := os.Readlink("/proc/self/ns/pid"); err != nil || namespace == initialNamespace {
-		return errors.New("the clocks of all processes of the machine would be set: the agent has no PID namespace of its own")
+		return errors.New("refusing to set the clock of every process on the host: the agent is not in its own PID namespace")
 	}
 	return c.call(func(t *tracer) error {
 		s, err := newSlot(clock, readClock)
@@ -111,7 +111,7 @@ func (c *Clocks) call(f func(*tracer) error) error {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
 	if c.calls == nil {
-		return errors.New("the clocks are closed")
+		return errors.New("clock fault injection has been shut down")
 	}
 	return c.run(f)
 }
@@ -169,11 +169,11 @@ func Lacks() string {
 		}
 		capabilities, err := strconv.ParseUint(strings.TrimSpace(hex), 16, 64)
 		if err == nil && capabilities&(1<<unix.CAP_SYS_PTRACE) == 0 {
-			return "clock faults need the capability SYS_PTRACE, also for root"
+			return "clock faults need the SYS_PTRACE capability, even as root"
 		}
 	}
 	if scope, _ := os.ReadFile("/proc/sys/kernel/yama/ptrace_scope"); strings.TrimSpace(string(scope)) == "3" {
-		return "clock faults need ptrace, which this host forbids until its next boot (kernel.yama.ptrace_scope=3)"
+		return "clock faults need ptrace, which is disabled on this host until it reboots (kernel.yama.ptrace_scope=3)"
 	}
 	if _, err := ownImage(); err != nil {
 		return "clock faults need a vDSO that can be patched: " + err.Error()

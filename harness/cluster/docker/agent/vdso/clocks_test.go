@@ -141,8 +141,8 @@ func TestGateRefuses(t *testing.T) {
 		args []string
 		want string
 	}{
-		{nil, "needs a command"},
-		{[]string{"--"}, "needs a command"},
+		{nil, "missing command"},
+		{[]string{"--"}, "missing command"},
 		{[]string{"no-such-program"}, "not found"},
 	} {
 		if err := Gate(tt.args); err == nil || !strings.Contains(err.Error(), tt.want) {

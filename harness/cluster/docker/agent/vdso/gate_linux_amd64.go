@@ -29,11 +29,11 @@ func Gate(args []string) error {
 		args = args[1:]
 	}
 	if len(args) == 0 {
-		return errors.New("the gate needs a command (want gate -- COMMAND ARGUMENTS…)")
+		return errors.New("missing command (usage: gate -- COMMAND ARGUMENTS…)")
 	}
 	path, err := exec.LookPath(args[0])
 	if err != nil {
-		return fmt.Errorf("look up the command behind the gate: %w", err)
+		return fmt.Errorf("look up the node's command: %w", err)
 	}
 	if err := waitForGo(gateAddress, gateLimit); err != nil {
 		return fmt.Errorf("start %s: %w", args[0], err)
@@ -62,9 +62,9 @@ func waitForGo(address string, limit time.Duration) error {
 		case answer == gateGo:
 			return nil
 		case answer != "":
-			return fmt.Errorf("the agent says: %s", answer)
+			return fmt.Errorf("agent: %s", answer)
 		case err == nil:
-			err = errors.New("the agent went away")
+			err = errors.New("the agent closed the connection")
 		}
 		select {
 		case <-tick.C:

@@ -77,14 +77,14 @@ func newImage(right []byte) (*image, error) {
 	}
 	end := area + len(hook)
 	if end > len(right) || len(bytes.Trim(right[area:], "\x00")) > 0 {
-		return nil, fmt.Errorf("this kernel's vDSO has no free space of %d bytes", len(hook))
+		return nil, fmt.Errorf("this kernel's vDSO lacks the %d free bytes that the clock hook needs", len(hook))
 	}
 	i := &image{right: right, patched: bytes.Clone(right), area: area, end: end}
 	copy(i.patched[area:], hook)
 	for n, name := range []string{"__vdso_clock_gettime", "__vdso_gettimeofday", "__vdso_time"} {
 		at := slices.IndexFunc(symbols, func(s elf.Symbol) bool { return s.Name == name })
 		if at < 0 || symbols[at].Size < jumpSize || symbols[at].Value >= uint64(area-jumpSize) {
-			return nil, fmt.Errorf("this kernel's vDSO has no %s that could be patched", name)
+			return nil, fmt.Errorf("this kernel's vDSO has no patchable %s", name)
 		}
 		entry := int(symbols[at].Value)
 		i.entries = append(i.entries, entry)
@@ -102,7 +102,7 @@ func hookCode() (code []byte, starts [3]int, err error) {
 	starts = [3]int{offset(clockGettime), offset(gettimeofday), offset(time)}
 	// The linker keeps the order of the source, but does not promise it.
 	if !(codeOffset <= starts[0] && starts[0] < starts[1] && starts[1] < starts[2] && starts[2] < offset(end) && offset(end) < 1024) {
-		return nil, starts, errors.New("the linker moved the pieces of the clock hook apart; build without -randlayout")
+		return nil, starts, errors.New("the linker reordered the clock hook's code; build without -randlayout")
 	}
 	return unsafe.Slice(data, offset(end)), starts, nil
 }
@@ -154,7 +154,7 @@ func (p *process) state(i *image) (hook, jumps bool, err error) {
 			return true, true, nil
 		}
 	}
-	return false, false, fmt.Errorf("process %d has another vDSO than this one; is it a 32-bit program, or has somebody else patched it?", p.pid)
+	return false, false, fmt.Errorf("process %d has an unexpected vDSO; it may be a 32-bit program, or another tool may have patched it", p.pid)
 }
 
 // install puts hook and jumps in place; the time stays right. No thread may run,

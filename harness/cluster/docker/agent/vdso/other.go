@@ -31,5 +31,5 @@ func Gate([]string) error { return errors.New(Lacks()) }
 
 // Lacks returns why clock faults are impossible here.
 func Lacks() string {
-	return "clock faults need linux/amd64, this is " + runtime.GOOS + "/" + runtime.GOARCH
+	return "clock faults need linux/amd64, not " + runtime.GOOS + "/" + runtime.GOARCH
 }

@@ -77,7 +77,7 @@ func statusField(tid int, field string) int {
 func programCounter(tid int) (int64, error) {
 	fields := strings.Fields(procFile(tid, "syscall"))
 	if len(fields) == 0 {
-		return 0, fmt.Errorf("thread %d has ended", tid)
+		return 0, fmt.Errorf("thread %d has exited", tid)
 	}
 	return strconv.ParseInt(fields[len(fields)-1], 0, 64)
 }

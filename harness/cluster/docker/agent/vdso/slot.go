@@ -51,7 +51,7 @@ func newSlot(clock cluster.Clock, read func(id int32) (time.Duration, error)) (s
 	case shown.Unix() < 0 || shown.Year() > 2261:
 		return slot{}, fmt.Errorf("a clock cannot jump by %v, to the year %d (want 1970 to 2261)", clock.Offset, shown.UTC().Year())
 	case clock.Monotonic && uptime+clock.Offset < 0:
-		return slot{}, fmt.Errorf("a monotonic clock cannot jump by %v below zero: it stands at %v", clock.Offset, uptime)
+		return slot{}, fmt.Errorf("a monotonic clock cannot jump by %v: it reads %v and would become negative", clock.Offset, uptime)
 	}
 	s := slot{
 		Offset: int64(clock.Offset),

@@ -42,7 +42,7 @@ func TestNewSlot(t *testing.T) {
 		{clock: cluster.Clock{Offset: -56 * 365 * 24 * time.Hour}, err: "to the year 1969"},
 		{clock: cluster.Clock{Offset: math.MaxInt64}, err: "to the year 2317"},
 		{clock: cluster.Clock{Offset: math.MinInt64}, err: "to the year 1732"},
-		{clock: cluster.Clock{Offset: -2 * time.Hour, Monotonic: true}, err: "below zero: it stands at 1h0m0"},
+		{clock: cluster.Clock{Offset: -2 * time.Hour, Monotonic: true}, err: ": it reads 1h0m0"},
 	} {
 		got, err := newSlot(tt.clock, readFake)
 		if tt.err == "" && err != nil || tt.err != "" && (err == nil || !strings.Contains(err.Error(), tt.err)) {

@@ -111,7 +111,7 @@ func (t *tracer) patch(pid int) error {
 		if !alive(pid) {
 			return nil
 		}
-		return fmt.Errorf("give %s a wrong clock: %w", name(pid), err)
+		return fmt.Errorf("set the clock of %s: %w", name(pid), err)
 	}
 	return nil
 }
@@ -135,7 +135,7 @@ func (t *tracer) stopOutsideEntries() error {
 			return err
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("thread %d of %s is inside the vDSO's first instructions whenever it is looked at", inside, name(t.threads[inside].pid))
+			return fmt.Errorf("cannot patch the vDSO: thread %d of %s was executing its entry code on every attempt", inside, name(t.threads[inside].pid))
 		}
 		t.release()
 	}
@@ -161,7 +161,7 @@ func (t *tracer) threadInside() (int, error) {
 				if !alive(th.pid) {
 					continue
 				}
-				return 0, fmt.Errorf("give %s a wrong clock: %w", name(th.pid), err)
+				return 0, fmt.Errorf("set the clock of %s: %w", name(th.pid), err)
 			}
 			spaces[th.pid] = p
 		}
@@ -211,7 +211,7 @@ func (t *tracer) stop() error {
 			if running != 0 {
 				return fmt.Errorf("thread %d of %s did not stop within %v", running, name(t.threads[running].pid), stopLimit)
 			}
-			return fmt.Errorf("the node started new processes faster than they could be stopped, for %v", stopLimit)
+			return fmt.Errorf("timed out after %v: the node starts new processes faster than they can be stopped", stopLimit)
 		default:
 		}
 	}
@@ -269,7 +269,7 @@ func (t *tracer) seize(tid, pid int) (traced bool, err error) {
 	case strings.Contains("ZX", threadState(tid)):
 		return false, nil
 	}
-	return false, fmt.Errorf("trace thread %d of %s: %w (is a debugger attached to it, or the capability SYS_PTRACE missing?)", tid, name(pid), err)
+	return false, fmt.Errorf("trace thread %d of %s: %w (is a debugger attached, or is the SYS_PTRACE capability missing?)", tid, name(pid), err)
 }
 
 // drain handles all stops and ends of threads that wait to be seen. WNOTHREAD
