@@ -299,7 +299,7 @@ func (u *unkeyed) Error() string {
 // guard is run.guard, and says what was called.
 func (c *call) guard(err *error) {
 	if value := recover(); value != nil {
-		what := fmt.Sprintf("a client call (%s %s on %s)", c.operation.Kind, c.operation.Key, c.operation.Node)
+		what := fmt.Sprintf("a client call (%s %s via %s)", c.operation.Kind, c.operation.Key, c.operation.Node)
 		c.seat.trial.panicked(what, value, err)
 	}
 }
@@ -374,7 +374,7 @@ func (s *seat) complete(operation *history.Operation) {
 		s.leave()
 	}
 	if operation.Error != "" {
-		s.counts.example.Store(fmt.Sprintf("%q (%s on %s)", operation.Error, operation.Kind, operation.Node))
+		s.counts.example.Store(fmt.Sprintf("%q (%s via %s)", operation.Error, operation.Kind, operation.Node))
 	}
 }
 
