@@ -329,7 +329,7 @@ func TestRefusedBeforeAnythingStarts(t *testing.T) {
 		"node count -4": func(trial *harness.Trial) { // but the claim is sound
 			trial.Workload, trial.Target.Claim.Expect, trial.Nodes = own, []string{"lost append", "stale read"}, -4
 		},
-		`no guarantee "monotone reads" (there are: linearizable, `: func(trial *harness.Trial) {
+		`unknown guarantee "monotone reads" (available: linearizable, `: func(trial *harness.Trial) {
 			trial.Target.Claim.Guarantees = []string{"sequential", "monotone reads"}
 		},
 		"memory cannot inject clock": func(trial *harness.Trial) { trial.Nemesis = nemesis.Clocks() },

@@ -163,7 +163,7 @@ func TestAPhaseThatNeverEnds(t *testing.T) {
 				t.Fatalf("the second phase began")
 			}
 		}
-		if told := "The load ended before phase 2 of 2 of the workload's plan began: "; !strings.Contains(strings.Join(result.Warnings, "\n"), told) {
+		if told := "The load ended before phase 2 of 2 of the workload's plan began; "; !strings.Contains(strings.Join(result.Warnings, "\n"), told) {
 			t.Errorf("warns %q, want %q", result.Warnings, told)
 		}
 	})

@@ -176,7 +176,7 @@ func TestLocksThatAreRefusedForEver(t *testing.T) {
 				return miser{func() bool { return time.Since(began) < 2*time.Second }}, nil
 			}
 		})
-		if result.AsClaimed != checker.Undecided || !strings.Contains(result.Reason, "No update was acknowledged in the 15.") {
+		if result.AsClaimed != checker.Undecided || !strings.Contains(result.Reason, "No update was acknowledged for 15.") {
 			t.Errorf("%s %s", result.AsClaimed, result.Reason)
 		}
 	})

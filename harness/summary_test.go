@@ -66,7 +66,7 @@ func TestSummary(t *testing.T) {
 			},
 			`store: VACUOUS, no pass: None of 8973 operations succeeded
 8973 operations: 0 answered, 0 failed, 8973 unknown; no faults; seed 0
-errors: 8911 × write, unknown: context?[31m deadline exceeded (through n2)
+errors: 8911 × write, unknown: context?[31m deadline exceeded (via n2)
 errors: 60 × read, failed: connection refused
 errors: 2 × others, such as: i/o timeout
 2 faults skipped: no leader: "node-7" is not in the cluster

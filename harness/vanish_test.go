@@ -423,7 +423,7 @@ func TestPartitionThatHitsNothing(t *testing.T) {
 		Target: target, Workload: workloads.Register{}, Nemesis: nemesis.Partitions("one"), Nodes: 3, Rate: 100, Seed: 1, Dir: t.TempDir(),
 		Quiet: 500 * time.Millisecond, Duration: 2 * time.Second, Recovery: 500 * time.Millisecond,
 	})
-	if err != nil || result.AsClaimed != checker.Undecided || !strings.Contains(result.Vacuous, "The partition faults could not reach the system: no traffic crossed the links between nodes. Give nodes only Place.Peers") {
+	if err != nil || result.AsClaimed != checker.Undecided || !strings.Contains(result.Vacuous, "The partition faults could not reach the system: no traffic crossed the links between nodes. Make nodes dial and advertise only Place.Peers") {
 		t.Errorf("%s, %s: %q (error %v)", result.Verdict, result.AsClaimed, result.Vacuous, err)
 	}
 }
