@@ -317,7 +317,7 @@ func TestRefusedBeforeAnythingStarts(t *testing.T) {
 		Model:  checker.Compose(checker.Register, checker.ModelFunc("lost append", nil)),
 	})
 	for want, change := range map[string]func(*harness.Trial){
-		"-3 nodes":          func(trial *harness.Trial) { trial.Nodes = -3 },
+		"node count -3":     func(trial *harness.Trial) { trial.Nodes = -3 },
 		"invalid rate NaN":  func(trial *harness.Trial) { trial.Rate = math.NaN() },
 		"invalid rate +Inf": func(trial *harness.Trial) { trial.Rate = math.Inf(1) },
 		`expects the unknown anomaly "stale reads" (available: ["stale read" "dirty read" "lost commit"`: func(trial *harness.Trial) {

@@ -271,8 +271,8 @@ func TestUnusableTrials(t *testing.T) {
 		{harness.Trial{Target: good}, "Workload is not set"},
 		{harness.Trial{Target: good, Workload: &workloads.Lock{}, Dir: t.TempDir()}, "does not support this workload: the lock workload needs a client with Acquire"},
 		{harness.Trial{Target: good, Workload: workloads.Register{}, Nemesis: nemesis.Clocks(), Dir: t.TempDir()}, `nemesis "clock" cannot inject any fault: memory cannot inject clock`},
-		{harness.Trial{Target: good, Workload: workloads.Register{}, Nodes: 65}, "65 nodes"},
-		{harness.Trial{Target: good, Workload: workloads.Register{}, Concurrency: -1}, "-1 clients"},
+		{harness.Trial{Target: good, Workload: workloads.Register{}, Nodes: 65}, "node count 65"},
+		{harness.Trial{Target: good, Workload: workloads.Register{}, Concurrency: -1}, "client count -1"},
 		{harness.Trial{Target: good, Workload: workloads.Register{}, Quiet: -1}, "negative"},
 	} {
 		_, _, err := harness.Run(t.Context(), c.trial)

@@ -245,7 +245,7 @@ func TestProgramThatPanics(t *testing.T) {
 }
 
 func TestBuildRefuses(t *testing.T) {
-	refused(t, cluster.Spec{Program: echo, Logs: t.TempDir()}, "0 nodes")
+	refused(t, cluster.Spec{Program: echo, Logs: t.TempDir()}, "node count 0")
 }
 
 func TestBuildRefusesPrograms(t *testing.T) {
