@@ -25,24 +25,24 @@ import (
 // All are the built-in systems, in the order of lists and comparisons.
 var All = []harness.System{
 	{
-		Name: "raft", About: "key-value store on hashicorp/raft, with log and snapshots on disk",
+		Name: "raft", About: "key-value store built on hashicorp/raft, with its log and snapshots on disk",
 		ComparedIn: []string{"process", "docker", "sim"},
 		Options:    raft.Choices,
 		Target:     parsed(raft.ParseOptions, raft.Target),
 		Node:       raft.Node,
 	},
 	{
-		Name: "async", About: "primary, asynchronous replicas, failover by monitors, as Redis with Sentinel",
+		Name: "async", About: "primary with asynchronous replicas and automatic failover, like Redis with Sentinel",
 		ComparedIn: []string{"process", "sim"},
 		Target:     without(async.Target), Node: async.Node,
 	},
 	{
-		Name: "lww", About: "leaderless, every node accepts, last writer wins, anti-entropy",
+		Name: "lww", About: "leaderless last-writer-wins store with anti-entropy",
 		ComparedIn: []string{"process", "sim"},
 		Target:     without(lww.Target), Node: lww.Node,
 	},
 	{
-		Name: "paxos", About: "registers decided by Paxos, in rounds of prepare and accept",
+		Name: "paxos", About: "key-value store that runs Paxos for each operation (CASPaxos)",
 		Options: paxos.Choices,
 		Target:  parsed(paxos.ParseOptions, paxos.Target),
 		Node:    paxos.Node,
@@ -54,13 +54,13 @@ var All = []harness.System{
 		Target:     parsed(redis.ParseOptions, redis.Target),
 	},
 	{
-		Name: "raft-redis", About: "Redis' protocol over hashicorp/raft and an LSM tree",
+		Name: "raft-redis", About: "Redis-compatible server built on hashicorp/raft and an LSM tree",
 		Options: raftredis.Choices,
 		Target:  parsed(raftredis.ParseOptions, raftredis.Target),
 		Node:    raftredis.Node,
 	},
 	{
-		Name: "etcd", About: "key-value store on Raft, by its official client",
+		Name: "etcd", About: "etcd, tested through its official Go client",
 		Options: etcd.Choices, Needs: "the image quay.io/coreos/etcd:v3.5.21 (rashomon images), or etcd in PATH",
 		ComparedIn: []string{"docker"},
 		Target:     parsed(etcd.ParseOptions, etcd.Target),
@@ -72,8 +72,8 @@ var All = []harness.System{
 		Target:     parsed(zookeeper.ParseOptions, zookeeper.Target),
 	},
 	{
-		Name: "nats", About: "NATS JetStream: streams and buckets, replicated by Raft",
-		Options: nats.Choices, Needs: "the image nats:VERSION, or Go and its module proxy",
+		Name: "nats", About: "NATS JetStream with replicated streams and key-value buckets",
+		Options: nats.Choices, Needs: "the image nats:VERSION, or Go and access to a module proxy",
 		Target: parsed(nats.ParseOptions, nats.Target),
 	},
 	{
@@ -82,23 +82,23 @@ var All = []harness.System{
 		Target: parsed(rabbitmq.ParseOptions, rabbitmq.Target),
 	},
 	{
-		Name: "postgres", About: "PostgreSQL 15: transactions on a primary with standbys",
-		Options: postgres.Choices, Needs: "a Docker engine, and the image postgres:15 (rashomon images)",
+		Name: "postgres", About: "PostgreSQL 15 with a primary and standbys",
+		Options: postgres.Choices, Needs: "a Docker engine and the image postgres:15 (rashomon images)",
 		Target: parsed(postgres.ParseOptions, postgres.Target),
 	},
 	{
-		Name: "mariadb", About: "MariaDB 10.11: transactions on a primary with replicas",
-		Options: mariadb.Choices, Needs: "a Docker engine, and the image mariadb:10.11 (rashomon images)",
+		Name: "mariadb", About: "MariaDB 10.11 with a primary and replicas, or with Galera",
+		Options: mariadb.Choices, Needs: "a Docker engine and the image mariadb:10.11 (rashomon images)",
 		Target: parsed(mariadb.ParseOptions, mariadb.Target),
 	},
 	{
-		Name: "2pc", About: "two-phase commit of transactions over all nodes",
+		Name: "2pc", About: "sharded store with two-phase commit",
 		Options: twopc.Choices,
 		Target:  parsed(twopc.ParseOptions, twopc.Target),
 		Node:    twopc.Node,
 	},
 	{
-		Name: "3pc", About: "three-phase commit, with Skeen's termination protocol",
+		Name: "3pc", About: "sharded store with three-phase commit and Skeen's termination protocol",
 		Options: threepc.Choices,
 		Target:  parsed(threepc.ParseOptions, threepc.Target),
 		Node:    threepc.Node,

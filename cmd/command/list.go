@@ -2,145 +2,235 @@ package command
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
-	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/live"
-	"github.com/rashomon-io/rashomon/nemesis"
-	"github.com/rashomon-io/rashomon/targets/fromfile"
+	"github.com/rashomon-io/rashomon/internal/catalog"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
-// pages are the documentation's, which who has installed the command alone does not have.
+// pages is the URL of the documentation, which an installed binary does not include.
 const pages = "https://github.com/rashomon-io/rashomon/blob/main/docs/"
 
+// A listing is everything that list can print.
+type listing struct {
+	Targets   []listedTarget     `json:"targets"`
+	Workloads []catalog.Workload `json:"workloads"`
+	Faults    catalog.Faults     `json:"faults"`
+	Worlds    []catalog.World    `json:"worlds"`
+	Anomalies []catalog.Anomaly  `json:"anomalies"`
+
+	command string
+	// transactional names the transaction workloads, which share a table column.
+	transactional []string
+}
+
+type listedTarget struct {
+	catalog.Target
+	// Workloads are those that the target's client supports.
+	Workloads []string `json:"workloads"`
+	// UnknownWorkloads could not be checked, because the client needs a running cluster.
+	UnknownWorkloads []string `json:"unknown_workloads,omitempty"`
+}
+
+// A listTopic is an argument of list.
+type listTopic struct {
+	name string
+	// opensClients is set if the topic says which workloads each target supports.
+	opensClients bool
+	data         func(listing) any
+	print        func(listing, io.Writer)
+}
+
+var listTopics = []listTopic{
+	{"targets", true, func(l listing) any { return l.Targets }, listing.printTargets},
+	{"workloads", true, func(l listing) any { return l.Workloads }, listing.printWorkloads},
+	{"faults", false, func(l listing) any { return l.Faults }, listing.printFaults},
+	{"worlds", false, func(l listing) any { return l.Worlds }, listing.printWorlds},
+	{"anomalies", false, func(l listing) any { return l.Anomalies }, listing.printAnomalies},
+}
+
 func (c Command) listCommand() *cobra.Command {
-	return &cobra.Command{
-		Use:   "list",
-		Short: "List targets, workloads, faults and worlds",
-		Args:  cobra.NoArgs,
-		RunE: func(command *cobra.Command, _ []string) error {
-			out := command.OutOrStdout()
-			fmt.Fprintln(out, "targets")
-			for _, system := range c.Targets {
-				fmt.Fprintf(out, "  %-10s %s\n", system.Name, system.About)
-				if system.Needs != "" {
-					fmt.Fprintf(out, "  %-10s needs %s\n", "", system.Needs)
-				}
-				for _, options := range system.Options {
-					fmt.Fprintf(out, "  %-10s   %s:%s\n", "", system.Name, options)
-				}
+	var names []string
+	for _, topic := range listTopics {
+		names = append(names, topic.name)
+	}
+	var asJSON bool
+	command := &cobra.Command{
+		Use:   "list [" + strings.Join(names, "|") + "]",
+		Short: "List targets, workloads, faults, worlds and anomalies",
+		Long: `List prints an overview of what can be tested. With a topic, it prints the details:
+the options and planted bugs of each target, what each workload detects, which worlds
+can inject each fault, what each world needs, or what each anomaly means.`,
+		Example: c.example(`  NAME list
+  NAME list faults
+  NAME list targets --json`),
+		ValidArgs: names,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) > 1 || len(args) == 1 && !slices.Contains(names, args[0]) {
+				return fmt.Errorf("cannot list %q; choose one of %s", strings.Join(args, " "), strings.Join(names, ", "))
 			}
-			fmt.Fprintf(out, "  %-10s a system of yours, in any language: %sany-language.md\n", "FILE.yaml", pages)
-			for name, meaning := range fromfile.Fields() {
-				fmt.Fprintf(out, "  %-10s   %-12s %s\n", "", name, meaning)
+			return nil
+		},
+		RunE: func(command *cobra.Command, args []string) error {
+			topic := listTopic{opensClients: true, data: func(l listing) any { return l }, print: listing.printOverview}
+			if len(args) == 1 {
+				topic = listTopics[slices.Index(names, args[0])]
 			}
-			var names []string
-			for _, workload := range c.workloads() {
-				names = append(names, workload.Name())
-			}
-			fmt.Fprintf(out, "workloads\n  %s\n", strings.Join(names, ", "))
-			if err := c.listServed(command.Context(), out); err != nil {
+			all, err := c.listing(command.Context(), topic.opensClients)
+			if err != nil {
 				return failureError{err}
 			}
-			fmt.Fprintln(out, "nemesis")
-			for _, entry := range nemesis.List(c.Families...) {
-				fmt.Fprintf(out, "  %-30s %s\n", entry.Word, entry.Meaning)
+			if asJSON {
+				return writeListJSON(command.OutOrStdout(), topic.data(all))
 			}
-			names = nil
-			for _, world := range worlds {
-				names = append(names, world.Name())
-			}
-			fmt.Fprintf(out, "worlds\n  %s\n  attach:FILE, a cluster that exists: %sattach.md\n", strings.Join(names, ", "), pages)
+			topic.print(all, command.OutOrStdout())
 			return nil
 		},
 	}
+	command.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON")
+	return command
 }
 
-// listServed tells which target's clients can do what which workload needs. Who serves one
-// workload of transactions serves them all, so these have one column.
-func (c Command) listServed(ctx context.Context, out io.Writer) error {
-	var names []string
-	var columns []harness.Workload
+func (c Command) listing(ctx context.Context, withTargets bool) (listing, error) {
+	faults, err := catalog.FaultsOf(c.Families...)
+	if err != nil {
+		return listing{}, err
+	}
+	all := listing{Targets: []listedTarget{}, Faults: faults, Worlds: catalog.Worlds, Anomalies: catalog.Anomalies(), command: c.Name}
 	for _, workload := range c.workloads() {
-		name := workload.Name()
+		all.Workloads = append(all.Workloads, catalog.WorkloadOf(workload.Name()))
 		if _, ok := workload.(*workloads.Transactions); ok {
-			name = checker.Transactions.String()
-		}
-		if !slices.Contains(names, name) {
-			names, columns = append(names, name), append(columns, workload)
+			all.transactional = append(all.transactional, workload.Name())
 		}
 	}
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(table, "  served by\t%s\n", strings.Join(names, "\t"))
-	unknown := ""
+	if !withTargets {
+		return all, nil
+	}
 	for _, system := range c.Targets {
 		target, err := harness.ParseTarget(c.Targets, system.Name)
 		if err != nil {
-			return err
+			return listing{}, err
 		}
-		row := []string{"  " + system.Name}
-		for _, workload := range columns {
+		listed := listedTarget{Target: catalog.TargetOf(system), Workloads: []string{}}
+		for _, workload := range c.workloads() {
 			switch lack, known := harness.Serves(ctx, target, workload); {
 			case lack != nil:
-				row = append(row, "–")
 			case known:
-				row = append(row, "yes")
+				listed.Workloads = append(listed.Workloads, workload.Name())
 			default:
-				row, unknown = append(row, "?"), "  ?: a trial will tell, as a client cannot be opened without a cluster\n"
+				listed.UnknownWorkloads = append(listed.UnknownWorkloads, workload.Name())
 			}
 		}
-		fmt.Fprintln(table, strings.Join(row, "\t"))
+		all.Targets = append(all.Targets, listed)
 	}
-	fmt.Fprint(table, unknown)
-	return table.Flush()
+	return all, nil
+}
+
+func writeListJSON(out io.Writer, value any) error {
+	encoder := json.NewEncoder(out)
+	encoder.SetIndent("", "  ")
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(value); err != nil {
+		return failureError{err}
+	}
+	return nil
+}
+
+// A worldDiagnosis is what doctor found out about one world on this machine.
+type worldDiagnosis struct {
+	World  string           `json:"world"`
+	Faults []faultDiagnosis `json:"faults"`
+}
+
+type faultDiagnosis struct {
+	Fault     cluster.Fault `json:"fault"`
+	Supported bool          `json:"supported"`
+	Reason    string        `json:"reason,omitempty"`
 }
 
 func doctorCommand() *cobra.Command {
-	return &cobra.Command{
+	var asJSON bool
+	command := &cobra.Command{
 		Use:   "doctor",
-		Short: "Tell which faults this machine can inject, and why not the others",
-		Args:  cobra.NoArgs,
+		Short: "Check which faults this machine can inject",
+		Long: `Doctor probes each world and prints what it can do on this machine, with the reason
+for anything that it cannot. It may briefly start a container and, if RASHOMON_IMAGE is
+set, a pod. An unavailable fault does not change the exit code.
+
+  cut, delay, rate   partition, delay or throttle the links between nodes
+  loss               drop, reorder, duplicate or corrupt packets
+  client             inject faults between clients and nodes
+  kill, pause        kill or pause a whole node
+  signal             kill or pause one process of a node
+  clock, disk        inject clock or disk faults
+  version            restart a node with another version`,
+		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
+			ctx, out, progress := command.Context(), command.OutOrStdout(), command.ErrOrStderr()
+			if !asJSON {
+				for _, world := range worlds {
+					if err := examine(ctx, world, out, progress); err != nil {
+						return err
+					}
+				}
+				return nil
+			}
+			var all []worldDiagnosis
 			for _, world := range worlds {
-				if err := examine(command.Context(), world, command.OutOrStdout(), command.ErrOrStderr()); err != nil {
+				diagnosis, err := diagnoseWorld(ctx, world, progress)
+				if err != nil {
 					return err
 				}
+				all = append(all, diagnosis)
 			}
-			return nil
+			return writeListJSON(out, all)
 		},
 	}
+	command.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON")
+	return command
 }
 
-// examine tells what a world can inject, and meanwhile that it is still being asked.
+// diagnoseWorld probes every fault of a world. It fails only if ctx ends.
+func diagnoseWorld(ctx context.Context, world cluster.World, progress io.Writer) (worldDiagnosis, error) {
+	defer live.To(progress).Time("world "+world.Name(), "probing, %.0f s …")()
+	diagnosis := worldDiagnosis{World: world.Name()}
+	for _, fault := range cluster.Faults {
+		result := faultDiagnosis{Fault: fault, Supported: true}
+		if err := world.Supports(ctx, fault); err != nil {
+			if ctx.Err() != nil {
+				return worldDiagnosis{}, err
+			}
+			result.Supported, result.Reason = false, err.Error()
+		}
+		diagnosis.Faults = append(diagnosis.Faults, result)
+	}
+	return diagnosis, nil
+}
+
+// examine probes a world and prints the result as text.
 func examine(ctx context.Context, world cluster.World, out, progress io.Writer) error {
 	fmt.Fprintf(out, "world %s\n", world.Name())
-	var before string
-	for _, fault := range cluster.Faults {
-		answer := "yes"
-		untold := live.To(progress).Time("world "+world.Name(), "asking, %.0f s …")
-		err := world.Supports(ctx, fault)
-		untold()
-		if err != nil {
-			if ctx.Err() != nil {
-				return err
-			}
-			answer = "no: " + err.Error()
-			if answer == before {
-				answer = "no, likewise"
-			} else {
-				before = answer
-			}
+	diagnosis, err := diagnoseWorld(ctx, world, progress)
+	previous := ""
+	for _, result := range diagnosis.Faults {
+		answer := "no: " + result.Reason
+		switch {
+		case result.Supported:
+			answer = "yes"
+		case result.Reason == previous:
+			answer = "no (same reason)"
 		}
-		fmt.Fprintf(out, "  %-8s %s\n", fault, answer)
+		previous = result.Reason
+		fmt.Fprintf(out, "  %-8s %s\n", result.Fault, answer)
 	}
-	return nil
+	return err
 }

@@ -1,0 +1,38 @@
+package targets
+
+import (
+	"github.com/rashomon-io/rashomon/internal/catalog"
+	"github.com/rashomon-io/rashomon/targets/paxos"
+	"github.com/rashomon-io/rashomon/targets/raft"
+	"github.com/rashomon-io/rashomon/targets/twopc"
+)
+
+// plantedBugs describes each target's Bug constants, and what exposes them.
+var plantedBugs = map[string][]catalog.Option{
+	"raft": {
+		bug(raft.AckBeforeCommit, "the leader acknowledges writes before replicating them; exposed by losing the leader"),
+		bug(raft.NoFsync, "log entries are not synced; exposed by powerloss:all"),
+		bug(raft.StaleFollower, "a follower without a leader serves reads; exposed by a partition"),
+		bug(raft.BlindCAS, "compare-and-set does not compare; needs no fault"),
+		bug(raft.ShortSnapshot, "snapshots omit the last command; exposed by kill:all with the set workload"),
+		bug(raft.DoubleApply, "the leader retries a slow commit and applies both copies; exposed by latency"),
+		bug(raft.EarlyReads, "a transaction reads before it is in the log; exposed by write-skew, with no fault"),
+		bug(raft.KeepTail, "a follower keeps entries that conflict with the leader's; exposed by losing the leader"),
+		bug(raft.Rewrite, "the leader occasionally overwrites its last log entry; needs no fault"),
+		bug(raft.Boast, "candidates claim the longest possible log to win votes; exposed by losing the leader"),
+		bug(raft.Bootstrap, "a joining node first bootstraps a separate cluster; exposed by the members fault"),
+	},
+	"paxos": {
+		bug(paxos.ForgetPromise, "a restarted acceptor forgets its promises; exposed by a short kill between the phases"),
+		bug(paxos.OwnValue, "a proposer ignores the values that acceptors report; needs no fault"),
+	},
+	"2pc": {
+		bug(twopc.NoVoteSync, "votes are not synced; exposed by powerloss together with latency"),
+		bug(twopc.PresumeCommit, "the coordinator reports unknown transactions as committed; exposed by a partition or kill"),
+		bug(twopc.ShortReadLocks, "read locks are released too early; exposed by txn-bank, with no fault"),
+	},
+}
+
+func bug[Bug ~string](name Bug, description string) catalog.Option {
+	return option("bug="+string(name), description)
+}
