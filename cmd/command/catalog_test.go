@@ -2,6 +2,7 @@ package command
 
 import (
 	"encoding/json"
+	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -16,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/attach"
+	"github.com/rashomon-io/rashomon/harness/cluster/kubernetes"
 	"github.com/rashomon-io/rashomon/internal/catalog"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets"
@@ -168,9 +170,10 @@ func TestCatalogKeepsCustomTargetsApart(t *testing.T) {
 // The catalog declares what each world can inject. This test compares that with what the
 // worlds answer, on a machine that has neither Docker nor Kubernetes.
 func TestCatalogMatchesWorlds(t *testing.T) {
+	t.Setenv(kubernetes.Image, "")
 	nowhere := t.TempDir()
 	doctor := exec.CommandContext(t.Context(), os.Args[0], "doctor", "--json")
-	doctor.Env = append(os.Environ(), "RASHOMON_TEST_COMMAND=yes", "RASHOMON_IMAGE=",
+	doctor.Env = append(os.Environ(), "RASHOMON_TEST_COMMAND=yes",
 		"DOCKER_HOST=unix://"+filepath.Join(nowhere, "d"), "KUBECONFIG="+filepath.Join(nowhere, "k"))
 	text, err := doctor.Output()
 	if err != nil {
@@ -198,6 +201,9 @@ func TestCatalogMatchesWorlds(t *testing.T) {
 		// tried, including kill. Any other reason is a fault that it never supports.
 		unavailable := diagnosis.Faults[slices.Index(cluster.Faults, cluster.KillFault)].Reason
 		for _, answer := range diagnosis.Faults {
+			if world.Name == "kubernetes" { // It repeats its first failure for every fault, so ask a new one.
+				answer.Reason = fmt.Sprint(kubernetes.World().Supports(t.Context(), answer.Fault))
+			}
 			declared := world.Supports(answer.Fault)
 			dependsOnMachine := declared.Condition != "" && unavailable == "" && world.Name != attached.World
 			if possible := answer.Reason == unavailable; possible != declared.Supported && !dependsOnMachine {
