@@ -35,7 +35,7 @@ const look = `({
 	Text:       document.body.innerText,
 	Violations: document.querySelectorAll("details.violation").length,
 	Bars:       document.querySelectorAll("svg.timeline .bar.witness").length,
-	Intruders:  document.querySelectorAll("script:not(#whole-run-data, #whole-run-words, #whole-run-script),img,iframe,object,embed,link,form:not(#whole-run form),[onerror]").length,
+	Intruders:  document.querySelectorAll("script:not(#whole-run-data, #whole-run-words, #whole-run-script, #page-script),img,iframe,object,embed,link,form:not(#whole-run form),[onerror]").length,
 	Overflow:   document.documentElement.scrollWidth - document.documentElement.clientWidth,
 	Askew: [...document.querySelectorAll("svg.chart, svg.timeline")].flatMap(chart => {
 		const slack = 1 // of a line's height, which is more than its letters
@@ -84,7 +84,7 @@ func TestPageInChromium(t *testing.T) {
 		violations int
 	}{
 		{"run", []Entry{stale}, "raft reads=local: INVALID, as claimed – Rashomon", []string{view.VerdictLine(enter(stale))}, 2},
-		{"comparison", append([]Entry{stale}, others()...), "comparison – Rashomon",
+		{"comparison", append([]Entry{stale}, others()...), "Comparison – Rashomon",
 			[]string{view.VerdictLine(enter(stale)), "raft: valid, as claimed", "lww: VACUOUS, no pass", "async: unknown"}, 3},
 		{"tight", []Entry{tight}, "raft reads=local: INVALID, as claimed – Rashomon", []string{view.VerdictLine(enter(tight))}, 2},
 		{"hostile", []Entry{spoilt}, enter(spoilt).Name() + ": " + enter(spoilt).Result.Judgement() + " – Rashomon", []string{view.VerdictLine(enter(spoilt))}, 2},

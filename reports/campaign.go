@@ -26,16 +26,16 @@ func Campaign(w io.Writer, dir string, tallies []campaign.Tally) {
 	t, worst := campaignTable(tallies)
 	WriteTable(w, t.header, t.rows)
 	fmt.Fprintln(w, belowFigures)
-	for _, line := range view.Lines(worst, campaignWorst, "\n… and %s with runs that are no pass.", "more cell", func(t campaign.Tally) string { return worstRun(dir, t.Worst) }) {
+	for _, line := range view.Lines(worst, campaignWorst, "\n… and %s with failed or inconclusive runs.", "more configuration", func(t campaign.Tally) string { return worstRun(dir, t.Worst) }) {
 		fmt.Fprintln(w, line)
 	}
 }
 
-const belowFigures = "Below a figure: its 95 % confidence interval, in which what is undecided may be either."
+const belowFigures = "The range below a count is the 95 % confidence interval of its rate, widened to allow for inconclusive trials."
 
 // campaignTable has a row for each cell, and returns those whose worst run is no pass.
 func campaignTable(tallies []campaign.Tally) (t table, worst []campaign.Tally) {
-	t.header = []string{"target", "under", "trials", "invalid", "not as claimed", "anomalies, in runs", "median time to the first"}
+	t.header = []string{"target", "workload, nemesis, world", "trials", "invalid", "not as claimed", "runs per anomaly", "median time to first violation"}
 	for _, tally := range tallies {
 		t.rows = append(t.rows, campaignRow(tally))
 		if tally.Worst.AsClaimed != checker.AsClaimed {
@@ -84,10 +84,10 @@ func campaignRow(t campaign.Tally) []string {
 	}
 	trials := view.Count(t.Trials)
 	if t.Undecided > 0 {
-		trials += fmt.Sprintf("\n%d undecided", t.Undecided)
+		trials += fmt.Sprintf("\n%d inconclusive", t.Undecided)
 	}
 	if t.Failures > 0 {
-		trials += fmt.Sprintf("\n%d failed", t.Failures)
+		trials += fmt.Sprintf("\n%d failed to run", t.Failures)
 	}
 	first := view.Unmeasured
 	if t.First > 0 {
@@ -110,7 +110,7 @@ func campaignRow(t campaign.Tally) []string {
 func worstRun(dir string, r campaign.Run) string {
 	judged := checker.Result{Verdict: r.Verdict, AsClaimed: r.AsClaimed}.Judgement()
 	text := fmt.Sprintf("\n%s %s %s seed %d: %s\n", r.Cell.Target, r.Cell.Workload, r.Cell.Nemesis, r.Seed, judged)
-	for _, line := range [][2]string{{"", cmp.Or(r.Sentence, r.Why)}, {"run directory  ", r.Dir}, {"made small     ", r.Smaller}, {"repeat with    ", r.Command}} {
+	for _, line := range [][2]string{{"", cmp.Or(r.Sentence, r.Why)}, {"run directory  ", r.Dir}, {"shrunk run     ", r.Smaller}, {"reproduce      ", r.Command}} {
 		if line[1] == "" {
 			continue
 		}
@@ -130,9 +130,9 @@ func Metrics(w io.Writer, c campaign.Campaign, tallies []campaign.Tally) error {
 		registry.MustRegister(g)
 		return g
 	}
-	runs := gauge("rashomon_runs", "Trials of the campaign, by what became of them.", "outcome")
-	anomalies := gauge("rashomon_anomaly_runs", "Trials that showed an anomaly.", "anomaly")
-	first := gauge("rashomon_first_violation_seconds", "Median time from the beginning of a run to its first violation.")
+	runs := gauge("rashomon_runs", "Number of trials in the campaign, by outcome.", "outcome")
+	anomalies := gauge("rashomon_anomaly_runs", "Number of trials in which the anomaly occurred.", "anomaly")
+	first := gauge("rashomon_first_violation_seconds", "Median time from the start of a run to its first violation.")
 	for _, t := range tallies {
 		cell := []string{c.Name, t.Cell.Target, t.Cell.Workload, t.Cell.Nemesis, t.Cell.World}
 		with := func(label string) []string { return append(cell[:len(cell):len(cell)], label) }

@@ -72,7 +72,7 @@ func Markdown(w io.Writer, entries ...Entry) {
 		fmt.Fprintln(w)
 		table := tablewriter.NewTable(w, tablewriter.WithRenderer(renderer.NewMarkdown()), tablewriter.WithHeaderAutoFormat(tw.Off), tablewriter.WithRowAutoWrap(tw.WrapNone),
 			tablewriter.WithHeaderAlignment(tw.AlignLeft), tablewriter.WithRowAlignment(tw.AlignLeft))
-		table.Header([]string{"figure", plainMarkdown.Replace(shown.Name())})
+		table.Header([]string{"metric", plainMarkdown.Replace(shown.Name())})
 		for _, row := range view.Rows(shown) {
 			_ = table.Append([]string{row[0], plainMarkdown.Replace(row[1])}) // fails only where w does
 		}
@@ -109,10 +109,10 @@ func troubled(e view.Cleaned) (sentences []string) {
 // again is how to repeat a run, and where its report is.
 func again(e view.Cleaned) (lines []string) {
 	if command := e.Run.Manifest.Command; command != "" {
-		lines = append(lines, "repeat with "+command)
+		lines = append(lines, "reproduce: "+command)
 	}
 	if dir := e.Run.Dir; dir != "" {
-		lines = append(lines, "report "+dir+"/"+history.ReportFile)
+		lines = append(lines, "report: "+dir+"/"+history.ReportFile)
 	}
 	return lines
 }

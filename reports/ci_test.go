@@ -45,7 +45,7 @@ func TestMachinesAreTold(t *testing.T) {
 
 	text.Reset()
 	Markdown(&text, entries...)
-	for _, want := range []string{"### raft: valid, as claimed", "- stale read: p0 read k1 = 1007 through n1", "| available during faults     | 77.9 %", "None of 0 operations succeeded."} {
+	for _, want := range []string{"### raft: valid, as claimed", "- stale read: p0 read k1 = 1007 through n1", "| availability during faults      | 77.9 %", "None of 0 operations succeeded."} {
 		if !strings.Contains(text.String(), want) {
 			t.Errorf("no %q in\n%s", want, text.String()[:3000])
 		}

@@ -82,6 +82,21 @@ func TestComparisonText(t *testing.T) {
 	}
 }
 
+func TestComparisonSummary(t *testing.T) {
+	var b bytes.Buffer
+	ComparisonSummary(&b, NewComparison("rashomon compare", fourSystems(7)))
+	golden(t, "compare-summary.txt", b.Bytes())
+
+	// A run that breaks the claim is shown in place of an earlier one whose violations are expected.
+	systems := fourSystems(7, 8, 9)
+	systems[0].Runs[1].Result.AsClaimed = checker.NotAsClaimed
+	b.Reset()
+	ComparisonSummary(&b, NewComparison("rashomon compare", systems))
+	if text := b.String(); !strings.Contains(text, "\nseed 8: raft reads=local: INVALID, not as claimed") || strings.Count(text, "\nstale read: ") != 1 {
+		t.Errorf("want the verdict and one violation of seed 8 in\n%s", text)
+	}
+}
+
 // A vacuous run proves no less what it proves.
 func TestComparisonVerdicts(t *testing.T) {
 	s := System{Runs: []Judged{{Verdict: checker.Invalid, Vacuous: true}, {Verdict: checker.Valid, Vacuous: true}, {Verdict: checker.Invalid, Vacuous: true}}}
@@ -160,11 +175,11 @@ func TestComparisonTellsRecoveriesNotSeen(t *testing.T) {
 		system System
 		want   string
 	}{
-		{variants(took(1200*ms), took(-1), took(-1), unharmed), "1.20 s\n1 of 3 seen"},
-		{variants(took(-1)), "not seen"},
+		{variants(took(1200*ms), took(-1), took(-1), unharmed), "1.20 s\n1 of 3 observed"},
+		{variants(took(-1)), "not observed"},
 		{variants(unharmed), "–"},
 	} {
-		if got := cell(t, test.system, "recovery"); got != test.want {
+		if got := cell(t, test.system, "recovery time"); got != test.want {
 			t.Errorf("got %q, want %q", got, test.want)
 		}
 	}
@@ -180,7 +195,7 @@ func TestComparisonCountsRunsThatAnsweredNothing(t *testing.T) {
 	if m := system.PerSecondDuring; m.Runs != 3 || math.Abs(m.Mean-200./3) > 1e-9 {
 		t.Errorf("%+v", m)
 	}
-	if got, want := cell(t, system, "p50 / p99 during"), "2.0 ms / 4.0 ms"; got != want {
+	if got, want := cell(t, system, "p50 / p99 during faults"), "2.0 ms / 4.0 ms"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -203,7 +218,7 @@ func TestComparisonOfUndecidedRunsHasNoUpperBound(t *testing.T) {
 		{variants(some, most), "≥ 2.0 %\n≥ 100 of 5,000"},
 		{variants(some, none), "≥ 1.0 %\n≥ 50 of 5,000"},
 	} {
-		if got := cell(t, test.system, "stale reads, of reads"); got != test.want {
+		if got := cell(t, test.system, "stale reads"); got != test.want {
 			t.Errorf("got %q, want %q", got, test.want)
 		}
 		if s := test.system.StaleReads; s.Interval != nil || s.Possible != 0 {
@@ -233,18 +248,18 @@ func TestWhatAModelDoesNotCountIsUnmeasured(t *testing.T) {
 		e := staleRaft()
 		e.Result.Model, e.Result.Statistics.Reads, e.Result.Statistics.Writes = test.model, 20, 30
 		e.Result.StaleReads, e.Result.LostCommits = counts.Bounds{Certain: 2, Possible: 2}, counts.Bounds{Certain: 3, Possible: 3}
-		shown := map[string]string{"stale reads": view.Unmeasured, "lost commits": view.Unmeasured, "wrong on a minority side": view.Unmeasured}
+		shown := map[string]string{"stale reads": view.Unmeasured, "lost commits": view.Unmeasured, "anomalies, minority side": view.Unmeasured}
 		for _, row := range view.Rows(enter(e)) {
 			shown[row[0]] = row[1]
 		}
-		side := strings.NewReplacer(" stale reads", "", " lost commits", "").Replace(shown["wrong on a minority side"])
+		side := strings.NewReplacer(" stale reads", "", " lost commits", "").Replace(shown["anomalies, minority side"])
 		if diff := cmp.Diff([]string{test.stale, test.lost, test.side}, []string{shown["stale reads"], shown["lost commits"], side}); diff != "" {
 			t.Errorf("%s: %s", test.model, diff)
 		}
 
 		e.Result.KeysUnknown = 1
 		system := compared(e).Systems[0]
-		for head, want := range map[string]string{"stale reads, of reads": test.stale, "lost commits, of writes": test.lost, "on minority side: stale, lost": test.side} {
+		for head, want := range map[string]string{"stale reads": test.stale, "lost commits": test.lost, "minority side: stale, lost": test.side} {
 			if got := cell(t, system, head); (got == view.Unmeasured) != (want == view.Unmeasured) {
 				t.Errorf("%s: %s is %q", test.model, head, got)
 			}
@@ -270,7 +285,7 @@ func TestScheduleTellsWhoseRoleMadeItDiffer(t *testing.T) {
 		t.Fatalf("%d schedules", len(c.Schedules))
 	}
 	schedule := c.Schedules[0]
-	want := "seed 7: 4 faults, planned the same for every system; not on the same nodes: no. 2; skipped in some systems: no. 4"
+	want := "seed 7: 4 faults, same schedule for every system; hit different nodes: #2; skipped in some systems: #4"
 	if got := schedule.line(); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -289,7 +304,7 @@ func TestScheduleTellsWhoseRoleMadeItDiffer(t *testing.T) {
 	}
 	schedule = NewComparison("", leaderless).Schedules[0]
 	names := enter(leaderless[0].Runs[0]).Name() + ", " + enter(leaderless[2].Runs[0]).Name()
-	want = "seed 7: 4 faults, planned the same for every system; not on the same nodes: no. 2; random nodes in place of a leader in " + names + ", which have none; skipped in some systems: no. 4"
+	want = "seed 7: 4 faults, same schedule for every system; hit different nodes: #2; " + names + " have no leader, so leader faults hit random nodes; skipped in some systems: #4"
 	if got := schedule.line(); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -325,7 +340,7 @@ func TestWriteComparison(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"what each system refused", "4 systems compared", "no image", "2 of 2", "on the same key around them", ">seed 8<"} {
+	for _, want := range []string{"unanswered operations and anomalies of each system", "4 systems compared", "no image", "2 of 2", "nearby operations on the same key", ">seed 8<"} {
 		if !bytes.Contains(page, []byte(want)) {
 			t.Errorf("%q is missing", want)
 		}
@@ -364,7 +379,7 @@ func TestNothingCompared(t *testing.T) {
 	c := NewComparison("rashomon compare", []Tried{{Name: "etcd", Untried: []Untried{{1, "no engine"}}}})
 	var b bytes.Buffer
 	c.Text(&b)
-	if !strings.Contains(b.String(), "etcd: not tried with seed 1: no engine") {
+	if !strings.Contains(b.String(), "etcd: could not run seed 1: no engine") {
 		t.Errorf("%s", &b)
 	}
 	if err := WriteComparison(t.TempDir(), c); err != nil {

@@ -42,12 +42,12 @@ func newComparisonPage(path string, c Comparison) (view.Page, error) {
 	}
 	for i, schedule := range c.Schedules {
 		if i == maxSeeds {
-			overview.More = fmt.Sprintf("… and %s, in %s.", Counted(len(c.Schedules)-maxSeeds, "more seed"), ComparisonFile)
+			overview.More = fmt.Sprintf("… and %s in %s.", Counted(len(c.Schedules)-maxSeeds, "more seed"), ComparisonFile)
 			break
 		}
 		overview.Schedules = append(overview.Schedules, newScheduleView(schedule, c.Systems))
 	}
-	p := view.Page{Title: "comparison", Policy: Policy, Style: view.Style, Comparison: &overview}
+	p := view.Page{Title: "Comparison", Policy: Policy, Style: view.Style, Comparison: &overview}
 	for _, of := range c.Systems {
 		if len(of.Runs) == 0 {
 			continue
@@ -78,7 +78,7 @@ func newScheduleView(s Schedule, systems []System) view.Schedule {
 	}
 	for i, f := range s.Faults {
 		if i == view.MaxEvents {
-			shown.More = fmt.Sprintf("… and %s, in %s.", Counted(len(s.Faults)-view.MaxEvents, "more fault"), ComparisonFile)
+			shown.More = fmt.Sprintf("… and %s in %s.", Counted(len(s.Faults)-view.MaxEvents, "more fault"), ComparisonFile)
 			break
 		}
 		shown.Rows = append(shown.Rows, append([]string{"#" + strconv.Itoa(f.Number), fmt.Sprintf("%.3f s", f.At.Seconds()), f.Fault}, f.Became...))

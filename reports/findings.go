@@ -67,10 +67,10 @@ func (g Group) system(path string) (view.System, error) {
 	for _, command := range g.Commands {
 		s.Command += Clean(command, 2000) + "\n"
 	}
-	drawn, sentence, name := g.Dir, g.Sentence, "its report"
+	drawn, sentence, name := g.Dir, g.Sentence, "full report"
 	if hasResult(g.Smaller) {
-		drawn, sentence, name = g.Smaller, "", "as it was found" // the smaller run has a sentence of its own
-		s.Reports = append(s.Reports, view.ReportLink{Name: "made small", Link: view.Link(path, g.Smaller)})
+		drawn, sentence, name = g.Smaller, "", "original run" // the smaller run has a sentence of its own
+		s.Reports = append(s.Reports, view.ReportLink{Name: "shrunk run", Link: view.Link(path, g.Smaller)})
 	}
 	if hasResult(g.Dir) {
 		s.Reports = append(s.Reports, view.ReportLink{Name: name, Link: view.Link(path, g.Dir)})

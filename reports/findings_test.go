@@ -23,7 +23,7 @@ func TestFindings(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"<h1>hunt of raft</h1>", "<p>30 seeds</p>", `<h2 id="0">stale read after partition: 4 of 30 seeds</h2>`, `<a href="#1">node crashed: 1 of 30 seeds</a>`, `class="timeline"`, "/report.html\">made small</a>", "/report.html\">as it was found</a>", "the same, made small", "rashomon run &lt;raft&gt;", `panic: \x1b&lt;b&gt;`} {
+	for _, want := range []string{"<h1>hunt of raft</h1>", "<p>30 seeds</p>", `<h2 id="0">stale read after partition: 4 of 30 seeds</h2>`, `<a href="#1">node crashed: 1 of 30 seeds</a>`, `class="timeline"`, "/report.html\">shrunk run</a>", "/report.html\">original run</a>", "the same, made small", "rashomon run &lt;raft&gt;", `panic: \x1b&lt;b&gt;`} {
 		if !strings.Contains(string(page), want) {
 			t.Errorf("%q is missing", want)
 		}

@@ -30,7 +30,7 @@ func TestGuarantees(t *testing.T) {
 	Text(&b, entry.Run, entry.Result)
 	text := b.String()
 	for _, want := range []string{
-		"not as claimed (expects stale reads, claims sequential, monotonic reads, converges): ", "sequential is not decided: no time\\x1b[2J",
+		"not as claimed (expects stale reads, claims sequential, monotonic reads, converges): ", "sequential is undecided: no time\\x1b[2J",
 		"│ unknown: no time\\x1b[2J", "│ BROKEN ", "│ holds ", "\nbroken: monotonic reads: p1 went back.\n    p",
 	} {
 		if !strings.Contains(text, want) {
@@ -42,7 +42,7 @@ func TestGuarantees(t *testing.T) {
 	}
 	b.Reset()
 	NewComparison("rashomon compare", []Tried{{Name: "raft", Runs: []Entry{entry, entry}}, {Name: "etcd", Runs: others()[:1]}}).Text(&b)
-	for _, want := range []string{"The guarantees that are claimed\n", "│ monotonic reads ", "│ 2 × BROKEN ", "│ 2 × holds "} {
+	for _, want := range []string{"Claimed guarantees\n", "│ monotonic reads ", "│ 2 × BROKEN ", "│ 2 × holds "} {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("%q is missing in\n%s", want, &b)
 		}

@@ -48,7 +48,7 @@ func WriteRun(run *history.Run, result checker.Result) error { return runreport.
 // ReadResult reads a result.json. It refuses input that no checker wrote.
 func ReadResult(in io.Reader) (result checker.Result, err error) { return view.ReadResult(in) }
 
-// Policy is the Content-Security-Policy of all pages. It allows their one script and no requests.
+// Policy is the Content-Security-Policy of all pages. It allows their own scripts and no requests.
 var Policy = view.Policy
 
 // Style returns the CSS of all pages.

@@ -86,9 +86,9 @@ func TestNamedVerdicts(t *testing.T) {
 		in   string
 		want []string
 	}{
-		"text":       {text.String(), []string{"judged: linearizable        │ valid", "judged: no lost <append>    │ invalid", "judged: bounded             │ unknown: out of time", "\nstale read (no lost <append>): p0 read"}},
-		"page":       {page.String(), []string{"<dt>judged: no lost &lt;append&gt;</dt><dd>invalid</dd>", "<b>stale read (no lost &lt;append&gt;)</b>"}},
-		"comparison": {compared.String(), []string{"What each part of the check says", "no lost <append>", "1 × invalid, 1 × valid"}},
+		"text":       {text.String(), []string{"check: linearizable             │ valid", "check: no lost <append>         │ invalid", "check: bounded                  │ unknown: out of time", "\nstale read (no lost <append>): p0 read"}},
+		"page":       {page.String(), []string{"<dt>check: no lost &lt;append&gt;</dt><dd>invalid</dd>", "<b>stale read (no lost &lt;append&gt;)</b>"}},
+		"comparison": {compared.String(), []string{"Verdicts by check", "no lost <append>", "1 × invalid, 1 × valid"}},
 	} {
 		for _, want := range c.want {
 			if !strings.Contains(c.in, want) {
@@ -195,7 +195,7 @@ func hostileEntry(text string) Entry {
 	return e
 }
 
-var ownScript = regexp.MustCompile(`(?s)<script id="whole-run-script" type="module">.*?</script>`)
+var ownScript = regexp.MustCompile(`(?s)<script id="(whole-run|page)-script" type="module">.*?</script>`)
 
 func TestHostileTextStaysText(t *testing.T) {
 	for _, text := range []string{hostile, strings.Repeat(hostile, 1000), strings.Repeat("é", 100_000)} {
@@ -204,7 +204,7 @@ func TestHostileTextStaysText(t *testing.T) {
 		Text(&b, e.Run, e.Result)
 		five := compared(e, e, e, e, e)
 		five.Text(&b)
-		if b.Len() > 150_000 {
+		if b.Len() > 160_000 {
 			t.Errorf("%d bytes of text", b.Len())
 		}
 		if i := bytes.IndexFunc(b.Bytes(), func(r rune) bool { return r != '\n' && !unicode.IsPrint(r) }); i >= 0 || !utf8.Valid(b.Bytes()) {
@@ -344,8 +344,9 @@ func TestWriteRefusesWhatIsNoResult(t *testing.T) {
 	for name, test := range map[string]struct{ content, want string }{
 		"empty":       {"", "not a result"},
 		"cut off":     {`{"version":1,"verdict":"val`, "not a result"},
-		"no verdict":  {`{}`, `verdict "" is none of`},
-		"odd verdict": {"{\"verdict\":\"\\u001b[31mfine\"}", `verdict "\\x1b[31mfine" is none of`},
+		"wrong type":  {`{"version":1,"keys":"3"}`, `not a result file: field "keys" has an unexpected string;`},
+		"no verdict":  {`{}`, `verdict "" is not one of`},
+		"odd verdict": {"{\"verdict\":\"\\u001b[31mfine\"}", `verdict "\\x1b[31mfine" is not one of`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := writeRun(t, staleRaft())
@@ -372,6 +373,9 @@ func TestWriteRefusesWhatIsNoResult(t *testing.T) {
 		t.Errorf("got the error %v, want that there is no result", err)
 	}
 }
+
+// packedData matches a page's base64 data, which can spell any word by chance.
+var packedData = regexp.MustCompile(`type="application/octet-stream">[^<]*`)
 
 func FuzzReport(f *testing.F) {
 	e := staleRaft()
@@ -411,7 +415,7 @@ func FuzzReport(f *testing.F) {
 			if err := p.Render(&b); err != nil {
 				t.Fatal(err)
 			}
-			if strings.Contains(b.String(), "NaN") && !strings.Contains(string(result)+string(events), "NaN") {
+			if strings.Contains(packedData.ReplaceAllString(b.String(), ""), "NaN") && !strings.Contains(string(result)+string(events), "NaN") {
 				t.Error("a coordinate is no number")
 			}
 		}
@@ -434,7 +438,7 @@ func TestLongWitness(t *testing.T) {
 	}
 	var out strings.Builder
 	writeViolations(&out, e, 1)
-	if text := out.String(); !strings.Contains(text, "p99") || !strings.Contains(text, "12 operations before them belong to it, too") {
+	if text := out.String(); !strings.Contains(text, "p99") || !strings.Contains(text, "has 12 earlier operations, not shown") {
 		t.Error(text)
 	}
 }

@@ -134,9 +134,9 @@ func became(e history.Event) string {
 
 // line is what a terminal shows of the schedule.
 func (s Schedule) line() string {
-	line := fmt.Sprintf("seed %d: %s, planned the same for every system", s.Seed, Counted(len(s.Faults), "fault"))
+	line := fmt.Sprintf("seed %d: %s, same schedule for every system", s.Seed, Counted(len(s.Faults), "fault"))
 	if s.Differs > 0 {
-		line = fmt.Sprintf("seed %d: %s; NOT the same for every system: fault %d differs", s.Seed, Counted(len(s.Faults), "fault"), s.Differs)
+		line = fmt.Sprintf("seed %d: %s; the schedule is NOT the same for every system: fault #%d differs", s.Seed, Counted(len(s.Faults), "fault"), s.Differs)
 	}
 	var elsewhere, skipped []string
 	for _, f := range s.Faults {
@@ -152,25 +152,25 @@ func (s Schedule) line() string {
 			}
 		}
 		if lacking {
-			skipped = append(skipped, fmt.Sprint(f.Number))
+			skipped = append(skipped, fmt.Sprint("#", f.Number))
 		}
 		slices.Sort(hits)
 		if len(slices.Compact(hits)) > 1 {
-			elsewhere = append(elsewhere, fmt.Sprint(f.Number))
+			elsewhere = append(elsewhere, fmt.Sprint("#", f.Number))
 		}
 	}
 	if len(elsewhere) > 0 {
-		line += "; not on the same nodes: no. " + view.Foremost(elsewhere, " ")
+		line += "; hit different nodes: " + view.Foremost(elsewhere, " ")
 	}
 	switch len(s.leaderless) {
 	case 0:
 	case 1:
-		line += "; random nodes in place of a leader in " + s.leaderless[0] + ", which has none"
+		line += "; " + s.leaderless[0] + " has no leader, so leader faults hit random nodes"
 	default:
-		line += "; random nodes in place of a leader in " + view.Foremost(s.leaderless, ", ") + ", which have none"
+		line += "; " + view.Foremost(s.leaderless, ", ") + " have no leader, so leader faults hit random nodes"
 	}
 	if len(skipped) > 0 {
-		line += "; skipped in some systems: no. " + view.Foremost(skipped, " ")
+		line += "; skipped in some systems: " + view.Foremost(skipped, " ")
 	}
 	return line
 }

@@ -50,7 +50,7 @@ func sideBySide(c Comparison) template.HTML {
 	families := view.Lanes(planned)
 	above := float64(sidePhase + sideLane*len(families) + sideGap)
 	height := above + float64((sideRow+sideGap)*len(drawn)) + sideAxis
-	return svg(height, "what each system refused over time, and when it was wrong", func(root *canvas) {
+	return svg(height, "unanswered operations and anomalies of each system over time", func(root *canvas) {
 		bottom := float64(sideAxis)
 		for _, second := range round(axis.end.Seconds()) {
 			x := axis.x(time.Duration(second * float64(time.Second)))

@@ -34,7 +34,7 @@ var comparisonTables = []struct {
 	title   string
 	columns []column
 }{
-	{"What each refused, and what it got wrong", []column{
+	{"Availability and consistency", []column{
 		{"claims", func(s System) string {
 			claim := "weaker"
 			if s.Claim.Linearizable() {
@@ -44,40 +44,40 @@ var comparisonTables = []struct {
 		}},
 		{"verdict", verdicts},
 		{"as claimed", func(s System) string { return runs(s.AsClaimed) }},
-		{"answered on majority side", func(s System) string { return share(s.Majority) }},
-		{"answered on minority side", func(s System) string { return share(s.Minority) }},
-		{"lost commits, of writes", func(s System) string { return withCount(s.LostCommits) }},
-		{"stale reads, of reads", func(s System) string { return withCount(s.StaleReads) }},
+		{"majority side availability", func(s System) string { return share(s.Majority) }},
+		{"minority side availability", func(s System) string { return share(s.Minority) }},
+		{"lost commits", func(s System) string { return withCount(s.LostCommits) }},
+		{"stale reads", func(s System) string { return withCount(s.StaleReads) }},
 	}},
-	{"How wrong, and where", []column{
-		{"stale by, p50", func(s System) string { return span(s.AgeP50) }},
-		{"stale by, p99", func(s System) string { return span(s.AgeP99) }},
-		{"at most", func(s System) string { return none(s.AgeP50, view.Duration(s.AgeMax)) }},
-		{"versions behind, p50 / p99 / max", func(s System) string {
+	{"Staleness and anomalies by side", []column{
+		{"staleness p50", func(s System) string { return span(s.AgeP50) }},
+		{"staleness p99", func(s System) string { return span(s.AgeP99) }},
+		{"staleness max", func(s System) string { return none(s.AgeP50, view.Duration(s.AgeMax)) }},
+		{"versions behind p50 / p99 / max", func(s System) string {
 			return none(s.VersionsP50, fmt.Sprintf("%.3g / %.3g / %s", s.VersionsP50.Mean, s.VersionsP99.Mean, view.Count(s.VersionsMax)))
 		}},
-		{"on majority side: stale, lost", func(s System) string { return wrong(s, s.Majority, s.MajorityWrong) }},
-		{"on minority side: stale, lost", func(s System) string { return wrong(s, s.Minority, s.MinorityWrong) }},
+		{"majority side: stale, lost", func(s System) string { return wrong(s, s.Majority, s.MajorityWrong) }},
+		{"minority side: stale, lost", func(s System) string { return wrong(s, s.Minority, s.MinorityWrong) }},
 	}},
-	{"How available", []column{
-		{"answered before faults", func(s System) string { return share(s.Before) }},
+	{"Availability and recovery", []column{
+		{"before faults", func(s System) string { return share(s.Before) }},
 		{"during faults", func(s System) string { return share(s.During) }},
 		{"after faults", func(s System) string { return share(s.After) }},
-		{"new leader", func(s System) string { return ofSeen(s, s.NewLeader, s.LeaderChanges) }},
-		{"recovery", func(s System) string { return ofSeen(s, s.Recovery, s.Recovered) }},
+		{"time to new leader", func(s System) string { return ofSeen(s, s.NewLeader, s.LeaderChanges) }},
+		{"recovery time", func(s System) string { return ofSeen(s, s.Recovery, s.Recovered) }},
 	}},
-	{"How fast", []column{
-		{"ok per s before faults", func(s System) string { return rate(s.PerSecondBefore) }},
-		{"ok per s during", func(s System) string { return rate(s.PerSecondDuring) }},
-		{"p50 / p99 before", func(s System) string { return latencies(s.P50Before, s.P99Before) }},
-		{"p50 / p99 during", func(s System) string { return latencies(s.P50During, s.P99During) }},
+	{"Throughput and latency", []column{
+		{"ops/s before faults", func(s System) string { return rate(s.PerSecondBefore) }},
+		{"ops/s during faults", func(s System) string { return rate(s.PerSecondDuring) }},
+		{"p50 / p99 before faults", func(s System) string { return latencies(s.P50Before, s.P99Before) }},
+		{"p50 / p99 during faults", func(s System) string { return latencies(s.P50During, s.P99During) }},
 	}},
 }
 
 func tables(c Comparison) []table {
 	var all []table
 	for _, of := range comparisonTables {
-		t := table{title: of.title, header: []string{""}}
+		t := table{title: of.title, header: []string{"system"}}
 		for _, column := range of.columns {
 			t.header = append(t.header, column.head)
 		}
@@ -94,10 +94,10 @@ func tables(c Comparison) []table {
 		}
 		all = append(all, t)
 	}
-	if t := namedVerdicts("What each part of the check says", c.Systems, Judged.parts); len(t.header) > 2 { // else it would repeat the verdicts
+	if t := namedVerdicts("Verdicts by check", c.Systems, Judged.parts); len(t.header) > 2 { // else it would repeat the verdicts
 		all = append(all, t)
 	}
-	if t := namedVerdicts("The guarantees that are claimed", c.Systems, Judged.guarantees); len(t.header) > 1 {
+	if t := namedVerdicts("Claimed guarantees", c.Systems, Judged.guarantees); len(t.header) > 1 {
 		all = append(all, t)
 	}
 	return all
@@ -106,14 +106,14 @@ func tables(c Comparison) []table {
 // namedVerdicts has a column for each name that runs give a verdict to: of a part of the
 // check, or of a guarantee.
 func namedVerdicts(title string, systems []System, verdicts func(Judged) [][2]string) table {
-	t := table{title: title, header: []string{""}}
+	t := table{title: title, header: []string{"system"}}
 	cells := make([]map[string]map[string]int, len(systems)) // by name and verdict, how many runs
 	for i, system := range systems {
 		cells[i] = map[string]map[string]int{}
 		for _, run := range system.Runs {
 			for _, said := range verdicts(run) {
 				name, verdict := said[0], said[1]
-				if !slices.Contains(t.header, name) && len(t.header) <= view.MaxParts {
+				if !slices.Contains(t.header[1:], name) && len(t.header) <= view.MaxParts {
 					t.header = append(t.header, name)
 				}
 				if cells[i][name] == nil {
@@ -193,17 +193,17 @@ func (c Comparison) hint() string {
 	if !slices.ContainsFunc(c.Systems, func(s System) bool { return len(s.Runs) > 1 }) {
 		return ""
 	}
-	return "Below a figure: its 95 % confidence interval, with runs as what is independent."
+	return "The range below a value is its 95 % confidence interval. Each run counts as one independent sample."
 }
 
 func (c Comparison) schedule() []string {
-	return view.Lines(c.Schedules, maxSeeds, "… and %s, in "+ComparisonFile+".", "more seed", Schedule.line)
+	return view.Lines(c.Schedules, maxSeeds, "… and %s in "+ComparisonFile+".", "more seed", Schedule.line)
 }
 
 func (c Comparison) untried() (all []string) {
 	for _, s := range c.Systems {
-		untried := view.Lines(s.Untried, maxSeeds, "… and %s that could not be tried.", "more run", func(u Untried) string {
-			return fmt.Sprintf("not tried with seed %d: %s", u.Seed, u.Reason)
+		untried := view.Lines(s.Untried, maxSeeds, "… and %s that could not be completed.", "more run", func(u Untried) string {
+			return fmt.Sprintf("could not run seed %d: %s", u.Seed, u.Reason)
 		})
 		for _, line := range untried {
 			all = append(all, s.Name+": "+line)
@@ -293,14 +293,14 @@ func ofSeen(s System, m Mean, seen Share) string {
 	if seen.Of == 0 {
 		return view.Unmeasured
 	}
-	text := "not seen"
+	text := "not observed"
 	if m.Runs > 0 {
 		text = span(m)
 	}
 	if len(s.Runs) == 1 && (seen.Of == 1 || seen.Count == seen.Of) {
 		return text
 	}
-	return text + fmt.Sprintf("\n%d of %d seen", seen.Count, seen.Of)
+	return text + fmt.Sprintf("\n%d of %d observed", seen.Count, seen.Of)
 }
 
 func wrong(s System, side Share, wrong counts.Sides) string {

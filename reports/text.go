@@ -44,7 +44,7 @@ func Text(w io.Writer, run *history.Run, result checker.Result) {
 	writeViolations(w, entry, textViolations)
 	fmt.Fprintln(w)
 	if command := entry.Run.Manifest.Command; command != "" {
-		fmt.Fprintf(w, "repeat with    %s\n", command)
+		fmt.Fprintf(w, "reproduce      %s\n", command)
 	}
 	if dir := entry.Run.Dir; dir != "" {
 		fmt.Fprintf(w, "report         %s\n", filepath.Join(dir, history.ReportFile))
@@ -106,7 +106,7 @@ func writeViolations(w io.Writer, entry view.Cleaned, limit int) {
 		writeViolation(w, entry, violation)
 	}
 	if more := all - len(violations); more > 0 {
-		fmt.Fprintf(w, "\n… and %s, in the HTML report\n", Counted(more, "more violation"))
+		fmt.Fprintf(w, "\n… and %s in the HTML report\n", Counted(more, "more violation"))
 	}
 }
 

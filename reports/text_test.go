@@ -39,7 +39,7 @@ func TestFaultlessRun(t *testing.T) {
 			t.Errorf("there is %q", row)
 		}
 	}
-	if i := slices.IndexFunc(view.Rows(shown), func(row []string) bool { return row[0] == "available" }); i < 0 {
+	if i := slices.IndexFunc(view.Rows(shown), func(row []string) bool { return row[0] == "availability" }); i < 0 {
 		t.Error("nothing tells how available it was")
 	}
 	if phases := view.Phases(shown.Run.Events); len(phases) != 4 || phases[1].Name != "load" {
@@ -52,11 +52,11 @@ func TestWholeHistoryIsNoKey(t *testing.T) {
 	run := staleRaft()
 	run.Result.Keys = 1
 	run.Result.Decisions = []checker.Decision{{Engine: "polynomial", Why: "a fixture", Keys: []string{""}}}
-	if got := view.Decisions(run.Result); got != "Decided: the whole history by polynomial (a fixture)." {
+	if got := view.Decisions(run.Result); got != "Checked the whole history with polynomial (a fixture)." {
 		t.Error(got)
 	}
 	for _, row := range view.Rows(enter(run)) {
-		if row[0] == "checked" && !strings.HasPrefix(row[1], "the whole history by polynomial in ") {
+		if row[0] == "checked" && !strings.HasPrefix(row[1], "the whole history with polynomial in ") {
 			t.Errorf("%q", row)
 		}
 	}

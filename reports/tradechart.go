@@ -35,14 +35,14 @@ func tradeChart(c Comparison) template.HTML {
 	}
 	scale := scaleTo(highest)
 	height := float64(tradeTop + tradeRow*len(drawn) + tradeAxis)
-	return svg(height, "what each system refused, and what it got wrong", func(root *canvas) {
+	return svg(height, "unanswered operations and anomalies of each system", func(root *canvas) {
 		side := float64(chartWidth-chartNames-tradeMiddle-50) / 2
 		left := chartNames + side // where the left bars begin
 		right := left + tradeMiddle
 		bottom := float64(tradeAxis)
 		top := root.height - tradeTop
-		root.label(alignRight, left, top+tradeTop/2, "refused")
-		root.label(alignLeft, right, top+tradeTop/2, "wrong")
+		root.label(alignRight, left, top+tradeTop/2, "unanswered")
+		root.label(alignLeft, right, top+tradeTop/2, "anomalies")
 		for _, share := range []float64{0, 0.25, 0.5, 0.75, 1} {
 			x := left - side*share
 			tradeMark(root, x, bottom, top, view.Percent(share))

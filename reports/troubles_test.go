@@ -67,18 +67,18 @@ func TestWhatWentWrongIsTold(t *testing.T) {
 	var text bytes.Buffer
 	Text(&text, e.Run, e.Result)
 	page := pageOf(t, e)
-	for _, want := range []string{"Warning: Faults of 1.5 s were too short.", "Trouble: at 7.000 s: kill leader n4: the engine did not answer"} {
+	for _, want := range []string{"Warning: Faults of 1.5 s were too short.", "Fault error: at 7.000 s: kill leader n4: the engine did not answer"} {
 		if !strings.Contains(text.String(), want) || !strings.Contains(page, want) {
 			t.Errorf("%q is missing in the text, or on the page:\n%s", want, &text)
 		}
 	}
-	if want := "time-out (through n1)"; !strings.Contains(text.String(), want) || !strings.Contains(page, "<td>240</td><td>read</td><td>unknown</td><td>"+want) {
+	if want := "time-out (via n1)"; !strings.Contains(text.String(), want) || !strings.Contains(page, "<td>240</td><td>read</td><td>unknown</td><td>"+want) {
 		t.Errorf("%q is missing in the text, or on the page:\n%s", want, &text)
 	}
 	for _, want := range []string{
 		`<tr class="crash"><td>4.000 s</td><td>crash</td><td></td><td>crash of n2 (exit status 2): panic: no such row / goroutine 7 [running]:</td>`,
 		`<td>log</td><td></td><td>n2 (stderr.log): panic: no such row</td>`,
-		`<td>unserved</td><td></td><td>n1 n2 did not serve</td><td>15.0 s</td>`,
+		`<td>unserved</td><td></td><td>n1 n2 did not serve requests</td><td>15.0 s</td>`,
 	} {
 		if !strings.Contains(page, want) {
 			t.Errorf("%q is missing on the page:\n%s", want, page)

@@ -51,7 +51,7 @@ type field struct {
 func (s *Site) list(w http.ResponseWriter, r *http.Request) {
 	all, older, err := s.trials()
 	if err != nil {
-		http.Error(w, "the directory of runs cannot be read: "+reports.Clean(err.Error(), 300), http.StatusInternalServerError)
+		http.Error(w, "cannot read the runs directory: "+reports.Clean(err.Error(), 300), http.StatusInternalServerError)
 		return
 	}
 	page := listPage{All: len(all), Older: older, Text: r.URL.Query().Get("text")}
@@ -76,7 +76,7 @@ func (s *Site) list(w http.ResponseWriter, r *http.Request) {
 
 	var content bytes.Buffer
 	if err := listTemplate.Execute(&content, page); err != nil {
-		http.Error(w, "the page cannot be made: "+err.Error(), http.StatusInternalServerError)
+		http.Error(w, "cannot render the page: "+err.Error(), http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")

@@ -91,7 +91,7 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set(name, value)
 	}
 	if !isLocal(r.Host) {
-		http.Error(w, "this site is called localhost, and nothing else", http.StatusMisdirectedRequest)
+		http.Error(w, "this server only accepts requests addressed to localhost or a loopback address", http.StatusMisdirectedRequest)
 		return
 	}
 	s.pages.ServeHTTP(w, r)
@@ -111,10 +111,14 @@ func style(w http.ResponseWriter, _ *http.Request) {
 	fmt.Fprint(w, reports.Style(), ownStyle)
 }
 
+// earlierScripts are the hashes of the scripts in reports that earlier releases wrote. Without them, the
+// browser would block the timeline of a stored report.
+const earlierScripts = "'sha256-COwY3agtL46yPhsRZB2YSGeylZtmQaDx3DItL4Ndph8='" // 0.1.0
+
 // sent are the files that a browser gets as they are, and with which policy. That of Porcupine's page
 // has its own script in it, which differs from page to page.
 var sent = map[string]string{
-	history.ReportFile:    reports.Policy + reportPolicy,
+	history.ReportFile:    strings.Replace(reports.Policy, "script-src ", "script-src "+earlierScripts+" ", 1) + reportPolicy,
 	history.PorcupineFile: "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; base-uri 'none'; form-action 'none'" + reportPolicy,
 }
 
@@ -140,7 +144,7 @@ func (s *Site) report(w http.ResponseWriter, r *http.Request) {
 func (s *Site) compare(w http.ResponseWriter, r *http.Request) {
 	dirs := r.URL.Query()["run"]
 	if len(dirs) != 2 {
-		http.Error(w, "choose two runs to compare", http.StatusBadRequest)
+		http.Error(w, "select exactly two runs to compare", http.StatusBadRequest)
 		return
 	}
 	var tried []reports.Tried
@@ -154,15 +158,15 @@ func (s *Site) compare(w http.ResponseWriter, r *http.Request) {
 			})
 		}
 		if errors.Is(err, fileversion.ErrNewer) {
-			http.Error(w, "run "+reports.Clean(dir, 200)+" cannot be compared: "+err.Error(), http.StatusNotFound)
+			http.Error(w, "cannot compare run "+reports.Clean(dir, 200)+": "+err.Error(), http.StatusNotFound)
 			return
 		}
 		if err != nil {
-			http.Error(w, "run "+reports.Clean(dir, 200)+" cannot be compared: it has no result, or none that can be read", http.StatusNotFound)
+			http.Error(w, "cannot compare run "+reports.Clean(dir, 200)+": its result is missing or unreadable", http.StatusNotFound)
 			return
 		}
 		if i > 0 && run.Manifest.System() == tried[0].Runs[0].Run.Manifest.System() { // tell them apart
-			run.Manifest.Options = strings.TrimSpace(run.Manifest.Options + " (the other)")
+			run.Manifest.Options = strings.TrimSpace(run.Manifest.Options + " (second run)")
 		}
 		links[run.Manifest.System()] = dir
 		tried = append(tried, reports.Tried{Name: dir, Runs: []reports.Entry{{Run: run, Result: result}}})
@@ -174,7 +178,7 @@ func (s *Site) compare(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Security-Policy", reports.Policy+reportPolicy)
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	if err := comparison.Page(w); err != nil {
-		fmt.Fprintln(w, "The comparison is not whole.")
+		fmt.Fprintln(w, "The rest of the comparison could not be rendered.")
 	}
 }
 
@@ -183,7 +187,7 @@ func (s *Site) compare(w http.ResponseWriter, r *http.Request) {
 func (s *Site) open(name string) (file *os.File, written time.Time, err error) {
 	info, err := s.root.Stat(name)
 	if err == nil && !info.Mode().IsRegular() {
-		err = fmt.Errorf("%s is no regular file", name)
+		err = fmt.Errorf("%s is not a regular file", name)
 	}
 	if err != nil {
 		return nil, written, err

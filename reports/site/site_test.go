@@ -208,6 +208,12 @@ func TestSiteInChromium(t *testing.T) {
 		const look = () => document.querySelector("#whole-run").hidden ? setTimeout(look, 10) : done(true) // as its script shows it
 		look()
 	})`)
+	if err := chromedp.Do(browser, chromedp.Click("nav > button")); err != nil { // in a sandbox with an opaque origin
+		t.Fatal(err)
+	}
+	if got := chromium.Changed(t, browser, "#copy", "Copy bug report"); got != "Copied" {
+		t.Errorf("after a click, the copy button says %q", got)
+	}
 	click(`a[href="./porcupine.html"]`)
 	if boxes := chromium.Evaluate[int](t, browser, `document.querySelectorAll("#canvas rect").length`); boxes < 2 {
 		t.Errorf("Porcupine draws %d boxes", boxes)
@@ -223,6 +229,15 @@ func TestSiteInChromium(t *testing.T) {
 	foreign := slices.DeleteFunc(requests, func(address string) bool { return strings.HasPrefix(address, server.URL+"/") })
 	if len(foreign) > 0 || len(trouble) > 0 {
 		t.Errorf("the pages asked for %q and caused %q", foreign, trouble)
+	}
+}
+
+func TestServedReportsMayRunScriptsOfEarlierReleases(t *testing.T) {
+	runs, _ := plant(t)
+	answer := httptest.NewRecorder()
+	newSite(t, runs).ServeHTTP(answer, httptest.NewRequest("GET", "http://localhost/ours/report.html", nil))
+	if policy := answer.Header().Get("Content-Security-Policy"); !strings.Contains(policy, "script-src "+earlierScripts+" 'sha256-") {
+		t.Errorf("the policy is %q", policy)
 	}
 }
 

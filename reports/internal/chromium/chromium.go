@@ -3,6 +3,7 @@ package chromium
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"sync"
@@ -104,4 +105,17 @@ func Evaluate[T any](t testing.TB, browser context.Context, script string) T {
 		t.Fatal(err)
 	}
 	return got
+}
+
+// Changed waits until the text of the selected element differs from old, and returns it.
+func Changed(t testing.TB, browser context.Context, selector, old string) string {
+	t.Helper()
+	return Evaluate[string](t, browser, fmt.Sprintf(`new Promise(done => {
+		const look = () => {
+			const text = document.querySelector(%q).textContent
+			if (text === %q) setTimeout(look, 5)
+			else done(text)
+		}
+		look()
+	})`, selector, old))
 }

@@ -90,7 +90,7 @@ func (t told) More() string {
 	if t.omitted == 0 {
 		return ""
 	}
-	return fmt.Sprintf("These are the last operations of the witness; %s before them belong to it, too (result.json has them).", Counted(t.omitted, "operation"))
+	return fmt.Sprintf("The witness has %s, not shown here; see result.json.", Counted(t.omitted, "earlier operation"))
 }
 
 // neighbours are the operations around it, and how many there were.
@@ -102,9 +102,9 @@ func (t told) neighbours() (nearest []history.Operation, total int) {
 // limits are in runes, by where a text stands; elsewhere it is textLimit.
 var limits = map[string]int{
 	"Run.Dir": 1000, "Manifest.Command": 1000, "Manifest.Options": 60, "Manifest.Nemesis": 80,
-	"Result.Reason": 900, "Result.Vacuous": 350, "Result.Torn": 300, "Result.Warnings": 200,
+	"Result.Reason": 900, "Result.Vacuous": 450, "Result.Torn": 300, "Result.Warnings": 350,
 	"Coverage.Detail": 200, "Coverage.Advice": 200,
-	"Violation.Sentence": 1000, "Operation.Error": 120, "Decision.Why": 80,
+	"Violation.Sentence": 1000, "Operation.Error": 120, "Decision.Why": 120,
 	"Statistics.Troubles": 200, "Statistics.Skipped": 300, "ErrorClass.Example": 300, "ErrorClass.Kind": 20, "ErrorClass.Node": 20,
 	"Event.Family": 20, "Event.Detail": 120, "Event.Reason": 400, "Moment.Line": 120, "Moment.Pattern": 80, "Untried.Reason": 400, "Part.Reason": 200,
 }

@@ -15,7 +15,7 @@ import (
 func countRows(r checker.Result) (rows [][]string) {
 	add := func(name, value string) { rows = append(rows, []string{name, value}) }
 	if changes := r.Statistics.MemberChanges; len(changes) > 0 {
-		add("members changed", membersChanged(changes))
+		add("membership changes", membersChanged(changes))
 	}
 	if s := r.Set; s != nil {
 		add("set: ok / lost / stale", slashed(s.OK, s.Lost, s.Stale))
@@ -28,42 +28,42 @@ func countRows(r checker.Result) (rows [][]string) {
 		add("queue: out of order / not empty", slashed(q.OutOfOrder, q.NotEmpty))
 	}
 	if l := r.Lock; l != nil {
-		add("lock: holds / held twice", slashed(l.Holds, l.HeldTwice))
-		add("lock: uses / refused", slashed(l.Uses, l.Refused))
-		add("lock: corrupted", slashed(l.Corrupted))
+		add("lock: acquired / held twice", slashed(l.Holds, l.HeldTwice))
+		add("lock: uses accepted / refused", slashed(l.Uses, l.Refused))
+		add("lock: unprotected uses", slashed(l.Corrupted))
 	}
 	if c := r.Counter; c != nil {
 		add("counter: acknowledged / unknown", fmt.Sprintf("%d / %d", c.Acknowledged, c.Unknown))
-		add("counter: final, lost", fmt.Sprintf("%d to %d, %d to %d", c.FinalLeast, c.FinalMost, c.LostLeast, c.LostMost))
+		add("counter: allowed final value, amount lost", fmt.Sprintf("%d to %d, %d to %d", c.FinalLeast, c.FinalMost, c.LostLeast, c.LostMost))
 	}
 	if b := r.Bank; b != nil {
 		ordered := "no"
 		if b.Ordered {
 			ordered = "yes"
 		}
-		add("bank: moved / refused / unknown", slashed(b.Transferred, b.Refused, b.Unknown))
-		add("bank: wrong totals / negative", slashed(b.WrongTotal, b.Negative))
-		add("bank: an order was found", ordered)
+		add("bank: transfers ok / refused / unknown", slashed(b.Transferred, b.Refused, b.Unknown))
+		add("bank: wrong totals / negative balances", slashed(b.WrongTotal, b.Negative))
+		add("bank: valid order found", ordered)
 	}
 	if i := r.IDs; i != nil {
-		add("ids: given / given twice", slashed(i.Acknowledged, i.Duplicated))
+		add("ids: issued / duplicated", slashed(i.Acknowledged, i.Duplicated))
 	}
 	if l := r.Log; l != nil {
 		add("log: acknowledged / recovered", slashed(l.Acknowledged, l.Recovered))
 		add("log: lost / stale / unexpected", slashed(l.Lost, l.Stale, l.Unexpected))
-		add("log: offsets reused / gone back / gaps", slashed(l.Reused, l.WentBack, l.Gaps))
+		add("log: offsets reused / out of order / gaps", slashed(l.Reused, l.WentBack, l.Gaps))
 		add("log: appended twice", slashed(l.Twice))
 	}
 	if c := r.AtomicCommit; c != nil {
 		add("transactions: committed / aborted / unknown", slashed(c.Committed, c.Aborted, c.Unknown))
-		add("transactions: in doubt meanwhile / in the end", slashed(c.InDoubt, c.Undecided))
-		add("accounts locked: median, longest", Duration(c.HeldMedian)+", "+Duration(c.HeldMax))
+		add("transactions in doubt: at any time / at the end", slashed(c.InDoubt, c.Undecided))
+		add("account lock time: median, max", Duration(c.HeldMedian)+", "+Duration(c.HeldMax))
 	}
 	if t := r.Transactions; t != nil {
 		add("transactions: committed / aborted / unknown", slashed(t.Committed, t.Aborted, t.Unknown))
-		add("strongest isolation that is not refuted", cmp.Or(strings.Join(t.Strongest, ", "), "none"))
+		add("strongest isolation level not refuted", cmp.Or(strings.Join(t.Strongest, ", "), "none"))
 		if len(t.Open) > 0 {
-			add("isolation: neither proven nor refuted", strings.Join(t.Open, ", "))
+			add("isolation levels neither proven nor refuted", strings.Join(t.Open, ", "))
 		}
 	}
 	return rows
@@ -79,7 +79,7 @@ func membersChanged(changes []statistics.MemberChange) string {
 		unanswered += c.Unanswered
 	}
 	slices.Sort(took)
-	return fmt.Sprintf("%s: median %s, longest %s; meanwhile %s of %s not answered", Counted(len(changes), "time"),
+	return fmt.Sprintf("%s: median %s, max %s; %s of %s unanswered during changes", Counted(len(changes), "change"),
 		Duration(took[len(took)/2]), Duration(took[len(took)-1]), Count(unanswered), Counted(operations, "operation"))
 }
 

@@ -6,7 +6,7 @@ import "github.com/rashomon-io/rashomon/checker/counts"
 const maxCoverage = 32
 
 // CoverageHeader is the header of CoverageRows.
-var CoverageHeader = []string{"coverage", "faults", "result", "evidence"}
+var CoverageHeader = []string{"fault coverage", "injected", "result", "evidence"}
 
 // CoverageRows returns the coverage table, or nil if the run has none.
 func CoverageRows(e Cleaned) (rows [][]string) {

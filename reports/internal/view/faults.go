@@ -140,7 +140,7 @@ func Describe(event history.Event) string {
 	}
 	asShaped := event.Type == history.Inject && strings.HasPrefix(event.Shape, "leader") && slices.Contains(event.Nodes, event.Leader)
 	if event.Leader != "" && !asShaped {
-		how = append(how, event.Leader+" led")
+		how = append(how, "leader was "+event.Leader)
 	}
 	how = slices.DeleteFunc(how, func(part string) bool { return part == "" })
 	if len(how) > 0 {
@@ -160,10 +160,18 @@ func Phases(events []history.Event) []Phase {
 	for _, event := range events {
 		known := []history.Phase{history.Quiet, history.Faults, history.Load, history.Recovery, history.Final}
 		if event.Type == history.PhaseBegins && slices.Contains(known, event.Phase) && len(all) < len(known) {
-			all = append(all, Phase{string(event.Phase), event.Time})
+			all = append(all, Phase{phaseName(event.Phase), event.Time})
 		}
 	}
 	return all
+}
+
+// phaseName is the name that reports use for a phase.
+func phaseName(phase history.Phase) string {
+	if phase == history.Quiet {
+		return "warm-up"
+	}
+	return string(phase)
 }
 
 // End is when the run was over, as far as anything tells.

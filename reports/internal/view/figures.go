@@ -36,10 +36,10 @@ var figures = []figure{
 		}
 		return atLeast(e.Result, e.Result.LostCommits)
 	}},
-	{"stale by p50/p99/max", timed(staleness(func(s *counts.Staleness) []string {
+	{"staleness p50 / p99 / max", timed(staleness(func(s *counts.Staleness) []string {
 		return []string{Duration(s.AgeP50), Duration(s.AgeP99), Duration(s.AgeMax)}
 	}))},
-	{"… in versions", staleness(func(s *counts.Staleness) []string {
+	{"versions behind p50 / p99 / max", staleness(func(s *counts.Staleness) []string {
 		return []string{Count(s.VersionsP50), Count(s.VersionsP99), Count(s.VersionsMax)}
 	})},
 	{"first violation at", timed(func(e Cleaned) string {
@@ -48,39 +48,39 @@ var figures = []figure{
 		}
 		return Duration(e.Result.FirstViolation)
 	})},
-	{"available before faults", func(e Cleaned) string { return availability(e.Result.Statistics.Before) }},
-	{"available during faults", func(e Cleaned) string { return availability(e.Result.Statistics.During) }},
-	{"available after faults", func(e Cleaned) string { return availability(e.Result.Statistics.After) }},
-	{"… on a majority side", func(e Cleaned) string { return availability(e.Result.Statistics.Majority) }},
-	{"… on a minority side", func(e Cleaned) string { return availability(e.Result.Statistics.Minority) }},
-	{"wrong on a majority side", func(e Cleaned) string { return sideFigure(e.Result, e.Result.Statistics.Majority, e.Result.Majority) }},
-	{"wrong on a minority side", func(e Cleaned) string { return sideFigure(e.Result, e.Result.Statistics.Minority, e.Result.Minority) }},
-	{"new leader after", func(e Cleaned) string { return newLeader(e.Result.Statistics.LeaderChanges) }},
-	{"recovery took", func(e Cleaned) string {
+	{"availability before faults", func(e Cleaned) string { return availability(e.Result.Statistics.Before) }},
+	{"availability during faults", func(e Cleaned) string { return availability(e.Result.Statistics.During) }},
+	{"availability after faults", func(e Cleaned) string { return availability(e.Result.Statistics.After) }},
+	{"availability, majority side", func(e Cleaned) string { return availability(e.Result.Statistics.Majority) }},
+	{"availability, minority side", func(e Cleaned) string { return availability(e.Result.Statistics.Minority) }},
+	{"anomalies, majority side", func(e Cleaned) string { return sideFigure(e.Result, e.Result.Statistics.Majority, e.Result.Majority) }},
+	{"anomalies, minority side", func(e Cleaned) string { return sideFigure(e.Result, e.Result.Statistics.Minority, e.Result.Minority) }},
+	{"time to new leader", func(e Cleaned) string { return newLeader(e.Result.Statistics.LeaderChanges) }},
+	{"recovery time", func(e Cleaned) string {
 		switch s := e.Result.Statistics; {
 		case len(s.Faults) == 0:
 			return Unmeasured
 		case s.Recovery < 0:
-			return "not seen"
+			return "not observed"
 		default:
 			return Duration(s.Recovery)
 		}
 	}},
-	{"p50 / p99 before faults", func(e Cleaned) string { return latency(e.Result.Statistics.Before) }},
-	{"p50 / p99 during faults", func(e Cleaned) string { return latency(e.Result.Statistics.During) }},
+	{"latency p50 / p99 before faults", func(e Cleaned) string { return latency(e.Result.Statistics.Before) }},
+	{"latency p50 / p99 during faults", func(e Cleaned) string { return latency(e.Result.Statistics.During) }},
 	{"operations", func(e Cleaned) string { return Count(e.Result.Statistics.Operations) }},
 	{"answered / failed / unknown", func(e Cleaned) string {
 		s := e.Result.Statistics
 		return Count(s.OK) + " / " + Count(s.Failed) + " / " + Count(s.Unknown)
 	}},
-	{"faults landed", func(e Cleaned) string {
+	{"faults injected", func(e Cleaned) string {
 		if !e.Run.IsTrial() && len(e.Run.Events) == 0 { // nobody knows
 			return Unmeasured
 		}
 		return tally(e.Result.Statistics.Faults)
 	}},
 	{"checked", func(e Cleaned) string {
-		return fmt.Sprintf("%s by %s in %s", judgedKeys(e.Result.Keys, e.Result.Decisions), engines(e.Result), Duration(e.Result.Took))
+		return fmt.Sprintf("%s with %s in %s", judgedKeys(e.Result.Keys, e.Result.Decisions), engines(e.Result), Duration(e.Result.Took))
 	}},
 }
 
@@ -95,10 +95,10 @@ func newLeader(changes []statistics.LeaderChange) string {
 		parts = append(parts, Duration(took))
 	}
 	if n := len(times); n > 8 {
-		parts = []string{fmt.Sprintf("%s: median %s, longest %s", Counted(n, "time"), Duration(times[n/2]), Duration(times[n-1]))}
+		parts = []string{fmt.Sprintf("%s: median %s, max %s", Counted(n, "change"), Duration(times[n/2]), Duration(times[n-1]))}
 	}
 	if unseen := len(changes) - len(times); unseen > 0 {
-		parts = append(parts, "not seen "+Counted(unseen, "time"))
+		parts = append(parts, "no new leader after "+Counted(unseen, "fault"))
 	}
 	return strings.Join(parts, ", ")
 }
@@ -169,7 +169,7 @@ func Rows(e Cleaned) [][]string {
 		if reason := part.Reason; reason != "" {
 			verdict += ": " + reason
 		}
-		table = append(table, []string{"judged: " + part.Name, verdict})
+		table = append(table, []string{"check: " + part.Name, verdict})
 	}
 	return append(table, guaranteeRows(e)...)
 }
@@ -277,11 +277,16 @@ func tally(counts map[string]int) string {
 	return strings.Join(parts, ", ")
 }
 
+const (
+	warningPrefix    = "Warning: "
+	faultErrorPrefix = "Fault error: "
+)
+
 // Notes are what a reader must know before believing the figures.
 func Notes(e Cleaned) []string {
 	var notes []string
 	if e.Run.Manifest.Virtual {
-		notes = append(notes, "Times are virtual: only what is waited for takes any.")
+		notes = append(notes, "Times are virtual: in a simulation, only waiting advances the clock.")
 	}
 	if timing := e.Run.Timing(); timing != "" {
 		notes = append(notes, "Timing: "+timing)
@@ -292,13 +297,13 @@ func Notes(e Cleaned) []string {
 		}
 	}
 	if e.Result.KeysUnknown > 0 {
-		notes = append(notes, fmt.Sprintf("Undecided, wholly or in part: %s of %s.", Counted(e.Result.KeysUnknown, "key"), Count(e.Result.Keys)))
+		notes = append(notes, fmt.Sprintf("%s of %s could not be checked completely.", Count(e.Result.KeysUnknown), Counted(e.Result.Keys, "key")))
 	}
 	s := e.Result.Statistics
 	return slices.Concat(notes,
-		Lines(e.Result.Warnings, maxNotes, "… and %s.", "more warning", func(warning string) string { return "Warning: " + warning }),
-		Lines(s.Troubles, maxNotes, "… and %s.", "more trouble", func(trouble string) string { return "Trouble: " + trouble }),
-		Lines(slices.Sorted(maps.Keys(s.Skipped)), maxReasons, "… and faults skipped for %s.", "more reason", func(reason string) string {
+		Lines(e.Result.Warnings, maxNotes, "… and %s.", "more warning", func(warning string) string { return warningPrefix + warning }),
+		Lines(s.Troubles, maxNotes, "… and %s.", "more fault error", func(trouble string) string { return faultErrorPrefix + trouble }),
+		Lines(slices.Sorted(maps.Keys(s.Skipped)), maxReasons, "… and more faults were skipped for %s.", "other reason", func(reason string) string {
 			return fmt.Sprintf("%s skipped: %s", Counted(s.Skipped[reason], "fault"), reason)
 		}))
 }
@@ -312,12 +317,12 @@ func Decisions(result checker.Result) string {
 			parts = append(parts, "…")
 			break
 		}
-		parts = append(parts, fmt.Sprintf("%s by %s (%s)", judgedKeys(len(decision.Keys), result.Decisions[i:i+1]), decision.Engine, decision.Why))
+		parts = append(parts, fmt.Sprintf("%s with %s (%s)", judgedKeys(len(decision.Keys), result.Decisions[i:i+1]), decision.Engine, decision.Why))
 	}
 	if len(parts) == 0 {
-		return "Decided: nothing."
+		return "No keys were checked."
 	}
-	return "Decided: " + strings.Join(parts, ", ") + "."
+	return "Checked " + strings.Join(parts, ", ") + "."
 }
 
 // judgedKeys counts keys that were judged each by itself. Transactions, and other models

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	_ "embed"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"html/template"
 	"io"
@@ -48,7 +49,7 @@ func WriteRun(run *history.Run, result checker.Result) error {
 func ReadResultFile(path string) (checker.Result, error) {
 	file, err := os.Open(path)
 	if err != nil {
-		return checker.Result{}, fmt.Errorf("%w (rashomon check makes it)", err)
+		return checker.Result{}, fmt.Errorf("%w; run \"rashomon check\" on the run directory to create it", err)
 	}
 	defer file.Close()
 	result, err := ReadResult(file)
@@ -66,22 +67,42 @@ func ReadResult(in io.Reader) (result checker.Result, err error) {
 		return result, err
 	}
 	if len(text) > limit {
-		return result, fmt.Errorf("larger than %d bytes; no check writes so much", limit)
+		return result, fmt.Errorf("not a result file: it is larger than %d MiB", limit>>20)
 	}
 	if err := fileversion.Check(text, fileversion.Result); err != nil {
 		return result, err
 	}
 	if err := json.Unmarshal(text, &result); err != nil {
-		return result, fmt.Errorf("not a result (rashomon check makes it anew): %w", err)
+		return result, fmt.Errorf("not a result file: %s; %s", jsonProblem(err), recreate)
 	}
 	if !slices.Contains([]checker.Verdict{checker.Valid, checker.Invalid, checker.Unknown}, result.Verdict) {
-		return result, fmt.Errorf("verdict %q is none of valid, invalid and unknown (rashomon check makes it anew)", Clean(string(result.Verdict), 20))
+		return result, fmt.Errorf("verdict %q is not one of valid, invalid or unknown; %s", Clean(string(result.Verdict), 20), recreate)
 	}
 	return result, nil
 }
 
+const recreate = `run "rashomon check" on the run directory to recreate it`
+
+// jsonProblem describes a decoding error without naming Go types.
+func jsonProblem(err error) string {
+	var mismatch *json.UnmarshalTypeError
+	switch {
+	case !errors.As(err, &mismatch):
+		return err.Error()
+	case mismatch.Field == "":
+		return "expected a JSON object"
+	}
+	return fmt.Sprintf("field %q has an unexpected %s", mismatch.Field, Clean(mismatch.Value, textLimit))
+}
+
 // Render writes the page as HTML.
-func (p Page) Render(w io.Writer) error { return pageTemplate.Execute(w, p) }
+func (p Page) Render(w io.Writer) error {
+	p.Systems = slices.Clone(p.Systems)
+	for i := range p.Systems {
+		p.Systems[i].Index = i
+	}
+	return pageTemplate.Execute(w, p)
+}
 
 // Write puts the page next to path and renames it, so that nobody sees half.
 func (p Page) Write(path string) error {
@@ -144,7 +165,9 @@ type Schedule struct {
 }
 
 type System struct {
+	Index          int // position on the page, set by Render
 	Name, Subtitle string
+	Conclusion     conclusion // zero for a finding
 	Line, Mood     string
 	Notes          []string
 	Figures        [][]string // of a single run: pairs
@@ -159,6 +182,11 @@ type System struct {
 	MoreEvents     string
 	Command, Dir   string
 	Reports        []ReportLink // from a comparison
+
+	// These are set only on the page of a single run.
+	Counts    [][]string // pairs of name and value
+	BugReport string     // Markdown
+	Script    template.JS
 }
 
 type ReportLink struct{ Name, Link string }
@@ -190,12 +218,16 @@ func NewPage(of Entry) (Page, error) {
 	if err != nil {
 		return Page{}, fmt.Errorf("%s: %w", entry.Name(), err)
 	}
-	s := NewSystem(entry, checker.MaxViolations)
+	s := NewSystem(entry, maxListed)
 	s.Whole = whole
 	if _, err := os.Stat(filepath.Join(of.Run.Dir, history.PorcupineFile)); err == nil && of.Run.Dir != "" {
 		s.Porcupine = "./" + history.PorcupineFile
 	}
-	s.Figures = Rows(entry)
+	if s.More == "" && isCapped(entry) {
+		s.More = fmt.Sprintf("The checker lists at most %d violations.", checker.MaxViolations)
+	}
+	s.Figures, s.Counts, s.Script = Rows(entry), keyCounts(entry), template.JS(pageScript)
+	s.BugReport = bugReport(entry, s)
 	return Page{Title: entry.Name() + ": " + entry.Result.Judgement(), Policy: Policy, Style: Style, Systems: []System{s}}, nil
 }
 
@@ -214,22 +246,22 @@ func Link(path, dir string) string {
 func NewSystem(e Cleaned, limit int) System {
 	manifest, measured := e.Run.Manifest, e.Result.Statistics
 	s := System{
-		Name: e.Name(), Subtitle: subtitle(manifest), Line: VerdictLine(e), Mood: Mood(e.Result), Notes: Notes(e),
+		Name: e.Name(), Subtitle: subtitle(e.Run), Conclusion: conclude(e), Line: VerdictLine(e), Mood: Mood(e.Result), Notes: Notes(e),
 		Coverage: CoverageRows(e), Services: services(measured), Errors: ErrorRows(measured.Errors),
 		Command: manifest.Command, Dir: e.Run.Dir,
 	}
 	faults := Faults(e.Run.Events, End(e))
 	violations, all := e.Violations(limit)
-	for i, v := range violations {
-		s.Violations = append(s.Violations, newViolation(v, faults, i == 0))
+	for _, v := range violations {
+		s.Violations = append(s.Violations, newViolation(v, faults))
 	}
 	if more := all - len(violations); more > 0 {
-		s.More = fmt.Sprintf("… and %s.", Counted(more, "more violation"))
+		s.More = fmt.Sprintf("%s not shown.", Counted(more, "more violation"))
 	}
 	events := happened(e.Run.Events)
 	for i, event := range events {
 		if i == MaxEvents {
-			s.MoreEvents = fmt.Sprintf("… and %s, in nemesis.jsonl.", Counted(len(events)-MaxEvents, "more event"))
+			s.MoreEvents = fmt.Sprintf("… and %s in nemesis.jsonl.", Counted(len(events)-MaxEvents, "more event"))
 			break
 		}
 		s.Events = append(s.Events, newEvent(event))
@@ -238,10 +270,22 @@ func NewSystem(e Cleaned, limit int) System {
 }
 
 // subtitle is what was tried, in a line.
-func subtitle(m history.Manifest) string {
-	parts := []string{
-		"workload " + m.Workload, "nemesis " + m.Nemesis, "world " + m.World,
-		Counted(len(m.Nodes), "node"), Counted(m.Concurrency, "client"), "seed " + strconv.FormatUint(m.Seed, 10),
+func subtitle(run *history.Run) string {
+	m := run.Manifest
+	var parts []string
+	for _, setting := range [][2]string{{"workload", m.Workload}, {"nemesis", m.Nemesis}, {"world", m.World}} {
+		if setting[1] != "" {
+			parts = append(parts, setting[0]+" "+setting[1])
+		}
+	}
+	if len(m.Nodes) > 0 {
+		parts = append(parts, Counted(len(m.Nodes), "node"))
+	}
+	if m.Concurrency > 0 {
+		parts = append(parts, Counted(m.Concurrency, "client"))
+	}
+	if run.IsTrial() {
+		parts = append(parts, "seed "+strconv.FormatUint(m.Seed, 10))
 	}
 	if !m.Started.IsZero() {
 		parts = append(parts, m.Started.UTC().Format(time.DateTime)+" UTC")
@@ -262,8 +306,8 @@ func Mood(result checker.Result) string {
 	return "good"
 }
 
-func newViolation(v told, faults []Fault, open bool) Violation {
-	shown := Violation{Anomaly: v.Title(), Sentence: v.Sentence, Open: open, More: v.More()}
+func newViolation(v told, faults []Fault) Violation {
+	shown := Violation{Anomaly: v.Title(), Sentence: v.Sentence, More: v.More()}
 	if len(v.Witness) == 0 {
 		return shown
 	}
@@ -276,9 +320,9 @@ func newViolation(v told, faults []Fault, open bool) Violation {
 		places = append(places, fmt.Sprintf("%d:%d", o.Process, o.Invoke))
 	}
 	shown.Places = strings.Join(places, " ")
-	shown.Around = Counted(total, "operation") + " on the same key around them"
+	shown.Around = Counted(total, "nearby operation") + " on the same key"
 	if len(near) < total {
-		shown.Around = fmt.Sprintf("the %d nearest of %s", len(near), shown.Around)
+		shown.Around = fmt.Sprintf("%d of %s", len(near), shown.Around)
 	}
 	return shown
 }
@@ -298,15 +342,15 @@ func newEvent(event history.Event) eventRow {
 	}
 	switch event.Type {
 	case history.PhaseBegins:
-		row.What = "phase " + string(event.Phase) + " begins"
+		row.What = phaseName(event.Phase) + " phase begins"
 	case history.Crash:
 		row.Hue = crash
 	case history.Unserved:
-		row.What += " did not serve"
+		row.What += " did not serve requests"
 	case history.Failover:
 		row.What = "operations succeed again"
 		if event.Leader != "" {
-			row.What = event.Leader + " is a new leader"
+			row.What = event.Leader + " is the new leader"
 		}
 	case history.Waited:
 		row.What = "waited before the " + event.Mode + " step"
@@ -314,7 +358,7 @@ func newEvent(event history.Event) eventRow {
 			row.What = "waited for " + event.Detail
 		}
 	case history.Stall:
-		row.What = "the harness did not get to run"
+		row.What = "the harness stalled"
 	}
 	if event.Reason != "" {
 		row.What = strings.TrimPrefix(row.What+": ", ": ") + event.Reason
@@ -341,7 +385,7 @@ func services(s statistics.Statistics) []serviceRow {
 		add(string(kind), s.Kinds[kind])
 	}
 	for _, node := range slices.Sorted(maps.Keys(s.Nodes)) {
-		add("through "+node, s.Nodes[node])
+		add("node "+node, s.Nodes[node])
 	}
 	return all
 }

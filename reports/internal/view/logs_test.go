@@ -94,8 +94,8 @@ func TestStates(t *testing.T) {
 		{Time: 8, Type: history.Members, Nodes: nodes},
 	}}
 	want := []state{
-		{"n3", "members", "no member", 0, 5}, {"n1", "pause", "paused", 1, 3}, {"n2", "crash", "exited", 2, 6},
-		{"n2", "kill", "redis down", 4, 6}, {"n1", "clock", "clock 3.2s behind", 7, 9}, {"n3", "members", "no member", 8, 9},
+		{"n3", "members", "not a member", 0, 5}, {"n1", "pause", "paused", 1, 3}, {"n2", "crash", "exited", 2, 6},
+		{"n2", "kill", "redis down", 4, 6}, {"n1", "clock", "clock 3.2s behind", 7, 9}, {"n3", "members", "not a member", 8, 9},
 	}
 	if diff := cmp.Diff(want, states(run, 9)); diff != "" {
 		t.Error(diff)

@@ -45,7 +45,7 @@ func states(run *history.Run, end time.Duration) []state {
 				all[i].To = at
 				delete(absent, node)
 			case !member && !away:
-				absent[node] = begin(node, history.FamilyMembers.Name, "no member", at)
+				absent[node] = begin(node, history.FamilyMembers.Name, "not a member", at)
 			}
 		}
 	}

@@ -22,6 +22,7 @@ import (
 type timeline struct {
 	Width, Height float64
 	Left          float64 // of the lanes
+	Scale         float64 // below 1 if the drawing should shrink so that a tall witness needs less scrolling
 	Marks         []mark
 	Lanes         []lane
 	Faults        []shade
@@ -63,14 +64,16 @@ const (
 	shadeLabel    = 16
 	witnessLane   = 34
 	otherLane     = 16
-	maxShades     = 8 // faults drawn around one violation
+	maxShades     = 8   // faults drawn around one violation
+	visibleHeight = 208 // max-height of .diagram in page.css
+	minScale      = 0.8 // keeps labels legible
 )
 
 // newTimeline lays out a witness, which must not be empty, and its neighbours. What
 // is shown of a set's reads is as call does it.
 func newTimeline(witness, neighbours []history.Operation, about []int64, edges []anomaly.Edge, faults []Fault) timeline {
 	scale := newScale(witness)
-	t := timeline{Width: timelineWidth, Left: laneLabels}
+	t := timeline{Width: timelineWidth, Left: laneLabels, Scale: 1}
 
 	// Labels of neighbouring marks take turns on two lines, where there is room.
 	var free [2]float64
@@ -109,6 +112,7 @@ func newTimeline(witness, neighbours []history.Operation, about []int64, edges [
 			if len(edges) > 0 {
 				height += arrowRoom
 			}
+			t.Scale = min(max(math.Floor(100*visibleHeight/(y+height))/100, minScale), 1)
 		}
 		lanes[o.Process] = lane{y + height/2, fitting(Client(o), laneLabels-8)}
 		t.Lanes = append(t.Lanes, lanes[o.Process])

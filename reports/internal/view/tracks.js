@@ -10,9 +10,9 @@ let seen, settling                               // seen is what measure has cou
 // Each track has lines with a name and a colour, and marks of its height.
 const tracks = [
 	{name: "latency", height: 100, lines: [["p50", "p50"], ["p99", "p99"]], marks: () => [["0.1 ms", 0], ["1 ms", .2], ["10 ms", .4], ["0.1 s", .6], ["1 s", .8]]},
-	{name: "per second", height: 54, lines: [["ok", "ok"], ["fail", "failed"], ["info", "unknown"]], marks: () => [["0", 0], [Math.round(seen.most).toLocaleString("en"), 1]]},
-	{name: "answered", height: 54, lines: [["all", "ink"], ["majority", "ok"], ["minority", "unknown"]], marks: () => [["0 %", 0], ["100 %", 1]]},
-	{name: "stale by", height: 54, lines: [], marks: () => [["1 ms", 0], ["0.1 s", .4], ["10 s", .8]]},
+	{name: "ops/s", height: 54, lines: [["ok", "ok"], ["fail", "failed"], ["info", "unknown"]], marks: () => [["0", 0], [Math.round(seen.most).toLocaleString("en"), 1]]},
+	{name: "availability", height: 54, lines: [["all", "ink"], ["majority", "ok"], ["minority", "unknown"]], marks: () => [["0 %", 0], ["100 %", 1]]},
+	{name: "staleness", height: 54, lines: [], marks: () => [["1 ms", 0], ["0.1 s", .4], ["10 s", .8]]},
 ]
 
 // measure counts what is in view: by outcome and latency in each column, by side and whether it was
@@ -91,7 +91,7 @@ function drawTrack(track, i) {
 		pen.imageSmoothingEnabled = false
 		pen.drawImage(points, x(seen.from), track.y, x(seen.to) - x(seen.from), track.height)
 	}
-	if (track.name === "stale by") {
+	if (track.name === "staleness") {
 		pen.fillStyle = paint("bad-edge")
 		for (const {at_ns: at, age_ns: age} of run.stale) pen.fillRect(x(at) - 1, place(Math.min(1, Math.max(0, Math.log10(age / 1e6) / 5))) - 1, 3, 3)
 	}
@@ -152,7 +152,7 @@ function figures({offsetX, offsetY}) {
 	const rate = outcome => Math.round(seen.counts[outcome][slice] / seen.each * 1e9).toLocaleString("en")
 	const took = level => level === undefined ? "–" : Number((fastest / 1e6 * 10 ** (level * levels / decade)).toPrecision(2)) + " ms"
 	const [all, more, less] = answered.map(shares => shares[slice] === undefined ? "–" : Math.floor(shares[slice] * 100) + " %")
-	return `${seconds(seen.from + slice * seen.each)} – ${seconds(seen.from + (slice + 1) * seen.each)}: ${rate(ok)} ok, ${rate(fail)} fail and ${rate(info)} info a second; ` +
-		`p50 ${took(p50[slice])}, p99 ${took(p99[slice])}; answered ${all}, on a majority side ${more}, on a minority side ${less}`
+	return `${seconds(seen.from + slice * seen.each)} – ${seconds(seen.from + (slice + 1) * seen.each)}: ${rate(ok)} ok, ${rate(fail)} fail and ${rate(info)} info per second; ` +
+		`latency p50 ${took(p50[slice])}, p99 ${took(p99[slice])}; availability ${all} (majority side ${more}, minority side ${less})`
 }
 

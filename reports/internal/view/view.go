@@ -14,8 +14,9 @@
 // passes through Clean, which leaves no control character for a terminal, no direction
 // override for a reader, and no more than fits; HTML passes through html/template on
 // top of that. The only template.HTML in the package is the charts' SVG, whose words
-// are ours, names of systems and of families, escaped. The page runs one script, which draws
-// the whole run and writes text only; its Content-Security-Policy forbids others, and requests.
+// are ours, names of systems and of families, escaped. The page runs two scripts, one for the
+// timeline and one for the navigation bar. Both write text only, and the Content-Security-Policy
+// forbids other scripts and all requests.
 //
 // Every list on a page is bounded by a constant below, and says how many it
 // leaves out, so that a run of a million operations is a page of less than
@@ -43,6 +44,9 @@ const (
 	maxNotes      = 5   // of each sort, on a run
 	maxReasons    = 8   // to skip faults
 	MaxParts      = 20  // named verdicts of a run
+
+	// maxListed bounds the violations on a run's page: the result's, and one per broken guarantee.
+	maxListed = checker.MaxViolations + MaxParts
 
 	maxDrawn       = 1_000_000 // operations of the whole run
 	maxDrawnErrors = 1000      // of their errors

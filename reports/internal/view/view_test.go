@@ -55,12 +55,12 @@ func TestNewLeader(t *testing.T) {
 	}
 	lost := statistics.LeaderChange{Took: -1}
 	for want, some := range map[string][]statistics.LeaderChange{
-		"–":               nil,
-		"not seen 1 time": {lost},
-		"600 ms, 700 ms, 1.00 s, not seen 1 time":                                          {changes[0], changes[3], lost, changes[4]},
-		"100 ms, 200 ms, 300 ms, 400 ms, 500 ms, 600 ms, 700 ms, 800 ms, not seen 2 times": append(slices.Clone(changes[2:]), lost, lost),
-		"10 times: median 600 ms, longest 1.00 s":                                          changes,
-		"10 times: median 600 ms, longest 1.00 s, not seen 2 times":                        append(slices.Clone(changes), lost, lost),
+		"–":                           nil,
+		"no new leader after 1 fault": {lost},
+		"600 ms, 700 ms, 1.00 s, no new leader after 1 fault":                                          {changes[0], changes[3], lost, changes[4]},
+		"100 ms, 200 ms, 300 ms, 400 ms, 500 ms, 600 ms, 700 ms, 800 ms, no new leader after 2 faults": append(slices.Clone(changes[2:]), lost, lost),
+		"10 changes: median 600 ms, max 1.00 s":                                                        changes,
+		"10 changes: median 600 ms, max 1.00 s, no new leader after 2 faults":                          append(slices.Clone(changes), lost, lost),
 	} {
 		if got := newLeader(some); got != want {
 			t.Errorf("got %q, want %q", got, want)
@@ -149,12 +149,12 @@ func TestThinKeepsCounts(t *testing.T) {
 
 func TestDescribe(t *testing.T) {
 	for want, event := range map[string]history.Event{
-		"partition one n1 (reset)":             {Family: "partition", Shape: "one", Nodes: []string{"n1"}, Mode: "reset"},
-		"partition one n1 (reset, by nft)":     {Family: "partition", Shape: "one", Nodes: []string{"n1"}, Mode: "reset", Detail: "by nft"},
-		"latency all (50ms ± 20ms by nfqueue)": {Family: "latency", Shape: "all", Detail: "50ms ± 20ms by nfqueue"},
-		"clock leader n1 (jump, 3.2s behind)":  {Family: "clock", Shape: "leader", Nodes: []string{"n1"}, Mode: "jump", Detail: "3.2s behind"},
-		"partition rooms:n1/n2 n1 (n2 led)":    {Family: "partition", Shape: "rooms:n1/n2", Nodes: []string{"n1"}, Leader: "n2"},
-		"pause leader n1 @redis-server":        {Family: "pause", Shape: "leader", Nodes: []string{"n1"}, Processes: "redis-server"},
+		"partition one n1 (reset)":                 {Family: "partition", Shape: "one", Nodes: []string{"n1"}, Mode: "reset"},
+		"partition one n1 (reset, by nft)":         {Family: "partition", Shape: "one", Nodes: []string{"n1"}, Mode: "reset", Detail: "by nft"},
+		"latency all (50ms ± 20ms by nfqueue)":     {Family: "latency", Shape: "all", Detail: "50ms ± 20ms by nfqueue"},
+		"clock leader n1 (jump, 3.2s behind)":      {Family: "clock", Shape: "leader", Nodes: []string{"n1"}, Mode: "jump", Detail: "3.2s behind"},
+		"partition rooms:n1/n2 n1 (leader was n2)": {Family: "partition", Shape: "rooms:n1/n2", Nodes: []string{"n1"}, Leader: "n2"},
+		"pause leader n1 @redis-server":            {Family: "pause", Shape: "leader", Nodes: []string{"n1"}, Processes: "redis-server"},
 	} {
 		if got := Describe(event); got != want {
 			t.Errorf("got %q, want %q", got, want)
@@ -195,7 +195,7 @@ func TestErrorRows(t *testing.T) {
 		{Kind: history.Write, Outcome: history.Fail, Count: 8911, Example: "no\nleader"},
 		{Count: 3, Example: "i/o timeout", Node: "n2"},
 	}))
-	want := [][]string{{"8,911", "write", "failed", `no\nleader`}, {"3", "others", "–", "i/o timeout (through n2)"}}
+	want := [][]string{{"8,911", "write", "failed", `no\nleader`}, {"3", "other", "–", "i/o timeout (via n2)"}}
 	if !slices.EqualFunc(rows, want, slices.Equal) {
 		t.Errorf("got %q, want %q", rows, want)
 	}

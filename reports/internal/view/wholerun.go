@@ -24,15 +24,19 @@ var (
 	tracksSource string
 	//go:embed wholerun.js
 	wholeRunSource string
+	//go:embed page.js
+	pageScript string
 
 	wholeRunScript = tracksSource + wholeRunSource
 )
 
-// Policy is the Content-Security-Policy of all pages: they run this one script, and ask for nothing.
-var Policy = func() string {
-	sum := sha256.Sum256([]byte(wholeRunScript))
-	return "default-src 'none'; style-src 'unsafe-inline'; script-src 'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'; base-uri 'none'; form-action 'none'"
-}()
+// Policy is the Content-Security-Policy of all pages: they run only their own scripts and make no requests.
+var Policy = "default-src 'none'; style-src 'unsafe-inline'; script-src " + scriptHash(wholeRunScript) + " " + scriptHash(pageScript) + "; base-uri 'none'; form-action 'none'"
+
+func scriptHash(script string) string {
+	sum := sha256.Sum256([]byte(script))
+	return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
+}
 
 // A wholeRun is what wholerun.js draws: each operation of a run, on a lane of its client. Data is
 // needed at once, and Words when somebody reads; both are as pack makes them. Data are a packedRun
@@ -103,7 +107,7 @@ func newWholeRun(run *history.Run, e Cleaned) (*wholeRun, error) {
 	}
 	whole := &wholeRun{Script: template.JS(wholeRunScript)}
 	if shown := len(packing.operations); shown < total {
-		whole.Note = fmt.Sprintf("These are the first %s of %s, until %s.", Count(shown), Counted(total, "operation"), Duration(until))
+		whole.Note = fmt.Sprintf("The timeline shows only the first %s of %s, up to %s.", Count(shown), Counted(total, "operation"), Duration(until))
 	}
 	columns, text := packing.columns()
 	slices.Sort(notable)
@@ -204,7 +208,7 @@ func (p *packing) add(o *history.Operation) {
 		given = elements(o.Input)
 	}
 	if _, known := p.errors[failure]; !known && len(p.errors) >= maxDrawnErrors {
-		failure = "an error that " + history.HistoryFile + " has"
+		failure = "other error (see " + history.HistoryFile + ")"
 	}
 	long := limits["Operation.Error"]
 	p.packed.End = max(p.packed.End, o.Complete)

@@ -271,7 +271,9 @@ function drawFaults() {
 		pen.fillStyle = paint(fault.hue)
 		pen.fillRect(from, y, length, 2)
 		pen.fillRect(from, y, 2, 14)
-		if (pen.measureText(fault.label).width < length - 6) write(fault.label, from + 5, y + 9, "ink")
+		const short = fault.label.split(" (")[0] // the row already names the family
+		const label = [fault.label, short, short.replace(fault.lane + " ", ""), fault.nodes].find(text => pen.measureText(text).width < length - 6)
+		if (label) write(label, from + 5, y + 9, "ink")
 	}
 }
 
@@ -299,7 +301,7 @@ function drawLeaders() {
 		pen.fillRect(from, rows.leaders, 1, 14)
 		pen.fillRect(from, rows.leaders + 13, Math.min(to, width) - from - 2, 1)
 		if (label) write(label, from + 4, rows.leaders + 7, "ink")
-		if (row && x(at) > gutter) write("leads ▸", x(at) - 1, row.y + 6, "ink", "right")
+		if (row && x(at) > gutter) write("leader ▸", x(at) - 1, row.y + 6, "ink", "right")
 	})
 }
 
@@ -382,7 +384,7 @@ function tellLogs() {
 	}
 	logs.querySelector("output").value = seconds(moment)
 	logs.querySelector("tbody").replaceChildren(...lines.slice(first, first + 24).flatMap((line, i) => [
-		...line.folded ? [row("folded", "", line.node, `… ${line.folded} more`)] : [],
+		...line.folded ? [row("folded", "", line.node, `… ${line.folded} omitted`)] : [],
 		row(first + i === next ? "next" : "", (line.at / 1e9).toFixed(3) + " s", line.node, line.text)]))
 }
 
@@ -466,7 +468,7 @@ function find() {
 			turnTo(run.invoke[its.at(-1)])
 			tell(its.at(-1))
 			canvas.focus({preventScroll: true})
-			section.scrollIntoView({block: "center"})
+			canvas.scrollIntoView({block: "center"})
 		})
 	}
 }
@@ -474,7 +476,7 @@ function find() {
 for (const [name, all] of [["node", run.nodes], ["kind", run.kinds]]) {
 	for (const one of all.toSorted()) if (one) filters.elements[name].add(new Option(one, one))
 }
-for (const [id, all] of [["keys", run.keys], ["errors", run.errors]]) {
+for (const [id, all] of [["keys", run.keys], ["error-texts", run.errors]]) {
 	for (const one of all.slice(0, 1000)) document.getElementById(id).append(new Option(one))
 }
 if (!run.stale.length) tracks.pop()

@@ -182,7 +182,7 @@ func TestManyErrors(t *testing.T) {
 	for i := range maxDrawnErrors + 2 {
 		p.add(&history.Operation{Process: i, Error: fmt.Sprint("error ", i)})
 	}
-	if n, last := len(p.packed.Errors), p.packed.Errors[p.operations[maxDrawnErrors+1].fail]; n != maxDrawnErrors+1 || last != "an error that history.jsonl has" {
+	if n, last := len(p.packed.Errors), p.packed.Errors[p.operations[maxDrawnErrors+1].fail]; n != maxDrawnErrors+1 || last != "other error (see history.jsonl)" {
 		t.Errorf("%d errors, the last of which is %q", n, last)
 	}
 }
@@ -208,14 +208,14 @@ func TestWholeRun(t *testing.T) {
 			act(t, browser, chromedp.Click(`#whole-run button[value="0"]`))
 			expect("all again", all+"0.000000 s – 20.000000 s")
 
-			act(t, browser, chromedp.Click("details.violation[open] button.find"))
+			act(t, browser, chromedp.Click(".tab:has(:checked) + .group > .violation button.find"))
 			expect("the violation", all+"2.835000 s – 3.485000 s")
 			last := e.Result.Violations[0].Witness[2]
 			if told := pointedAt(t, browser, last.Invoke+2*ms); !strings.Contains(told, "p1048576 on n1: read(k1, -7) = nothing, ok, 3.415000 s – 3.420000 s") {
 				t.Errorf("the pointer has met\n%s", told)
 			}
 
-			if told := pointedAt(t, browser, 3*s); !strings.Contains(told, "answered ") || !strings.Contains(told, "on a minority side ") {
+			if told := pointedAt(t, browser, 3*s); !strings.Contains(told, "availability ") || !strings.Contains(told, ", minority side ") {
 				t.Errorf("of the tracks, the pointer has met\n%s", told)
 			}
 			fails := 0

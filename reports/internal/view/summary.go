@@ -1,0 +1,137 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/guarantees"
+)
+
+// A conclusion is a run's result in plain words. It agrees with the exit code.
+type conclusion struct {
+	Status string // PASS, FAIL or INCONCLUSIVE
+	Reason string
+}
+
+func conclude(e Cleaned) conclusion {
+	r := e.Result
+	switch {
+	case r.AsClaimed == checker.NotAsClaimed:
+		return conclusion{"FAIL", failure(e)}
+	case r.AsClaimed == checker.AsClaimed && r.Verdict == checker.Invalid:
+		return conclusion{"PASS", "the violations found (" + anomalyNames(e) + ") are expected, because the target does not claim to prevent them"}
+	case r.AsClaimed == checker.AsClaimed:
+		return conclusion{"PASS", "no violations found in " + Counted(r.Statistics.Operations, "operation")}
+	case r.Vacuous != "":
+		return conclusion{"INCONCLUSIVE", "the run tested too little to count as a pass"}
+	case r.Verdict == checker.Invalid:
+		return conclusion{"INCONCLUSIVE", "the violations found are expected, but part of the run could not be checked"}
+	}
+	return conclusion{"INCONCLUSIVE", "no violations found, but the run could not be checked completely"}
+}
+
+// failure explains why a run is not as claimed.
+func failure(e Cleaned) string {
+	var broken []string
+	for _, g := range e.Result.Guarantees {
+		if g.Verdict == guarantees.Broken {
+			broken = append(broken, g.Guarantee)
+		}
+	}
+	if len(broken) > 0 {
+		return "the run breaks " + Counted(len(broken), "claimed guarantee") + " (" + Foremost(broken, ", ") + ")"
+	}
+	first, listed := e.Violations(1) // unexpected anomalies are listed first
+	switch claim := e.Run.Manifest.Claim; {
+	case len(first) == 0:
+		return "the run contradicts the target's claim"
+	case len(claim.Expect)+len(claim.Guarantees) == 0 && listed > 1:
+		return "the run has unexpected violations (" + anomalyNames(e) + ")"
+	}
+	return "the run has an unexpected violation (" + first[0].Title() + ")"
+}
+
+// anomalyNames lists the anomalies of a run, or the first few if there are many.
+func anomalyNames(e Cleaned) string {
+	const limit = 4
+	var names []string
+	violations, _ := e.Violations(maxListed)
+	for _, v := range violations {
+		if name := string(v.Anomaly); !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	if len(names) > limit {
+		names = append(names[:limit], "…")
+	}
+	return strings.Join(names, ", ")
+}
+
+// isCapped reports whether the checker may have found more violations than the result lists.
+func isCapped(e Cleaned) bool { return len(e.Unclean.Result.Violations) >= checker.MaxViolations }
+
+// keyCounts are the few metrics shown next to the verdict, as pairs of name and value.
+func keyCounts(e Cleaned) [][]string {
+	_, listed := e.Violations(0)
+	violations := Count(listed)
+	if isCapped(e) {
+		violations += "+"
+	}
+	counts := [][]string{{"violations", violations}}
+	rows := Rows(e)
+	for _, name := range []string{"stale reads", "lost commits", "operations"} {
+		if i := slices.IndexFunc(rows, func(row []string) bool { return row[0] == name }); i >= 0 {
+			counts = append(counts, rows[i])
+		}
+	}
+	injected := 0
+	for _, n := range e.Result.Statistics.Faults {
+		injected += n
+	}
+	if injected > 0 || e.Run.IsTrial() {
+		counts = append(counts, []string{"faults injected", Count(injected)})
+	}
+	if during := e.Result.Statistics.During; injected > 0 && during.Operations > 0 {
+		counts = append(counts, []string{"availability during faults", availability(during)})
+	}
+	return counts
+}
+
+// A group holds the listed violations of one anomaly.
+type group struct {
+	Anomaly string
+	First   Violation
+	Others  []Violation
+}
+
+// Count is the number of violations in the group.
+func (g group) Count() int { return 1 + len(g.Others) }
+
+// Groups returns the violations by anomaly, in order of first appearance.
+func (s System) Groups() (groups []group) {
+	for _, v := range s.Violations {
+		if i := slices.IndexFunc(groups, func(g group) bool { return g.Anomaly == v.Anomaly }); i >= 0 {
+			groups[i].Others = append(groups[i].Others, v)
+			continue
+		}
+		v.Open = true
+		groups = append(groups, group{Anomaly: v.Anomaly, First: v})
+	}
+	return groups
+}
+
+// LeadNote is the note that stays visible when the notes are collapsed: the first warning or
+// fault error, if there is one. The system must have notes.
+func (s System) LeadNote() string {
+	starting := func(prefix string) string {
+		for _, note := range s.Notes {
+			if strings.HasPrefix(note, prefix) {
+				return note
+			}
+		}
+		return ""
+	}
+	return cmp.Or(starting(warningPrefix), starting(faultErrorPrefix), s.Notes[0])
+}
