@@ -78,7 +78,7 @@ type client struct {
 // Serves implements workloads.AnyClient.
 func (c *client) Serves(workload string) error {
 	if served := c.programs.workloads; len(served) > 0 && !slices.Contains(served, workload) {
-		return fmt.Errorf("its file names the workloads %s, and not %s", strings.Join(served, ", "), workload)
+		return fmt.Errorf("the target file does not list %s under workloads (it lists %s)", workload, strings.Join(served, ", "))
 	}
 	return nil
 }
@@ -141,14 +141,14 @@ func (c *client) open(ctx context.Context) (err error) {
 		a, err = c.program.ask(ctx, c.seat)
 	}
 	if c.program.isStarting(err) {
-		return errors.New("the client has not answered yet: its program is still starting, or does not flush each line that it writes")
+		return errors.New("the client program has not replied yet: it is still starting, or it does not flush its output after each line")
 	}
 	if err != nil {
 		c.drop()
 		return err
 	}
 	if c.opened = a.Outcome == "ok"; !c.opened {
-		return fmt.Errorf("the client is not open: %v", a.err()) // which says nothing of the operation
+		return fmt.Errorf("the client program rejected the open request: %v", a.err()) // which says nothing of the operation
 	}
 	return nil
 }
@@ -195,7 +195,7 @@ func (a answer) err() error {
 	case "no":
 		return harness.ErrPrecondition
 	}
-	said := errors.New(cmp.Or(a.Error, "the client says "+a.Outcome))
+	said := errors.New(cmp.Or(a.Error, "the client reported "+strconv.Quote(a.Outcome)+" without an error message"))
 	if a.Outcome == "fail" {
 		return harness.Definite(said)
 	}

@@ -19,8 +19,11 @@ import (
 
 // readCompose finds the services that are the nodes. All others are their companions.
 func (f *file) readCompose() error {
-	if len(f.Program)+len(f.Environment)+len(f.Files)+len(f.Ports) > 0 || !f.Image.isEmpty() || len(f.Nodes) == 0 {
-		return errors.New("compose: want nodes, which names services; program, image, environment, files and ports are in the compose file")
+	if len(f.Program)+len(f.Environment)+len(f.Files)+len(f.Ports) > 0 || !f.Image.isEmpty() {
+		return errors.New("compose: cannot be combined with program, image, environment, files or ports; move those settings to the Compose file")
+	}
+	if len(f.Nodes) == 0 {
+		return errors.New(`compose: missing key "nodes"; list the services to use as nodes, such as "nodes: [db1, db2, db3]"`)
 	}
 	from := f.Compose
 	if !filepath.IsAbs(from) {
@@ -32,18 +35,18 @@ func (f *file) readCompose() error {
 	}
 	project, err := options.LoadProject(context.Background())
 	if err != nil {
-		return errors.New("compose: " + strings.Replace(err.Error(), " false schema", " is no key of compose files", 1))
+		return errors.New("compose: " + strings.Replace(err.Error(), " false schema", " is not a valid Compose key", 1))
 	}
 	for i, name := range f.Nodes {
 		service, ok := project.Services[name]
 		if !ok {
-			return fmt.Errorf("compose: there is no service %q", name)
+			return fmt.Errorf("compose: nodes lists %q, but %s defines no such service", name, f.Compose)
 		}
 		if slices.Contains(f.Nodes[:i], name) {
-			return fmt.Errorf("compose: nodes has the service %s twice", name)
+			return fmt.Errorf("compose: nodes lists service %s twice", name)
 		}
 		if port := portOf(service); port == 0 || port != portOf(project.Services[f.Nodes[0]]) {
-			return fmt.Errorf("compose: the service %s must name the port of clients first under expose or ports, and all the same", name)
+			return fmt.Errorf("compose: service %s must list the client port first under expose or ports, and all nodes must use the same port", name)
 		}
 	}
 	if f.project, err = newProject(project, f.Nodes); err != nil {
@@ -74,14 +77,14 @@ func newProject(from *types.Project, nodes []string) (*project, error) {
 	for _, name := range slices.Sorted(maps.Keys(from.Services)) {
 		service := from.Services[name]
 		if node := p.Names[name]; node != "" && node != name {
-			return nil, fmt.Errorf("the service %s has the name that the node %s gets: call it something else", name, node)
+			return nil, fmt.Errorf("service %s must be renamed: its name is taken by the node that runs service %s", name, node)
 		}
 		program, err := programOf(service, from)
 		if err == nil {
 			err = p.order(service, called)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("the service %s %w", name, err)
+			return nil, fmt.Errorf("service %s %w", name, err)
 		}
 		if host := hostOf(service); !reflect.ValueOf(host).IsZero() {
 			p.Hosts[called[name]] = host
@@ -95,10 +98,10 @@ func newProject(from *types.Project, nodes []string) (*project, error) {
 	for name, after := range p.After {
 		for other, stage := range after {
 			if _, checked := p.Checks[other]; stage == cluster.Healthy && !checked {
-				return nil, fmt.Errorf("%s waits until %s is healthy, which has no healthcheck", name, other)
+				return nil, fmt.Errorf("%s waits for %s to be healthy, but %[2]s has no healthcheck; add one, or use the condition service_started", name, other)
 			}
 			if stage == cluster.Completed && p.Names[other] != "" {
-				return nil, fmt.Errorf("%s waits until %s has completed, which is a node", name, other)
+				return nil, fmt.Errorf("%s waits for %s to complete, but %[2]s is a node and keeps running; use the condition service_started or service_healthy", name, other)
 			}
 		}
 	}
@@ -115,7 +118,7 @@ func (p *project) order(service types.ServiceConfig, called map[string]string) e
 			continue
 		}
 		if after[called[other]] = stages[dependency.Condition]; after[called[other]] == "" {
-			return fmt.Errorf("depends on %s with the condition %q, which is unknown", other, dependency.Condition)
+			return fmt.Errorf("depends on %s with the unknown condition %q", other, dependency.Condition)
 		}
 	}
 	if len(after) > 0 {
@@ -161,11 +164,11 @@ func (f *file) service(at cluster.Place, _ map[string]string) (cluster.Program, 
 	}
 	program, ok := f.project.nodes[at.Node]
 	if !ok || len(at.Peers) != len(f.project.nodes) {
-		return program, fmt.Errorf("the file names %d nodes: add --nodes %[1]d", len(f.project.nodes))
+		return program, fmt.Errorf("the target file lists %d nodes; run with --nodes %[1]d", len(f.project.nodes))
 	}
 	_, memory := program.Container.Settings.Tmpfs[at.Data]
 	if memory || f.project.isShared(program.Container.Volumes[at.Data]) {
-		return program, fmt.Errorf("compose: the service %s has a tmpfs or a shared volume at %s, where each node has a volume of its own", f.project.Names[at.Node], at.Data)
+		return program, fmt.Errorf("compose: service %s mounts a tmpfs or a shared volume at %s, which is reserved for the node's data directory; use another path", f.project.Names[at.Node], at.Data)
 	}
 	program.Container.Volumes = maps.Clone(program.Container.Volumes)
 	delete(program.Container.Volumes, at.Data)

@@ -31,21 +31,22 @@ func TestCompose(t *testing.T) {
 	for _, test := range []struct{ compose, nodes, want string }{
 		{both, "[db1, db2]", ""},
 		{both + "x: 1", "[db1, db2]", "compose: "},
-		{waiting("db2", "service_healthy"), "[db1, db2]", "front waits until n2 is healthy, which has no healthcheck"},
-		{waiting("db2", "service_completed_successfully"), "[db1, db2]", "front waits until n2 has completed, which is a node"},
-		{both, "[db1, db2, db3]", `no service "db3"`},
-		{both, "[]", "want nodes"},
-		{both, "[db1, db1]", "nodes has the service db1 twice"},
-		{strings.Replace(both, "services:", "services:\n  n1: {image: proxy}", 1), "[db1, db2]", "the service n1 has the name that the node db1 gets"},
-		{strings.Replace(both, "80:5432", "80:80", 1), "[db1, db2]", "the service db2 must name the port"},
-		{strings.Replace(both, `image: "store:1"`, "build: .", 1), "[db1, db2]", "the service db1 has no image"},
+		{waiting("db2", "service_healthy"), "[db1, db2]", "front waits for n2 to be healthy, but n2 has no healthcheck"},
+		{waiting("db2", "service_completed_successfully"), "[db1, db2]", "front waits for n2 to complete, but n2 is a node"},
+		{both, "[db1, db2, db3]", `nodes lists "db3", but compose.yaml defines no such service`},
+		{both, "[]", `missing key "nodes"`},
+		{both, "[db1, db2]\nimage: store", "cannot be combined with program, image"},
+		{both, "[db1, db1]", "nodes lists service db1 twice"},
+		{strings.Replace(both, "services:", "services:\n  n1: {image: proxy}", 1), "[db1, db2]", "service n1 must be renamed: its name is taken by the node that runs service db1"},
+		{strings.Replace(both, "80:5432", "80:80", 1), "[db1, db2]", "service db2 must list the client port"},
+		{strings.Replace(both, `image: "store:1"`, "build: .", 1), "[db1, db2]", "service db1 has no image"},
 		{"services: 7", "[db1]", "compose: "},
-		{strings.Replace(both, "volumes:", "hostnam: db, volumes:", 1), "[db1, db2]", "services.db1.hostnam is no key of compose files"},
-		{strings.Replace(both, "volumes:", "post_start: [{command: init}], volumes:", 1), "[db1, db2]", "the service db1 has post_start: add what it does to the command"},
-		{strings.Replace(both, "volumes:", "secrets: [s], volumes:", 1) + "secrets: {s: {file: ./missing}}", "[db1, db2]", "the service db1 cannot mount "},
-		{strings.Replace(both, "volumes:", "network_mode: host, volumes:", 1), "[db1, db2]", "the service db1 has network_mode: host, and in a trial each has an address of its own: leave it out"},
-		{strings.Replace(both, "volumes:", "links: ['db2:peer'], volumes:", 1), "[db1, db2]", "the service db1 has links: db2:peer: give db2 the name peer for all, by networks: {default: {aliases: [peer]}}"},
-		{strings.Replace(both, "entrypoint: [stored], command: [serve]", `entrypoint: ""`, 1), "[db1, db2]", "the service db2 has an empty entrypoint, and no command"},
+		{strings.Replace(both, "volumes:", "hostnam: db, volumes:", 1), "[db1, db2]", "services.db1.hostnam is not a valid Compose key"},
+		{strings.Replace(both, "volumes:", "post_start: [{command: init}], volumes:", 1), "[db1, db2]", "service db1 uses post_start, which is not supported: move the hook"},
+		{strings.Replace(both, "volumes:", "secrets: [s], volumes:", 1) + "secrets: {s: {file: ./missing}}", "[db1, db2]", "service db1 cannot mount "},
+		{strings.Replace(both, "volumes:", "network_mode: host, volumes:", 1), "[db1, db2]", "service db1 uses network_mode: host, but every container in a trial needs its own address; remove network_mode"},
+		{strings.Replace(both, "volumes:", "links: ['db2:peer'], volumes:", 1), "[db1, db2]", `service db1 uses the link alias db2:peer, which is not supported: add "networks: {default: {aliases: [peer]}}" to service db2 instead`},
+		{strings.Replace(both, "entrypoint: [stored], command: [serve]", `entrypoint: ""`, 1), "[db1, db2]", "service db2 has an empty entrypoint and no command"},
 	} {
 		path := write(t, "name: store\ncompose: compose.yaml\nnodes: "+test.nodes+"\nclient: [ask]\n")
 		for name, text := range map[string]string{"compose.yaml": test.compose, "store.conf": "fast = yes\n"} {
@@ -80,7 +81,7 @@ func TestCompose(t *testing.T) {
 			t.Error(diff)
 		}
 		at.World = "process"
-		if _, err := (cluster.Spec{Program: target.Program}).ProgramAt(at); err == nil || !strings.Contains(err.Error(), "need --world docker") {
+		if _, err := (cluster.Spec{Program: target.Program}).ProgramAt(at); err == nil || !strings.Contains(err.Error(), "requires --world docker") {
 			t.Errorf("as processes: %v", err)
 		}
 	}
@@ -222,12 +223,12 @@ secrets: {s: {environment: PATH}}
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff([]string{
-		"compose: ignored in db1, db2: configs and secrets: files are root's, and everybody may read them",
-		"compose: ignored in db1: cpus: it is not limited, nor preferred",
-		"compose: ignored in db2: deploy.resources.limits: only its memory is limited",
-		"compose: ignored in db1, db2: networks.ipv4_address: it gets another address, by which no file can know it",
-		"compose: ignored in db2: scale: one container runs, and a node is a service of its own",
-		"compose: ignored in db1, db2: volumes: one from elsewhere begins empty",
+		"compose: ignored in db1, db2: configs and secrets: files are owned by root and world-readable",
+		"compose: ignored in db1: cpus: this resource limit or priority is not applied",
+		"compose: ignored in db2: deploy.resources.limits: only the memory limit is applied",
+		"compose: ignored in db1, db2: networks.ipv4_address: the address is assigned automatically; refer to the service by name",
+		"compose: ignored in db2: scale: only one container runs; define a separate service for each node",
+		"compose: ignored in db1, db2: volumes: external volumes and volumes with driver_opts start empty",
 	}, target.Notes); diff != "" {
 		t.Error(diff)
 	}

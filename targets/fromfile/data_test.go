@@ -26,7 +26,7 @@ func TestDataDirectories(t *testing.T) {
 		}
 	}
 	for line, want := range map[string]string{
-		"data: [db]":        `store.yaml:4:8: data: "db" (want an absolute path`,
+		"data: [db]":        `store.yaml:4:8: data: invalid directory "db" (want an absolute path`,
 		"data: [/]":         "other than /",
 		"data: /var/lib/db": "want a list",
 	} {

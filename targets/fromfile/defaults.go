@@ -1,6 +1,8 @@
 package fromfile
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"math"
 	"path/filepath"
@@ -20,25 +22,28 @@ type trialDefaults struct {
 	Rate              *float64 `json:"rate,omitempty" jsonschema:"operations per second; -1 means no limit"`
 	Timeout           duration `json:"timeout,omitempty" jsonschema:"timeout of one client call"`
 	Interval          duration `json:"interval,omitempty" jsonschema:"mean time between faults; turns pacing off"`
-	Quiet             duration `json:"quiet,omitempty" jsonschema:"length of the warm-up"`
-	Duration          duration `json:"duration,omitempty" jsonschema:"length of the faults phase"`
-	Recovery          duration `json:"recovery,omitempty" jsonschema:"length of the load after the faults"`
-	StartTimeout      duration `json:"start-timeout,omitempty" jsonschema:"time for the cluster to start"`
-	ReadyTimeout      duration `json:"ready-timeout,omitempty" jsonschema:"time for one readiness check, per node"`
-	LeaderTimeout     duration `json:"leader-timeout,omitempty" jsonschema:"time for one query for the leader"`
+	Warmup            duration `json:"warmup,omitempty" jsonschema:"length of the warm-up, the load before the first fault"`
+	Quiet             duration `json:"quiet,omitempty" jsonschema:"older name for warmup"`
+	Duration          duration `json:"duration,omitempty" jsonschema:"length of the fault injection phase"`
+	Recovery          duration `json:"recovery,omitempty" jsonschema:"how long the load continues after the faults are healed"`
+	StartTimeout      duration `json:"start-timeout,omitempty" jsonschema:"timeout for the cluster to start"`
+	ReadyTimeout      duration `json:"ready-timeout,omitempty" jsonschema:"timeout for one readiness check, per node"`
+	LeaderTimeout     duration `json:"leader-timeout,omitempty" jsonschema:"timeout for one leader query"`
 	FailoverTimeout   duration `json:"failover-timeout,omitempty" jsonschema:"longest wait for a failover or for service between faults"`
-	RecoveryTimeout   duration `json:"recovery-timeout,omitempty" jsonschema:"time for all nodes to serve again after the faults"`
-	MembershipTimeout duration `json:"membership-timeout,omitempty" jsonschema:"time for a node to join or leave"`
+	RecoveryTimeout   duration `json:"recovery-timeout,omitempty" jsonschema:"timeout for all nodes to serve requests again after the faults"`
+	MembershipTimeout duration `json:"membership-timeout,omitempty" jsonschema:"timeout for a node to join or leave"`
 }
 
 func (d *trialDefaults) validate() error {
 	switch {
 	case d.Nodes != nil && (*d.Nodes < 1 || *d.Nodes > harness.MaxNodes):
-		return fmt.Errorf("trial: nodes: %d (want 1 to %d)", *d.Nodes, harness.MaxNodes)
+		return fmt.Errorf("trial: nodes: %d is out of range (want 1 to %d)", *d.Nodes, harness.MaxNodes)
 	case d.Concurrency != nil && (*d.Concurrency < 1 || *d.Concurrency > harness.MaxConcurrency):
-		return fmt.Errorf("trial: concurrency: %d (want 1 to %d)", *d.Concurrency, harness.MaxConcurrency)
+		return fmt.Errorf("trial: concurrency: %d is out of range (want 1 to %d)", *d.Concurrency, harness.MaxConcurrency)
 	case d.Rate != nil && (*d.Rate == 0 || math.IsNaN(*d.Rate) || math.IsInf(*d.Rate, 0)):
-		return fmt.Errorf("trial: rate: %v (want operations per second, or -1 for no limit)", *d.Rate)
+		return fmt.Errorf("trial: rate: invalid value %v (want operations per second, or -1 for no limit)", *d.Rate)
+	case d.Warmup != 0 && d.Quiet != 0:
+		return errors.New("trial: quiet: cannot be combined with warmup, which is its new name; remove quiet")
 	}
 	return nil
 }
@@ -52,7 +57,7 @@ func (d *trialDefaults) defaults(dir string) harness.Defaults {
 	return harness.Defaults{
 		Nodes: valueOf(d.Nodes), Concurrency: valueOf(d.Concurrency), Rate: valueOf(d.Rate), Workload: workload, Nemesis: d.Nemesis,
 		Timeout: time.Duration(d.Timeout), Interval: time.Duration(d.Interval),
-		Quiet: time.Duration(d.Quiet), Duration: time.Duration(d.Duration), Recovery: time.Duration(d.Recovery),
+		Quiet: time.Duration(cmp.Or(d.Warmup, d.Quiet)), Duration: time.Duration(d.Duration), Recovery: time.Duration(d.Recovery),
 		Timeouts: harness.Timeouts{
 			Start: time.Duration(d.StartTimeout), Ready: time.Duration(d.ReadyTimeout), Leader: time.Duration(d.LeaderTimeout),
 			Failover: time.Duration(d.FailoverTimeout), Recovery: time.Duration(d.RecoveryTimeout), Membership: time.Duration(d.MembershipTimeout),
@@ -75,7 +80,7 @@ func (d *duration) UnmarshalYAML(node ast.Node) error {
 	return parse(node, func(source string) error {
 		length, err := time.ParseDuration(source)
 		if err != nil || length <= 0 {
-			return fmt.Errorf("%q is not a positive duration with a unit, such as 500ms, 90s or 2m", source)
+			return fmt.Errorf("invalid duration %q (want a positive number with a unit, such as 500ms, 90s or 2m)", source)
 		}
 		*d = duration(length)
 		return nil

@@ -35,7 +35,7 @@ func (d *direct) Serves(workload string) error {
 	}
 	for _, o := range sampler.Samples(1) {
 		if d.steps[o.Kind] == nil && !history.Kinds(nil).Of(o.Kind).Compares {
-			return fmt.Errorf("its file's client has no operation %s", o.Kind)
+			return fmt.Errorf("the target file has no client step for %s", o.Kind)
 		}
 	}
 	return nil
@@ -59,7 +59,7 @@ func (d *direct) Invoke(ctx context.Context, o history.Operation) (history.Value
 	none := history.Value{}
 	asked := d.steps[o.Kind]
 	if asked == nil {
-		return none, harness.Definite(fmt.Errorf("the file's client has no operation %s", o.Kind))
+		return none, harness.Definite(fmt.Errorf("the target file has no client step for %s", o.Kind))
 	}
 	ctx, end, at, err := d.begin(ctx)
 	defer end()
@@ -100,7 +100,7 @@ func (d *direct) follow(ctx context.Context, at question) (question, error) {
 		}
 		at = next
 	}
-	return at, fmt.Errorf("led on by %d nodes", maxHops)
+	return at, fmt.Errorf("follow: gave up after %d redirects", maxHops)
 }
 
 // follow names the question which server a client is to use.

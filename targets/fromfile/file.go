@@ -31,27 +31,27 @@ type file struct {
 	path    string   // absolute
 	project *project // of the compose file; nil if there is none
 
-	Name        string            `json:"name" jsonschema:"the system's, for reports"`
-	Program     []text            `json:"program,omitempty" jsonschema:"how a node is run: an executable and its arguments; a relative path is relative to this file"`
-	Client      clients           `json:"client,omitempty" jsonschema:"how clients ask: a program that speaks lines of JSON, or a step for each operation"`
-	Database    *database         `json:"database,omitempty" jsonschema:"what nodes serve that speak SQL; without operations of the client's own, it is tried as it is"`
-	Workloads   []string          `json:"workloads,omitempty" jsonschema:"those that the client's program knows; all, if there are none"`
-	Lacks       []history.Kind    `json:"lacks,omitempty" jsonschema:"operations that the client's program does not know; only cas can be one"`
-	Environment map[string]text   `json:"environment,omitempty" jsonschema:"variables of a node, by name"`
-	Files       map[string]text   `json:"files,omitempty" jsonschema:"texts that are written into a node's directory before each start, by name"`
-	Data        []text            `json:"data,omitempty" jsonschema:"absolute paths of the directories in a node's container that disk faults act on, besides .Data; by default the volumes of the image and the compose service"`
-	Ports       []string          `json:"ports,omitempty" jsonschema:"names of further ports that a node needs"`
-	Image       text              `json:"image,omitempty" jsonschema:"the container image, for --world docker; without a program, it runs as it is"`
-	Ready       inquiry           `json:"ready,omitempty" jsonschema:"what each node must do before a trial begins: read, write, or a step"`
-	Claims      history.Claim     `json:"claims,omitempty" jsonschema:"what the system promises; without it, linearizability"`
-	Options     map[string][]word `json:"options,omitempty" jsonschema:"settings to choose from by FILE:NAME=VALUE, first the default; nodes can be upgraded from one version to another"`
-	Compose     string            `json:"compose,omitempty" jsonschema:"a compose file whose services are the nodes, in place of program and image"`
-	Nodes       []string          `json:"nodes,omitempty" jsonschema:"the services of the compose file that are n1, n2 and so on"`
-	Roles       []role            `json:"roles,omitempty" jsonschema:"what nodes are if they are not all alike, in the order in which they start"`
-	Leader      inquiry           `json:"leader,omitempty" jsonschema:"asks a node whether it leads: ok, perhaps with its term, or no; client has the client's program asked"`
-	Members     *members          `json:"members,omitempty" jsonschema:"how nodes join and leave"`
+	Name        string            `json:"name" jsonschema:"name of the system, as shown in reports"`
+	Program     []text            `json:"program,omitempty" jsonschema:"command that runs one node, as a list; the executable's path may be relative to this file"`
+	Client      clients           `json:"client,omitempty" jsonschema:"a step for each operation, or the command of a client program that reads and writes JSON lines"`
+	Database    *database         `json:"database,omitempty" jsonschema:"connection settings for a PostgreSQL- or MySQL-compatible database; makes client optional"`
+	Workloads   []string          `json:"workloads,omitempty" jsonschema:"workloads that the client program supports (default: all)"`
+	Lacks       []history.Kind    `json:"lacks,omitempty" jsonschema:"operations that the client program does not support; only cas is allowed"`
+	Environment map[string]text   `json:"environment,omitempty" jsonschema:"environment variables of each node"`
+	Files       map[string]text   `json:"files,omitempty" jsonschema:"files to write into a node's directory before each start, as a map from name to content"`
+	Data        []text            `json:"data,omitempty" jsonschema:"absolute paths of container directories that disk faults affect, in addition to .Data (default: the volumes of the image and the Compose service)"`
+	Ports       []string          `json:"ports,omitempty" jsonschema:"names of the extra ports that each node needs"`
+	Image       text              `json:"image,omitempty" jsonschema:"container image for --world docker; without program, the image's default command runs"`
+	Ready       inquiry           `json:"ready,omitempty" jsonschema:"readiness check that each node must pass before a trial starts: read, write, or a step"`
+	Claims      history.Claim     `json:"claims,omitempty" jsonschema:"guarantees that the system claims and anomalies to expect (default: linearizability)"`
+	Options     map[string][]word `json:"options,omitempty" jsonschema:"options and their values, default first; select one with FILE:NAME=VALUE; an option named version enables upgrades"`
+	Compose     string            `json:"compose,omitempty" jsonschema:"path of a Compose file that defines the nodes; replaces program and image"`
+	Nodes       []string          `json:"nodes,omitempty" jsonschema:"Compose services to use as nodes n1, n2 and so on"`
+	Roles       []role            `json:"roles,omitempty" jsonschema:"node roles, in start order, for clusters whose nodes are not all alike"`
+	Leader      inquiry           `json:"leader,omitempty" jsonschema:"step that asks a node whether it is the leader (answer ok, ok TERM, or no), or client to ask the client program"`
+	Members     *members          `json:"members,omitempty" jsonschema:"steps that add, remove and list cluster members"`
 	Trial       trialDefaults     `json:"trial,omitempty" jsonschema:"defaults for the flags of run, by flag name"`
-	Logs        logs              `json:"logs,omitempty" jsonschema:"which logs are read, and what they must not have"`
+	Logs        logs              `json:"logs,omitempty" jsonschema:"extra log files to read and patterns to look for in the logs"`
 }
 
 // Fields are the names of what stands in a file, and what each of them says.
@@ -68,15 +68,15 @@ func Fields() iter.Seq2[string, string] {
 
 // A role is what some nodes are and others are not.
 type role struct {
-	Name   string `json:"name" jsonschema:"a word such as router"`
-	Count  int    `json:"count,omitempty" jsonschema:"how many nodes have it; without it, all that are left"`
-	Serves bool   `json:"serves,omitempty" jsonschema:"clients ask these nodes, and no others"`
+	Name   string `json:"name" jsonschema:"name of the role, such as router"`
+	Count  int    `json:"count,omitempty" jsonschema:"number of nodes with this role (default: all remaining nodes)"`
+	Serves bool   `json:"serves,omitempty" jsonschema:"whether clients connect to these nodes; if no role sets it, clients connect to all nodes"`
 }
 
 type logs struct {
-	Files    []string  `json:"files,omitempty" jsonschema:"patterns of further logs in a node's directory, such as log/*.txt"`
-	Patterns []pattern `json:"patterns,omitempty" jsonschema:"regular expressions of lines that no log may have"`
-	Elected  pattern   `json:"elected,omitempty" jsonschema:"a regular expression of the line by which a node logs that it leads; its first group, if any, is the term"`
+	Files    []string  `json:"files,omitempty" jsonschema:"glob patterns for extra log files in a node's directory, such as log/*.txt"`
+	Patterns []pattern `json:"patterns,omitempty" jsonschema:"regular expressions; a log line that matches one is reported as a violation"`
+	Elected  pattern   `json:"elected,omitempty" jsonschema:"regular expression for the line that a node logs when it becomes leader; the first group, if any, captures the term"`
 }
 
 // clients say how clients ask nodes: by a program, or else by steps.
@@ -97,7 +97,7 @@ func (s steps) haveRegisters() bool {
 func (c *clients) UnmarshalYAML(node ast.Node) error {
 	if _, list := node.(*ast.SequenceNode); list {
 		if err := yaml.NodeToValue(node, &c.program); err != nil || len(c.program) == 0 {
-			return cmp.Or(err, error(&yaml.SyntaxError{Message: "want the command that starts a client, such as [python3, client.py]", Token: node.GetToken()}))
+			return cmp.Or(err, error(&yaml.SyntaxError{Message: "want the command that starts the client program, such as [python3, client.py]", Token: node.GetToken()}))
 		}
 		return nil
 	}
@@ -108,7 +108,7 @@ func (c *clients) UnmarshalYAML(node ast.Node) error {
 func read(path string) (*file, error) {
 	content, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%w; rashomon list says what stands in the file of a system", err)
+		return nil, fmt.Errorf("%w; check the path, or run \"rashomon init\" to create a target file", err)
 	}
 	if err != nil {
 		return nil, err
@@ -117,10 +117,10 @@ func read(path string) (*file, error) {
 	documents := yaml.NewDecoder(bytes.NewReader(content), yaml.Strict())
 	err = documents.Decode(&f)
 	if errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("%s is empty; it should have a name, a program and a client", path)
+		return nil, fmt.Errorf("%s is empty; a target file needs name, program and client (run \"rashomon init\" for an example)", path)
 	}
 	if err == nil && !errors.Is(documents.Decode(new(any)), io.EOF) {
-		err = errors.New("want one document, and no more after ---")
+		err = errors.New("a target file must contain a single YAML document; remove everything from the separating --- onward")
 	}
 	if err == nil {
 		f.path, err = filepath.Abs(path)
@@ -129,7 +129,7 @@ func read(path string) (*file, error) {
 		err = f.validate()
 	}
 	if err != nil && isCompose(content) {
-		return nil, fmt.Errorf("%s is a compose file; make another file, with a name, compose: %s, nodes and a client", path, filepath.Base(path))
+		return nil, fmt.Errorf("%s is a Compose file, not a target file; write a target file with name, nodes, client and \"compose: %s\"", path, filepath.Base(path))
 	}
 	if err != nil {
 		return nil, inFile(path, located(content, err))
@@ -142,23 +142,11 @@ func isCompose(content []byte) bool {
 	return yaml.Unmarshal(content, &compose) == nil && compose.Services != nil
 }
 
-// wanted says what a value must be, where it is something else.
-var wanted = map[reflect.Kind]string{reflect.String: "want a text", reflect.Int: "want a whole number", reflect.Bool: "want true or false"}
-
 // inFile is the error in a line that says where in the file it is, if that is known.
 func inFile(path string, err error) error {
 	if wrong, ok := errors.AsType[yaml.Error](err); ok && wrong.GetToken() != nil {
-		at, message := wrong.GetToken().Position, wrong.GetMessage()
-		if strings.Contains(message, "flow map") || strings.Contains(message, "must be specified") { // which two braces begin, or end
-			message += `; a template needs quotes: "{{.Listen}}"`
-		}
-		if strings.Contains(message, "where sequence is expected") {
-			message = "want a list, such as [a, b]"
-		}
-		if other, ok := errors.AsType[*yaml.TypeError](err); ok {
-			message = cmp.Or(wanted[other.DstType.Kind()], message)
-		}
-		return fmt.Errorf("%s:%d:%d: %s", path, at.Line, at.Column, message)
+		at := wrong.GetToken().Position
+		return fmt.Errorf("%s:%d:%d: %s", path, at.Line, at.Column, explainYAML(wrong))
 	}
 	return fmt.Errorf("%s: %w", path, err)
 }
@@ -167,27 +155,27 @@ func inFile(path string, err error) error {
 func (f *file) validate() error {
 	switch {
 	case f.Name == "":
-		return errors.New("it has no name")
+		return errors.New(`missing key "name"; add a name for the system, such as "name: mystore"`)
 	case len(f.Program) == 0 && f.Image.isEmpty() && f.Compose == "":
-		return errors.New("it does not say how a node is run: name its program or image")
+		return errors.New(`missing key "program", "image" or "compose"; add one to say how to start a node`)
 	case len(f.Client.program)+len(f.Client.steps) == 0 && f.Database == nil:
-		return errors.New("it has no client: the command that starts one, such as [python3, client.py], or a step for each operation")
+		return errors.New(`missing key "client"; add a step for each operation, or the command of a client program, such as [python3, client.py]`)
 	case f.Ready != inquiry{} && f.Database != nil && f.Client.program == nil:
-		return errors.New("ready: leave it out, as a database is ready when it answers")
+		return errors.New("ready: cannot be combined with database, which has a built-in readiness check; remove ready")
 	case len(f.Workloads)+len(f.Lacks) > 0 && f.Client.program == nil:
-		return errors.New("client: its operations are steps, so leave out workloads and lacks, which are of a client that is a program; what has no step is known to be missing")
+		return errors.New("client: workloads and lacks apply only to a client program; remove them (an operation without a step is treated as unsupported)")
 	case len(f.Lacks) > 0 && !slices.Equal(f.Lacks, []history.Kind{history.CompareAndSet}):
-		return fmt.Errorf("lacks: %s (want [cas])", f.Lacks)
+		return fmt.Errorf("lacks: invalid value %s (only [cas] is allowed)", f.Lacks)
 	case len(f.Nodes) > 0 && f.Compose == "":
-		return errors.New("nodes: they are services of a compose file, and the file names none")
+		return errors.New("nodes: this key lists Compose services and requires compose; to set the number of nodes, use \"trial: {nodes: 3}\"")
 	case !slices.Contains([]history.Kind{"", history.Read, history.Write}, f.Ready.word):
-		return fmt.Errorf("ready: %q (want read or write, or a step)", f.Ready.word)
+		return fmt.Errorf("ready: invalid value %q (want read, write, or a step)", f.Ready.word)
 	case f.Leader.word != "" && (f.Leader.word != byClient || f.Client.program == nil):
-		return fmt.Errorf("leader: %q (want a step, or client if that is a program)", f.Leader.word)
+		return fmt.Errorf("leader: invalid value %q (want a step, or \"client\" if the client is a program)", f.Leader.word)
 	}
 	for name, values := range f.Options {
 		if len(values) < 2 {
-			return fmt.Errorf("options: %s: it needs two values at least, and first its default", name)
+			return fmt.Errorf("options: %s: list at least two values, with the default first", name)
 		}
 	}
 	if err := f.Claims.Validate(); err != nil {
@@ -226,7 +214,7 @@ func (f *file) validateSteps() error {
 	}
 	for kind, step := range f.Client.steps {
 		if kind != follow && history.Kinds(nil).Of(kind).Object == "" {
-			return fmt.Errorf("client: %s: no workload has such an operation", kind)
+			return fmt.Errorf("client: %s: unknown operation; see %s for the operations of each workload", kind, reference)
 		}
 		steps["client: "+string(kind)] = step
 	}
@@ -291,7 +279,7 @@ func parse(node ast.Node, as func(source string) error) error {
 		source = node.GetToken().Value
 	default:
 		if err := yaml.NodeToValue(node, &source); err != nil {
-			return &yaml.SyntaxError{Message: "want a text", Token: node.GetToken()}
+			return &yaml.SyntaxError{Message: "want a string", Token: node.GetToken()}
 		}
 	}
 	if err := as(source); err != nil {

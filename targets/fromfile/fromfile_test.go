@@ -121,7 +121,7 @@ func TestWorkloads(t *testing.T) {
 	if lack, known := harness.Serves(t.Context(), target, workloads.Counter{}); lack != nil || !known {
 		t.Errorf("counter: %v, known: %t", lack, known)
 	}
-	if lack, _ := harness.Serves(t.Context(), target, workloads.Set{}); lack == nil || !strings.Contains(lack.Error(), "names the workloads register, counter, and not set") {
+	if lack, _ := harness.Serves(t.Context(), target, workloads.Set{}); lack == nil || !strings.Contains(lack.Error(), "does not list set under workloads (it lists register, counter)") {
 		t.Errorf("set: %v", lack)
 	}
 }
@@ -161,46 +161,46 @@ func TestFilesThatAreWrong(t *testing.T) {
 		"":                                      "is empty",
 		"name: [":                               "store.yaml:1:7: ",
 		"name: store\nprogram: stored":          `:2:10: want a list`,
-		"program: [stored]":                     "store.yaml:1:1: it has no name",
-		"name: store":                           "name its program or image",
-		"name: store\nprogram: [stored]":        "it has no client",
-		whole + "colour: red":                   `store.yaml:4:1: unknown field "colour"`,
-		"services: {db: {}}\nx: 1":              "store.yaml is a compose file; make another file",
+		"program: [stored]":                     `store.yaml:1:1: missing key "name"`,
+		"name: store":                           `missing key "program", "image" or "compose"`,
+		"name: store\nprogram: [stored]":        `missing key "client"`,
+		whole + "colour: red":                   `store.yaml:4:1: unknown field "colour"; check its spelling`,
+		"services: {db: {}}\nx: 1":              "store.yaml is a Compose file, not a target file",
 		whole + "ports: 7":                      "store.yaml:4:8: ",
-		whole + "ready: add":                    `store.yaml:4:1: ready: "add" (want read or write`,
+		whole + "ready: add":                    `store.yaml:4:1: ready: invalid value "add" (want read, write`,
 		whole + "claims: {guarantees: [speed]}": `store.yaml:4:10: claims: guarantees: no guarantee "speed"`,
-		whole + "leader: me":                    `leader: "me" (want a step, or client if that is a program)`,
-		whole + "ready: {http: 'GET /{{.Nobody}}'}":                                       "store.yaml:4:15: in {{.Nobody}}, there is no Nobody; docs/target-file.md#templates names",
-		whole + "lacks: [read]":                                                           "store.yaml:4:1: lacks: [read] (want [cas]",
-		whole + "nodes: [a]":                                                              "nodes: they are services of a compose file",
-		whole + "options: {reads: []}":                                                    "store.yaml:4:11: options: reads: it needs two values at least",
-		whole + "leader: {run: []}":                                                       "store.yaml:4:1: leader: want one of sql, redis, http and run",
-		whole + "leader: {sql: [null]}":                                                   "store.yaml:4:15: want a statement",
-		"name: store\nimage: a\nclient: []\ndatabase: {url: 'mysql://a/b'}":               "store.yaml:3:9: want the command that starts a client",
-		"name: store\nimage: a\nclient: {read: {http: GET /}}\nworkloads: [register]":     "store.yaml:3:1: client: its operations are steps, so leave out workloads and lacks",
-		whole + "options: {reads: [any]}":                                                 "two values at least",
+		whole + "leader: me":                    `leader: invalid value "me" (want a step, or "client" if the client is a program)`,
+		whole + "ready: {http: 'GET /{{.Nobody}}'}":                                       "store.yaml:4:15: in {{.Nobody}}: Nobody is not defined (see " + reference + "#templates)",
+		whole + "lacks: [read]":                                                           "store.yaml:4:1: lacks: invalid value [read] (only [cas]",
+		whole + "nodes: [a]":                                                              "nodes: this key lists Compose services",
+		whole + "options: {reads: []}":                                                    "store.yaml:4:11: options: reads: list at least two values",
+		whole + "leader: {run: []}":                                                       "store.yaml:4:1: leader: a step needs exactly one of sql, redis, http or run",
+		whole + "leader: {sql: [null]}":                                                   "store.yaml:4:15: want an SQL statement",
+		"name: store\nimage: a\nclient: []\ndatabase: {url: 'mysql://a/b'}":               "store.yaml:3:9: want the command that starts the client program",
+		"name: store\nimage: a\nclient: {read: {http: GET /}}\nworkloads: [register]":     "store.yaml:3:1: client: workloads and lacks apply only to a client program",
+		whole + "options: {reads: [any]}":                                                 "at least two values",
 		whole + "logs: {patterns: ['a(']}":                                                "store.yaml:4:19: error parsing regexp",
-		whole + "environment: {A: '{{.B'}":                                                "store.yaml:4:18: template: ",
-		whole + "environment: {A: '{{.B}}'}":                                              "store.yaml:4:18: in {{.B}}, there is no B; ",
+		whole + "environment: {A: '{{.B'}":                                                "store.yaml:4:18: invalid template: unclosed action",
+		whole + "environment: {A: '{{.B}}'}":                                              "store.yaml:4:18: in {{.B}}: B is not defined",
 		whole + "environment: {A: {{.B}}}":                                                "a template needs quotes",
-		whole + "environment: {A: [b]}":                                                   "store.yaml:4:18: want a text",
+		whole + "environment: {A: [b]}":                                                   "store.yaml:4:18: want a string",
 		whole + "environment:\n  A: {{.B}}":                                               "a template needs quotes",
 		"program: [stored, {{.B}}]":                                                       "a template needs quotes",
 		whole + "environment: {A: '{{port .Node}}'}":                                      "missing port",
 		whole + `environment: {A: '{{join "," "%s" .Peers}}'}`:                            "for the address alone",
-		whole + `environment: {A: '{{.At "gossip"}}'}`:                                    `do not name "gossip"`,
-		whole + "files:\n  a: '{{.Options.b}}'":                                           "store.yaml:5:6: template: ",
-		whole + "database: {isolation: serializable}":                                     "database: it has no url",
+		whole + `environment: {A: '{{.At "gossip"}}'}`:                                    `unknown port "gossip"`,
+		whole + "files:\n  a: '{{.Options.b}}'":                                           "store.yaml:5:6: in {{.Options.b}}: b is not defined",
+		whole + "database: {isolation: serializable}":                                     `database: missing key "url"`,
 		whole + "database: {url: 'redis://{{.Address}}'}":                                 "store.yaml:4:17: ",
-		whole + "database: {url: 'mysql://a/b', isolation: all}":                          `store.yaml:4:43: "all" is no level`,
-		"name: store\nimage: a\nready: read\ndatabase: {url: 'mysql://a/b'}":              "ready: leave it out",
-		whole + "---\n" + whole:                                                           "want one document",
-		"name: [store]":                                                                   "store.yaml:1:7: want a text",
-		whole + "roles: [{name: a, count: many}]":                                         "want a whole number",
+		whole + "database: {url: 'mysql://a/b', isolation: all}":                          `store.yaml:4:43: unknown isolation level "all"`,
+		"name: store\nimage: a\nready: read\ndatabase: {url: 'mysql://a/b'}":              "ready: cannot be combined with database",
+		whole + "---\n" + whole:                                                           "a single YAML document",
+		"name: [store]":                                                                   "store.yaml:1:7: want a string",
+		whole + "roles: [{name: a, count: many}]":                                         "want an integer",
 		whole + "roles: [{name: a, serves: 3}]":                                           "want true or false",
-		whole + "leader: {sql: SELECT 1}":                                                 "leader: the file names no database",
+		whole + "leader: {sql: SELECT 1}":                                                 "leader: an sql step requires the database key",
 		whole + "leader: {sql: SELECT {{.Node}}}":                                         "a template needs quotes",
-		"name: store\nprogram: [stored]\nclient: {acquire: {redis: [SET, lock, me, NX]}}": "store.yaml:3:10: client: acquire: a refusal would count as done; say which reply is one, such as answer: ",
+		"name: store\nprogram: [stored]\nclient: {acquire: {redis: [SET, lock, me, NX]}}": "store.yaml:3:10: client: acquire: this step needs an answer, or a rejected operation would count as successful; for example, answer: ",
 	} {
 		_, err := Target(write(t, text))
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
@@ -209,11 +209,11 @@ func TestFilesThatAreWrong(t *testing.T) {
 	}
 	for word, want := range map[string]string{
 		"missing.yaml":            "no such file",
-		"store.json":              "ends in .yaml",
-		write(t, whole) + ":fast": "it has no options",
+		"store.json":              "must end in .yaml",
+		write(t, whole) + ":fast": "defines no options",
 		example + ":bug=none":     "",
 		example + ":bug=all":      "want none, stale-reads, lost-writes or double-retry",
-		example + ":fast":         `unknown option "fast" (there are, for example, bug=stale-reads)`,
+		example + ":fast":         `unknown option "fast" (valid options include bug=stale-reads)`,
 	} {
 		if _, err := Target(word); want != "" && (err == nil || !strings.Contains(err.Error(), want)) || want == "" && err != nil {
 			t.Errorf("%s: %v; want %q", word, err, want)
@@ -268,15 +268,16 @@ func TestClientsThatAreWrong(t *testing.T) {
 		"unknown":     {opens + `echo '{"id":2,"outcome":"unknown","error":"reset"}'; read -r line`, "reset", false},
 		"refused":     {opens + `echo '{"id":2,"outcome":"fail","error":"refused"}'; read -r line`, "refused", true},
 		"no":          {opens + `echo '{"id":2,"outcome":"no"}'; read -r line`, harness.ErrPrecondition.Error(), true},
-		"dies":        {opens + `echo "no luck" >&2; exit 3`, "does not run (exit status 3): no luck", false},
-		"hangs":       {opens + `exec sleep 60`, "does not answer", false},
-		"prose":       {opens + `echo hello; read -r line`, `"hello\n", which is no line of the protocol`, false},
-		"other id":    {opens + `echo '{"id":1,"outcome":"ok"}'; read -r line`, "answers request 1, and was asked 2", false},
+		"dies":        {opens + `echo "no luck" >&2; exit 3`, "exited unexpectedly (exit status 3): no luck", false},
+		"hangs":       {opens + `exec sleep 60`, "did not reply in time", false},
+		"prose":       {opens + `echo hello; read -r line`, `"hello\n", which is not a valid reply: want one JSON object per line`, false},
+		"other id":    {opens + `echo '{"id":1,"outcome":"ok"}'; read -r line`, "replied with id 1 to request 2", false},
 		"no outcome":  {opens + `echo '{"id":2}'; read -r line`, "want ok, no, fail or unknown", false},
-		"megabytes":   {opens + `exec yes '{"id":2,"outcome":"o'`, "no line of the protocol", false},
+		"megabytes":   {opens + `exec yes '{"id":2,"outcome":"o'`, "not a valid reply", false},
+		"string id":   {opens + `echo '{"id":"2","outcome":"ok"}'; read -r line`, `not a valid reply: "id" must be an integer`, false},
 		"never opens": {`exit 4`, "exit status 4", true},
 		"slow start":  {`exec sleep 60`, "still starting", true},
-		"not open":    {`read -r line; echo '{"id":1,"outcome":"no"}'; read -r line`, "not open", true},
+		"not open":    {`read -r line; echo '{"id":1,"outcome":"no"}'; read -r line`, "rejected the open request", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -400,7 +401,7 @@ func TestPrepare(t *testing.T) {
 	f := &file{Ready: inquiry{word: history.Read}}
 	for script, want := range map[string]string{
 		answers:               "",
-		"echo connected; cat": `"connected\n", which is no line`,
+		"echo connected; cat": `"connected\n", which is not a valid reply`,
 		opens + "exit 3":      "exit status 3",
 	} {
 		err := f.prepare(t.Context(), island{}, &programs{command: []string{"/bin/sh", "-c", script}})

@@ -52,7 +52,7 @@ func (p *programs) leads(ctx context.Context, seat request) (term int, err error
 func termOf(said string) (int, error) {
 	term, err := strconv.Atoi(said)
 	if err != nil || term < 0 {
-		return 0, fmt.Errorf("it says that it leads, and then %.60s (want its term, a number from 0 on, or nothing)", said)
+		return 0, fmt.Errorf("invalid term %.60s in the answer to the leader query (want a non-negative integer, or no value)", said)
 	}
 	return term, nil
 }
@@ -64,7 +64,7 @@ func (s *system) allAnswer(ctx context.Context, c cluster.Cluster, step *step) e
 	for _, node := range s.serving(c) {
 		_, err := a.ask(ctx, step, s.question(c, node))
 		if errors.Is(err, harness.ErrPrecondition) {
-			return fmt.Errorf("%s says that it is not ready", node)
+			return fmt.Errorf("%s reports that it is not ready", node)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", node, err)

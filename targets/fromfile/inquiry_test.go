@@ -47,7 +47,7 @@ func TestInquiries(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := refusing.Ready(t.Context(), c); err == nil || !strings.Contains(err.Error(), "says that it is not ready") {
+	if err := refusing.Ready(t.Context(), c); err == nil || !strings.Contains(err.Error(), "reports that it is not ready") {
 		t.Error(err)
 	}
 	healthy = true
@@ -64,7 +64,7 @@ func TestInquiries(t *testing.T) {
 	if target, err = Target(path); err != nil { // with a program of its own
 		t.Fatal(err)
 	}
-	if leader, err := target.Leader(t.Context(), c); err == nil || !strings.Contains(err.Error(), `n2: it says that it leads, and then "n3"`) {
+	if leader, err := target.Leader(t.Context(), c); err == nil || !strings.Contains(err.Error(), `n2: invalid term "n3"`) {
 		t.Errorf("%q leads, %v; want an error", leader, err)
 	}
 }

@@ -16,9 +16,9 @@ import (
 
 // members say how nodes join and leave.
 type members struct {
-	Join  step `json:"join" jsonschema:"tells a member that {{.Member.Node}} is about to start and join"`
-	Leave step `json:"leave" jsonschema:"tells a member that {{.Member.Node}} leaves; it is killed then"`
-	List  step `json:"list" jsonschema:"asks a member who makes up the cluster: ok, and all names or addresses, each perhaps with =ID, which is {{.Member.ID}} when it leaves"`
+	Join  step `json:"join" jsonschema:"step that adds {{.Member.Node}} to the cluster; sent to an existing member before the new node starts"`
+	Leave step `json:"leave" jsonschema:"step that removes {{.Member.Node}} from the cluster; sent to another member before the node is killed"`
+	List  step `json:"list" jsonschema:"step that lists the members: answer ok followed by their names or addresses; append =ID to each to set {{.Member.ID}} for leave"`
 }
 
 // join is harness.Target.Join. The node itself must say that it is a member: many a system lets
@@ -34,7 +34,7 @@ func (s *system) join(ctx context.Context, c cluster.Cluster, node cluster.Node)
 	defer cancel()
 	known, err := s.members(ctx, c, node)
 	if err == nil && !slices.Contains(known, node) {
-		err = fmt.Errorf("%s names the members %s", node, strings.Join(known, " "))
+		err = fmt.Errorf("the member list on %s is still [%s]", node, strings.Join(known, " "))
 	}
 	return err
 }
@@ -68,7 +68,7 @@ func (s *system) change(ctx context.Context, c cluster.Cluster, node cluster.Nod
 		case slices.Contains(known, node) == wanted:
 			return nil
 		default:
-			return fmt.Errorf("%s names the members %s", at, strings.Join(known, " "))
+			return fmt.Errorf("the member list on %s is still [%s]", at, strings.Join(known, " "))
 		}
 	}
 	return errors.Join(errs...)
@@ -149,7 +149,7 @@ func (s *system) leaders(ctx context.Context, c cluster.Cluster) ([]cluster.Node
 	}) {
 		switch {
 		case errors.Is(of.err, harness.ErrPrecondition):
-			last = cmp.Or(last, fmt.Errorf("%s says that it does not", of.node))
+			last = cmp.Or(last, fmt.Errorf("%s reports that it is not the leader", of.node))
 		case of.err != nil:
 			last = fmt.Errorf("%s: %w", of.node, of.err)
 		default:
@@ -157,7 +157,7 @@ func (s *system) leaders(ctx context.Context, c cluster.Cluster) ([]cluster.Node
 		}
 	}
 	if len(claims) == 0 {
-		return nil, fmt.Errorf("no node says that it leads; %w", last)
+		return nil, fmt.Errorf("no node reports being the leader; %w", last)
 	}
 	slices.SortStableFunc(claims, func(a, b claim) int { return cmp.Compare(b.term, a.term) })
 	leaders := make([]cluster.Node, len(claims))

@@ -8,7 +8,6 @@ import (
 	"net"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"text/template"
@@ -51,7 +50,7 @@ func (p place) At(port string) (map[cluster.Node]string, error) {
 	for node, ports := range p.Public {
 		address, ok := ports[port]
 		if !ok {
-			return nil, fmt.Errorf("the file's ports do not name %q", port)
+			return nil, fmt.Errorf("unknown port %q; add it to ports", port)
 		}
 		addresses[node] = address
 	}
@@ -62,9 +61,9 @@ func (p place) At(port string) (map[cluster.Node]string, error) {
 func (f *file) fits(world string) error {
 	switch {
 	case cluster.Contained(world) && f.Image.isEmpty() && f.project == nil:
-		return errors.New("it names no image, which nodes in containers need")
+		return errors.New("missing key \"image\", which is required to run nodes in containers; add it, or use --world process")
 	case world != docker.World().Name() && f.project != nil:
-		return errors.New("the services of a compose file need --world docker")
+		return errors.New("a target that uses a Compose file requires --world docker")
 	}
 	return nil
 }
@@ -112,7 +111,7 @@ func (f *file) dataDirs(at cluster.Place, options map[string]string) ([]string, 
 		return nil, nil
 	}
 	if len(f.Data) > cluster.MaxDataDirs {
-		return nil, fmt.Errorf("data: %d directories (want at most %d)", len(f.Data), cluster.MaxDataDirs)
+		return nil, fmt.Errorf("data: too many directories: %d (the limit is %d)", len(f.Data), cluster.MaxDataDirs)
 	}
 	dirs := []string{}
 	for _, entry := range f.Data {
@@ -122,7 +121,7 @@ func (f *file) dataDirs(at cluster.Place, options map[string]string) ([]string, 
 			return nil, err
 		case dir == "":
 		case !path.IsAbs(dir) || path.Clean(dir) == "/":
-			return nil, entry.wrong(fmt.Errorf("data: %q (want an absolute path other than /, such as /var/lib/mysql)", dir))
+			return nil, entry.wrong(fmt.Errorf("data: invalid directory %q (want an absolute path other than /, such as /var/lib/mysql)", dir))
 		default:
 			dirs = append(dirs, dir)
 		}
@@ -150,7 +149,7 @@ var functions = template.FuncMap{
 		for _, node := range slices.Sorted(maps.Keys(addresses)) {
 			one := fmt.Sprintf(format, node, addresses[node])
 			if strings.Contains(one, "%!") {
-				return "", fmt.Errorf("%q does not fit (want %%s twice, for the name and the address, or %%[2]s for the address alone)", format)
+				return "", fmt.Errorf("invalid format %q (use %%s twice, for the node name and the address, or %%[2]s for the address alone)", format)
 			}
 			all = append(all, one)
 		}
@@ -163,7 +162,7 @@ func (t *text) UnmarshalYAML(node ast.Node) error {
 	t.at = node.GetToken()
 	return parse(node, func(source string) (err error) {
 		t.template, err = template.New("text").Option("missingkey=error").Funcs(functions).Parse(source)
-		return err
+		return explainTemplate(err)
 	})
 }
 
@@ -174,9 +173,6 @@ func fixed(source string) text {
 
 func (t text) isEmpty() bool { return t.template == nil }
 
-// noField is what package template says of a name that is not there, in words of Go.
-var noField = regexp.MustCompile(`at <(.*)>: can't evaluate field (\w+) in type`)
-
 // fill fills the text in; one that the file does not have is empty.
 func (t text) fill(from any) (string, error) {
 	if t.isEmpty() {
@@ -184,10 +180,7 @@ func (t text) fill(from any) (string, error) {
 	}
 	var filled strings.Builder
 	if err := t.template.Execute(&filled, from); err != nil {
-		if unknown := noField.FindStringSubmatch(err.Error()); unknown != nil {
-			err = fmt.Errorf("in {{%s}}, there is no %s; docs/target-file.md#templates names all that there is", unknown[1], unknown[2])
-		}
-		return "", t.wrong(err)
+		return "", t.wrong(explainTemplate(err))
 	}
 	return filled.String(), nil
 }

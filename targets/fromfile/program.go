@@ -124,7 +124,7 @@ func start(command []string, dir string) (*program, error) {
 	if err := p.fork(); err != nil {
 		in.Close()
 		out.Close()
-		return nil, hopeless{fmt.Errorf("the client's program does not run: %w", err)}
+		return nil, hopeless{fmt.Errorf("cannot start the client program: %w", err)}
 	}
 	return p, nil
 }
@@ -177,7 +177,7 @@ func (p *program) ask(ctx context.Context, r request) (answer, error) {
 	p.in.SetWriteDeadline(until)
 	if n, err := p.in.Write(r.line()); errors.Is(err, os.ErrDeadlineExceeded) {
 		p.owes = n > 0 // else it was too late to ask
-		return answer{}, fmt.Errorf("the client does not read: %w", err)
+		return answer{}, fmt.Errorf("the client program is not reading its standard input: %w", err)
 	} else if err != nil {
 		return answer{}, p.died()
 	}
@@ -199,29 +199,29 @@ func (p *program) await(ctx context.Context) (a answer, err error) {
 	line, err := p.line()
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return a, fmt.Errorf("the client does not answer: %w", err)
+		return a, fmt.Errorf("the client program did not reply in time: %w", err)
 	case errors.Is(err, errLong):
 		return a, err
 	case err != nil:
 		return a, p.died()
 	}
 	if a, err = parseAnswer(line); err != nil {
-		return answer{}, hopeless{fmt.Errorf("the client answers %.60q, which is no line of the protocol: %w", line, err)}
+		return answer{}, hopeless{fmt.Errorf("the client program wrote %.60q, which is not a valid reply: %s", line, explainReply(err))}
 	}
 	switch a.Outcome {
 	case "ok", "no", "fail", "unknown":
 	default:
-		return answer{}, hopeless{fmt.Errorf("the client answers with the outcome %.20q (want ok, no, fail or unknown)", a.Outcome)}
+		return answer{}, hopeless{fmt.Errorf("the client program replied with the invalid outcome %.20q (want ok, no, fail or unknown)", a.Outcome)}
 	}
 	if a.ID != p.id {
-		return answer{}, hopeless{fmt.Errorf("the client answers request %d, and was asked %d", a.ID, p.id)}
+		return answer{}, hopeless{fmt.Errorf("the client program replied with id %d to request %d; each reply must repeat the id of its request", a.ID, p.id)}
 	}
 	p.answered = true
 	p.owes = false
 	return a, nil
 }
 
-var errLong = fmt.Errorf("the client answers with more than %d bytes", lineLimit)
+var errLong = fmt.Errorf("the client program's reply is longer than %d bytes", lineLimit)
 
 func (p *program) line() (whole []byte, err error) {
 	for {
@@ -247,7 +247,7 @@ type hopeless struct{ error }
 // died tells how a program ended that should not have.
 func (p *program) died() error {
 	p.end()
-	return hopeless{fmt.Errorf("the client's program does not run (%s): %s", p.command.ProcessState, cmp.Or(p.said.lastLine(), "it said nothing"))}
+	return hopeless{fmt.Errorf("the client program exited unexpectedly (%s): %s", p.command.ProcessState, cmp.Or(p.said.lastLine(), "no output on standard error"))}
 }
 
 // A tail keeps the last saidLimit bytes. The process that writes has ended when it is read.

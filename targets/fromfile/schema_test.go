@@ -42,8 +42,8 @@ func TestSchema(t *testing.T) {
 		t.Fatal(err)
 	}
 	known[reflect.TypeFor[clients]()] = &jsonschema.Schema{AnyOf: []*jsonschema.Schema{
-		{Type: "array", Items: &jsonschema.Schema{Type: "string"}, Description: "a program and its arguments"},
-		{Type: "object", AdditionalProperties: question, Description: "a step for each operation, by its name"},
+		{Type: "array", Items: &jsonschema.Schema{Type: "string"}, Description: "the command that starts the client program"},
+		{Type: "object", AdditionalProperties: question, Description: "a step for each operation, keyed by operation name"},
 	}}
 	inquiryOf := func(words ...any) []*jsonschema.Schema {
 		return []*jsonschema.Schema{{Type: "string", Enum: words}, question.CloneSchemas()}
@@ -56,7 +56,7 @@ func TestSchema(t *testing.T) {
 	schema.Properties["ready"].AnyOf = inquiryOf(history.Read, history.Write)
 	schema.Properties["leader"].AnyOf = inquiryOf(byClient)
 	schema.Properties["lacks"].Items.Enum = []any{history.CompareAndSet}
-	schema.Schema, schema.Title = "https://json-schema.org/draft/2020-12/schema", "A system that Rashomon tries"
+	schema.Schema, schema.Title = "https://json-schema.org/draft/2020-12/schema", "Rashomon target file"
 	schema.Description = "See https://github.com/rashomon-io/rashomon/blob/main/docs/target-file.md"
 	text, err := json.MarshalIndent(schema, "", "  ")
 	if err != nil {

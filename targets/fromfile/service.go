@@ -22,28 +22,28 @@ import (
 // refused are keys of a service that a trial cannot take over, and without which the system would
 // hardly work, with what to do.
 var refused = map[string]string{
-	"external_links": "a trial reaches no containers of others: make what it needs a service",
-	"models":         "there are no models in a trial: make what it needs a service",
-	"net":            "it is called networks today",
-	"post_start":     "add what it does to the command",
-	"pre_start":      "make what it does a service that ends, and that this one depends on",
-	"provider":       "name an image",
-	"use_api_socket": "no container of a trial may use the engine",
-	"volumes_from":   "name the volumes that both have",
+	"external_links": "a trial cannot reach outside containers; define the dependency as a service",
+	"models":         "define the model server as a service",
+	"net":            "use networks instead",
+	"post_start":     "move the hook into the service's command",
+	"pre_start":      "move the hook into a one-off service and add that to depends_on",
+	"provider":       "use image instead",
+	"use_api_socket": "containers in a trial have no access to the Docker API",
+	"volumes_from":   "list the shared volumes in both services",
 }
 
 // missed are other keys that are not taken over, by what is so instead.
 var missed = map[string][]string{
-	"it is not limited, nor preferred": {"blkio_config", "cpu_period", "cpu_quota", "cpu_rt_period", "cpu_rt_runtime", "cpu_shares", "cpus", "cpuset",
+	"this resource limit or priority is not applied": {"blkio_config", "cpu_period", "cpu_quota", "cpu_rt_period", "cpu_rt_runtime", "cpu_shares", "cpus", "cpuset",
 		"mem_reservation", "mem_swappiness", "memswap_limit", "oom_kill_disable", "oom_score_adj", "pids_limit", "storage_opt"},
-	"it has what every container has":         {"cgroup", "cgroup_parent", "ipc", "pid", "runtime", "security_opt", "sysctls", "umask", "userns_mode", "uts"},
-	"it gets no devices":                      {"device_cgroup_rules", "devices", "gpus"},
-	"it runs without these rights":            {"privileged"},
-	"it may write everywhere":                 {"read_only"},
-	"names are looked up as by default":       {"dns", "dns_opt", "dns_search", "domainname"},
-	"it gets another address":                 {"mac_address"},
-	"the image is taken that the engine has":  {"platform"},
-	"volumes are those of the engine's disks": {"volume_driver"},
+	"the container default is used":                   {"cgroup", "cgroup_parent", "ipc", "pid", "runtime", "security_opt", "sysctls", "umask", "userns_mode", "uts"},
+	"no devices are attached":                         {"device_cgroup_rules", "devices", "gpus"},
+	"the container runs unprivileged":                 {"privileged"},
+	"the root file system is writable":                {"read_only"},
+	"the default DNS settings are used":               {"dns", "dns_opt", "dns_search", "domainname"},
+	"the address is assigned automatically":           {"mac_address"},
+	"the image for Docker's default platform is used": {"platform"},
+	"local volumes are used":                          {"volume_driver"},
 }
 
 // notes tell which keys are not taken over that somebody may miss, and what is so instead.
@@ -78,19 +78,19 @@ func nested(service types.ServiceConfig, of *types.Project) (all []string) {
 			all = append(all, what)
 		}
 	}
-	note(service.GetScale() != 1, "scale: one container runs, and a node is a service of its own")
+	note(service.GetScale() != 1, "scale: only one container runs; define a separate service for each node")
 	if deploy := service.Deploy; deploy != nil && deploy.Resources.Limits != nil {
-		note(deploy.Resources.Limits.NanoCPUs != 0 || deploy.Resources.Limits.Pids != 0, "deploy.resources.limits: only its memory is limited")
+		note(deploy.Resources.Limits.NanoCPUs != 0 || deploy.Resources.Limits.Pids != 0, "deploy.resources.limits: only the memory limit is applied")
 	}
 	for _, network := range service.Networks {
-		note(network != nil && network.Ipv4Address+network.Ipv6Address != "", "networks.ipv4_address: it gets another address, by which no file can know it")
+		note(network != nil && network.Ipv4Address+network.Ipv6Address != "", "networks.ipv4_address: the address is assigned automatically; refer to the service by name")
 	}
 	for _, volume := range service.Volumes {
 		named := of.Volumes[volume.Source]
-		note(bool(named.External) || len(named.DriverOpts) > 0, "volumes: one from elsewhere begins empty")
+		note(bool(named.External) || len(named.DriverOpts) > 0, "volumes: external volumes and volumes with driver_opts start empty")
 	}
 	for _, file := range givenTo(service, of) {
-		note(file.UID+file.GID != "" || file.Mode != nil, "configs and secrets: files are root's, and everybody may read them")
+		note(file.UID+file.GID != "" || file.Mode != nil, "configs and secrets: files are owned by root and world-readable")
 	}
 	return all
 }
@@ -132,25 +132,25 @@ func programOf(service types.ServiceConfig, of *types.Project) (program cluster.
 	has := keysOf(service)
 	for _, key := range slices.Sorted(maps.Keys(refused)) {
 		if has[key] {
-			return program, fmt.Errorf("has %s: %s", key, refused[key])
+			return program, fmt.Errorf("uses %s, which is not supported: %s", key, refused[key])
 		}
 	}
 	command := slices.Concat(service.Entrypoint, service.Command)
 	switch {
 	case service.Image == "":
-		return program, errors.New("has no image; build one, and name it")
+		return program, errors.New("has no image; build the image first and set image to its name")
 	case service.NetworkMode != "" && service.NetworkMode != "bridge":
-		return program, fmt.Errorf("has network_mode: %s, and in a trial each has an address of its own: leave it out", service.NetworkMode)
+		return program, fmt.Errorf("uses network_mode: %s, but every container in a trial needs its own address; remove network_mode", service.NetworkMode)
 	case service.Entrypoint == nil:
 		program.Args = service.Command
 	case len(command) == 0:
-		return program, errors.New("has an empty entrypoint, and no command")
+		return program, errors.New("has an empty entrypoint and no command")
 	default:
 		program.Path, program.Args = command[0], command[1:]
 	}
 	for _, link := range service.Links {
 		if other, alias, _ := strings.Cut(link, ":"); alias != "" && alias != other {
-			return program, fmt.Errorf("has links: %s: give %s the name %s for all, by networks: {default: {aliases: [%[3]s]}}", link, other, alias)
+			return program, fmt.Errorf("uses the link alias %s, which is not supported: add \"networks: {default: {aliases: [%[3]s]}}\" to service %[2]s instead", link, other, alias)
 		}
 	}
 	for name, value := range service.Environment {
@@ -164,7 +164,7 @@ func programOf(service types.ServiceConfig, of *types.Project) (program cluster.
 	for _, file := range givenTo(service, of) {
 		switch {
 		case bool(file.from.External):
-			return program, fmt.Errorf("is given %s, which is external: name a file", file.Source)
+			return program, fmt.Errorf("uses the external config or secret %s, which is not supported: load it from a file", file.Source)
 		case file.from.File == "":
 			files[file.Target] = []byte(file.from.Content)
 			continue
@@ -249,7 +249,7 @@ func addVolumes(program *cluster.Program, service types.ServiceConfig) error {
 				container.Volumes[volume.Target] = fmt.Sprintf("of-%s-%d", service.Name, i)
 			}
 		default:
-			return fmt.Errorf("has a volume of the type %s: want volume, bind or tmpfs", volume.Type)
+			return fmt.Errorf("has a volume of the unsupported type %s (want volume, bind or tmpfs)", volume.Type)
 		}
 	}
 	return nil
@@ -285,13 +285,13 @@ func mount(files map[string][]byte, source, target string) error {
 			return err
 		}
 		if size += int(info.Size()); !info.Mode().IsRegular() || size > mountLimit {
-			return fmt.Errorf("want regular files, of %d MiB at most", mountLimit>>20)
+			return fmt.Errorf("only regular files can be mounted, up to %d MiB in total", mountLimit>>20)
 		}
 		files[to], err = os.ReadFile(name)
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("cannot mount %s: %w (what it writes itself needs no volume)", source, err)
+		return fmt.Errorf("cannot mount %s: %w (files that the service writes need no mount)", source, err)
 	}
 	return nil
 }

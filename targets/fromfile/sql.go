@@ -20,15 +20,15 @@ import (
 
 // A database is what nodes serve that speak SQL.
 type database struct {
-	URL       text   `json:"url" jsonschema:"where clients reach a node's, such as postgres://me@{{.Address}}/test or mysql://root@{{.Address}}/test"`
-	Isolation text   `json:"isolation,omitempty" jsonschema:"the level of clients' transactions, such as serializable; without it, the database's own default"`
-	Prepare   []text `json:"prepare,omitempty" jsonschema:"statements that are carried out once, before the load"`
+	URL       text   `json:"url" jsonschema:"connection URL of a node's database, such as postgres://me@{{.Address}}/test or mysql://root@{{.Address}}/test"`
+	Isolation text   `json:"isolation,omitempty" jsonschema:"transaction isolation level, such as serializable (default: the database's default)"`
+	Prepare   []text `json:"prepare,omitempty" jsonschema:"SQL statements to run once, before the workload starts"`
 }
 
 // validate refuses what no trial could use.
 func (d *database) validate(example question) error {
 	if d.URL.isEmpty() {
-		return errors.New("database: it has no url, such as postgres://me@{{.Address}}/test")
+		return errors.New(`database: missing key "url"; add one such as "postgres://me@{{.Address}}/test"`)
 	}
 	a := asker{databases: map[string]connection{}}
 	defer a.close()
@@ -52,7 +52,7 @@ func (d *database) level(q question) (sql.IsolationLevel, error) {
 			return level, nil
 		}
 	}
-	return 0, d.Isolation.wrong(fmt.Errorf("%q is no level (want read uncommitted, read committed, repeatable read or serializable)", said))
+	return 0, d.Isolation.wrong(fmt.Errorf("unknown isolation level %q (want read uncommitted, read committed, repeatable read or serializable)", said))
 }
 
 // statements are one or a list.
@@ -72,7 +72,7 @@ func (s *statements) UnmarshalYAML(node ast.Node) error {
 	}
 	for _, statement := range *s {
 		if statement.isEmpty() {
-			return &yaml.SyntaxError{Message: "want a statement", Token: node.GetToken()}
+			return &yaml.SyntaxError{Message: "want an SQL statement", Token: node.GetToken()}
 		}
 		for _, t := range statement.template.Templates() {
 			bind(t.Root)
@@ -196,14 +196,14 @@ func (a *asker) askSQL(ctx context.Context, s *step, r *reply) (words []string, 
 	} else {
 		err = client.Within(ctx, func(conn *sql.Conn) error { return carryOut(conn) })
 		if err != nil && outlives && !harness.IsDefinite(answered) {
-			err = fmt.Errorf("what was done may not have been rolled back: %v", err) // no longer definite
+			err = fmt.Errorf("the step failed and may not have been rolled back: %v", err) // no longer definite
 		}
 	}
 	return words, cmp.Or(err, answered)
 }
 
 // errMute is of a statement that has no rows whatever it does, as an UPDATE without RETURNING.
-var errMute = errors.New("the answer is no, but the last statement never returns rows, so that nothing tells whether it was refused; add RETURNING, or a SELECT")
+var errMute = errors.New("cannot trust the answer \"no\" because the last statement never returns rows; add RETURNING or a final SELECT")
 
 // undone are single statements of which nothing is left after ROLLBACK. Others may commit by
 // themselves, such as MySQL's CALL and TRUNCATE.

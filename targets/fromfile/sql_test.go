@@ -140,7 +140,7 @@ client:
 		{history.Acquire, history.Value{}, fail, history.Value{}}, // as nothing tells whether it was refused
 		{history.Dequeue, history.Value{}, fail, history.Value{}},
 		{history.Read, history.Value{}, "", history.Ints(9)},
-		{history.Enqueue, history.Ints(1), "what was done may not have been rolled back: SQL logic error: near \"nothing\": syntax error (1)", history.Value{}},
+		{history.Enqueue, history.Ints(1), "the step failed and may not have been rolled back: SQL logic error: near \"nothing\": syntax error (1)", history.Value{}},
 	} {
 		output, err := client.Invoke(t.Context(), history.Operation{Kind: test.kind, Key: "it's", Input: test.input})
 		outcome := ""

@@ -29,14 +29,14 @@ import (
 
 // A step is a question to a node, and how its reply is read. It has one of SQL, Redis, HTTP and Run.
 type step struct {
-	SQL     statements      `json:"sql,omitempty" jsonschema:"a statement or several, which are a transaction; what a template fills in is passed as a parameter"`
-	Redis   []text          `json:"redis,omitempty" jsonschema:"a command of Redis' protocol: its name and arguments"`
-	HTTP    text            `json:"http,omitempty" jsonschema:"method and path, such as PUT /keys/{{.Key}}"`
-	Headers map[string]text `json:"headers,omitempty" jsonschema:"of HTTP"`
-	Body    text            `json:"body,omitempty" jsonschema:"of HTTP"`
-	Run     []text          `json:"run,omitempty" jsonschema:"a program on this machine and its arguments; it writes the answer"`
-	Address text            `json:"address,omitempty" jsonschema:"whom to ask, if not the node's main port, such as {{.Ports.admin}}; of Redis, perhaps as whom: user:secret@{{.Address}}"`
-	Answer  text            `json:"answer,omitempty" jsonschema:"what the reply means: ok, no, fail or unknown, then values; if it is empty, the usual"`
+	SQL     statements      `json:"sql,omitempty" jsonschema:"SQL statement, or a list of statements run as one transaction; template values are passed as query parameters"`
+	Redis   []text          `json:"redis,omitempty" jsonschema:"Redis command and its arguments"`
+	HTTP    text            `json:"http,omitempty" jsonschema:"HTTP method and path, such as PUT /keys/{{.Key}}"`
+	Headers map[string]text `json:"headers,omitempty" jsonschema:"HTTP request headers"`
+	Body    text            `json:"body,omitempty" jsonschema:"HTTP request body"`
+	Run     []text          `json:"run,omitempty" jsonschema:"local command and its arguments; its standard output is the answer"`
+	Address text            `json:"address,omitempty" jsonschema:"address to connect to, such as {{.Ports.admin}} (default: the node's main port); for Redis, it may include credentials: user:secret@{{.Address}}"`
+	Answer  text            `json:"answer,omitempty" jsonschema:"template that turns the reply into ok, no, fail or unknown, followed by any values; if the result is empty, the protocol's default applies"`
 
 	usual    text // Answer
 	database *database
@@ -80,7 +80,7 @@ func (q question) Expected() (any, error) {
 func (q question) ends() (first, last any, err error) {
 	values := reflect.ValueOf(q.Values)
 	if q.Values == nil || values.Len() == 0 {
-		return nil, nil, fmt.Errorf("%s has no value", q.Op)
+		return nil, nil, fmt.Errorf("the %s operation has no input value", q.Op)
 	}
 	return values.Index(0).Interface(), values.Index(values.Len() - 1).Interface(), nil
 }
@@ -120,9 +120,9 @@ func (s *step) complete(example question) error {
 	usual := plainAnswer
 	switch {
 	case ways != 1:
-		return errors.New("want one of sql, redis, http and run, such as {redis: [GET, \"{{.Key}}\"]}")
+		return errors.New("a step needs exactly one of sql, redis, http or run, such as {redis: [GET, \"{{.Key}}\"]}")
 	case len(s.SQL) > 0 && s.database == nil:
-		return errors.New("the file names no database, such as database: {url: \"postgres://me@{{.Address}}/test\"}")
+		return errors.New("an sql step requires the database key, such as database: {url: \"postgres://me@{{.Address}}/test\"}")
 	case !s.HTTP.isEmpty():
 		usual = httpAnswer
 	case len(s.Run) > 0:
@@ -130,9 +130,9 @@ func (s *step) complete(example question) error {
 	}
 	if usual == plainAnswer && slices.Contains(refusable, example.Op) {
 		if s.Answer.isEmpty() {
-			return errors.New("a refusal would count as done; say which reply is one, such as answer: '{{if .Reply}}ok{{else}}no{{end}}'")
+			return errors.New("this step needs an answer, or a rejected operation would count as successful; for example, answer: '{{if .Reply}}ok{{else}}no{{end}}'")
 		}
-		usual = "unknown: the file's answer is empty"
+		usual = "unknown: the step's answer template produced no output"
 	}
 	s.usual = fixed(usual)
 	if !s.Answer.isEmpty() {
@@ -238,13 +238,13 @@ func (s *step) read(r reply) ([]string, error) {
 	said = strings.NewReplacer("<no value>", "", "<nil>", "").Replace(said)
 	words := strings.FieldsFunc(said, func(r rune) bool { return strings.ContainsRune(" \t\r\n[],", r) })
 	if len(words) == 0 {
-		return nil, errors.New("the answer is empty (want ok, no, fail or unknown)")
+		return nil, errors.New("the step's answer is empty (want ok, no, fail or unknown)")
 	}
 	outcome := strings.TrimSuffix(words[0], ":")
 	switch outcome {
 	case "ok", "no", "fail", "unknown":
 	default:
-		return nil, fmt.Errorf("the answer is %.60q (want ok, no, fail or unknown, and values)", said)
+		return nil, fmt.Errorf("invalid answer %.60q (want ok, no, fail or unknown, followed by any values)", said)
 	}
 	return words[1:], answer{Outcome: outcome, Error: strings.Join(words[1:], " ")}.err()
 }
@@ -271,7 +271,7 @@ func (a *asker) askRedis(ctx context.Context, address string, command []text, q 
 // replyLimit bounds the body of a reply, and what a program writes, in bytes.
 const replyLimit = 16 << 20
 
-var errLarge = fmt.Errorf("the reply has more than %d bytes", replyLimit)
+var errLarge = fmt.Errorf("the reply is longer than %d bytes", replyLimit)
 
 func (a *asker) askHTTP(ctx context.Context, address string, s *step, r *reply) error {
 	q := r.question
@@ -341,7 +341,7 @@ func run(ctx context.Context, command []text, q question) (any, error) {
 	case said.full:
 		return nil, fmt.Errorf("%s: %w", words[0], errLarge)
 	case err != nil:
-		return nil, fmt.Errorf("%s: %w: %.200s", words[0], err, cmp.Or(complaint.lastLine(), "it said nothing"))
+		return nil, fmt.Errorf("%s: %w: %.200s", words[0], err, cmp.Or(complaint.lastLine(), "no output on standard error"))
 	}
 	return said.String(), nil
 }

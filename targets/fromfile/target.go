@@ -38,7 +38,7 @@ type system struct {
 func Target(word string) (harness.Target, error) {
 	parts := named.FindStringSubmatch(word)
 	if parts == nil {
-		return harness.Target{}, fmt.Errorf("%s: want a file whose name ends in .yaml or .yml", word)
+		return harness.Target{}, fmt.Errorf("%s: the name of a target file must end in .yaml or .yml", word)
 	}
 	path, said := parts[1], parts[2]
 	f, err := read(path)
@@ -156,7 +156,7 @@ const (
 // the default.
 func (f *file) choose(said string) (values map[string]string, canonical string, err error) {
 	if said != "" && len(f.Options) == 0 {
-		return nil, "", fmt.Errorf("it has no options, and %q is one", said)
+		return nil, "", fmt.Errorf("unknown option %q: the target file defines no options", said)
 	}
 	var list options.List
 	var examples []string
@@ -226,7 +226,7 @@ func (f *file) prepare(ctx context.Context, c cluster.Cluster, clients *programs
 			select {
 			case <-again.C:
 			case <-ctx.Done():
-				return fmt.Errorf("no client can use %s: %w; last: %w", node, context.Cause(ctx), err)
+				return fmt.Errorf("the client program cannot use %s: %w; last error: %w", node, context.Cause(ctx), err)
 			}
 		}
 	}

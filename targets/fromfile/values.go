@@ -108,7 +108,7 @@ func (r *reply) output(codec harness.ValueCodec, words []string, refused bool) (
 // reply or a missing key that the template does not expect, so its outcome is unknown.
 func (r *reply) templateError(err error) error {
 	reason, _, _ := strings.Cut(err.Error(), "\n") // an excerpt of the file follows
-	detail := fmt.Sprintf("the reply %s has no answer: %s", corrupt.Quote(r.text()), reason)
+	detail := fmt.Sprintf("the answer template failed on the reply %s: %s", corrupt.Quote(r.text()), reason)
 	badBase64 := strings.Contains(reason, "illegal base64 data") // the YAML error does not wrap its cause
 	_, isText := r.Reply.(string)
 	notJSON := r.Status != 0 && isText && r.body != ""
