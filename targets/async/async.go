@@ -95,7 +95,7 @@ func ready(ctx context.Context, c cluster.Cluster) error {
 		case s.primary == "":
 			return fmt.Errorf("%s has no primary yet", node)
 		case s.primary != first.primary || s.epoch != first.epoch:
-			return fmt.Errorf("%s follows %s, and %s follows %s", c.Nodes()[0], first.primary, node, s.primary)
+			return fmt.Errorf("nodes disagree on the primary: %s follows %s, but %s follows %s", c.Nodes()[0], first.primary, node, s.primary)
 		case s.branch != s.epoch:
 			return fmt.Errorf("%s has not yet caught up with %s", node, s.primary)
 		}

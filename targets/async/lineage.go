@@ -80,7 +80,7 @@ func parseLineage(word string, end int64) (lineage, error) {
 		b.epoch, err = strconv.ParseInt(epoch, 10, 64)
 		b.start, startErr = strconv.ParseInt(start, 10, 64)
 		if err != nil || startErr != nil || b.epoch <= before.epoch || b.start <= before.start || b.start >= end {
-			return nil, fmt.Errorf("bad lineage %.100q of a history of %d commands", word, end)
+			return nil, fmt.Errorf("invalid lineage %.100q for a history of %d commands", word, end)
 		}
 		l = append(l, b)
 		before = b

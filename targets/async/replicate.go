@@ -191,7 +191,7 @@ func (s *server) obey(words []string, epoch int64) (current bool, err error) {
 		return false, nil
 	}
 	if next := strconv.FormatInt(s.store.offset+1, 10); words[1] != next {
-		return false, fmt.Errorf("command %.20q came instead of %s", words[1], next)
+		return false, fmt.Errorf("got command %.20q, want %s", words[1], next)
 	}
 	return true, s.commit(strings.Join(words[2:], " "))
 }

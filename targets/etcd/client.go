@@ -271,7 +271,7 @@ func (c *client) Acquire(ctx context.Context, lock string) (token int64, acquire
 	}
 	if first := answer.Responses[1].GetResponseRange().Kvs[0]; string(first.Key) != mine {
 		if _, err := c.Delete(leading(ctx), mine); err != nil {
-			return 0, false, fmt.Errorf("its key stays in the lock's queue: %s", err) // however definite err is
+			return 0, false, fmt.Errorf("cannot remove the client's key from the lock queue: %s", err) // however definite err is
 		}
 		return 0, false, nil
 	}

@@ -124,9 +124,9 @@ func ParseOptions(text string) (Options, error) {
 	case err != nil:
 		return Options{}, err
 	case parsed.Version != "" && parsed.Image != "":
-		return Options{}, fmt.Errorf("version=%q is not possible with an image, which has its own", parsed.Version)
+		return Options{}, fmt.Errorf("version=%q cannot be combined with image=, which determines the version", parsed.Version)
 	case parsed.DefaultTimes && parsed.Lease == minLease:
-		return Options{}, fmt.Errorf("lease=%q is not possible with timeouts=default: etcd grants %v at least", minLease, DefaultLease)
+		return Options{}, fmt.Errorf("lease=%q cannot be combined with timeouts=default: etcd's minimum lease is then %v", minLease, DefaultLease)
 	}
 	return parsed, published.CheckUpgrade(parsed.Version, parsed.Upgrade)
 }
@@ -229,9 +229,9 @@ func ready(ctx context.Context, c cluster.Cluster) error {
 	for _, s := range statuses {
 		switch first := statuses[0]; {
 		case s.err != nil:
-			return fmt.Errorf("ask %s who leads: %w", s.node, s.err)
+			return fmt.Errorf("query %s for the leader: %w", s.node, s.err)
 		case s.leader == 0 || s.leader != first.leader:
-			return fmt.Errorf("%s names the leader %x, and %s %x", s.node, s.leader, first.node, first.leader)
+			return fmt.Errorf("no agreed leader: %s reports %x and %s reports %x", s.node, s.leader, first.node, first.leader)
 		}
 	}
 	var reads errgroup.Group
@@ -261,7 +261,7 @@ func leader(ctx context.Context, c cluster.Cluster) (cluster.Node, error) {
 		}
 	}
 	if best.node == "" {
-		return "", errors.New("no member says that it leads")
+		return "", errors.New("no member reports being the leader")
 	}
 	return best.node, nil
 }

@@ -46,16 +46,16 @@ func TestParseOptions(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"reads=stale":                 `reads="stale" is not possible: want linearizable or serializable`,
-		"lease=1500ms":                `lease="1500ms" is not possible: want 1s to 1h0m0s, in whole seconds`,
-		"lease=1s,timeouts=default":   `lease="1s" is not possible with timeouts=default: etcd grants 2s at least`,
-		"version=3.4.23":              `version="3.4.23" is not possible: want a version of 3.5 or 3.6 or 3.7, with all three numbers`,
-		"version=3.6":                 `version="3.6" is not possible: want a version of 3.5 or 3.6 or 3.7, with all three numbers`,
-		"version=3.6.0,upgrade=3.5.2": `upgrade="3.5.2" is not possible: name the version before it, too, by version=; its minor version must not be higher`,
-		"upgrade=3.5.2":               `upgrade="3.5.2" is not possible: name the version before it, too, by version=; its minor version must not be higher`,
-		"version=3.5.2,image=x":       `version="3.5.2" is not possible with an image, which has its own`,
-		"lease=":                      `lease="" is not possible: want 1s to 1h0m0s, in whole seconds`,
-		"quorum=no":                   `unknown option "quorum=no" (there are, for example, reads=serializable, fencing=no, unsafe-no-fsync=true, timeouts=default, lease=1s, image=quay.io/coreos/etcd:v3.6.0, version=3.5.2, version=3.5.21,upgrade=3.6.5)`,
+		"reads=stale":                 `invalid option reads="stale": want linearizable or serializable`,
+		"lease=1500ms":                `invalid option lease="1500ms": want 1s to 1h0m0s, in whole seconds`,
+		"lease=1s,timeouts=default":   `lease="1s" cannot be combined with timeouts=default: etcd's minimum lease is then 2s`,
+		"version=3.4.23":              `invalid option version="3.4.23": want a full MAJOR.MINOR.PATCH version in the 3.5 or 3.6 or 3.7 series`,
+		"version=3.6":                 `invalid option version="3.6": want a full MAJOR.MINOR.PATCH version in the 3.5 or 3.6 or 3.7 series`,
+		"version=3.6.0,upgrade=3.5.2": `upgrade="3.5.2" requires version= to be set to a release of the same or an earlier minor version`,
+		"upgrade=3.5.2":               `upgrade="3.5.2" requires version= to be set to a release of the same or an earlier minor version`,
+		"version=3.5.2,image=x":       `version="3.5.2" cannot be combined with image=, which determines the version`,
+		"lease=":                      `invalid option lease="": want 1s to 1h0m0s, in whole seconds`,
+		"quorum=no":                   `unknown option "quorum=no" (valid options include reads=serializable, fencing=no, unsafe-no-fsync=true, timeouts=default, lease=1s, image=quay.io/coreos/etcd:v3.6.0, version=3.5.2, version=3.5.21,upgrade=3.6.5)`,
 	} {
 		if _, err := ParseOptions(text); err == nil || err.Error() != want {
 			t.Errorf("%q: error %v, want %s", text, err, want)

@@ -131,7 +131,7 @@ func (r *registry) members(ctx context.Context, c cluster.Cluster, node cluster.
 	}
 	list, err := client.MemberList(ctx)
 	if err := cmp.Or(err, client.Close()); err != nil {
-		return nil, fmt.Errorf("ask %s for the members: %w", node, err)
+		return nil, fmt.Errorf("query %s for the member list: %w", node, err)
 	}
 	for _, member := range list.Members {
 		if !member.IsLearner {

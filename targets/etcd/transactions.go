@@ -39,7 +39,7 @@ func (c *client) Transact(ctx context.Context, transaction []workloads.MicroOp) 
 			return seen, outcome(err)
 		}
 	}
-	return nil, harness.Definite(errors.New("others changed its keys again and again"))
+	return nil, harness.Definite(errors.New("transaction aborted after repeated conflicts"))
 }
 
 func keyOf(step workloads.MicroOp) string {

@@ -47,7 +47,7 @@ type wal struct {
 func readWAL(dir string) ([]history.Step, error) {
 	files, err := filepath.Glob(filepath.Join(dir, filepath.FromSlash(walFiles))) // in their order
 	if err == nil && len(files) == 0 {
-		err = errors.New("there is no write-ahead log")
+		err = errors.New("no write-ahead log found")
 	}
 	w := &wal{names: map[uint64]string{}}
 	for _, path := range files {
@@ -84,7 +84,7 @@ func (w *wal) read(from *bufio.Reader) error {
 		}
 		size, padding := length&(1<<56-1), length>>56&7
 		if size > maxRecord {
-			return fmt.Errorf("a record of %d bytes", size)
+			return fmt.Errorf("record too large: %d bytes", size)
 		}
 		data := make([]byte, size+padding)
 		if _, err := io.ReadFull(from, data); err != nil {
@@ -116,14 +116,14 @@ func (w *wal) record(data []byte) error {
 	kind, checksum, content := r.numbers[1], uint32(r.numbers[2]), r.bytes[3]
 	if kind == checksumRecord { // which begins a file
 		if w.checksum != 0 && checksum != w.checksum {
-			return errors.New("it does not follow the file before")
+			return errors.New("checksum does not continue from the previous file")
 		}
 		w.checksum = checksum
 		return nil
 	}
 	sum := crc32.Update(w.checksum, castagnoli, content)
 	if sum != checksum {
-		return errors.New("a record's checksum is wrong")
+		return errors.New("record checksum mismatch")
 	}
 	w.checksum = sum
 	m, err := fields(content)
@@ -200,7 +200,7 @@ type message struct {
 	bytes   [5][]byte
 }
 
-var errMessage = errors.New("a record is no message")
+var errMessage = errors.New("record is not a valid protobuf message")
 
 // fields reads a message whose fields are all numbers or bytes.
 func fields(text []byte) (m message, err error) {

@@ -47,9 +47,9 @@ func (d Definition) arguments(architecture string) []string {
 // build makes the local equivalent.
 func build(ctx context.Context, engine *client.Client, d Definition, say func(string)) error {
 	if _, err := exec.LookPath("mmdebstrap"); err != nil && len(d.Packages) > 0 {
-		return errors.New("mmdebstrap is not installed: apt-get install mmdebstrap")
+		return errors.New("mmdebstrap is not installed; run \"apt-get install mmdebstrap\"")
 	}
-	ctx, end := context.WithTimeoutCause(ctx, buildDeadline, fmt.Errorf("not done after %v", buildDeadline))
+	ctx, end := context.WithTimeoutCause(ctx, buildDeadline, fmt.Errorf("timed out after %v", buildDeadline))
 	defer end()
 
 	held, err := lock(ctx, say)
@@ -117,7 +117,7 @@ const programs = "usr/local/bin"
 // write writes a tar of the root file system. The lock must be held.
 func (d Definition) write(ctx context.Context, architecture string, into io.Writer, say func(string)) error {
 	if d.server.Name == "" {
-		say("building the local equivalent of Debian's " + strings.Join(d.Packages, ", "))
+		say("building a local equivalent from the Debian packages " + strings.Join(d.Packages, ", "))
 		return unpack(ctx, d.arguments(architecture), into, say)
 	}
 	built, err := d.server.Build(ctx, "linux", architecture, say)
@@ -176,7 +176,7 @@ func unpack(ctx context.Context, arguments []string, into io.Writer, say func(st
 	case err == nil:
 		return nil
 	case strings.Contains(console.complaint, "chroot mode"):
-		return errors.New("mmdebstrap may not unpack here: run as root once, or apt-get install uidmap")
+		return errors.New("mmdebstrap lacks permission to unpack packages; run this command once as root, or run \"apt-get install uidmap\"")
 	case console.complaint != "":
 		return fmt.Errorf("mmdebstrap: %s", console.complaint)
 	}
@@ -259,7 +259,7 @@ func lock(ctx context.Context, say func(string)) (io.Closer, error) {
 			return held, err
 		}
 		if !told {
-			say("waiting for another build of images")
+			say("waiting for another image build to finish")
 		}
 		select {
 		case <-poll.C:

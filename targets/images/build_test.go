@@ -54,7 +54,7 @@ func TestFailedBuildLeavesNoImage(t *testing.T) {
 		{"in the middle", `head -c 700 "$DIR/root.tar"; exit 25`, "mmdebstrap: exit status 25"},
 		{"after the end", `cat "$DIR/root.tar"; sleep 0.3; exit 25`, "mmdebstrap: exit status 25"},
 		{"killed", `cat "$DIR/root.tar"; kill -9 $$`, "mmdebstrap: signal: killed"},
-		{"no privilege", `echo "E: unable to pick chroot mode automatically" >&2; exit 1`, "mmdebstrap may not unpack here: run as root once, or apt-get install uidmap"},
+		{"no privilege", `echo "E: unable to pick chroot mode automatically" >&2; exit 1`, `mmdebstrap lacks permission to unpack packages; run this command once as root, or run "apt-get install uidmap"`},
 		{"not a tar", `yes | head -c 1000000`, "invalid tar header"}, // in the errors of both image stores
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -230,7 +230,7 @@ func (d Definition) ensure(ctx context.Context, engine *client.Client, say func(
 	if known {
 		local := d.Local()
 		if found, err := present(ctx, engine, local); found || err != nil {
-			say("its local equivalent " + local + " is used")
+			say("using the local equivalent " + local)
 			return local, err
 		}
 	}
@@ -241,10 +241,10 @@ func (d Definition) ensure(ctx context.Context, engine *client.Client, say func(
 	}
 
 	if !known {
-		return "", fmt.Errorf("not pulled (%w), and no local equivalent is known; bring it here with docker save and docker load", refusal)
+		return "", fmt.Errorf("pull failed (%w) and there is no local equivalent; copy the image to this machine with docker save and docker load", refusal)
 	}
 	if err := build(ctx, engine, d, say); err != nil {
-		return "", fmt.Errorf("neither pulled (%w) nor built (%w)", refusal, err)
+		return "", fmt.Errorf("pull failed (%w) and so did the local build (%w)", refusal, err)
 	}
 	return d.Local(), nil
 }

@@ -62,7 +62,7 @@ func TestEnsureAgain(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if steps := progress.String(); steps != "" && !strings.HasSuffix(steps, " is used\n") {
+		if steps := progress.String(); steps != "" && steps != "image redis:7: using the local equivalent "+image+"\n" {
 			t.Errorf("the image was there, and Ensure was %s", steps)
 		}
 		images = append(images, image)
@@ -162,8 +162,8 @@ func TestErrorsSayWhatWasTried(t *testing.T) {
 	})
 	t.Setenv("PATH", t.TempDir()) // where nothing is
 	for _, test := range []struct{ image, want string }{
-		{"no-such-image:1", "image no-such-image:1: not pulled (Error response from daemon: no such host), and no local equivalent is known; bring it here with docker save and docker load"},
-		{"redis:7", "image redis:7: neither pulled (Error response from daemon: no such host) nor built (mmdebstrap is not installed: apt-get install mmdebstrap)"},
+		{"no-such-image:1", "image no-such-image:1: pull failed (Error response from daemon: no such host) and there is no local equivalent; copy the image to this machine with docker save and docker load"},
+		{"redis:7", `image redis:7: pull failed (Error response from daemon: no such host) and so did the local build (mmdebstrap is not installed; run "apt-get install mmdebstrap")`},
 	} {
 		t.Cleanup(func() { refusals.Delete(test.image) })
 		before := pulls
@@ -244,7 +244,7 @@ func equivalent(t *testing.T, engine *client.Client, d Definition) string {
 		t.Skip("mmdebstrap is not installed")
 	}
 	err = build(t.Context(), engine, d, func(step string) { t.Log(step) })
-	if err != nil && strings.Contains(err.Error(), "mmdebstrap may not unpack here") {
+	if err != nil && strings.Contains(err.Error(), "mmdebstrap lacks permission") {
 		t.Skip(err)
 	}
 	if err != nil {

@@ -121,7 +121,7 @@ func (s *server) compareWith(ctx context.Context, peer cluster.Node) (received, 
 		return 0, 0, err
 	}
 	if len(reply) < 2 || reply[0] != "differ" {
-		return 0, 0, fmt.Errorf("%.100q is no answer to compare", reply)
+		return 0, 0, fmt.Errorf("invalid reply %.100q to a compare request", reply)
 	}
 	which, err := strconv.ParseUint(reply[1], 16, 64)
 	if err != nil {

@@ -38,7 +38,7 @@ const entryWords = 4
 // parseEntries reads entries that follow one another.
 func parseEntries(words []string) ([]entry, error) {
 	if len(words)%entryWords != 0 {
-		return nil, errors.New("the last entry is cut off")
+		return nil, errors.New("the last entry is truncated")
 	}
 	entries := make([]entry, 0, len(words)/entryWords)
 	for ; len(words) > 0; words = words[entryWords:] {

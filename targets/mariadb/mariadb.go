@@ -143,10 +143,10 @@ func (o Options) ready(ctx context.Context, c cluster.Cluster) error {
 		var size int
 		const members = `SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'wsrep_cluster_size'`
 		if err := db.QueryRowContext(ctx, members).Scan(&size); err != nil {
-			return fmt.Errorf("ask %s: %w", node, err)
+			return fmt.Errorf("query %s: %w", node, err)
 		}
 		if o.Galera && size != len(c.Nodes()) {
-			return fmt.Errorf("%s is in a cluster of %d nodes", node, size)
+			return fmt.Errorf("%s reports a cluster size of %d", node, size)
 		}
 	}
 	return nil

@@ -15,7 +15,7 @@ import (
 func awaitReplicas(ctx context.Context, c cluster.Cluster, db *sql.DB) error {
 	var position string
 	if err := db.QueryRowContext(ctx, "SELECT @@gtid_binlog_pos").Scan(&position); err != nil {
-		return fmt.Errorf("ask %s for its position: %w", primary, err)
+		return fmt.Errorf("query %s for its replication position: %w", primary, err)
 	}
 	for _, node := range c.Nodes() {
 		if node == primary {
@@ -28,7 +28,7 @@ func awaitReplicas(ctx context.Context, c cluster.Cluster, db *sql.DB) error {
 		err = awaitPosition(ctx, replica, position)
 		replica.Close()
 		if err != nil {
-			return fmt.Errorf("%s does not replicate from %s: %w", node, primary, err)
+			return fmt.Errorf("%s is not replicating from %s: %w", node, primary, err)
 		}
 	}
 	return nil
@@ -37,7 +37,7 @@ func awaitReplicas(ctx context.Context, c cluster.Cluster, db *sql.DB) error {
 // awaitPosition waits until a replica has reached a position. It fails early if replication has
 // stopped.
 func awaitPosition(ctx context.Context, replica *sql.DB, position string) error {
-	state := "no status"
+	state := "no replica status"
 	for {
 		var result int // 0 if the position was reached
 		if err := replica.QueryRowContext(ctx, "SELECT MASTER_GTID_WAIT(?, 0)", position).Scan(&result); err != nil {
@@ -51,7 +51,7 @@ func awaitPosition(ctx context.Context, replica *sql.DB, position string) error 
 			return fmt.Errorf("%s: %w", state, err)
 		}
 		if len(status) == 0 {
-			return errors.New("it is not configured as a replica")
+			return errors.New("the server is not configured as a replica")
 		}
 		state = fmt.Sprintf("I/O thread running: %s %q, SQL thread running: %s %q",
 			status["Slave_IO_Running"], status["Last_IO_Error"], status["Slave_SQL_Running"], status["Last_SQL_Error"])

@@ -159,7 +159,7 @@ func (c *client) tell(ctx context.Context, message *nats.Msg) (told answer, err 
 // parse reads an answer, or the error that it is.
 func parse(reply *nats.Msg) (told answer, err error) {
 	if err := json.Unmarshal(reply.Data, &told); err != nil {
-		return told, fmt.Errorf("JetStream answers %.100q: %w", reply.Data, err)
+		return told, fmt.Errorf("invalid JetStream reply %.100q: %w", reply.Data, err)
 	}
 	if told.Error != nil {
 		return told, told.Error
@@ -206,7 +206,7 @@ func (c *client) message(ctx context.Context, stream string, which map[string]an
 	case status == "404":
 		return stored{}, nil
 	case status != "":
-		return stored{}, fmt.Errorf("get of a message: %s %s", status, reply.Header.Get("Description"))
+		return stored{}, fmt.Errorf("get message: %s %s", status, reply.Header.Get("Description"))
 	case c.get == direct:
 		m.Data = reply.Data
 		m.Sequence, err = strconv.ParseInt(reply.Header.Get("Nats-Sequence"), 10, 64)
@@ -275,7 +275,7 @@ func (c *client) Elements(ctx context.Context) ([]int64, error) {
 
 func (a answer) elements() ([]int64, error) {
 	if told := len(a.State.Subjects); told < a.Total { // and what a second answer has is of another time
-		return nil, fmt.Errorf("the set has %d elements, of which JetStream tells %d at once: make the trial shorter, or its rate lower", a.Total, told)
+		return nil, fmt.Errorf("the set has %d elements, but JetStream returns only %d per request; lower --duration or --rate", a.Total, told)
 	}
 	var elements []int64
 	for subject := range a.State.Subjects {

@@ -65,7 +65,7 @@ func administer(c cluster.Cluster, node cluster.Node) *client {
 func (c *client) servers(ctx context.Context) (group, error) {
 	reply, err := c.request(ctx, &nats.Msg{Subject: "$SYS.REQ.SERVER.PING.JSZ", Data: []byte(`{"leader_only": true}`)})
 	if err != nil {
-		return group{}, fmt.Errorf("ask for the servers: %w", err)
+		return group{}, fmt.Errorf("list servers: %w", err)
 	}
 	var told struct {
 		Data struct {
@@ -87,7 +87,7 @@ func join(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
 		return err
 	}
 	if !slices.Contains(known, node) {
-		return fmt.Errorf("%s is not among the servers yet: %v", node, known)
+		return fmt.Errorf("%s is not in the server list yet: %v", node, known)
 	}
 	return replicated(ctx, c.Address(node), len(known))
 }
@@ -116,7 +116,7 @@ func remove(ctx context.Context, c cluster.Cluster, told, node cluster.Node) err
 	}
 	for stream, is := range all {
 		if !is.Cluster.spares(node) {
-			return fmt.Errorf("%s must stay: another replica of the stream %s lacks something", node, stream)
+			return fmt.Errorf("cannot remove %s yet: another replica of stream %s has not caught up", node, stream)
 		}
 	}
 	if err := c.Kill(ctx, node); err != nil {
@@ -126,7 +126,7 @@ func remove(ctx context.Context, c cluster.Cluster, told, node cluster.Node) err
 	defer admin.Close()
 	_, err = admin.ask(ctx, "SERVER.REMOVE", map[string]any{"peer_id": peerID(node)})
 	if err != nil && !hasCode(err, notMember) {
-		return fmt.Errorf("have %s removed through %s: %w", node, told, err)
+		return fmt.Errorf("remove %s through %s: %w", node, told, err)
 	}
 	return nil
 }
@@ -144,7 +144,7 @@ func describe(ctx context.Context, address string) (map[string]answer, error) {
 	for _, stream := range streams {
 		told, err := asked.ask(ctx, "STREAM.INFO."+stream, nil)
 		if err != nil {
-			return nil, fmt.Errorf("ask for the replicas of %s: %w", stream, err)
+			return nil, fmt.Errorf("list replicas of %s: %w", stream, err)
 		}
 		all[stream] = told
 	}
@@ -165,7 +165,7 @@ func replicated(ctx context.Context, address string, servers int) error {
 			}
 		}
 		if want := min(is.Config.Replicas, servers); current < want {
-			return fmt.Errorf("%d of %d replicas of the stream %s are current", current, want, stream)
+			return fmt.Errorf("%d of %d replicas of stream %s are up to date", current, want, stream)
 		}
 	}
 	return nil

@@ -194,7 +194,7 @@ func ready(ctx context.Context, c cluster.Cluster) error {
 			return fmt.Errorf("subscribe through %s: %w", node, err)
 		}
 		if _, err := asked.ask(ctx, "INFO", nil); err != nil {
-			return fmt.Errorf("ask %s for JetStream: %w", node, err)
+			return fmt.Errorf("query JetStream on %s: %w", node, err)
 		}
 		conns, heard = append(conns, conn), append(heard, hears)
 	}
@@ -206,7 +206,7 @@ func ready(ctx context.Context, c cluster.Cluster) error {
 	for i, node := range c.Nodes() {
 		for range conns {
 			if _, err := heard[i].NextMsgWithContext(ctx); err != nil {
-				return fmt.Errorf("%s does not hear all servers: %w", node, err)
+				return fmt.Errorf("%s does not receive messages from all servers: %w", node, err)
 			}
 		}
 	}
@@ -292,7 +292,7 @@ func leader(ctx context.Context, c cluster.Cluster) (cluster.Node, error) {
 		}
 	}
 	if best == "" {
-		return "", errors.New("no server says who leads the stream")
+		return "", errors.New("no server reports a stream leader")
 	}
 	return best, nil
 }

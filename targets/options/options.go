@@ -42,14 +42,14 @@ func (l List) parse(text string, choices []string) error {
 		key, value, _ := strings.Cut(part, "=")
 		which := slices.IndexFunc(l, func(o Option) bool { return o.key == key })
 		if which < 0 {
-			return fmt.Errorf("unknown option %q (there are, for example, %s)", part, strings.Join(choices, ", "))
+			return fmt.Errorf("unknown option %q (valid options include %s)", part, strings.Join(choices, ", "))
 		}
 		if given[key] {
-			return fmt.Errorf("%s is given twice", key)
+			return fmt.Errorf("option %s is given twice", key)
 		}
 		given[key] = true
 		if err := l[which].set(value); err != nil {
-			return fmt.Errorf("%s=%q is not possible: %w", key, value, err)
+			return fmt.Errorf("invalid option %s=%q: %w", key, value, err)
 		}
 	}
 	return nil
@@ -143,7 +143,7 @@ func Number(key string, to *int, most int, what string) Option {
 		func(value string) error {
 			number, err := strconv.Atoi(value)
 			if err != nil || number < 0 || number > most {
-				return fmt.Errorf("want %s, 0 to %d", what, most)
+				return fmt.Errorf("want %s, from 0 to %d", what, most)
 			}
 			*to = number
 			return nil
@@ -189,7 +189,7 @@ func Image(to *string) Option {
 		"image",
 		func(value string) error {
 			if value == "" {
-				return errors.New("want an image, such as one that docker pull understands")
+				return errors.New("want an image reference, such as NAME:TAG")
 			}
 			*to = value
 			return nil
@@ -206,7 +206,7 @@ func Version(key string, to *string, series ...string) Option {
 		func(value string) error {
 			of := func(series string) bool { return strings.HasPrefix(value, series+".") }
 			if !isVersion.MatchString(value) || !slices.ContainsFunc(series, of) {
-				return fmt.Errorf("want a version of %s, with all three numbers", strings.Join(series, " or "))
+				return fmt.Errorf("want a full MAJOR.MINOR.PATCH version in the %s series", strings.Join(series, " or "))
 			}
 			*to = value
 			return nil

@@ -57,7 +57,7 @@ func (p *proposer) decide(ctx context.Context, request []string) string {
 	case r.turn <- struct{}{}:
 		defer func() { <-r.turn }()
 	case <-time.After(giveUp):
-		return line.Refused("others wait for this key, too")
+		return line.Refused("timed out behind other requests for this key")
 	}
 
 	changedBy := changedBy(p.self)
@@ -86,7 +86,7 @@ func (p *proposer) decide(ctx context.Context, request []string) string {
 	}
 	p.log.Printf("gave up %s, rounds: %d", key, rounds)
 	if len(proposed) > 0 {
-		return "failed it may have been decided, or will be"
+		return "failed the proposal may still be chosen"
 	}
 	return line.Refused(fmt.Sprintf("no majority in %d rounds", rounds))
 }

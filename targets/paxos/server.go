@@ -93,7 +93,7 @@ func (s server) reply(ctx context.Context, request []string) string {
 	}
 	switch delegate, present := s.delegate(); {
 	case present == 0:
-		return line.Refused("no proposer answers")
+		return line.Refused("no proposer is reachable")
 	case request[0] == "leader":
 		return fmt.Sprint("leader ", delegate, " ", present)
 	case delegate != s.self:

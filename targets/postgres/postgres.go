@@ -183,11 +183,11 @@ func (o Options) ready(ctx context.Context, c cluster.Cluster) error {
 	const followers = `SELECT count(*), count(*) FILTER (WHERE sync_state <> 'async') FROM pg_stat_replication WHERE state = 'streaming' AND replay_lsn IS NOT NULL`
 	var following, synchronous int
 	if err := db.QueryRowContext(ctx, followers).Scan(&following, &synchronous); err != nil {
-		return fmt.Errorf("ask %s: %w", leader, err)
+		return fmt.Errorf("query %s: %w", leader, err)
 	}
 	standbys := len(c.Nodes()) - 1
 	if following != standbys || o.Synchronous && synchronous == 0 && standbys > 0 {
-		return fmt.Errorf("%d of %d standbys follow the primary, %d synchronously", following, standbys, synchronous)
+		return fmt.Errorf("%d of %d standbys are streaming from the primary, %d synchronously", following, standbys, synchronous)
 	}
 	return nil
 }

@@ -229,9 +229,9 @@ func (s *session) publish(ctx context.Context, queue string, body []byte) error 
 	case len(s.returned) > 0: // which comes before the confirm
 		<-s.returned
 		delete(s.known, queue)
-		return harness.Definite(fmt.Errorf("the queue %s is gone", queue))
+		return harness.Definite(fmt.Errorf("queue %s no longer exists", queue))
 	case !confirmed:
-		return errors.New("not confirmed")
+		return errors.New("the broker did not confirm the message")
 	}
 	return nil
 }

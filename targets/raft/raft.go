@@ -120,7 +120,7 @@ func ready(ctx context.Context, c cluster.Cluster) error {
 		return err
 	}
 	if reply, err := ask(ctx, c, leader, "barrier"); err != nil || reply[0] != "ok" {
-		return fmt.Errorf("leader %s commits nothing: %v %w", leader, reply, err)
+		return fmt.Errorf("leader %s cannot commit: %v %w", leader, reply, err)
 	}
 	return nil
 }

@@ -42,8 +42,8 @@ func TestOptions(t *testing.T) {
 		{text: "reads=any", want: Options{Reads: Any}, name: "raft reads=any", expect: weak},
 		{text: "bug=blind-cas", want: Options{Bug: BlindCAS}, name: "raft bug=blind-cas"},
 		{text: "reads=local,bug=no-fsync", want: Options{Reads: Local, Bug: NoFsync}, name: "raft reads=local,bug=no-fsync", expect: weak},
-		{text: "reads=some", err: `reads="some" is not possible: want linearizable, lease, local or any`},
-		{text: "bug=", err: `bug="" is not possible: want `},
+		{text: "reads=some", err: `invalid option reads="some": want linearizable, lease, local or any`},
+		{text: "bug=", err: `invalid option bug="": want `},
 		{text: "read=any", err: `unknown option "read=any"`},
 		{text: "reads=any,", err: `unknown option ""`},
 	}
@@ -71,8 +71,8 @@ func TestNodeArguments(t *testing.T) {
 		arguments []string
 		err       string
 	}{
-		{nil, "node raft: want --id, --listen and --data"},
-		{[]string{"--options=reads=some", "--id=n1", "--listen=127.0.0.1:0", "--data=none", "--peers=n1=a"}, "is not possible"},
+		{nil, "node raft: --id, --listen and --data are required"},
+		{[]string{"--options=reads=some", "--id=n1", "--listen=127.0.0.1:0", "--data=none", "--peers=n1=a"}, "invalid option reads"},
 	}
 	for _, test := range tests {
 		if err := Node(test.arguments); err == nil || !strings.Contains(err.Error(), test.err) {

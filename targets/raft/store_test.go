@@ -133,8 +133,8 @@ func TestTransaction(t *testing.T) {
 		{"txn append x 7 append x -8 list x 0 get x 0 set x 4 get x 0 list y 0", "seen - - 7,-8 - - 4 -"},
 		{"txn list x 0 get x 0", "seen 7,-8 4"},
 		{"dequeue x", "none"},
-		{"txn append x 9 pop x 0", `refused ["pop" "x" "0"] is no step of a transaction`},
-		{"txn append x 9 list x", `refused ["list" "x"] is no step of a transaction`},
+		{"txn append x 9 pop x 0", `refused invalid transaction step ["pop" "x" "0"]`},
+		{"txn append x 9 list x", `refused invalid transaction step ["list" "x"]`},
 		{"txn append x 9 set x y", `refused strconv.ParseInt: parsing "y": invalid syntax`},
 		{"txn list x 0", "seen 7,-8"},
 	} {

@@ -68,7 +68,7 @@ const (
 	errNoInteger  = refusal("ERR value is not an integer or out of range")
 	errOverflow   = refusal("ERR increment or decrement would overflow")
 	errExpireTime = refusal("ERR invalid expire time in 'set' command")
-	errNoScript   = refusal("ERR this server has no Lua, but only the scripts of Rashomon's client, which have one key")
+	errNoScript   = refusal("ERR Lua is not supported, except for the single-key scripts of Rashomon's client")
 )
 
 func getText(t *transaction, arguments []string) ([]byte, error) {

@@ -31,7 +31,7 @@ type machine struct {
 	torn    bool   // a snapshot was not restored whole
 }
 
-var errTorn = errors.New("the state is torn: a snapshot was not restored whole")
+var errTorn = errors.New("inconsistent state: a snapshot was only partly restored")
 
 var appliedKey = []byte{appliedByte}
 
@@ -56,7 +56,7 @@ func (m *machine) Close() error { return m.db.Close() }
 
 func index(bytes []byte) (uint64, error) {
 	if len(bytes) != 8 {
-		return 0, fmt.Errorf("no index: %.100q", bytes)
+		return 0, fmt.Errorf("invalid index %.100q", bytes)
 	}
 	return binary.BigEndian.Uint64(bytes), nil
 }
@@ -79,11 +79,11 @@ func (m *machine) Apply(log *hraft.Log) any {
 	}
 	words, _, err := cut(log.Data)
 	if err != nil || len(words) < 2 {
-		panic(fmt.Sprintf("entry %d is no request: %.100q", log.Index, log.Data))
+		panic(fmt.Sprintf("entry %d is not a request: %.100q", log.Index, log.Data))
 	}
 	now, err := strconv.ParseInt(words[0], 10, 64)
 	if err != nil {
-		panic(fmt.Sprintf("entry %d has no time: %v", log.Index, err))
+		panic(fmt.Sprintf("entry %d has no timestamp: %v", log.Index, err))
 	}
 	changes := m.db.NewBatch()
 	reply, err := m.run(&transaction{state: m.db, changes: changes, now: now}, words[1:])
@@ -98,7 +98,7 @@ func (m *machine) Apply(log *hraft.Log) any {
 		err = changes.Commit(pebble.NoSync)
 	}
 	if err != nil {
-		panic(fmt.Sprintf("entry %d is not applied: %v", log.Index, err))
+		panic(fmt.Sprintf("cannot apply entry %d: %v", log.Index, err))
 	}
 	m.applied = log.Index
 	return reply
@@ -188,7 +188,7 @@ func (m *machine) restore(from *bufio.Reader) error {
 		return nil // of before the first command
 	}
 	if err == nil && string(key) != string(appliedKey) {
-		err = fmt.Errorf("it begins with %.100q", key)
+		err = fmt.Errorf("unexpected first key %.100q", key)
 	}
 	if err != nil {
 		return err
@@ -246,7 +246,7 @@ func pair(from *bufio.Reader) (key, value []byte, err error) {
 	case errors.Is(err, io.EOF):
 		err = io.ErrUnexpectedEOF
 	case err == nil && len(key) == 0:
-		err = errors.New("an empty key")
+		err = errors.New("empty key")
 	}
 	return key, value, err
 }
@@ -257,7 +257,7 @@ func part(from *bufio.Reader) ([]byte, error) {
 		return nil, err
 	}
 	if length > maxPart {
-		return nil, fmt.Errorf("%d bytes are too many for a key or value", length)
+		return nil, fmt.Errorf("key or value too large: %d bytes", length)
 	}
 	bytes := make([]byte, length)
 	_, err = io.ReadFull(from, bytes)

@@ -108,7 +108,7 @@ func servers(c cluster.Cluster) redis.Servers {
 		Address: cluster.Cluster.Address,
 		NodeAt: func(host, _ string) (cluster.Node, error) {
 			if !slices.Contains(c.Nodes(), host) {
-				return "", fmt.Errorf("%.100q is no node", host)
+				return "", fmt.Errorf("invalid node name %.100q", host)
 			}
 			return host, nil
 		},
@@ -126,7 +126,7 @@ func ready(ctx context.Context, c cluster.Cluster) error {
 	server := redis.Connect(c.Dial, c.Address(leader))
 	defer server.Close()
 	if err := server.IncrBy(ctx, "ready", 0).Err(); err != nil {
-		return fmt.Errorf("leader %s commits nothing: %w", leader, err)
+		return fmt.Errorf("leader %s cannot commit: %w", leader, err)
 	}
 	return nil
 }
@@ -163,7 +163,7 @@ func askLeader(ctx context.Context, c cluster.Cluster, node cluster.Node) (clust
 		leader = info.Item("Replication", "master_host")
 	}
 	if !slices.Contains(c.Nodes(), leader) {
-		return "", 0, fmt.Errorf("%s names no leader", node)
+		return "", 0, fmt.Errorf("%s reports no leader", node)
 	}
 	term, err := strconv.ParseInt(info.Item("Replication", "term"), 10, 64)
 	return leader, term, err

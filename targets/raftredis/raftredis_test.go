@@ -43,7 +43,7 @@ func TestParseOptions(t *testing.T) {
 			t.Error(diff)
 		}
 	}
-	const want = `reads="any" is not possible: want linearizable or local`
+	const want = `invalid option reads="any": want linearizable or local`
 	if _, err := ParseOptions("reads=any"); err == nil || err.Error() != want {
 		t.Errorf("%v, want %s", err, want)
 	}
@@ -343,7 +343,7 @@ func TestPartition(t *testing.T) {
 		if err == nil {
 			t.Fatal("written without a majority")
 		}
-		if !harness.IsDefinite(err) || !strings.Contains(err.Error(), "does not hear from its primary") {
+		if !harness.IsDefinite(err) || !strings.Contains(err.Error(), "has no link to its primary") {
 			return err
 		}
 		return nil

@@ -108,7 +108,7 @@ func (s *server) answer(ctx context.Context, request []string) []byte {
 		return refuse(err)
 	}
 	if s.raft.State() != hraft.Leader {
-		return refuse(errors.New("READONLY this node does not lead"))
+		return refuse(errors.New("READONLY this node is not the leader"))
 	}
 	if command.writes {
 		return s.propose(request)
@@ -139,7 +139,7 @@ func (s *server) propose(request []string) []byte {
 	case consensus.Refused(err):
 		return refuse(fmt.Errorf("READONLY %w", err))
 	case err != nil:
-		return refuse(fmt.Errorf("ERR nobody knows whether it was done: %w", err))
+		return refuse(fmt.Errorf("ERR outcome unknown: %w", err))
 	}
 	return future.Response().([]byte)
 }

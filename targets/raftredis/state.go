@@ -56,7 +56,7 @@ func (r record) encode() []byte {
 
 func decode(bytes []byte) (record, error) {
 	if len(bytes) < 9 {
-		return record{}, fmt.Errorf("no record: %.100q", bytes)
+		return record{}, fmt.Errorf("invalid record %.100q", bytes)
 	}
 	r := record{kind: kind(bytes[0]), expires: int64(binary.BigEndian.Uint64(bytes[1:]))}
 	switch rest := bytes[9:]; {
@@ -66,7 +66,7 @@ func decode(bytes []byte) (record, error) {
 		r.first, r.next = binary.BigEndian.Uint64(rest), binary.BigEndian.Uint64(rest[8:])
 	case r.kind == set && len(rest) == 0:
 	default:
-		return record{}, fmt.Errorf("no record: %.100q", bytes)
+		return record{}, fmt.Errorf("invalid record %.100q", bytes)
 	}
 	return r, nil
 }

@@ -281,21 +281,21 @@ func (c *client) primary(ctx context.Context) (*goredis.Client, error) {
 		told, err := ask(ctx, server, c.Silence)
 		if err != nil {
 			c.forget(node)
-			return nil, harness.Definite(fmt.Errorf("asking %s who is the primary: %w", node, err))
+			return nil, harness.Definite(fmt.Errorf("query %s for the primary: %w", node, err))
 		}
 		if told.isPrimary {
 			return server, nil
 		}
 		if !told.linked {
-			return nil, harness.Definite(fmt.Errorf("%s does not hear from its primary", node))
+			return nil, harness.Definite(fmt.Errorf("%s has no link to its primary", node))
 		}
 		next, err := c.NodeAt(told.host, told.port)
 		if err != nil {
-			return nil, harness.Definite(fmt.Errorf("%s names its primary: %w", node, err))
+			return nil, harness.Definite(fmt.Errorf("resolve the primary of %s: %w", node, err))
 		}
 		node = next
 	}
-	return nil, harness.Definite(fmt.Errorf("led to %s by %d nodes, and it is not the primary", node, maxHops))
+	return nil, harness.Definite(fmt.Errorf("no primary found after %d redirects, the last to %s", maxHops, node))
 }
 
 // server returns a node's server, to which it need not be connected.

@@ -222,7 +222,7 @@ func TestPartitionLosesAcknowledgedWrites(t *testing.T) {
 				return errors.New("it still gets around")
 			}
 			// Until the replica knows, a write is sent to the primary, and may time out.
-			if want := replica + " does not hear from its primary"; !strings.Contains(err.Error(), want) {
+			if want := replica + " has no link to its primary"; !strings.Contains(err.Error(), want) {
 				return fmt.Errorf("%w, want %s", err, want)
 			}
 			if !harness.IsDefinite(err) {

@@ -23,10 +23,10 @@ func (s *system) join(ctx context.Context, c cluster.Cluster, node cluster.Node)
 		return err
 	}
 	if err := s.follow(ctx, c, node, known); err != nil {
-		return fmt.Errorf("have %s replicate from %s: %w", node, known.primary, err)
+		return fmt.Errorf("make %s a replica of %s: %w", node, known.primary, err)
 	}
 	if err := s.watch(ctx, c, node, known); err != nil {
-		return fmt.Errorf("have the sentinel of %s watch %s: %w", node, known.primary, err)
+		return fmt.Errorf("make the sentinel on %s monitor %s: %w", node, known.primary, err)
 	}
 	return s.agree(ctx, c, append(c.Nodes(), node))
 }
@@ -50,7 +50,7 @@ func (s *system) follow(ctx context.Context, c cluster.Cluster, node cluster.Nod
 	case now.linked:
 		return nil
 	}
-	return errors.New("it has not got all yet")
+	return errors.New("the new replica has not finished its initial sync")
 }
 
 // watch has the node's sentinel watch the primary that is known, unless it watches one already, and
@@ -77,7 +77,7 @@ func (s *system) leave(ctx context.Context, c cluster.Cluster, node cluster.Node
 		return err
 	}
 	if primary == node {
-		return fmt.Errorf("%s is the primary still: %w", node, s.replace(ctx, c, others))
+		return fmt.Errorf("%s is still the primary: %w", node, s.replace(ctx, c, others))
 	}
 	if err := c.Kill(ctx, node); err != nil {
 		return err
@@ -93,10 +93,10 @@ func (s *system) replace(ctx context.Context, c cluster.Cluster, nodes []cluster
 		defer sentinel.Close()
 		said, err := sentinel.Failover(ctx, primaryName).Result()
 		if err == nil || errors.As(err, new(goredis.Error)) { // such as "INPROG Failover already in progress"
-			return fmt.Errorf("the sentinel of %s is to replace it: %s", node, cmp.Or(said, fmt.Sprint(err)))
+			return fmt.Errorf("requested a failover from the sentinel on %s: %s", node, cmp.Or(said, fmt.Sprint(err)))
 		}
 	}
-	return errors.New("no sentinel answers")
+	return errors.New("no sentinel is reachable")
 }
 
 // agree returns nil once the sentinels of these nodes know each other and nobody else, and how many
@@ -111,23 +111,23 @@ func (s *system) agree(ctx context.Context, c cluster.Cluster, nodes []cluster.N
 		defer sentinel.Close()
 		watched, err := sentinel.Master(ctx, primaryName).Result()
 		if err != nil {
-			return fmt.Errorf("ask the sentinel of %s whom it watches: %w", node, err)
+			return fmt.Errorf("query the sentinel on %s for its primary: %w", node, err)
 		}
 		// One that forgets before its failover is over would watch the old primary for ever.
 		if primary, _ := s.nodeAt(watched["ip"], watched["port"]); !slices.Contains(nodes, primary) {
-			return fmt.Errorf("the sentinel of %s still watches %s", node, primary)
+			return fmt.Errorf("the sentinel on %s still monitors %s", node, primary)
 		}
 		if slices.ContainsFunc(known, func(other cluster.Node) bool { return !slices.Contains(nodes, other) }) {
 			if err := sentinel.Reset(ctx, primaryName).Err(); err != nil {
-				return fmt.Errorf("have the sentinel of %s forget: %w", node, err)
+				return fmt.Errorf("reset the sentinel on %s: %w", node, err)
 			}
-			return fmt.Errorf("the sentinel of %s learns anew who is there", node)
+			return fmt.Errorf("the sentinel on %s is rediscovering the cluster", node)
 		}
 		if len(known) < len(nodes) {
-			return fmt.Errorf("the sentinel of %s knows %v only", node, known)
+			return fmt.Errorf("the sentinel on %s has discovered only %v", node, known)
 		}
 		if err := sentinel.Set(ctx, primaryName, "quorum", strconv.Itoa(quorum(len(nodes)))).Err(); err != nil {
-			return fmt.Errorf("tell the sentinel of %s the quorum: %w", node, err)
+			return fmt.Errorf("set the quorum of the sentinel on %s: %w", node, err)
 		}
 	}
 	return nil
@@ -139,13 +139,13 @@ func (s *system) members(ctx context.Context, c cluster.Cluster, node cluster.No
 	defer sentinel.Close()
 	others, err := sentinel.Sentinels(ctx, primaryName).Result()
 	if err != nil {
-		return nil, fmt.Errorf("ask the sentinel of %s for the others: %w", node, err)
+		return nil, fmt.Errorf("query the sentinel on %s for its peers: %w", node, err)
 	}
 	members := []cluster.Node{node}
 	for _, other := range others {
 		known, err := s.nodeAt(other["ip"], other["port"])
 		if err != nil {
-			return nil, fmt.Errorf("the sentinel of %s: %w", node, err)
+			return nil, fmt.Errorf("the sentinel on %s: %w", node, err)
 		}
 		members = append(members, known)
 	}

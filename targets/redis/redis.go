@@ -196,7 +196,7 @@ func (s *system) nodeAt(host, port string) (cluster.Node, error) {
 	if node, known := s.announced.Load(address); known {
 		return node.(cluster.Node), nil
 	}
-	return "", fmt.Errorf("%s is no node's address", address)
+	return "", fmt.Errorf("%s is not the address of any node", address)
 }
 
 func (s *system) program(place cluster.Place) cluster.Program {

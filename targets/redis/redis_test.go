@@ -31,14 +31,14 @@ func TestParseOptions(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"reads=any":                `reads="any" is not possible: want primary or replica`,
-		"wait=64":                  `wait="64" is not possible: want a number of replicas, 0 to 63`,
-		"min-replicas-to-write=-1": `min-replicas-to-write="-1" is not possible: want a number of replicas, 0 to 63`,
-		"appendfsync":              `appendfsync="" is not possible: want no, everysec or always`,
-		"wait=1,wait=2":            `wait is given twice`,
-		"timeouts=0":               `timeouts="0" is not possible: want tuned or default`,
-		"lease=1us":                `lease="1us" is not possible: want 10ms to 1h0m0s, in whole milliseconds`,
-		"reads=replica,":           `unknown option "" (there are, for example, reads=replica, wait=1, min-replicas-to-write=1, appendfsync=always, timeouts=default, lease=2s, image=redis:8)`,
+		"reads=any":                `invalid option reads="any": want primary or replica`,
+		"wait=64":                  `invalid option wait="64": want a number of replicas, from 0 to 63`,
+		"min-replicas-to-write=-1": `invalid option min-replicas-to-write="-1": want a number of replicas, from 0 to 63`,
+		"appendfsync":              `invalid option appendfsync="": want no, everysec or always`,
+		"wait=1,wait=2":            `option wait is given twice`,
+		"timeouts=0":               `invalid option timeouts="0": want tuned or default`,
+		"lease=1us":                `invalid option lease="1us": want 10ms to 1h0m0s, in whole milliseconds`,
+		"reads=replica,":           `unknown option "" (valid options include reads=replica, wait=1, min-replicas-to-write=1, appendfsync=always, timeouts=default, lease=2s, image=redis:8)`,
 	} {
 		if _, err := ParseOptions(text); err == nil || err.Error() != want {
 			t.Errorf("%q: %v\nwant %s", text, err, want)

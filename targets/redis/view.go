@@ -57,7 +57,7 @@ func ask(ctx context.Context, server *goredis.Client, silence int) (replication,
 			linked: field("master_link_status") == "up" && err == nil && quiet <= silence,
 		}, nil
 	default:
-		return replication{}, fmt.Errorf("its role is %.100q", role)
+		return replication{}, fmt.Errorf("unexpected role %.100q", role)
 	}
 }
 
@@ -72,15 +72,15 @@ func (s *system) ready(ctx context.Context, c cluster.Cluster) error {
 	for _, v := range views {
 		switch want := fmt.Sprintf("OK %d usable", nodes); {
 		case v.primary != views[0].primary:
-			return fmt.Errorf("the sentinel of %s watches %s, and that of %s watches %s", views[0].node, views[0].primary, v.node, v.primary)
+			return fmt.Errorf("sentinels disagree on the primary: %s monitors %s, but %s monitors %s", views[0].node, views[0].primary, v.node, v.primary)
 		case !strings.HasPrefix(v.usable, want):
-			return fmt.Errorf("the sentinel of %s: %s", v.node, v.usable)
+			return fmt.Errorf("the sentinel on %s: %s", v.node, v.usable)
 		case v.server.isPrimary != (v.node == v.primary):
-			return fmt.Errorf("the sentinel of %s watches %s, whatever the servers think", v.node, v.primary)
+			return fmt.Errorf("the sentinel on %s considers %s the primary, but the server's role does not match", v.node, v.primary)
 		case v.server.isPrimary && v.server.replicas != strconv.Itoa(nodes-1):
 			return fmt.Errorf("%s replicas of %s are connected, want %d", v.server.replicas, v.node, nodes-1)
 		case !v.server.isPrimary && !v.server.linked:
-			return fmt.Errorf("%s does not hear from its primary yet", v.node)
+			return fmt.Errorf("%s has no link to its primary yet", v.node)
 		}
 	}
 	return nil
@@ -96,7 +96,7 @@ func (s *system) leader(ctx context.Context, c cluster.Cluster) (cluster.Node, e
 func (s *system) newest(ctx context.Context, c cluster.Cluster) (view, error) {
 	views, err := s.views(ctx, c, false)
 	if len(views) == 0 {
-		return view{}, fmt.Errorf("no sentinel names a primary: %w", err)
+		return view{}, fmt.Errorf("no sentinel reports a primary: %w", err)
 	}
 	return slices.MaxFunc(views, func(a, b view) int { return cmp.Compare(a.epoch, b.epoch) }), nil
 }

@@ -61,7 +61,7 @@ func (s *server) read(text string) error {
 	case len(words) == 2 && words[0] == "end":
 		delete(s.committed, words[1])
 	default:
-		return fmt.Errorf("%.100q is no decision", text)
+		return fmt.Errorf("invalid decision record %.100q", text)
 	}
 	return nil
 }
@@ -93,7 +93,7 @@ func (s *server) Coordinate(ctx context.Context, t commitment.Transaction) commi
 	}
 	s.Log(t.Name, "votes yes")
 	if err := s.commit(t); err != nil {
-		s.Log(t.Name, "nobody knows whether the decision is on disk: %v", err)
+		s.Log(t.Name, "the decision may not have reached the disk: %v", err)
 		return commitment.Unknown
 	}
 	s.Log(t.Name, "commit decided")

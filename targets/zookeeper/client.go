@@ -248,7 +248,7 @@ func (c *client) Acquire(ctx context.Context, lock string) (token int64, acquire
 	}
 	bySequence(names)
 	if len(names) == 0 {
-		return 0, false, errors.New("the lock's own node has gone")
+		return 0, false, errors.New("the client's lock znode no longer exists")
 	}
 	if parent+"/"+names[0] != mine {
 		return 0, false, unsure(c.write(ctx, func(conn *zk.Conn) error { return conn.Delete(mine, -1) }))

@@ -51,10 +51,10 @@ func (r *registry) join(ctx context.Context, c cluster.Cluster, node cluster.Nod
 	}
 	s, err := statusOf(ctx, c.Address(node))
 	if err != nil {
-		return fmt.Errorf("ask %s whom it follows: %w", node, err)
+		return fmt.Errorf("query %s for its mode: %w", node, err)
 	}
 	if s.mode != "follower" {
-		return fmt.Errorf("%s says that it is %q, and no follower", node, s.mode)
+		return fmt.Errorf("%s is in mode %q, want follower", node, s.mode)
 	}
 	joining, _ := r.entries.Load(node)
 	return r.change(ctx, c, node, true, []string{joining.(string)}, nil)
@@ -95,7 +95,7 @@ func (r *registry) members(ctx context.Context, c cluster.Cluster, node cluster.
 	var configuration []byte
 	err = s.do(ctx, func(conn *zk.Conn) (err error) { configuration, _, err = conn.Get("/zookeeper/config"); return err })
 	if err != nil {
-		return nil, fmt.Errorf("ask %s for the configuration: %w", node, err)
+		return nil, fmt.Errorf("query %s for its configuration: %w", node, err)
 	}
 	r.entries.Range(func(node, entry any) bool {
 		id, _, _ := strings.Cut(entry.(string), "=")

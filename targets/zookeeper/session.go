@@ -119,7 +119,7 @@ func (s *session) await(ctx context.Context) error {
 	return nil
 }
 
-var errNoSession = harness.Definite(errors.New("there is no session with the server"))
+var errNoSession = harness.Definite(errors.New("no session with the server"))
 
 // do carries out a call until ctx ends; the call itself ends with the session at
 // the latest.

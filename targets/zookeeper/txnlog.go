@@ -29,7 +29,7 @@ const maxTransaction = 64 << 20
 func readLog(dir string) (steps []history.Step, err error) {
 	files, err := filepath.Glob(filepath.Join(dir, filepath.FromSlash(logFiles)))
 	if err == nil && len(files) == 0 {
-		err = errors.New("there is no transaction log")
+		err = errors.New("no transaction log found")
 	}
 	// They are named by their first transaction, in hexadecimal digits.
 	slices.SortFunc(files, func(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) })
@@ -62,7 +62,7 @@ func readTransactions(steps []history.Step, from *bufio.Reader) ([]history.Step,
 		return steps, nil
 	}
 	if string(header[:4]) != "ZKLG" || binary.BigEndian.Uint32(header[4:]) != 2 {
-		return steps, errors.New("it is no transaction log of version 2")
+		return steps, errors.New("not a version 2 transaction log")
 	}
 	for len(steps) <= history.MaxSteps {
 		var frame [12]byte
@@ -74,7 +74,7 @@ func readTransactions(steps []history.Step, from *bufio.Reader) ([]history.Step,
 			return steps, nil // room for more
 		}
 		if length > maxTransaction {
-			return steps, fmt.Errorf("a transaction of %d bytes", length)
+			return steps, fmt.Errorf("transaction too large: %d bytes", length)
 		}
 		data := make([]byte, length+1)
 		if _, err := io.ReadFull(from, data); err != nil {
@@ -85,7 +85,7 @@ func readTransactions(steps []history.Step, from *bufio.Reader) ([]history.Step,
 			if isBlank(from) {
 				return steps, nil
 			}
-			return steps, errors.New("a transaction's checksum is wrong")
+			return steps, errors.New("transaction checksum mismatch")
 		}
 		steps = append(steps, step)
 	}

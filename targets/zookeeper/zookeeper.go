@@ -112,7 +112,7 @@ var Choices = []string{"reads=plain", "forceSync=no", "timeouts=default", "sessi
 func ParseOptions(text string) (Options, error) {
 	parsed, err := options.Parse(text, (*Options).list, Choices)
 	if err == nil && parsed.DefaultTimes && parsed.Session != 0 && parsed.Session < minUntunedSession {
-		return Options{}, fmt.Errorf("session=%q is not possible with timeouts=default: want %v to %v", parsed.Session, minUntunedSession, maxSession)
+		return Options{}, fmt.Errorf("session=%q is too short for timeouts=default: want %v to %v", parsed.Session, minUntunedSession, maxSession)
 	}
 	return parsed, err
 }
@@ -278,15 +278,15 @@ func ready(ctx context.Context, c cluster.Cluster) error {
 	for _, s := range ask(ctx, c) {
 		switch {
 		case s.err != nil:
-			return fmt.Errorf("ask %s who leads: %w", s.node, s.err)
+			return fmt.Errorf("query %s for its mode: %w", s.node, s.err)
 		case s.mode == "leader":
 			leaders++
 		case s.mode != "follower":
-			return fmt.Errorf("%s says that it is %q, neither leader nor follower", s.node, s.mode)
+			return fmt.Errorf("%s is in mode %q, want leader or follower", s.node, s.mode)
 		}
 	}
 	if leaders != 1 {
-		return fmt.Errorf("%d servers lead", leaders)
+		return fmt.Errorf("%d servers report being the leader, want 1", leaders)
 	}
 	if err := prepare(ctx, c.Address(c.Nodes()[0])); err != nil {
 		return fmt.Errorf("prepare %s: %w", c.Nodes()[0], err)
@@ -337,7 +337,7 @@ func leader(ctx context.Context, c cluster.Cluster) (cluster.Node, error) {
 		}
 	}
 	if best.node == "" {
-		return "", errors.New("no server says that it leads")
+		return "", errors.New("no server reports being the leader")
 	}
 	return best.node, nil
 }

@@ -68,11 +68,11 @@ func TestParseOptions(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"reads=stale":                    `reads="stale" is not possible: want sync or plain`,
-		"image=":                         `image="" is not possible: want an image, such as one that docker pull understands`,
-		"session=1ns":                    `session="1ns" is not possible: want 100ms to 1m0s, in whole milliseconds`,
-		"session=999ms,timeouts=default": `session="999ms" is not possible with timeouts=default: want 1s to 1m0s`,
-		"quorum=no":                      `unknown option "quorum=no" (there are, for example, reads=plain, forceSync=no, timeouts=default, session=1s, image=zookeeper:3.9)`,
+		"reads=stale":                    `invalid option reads="stale": want sync or plain`,
+		"image=":                         `invalid option image="": want an image reference, such as NAME:TAG`,
+		"session=1ns":                    `invalid option session="1ns": want 100ms to 1m0s, in whole milliseconds`,
+		"session=999ms,timeouts=default": `session="999ms" is too short for timeouts=default: want 1s to 1m0s`,
+		"quorum=no":                      `unknown option "quorum=no" (valid options include reads=plain, forceSync=no, timeouts=default, session=1s, image=zookeeper:3.9)`,
 	} {
 		if _, err := ParseOptions(text); err == nil || err.Error() != want {
 			t.Errorf("%q: error %v, want %s", text, err, want)

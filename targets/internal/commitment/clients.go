@@ -13,7 +13,7 @@ import (
 // What clients ask for is a transaction each. One that is refused was certainly aborted.
 
 const (
-	undecided = "failed nobody here knows what is decided"
+	undecided = "failed this node does not know the decision"
 	// overdraft is more than any account has.
 	overdraft = "-1000000000000"
 	// maxAccounts bounds the accounts that one request can read.
@@ -93,7 +93,7 @@ func (n *Node) balances(ctx context.Context, accounts string) string {
 	}
 	decision, balances := n.Transact(ctx, n.NewName(), steps)
 	if decision != Committed {
-		return line.Refused("other transactions have some of the accounts")
+		return line.Refused("some accounts are locked by other transactions")
 	}
 	return "balances " + strings.Join(balances, " ")
 }

@@ -91,7 +91,7 @@ func (s Step) of(value string) (after, seen string, err error) {
 	case s.Does == "append":
 		return value + "," + s.Value, nothing, nil
 	case s.Does != "add":
-		return "", "", fmt.Errorf("%.100q is no step of a transaction", s.Does)
+		return "", "", fmt.Errorf("invalid transaction step %.100q", s.Does)
 	}
 	balance := int64(workloads.BankBalance)
 	if value != nothing {

@@ -49,7 +49,7 @@ func orNobody(text string) string {
 func parseRecord(words []string) (record, error) {
 	states := []State{Prepared, PreCommitted, Committed, Aborted}
 	if len(words) < 6 || len(words)%3 != 0 || !slices.Contains(states, State(words[0])) {
-		return record{}, fmt.Errorf("%.100q is no record", strings.Join(words, " "))
+		return record{}, fmt.Errorf("invalid record %.100q", strings.Join(words, " "))
 	}
 	times, err := line.Numbers(words[4:6])
 	if err != nil {

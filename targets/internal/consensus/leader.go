@@ -19,9 +19,9 @@ func Agreed(ctx context.Context, c cluster.Cluster, ask Ask) (leader cluster.Nod
 		named, _, err := ask(ctx, c, node)
 		switch {
 		case err != nil:
-			return "", fmt.Errorf("ask %s who leads: %w", node, err)
+			return "", fmt.Errorf("query %s for the leader: %w", node, err)
 		case leader != "" && named != leader:
-			return "", fmt.Errorf("%s names %s as the leader, others %s", node, named, leader)
+			return "", fmt.Errorf("no agreed leader: %s reports %s, but other nodes report %s", node, named, leader)
 		}
 		leader = named
 	}
@@ -52,7 +52,7 @@ func Leader(ctx context.Context, c cluster.Cluster, ask Ask) (cluster.Node, erro
 		}
 	}
 	if best.term == 0 {
-		return "", errors.New("no node says that it leads")
+		return "", errors.New("no node reports being the leader")
 	}
 	return best.node, nil
 }

@@ -20,7 +20,7 @@ const (
 // is so already is committed again.
 func (m *Member) Change(verb string, node cluster.Node) error {
 	if _, known := m.env.Place.Peers[node]; !known {
-		return fmt.Errorf("%.100q is no node", node)
+		return fmt.Errorf("invalid node name %.100q", node)
 	}
 	if verb == Joins {
 		return m.AddVoter(hraft.ServerID(node), hraft.ServerAddress(node), 0, EnqueueTimeout).Error()

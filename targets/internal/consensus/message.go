@@ -24,7 +24,7 @@ const (
 	maxSize = 64 << 20
 )
 
-var errBroken = errors.New("a peer's message is broken")
+var errBroken = errors.New("malformed message from a peer")
 
 // blank returns the request of that kind, or nil if there is none.
 func blank(kind byte) any {
@@ -46,7 +46,7 @@ func blank(kind byte) any {
 func send(to io.Writer, kind byte, f fields) error {
 	size := len(f.text) - headSize
 	if size > maxSize {
-		return fmt.Errorf("a message of %d bytes is too long for a peer; the most is %d", size, maxSize)
+		return fmt.Errorf("peer message of %d bytes exceeds the limit of %d", size, maxSize)
 	}
 	f.text[0] = kind
 	binary.BigEndian.PutUint32(f.text[1:], uint32(size))

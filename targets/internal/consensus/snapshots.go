@@ -80,7 +80,7 @@ func (s *snapshots) Create(version hraft.SnapshotVersion, index, term uint64, me
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.latest != nil && index < s.latest.meta.Index {
-		return nil, fmt.Errorf("a snapshot up to entry %d comes too late: there is one up to %d", index, s.latest.meta.Index)
+		return nil, fmt.Errorf("snapshot at index %d is older than the existing one at index %d", index, s.latest.meta.Index)
 	}
 	return &sink{store: s, meta: hraft.SnapshotMeta{
 		Version: version, ID: fmt.Sprint(term, "-", index), Index: index, Term: term, Configuration: members, ConfigurationIndex: membersIndex,

@@ -49,13 +49,13 @@ func (s *storage) load(line string) error {
 	case "entry":
 		entry, err := parseEntry(rest)
 		if err != nil {
-			return fmt.Errorf("%.100q is no entry: %w", line, err)
+			return fmt.Errorf("invalid log entry %.100q: %w", line, err)
 		}
 		return s.InmemStore.StoreLog(entry)
 	case "delete":
 		var from, to uint64
 		if _, err := fmt.Sscan(rest, &from, &to); err != nil {
-			return fmt.Errorf("%.100q deletes nothing: %w", line, err)
+			return fmt.Errorf("invalid delete record %.100q: %w", line, err)
 		}
 		return s.remove(from, to)
 	case "number":
@@ -67,7 +67,7 @@ func (s *storage) load(line string) error {
 		text, err := strconv.Unquote(value)
 		return errors.Join(err, s.InmemStore.Set([]byte(key), []byte(text)))
 	}
-	return fmt.Errorf("%.100q is no change of a log", line)
+	return fmt.Errorf("invalid log record %.100q", line)
 }
 
 // parseEntry reads what follows the verb of an entryLine.

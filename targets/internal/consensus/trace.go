@@ -97,7 +97,7 @@ func (s *store) write(step history.Step) error {
 	case count > history.MaxSteps:
 		return nil
 	case count == history.MaxSteps:
-		step = history.Step{Type: history.Cut, Text: fmt.Sprintf("only the first %d steps were written down", count)}
+		step = history.Step{Type: history.Cut, Text: fmt.Sprintf("only the first %d steps were recorded", count)}
 	}
 	return s.lines.Append(step.String())
 }

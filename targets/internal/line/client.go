@@ -157,7 +157,7 @@ func (c *Client) call(ctx context.Context, request ...string) ([]string, error) 
 		reply, err := c.ask(ctx, node, request)
 		switch {
 		case err != nil:
-			return nil, fmt.Errorf("asking %s: %w", node, err)
+			return nil, fmt.Errorf("request to %s: %w", node, err)
 		case reply[0] == "refused":
 			return nil, harness.Definite(fmt.Errorf("%s: %s", node, strings.Join(reply, " ")))
 		case reply[0] == "moved" && len(reply) == 2:
@@ -166,7 +166,7 @@ func (c *Client) call(ctx context.Context, request ...string) ([]string, error) 
 			return reply, nil
 		}
 	}
-	return nil, harness.Definite(fmt.Errorf("redirected %d times, last to %s: the nodes do not agree on who leads", maxHops, node))
+	return nil, harness.Definite(fmt.Errorf("redirected %d times, last to %s: the nodes disagree on the leader", maxHops, node))
 }
 
 func (c *Client) ask(ctx context.Context, node cluster.Node, request []string) ([]string, error) {

@@ -66,7 +66,7 @@ func parseTransaction(words []string) (transaction []workloads.MicroOp, err erro
 	for step := range slices.Chunk(words, 3) {
 		does := slices.Index(steps, step[0])
 		if does < 0 || len(step) < 3 || !ValidWord(listOf(step[1])) {
-			return nil, fmt.Errorf("%q is no step of a transaction", step)
+			return nil, fmt.Errorf("invalid transaction step %q", step)
 		}
 		numbers, err := Numbers(step[2:])
 		if err != nil {

@@ -19,7 +19,7 @@ type failStop struct {
 
 func (d failStop) check(err error) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, io.EOF) {
-		d.end(fmt.Errorf("its disk has failed: %w", err))
+		d.end(fmt.Errorf("disk failure: %w", err))
 	}
 	return err
 }

@@ -69,9 +69,9 @@ func Parse(target string, args []string) (place cluster.Place, options string, e
 	case flags.NArg() > 0:
 		err = fmt.Errorf("unexpected argument %q", flags.Arg(0))
 	case place.Node == "" || place.Listen == "" || place.Data == "":
-		err = errors.New("want --id, --listen and --data")
+		err = errors.New("--id, --listen and --data are required")
 	case place.Peers[place.Node] == "":
-		err = fmt.Errorf("--peers lacks --id %s", place.Node)
+		err = fmt.Errorf("--peers does not include this node (--id %s)", place.Node)
 	}
 	if err != nil {
 		err = fmt.Errorf("node %s: %w", target, err)

@@ -267,7 +267,7 @@ func TestFailedDiskEndsNode(t *testing.T) {
 			<-ctx.Done()
 			return errors.New("something that follows from it")
 		}).listen(ctx, e, "")
-		if told := strings.Contains(err.Error(), "its disk has failed: input/output error"); told != fails {
+		if told := strings.Contains(err.Error(), "disk failure: input/output error"); told != fails {
 			t.Errorf("fails: %t, and the node says %v", fails, err)
 		}
 		cancel()

@@ -86,7 +86,7 @@ func CheckUpgrade(from, to string) error {
 	if to == "" || from != "" && slices.Compare(older[:], newer[:]) <= 0 {
 		return nil
 	}
-	return fmt.Errorf("upgrade=%q is not possible: name the version before it, too, by version=; its minor version must not be higher", to)
+	return fmt.Errorf("upgrade=%q requires version= to be set to a release of the same or an earlier minor version", to)
 }
 
 // minor is 3 and 5 of the version "3.5.21".

@@ -26,7 +26,7 @@ type Dial func(ctx context.Context, address string) (net.Conn, error)
 func Open(name string, dial Dial) (*sql.DB, sqltxn.Dialect, error) {
 	at, err := url.Parse(name)
 	if wrong, ok := errors.AsType[*url.Error](err); ok {
-		err = fmt.Errorf("the URL of the database: %w", wrong.Err) // without the URL, which may have a password
+		err = fmt.Errorf("invalid database URL: %w", wrong.Err) // without the URL, which may have a password
 	}
 	if err != nil {
 		return nil, sqltxn.Dialect{}, err
@@ -40,7 +40,7 @@ func Open(name string, dial Dial) (*sql.DB, sqltxn.Dialect, error) {
 		dialect = sqltxn.MySQL
 		db, err = openMySQL(at, dial)
 	default:
-		err = fmt.Errorf("%q is no database that is known (want postgres://USER@HOST:PORT/NAME or mysql://USER@HOST:PORT/NAME)", at.Redacted())
+		err = fmt.Errorf("unsupported database URL %q (want postgres://USER@HOST:PORT/NAME or mysql://USER@HOST:PORT/NAME)", at.Redacted())
 	}
 	if err != nil {
 		return nil, sqltxn.Dialect{}, err

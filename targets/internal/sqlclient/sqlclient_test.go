@@ -15,7 +15,7 @@ func TestOpen(t *testing.T) {
 		"postgresql://me@n1:5432/test?application_name=harness": "",
 		"mysql://me:secret@n1:5432/test":                        "",
 		"mariadb://root@n1:5432":                                "",
-		"redis://me:secret@n1:5432":                             "no database that is known",
+		"redis://me:secret@n1:5432":                             "unsupported database URL",
 		"me@n1:5432/test":                                       "first path segment",
 		"postgres://me:secret@n1:port/test":                     "invalid port",
 		"postgres://me:secret@n1:5432/test?port=x":              "invalid port",
