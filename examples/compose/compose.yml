@@ -1,5 +1,5 @@
-# Three members of etcd that find each other by a directory, as etcd's own discovery service is one.
-# A job prepares it, and a proxy stands before the members.
+# A three-member etcd cluster that bootstraps through a discovery service ("directory").
+# A one-off job ("size") configures discovery, and a proxy runs in front of the members.
 x-member: &member
   image: quay.io/coreos/etcd:v3.5.21
   expose: [2379]
@@ -17,7 +17,7 @@ services:
     image: quay.io/coreos/etcd:v3.5.21
     command: etcd --enable-v2 --listen-client-urls=http://0.0.0.0:2379 --advertise-client-urls=http://directory:2379
     healthcheck: *health
-  size: # of the cluster
+  size: # registers the cluster size, then exits
     image: quay.io/coreos/etcd:v3.5.21
     environment: {ETCDCTL_API: "2"}
     command: etcdctl --endpoints=http://directory:2379 set /trial/_config/size 3

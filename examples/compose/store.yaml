@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json
-# Services of a compose file as nodes, with companions that no fault hits:
+# Uses three Compose services as nodes. The others are auxiliary services, which faults do not affect.
 # rashomon run ./store.yaml --nemesis partition,kill,powerloss
 name: etcd-compose
 claims: {cap: CP}

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json
-# etcd, with a client in shell. Needs etcd and curl. Try it with --timeout 1s.
+# etcd with a shell script as the client. Requires etcd and curl. Run it with --timeout 1s.
 name: etcd-shell
 claims: {cap: CP}
 program:

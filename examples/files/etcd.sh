@@ -1,8 +1,8 @@
 #!/bin/sh
-# A client of etcd in shell, by the HTTP interface of one member: a line of JSON in, one out.
-# Needs curl. Each operation starts some programs, so give it time: --timeout 1s.
+# An etcd client that uses one member's HTTP API. It reads a JSON request per line and writes a reply per line.
+# Requires curl. Each operation starts several processes, so run it with --timeout 1s.
 
-# get NAME sets got to what the line has there: a word, a number or a list.
+# get NAME sets $got to that field of the request: a string, a number or a list.
 get() {
 	got=${line#*"\"$1\":"}
 	got=${got#\"}
@@ -13,7 +13,7 @@ get() {
 
 code() { printf '%s' "$1" | base64; }
 
-# ask METHOD BODY sets reply, or fails: then nobody knows what etcd did.
+# ask METHOD BODY calls etcd and sets $reply. If it fails, the outcome is unknown.
 ask() { reply=$(curl --silent --fail --max-time "$timeout" --data "$2" "http://$address/v3/kv/$1"); }
 
 # answer OUTCOME [VALUE]
@@ -28,7 +28,7 @@ while read -r line; do
 	get value; value=${got#[}; value=${value%]}
 	case $op in
 	open) get address; address=$got; answer ok ;;
-	read) # changes nothing, so it may always fail
+	read) # a read has no effect, so it is always safe to report "fail"
 		if ! ask range "{\"key\":\"$key\"}"; then answer fail; continue; fi
 		found=${reply#*\"value\":\"}
 		if [ "$found" = "$reply" ]; then answer ok; else answer ok "$(echo "${found%%\"*}" | base64 -d)"; fi ;;

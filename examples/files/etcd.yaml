@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json
-# etcd, by the HTTP interface that each member has. Needs etcd.
+# Tests etcd through its HTTP API. Requires etcd.
 name: etcd-http
 claims: {cap: CP}
 program:
@@ -14,7 +14,7 @@ program:
   - --initial-cluster-state={{if .Joins}}existing{{else}}new{{end}}
   - --heartbeat-interval=50
   - --election-timeout=500
-  - --strict-reconfig-check=false # else members cannot change until all have been connected for 5 s
+  - --strict-reconfig-check=false # otherwise etcd rejects membership changes until all members have been connected for 5 s
   - --log-level=warn
 image: quay.io/coreos/etcd:v3.5.21
 ports: [peer]

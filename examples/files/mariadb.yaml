@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json
-# One MariaDB, with a counter in a table of its own:
+# A single MariaDB server, with a counter in a custom table:
 # rashomon run ./mariadb.yaml --world docker --nodes 1 --workload counter --nemesis kill
 name: mariadb
 image: mariadb:10.11

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json
 #
-# NEVER TRIED HERE: no image could be had. Written from the documentation of Nacos 2, its HTTP
-# interface and its image (https://nacos.io/en-us/docs/open-api.html). Only for --world docker.
+# UNTESTED: this file has never been run. It is based on the documentation of the Nacos 2 HTTP API
+# and image (https://nacos.io/en-us/docs/open-api.html). Requires --world docker.
 #
-# Registers are configurations, which Nacos replicates by Raft. Sets are the instances of a
-# service: persistent ones by Raft (CP), ephemeral ones by Distro (AP: nacos.yaml:mode=ap).
-# Ephemeral ones are forgotten after 30 s without a heartbeat, so keep trials short.
+# Each register is a configuration entry, which Nacos replicates with Raft. The set is a service's
+# instance list. Persistent instances use Raft (CP); ephemeral instances use Distro (AP, selected with
+# nacos.yaml:mode=ap). Ephemeral instances expire after 30 s without a heartbeat, so keep trials short.
 name: nacos
-claims: {cap: CP, expect: [stale read]} # nodes answer from copies
+claims: {cap: CP, expect: [stale read]} # nodes serve reads from their local copy
 options: {mode: [cp, ap]}
 image: nacos/nacos-server:v2.3.2
 environment:

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json
-# PostgreSQL with standbys, of which one must have what is acknowledged:
+# PostgreSQL with synchronous replication. At least one standby must apply each commit:
 # rashomon run ./postgres.yaml --world docker --nodes 3 --workload list-append --nemesis kill --timeout 1s
 name: postgres
 claims: {cap: CP, guarantees: [linearizable, strong snapshot isolation]}
@@ -9,7 +9,7 @@ image: postgres:15
 program: [sh, "{{.Data}}/start"]
 files:
   start: |
-    if [ "$(id -u)" = 0 ]; then # whom PostgreSQL refuses to be
+    if [ "$(id -u)" = 0 ]; then # PostgreSQL refuses to run as root
       id postgres >/dev/null 2>&1 || echo postgres:x:999:999::/:/bin/sh >>/etc/passwd
       exec setpriv --reuid="$(id -u postgres)" --regid="$(id -g postgres)" --clear-groups sh "$0"
     fi
@@ -42,7 +42,7 @@ files:
     synchronous_commit = remote_apply
     {{if and (eq .Node "n1") (gt (len .Peers) 1)}}synchronous_standby_names = 'ANY 1 (*)'{{end}}
 
-# Registers and transactions are tried on tables that are made for them, and the bank on this one.
+# The register and transaction workloads create their own tables. The bank workload uses the one below.
 database:
   url: postgres://postgres@{{.Address}}/postgres
   isolation: "{{.Options.isolation}}"
@@ -51,7 +51,7 @@ database:
     - INSERT INTO accounts SELECT id, 100 FROM generate_series(0, 4) id
 
 client:
-  # A client asks its own node, and goes on to the primary if that is a standby.
+  # If a client's node is a standby, redirect the operation to the primary.
   follow: {sql: SELECT pg_is_in_recovery(), answer: 'ok {{if index .Reply 0}}n1{{end}}'}
   read-all: {sql: SELECT balance FROM accounts ORDER BY id}
   transfer:
@@ -60,7 +60,7 @@ client:
         UPDATE accounts SET balance = balance + CASE WHEN id = {{index .Values 0}} THEN -1 ELSE 1 END * {{.Value}}
         WHERE id IN ({{index .Values 0}}, {{index .Values 1}})
       - SELECT balance >= 0 FROM accounts WHERE id = {{index .Values 0}}
-    answer: '{{if index .Reply 0}}ok{{else}}fail{{end}}' # which rolls back
+    answer: '{{if index .Reply 0}}ok{{else}}fail{{end}}' # "fail" rolls the transaction back
 
 leader: {sql: SELECT pg_is_in_recovery(), answer: '{{if index .Reply 0}}no{{else}}ok{{end}}'}
 logs: {patterns: ['PANIC: ', invalid page in block, page verification failed]}

@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json
-# Redis with Sentinel, of which a majority replaces a lost primary. Needs redis-server and redis-cli.
+# Redis with Sentinel. A majority of sentinels can fail over the primary. Requires redis-server and redis-cli.
 name: redis-sentinel
-claims: # replication is asynchronous, so a failover loses what was acknowledged
+claims: # replication is asynchronous, so a failover can lose acknowledged writes
   cap: AP
   expect: [stale read, lost commit, double swap, value resurrected, disorder, wrong count, out of order, dequeued twice]
 
-# Both write into their configuration what they learn, and must find it after a restart.
+# The server and the sentinel save state in their configuration files, so those must survive a restart.
 program:
   - sh
   - -c
@@ -29,7 +29,7 @@ program:
   - "{{host .Ports.sentinel.Listen}}"
   - "{{port .Ports.sentinel.Listen}}"
 image: redis:7
-ports: [server, sentinel] # nodes tell each other their addresses, so these are public ones
+ports: [server, sentinel] # nodes advertise these addresses, so they must be the same for every peer
 files:
   first-server.conf: |
     bind {{host .Ports.server.Listen}}
@@ -54,14 +54,14 @@ files:
     {{end}}{{end}}
 
 client:
-  # A client asks its own node's server, and goes on to the primary that this names.
+  # If a client's node is a replica, redirect the operation to that replica's primary.
   follow:
     redis: [ROLE]
     address: "{{.Ports.server}}"
     answer: |
       {{if eq (index .Reply 0) "master"}}ok
       {{else if eq (index .Reply 3) "connected"}}ok {{index .Reply 1}}:{{index .Reply 2}}
-      {{else}}fail: it does not hear from its primary{{end}}
+      {{else}}fail: the replica has no link to its primary{{end}}
   read: {redis: [GET, "{{.Key}}"], address: "{{.Ports.server}}"}
   write: {redis: [SET, "{{.Key}}", "{{.Value}}"], address: "{{.Ports.server}}"}
   cas:

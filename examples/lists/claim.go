@@ -25,7 +25,7 @@ func lost(_ context.Context, run *history.Run) (violations []anomaly.Violation, 
 		}
 		violations = append(violations, anomaly.Violation{
 			Key: o.Key, Witness: []history.Operation{o, *get},
-			Sentence: fmt.Sprintf("p%d appended %v to %s, and p%d's last get does not have it.", o.Process, o.Input, o.Key, get.Process),
+			Sentence: fmt.Sprintf("p%d appended %v to %s, but it is missing from p%d's final get.", o.Process, o.Input, o.Key, get.Process),
 		})
 	}
 	return violations, nil

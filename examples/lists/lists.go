@@ -21,7 +21,7 @@ const primary = "n1"
 
 // system is the store as the command line names it.
 var system = harness.System{
-	Name: "lists", About: "a primary with a log on disk, backups in memory",
+	Name: "lists", About: "a primary with an on-disk log and in-memory backups",
 	Options: []string{"reads=own", "compaction=hasty"}, Target: target,
 }
 
@@ -38,7 +38,7 @@ func target(options string) (harness.Target, error) {
 	case "compaction=hasty":
 		more = []string{"-hasty"}
 	default:
-		return t, fmt.Errorf("no options %q (want reads=own or compaction=hasty)", options)
+		return t, fmt.Errorf("unknown option %q (want reads=own or compaction=hasty)", options)
 	}
 	t.Program = func(p cluster.Place) cluster.Program {
 		args := []string{"-listen", p.Listen, "-primary", p.Peers[primary]}
@@ -69,7 +69,7 @@ func ready(ctx context.Context, c cluster.Cluster) error {
 var server = sync.OnceValue(func() string {
 	path, err := exec.Command("go", "tool", "-n", "server").Output()
 	if err != nil {
-		panic(fmt.Sprint("the server cannot be built: ", err))
+		panic(fmt.Sprint("cannot build the server: ", err))
 	}
 	return strings.TrimSpace(string(path))
 })

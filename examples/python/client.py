@@ -1,4 +1,4 @@
-"""A client of server.py for Rashomon: one line of JSON in, one line out."""
+"""A Rashomon client for server.py. It reads a JSON request per line and writes a reply per line."""
 import json, os, socket, struct, sys
 
 node = connection = None
@@ -6,30 +6,30 @@ node = connection = None
 
 def connect(timeout):
     global connection
-    connection = None  # the one before is closed
+    connection = None  # closes the previous connection
     connection = socket.create_connection(node, timeout)
-    # From here on the kernel minds the time, which saves two system calls an operation.
+    # Let the kernel enforce the timeout. This saves two system calls per operation.
     connection.settimeout(None)
     limit = struct.pack("ll", int(timeout), int(timeout % 1 * 1e6))
     connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, limit)
 
 
 def ask(line):
-    """Returns the server's answer to the line, which it takes as it is."""
+    """Forwards the request line to the server unchanged and returns the reply."""
     connection.sendall(line)
     answer = b""
     while not answer.endswith(b"\n"):
         part = connection.recv(65536)
         if not part:
-            raise ConnectionError("the node has closed the connection")
+            raise ConnectionError("the node closed the connection")
         answer += part
     return answer
 
 
-def carry_out(request, line):
-    """Returns what is known of the operation, as the rest of an answer."""
+def execute(request, line):
+    """Runs the operation and returns its reply as a JSON line, without the id."""
     global node, connection
-    outcome = "fail"  # the node was told nothing
+    outcome = "fail"  # nothing has been sent yet
     try:
         if request["op"] == "open":
             host, port = request["address"].rsplit(":", 1)
@@ -38,8 +38,8 @@ def carry_out(request, line):
             return b'{"outcome":"ok"}\n'
         if not connection:
             connect(request["timeout"])
-        if request["op"] != "read":  # which changes nothing
-            outcome = "unknown"  # from here on
+        if request["op"] != "read":  # a read has no effect, so "fail" is always safe
+            outcome = "unknown"  # once sent, the update may take effect
         return ask(line)
     except OSError as error:
         connection = None
@@ -48,5 +48,5 @@ def carry_out(request, line):
 
 for line in sys.stdin.buffer:
     request = json.loads(line)
-    answer = carry_out(request, line)
-    os.write(1, b'{"id":%d,%b' % (request["id"], answer[1:]))  # at once, unlike print
+    answer = execute(request, line)
+    os.write(1, b'{"id":%d,%b' % (request["id"], answer[1:]))  # unbuffered, unlike print

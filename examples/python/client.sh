@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The same client as client.py, in shell: the server takes a line of JSON as it is.
-trap '' PIPE # a node that is gone does not end this client
+# The shell version of client.py. It forwards each JSON request line to the server unchanged.
+trap '' PIPE # keep running when a node closes the connection
 
 connect() { exec 3>&- && { exec 3<>"/dev/tcp/${address%:*}/${address##*:}"; } 2>/dev/null && connected=yes; }
 
@@ -16,9 +16,9 @@ while read -r line; do
 		if connect; then answer='{"outcome":"ok"}'; else answer='{"outcome":"fail"}'; fi ;;
 	*)
 		if [ ! "$connected" ] && ! connect; then
-			answer='{"outcome":"fail","error":"the node refuses connections"}' # so it was told nothing
+			answer='{"outcome":"fail","error":"cannot connect to the node"}' # nothing was sent
 		elif ! ask; then
-			connected= answer='{"outcome":"unknown","error":"the node does not answer"}'
+			connected= answer='{"outcome":"unknown","error":"no reply from the node"}'
 		fi ;;
 	esac
 	echo "{\"id\":$id,${answer#\{}"

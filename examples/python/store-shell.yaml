@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json
-# The same system as in store.yaml, with a client in shell. Needs bash.
+# The same system as store.yaml, with a shell script as the client. Requires bash.
 name: python-store-shell
 program: [python3, "{{.Dir}}/server.py", "{{.Node}}", "{{.Listen}}", "{{.Peers.n1}}", none]
 client: [bash, client.sh]

@@ -36,10 +36,10 @@ type store struct {
 }
 
 func main() {
-	listen := flag.String("listen", "127.0.0.1:7000", "the `address` to serve")
+	listen := flag.String("listen", "127.0.0.1:7000", "the `address` to listen on")
 	path := flag.String("log", "", "the primary's log `file`")
 	primary := flag.String("primary", "", "the primary's `address`, for a backup")
-	hasty := flag.Bool("hasty", false, "a bug: updates go on while the log is compacted")
+	hasty := flag.Bool("hasty", false, "planted bug: accept updates during log compaction")
 	flag.Parse()
 	s := &store{path: *path, hasty: *hasty}
 	s.more = sync.NewCond(&s.mu)

@@ -27,7 +27,7 @@ func (s *scaffold) writeModule(ctx context.Context) error {
 		return fmt.Errorf("--go needs the Go toolchain: %w", err)
 	}
 	if s.Rashomon == (Source{}) {
-		return errors.New("this build of Rashomon has no published version and its sources are not here; pass --rashomon VERSION or --rashomon DIR")
+		return errors.New("this build of Rashomon has no published version and its sources were not found; pass --rashomon VERSION or --rashomon DIR")
 	}
 	fmt.Fprintln(s.Progress, "resolving dependencies …")
 	if dir, found := findUp(s.Dir, "go.mod"); found {
@@ -60,7 +60,7 @@ func (s *scaffold) writeModule(ctx context.Context) error {
 	}
 	s.describePins(pins)
 	if s.Rashomon.Dir != "" {
-		s.note("go.mod takes Rashomon from %s, which CI does not have. To use a published version, run in the test module:\n"+
+		s.note("go.mod points to the local Rashomon checkout in %s, which is not available in CI. To use a published version, run in the test module:\n"+
 			"    go mod edit -dropreplace=%s -require=%[2]s@latest && go mod tidy", s.Rashomon.Dir, rebuild.Module)
 	}
 	if s.Production == nil {
