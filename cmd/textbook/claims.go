@@ -40,7 +40,7 @@ func goesOn(steps int) func(*Trial) Evidence {
 		for i := range steps {
 			killed, during := t.fault(i + 1)
 			if killed.Type == "" {
-				return misses("a kill did not happen")
+				return misses("a kill was not injected")
 			}
 			down += len(killed.Nodes)
 			while = span{max(while.from, during.from), min(while.to, during.to)}
@@ -50,9 +50,9 @@ func goesOn(steps int) func(*Trial) Evidence {
 		}
 		acknowledged, invoked := t.acknowledged(while, "")
 		if invoked == 0 {
-			return misses("nothing was asked for")
+			return misses("no writes were attempted")
 		}
-		return shows(acknowledged > 0, "%d of %d writes acknowledged within %v with %d of %d nodes down", acknowledged, invoked, while, down, len(t.Manifest.Nodes))
+		return shows(acknowledged > 0, "%d of %d writes acknowledged in %v with %d of %d nodes down", acknowledged, invoked, while, down, len(t.Manifest.Nodes))
 	}
 }
 
@@ -74,24 +74,24 @@ func loses(t *Trial) Evidence {
 		}
 	}
 	if changes == 0 {
-		return misses("no other node became the leader")
+		return misses("the leader never changed")
 	}
 	acknowledged, _ := t.acknowledged(span{0, history.Never}, "")
-	return t.finds(t.LostCommits.Certain > 0, "%d of %d acknowledged writes lost; changes of the leader: %d", t.LostCommits.Certain, acknowledged, changes)
+	return t.finds(t.LostCommits.Certain > 0, "%d of %d acknowledged writes lost across %s", t.LostCommits.Certain, acknowledged, counted(changes, "leader change"))
 }
 
 // breaks asks whether the nodes' own logs break one of Raft's properties.
 func breaks(property anomaly.Name) func(*Trial) Evidence {
 	return func(t *Trial) Evidence {
 		if t.Logs == nil {
-			return misses("the nodes' own logs cannot be read")
+			return misses("the nodes' Raft logs could not be read")
 		}
 		i := slices.IndexFunc(t.Logs.Properties, func(p replicas.Property) bool { return p.Name == property })
 		switch p := t.Logs.Properties[i]; {
 		case p.Verdict == replicas.NotShown:
 			return misses("%s", p.Reason)
 		case p.Verdict == replicas.Holds && t.Logs.Cut != "":
-			return misses("the logs are not whole: %s", t.Logs.Cut)
+			return misses("the Raft logs are incomplete: %s", t.Logs.Cut)
 		}
 		return shows(t.Logs.Properties[i].Verdict == replicas.Broken, "%v", *t.Logs)
 	}

@@ -1,7 +1,9 @@
 package textbook
 
 import (
+	"context"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -24,39 +26,49 @@ import (
 type flags struct {
 	world, page string
 	seed        uint64
-	list        bool
+	list, json  bool
 }
 
 // Command is the command textbook, of a command line that has these systems.
 func Command(systems []harness.System) *cobra.Command {
 	var f flags
 	textbook := &cobra.Command{
-		Use:   "textbook [CLAIM]…",
-		Short: "Hold what textbooks and vendors claim against what happens",
-		Long: `Carries out the experiments of these claims, or of all, and says of each sentence
-whether it is confirmed (it can happen, and was seen), not refuted in so many trials (it
-must never happen, and was not seen), refuted, or not shown, and why.
+		Use:   "textbook [NAME]…",
+		Short: "Test claims from textbooks, papers and vendors by experiment",
+		Long: `Runs the named experiments, or all of them, which takes several minutes. Each experiment
+tests a few claims about replicated systems and gives each claim a verdict:
 
-Exit codes: 0 if all that was shown is as the table of claims expects; 1 if something is
-not; 2 if nothing was shown, or if interrupted, and then there is no --page.`,
+  confirmed    the claim says that something can happen, and it was observed
+  not refuted  the claim says that something never happens, and it was not observed
+  refuted      the claim says that something never happens, but it was observed
+  not shown    the trials gave no evidence either way
+
+Some claims are common misconceptions and are expected to be refuted.
+
+Exit codes: 0 if every verdict other than "not shown" is the expected one; 1 if a verdict
+is unexpected; 2 if every verdict is "not shown", or the command was interrupted. An
+interrupted command does not write --page.`,
 		Example: "  rashomon textbook --list\n  rashomon textbook raft-majority zab-even",
 		RunE: func(c *cobra.Command, names []string) error {
 			claims, err := byName(names)
-			if err == nil && f.list {
+			switch {
+			case err != nil:
+				return err
+			case f.list && f.json:
+				return writeJSON(c.OutOrStdout(), listOf(claims))
+			case f.list:
 				writeList(c.OutOrStdout(), claims)
 				return nil
-			}
-			if err != nil {
-				return err
 			}
 			return f.run(c, systems, claims, names)
 		},
 	}
 	set := textbook.Flags()
-	set.StringVar(&f.world, "world", process.World().Name(), "where nodes run: process, docker or sim; some experiments need one of them in any case")
-	set.Uint64Var(&f.seed, "seed", 1, "decides the operations and the faults; each repetition has the next one")
-	set.BoolVar(&f.list, "list", false, "name the claims, and carry out nothing")
-	set.StringVar(&f.page, "page", "", "also write the results to this file, as Markdown")
+	set.StringVar(&f.world, "world", process.World().Name(), "where nodes run: process, docker or sim (ignored by experiments that need a specific world)")
+	set.Uint64Var(&f.seed, "seed", 1, "random seed for operations and faults; each repetition of a trial uses the next seed")
+	set.BoolVar(&f.list, "list", false, "list the experiments and their claims without running them")
+	set.BoolVar(&f.json, "json", false, "print the result as JSON (the content of "+File+") instead of a table")
+	set.StringVar(&f.page, "page", "", "also write the results to this Markdown file")
 	return textbook
 }
 
@@ -70,7 +82,7 @@ func (f flags) run(c *cobra.Command, systems []harness.System, claims []Claim, n
 		p.worlds[world.Name()] = world
 	}
 	if p.worlds[f.world] == nil {
-		return fmt.Errorf("--world %s (want process, docker or sim)", f.world)
+		return fmt.Errorf("unsupported --world %q (want process, docker or sim)", f.world)
 	}
 	if c.Flags().Changed("world") {
 		p.command += " --world " + f.world
@@ -85,34 +97,60 @@ func (f flags) run(c *cobra.Command, systems []harness.System, claims []Claim, n
 	if err := book.publish(p.dir); err != nil {
 		return err
 	}
-	book.text(c.OutOrStdout())
-	fmt.Fprintf(c.OutOrStdout(), "\nreport         %s\ndata           %s\nrepeat with    %s\n",
-		filepath.Join(p.dir, history.ReportFile), filepath.Join(p.dir, File), book.Command)
-	if err := c.Context().Err(); err != nil {
-		return fmt.Errorf("interrupted: %w", err)
-	}
-	if f.page != "" {
-		if err := os.WriteFile(f.page, []byte(book.markdown()), 0o644); err != nil {
-			return err
-		}
-	}
-	return book.conclude()
+	return f.print(c.Context(), c.OutOrStdout(), book, p.dir)
 }
 
-// conclude returns nil if something was shown, and all of that is as the table expects.
-func (b Textbook) conclude() error {
-	err := command.ErrUndecided
+// print writes the results to out and to --page. Its error determines the exit code.
+func (f flags) print(ctx context.Context, out io.Writer, book Textbook, dir string) error {
+	if f.json {
+		if err := writeJSON(out, book); err != nil {
+			return err
+		}
+		out = io.Discard
+	}
+	book.text(out)
+	fmt.Fprintf(out, "\nreport         %s\ndata           %s\nreproduce      %s\n",
+		filepath.Join(dir, history.ReportFile), filepath.Join(dir, File), book.Command)
+	line, result := book.conclude()
+	if ctx.Err() != nil {
+		line, result = "INCONCLUSIVE: interrupted", command.ErrUndecided
+	} else if f.page != "" {
+		if err := os.WriteFile(f.page, []byte(book.markdown()), 0o644); err != nil {
+			return fmt.Errorf("cannot write --page: %w", err)
+		}
+	}
+	fmt.Fprintf(out, "\n%s\n", line)
+	return result
+}
+
+// conclude returns the last line of the output and the error that gives the matching exit code.
+// The error is nil if at least one claim was shown and none has an unexpected verdict.
+func (b Textbook) conclude() (line string, err error) {
+	var total, notShown int
+	var failed []string // the experiment of each unexpected verdict
 	for _, claim := range b.Claims {
 		for _, finding := range claim.Findings {
+			total++
 			switch {
 			case !finding.asExpected():
-				return command.ErrNotAsClaimed
-			case finding.Verdict != NotShown:
-				err = nil
+				failed = append(failed, claim.Name)
+			case finding.Verdict == NotShown:
+				notShown++
 			}
 		}
 	}
-	return err
+	switch {
+	case len(failed) > 0:
+		line = fmt.Sprintf("FAIL: %d of %s had an unexpected verdict, in ", len(failed), counted(total, "claim"))
+		return line + strings.Join(slices.Compact(failed), ", "), command.ErrNotAsClaimed
+	case notShown == total:
+		return "INCONCLUSIVE: no trial gave evidence for or against a claim", command.ErrUndecided
+	}
+	line = fmt.Sprintf("PASS: %d of %s had the expected verdict", total-notShown, counted(total, "claim"))
+	if notShown > 0 {
+		line += fmt.Sprintf("; %d not shown", notShown)
+	}
+	return line, nil
 }
 
 // byName returns the claims of these names, in the table's order; all if there are none.
@@ -123,7 +161,7 @@ func byName(names []string) ([]Claim, error) {
 	}
 	for _, name := range names {
 		if !slices.Contains(known, name) {
-			return nil, fmt.Errorf("there is no claim %q; there are %s", name, strings.Join(known, ", "))
+			return nil, fmt.Errorf("unknown experiment %q; choose from %s", name, strings.Join(known, ", "))
 		}
 	}
 	if len(names) == 0 {

@@ -64,9 +64,9 @@ var commitClaims = []Claim{
 	{
 		Name: "2pc-coordinator", Source: bernstein + "§7.4",
 		Sentences: []Sentence{
-			{Text: "If the coordinator dies after it has asked for votes, a participant that has not voted, or knows the decision, lets the others decide.", Seen: standbyDecides},
-			{Text: "If all that are left have voted yes, all wait until the coordinator is back.", Seen: allWait},
-			{Text: "With a standby for the coordinator, two-phase commit does not block.", Never: true, False: true, Seen: allWait},
+			{Text: "If the coordinator crashes after requesting votes, the others can decide as long as one participant has not voted or knows the decision.", Seen: standbyDecides},
+			{Text: "If every surviving participant has voted yes, they all block until the coordinator recovers.", Seen: allWait},
+			{Text: "With a standby coordinator, two-phase commit never blocks.", Never: true, False: true, Seen: allWait},
 		},
 		Setups: []Setup{
 			{Target: "2pc", Workload: transactions, Faults: coordinatorsDie, Duration: 6 * second},
@@ -76,29 +76,29 @@ var commitClaims = []Claim{
 	{
 		Name: "2pc-both", Source: bernstein + "§7.4",
 		Sentences: []Sentence{
-			{Text: "If the coordinator dies, and with it the only participant that knew the decision, nobody can decide.", Seen: deadKnew},
-			{Text: "Nothing becomes inconsistent.", Never: true, Seen: splits},
+			{Text: "If the coordinator and the only participant that knows the decision both crash, the survivors block.", Seen: deadKnew},
+			{Text: "Even after both crashes, participants never reach different decisions.", Never: true, Seen: splits},
 		},
 		Setups: []Setup{{Target: "2pc", Workload: transactions, Faults: whoKnowsDies, Repeat: 2}},
 	},
 	{
 		Name: "2pc-blocking", Source: bernstein + "§7.4",
-		Sentences: []Sentence{{Text: "What a transaction in doubt has locked, others wait for, or are refused.", Seen: othersRefused}},
+		Sentences: []Sentence{{Text: "An in-doubt transaction keeps its locks, so conflicting transactions wait or are rejected.", Seen: othersRefused}},
 		Setups:    []Setup{{Target: "2pc", Workload: transactions, Faults: coordinatorsDie, Duration: 6 * second}},
 	},
 	{
 		Name: "3pc-both", Source: skeen,
 		Sentences: []Sentence{
-			{Text: "Where two-phase commit waits for the coordinator and the participant that knew, those who are left decide.", Seen: survivorsDecide},
-			{Text: "They decide as the dead did.", Never: true, Seen: survivorsDiffer},
+			{Text: "If the coordinator and the only participant that knows the decision both crash, three-phase commit lets the survivors decide.", Seen: survivorsDecide},
+			{Text: "The survivors reach the same decision as the crashed nodes.", Never: true, Seen: survivorsDiffer},
 		},
 		Setups: []Setup{{Target: "3pc", Workload: transactions, Faults: whoKnowsDies, Repeat: 2}},
 	},
 	{
 		Name: "3pc-partition", Source: bernstein + "§7.5",
 		Sentences: []Sentence{
-			{Text: "Cut into rooms between two phases, some commit and the others roll back.", Seen: only("3pc", splitsRooms)},
-			{Text: "So it is in the short form, in which who hears nothing decides alone.", Seen: only("3pc:termination=no", splitsRooms)},
+			{Text: "A network partition between two phases can make one side commit and the other abort.", Seen: only("3pc", splitsRooms)},
+			{Text: "The same can happen without a termination protocol, when a participant that times out decides on its own.", Seen: only("3pc:termination=no", splitsRooms)},
 		},
 		Setups: []Setup{
 			{Target: "3pc", Workload: transactions, Faults: cutBeforePreCommit, Duration: 6 * second, Repeat: 3},
@@ -107,7 +107,7 @@ var commitClaims = []Claim{
 	},
 	{
 		Name: "3pc-recover", Source: bernstein + "§7.5",
-		Sentences: []Sentence{{Text: "A participant that comes back and decides by its own time-out, without asking, may disagree with the others.", Seen: splits}},
+		Sentences: []Sentence{{Text: "A participant that restarts and decides on a timeout, without consulting the others, can disagree with them.", Seen: splits}},
 		Setups:    []Setup{{Target: "3pc:termination=no", Workload: transactions, Faults: preCommittedDies, Repeat: 2}},
 	},
 }
@@ -115,7 +115,7 @@ var commitClaims = []Claim{
 // splits asks whether participants decided one transaction differently.
 func splits(t *Trial) Evidence {
 	if fault, _ := t.fault(2); fault.Type == "" {
-		return misses("the moment for the fault did not come")
+		return misses("the fault's log trigger never fired")
 	}
 	split := 0
 	for _, v := range t.Violations {
@@ -123,7 +123,7 @@ func splits(t *Trial) Evidence {
 			split++
 		}
 	}
-	return t.finds(split > 0, "transactions decided differently: %d, of %d committed and %d aborted", split, t.AtomicCommit.Committed, t.AtomicCommit.Aborted)
+	return t.finds(split > 0, "%s among %d committed and %d aborted transactions", counted(split, "split decision"), t.AtomicCommit.Committed, t.AtomicCommit.Aborted)
 }
 
 // splitsRooms is splits, where something can differ: the transaction that was hit must have
@@ -148,9 +148,9 @@ func splitsRooms(t *Trial) Evidence {
 	}
 	switch {
 	case len(rooms("prepared")) < 2:
-		return misses("the transaction that was hit had all participants in one room")
+		return misses("all participants of the affected transaction were on one side of the partition")
 	case strings.HasSuffix(cut.Moment.Line, " pre-committed") && rooms("votes yes")[true]:
-		return misses("those who had heard the pre-commit were cut off together with the coordinator, which told them to abort")
+		return misses("the pre-committed participants were on the coordinator's side of the partition, and it told them to abort")
 	}
 	return e
 }
@@ -197,9 +197,9 @@ func standbyDecides(t *Trial) Evidence {
 	all := t.doubts()
 	decided := slices.DeleteFunc(slices.Clone(all), func(d doubt) bool { return d.by == "" || d.by == d.coordinator })
 	if len(all) == 0 {
-		return misses("nobody was in doubt")
+		return misses("no participant was in doubt")
 	}
-	return shows(len(decided) > 0, "of %d doubts, another participant ended %d", len(all), len(decided))
+	return shows(len(decided) > 0, "%d of %d in-doubt waits were resolved by another participant", len(decided), len(all))
 }
 
 // allWait looks for doubts that lasted about as long as the coordinator was away.
@@ -213,9 +213,9 @@ func allWait(t *Trial) Evidence {
 		}
 	}
 	if len(all) == 0 {
-		return misses("nobody was in doubt")
+		return misses("no participant was in doubt")
 	}
-	return shows(waited > 0, "%d of %d doubts lasted more than a second, the longest %.1f s", waited, len(all), longest.Seconds())
+	return shows(waited > 0, "%d of %d in-doubt waits lasted over a second (longest %.1f s)", waited, len(all), longest.Seconds())
 }
 
 var hasCommitted = regexp.MustCompile(` (\S+) committed$`)
@@ -239,9 +239,9 @@ func deadKnew(t *Trial) Evidence {
 		}
 	}
 	if waited == 0 {
-		return misses("no commit was known to the dead alone")
+		return misses("no commit was known only to the crashed nodes")
 	}
-	return shows(longest >= second, "participants that did not know what the dead had committed: %d, for %.1f s at most", waited, longest.Seconds())
+	return shows(longest >= second, "%s on commits known only to the crashed nodes (longest %.1f s)", counted(waited, "in-doubt wait"), longest.Seconds())
 }
 
 var refused = regexp.MustCompile(`does not work: refused another transaction has`)
@@ -252,7 +252,7 @@ func othersRefused(t *Trial) Evidence {
 		count += len(t.lines(node, refused))
 	}
 	held := t.AtomicCommit
-	return shows(count > 0, "%d transactions refused; locks held for %.0f ms in the median, and %.1f s at most", count, 1e3*held.HeldMedian.Seconds(), held.HeldMax.Seconds())
+	return shows(count > 0, "%d transactions rejected; lock hold time: median %.0f ms, maximum %.1f s", count, 1e3*held.HeldMedian.Seconds(), held.HeldMax.Seconds())
 }
 
 // survivorsDiffer is splits, if survivors have decided something.
@@ -276,5 +276,5 @@ func survivorsDecide(t *Trial) Evidence {
 			}
 		}
 	}
-	return shows(commits+aborts > 0, "decided by survivors: commits %d, aborts %d", commits, aborts)
+	return shows(commits+aborts > 0, "the survivors decided %s and %s", counted(commits, "commit"), counted(aborts, "abort"))
 }

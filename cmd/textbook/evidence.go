@@ -23,7 +23,7 @@ func shows(seen bool, format string, figures ...any) Evidence {
 // checker leaves something unknown.
 func (t *Trial) finds(found bool, format string, figures ...any) Evidence {
 	if !found && t.Reason != "" {
-		return misses("the checker cannot tell: %s", t.Reason)
+		return misses("the check was inconclusive: %s", t.Reason)
 	}
 	return shows(found, format, figures...)
 }
@@ -31,6 +31,14 @@ func (t *Trial) finds(found bool, format string, figures ...any) Evidence {
 // misses is that of a trial that does not count.
 func misses(format string, why ...any) Evidence {
 	return Evidence{Figures: fmt.Sprintf(format, why...)}
+}
+
+// counted returns "1 trial" or "2 trials".
+func counted(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprintf("%d %s", n, noun)
 }
 
 // only has the trials of one target asked, as the command line names it, and of no other.

@@ -9,7 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
-const redisSentinel = "Redis, “High availability with Redis Sentinel”; the command WAIT"
+const redisSentinel = "Redis, “High availability with Redis Sentinel”; the WAIT command"
 
 var (
 	// twoRooms have the first leader of Redis and async with the minority.
@@ -25,9 +25,9 @@ var otherClaims = []Claim{
 	{
 		Name: "cap-rooms", Source: "Gilbert & Lynch, “Brewer's conjecture and the feasibility of consistent, available, partition-tolerant web services”, 2002",
 		Sentences: []Sentence{
-			{Text: "Cut into two rooms, no system answers in both and stays linearizable.", Never: true, Seen: inRooms(hasBoth)},
-			{Text: "One may answer in both.", Seen: inRooms(answersInBoth)},
-			{Text: "One may refuse in the small room and stay linearizable.", Seen: inRooms(refusesAndHolds)},
+			{Text: "During a network partition, no system is both available on both sides and linearizable.", Never: true, Seen: inRooms(hasBoth)},
+			{Text: "A system can stay available on both sides.", Seen: inRooms(answersInBoth)},
+			{Text: "A system can stay linearizable by rejecting requests on the minority side.", Seen: inRooms(refusesAndHolds)},
 		},
 		Setups: []Setup{
 			{Target: "raft", Faults: twoRooms}, {Target: "lww", Faults: twoRooms}, {Target: "async", Faults: twoRooms},
@@ -37,9 +37,9 @@ var otherClaims = []Claim{
 	{
 		Name: "redis-failover", Source: redisSentinel,
 		Sentences: []Sentence{
-			{Text: "Acknowledged writes are lost at a failover.", Seen: only("redis", loses)},
-			{Text: "Clients that wait for a replica (WAIT 1) lose none.", Never: true, False: true, Seen: only("redis:wait=1", loses)},
-			{Text: "A primary that refuses writes without a replica (min-replicas-to-write 1) loses none.", Never: true, False: true, Seen: only("redis:min-replicas-to-write=1", loses)},
+			{Text: "A failover can lose acknowledged writes.", Seen: only("redis", loses)},
+			{Text: "Clients that wait for a replica (WAIT 1) never lose an acknowledged write.", Never: true, False: true, Seen: only("redis:wait=1", loses)},
+			{Text: "A primary that requires a connected replica (min-replicas-to-write 1) never loses an acknowledged write.", Never: true, False: true, Seen: only("redis:min-replicas-to-write=1", loses)},
 		},
 		Setups: []Setup{
 			// The old primary needs some seconds to learn that it is one no more.
@@ -51,9 +51,9 @@ var otherClaims = []Claim{
 	{
 		Name: "redis-lock", Source: "Kleppmann, “How to do distributed locking”, 2016",
 		Sentences: []Sentence{
-			{Text: "Two clients can hold a lock of Redis at once.", Seen: only("redis", heldTwice)},
-			{Text: "A lock of etcd or ZooKeeper has one holder at a time.", Never: true, False: true, Seen: notRedis(heldTwice)},
-			{Text: "Their fencing tokens stop the old holder.", Never: true, Seen: notRedis(fenceFails)},
+			{Text: "Two clients can hold a Redis lock at the same time.", Seen: only("redis", heldTwice)},
+			{Text: "An etcd or ZooKeeper lock never has two holders at the same time.", Never: true, False: true, Seen: notRedis(heldTwice)},
+			{Text: "Fencing tokens from etcd or ZooKeeper stop a former lock holder.", Never: true, Seen: notRedis(fenceFails)},
 		},
 		Setups: []Setup{
 			{Target: "redis", Workload: lock, Faults: primaryCutOff, Duration: 7 * second},
@@ -62,8 +62,8 @@ var otherClaims = []Claim{
 		},
 	},
 	{
-		Name: "zankv", Source: "ZanKV's design: Redis' protocol over Raft and an LSM store",
-		Sentences: []Sentence{{Text: "It loses nothing under the faults under which Redis does.", Never: true, Seen: loses}},
+		Name: "zankv", Source: "ZanKV's design: the Redis protocol on top of Raft and an LSM store",
+		Sentences: []Sentence{{Text: "Redis commands replicated with Raft survive the faults that make Redis lose writes.", Never: true, Seen: loses}},
 		Setups: []Setup{
 			{Target: "raft-redis", Workload: set, Faults: primaryCutOff, Duration: 7 * second},
 			{Target: "raft-redis", Workload: set, Faults: leadersKilled, Duration: 7 * second},
@@ -72,8 +72,8 @@ var otherClaims = []Claim{
 	{
 		Name: "wal-sync", Source: "Mohan et al., “ARIES”, 1992",
 		Sentences: []Sentence{
-			{Text: "What a log does not sync is lost when the power fails.", Seen: only("raft:bug=no-fsync", losesWithPower)},
-			{Text: "What it syncs is not.", Never: true, Seen: only("raft", losesWithPower)},
+			{Text: "A power failure can lose log entries that were not synced to disk.", Seen: only("raft:bug=no-fsync", losesWithPower)},
+			{Text: "Synced log entries survive a power failure.", Never: true, Seen: only("raft", losesWithPower)},
 		},
 		Setups: []Setup{
 			{Target: "raft:bug=no-fsync", Workload: set, Faults: powerFails, World: "sim"},
@@ -94,7 +94,7 @@ func losesWithPower(t *Trial) Evidence {
 		return misses("not every node lost power")
 	}
 	before, _ := t.acknowledged(span{0, during.from}, "")
-	return t.finds(t.LostCommits.Certain > 0, "%d acknowledged writes lost; %d had been acknowledged when all nodes lost power for the first time", t.LostCommits.Certain, before)
+	return t.finds(t.LostCommits.Certain > 0, "%d acknowledged writes lost; %d were acknowledged before the first power failure", t.LostCommits.Certain, before)
 }
 
 // inRooms asks of the shares of operations that were answered in the room of two and in the
@@ -103,12 +103,12 @@ func inRooms(seen func(t *Trial, small, large float64) bool) func(*Trial) Eviden
 	return func(t *Trial) Evidence {
 		before, small, large := t.Statistics.Before.Availability(), t.Statistics.Minority.Availability(), t.Statistics.Majority.Availability()
 		if before < answers {
-			return misses("it answered only %.0f %% before the rooms were cut off", 100*before)
+			return misses("availability was only %.0f%% before the partition", 100*before)
 		}
 		if min(small, large) < 0 {
-			return misses("the rooms were not cut off, or nothing was asked of one")
+			return misses("the partition was not injected, or one side received no requests")
 		}
-		return t.finds(seen(t, small, large), "answers %.0f %% in the room of two and %.0f %% in the other, and is %s", 100*small, 100*large, t.Verdict)
+		return t.finds(seen(t, small, large), "%.0f%% available on the minority side, %.0f%% on the majority side, history %s", 100*small, 100*large, t.Verdict)
 	}
 }
 
@@ -139,13 +139,13 @@ func notRedis(seen func(*Trial) Evidence) func(*Trial) Evidence {
 }
 
 func heldTwice(t *Trial) Evidence {
-	return shows(t.Lock.HeldTwice > 0, "%d of %d holds began while another process held the lock", t.Lock.HeldTwice, t.Lock.Holds)
+	return shows(t.Lock.HeldTwice > 0, "%d of %d acquisitions succeeded while another client held the lock", t.Lock.HeldTwice, t.Lock.Holds)
 }
 
 // fenceFails counts only if an old holder was there to be stopped.
 func fenceFails(t *Trial) Evidence {
 	if t.Lock.Refused+t.Lock.Corrupted == 0 {
-		return misses("no old holder used what its lock protects")
+		return misses("no former holder accessed the protected resource")
 	}
-	return shows(t.Lock.Corrupted > 0, "%d uses of old holders refused, %d accepted", t.Lock.Refused, t.Lock.Corrupted)
+	return shows(t.Lock.Corrupted > 0, "accesses by former holders: %d rejected, %d accepted", t.Lock.Refused, t.Lock.Corrupted)
 }

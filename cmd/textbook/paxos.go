@@ -14,9 +14,9 @@ var paxosClaims = []Claim{
 	{
 		Name: "paxos-minority", Source: paxosPaper + "§2.2",
 		Sentences: []Sentence{
-			{Text: "With a minority down, values are still chosen.", Seen: goesOn(1)},
-			{Text: "Never are two values chosen where there can be one.", Never: true, Seen: func(t *Trial) Evidence {
-				return t.finds(t.violated() != "", "%d operations on %d registers, %s", len(t.History.Operations), t.Keys, t.Verdict)
+			{Text: "With a minority of nodes down, values are still chosen.", Seen: goesOn(1)},
+			{Text: "At most one value is chosen in each Paxos instance.", Never: true, Seen: func(t *Trial) Evidence {
+				return t.finds(t.violated() != "", "%d operations on %d registers, history %s", len(t.History.Operations), t.Keys, t.Verdict)
 			}},
 		},
 		Setups: []Setup{{Target: "paxos", Faults: twoThenThreeDown, Repeat: 2}},
@@ -24,9 +24,9 @@ var paxosClaims = []Claim{
 	{
 		Name: "paxos-duel", Source: paxosPaper + "§2.4",
 		Sentences: []Sentence{
-			{Text: "Proposers that do not give way can keep each other from any choice.", Seen: backOff("none", givesUp(10))},
-			{Text: "A distinguished proposer ends that.", Never: true, Seen: only("paxos:leader=yes", givesUp(1))},
-			{Text: "So does waiting for a random time after each failure, however much one register is wanted.", Never: true, False: true, Seen: only("paxos", givesUp(1))},
+			{Text: "Without backoff, dueling proposers can keep any value from being chosen.", Seen: backOff("none", givesUp(10))},
+			{Text: "A distinguished proposer prevents this livelock.", Never: true, Seen: only("paxos:leader=yes", givesUp(1))},
+			{Text: "Random backoff prevents this livelock, however high the contention on a register.", Never: true, False: true, Seen: only("paxos", givesUp(1))},
 		},
 		Setups: []Setup{
 			{Target: "paxos:proposers=1,backoff=none", Workload: oneRegister, Duration: 2 * second},
@@ -62,9 +62,9 @@ func givesUp(percent int) func(*Trial) Evidence {
 		decided, gaveUp, rounds := roundsIn(t)
 		all := decided + gaveUp
 		if all == 0 {
-			return misses("no proposer has logged its rounds")
+			return misses("no proposer logged its rounds")
 		}
-		return shows(100*gaveUp >= percent*all, "%.1f rounds a request, %d of %d given up", float64(rounds)/float64(all), gaveUp, all)
+		return shows(100*gaveUp >= percent*all, "%.1f rounds per request, %d of %d requests abandoned", float64(rounds)/float64(all), gaveUp, all)
 	}
 }
 

@@ -128,12 +128,12 @@ func (p *player) try(ctx context.Context, setup Setup, seed uint64, name, comman
 	case result.Verdict != "":
 		return &Trial{run, result}, nil // whatever came after the verdict
 	}
-	if text := err.Error(); strings.Contains(text, "not ready") || strings.Contains(text, "answered") {
-		return nil, fmt.Errorf("%s did not serve in time; is the machine busy?", target)
+	if text := err.Error(); strings.Contains(text, "not ready") || strings.Contains(text, "got an answer") {
+		return nil, fmt.Errorf("%s did not start serving requests in time; the machine may be overloaded", target)
 	}
 	i := slices.IndexFunc(p.systems, func(s harness.System) bool { return s.Name == target.Name })
 	if needs := p.systems[i].Needs; needs != "" {
-		return nil, fmt.Errorf("needs %s: %w", needs, err)
+		return nil, fmt.Errorf("requires %s: %w", needs, err)
 	}
 	return nil, err
 }
@@ -155,7 +155,7 @@ func (p *player) begin(name string) {
 func (p *player) underWay() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return fmt.Sprintf("%d of %d, %.0f s; under way: %s", p.done, p.expected, time.Since(p.began).Seconds(), strings.Join(p.trying, ", "))
+	return fmt.Sprintf("%d of %d trials done, %.0f s; running: %s", p.done, p.expected, time.Since(p.began).Seconds(), strings.Join(p.trying, ", "))
 }
 
 // tell says what a trial has shown, as soon as it has.
@@ -164,7 +164,7 @@ func (p *player) tell(name string, exhibits []Exhibit) {
 	defer p.mu.Unlock()
 	p.done++
 	p.trying = slices.DeleteFunc(p.trying, func(other string) bool { return other == name })
-	fmt.Fprintf(p.progress, "%d of %d, %.0f s: %s\n", p.done, p.expected, time.Since(p.began).Seconds(), name)
+	fmt.Fprintf(p.progress, "trial %d of %d, %.0f s: %s\n", p.done, p.expected, time.Since(p.began).Seconds(), name)
 	var told []string
 	for _, e := range exhibits {
 		if e.Figures != "" && !slices.Contains(told, e.Figures) {

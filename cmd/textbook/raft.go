@@ -33,7 +33,7 @@ var raftClaims = []Claim{
 	{
 		Name: "raft-majority", Source: raftPaper + "§5.3",
 		Sentences: []Sentence{
-			{Text: "With two of five nodes down, writes are acknowledged.", Seen: goesOn(1)},
+			{Text: "With two of five nodes down, writes are still acknowledged.", Seen: goesOn(1)},
 			{Text: "With three of five nodes down, no write is acknowledged.", Never: true, Seen: goesOn(2)},
 			{Text: "The leader waits for every follower before it acknowledges a write.", Never: true, False: true, Seen: goesOn(1)},
 		},
@@ -41,7 +41,7 @@ var raftClaims = []Claim{
 	},
 	{
 		Name: "raft-leader-loss", Source: raftPaper + "§5.4",
-		Sentences: []Sentence{{Text: "What was acknowledged survives the loss of any leader.", Never: true, Seen: loses}},
+		Sentences: []Sentence{{Text: "Acknowledged writes survive the loss of any leader.", Never: true, Seen: loses}},
 		Setups: []Setup{
 			{Target: "raft", Workload: set, Faults: leadersKilled, Duration: 7 * second},
 			{Target: "etcd", Workload: set, Faults: leadersKilled, Duration: 7 * second},
@@ -50,8 +50,8 @@ var raftClaims = []Claim{
 	{
 		Name: "raft-cut-off-leader", Source: raftPaper + "§5.3, figure 7",
 		Sentences: []Sentence{
-			{Text: "A leader that is cut off from the majority commits nothing.", Never: true, Seen: cutOffAcknowledges},
-			{Text: "When it is back, the entries that it alone has are overwritten.", Seen: tailTruncated},
+			{Text: "A leader that is partitioned from the majority cannot commit.", Never: true, Seen: cutOffAcknowledges},
+			{Text: "When the partition heals, the old leader's uncommitted entries are overwritten.", Seen: tailTruncated},
 		},
 		Setups: []Setup{
 			// At this rate no log is compacted meanwhile: a snapshot would take the tail's place unseen.
@@ -62,8 +62,8 @@ var raftClaims = []Claim{
 	{
 		Name: "raft-log-matching", Source: raftPaper + "figure 3",
 		Sentences: []Sentence{
-			{Text: "If two logs have an entry of the same index and term, they are identical up to it.", Never: true, Seen: breaks(anomaly.LogMatching)},
-			{Text: "No two nodes apply different entries at one index.", Never: true, Seen: breaks(anomaly.StateMachineSafety)},
+			{Text: "If two logs contain an entry with the same index and term, they are identical up to that entry.", Never: true, Seen: breaks(anomaly.LogMatching)},
+			{Text: "No two nodes apply different entries at the same index.", Never: true, Seen: breaks(anomaly.StateMachineSafety)},
 		},
 		Setups: []Setup{
 			{Target: "raft", Faults: everything, Duration: 10 * second},
@@ -73,14 +73,14 @@ var raftClaims = []Claim{
 	{
 		Name: "raft-shorter-log", Source: raftPaper + "§5.4.1",
 		Sentences: []Sentence{
-			{Text: "A candidate whose log lacks a committed entry is not elected.", Never: true, Seen: breaks(anomaly.LeaderCompleteness)},
-			{Text: "Of all nodes, the one with the longest log is elected.", Never: true, False: true, Seen: shorterLeads},
+			{Text: "A candidate whose log lacks a committed entry is never elected.", Never: true, Seen: breaks(anomaly.LeaderCompleteness)},
+			{Text: "The node with the longest log always wins the election.", Never: true, False: true, Seen: shorterLeads},
 		},
 		Setups: []Setup{{Target: "raft", Workload: writes, Faults: leaderCutOff, Rate: 60, Duration: 3 * second, Repeat: 2}},
 	},
 	{
 		Name: "raft-follower-retry", Source: raftPaper + "§5.5",
-		Sentences: []Sentence{{Text: "A follower that was down is sent all that it missed.", Never: true, Seen: staysBehind}},
+		Sentences: []Sentence{{Text: "A restarted follower receives every write that it missed.", Never: true, Seen: staysBehind}},
 		Setups: []Setup{
 			{Target: "raft:reads=any", Workload: readSets, Faults: nemesis.Script{step(nemesis.Kills("follower"), 0, 2*second)}, Duration: 4 * second},
 			{Target: "etcd:reads=serializable", Workload: readSets, Faults: nemesis.Script{step(nemesis.Kills("follower"), 0, 2*second)}, Duration: 4 * second},
@@ -88,7 +88,7 @@ var raftClaims = []Claim{
 	},
 	{
 		Name: "raft-compaction", Source: raftPaper + "§7",
-		Sentences: []Sentence{{Text: "A follower that is behind the compacted log is sent a snapshot.", Seen: snapshotInstalled}},
+		Sentences: []Sentence{{Text: "A follower that needs entries which the leader has compacted receives a snapshot.", Seen: snapshotInstalled}},
 		Setups: []Setup{
 			{Target: "raft", Workload: writes, Faults: nemesis.Script{step(nemesis.Kills("follower"), 0, 4*second)}, Rate: 400},
 			{Target: "raft-redis", Workload: writes, Faults: nemesis.Script{step(nemesis.Kills("follower"), 0, 4*second)}, Rate: 400},
@@ -97,8 +97,8 @@ var raftClaims = []Claim{
 	{
 		Name: "raft-clock", Source: raftPaper + "§5.6; " + raftThesis + "§6.4.1",
 		Sentences: []Sentence{
-			{Text: "Whatever clocks say, Raft stays linearizable.", Never: true, Seen: only("raft", wrongClocks)},
-			{Text: "Leases do not: a leader whose clock jumps back answers from the past.", Seen: only("raft:reads=lease", wrongClocks)},
+			{Text: "Raft stays linearizable under clock faults.", Never: true, Seen: only("raft", wrongClocks)},
+			{Text: "With lease reads, a leader whose clock jumps back can serve stale reads.", Seen: only("raft:reads=lease", wrongClocks)},
 		},
 		Setups: []Setup{
 			{Target: "raft", Faults: clockJumpsBack, World: "docker", Duration: 8 * second},
@@ -124,7 +124,7 @@ func wrongClocks(t *Trial) Evidence {
 	jump, _ := t.fault(1)
 	cut, _ := t.fault(2)
 	if jump.Type == "" || cut.Type == "" || jump.Leader != cut.Leader {
-		return misses("no leader had a wrong clock and was cut off")
+		return misses("the clock fault and the partition did not hit the same leader")
 	}
 	return t.finds(t.StaleReads.Certain > 0, "%d stale reads", t.StaleReads.Certain)
 }
@@ -133,20 +133,20 @@ func wrongClocks(t *Trial) Evidence {
 func cutOffAcknowledges(t *Trial) Evidence {
 	cut, during := t.fault(1)
 	if cut.Leader == "" {
-		return misses("no leader was cut off")
+		return misses("no leader was partitioned")
 	}
 	acknowledged, invoked := t.acknowledged(during, cut.Leader)
 	if invoked == 0 {
-		return misses("nothing was asked of the leader that was cut off")
+		return misses("no writes were sent to the partitioned leader")
 	}
-	return shows(acknowledged > 0, "%d of %d writes acknowledged through the leader that was cut off for %v", acknowledged, invoked, during)
+	return shows(acknowledged > 0, "%d of %d writes acknowledged by the leader during a %v partition", acknowledged, invoked, during)
 }
 
 func tailTruncated(t *Trial) Evidence {
 	if t.Logs == nil {
 		return misses("the nodes' own logs cannot be read")
 	}
-	return shows(t.Logs.Truncated > 0, "conflicting tails truncated: %d, the longest of %d entries", t.Logs.Truncated, t.Logs.Deepest)
+	return shows(t.Logs.Truncated > 0, "%s, removing up to %d entries", counted(t.Logs.Truncated, "log truncation"), t.Logs.Deepest)
 }
 
 // shorterLeads looks for the next leader, and whether the one that was cut off had a longer
@@ -173,9 +173,9 @@ func shorterLeads(t *Trial) Evidence {
 		}
 	}
 	if last.Term == 0 || next.Term == 0 {
-		return misses("no leader was cut off, or no other elected")
+		return misses("no leader was partitioned, or no new leader was elected")
 	}
-	return shows(next.Index < last.Index, "the next leader had a log of %d entries; the one that was cut off had %d", next.Index, last.Index)
+	return shows(next.Index < last.Index, "the new leader had %d log entries and the partitioned leader had %d", next.Index, last.Index)
 }
 
 // readSets is of a set that is read often.
@@ -195,7 +195,7 @@ func staysBehind(t *Trial) Evidence {
 		}
 	}
 	if len(missed) == 0 {
-		return misses("it missed nothing")
+		return misses("the follower missed no writes")
 	}
 	reads := 0
 	for _, o := range t.History.Operations {
@@ -210,13 +210,13 @@ func staysBehind(t *Trial) Evidence {
 			}
 		}
 		if found == len(missed) {
-			return shows(false, "%s had all %d writes that it missed at most %.0f ms after its start", killed.Nodes[0], found, 1e3*(o.Complete-down.to).Seconds())
+			return shows(false, "%s caught up on all %d missed writes within %.0f ms of restarting", killed.Nodes[0], found, 1e3*(o.Complete-down.to).Seconds())
 		}
 	}
 	if reads == 0 {
-		return misses("%s answered no read after its start", killed.Nodes[0])
+		return misses("%s served no reads after restarting", killed.Nodes[0])
 	}
-	return shows(true, "%s never had all %d writes that it missed", killed.Nodes[0], len(missed))
+	return shows(true, "%s never caught up on all %d missed writes", killed.Nodes[0], len(missed))
 }
 
 var installed = regexp.MustCompile(`[Ii]nstalled remote snapshot`)
@@ -228,5 +228,5 @@ func snapshotInstalled(t *Trial) Evidence {
 	}
 	missed, _ := t.acknowledged(down, "")
 	lines := t.lines(killed.Nodes[0], installed)
-	return shows(len(lines) > 0, "%s missed %d writes; snapshots installed: %d", killed.Nodes[0], missed, len(lines))
+	return shows(len(lines) > 0, "%s missed %d writes and installed %s", killed.Nodes[0], missed, counted(len(lines), "snapshot"))
 }

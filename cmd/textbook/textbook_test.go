@@ -29,15 +29,15 @@ func TestVerdicts(t *testing.T) {
 		want       string
 		asExpected bool
 	}{
-		{"can happen, seen once", Sentence{}, []Evidence{unseen, seen}, "confirmed: seen in 1 of 2", true},
-		{"can happen, not seen", Sentence{}, []Evidence{unseen, missed}, "not shown: not seen in 1 of 1", true},
-		{"never, seen once", Sentence{Never: true}, []Evidence{unseen, unseen, seen}, "refuted in 1 of 3 (6–79 %)", false},
-		{"never, not seen", Sentence{Never: true}, []Evidence{unseen, unseen, missed}, "not refuted in 2 of 2", true},
-		{"popular and wrong, seen", Sentence{Never: true, False: true}, []Evidence{seen}, "refuted in 1 of 1", true},
-		{"popular and wrong, not seen", Sentence{Never: true, False: true}, []Evidence{unseen}, "not refuted in 1 of 1", false},
+		{"can happen, seen once", Sentence{}, []Evidence{unseen, seen}, "confirmed in 1 of 2 trials", true},
+		{"can happen, not seen", Sentence{}, []Evidence{unseen, missed}, "not shown: not observed in 1 trial", true},
+		{"never, seen once", Sentence{Never: true}, []Evidence{unseen, unseen, seen}, "refuted in 1 of 3 trials (95% CI 6–79%)", false},
+		{"never, not seen", Sentence{Never: true}, []Evidence{unseen, unseen, missed}, "not refuted in 2 trials", true},
+		{"popular and wrong, seen", Sentence{Never: true, False: true}, []Evidence{seen}, "refuted in 1 of 1 trial", true},
+		{"popular and wrong, not seen", Sentence{Never: true, False: true}, []Evidence{unseen}, "not refuted in 1 trial", false},
 		{"seen where it does not count", Sentence{Never: true}, []Evidence{{Seen: true, Figures: "too early"}}, "not shown: too early", true},
 		{"none counts", Sentence{Never: true}, []Evidence{missed, missed}, "not shown: nobody led", true},
-		{"no trial", Sentence{}, nil, "not shown: no trial was carried out", true},
+		{"no trial", Sentence{}, nil, "not shown: no trial was run", true},
 	} {
 		var exhibits []Exhibit
 		for _, e := range test.evidence {
@@ -56,11 +56,14 @@ func TestConclude(t *testing.T) {
 	for _, test := range []struct {
 		findings []Finding
 		want     error
+		line     string
 	}{
-		{[]Finding{missed, expected}, nil}, {[]Finding{missed, missed}, command.ErrUndecided}, {[]Finding{expected, missed, wrong}, command.ErrNotAsClaimed},
+		{[]Finding{missed, expected}, nil, "PASS: 1 of 2 claims had the expected verdict; 1 not shown"},
+		{[]Finding{missed, missed}, command.ErrUndecided, "INCONCLUSIVE: no trial gave evidence for or against a claim"},
+		{[]Finding{expected, missed, wrong}, command.ErrNotAsClaimed, "FAIL: 1 of 3 claims had an unexpected verdict, in demo"},
 	} {
-		if got := (Textbook{Claims: []Judged{{Findings: test.findings}}}).conclude(); got != test.want {
-			t.Errorf("%v: %v, want %v", test.findings, got, test.want)
+		if line, got := (Textbook{Claims: []Judged{{Name: "demo", Findings: test.findings}}}).conclude(); got != test.want || line != test.line {
+			t.Errorf("%v: %q, %v, want %q, %v", test.findings, line, got, test.line, test.want)
 		}
 	}
 }
@@ -157,7 +160,7 @@ func TestQuickClaims(t *testing.T) {
 		t.Error(err)
 	}
 	book.text(io.Discard)
-	if page := book.markdown(); !strings.Contains(page, "| The leader waits for every follower before it acknowledges a write. | refuted in 1 of 1 |") {
+	if page := book.markdown(); !strings.Contains(page, "| The leader waits for every follower before it acknowledges a write. | refuted in 1 of 1 trial |") {
 		t.Error(page)
 	}
 }

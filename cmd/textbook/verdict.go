@@ -82,21 +82,21 @@ func (s Sentence) judge(exhibits []Exhibit) Finding {
 // asExpected returns whether nothing contradicts the table. What was not shown does not.
 func (f Finding) asExpected() bool { return f.Verdict == f.Expected || f.Verdict == NotShown }
 
-// String is the verdict with its count: "refuted in 2 of 3 (9–99 %)".
+// String is the verdict with its count: "refuted in 2 of 3 trials (95% CI 21–94%)".
 func (f Finding) String() string {
 	var text string
 	switch f.Verdict {
 	case Confirmed:
-		text = fmt.Sprintf("confirmed: seen in %d of %d", f.Seen, f.Counted)
+		text = fmt.Sprintf("confirmed in %d of %s", f.Seen, counted(f.Counted, "trial"))
 	case NotRefuted:
-		return fmt.Sprintf("not refuted in %d of %d", f.Counted, f.Counted)
+		return "not refuted in " + counted(f.Counted, "trial")
 	case Refuted:
-		text = fmt.Sprintf("refuted in %d of %d", f.Seen, f.Counted)
+		text = fmt.Sprintf("refuted in %d of %s", f.Seen, counted(f.Counted, "trial"))
 	default:
 		return "not shown: " + f.lacks()
 	}
 	if f.Share != nil {
-		text += fmt.Sprintf(" (%.0f–%.0f %%)", 100*f.Share.Low, 100*f.Share.High)
+		text += fmt.Sprintf(" (95%% CI %.0f–%.0f%%)", 100*f.Share.Low, 100*f.Share.High)
 	}
 	return text
 }
@@ -104,7 +104,7 @@ func (f Finding) String() string {
 // lacks says why it is not shown.
 func (f Finding) lacks() string {
 	if f.Counted > 0 {
-		return fmt.Sprintf("not seen in %d of %d", f.Counted, f.Counted)
+		return "not observed in " + counted(f.Counted, "trial")
 	}
 	var reasons []string
 	for _, e := range f.Exhibits {
@@ -112,7 +112,7 @@ func (f Finding) lacks() string {
 			reasons = append(reasons, e.Figures)
 		}
 	}
-	return cmp.Or(strings.Join(reasons, "; "), "no trial was carried out")
+	return cmp.Or(strings.Join(reasons, "; "), "no trial was run")
 }
 
 // Figures are those of the trials, each with its target.
@@ -122,10 +122,10 @@ func (f Finding) Figures() (all []string) {
 	}
 	for i, e := range f.Exhibits {
 		if i == mostFigures {
-			return append(all, fmt.Sprintf("… and of %d more trials, in %s", len(f.Exhibits)-i, File))
+			return append(all, fmt.Sprintf("… see %s for %s", File, counted(len(f.Exhibits)-i, "more trial")))
 		}
 		if !e.Counts {
-			e.Figures = "does not count: " + e.Figures
+			e.Figures = "not counted: " + e.Figures
 		}
 		all = append(all, e.Of+": "+e.Figures)
 	}

@@ -2,7 +2,6 @@ package textbook
 
 import (
 	"context"
-	"fmt"
 	"net"
 	"regexp"
 	"slices"
@@ -44,8 +43,8 @@ var zabClaims = []Claim{
 	{
 		Name: "zab-read-own-write", Source: zooInner + "“Consistency Guarantees”",
 		Sentences: []Sentence{
-			{Text: "A read through another server may miss a write that was acknowledged before.", Seen: only("zookeeper:reads=plain", readsStale)},
-			{Text: "After a sync through that server it does not.", Never: true, Seen: only("zookeeper", readsStale)},
+			{Text: "A read from another server can miss a write that has already been acknowledged.", Seen: only("zookeeper:reads=plain", readsStale)},
+			{Text: "A read that follows a sync on the same server is never stale.", Never: true, Seen: only("zookeeper", readsStale)},
 		},
 		Setups: []Setup{
 			{Target: "zookeeper:reads=plain", Faults: followerCutOff, Nodes: 3},
@@ -55,9 +54,9 @@ var zabClaims = []Claim{
 	{
 		Name: "zab-even", Source: zooGuide,
 		Sentences: []Sentence{
-			{Text: "Three, four and five servers go on without one, one and two of them.", Seen: goesOn(1)},
-			{Text: "They do not without one more.", Never: true, Seen: goesOn(2)},
-			{Text: "With a fourth server, an ensemble survives a second loss.", Never: true, False: true, Seen: ofFour(stops(2))},
+			{Text: "Ensembles of three or four servers tolerate one failure, and an ensemble of five tolerates two.", Seen: goesOn(1)},
+			{Text: "With one more failure, the ensemble stops acknowledging writes.", Never: true, Seen: goesOn(2)},
+			{Text: "Adding a fourth server lets an ensemble tolerate a second failure.", Never: true, False: true, Seen: ofFour(stops(2))},
 		},
 		Setups: []Setup{
 			{Target: "zookeeper", Workload: writes, Nodes: 3, Faults: lossesOf("n1", "n2"), Duration: 7 * second},
@@ -66,18 +65,18 @@ var zabClaims = []Claim{
 		},
 	},
 	{
-		Name: "zab-first-election", Source: zooInner + "“Leader Activation”; its class FastLeaderElection",
+		Name: "zab-first-election", Source: zooInner + "“Leader Activation”; the FastLeaderElection class",
 		Sentences: []Sentence{{
-			Text:  "Of five servers that are started one by one, and have stored nothing, the third leads.",
+			Text:  "When five empty servers start one at a time, the third becomes the leader.",
 			Never: true, Seen: thirdDoesNotLead,
 		}},
 		Setups: []Setup{{Target: "zookeeper", Change: oneByOne, Duration: second}},
 	},
 	{
-		Name: "zab-zxid", Source: zooInner + "“Leader Activation”; its class FastLeaderElection",
+		Name: "zab-zxid", Source: zooInner + "“Leader Activation”; the FastLeaderElection class",
 		Sentences: []Sentence{
-			{Text: "After a restart of all, a server that lacks transactions does not lead, though its id is the greatest.", Never: true, Seen: whoLacksLeads},
-			{Text: "Of servers that have the same transactions, the one with the greatest id is elected.", Never: true, Seen: lesserIDLeads},
+			{Text: "After a full restart, a server that is missing transactions is not elected, even if it has the highest ID.", Never: true, Seen: whoLacksLeads},
+			{Text: "Among servers with the same transactions, the one with the highest ID is elected.", Never: true, Seen: lesserIDLeads},
 		},
 		Setups: []Setup{
 			{Target: "zookeeper", Workload: writes, Nodes: 3, Duration: 7 * second, Faults: nemesis.Script{
@@ -90,25 +89,25 @@ var zabClaims = []Claim{
 		},
 	},
 	{
-		Name: "zab-diff", Source: zabPaper + "; ZooKeeper's class LearnerHandler",
-		Sentences: []Sentence{{Text: "A follower that is slightly behind is sent the difference.", Seen: syncedBy("diff")}},
+		Name: "zab-diff", Source: zabPaper + "; ZooKeeper's LearnerHandler class",
+		Sentences: []Sentence{{Text: "A follower that is slightly behind receives only the missing transactions (DIFF).", Seen: syncedBy("diff")}},
 		Setups: []Setup{{Target: "zookeeper", Workload: set, Nodes: 3, Rate: 60, Duration: 6 * second,
 			Faults: nemesis.Script{step(nemesis.Kills("follower"), 0, 2*second)}}},
 	},
 	{
-		Name: "zab-snap", Source: "Texts on older releases of ZooKeeper; its class LearnerHandler",
+		Name: "zab-snap", Source: "Descriptions of older ZooKeeper releases; the LearnerHandler class",
 		Sentences: []Sentence{{
-			Text:  "A follower that lacks more than the 500 transactions that the leader has in memory is sent a snapshot.",
+			Text:  "A follower that is missing more than the 500 transactions cached by the leader always receives a snapshot.",
 			Never: true, False: true, Seen: syncedFromDisk,
 		}},
 		Setups: []Setup{{Target: "zookeeper", Workload: set, Nodes: 3, Rate: 600, Duration: 8 * second,
 			Faults: nemesis.Script{step(nemesis.Kills("follower"), 0, 5*second)}}},
 	},
 	{
-		Name: "zab-trunc", Source: "ZooKeeper's class LearnerHandler",
+		Name: "zab-trunc", Source: "ZooKeeper's LearnerHandler class",
 		Sentences: []Sentence{
-			{Text: "A deposed leader with a transaction that nobody else has is told to truncate its log.", Seen: only("zookeeper:session=30s", deposed("truncation"))},
-			{Text: "If the next leader has committed something by then, it is sent a snapshot instead.", Seen: only("zookeeper", deposed("snapshot"))},
+			{Text: "A deposed leader with a transaction that no other server has must truncate its log (TRUNC).", Seen: only("zookeeper:session=30s", deposed("truncation"))},
+			{Text: "If the new leader has already committed a transaction, the deposed leader receives a snapshot instead.", Seen: only("zookeeper", deposed("snapshot"))},
 		},
 		Setups: []Setup{
 			{Target: "zookeeper:session=30s", Workload: set, Nodes: 3, Duration: 14 * second, Faults: append(slices.Clip(unheardLeader),
@@ -119,8 +118,8 @@ var zabClaims = []Claim{
 	{
 		Name: "zab-proposed", Source: zabPaper,
 		Sentences: []Sentence{
-			{Text: "A write that was under way when the leader died may be there afterwards.", Seen: underWay(true)},
-			{Text: "Or it may be lost.", Seen: underWay(false)},
+			{Text: "A write that is in flight when the leader crashes can take effect.", Seen: underWay(true)},
+			{Text: "Such a write can also be lost.", Seen: underWay(false)},
 		},
 		Setups: []Setup{{Target: "zookeeper", Workload: set, Nodes: 3, Rate: 300, Duration: 8 * second, Faults: nemesis.Script{
 			{Fault: nemesis.Latency("all"), Effect: nemesis.Effect{Condition: cluster.Condition{Delay: 50 * time.Millisecond}}},
@@ -131,9 +130,9 @@ var zabClaims = []Claim{
 
 func readsStale(t *Trial) Evidence {
 	if cut, _ := t.fault(1); cut.Type == "" {
-		return misses("no follower was cut off")
+		return misses("no follower was partitioned")
 	}
-	return t.finds(t.StaleReads.Certain > 0, "%d of %d reads stale", t.StaleReads.Certain, t.Statistics.Reads)
+	return t.finds(t.StaleReads.Certain > 0, "%d of %d reads were stale", t.StaleReads.Certain, t.Statistics.Reads)
 }
 
 // ofFour has the trials of four nodes asked, and no others.
@@ -188,7 +187,7 @@ func (t *Trial) elections() (all []election) {
 func thirdDoesNotLead(t *Trial) Evidence {
 	all := t.elections()
 	if len(all) == 0 {
-		return misses("no server has logged that it leads")
+		return misses("no server logged an election win")
 	}
 	return shows(all[0].node != "n3", "%s was elected first", all[0].node)
 }
@@ -204,9 +203,9 @@ func whoLacksLeads(t *Trial) Evidence {
 	all := t.elections()
 	i := slices.IndexFunc(all, func(e election) bool { return e.life == 2 })
 	if first.Type == "" || len(others.Nodes) != 2 || missed == 0 || i < 0 {
-		return misses("not all were killed, n3 missed nothing, or nobody was elected afterwards")
+		return misses("not every server was killed, n3 missed no writes, or no leader was elected afterwards")
 	}
-	return shows(all[i].node == "n3", "n3 lacked %d writes, and %s was elected", missed, all[i].node)
+	return shows(all[i].node == "n3", "n3 was missing %d writes, and %s was elected", missed, all[i].node)
 }
 
 // lesserIDLeads is of the trial in which the leader was killed when nobody wrote.
@@ -223,10 +222,10 @@ func lesserIDLeads(t *Trial) Evidence {
 		}
 	}
 	if last < 0 || last+1 == len(all) || all[last+1].node == killed.Leader {
-		return misses("no leader was killed, or no other was elected before it was back")
+		return misses("no leader was killed, or no new leader was elected before it restarted")
 	}
 	left := slices.DeleteFunc(slices.Clone(t.Manifest.Nodes), func(node string) bool { return node == killed.Leader })
-	return shows(all[last+1].node != slices.Max(left), "%s led and was killed; of %s, %s was elected", killed.Leader, strings.Join(left, " "), all[last+1].node)
+	return shows(all[last+1].node != slices.Max(left), "after leader %s was killed, %s was elected from among %s", killed.Leader, all[last+1].node, strings.Join(left, ", "))
 }
 
 // comesBack is what a server logs that was started again, or deposed, and then how it came to
@@ -238,7 +237,7 @@ func syncedBy(how string) func(*Trial) Evidence {
 	return func(t *Trial) Evidence {
 		hit, away := t.fault(1)
 		if hit.Type == "" {
-			return misses("no server was away")
+			return misses("no server was taken down")
 		}
 		got, back := "", false
 		for _, line := range t.lines(hit.Nodes[0], comesBack) {
@@ -251,10 +250,10 @@ func syncedBy(how string) func(*Trial) Evidence {
 			}
 		}
 		if got == "" {
-			return misses("%s did not log how it came back", hit.Nodes[0])
+			return misses("%s did not log how it resynchronized", hit.Nodes[0])
 		}
 		missed, _ := t.acknowledged(away, "")
-		return shows(got == how, "%s was away for %v and %d writes, and came back by a %s", hit.Nodes[0], away, missed, got)
+		return shows(got == how, "%s was down for %v, missed %d writes, and resynchronized by %s", hit.Nodes[0], away, missed, got)
 	}
 }
 
@@ -262,7 +261,7 @@ func syncedBy(how string) func(*Trial) Evidence {
 func deposed(how string) func(*Trial) Evidence {
 	return func(t *Trial) Evidence {
 		if syncedBy("diff")(t).Seen {
-			return misses("the leader that was killed had nothing that the others lacked")
+			return misses("the killed leader had no unreplicated transactions")
 		}
 		return syncedBy(how)(t)
 	}
@@ -281,10 +280,10 @@ func syncedFromDisk(t *Trial) Evidence {
 				continue
 			}
 			how := fromDisk.FindStringSubmatch(line.text)[1]
-			return shows(how != "Sending snapshot", "the follower was away for %v and %d writes; the leader: %q", away, missed, how)
+			return shows(how != "Sending snapshot", "the follower was down for %v and missed %d writes; the leader logged %q", away, missed, how)
 		}
 	}
-	return misses("the leader had all in memory that the follower lacked: %d writes, and what sessions add", missed)
+	return misses("the leader's cache held everything the follower missed (%d writes, plus session transactions)", missed)
 }
 
 // underWay counts the adds that were under way when a leader was killed, and that are there in
@@ -300,7 +299,7 @@ func underWay(there bool) func(*Trial) Evidence {
 			}
 		}
 		if len(final) == 0 {
-			return misses("nothing was read in the end")
+			return misses("the final read returned nothing")
 		}
 		var found, lost int
 		for _, e := range t.Events {
@@ -317,8 +316,8 @@ func underWay(there bool) func(*Trial) Evidence {
 			}
 		}
 		if found+lost == 0 {
-			return misses("no write was under way")
+			return misses("no write was in flight")
 		}
-		return shows(there && found > 0 || !there && lost > 0, "of %s that were never answered, %d are there and %d are not", fmt.Sprint(found+lost, " writes"), found, lost)
+		return shows(there && found > 0 || !there && lost > 0, "%d of %d in-flight writes took effect and %d did not", found, found+lost, lost)
 	}
 }
