@@ -241,7 +241,7 @@ func TestComposeKeysAreKnown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, docs, _ = bytes.Cut(docs, []byte("Without meaning in a trial"))
+	_, docs, _ = bytes.Cut(docs, []byte("These keys have no effect"))
 	docs, _, _ = bytes.Cut(docs, []byte("\n"))
 	places := map[string]int{"depends_on": 1, "deploy": 1, "healthcheck": 1, "links": 1, "network_mode": 1, "ports": 1, "scale": 1} // which other tests have
 	for _, keys := range missed {
