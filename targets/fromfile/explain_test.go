@@ -25,3 +25,14 @@ func TestErrorsDoNotNameGoTypes(t *testing.T) {
 		}
 	}
 }
+
+func TestErrorsNameInvisibleCharacters(t *testing.T) {
+	for text, want := range map[string]string{
+		minimal + "trial:\n\tnodes: 3":          "indent with spaces",
+		"name:\u00a0store\nprogram: [stored]\n": "non-breaking space",
+	} {
+		if _, err := Target(write(t, text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", text, err, want)
+		}
+	}
+}
