@@ -239,8 +239,8 @@ func TestRefused(t *testing.T) {
 		{false, "*1\r\n$99999999\r\n" + strings.Repeat("x", maxRequest), "-ERR Protocol error: request longer than 1048576 bytes\r\n"},
 		{false, "\x00\xff\xff", ""}, // to raft
 		{false, "SET k 1\r", ""},    // torn
-		{true, "GET k\n", "-READONLY this node does not lead\r\n"},
-		{true, "INCRBY other 1\n", "-READONLY this node does not lead\r\n"},
+		{true, "GET k\n", "-READONLY this node is not the leader\r\n"},
+		{true, "INCRBY other 1\n", "-READONLY this node is not the leader\r\n"},
 		{false, "GET k\n", "$-1\r\n"},
 		{false, "set k 1 px 100000\nget k\n", "+OK\r\n$1\r\n1\r\n"}, // reads what may expire
 	} {

@@ -42,8 +42,8 @@ func TestArgs(t *testing.T) {
 
 func TestParseRejects(t *testing.T) {
 	for _, test := range []struct{ args, want string }{
-		{"", "want --id"},
-		{"--id=n1 --listen=a --data=b --peers=n2=c", "lacks --id n1"},
+		{"", "--id, --listen and --data are required"},
+		{"--id=n1 --listen=a --data=b --peers=n2=c", "does not include this node (--id n1)"},
 		{"--id=n1 --listen=a --data=b --peers=n1", "not NODE=ADDRESS"},
 		{"--id=n1 --listen=a --data=b --peers=n1=a more", `unexpected argument "more"`},
 		{"--nonsense", "not defined"},
