@@ -36,3 +36,9 @@ func TestErrorsNameInvisibleCharacters(t *testing.T) {
 		}
 	}
 }
+
+func TestByteOrderMarkIsIgnored(t *testing.T) {
+	if target, err := Target(write(t, "\ufeff"+minimal)); err != nil || target.Name != "store" {
+		t.Errorf("got %q, %v; want store", target.Name, err)
+	}
+}

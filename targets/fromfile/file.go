@@ -113,6 +113,7 @@ func read(path string) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
+	content = bytes.TrimPrefix(content, []byte("\ufeff")) // Some Windows editors write a byte order mark.
 	f := file{}
 	documents := yaml.NewDecoder(bytes.NewReader(content), yaml.Strict())
 	err = documents.Decode(&f)
