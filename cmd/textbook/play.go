@@ -155,7 +155,7 @@ func (p *player) begin(name string) {
 func (p *player) underWay() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return fmt.Sprintf("%d of %d trials done, %.0f s; running: %s", p.done, p.expected, time.Since(p.began).Seconds(), strings.Join(p.trying, ", "))
+	return fmt.Sprintf("%d of %d trials done; running: %s", p.done, p.expected, strings.Join(p.trying, ", "))
 }
 
 // tell says what a trial has shown, as soon as it has.
