@@ -61,7 +61,7 @@ func TestNoMembers(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, _, err = harness.Run(t.Context(), harness.Trial{Target: target, World: process.World(), Workload: workloads.Register{}, Nemesis: attack, Dir: t.TempDir()})
-	if err == nil || !strings.Contains(err.Error(), "the target lww has no Join") {
+	if err == nil || !strings.Contains(err.Error(), "target lww does not define Join") {
 		t.Errorf("%v", err)
 	}
 }

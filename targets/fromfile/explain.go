@@ -50,7 +50,7 @@ func explainYAML(err yaml.Error) string {
 	case *yaml.UnknownFieldError:
 		return message + "; check its spelling and indentation (see " + reference + ")"
 	}
-	if strings.HasPrefix(message, `found character '\t'`) {
+	if strings.HasPrefix(message, "found character '\t'") {
 		return "YAML does not allow tabs here; indent with spaces"
 	}
 	if at := err.GetToken(); at != nil && strings.Contains(at.Origin, ":\u00a0") {

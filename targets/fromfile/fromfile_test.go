@@ -168,7 +168,7 @@ func TestFilesThatAreWrong(t *testing.T) {
 		"services: {db: {}}\nx: 1":              "store.yaml is a Compose file, not a target file",
 		whole + "ports: 7":                      "store.yaml:4:8: ",
 		whole + "ready: add":                    `store.yaml:4:1: ready: invalid value "add" (want read, write`,
-		whole + "claims: {guarantees: [speed]}": `store.yaml:4:10: claims: guarantees: no guarantee "speed"`,
+		whole + "claims: {guarantees: [speed]}": `store.yaml:4:10: claims: guarantees: unknown guarantee "speed"`,
 		whole + "leader: me":                    `leader: invalid value "me" (want a step, or "client" if the client is a program)`,
 		whole + "ready: {http: 'GET /{{.Nobody}}'}":                                       "store.yaml:4:15: in {{.Nobody}}: Nobody is not defined (see " + reference + "#templates)",
 		whole + "lacks: [read]":                                                           "store.yaml:4:1: lacks: invalid value [read] (only [cas]",
