@@ -345,6 +345,9 @@ func TestWriteComparison(t *testing.T) {
 			t.Errorf("%q is missing", want)
 		}
 	}
+	if bytes.Contains(page, []byte("PASS:")) {
+		t.Error("a system with several runs is labelled with the result of one")
+	}
 	text, err := os.ReadFile(filepath.Join(dir, ComparisonFile))
 	if err != nil {
 		t.Fatal(err)

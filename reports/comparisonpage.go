@@ -61,6 +61,9 @@ func newComparisonPage(path string, c Comparison) (view.Page, error) {
 			shown = enter(Entry{run, shown.Unclean.Result})
 		}
 		s := view.NewSystem(shown, compareViolations)
+		if len(of.Runs) > 1 { // one seed's PASS would read as the result of all seeds
+			s.Conclusion.Status = ""
+		}
 		for i, run := range of.Runs {
 			if to := view.Link(path, run.Dir); to != "" && i < maxLinks {
 				s.Reports = append(s.Reports, view.ReportLink{Name: fmt.Sprintf("seed %d", run.Seed), Link: to})

@@ -343,6 +343,9 @@ func newEvent(event history.Event) eventRow {
 	switch event.Type {
 	case history.PhaseBegins:
 		row.What = phaseName(event.Phase) + " phase begins"
+		if event.Phase == history.Done {
+			row.What = "run ends"
+		}
 	case history.Crash:
 		row.Hue = crash
 	case history.Unserved:

@@ -45,7 +45,10 @@ function markSection() {
 	const atEnd = scrollY + innerHeight >= document.documentElement.scrollHeight - 1
 	const followed = atEnd && links.find(link => link.hash === location.hash && top(link) >= 0)
 	const current = followed || links.findLast(link => top(link) <= bar.offsetHeight + 24) || links[0]
+	if (current.ariaCurrent) return
 	for (const link of links) link.ariaCurrent = link === current ? "true" : null
+	const row = current.parentElement // scrolls sideways in a narrow window
+	row.scrollLeft = current.offsetLeft - row.offsetLeft - (row.clientWidth - current.offsetWidth) / 2
 }
 
 addEventListener("scroll", markSection, {passive: true})

@@ -75,11 +75,10 @@ func isCapped(e Cleaned) bool { return len(e.Unclean.Result.Violations) >= check
 // keyCounts are the few metrics shown next to the verdict, as pairs of name and value.
 func keyCounts(e Cleaned) [][]string {
 	_, listed := e.Violations(0)
-	violations := Count(listed)
-	if isCapped(e) {
-		violations += "+"
+	counts := [][]string{{"violations", "0"}}
+	if listed > 0 { // the checker lists examples, and may have counted many more anomalies
+		counts[0] = []string{"violations listed", Count(listed)}
 	}
-	counts := [][]string{{"violations", violations}}
 	rows := Rows(e)
 	for _, name := range []string{"stale reads", "lost commits", "operations"} {
 		if i := slices.IndexFunc(rows, func(row []string) bool { return row[0] == name }); i >= 0 {

@@ -23,6 +23,7 @@ type timeline struct {
 	Width, Height float64
 	Left          float64 // of the lanes
 	Scale         float64 // below 1 if the drawing should shrink so that a tall witness needs less scrolling
+	WitnessHeight int     // down to the last lane of the witness, after scaling
 	Marks         []mark
 	Lanes         []lane
 	Faults        []shade
@@ -65,7 +66,7 @@ const (
 	witnessLane   = 34
 	otherLane     = 16
 	maxShades     = 8   // faults drawn around one violation
-	visibleHeight = 208 // max-height of .diagram in page.css
+	visibleHeight = 272 // largest max-height of .diagram in page.css
 	minScale      = 0.8 // keeps labels legible
 )
 
@@ -113,6 +114,7 @@ func newTimeline(witness, neighbours []history.Operation, about []int64, edges [
 				height += arrowRoom
 			}
 			t.Scale = min(max(math.Floor(100*visibleHeight/(y+height))/100, minScale), 1)
+			t.WitnessHeight = int(t.Scale * (y + height + 4))
 		}
 		lanes[o.Process] = lane{y + height/2, fitting(Client(o), laneLabels-8)}
 		t.Lanes = append(t.Lanes, lanes[o.Process])

@@ -468,7 +468,7 @@ function find() {
 			turnTo(run.invoke[its.at(-1)])
 			tell(its.at(-1))
 			canvas.focus({preventScroll: true})
-			canvas.scrollIntoView({block: "center"})
+			canvas.scrollIntoView({block: "end"}) // the lanes are at the bottom
 		})
 	}
 }
