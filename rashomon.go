@@ -1,5 +1,5 @@
-// Package rashomon gives a system of your own the whole command line: run, compare,
-// check, export and the rest. This is all of its main.go:
+// Package rashomon builds the complete command line (run, compare, check, export and the
+// other commands) for a custom system. This is a whole main.go:
 //
 //	package main
 //
@@ -12,22 +12,22 @@
 //
 //	func main() {
 //		rashomon.Command{
-//			Targets: []harness.System{{Name: "mystore", About: "my own store", Target: trials.Target}},
+//			Targets: []harness.System{{Name: "mystore", About: "a replicated store", Target: trials.Target}},
 //		}.Main()
 //	}
 //
-// where trials.Target returns the harness.Target, which says how a node is run and how
-// a client is opened. Then
+// trials.Target returns a harness.Target, which describes how to start a node and how to
+// open a client. Then run:
 //
 //	go run . run mystore --nemesis kill:leader,partition
 //	go run . check runs/latest
 //
-// docs/your-own-system.md tells what a target needs, and how to try it in go test,
-// which needs no command.
+// See docs/your-own-system.md for what a target needs, and for how to test it from go test
+// without a command line.
 package rashomon
 
 import "github.com/rashomon-io/rashomon/cmd/command"
 
-// A Command is a command line for the systems, workloads and faults that it names. Its
-// fields are told in package command; each may be left out.
+// A Command is a command line for a set of targets, workloads and faults. All fields are
+// optional; see [command.Command].
 type Command = command.Command

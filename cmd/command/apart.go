@@ -25,7 +25,7 @@ func apart(command *cobra.Command, world cluster.World) (pool.Binary, error) {
 	}
 	path, err := os.Executable()
 	if err != nil {
-		return pool.Binary{}, fmt.Errorf("find this program, to start it for each trial: %w", err)
+		return pool.Binary{}, fmt.Errorf("cannot find this program's executable to start worker processes: %w", err)
 	}
 	binary := pool.Binary{Path: path, Arguments: words}
 	if _, virtual := world.(cluster.Virtual); virtual {
@@ -39,7 +39,7 @@ func apart(command *cobra.Command, world cluster.World) (pool.Binary, error) {
 func (c Command) trialCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    pool.Word,
-		Short:  "Carry out one trial that another process of this program sends",
+		Short:  "Run a trial as a worker process (internal)",
 		Hidden: true,
 		Args:   cobra.ExactArgs(1),
 		RunE: func(command *cobra.Command, args []string) error {

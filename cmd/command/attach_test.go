@@ -87,7 +87,7 @@ func allAnswer(t *testing.T, c attach.Cluster) {
 
 // attached is the command line of a trial of the three nodes, as a process.
 func attached(t *testing.T, file, dir string, flags ...string) *exec.Cmd {
-	flags = append([]string{"run", "mystore:nodes=one", "--world", "attach:" + file, "--dir", dir, "--workload", "my-registers", "--quiet", "500ms", "--interval", "500ms", "--recovery", "500ms"}, flags...)
+	flags = append([]string{"run", "mystore:nodes=one", "--world", "attach:" + file, "--dir", dir, "--workload", "my-registers", "--warmup", "500ms", "--interval", "500ms", "--recovery", "500ms"}, flags...)
 	command := exec.CommandContext(t.Context(), os.Args[0], flags...)
 	command.Env = append(os.Environ(), "RASHOMON_TEST_COMMAND=own")
 	return command
@@ -121,7 +121,7 @@ func TestAttach(t *testing.T) {
 	runs := filepath.Join(dir, "runs")
 	for _, without := range [][]string{nil, {"--consent", "production"}} {
 		said, err := attached(t, file, runs, without...).CombinedOutput()
-		if exit, ok := err.(*exec.ExitError); !ok || exit.ExitCode() != exitUsage || !strings.Contains(string(said), `the cluster "staging" is not touched without consent`) {
+		if exit, ok := err.(*exec.ExitError); !ok || exit.ExitCode() != exitUsage || !strings.Contains(string(said), `faults may damage the cluster "staging", so your consent is required`) {
 			t.Errorf("%v without consent: %v, %s", without, err, said)
 		}
 	}
@@ -139,7 +139,7 @@ func TestAttach(t *testing.T) {
 		switch {
 		case event.Type == history.Inject && event.Family == "pause":
 			paused++
-		case event.Type == history.Skip && strings.Contains(event.Reason, "no commands were given that cut and heal a link"):
+		case event.Type == history.Skip && strings.Contains(event.Reason, "has no cut and heal commands"):
 			skipped++
 		}
 	}

@@ -88,11 +88,11 @@ func fetchShards(ctx context.Context, store *bucket.Bucket, address, dir string)
 		return err
 	}
 	if len(names) == 0 {
-		return fmt.Errorf("%s has no shards; want https://HOST/BUCKET/ID", address)
+		return fmt.Errorf("%s has no shards; the address must have the form https://HOST/BUCKET/ID", address)
 	}
 	for _, name := range names {
 		if !namesDirectory(name) {
-			return fmt.Errorf("%s: %q is no shard's name", address, name)
+			return fmt.Errorf("%s: %q is not a valid shard name", address, name)
 		}
 		if _, err := store.Get(ctx, name, filepath.Join(dir, name)); err != nil {
 			return err

@@ -30,7 +30,7 @@ func TestShardsInABucket(t *testing.T) {
 		return string(text), c.ProcessState.ExitCode()
 	}
 	shard := func(index string) string {
-		said, status := rashomon("--target", "lww", "--world", "sim", "--nodes", "3", "--nemesis", "kill", "--quiet", "200ms", "--duration", "500ms", "--recovery", "200ms",
+		said, status := rashomon("--target", "lww", "--world", "sim", "--nodes", "3", "--nemesis", "kill", "--warmup", "200ms", "--duration", "500ms", "--recovery", "200ms",
 			"--seeds", "2", "--id", "release-7", "--seed", "1", "--shard", index+"/2", "--bucket", address)
 		if status != 0 {
 			t.Errorf("shard %s exits with %d: %s", index, status, said)
@@ -42,13 +42,13 @@ func TestShardsInABucket(t *testing.T) {
 		t.Errorf("of one shard, merge says %s", said)
 	}
 	shard("1")
-	if said := shard("1"); !strings.Contains(said, "going on with release-7") {
+	if said := shard("1"); !strings.Contains(said, "resuming release-7") {
 		t.Errorf("what was done is done again: %s", said)
 	}
 	if said, _ := rashomon("merge", address+"/release-7"); !strings.Contains(said, "report ") || strings.Contains(said, "missing") {
 		t.Errorf("of both, merge says %s", said)
 	}
-	if said, _ := rashomon("merge", address+"/release-7", address+"/release-8"); !strings.Contains(said, "/release-8 has no shards; want https://HOST/BUCKET/ID") {
+	if said, _ := rashomon("merge", address+"/release-7", address+"/release-8"); !strings.Contains(said, "/release-8 has no shards; the address must have the form https://HOST/BUCKET/ID") {
 		t.Errorf("of two campaigns, one of which is none, merge says %s", said)
 	}
 }

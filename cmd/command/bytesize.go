@@ -22,7 +22,7 @@ func (b *byteSize) Set(text string) error {
 	}
 	count, err := strconv.ParseUint(text, 10, 32)
 	if err != nil {
-		return errors.New("want a number of bytes, such as 4096, 64KiB or 1MiB")
+		return errors.New("must be a number of bytes, such as 4096, 64KiB or 1MiB")
 	}
 	*b = byteSize(int(count) * unit)
 	return nil

@@ -40,28 +40,29 @@ type campaignFlags struct {
 }
 
 // notShared are flags of run that say nothing of a campaign, where others do not take their place.
-var notShared = []string{"replay", "junit", "waits"}
+var notShared = []string{"replay", "junit", "waits", "json"}
 
 func (c Command) campaignCommand() *cobra.Command {
 	f := campaignFlags{of: c, shard: campaign.Shard{Of: 1}, weights: map[string]float64{}}
 	command := &cobra.Command{
 		Use:   "campaign [FILE]",
-		Short: "Try systems × workloads × faults × worlds, night after night, and keep what was found",
-		Long: `Tries each combination of targets, workloads, nemeses and worlds under many seeds: first
-those that were never tried, then those that have lately shown something new. Each trial
-is recorded in campaigns.db, in --dir, and "NAME runs" lists them. Of each combination,
-the first runs that are no pass are kept as run directories.
+		Short: "Run combinations of targets, workloads, faults and worlds, and record the results",
+		Long: `Runs every combination of the given targets, workloads, nemeses and worlds with many
+seeds. Untested combinations run first, then those that recently found something new.
+Every trial is recorded in campaigns.db in --dir; list them with "NAME runs". For each
+combination, the first few runs with a violation or without a verdict are saved.
 
-FILE is YAML. Its keys are the flags below; a flag on the command line takes precedence.
-The same command goes on with a campaign that was interrupted or killed.`,
+FILE is a YAML file whose keys are the flags below. Flags on the command line override
+it. To resume an interrupted campaign, run the same command again.`,
 		Example: c.example(`  NAME campaign nightly.yaml
   NAME campaign --target TARGET --target CHOICE --workload register --workload set --world sim --for 8h
   NAME runs --since 30d --verdict invalid`),
-		Args: operands(0, 1, "want at most one FILE"),
+		Args: operands(0, 1, "at most one campaign file"),
 		RunE: f.run,
 	}
 	command.Long = c.example(command.Long)
 	f.register(command)
+	printsVerdict(command, "the summary")
 	command.AddCommand(c.mergeCommand())
 	return command
 }
@@ -72,43 +73,48 @@ func (f *campaignFlags) register(command *cobra.Command) {
 		flags.Var(&words{values: values, check: check}, name, usage+"; may be repeated")
 	}
 	f.workloads, f.nemeses = []string{"register"}, []string{"partition,kill,pause"}
-	each("target", &f.targets, "a system to try, with its options: see list", func(word string) error {
+	each("target", &f.targets, "`target` to test, with its options (see \"list targets\")", func(word string) error {
 		_, err := f.of.target(word)
 		return err
 	})
-	each("workload", &f.workloads, "what clients do: see list", func(word string) error {
+	each("workload", &f.workloads, "`name` or YAML file of a workload (see \"list workloads\")", func(word string) error {
 		_, err := f.of.workload(word)
 		return err
 	})
-	each("nemesis", &f.nemeses, "faults of one trial: see list", func(word string) error {
+	each("nemesis", &f.nemeses, "comma-separated `faults` to inject in one trial (see \"list faults\")", func(word string) error {
 		_, err := nemesis.Parse(word, 0, f.of.Families...)
 		return err
 	})
-	each("world", &f.worlds, "where nodes run (default: the target's own, or process)", func(word string) error {
+	each("world", &f.worlds, "`name` of the environment that runs the nodes (default: the target's own, or process)", func(word string) error {
 		if strings.HasPrefix(word, attachWord) {
 			return nil
 		}
 		_, err := worldByName(word)
 		return err
 	})
-	flags.Var(&weights{f.weights}, "weight", "WORD=NUMBER: trials of this target, workload, nemesis or world are worth so many others; may be repeated")
-	flags.IntVar(&f.seeds, "seeds", campaignSeeds, "trials of each combination (with --for: no limit)")
-	flags.Uint64Var(&f.seed, "seed", 0, "the first seed of each combination (default: random)")
-	flags.DurationVar(&f.length, "for", 0, "begin no trial after so long (default: no limit)")
-	flags.IntVar(&f.parallel, "parallel", 0, "trials at a time (default: 1, or in virtual time one for each processor)")
-	flags.DurationVar(&f.shrink, "shrink", time.Minute, "in the end, spend so long on making each new violation small that came in virtual time; 0: do not")
-	flags.StringVar(&f.dir, "dir", "runs", "directory of the database and of run directories")
-	flags.StringVar(&f.metrics, "metrics", "", "write the figures to this file as well, as OpenMetrics")
-	flags.StringVar(&f.name, "name", "", "its name; it is compared with the last campaign of the same name (default: FILE's)")
-	flags.StringVar(&f.id, "id", "", "its own id, to go on with it or to share it among machines (default: its name and the time)")
-	flags.Var((*shard)(&f.shard), "shard", "INDEX/OF: carry out this share of the trials, from 0/OF on; exit with 0 once they are recorded, whatever they say")
-	flags.StringVar(&f.bucket, "bucket", "", "with --shard or --kubernetes, keep the results in this S3-compatible bucket: https://HOST/BUCKET; credentials are in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
+	flags.Var(&weights{f.weights}, "weight", "relative share of trials for a target, workload, nemesis or world, as `name=number`; may be repeated")
+	flags.IntVar(&f.seeds, "seeds", campaignSeeds, "number of trials per combination; unlimited if only --for is set")
+	flags.Uint64Var(&f.seed, "seed", 0, "`number` of each combination's first seed (default: random)")
+	flags.DurationVar(&f.length, "for", 0, "start no new trials after this long (default: no limit)")
+	flags.IntVar(&f.parallel, "parallel", 0, "number of concurrent trials (default: one per CPU in the simulation, otherwise 1)")
+	flags.DurationVar(&f.shrink, "shrink", time.Minute, "time to spend at the end shrinking each new violation found in the simulation; 0 turns it off")
+	flags.StringVar(&f.dir, "dir", "runs", "`directory` for the database and the saved runs")
+	flags.StringVar(&f.metrics, "metrics", "", "also write metrics to this `file` in OpenMetrics format")
+	flags.StringVar(&f.name, "name", "", "`name` of the campaign; results are compared with the previous campaign of that name (default: FILE's base name)")
+	flags.StringVar(&f.id, "id", "", "unique `id` of the campaign, for resuming it or sharing it between machines (default: the name and the time)")
+	flags.Var((*shard)(&f.shard), "shard", "run one share of the trials, given as `index/count` from 0/count; exits with 0 once they are recorded, whatever their verdicts")
+	flags.StringVar(&f.bucket, "bucket", "", "`URL` of an S3-compatible bucket for the results of --shard or --kubernetes, as https://HOST/BUCKET; credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
+	group(flags, matrixFlags, "target", "workload", "nemesis", "world", "weight")
+	group(flags, searchFlags, "seeds", "seed", "for", "parallel", "shrink")
+	group(flags, outputFlags, "dir", "metrics", "name")
+	group(flags, shardFlags, "id", "shard", "bucket")
 	f.kubernetes.register(command)
 	f.of.runCommand().Flags().VisitAll(func(flag *pflag.Flag) {
 		if flags.Lookup(flag.Name) == nil && !slices.Contains(notShared, flag.Name) {
 			flags.AddFlag(flag)
 		}
 	})
+	alias(flags, "warmup", "quiet")
 }
 
 // words is a flag that may be repeated. What it is given first takes the place of the default.
@@ -141,11 +147,11 @@ func (w *weights) String() string { return "" }
 func (w *weights) Set(text string) error {
 	cut := strings.LastIndexByte(text, '=') // options have others
 	if cut < 0 {
-		return errors.New("want WORD=NUMBER, such as kill=3")
+		return errors.New("must be NAME=NUMBER, such as kill=3")
 	}
 	weight, err := strconv.ParseFloat(text[cut+1:], 64)
 	if err != nil || !(weight > 0 && weight <= 1e6) {
-		return fmt.Errorf("%s is no weight (want a number above 0, up to 1000000)", text[cut+1:])
+		return fmt.Errorf("the weight must be a number above 0 and at most 1000000, not %q", text[cut+1:])
 	}
 	w.of[text[:cut]] = weight
 	return nil
@@ -160,7 +166,7 @@ func (s *shard) Set(text string) error {
 	i, err := strconv.Atoi(index)
 	n, again := strconv.Atoi(of)
 	if errors.Join(err, again) != nil || i < 0 || i >= n || n > maxShards {
-		return fmt.Errorf("want INDEX/OF, such as 0/20 to 19/20")
+		return errors.New("must be INDEX/COUNT, such as 0/20 to 19/20")
 	}
 	s.Index, s.Of = i, n
 	return nil
@@ -174,21 +180,21 @@ func (f *campaignFlags) sound(command *cobra.Command) error {
 	}
 	switch {
 	case len(f.targets) == 0:
-		return fmt.Errorf("name at least one target, in FILE or with --target: %s list tells which there are", f.of.Name)
+		return fmt.Errorf(`the campaign has no targets; name at least one with --target or in a campaign file (see "%s list targets")`, f.of.Name)
 	case f.seeds < 1 || f.seeds > maxSeeds:
-		return fmt.Errorf("--seeds %d (want 1 to %d)", f.seeds, maxSeeds)
+		return badFlag("seeds", f.seeds, "must be between 1 and %d", maxSeeds)
 	case given("seed") && f.seed == 0:
-		return errors.New("--seed 0 (want 1 or more, or leave it out for a random one)")
+		return errZeroSeed
 	case given("for") && f.length <= 0:
-		return fmt.Errorf("--for %v (want more than 0, such as 8h)", f.length)
+		return badFlag("for", f.length, "must be a positive duration, such as 8h")
 	case f.shrink < 0:
-		return fmt.Errorf("--shrink %v (want 0 or more, such as 1m)", f.shrink)
+		return badFlag("shrink", f.shrink, "must not be negative")
 	case given("parallel") && (f.parallel < 1 || f.parallel > maxParallel):
-		return fmt.Errorf("--parallel %d (want 1 to %d, or leave it out)", f.parallel, maxParallel)
+		return badFlag("parallel", f.parallel, "must be between 1 and %d", maxParallel)
 	case given("shard") && (f.id == "" || f.seed == 0):
-		return errors.New("--shard needs --id and --seed, the same ones on each machine")
+		return errors.New("--shard requires --id and --seed, with the same values on every machine")
 	case f.bucket != "" && !given("shard") && !f.kubernetes.asked:
-		return errors.New("--bucket is for the results of --shard and --kubernetes")
+		return errors.New("--bucket requires --shard or --kubernetes")
 	}
 	if f.bucket != "" {
 		if err := bucket.Check(f.bucket); err != nil {
@@ -197,7 +203,7 @@ func (f *campaignFlags) sound(command *cobra.Command) error {
 	}
 	for flag, name := range map[string]string{"name": f.name, "id": f.id} {
 		if name != "" && !namesDirectory(name) {
-			return fmt.Errorf("--%s %s (want what can be a directory's name)", flag, name)
+			return badFlag(flag, name, "it is used as a directory name, so it must not contain a slash or start with a dot")
 		}
 	}
 	for word := range f.weights {
@@ -234,7 +240,7 @@ func (c cell) arguments() []string {
 // cells are the combinations that can be tried. The others are told.
 func (f *campaignFlags) cells(command *cobra.Command) (all []cell, err error) {
 	if n := len(f.targets) * len(f.workloads) * len(f.nemeses) * max(len(f.worlds), 1); n > maxCells {
-		return nil, fmt.Errorf("%d combinations of targets, workloads, nemeses and worlds are too many (want at most %d)", n, maxCells)
+		return nil, fmt.Errorf("the campaign has %d combinations of targets, workloads, nemeses and worlds; the limit is %d", n, maxCells)
 	}
 	worlds := f.worlds
 	if len(worlds) == 0 {
@@ -246,11 +252,11 @@ func (f *campaignFlags) cells(command *cobra.Command) (all []cell, err error) {
 		for _, workload := range f.workloads {
 			for _, faults := range f.nemeses {
 				for _, world := range worlds {
-					next := cell{Cell: campaign.Cell{Target: target, Workload: workload, Nemesis: faults, World: world, Flags: shell(flags)}, flags: flags, weight: 1}
+					next := cell{Cell: campaign.Cell{Target: target, Workload: workload, Nemesis: faults, World: world, Flags: shell(stored(flags))}, flags: flags, weight: 1}
 					if wrong := f.complete(command, &next); wrong != nil {
 						if err = cmp.Or(err, wrong); !told[wrong.Error()] {
 							told[wrong.Error()] = true
-							fmt.Fprintf(command.ErrOrStderr(), "not tried: %s\n", oneLine(wrong))
+							fmt.Fprintf(command.ErrOrStderr(), "skipping a combination: %s\n", oneLine(wrong))
 						}
 						continue
 					}
@@ -281,15 +287,37 @@ func (f *campaignFlags) complete(command *cobra.Command, c *cell) error {
 func (f *campaignFlags) shared(command *cobra.Command) (arguments []string) {
 	own := f.of.runCommand().Flags()
 	command.Flags().Visit(func(flag *pflag.Flag) {
-		if _, each := flag.Value.(*words); !each && own.Lookup(flag.Name) != nil && !slices.Contains([]string{"dir", "seed"}, flag.Name) {
+		if _, each := flag.Value.(*words); !each && own.Lookup(flag.Name) != nil && !slices.Contains([]string{"dir", "seed", "json"}, flag.Name) {
 			arguments = append(arguments, "--"+flag.Name+"="+flag.Value.String())
 		}
 	})
 	return arguments
 }
 
-// plan are the arguments that ask for the same trials again, but for their seeds.
-func (f *campaignFlags) plan(command *cobra.Command) (arguments []string) {
+// stored returns the shared flags as campaigns.db spells them. They identify a cell and a campaign
+// across releases, so --warmup keeps its old name there, and its place in the alphabetical order.
+func stored(shared []string) []string {
+	flags := slices.Clone(shared)
+	for i, flag := range flags {
+		if value, ok := strings.CutPrefix(flag, "--warmup="); ok {
+			flags[i] = "--quiet=" + value
+		}
+	}
+	slices.SortFunc(flags, func(a, b string) int {
+		a, _, _ = strings.Cut(a, "=")
+		b, _, _ = strings.Cut(b, "=")
+		return cmp.Compare(a, b)
+	})
+	return flags
+}
+
+// plan identifies the campaign's trials, apart from their seeds, in campaigns.db.
+func (f *campaignFlags) plan(command *cobra.Command) string {
+	return shell(append(f.combinations(command), stored(f.shared(command))...))
+}
+
+// combinations are the arguments that name the targets, workloads, nemeses and worlds.
+func (f *campaignFlags) combinations(command *cobra.Command) (arguments []string) {
 	command.Flags().Visit(func(flag *pflag.Flag) {
 		if each, is := flag.Value.(*words); is {
 			for _, word := range *each.values {
@@ -297,5 +325,5 @@ func (f *campaignFlags) plan(command *cobra.Command) (arguments []string) {
 			}
 		}
 	})
-	return append(arguments, f.shared(command)...)
+	return arguments
 }

@@ -67,27 +67,30 @@ weight: {lww: 2, "kill:all,pause": 3}
 		t.Errorf("%v\n%s", err, cmp.Diff(got, want))
 	}
 	for text, want := range map[string]string{
-		"target: raft\nworkloads: set":              `f.yaml:2:1: there is no "workloads"; keys are the flags of the command`,
-		"target: [raft, mysql]":                     `f.yaml:1:16: target: no target "mysql"`,
-		"target: raft\nnodes: many":                 `f.yaml:2:8: nodes: strconv.ParseInt`,
+		"target: raft\nworkloads: set":              `f.yaml:2:1: unknown key "workloads"; the keys are the flags of the campaign command`,
+		"target: [raft, mysql]":                     `f.yaml:1:16: target: unknown target "mysql"`,
+		"target: raft\nnodes: many":                 `f.yaml:2:8: nodes: must be a whole number`,
+		"target: raft\nwarmup: 5":                   `f.yaml:2:9: warmup: must be a duration with a unit`,
+		"target: raft\nwarmup: 1s\nquiet: 2s":       `f.yaml:3:1: "warmup" and "quiet" are the same setting`,
+		"target: raft\njson: true":                  `f.yaml:2:1: --json can only be given on the command line`,
 		"target: raft\ntarget: lww":                 `f.yaml:2:1: mapping key "target" already defined`,
 		"target: [raft":                             `f.yaml:1:9: `,
-		"- raft":                                    `f.yaml:1:1: want lines such as target: raft`,
+		"- raft":                                    `f.yaml:1:1: expected keys and values`,
 		"":                                          "f.yaml is empty",
-		"workload: set":                             "name at least one target",
-		"target: lww\nworkload: queue":              "lww does not serve the workload queue",
+		"workload: set":                             "the campaign has no targets",
+		"target: lww\nworkload: queue":              "lww does not support the queue workload",
 		"target: lww\nweight: {raft: 2}":            "--weight raft=2: the campaign has no such",
-		"target: lww\nseeds: 0":                     "--seeds 0 (want 1 to",
-		"target: lww\nseed: 0":                      "--seed 0 (want 1 or more",
+		"target: lww\nseeds: 0":                     "--seeds 0: must be between 1 and",
+		"target: lww\nseed: 0":                      "--seed 0: must be at least 1",
 		"target: [lww, lww]":                        `f.yaml:1:15: target: "lww" is given twice`,
-		"target: lww\nshard: 20/20":                 "f.yaml:2:8: shard: want INDEX/OF",
-		"target: lww\nshard: 1/20":                  "--shard needs --id and --seed",
-		"target: lww\nid: ../elsewhere":             "--id ../elsewhere (want what can be a directory's name)",
-		"target: lww\nid: /":                        "--id / (want what can be a directory's name)",
-		"target: lww\nkubernetes: true\nbucket: b":  "--bucket: want a bucket as https://HOST/BUCKET",
+		"target: lww\nshard: 20/20":                 "f.yaml:2:8: shard: must be INDEX/COUNT",
+		"target: lww\nshard: 1/20":                  "--shard requires --id and --seed",
+		"target: lww\nid: ../elsewhere":             "--id ../elsewhere: it is used as a directory name",
+		"target: lww\nid: /":                        "--id /: it is used as a directory name",
+		"target: lww\nkubernetes: true\nbucket: b":  "--bucket: invalid bucket URL: want https://HOST/BUCKET",
 		"target: lww\nnemesis: earthquake\n":        "f.yaml:2:10: nemesis: ",
-		"target: lww\nweight: {lww: heavy}":         "f.yaml:2:10: weight: heavy is no weight",
-		"target: etcd\nworld: sim":                  "the nodes of etcd are programs",
+		"target: lww\nweight: {lww: heavy}":         "f.yaml:2:10: weight: the weight must be a number",
+		"target: etcd\nworld: sim":                  "etcd runs as separate programs",
 		"target: {raft: {reads: [local, whatever]}": `f.yaml:1:`,
 	} {
 		if _, err := asked(t, text); err == nil || !strings.Contains(err.Error(), want) {
@@ -102,7 +105,7 @@ func TestAKilledCampaignGoesOn(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "runs")
 	begin := func() *exec.Cmd {
 		c := exec.CommandContext(t.Context(), os.Args[0], "campaign", "--target", "raft", "--target", "lww", "--world", "sim", "--nodes", "3", "--nemesis", "partition",
-			"--quiet", "50ms", "--duration", "200ms", "--recovery", "50ms", "--seeds", "8", "--parallel", "1", "--shrink", "0", "--dir", dir)
+			"--warmup", "50ms", "--duration", "200ms", "--recovery", "50ms", "--seeds", "8", "--parallel", "1", "--shrink", "0", "--dir", dir)
 		c.Env = append(os.Environ(), "RASHOMON_TEST_COMMAND=yes")
 		return c
 	}
@@ -124,7 +127,7 @@ func TestAKilledCampaignGoesOn(t *testing.T) {
 	}
 	told, err := begin().CombinedOutput()
 	all := awaitRuns(t, dir, trials)
-	if len(all) != trials || !strings.Contains(string(told), "going on with campaign-") {
+	if len(all) != trials || !strings.Contains(string(told), "resuming campaign-") {
 		t.Errorf("%d trials of %d, %v\n%s", len(all), trials, err, told)
 	}
 	for _, run := range recorded {
@@ -186,7 +189,7 @@ func TestMerge(t *testing.T) {
 	if err := from.Save(campaign.Campaign{ID: "../elsewhere"}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := merge(to, shard); err == nil || !strings.Contains(err.Error(), "no name of a directory") {
+	if _, err := merge(to, shard); err == nil || !strings.Contains(err.Error(), "not a valid directory name") {
 		t.Errorf("of a campaign elsewhere: %v", err)
 	}
 }

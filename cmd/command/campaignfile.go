@@ -17,7 +17,7 @@ import (
 func readFlags(path string, flags *pflag.FlagSet) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return fmt.Errorf("%w; want a file whose keys are flags of campaign, such as target: [raft]", err)
+		return fmt.Errorf("cannot read the campaign file: %w", err)
 	}
 	at := func(token *token.Token, format string, values ...any) error {
 		return fmt.Errorf("%s:%d:%d: %w", path, token.Position.Line, token.Position.Column, fmt.Errorf(format, values...))
@@ -30,27 +30,36 @@ func readFlags(path string, flags *pflag.FlagSet) error {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	if len(file.Docs) == 0 || file.Docs[0].Body == nil {
-		return fmt.Errorf("%s is empty; it should name at least one target", path)
+		return fmt.Errorf("%s is empty; a campaign file must name at least one target", path)
 	}
 	top, ok := file.Docs[0].Body.(*ast.MappingNode)
 	if !ok {
-		return at(file.Docs[0].Body.GetToken(), "want lines such as target: raft")
+		return at(file.Docs[0].Body.GetToken(), `expected keys and values, such as "target: raft"`)
 	}
 	given := map[string]bool{}
 	flags.Visit(func(flag *pflag.Flag) { given[flag.Name] = true })
+	keys := map[string]string{} // by flag, which may have an alias
 	for _, entry := range top.Values {
 		name := entry.Key.GetToken().Value
-		if flags.Lookup(name) == nil || name == "help" {
-			return at(entry.Key.GetToken(), "there is no %q; keys are the flags of the command", name)
+		flag := flags.Lookup(name)
+		if name == "json" {
+			return at(entry.Key.GetToken(), "--json can only be given on the command line")
 		}
-		if given[name] {
+		if flag == nil || name == "help" {
+			return at(entry.Key.GetToken(), "unknown key %q; the keys are the flags of the campaign command", name)
+		}
+		if other, ok := keys[flag.Name]; ok {
+			return at(entry.Key.GetToken(), "%q and %q are the same setting; remove one of them", other, name)
+		}
+		keys[flag.Name] = name
+		if given[flag.Name] {
 			continue
 		}
 		for _, value := range values(entry.Value) {
 			if err := flags.Set(name, value.text); err != nil {
 				var wrong *pflag.InvalidValueError
 				if errors.As(err, &wrong) {
-					err = wrong.Unwrap()
+					err = valueError(wrong)
 				}
 				return at(value.at, "%s: %w", name, err)
 			}

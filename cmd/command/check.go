@@ -36,54 +36,66 @@ func (c Command) checkCommand() *cobra.Command {
 	var claim []string
 	command := &cobra.Command{
 		Use:   "check DIR|FILE…",
-		Short: "Judge recorded runs again, or histories from elsewhere",
-		Long: `Judge a run directory, or a history alone: a history.jsonl, Jepsen's history.edn
-or history.txt, the same as JSON, or a log of either Jepsen's or Porcupine's
-tests; or a directory of Jepsen's store. Which of these it is, its contents tell. A
-run directory's result and report are written anew, unless --claim asks of it what its
-target did not claim. A history that was cut off,
-because its harness was killed, is judged as far as it goes.`,
+		Short: "Check a saved run again, or check a Jepsen or Porcupine history",
+		Long: `Checks run directories and history files. The format is detected from the contents:
+
+  - a Rashomon run directory or history.jsonl
+  - a Jepsen store directory, history.edn or history.txt, or the same in JSON
+  - the log of a Jepsen or Porcupine test
+
+Checking a run directory rewrites its result.json and report, unless --claim is
+given. A truncated history is checked as far as it goes.`,
 		Example: c.example(`  NAME check runs/latest
-  NAME check store/latest/history.edn                          what it is about is guessed, and said
+  NAME check store/latest/history.edn                       # detect the model
   NAME check history.edn --model set
-  NAME check history.edn --independent no                      values are pairs, not [key value]
-  NAME check history.edn --initial 0                           registers, or accounts, that hold 0 at first
-  NAME check history.edn --initial '{0 100, 1 0}'              what each account holds at first
-  NAME check history.edn --total 100 --negative-balances       only the sum is known, and debts are allowed
-  NAME check history.edn --model total-queue                   a queue that keeps no order
-  NAME check history.edn --model reentrant-lock                its holder may acquire it again
-  NAME check history.edn --claim "snapshot isolation"          of transactions
+  NAME check history.edn --independent no                   # values are not [key value] tuples
+  NAME check history.edn --initial 0                        # registers or accounts start at 0
+  NAME check history.edn --initial '{0 100, 1 0}'           # the initial balance of each account
+  NAME check history.edn --total 100 --negative-balances    # only the sum is known; allow overdrafts
+  NAME check history.edn --model total-queue                # an unordered queue
+  NAME check history.edn --model reentrant-lock             # the holder may acquire the lock again
+  NAME check history.edn --claim "snapshot isolation"       # an isolation level for transactions
   NAME check history.edn --claim "monotonic reads" --claim "stale by at most 2s"
-  NAME check runs/latest --engine porcupine --check-time 10m   a second opinion`),
-		Args: operands(1, math.MaxInt, "want a run directory or history, such as runs/latest"),
+  NAME check runs/latest --engine porcupine --check-time 10m   # cross-check with Porcupine`),
+		Args: operands(1, math.MaxInt, "a run directory or history file, such as runs/latest"),
 		RunE: func(command *cobra.Command, args []string) error {
+			if command.Flags().Changed("model") && command.Flags().Changed("workload") {
+				return errors.New("--workload is another name for --model; use only one of them")
+			}
 			if err := cmp.Or(oneOf("engine", string(options.Engine), engines), checkForeign(foreign),
 				oneOf("model", foreign.Model, jepsen.Models()), budget.sound(command), history.Claim{Guarantees: claim}.Validate()); err != nil {
 				return err
 			}
 			options.Budget = budget.budget()
 			var runs []reports.Entry
+			var results []checker.Result
 			for i := range args {
 				run, err := c.checkFirst(command, args[i:], foreign, claim, options)
 				if err != nil {
 					return failureError{err}
 				}
-				runs = append(runs, run)
+				runs, results = append(runs, run), append(results, run.Result)
+			}
+			outputOf(command).document = results
+			if len(results) == 1 {
+				outputOf(command).document = results[0]
 			}
 			return ci.conclude(command, nil, runs...)
 		},
 	}
 	flags := command.Flags()
-	flags.StringVar(&foreign.Model, "model", "", "judge as "+strings.Join(jepsen.Models(), ", ")+" (default: the run's own, or what the operations look like)")
-	flags.StringVar(&foreign.Model, "workload", "", "the same as --model")
-	command.MarkFlagsMutuallyExclusive("model", "workload")
-	flags.StringArrayVar(&claim, "claim", nil, "hold it against this guarantee, and no other claim, such as "+strconv.Quote(history.MonotonicReads)+"; may be repeated")
-	flags.StringVar((*string)(&options.Engine), "engine", "", "how to decide: "+strings.Join(engines, ", ")+" (default: the fastest that is exact for each key)")
+	flags.StringVar(&foreign.Model, "model", "", "`name` of the model to check against: "+strings.Join(jepsen.Models(), ", ")+" (default: the run's workload, or detected from the operations)")
+	flags.StringVar(&foreign.Model, "workload", "", "another `name` for --model")
+	flags.StringArrayVar(&claim, "claim", nil, "check this `guarantee` instead of the target's claim, such as "+strconv.Quote(history.MonotonicReads)+"; may be repeated")
+	flags.StringVar((*string)(&options.Engine), "engine", "", "`name` of the checking algorithm: "+strings.Join(engines, ", ")+" (default: the fastest exact one for each key)")
+	group(flags, checkerFlags, "model", "workload", "claim", "engine")
 	budget.register(command)
 	ci.register(command)
 	foreignFlags(command, &foreign)
-	flags.StringVar(&foreign.Total, "total", "", "what all accounts of a Jepsen history's bank hold together, if nobody knows what each holds")
-	flags.BoolVar(&foreign.NegativeBalances, "negative-balances", false, "the balances of a Jepsen history's bank may be negative")
+	flags.StringVar(&foreign.Total, "total", "", "`sum` of all bank balances, if the initial balance of each account is unknown")
+	flags.BoolVar(&foreign.NegativeBalances, "negative-balances", false, "allow negative bank balances")
+	group(flags, jepsenFlags, "total", "negative-balances")
+	printsVerdict(command, "the result (the contents of result.json; an array of them for several paths)")
 	return command
 }
 
@@ -107,7 +119,7 @@ func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jeps
 		return judged, err
 	}
 	if command.Context().Err() != nil { // an older result is worth more than "unknown"
-		return judged, fmt.Errorf("interrupted; not checked, and left as before: %s", strings.Join(paths, " "))
+		return judged, fmt.Errorf("interrupted; these were not checked and are unchanged: %s", strings.Join(paths, " "))
 	}
 	err = tellChecked(command.OutOrStdout(), paths[0], run, made, result, claim == nil)
 	run.History = history.History{} // which may be large
@@ -137,7 +149,7 @@ func oneOf(what, name string, names []string) error {
 	if name == "" || slices.Contains(names, name) {
 		return nil
 	}
-	return fmt.Errorf("no %s %q (there are: %s)", what, name, strings.Join(names, ", "))
+	return fmt.Errorf("unknown %s %q (available: %s)", what, name, strings.Join(names, ", "))
 }
 
 // judge checks one run, and tells on the way how long that has taken.
@@ -150,7 +162,7 @@ func (c Command) judge(command *cobra.Command, path string, run *history.Run, ma
 	}
 	if made != nil && made.Model == "bank" {
 		if made.Bank == nil {
-			return checker.Result{}, fmt.Errorf("%s is of a bank, and does not tell what its accounts held at first; say what each did with --initial, or all together with --total", path)
+			return checker.Result{}, fmt.Errorf("%s is a bank history without initial balances; give them with --initial, or give their sum with --total", path)
 		}
 		models["bank"] = checker.BankOf(checker.BankRules{
 			Accounts: len(made.Accounts), Balances: made.Bank.Balances, Total: made.Bank.Total, Negative: made.Bank.NegativeBalances,
@@ -162,7 +174,7 @@ func (c Command) judge(command *cobra.Command, path string, run *history.Run, ma
 	workload, err := c.workload(name)
 	if err != nil && asked == "" {
 		by, _, _ := strings.Cut(run.Manifest.Command, " ")
-		err = fmt.Errorf("%w; what it is judged by, only the program knows that ran it: %s; check it with that, or name a --model", err, cmp.Or(by, "a test"))
+		err = fmt.Errorf("%w; check the run with the program that recorded it (%s), or choose a --model", err, cmp.Or(by, "a Go test"))
 	}
 	if err != nil {
 		return checker.Result{}, fmt.Errorf("%s: %w", path, err)
@@ -174,8 +186,9 @@ var engines = []string{string(checker.Zones), string(checker.Search), string(che
 
 // foreignFlags are those that only histories from elsewhere need.
 func foreignFlags(command *cobra.Command, foreign *jepsen.Options) {
-	command.Flags().StringVar((*string)(&foreign.Independent), "independent", string(jepsen.Auto), "whether a Jepsen history's values are [key value] tuples: yes, no, or auto, if all of them look like it")
-	command.Flags().StringVar(&foreign.Initial, "initial", "", "what a Jepsen history's registers, or each account of its bank, hold at first, as EDN, or a map of accounts (default: nothing; a bank needs it)")
+	command.Flags().StringVar((*string)(&foreign.Independent), "independent", string(jepsen.Auto), "whether values are [key value] tuples; the `mode` is yes, no, or auto to detect it")
+	command.Flags().StringVar(&foreign.Initial, "initial", "", "initial EDN `value` of every register or bank account, or a map from accounts to balances (default: nil; a bank needs this or --total)")
+	group(command.Flags(), jepsenFlags, "independent", "initial")
 }
 
 func checkForeign(foreign jepsen.Options) error {
@@ -183,7 +196,7 @@ func checkForeign(foreign jepsen.Options) error {
 	case jepsen.Auto, jepsen.Yes, jepsen.No:
 		return nil
 	}
-	return fmt.Errorf("--independent %q is neither auto, yes nor no", foreign.Independent)
+	return badFlag("independent", strconv.Quote(string(foreign.Independent)), "must be auto, yes or no")
 }
 
 // garbagePercent is of what is held: a large history leaves little room for garbage, and
@@ -201,7 +214,7 @@ func readLarge(out io.Writer, path string, foreign jepsen.Options) (*history.Run
 	run, made, err := readPacked(path, foreign)
 	if err == nil && run.History.Packed == nil {
 		debug.SetGCPercent(100) // which is the default
-		fmt.Fprintf(out, "%s: these are not registers alone, or not in this module's form, so the check takes about %d MiB of memory\n",
+		fmt.Fprintf(out, "%s: the check needs about %d MiB of memory, because only register histories in Rashomon's format can be stored compactly\n",
 			reports.Clean(path, 1000), 5*size>>20)
 	}
 	return run, made, err
@@ -240,7 +253,7 @@ func readPacked(path string, foreign jepsen.Options) (*history.Run, *jepsen.Impo
 func readRunBy(path string, foreign jepsen.Options, dir func(string) (*history.Run, error), alone func(*os.File, io.Reader) (history.History, error)) (*history.Run, *jepsen.Import, error) {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, fmt.Errorf("%s does not exist; want a run directory, such as runs/%s, or a history, such as history.jsonl or Jepsen's history.edn", path, history.LatestLink)
+		return nil, nil, fmt.Errorf("%s does not exist; give a run directory, such as runs/%s, or a history file, such as history.jsonl or Jepsen's history.edn", path, history.LatestLink)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -257,7 +270,7 @@ func readRunBy(path string, foreign jepsen.Options, dir func(string) (*history.R
 		path = found
 	}
 	if extension := filepath.Ext(path); extension == ".yaml" || extension == ".yml" {
-		return nil, nil, fmt.Errorf("%s is no history; if it describes a system, check-target looks at that", path)
+		return nil, nil, fmt.Errorf("%s is not a history; to check a target file, use check-target", path)
 	}
 	file, err := os.Open(path)
 	if err != nil {
@@ -284,7 +297,7 @@ func readRunBy(path string, foreign jepsen.Options, dir func(string) (*history.R
 		run.History, run.Events, run.Manifest.Workload = made.History, made.Events, made.Model
 		return run, &made, nil
 	}
-	return nil, nil, fmt.Errorf(`%s is no history: want a history.jsonl, which begins with {"rashomon":"history", Jepsen's history.edn, JSON lines of its operations, or a log of them`, path)
+	return nil, nil, fmt.Errorf(`%s is not a history in a known format; expected a history.jsonl (starting with {"rashomon":"history"), or Jepsen operations as EDN, JSON or a log`, path)
 }
 
 // inStore returns which of the files in a directory of Jepsen's store holds its
@@ -306,7 +319,7 @@ func inStore(dir string) (string, error) {
 	case holds(reports.ComparisonFile):
 		return "", isComparison(dir)
 	case holds("test.jepsen"):
-		return "", fmt.Errorf("%s holds its history in Jepsen's binary test.jepsen alone, which is not read; let Jepsen write it as history.edn", dir)
+		return "", fmt.Errorf("%s contains only Jepsen's binary test.jepsen, which is not supported; export the history from Jepsen as history.edn", dir)
 	}
 	return "", nil
 }
@@ -314,15 +327,15 @@ func inStore(dir string) (string, error) {
 // isComparison names the first run that a comparison's directory holds.
 func isComparison(dir string) error {
 	if runs, err := fs.Glob(os.DirFS(dir), "*/"+history.TrialFile); err == nil && len(runs) > 0 {
-		return fmt.Errorf("%s is a comparison; name one of its runs, such as %s", dir, filepath.Join(dir, filepath.Dir(runs[0])))
+		return fmt.Errorf("%s is a comparison; give one of its runs, such as %s", dir, filepath.Join(dir, filepath.Dir(runs[0])))
 	}
-	return fmt.Errorf("%s is a comparison of which no run was recorded; its %s says why", dir, history.ReportFile)
+	return fmt.Errorf("%s is a comparison without any recorded run; see its %s for the reason", dir, history.ReportFile)
 }
 
 // provenance says in a line what was read, what was guessed about it, and which
 // values the numbers in the violations stand for.
 func provenance(path string, made *jepsen.Import, result checker.Result) string {
-	text := fmt.Sprintf("%s: %s, judged as %s", reports.Clean(path, 1000), reports.Counted(len(made.History.Operations), "operation"), made.Model)
+	text := fmt.Sprintf("%s: %s, checked as %s", reports.Clean(path, 1000), reports.Counted(len(made.History.Operations), "operation"), made.Model)
 	if made.Why != "" {
 		text += ", because " + reports.Clean(made.Why, 400)
 	}

@@ -26,22 +26,27 @@ func (c Command) checkTargetCommand() *cobra.Command {
 	flags := trialFlags{of: c}
 	command := &cobra.Command{
 		Use:   "check-target FILE|TARGET[:OPTIONS]",
-		Short: "Try each operation of a system once, before any trial, and tell what works",
-		Long: `Starts one cluster, has clients carry out each operation of each workload through each
-node, kills a node, starts it again, and reads what was written.
+		Short: "Check that a target starts and that each operation works",
+		Long: `A smoke test for a new target. It starts a cluster and runs each operation of each
+workload once on every node. Then it kills and restarts one node and reads back what
+was written.
 
-Exit codes: 0 all works; 1 something does not; 254 usage, or the file is wrong;
-255 the cluster does not start.`,
+Exit codes: 0 if everything works, 1 if something does not, 254 for an invalid command
+line or target file, 255 if the cluster does not start.`,
 		Example: c.example(`  NAME check-target ./mystore.yaml
   NAME check-target ./mystore.yaml --world docker --nodes 5
   NAME check-target TARGET`),
-		Args: operands(1, 1, c.oneTarget()),
-		RunE: func(command *cobra.Command, args []string) error { return flags.checkTarget(command, args[0]) },
+		Args:              operands(1, 1, c.oneTarget()),
+		ValidArgsFunction: c.completeOneTarget,
+		RunE:              func(command *cobra.Command, args []string) error { return flags.checkTarget(command, args[0]) },
 	}
-	command.Flags().StringVar(&flags.world, "world", process.World().Name(), "where nodes run: process or docker")
-	command.Flags().IntVar(&flags.nodes, "nodes", 3, "nodes of the cluster")
-	command.Flags().DurationVar(&flags.timeout, "timeout", time.Second, "of one client call")
+	command.Flags().StringVar(&flags.world, "world", process.World().Name(), "`name` of the environment that runs the nodes: process or docker")
+	command.Flags().IntVar(&flags.nodes, "nodes", 3, "number of nodes")
+	group(command.Flags(), clusterFlags, "world", "nodes")
+	command.Flags().DurationVar(&flags.timeout, "timeout", time.Second, "timeout of each client operation")
+	group(command.Flags(), waitFlags, "timeout")
 	flags.registerTimeouts(command.Flags(), "start-timeout", "ready-timeout", "leader-timeout", "recovery-timeout")
+	printsVerdict(command, "the findings")
 	return command
 }
 
@@ -62,7 +67,7 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 		f.timeout = max(f.timeout, target.Defaults.Timeout)
 	}
 	if _, standing := world.(cluster.Standing); standing {
-		return fmt.Errorf("--world %s: check-target kills a node, and needs a cluster of its own; choose process or docker", f.world)
+		return fmt.Errorf("--world %s: check-target kills a node, so it cannot use an existing cluster; use --world process or docker", f.world)
 	}
 	var samplers []harness.Sampler
 	for _, workload := range f.of.workloads() {
@@ -91,17 +96,25 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 	}
 	out := command.OutOrStdout()
 	p := page{found, out}
-	fmt.Fprintf(out, "%s, world %s: a cluster of %d served after %.1f s\n\n", target, world.Name(), f.nodes, found.Startup.Seconds())
+	fmt.Fprintf(out, "%s, world %s: %s ready after %.1f s\n\n", target, world.Name(), reports.Counted(f.nodes, "node"), found.Startup.Seconds())
 	p.table()
+	document := &checkTargetDocument{
+		Target: name, World: world.Name(), Nodes: f.nodes, Startup: found.Startup, Leader: found.Leader, Restart: found.Return,
+		Working: orEmpty(p.working()), Unsupported: orEmpty(p.unsupported()), Problems: orEmpty(p.problems()),
+	}
+	result := outputOf(command)
+	result.document, result.reason = document, "every supported operation works, and a killed node recovers"
 	if keep = !p.conclude(); keep {
-		fmt.Fprintf(out, "\nlogs of nodes  %s\n", filepath.Join(dir, history.LogsDir))
+		document.Logs = filepath.Join(dir, history.LogsDir)
+		result.reason = fmt.Sprintf("found %s with %s", reports.Counted(len(document.Problems), "problem"), target)
+		fmt.Fprintf(out, "\nnode logs      %s\n", document.Logs)
 		return ErrNotAsClaimed
 	}
 	try := []string{f.of.Name, "run", name, "--nodes", strconv.Itoa(f.nodes), "--workload", p.working()[0]}
 	if command.Flags().Changed("world") {
 		try = append(try, "--world", f.world)
 	}
-	fmt.Fprintf(out, "\nnow try        %s\n", shell(try))
+	fmt.Fprintf(out, "\nnext step      %s\n", shell(try))
 	return nil
 }
 
@@ -119,7 +132,7 @@ func (p page) table() {
 			for _, kind := range kinds(part) {
 				name := string(kind)
 				if i == 1 {
-					name += ", after the restart"
+					name += " (after restart)"
 				}
 				row := []string{look.Workload, name}
 				for _, node := range p.Serving {
@@ -172,25 +185,19 @@ func outcome(o history.Operation) string {
 func (p page) conclude() bool {
 	problems := p.problems()
 	if works := p.working(); len(works) > 0 {
-		fmt.Fprintf(p.out, "works          %s\n", strings.Join(works, ", "))
+		fmt.Fprintf(p.out, "working        %s\n", strings.Join(works, ", "))
 	}
-	var unserved []string
-	for _, look := range p.Looks {
-		if look.Lack != nil {
-			unserved = append(unserved, look.Workload)
-		}
-	}
-	if len(unserved) > 0 {
-		fmt.Fprintf(p.out, "not served     %s\n", strings.Join(unserved, ", "))
+	if unsupported := p.unsupported(); len(unsupported) > 0 {
+		fmt.Fprintf(p.out, "unsupported    %s\n", strings.Join(unsupported, ", "))
 	}
 	if p.Leader != "" {
 		fmt.Fprintf(p.out, "leader         %s\n", p.Leader)
 	}
 	if p.Return > 0 {
-		fmt.Fprintf(p.out, "restart        %s was killed and started again, and answered after %.1f s\n", p.Killed, p.Return.Seconds())
+		fmt.Fprintf(p.out, "restart        %s responded %.1f s after being killed and restarted\n", p.Killed, p.Return.Seconds())
 	}
 	for _, problem := range problems {
-		fmt.Fprintf(p.out, "does not work  %s\n", reports.Clean(problem, 600))
+		fmt.Fprintf(p.out, "problem        %s\n", reports.Clean(problem, 600))
 	}
 	return len(problems) == 0
 }
@@ -205,6 +212,16 @@ func (p page) working() (names []string) {
 	return names
 }
 
+// unsupported names the workloads that the target's clients cannot run.
+func (p page) unsupported() (names []string) {
+	for _, look := range p.Looks {
+		if look.Lack != nil {
+			names = append(names, look.Workload)
+		}
+	}
+	return names
+}
+
 func (p page) problems() (all []string) {
 	for _, look := range p.Looks {
 		if look.Lack == nil {
@@ -212,16 +229,16 @@ func (p page) problems() (all []string) {
 		}
 	}
 	if p.LeaderErr != nil {
-		all = append(all, fmt.Sprintf("nobody knows who leads: %v", p.LeaderErr))
+		all = append(all, fmt.Sprintf("cannot determine the leader: %v", p.LeaderErr))
 	}
 	if p.Return == 0 {
-		all = append(all, fmt.Sprintf("%s was killed and started again, and answered nothing any more", p.Killed))
+		all = append(all, fmt.Sprintf("%s did not respond after being killed and restarted", p.Killed))
 	}
 	for _, crash := range p.Crashes {
-		all = append(all, fmt.Sprintf("%s ended by itself: %s", strings.Join(crash.Nodes, " "), strings.Join(strings.Fields(crash.Detail+" "+crash.Reason), " ")))
+		all = append(all, fmt.Sprintf("%s crashed: %s", strings.Join(crash.Nodes, " "), strings.Join(strings.Fields(crash.Detail+" "+crash.Reason), " ")))
 	}
 	if p.Linked != nil {
-		all = append(all, fmt.Sprintf("faults of links would not separate the nodes: %v", p.Linked))
+		all = append(all, fmt.Sprintf("network faults would not affect the nodes: %v", p.Linked))
 	}
 	return all
 }
@@ -231,7 +248,7 @@ func (p page) problems() (all []string) {
 func failures(look harness.Look) (all []string) {
 	if !look.Works() {
 		o := look.Operations[0]
-		return []string{fmt.Sprintf("%s: nothing; %s through %s: %s (name the workloads that the client knows in the file)", look.Workload, o.Kind, o.Node, cmp.Or(o.Error, outcome(o)))}
+		return []string{fmt.Sprintf("%s: no operation succeeded; %s on %s: %s (if the client does not support this workload, list the supported ones in the target file)", look.Workload, o.Kind, o.Node, cmp.Or(o.Error, outcome(o)))}
 	}
 	for _, kind := range kinds(look.Operations) {
 		var nodes []string
@@ -252,15 +269,15 @@ func failures(look harness.Look) (all []string) {
 		if len(nodes) == 0 {
 			continue
 		}
-		problem := fmt.Sprintf("%s: %s through %s: %s", look.Workload, kind, strings.Join(nodes, ", "), cmp.Or(first.Error, "the system answered that it cannot be"))
+		problem := fmt.Sprintf("%s: %s failed on %s: %s", look.Workload, kind, strings.Join(nodes, ", "), cmp.Or(first.Error, "the system rejected the operation"))
 		if !works && kind == history.CompareAndSet {
-			problem += " (if the system has none, say so in its file, by lacks: [cas])"
+			problem += ` (if the system has no compare-and-set, add "lacks: [cas]" to the target file)`
 		}
 		all = append(all, problem)
 	}
 	if look.Result.AsClaimed == checker.NotAsClaimed && len(look.Result.Violations) > 0 {
 		first := look.Result.Violations[0]
-		all = append(all, fmt.Sprintf("%s: %s, which the system does not claim to have: %s", look.Workload, first.Anomaly, first.Sentence))
+		all = append(all, fmt.Sprintf("%s: unexpected violation (%s): %s", look.Workload, first.Anomaly, first.Sentence))
 	}
 	return all
 }

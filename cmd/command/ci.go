@@ -15,10 +15,11 @@ import (
 type ci struct{ junit string }
 
 func (c *ci) register(command *cobra.Command) {
-	command.Flags().StringVar(&c.junit, "junit", "", "write the verdicts to this file as well, in the JUnit XML that CI servers read")
+	command.Flags().StringVar(&c.junit, "junit", "", "also write the verdicts to this `file` as JUnit XML")
+	group(command.Flags(), outputFlags, "junit")
 	command.PreRunE = func(*cobra.Command, []string) error { // before a trial is in vain
 		if _, err := os.Stat(filepath.Dir(c.junit)); err != nil {
-			return fmt.Errorf("--junit: make the directory first: %w", err)
+			return fmt.Errorf("--junit: create the file's directory first: %w", err)
 		}
 		return nil
 	}
@@ -29,6 +30,7 @@ func (c *ci) register(command *cobra.Command) {
 func (c *ci) conclude(command *cobra.Command, failed error, runs ...reports.Entry) error {
 	failed = errors.Join(failed, c.tell(command, runs))
 	verdict := conclude(runs)
+	outputOf(command).reason = runsReason(runs)
 	if failed != nil && verdict == nil {
 		return failureError{failed}
 	}
@@ -43,7 +45,11 @@ func (c *ci) conclude(command *cobra.Command, failed error, runs ...reports.Entr
 func (c *ci) tell(command *cobra.Command, runs []reports.Entry) error {
 	var failed error
 	if os.Getenv("GITHUB_ACTIONS") == "true" {
-		reports.Annotations(command.OutOrStdout(), runs...)
+		log := command.OutOrStdout()
+		if outputOf(command).json { // runners read both streams
+			log = command.ErrOrStderr()
+		}
+		reports.Annotations(log, runs...)
 		failed = onJobPage(os.Getenv("GITHUB_STEP_SUMMARY"), runs)
 	}
 	if c.junit == "" {

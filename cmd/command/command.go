@@ -1,5 +1,5 @@
-// Package command is the command line: of rashomon, and of whoever has systems,
-// workloads or faults of her own. Users call it by package rashomon.
+// Package command implements the command line of rashomon and of programs with custom
+// targets, workloads or faults. Use it through package rashomon.
 package command
 
 import (
@@ -39,27 +39,27 @@ const (
 	exitCrash     = 255
 )
 
-// A Command is a command line for some systems. The zero Command has the built-in
-// workloads and faults, and no system.
+// A Command is a command line for a set of targets. The zero Command has the built-in
+// workloads and faults, and no targets.
 type Command struct {
-	// Name is the command's own, in what it says; default: how it was called, such as ./mystore-trials.
+	// Name is the program's name in help and messages. It defaults to the name that the
+	// program was started with, such as ./mystore-trials.
 	Name string
-	// Targets are the systems that it tries, in the order of lists. targets.All are
-	// the built-in ones.
+	// Targets are the systems that can be tested, in the order in which they are listed.
+	// targets.All has the built-in ones.
 	Targets []harness.System
-	// Workloads returns workloads beside the built-in ones, made anew at each call,
-	// as some serve one trial only. Nil means none.
+	// Workloads returns custom workloads. It must return new values on every call, because
+	// some workloads can be used for only one trial. It may be nil.
 	Workloads func() []harness.Workload
-	// Families are faults beside the built-in ones, of which no name may be taken.
+	// Families are custom faults. Their names must differ from the built-in ones.
 	Families []nemesis.Family
-	// Commands are further ones, beside run, check and the rest. An error of theirs ends
-	// the program with the code for usage, but for ErrNotAsClaimed and ErrUndecided.
+	// Commands are additional subcommands. An error from one exits with the usage code, 254,
+	// unless it is ErrNotAsClaimed or ErrUndecided.
 	Commands []*cobra.Command
 }
 
-// Main carries out what the command line asks for, and exits. Worlds start this very
-// binary again, for nodes and for what they need beside them: call Main first thing
-// in main. Exit codes are those that --help tells.
+// Main runs the command line and exits with one of the codes listed in --help. Call it first
+// in main, because the harness starts this binary again to run nodes and helper processes.
 func (c Command) Main() {
 	docker.Main()
 	kubernetes.Main()
@@ -77,7 +77,7 @@ func (c Command) run(args []string, stdout, stderr io.Writer) (code int) {
 	say := func(err error) { fmt.Fprintf(stderr, "%s: %s\n", c.Name, oneLine(err)) }
 	defer func() {
 		if problem := recover(); problem != nil {
-			say(fmt.Errorf("crashed: %v", problem))
+			say(fmt.Errorf("internal error: %v", problem))
 			code = exitCrash
 		}
 	}()
@@ -94,23 +94,35 @@ func (c Command) run(args []string, stdout, stderr io.Writer) (code int) {
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	err := root.ExecuteContext(ctx)
+	var result output
+	executed, err := root.ExecuteContextC(withOutput(ctx, &result))
+	code, failure := exitCode(ctx, err)
+	if failure != nil {
+		failure = commandError(root.Name(), failure)
+		say(failure)
+		result.json = result.json || wantsJSON(executed, args)
+	}
+	if err := result.finish(stdout, stderr, code, failure); err != nil {
+		say(err)
+		return cmp.Or(code, exitCrash)
+	}
+	return code
+}
+
+// exitCode returns the exit code of a command that returned err, and the error to print, if any.
+func exitCode(ctx context.Context, err error) (int, error) {
 	var verdict verdictError
-	var failure failureError
 	switch {
 	case err == nil:
-		return exitAsClaimed
+		return exitAsClaimed, nil
 	case errors.As(err, &verdict):
-		return verdict.code()
-	}
-	say(err)
-	switch {
+		return verdict.code(), nil
 	case ctx.Err() != nil:
-		return exitUndecided
-	case errors.As(err, &failure):
-		return exitCrash
+		return exitUndecided, err
+	case errors.As(err, new(failureError)):
+		return exitCrash, err
 	}
-	return exitUsage
+	return exitUsage, err
 }
 
 // called is the name with which the command can be called again. An absolute one is often that
@@ -128,11 +140,11 @@ func (c Command) validate() error {
 	for _, system := range c.Targets {
 		switch {
 		case system.Name == "" || strings.ContainsAny(system.Name, ": \t\n"):
-			return fmt.Errorf("a target is named %q (want a word without a colon)", system.Name)
+			return fmt.Errorf("invalid target name %q: must be one word without a colon", system.Name)
 		case seen[system.Name]:
 			return fmt.Errorf("two targets are named %q", system.Name)
 		case system.Target == nil:
-			return fmt.Errorf("the target %s has no Target, the function that returns it", system.Name)
+			return fmt.Errorf("target %s has no Target function; set harness.System.Target", system.Name)
 		}
 		seen[system.Name] = true
 	}
@@ -157,11 +169,19 @@ func oneLine(err error) string {
 func operands(least, most int, want string) cobra.PositionalArgs {
 	return func(command *cobra.Command, args []string) error {
 		if len(args) < least || len(args) > most {
-			return fmt.Errorf("%s: %s", command.Name(), want)
+			return operandError(command, want)
 		}
 		return nil
 	}
 }
+
+// operandError is the error for the wrong number of operands. Want completes "run takes".
+func operandError(command *cobra.Command, want string) error {
+	return fmt.Errorf("%s takes %s", command.Name(), want)
+}
+
+// noOperands rejects any operand.
+var noOperands = operands(0, 0, "no arguments")
 
 // verdictError is how a command ends whose results were not all as claimed.
 type verdictError struct{ worst checker.Conformance }
@@ -208,13 +228,22 @@ func (f failureError) Unwrap() error { return f.error }
 func (c Command) rootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   c.Name,
-		Short: "Put replicated systems on trial: concurrent clients, faults, and a verdict",
-		Long: `Rashomon runs clients against a replicated system while it partitions, kills and
-pauses the nodes, and asks whether one sequential history explains what every
-client saw. If none does, it shows the smallest contradiction in a sentence.
+		Short: "Test distributed systems for consistency under fault injection",
+		Long: `Rashomon tests distributed systems. It runs concurrent clients against a cluster
+while injecting faults such as network partitions, crashes and pauses. Then it
+checks the recorded history for linearizability, or for the weaker guarantees that
+the system claims, and explains each violation.
 
-Exit codes: 0 valid, or as the target claims; 1 not as claimed; 2 unknown,
-vacuous or interrupted; 254 usage; 255 the trial could not be carried out.`,
+The system under test is called the target. A trial is one run of a target with a
+workload, a set of faults (the nemesis) and a random seed.
+
+Exit codes:
+  0    PASS: no violations, or only those that the target's claim allows
+  1    FAIL: the target violated its claim
+  2    INCONCLUSIVE: the check did not finish, the run tested too little, or it
+       was interrupted
+  254  invalid command line
+  255  the command could not run, for example because the cluster did not start`,
 		Example: c.example(`  NAME run TARGET --nemesis kill:all --seed 7
   NAME run CHOICE
   NAME compare
@@ -223,16 +252,22 @@ vacuous or interrupted; 254 usage; 255 the trial could not be carried out.`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	root.CompletionOptions.HiddenDefaultCmd = true
 	root.SetFlagErrorFunc(func(command *cobra.Command, err error) error {
-		return fmt.Errorf("%w (see %s --help)", err, command.CommandPath())
+		return fmt.Errorf("%w (see %s --help)", flagError(err), command.CommandPath())
 	})
-	root.AddCommand(c.runCommand(), c.huntCommand(), c.checkTargetCommand(), c.shrinkCommand(), c.compareCommand(), c.campaignCommand(), c.runsCommand(), c.serveCommand(), c.checkCommand(), c.exportCommand(), c.listCommand(), doctorCommand(), c.imagesCommand(), c.versionCommand(), c.trialCommand(), c.testCommand())
-	root.AddCommand(c.Commands...)
+	groupFlagsInHelp(root)
+	setup := []*cobra.Command{c.checkTargetCommand(), c.listCommand(), doctorCommand(), c.imagesCommand()}
 	// Programs may have had their own init before the built-in one existed.
 	if !slices.ContainsFunc(c.Commands, func(own *cobra.Command) bool { return own.Name() == "init" || own.HasAlias("init") }) {
-		root.AddCommand(c.initCommand())
+		setup = append(setup, c.initCommand())
 	}
+	addGroup(root, "test", "Run tests", c.runCommand(), c.huntCommand(), c.compareCommand(), c.campaignCommand(), c.testCommand())
+	addGroup(root, "results", "Examine results", c.checkCommand(), c.shrinkCommand(), c.runsCommand(), c.serveCommand(), c.exportCommand())
+	addGroup(root, "setup", "Set up", setup...)
+	root.SetCompletionCommandGroupID("setup")
+	root.AddCommand(c.versionCommand(), c.trialCommand())
+	c.addCompletions(root)
+	root.AddCommand(c.Commands...)
 	return root
 }
 
@@ -266,7 +301,7 @@ func (c Command) target(name string) (harness.Target, error) {
 	if _, missing := os.Stat(base + ".yaml"); missing != nil {
 		return target, err
 	}
-	return target, fmt.Errorf("%w; if you mean the file, say %s", err, strings.TrimSuffix(base+".yaml:"+options, ":"))
+	return target, fmt.Errorf("%w; to use the target file, write %s", err, strings.TrimSuffix(base+".yaml:"+options, ":"))
 }
 
 // workloads are the built-in ones and the command's own, made anew.

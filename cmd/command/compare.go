@@ -29,20 +29,22 @@ const compareDuration = 10 * time.Second
 func (c Command) compareCommand() *cobra.Command {
 	flags := trialFlags{of: c, comparing: true}
 	var repeat int
+	var verbose bool
 	command := &cobra.Command{
 		Use:   "compare [TARGET[:OPTIONS]]…",
-		Short: "Put several systems on trial, one after the other, under the same schedule of faults",
-		Long: `Puts each of the systems on trial under one and the same seed: clients draw the
-same operations, and the nemesis plans the same faults at the same times. Whom a
-fault at the leader hits is for each system to say.
+		Short: "Run several targets under the same faults and compare the results",
+		Long: `Runs one trial per target, one after another, with the same seed. Every target gets
+the same operations and the same fault schedule. A fault aimed at the leader hits
+whichever node leads that target at the time.
 
-With --repeat, there are more seeds, one after the other, and figures get confidence
-intervals. Without a list, it is those that suit the world. One that cannot be tried is
-named, and the others go on.`,
+Without arguments, it compares the default targets for the chosen world. If a target
+cannot be run, the error is reported and the comparison continues. With --repeat,
+each target runs under several seeds and the metrics get confidence intervals.`,
 		Example: c.example(`  NAME compare
   NAME compare TARGET CHOICE --seed 7
   NAME compare --nemesis rooms:n1,n2,n3/n4,n5 --repeat 5
   NAME compare --world docker`),
+		ValidArgsFunction: c.completeTarget,
 		RunE: func(command *cobra.Command, names []string) error {
 			if _, err := flags.takeOver(command); err != nil {
 				return err
@@ -50,15 +52,19 @@ named, and the others go on.`,
 			if len(names) == 0 {
 				if names = c.comparedIn(flags.world); len(names) == 0 {
 					_, err := worldByName(flags.world)
-					return cmp.Or(err, fmt.Errorf("name the systems to compare: none is compared by default in world %s", flags.world))
+					return cmp.Or(err, fmt.Errorf("the %s world has no default targets; name the targets to compare", flags.world))
 				}
 			}
-			return flags.compare(command, names, repeat)
+			return flags.compare(command, names, repeat, verbose)
 		},
 	}
 	flags.register(command, compareDuration)
 	flags.ci.register(command)
-	command.Flags().IntVar(&repeat, "repeat", 1, "run so many times, under successive seeds")
+	command.Flags().IntVar(&repeat, "repeat", 1, "number of trials per target, with consecutive seeds")
+	group(command.Flags(), loadFlags, "repeat")
+	command.Flags().BoolVarP(&verbose, "verbose", "v", false, "print all tables, more violations and the fault schedule")
+	group(command.Flags(), outputFlags, "verbose")
+	printsVerdict(command, "the comparison (the contents of comparison.json)")
 	return command
 }
 
@@ -72,9 +78,9 @@ func (c Command) comparedIn(world string) (names []string) {
 	return names
 }
 
-func (f *trialFlags) compare(command *cobra.Command, names []string, repeat int) error {
+func (f *trialFlags) compare(command *cobra.Command, names []string, repeat int, verbose bool) error {
 	if repeat < 1 || repeat > maxRepeat {
-		return fmt.Errorf("--repeat %d (want 1 to %d)", repeat, maxRepeat)
+		return badFlag("repeat", repeat, "must be between 1 and %d", maxRepeat)
 	}
 	var trials []harness.Trial
 	var all []reports.Tried
@@ -115,7 +121,7 @@ rounds: // by seed, so that an interrupted comparison has tried all alike
 			case err != nil: // the others count all the same
 				untried++
 				all[i].Untried = append(all[i].Untried, reports.Untried{Seed: seed, Reason: err.Error()})
-				fmt.Fprintf(command.ErrOrStderr(), "%s: not tried: %s\n", trial.Target, oneLine(err))
+				fmt.Fprintf(command.ErrOrStderr(), "%s could not be run: %s\n", trial.Target, oneLine(err))
 			default:
 				run.History = history.History{} // reports read it again
 				all[i].Runs = append(all[i].Runs, reports.Entry{Run: run, Result: result})
@@ -123,11 +129,11 @@ rounds: // by seed, so that an interrupted comparison has tried all alike
 		}
 	}
 	f.seed = first
-	if err := f.conclude(command, all, names, repeat); err != nil {
+	if err := f.conclude(command, all, names, repeat, verbose); err != nil {
 		return failureError{errors.Join(interrupted, err)}
 	}
 	if untried > 0 {
-		afterwards = errors.Join(afterwards, fmt.Errorf("%d of %d trials could not be carried out", untried, len(trials)*repeat))
+		afterwards = errors.Join(afterwards, fmt.Errorf("%d of %d trials could not be run", untried, len(trials)*repeat))
 	}
 	var runs []reports.Entry
 	for _, tried := range all {
@@ -137,7 +143,7 @@ rounds: // by seed, so that an interrupted comparison has tried all alike
 }
 
 // conclude writes and prints the comparison of what there is.
-func (f *trialFlags) conclude(command *cobra.Command, all []reports.Tried, names []string, repeat int) error {
+func (f *trialFlags) conclude(command *cobra.Command, all []reports.Tried, names []string, repeat int, verbose bool) error {
 	again := f.repeat(command, "compare", names...)
 	if repeat > 1 {
 		again += fmt.Sprintf(" --repeat %d", repeat)
@@ -146,10 +152,16 @@ func (f *trialFlags) conclude(command *cobra.Command, all []reports.Tried, names
 	if err := reports.WriteComparison(f.dir, comparison); err != nil {
 		return err
 	}
+	result := outputOf(command)
+	result.document, result.report = comparison, filepath.Join(f.dir, history.ReportFile)
 	out := command.OutOrStdout()
-	comparison.Text(out)
-	fmt.Fprintf(out, "\nreport         %s\ndata           %s\nrepeat with    %s\n",
-		filepath.Join(f.dir, history.ReportFile), filepath.Join(f.dir, reports.ComparisonFile), again)
+	if verbose {
+		comparison.Text(out)
+		fmt.Fprintf(out, "\ndata           %s", filepath.Join(f.dir, reports.ComparisonFile))
+	} else {
+		reports.ComparisonSummary(out, comparison)
+	}
+	fmt.Fprintf(out, "\nreproduce      %s\nreport         %s\n", again, result.report)
 	return nil
 }
 
@@ -176,5 +188,5 @@ func (p *progress) begin(target harness.Target, seed uint64) {
 		left = fmt.Sprintf(", about %v left", rest.Round(time.Second))
 	}
 	p.done++
-	fmt.Fprintf(p.out, "%d of %d: %s, seed %d%s\n", p.done, p.of, target, seed, left)
+	fmt.Fprintf(p.out, "trial %d of %d: %s, seed %d%s\n", p.done, p.of, target, seed, left)
 }

@@ -35,10 +35,10 @@ func TestDoctorTellsThatItWaits(t *testing.T) {
 		if err := examine(t.Context(), slow{asked: new(int)}, &out, &progress); err != nil {
 			t.Fatal(err)
 		}
-		if want := "world slow: asking, 2 s …\nworld slow: asking, 4 s …\n"; progress.String() != want {
+		if want := "world slow: probing, 2 s …\n"; progress.String() != want {
 			t.Errorf("told %q, want %q", progress.String(), want)
 		}
-		if !strings.HasPrefix(out.String(), "world slow\n  cut      yes\n  delay    no: it is tired\n  rate     no, likewise\n") {
+		if !strings.HasPrefix(out.String(), "world slow\n  cut      yes\n  delay    no: it is tired\n  rate     no (same reason)\n") {
 			t.Errorf("answered %q", out.String())
 		}
 	})

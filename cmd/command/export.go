@@ -18,16 +18,16 @@ func (c Command) exportCommand() *cobra.Command {
 	var edn bool
 	command := &cobra.Command{
 		Use:   "export --edn DIR|FILE",
-		Short: "Write a run's history in a form that other checkers read",
-		Long: `Write the history of a run directory, or one alone, as Jepsen's history.edn: one
-operation a line, faults as operations of the process :nemesis, and [key value]
-tuples if there is more than one key.`,
+		Short: "Export a history in Jepsen's EDN format",
+		Long: `Writes the history of a run directory or history file in the format of Jepsen's
+history.edn, one operation per line. Faults become operations of the :nemesis process.
+If the history has more than one key, values become [key value] tuples.`,
 		Example: c.example(`  NAME export --edn runs/latest -o history.edn
   NAME export --edn history.jsonl | grep :nemesis`),
-		Args: operands(1, 1, "want one run directory or history, such as runs/latest"),
+		Args: operands(1, 1, "one run directory or history file, such as runs/latest"),
 		RunE: func(command *cobra.Command, args []string) error {
 			if !edn {
-				return fmt.Errorf("export: say in which form: %s --edn %s", command.CommandPath(), shell(args))
+				return fmt.Errorf("export needs an output format; run: %s --edn %s", command.CommandPath(), shell(args))
 			}
 			if err := checkForeign(foreign); err != nil {
 				return err
@@ -48,9 +48,11 @@ tuples if there is more than one key.`,
 			return nil
 		},
 	}
-	command.Flags().BoolVar(&edn, "edn", false, "as Jepsen's history.edn: the only form, and so needed")
-	command.Flags().StringVarP(&output, "output", "o", "", "new file to write to (default: standard output)")
-	command.Flags().StringVar(&foreign.Model, "model", "", "what a Jepsen history is about (default: what its operations look like)")
+	command.Flags().BoolVar(&edn, "edn", false, "use the format of Jepsen's history.edn (required)")
+	command.Flags().StringVarP(&output, "output", "o", "", "write to this new `file` (default: standard output)")
+	command.Flags().StringVar(&foreign.Model, "model", "", "`name` of the model of a Jepsen history (default: detected from the operations)")
+	group(command.Flags(), outputFlags, "edn", "output")
+	group(command.Flags(), jepsenFlags, "model")
 	foreignFlags(command, &foreign)
 	return command
 }
@@ -59,7 +61,7 @@ tuples if there is more than one key.`,
 func export(path string, run *history.Run) error {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
 	if errors.Is(err, fs.ErrExist) {
-		return errors.New(path + " exists, and nothing recorded is ever overwritten; name a new file")
+		return errors.New(path + " already exists; choose a new file name")
 	}
 	if err != nil {
 		return err

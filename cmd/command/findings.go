@@ -114,7 +114,7 @@ func crashed(err error, manifest history.Manifest) *anomaly.Violation {
 func (f *findings) fail(t tried, manifest history.Manifest, begun bool) (err error) {
 	reason := oneLine(t.Err)
 	if begun {
-		reason = strings.ReplaceAll(reason, t.Dir, "its run directory")
+		reason = strings.ReplaceAll(reason, t.Dir, "<run directory>")
 	}
 	f.failures[reason]++
 	if begun && f.failed == "" {
@@ -150,7 +150,7 @@ func (f *findings) cover(result checker.Result) {
 	case result.Vacuous != "" && result.Verdict != checker.Unknown:
 		f.vacuous[result.Vacuous]++
 	case result.AsClaimed == checker.Undecided:
-		f.undecided[cmp.Or(result.Why(), "no reason is known")]++
+		f.undecided[cmp.Or(result.Why(), "the checker reached no verdict")]++
 	}
 }
 
@@ -183,7 +183,7 @@ func (f *findings) file(t tried, manifest history.Manifest, v anomaly.Violation,
 	}
 	s.at, s.dir, s.sentence, s.command = v.At(), dir, v.Sentence, manifest.Command
 	if program, _, _ := strings.Cut(manifest.Command, " "); judged {
-		s.smaller = "    make it small  " + program + " shrink " + shell([]string{dir}) + "\n"
+		s.smaller = program + " shrink " + shell([]string{dir})
 	}
 	return news, err
 }
@@ -211,7 +211,7 @@ func lastFault(dir string, moment time.Duration) (string, error) {
 // difference says how the two trials of a seed differ; empty if they do not.
 func difference(t tried) string {
 	if t.again.Err != nil {
-		return fmt.Sprintf("seed %d could not be tried again: %s", t.seed, oneLine(t.again.Err))
+		return fmt.Sprintf("the second run of seed %d failed: %s", t.seed, oneLine(t.again.Err))
 	}
 	for _, name := range []string{history.HistoryFile, history.NemesisFile} {
 		first, err := os.ReadFile(filepath.Join(t.Dir, name))
@@ -224,7 +224,7 @@ func difference(t tried) string {
 			for same < min(len(first), len(second)) && first[same] == second[same] {
 				same++
 			}
-			return fmt.Sprintf("seed %d gave another %s the second time, from line %d on", t.seed, name, 1+bytes.Count(first[:same], []byte("\n")))
+			return fmt.Sprintf("two runs of seed %d differ in %s, starting at line %d", t.seed, name, 1+bytes.Count(first[:same], []byte("\n")))
 		}
 	}
 	return ""
@@ -241,9 +241,9 @@ func (f *findings) conclude(interrupted bool) error {
 	case f.broken():
 		return ErrNotAsClaimed
 	case f.trials == 0 && len(f.failures) > 0:
-		return failureError{errors.New("no trial could be carried out")}
+		return failureError{errors.New("no trial could be run")}
 	case len(f.failures) > 0:
-		return failureError{fmt.Errorf("%d of %d trials could not be carried out", total(f.failures), f.trials+total(f.failures))}
+		return failureError{fmt.Errorf("%d of %d trials could not be run", total(f.failures), f.trials+total(f.failures))}
 	case interrupted || f.trials == total(f.vacuous) || len(f.undecided) > 0:
 		return ErrUndecided
 	}
@@ -266,7 +266,7 @@ func (f *findings) progress() string {
 	for _, s := range f.sorts {
 		violations += s.seeds
 	}
-	return fmt.Sprintf("%6.0f s  %s (%.1f/s), %.0f s of trials (%.0f/s), %d with violations",
+	return fmt.Sprintf("%6.0f s  %s (%.1f/s), %.0f s of test time (%.0fx), %d with violations",
 		passed, reports.Counted(f.trials, "seed"), float64(f.trials)/passed, f.time.Seconds(), f.time.Seconds()/passed, violations)
 }
 
@@ -276,11 +276,13 @@ func (f *findings) text(target harness.Target) string {
 	b.WriteString(f.summary(target))
 	slices.SortStableFunc(f.sorts, func(a, b *finding) int { return cmp.Compare(b.seeds, a.seeds) })
 	for _, s := range f.sorts {
-		small := s.smaller
+		small := ""
 		if s.smallest != "" {
-			small = "    made small     " + s.smallest + "\n"
+			small = "    shrunk run     " + s.smallest + "\n"
+		} else if s.smaller != "" {
+			small = "    shrink         " + s.smaller + "\n"
 		}
-		fmt.Fprintf(&b, "\n%s, the first after %.1f s\n    %s\n    run directory  %s\n    repeat with    %s\n%s",
+		fmt.Fprintf(&b, "\n%s, first found after %.1f s\n    %s\n    run directory  %s\n    reproduce      %s\n%s",
 			s.headline(f.trials), s.since.Seconds(), s.sentence, s.dir, s.command, small)
 	}
 	return b.String()
@@ -300,11 +302,11 @@ func (f *findings) page(target harness.Target) (path string, err error) {
 	if len(f.sorts) == 0 {
 		return "", nil
 	}
-	hunt := reports.Findings{Title: "hunt of " + target.String(), Lines: strings.Split(strings.TrimSpace(f.summary(target)), "\n")}
+	hunt := reports.Findings{Title: "Hunt: " + target.String(), Lines: strings.Split(strings.TrimSpace(f.summary(target)), "\n")}
 	for _, s := range f.sorts {
 		hunt.Groups = append(hunt.Groups, reports.Group{
 			Title: s.headline(f.trials), Sentence: s.sentence, Dir: s.dir, Smaller: s.smallest,
-			Commands: []string{s.command, strings.TrimPrefix(strings.TrimSpace(s.smaller), "make it small  ")},
+			Commands: []string{s.command, s.smaller},
 		})
 	}
 	path = filepath.Join(f.dir, reports.HuntFile)
@@ -319,22 +321,22 @@ func (f *findings) summary(target harness.Target) string {
 	for _, family := range slices.Sorted(maps.Keys(f.faults)) {
 		covered = append(covered, fmt.Sprintf("%s %d", family, f.faults[family]))
 	}
-	fmt.Fprintf(&b, "faults landed: %s; new leaders after a fault: %d", cmp.Or(strings.Join(covered, ", "), "none"), f.changes)
+	fmt.Fprintf(&b, "faults injected: %s; leader changes after a fault: %d", cmp.Or(strings.Join(covered, ", "), "none"), f.changes)
 	if f.leaders > 0 {
 		fmt.Fprintf(&b, "; terms with a leader: %d", f.leaders)
 	}
 	b.WriteString("\n")
 	switch {
 	case f.different != "":
-		fmt.Fprintf(&b, "interleavings are not repeated: %s\n", f.different)
+		fmt.Fprintf(&b, "%s: %s\n", notDeterministic, f.different)
 	case f.twice > 0:
-		fmt.Fprintf(&b, "repeated to the byte: %d of %d seeds that were tried twice\n", f.twice, f.twice)
+		fmt.Fprintf(&b, "determinism check: %s run twice, with identical histories\n", reports.Counted(f.twice, "seed"))
 	}
-	tellReasons(&b, "tested nothing", f.vacuous)
-	tellReasons(&b, "undecided", f.undecided)
-	tellReasons(&b, "not carried out", f.failures)
+	tellReasons(&b, "vacuous", f.vacuous)
+	tellReasons(&b, "inconclusive", f.undecided)
+	tellReasons(&b, "could not be run", f.failures)
 	if f.failed != "" {
-		fmt.Fprintf(&b, "the first of these: %s\n", f.failed)
+		fmt.Fprintf(&b, "the first trial that could not be run is saved in %s\n", f.failed)
 	}
 	return b.String()
 }
@@ -346,10 +348,10 @@ func tellReasons(b *strings.Builder, what string, reasons map[string]int) {
 	})
 	for i, reason := range frequent {
 		if i == mostReasons {
-			fmt.Fprintf(b, "%s: %d more, for other reasons\n", what, total(reasons)-told(reasons, frequent[:i]))
+			fmt.Fprintf(b, "%s: %d more for other reasons\n", what, total(reasons)-told(reasons, frequent[:i]))
 			return
 		}
-		fmt.Fprintf(b, "%s: %d, as %s\n", what, reasons[reason], reason)
+		fmt.Fprintf(b, "%s (%s): %s\n", what, reports.Counted(reasons[reason], "trial"), reason)
 	}
 }
 

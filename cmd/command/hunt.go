@@ -33,7 +33,7 @@ const (
 // huntUsual are the defaults that differ from those of run. Of what was tried, they found the
 // planted bugs soonest. What else they depend on, each seed draws: see swarm.
 var huntUsual = map[string]string{
-	"world": sim.World().Name(), "quiet": "500ms", "duration": "4s", "recovery": "500ms",
+	"world": sim.World().Name(), "warmup": "500ms", "duration": "4s", "recovery": "500ms",
 	"workload": drawn, "nemesis": drawn, "interval": drawn, "rate": drawn, "nodes": drawn,
 }
 
@@ -49,24 +49,25 @@ func (c Command) huntCommand() *cobra.Command {
 	flags := huntFlags{trialFlags: trialFlags{of: c}}
 	command := &cobra.Command{
 		Use:   "hunt [TARGET[:OPTIONS]]",
-		Short: "Try one system under thousands of seeds, until it breaks what it claims",
-		Long: `Puts one system on trial again and again, under successive seeds, several at a time.
-In virtual time (--world sim, the default) a trial takes a fraction of a second. Systems
-whose nodes are programs are tried in real time, one trial after the other unless
---parallel says more.
+		Short: "Run a target with many seeds until it violates its claim",
+		Long: `Runs many trials of one target with consecutive seeds. In the simulation (--world sim,
+the default), a trial takes a fraction of a second and several run in parallel.
+Targets that run as separate programs are tested in real time, one trial at a time
+unless --parallel is given.
 
-Each seed draws a mix of its own: some faults, their pace, the load, the size of the
-cluster. Whatever a flag says holds for all.
+Each seed picks its own workload, faults, fault interval, request rate and cluster
+size at random. Setting one of those flags fixes the value for all seeds.
 
-A hunt stops at the first violation that the target does not admit. With --keep-going it
-goes on. Violations are told by anomaly and by the fault before them, and of each sort the
-run in which it came soonest is kept as a run directory, with its report and the command
-that repeats it. Nothing is kept of the other runs.`,
+The hunt stops at the first violation that the target's claim does not allow, unless
+--keep-going is given. Violations are grouped by anomaly and preceding fault. For
+each group, the run with the earliest violation is saved, with its report and the
+command that reproduces it. The other runs are discarded.`,
 		Example: c.example(`  NAME hunt TARGET
   NAME hunt CHOICE --seeds 10000 --keep-going
   NAME hunt TARGET --for 10m --workload set --nemesis kill
   NAME hunt TARGET --world process --for 8h --parallel 2`),
-		Args: operands(0, 1, c.oneTarget()),
+		Args:              operands(0, 1, c.oneTarget()),
+		ValidArgsFunction: c.completeOneTarget,
 		RunE: func(command *cobra.Command, args []string) error {
 			name, trial, err := flags.asked(command, args)
 			if err != nil {
@@ -80,13 +81,18 @@ that repeats it. Nothing is kept of the other runs.`,
 	}
 	flags.register(command, 0)
 	own := command.Flags()
-	own.IntVar(&flags.seeds, "seeds", 1000, "end after so many")
-	own.DurationVar(&flags.length, "for", 0, "begin no trial after so long (default: no limit)")
-	own.IntVar(&flags.parallel, "parallel", 0, "trials at a time (default in virtual time one a processor, else 1)")
-	own.DurationVar(&flags.shrink, "shrink", 0, "in virtual time, make one run of each violation small that is not as claimed, for so long each")
-	own.BoolVar(&flags.keepGoing, "keep-going", false, "do not stop at the first violation")
-	own.Lookup("seed").Usage = "the first one (default: random, and printed)"
-	own.Lookup("dir").Usage = "directory in which run directories are made (default runs)"
+	own.IntVar(&flags.seeds, "seeds", 1000, "maximum number of seeds to run")
+	own.DurationVar(&flags.length, "for", 0, "start no new trials after this long (default: no limit)")
+	own.IntVar(&flags.parallel, "parallel", 0, "number of concurrent trials (default: one per CPU in the simulation, otherwise 1)")
+	own.DurationVar(&flags.shrink, "shrink", 0, "time to spend shrinking one run of each unexpected violation (--world sim only)")
+	own.BoolVar(&flags.keepGoing, "keep-going", false, "continue after the first unexpected violation")
+	own.Lookup("seed").Usage = "`number` of the first seed (default: random, and printed)"
+	own.Lookup("dir").Usage = "`directory` for the saved runs (default: runs)"
+	own.Lookup("duration").Usage = "how long to inject faults; " + realDuration.String() + " outside the simulation if not set"
+	own.Lookup("interval").Usage = "mean time between faults"
+	own.Lookup("rate").Usage = "total `number` of operations per second, or -1 for no limit"
+	group(own, searchFlags, "seeds", "seed", "for", "parallel", "shrink", "keep-going")
+	printsVerdict(command, "the findings")
 	for flag, value := range huntUsual {
 		own.Lookup(flag).DefValue = value
 		if value != drawn {
@@ -101,17 +107,17 @@ func (f *huntFlags) sound(command *cobra.Command, trial harness.Trial) error {
 	given := command.Flags().Changed
 	switch {
 	case f.seeds < 1 || f.seeds > maxSeeds:
-		return fmt.Errorf("--seeds %d (want 1 to %d)", f.seeds, maxSeeds)
+		return badFlag("seeds", f.seeds, "must be between 1 and %d", maxSeeds)
 	case given("for") && f.length <= 0:
-		return fmt.Errorf("--for %v (want more than 0, such as 10m)", f.length)
+		return badFlag("for", f.length, "must be a positive duration, such as 10m")
 	case given("parallel") && (f.parallel < 1 || f.parallel > maxParallel):
-		return fmt.Errorf("--parallel %d (want 1 to %d, or leave it out)", f.parallel, maxParallel)
+		return badFlag("parallel", f.parallel, "must be between 1 and %d", maxParallel)
 	case f.shrink < 0:
-		return fmt.Errorf("--shrink %v (want 0 or more, such as 1m)", f.shrink)
+		return badFlag("shrink", f.shrink, "must not be negative")
 	}
 	_, virtual := trial.World.(cluster.Virtual)
 	if f.shrink > 0 && !virtual {
-		return fmt.Errorf("--shrink is for virtual time, which the world %s has not; make small what was found with %s shrink DIR", trial.World.Name(), f.of.Name)
+		return fmt.Errorf(`--shrink requires --world sim, not %s; run "%s shrink DIR" on a saved run instead`, trial.World.Name(), f.of.Name)
 	}
 	if virtual {
 		f.parallel = cmp.Or(f.parallel, runtime.GOMAXPROCS(0))
@@ -182,7 +188,11 @@ func (f *huntFlags) hunt(command *cobra.Command, name string, trial harness.Tria
 	if path != "" {
 		fmt.Fprintf(command.OutOrStdout(), "\nreport         %s\n", path)
 	}
-	return found.conclude(command.Context().Err() != nil)
+	interrupted := command.Context().Err() != nil
+	err = found.conclude(interrupted)
+	out := outputOf(command)
+	out.document, out.report, out.reason = found.document(name, path, err), path, found.reason(trial.Target.String(), interrupted)
+	return err
 }
 
 // A tried is a seed and what became of it.

@@ -44,12 +44,12 @@ func TestPanics(t *testing.T) {
 // A run that was made small is told in place of the command that would do it.
 func TestMadeSmall(t *testing.T) {
 	found := newFindings(t.TempDir())
-	found.sorts = []*finding{{title: "stale read", dir: "runs/found", smaller: "    make it small  rashomon shrink runs/found\n"}}
-	if text := found.text(harness.Target{Name: "mystore"}); !strings.Contains(text, "make it small") {
+	found.sorts = []*finding{{title: "stale read", dir: "runs/found", smaller: "rashomon shrink runs/found"}}
+	if text := found.text(harness.Target{Name: "mystore"}); !strings.Contains(text, "    shrink         rashomon shrink runs/found\n") {
 		t.Error(text)
 	}
 	found.sorts[0].smallest = "runs/small"
-	if text := found.text(harness.Target{Name: "mystore"}); !strings.Contains(text, "made small     runs/small\n") || strings.Contains(text, "make it") {
+	if text := found.text(harness.Target{Name: "mystore"}); !strings.Contains(text, "shrunk run     runs/small\n") || strings.Contains(text, "rashomon shrink") {
 		t.Error(text)
 	}
 }
@@ -116,7 +116,7 @@ func TestHuntNamesTheCommandThatWasCalled(t *testing.T) {
 	hunt := exec.CommandContext(t.Context(), "./mine", "hunt", "raft:reads=any", "--seeds", "1", "--seed", "1")
 	hunt.Dir, hunt.Env = dir, append(os.Environ(), "RASHOMON_TEST_COMMAND=unnamed")
 	told, err := hunt.Output()
-	for _, want := range []string{"repeat with    ./mine run ", "make it small  ./mine shrink "} {
+	for _, want := range []string{"reproduce      ./mine run ", "shrink         ./mine shrink "} {
 		if !strings.Contains(string(told), want) {
 			t.Errorf("%v, %s\nwant %q", err, told, want)
 		}

@@ -13,12 +13,16 @@ import (
 )
 
 func (c Command) imagesCommand() *cobra.Command {
-	return &cobra.Command{
+	command := &cobra.Command{
 		Use:   "images [IMAGE|TARGET…]",
-		Short: "Pull the images of real systems, or build local equivalents where no registry answers",
+		Short: "Pull or build the container images that targets need",
+		Long: `Pulls the given images, or the images of the given targets, so that later trials start
+without a download. Without arguments, it pulls the images of all targets. If no
+registry is reachable, it builds an equivalent image locally where it can.`,
 		Example: c.example(`  NAME images
   NAME images redis:7
   NAME images etcd:version=3.5.2 postgres:failover=patroni`),
+		ValidArgsFunction: c.completeTarget,
 		RunE: func(command *cobra.Command, names []string) error {
 			if len(names) == 0 {
 				var err error
@@ -32,6 +36,7 @@ func (c Command) imagesCommand() *cobra.Command {
 			}
 			defer engine.Close()
 			progress := live.To(command.ErrOrStderr())
+			documents := []imageDocument{}
 			for _, name := range names {
 				untold := progress.Time(name, "%.0f s so far …")
 				wanted, image := name, ""
@@ -53,10 +58,14 @@ func (c Command) imagesCommand() *cobra.Command {
 				if image != "" {
 					fmt.Fprintf(command.OutOrStdout(), "%-32s %s\n", name, image)
 				}
+				documents = append(documents, imageDocument{Name: name, Image: image})
 			}
+			outputOf(command).document = documents
 			return nil
 		},
 	}
+	printsResult(command, "the images")
+	return command
 }
 
 // images are those that the systems' nodes are run from in containers, each once.
@@ -72,7 +81,7 @@ func (c Command) images() (names []string, err error) {
 		}
 		program, err := programOf(target)
 		if err != nil {
-			return nil, fmt.Errorf("the image of %s: %w", system.Name, err)
+			return nil, fmt.Errorf("cannot determine the image of %s: %w", system.Name, err)
 		}
 		if program.Container.Image != "" && !slices.Contains(names, program.Container.Image) {
 			names = append(names, program.Container.Image)

@@ -26,7 +26,7 @@ file is changed.
 The test is a YAML target file or, with --go, a nested Go module that uses the same
 dependency versions as the module around it.`,
 		Example: c.example("  NAME init\n  NAME init --go\n  NAME init --go test/faults"),
-		Args:    operands(0, 1, "want at most one directory"),
+		Args:    operands(0, 1, "at most one directory"),
 		RunE: func(command *cobra.Command, args []string) (err error) {
 			options.Dir, options.Progress = "faulttest", command.ErrOrStderr()
 			if len(args) > 0 {
@@ -46,7 +46,8 @@ dependency versions as the module around it.`,
 		},
 	}
 	command.Flags().BoolVar(&options.Go, "go", false, "create a Go test module instead of a YAML target")
-	command.Flags().StringVar(&source, "rashomon", "", "version, commit or checkout of Rashomon for the test to use (default: that of this binary)")
+	command.Flags().StringVar(&source, "rashomon", "", "`version`, commit or checkout of Rashomon for the test to use (default: that of this binary)")
+	printsResult(command, "the created files")
 	return command
 }
 
@@ -54,11 +55,13 @@ func (c Command) printScaffold(command *cobra.Command, options scaffold.Options,
 	out := command.OutOrStdout()
 	cwd, _ := os.Getwd() // Without it, paths are printed in full.
 	cwd, _ = filepath.EvalSymlinks(cwd)
+	document := initDocument{Notes: orEmpty(result.Notes)}
 	for _, file := range result.Files {
 		if relative, err := filepath.Rel(cwd, file); err == nil {
 			file = relative
 		}
 		fmt.Fprintln(out, "created", file)
+		document.Files = append(document.Files, file)
 	}
 	for _, note := range result.Notes {
 		fmt.Fprintf(out, "\n%s\n", note)
@@ -67,8 +70,12 @@ func (c Command) printScaffold(command *cobra.Command, options scaffold.Options,
 	if !options.Go {
 		next = []string{c.Name, "run", filepath.Join(options.Dir, scaffold.TargetFile)}
 		if _, err := exec.LookPath("python3"); err != nil {
-			fmt.Fprintln(out, "\nThe placeholder store needs python3, which is not in PATH.")
+			const note = "The placeholder store needs python3, which is not in PATH."
+			fmt.Fprintf(out, "\n%s\n", note)
+			document.Notes = append(document.Notes, note)
 		}
 	}
 	fmt.Fprintf(out, "\nRun the test, then edit the parts marked REPLACE:\n    %s\n", shell(next))
+	document.Command = shell(next)
+	outputOf(command).document = document
 }

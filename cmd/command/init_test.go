@@ -51,7 +51,7 @@ func TestInitTargetPasses(t *testing.T) {
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip(err)
 	}
-	args := append(initHere(t)[1:], "--nodes=3", "--rate=100", "--quiet=1s", "--duration=2s", "--interval=500ms", "--recovery=1s", "--timeout=1s", "--seed=1")
+	args := append(initHere(t)[1:], "--nodes=3", "--rate=100", "--warmup=1s", "--duration=2s", "--interval=500ms", "--recovery=1s", "--timeout=1s", "--seed=1")
 	if code, stdout, stderr := Execute(args...); code != exitAsClaimed {
 		t.Errorf("%q: exit code %d\n%s%s", args, code, stdout, stderr)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"path"
 	"slices"
@@ -27,16 +28,18 @@ type kubernetesFlags struct {
 
 func (k *kubernetesFlags) register(command *cobra.Command) {
 	flags := command.Flags()
-	flags.BoolVar(&k.asked, "kubernetes", false, "have the cluster that kubectl talks to carry it out, as an Indexed Job")
-	flags.BoolVar(&k.dryRun, "dry-run", false, "with --kubernetes, print the manifests, and do nothing")
-	flags.BoolVar(&k.delete, "delete", false, "with --kubernetes, delete the job on Ctrl-C, which otherwise leaves it running")
-	flags.StringVar(&k.job.Image, "image", "", "with --kubernetes, the image whose entry point is this command")
-	flags.StringVar(&k.job.Claim, "claim", "", "with --kubernetes, the PersistentVolumeClaim for the results")
-	flags.StringVar(&k.job.Secret, "secret", "", "with --kubernetes and --bucket, the Secret that has AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
-	flags.IntVar(&k.job.Shards, "shards", 10, "with --kubernetes, share the trials among so many pods")
-	flags.IntVar(&k.job.Parallel, "pods", 0, "with --kubernetes, run so many pods at a time (default: all)")
-	flags.StringVar(&k.job.CPU, "cpu", "1", "with --kubernetes, what a pod requests")
-	flags.StringVar(&k.job.Memory, "memory", "2Gi", "with --kubernetes, what a pod requests, and may have")
+	flags.BoolVar(&k.asked, "kubernetes", false, "run the campaign as an Indexed Job in kubectl's current cluster; the other flags in this group require it")
+	flags.BoolVar(&k.dryRun, "dry-run", false, "print the manifests instead of applying them")
+	flags.BoolVar(&k.delete, "delete", false, "delete the job on Ctrl-C instead of leaving it running")
+	flags.StringVar(&k.job.Image, "image", "", "container `image` whose entry point is this program")
+	flags.StringVar(&k.job.Claim, "pvc", "", "`name` of the PersistentVolumeClaim for the results")
+	flags.StringVar(&k.job.Secret, "secret", "", "`name` of the Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, for --bucket")
+	flags.IntVar(&k.job.Shards, "shards", 10, "number of pods to divide the trials among")
+	flags.IntVar(&k.job.Parallel, "pods", 0, "number of pods that run at the same time (default: all)")
+	flags.StringVar(&k.job.CPU, "cpu", "1", "CPU request of each pod, as a Kubernetes `quantity`")
+	flags.StringVar(&k.job.Memory, "memory", "2Gi", "memory request and limit of each pod, as a Kubernetes `quantity`")
+	alias(flags, "pvc", "claim")
+	group(flags, jobFlags, "kubernetes", "dry-run", "delete", "image", "pvc", "secret", "shards", "pods", "cpu", "memory")
 }
 
 // onKubernetes has a cluster carry out the campaign that the flags ask for.
@@ -50,31 +53,34 @@ func (f *campaignFlags) onKubernetes(command *cobra.Command) error {
 	}
 	k := &f.kubernetes
 	if k.job.Shards < 1 || k.job.Shards > maxShards {
-		return fmt.Errorf("--shards %d (want 1 to %d)", k.job.Shards, maxShards)
+		return badFlag("shards", k.job.Shards, "must be between 1 and %d", maxShards)
 	}
 	if k.job.Parallel == 0 {
 		k.job.Parallel = k.job.Shards
 	}
 	k.job.Name, k.job.Usage, k.job.Bucket, k.job.Arguments = f.id, exitUsage, f.bucket, f.shardArguments(command)
 	if err := k.job.Validate(); err != nil {
-		return fmt.Errorf("--kubernetes: %w; see --id, --image, --claim, --bucket, --secret, --cpu and --memory", err)
+		return fmt.Errorf("--kubernetes: %w; see --id, --image, --pvc, --bucket, --secret, --cpu and --memory", err)
 	}
 	if k.dryRun {
-		return k.job.Print(command.OutOrStdout())
+		var manifests strings.Builder
+		err := k.job.Print(io.MultiWriter(command.OutOrStdout(), &manifests))
+		outputOf(command).document = jobDocument{Job: k.job.Name, Manifests: manifests.String()}
+		return err
 	}
 	cluster, err := kubernetes.Connect()
 	if err == nil {
 		err = cluster.Start(command.Context(), k.job)
 	}
 	if err != nil {
-		return failureError{fmt.Errorf("start the job %s: %w", k.job.Name, err)}
+		return failureError{fmt.Errorf("cannot start the job %s: %w", k.job.Name, err)}
 	}
 	return f.follow(command, cluster)
 }
 
 // shardArguments are those of each pod.
 func (f *campaignFlags) shardArguments(command *cobra.Command) []string {
-	arguments := append([]string{"campaign"}, f.plan(command)...)
+	arguments := slices.Concat([]string{"campaign"}, f.combinations(command), f.shared(command))
 	for _, word := range slices.Sorted(maps.Keys(f.weights)) {
 		arguments = append(arguments, fmt.Sprintf("--weight=%s=%v", word, f.weights[word]))
 	}
@@ -92,31 +98,36 @@ func (f *campaignFlags) follow(command *cobra.Command, cluster *kubernetes.Clust
 	name, before := f.kubernetes.job.Name, ""
 	fmt.Fprintf(command.ErrOrStderr(), "job %s in namespace %s\n", name, cluster.Namespace)
 	err := cluster.Follow(command.Context(), name, func(job kubernetes.Status) {
-		now := fmt.Sprintf("%d of %d shards are done, %d are running", job.Done, f.kubernetes.job.Shards, job.Running)
+		now := fmt.Sprintf("%d of %d shards done, %d running", job.Done, f.kubernetes.job.Shards, job.Running)
 		if now != before {
 			fmt.Fprintln(command.ErrOrStderr(), now)
 		}
 		before = now
 	})
+	document, result := &jobDocument{Job: name, Namespace: cluster.Namespace}, outputOf(command)
 	switch {
 	case errors.Is(err, context.Canceled) && f.kubernetes.delete:
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(command.Context()), deletes)
 		defer cancel()
 		if err := cluster.Delete(ctx, name); err != nil {
-			return failureError{fmt.Errorf("delete the job %s: %w", name, err)}
+			return failureError{fmt.Errorf("cannot delete the job %s: %w", name, err)}
 		}
-		fmt.Fprintf(command.ErrOrStderr(), "the job is deleted; what it has found is in %s\n", cmp.Or(f.bucket, "the claim "+f.kubernetes.job.Claim))
+		result.document = document
+		result.reason = "interrupted; the job was deleted, and its results so far are in " + cmp.Or(f.bucket, "the PersistentVolumeClaim "+f.kubernetes.job.Claim)
 		return ErrUndecided
 	case errors.Is(err, context.Canceled):
-		fmt.Fprintf(command.ErrOrStderr(), "the job goes on; follow it again with --id %s --seed %d, or end it with kubectl delete job %s\n", name, f.seed, name)
+		result.document = document
+		result.reason = fmt.Sprintf(`interrupted, but the job is still running; follow it again with --id %s --seed %d, or stop it with "kubectl delete job %s"`, name, f.seed, name)
 		return ErrUndecided
 	case err != nil:
 		return failureError{err}
 	}
-	where, which := fmt.Sprintf("Where the claim %s is mounted", f.kubernetes.job.Claim), name
+	where, which := fmt.Sprintf("where the PersistentVolumeClaim %s is mounted", f.kubernetes.job.Claim), name
 	if f.bucket != "" {
-		where, which = "With the credentials of the bucket", strings.TrimSuffix(f.bucket, "/")+"/"+name
+		where, which = "with the bucket's credentials", strings.TrimSuffix(f.bucket, "/")+"/"+name
 	}
-	fmt.Fprintf(command.OutOrStdout(), "All shards have recorded their trials. %s:\n    %s campaign merge %s\n", where, f.of.Name, which)
+	document.Finished, document.MergeCommand = true, f.of.Name+" campaign merge "+which
+	result.document = document
+	fmt.Fprintf(command.OutOrStdout(), "All shards have recorded their trials. For the verdict, run this %s:\n    %s\n", where, document.MergeCommand)
 	return nil
 }

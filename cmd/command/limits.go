@@ -2,8 +2,6 @@ package command
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"math"
 	"time"
 
@@ -18,29 +16,31 @@ const (
 	minRate     = 0.001   // a worker's pauses are years, otherwise
 )
 
+var errZeroSeed = badFlag("seed", 0, "must be at least 1; omit it for a random seed")
+
 // sound refuses numbers that no trial can have, and those that a Trial would take
 // for "the default", before anything is made.
 func (f *trialFlags) sound(command *cobra.Command) error {
-	if err := cmp.Or(positive(command, "interval", "quiet", "duration", "recovery", "timeout"), validateTimeouts(command), f.soundNodes()); err != nil {
+	if err := cmp.Or(positive(command, "interval", "warmup", "duration", "recovery", "timeout"), validateTimeouts(command), f.soundNodes()); err != nil {
 		return err
 	}
 	given := command.Flags().Changed
 	switch {
 	case given("concurrency") && (f.concurrency < 1 || f.concurrency > harness.MaxConcurrency):
-		return fmt.Errorf("--concurrency %d (want 1 to %d, or leave it out for 4 a node)", f.concurrency, harness.MaxConcurrency)
+		return badFlag("concurrency", f.concurrency, "must be between 1 and %d; omit it for 4 clients per node", harness.MaxConcurrency)
 	case math.IsNaN(f.rate) || math.IsInf(f.rate, 0) || 0 <= f.rate && f.rate < minRate:
-		return fmt.Errorf("--rate %v (want operations per second, at least %v, or -1 for as fast as clients can)", f.rate, minRate)
+		return badFlag("rate", f.rate, "must be at least %v operations per second, or -1 for no limit", minRate)
 	case given("operations") && f.operations < 1:
-		return fmt.Errorf("--operations %d (want 1 or more, or leave it out for no limit)", f.operations)
+		return badFlag("operations", f.operations, "must be at least 1; omit it for no limit")
 	case given("seed") && f.seed == 0:
-		return errors.New("--seed 0 (want 1 or more, or leave it out for a random one)")
+		return errZeroSeed
 	}
 	return f.check.sound(command)
 }
 
 func (f *trialFlags) soundNodes() error {
 	if f.nodes < 1 || f.nodes > harness.MaxNodes {
-		return fmt.Errorf("--nodes %d (want 1 to %d)", f.nodes, harness.MaxNodes)
+		return badFlag("nodes", f.nodes, "must be between 1 and %d", harness.MaxNodes)
 	}
 	return nil
 }
@@ -49,7 +49,7 @@ func (f *trialFlags) soundNodes() error {
 func positive(command *cobra.Command, names ...string) error {
 	for _, name := range names {
 		if length, err := command.Flags().GetDuration(name); err != nil || length <= 0 {
-			return cmp.Or(err, fmt.Errorf("--%s %v (want more than 0, such as 500ms)", name, length))
+			return cmp.Or(err, badFlag(name, length, "must be a positive duration, such as 500ms"))
 		}
 	}
 	return nil
@@ -63,8 +63,9 @@ type budgetFlags struct {
 
 func (b *budgetFlags) register(command *cobra.Command) {
 	flags := command.Flags()
-	flags.DurationVar(&b.time, "check-time", checker.DefaultBudget.Time, "time budget of the check, more than 0")
-	flags.Uint64Var(&b.memoryMB, "check-memory", checker.DefaultBudget.MemoryBytes>>20, "memory budget of the check, in MiB")
+	flags.DurationVar(&b.time, "check-time", checker.DefaultBudget.Time, "time limit for checking the history")
+	flags.Uint64Var(&b.memoryMB, "check-memory", checker.DefaultBudget.MemoryBytes>>20, "memory limit for checking the history, in `MiB`")
+	group(flags, checkerFlags, "check-time", "check-memory")
 }
 
 // sound refuses what would be taken for "the default".
@@ -73,7 +74,7 @@ func (b *budgetFlags) sound(command *cobra.Command) error {
 		return err
 	}
 	if b.memoryMB < 1 || b.memoryMB > maxMemoryMB {
-		return fmt.Errorf("--check-memory %d (want MiB, 1 to %d)", b.memoryMB, maxMemoryMB)
+		return badFlag("check-memory", b.memoryMB, "must be between 1 and %d MiB", maxMemoryMB)
 	}
 	return nil
 }

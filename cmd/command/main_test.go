@@ -44,7 +44,8 @@ func TestMain(m *testing.M) {
 
 func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
-		Dir: "testdata/script",
+		Dir:  "testdata/script",
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){"json": requireJSON},
 		Condition: func(name string) (bool, error) {
 			if name != "full" {
 				return false, fmt.Errorf("unknown condition %q", name)
@@ -67,7 +68,7 @@ func TestNothingIsLeftBehindByAKilledHarness(t *testing.T) {
 			t.Parallel()
 			temporary, dir := t.TempDir(), filepath.Join(t.TempDir(), "run")
 			harness := exec.CommandContext(t.Context(), os.Args[0], "run", []string{"raft", "async", "lww"}[i%3],
-				"--dir", dir, "--quiet", "500ms", "--duration", "10s", "--interval", "500ms")
+				"--dir", dir, "--warmup", "500ms", "--duration", "10s", "--interval", "500ms")
 			harness.Env = append(os.Environ(), "RASHOMON_TEST_COMMAND=yes", "TMPDIR="+temporary)
 			stderr, err := harness.StderrPipe()
 			if err != nil {

@@ -22,15 +22,15 @@ func (c Command) mergeCommand() *cobra.Command {
 	var dir, metrics string
 	command := &cobra.Command{
 		Use:   "merge DIR|ADDRESS…",
-		Short: "Bring together what the shards of a campaign have found",
-		Long: `Copies the trials of a campaign, and the run directories that were kept, from each DIR
-or the directories in it. What is there already stays, so it may be done as often as
-one likes. Exit codes are those of run.
+		Short: "Combine the results of a campaign's shards",
+		Long: `Copies the recorded trials and saved runs of a campaign from each DIR, or from its
+subdirectories, and prints the combined verdict. Existing results are kept, so it is
+safe to merge again. The exit codes are the same as for run.
 
-ADDRESS is that of a bucket with the campaign's id: https://HOST/BUCKET/ID. Credentials are
-in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.`,
+ADDRESS is a bucket URL followed by the campaign's id: https://HOST/BUCKET/ID.
+Credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.`,
 		Example: c.example("  NAME campaign merge results/release-7\n  NAME campaign merge https://s3.example.com/results/release-7"),
-		Args:    operands(1, math.MaxInt, "want the directories of the shards, or the one that they are in"),
+		Args:    operands(1, math.MaxInt, "the shards' directories, their parent directory, or a bucket address"),
 		RunE: func(command *cobra.Command, args []string) error {
 			if slices.ContainsFunc(args, isAddress) {
 				fetched, err := os.MkdirTemp("", "rashomon-merge-")
@@ -55,24 +55,26 @@ in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.`,
 			for _, shard := range shards {
 				all, err := merge(database, shard)
 				if err != nil {
-					return failureError{fmt.Errorf("merge %s: %w", shard, err)}
+					return failureError{fmt.Errorf("cannot merge %s: %w", shard, err)}
 				}
 				merged = append(merged, all...)
 			}
 			if len(merged) == 0 {
-				return failureError{fmt.Errorf("no campaign has begun in %s", strings.Join(shards, ", "))}
+				return failureError{fmt.Errorf("no campaign has started in %s", strings.Join(shards, ", "))}
 			}
 			for _, other := range merged[1:] {
 				if other.ID != merged[0].ID {
-					return fmt.Errorf("these are shards of several campaigns, %s and %s; all are in %s now, and %s runs --campaign ID tells of each", merged[0].ID, other.ID, dir, c.Name)
+					return fmt.Errorf(`the shards belong to different campaigns, %s and %s; all were merged into %s, and "%s runs --campaign ID" lists the trials of each`, merged[0].ID, other.ID, dir, c.Name)
 				}
 			}
 			return concludeCampaign(command, database, merged[0], metrics)
 		},
 	}
 	flags := command.Flags()
-	flags.StringVar(&dir, "dir", "runs", "directory to copy to")
-	flags.StringVar(&metrics, "metrics", "", "write the figures to this file as well, as OpenMetrics")
+	flags.StringVar(&dir, "dir", "runs", "`directory` to merge into")
+	flags.StringVar(&metrics, "metrics", "", "also write metrics to this `file` in OpenMetrics format")
+	group(flags, outputFlags, "dir", "metrics")
+	printsVerdict(command, "the summary")
 	return command
 }
 
@@ -82,7 +84,7 @@ func findShards(parents []string) (dirs []string, err error) {
 		found, _ := fs.Glob(os.DirFS(parent), campaign.File)
 		inside, _ := fs.Glob(os.DirFS(parent), "*/"+campaign.File)
 		if found = append(found, inside...); len(found) == 0 {
-			return nil, fmt.Errorf("neither %s nor a directory in it has a %s", parent, campaign.File)
+			return nil, fmt.Errorf("no %s found in %s or its subdirectories", campaign.File, parent)
 		}
 		for _, file := range found {
 			dirs = append(dirs, filepath.Join(parent, filepath.Dir(file)))
@@ -111,7 +113,7 @@ func merge(to *campaign.Database, dir string) ([]campaign.Campaign, error) {
 	}
 	for _, c := range all { // another machine has written them
 		if !namesDirectory(c.ID) {
-			return nil, fmt.Errorf("the campaign's id is %q, which is no name of a directory", c.ID)
+			return nil, fmt.Errorf("the campaign id %q is not a valid directory name", c.ID)
 		}
 		if err := to.Save(c); err != nil {
 			return nil, err
@@ -123,7 +125,7 @@ func merge(to *campaign.Database, dir string) ([]campaign.Campaign, error) {
 				continue
 			}
 			if name := filepath.Base(kept); !namesDirectory(run.Campaign) || !namesDirectory(name) || kept != filepath.Join(run.Campaign, name) {
-				return nil, fmt.Errorf("the run directory %q would be outside of its campaign's, %q", kept, run.Campaign)
+				return nil, fmt.Errorf("the run directory %q is outside its campaign's directory %q", kept, run.Campaign)
 			}
 			if err := copyRun(filepath.Join(to.Dir, kept), filepath.Join(dir, kept)); err != nil {
 				return nil, err

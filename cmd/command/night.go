@@ -116,9 +116,15 @@ func (f *campaignFlags) carryOut(command *cobra.Command, cells []cell) error {
 	err = concludeCampaign(command, n.database, told, n.metrics)
 	switch {
 	case interrupted:
-		fmt.Fprintf(command.ErrOrStderr(), "interrupted; the same command goes on with %s\n", n.campaign.ID)
+		fmt.Fprintf(command.ErrOrStderr(), "interrupted; run the same command again to resume %s\n", n.campaign.ID)
+		if out := outputOf(command); err == nil {
+			out.reason = "interrupted before the campaign finished"
+			out.document.(*campaignDocument).AsClaimed = checker.Undecided
+		}
 		return cmp.Or(err, ErrUndecided)
 	case n.shard.Of > 1 && !errors.As(err, new(failureError)):
+		outputOf(command).reason = ""
+		fmt.Fprintf(command.OutOrStdout(), "\nShard %d/%d has recorded its trials. For the verdict, run \"%s campaign merge\" on all shards.\n", n.shard.Index, n.shard.Of, f.of.Name)
 		return nil // whoever merges the shards hears of the verdict
 	}
 	return err
@@ -145,7 +151,7 @@ func (n *night) begin(cells []cell) (lock *os.File, err error) {
 		return nil, err
 	}
 	if unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB) != nil {
-		return nil, errors.Join(fmt.Errorf("another process carries out the campaign %s; wait for it, or give this one a name with --id", n.campaign.ID), lock.Close())
+		return nil, errors.Join(fmt.Errorf("another process is running the campaign %s; wait for it, or choose a different --id", n.campaign.ID), lock.Close())
 	}
 	if err := n.learn(cells); err != nil {
 		return nil, errors.Join(err, lock.Close())
@@ -156,14 +162,14 @@ func (n *night) begin(cells []cell) (lock *os.File, err error) {
 // choose returns the campaign to go on with: that of the id, or the last one of the name, if it was
 // to do the same and has not ended. Else it is a new one.
 func (n *night) choose(all []campaign.Campaign) (campaign.Campaign, error) {
-	plan := shell(n.plan(n.command))
+	plan := n.plan(n.command)
 	last := slices.IndexFunc(all, func(c campaign.Campaign) bool { return n.id == "" && c.Name == n.name || c.ID == n.id })
 	same := last >= 0 && all[last].Plan == plan && (n.seed == 0 || n.seed == all[last].Seed)
 	switch {
 	case last >= 0 && n.id != "" && !same:
-		return campaign.Campaign{}, fmt.Errorf("the campaign %s was to do something else: %s --seed %d; give this one another --id", n.id, all[last].Plan, all[last].Seed)
+		return campaign.Campaign{}, fmt.Errorf("the campaign %s already exists with different settings (%s --seed %d); choose a different --id", n.id, all[last].Plan, all[last].Seed)
 	case same && (n.id != "" || !all[last].Ended):
-		fmt.Fprintf(n.command.ErrOrStderr(), "going on with %s\n", all[last].ID)
+		fmt.Fprintf(n.command.ErrOrStderr(), "resuming %s\n", all[last].ID)
 		return all[last], nil
 	}
 	now := time.Now()

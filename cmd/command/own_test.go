@@ -209,9 +209,9 @@ func TestCommandsThatAreWrongAreRefused(t *testing.T) {
 	target := func(string) (harness.Target, error) { return harness.Target{}, nil }
 	for want, command := range map[string]Command{
 		`two targets are named "a"`:          {Targets: []harness.System{{Name: "a", Target: target}, {Name: "a", Target: target}}},
-		`a target is named "a:b"`:            {Targets: []harness.System{{Name: "a:b", Target: target}}},
-		`a target is named ""`:               {Targets: []harness.System{{Target: target}}},
-		`the target a has no Target`:         {Targets: []harness.System{{Name: "a"}}},
+		`invalid target name "a:b"`:          {Targets: []harness.System{{Name: "a:b", Target: target}}},
+		`invalid target name ""`:             {Targets: []harness.System{{Target: target}}},
+		`target a has no Target`:             {Targets: []harness.System{{Name: "a"}}},
 		`kill`:                               {Families: []nemesis.Family{{Family: history.Family{Name: "kill"}, Inject: own.Families[0].Inject}}},
 		`two workloads are named "register"`: {Workloads: func() []harness.Workload { return []harness.Workload{workloads.Register{}} }},
 	} {
@@ -249,7 +249,7 @@ func TestListTellsWhatATrialWillTell(t *testing.T) {
 	}
 	var told bytes.Buffer
 	code := Command{Name: "mine", Targets: []harness.System{{Name: "dials", Target: dials}}}.run([]string{"list"}, &told, io.Discard)
-	if code != exitAsClaimed || !strings.Contains(told.String(), "\n  ?: a trial will tell") {
+	if code != exitAsClaimed || !strings.Contains(told.String(), "\n  ?: unknown until a trial runs") {
 		t.Errorf("exit code %d, %s", code, told.String())
 	}
 }

@@ -171,8 +171,8 @@ func TestNewerFilesAreRefusedAndLeftUntouched(t *testing.T) {
 		file, old, new, want string
 		commands             []string
 	}{
-		{run + "/trial.json", version, newer, "trial.json: the file is of version 99", []string{check, export, shrink, replay, "compare --replay " + run}},
-		{run + "/result.json", version, newer, "result.json: the file is of version 99", []string{check, shrink}},
+		{run + "/trial.json", version, newer, "trial.json: the file has format version 99", []string{check, export, shrink, replay, "compare --replay " + run}},
+		{run + "/result.json", version, newer, "result.json: the file has format version 99", []string{check, shrink}},
 		{run + "/history.jsonl", version, newer, "version 99", []string{check, export, shrink, check + "/history.jsonl"}},
 		{run + "/nemesis.jsonl", `"inject"`, `"future"`, `unknown type "future"`, []string{check, export, shrink, replay}},
 		{run + "/nemesis.jsonl", `"type"`, `"future":1,"type"`, `unknown field "future"`, []string{check, export, shrink, replay}},

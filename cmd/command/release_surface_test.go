@@ -37,7 +37,8 @@ var recordSurface = flag.String("record-surface", "", "write the commands, flags
 // TestReleasedInputFilesOpen covers the keys of a workload file.
 func TestReleasedSurfaceStillExists(t *testing.T) {
 	current := surface{}
-	current.addCommand(root())
+	commands := root()
+	current.addCommand(commands)
 	current.addSchema("", targetSchema(t))
 	current.addHistory(t)
 	for file, value := range map[string]any{
@@ -55,11 +56,24 @@ func TestReleasedSurfaceStillExists(t *testing.T) {
 	}
 	for _, file := range files {
 		for line := range strings.Lines(read(t, file)) {
-			if line = strings.TrimSpace(line); !current[line] {
+			if line = strings.TrimSpace(line); !current[line] && !current[resolveAlias(commands, line)] {
 				t.Errorf("%s: removed or changed: %s", file, line)
 			}
 		}
 	}
+}
+
+// resolveAlias returns the line of a flag under the name that the flag has now, if the command
+// still accepts the name in the line.
+func resolveAlias(root *cobra.Command, line string) string {
+	path, rest, _ := strings.Cut(line, " --")
+	name, kind, _ := strings.Cut(rest, " ")
+	if words := strings.Fields(path); len(words) > 2 && words[0] == "flag" {
+		if c, _, err := root.Find(words[2:]); err == nil && c.Flags().Lookup(name) != nil {
+			return fmt.Sprintf("%s --%s %s", path, c.Flags().Lookup(name).Name, kind)
+		}
+	}
+	return line
 }
 
 func root() *cobra.Command {

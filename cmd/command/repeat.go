@@ -37,12 +37,15 @@ func overlayBinary(command *cobra.Command) (string, error) {
 	if overlay.Applied() {
 		return os.Executable()
 	}
-	defer live.To(command.ErrOrStderr()).Time("building this program so that trials repeat", "%.0f s so far …")()
+	defer live.To(command.ErrOrStderr()).Time("building a deterministic binary for the simulation", "%.0f s so far …")()
 	return overlay.Binary(command.Context(), rebuild.Command, nil)
 }
 
+// notDeterministic starts the warning that one seed may give different histories.
+const notDeterministic = "simulation runs are not deterministic"
+
 func tellUnrepeated(command *cobra.Command, why error) {
-	fmt.Fprintf(command.ErrOrStderr(), "interleavings are not repeated: %s\n", oneLine(why))
+	fmt.Fprintf(command.ErrOrStderr(), "%s: %s\n", notDeterministic, oneLine(why))
 }
 
 // repeatably has a program that repeats carry out the present command line, in place of this
@@ -68,14 +71,14 @@ func environ(variables []string) []string {
 
 func (c Command) testCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "test [PACKAGES AND FLAGS OF go test]",
-		Short: "Run go test so that what is in virtual time repeats",
-		Long: `Runs go test with a runtime under which one seed has one history: of trials in virtual
-time, and of whatever else runs in a bubble of package testing/synctest. Each test that
-should repeat needs a process of its own: choose one with -run. The first time, the
-toolchain compiles what it needs, which may take a minute.
+		Use:   "test [PACKAGES] [GO TEST FLAGS]",
+		Short: "Run go test with deterministic simulation",
+		Long: `Runs go test with a patched Go runtime, so that a seed always produces the same
+history. This applies to simulated trials and to any other code in a testing/synctest
+bubble. Each deterministic test needs its own process, so select one with -run. The
+first run compiles the patched runtime, which can take a minute.
 
-Everything after the word test is go test's, and so is the exit code.`,
+All arguments are passed to go test, and the exit code is that of go test.`,
 		Example:            c.example("  NAME test ./mystore -run TestInVirtualTime -v"),
 		DisableFlagParsing: true,
 		RunE: func(command *cobra.Command, args []string) error {
@@ -84,7 +87,7 @@ Everything after the word test is go test's, and so is the exit code.`,
 			}
 			tool, err := exec.LookPath("go")
 			if err != nil {
-				return failureError{fmt.Errorf("tests need the Go toolchain: %w", err)}
+				return failureError{fmt.Errorf("test needs the Go toolchain; install Go or add it to PATH: %w", err)}
 			}
 			dir, chdir, args := cutChdir(args)
 			words := append([]string{"go", "test"}, chdir...)

@@ -19,30 +19,31 @@ import (
 	"github.com/rashomon-io/rashomon/reports"
 )
 
+var verdicts = []string{string(checker.Valid), string(checker.Invalid), string(checker.Unknown)}
+
 func (c Command) runsCommand() *cobra.Command {
 	var filter campaign.Filter
 	var dir, since string
 	command := &cobra.Command{
 		Use:   "runs",
-		Short: "List what campaigns have tried, the newest first",
+		Short: "List the trials that campaigns have recorded, newest first",
 		Example: c.example(`  NAME runs --target TARGET --since 30d --verdict invalid
   NAME runs --anomaly "stale read" --workload register`),
-		Args: cobra.NoArgs,
+		Args: noOperands,
 		RunE: func(command *cobra.Command, _ []string) error {
-			verdicts := []string{string(checker.Valid), string(checker.Invalid), string(checker.Unknown)}
 			if err := oneOf("verdict", string(filter.Verdict), verdicts); err != nil {
 				return err
 			}
 			if since != "" {
 				back, err := model.ParseDuration(since)
 				if err != nil {
-					return fmt.Errorf("--since %s (want a length of time, such as 30d or 12h)", since)
+					return badFlag("since", since, "must be a duration, such as 30d or 12h")
 				}
 				filter.Since = time.Now().Add(-time.Duration(back))
 			}
 			database, err := campaign.Open(dir)
 			if errors.Is(err, fs.ErrNotExist) {
-				return failureError{fmt.Errorf("%s has no %s: no campaign has run there; choose another --dir", dir, campaign.File)}
+				return failureError{fmt.Errorf("%s has no %s; run a campaign first, or choose another --dir", dir, campaign.File)}
 			}
 			if err != nil {
 				return failureError{err}
@@ -56,23 +57,28 @@ func (c Command) runsCommand() *cobra.Command {
 		},
 	}
 	flags := command.Flags()
-	flags.StringVar(&filter.Target, "target", "", "of this system; without options, with any")
-	flags.StringVar(&filter.Workload, "workload", "", "with this workload")
-	flags.StringVar(&filter.Nemesis, "nemesis", "", "under these faults, as the campaign has named them")
-	flags.StringVar(&filter.World, "world", "", "in this world")
-	flags.StringVar((*string)(&filter.Verdict), "verdict", "", "valid, invalid or unknown")
-	flags.StringVar(&filter.Anomaly, "anomaly", "", `that showed this one, such as "stale read"`)
-	flags.StringVar(&filter.Campaign, "campaign", "", "of the campaign with this id")
-	flags.StringVar(&since, "since", "", "begun at most so long ago, such as 30d")
-	flags.IntVar(&filter.Most, "most", 0, "at most so many, the newest (default: all)")
-	flags.StringVar(&dir, "dir", "runs", "directory of the database")
+	flags.StringVar(&filter.Target, "target", "", "only this `target`; without options, it matches any options")
+	flags.StringVar(&filter.Workload, "workload", "", "only the workload with this `name`")
+	flags.StringVar(&filter.Nemesis, "nemesis", "", "only these `faults`, spelled as in the campaign")
+	flags.StringVar(&filter.World, "world", "", "only the world with this `name`")
+	flags.StringVar((*string)(&filter.Verdict), "verdict", "", "only this `verdict`: valid, invalid or unknown")
+	flags.StringVar(&filter.Anomaly, "anomaly", "", "only trials with this `anomaly`, such as \"stale read\"")
+	flags.StringVar(&filter.Campaign, "campaign", "", "only the campaign with this `id`")
+	flags.StringVar(&since, "since", "", "only trials that started within this `duration`, such as 30d")
+	flags.IntVar(&filter.Most, "limit", 0, "list at most this many trials (default: all)")
+	alias(flags, "limit", "most")
+	group(flags, filterFlags, "target", "workload", "nemesis", "world", "verdict", "anomaly", "campaign", "since", "limit")
+	flags.StringVar(&dir, "dir", "runs", "`directory` that contains campaigns.db")
+	printsResult(command, "the trials")
 	return command
 }
 
 func listRuns(command *cobra.Command, dir string, runs []campaign.Run) error {
 	table := tabwriter.NewWriter(command.OutOrStdout(), 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "begun\ttarget\tworkload\tnemesis\tworld\tseed\tverdict\tanomalies\trun directory")
+	fmt.Fprintln(table, "started\ttarget\tworkload\tnemesis\tworld\tseed\tverdict\tanomalies\trun directory")
+	documents := []trialDocument{}
 	for _, run := range runs {
+		documents = append(documents, newTrialDocument(dir, run))
 		kept := "–"
 		if run.Dir != "" {
 			kept = filepath.Join(dir, cmp.Or(run.Smaller, run.Dir))
@@ -86,6 +92,7 @@ func listRuns(command *cobra.Command, dir string, runs []campaign.Run) error {
 		}
 		fmt.Fprintln(table, strings.Join(cells, "\t"))
 	}
+	outputOf(command).document = documents
 	return table.Flush()
 }
 
@@ -106,10 +113,12 @@ func concludeCampaign(command *cobra.Command, database *campaign.Database, c cam
 			return failureError{err}
 		}
 	}
+	document := newCampaignDocument(database.Dir, c, tallies)
 	if page, err := reports.WriteCampaign(database.Dir, c, tallies); err != nil {
-		fmt.Fprintf(command.ErrOrStderr(), "no report: %s\n", oneLine(err))
+		fmt.Fprintf(command.ErrOrStderr(), "cannot write the report: %s\n", oneLine(err))
 	} else {
 		fmt.Fprintf(command.OutOrStdout(), "\nreport         %s\n", page)
+		document.Report = page
 	}
 	var broken, failures, undecided int
 	for _, t := range tallies {
@@ -121,13 +130,16 @@ func concludeCampaign(command *cobra.Command, database *campaign.Database, c cam
 	}
 	switch {
 	case broken > 0:
-		return ErrNotAsClaimed
+		err = ErrNotAsClaimed
 	case failures > 0:
-		return failureError{fmt.Errorf("%d of %d trials could not be carried out", failures, len(runs))}
+		err = failureError{fmt.Errorf("%d of %d trials could not be run", failures, len(runs))}
 	case undecided > 0 || missing > 0 || len(runs) == 0:
-		return ErrUndecided
+		err = ErrUndecided
 	}
-	return nil
+	document.AsClaimed, document.Missing = conformanceOf(err), max(missing, 0)
+	out := outputOf(command)
+	out.document, out.report, out.reason = document, document.Report, campaignReason(tallies, missing)
+	return err
 }
 
 // writeMetrics puts the whole file in place at once: others may be reading it.

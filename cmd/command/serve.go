@@ -14,11 +14,11 @@ func (c Command) serveCommand() *cobra.Command {
 	var port uint16
 	command := &cobra.Command{
 		Use:   "serve [DIR]",
-		Short: "Show all runs as local web pages: search, compare, and see how they turn out over time",
-		Long: `Shows the runs in a directory (default runs) as web pages, until Ctrl-C. Only this
-machine can open them. Nothing is written, and of the directory's files, only reports are sent.`,
+		Short: "Browse, search and compare saved runs in a local web UI",
+		Long: `Serves the runs in DIR (default: runs) as web pages until you press Ctrl-C. The server
+listens only on 127.0.0.1, writes nothing, and serves no files other than reports.`,
 		Example: c.example("  NAME serve\n  NAME serve rashomon-runs --port 8018"),
-		Args:    operands(0, 1, "want one directory of runs, such as runs"),
+		Args:    operands(0, 1, "at most one directory of runs"),
 		RunE: func(command *cobra.Command, args []string) error {
 			dir := "runs"
 			if len(args) > 0 {
@@ -26,20 +26,20 @@ machine can open them. Nothing is written, and of the directory's files, only re
 			}
 			pages, err := site.New(dir)
 			if err != nil {
-				return failureError{fmt.Errorf("serve: want a directory of runs: %w", err)}
+				return failureError{fmt.Errorf("cannot open the directory of runs: %w", err)}
 			}
 			defer pages.Close()
 			listener, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(int(port))))
 			if err != nil {
-				return failureError{fmt.Errorf("serve: %w; choose another --port", err)}
+				return failureError{fmt.Errorf("cannot start the server: %w; choose another --port", err)}
 			}
-			fmt.Fprintf(command.OutOrStdout(), "http://%s/ shows %s, until Ctrl-C\n", listener.Addr(), dir)
+			fmt.Fprintf(command.OutOrStdout(), "http://%s/ is serving %s; press Ctrl-C to stop\n", listener.Addr(), dir)
 			if err := pages.Serve(command.Context(), listener); err != nil {
 				return failureError{err}
 			}
 			return nil
 		},
 	}
-	command.Flags().Uint16Var(&port, "port", 8017, "on 127.0.0.1; 0: any that is free")
+	command.Flags().Uint16Var(&port, "port", 8017, "`port` to listen on, or 0 for any free port")
 	return command
 }

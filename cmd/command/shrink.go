@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -47,25 +48,28 @@ func (s *shrinking) command() *cobra.Command {
 	c := s.of
 	command := &cobra.Command{
 		Use:   "shrink DIR",
-		Short: "Make a run small that found a violation: one or two faults, a few operations",
-		Long: `Looks for the smallest run in which the same anomaly occurs: fewer faults, gentler
-and shorter ones, fewer operations, clients and nodes. The same operations are
-issued at the same times, again and again, with some left out.
+		Short: "Reduce a failing run to a few faults and operations",
+		Long: `Searches for the smallest run that still shows the same anomaly. It replays the run
+many times with fewer, shorter and milder faults, and with fewer operations, clients
+and nodes.
 
-The outcome is a run directory with a report. NAME run --replay DIR plays it
-again. Ctrl-C ends the search, and keeps the smallest run so far.`,
+The result is a new run directory with a report; replay it with
+"NAME run --replay DIR". Ctrl-C stops the search and keeps the smallest run so far.
+
+The exit code is 0 if the violation was reproduced and 2 if it was not.`,
 		Example: c.example(`  NAME shrink runs/latest
   NAME shrink runs/latest --anomaly "lost commit"
   NAME shrink runs/latest --for 10m
-  NAME shrink runs/latest --test      and a Go test that fails as long as it occurs`),
-		Args: operands(1, 1, "want the directory of a run that found a violation, such as runs/latest"),
+  NAME shrink runs/latest --test    # also write a Go regression test`),
+		Args: operands(1, 1, "the directory of a run with a violation, such as runs/latest"),
 		RunE: func(command *cobra.Command, args []string) error { return s.run(command, args[0]) },
 	}
 	command.Long = c.example(command.Long)
 	flags := command.Flags()
-	flags.StringVar((*string)(&s.anomaly), "anomaly", "", "which one, such as \"stale read\" (default: the first that the target does not admit, or else the first)")
-	flags.DurationVar(&s.limit, "for", 0, "how long to search (default 1m or, where time is real, 20 times the run's length)")
-	flags.BoolVar(&s.test, "test", false, "write a Go test, too, with its files")
+	flags.StringVar((*string)(&s.anomaly), "anomaly", "", "`name` of the anomaly to keep, such as \"stale read\" (default: the first unexpected one, or else the first)")
+	flags.DurationVar(&s.limit, "for", 0, "how long to search (default: 1m in the simulation, otherwise 20 times the run's length)")
+	flags.BoolVar(&s.test, "test", false, "also write a Go test that fails while the violation occurs")
+	printsVerdict(command, "the shrunk run")
 	return command
 }
 
@@ -78,12 +82,12 @@ func (c Command) makeSmall(command *cobra.Command, dir, parent string, within ti
 	root.SetArgs([]string{"shrink", dir, "--for", within.String()})
 	root.SetOut(io.Discard)
 	root.SetErr(command.ErrOrStderr())
-	err := root.ExecuteContext(command.Context())
+	err := root.ExecuteContext(withOutput(command.Context(), &output{}))
 	if errors.Is(err, ErrUndecided) {
-		err = fmt.Errorf("the violation did not come back in %v", within)
+		err = fmt.Errorf("the violation did not recur within %v", within)
 	}
 	if err != nil && s.smallest == "" {
-		fmt.Fprintf(command.ErrOrStderr(), "%s is not made small: %s\n", dir, oneLine(err))
+		fmt.Fprintf(command.ErrOrStderr(), "could not shrink %s: %s\n", dir, oneLine(err))
 	}
 	return s.smallest
 }
@@ -127,7 +131,7 @@ func (s *shrinking) run(command *cobra.Command, dir string) error {
 	case !command.Flags().Changed("for"):
 		s.limit = max(shrinkTime, shrinkLengths*length)
 	case s.limit <= 0:
-		return fmt.Errorf("--for %v (want more than 0, such as 10m)", s.limit)
+		return badFlag("for", s.limit, "must be a positive duration, such as 10m")
 	}
 	binary, remove, err := s.binary(command, run)
 	defer remove()
@@ -150,7 +154,7 @@ func (s *shrinking) run(command *cobra.Command, dir string) error {
 	s.late = errors.Is(ctx.Err(), context.DeadlineExceeded)
 	untold()
 	if smallest == nil {
-		return s.inVain(command)
+		return s.inVain(command, run)
 	}
 	return s.conclude(command, run)
 }
@@ -188,10 +192,10 @@ func (s *shrinking) binary(command *cobra.Command, run *history.Run) (binary poo
 	}
 	told, err := build.CombinedOutput()
 	if command.Context().Err() != nil {
-		return binary, remove, fmt.Errorf("interrupted while the test %s was built: %w", run.Manifest.Test, context.Cause(command.Context()))
+		return binary, remove, fmt.Errorf("interrupted while building the test %s: %w", run.Manifest.Test, context.Cause(command.Context()))
 	}
 	if err != nil {
-		return binary, remove, fmt.Errorf("build the test %s in %s: %w: %s", run.Manifest.Test, binary.Dir, err, told)
+		return binary, remove, fmt.Errorf("cannot build the test %s in %s: %w: %s", run.Manifest.Test, binary.Dir, err, told)
 	}
 	return binary, remove, nil
 }
@@ -209,6 +213,9 @@ func (s *shrinking) read(dir string) (*history.Run, []anomaly.Violation, error) 
 	if link, err := filepath.EvalSymlinks(whole); err == nil {
 		whole = link // runs/latest will be another
 	}
+	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
+		return nil, nil, fmt.Errorf("%s does not exist; give a run directory, such as runs/%s", dir, history.LatestLink)
+	}
 	if err := fileversion.CheckDir(dir); err != nil {
 		return nil, nil, err
 	}
@@ -220,22 +227,22 @@ func (s *shrinking) read(dir string) (*history.Run, []anomaly.Violation, error) 
 	s.claim = run.Manifest.Claim
 	s.target = run.Manifest.Asked()
 	if _, err := s.of.target(s.target); err != nil && run.Manifest.Test == "" {
-		return nil, nil, fmt.Errorf("%s: %w; shrink it with the program that ran it", dir, err)
+		return nil, nil, fmt.Errorf("%s: %w; shrink it with the program that recorded it", dir, err)
 	}
 	if run.PhaseBegins(history.Done) == history.Never {
-		return nil, nil, fmt.Errorf("%s was cut off before its end; shrink a whole run", dir)
+		return nil, nil, fmt.Errorf("%s is incomplete; only a finished run can be shrunk", dir)
 	}
 	var result checker.Result
 	text, err := os.ReadFile(filepath.Join(dir, history.ResultFile))
-	if err == nil {
-		err = json.Unmarshal(text, &result)
+	if err == nil && json.Unmarshal(text, &result) != nil {
+		err = fmt.Errorf("%s is damaged", filepath.Join(dir, history.ResultFile))
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w; judge it first: %s check %s", err, s.of.Name, dir)
+		return nil, nil, fmt.Errorf(`%w; run "%s check %s" first`, err, s.of.Name, dir)
 	}
 	violations := result.Foremost(s.claim)
 	if len(violations) == 0 {
-		return nil, nil, fmt.Errorf("%s has no violation to shrink: it is %s", dir, result.Judgement())
+		return nil, nil, fmt.Errorf("%s has no violation to shrink (verdict: %s)", dir, result.Judgement())
 	}
 	if s.anomaly == "" {
 		s.anomaly = violations[0].Anomaly
@@ -248,7 +255,7 @@ func (s *shrinking) read(dir string) (*history.Run, []anomaly.Violation, error) 
 	}
 	first := slices.IndexFunc(violations, func(v anomaly.Violation) bool { return v.Anomaly == s.anomaly })
 	if first < 0 {
-		return nil, nil, oneOf("anomaly in "+dir, string(s.anomaly), names)
+		return nil, nil, fmt.Errorf("%s has no anomaly %q (found: %s)", dir, s.anomaly, strings.Join(names, ", "))
 	}
 	s.found = violations[first]
 	return run, slices.DeleteFunc(violations, func(v anomaly.Violation) bool { return !alike(v, s.found) }), nil
@@ -322,32 +329,26 @@ func (s *shrinking) better(candidate *history.Run) {
 func (s *shrinking) progress() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return fmt.Sprintf("%s; %d tries, for %v at most", size(s.best), s.tries, s.limit)
+	return fmt.Sprintf("smallest so far: %s (%d attempts, time limit %v)", size(s.best), s.tries, s.limit)
 }
 
 // size is "3 faults, 41 operations, 5 nodes".
 func size(run *history.Run) string {
-	faults, operations := 0, 0
-	for _, e := range run.Events {
-		if e.Type == history.Inject {
-			faults++
-		}
-	}
-	for _, issued := range run.Issued() {
-		operations += len(issued)
-	}
-	return reports.Counted(faults, "fault") + ", " + reports.Counted(operations, "operation") + ", " + reports.Counted(len(run.Manifest.Nodes), "node")
+	s := sizeOf(run)
+	return reports.Counted(s.Faults, "fault") + ", " + reports.Counted(s.Operations, "operation") + ", " + reports.Counted(s.Nodes, "node")
 }
 
 // inVain says that there is nothing smaller, nor the same.
-func (s *shrinking) inVain(command *cobra.Command) error {
+func (s *shrinking) inVain(command *cobra.Command, from *history.Run) error {
 	switch {
 	case command.Context().Err() != nil:
-		return failureError{errors.New("interrupted before the violation came back")}
+		return failureError{errors.New("interrupted before the violation was reproduced")}
 	case s.problem != nil:
-		return failureError{fmt.Errorf("the run cannot be replayed: %w", s.problem)}
+		return failureError{fmt.Errorf("cannot replay the run: %w", s.problem)}
 	}
-	fmt.Fprintf(command.OutOrStdout(), "The %s did not come back in %d tries with the same operations and faults. Give it more time with --for, or shrink another run.\n", s.anomaly, s.tries)
+	out := outputOf(command)
+	out.document = shrinkDocument{Anomaly: string(s.anomaly), Tries: s.tries, From: sizeOf(from)}
+	out.reason = fmt.Sprintf("the violation (%s) did not recur in %s; allow more time with --for, or shrink another run", s.anomaly, reports.Counted(s.tries, "attempt"))
 	return ErrUndecided
 }
 
@@ -377,16 +378,26 @@ func (s *shrinking) conclude(command *cobra.Command, from *history.Run) error {
 	}
 	s.smallest = dir
 	tries := s.tries
-	fmt.Fprintf(command.ErrOrStderr(), "found %s; replaying it %d times …\n", size(run), confirmations)
+	fmt.Fprintf(command.ErrOrStderr(), "shrunk to %s; replaying it %d times …\n", size(run), confirmations)
 	again, of := s.confirm(command.Context(), run.Dir)
 	out := command.OutOrStdout()
 	reports.Text(out, run, outcome.Result)
-	fmt.Fprintf(out, "\nshrunk from    %s\nto             %s, in %d tries\ncame back      in %d of %d replays\n", size(from), size(run), tries, again, of)
+	fmt.Fprintf(out, "\nshrunk from    %s\nto             %s, in %s\nreproduced     in %d of %d replays\n", size(from), size(run), reports.Counted(tries, "attempt"), again, of)
 	fmt.Fprint(out, s.advice(from, run))
-	if !s.test {
-		return nil
+	document := &shrinkDocument{
+		Anomaly: string(s.anomaly), Tries: tries, From: sizeOf(from), To: new(sizeOf(run)), Replays: of, Reproduced: again,
+		Dir: dir, Command: run.Manifest.Command, Result: &outcome.Result,
 	}
-	return s.writeTest(out, from, run, outcome.Result)
+	result := outputOf(command)
+	result.document, result.report = document, filepath.Join(dir, history.ReportFile)
+	if s.test {
+		if err := s.writeTest(out, from, run, outcome.Result); err != nil {
+			return err
+		}
+		document.TestDir = testDir(run)
+	}
+	result.reason = fmt.Sprintf("shrinking finished; the violation (%s) still occurs with %s", s.anomaly, size(run))
+	return nil
 }
 
 // advice is a line for whoever has gained nothing, as the time was over.
@@ -394,7 +405,7 @@ func (s *shrinking) advice(from, smallest *history.Run) string {
 	if !s.late || size(from) != size(smallest) {
 		return ""
 	}
-	return fmt.Sprintf("Nothing smaller violated within %v. Give it more time with --for.\n", s.limit)
+	return fmt.Sprintf("No smaller failing run was found within %v. Allow more time with --for.\n", s.limit)
 }
 
 // confirm replays the run, and returns how often the violation came back.

@@ -84,7 +84,7 @@ func TestWhichViolationsAreAlike(t *testing.T) {
 func TestShrinkingAdvises(t *testing.T) {
 	large, small := &history.Run{Events: []history.Event{{Type: history.Inject}}}, &history.Run{}
 	late := &shrinking{limit: time.Minute, late: true}
-	if got := late.advice(large, large); got != "Nothing smaller violated within 1m0s. Give it more time with --for.\n" {
+	if got := late.advice(large, large); got != "No smaller failing run was found within 1m0s. Allow more time with --for.\n" {
 		t.Errorf("%q", got)
 	}
 	if got := late.advice(large, small) + (&shrinking{}).advice(large, large); got != "" {

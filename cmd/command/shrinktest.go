@@ -48,6 +48,9 @@ func (r replayTest) source() ([]byte, error) {
 	return format.Source(text.Bytes())
 }
 
+// testDir is the directory of the Go test for a shrunk run.
+func testDir(run *history.Run) string { return filepath.Join(run.Dir, "test") }
+
 // writeTest writes a Go test that replays the run, and a copy of that, into its directory.
 func (s *shrinking) writeTest(out io.Writer, from, run *history.Run, result checker.Result) error {
 	found := result.Foremost(s.claim)
@@ -71,16 +74,16 @@ func (s *shrinking) writeTest(out io.Writer, from, run *history.Run, result chec
 		test.BuiltIn = false
 	}
 	if test.Test == "" && (test.Main == "" || test.Main == "command-line-arguments") {
-		return errors.New("no test is written: it would call this program, which was built from files; build it from its package, with go build")
+		return errors.New("cannot write a test: it needs this program's import path, but the program was built from a list of files; build it as a package")
 	}
 	if test.Admitted && !test.BuiltIn {
-		return fmt.Errorf("no test is written: %s admits the %s, so none would fail", s.target, s.anomaly)
+		return fmt.Errorf("cannot write a test: the claim of %s allows this anomaly (%s), so the test would never fail", s.target, s.anomaly)
 	}
 	source, err := test.source()
 	if err != nil {
-		return failureError{fmt.Errorf("the test: %w", err)}
+		return failureError{fmt.Errorf("cannot generate the test: %w", err)}
 	}
-	dir := filepath.Join(run.Dir, "test")
+	dir := testDir(run)
 	data := filepath.Join(dir, "testdata", test.Data)
 	if err := history.WriteRun(data, s.best); err != nil {
 		return failureError{err}
@@ -88,18 +91,18 @@ func (s *shrinking) writeTest(out io.Writer, from, run *history.Run, result chec
 	if err := os.WriteFile(filepath.Join(dir, strings.Join(words, "_")+"_test.go"), source, 0o666); err != nil {
 		return failureError{err}
 	}
-	where := "a package to be copied into your module"
+	where := "copy this package into your module"
 	if test.Test != "" {
-		where = "to be copied to where " + test.Test + " is"
+		where = "copy its contents into the package of " + test.Test
 	}
-	fmt.Fprintf(out, "test           %s, %s\n", dir, where)
+	fmt.Fprintf(out, "test           %s (%s)\n", dir, where)
 	return nil
 }
 
 // packageOf returns the name of the package, in a directory, that has the test.
 func packageOf(dir, test string) (string, error) {
 	if strings.Contains(test, "/") {
-		return "", fmt.Errorf("no test is written: %s is a subtest, which another test cannot call; have it call harness.Trial.Replay", test)
+		return "", fmt.Errorf("cannot write a test: %s is a subtest, which another test cannot call; call harness.Trial.Replay in it instead", test)
 	}
 	files, err := filepath.Glob(filepath.Join(dir, "*_test.go"))
 	if err != nil {
@@ -114,5 +117,5 @@ func packageOf(dir, test string) (string, error) {
 			return parsed.Name.Name, nil
 		}
 	}
-	return "", fmt.Errorf("no test is written: %s has no %s", dir, test)
+	return "", fmt.Errorf("cannot write a test: %s has no function %s", dir, test)
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // drawn is the default of flags of which each seed of a hunt draws a value.
-const drawn = "drawn for each seed"
+const drawn = "varies by seed"
 
 // A swarm has each seed of a hunt try a mix of its own: few faults, at one pace, against a cluster
 // of one size and under one load. No mix finds everything, as what is in all trials may hide a

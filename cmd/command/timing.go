@@ -28,12 +28,12 @@ func timeoutFlags(t *harness.Timeouts) map[string]*time.Duration {
 }
 
 var timeoutUsage = map[string]string{
-	"start-timeout":      "time for the cluster to start (default 3m, or what compose health checks allow)",
-	"ready-timeout":      "time for one readiness check, per node (default: grows as needed, up to 10s)",
-	"leader-timeout":     "time for one query for the leader (default: measured, at least 500ms)",
-	"failover-timeout":   "longest wait for a failover or for service between faults (default 45s)",
-	"recovery-timeout":   "time for all nodes to serve again after the faults (default 1m once they listen)",
-	"membership-timeout": "time for a node to join or leave (default 20s, more if the cluster starts slowly)",
+	"start-timeout":      "timeout for the cluster to start (default: 3m, or what the Compose health checks allow)",
+	"ready-timeout":      "timeout of each readiness check of a node (default: grows as needed, up to 10s)",
+	"leader-timeout":     "timeout of each query for the leader (default: measured, at least 500ms)",
+	"failover-timeout":   "longest wait for a failover, or for the cluster to serve between faults (default: 45s)",
+	"recovery-timeout":   "timeout for all nodes to serve again after the faults (default: 1m once they listen)",
+	"membership-timeout": "timeout for a node to join or leave (default: 20s, more if the cluster starts slowly)",
 }
 
 // timeoutFlagNames returns the names of the flags that set harness.Timeouts.
@@ -45,6 +45,7 @@ func (f *trialFlags) registerTimeouts(flags *pflag.FlagSet, names ...string) {
 	for _, name := range names {
 		flags.DurationVar(fields[name], name, 0, timeoutUsage[name])
 	}
+	group(flags, waitFlags, names...)
 }
 
 // validateTimeouts rejects values that would be taken for the default.
@@ -60,7 +61,7 @@ func setUnchanged(flags *pflag.FlagSet, values map[string]any) error {
 			continue
 		}
 		if err := flags.Set(name, fmt.Sprint(values[name])); err != nil {
-			return err
+			return flagError(err)
 		}
 	}
 	return nil
@@ -85,7 +86,7 @@ func (f *trialFlags) adoptDefaults(command *cobra.Command, name string) error {
 	d := target.Defaults
 	values := map[string]any{
 		"workload": d.Workload, "nemesis": d.Nemesis, "interval": d.Interval, "nodes": d.Nodes, "concurrency": d.Concurrency,
-		"rate": d.Rate, "quiet": d.Quiet, "duration": d.Duration, "recovery": d.Recovery, "timeout": d.Timeout,
+		"rate": d.Rate, "warmup": d.Quiet, "duration": d.Duration, "recovery": d.Recovery, "timeout": d.Timeout,
 	}
 	if strings.HasPrefix(f.world, attachWord) { // an existing cluster has its own size
 		delete(values, "nodes")
@@ -135,7 +136,7 @@ func (f *trialFlags) setTiming(command *cobra.Command, trial *harness.Trial) (er
 		return nil
 	}
 	if flags.Changed("interval") || f.replay != "" {
-		return errors.New("--waits postpones the default schedule, and cannot be combined with --interval or --replay")
+		return errors.New("--waits applies to the default schedule and cannot be combined with --interval or --replay")
 	}
 	if trial.Waits, err = history.ParseWaits(f.waits); err != nil {
 		return fmt.Errorf("--waits: %w", err)
@@ -169,7 +170,7 @@ func timingFlags(timing harness.Timing) map[string]string {
 		flags["rate"] = fmt.Sprint(timing.Rate)
 	}
 	if timing.Quiet > 0 {
-		flags["quiet"] = timing.Quiet.String()
+		flags["warmup"] = timing.Quiet.String()
 	}
 	var waits []string
 	for _, wait := range timing.Waits {

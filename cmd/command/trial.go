@@ -64,30 +64,44 @@ type trialFlags struct {
 
 func (f *trialFlags) register(command *cobra.Command, duration time.Duration) {
 	flags := command.Flags()
-	flags.StringVar(&f.workload, "workload", "register", "what clients do: see list")
-	flags.StringVar(&f.nemesis, "nemesis", "partition,kill,pause", "faults: see list")
-	flags.StringVar(&f.replay, "replay", "", "a run directory, or its nemesis.jsonl: play its faults again, and take over what its trial was, unless flags say otherwise")
-	flags.DurationVar(&f.interval, "interval", nemesis.DefaultInterval, "mean time between the starts of faults; unless set, the schedule also waits for failovers and for service")
-	flags.StringVar(&f.waits, "waits", "", "the waits of an earlier run's schedule, as its repeat command lists them")
-	flags.StringVar(&f.world, "world", process.World().Name(), "where nodes run; attach:FILE is a cluster that exists: see list")
-	flags.StringVar(&f.consent, "consent", "", "with --world attach:FILE, the cluster's name: yes, faults may break it")
-	flags.IntVar(&f.nodes, "nodes", 5, "nodes of the cluster")
-	flags.IntVar(&f.concurrency, "concurrency", 0, "clients, spread over the nodes (default 4 a node)")
-	flags.Float64Var(&f.rate, "rate", 600, "operations per second of all clients together, -1 for no limit; unless set, lowered for a slow system")
-	flags.IntVar(&f.operations, "operations", 0, "end the load after so many operations (default: no limit)")
-	flags.DurationVar(&f.quiet, "quiet", 2*time.Second, "load before the faults, more than 0")
-	flags.DurationVar(&f.duration, "duration", duration, "length of the faults phase; unless set, run extends it by the schedule's waits")
-	flags.DurationVar(&f.recovery, "recovery", 3*time.Second, "load after the faults, more than 0")
-	flags.DurationVar(&f.timeout, "timeout", 250*time.Millisecond, "timeout of one client call; unless set, raised for a slow system")
-	f.registerTimeouts(flags, timeoutFlagNames()...)
+	flags.StringVar(&f.world, "world", process.World().Name(), "`name` of the environment that runs the nodes: process, docker, kubernetes, sim (simulation), or attach:FILE (an existing cluster)")
+	flags.StringVar(&f.consent, "consent", "", "`name` of the attached cluster, to confirm that faults may damage it (--world attach:FILE only)")
+	flags.IntVar(&f.nodes, "nodes", 5, "number of nodes")
+	group(flags, clusterFlags, "world", "consent", "nodes")
+
+	flags.StringVar(&f.workload, "workload", "register", "`name` or YAML file of the workload (see \"list workloads\")")
+	flags.IntVar(&f.concurrency, "concurrency", 0, "number of clients, spread over the nodes (default: 4 per node)")
+	flags.Float64Var(&f.rate, "rate", 600, "total `number` of operations per second, or -1 for no limit; if not set, it is lowered for a slow system")
+	flags.IntVar(&f.operations, "operations", 0, "stop the workload after this many operations (default: no limit)")
 	flags.Var(&f.valueSize, "value-size", "store each value as a self-checking payload of this size, from 32 to 1MiB (default: as an integer)")
-	flags.Uint64Var(&f.seed, "seed", 0, "decides the operations and the schedule (default: random, and printed)")
-	flags.BoolVar(&f.failFast, "fail-fast", false, "stop the load at the first violation and keep copies of the nodes' data (workload register)")
+	flags.Uint64Var(&f.seed, "seed", 0, "`number` that seeds the random operations and faults (default: random, and printed)")
+	group(flags, loadFlags, "workload", "concurrency", "rate", "operations", "value-size", "seed")
+
+	flags.StringVar(&f.nemesis, "nemesis", "partition,kill,pause", "comma-separated `faults` to inject, or none (see \"list faults\")")
+	flags.StringVar(&f.replay, "replay", "", "replay the faults of the run directory or nemesis.jsonl at `path`; flags that are not given default to that run's settings")
+	flags.DurationVar(&f.interval, "interval", nemesis.DefaultInterval, "mean time between faults; if not set, the schedule also waits for failovers and for the cluster to serve again")
+	flags.StringVar(&f.waits, "waits", "", "`list` of the waits in an earlier run's schedule, as printed in its reproduce command")
+	group(flags, faultFlags, "nemesis", "replay", "interval", "waits")
+
+	flags.DurationVar(&f.quiet, "warmup", 2*time.Second, "how long to run the workload before the first fault")
+	alias(flags, "warmup", "quiet")
+	flags.DurationVar(&f.duration, "duration", duration, "how long to inject faults; if not set, a run may extend it while the schedule waits")
+	flags.DurationVar(&f.recovery, "recovery", 3*time.Second, "how long to run the workload after the faults are healed")
+	group(flags, phaseFlags, "warmup", "duration", "recovery")
+
+	flags.DurationVar(&f.timeout, "timeout", 250*time.Millisecond, "timeout of each client operation; if not set, it is raised for a slow system")
+	group(flags, waitFlags, "timeout")
+	f.registerTimeouts(flags, timeoutFlagNames()...)
+
+	flags.BoolVar(&f.failFast, "fail-fast", false, "stop at the first violation and save the nodes' data directories (register workload only)")
+	group(flags, checkerFlags, "fail-fast")
 	f.check.register(command)
-	flags.StringVar(&f.dir, "dir", "", "directory to write to, new or empty (default runs/<what>-<time>)")
+
+	flags.StringVar(&f.dir, "dir", "", "new or empty `directory` for the results (default: runs/<name>-<time>)")
+	group(flags, outputFlags, "dir")
 }
 
-var errUnserved = errors.New("choose another with --workload")
+var errUnserved = errors.New("choose another --workload")
 
 // trial returns the trial of one target, and its command line for repeating it.
 func (f *trialFlags) trial(command *cobra.Command, name string) (harness.Trial, error) {
@@ -154,9 +168,9 @@ func (f *trialFlags) unserved(ctx context.Context, target harness.Target, lack e
 		}
 	}
 	if target.File == "" && served != nil {
-		lack = fmt.Errorf("%s does not serve the workload %s; it serves %s", target, f.workload, strings.Join(served, ", "))
+		lack = fmt.Errorf("%s does not support the %s workload (supported: %s)", target, f.workload, strings.Join(served, ", "))
 	}
-	return fmt.Errorf("%w; %w, or a system that serves it: see %s list", lack, errUnserved, f.of.Name)
+	return fmt.Errorf("%w; %w or target (see \"%s list\")", lack, errUnserved, f.of.Name)
 }
 
 // newWorkload returns the workload for one trial.
@@ -179,7 +193,7 @@ func (f *trialFlags) takeOver(command *cobra.Command) (target string, err error)
 	}
 	path, err := filepath.EvalSymlinks(f.replay)
 	if err != nil {
-		return "", fmt.Errorf("--replay: want the directory of one trial, or its %s: %w", history.NemesisFile, err)
+		return "", fmt.Errorf("--replay needs a run directory or its %s: %w", history.NemesisFile, err)
 	}
 	f.replay = path // runs/latest will be another
 	was, err := history.ReadManifest(filepath.Dir(f.replay))
@@ -192,7 +206,7 @@ func (f *trialFlags) takeOver(command *cobra.Command) (target string, err error)
 	values := map[string]any{
 		"workload": cmp.Or(was.WorkloadFile, was.Workload), "world": was.World, "nodes": len(was.Nodes), "concurrency": was.Concurrency,
 		"rate": cmp.Or(was.RatePerSecond, -1), "operations": was.Operations, "seed": was.Seed, "value-size": was.ValueSize,
-		"quiet": was.Quiet, "duration": was.Faults, "recovery": was.Recovery, "timeout": was.Timeout,
+		"warmup": was.Quiet, "duration": was.Faults, "recovery": was.Recovery, "timeout": was.Timeout,
 	}
 	maps.Copy(values, timeoutValues(was.Timeouts))
 	if err == nil {
@@ -243,7 +257,7 @@ func (f *trialFlags) worldFor(target harness.Target, given func(flag string) boo
 		}
 		return attach.World(existing), nil
 	case f.consent != "":
-		return nil, errors.New("--consent is for a cluster that exists: --world attach:FILE")
+		return nil, errors.New("--consent requires --world attach:FILE")
 	case target.World != nil && (!given("world") || f.world == target.World.Name()):
 		return target.World, nil
 	}
@@ -260,10 +274,10 @@ func (f *trialFlags) worldFor(target harness.Target, given func(flag string) boo
 		err = fromfile.Fits(target.File, name)
 	}
 	if err == nil && program.Container.Only && !cluster.Contained(world.Name()) {
-		return nil, fmt.Errorf("--world %s: %s runs in containers only; choose --world docker, or leave it out", f.world, target)
+		return nil, fmt.Errorf("--world %s: %s runs only in containers; use --world docker, or omit the flag", f.world, target)
 	}
 	if _, virtual := world.(cluster.Virtual); virtual && programs {
-		return nil, fmt.Errorf("--world %s: the nodes of %s are programs, and virtual time needs them as Go functions; choose --world process or docker", f.world, target)
+		return nil, fmt.Errorf("--world %s: %s runs as separate programs, and the simulation can only run Go functions; use --world process or docker", f.world, target)
 	}
 	return world, err
 }
@@ -300,7 +314,7 @@ func worldByName(name string) (cluster.World, error) {
 		}
 		names = append(names, world.Name())
 	}
-	return nil, fmt.Errorf("no world %q (there are: %s, attach:FILE)", name, strings.Join(names, ", "))
+	return nil, fmt.Errorf("unknown world %q (available: %s, attach:FILE)", name, strings.Join(names, ", "))
 }
 
 // repeat is the command that repeats the run, with the seed spelled out.
@@ -319,7 +333,7 @@ func (f *trialFlags) wordsWith(command *cobra.Command, verb string, chosen map[s
 	words := slices.Clone(names)
 	usual := f.of.runCommand().Flags()
 	for _, name := range append([]string{"workload", "nemesis", "replay", "interval", "waits", "world", "nodes", "concurrency", "rate",
-		"operations", "quiet", "duration", "recovery", "timeout", "value-size", "check-time", "check-memory"}, timeoutFlagNames()...) {
+		"operations", "warmup", "duration", "recovery", "timeout", "value-size", "check-time", "check-memory"}, timeoutFlagNames()...) {
 		flag := command.Flags().Lookup(name)
 		if value, ok := chosen[name]; ok {
 			words = append(words, "--"+name, value)
@@ -370,16 +384,16 @@ func (f *trialFlags) prepare(name string) error {
 func (f *trialFlags) makeDir() error {
 	entries, err := os.ReadDir(f.dir)
 	if err == nil && len(entries) > 0 {
-		return fmt.Errorf("--dir %s is not empty; nothing recorded is ever overwritten", f.dir)
+		return fmt.Errorf("--dir %s is not empty; choose a new or empty directory", f.dir)
 	}
 	if err := os.MkdirAll(f.dir, 0o777); err != nil {
-		return failureError{err}
+		return failureError{fmt.Errorf("cannot create --dir: %w", err)}
 	}
 	return nil
 }
 
 func (c Command) oneTarget() string {
-	return "want one TARGET, such as " + c.example("TARGET; NAME list names them all")
+	return "one target, such as " + c.example(`TARGET (see "NAME list targets")`)
 }
 
 // asked is the one trial that a command line asks for, and its target as it is named there.
@@ -391,7 +405,7 @@ func (f *trialFlags) asked(command *cobra.Command, args []string) (name string, 
 	case len(args) > 0:
 		name = args[0]
 	case name == "":
-		return "", trial, fmt.Errorf("%s: %s", command.Name(), f.of.oneTarget())
+		return "", trial, operandError(command, f.of.oneTarget())
 	}
 	if err := f.adoptDefaults(command, name); err != nil {
 		return "", trial, err
@@ -404,13 +418,20 @@ func (c Command) runCommand() *cobra.Command {
 	flags := trialFlags{of: c}
 	command := &cobra.Command{
 		Use:   "run [TARGET[:OPTIONS]]",
-		Short: "Put one system on trial",
+		Short: "Run one trial against a target and check the history",
+		Long: `Starts a cluster, runs a workload while injecting faults, heals the cluster and
+checks the history. The history, node logs and an HTML report are saved in a new
+run directory, and runs/latest links to it.
+
+TARGET is the name of a target or the path of a YAML target file. OPTIONS is a
+comma-separated list of key=value pairs.`,
 		Example: c.example(`  NAME run TARGET
   NAME run CHOICE --nemesis pause:leader --seed 7
   NAME run ./mystore.yaml
   NAME run TARGET --workload set --duration 1m
   NAME run --replay runs/latest`),
-		Args: operands(0, 1, c.oneTarget()),
+		Args:              operands(0, 1, c.oneTarget()),
+		ValidArgsFunction: c.completeOneTarget,
 		RunE: func(command *cobra.Command, args []string) error {
 			name, trial, err := flags.asked(command, args)
 			if err != nil {
@@ -433,10 +454,13 @@ func (c Command) runCommand() *cobra.Command {
 				return failureError{err}
 			}
 			reports.Text(command.OutOrStdout(), run, result)
+			out := outputOf(command)
+			out.document, out.report = result, filepath.Join(trial.Dir, history.ReportFile)
 			return flags.ci.conclude(command, err, reports.Entry{Run: run, Result: result})
 		},
 	}
 	flags.register(command, runDuration)
 	flags.ci.register(command)
+	printsVerdict(command, "the result (the contents of result.json)")
 	return command
 }

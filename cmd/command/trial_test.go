@@ -45,19 +45,19 @@ func TestNumbersThatNoTrialCanHaveAreRefused(t *testing.T) {
 		values []string
 		want   string // after the flag and the first value
 	}{
-		{"nodes", []string{"0", "-3", "65"}, "(want 1 to 64)"},
-		{"concurrency", []string{"0", "-1", "10001"}, "(want 1 to 10000, or leave it out for 4 a node)"},
-		{"rate", []string{"0", "NaN", "Inf", "-Inf", "1e-300"}, "(want operations per second, at least 0.001, or -1 for as fast as clients can)"},
-		{"operations", []string{"0", "-1"}, "(want 1 or more, or leave it out for no limit)"},
-		{"seed", []string{"0", "-1", "x"}, "(want 1 or more, or leave it out for a random one)"},
-		{"check-memory", []string{"0", "-1", "17592186044416"}, "(want MiB, 1 to 16777216)"},
-		{"interval", []string{"0s", "-1s", "5"}, "(want more than 0, such as 500ms)"},
-		{"quiet", []string{"0s", "-1s"}, "(want more than 0, such as 500ms)"},
-		{"duration", []string{"0s", "-1s"}, "(want more than 0, such as 500ms)"},
-		{"recovery", []string{"0s", "-1s"}, "(want more than 0, such as 500ms)"},
-		{"timeout", []string{"0s", "-1s"}, "(want more than 0, such as 500ms)"},
-		{"check-time", []string{"0s", "-1s"}, "(want more than 0, such as 500ms)"},
-		{"repeat", []string{"0", "-1", "1001"}, "(want 1 to 1000)"},
+		{"nodes", []string{"0", "-3", "65"}, "must be between 1 and 64"},
+		{"concurrency", []string{"0", "-1", "10001"}, "must be between 1 and 10000; omit it for 4 clients per node"},
+		{"rate", []string{"0", "NaN", "Inf", "-Inf", "1e-300"}, "must be at least 0.001 operations per second, or -1 for no limit"},
+		{"operations", []string{"0", "-1"}, "must be at least 1; omit it for no limit"},
+		{"seed", []string{"0", "-1", "x"}, "must be at least 1; omit it for a random seed"},
+		{"check-memory", []string{"0", "-1", "17592186044416"}, "must be between 1 and 16777216 MiB"},
+		{"interval", []string{"0s", "-1s", "5"}, "must be a positive duration, such as 500ms"},
+		{"warmup", []string{"0s", "-1s"}, "must be a positive duration, such as 500ms"},
+		{"duration", []string{"0s", "-1s"}, "must be a positive duration, such as 500ms"},
+		{"recovery", []string{"0s", "-1s"}, "must be a positive duration, such as 500ms"},
+		{"timeout", []string{"0s", "-1s"}, "must be a positive duration, such as 500ms"},
+		{"check-time", []string{"0s", "-1s"}, "must be a positive duration, such as 500ms"},
+		{"repeat", []string{"0", "-1", "1001"}, "must be between 1 and 1000"},
 	} {
 		for i, value := range test.values {
 			for _, command := range [][]string{{"run", "lww"}, {"compare", "lww", "raft"}, {"check", "."}, {"check-target", "lww"}} {
@@ -68,7 +68,7 @@ func TestNumbersThatNoTrialCanHaveAreRefused(t *testing.T) {
 				}
 				var out, errs bytes.Buffer
 				code := rashomon.run(append(command, "--"+test.flag, value), &out, &errs)
-				want := "rashomon: --" + test.flag + " " + value + " " + test.want + "\n"
+				want := "rashomon: invalid --" + test.flag + " " + value + ": " + test.want + "\n"
 				if told := errs.String(); code != exitUsage || strings.Count(told, "\n") != 1 || i == 0 && told != want {
 					t.Errorf("%v --%s %s: exit code %d, %q; want %q", command, test.flag, value, code, told, want)
 				}

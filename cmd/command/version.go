@@ -10,10 +10,11 @@ import (
 )
 
 func (c Command) versionCommand() *cobra.Command {
-	return &cobra.Command{
-		Use:   "version",
-		Short: "Tell the version, its commit, and the Go version it was built with",
-		Args:  cobra.NoArgs,
+	command := &cobra.Command{
+		Use:     "version",
+		Short:   "Print the version, commit and Go version",
+		Example: c.example("  NAME version --json"),
+		Args:    noOperands,
 		RunE: func(command *cobra.Command, _ []string) error {
 			build, ok := debug.ReadBuildInfo()
 			if !ok {
@@ -21,9 +22,12 @@ func (c Command) versionCommand() *cobra.Command {
 			}
 			build.Main.Version = cmp.Or(releaseVersion, build.Main.Version)
 			fmt.Fprintln(command.OutOrStdout(), version(c.Name, build))
+			outputOf(command).document = newVersionDocument(c.Name, build)
 			return nil
 		},
 	}
+	printsResult(command, "the version")
+	return command
 }
 
 // releaseVersion is set by the linker in release archives; see internal/release.
@@ -35,18 +39,30 @@ const module = "github.com/rashomon-io/rashomon"
 // version is one line. The commit is only known to a build in a clone, and
 // "modified" says that the clone differed from it.
 func version(name string, build *debug.BuildInfo) string {
+	v := newVersionDocument(name, build)
+	words := []string{v.Name, v.Version, "commit", cmp.Or(v.Commit, "unknown")}
+	if v.Modified {
+		words = append(words, "modified")
+	}
+	if v.Rashomon != "" {
+		words = append(words, "with rashomon", v.Rashomon)
+	}
+	return strings.Join(append(words, v.Go), " ")
+}
+
+func newVersionDocument(name string, build *debug.BuildInfo) versionDocument {
 	settings := map[string]string{}
 	for _, setting := range build.Settings {
 		settings[setting.Key] = setting.Value
 	}
-	words := []string{name, cmp.Or(build.Main.Version, "(devel)"), "commit", cmp.Or(settings["vcs.revision"], "unknown")}
-	if settings["vcs.modified"] == "true" {
-		words = append(words, "modified")
+	v := versionDocument{
+		Name: name, Version: cmp.Or(build.Main.Version, "(devel)"), Go: build.GoVersion,
+		Commit: settings["vcs.revision"], Modified: settings["vcs.modified"] == "true",
 	}
 	for _, required := range build.Deps {
 		if required.Path == module {
-			words = append(words, "with rashomon", cmp.Or(required.Version, "(devel)"))
+			v.Rashomon = cmp.Or(required.Version, "(devel)")
 		}
 	}
-	return strings.Join(append(words, build.GoVersion), " ")
+	return v
 }

@@ -1,5 +1,5 @@
-// Command rashomon puts replicated systems on trial: see its --help, and the
-// README.
+// Command rashomon tests distributed systems for consistency under fault injection. See
+// "rashomon --help" and the README.
 package main
 
 import (

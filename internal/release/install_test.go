@@ -104,7 +104,7 @@ func checkInstalled(t *testing.T, binary, version string, env []string) {
 	t.Run("sim", func(t *testing.T) {
 		for _, name := range []string{"a", "b"} {
 			output := run(t, dir, env, binary, "run", "raft", "--world=sim", "--nemesis=pause", "--seed=7", "--duration=5s", "--dir="+name)
-			if strings.Contains(output, "not repeated") {
+			if strings.Contains(output, "not deterministic") {
 				t.Fatal(output)
 			}
 		}

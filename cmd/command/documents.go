@@ -1,0 +1,230 @@
+package command
+
+import (
+	"errors"
+	"path/filepath"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/campaign"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// These types are what --json prints where no stored file has the right shape. Like the stored
+// formats, they may gain fields but must not lose or rename any.
+
+// conformanceOf returns the as_claimed field of a command that ends with err.
+func conformanceOf(err error) checker.Conformance {
+	switch {
+	case err == nil:
+		return checker.AsClaimed
+	case errors.Is(err, ErrNotAsClaimed):
+		return checker.NotAsClaimed
+	}
+	return checker.Undecided
+}
+
+// orEmpty makes a list encode as [] rather than null.
+func orEmpty[T any](list []T) []T {
+	if list == nil {
+		return []T{}
+	}
+	return list
+}
+
+type huntDocument struct {
+	Target    string              `json:"target"`
+	AsClaimed checker.Conformance `json:"as_claimed"`
+	Trials    int                 `json:"trials"`
+	Faults    map[string]int      `json:"faults"`
+	Findings  []findingDocument   `json:"findings"`
+	// These count trials by reason.
+	Vacuous   map[string]int `json:"vacuous"`
+	Undecided map[string]int `json:"undecided"`
+	NotRun    map[string]int `json:"not_run"`
+	// Nondeterminism describes how two runs of one seed differed, if any did.
+	Nondeterminism string `json:"nondeterminism,omitempty"`
+	Report         string `json:"report,omitempty"`
+}
+
+type findingDocument struct {
+	Title     string `json:"title"`
+	Expected  bool   `json:"expected"`
+	Seeds     int    `json:"seeds"`
+	Sentence  string `json:"sentence"`
+	Dir       string `json:"dir"`
+	ShrunkDir string `json:"shrunk_dir,omitempty"`
+	Command   string `json:"command"`
+}
+
+func (f *findings) document(target, report string, outcome error) huntDocument {
+	document := huntDocument{
+		Target: target, AsClaimed: conformanceOf(outcome), Trials: f.trials, Faults: f.faults, Findings: []findingDocument{},
+		Vacuous: f.vacuous, Undecided: f.undecided, NotRun: f.failures, Nondeterminism: f.different, Report: report,
+	}
+	for _, s := range f.sorts {
+		document.Findings = append(document.Findings, findingDocument{
+			Title: s.title, Expected: s.admitted, Seeds: s.seeds, Sentence: s.sentence, Dir: s.dir, ShrunkDir: s.smallest, Command: s.command,
+		})
+	}
+	return document
+}
+
+type shrinkDocument struct {
+	Anomaly string  `json:"anomaly"`
+	Tries   int     `json:"tries"`
+	From    runSize `json:"from"`
+	// The other fields are absent or zero if the violation did not recur.
+	To         *runSize        `json:"to,omitempty"`
+	Replays    int             `json:"replays"`
+	Reproduced int             `json:"reproduced"`
+	Dir        string          `json:"dir,omitempty"`
+	Command    string          `json:"command,omitempty"`
+	TestDir    string          `json:"test_dir,omitempty"`
+	Result     *checker.Result `json:"result,omitempty"`
+}
+
+type runSize struct {
+	Faults     int `json:"faults"`
+	Operations int `json:"operations"`
+	Nodes      int `json:"nodes"`
+}
+
+func sizeOf(run *history.Run) runSize {
+	s := runSize{Nodes: len(run.Manifest.Nodes)}
+	for _, e := range run.Events {
+		if e.Type == history.Inject {
+			s.Faults++
+		}
+	}
+	for _, issued := range run.Issued() {
+		s.Operations += len(issued)
+	}
+	return s
+}
+
+type campaignDocument struct {
+	ID           string                `json:"id"`
+	Name         string                `json:"name"`
+	AsClaimed    checker.Conformance   `json:"as_claimed"`
+	Trials       int                   `json:"trials"`
+	Missing      int                   `json:"missing"`
+	Combinations []combinationDocument `json:"combinations"`
+	Report       string                `json:"report,omitempty"`
+}
+
+type cellDocument struct {
+	Target   string `json:"target"`
+	Workload string `json:"workload"`
+	Nemesis  string `json:"nemesis"`
+	World    string `json:"world"`
+}
+
+func newCellDocument(c campaign.Cell) cellDocument {
+	return cellDocument{Target: c.Target, Workload: c.Workload, Nemesis: c.Nemesis, World: c.World}
+}
+
+type combinationDocument struct {
+	cellDocument
+	Trials       int            `json:"trials"`
+	NotRun       int            `json:"not_run"`
+	Invalid      int            `json:"invalid"`
+	NotAsClaimed int            `json:"not_as_claimed"`
+	Undecided    int            `json:"undecided"`
+	Anomalies    map[string]int `json:"anomalies"`
+	NewAnomalies []string       `json:"new_anomalies,omitempty"`
+	Worst        trialDocument  `json:"worst"`
+}
+
+func newCampaignDocument(dir string, c campaign.Campaign, tallies []campaign.Tally) *campaignDocument {
+	document := &campaignDocument{ID: c.ID, Name: c.Name, Combinations: []combinationDocument{}}
+	for _, t := range tallies {
+		combination := combinationDocument{
+			cellDocument: newCellDocument(t.Cell), Trials: t.Trials, NotRun: t.Failures, Invalid: t.Invalid, NotAsClaimed: t.Broken,
+			Undecided: t.Undecided, Anomalies: map[string]int{}, Worst: newTrialDocument(dir, t.Worst),
+		}
+		for _, count := range t.Anomalies {
+			combination.Anomalies[count.Anomaly] = count.Runs
+			if count.New {
+				combination.NewAnomalies = append(combination.NewAnomalies, count.Anomaly)
+			}
+		}
+		document.Trials += t.Trials
+		document.Combinations = append(document.Combinations, combination)
+	}
+	return document
+}
+
+// A trialDocument is one trial of a campaign. It has no verdict if the trial could not be run.
+type trialDocument struct {
+	Campaign string `json:"campaign"`
+	cellDocument
+	Seed      uint64              `json:"seed"`
+	Started   time.Time           `json:"started"`
+	Took      time.Duration       `json:"took_ns"`
+	Verdict   checker.Verdict     `json:"verdict,omitempty"`
+	AsClaimed checker.Conformance `json:"as_claimed,omitempty"`
+	Anomalies []string            `json:"anomalies"`
+	Sentence  string              `json:"sentence,omitempty"`
+	Reason    string              `json:"reason,omitempty"`
+	Dir       string              `json:"dir,omitempty"`
+	ShrunkDir string              `json:"shrunk_dir,omitempty"`
+	Command   string              `json:"command,omitempty"`
+}
+
+// newTrialDocument describes a run in the database in dir.
+func newTrialDocument(dir string, run campaign.Run) trialDocument {
+	document := trialDocument{
+		Campaign: run.Campaign, cellDocument: newCellDocument(run.Cell), Seed: run.Seed, Started: run.Started, Took: run.Took,
+		Verdict: run.Verdict, AsClaimed: run.AsClaimed, Anomalies: orEmpty(run.Anomalies), Sentence: run.Sentence, Reason: run.Why, Command: run.Command,
+	}
+	if run.Dir != "" {
+		document.Dir = filepath.Join(dir, run.Dir)
+	}
+	if run.Smaller != "" {
+		document.ShrunkDir = filepath.Join(dir, run.Smaller)
+	}
+	return document
+}
+
+// A jobDocument describes a campaign on Kubernetes.
+type jobDocument struct {
+	Job          string `json:"job"`
+	Namespace    string `json:"namespace,omitempty"`
+	Finished     bool   `json:"finished"`
+	MergeCommand string `json:"merge_command,omitempty"`
+	Manifests    string `json:"manifests,omitempty"` // with --dry-run
+}
+
+type checkTargetDocument struct {
+	Target      string        `json:"target"`
+	World       string        `json:"world"`
+	Nodes       int           `json:"nodes"`
+	Startup     time.Duration `json:"startup_ns"`
+	Working     []string      `json:"working"`
+	Unsupported []string      `json:"unsupported"`
+	Leader      string        `json:"leader,omitempty"`
+	Restart     time.Duration `json:"restart_ns,omitempty"`
+	Problems    []string      `json:"problems"`
+	Logs        string        `json:"logs,omitempty"`
+}
+
+type versionDocument struct {
+	Name     string `json:"name"`
+	Version  string `json:"version"`
+	Commit   string `json:"commit,omitempty"`
+	Modified bool   `json:"modified"`
+	Rashomon string `json:"rashomon,omitempty"` // the version that a custom command was built with
+	Go       string `json:"go"`
+}
+
+type imageDocument struct {
+	Name  string `json:"name"`
+	Image string `json:"image,omitempty"`
+}
+
+type initDocument struct {
+	Files   []string `json:"files"`
+	Notes   []string `json:"notes"`
+	Command string   `json:"command"`
+}

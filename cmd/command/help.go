@@ -1,0 +1,90 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// groupAnnotation is the key of the flag annotation whose single value is the flag's heading in
+// the help.
+const groupAnnotation = "group"
+
+// Headings of flags.
+const (
+	searchFlags  = "Search"
+	matrixFlags  = "Combinations"
+	filterFlags  = "Filter"
+	clusterFlags = "Cluster"
+	loadFlags    = "Workload"
+	faultFlags   = "Faults"
+	phaseFlags   = "Phases"
+	waitFlags    = "Timeouts"
+	checkerFlags = "Checker"
+	jepsenFlags  = "Jepsen histories"
+	shardFlags   = "Sharding"
+	jobFlags     = "Kubernetes"
+	outputFlags  = "Output"
+)
+
+// headings is the order of the headings in the help.
+var headings = []string{
+	matrixFlags, searchFlags, filterFlags, clusterFlags, loadFlags, faultFlags, phaseFlags, waitFlags,
+	checkerFlags, jepsenFlags, shardFlags, jobFlags, outputFlags,
+}
+
+// helpWidth is the number of columns at which the descriptions of flags wrap.
+const helpWidth = 110
+
+// group lists the named flags under a heading in the help.
+func group(flags *pflag.FlagSet, heading string, names ...string) {
+	for _, name := range names {
+		if err := flags.SetAnnotation(name, groupAnnotation, []string{heading}); err != nil {
+			panic(err)
+		}
+	}
+}
+
+// flagHelp lists the flags by heading. Flags without a heading come first.
+func flagHelp(flags *pflag.FlagSet) string {
+	sections := map[string]*pflag.FlagSet{}
+	flags.VisitAll(func(flag *pflag.Flag) {
+		if flag.Hidden {
+			return
+		}
+		heading := strings.Join(flag.Annotations[groupAnnotation], " ")
+		if sections[heading] == nil {
+			sections[heading] = pflag.NewFlagSet(heading, pflag.ContinueOnError)
+		}
+		sections[heading].AddFlag(flag)
+	})
+	var texts []string
+	for _, heading := range slices.SortedFunc(maps.Keys(sections), func(a, b string) int {
+		return cmp.Or(cmp.Compare(slices.Index(headings, a), slices.Index(headings, b)), cmp.Compare(a, b))
+	}) {
+		title := cmp.Or(heading, "Flags")
+		texts = append(texts, fmt.Sprintf("%s:\n%s", title, sections[heading].FlagUsagesWrapped(helpWidth)))
+	}
+	return strings.Join(texts, "\n")
+}
+
+func init() { cobra.AddTemplateFunc("rashomonFlags", flagHelp) }
+
+// groupFlagsInHelp makes the help of root and its subcommands use flagHelp.
+func groupFlagsInHelp(root *cobra.Command) {
+	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), "Flags:\n{{.LocalFlags.FlagUsages ", "{{rashomonFlags .LocalFlags ", 1))
+}
+
+// addGroup adds commands that the help lists under one title.
+func addGroup(root *cobra.Command, id, title string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: id, Title: title + ":"})
+	for _, command := range commands {
+		command.GroupID = id
+	}
+	root.AddCommand(commands...)
+}

@@ -1,0 +1,110 @@
+package command
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/campaign"
+)
+
+// requireJSON is the script command "json FILE": the file must be exactly one JSON document.
+func requireJSON(ts *testscript.TestScript, negated bool, args []string) {
+	if negated || len(args) != 1 {
+		ts.Fatalf("usage: json FILE")
+	}
+	if text := ts.ReadFile(args[0]); !json.Valid([]byte(text)) || strings.TrimSpace(text) == "null" {
+		ts.Fatalf("%s is not one JSON document:\n%s", args[0], text)
+	}
+}
+
+func TestFlagHeadingsAreKnownAndDescriptionsHaveNoGoTypes(t *testing.T) {
+	var visit func(*cobra.Command)
+	visit = func(command *cobra.Command) {
+		command.Flags().VisitAll(func(flag *pflag.Flag) {
+			if placeholder, _ := pflag.UnquoteUsage(flag); strings.HasPrefix(placeholder, "uint") || placeholder == "stringArray" {
+				t.Errorf("%s --%s takes a %s", command.CommandPath(), flag.Name, placeholder)
+			}
+			if heading, ok := flag.Annotations[groupAnnotation]; ok && (len(heading) != 1 || !slices.Contains(headings, heading[0])) {
+				t.Errorf("%s --%s has the heading %q", command.CommandPath(), flag.Name, heading)
+			}
+		})
+		for _, child := range command.Commands() {
+			visit(child)
+		}
+	}
+	visit(rashomon.rootCommand())
+}
+
+// An earlier release recorded this campaign with quiet: 500ms. Under either name of the setting,
+// it must be recognized as the same campaign with the same cells.
+func TestRenamedFlagKeepsTheIdentityOfACampaign(t *testing.T) {
+	const release = "testdata/releases/c37197a"
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS(filepath.Join(release, "campaign"))); err != nil {
+		t.Fatal(err)
+	}
+	database, err := campaign.Open(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer database.Close()
+	campaigns, err := database.Campaigns("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	runs, err := database.Runs(campaign.Filter{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, args := range [][]string{nil, {"--warmup=500ms"}, {"--quiet=500ms"}} {
+		command := &cobra.Command{Use: "campaign"}
+		command.SetContext(t.Context())
+		f := campaignFlags{of: rashomon, weights: map[string]float64{}}
+		f.register(command)
+		printsResult(command, "the summary")
+		if err := errors.Join(command.ParseFlags(append(args, "--json")), readFlags(filepath.Join(release, "files/campaign.yaml"), command.Flags())); err != nil {
+			t.Fatal(err)
+		}
+		if got := f.plan(command); got != campaigns[0].Plan {
+			t.Errorf("%q: plan %s, want %s", args, got, campaigns[0].Plan)
+		}
+		cells, err := f.cells(command)
+		if err != nil || !slices.ContainsFunc(cells, func(c cell) bool { return c.Cell == runs[0].Cell }) {
+			t.Errorf("%q: cells %+v, %v; want one to be %+v", args, cells, err, runs[0].Cell)
+		}
+	}
+}
+
+func TestCampaignReason(t *testing.T) {
+	lww := campaign.Tally{Cell: campaign.Cell{Target: "lww"}, Trials: 2, Invalid: 1, Anomalies: []campaign.Count{{Anomaly: "stale read"}}}
+	raft := campaign.Tally{Cell: campaign.Cell{Target: "raft"}, Trials: 2}
+	undecided, broken := raft, raft
+	undecided.Undecided = 1
+	broken.Broken, broken.Worst = 1, campaign.Run{AsClaimed: checker.NotAsClaimed, Anomalies: []string{"lost commit"}}
+	for _, test := range []struct {
+		tallies []campaign.Tally
+		missing int
+		want    string
+	}{
+		{nil, 0, "no trial was run"},
+		{[]campaign.Tally{raft}, 0, "no violations found in 2 trials"},
+		{[]campaign.Tally{raft}, 1, "no unexpected violations so far, with 1 trial still to run"},
+		{[]campaign.Tally{raft, lww}, 0, "the violations found (stale read) are expected, because lww does not claim to prevent them"},
+		{[]campaign.Tally{undecided, lww}, 0, "1 of 4 trials could not be decided"},
+		{[]campaign.Tally{undecided, broken}, 1, "1 of 4 trials failed: raft has an unexpected violation (lost commit)"},
+	} {
+		if got := campaignReason(test.tallies, test.missing); got != test.want {
+			t.Errorf("got %q, want %q", got, test.want)
+		}
+	}
+}

@@ -1,0 +1,160 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/campaign"
+	"github.com/rashomon-io/rashomon/reports"
+)
+
+// This file words the reason in the last line of the output. Each function explains the same
+// outcome that its command derives the exit code from.
+
+// runsReason explains the worst outcome among the runs.
+func runsReason(runs []reports.Entry) string {
+	var failed, undecided []reports.Entry
+	var violators, anomalies []string
+	for _, run := range runs {
+		switch run.Result.AsClaimed {
+		case checker.NotAsClaimed:
+			failed = append(failed, run)
+		case checker.Undecided:
+			undecided = append(undecided, run)
+		}
+		for _, v := range run.Result.Violations {
+			violators, anomalies = append(violators, run.Run.Manifest.System()), append(anomalies, string(v.Anomaly))
+		}
+	}
+	switch {
+	case len(runs) == 0:
+		return "nothing was checked"
+	case len(failed) > 0:
+		var found []string
+		for _, run := range failed {
+			found = append(found, unexpected(run.Run.Manifest.System(), firstViolation(run)))
+		}
+		return ofSeveral(len(failed), len(runs), "runs failed") + enumerate(found, "; ")
+	case len(undecided) > 0:
+		first := undecided[0]
+		why := cmp.Or(first.Result.Why(), "the checker reached no verdict")
+		if len(runs) > 1 {
+			why = first.Run.Manifest.System() + ": " + why
+		}
+		return ofSeveral(len(undecided), len(runs), "runs could not be decided") + why
+	case len(anomalies) > 0:
+		return onlyExpected(violators, anomalies)
+	case len(runs) == 1:
+		return "no violations found in " + reports.Counted(runs[0].Result.Statistics.Operations, "operation")
+	}
+	return "no violations found in " + reports.Counted(len(runs), "run")
+}
+
+// firstViolation names the most important violation of a run that is not as claimed.
+func firstViolation(run reports.Entry) string {
+	for _, g := range run.Result.Guarantees {
+		if g.Violation != nil {
+			return fmt.Sprintf("the guarantee %q is broken", g.Guarantee)
+		}
+	}
+	if all := run.Result.Foremost(run.Run.Manifest.Claim); len(all) > 0 {
+		return all[0].Title()
+	}
+	return run.Result.Judgement()
+}
+
+// campaignReason explains the worst outcome of a campaign's trials.
+func campaignReason(tallies []campaign.Tally, missing int) string {
+	var trials, broken, undecided int
+	var found, violators, anomalies []string
+	for _, t := range tallies {
+		trials, broken, undecided = trials+t.Trials, broken+t.Broken, undecided+t.Undecided
+		if t.Broken > 0 && len(t.Worst.Anomalies) > 0 {
+			found = append(found, unexpected(t.Cell.Target, t.Worst.Anomalies[0]))
+		}
+		for _, count := range t.Anomalies {
+			violators, anomalies = append(violators, t.Cell.Target), append(anomalies, count.Anomaly)
+		}
+	}
+	switch {
+	case broken > 0:
+		return fmt.Sprintf("%d of %s failed: %s", broken, reports.Counted(trials, "trial"), enumerate(found, "; "))
+	case undecided > 0:
+		return fmt.Sprintf("%d of %s could not be decided", undecided, reports.Counted(trials, "trial"))
+	case missing > 0:
+		return "no unexpected violations so far, with " + reports.Counted(missing, "trial") + " still to run"
+	case trials == 0:
+		return "no trial was run"
+	case len(anomalies) > 0:
+		return onlyExpected(violators, anomalies)
+	}
+	return "no violations found in " + reports.Counted(trials, "trial")
+}
+
+// reason explains the outcome that conclude returns.
+func (f *findings) reason(target string, interrupted bool) string {
+	var found, expected []string
+	for _, s := range f.sorts {
+		if s.admitted {
+			expected = append(expected, s.title)
+		} else {
+			found = append(found, s.title)
+		}
+	}
+	trials := reports.Counted(f.trials, "trial")
+	switch {
+	case len(found) > 0:
+		return unexpected(target, enumerate(found, ", "))
+	case interrupted:
+		return "interrupted after " + trials + " without an unexpected violation"
+	case f.trials == 0:
+		return "no trial was run"
+	case len(f.undecided) > 0:
+		return fmt.Sprintf("%d of %s could not be decided", total(f.undecided), trials)
+	case f.trials == total(f.vacuous):
+		return "every trial was vacuous: it tested too little to count as a pass"
+	case len(expected) > 0:
+		return onlyExpected([]string{target}, expected)
+	}
+	return "no violations found in " + trials
+}
+
+func unexpected(system, violation string) string {
+	return fmt.Sprintf("%s has an unexpected violation (%s)", system, violation)
+}
+
+// onlyExpected explains why "INVALID, as claimed" is a pass.
+func onlyExpected(systems, anomalies []string) string {
+	verb := "does"
+	if slices.ContainsFunc(systems, func(name string) bool { return name != systems[0] }) {
+		verb = "do"
+	}
+	return fmt.Sprintf("the violations found (%s) are expected, because %s %s not claim to prevent them",
+		enumerate(anomalies, ", "), enumerate(systems, ", "), verb)
+}
+
+// ofSeveral returns a prefix such as "2 of 5 runs failed: ", or nothing if there is only one run.
+func ofSeveral(n, all int, what string) string {
+	if all == 1 {
+		return ""
+	}
+	return fmt.Sprintf("%d of %d %s: ", n, all, what)
+}
+
+// enumerate joins the first few distinct items and counts the others.
+func enumerate(items []string, separator string) string {
+	const limit = 3
+	var distinct []string
+	for _, item := range items {
+		if !slices.Contains(distinct, item) {
+			distinct = append(distinct, item)
+		}
+	}
+	if more := len(distinct) - limit; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(distinct[:limit], separator), more)
+	}
+	return strings.Join(distinct, separator)
+}
