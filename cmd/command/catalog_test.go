@@ -24,6 +24,9 @@ import (
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
+// FlagHeadings gives TestReference the order of the flag groups.
+var FlagHeadings = headings
+
 // ServedRows gives TestReference the table of built-in targets and their workloads.
 func ServedRows(t *testing.T) [][]string {
 	all, err := rashomon.listing(t.Context(), true)

@@ -2,7 +2,6 @@ package command
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
@@ -63,11 +62,10 @@ func (c Command) listCommand() *cobra.Command {
 	for _, topic := range listTopics {
 		names = append(names, topic.name)
 	}
-	var asJSON bool
 	command := &cobra.Command{
 		Use:   "list [" + strings.Join(names, "|") + "]",
 		Short: "List targets, workloads, faults, worlds and anomalies",
-		Long: `List prints an overview of what can be tested. With a topic, it prints the details:
+		Long: `Prints an overview of what can be tested. With a topic, it prints the details:
 the options and planted bugs of each target, what each workload detects, which worlds
 can inject each fault, what each world needs, or what each anomaly means.`,
 		Example: c.example(`  NAME list
@@ -89,14 +87,12 @@ can inject each fault, what each world needs, or what each anomaly means.`,
 			if err != nil {
 				return failureError{err}
 			}
-			if asJSON {
-				return writeListJSON(command.OutOrStdout(), topic.data(all))
-			}
+			outputOf(command).document = topic.data(all)
 			topic.print(all, command.OutOrStdout())
 			return nil
 		},
 	}
-	command.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON")
+	printsResult(command, "the list")
 	return command
 }
 
@@ -135,16 +131,6 @@ func (c Command) listing(ctx context.Context, withTargets bool) (listing, error)
 	return all, nil
 }
 
-func writeListJSON(out io.Writer, value any) error {
-	encoder := json.NewEncoder(out)
-	encoder.SetIndent("", "  ")
-	encoder.SetEscapeHTML(false)
-	if err := encoder.Encode(value); err != nil {
-		return failureError{err}
-	}
-	return nil
-}
-
 // A worldDiagnosis is what doctor found out about one world on this machine.
 type worldDiagnosis struct {
 	World  string           `json:"world"`
@@ -158,12 +144,11 @@ type faultDiagnosis struct {
 }
 
 func doctorCommand() *cobra.Command {
-	var asJSON bool
 	command := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check which faults this machine can inject",
-		Long: `Doctor probes each world and prints what it can do on this machine, with the reason
-for anything that it cannot. It may briefly start a container and, if RASHOMON_IMAGE is
+		Long: `Probes each world and prints what it can do on this machine, with the reason for
+anything that it cannot. This may briefly start a container and, if RASHOMON_IMAGE is
 set, a pod. An unavailable fault does not change the exit code.
 
   cut, delay, rate   partition, delay or throttle the links between nodes
@@ -176,7 +161,7 @@ set, a pod. An unavailable fault does not change the exit code.
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
 			ctx, out, progress := command.Context(), command.OutOrStdout(), command.ErrOrStderr()
-			if !asJSON {
+			if !outputOf(command).json {
 				for _, world := range worlds {
 					if err := examine(ctx, world, out, progress); err != nil {
 						return err
@@ -192,10 +177,11 @@ set, a pod. An unavailable fault does not change the exit code.
 				}
 				all = append(all, diagnosis)
 			}
-			return writeListJSON(out, all)
+			outputOf(command).document = all
+			return nil
 		},
 	}
-	command.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON")
+	printsResult(command, "the results")
 	return command
 }
 

@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/rashomon-io/rashomon/cmd/command"
 )
 
 // writeCommands generates the command reference from the Cobra commands.
@@ -100,7 +102,6 @@ func writeCommand(m *markdown, c *cobra.Command, flags []*documentedFlag) {
 type documentedFlag struct {
 	syntax, usage, group string
 	commands, defaults   []string // parallel
-	position             int      // of the group in the first command's help
 }
 
 func (f *documentedFlag) shared() bool { return len(f.commands) > 2 }
@@ -121,7 +122,6 @@ func (f *documentedFlag) defaultText() string {
 
 func collectFlags(commands []*cobra.Command) (flags []*documentedFlag) {
 	for _, c := range commands {
-		help := c.UsageString()
 		c.LocalFlags().VisitAll(func(f *pflag.Flag) {
 			if f.Hidden || f.Name == "help" {
 				return
@@ -134,8 +134,7 @@ func collectFlags(commands []*cobra.Command) (flags []*documentedFlag) {
 			i := slices.IndexFunc(flags, func(d *documentedFlag) bool { return d.syntax == syntax && d.usage == usage })
 			if i < 0 {
 				group := cmp.Or(strings.Join(f.Annotations["group"], " "), "Flags")
-				position := strings.Index(help, "\n"+group+":")
-				i, flags = len(flags), append(flags, &documentedFlag{syntax: syntax, usage: usage, group: group, position: position})
+				i, flags = len(flags), append(flags, &documentedFlag{syntax: syntax, usage: usage, group: group})
 			}
 			value := f.DefValue
 			if slices.Contains([]string{"0", "0s", "false", "[]"}, value) {
@@ -148,13 +147,20 @@ func collectFlags(commands []*cobra.Command) (flags []*documentedFlag) {
 	return flags
 }
 
-// writeFlagTables writes one table for each flag group. Shared tables name the commands.
+// writeFlagTables writes one table for each flag group, or a single one if there are few flags.
+// Tables of shared flags also name the commands.
 func writeFlagTables(m *markdown, flags []*documentedFlag, heading string, shared bool) {
 	var groups []string
 	rows := map[string][][]string{}
-	slices.SortStableFunc(flags, func(a, b *documentedFlag) int { return a.position - b.position })
+	const mostUngrouped = 12
+	slices.SortStableFunc(flags, func(a, b *documentedFlag) int {
+		return cmp.Or(slices.Index(command.FlagHeadings, a.group)-slices.Index(command.FlagHeadings, b.group), cmp.Compare(a.syntax, b.syntax))
+	})
 	for _, f := range flags {
 		group := f.group
+		if len(flags) <= mostUngrouped {
+			group = ""
+		}
 		if rows[group] == nil {
 			groups, rows[group] = append(groups, group), [][]string{{"Flag", "Default", "Description", "Commands"}}
 		}

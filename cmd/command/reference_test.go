@@ -4,7 +4,6 @@ import (
 	"flag"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -86,15 +85,8 @@ func codeSpan(text string) string {
 
 func codeSpans(texts []string) string { return strings.Join(mapStrings(texts, codeSpan), ", ") }
 
-var (
-	markdownEscapes = strings.NewReplacer(`\`, `\\`, "<", "&lt;", "*", `\*`, "[", `\[`)
-	flagInText      = regexp.MustCompile(`\B--[a-z][a-z-]*`)
-)
-
 // plainText escapes text that was written for a terminal.
-func plainText(text string) string {
-	return flagInText.ReplaceAllString(markdownEscapes.Replace(text), "`$0`")
-}
+var plainText = strings.NewReplacer(`\`, `\\`, "<", "&lt;", "*", `\*`, "[", `\[`).Replace
 
 func mapStrings(texts []string, f func(string) string) (results []string) {
 	for _, text := range texts {
