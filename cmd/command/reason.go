@@ -37,7 +37,7 @@ func runsReason(runs []reports.Entry) string {
 		for _, run := range failed {
 			found = append(found, unexpected(run.Run.Manifest.System(), firstViolation(run)))
 		}
-		return ofSeveral(len(failed), len(runs), "runs failed") + enumerate(found, "; ")
+		return ofSeveral(len(failed), len(runs), "runs failed") + enumerate(found)
 	case len(undecided) > 0:
 		first := undecided[0]
 		why := cmp.Or(first.Result.Why(), "the checker reached no verdict")
@@ -81,7 +81,7 @@ func campaignReason(tallies []campaign.Tally, missing int) string {
 	}
 	switch {
 	case broken > 0:
-		return fmt.Sprintf("%d of %s failed: %s", broken, reports.Counted(trials, "trial"), enumerate(found, "; "))
+		return fmt.Sprintf("%d of %s failed: %s", broken, reports.Counted(trials, "trial"), enumerate(found))
 	case undecided > 0:
 		return fmt.Sprintf("%d of %s could not be decided", undecided, reports.Counted(trials, "trial"))
 	case missing > 0:
@@ -107,7 +107,7 @@ func (f *findings) reason(target string, interrupted bool) string {
 	trials := reports.Counted(f.trials, "trial")
 	switch {
 	case len(found) > 0:
-		return unexpected(target, enumerate(found, ", "))
+		return unexpected(target, enumerate(found))
 	case interrupted:
 		return "interrupted after " + trials + " without an unexpected violation"
 	case f.trials == 0:
@@ -133,7 +133,7 @@ func onlyExpected(systems, anomalies []string) string {
 		verb = "do"
 	}
 	return fmt.Sprintf("the violations found (%s) are expected, because %s %s not claim to prevent them",
-		enumerate(anomalies, ", "), enumerate(systems, ", "), verb)
+		enumerate(anomalies), enumerate(systems), verb)
 }
 
 // ofSeveral returns a prefix such as "2 of 5 runs failed: ", or nothing if there is only one run.
@@ -145,7 +145,7 @@ func ofSeveral(n, all int, what string) string {
 }
 
 // enumerate joins the first few distinct items and counts the others.
-func enumerate(items []string, separator string) string {
+func enumerate(items []string) string {
 	const limit = 3
 	var distinct []string
 	for _, item := range items {
@@ -154,7 +154,10 @@ func enumerate(items []string, separator string) string {
 		}
 	}
 	if more := len(distinct) - limit; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(distinct[:limit], separator), more)
+		distinct = append(distinct[:limit], fmt.Sprintf("%d more", more))
 	}
-	return strings.Join(distinct, separator)
+	if last := len(distinct) - 1; last > 0 {
+		return strings.Join(distinct[:last], ", ") + " and " + distinct[last]
+	}
+	return strings.Join(distinct, "")
 }

@@ -43,7 +43,7 @@ func (c Command) runsCommand() *cobra.Command {
 			}
 			database, err := campaign.Open(dir)
 			if errors.Is(err, fs.ErrNotExist) {
-				return failureError{fmt.Errorf("%s has no %s; run a campaign first, or choose another --dir", dir, campaign.File)}
+				return failureError{fmt.Errorf("%s does not exist; run a campaign first, or choose another --dir", filepath.Join(dir, campaign.File))}
 			}
 			if err != nil {
 				return failureError{err}
