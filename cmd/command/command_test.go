@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 func TestFurtherCommands(t *testing.T) {
@@ -33,7 +34,9 @@ func TestFurtherCommands(t *testing.T) {
 // Who asks for help is shown how a command is called, if that takes anything.
 func TestExamples(t *testing.T) {
 	for _, command := range (Command{Name: "mine"}).rootCommand().Commands() {
-		if takes := strings.Contains(command.Use, " ") || command.Flags().HasFlags(); takes && !command.Hidden && !strings.Contains(command.Example, "  mine "+command.Name()) {
+		takes := strings.Contains(command.Use, " ")
+		command.Flags().VisitAll(func(flag *pflag.Flag) { takes = takes || flag.Name != "json" }) // --json needs no example
+		if takes && !command.Hidden && !strings.Contains(command.Example, "  mine "+command.Name()) {
 			t.Errorf("%s has no example", command.Name())
 		}
 	}
