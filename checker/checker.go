@@ -31,6 +31,8 @@ type Model struct {
 	name string
 	// kinds are the operations that the model understands; nil means any.
 	kinds []history.Kind
+	// promise is what a valid history shows, if that is less than linearizability.
+	promise string
 	// versioned: a read outputs a version, too.
 	versioned bool
 	// json: operations carry any values, which judge looks at itself.
@@ -83,6 +85,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	measuring.Wait()
 	result.Statistics = measured
 	model.judgeGuarantees(bounded, run, options.Budget, &result)
+	model.limitGuarantees(&result)
 	result.checkAnswers(run)
 	if run.IsTrial() {
 		result.judgeTrial(run)

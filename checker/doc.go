@@ -51,9 +51,14 @@
 //	                                           porcupine    exponential at worst
 //	Queue     enqueue, dequeue; FIFO           polynomial   n log n
 //	TotalQueue  the same, in no order          polynomial   n log n
+//	AtLeastOnceQueue  the same, redelivered    polynomial   n
 //	VersionedRegister  as Register, versions   porcupine    exponential at worst
 //	Lock, ReentrantLock  acquire, release,     polynomial   n log n
 //	          use; tokens
+//	Mutex     acquire, release; no expiry      polynomial   n log n
+//	EventualSet  as Set, stale reads allowed   polynomial   elements that were read
+//	EventualCounter  as Counter, likewise      polynomial   sums of unknown increments
+//	Kafka     send, poll, assign, subscribe    polynomial   n log n
 //	Bank(Of)  transfer, read all               polynomial   n log n, of the bank property
 //	                                           porcupine    exponential at worst, of an order
 //	IDs       generate                         polynomial   n log n

@@ -107,7 +107,7 @@ var steps = map[string]func(held []int64, call Call, answer Answer, elements []i
 func stepRegister(held []int64, call Call, answer Answer, _ []int64) (bool, []int64) {
 	given := call.Input.Ints()
 	switch {
-	case call.Kind == history.Write:
+	case call.Kind == history.Write, call.Kind == history.Delete:
 		return true, given
 	case call.Kind == history.Read:
 		return answer.Outcome == history.Info || slices.Equal(held, answer.Output.Ints()), held

@@ -19,11 +19,11 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// Register is the model of registers: read, write and compare-and-set, each key
+// Register is the model of registers: read, write, compare-and-set and delete, each key
 // by itself.
 var Register = Model{
 	name:    "register",
-	kinds:   []history.Kind{history.Read, history.Write, history.CompareAndSet},
+	kinds:   []history.Kind{history.Read, history.Write, history.CompareAndSet, history.Delete},
 	engines: []Engine{Zones, Search, Porcupine},
 	packed:  true,
 	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
@@ -140,7 +140,7 @@ var Queue = Model{
 // dequeued is lost, unless a dequeue of unknown outcome may have taken it: a history
 // must go on until the queue was drained.
 //
-// Jepsen's total-queue, by contrast, admits elements that are dequeued twice.
+// Jepsen's total-queue allows elements that are dequeued twice; see AtLeastOnceQueue.
 var TotalQueue = Model{
 	name:    Queue.name,
 	kinds:   Queue.kinds,

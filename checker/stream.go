@@ -23,8 +23,8 @@ const StreamLimit = 100_000
 //
 // It is told of the events through Invoke and Complete, in the order of their
 // times and, of one moment, invocations first. It needs registers whose values
-// are not written twice, and is off for a key once it sees one that is. A failed
-// compare-and-set that does not tell what it saw says nothing to it.
+// are not written twice, and is off for a key once it sees one that is, or a delete.
+// A failed compare-and-set that does not tell what it saw says nothing to it.
 //
 // What it finds is an alarm. The verdict, with its witness, is Check's, on the
 // recorded history.
@@ -118,10 +118,12 @@ func (s *Stream) Invoke(o *history.Operation) {
 		return
 	}
 	before := register.Remembered()
-	if !register.Begin(step) {
+	if o.Kind == history.Delete || !register.Begin(step) {
 		s.writes -= before
 		register.Register = nil
-		if s.off == "" {
+		if s.off == "" && o.Kind == history.Delete {
+			s.off = fmt.Sprintf("off for key %q: it is deleted", o.Key)
+		} else if s.off == "" {
 			s.off = fmt.Sprintf("off for key %q: %d is written twice", o.Key, step.New)
 		}
 		return

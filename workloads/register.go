@@ -30,6 +30,14 @@ type RegisterClient interface {
 	Close() error
 }
 
+// A RegisterDeleter is a RegisterClient that can also remove keys. The register workload needs it
+// only if Register.DeletePercent is set.
+type RegisterDeleter interface {
+	RegisterClient
+	// Delete removes the key, so that Read finds nothing. Deleting a missing key succeeds.
+	Delete(ctx context.Context, key string) error
+}
+
 // A Mismatch is what a compare-and-set that did not swap saw instead.
 type Mismatch struct {
 	Value int64
@@ -58,6 +66,10 @@ type Register struct {
 	// together; the rest are writes. Defaults: 50, and 30 % of what is not read. A
 	// negative one means none, as for systems without a compare-and-set.
 	ReadPercent, CompareAndSetPercent int
+	// DeletePercent is the share of all operations that are deletes instead of writes; the
+	// default is none. Deletes need a RegisterDeleter. Keys that are deleted are checked by a
+	// search, which is slower, and only after the run.
+	DeletePercent int
 }
 
 // The register workload's limits.
@@ -73,6 +85,7 @@ func (r Register) defaults() Register {
 	r.ReadPercent = cmp.Or(r.ReadPercent, 50)
 	r.ReadPercent = max(r.ReadPercent, 0)
 	r.CompareAndSetPercent = max(cmp.Or(r.CompareAndSetPercent, (100-r.ReadPercent)*3/10), 0)
+	r.DeletePercent = max(min(r.DeletePercent, 100-r.ReadPercent-r.CompareAndSetPercent), 0)
 	return r
 }
 
@@ -119,10 +132,18 @@ func (r Register) generator(worker harness.Worker) harness.Generator {
 		}
 		return history.Operation{Kind: history.CompareAndSet, Key: key, Input: history.Ints(old, fresh())}, true
 	})
-	mix := harness.Mix(random,
-		harness.Weighted{Weight: r.ReadPercent, Generator: read},
-		harness.Weighted{Weight: r.CompareAndSetPercent, Generator: compareAndSet},
-		harness.Weighted{Weight: 100 - r.ReadPercent - r.CompareAndSetPercent, Generator: write})
+	remove := harness.OnKeys(active, harness.GeneratorFunc(func(*harness.Turn) (history.Operation, bool) {
+		return history.Operation{Kind: history.Delete}, true
+	}))
+	weighted := []harness.Weighted{
+		{Weight: r.ReadPercent, Generator: read},
+		{Weight: r.CompareAndSetPercent, Generator: compareAndSet},
+		{Weight: 100 - r.ReadPercent - r.CompareAndSetPercent - r.DeletePercent, Generator: write},
+	}
+	if r.DeletePercent > 0 {
+		weighted = append(weighted, harness.Weighted{Weight: r.DeletePercent, Generator: remove})
+	}
+	mix := harness.Mix(random, weighted...)
 
 	return harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
 		if g := generation(turn); g != knownGeneration {
@@ -178,17 +199,26 @@ func shuffle(r *rand.Rand, operations []history.Operation) {
 }
 
 // Samples implements harness.Sampler.
-func (Register) Samples(turn int) []history.Operation {
+func (r Register) Samples(turn int) []history.Operation {
 	key, written := registerKey(0, 0), int64(2*turn)
-	return []history.Operation{
+	samples := []history.Operation{
 		{Kind: history.Write, Key: key, Input: history.Ints(written)},
 		{Kind: history.Read, Key: key},
 		{Kind: history.CompareAndSet, Key: key, Input: history.Ints(written, written+1)},
 	}
+	if r.DeletePercent > 0 {
+		samples = append(samples, history.Operation{Kind: history.Delete, Key: key}, history.Operation{Kind: history.Read, Key: key})
+	}
+	return samples
 }
 
 // Bind implements harness.Workload.
-func (Register) Bind(client harness.Client) (harness.Invoke, error) {
+func (r Register) Bind(client harness.Client) (harness.Invoke, error) {
+	if r.DeletePercent > 0 {
+		if _, err := bindOwn[RegisterDeleter](r.Name(), client, nil); err != nil {
+			return nil, err
+		}
+	}
 	return bind(Register{}.Name(), client, func(ctx context.Context, register RegisterClient, operation history.Operation) (history.Value, error) {
 		switch operation.Kind {
 		case history.Read:
@@ -199,6 +229,10 @@ func (Register) Bind(client harness.Client) (harness.Invoke, error) {
 			return history.Ints(value), nil
 		case history.Write:
 			return history.Value{}, register.Write(ctx, operation.Key, operation.Input.At(0))
+		case history.Delete:
+			if deleter, ok := register.(RegisterDeleter); ok {
+				return history.Value{}, deleter.Delete(ctx, operation.Key)
+			}
 		case history.CompareAndSet:
 			swapped, err := register.CompareAndSet(ctx, operation.Key, operation.Input.At(0), operation.Input.At(1))
 			var mismatch *Mismatch

@@ -24,10 +24,10 @@ import (
 //	keys: 20
 //	claims: {guarantees: [monotonic reads]}
 //
-// An operation without a weight is left out, which only a compare-and-set can be. Keys are those
-// that are in use at the same time, of registers, queues and transactions. Transactions have no
-// weights; fewer keys mean more contention. Claims take the place of the system's; they are nil if
-// the file has none.
+// An operation without a weight is left out, which only a compare-and-set or a delete can be.
+// Keys are those that are in use at the same time, of registers, queues and transactions.
+// Transactions have no weights; fewer keys mean more contention. Claims take the place of the
+// system's; they are nil if the file has none.
 func Weighed(path string) (harness.Workload, *history.Claim, error) {
 	content, err := os.ReadFile(path)
 	if err != nil {
@@ -92,8 +92,8 @@ func (f weights) workload() (harness.Workload, error) {
 	}
 	switch usual := usual.(type) {
 	case Register:
-		r := Register{Keys: f.Keys, CompareAndSetPercent: f.percent(history.CompareAndSet)}
-		r.ReadPercent = max(1, min(f.percent(history.Read), 100-r.CompareAndSetPercent-f.percent(history.Write))) // the rest are writes
+		r := Register{Keys: f.Keys, CompareAndSetPercent: f.percent(history.CompareAndSet), DeletePercent: f.percent(history.Delete)}
+		r.ReadPercent = max(1, min(f.percent(history.Read), 100-r.CompareAndSetPercent-r.DeletePercent-f.percent(history.Write))) // the rest are writes
 		if f.Weights[history.CompareAndSet] == 0 {
 			r.CompareAndSetPercent = -1 // none
 		}
@@ -157,6 +157,9 @@ func (f weights) validateWeights(usual harness.Workload) error {
 		if f.Weights[o.Kind] <= 0 && !history.Kinds(nil).Of(o.Kind).Compares {
 			return fmt.Errorf("weights: %s needs a weight greater than 0", o.Kind)
 		}
+	}
+	if _, ok := usual.(Register); ok {
+		known = append(known, string(history.Delete))
 	}
 	for kind, weight := range f.Weights {
 		if !slices.Contains(known, string(kind)) || weight < 0 || weight > 1_000_000 {

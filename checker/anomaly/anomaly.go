@@ -25,6 +25,7 @@ const (
 	OutOfOrder    Name = "out of order"    // a queue gave a later element first, or said that it was empty
 	DequeuedTwice Name = "dequeued twice"  // a queue gave one element to two
 	HeldTwice     Name = "lock held twice" // two processes held one lock at once
+	NotHeld       Name = "lock not held"   // a release of a free mutex succeeded
 	TokenWentBack Name = "token went back" // a later holder of a lock got a fencing token that is no greater
 	FenceBroken   Name = "fence broken"    // what a lock protects accepted a fencing token after a newer one
 	DuplicateID   Name = "duplicate id"    // two processes got one id
@@ -33,6 +34,8 @@ const (
 	OffsetReused   Name = "offset reused"    // a log has two values at one offset
 	AppendedTwice  Name = "appended twice"   // one append stands at two offsets of a log
 	Gap            Name = "gap"              // a log has no entry at an offset, and some before and after it
+	PollSkipped    Name = "poll skipped"     // a consumer passed over a message
+	PollWentBack   Name = "poll went back"   // a consumer received an offset that is no greater than its previous one
 
 	SplitDecision    Name = "split decision"    // of one transaction, some committed and some aborted
 	DecisionReversed Name = "decision reversed" // a participant committed what it had aborted, or the other way round
@@ -76,8 +79,8 @@ const (
 // All of them: what a claim can admit.
 var All = slices.Concat([]Name{
 	StaleRead, DirtyRead, LostCommit, PhantomRead, CorruptRead, DoubleSwap, Resurrected, Disorder,
-	WrongCount, OutOfOrder, DequeuedTwice, HeldTwice, TokenWentBack, FenceBroken, DuplicateID,
-	OffsetWentBack, OffsetReused, AppendedTwice, Gap,
+	WrongCount, OutOfOrder, DequeuedTwice, HeldTwice, NotHeld, TokenWentBack, FenceBroken, DuplicateID,
+	OffsetWentBack, OffsetReused, AppendedTwice, Gap, PollSkipped, PollWentBack,
 	SplitDecision, DecisionReversed, ForcedCommit, NeedlessAbort, Undecided,
 }, ofIsolation, []Name{
 	NoRecovery, NodeCrashed, NoRestart, LogPattern,
@@ -141,6 +144,10 @@ func (n Name) Of() string {
 		return "queue"
 	case HeldTwice, TokenWentBack, FenceBroken:
 		return "lock"
+	case NotHeld:
+		return "mutex"
+	case PollSkipped, PollWentBack:
+		return "kafka"
 	case DuplicateID:
 		return "unique-ids"
 	case OffsetWentBack, OffsetReused, AppendedTwice, Gap:

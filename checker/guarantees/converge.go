@@ -82,7 +82,11 @@ func (j *judge) objects(since, final time.Duration) map[string]*object {
 			of.Elements, of.Counter = j.Model == "set", j.Model == "counter"
 			all[o.Key] = of
 		}
+		if o.Kind == history.Delete && o.Outcome != history.Fail && (o.Outcome == history.Info || o.Complete > since) {
+			of.LateDelete = true
+		}
 		switch updates := history.Kinds(nil).Of(o.Kind).Updates; { // as the model means them
+		case o.Kind == history.Delete:
 		case updates && o.Outcome != history.Fail && (o.Outcome == history.Info || o.Complete > since):
 			by := o.Input.At(o.Input.Len() - 1)
 			of.late[by] = true

@@ -20,16 +20,24 @@ var sessionGuarantees = map[string]sessions.Guarantee{
 	history.MonotonicWrites: sessions.MonotonicWrites, history.WritesFollowReads: sessions.WritesFollowReads,
 }
 
+// noDeletes is why a guarantee is unknown unless linearizability implies it.
+const noDeletes = "the history has deletes, so reads of a missing key cannot be matched to writes; run without deletes"
+
 // registers judges what is claimed of registers.
 func (j *judge) registers(ctx context.Context) {
 	j.split()
 	noSessions := j.noSessions()
+	deletes := slices.ContainsFunc(j.Run.History.Operations, func(o history.Operation) bool { return o.Kind == history.Delete && o.Outcome != history.Fail })
 	var asked sessions.Guarantee
 	for i, g := range j.claimed {
 		session := sessionGuarantees[g.Name]
 		switch {
 		case (session > 0 || g.Name == history.Sequential) && noSessions != "":
 			j.unknown(i, noSessions)
+		case deletes && (session > 0 || g.Name == history.Sequential):
+			if j.Linearizable != Holds || !j.apart {
+				j.unknown(i, noDeletes)
+			}
 		case session > 0:
 			asked |= session
 		case g.Name == history.Sequential:
@@ -37,6 +45,10 @@ func (j *judge) registers(ctx context.Context) {
 		case g.Name == history.StaleByTime && j.Run.History.Untimed:
 			j.unknown(i, "the history has no timestamps")
 		case g.Name == history.StaleByTime, g.Name == history.StaleByVersions, g.Name == history.LinearizableWrites:
+			if deletes && j.Linearizable != Holds {
+				j.unknown(i, noDeletes)
+				continue
+			}
 			j.stale(ctx, i, g)
 		}
 	}

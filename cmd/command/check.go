@@ -156,9 +156,11 @@ func oneOf(what, name string, names []string) error {
 func (c Command) judge(command *cobra.Command, path string, run *history.Run, made *jepsen.Import, asked string, options checker.Options) (checker.Result, error) {
 	defer live.To(command.ErrOrStderr()).Time(reports.Clean(path, 1000), "checking, %.0f s of at most "+fmt.Sprintf("%g s …", options.Budget.Time.Seconds()))()
 	name := workloadOf(run, asked)
-	models := map[string]checker.Model{
-		"total-queue": checker.TotalQueue, "reentrant-lock": checker.ReentrantLock, "versioned-register": checker.VersionedRegister,
-		"transactions": checker.Transactions,
+	models := map[string]checker.Model{}
+	if model, ok := checker.Named(name); ok {
+		if _, err := c.workload(name); made != nil || err != nil {
+			models[name] = model
+		}
 	}
 	if made != nil && made.Model == "bank" {
 		if made.Bank == nil {

@@ -5,6 +5,21 @@ import (
 	"strings"
 )
 
+// Delete removes a register's value, so that a Read finds nothing. It has no input or output, and
+// also succeeds if there is no value.
+const Delete Kind = "delete"
+
+// The operations of Kafka-style logs. They have no Key, because one call may involve several. A
+// message is [key, offset, value]: a string or an integer, an integer or null, and an integer.
+const (
+	Send      Kind = "send"      // Input a list of messages without offsets; Output the same with offsets
+	Poll      Kind = "poll"      // Output a list of batches, each a list of messages
+	Assign    Kind = "assign"    // Input the keys that the consumer polls from now on
+	Subscribe Kind = "subscribe" // like Assign, but the system may rebalance the keys at any time
+	Reconnect Kind = "reconnect" // the client discards its consumer and its position
+	Describe  Kind = "describe"  // the client fetches metadata, which is not checked
+)
+
 // Any stands for any number of values.
 const Any = -1
 
@@ -61,6 +76,14 @@ var builtIn = Kinds{
 		Words: Words{Did: "wrote {object} = {input}", Had: "{object} = {input}", Asked: "write of {object} = {input}"}},
 	CompareAndSet: {Object: "register", Updates: true, Compares: true, Input: 2, Output: 1,
 		Words: Words{Did: "swapped {object} from {expected} to {new}", Had: "the swap of {object} from {expected} to {new}", Asked: "swap of {object} from {expected} to {new}", Made: "wrote"}},
+	Delete: {Object: "register", Updates: true,
+		Words: Words{Did: "deleted {object}", Had: "the delete of {object}", Asked: "delete of {object}"}},
+	Send:      {Object: "kafka", Updates: true, Input: Any, Output: Any, Words: Words{Did: "sent {output}", Bare: "sent {input}"}},
+	Poll:      {Object: "kafka", Reads: true, Input: Any, Output: Any, Words: Words{Did: "polled {output}", Bare: "polled nothing"}},
+	Assign:    {Object: "kafka", Input: Any, Words: Words{Did: "assigned itself {input}"}},
+	Subscribe: {Object: "kafka", Input: Any, Words: Words{Did: "subscribed to {input}"}},
+	Reconnect: {Object: "kafka", Jepsen: "crash", Words: Words{Did: "reconnected"}},
+	Describe:  {Object: "kafka", Jepsen: "debug-topic-partitions", Words: Words{Did: "fetched metadata"}},
 	Add: {Object: "set", Updates: true, Input: 1, Output: 1,
 		Words: Words{Did: "added {input} to {object}", Had: "element {input}", Asked: "add of {input}"}},
 	ReadAll: {Object: "set", Reads: true, Output: Any, Jepsen: "read",

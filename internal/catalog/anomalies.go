@@ -47,6 +47,7 @@ var anomalies = map[string]map[anomaly.Name]string{
 	},
 	"Locks and IDs": {
 		anomaly.HeldTwice:     "two clients held the same lock at the same time",
+		anomaly.NotHeld:       "a release succeeded although the mutex was free",
 		anomaly.TokenWentBack: "a later holder of a lock received a fencing token that was not greater",
 		anomaly.FenceBroken:   "the protected resource accepted a fencing token after it had seen a newer one",
 		anomaly.DuplicateID:   "the same ID was issued twice",
@@ -56,6 +57,8 @@ var anomalies = map[string]map[anomaly.Name]string{
 		anomaly.OffsetReused:   "two different values have the same offset",
 		anomaly.AppendedTwice:  "one append appears at two offsets",
 		anomaly.Gap:            "a read skipped an offset and returned entries on both sides of it",
+		anomaly.PollSkipped:    "a consumer passed over a message without being reassigned",
+		anomaly.PollWentBack:   "a consumer received an earlier or repeated offset without being reassigned",
 	},
 	"Atomic commit": {
 		anomaly.SplitDecision:    "some participants committed a transaction and others aborted it",

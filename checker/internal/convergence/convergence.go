@@ -13,6 +13,8 @@ type Object struct {
 	// Late tells of a value or element whether an update of it may have taken effect among
 	// the reads.
 	Late func(int64) bool
+	// LateDelete means that a delete may have taken effect among the reads.
+	LateDelete bool
 	// Counter means that reads tell a sum, which may differ by so much as late updates
 	// add and take together.
 	Counter bool
@@ -49,7 +51,7 @@ func (o Object) Disagree() (a, b int, found bool) {
 	first := -1
 	for i, r := range o.Reads {
 		switch {
-		case len(r.Told) > 0 && o.Late(r.Told[0]):
+		case len(r.Told) > 0 && o.Late(r.Told[0]), len(r.Told) == 0 && o.LateDelete:
 		case first < 0:
 			first = i
 		case !same(o.Reads[first].Told, r.Told):

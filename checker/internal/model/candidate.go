@@ -170,3 +170,41 @@ func Returns(o *history.Operation) time.Duration {
 	}
 	return o.Complete
 }
+
+// Evident collects violations whose witnesses contradict a model's definition directly, so that
+// there is no order to search for. It keeps the first PerKey of each anomaly.
+type Evident struct {
+	Key   string
+	found []Candidate
+	shown map[anomaly.Name]int
+}
+
+// Add notes a violation. The first of the operations is the one at fault; others may be nil.
+func (e *Evident) Add(name anomaly.Name, elements []int64, text func(sentence.Teller) string, operations ...*history.Operation) {
+	if e.shown == nil {
+		e.shown = map[anomaly.Name]int{}
+	}
+	if e.shown[name]++; e.shown[name] > PerKey {
+		return
+	}
+	var told []*history.Operation
+	for _, o := range operations[:min(len(operations), MaxWitness)] {
+		if o != nil && !slices.Contains(told, o) {
+			told = append(told, o)
+		}
+	}
+	witness := Witness(told)
+	e.found = append(e.found, Candidate{
+		Anomaly: name, Key: e.Key, Told: told, Witness: witness, Elements: elements, Text: text,
+		During: sentence.SpanOf(told...), First: anomaly.Violation{Witness: witness}.At(),
+	})
+}
+
+// Confirmed returns the violations that were kept.
+func (e *Evident) Confirmed() Confirmed {
+	confirmed := Confirmed{Candidates: e.found, First: history.Never}
+	for _, c := range e.found {
+		confirmed.First = min(confirmed.First, c.First)
+	}
+	return confirmed
+}

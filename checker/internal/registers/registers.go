@@ -33,17 +33,20 @@ import (
 // searches.
 func Decide(ctx context.Context, run *history.Run, budget court.Budget, engine string) *model.Answer {
 	memory := court.NewMemory(budget.MemoryBytes)
+	if slices.ContainsFunc(run.History.Operations, deletes) {
+		return decideWithDeletes(ctx, run, memory, budget, engine)
+	}
 	if run.History.Packed == nil {
 		objects, verdicts, hard := byZones(ctx, run, memory, engine)
 		bySearches(ctx, memory, budget, engine, objects, verdicts, hard)
-		return answerOf(budget, findings(run, objects, verdicts))
+		return answerOf(budget, findings(run, objects, verdicts, nil))
 	}
 	all, left := partByPart(ctx, run, memory, engine)
 	if len(left) > 0 {
 		part := partOf(run, left)
 		objects, verdicts, hard := byZones(ctx, part, memory, engine)
 		bySearches(ctx, memory, budget, engine, objects, verdicts, hard)
-		all = append(all, findings(part, objects, verdicts)...)
+		all = append(all, findings(part, objects, verdicts, nil)...)
 		slices.SortFunc(all, func(a, b finding) int { return strings.Compare(a.key, b.key) })
 	}
 	return answerOf(budget, all)
@@ -57,7 +60,7 @@ func partByPart(ctx context.Context, run *history.Run, memory *court.Memory, eng
 	court.Parallel(len(parts), func(i int) {
 		part := partOf(run, parts[i])
 		objects, verdicts, _ := byZones(ctx, part, memory, engine)
-		found[i] = findings(part, objects, verdicts)
+		found[i] = findings(part, objects, verdicts, nil)
 	})
 	for _, f := range slices.Concat(found...) {
 		if f.undecided != "" {
@@ -155,8 +158,9 @@ type finding struct {
 	violations         []anomaly.Violation
 }
 
-// findings tells of the verdicts on some keys.
-func findings(run *history.Run, objects []*object, verdicts []verdict) []finding {
+// findings tells of the verdicts on some keys. If the objects come from a rewrite of the run,
+// restore converts their violations back.
+func findings(run *history.Run, objects []*object, verdicts []verdict, restore func(confirmed) confirmed) []finding {
 	all := make([]finding, len(objects))
 	sides := statistics.SidesOf(run)
 	for i, v := range verdicts {
@@ -169,6 +173,9 @@ func findings(run *history.Run, objects []*object, verdicts []verdict) []finding
 		for _, c := range v.found {
 			if c.atOdds {
 				c.reversal = objects[i].reversalIn(c.witness)
+			}
+			if restore != nil {
+				c = restore(c)
 			}
 			f.violations = append(f.violations, c.candidate(f.key).Violation(run))
 		}

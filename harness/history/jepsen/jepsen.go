@@ -198,7 +198,7 @@ func Read(r io.Reader, o Options) (Import, error) {
 // convert makes operations of calls.
 func convert(calls []call, o Options) (Import, error) {
 	made := Import{Names: map[int64]string{}}
-	ofTransactions := slices.ContainsFunc(calls, func(c call) bool { return c.f == "txn" || isTransaction(c.input) })
+	ofTransactions := slices.ContainsFunc(calls, func(c call) bool { return c.f == "txn" || isTransaction(c.input) || isKafka(c.input) })
 	switch o.Independent {
 	case Yes:
 		made.Independent = true
@@ -245,6 +245,9 @@ func convert(calls []call, o Options) (Import, error) {
 		c.numbers.avoid(calls[i].saw)
 	}
 	c.numbers.avoid(initial)
+	if initial.kind == nilValue.kind && initial.text == nilValue.text || initial.kind == text && o.Initial == "" {
+		c.functions = deleting(c.functions, initial)
+	}
 	if m.name == "bank" {
 		bank, err := newAccounts(calls, o)
 		if err != nil {
@@ -325,7 +328,7 @@ func splitTuples(c *call, independent bool) error {
 
 // observing are the functions whose completion tells what they found; those of all
 // others repeat what they did.
-var observing = []string{"read", "get", "dequeue", "drain", "acquire", "release", "use", "generate", "txn"}
+var observing = []string{"read", "get", "dequeue", "drain", "acquire", "release", "use", "generate", "txn", "send", "poll"}
 
 // settle takes what a call did from its completion, if that tells: an invocation
 // cannot know everything.

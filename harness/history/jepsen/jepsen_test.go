@@ -82,7 +82,7 @@ p4 dequeue "" [] -> [] [90,100] ok
 1 is "a"
 2 is "b"
 `,
-		"mutex.edn": `lock
+		"mutex.edn": `mutex
 p0 acquire "" [] -> [] [1,2] ok 
 p1 acquire "" [] -> [] [3,4] fail failed
 p0 release "" [] -> [] [5,6] ok 
@@ -228,7 +228,7 @@ func TestReadRefuses(t *testing.T) {
 		{invoke + "\n" + invoke, "line 3: p3 invokes :read, but its :read on line 1 is still pending"},
 		{invoke + op(3, "info", "read", "nil") + invoke, "line 3: p3 invokes :read after its :info on line 2"},
 		{"{:process 0 :type :invoke :f :read :time -5}", "line 1: :time -5 is out of range"},
-		{op(0, "invoke", "write", "1") + op(1, "invoke", "fly", "1"), "line 2: unknown :f :fly (this model supports :cas, :get, :put, :read, :write)"},
+		{op(0, "invoke", "write", "1") + op(1, "invoke", "fly", "1"), "line 2: unknown :f :fly (this model supports :cas, :delete, :get, :put, :read, :write)"},
 		{op(0, "begin", "write", "1"), `line 1: unknown :type "begin"`},
 		{"{:type :invoke, :f :read}", "line 1: the operation has no :process"},
 		{"{:type :invoke, :process 0}", "line 1: the operation has no :f"},

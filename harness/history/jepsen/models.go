@@ -31,28 +31,23 @@ type shape func(*numbers, datum) (history.Value, error)
 
 // models are all that are known, by the names of this module's workloads.
 var models = []model{
-	{"register", []string{"write", "cas", "put", "get", "append"}, map[string]function{
-		"read":  {history.Read, nothing, optional},
-		"get":   {history.Read, nothing, optional},
-		"write": {history.Write, one, nothing},
-		"put":   {history.Write, one, nothing},
-		"cas":   {history.CompareAndSet, pair, nothing},
+	{"register", []string{"write", "cas", "put", "get", "append", "delete"}, map[string]function{
+		"read":   {history.Read, nothing, optional},
+		"get":    {history.Read, nothing, optional},
+		"write":  {history.Write, one, nothing},
+		"put":    {history.Write, one, nothing},
+		"cas":    {history.CompareAndSet, pair, nothing},
+		"delete": {history.Delete, nothing, nothing},
 	}},
 	{"versioned-register", nil, map[string]function{
 		"read":  {history.Read, nothing, versioned},
 		"write": {history.Write, versionedWrite, version},
 		"cas":   {history.CompareAndSet, versionedPair, version},
 	}},
-	{"lock", []string{"acquire", "release", "use"}, lockFunctions},
+	{"lock", []string{"use"}, lockFunctions},
 	{"reentrant-lock", nil, lockFunctions},
-	{"set", []string{"add"}, map[string]function{
-		"add":  {history.Add, one, nothing},
-		"read": {history.ReadAll, nothing, elements},
-	}},
-	{"counter", []string{"add"}, map[string]function{
-		"add":  {history.Increment, exact, nothing},
-		"read": {history.Read, nothing, exact},
-	}},
+	{"set", []string{"add"}, setFunctions},
+	{"counter", []string{"add"}, counterFunctions},
 	{"queue", []string{"enqueue", "dequeue", "drain"}, queueFunctions},
 	{"total-queue", nil, queueFunctions},
 	{"unique-ids", []string{"generate"}, map[string]function{
@@ -65,6 +60,28 @@ var models = []model{
 		"transfer": {history.Transfer, nothing, nothing}, // see accounts.functions
 		"read":     {history.ReadAll, nothing, nothing},
 	}},
+	{"mutex", []string{"acquire", "release"}, map[string]function{
+		"acquire": lockFunctions["acquire"],
+		"release": lockFunctions["release"],
+	}},
+	{"broadcast", []string{"broadcast"}, map[string]function{
+		"broadcast": setFunctions["add"],
+		"read":      setFunctions["read"],
+	}},
+	{"g-set", nil, setFunctions},
+	{"g-counter", nil, counterFunctions},
+	{"pn-counter", nil, counterFunctions},
+	{"kafka", []string{"send", "poll", "assign", "subscribe"}, kafkaFunctions},
+}
+
+var setFunctions = map[string]function{
+	"add":  {history.Add, one, nothing},
+	"read": {history.ReadAll, nothing, elements},
+}
+
+var counterFunctions = map[string]function{
+	"add":  {history.Increment, exact, nothing},
+	"read": {history.Read, nothing, exact},
 }
 
 var lockFunctions = map[string]function{
@@ -100,9 +117,11 @@ func guess(calls []call) (model, string, error) {
 	seen := map[string]bool{}
 	collections, scalars, balances := false, false, false // were read
 	added, again := map[string]bool{}, false              // an element was added again
+	kafka := false                                        // a transaction sends or polls
 	for i := range calls {
 		c := &calls[i]
 		seen[c.f] = true
+		kafka = kafka || c.f == "txn" && isKafka(c.input)
 		if out := c.output.untagged(); c.f == "read" && c.outcome == history.OK && out.kind > null {
 			isCollection := slices.Contains([]kind{vector, list, set}, out.kind)
 			collections, scalars, balances = collections || isCollection, scalars || !isCollection, balances || out.kind == mapping
@@ -118,6 +137,10 @@ func guess(calls []call) (model, string, error) {
 	}
 	functions := slices.Sorted(maps.Keys(seen))
 	why := "its operations are :" + clip(strings.Join(functions, ", :"))
+	if kafka {
+		m, err := modelByName("kafka")
+		return m, why, err
+	}
 	delete(seen, "read")
 	var fitting []model
 	for _, m := range models {
@@ -125,7 +148,8 @@ func guess(calls []call) (model, string, error) {
 		bare := len(seen) == 0 && m.name == readAlone(collections, balances)
 		counts := scalars || again && !collections
 		wrongReads := m.name == "set" && counts || m.name == "counter" && !counts
-		if (marked || bare) && !wrongReads {
+		lease := m.name == "mutex" && seen["use"] // only the lock workload has this function
+		if (marked || bare) && !wrongReads && !lease {
 			fitting = append(fitting, m)
 		}
 	}
@@ -134,6 +158,17 @@ func guess(calls []call) (model, string, error) {
 		return model{}, "", fmt.Errorf("cannot infer a model from the operations :%s; specify one with --model", clip(strings.Join(functions, ", :")))
 	}
 	return fitting[0], why, nil
+}
+
+// deleting returns the functions of a model in which a missing key reads as the given value, such
+// as nil where nil can also be written. A delete then writes that value.
+func deleting(functions map[string]function, missing datum) map[string]function {
+	if _, ok := functions["delete"]; !ok {
+		return functions
+	}
+	functions = maps.Clone(functions)
+	functions["delete"] = function{history.Write, func(n *numbers, _ datum) (history.Value, error) { return one(n, missing) }, nothing}
+	return functions
 }
 
 // readAlone is the model of which nothing is known but what was read.

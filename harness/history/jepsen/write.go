@@ -73,10 +73,11 @@ func isName(text string) bool {
 
 func clientLines(operations []history.Operation, kinds history.Kinds) ([]line, error) {
 	keys := map[string]bool{}
-	isBank, isVersioned := false, false
+	isBank, isVersioned, hasMessages := false, false, false
 	for i := range operations {
 		o := &operations[i]
 		keys[o.Key] = true
+		hasMessages = hasMessages || kinds[o.Kind] == history.Meaning{} && carriesMessages(o)
 		isBank = isBank || o.Kind == history.Transfer
 		isVersioned = isVersioned || o.Outcome == history.OK && (o.Kind == history.Read && o.Output.Len() == 2 || (o.Kind == history.Write || o.Kind == history.CompareAndSet) && o.Output.Len() == 1)
 	}
@@ -105,6 +106,9 @@ func clientLines(operations []history.Operation, kinds history.Kinds) ([]line, e
 			return datum{kind: vector, items: []datum{key, d}}
 		}
 		input, output := inputDatum(o), outputDatum(o, isBank)
+		if hasMessages && history.Kinds(nil).Of(o.Kind).Object == "kafka" {
+			input, output = kafkaDatums(o)
+		}
 		if isVersioned {
 			input, output = versionedDatums(o)
 		}

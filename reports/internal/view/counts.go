@@ -25,9 +25,13 @@ func countRows(r checker.Result) (rows [][]string) {
 	if q := r.Queue; q != nil {
 		add("queue: acknowledged / dequeued", slashed(q.Acknowledged, q.Dequeued))
 		add("queue: duplicated / unexpected", slashed(q.Duplicated, q.Unexpected))
-		add("queue: out of order / not empty", slashed(q.OutOfOrder, q.NotEmpty))
+		if !isOf(r, checker.AtLeastOnceQueue) {
+			add("queue: out of order / not empty", slashed(q.OutOfOrder, q.NotEmpty))
+		}
 	}
-	if l := r.Lock; l != nil {
+	if l := r.Lock; l != nil && isOf(r, checker.Mutex) {
+		add("lock: acquired", slashed(l.Holds))
+	} else if l != nil {
 		add("lock: acquired / held twice", slashed(l.Holds, l.HeldTwice))
 		add("lock: uses accepted / refused", slashed(l.Uses, l.Refused))
 		add("lock: unprotected uses", slashed(l.Corrupted))
@@ -48,7 +52,11 @@ func countRows(r checker.Result) (rows [][]string) {
 	if i := r.IDs; i != nil {
 		add("ids: issued / duplicated", slashed(i.Acknowledged, i.Duplicated))
 	}
-	if l := r.Log; l != nil {
+	if l := r.Log; l != nil && isOf(r, checker.Kafka) {
+		add("messages: acknowledged / recovered", slashed(l.Acknowledged, l.Recovered))
+		add("messages: lost / duplicated / unexpected", slashed(l.Lost, l.Twice, l.Unexpected))
+		add("offsets: reused / out of order / skipped", slashed(l.Reused, l.WentBack, l.Gaps))
+	} else if l != nil {
 		add("log: acknowledged / recovered", slashed(l.Acknowledged, l.Recovered))
 		add("log: lost / stale / unexpected", slashed(l.Lost, l.Stale, l.Unexpected))
 		add("log: offsets reused / out of order / gaps", slashed(l.Reused, l.WentBack, l.Gaps))

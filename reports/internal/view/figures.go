@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -111,7 +112,7 @@ func CountsStaleReads(result checker.Result) bool {
 
 // CountsLostCommits is the same of lost commits: balances, say, do not tell them.
 func CountsLostCommits(result checker.Result) bool {
-	return isOf(result, checker.Register, checker.Set, checker.Log, checker.Counter, checker.Queue)
+	return isOf(result, checker.Register, checker.Set, checker.Log, checker.Counter, checker.Queue, checker.AtLeastOnceQueue, checker.EventualSet, checker.Kafka)
 }
 
 // CountsSides is the same of both on either side of a partition.
@@ -179,7 +180,7 @@ func Rows(e Cleaned) [][]string {
 func claim(e Cleaned) string {
 	promise := strings.TrimPrefix(strings.Join(promised(e), ", "), "claims ")
 	if promise == "" {
-		promise = "linearizable"
+		promise = cmp.Or(modelPromise(e.Result), "linearizable")
 		if e.Result.Transactions != nil {
 			promise = history.StrictSerializable
 		}
@@ -188,6 +189,12 @@ func claim(e Cleaned) string {
 		return side + ", " + promise
 	}
 	return promise
+}
+
+// modelPromise is what the result's model checks instead of linearizability, or "".
+func modelPromise(result checker.Result) string {
+	model, _ := checker.Named(result.Model)
+	return model.Promise()
 }
 
 // countable are the names of anomalies that have a plural.
@@ -237,7 +244,7 @@ func VerdictLine(e Cleaned) string {
 		line += " (" + strings.Join(promises, ", ") + ")"
 	case e.Result.Transactions != nil: // the transactions are not what is wrong
 	case e.Result.Verdict == checker.Invalid:
-		line += " (claims linearizability)"
+		line += " (claims " + cmp.Or(modelPromise(e.Result), "linearizability") + ")"
 	}
 	if why := Clean(e.Result.Why(), 900); why != "" {
 		line += ": " + why

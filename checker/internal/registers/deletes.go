@@ -1,0 +1,111 @@
+package registers
+
+import (
+	"context"
+	"math"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/checker/internal/court"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// A rewrite is a history in which absence is an ordinary value for the keys that are deleted: it
+// is written before all operations, a delete writes it again, and a read of nothing returns it.
+// The two histories have the same linearizations. The value repeats, so zones leaves these keys
+// to the search, which is exact for them.
+type rewrite struct {
+	run    history.Run
+	absent int64
+	// original maps a changed operation to the recorded one, and an initial write to nil.
+	original map[*history.Operation]*history.Operation
+}
+
+func deletes(o history.Operation) bool { return o.Kind == history.Delete && o.Outcome != history.Fail }
+
+// decideWithDeletes is Decide for an unpacked history that has deletes.
+func decideWithDeletes(ctx context.Context, run *history.Run, memory *court.Memory, budget court.Budget, engine string) *model.Answer {
+	if engine == model.Zones {
+		answer := model.NewAnswer()
+		answer.Left(court.Reason("the zones engine cannot check deletes; leave the engine unset"), "the history", 0, budget)
+		return answer
+	}
+	r := newRewrite(run)
+	objects, verdicts, hard := byZones(ctx, &r.run, memory, engine)
+	bySearches(ctx, memory, budget, engine, objects, verdicts, hard)
+	all := findings(run, objects, verdicts, r.restore)
+	for i := range all {
+		all[i].losses = slices.DeleteFunc(all[i].losses, func(l counts.Loss) bool { return l.Value == r.absent })
+	}
+	return answerOf(budget, all)
+}
+
+func newRewrite(run *history.Run) *rewrite {
+	recorded := run.History.Operations
+	r := &rewrite{run: *run, absent: math.MinInt64, original: map[*history.Operation]*history.Operation{}}
+	used, deleted := map[int64]bool{}, map[string]bool{}
+	var initial []history.Operation
+	for _, o := range recorded {
+		for _, v := range slices.Concat(o.Input.Ints(), o.Output.Ints()) {
+			if v < math.MinInt64+3*int64(len(recorded)) { // no greater value can be the first unused one
+				used[v] = true
+			}
+		}
+		if deletes(o) && !deleted[o.Key] {
+			deleted[o.Key] = true
+			initial = append(initial, history.Operation{Kind: history.Delete, Key: o.Key, Invoke: -1, Complete: -1, Outcome: history.OK})
+		}
+	}
+	for used[r.absent] {
+		r.absent++
+	}
+	absent := history.Ints(r.absent)
+	r.run.History.Operations = slices.Concat(initial, recorded)
+	for i := range r.run.History.Operations {
+		o := &r.run.History.Operations[i]
+		switch {
+		case o.Kind == history.Delete:
+			o.Kind, o.Input = history.Write, absent
+		case o.Kind == history.Read && o.Outcome == history.OK && o.Output.Len() == 0 && deleted[o.Key]:
+			o.Output = absent
+		default:
+			continue
+		}
+		r.original[o] = nil
+		if i >= len(initial) {
+			r.original[o] = &recorded[i-len(initial)]
+		}
+	}
+	return r
+}
+
+// restore returns a violation in terms of the recorded operations.
+func (r *rewrite) restore(c confirmed) confirmed {
+	recorded := func(o *history.Operation) *history.Operation {
+		if original, changed := r.original[o]; changed {
+			return original
+		}
+		return o
+	}
+	all := func(operations []*history.Operation) (restored []*history.Operation) {
+		for _, o := range operations {
+			restored = append(restored, recorded(o))
+		}
+		return restored
+	}
+	isNil := func(o *history.Operation) bool { return o == nil }
+	c.told, c.witness = all(c.told), slices.DeleteFunc(all(c.witness), isNil)
+	switch {
+	case c.anomaly == anomaly.Disorder:
+		c.told = slices.DeleteFunc(c.told, isNil)
+	case c.told[0] == nil, c.anomaly != anomaly.PhantomRead && c.told[1] == nil,
+		c.anomaly == anomaly.PhantomRead && c.told[0].Kind == history.Read && c.told[0].Output.Len() == 0:
+		c.anomaly, c.told = anomaly.Disorder, c.witness // the narrower explanation needs the initial write
+	}
+	if v := c.reversal; v != nil {
+		v.write, v.read, v.later = recorded(v.write), recorded(v.read), recorded(v.later)
+	}
+	return c
+}

@@ -1,0 +1,194 @@
+package checker
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/guarantees"
+	"github.com/rashomon-io/rashomon/checker/internal/eventual"
+	"github.com/rashomon-io/rashomon/checker/internal/locks"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
+	"github.com/rashomon-io/rashomon/checker/internal/queues"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/checker/internal/topics"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// Named returns the model for a history that was imported under one of jepsen.Models, with the
+// meaning that Jepsen or Maelstrom gives to that name. It returns false for other names and for
+// "bank", which needs BankOf.
+//
+// "set" and "counter" are Set and Counter, except that the verdict is Unknown if no read follows
+// or observes any acknowledged update of a key. "total-queue" is AtLeastOnceQueue.
+func Named(name string) (Model, bool) {
+	m, ok := map[string]Model{
+		"register": Register, "versioned-register": VersionedRegister,
+		"mutex": Mutex, "lock": Lock, "reentrant-lock": ReentrantLock,
+		"set": readBack(Set, EventualSet), "g-set": EventualSet, "broadcast": EventualSet,
+		"counter": readBack(Counter, EventualCounter), "g-counter": EventualCounter, "pn-counter": EventualCounter,
+		"queue": Queue, "total-queue": AtLeastOnceQueue, "kafka": Kafka,
+		"unique-ids": IDs, "transactions": Transactions,
+	}[name]
+	return m, ok
+}
+
+// Mutex is the model of locks that never expire, as in Knossos: acquires and releases must
+// alternate, whichever process calls them. Operations that fail have no effect. Fencing tokens,
+// if any, must increase. The verdict is exact. Use Lock for leases.
+var Mutex = Model{
+	name:    "mutex",
+	kinds:   []history.Kind{history.Acquire, history.Release},
+	engines: []Engine{Polynomial},
+	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+		answer, lock := locks.DecideMutex(ctx, run, options.Budget.court())
+		result.take(answer)
+		result.Lock = lock
+	},
+}
+
+// AtLeastOnceQueue is the model of queues that may reorder and redeliver elements, like Jepsen's
+// total-queue. Redeliveries are counted. The violations are an element that is dequeued without
+// having been enqueued, and an acknowledged element that is never dequeued, so a history must end
+// by draining the queue. The verdict is Unknown if dequeues with unknown outcome may have removed
+// all missing elements. Elements may repeat.
+var AtLeastOnceQueue = Model{
+	name:    "total-queue",
+	promise: "at-least-once delivery",
+	kinds:   []history.Kind{history.Enqueue, history.Dequeue},
+	engines: []Engine{Polynomial},
+	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+		answer, queue := queues.DecideAtLeastOnce(ctx, run, options.Budget.court())
+		result.take(answer)
+		result.Queue = queue
+	},
+}
+
+const eventualConsistency = "eventual consistency"
+
+// EventualSet is the model of eventually consistent grow-only sets, such as Maelstrom's g-set and
+// broadcast. Stale elements are counted and allowed. An element is known once its add is
+// acknowledged or a read returns it.
+//
+//   - lost commit: the last read misses an element that was known before it was invoked, or a
+//     process's last read in the final phase misses one that was known before that phase.
+//   - phantom read: a read returns an element that no client had added.
+var EventualSet = Model{
+	name:    "g-set",
+	promise: eventualConsistency,
+	kinds:   []history.Kind{history.Add, history.ReadAll},
+	engines: []Engine{Polynomial},
+	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+		answer, set := eventual.Sets(ctx, run, options.Budget.court())
+		result.take(answer)
+		result.Set = set
+	},
+}
+
+// EventualCounter is the model of eventually consistent counters, such as Maelstrom's g-counter
+// and pn-counter. Every read in the final phase must return the sum of the acknowledged increments
+// and any subset of those with unknown outcome. Other reads only have to lie between the sums of
+// the negative and of the positive increments invoked so far. Without a final phase, the verdict
+// is Valid only if the processes' last reads after the last increment are right.
+var EventualCounter = Model{
+	name:    "pn-counter",
+	promise: eventualConsistency,
+	kinds:   []history.Kind{history.Increment, history.Read},
+	engines: []Engine{Polynomial},
+	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+		answer, counter := eventual.Counters(ctx, run, options.Budget.court())
+		result.take(answer)
+		result.Counter = counter
+	},
+}
+
+// Kafka is the model of partitioned logs with producers and consumers (history.Send, Poll, Assign,
+// Subscribe and Reconnect), without transactions. Messages must be unique in each key. Offsets may
+// be sparse, and polls may lag.
+//
+//   - lost commit: an acknowledged message is never polled, although a later offset is.
+//   - phantom read: a polled message had not been sent, or its send failed.
+//   - appended twice: one message has two offsets.
+//   - offset reused: one offset has two messages.
+//   - offset went back: a producer's later message has a smaller offset.
+//   - poll skipped, poll went back: a consumer's next message is not the next in the log. Its
+//     position is forgotten at an assign, a subscribe, a reconnect and an unsuccessful poll, and
+//     between any two batches while it is subscribed.
+//
+// The verdict is Unknown if other acknowledged messages are never polled, or if a poll with
+// unknown outcome may have consumed the missing ones.
+var Kafka = Model{
+	name:    "kafka",
+	promise: "ordered, durable logs",
+	kinds:   []history.Kind{history.Send, history.Poll, history.Assign, history.Subscribe, history.Reconnect, history.Describe},
+	json:    true,
+	engines: []Engine{Polynomial},
+	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+		answer, log := topics.Decide(ctx, run, options.Budget.court())
+		result.take(answer)
+		result.Log = log
+	},
+}
+
+// Promise returns what a valid history of the model shows, if that is less than linearizability.
+// Otherwise it returns "".
+func (m Model) Promise() string { return m.promise }
+
+// limitGuarantees keeps the verdict of a model that allows stale reads from being taken for
+// linearizability. The verdict of an eventually consistent model decides convergence instead.
+func (m Model) limitGuarantees(result *Result) {
+	if m.promise == "" {
+		return
+	}
+	for i := range result.Guarantees {
+		g := &result.Guarantees[i]
+		switch {
+		case g.Guarantee == history.Linearizable && g.Verdict == guarantees.Holds:
+			g.Verdict, g.Reason = guarantees.Unknown, fmt.Sprintf("the %s model checks only %s", m, m.promise)
+		case g.Guarantee == history.Converges && m.promise == eventualConsistency:
+			g.Verdict, g.Reason = map[Verdict]guarantees.Verdict{Valid: guarantees.Holds, Invalid: guarantees.Broken, Unknown: guarantees.Unknown}[result.Verdict], result.Reason
+		}
+	}
+}
+
+// readBack extends a model of sets or counters for imported histories. It leaves keys unknown
+// whose updates were never read, and names the relaxed model if that one accepts the history.
+func readBack(strict, relaxed Model) Model {
+	m := strict
+	m.judge = func(ctx context.Context, run *history.Run, options Options, result *Result) {
+		strict.judge(ctx, run, options, result)
+		if keys := unread(run.History.Operations); len(keys) > 0 {
+			result.leave(fmt.Sprintf("No successful read followed the acknowledged updates of %s, so they may or may not be lost; end the test with a read.",
+				sentence.Teller{Run: run, Key: keys[0]}.Name(strict.kinds[0])))
+		}
+		if result.Verdict == Invalid && len(run.Manifest.Claim.Guarantees) == 0 && model.FinalBegins(run) != model.CutOff {
+			weaker := Result{Verdict: Valid}
+			if relaxed.judge(ctx, run, options, &weaker); weaker.Verdict == Valid {
+				result.Warnings = append(result.Warnings, fmt.Sprintf("The history is not linearizable, but its last reads are right; if the system promises only %s, use --model %s.", eventualConsistency, relaxed))
+			}
+		}
+	}
+	return m
+}
+
+// unread returns the keys with acknowledged updates of which no read followed or observed any.
+func unread(operations []history.Operation) []string {
+	first := map[string]time.Duration{}
+	for i := range operations {
+		if o := &operations[i]; o.Outcome == history.OK && (o.Kind == history.Add || o.Kind == history.Increment) {
+			if at, ok := first[o.Key]; !ok || o.Complete < at {
+				first[o.Key] = o.Complete
+			}
+		}
+	}
+	for i := range operations {
+		o := &operations[i]
+		observed := o.Output.Len() > 0 && (o.Kind == history.ReadAll || o.Output.At(0) != 0)
+		if o.Outcome == history.OK && (o.Kind == history.Read || o.Kind == history.ReadAll) && (observed || o.Invoke >= first[o.Key]) {
+			delete(first, o.Key)
+		}
+	}
+	return slices.Sorted(maps.Keys(first))
+}

@@ -1,0 +1,208 @@
+package jepsen
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// kafkaFunctions are those of jepsen.tests.kafka and of Maelstrom's kafka workload.
+var kafkaFunctions = map[string]function{
+	"send":                   {history.Send, sent, sent},
+	"poll":                   {history.Poll, pollsOnly, polled},
+	"assign":                 {history.Assign, partitionKeys, nothing},
+	"subscribe":              {history.Subscribe, partitionKeys, nothing},
+	"crash":                  {history.Reconnect, nothing, nothing},
+	"debug-topic-partitions": {history.Describe, nothing, nothing},
+	"txn":                    {history.Transact, func(*numbers, datum) (history.Value, error) { return history.Value{}, errKafkaTransaction }, nothing},
+}
+
+var errKafkaTransaction = errors.New("is a Kafka transaction, which the kafka model cannot check; record the history without transactions (:txn? false)")
+
+// isKafka reports whether a value starts with a :send or :poll micro-operation.
+func isKafka(d datum) bool {
+	steps := d.untagged().items
+	return len(steps) > 0 && (microName(steps[0]) == "send" || microName(steps[0]) == "poll")
+}
+
+// microName returns the function of a micro-operation, or "".
+func microName(d datum) string {
+	if d = d.untagged(); d.kind != vector && d.kind != list || len(d.items) == 0 {
+		return ""
+	}
+	return d.items[0].text
+}
+
+// microOperations returns the arguments of each micro-operation. All must have the given name.
+func microOperations(d datum, name, form string, arguments ...int) ([][]datum, error) {
+	steps := d.untagged()
+	if steps.kind != vector && steps.kind != list {
+		return nil, fmt.Errorf("has :value %.40s; want [%s]", d, form)
+	}
+	var all [][]datum
+	for _, step := range steps.items {
+		switch is, items := microName(step), step.untagged().items; {
+		case is == name && slices.Contains(arguments, len(items)-1):
+			all = append(all, items[1:])
+		case is != name && (is == "send" || is == "poll"):
+			return nil, errKafkaTransaction
+		default:
+			return nil, fmt.Errorf("has the micro-operation %.40s; want %s", step, form)
+		}
+	}
+	return all, nil
+}
+
+// kafkaMessage converts a key and [offset value], or a value alone, to [key, offset, value].
+func kafkaMessage(n *numbers, key, d datum) ([]any, error) {
+	name, err := transactionKey(key)
+	if err != nil {
+		return nil, err
+	}
+	var offset any
+	if isPair(d) && (d.items[0].kind == integer || d.items[0].kind == null) {
+		if d.items[0].kind == integer {
+			offset = d.items[0].number
+		}
+		d = d.items[1]
+	}
+	value, err := n.of(d)
+	return []any{name, offset, value}, err
+}
+
+func sent(n *numbers, d datum) (history.Value, error) {
+	steps, err := microOperations(d, "send", "[:send key value]", 2)
+	if err != nil {
+		return history.Value{}, err
+	}
+	messages := []any{}
+	for _, step := range steps {
+		message, err := kafkaMessage(n, step[0], step[1])
+		if err != nil {
+			return history.Value{}, err
+		}
+		messages = append(messages, message)
+	}
+	return history.JSON(messages), nil
+}
+
+const pollForm = "[:poll {key [[offset value] …]}]"
+
+func pollsOnly(_ *numbers, d datum) (history.Value, error) {
+	if d.kind <= null {
+		return history.Value{}, nil
+	}
+	_, err := microOperations(d, "poll", pollForm, 0, 1)
+	return history.Value{}, err
+}
+
+func polled(n *numbers, d datum) (history.Value, error) {
+	steps, err := microOperations(d, "poll", pollForm, 0, 1)
+	if err != nil {
+		return history.Value{}, err
+	}
+	batches := []any{}
+	for _, step := range steps {
+		if len(step) == 0 || step[0].kind == null {
+			continue
+		}
+		batch, err := polledBatch(n, step[0].untagged())
+		if err != nil {
+			return history.Value{}, err
+		}
+		if len(batch) > 0 {
+			batches = append(batches, batch)
+		}
+	}
+	return history.JSON(batches), nil
+}
+
+func polledBatch(n *numbers, d datum) (batch []any, err error) {
+	if d.kind != mapping {
+		return nil, fmt.Errorf("returned %.40s; want %s", d, pollForm)
+	}
+	for entry := range slices.Chunk(d.items, 2) {
+		records := entry[len(entry)-1].untagged()
+		if records.kind != vector && records.kind != list && records.kind != null {
+			return nil, fmt.Errorf("returned %.40s; want %s", d, pollForm)
+		}
+		for _, record := range records.items {
+			if !isPair(record) || record.items[0].kind != integer {
+				return nil, fmt.Errorf("returned the message %.40s; want [offset value]", record)
+			}
+			message, err := kafkaMessage(n, entry[0], record)
+			if err != nil {
+				return nil, err
+			}
+			batch = append(batch, message)
+		}
+	}
+	return batch, nil
+}
+
+func partitionKeys(_ *numbers, d datum) (history.Value, error) {
+	keys := []any{}
+	for _, item := range d.untagged().items {
+		key, err := transactionKey(item)
+		if err != nil {
+			return history.Value{}, err
+		}
+		keys = append(keys, key)
+	}
+	return history.JSON(keys), nil
+}
+
+// carriesMessages tells Kafka-style operations from custom ones with the same names.
+func carriesMessages(o *history.Operation) bool {
+	var sent [][3]any
+	var polled [][][3]any
+	return o.Kind == history.Send && o.Input.Decode(&sent) == nil && len(sent) > 0 && sent[0][1] == nil ||
+		o.Kind == history.Poll && o.Output.Decode(&polled) == nil && len(polled) > 0
+}
+
+// kafkaDatums returns the values that Write gives to the invocation and the completion of a
+// Kafka-style operation.
+func kafkaDatums(o *history.Operation) (input, output datum) {
+	of := func(items ...datum) datum { return datum{kind: vector, items: items} }
+	key := func(d datum) datum {
+		if d.kind == text && looksLikeEDN(d.text) {
+			d.kind = literal
+		}
+		return d
+	}
+	messages := func(d datum) []datum {
+		return slices.DeleteFunc(d.items, func(m datum) bool { return len(m.items) != 3 })
+	}
+	input, output = of(), of()
+	switch name := (datum{kind: keyword, text: string(o.Kind)}); o.Kind {
+	case history.Send:
+		for _, m := range messages(jsonDatum(o.Input)) {
+			input.items = append(input.items, of(name, key(m.items[0]), m.items[2]))
+		}
+		for _, m := range messages(jsonDatum(o.Output)) {
+			output.items = append(output.items, of(name, key(m.items[0]), of(m.items[1:]...)))
+		}
+	case history.Poll:
+		input = of(of(name))
+		for _, batch := range jsonDatum(o.Output).items {
+			byKey, at := datum{kind: mapping}, map[string]int{}
+			for _, m := range messages(batch) {
+				k := m.items[0].String()
+				if at[k] == 0 {
+					byKey.items = append(byKey.items, key(m.items[0]), of())
+					at[k] = len(byKey.items) - 1
+				}
+				byKey.items[at[k]].items = append(byKey.items[at[k]].items, of(m.items[1:]...))
+			}
+			output.items = append(output.items, of(name, byKey))
+		}
+	default:
+		for _, k := range jsonDatum(o.Input).items {
+			input.items = append(input.items, key(k))
+		}
+		output = datum{}
+	}
+	return input, output
+}
