@@ -336,8 +336,9 @@ var AtomicCommit = Model{
 // serializable. Result.Transactions names the levels of isolation that they had, and a claim
 // may guarantee one of these.
 //
-// Lists are decided exactly. Registers may leave a verdict unknown, for they do not tell the
-// order of their writes. It takes about as many steps as elements were read.
+// If the claimed level holds, a stronger one that stays open does not make the verdict unknown.
+// Lists take about as many steps as elements were read. Registers do not reveal the order of
+// their writes, so they need a search, which can run out of time.
 var Transactions = Model{
 	name:    "transactions",
 	kinds:   []history.Kind{history.Transact},

@@ -71,7 +71,7 @@ var isolations = []struct {
 		p1 1 5 ok [["append","x",1],["append","y",1]]
 		p2 1 5 ok [["append","x",2],["append","y",2]]
 		p3 6 7 ok [["r","x",[1,2]],["r","y",[2,1]]]`,
-		"none", []anomaly.Name{anomaly.G0}, "p1 (via n1 at 5.000 s) wrote 1 to y after p2 (via n1 at 5.000 s) had written to it, and p2 wrote 2 to x after p1 had written to it: these dependencies form a cycle."},
+		"none", []anomaly.Name{anomaly.G0}, "p1 (via n1 at 5.000 s) wrote 1 to y after p2 (via n1 at 5.000 s) had written to it, and p2 wrote 2 to x after p1 had written to it: these dependencies form a cycle; the proof also needs p3 (via n1 at 7.000 s)."},
 	{"G0, or a write that was rolled back", `
 		p1 1 5 info [["append","x",1],["append","y",1]]
 		p2 1 5 ok [["append","x",2],["append","y",2]]
@@ -160,7 +160,24 @@ var isolations = []struct {
 		p1 1 5 ok [["append","x",1],["r","x",[1,2]]]
 		p2 1 5 ok [["append","x",2]]`,
 		"read uncommitted", []anomaly.Name{anomaly.Internal, anomaly.G1c}, ""},
-	{"a read from its own future", `p3 6 7 ok [["r","x",9],["w","x",9]]`, "monotonic atomic view", []anomaly.Name{anomaly.Internal}, ""},
+	{"a read from its own future", `p3 6 7 ok [["r","x",9],["w","x",9]]`, "read uncommitted", []anomaly.Name{anomaly.G1c},
+		"p3 (via n1 at 7.000 s) saw 9 in x, which the same transaction wrote only afterwards."},
+	{"a list from its own future", `
+		p1 1 2 ok [["append","y",4]]
+		p2 3 4 ok [["r","y",[4,7]],["append","y",7]]`,
+		"read uncommitted", []anomaly.Name{anomaly.G1c}, ""},
+	{"a read from its own future, then another read", `p3 6 7 ok [["r","x",9],["r","x",null],["w","x",9]]`,
+		"read uncommitted", []anomaly.Name{anomaly.Internal, anomaly.G1c}, ""},
+	{"a read from its own future that another transaction shares", `
+		p1 1 3 ok [["r","y",5],["w","y",5]]
+		p2 2 4 ok [["r","y",5],["w","y",6]]`,
+		"read uncommitted", []anomaly.Name{anomaly.G1c}, ""},
+	{"a stale register that takes three transactions to prove", `
+		p1 1 3 ok [["r","y",null],["w","y",4]]
+		p2 2 4 ok [["w","y",5]]
+		p3 5 6 ok [["r","y",4]]`,
+		"strong session serializable", []anomaly.Name{anomaly.GSingle.InRealTime()},
+		"no ordering explains what p1 (via n1 at 3.000 s), p2 (via n1 at 4.000 s) and p3 (via n1 at 6.000 s) read and wrote and keeps real-time order, even under snapshot isolation."},
 	{"fractured read", `
 		p1 1 5 ok [["append","x",1],["append","y",1]]
 		p2 1 5 ok [["r","x",[1]],["r","y",null]]`,
@@ -283,7 +300,7 @@ func TestCheckTransactions(t *testing.T) {
 						t.Errorf("%s: %v is no circle", v.Anomaly, v.Edges)
 					}
 				}
-				if strings.HasPrefix(string(v.Anomaly), "G") && v.Anomaly != anomaly.G1a && v.Anomaly != anomaly.G1b && len(v.Edges) < 2 {
+				if strings.Contains(v.Sentence, "form a cycle") && strings.HasPrefix(string(v.Anomaly), "G") && len(v.Edges) < 2 {
 					t.Errorf("%s has the edges %v", v.Anomaly, v.Edges)
 				}
 				if again := Check(t.Context(), &history.Run{History: history.History{Operations: v.Witness}}, Transactions, Options{}); again.Verdict != Invalid || len(v.Witness) > 4 {
@@ -338,7 +355,7 @@ func TestSearchForTransactions(t *testing.T) {
 		p3 10 11 ok [["w","z",4]]`)
 	r := Check(t.Context(), run, Transactions, Options{})
 	if len(r.Violations) != 1 || r.Violations[0].Anomaly != anomaly.G2Item.InRealTime() || len(r.Violations[0].Witness) != 3 ||
-		!strings.HasPrefix(r.Violations[0].Sentence, "no ordering explains what p1 (via n1 at 9.000 s) and p2 (via n1 at 9.000 s) read and wrote") {
+		!strings.HasPrefix(r.Violations[0].Sentence, "no ordering explains what p0 (via n1 at 2.000 s), p1 (via n1 at 9.000 s) and p2 (via n1 at 9.000 s) read and wrote") {
 		t.Errorf("%s %s: %v", r.Verdict, r.Reason, r.Violations)
 	}
 }
@@ -519,6 +536,36 @@ func TestAnswersWithOtherWrites(t *testing.T) {
 		run.History.Operations[0].Output = history.JSON(json.RawMessage(answer))
 		if r := Check(t.Context(), run, Transactions, Options{}); r.Verdict != want || want == Unknown && !strings.Contains(r.Reason, "returned different writes") {
 			t.Errorf("%s: %s %q %v", answer, r.Verdict, r.Reason, r.Violations)
+		}
+	}
+}
+
+// A completion must answer the reads that were invoked.
+func TestAnswersWithOtherReads(t *testing.T) {
+	for _, answer := range []string{
+		`[["r","z",null],["w","y",2]]`,
+		`[["w","y",2]]`,
+		`[["w","y",2],["r","x",null]]`,
+		`[["r","x",null],["w","y",2],["r","y",2]]`,
+	} {
+		run := transact(t, `p1 1 2 ok [["r","x",null],["w","y",2]]`)
+		run.History.Operations[0].Output = history.JSON(json.RawMessage(answer))
+		if r := Check(t.Context(), run, Transactions, Options{}); r.Verdict != Unknown || !strings.Contains(r.Reason, "returned different reads") {
+			t.Errorf("%s: %s %q", answer, r.Verdict, r.Reason)
+		}
+	}
+}
+
+// A stronger level that stays open does not affect a claim that holds.
+func TestOpenLevelsBeyondTheClaim(t *testing.T) {
+	run := transact(t, `
+		p1 1 5 ok [["r","x",null],["w","y",1]]
+		p2 1 5 ok [["r","y",null],["w","x",2]]`)
+	for claim, want := range map[string]Conformance{history.SnapshotIsolation: AsClaimed, history.Serializable: Undecided} {
+		run.Manifest.Claim.Guarantees = []string{claim}
+		r := Check(t.Context(), run, Transactions, Options{Budget: Budget{MemoryBytes: 1}}) // too little to confirm the write skew
+		if r.AsClaimed != want || !slices.Contains(r.Transactions.Open, history.Serializable) {
+			t.Errorf("%s: %s, open: %q", claim, r.Judgement(), r.Transactions.Open)
 		}
 	}
 }

@@ -53,8 +53,7 @@ func TestTransactionsAreIsolated(t *testing.T) {
 			t.Run(c.target+" "+mix.Name, func(t *testing.T) {
 				t.Parallel()
 				r := isolation(t, c.target, c.faults, mix.Name)
-				undecided := mix.Registers && r.AsClaimed == checker.Undecided // as they may not tell enough
-				if r.AsClaimed != checker.AsClaimed && !undecided || len(r.Transactions.Refuted) > 0 || r.Vacuous != "" || len(r.Gaps) > 0 {
+				if r.AsClaimed != checker.AsClaimed || len(r.Transactions.Refuted) > 0 || r.Vacuous != "" || len(r.Gaps) > 0 {
 					t.Errorf("%s (%s): %+v %v", r.Judgement(), r.Why(), r.Transactions, r.Violations)
 				}
 			})

@@ -362,7 +362,7 @@ func TestLevelsAgreeWithTheirDefinitions(t *testing.T) {
 	for _, registers := range []bool{false, true} {
 		t.Run(fmt.Sprintf("registers %t", registers), func(t *testing.T) {
 			t.Parallel()
-			known, refuted, open := map[told]history.Value{}, map[string]int{}, map[string]int{}
+			known, refuted := map[told]history.Value{}, map[string]int{}
 			all := script.Histories(t) * 10
 			for seed := range uint64(all) {
 				s := draw(rand.New(rand.NewPCG(seed, 16)), registers)
@@ -371,10 +371,7 @@ func TestLevelsAgreeWithTheirDefinitions(t *testing.T) {
 				found := judged(t, run, seed%20 == 0)
 				held := s.had()
 				for _, level := range history.Isolation {
-					switch isOpen := slices.Contains(found.Open, level); {
-					case isOpen && (slices.Contains(ofSnapshots, level) || registers && level != history.ReadAtomic && level != history.Causal):
-						open[level]++
-					case isOpen, slices.Contains(found.Refuted, level) == held[level]:
+					if slices.Contains(found.Open, level) || slices.Contains(found.Refuted, level) == held[level] {
 						t.Fatalf("seed %d: %s: %t by its definition, but refuted are %q, open %q of\n%s", seed, level, held[level], found.Refuted, found.Open, list(run))
 					}
 					if !held[level] {
@@ -382,14 +379,9 @@ func TestLevelsAgreeWithTheirDefinitions(t *testing.T) {
 					}
 				}
 			}
-			t.Logf("of %d: refuted %v, open %v", all, refuted, open)
+			t.Logf("of %d: refuted %v", all, refuted)
 			if refuted[history.Causal] == 0 || refuted[history.StrictSerializable] == all {
 				t.Error("the histories are all alike")
-			}
-			for level, n := range open {
-				if n > all/10 {
-					t.Errorf("%s is left open %d times in %d", level, n, all)
-				}
 			}
 		})
 	}

@@ -100,7 +100,7 @@ func (h *observation) cycles(ctx context.Context, core *graph) (open []string) {
 		return cyclic
 	}
 	for _, c := range named {
-		if !cyclic(c.among, c.scope) {
+		if !h.needs(c.name) || !cyclic(c.among, c.scope) {
 			continue
 		}
 		if f.most = h.mostLooks; !h.hasLists() && c.name != anomaly.LostUpdate {
@@ -115,13 +115,13 @@ func (h *observation) cycles(ctx context.Context, core *graph) (open []string) {
 	f.most = h.mostLooks
 	for s := range scopes {
 		for _, c := range classes {
-			if cyclic(c.among, s) {
+			if h.needs(inScope(c.name, s)) && cyclic(c.among, s) {
 				h.refuted[inScope(c.name, s)] = true
 				cycle, _ := f.shortest(ctx, c, s)
 				h.tellCycle(c, cycle)
 			}
 		}
-		if !slices.ContainsFunc(h.findings, func(f finding) bool { return Refutes(f.name, history.StrictSerializable) }) && cyclic(before, s) {
+		if h.needed.has(serializable[s]) && !slices.ContainsFunc(h.findings, func(f finding) bool { return Refutes(f.name, history.StrictSerializable) }) && cyclic(before, s) {
 			cycle, _ := f.shortest(ctx, anyCycle, s)
 			h.tellCycle(anyCycle, cycle)
 		}

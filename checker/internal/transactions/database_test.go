@@ -157,7 +157,7 @@ func TestDatabasesHaveTheirLevel(t *testing.T) {
 					run := d.serve(rand.New(rand.NewPCG(seed, 17)))
 					answer, found := Decide(t.Context(), run, court.Budget{Time: time.Minute, MemoryBytes: 1 << 30})
 					explained, err := court.Linearizable[situation](t.Context(), court.NewMemory(1<<30), retell(run.History.Operations, realTimes))
-					if isOpen := registers && slices.Contains(found.Open, history.StrictSerializable); err != nil || !isOpen && slices.Contains(found.Held, history.StrictSerializable) != explained {
+					if err != nil || len(found.Open) > 0 || slices.Contains(found.Held, history.StrictSerializable) != explained {
 						t.Fatalf("seed %d: explained: %t %v, but held are %q of\n%s", seed, explained, err, found.Held, list(run))
 					}
 					if slices.Contains(found.Refuted, level) || strings.Contains(answer.Reason, string(court.ErrDisagree)) {

@@ -27,6 +27,7 @@ func (h *observation) dependencies() *graph {
 			if h.sawList(g, r) {
 				lateAt(&latest[r.key]).seen(h, r)
 			}
+		case r.place > 0 && h.writes[r.place-1].transaction == r.transaction: // an anomaly by itself
 		default:
 			if r.place > 0 {
 				h.saw(g, r.transaction, r.place-1)
@@ -42,7 +43,9 @@ func (h *observation) dependencies() *graph {
 		l.link(h, g)
 	}
 	h.sessions(g)
-	h.realTime(g)
+	if h.needsOrder() || !h.hasRegisters() {
+		h.realTime(g)
+	}
 	g.finish()
 	return g
 }
@@ -260,13 +263,7 @@ func (h *observation) sessions(g *graph) {
 // realTime links transactions to those that were invoked after their acknowledgement. Where
 // others were acknowledged since the last invocation, a new node stands for all until then.
 func (h *observation) realTime(g *graph) {
-	var over []int32
-	for t := range h.operations {
-		if h.acknowledged(int32(t)) {
-			over = append(over, int32(t))
-		}
-	}
-	slices.SortFunc(over, func(a, b int32) int { return cmp.Compare(h.operations[a].Complete, h.operations[b].Complete) })
+	over := h.byAcknowledgement()
 	past := int32(none)
 	for t, o := range h.operations {
 		if !h.committed[t] {

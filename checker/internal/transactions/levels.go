@@ -119,7 +119,9 @@ func (l *levels) confirm(confirmed []model.Candidate) {
 }
 
 // unknown: a level is neither proven nor refuted.
-func (l *levels) unknown(level string) bool { return (l.open &^ l.refuted).has(level) }
+func (l *levels) unknown(level string) bool { return l.undecided().has(level) }
+
+func (l *levels) undecided() set { return l.open &^ l.refuted }
 
 // leave says that nothing is known of a level and all that are stronger, but where they are refuted.
 func (l *levels) leave(weakest string) { l.open |= implying(weakest) }

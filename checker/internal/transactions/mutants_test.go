@@ -30,9 +30,9 @@ var mutants = []struct{ file, sound, faulty string }{
 	{"visible.go", "edges = append(edges, edge{e.from, by, saw, ww})", "_ = by"},
 	{"views.go", "if int32(i) < h.reads[later].again {", "if int32(i) <= h.reads[later].again {"},
 	{"views.go", "edges = append(edges, edge{w.transaction, h.writes[by].transaction, by, ww})", "_ = by"},
-	{"registers.go", "return come == g.nodes", "return come > 0"},
+	{"solver.go", "if reader != later && !yield(s.start(reader), s.commit(later))", "if reader != later && !yield(s.commit(reader), s.start(later))"},
 	{"versions.go", "h.committed[w.transaction] = true", "_ = w"},
-	{"likely.go", "!has(snapshots, s)", "!has(depends, s)"},
+	{"events.go", "link(t.start(n), t.commit(e.to))", "link(t.commit(n), t.start(e.to))"},
 }
 
 // The small histories find each of the mutants. That takes minutes, so it is done on request:

@@ -3,6 +3,7 @@ package transactions
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -31,6 +32,13 @@ type observation struct {
 	findings  []finding
 	refuted   map[anomaly.Name]bool
 	mostLooks int // at edges, when a cycle of one class is searched
+
+	claimed     set           // the levels that get the whole time budget
+	needed      set           // the levels that are checked at all
+	memory      *court.Memory // for the search
+	firstWindow int32         // of the search
+	accessed    *accesses     // see accesses
+	completions []int32       // see byAcknowledgement
 
 	keys     map[string]int32
 	byValue  []valued            // writes, by key and value
@@ -61,7 +69,8 @@ type write struct {
 type read struct {
 	transaction, key int32
 	text             string // the elements of a list, or a register's value; empty for nothing
-	next, wrote      int32  // the first and the last write of its transaction to the key after it, or none
+	next             int32  // the first write of its transaction to the key after it, or none
+	wrote            int32  // the last such write before the key is read again, or none
 	place            int32  // of the version in a list's order; none if it is not in that
 	again            int32  // how many reads were noted when its transaction last read the same there
 }
@@ -82,13 +91,15 @@ type object struct {
 	saw   string // what it read
 	added []byte // what it appended since
 	wrote int32
-	read  int32 // the read by which others come to know of it
+	read  int32   // the read by which others come to know of it
+	early []int32 // its reads since its last write
 }
 
 // observe takes a history in, and finds what is wrong whatever the order of transactions.
 func observe(operations []*history.Operation) (*observation, error) {
 	h := &observation{
 		operations: operations, committed: make([]bool, len(operations)), refuted: map[anomaly.Name]bool{}, mostLooks: manyLooks,
+		claimed: implying(history.StrictSerializable), needed: everyLevel, memory: court.NewMemory(math.MaxInt64), firstWindow: smallestWindow,
 		keys: map[string]int32{}, failures: map[element][]int32{},
 		writes: make([]write, 0, len(operations)), reads: make([]read, 0, len(operations)),
 	}
@@ -126,6 +137,7 @@ func (h *observation) take(t int32, o *history.Operation) error {
 		x := &h.objects[key]
 		if x.user != t {
 			x.user, x.whole, x.saw, x.added, x.wrote, x.read = t, false, "", x.added[:0], none, none
+			x.early = x.early[:0]
 		}
 		err := error(nil)
 		switch {
@@ -141,10 +153,12 @@ func (h *observation) take(t int32, o *history.Operation) error {
 	switch {
 	case c.bad:
 		return fmt.Errorf(`is malformed: %.60s; want a list of ["append",KEY,INTEGER], ["w",KEY,INTEGER] or ["r",KEY,VALUE]`, told)
-	case tells && !o.Input.IsNone() && !sameWrites(o.Input, told):
+	case !tells || o.Input.IsNone() || sameSteps(o.Input, told):
+		return nil
+	case !sameWrites(o.Input, told):
 		return fmt.Errorf("was invoked as %.60s but returned different writes: %.60s", o.Input, told)
 	}
-	return nil
+	return fmt.Errorf("was invoked as %.60s but returned different reads: %.60s; a completion must list the micro-operations of its invocation, in order", o.Input, told)
 }
 
 func (h *observation) key(name string) int32 {
@@ -171,11 +185,12 @@ func (h *observation) write(t, key int32, s step) error {
 	}
 	x.wrote = id
 	if x.read != none {
-		r := &h.reads[x.read]
-		if r.wrote = id; r.next == none {
-			r.next = id
-		}
+		h.reads[x.read].wrote = id
 	}
+	for _, i := range x.early {
+		h.reads[i].next = id
+	}
+	x.early = x.early[:0]
 	if s.does == appends {
 		x.added = extend(x.added, s.value)
 	} else {
@@ -271,6 +286,7 @@ func (h *observation) read(t, key int32, s step) error {
 	}
 	if !own {
 		x.read = int32(len(h.reads))
+		x.early = append(x.early, x.read)
 		h.reads = append(h.reads, read{t, key, text, none, none, none, x.read})
 	} else if x.read != none && x.wrote == none {
 		h.reads[x.read].again = int32(len(h.reads))
@@ -281,13 +297,14 @@ func (h *observation) read(t, key int32, s step) error {
 
 // A finding is an anomaly, with what proves it.
 type finding struct {
-	name  anomaly.Name
-	told  []int32 // transactions, the one at fault first
-	keys  []int32 // on which they contradict each other
-	shown string  // elements that matter beside those that the transactions wrote
-	scope scope   // the order that it contradicts
-	text  func(*narrator) string
-	cycle []link // if it is one
+	name   anomaly.Name
+	told   []int32 // transactions, the one at fault first
+	keys   []int32 // on which they contradict each other
+	shown  string  // elements that matter beside those that the transactions wrote
+	scope  scope   // the order that it contradicts
+	text   func(*narrator) string
+	cycle  []link // if it is one
+	closed bool   // the witness is told alone, without the writers of what those read
 }
 
 // find notes a finding; of one anomaly, a few are enough.

@@ -75,6 +75,24 @@ func sameWrites(a, b history.Value) bool {
 	}
 }
 
+// sameSteps reports whether two transactions differ only in what their reads returned.
+func sameSteps(a, b history.Value) bool {
+	one, other := newCursor(a), newCursor(b)
+	if one == other {
+		return true
+	}
+	for {
+		s, more := one.next()
+		t, others := other.next()
+		if !more || !others {
+			return more == others && !one.bad && !other.bad
+		}
+		if s.does != t.does || s.key != t.key || s.does != reads && s.value != t.value {
+			return false
+		}
+	}
+}
+
 // Keys goes through the steps of a transaction: on which key each was, and whether it changed that.
 func Keys(value history.Value) iter.Seq2[string, bool] {
 	return func(yield func(string, bool) bool) {

@@ -23,14 +23,13 @@
 // had read a version is later than that. A cycle still refutes a level. That there is none
 // proves only read committed: any order of versions that agrees with a topological one will
 // do. Read atomic and causal consistency ask for a part of the order, which is known; see
-// visible. For more, an order of all transactions is looked for that explains every read: greedily,
-// and then by Porcupine.
+// visible. For more, an order of all transactions is looked for that explains every read; see
+// solver. The same search decides snapshot isolation where the order of appends is not known.
 //
-// # What nobody saw
+// # Claims
 //
-// A level holds if there is an order of versions with which the graph has none of its cycles.
-// So where reads leave the order open, the likely one is tried: that in which the writes were
-// acknowledged. What it does not prove, and nothing refutes, stays open.
+// The search for a claimed level may take the whole time budget. Other levels get a fixed amount
+// of work, or none in a long imported history, and may stay open; see demand.
 //
 // # Order
 //
@@ -49,19 +48,22 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-const errOpen = court.Reason("the check could neither find nor rule out a valid ordering, because registers do not reveal the order of their writes; use the list-append workload")
+const errOpen = court.Reason("the search could neither find nor rule out a valid order of the writes in time; raise --check-time, or use the list-append workload, whose reads reveal that order")
 
-// Decide judges a history of transactions. Valid means strictly serializable; the counts say
-// which levels of isolation it had.
+// Decide judges a history of transactions. Valid means that no anomaly was found and that the
+// claimed levels hold, by default strict serializability; the counts say which levels it had.
 func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.Answer, *counts.Transactions) {
 	answer, figures, known := model.NewAnswer(), &counts.Transactions{}, &levels{}
+	claimed, needed := demand(run)
 	judged := 0
 	answer.EachKey(ctx, run, budget, "transactions", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
 		judged++
@@ -76,19 +78,18 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 			part.leave(history.ReadUncommitted)
 			return model.Confirmed{First: history.Never}, err
 		}
+		h.claimed, h.needed, h.memory = claimed, needed, memory
 		h.lost(model.FinalBegins(run))
-		searching, cancel := court.Share(ctx, 2) // what was found has still to be confirmed
-		if err = h.judge(searching, part); errors.Is(err, errOpen) {
-			err = h.search(searching, memory, part)
-		}
+		searching, cancel := beforeConfirming(ctx)
+		err = h.judge(searching, part)
 		cancel()
-		var candidates []model.Candidate
-		for _, f := range h.findings {
-			candidates = append(candidates, h.candidate(key, f))
-		}
-		confirmed, unconfirmed := model.Confirm(ctx, memory, candidates)
-		if part.confirm(confirmed.Candidates); part.unknown(history.StrictSerializable) {
+		confirmed, unconfirmed := model.Confirm(ctx, memory, h.candidates(key))
+		part.confirm(confirmed.Candidates)
+		switch {
+		case part.undecided()&claimed != 0:
 			err = cmp.Or(err, error(court.ErrUnconfirmed))
+		case (part.open|part.refuted)&claimed == 0 && !h.refuted[anomaly.LostCommit] && !errors.Is(unconfirmed, court.ErrDisagree):
+			unconfirmed = nil // the claim holds, and allows whatever was not confirmed
 		}
 		return confirmed, cmp.Or(unconfirmed, err)
 	})
@@ -99,11 +100,23 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 	return answer, figures
 }
 
-// judge finds which levels a history had. The error says why it is not known whether it was
-// strictly serializable.
+// beforeConfirming keeps a tenth of the remaining time for confirming what was found.
+func beforeConfirming(ctx context.Context) (context.Context, context.CancelFunc) {
+	deadline, bounded := ctx.Deadline()
+	if !bounded {
+		return context.WithCancel(ctx)
+	}
+	return context.WithDeadline(ctx, deadline.Add(-time.Until(deadline)/10))
+}
+
+// judge finds which levels a history had. The error says why a claimed level is undecided.
 func (h *observation) judge(ctx context.Context, known *levels) error {
 	g := h.dependencies()
 	component, cyclic := g.components(before)
+	registers := h.hasRegisters()
+	if cyclic || registers {
+		known.open |= everyLevel &^ h.needed
+	}
 	var open []string
 	if cyclic {
 		open = h.cycles(ctx, g.core(component))
@@ -118,24 +131,39 @@ func (h *observation) judge(ctx context.Context, known *levels) error {
 		known.leave(history.ReadUncommitted)
 		return err
 	}
-	registers := h.hasRegisters()
 	if known.leave(history.SnapshotIsolation); registers {
 		known.leave(history.ReadAtomic)
 	}
-	for s, level := range slices.Backward(serializable) { // what proves one proves those before it
-		if known.unknown(level) && (!registers || h.ordered(ctx, g, scope(s))) {
+	for _, level := range slices.Backward(serializable) { // what proves one proves those before it
+		if !registers && known.unknown(level) && (!cyclic || h.needed.has(level)) {
 			known.prove(level)
 		}
 	}
-	if registers && (len(open) == 0 || !h.hasLists()) && known.open.has(history.Causal) {
-		h.visible(ctx, g, known)
+	s := h.search(g, known)
+	defer s.release()
+	if h.needsOrder() { // an order proves the weaker levels at once, but they explain a violation better
+		s.round(ctx, false)
+	}
+	if registers && (len(open) == 0 || !h.hasLists()) && known.open&h.needed&implied[slices.Index(history.Isolation, history.Causal)] != 0 {
+		shares := 1
+		if h.claimed&implying(history.SnapshotIsolation) != 0 {
+			shares = 2
+		}
+		share, cancel := court.Share(ctx, shares)
+		h.visible(share, g, known)
+		cancel()
 	}
 	h.views(ctx, g, known)
-	h.likely(known)
-	if known.unknown(history.StrictSerializable) {
-		return cmp.Or(ctx.Err(), error(errOpen))
+	if h.needsOrder() {
+		s.finish(ctx)
 	}
-	return nil
+	switch {
+	case known.undecided()&h.claimed == 0:
+		return nil
+	case errors.Is(ctx.Err(), context.Canceled):
+		return ctx.Err()
+	}
+	return cmp.Or(s.err, error(errOpen))
 }
 
 func (h *observation) hasRegisters() bool {

@@ -2,6 +2,7 @@ package transactions
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -28,6 +29,7 @@ func (h *observation) order() error {
 			return court.Reason(fmt.Sprintf("a list read from %s has a non-integer element", name(x.name)))
 		}
 	}
+	soonest := h.soonest()
 	for i := range h.reads {
 		r, find := &h.reads[i], h.lookUp
 		if h.objects[r.key].list {
@@ -36,7 +38,7 @@ func (h *observation) order() error {
 		if !find(r) {
 			return court.Reason(fmt.Sprintf("%s was read as %.40s; want integers", name(h.objects[r.key].name), r.text))
 		}
-		h.foreseen(r)
+		h.foreseen(r, soonest)
 	}
 	return nil
 }
@@ -159,23 +161,42 @@ func (h *observation) place(r *read) bool {
 	return true
 }
 
-// foreseen: a transaction saw what it wrote only afterwards. It is looked for once: who reads a key
-// again and again, and never the same, would take long.
-func (h *observation) foreseen(r *read) {
-	if h.refuted[anomaly.Internal] {
+// soonest returns, for each append, the one that comes first in the list among it and its
+// transaction's later appends to that key; none if no read has any of them.
+func (h *observation) soonest() []int32 {
+	if !h.hasLists() {
+		return nil
+	}
+	first := make([]int32, len(h.writes))
+	for id, w := range slices.Backward(h.writes) {
+		if first[id] = none; w.next != none {
+			first[id] = first[w.next]
+		}
+		if w.place > 0 && (first[id] == none || w.place < h.writes[first[id]].place) {
+			first[id] = int32(id)
+		}
+	}
+	return first
+}
+
+// foreseen: a transaction saw what it wrote only afterwards. It depends on itself, which is the
+// shortest circular information flow (G1c).
+func (h *observation) foreseen(r *read, soonest []int32) {
+	if r.next == none {
 		return
 	}
-	isList := h.objects[r.key].list
-	for id := r.next; id != none; id = h.writes[id].next {
-		w := &h.writes[id]
-		if isList && (w.place <= 0 || w.place > r.place) || !isList && r.place != id+1 {
-			continue
+	id, reader := r.place-1, r.transaction
+	if h.objects[r.key].list {
+		if id = soonest[r.next]; id == none || h.writes[id].place > r.place {
+			return
 		}
-		reader, value := r.transaction, w.value
-		h.find(finding{name: anomaly.Internal, told: []int32{reader}, keys: []int32{r.key}, text: func(n *narrator) string {
-			return fmt.Sprintf("%s saw %d in %s, which the same transaction wrote only afterwards", n.who(reader), value, name(h.objects[w.key].name))
-		}})
+	} else if id < r.next || h.writes[id].transaction != reader {
+		return
 	}
+	w := h.writes[id]
+	h.find(finding{name: anomaly.G1c, told: []int32{reader}, keys: []int32{r.key}, text: func(n *narrator) string {
+		return fmt.Sprintf("%s saw %d in %s, which the same transaction wrote only afterwards", n.who(reader), w.value, name(h.objects[w.key].name))
+	}})
 }
 
 // aborted: a committed transaction saw what one wrote that had failed (Adya et al. 2000:

@@ -18,7 +18,7 @@ var monotonic = axiom{history.MonotonicAtomicView, anomaly.Vanished, anyOrder, c
 
 // views decides monotonic atomic view where read atomic may not hold.
 func (h *observation) views(ctx context.Context, g *graph, known *levels) {
-	if known.holds(history.ReadAtomic) || known.refuted.has(history.ReadCommitted) {
+	if !h.needed.has(monotonic.level) || known.holds(history.ReadAtomic) || known.refuted.has(history.ReadCommitted) {
 		return
 	}
 	whole := *g

@@ -42,7 +42,7 @@ var (
 func (h *observation) visible(ctx context.Context, g *graph, known *levels) {
 	tell := func() {}
 	for _, a := range axioms {
-		if known.refuted.has(a.level) {
+		if known.refuted.has(a.level) || !h.needed.has(a.level) {
 			continue
 		}
 		edges := a.edges(h, ctx, g)

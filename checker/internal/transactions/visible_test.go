@@ -25,6 +25,7 @@ func causally(t *testing.T) (*observation, *graph) {
 			o.Outcome, o.Output = history.OK, o.Input
 			if i >= 10 {
 				o.Output = history.JSON(json.RawMessage(fmt.Sprintf(`[["r","x",%d],["w","x",%d]]`, i-10, i)))
+				o.Input = o.Output
 			}
 		}
 		operations[i] = o
@@ -41,24 +42,6 @@ func TestOnlyWhatIsCommittedHasASession(t *testing.T) {
 	h, g := causally(t)
 	if sessions := h.timeline(g).sessions; len(sessions) != 2 || len(sessions[0]) != 20 {
 		t.Errorf("%d sessions: %v", len(sessions), sessions)
-	}
-}
-
-// No order is looked for once the time is over.
-func TestOrderedWithoutTime(t *testing.T) {
-	var operations []*history.Operation
-	for i := range 1024 {
-		o := answered(i, fmt.Sprintf(`["w","x",%d]`, i))
-		operations = append(operations, &o)
-	}
-	h, err := observe(operations)
-	if err != nil {
-		t.Fatal(err)
-	}
-	over, cancel := context.WithCancel(t.Context())
-	cancel()
-	if g := h.dependencies(); !h.ordered(t.Context(), g, realTimes) || h.ordered(over, g, realTimes) {
-		t.Error("it is not the time that decides")
 	}
 }
 

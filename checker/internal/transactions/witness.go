@@ -2,6 +2,7 @@ package transactions
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -10,17 +11,43 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
+
+// candidates returns the findings for Porcupine. A witness from the search can be slow to confirm,
+// so it gets only a small share of the time unless it is the first to refute a claimed level.
+func (h *observation) candidates(key string) (all []model.Candidate) {
+	var refuted set
+	for _, f := range h.findings {
+		c := h.candidate(key, f)
+		if explained := c.Explained; f.closed && refutedBy(f.name)&h.claimed&^refuted == 0 {
+			c.Explained = func(ctx context.Context, memory *court.Memory) (bool, error) {
+				ctx, cancel := court.Share(ctx, 20)
+				defer cancel()
+				return explained(ctx, memory)
+			}
+		}
+		all, refuted = append(all, c), refuted|refutedBy(f.name)
+	}
+	return all
+}
 
 // candidate makes of a finding what Porcupine can confirm.
 func (h *observation) candidate(key string, f finding) model.Candidate {
 	c := model.Candidate{
 		Anomaly: f.name, Key: key,
 		Text: func(t sentence.Teller) string {
-			return f.text(&narrator{Teller: t, observation: h, told: f.told, met: map[int32]bool{}})
+			n := &narrator{Teller: t, observation: h, told: f.told, met: map[int32]bool{}}
+			text := f.text(n)
+			others := h.unnamed(f, n.met)
+			if len(others) == 0 {
+				return text
+			}
+			n.told, n.met = slices.Concat(f.told, others), map[int32]bool{} // they may share a process with one that is named
+			return f.text(n) + "; the proof also needs " + n.all(others)
 		},
 	}
 	for _, t := range f.told {
@@ -47,44 +74,68 @@ var kindNames = [...]string{ww: "ww", wr: "wr", rw: "rw", process: "process", re
 // wrote, and reads of other writes to registers are left out. So whatever order explains the
 // history explains the witness, too; and if none explains that, none explains the history.
 func (h *observation) witness(f finding) []history.Operation {
+	members, keys, shown := h.members(f), map[string]int32{}, map[element]bool{}
+	for _, key := range f.keys {
+		keys[h.objects[key].name] = key
+		elements(f.shown, func(value int64) { shown[element{key, value}] = true })
+	}
+	matters := func(key int32, value int64) bool {
+		id, known := h.writeOf(element{key, value})
+		if known {
+			_, known = slices.BinarySearch(members, h.writes[id].transaction)
+		}
+		return known || shown[element{key, value}]
+	}
+	operations := make([]history.Operation, 0, len(members))
+	for _, t := range members {
+		o := *h.operations[t]
+		input, output := about(o.Input, keys, matters), about(o.Output, keys, matters)
+		if len(input) == len(output) { // a read is left out of both, so that they still match
+			for i := range input {
+				if output[i] == "" {
+					input[i] = ""
+				} else if input[i] == "" {
+					input[i] = output[i]
+				}
+			}
+		}
+		o.Input, o.Output = valueOf(input), valueOf(output)
+		operations = append(operations, o)
+	}
+	return operations
+}
+
+// members returns the transactions of a finding's witness, by invocation.
+func (h *observation) members(f finding) []int32 {
 	members := map[int32]bool{}
 	for _, t := range f.told {
-		members[t] = true
+		if members[t] = true; f.closed {
+			continue
+		}
 		for _, r := range h.readsOf(t) {
 			if r.place > 0 && h.objects[r.key].register && slices.Contains(f.keys, r.key) {
 				members[h.writes[r.place-1].transaction] = true
 			}
 		}
 	}
-	shown := map[element]bool{}
 	for _, key := range f.keys {
 		elements(f.shown, func(value int64) {
-			shown[element{key, value}] = true
 			if id, known := h.writeOf(element{key, value}); known {
 				members[h.writes[id].transaction] = true
 			}
 		})
 	}
-	matters := func(key int32, value int64) bool {
-		id, known := h.writeOf(element{key, value})
-		return known && members[h.writes[id].transaction] || shown[element{key, value}]
-	}
-	var operations []history.Operation
-	for _, t := range slices.Sorted(maps.Keys(members)) { // they are numbered by invocation
-		o := *h.operations[t]
-		o.Input, o.Output = h.about(o.Input, f.keys, matters), h.about(o.Output, f.keys, matters)
-		operations = append(operations, o)
-	}
-	return operations
+	return slices.Sorted(maps.Keys(members))
 }
 
-// about is what a transaction did with some keys, as far as it matters.
-func (h *observation) about(value history.Value, keys []int32, matters func(key int32, value int64) bool) history.Value {
-	var left []string
+// about is what each step of a transaction did with some keys, as far as it matters; empty for a
+// step that does not.
+func about(value history.Value, keys map[string]int32, matters func(key int32, value int64) bool) (steps []string) {
 	c := newCursor(value)
 	for s, more := c.next(); more; s, more = c.next() {
-		key, known := h.keys[s.key]
-		if !known || !slices.Contains(keys, key) {
+		steps = append(steps, "")
+		key, known := keys[s.key]
+		if !known {
 			continue
 		}
 		if s.does == reads && s.value != nothing {
@@ -102,9 +153,15 @@ func (h *observation) about(value history.Value, keys []int32, matters func(key 
 				continue
 			}
 		}
-		left = append(left, fmt.Sprintf("[%s,%s,%s]", s.does, s.key, s.value))
+		steps[len(steps)-1] = "[" + s.does + "," + s.key + "," + s.value + "]"
 	}
-	return history.JSON(json.RawMessage("[" + strings.Join(left, ",") + "]"))
+	return steps
+}
+
+// valueOf is the transaction of the steps that are not empty.
+func valueOf(steps []string) history.Value {
+	steps = slices.DeleteFunc(steps, func(s string) bool { return s == "" })
+	return history.JSON(json.RawMessage("[" + strings.Join(steps, ",") + "]"))
 }
 
 // A retold transaction is one of a witness, as Porcupine sees it.

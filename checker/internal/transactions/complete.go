@@ -5,32 +5,8 @@ import (
 	"slices"
 )
 
-// likely proves what levels it can by one order of all writes: first those whose order is
-// known, then all others as they were acknowledged.
-func (h *observation) likely(known *levels) {
-	if !slices.ContainsFunc(slices.Concat(serializable, ofSnapshots), known.unknown) {
-		return
-	}
-	guess := h.complete()
-	g := guess.dependencies()
-	component, _ := g.components(before)
-	core := g.core(component)
-	has := func(r relation, s scope) bool {
-		_, cyclic := core.components(r.within(s))
-		return cyclic
-	}
-	for s := range scopes {
-		if known.unknown(serializable[s]) && !has(before, s) {
-			known.prove(serializable[s])
-		}
-		if known.unknown(ofSnapshots[s]) && !has(snapshots, s) {
-			known.prove(ofSnapshots[s])
-		}
-	}
-}
-
 // complete returns the history with an order of all writes to each key, as if all had been
-// lists.
+// lists: first those whose order is known, then the others as they were acknowledged.
 func (h *observation) complete() *observation {
 	whole := *h
 	whole.objects, whole.writes, whole.reads = slices.Clone(h.objects), slices.Clone(h.writes), slices.Clone(h.reads)
