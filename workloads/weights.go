@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
+	"io/fs"
 	"reflect"
 	"slices"
 	"strings"
@@ -14,6 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/yamlfile"
 )
 
 // Weighed returns one of the built-in workloads with the weights that a file gives to its
@@ -29,9 +30,12 @@ import (
 // Transactions have no weights; fewer keys mean more contention. Claims take the place of the
 // system's; they are nil if the file has none.
 func Weighed(path string) (harness.Workload, *history.Claim, error) {
-	content, err := os.ReadFile(path)
-	if err != nil {
+	content, err := yamlfile.Read(path)
+	if errors.As(err, new(*fs.PathError)) {
 		return nil, nil, fmt.Errorf("%w; want a file that names a workload, such as workload: register", err)
+	}
+	if err != nil {
+		return nil, nil, err
 	}
 	var f weights
 	documents := yaml.NewDecoder(bytes.NewReader(content), yaml.Strict())

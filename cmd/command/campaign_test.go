@@ -217,3 +217,24 @@ func awaitRuns(t *testing.T, dir string, least int) (runs []campaign.Run) {
 		}
 	}
 }
+
+func TestCampaignAnchors(t *testing.T) {
+	plain, err := asked(t, "target: [{raft: {reads: any, bug: blind-cas}}, {raft: {reads: local, bug: blind-cas}}]\nduration: 1s\nwarmup: 1s\nworld: sim")
+	if err != nil {
+		t.Fatal(err)
+	}
+	anchored, err := asked(t, "target: [{raft: &o {reads: any, bug: blind-cas}}, {raft: {<<: *o, reads: local}}]\nduration: &d 1s\nwarmup: *d\n<<: {world: !!str sim}")
+	if err != nil || strings.Join(anchored, "\n") != strings.Join(plain, "\n") {
+		t.Errorf("got %q, %v; want %q", anchored, err, plain)
+	}
+	for text, want := range map[string]string{
+		"target: *t":       "f.yaml:1:9: unknown alias *t",
+		"target: &t [*t]":  "contains an alias of itself",
+		"<<: 1\ntarget: x": "<< needs a mapping",
+		"target: {raft: {a: &v [" + strings.Repeat("1,", 2000) + "], b: *v}}": "too many combinations",
+	} {
+		if _, err := asked(t, text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.40s: got %v, want %s", text, err, want)
+		}
+	}
+}

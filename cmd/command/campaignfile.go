@@ -3,7 +3,6 @@ package command
 import (
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/goccy/go-yaml"
@@ -11,11 +10,13 @@ import (
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
 	"github.com/spf13/pflag"
+
+	"github.com/rashomon-io/rashomon/internal/yamlfile"
 )
 
 // readFlags sets the flags that a YAML file names, unless the command line has.
 func readFlags(path string, flags *pflag.FlagSet) error {
-	text, err := os.ReadFile(path)
+	text, err := yamlfile.Read(path)
 	if err != nil {
 		return fmt.Errorf("cannot read the campaign file: %w", err)
 	}
@@ -23,6 +24,9 @@ func readFlags(path string, flags *pflag.FlagSet) error {
 		return fmt.Errorf("%s:%d:%d: %w", path, token.Position.Line, token.Position.Column, fmt.Errorf(format, values...))
 	}
 	file, err := parser.ParseBytes(text, 0)
+	if err == nil && len(file.Docs) > 0 {
+		file.Docs[0].Body, err = yamlfile.Resolve(file.Docs[0].Body)
+	}
 	if wrong, ok := errors.AsType[yaml.Error](err); ok && wrong.GetToken() != nil {
 		return at(wrong.GetToken(), "%s", wrong.GetMessage())
 	}
@@ -39,6 +43,7 @@ func readFlags(path string, flags *pflag.FlagSet) error {
 	given := map[string]bool{}
 	flags.Visit(func(flag *pflag.Flag) { given[flag.Name] = true })
 	keys := map[string]string{} // by flag, which may have an alias
+	var expander expander
 	for _, entry := range top.Values {
 		name := entry.Key.GetToken().Value
 		flag := flags.Lookup(name)
@@ -55,7 +60,11 @@ func readFlags(path string, flags *pflag.FlagSet) error {
 		if given[flag.Name] {
 			continue
 		}
-		for _, value := range values(entry.Value) {
+		values := expander.values(entry.Value)
+		if expander.exhausted() {
+			return at(entry.Key.GetToken(), "%s: too many combinations of options (a campaign may have %d); split the campaign", name, maxCells)
+		}
+		for _, value := range values {
 			if err := flags.Set(name, value.text); err != nil {
 				var wrong *pflag.InvalidValueError
 				if errors.As(err, &wrong) {
@@ -74,24 +83,41 @@ type value struct {
 	at   *token.Token
 }
 
+// An expander lists the values in a campaign file. It stops once they take too much memory, because
+// the number of combinations is exponential in the size of the file.
+type expander struct{ bytes int }
+
+func (e *expander) exhausted() bool { return e.bytes > 32<<20 }
+
+// add appends a value and counts its memory.
+func (e *expander) add(all []value, text string, at *token.Token) []value {
+	const overhead = 24 // the size of a value
+	e.bytes += overhead + len(text)
+	return append(all, value{text, at})
+}
+
 // values are those that a node of the file stands for: itself, its elements, or, of a mapping, as
 // in {raft: {reads: [local, any]}}, all combinations of options: raft:reads=local, raft:reads=any.
-func values(node ast.Node) (all []value) {
+func (e *expander) values(node ast.Node) (all []value) {
 	switch node := node.(type) {
 	case *ast.SequenceNode:
 		for _, element := range node.Values {
-			all = append(all, values(element)...)
+			all = append(all, e.values(element)...)
 		}
 	case *ast.MappingNode:
 		for _, entry := range node.Values {
 			name, between := entry.Key.GetToken(), "="
-			chosen := values(entry.Value)
+			var chosen []value
 			if options, ok := entry.Value.(*ast.MappingNode); ok {
-				chosen, between = combined(options), ":"
+				chosen, between = e.combined(options), ":"
+			} else {
+				chosen = e.values(entry.Value)
 			}
 			for _, value := range chosen {
-				value.text, value.at = name.Value+between+value.text, name
-				all = append(all, value)
+				if e.exhausted() {
+					return nil
+				}
+				all = e.add(all, name.Value+between+value.text, name)
 			}
 		}
 	case *ast.LiteralNode:
@@ -103,14 +129,18 @@ func values(node ast.Node) (all []value) {
 }
 
 // combined are all choices of one value for each option.
-func combined(options *ast.MappingNode) []value {
+func (e *expander) combined(options *ast.MappingNode) []value {
 	all := []value{{at: options.GetToken()}}
 	for _, option := range options.Values {
 		var longer []value
+		choices := e.values(option.Value)
 		for _, before := range all {
-			for _, chosen := range values(option.Value) {
+			for _, chosen := range choices {
+				if e.exhausted() {
+					return nil
+				}
 				text := strings.TrimPrefix(before.text+","+option.Key.GetToken().Value+"="+chosen.text, ",")
-				longer = append(longer, value{text, before.at})
+				longer = e.add(longer, text, before.at)
 			}
 		}
 		all = longer[:min(len(longer), maxCells+1)] // which are too many

@@ -29,7 +29,11 @@ func (f *file) readCompose() error {
 	if !filepath.IsAbs(from) {
 		from = filepath.Join(filepath.Dir(f.path), from)
 	}
-	options, err := cli.NewProjectOptions([]string{from}, cli.WithName("rashomon"), cli.WithOsEnv, cli.WithDotEnv, cli.WithDefaultProfiles())
+	guard := &composeGuard{checked: map[string]bool{}}
+	if err := guard.check(from); err != nil {
+		return fmt.Errorf("compose: %w", err)
+	}
+	options, err := cli.NewProjectOptions([]string{from}, cli.WithName("rashomon"), cli.WithOsEnv, cli.WithDotEnv, cli.WithDefaultProfiles(), cli.WithResourceLoader(guard))
 	if err != nil {
 		return fmt.Errorf("compose: %w", err)
 	}

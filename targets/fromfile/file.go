@@ -24,6 +24,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/yamlfile"
 )
 
 // A file is what the YAML says. docs/target.schema.json is made of it.
@@ -106,14 +107,13 @@ func (c *clients) UnmarshalYAML(node ast.Node) error {
 
 // read returns what the file says. Its errors name line and column.
 func read(path string) (*file, error) {
-	content, err := os.ReadFile(path)
+	content, err := yamlfile.Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w; check the path, or run \"rashomon init\" to create a target file", err)
 	}
 	if err != nil {
 		return nil, err
 	}
-	content = bytes.TrimPrefix(content, []byte("\ufeff")) // Some Windows editors write a byte order mark.
 	f := file{}
 	documents := yaml.NewDecoder(bytes.NewReader(content), yaml.Strict())
 	err = documents.Decode(&f)

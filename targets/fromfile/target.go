@@ -20,10 +20,10 @@ import (
 )
 
 // named is FILE or FILE:OPTIONS. The file's path may have colons, too.
-var named = regexp.MustCompile(`^(.+?\.ya?ml)(?::(.*))?$`)
+var named = regexp.MustCompile(`^(.+?\.(?i:ya?ml))(?::(.*))?$`)
 
 // Names reports whether a word of a command line, FILE or FILE:OPTIONS, names a file, which it
-// does if that ends in .yaml or .yml.
+// does if that ends in .yaml or .yml, in any case.
 func Names(word string) bool { return named.MatchString(word) }
 
 // A system is what a target's functions share.

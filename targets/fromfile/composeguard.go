@@ -1,0 +1,84 @@
+package fromfile
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/goccy/go-yaml"
+
+	"github.com/rashomon-io/rashomon/internal/yamlfile"
+)
+
+// maxComposeReferences limits the uses of include and extends.file in one project.
+const maxComposeReferences = 1000
+
+// A composeGuard applies the YAML limits to every file of a Compose project. compose-go offers it
+// each path, after interpolation, as a resource loader. It accepts only a path that breaks a
+// limit, and then fails to load it; compose-go reads all other files itself.
+type composeGuard struct {
+	// dirs are the directories that a path may be relative to. compose-go does not say which applies.
+	dirs       []string
+	checked    map[string]bool
+	references int
+	err        error
+}
+
+func (g *composeGuard) Accept(path string) bool {
+	if g.references++; g.err == nil && g.references > maxComposeReferences {
+		g.err = fmt.Errorf("the project refers to other Compose files more than %d times; use include and extends less", maxComposeReferences)
+	}
+	for _, candidate := range g.candidates(path) {
+		if g.err == nil {
+			g.err = g.check(candidate)
+		}
+	}
+	return g.err != nil
+}
+
+func (g *composeGuard) Load(context.Context, string) (string, error) { return "", g.err }
+
+func (g *composeGuard) Dir(path string) string { return filepath.Dir(path) }
+
+func (g *composeGuard) candidates(path string) (paths []string) {
+	if filepath.IsAbs(path) {
+		return []string{path}
+	}
+	for _, dir := range g.dirs {
+		paths = append(paths, filepath.Join(dir, path))
+	}
+	return paths
+}
+
+func (g *composeGuard) check(path string) error {
+	if info, err := os.Stat(path); err != nil || info.IsDir() || g.checked[path] {
+		return nil // compose-go reports a missing file.
+	}
+	g.checked[path] = true
+	content, err := yamlfile.Read(path)
+	if err != nil {
+		return err
+	}
+	g.addDir(filepath.Dir(path))
+	var file struct{ Include []any }
+	if yaml.Unmarshal(content, &file) != nil {
+		return nil // compose-go reports syntax errors.
+	}
+	for _, include := range file.Include {
+		settings, _ := include.(map[string]any)
+		if dir, ok := settings["project_directory"].(string); ok {
+			for _, candidate := range g.candidates(os.ExpandEnv(dir)) {
+				g.addDir(candidate)
+			}
+		}
+	}
+	return nil
+}
+
+func (g *composeGuard) addDir(dir string) {
+	if _, err := os.Stat(dir); err == nil && !slices.Contains(g.dirs, dir) {
+		g.dirs = append(g.dirs, dir)
+	}
+}
