@@ -86,6 +86,9 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	result.Statistics = measured
 	model.judgeGuarantees(bounded, run, options.Budget, &result)
 	model.limitGuarantees(&result)
+	if run.History.SessionsOnly {
+		result.withdrawRealTime()
+	}
 	result.checkAnswers(run)
 	if run.IsTrial() {
 		result.judgeTrial(run)
@@ -102,7 +105,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	if result.Verdict != Invalid { // a proven violation is one, however little else was tested
 		result.Vacuous = trial.Vacuous(run, result.Statistics)
 	}
-	result.AsClaimed = conformance(run.Manifest.Claim, &result)
+	result.conform(run.Manifest.Claim)
 	if run.IsTrial() {
 		result.judgeCoverage(run)
 	}

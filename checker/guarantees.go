@@ -107,6 +107,9 @@ var ofOrder = []anomaly.Name{anomaly.StaleRead, anomaly.DirtyRead, anomaly.LostC
 // A level of isolation allows every anomaly of transactions that does not refute it. That what
 // they committed may be lost is no matter of isolation, and must be expected by its name.
 func admits(claim history.Claim, v anomaly.Violation) bool {
+	if allowed, covered := exception(claim, v.Anomaly); covered {
+		return allowed
+	}
 	levels := levelsOf(claim)
 	switch {
 	case len(claim.Expect) > 0:
@@ -120,8 +123,13 @@ func admits(claim history.Claim, v anomaly.Violation) bool {
 }
 
 // levelsOf is what a claim says of transactions.
-func levelsOf(claim history.Claim) []string {
-	return slices.DeleteFunc(slices.Clone(claim.Guarantees), func(g string) bool { return !slices.Contains(history.Isolation, g) })
+func levelsOf(claim history.Claim) (levels []string) {
+	for _, text := range claim.Guarantees {
+		if g, _ := history.ParseGuarantee(text); slices.Contains(history.Isolation, g.Name) {
+			levels = append(levels, g.Name)
+		}
+	}
+	return levels
 }
 
 // kept compares what was found of the claim's guarantees with the claim.

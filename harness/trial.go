@@ -170,7 +170,7 @@ func (t *Trial) validateClaim() error {
 	if own, ok := t.Workload.(OwnAnomalies); ok {
 		anomalies = slices.Concat(anomalies, own.Anomalies())
 	}
-	for _, name := range t.Target.Claim.Expect {
+	for _, name := range slices.Concat(t.Target.Claim.Expect, t.Target.Claim.Allow, t.Target.Claim.Forbid) {
 		if !slices.Contains(anomalies, anomaly.Name(name)) {
 			return fmt.Errorf("trial: the claim of %s expects the unknown anomaly %q (available: %q)", t.Target, name, anomalies)
 		}

@@ -1,18 +1,13 @@
 package command
 
 import (
-	"bufio"
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"maps"
 	"math"
-	"os"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/jepsen"
+	"github.com/rashomon-io/rashomon/harness/history/load"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/fileversion"
 	"github.com/rashomon-io/rashomon/reports"
@@ -33,7 +29,7 @@ func (c Command) checkCommand() *cobra.Command {
 	var options checker.Options
 	var budget budgetFlags
 	var ci ci
-	var claim []string
+	var claim claimFlags
 	command := &cobra.Command{
 		Use:   "check DIR|FILE…",
 		Short: "Check a saved run again, or check a Jepsen or Porcupine history",
@@ -42,9 +38,12 @@ func (c Command) checkCommand() *cobra.Command {
   - a Rashomon run directory or history.jsonl
   - a Jepsen store directory, history.edn or history.txt, or the same in JSON
   - the log of a Jepsen or Porcupine test
+  - the text format of Plume, PolySI and AWDIT
 
-Checking a run directory rewrites its result.json and report, unless --claim is
-given. A truncated history is checked as far as it goes.`,
+A file may be compressed with gzip or encoded in UTF-16. The path - is standard input.
+
+Checking a run directory rewrites its result.json and report, unless --claim, --allow
+or --forbid is given. A truncated history is checked as far as it goes.`,
 		Example: c.example(`  NAME check runs/latest
   NAME check store/latest/history.edn                       # detect the model
   NAME check history.edn --model set
@@ -56,6 +55,7 @@ given. A truncated history is checked as far as it goes.`,
   NAME check history.edn --model reentrant-lock             # the holder may acquire the lock again
   NAME check history.edn --claim "snapshot isolation"       # an isolation level for transactions
   NAME check history.edn --claim "monotonic reads" --claim "stale by at most 2s"
+  NAME check history.edn --claim read-committed --forbid lost-update
   NAME check runs/latest --engine porcupine --check-time 10m   # cross-check with Porcupine`),
 		Args: operands(1, math.MaxInt, "a run directory or history file, such as runs/latest"),
 		RunE: func(command *cobra.Command, args []string) error {
@@ -63,8 +63,11 @@ given. A truncated history is checked as far as it goes.`,
 				return errors.New("--workload is another name for --model; use only one of them")
 			}
 			if err := cmp.Or(oneOf("engine", string(options.Engine), engines), checkForeign(foreign),
-				oneOf("model", foreign.Model, jepsen.Models()), budget.sound(command), history.Claim{Guarantees: claim}.Validate()); err != nil {
+				oneOf("model", foreign.Model, jepsen.Models()), budget.sound(command), history.Claim{Guarantees: claim.guarantees}.Validate(), claim.resolve(c.workloads())); err != nil {
 				return err
+			}
+			if first := slices.Index(args, stdinOperand); first >= 0 && slices.Contains(args[first+1:], stdinOperand) {
+				return errors.New("standard input can be read only once; give - only once")
 			}
 			options.Budget = budget.budget()
 			var runs []reports.Entry
@@ -86,9 +89,10 @@ given. A truncated history is checked as far as it goes.`,
 	flags := command.Flags()
 	flags.StringVar(&foreign.Model, "model", "", "`name` of the model to check against: "+strings.Join(jepsen.Models(), ", ")+" (default: the run's workload, or detected from the operations)")
 	flags.StringVar(&foreign.Model, "workload", "", "another `name` for --model")
-	flags.StringArrayVar(&claim, "claim", nil, "check this `guarantee` instead of the target's claim, such as "+strconv.Quote(history.MonotonicReads)+"; may be repeated")
+	flags.StringArrayVar(&claim.guarantees, "claim", nil, "check this `guarantee` instead of the target's claim, such as "+strconv.Quote(history.MonotonicReads)+"; may be repeated")
 	flags.StringVar((*string)(&options.Engine), "engine", "", "`name` of the checking algorithm: "+strings.Join(engines, ", ")+" (default: the fastest exact one for each key)")
 	group(flags, checkerFlags, "model", "workload", "claim", "engine")
+	claim.register(command)
 	budget.register(command)
 	ci.register(command)
 	foreignFlags(command, &foreign)
@@ -100,30 +104,46 @@ given. A truncated history is checked as far as it goes.`,
 }
 
 // checkFirst judges the first of the paths, by the claim if there is one, and tells what it found.
-func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jepsen.Options, claim []string, options checker.Options) (judged reports.Entry, err error) {
-	run, made, err := readLarge(command.ErrOrStderr(), paths[0], foreign)
+func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jepsen.Options, claim claimFlags, options checker.Options) (judged reports.Entry, err error) {
+	name := inputName(paths[0])
+	loaded, err := loadLarge(command, paths[0], load.Options{Jepsen: foreign, MemoryBytes: options.Budget.MemoryBytes})
+	if errors.Is(err, history.ErrMemoryLimit) {
+		return tooLarge(command, name, err), nil
+	}
 	if err != nil {
 		return judged, err
 	}
-	if claim != nil {
-		run.Manifest.Claim = history.Claim{CAP: run.Manifest.Claim.CAP, Guarantees: claim}
-	}
-	if run.Dir != "" && claim == nil {
+	run, made := loaded.Run, loaded.Import
+	run.Manifest.Claim = claim.apply(run.Manifest.Claim)
+	if run.Dir != "" && !claim.given() {
 		if err := fileversion.CheckDir(run.Dir); err != nil { // before any file is rewritten
 			return judged, err
 		}
 		options.Drawing = filepath.Join(run.Dir, history.PorcupineFile)
 	}
-	result, err := c.judge(command, paths[0], run, made, foreign.Model, options)
+	result, err := c.judge(command, name, run, made, foreign.Model, options)
 	if err != nil {
 		return judged, err
 	}
 	if command.Context().Err() != nil { // an older result is worth more than "unknown"
 		return judged, fmt.Errorf("interrupted; these were not checked and are unchanged: %s", strings.Join(paths, " "))
 	}
-	err = tellChecked(command.OutOrStdout(), paths[0], run, made, result, claim == nil)
+	if loaded.Format == load.Plume {
+		fmt.Fprintf(command.OutOrStdout(), "%s: %s in Plume's format, which has no real-time order\nwhere pN is session N, and nil or nothing is the initial value 0\n\n",
+			reports.Clean(name, 1000), reports.Counted(len(run.History.Operations), "transaction"))
+	}
+	err = tellChecked(command.OutOrStdout(), name, run, made, result, !claim.given())
 	run.History = history.History{} // which may be large
 	return reports.Entry{Run: run, Result: result}, err
+}
+
+// tooLarge prints and returns the unknown verdict of a history that could not be loaded within --check-memory.
+func tooLarge(command *cobra.Command, name string, err error) reports.Entry {
+	run := &history.Run{Manifest: history.Manifest{Target: name}}
+	result := checker.Check(command.Context(), run, checker.Model{}, checker.Options{}) // unknown, because it has no model
+	result.Reason, result.Vacuous = err.Error()+"; raise --check-memory", ""
+	fmt.Fprintf(command.OutOrStdout(), "unknown: %s\n", reports.Clean(result.Reason, 2000))
+	return reports.Entry{Run: run, Result: result}
 }
 
 // tellChecked tells what was found, and writes it into a run's directory, if it has one
@@ -199,139 +219,6 @@ func checkForeign(foreign jepsen.Options) error {
 		return nil
 	}
 	return badFlag("independent", strconv.Quote(string(foreign.Independent)), "must be auto, yes or no")
-}
-
-// garbagePercent is of what is held: a large history leaves little room for garbage, and
-// packed, which is all bytes, it takes the collector no time.
-const garbagePercent = 15
-
-// readLarge reads a run as readRun does, and keeps a large history of registers packed.
-func readLarge(out io.Writer, path string, foreign jepsen.Options) (*history.Run, *jepsen.Import, error) {
-	defer live.To(out).Time(reports.Clean(path, 1000), "reading, %.0f s …")()
-	size := fileSize(path)
-	if size <= history.PackAbove {
-		return readRun(path, foreign)
-	}
-	debug.SetGCPercent(garbagePercent)
-	run, made, err := readPacked(path, foreign)
-	if err == nil && run.History.Packed == nil {
-		debug.SetGCPercent(100) // which is the default
-		fmt.Fprintf(out, "%s: the check needs about %d MiB of memory, because only register histories in Rashomon's format can be stored compactly\n",
-			reports.Clean(path, 1000), 5*size>>20)
-	}
-	return run, made, err
-}
-
-// fileSize is that of a history, or of the one in a run directory; 0 if there is none.
-func fileSize(path string) int64 {
-	info, err := os.Stat(path)
-	if err == nil && info.IsDir() {
-		info, err = os.Stat(filepath.Join(path, history.HistoryFile))
-	}
-	if err != nil {
-		return 0
-	}
-	return info.Size()
-}
-
-// readRun reads a run directory, a Jepsen test's directory, or a history alone.
-// The Import is nil for this module's own form.
-func readRun(path string, foreign jepsen.Options) (*history.Run, *jepsen.Import, error) {
-	return readRunBy(path, foreign, history.ReadRun, func(_ *os.File, in io.Reader) (history.History, error) { return history.ReadHistory(in) })
-}
-
-// readPacked reads what readRun reads; a history of registers stays packed.
-func readPacked(path string, foreign jepsen.Options) (*history.Run, *jepsen.Import, error) {
-	return readRunBy(path, foreign, history.ReadPackedRun, func(file *os.File, _ io.Reader) (history.History, error) {
-		if _, err := file.Seek(0, io.SeekStart); err != nil {
-			return history.History{}, err
-		}
-		return history.ReadPacked(file)
-	})
-}
-
-// readRunBy reads this module's own form by two functions, of which the latter is given a
-// file, and what is left of it in a buffer.
-func readRunBy(path string, foreign jepsen.Options, dir func(string) (*history.Run, error), alone func(*os.File, io.Reader) (history.History, error)) (*history.Run, *jepsen.Import, error) {
-	info, err := os.Stat(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, fmt.Errorf("%s does not exist; give a run directory, such as runs/%s, or a history file, such as history.jsonl or Jepsen's history.edn", path, history.LatestLink)
-	}
-	if err != nil {
-		return nil, nil, err
-	}
-	if info.IsDir() {
-		found, err := inStore(path)
-		if err != nil {
-			return nil, nil, err
-		}
-		if found == "" {
-			run, err := dir(path)
-			return run, nil, err
-		}
-		path = found
-	}
-	if extension := filepath.Ext(path); extension == ".yaml" || extension == ".yml" {
-		return nil, nil, fmt.Errorf("%s is not a history; to check a target file, use check-target", path)
-	}
-	file, err := os.Open(path)
-	if err != nil {
-		return nil, nil, err
-	}
-	defer file.Close()
-	in := bufio.NewReaderSize(file, 64<<10)
-	begin, err := in.Peek(64 << 10)
-	if err != nil && err != io.EOF {
-		return nil, nil, fmt.Errorf("%s: %w", path, err)
-	}
-	run := &history.Run{Manifest: history.Manifest{Target: path}}
-	switch {
-	case bytes.HasPrefix(begin, []byte(`{"rashomon"`)):
-		if run.History, err = alone(file, in); err != nil {
-			return nil, nil, history.InFile(path, err)
-		}
-		return run, nil, nil
-	case jepsen.IsHistory(begin):
-		made, err := jepsen.Read(in, foreign)
-		if err != nil {
-			return nil, nil, history.InFile(path, err)
-		}
-		run.History, run.Events, run.Manifest.Workload = made.History, made.Events, made.Model
-		return run, &made, nil
-	}
-	return nil, nil, fmt.Errorf(`%s is not a history in a known format; expected a history.jsonl (starting with {"rashomon":"history"), or Jepsen operations as EDN, JSON or a log`, path)
-}
-
-// inStore returns which of the files in a directory of Jepsen's store holds its
-// history; empty if it is a run directory.
-func inStore(dir string) (string, error) {
-	holds := func(name string) bool {
-		_, err := os.Stat(filepath.Join(dir, name))
-		return err == nil
-	}
-	if holds(history.TrialFile) {
-		return "", nil
-	}
-	for _, name := range []string{"history.edn", "history.txt", "jepsen.log"} {
-		if holds(name) {
-			return filepath.Join(dir, name), nil
-		}
-	}
-	switch {
-	case holds(reports.ComparisonFile):
-		return "", isComparison(dir)
-	case holds("test.jepsen"):
-		return "", fmt.Errorf("%s contains only Jepsen's binary test.jepsen, which is not supported; export the history from Jepsen as history.edn", dir)
-	}
-	return "", nil
-}
-
-// isComparison names the first run that a comparison's directory holds.
-func isComparison(dir string) error {
-	if runs, err := fs.Glob(os.DirFS(dir), "*/"+history.TrialFile); err == nil && len(runs) > 0 {
-		return fmt.Errorf("%s is a comparison; give one of its runs, such as %s", dir, filepath.Join(dir, filepath.Dir(runs[0])))
-	}
-	return fmt.Errorf("%s is a comparison without any recorded run; see its %s for the reason", dir, history.ReportFile)
 }
 
 // provenance says in a line what was read, what was guessed about it, and which

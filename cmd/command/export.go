@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/jepsen"
+	"github.com/rashomon-io/rashomon/harness/history/load"
 )
 
 func (c Command) exportCommand() *cobra.Command {
@@ -21,7 +22,8 @@ func (c Command) exportCommand() *cobra.Command {
 		Short: "Export a history in Jepsen's EDN format",
 		Long: `Writes the history of a run directory or history file in the format of Jepsen's
 history.edn, one operation per line. Faults become operations of the :nemesis process.
-If the history has more than one key, values become [key value] tuples.`,
+If the history has more than one key, values become [key value] tuples. The input may
+be in any format that check reads, except Plume's; the path - is standard input.`,
 		Example: c.example(`  NAME export --edn runs/latest -o history.edn
   NAME export --edn history.jsonl | grep :nemesis`),
 		Args: operands(1, 1, "one run directory or history file, such as runs/latest"),
@@ -32,9 +34,13 @@ If the history has more than one key, values become [key value] tuples.`,
 			if err := checkForeign(foreign); err != nil {
 				return err
 			}
-			run, _, err := readRun(args[0], foreign)
+			loaded, err := loadHistory(command, args[0], load.Options{Jepsen: foreign})
 			if err != nil {
 				return failureError{err}
+			}
+			run := loaded.Run
+			if run.History.SessionsOnly {
+				return failureError{fmt.Errorf("%s has no real-time order, and the order of lines in EDN would imply one; check the file itself instead", inputName(args[0]))}
 			}
 			if output == "" {
 				if err := jepsen.Write(command.OutOrStdout(), run); err != nil {

@@ -64,7 +64,7 @@ type budgetFlags struct {
 func (b *budgetFlags) register(command *cobra.Command) {
 	flags := command.Flags()
 	flags.DurationVar(&b.time, "check-time", checker.DefaultBudget.Time, "time limit for checking the history")
-	flags.Uint64Var(&b.memoryMB, "check-memory", checker.DefaultBudget.MemoryBytes>>20, "memory limit for checking the history, in `MiB`")
+	flags.Uint64Var(&b.memoryMB, "check-memory", checker.DefaultBudget.MemoryBytes>>20, "memory limit for loading and checking the history, in `MiB`")
 	group(flags, checkerFlags, "check-time", "check-memory")
 }
 

@@ -55,6 +55,7 @@ type trialFlags struct {
 	waits                            string
 	comparing                        bool // several systems get one schedule and one rate
 	check                            budgetFlags
+	exceptions                       exceptionFlags // only for run
 	seed                             uint64
 	failFast                         bool
 	valueSize                        byteSize
@@ -126,6 +127,10 @@ func (f *trialFlags) trial(command *cobra.Command, name string) (harness.Trial, 
 			return none, err
 		}
 	}
+	if err := f.exceptions.resolve([]harness.Workload{workload}); err != nil {
+		return none, err
+	}
+	target.Claim = f.exceptions.apply(target.Claim)
 	if lack, _ := harness.Serves(command.Context(), target, workload); lack != nil {
 		return none, f.unserved(command.Context(), target, lack)
 	}
@@ -170,6 +175,9 @@ func (f *trialFlags) unserved(ctx context.Context, target harness.Target, lack e
 	if target.File == "" && served != nil {
 		lack = fmt.Errorf("%s does not support the %s workload (supported: %s)", target, f.workload, strings.Join(served, ", "))
 	}
+	if f.workload == (workloads.Bank{}).Name() && slices.Contains(served, "txn-bank") {
+		return fmt.Errorf("%w; for transfers in transactions use --workload txn-bank, or %w", lack, errUnserved)
+	}
 	return fmt.Errorf("%w; %w or target (see \"%s list\")", lack, errUnserved, f.of.Name)
 }
 
@@ -207,6 +215,9 @@ func (f *trialFlags) takeOver(command *cobra.Command) (target string, err error)
 		"workload": cmp.Or(was.WorkloadFile, was.Workload), "world": was.World, "nodes": len(was.Nodes), "concurrency": was.Concurrency,
 		"rate": cmp.Or(was.RatePerSecond, -1), "operations": was.Operations, "seed": was.Seed, "value-size": was.ValueSize,
 		"warmup": was.Quiet, "duration": was.Faults, "recovery": was.Recovery, "timeout": was.Timeout,
+	}
+	if command.Flags().Lookup("allow") != nil && !f.exceptions.given() {
+		f.exceptions = exceptionFlags{was.Claim.Allow, was.Claim.Forbid}
 	}
 	maps.Copy(values, timeoutValues(was.Timeouts))
 	if err == nil {
@@ -344,7 +355,7 @@ func (f *trialFlags) wordsWith(command *cobra.Command, verb string, chosen map[s
 	if f.failFast {
 		words = append(words, "--fail-fast")
 	}
-	return words
+	return append(words, f.exceptions.words()...)
 }
 
 // shell is a command line that a POSIX shell splits into these words again.
@@ -460,6 +471,7 @@ comma-separated list of key=value pairs.`,
 		},
 	}
 	flags.register(command, runDuration)
+	flags.exceptions.register(command)
 	flags.ci.register(command)
 	printsVerdict(command, "the result (the contents of result.json)")
 	return command

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -22,6 +23,10 @@ type Claim struct {
 	// Guarantees are promises by name, such as "monotonic reads" and "stale by at
 	// most 500ms" (see ParseGuarantee).
 	Guarantees []string `json:"guarantees,omitempty"`
+	// Allow and Forbid name anomalies that are accepted, or that fail the run, whatever the other
+	// fields say. Unlike Expect, they leave the rest of the claim as it is.
+	Allow  []string `json:"allow,omitempty"`
+	Forbid []string `json:"forbid,omitempty"`
 }
 
 // Admits reports whether the target admits to the anomaly by its name.
@@ -29,7 +34,7 @@ func (c Claim) Admits(anomaly string) bool { return slices.Contains(c.Expect, an
 
 // Linearizable reports whether the target claims to be.
 func (c Claim) Linearizable() bool {
-	return len(c.Expect) == 0 && (len(c.Guarantees) == 0 || slices.Contains(c.Guarantees, Linearizable))
+	return len(c.Expect) == 0 && (len(c.Guarantees) == 0 || slices.ContainsFunc(c.Guarantees, func(text string) bool { return spelled(text) == Linearizable }))
 }
 
 // The names of guarantees. docs/guarantees.md says what each means.
@@ -90,11 +95,35 @@ var guaranteeForms = append([]string{
 	staleBy + "500ms", staleBy + "2 versions", Converges, within + "2s",
 }, Isolation...)
 
+// levelAliases are other names that Elle has for isolation levels, in the form that spelled compares.
+var levelAliases = map[string]string{
+	"strong serializable": StrictSerializable,
+	"pl 1":                ReadUncommitted,
+	"pl 2":                ReadCommitted,
+	"pl 2.99":             RepeatableRead,
+	"pl 3":                Serializable,
+	"pl si":               SnapshotIsolation,
+	"pl ss":               StrictSerializable,
+}
+
+var separators = strings.NewReplacer("-", " ", "_", " ")
+
+// spelled returns the guarantee that text names in another spelling, or else text.
+func spelled(text string) string {
+	plain := separators.Replace(strings.TrimPrefix(text, ":"))
+	if slices.Contains(guaranteeForms, plain) {
+		return plain
+	}
+	return cmp.Or(levelAliases[strings.ToLower(plain)], text)
+}
+
 // ParseGuarantee reads a guarantee as a claim names it: "linearizable", "sequential",
 // "linearizable writes", "monotonic reads", "read your writes", "monotonic writes",
 // "writes follow reads", "stale by at most 500ms", "stale by at most 2 versions",
-// "converges", "converges within 2s", or a level of Isolation.
+// "converges", "converges within 2s", or a level of Isolation. A name without a bound may also be
+// spelled as in Elle, such as "snapshot-isolation" or ":PL-2".
 func ParseGuarantee(text string) (Guarantee, error) {
+	text = spelled(text)
 	if bound, timed := strings.CutPrefix(text, within); timed {
 		limit, err := time.ParseDuration(bound)
 		if err != nil || limit <= 0 {
@@ -129,6 +158,11 @@ func (c Claim) Validate() error {
 	for _, text := range c.Guarantees {
 		if _, err := ParseGuarantee(text); err != nil {
 			return err
+		}
+	}
+	for _, name := range c.Allow {
+		if slices.Contains(c.Forbid, name) {
+			return fmt.Errorf("the anomaly %q is both allowed and forbidden; choose one", name)
 		}
 	}
 	return nil

@@ -174,6 +174,9 @@ type History struct {
 	// Untimed means that the operations have no times but an order: Invoke and
 	// Complete say which of two events came first, and nothing else.
 	Untimed bool
+	// SessionsOnly means that only the order within each process is known. It is the order of
+	// Operations. All times are 0, and guarantees about real time cannot be checked.
+	SessionsOnly bool
 }
 
 // A Phase is a stretch of a run.

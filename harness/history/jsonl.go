@@ -29,17 +29,17 @@ const headerLine = `{"rashomon":"history","version":2}` + "\n"
 // without a completion becomes Info, with Complete the last time in the file.
 // A file that was cut off is accepted, see History.Torn; anything else that is
 // not as described is an error that names the line.
-func ReadHistory(r io.Reader) (History, error) { return readHistory(r, nil) }
+func ReadHistory(r io.Reader) (History, error) { return ReadOptions{}.ReadHistory(r) }
 
 // readHistory keeps the operations in packed, unless that is nil.
-func readHistory(r io.Reader, packed *Packed) (History, error) {
+func (o ReadOptions) readHistory(r io.Reader, packed *Packed) (History, error) {
 	lines := newLines(r)
 	version, err := readHeader(lines)
 	if err != nil {
 		return History{}, err
 	}
 	pairs := pairing{packed: packed, version: version}
-	torn, err := parseAll(lines, func() func([]byte, *record) error { return new(scanner).parse }, pairs.add)
+	torn, err := parseAll(lines, func() func([]byte, *record) error { return new(scanner).parse }, o.limited(&pairs))
 	if err != nil {
 		return History{}, err
 	}

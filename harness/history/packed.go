@@ -69,16 +69,7 @@ var errNotPacked = errors.New("not a history of registers alone")
 // ReadPacked reads what ReadHistory reads. If all operations are those of registers, and
 // no two were invoked at the same moment, they are in the history's Packed, and its
 // Operations are nil; else it is read again from its beginning, as ReadHistory does.
-func ReadPacked(r io.ReadSeeker) (History, error) {
-	h, err := readHistory(r, &Packed{byName: map[string]*packedKey{}})
-	if !errors.Is(err, errNotPacked) {
-		return h, err
-	}
-	if _, err := r.Seek(0, io.SeekStart); err != nil {
-		return History{}, err
-	}
-	return ReadHistory(r)
-}
+func ReadPacked(r io.ReadSeeker) (History, error) { return ReadOptions{Pack: true}.ReadHistory(r) }
 
 // packedKinds take as many integers as their places tell.
 var packedKinds = [...]Kind{Read, Write, CompareAndSet}

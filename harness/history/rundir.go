@@ -120,11 +120,11 @@ func WriteJSON(path string, value any) (err error) {
 
 // ReadRun reads trial.json, history.jsonl, nemesis.jsonl and the nodes' Steps; the last
 // two may be missing. A history that was cut off is no error: see History.Torn.
-func ReadRun(dir string) (*Run, error) { return readRun(dir, false) }
+func ReadRun(dir string) (*Run, error) { return ReadOptions{}.ReadRun(dir) }
 
 // ReadPackedRun reads what ReadRun reads, and the history as ReadPacked does if its file
 // is larger than PackAbove.
-func ReadPackedRun(dir string) (*Run, error) { return readRun(dir, true) }
+func ReadPackedRun(dir string) (*Run, error) { return ReadOptions{Pack: true}.ReadRun(dir) }
 
 // ReadManifest reads trial.json.
 func ReadManifest(dir string) (m Manifest, err error) {
@@ -138,7 +138,8 @@ func ReadManifest(dir string) (m Manifest, err error) {
 	return m, err
 }
 
-func readRun(dir string, pack bool) (*Run, error) {
+// ReadRun is like the function ReadRun, with these options for the history.
+func (o ReadOptions) ReadRun(dir string) (*Run, error) {
 	if !isDir(dir) {
 		return nil, fmt.Errorf("%s is not a directory; want a run directory, such as runs/%s", dir, LatestLink)
 	}
@@ -153,10 +154,9 @@ func readRun(dir string, pack bool) (*Run, error) {
 		case err != nil:
 		case info.Size() == 0:
 			run.History.Torn = "the history is empty (the harness may have been killed at startup)"
-		case pack && info.Size() > PackAbove:
-			run.History, err = ReadPacked(f)
 		default:
-			run.History, err = ReadHistory(f)
+			o.Pack = o.Packs(info.Size())
+			run.History, err = o.ReadHistory(f)
 		}
 		return err
 	})

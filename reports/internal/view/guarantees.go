@@ -15,6 +15,12 @@ func promised(e Cleaned) []string {
 	if names := e.Result.Judged(e.Run.Manifest.Claim.Guarantees); len(names) > 0 {
 		parts = append(parts, "claims "+strings.Join(names, ", "))
 	}
+	if names := e.Run.Manifest.Claim.Allow; len(names) > 0 {
+		parts = append(parts, "allows "+strings.Join(names, ", "))
+	}
+	if names := e.Run.Manifest.Claim.Forbid; len(names) > 0 {
+		parts = append(parts, "forbids "+strings.Join(names, ", "))
+	}
 	return parts
 }
 

@@ -1,0 +1,179 @@
+// Package load detects the format of a history and reads it, as "rashomon check" does.
+//
+// It reads Rashomon's run directories and history.jsonl, everything that package jepsen reads,
+// Jepsen's store directories, and the text format of Plume, PolySI and AWDIT. A file may be
+// compressed with gzip, and encoded in UTF-8 or UTF-16. Its name does not determine the format.
+package load
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/history/internal/plume"
+	"github.com/rashomon-io/rashomon/harness/history/jepsen"
+)
+
+// A Format is a family of history files.
+type Format string
+
+// The formats that this package detects.
+const (
+	Rashomon Format = "rashomon" // a run directory or history.jsonl
+	Jepsen   Format = "jepsen"   // EDN, JSON or a log
+	Plume    Format = "plume"    // register transactions with sessions, but without real time
+)
+
+// Options control loading. The zero value detects everything and sets no limit.
+type Options struct {
+	// Jepsen applies to histories in Jepsen's formats.
+	Jepsen jepsen.Options
+	// MemoryBytes limits the estimated size of the history in memory; 0 means no limit. A larger
+	// history gives an error that wraps history.ErrMemoryLimit.
+	MemoryBytes uint64
+	// Pack allows Path to store a large, uncompressed history of registers in History.Packed.
+	Pack bool
+}
+
+// A Result is a loaded history.
+type Result struct {
+	// Run is ready for checker.Check. For an imported history, Manifest.Workload names the model.
+	Run    *history.Run
+	Format Format
+	// Import describes what was detected in a Jepsen history. It is nil for other formats.
+	Import *jepsen.Import
+}
+
+// Path reads a run directory, a Jepsen store directory or a history file.
+func Path(path string, o Options) (Result, error) {
+	info, err := os.Stat(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return Result{}, missingError(path)
+	}
+	if err != nil {
+		return Result{}, err
+	}
+	if info.IsDir() {
+		return directory(path, o)
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return Result{}, err
+	}
+	defer file.Close()
+	if own := (history.ReadOptions{MemoryBytes: o.MemoryBytes, Pack: o.Pack}); info.Mode().IsRegular() && own.Packs(info.Size()) {
+		// Packing may have to read the file twice, so it cannot go through a decoder.
+		start := make([]byte, 4<<10)
+		if n, _ := file.ReadAt(start, 0); isRashomon(start[:n]) {
+			h, err := own.ReadHistory(file)
+			if err != nil {
+				return Result{}, history.InFile(path, err)
+			}
+			return Result{Run: &history.Run{Manifest: history.Manifest{Target: path}, History: h}, Format: Rashomon}, nil
+		}
+	}
+	return Read(file, path, o)
+}
+
+type missingError string
+
+func (e missingError) Is(target error) bool { return target == fs.ErrNotExist }
+
+func (e missingError) Error() string {
+	return fmt.Sprintf("%s does not exist; give a run directory, such as runs/%s, or a history file, such as history.jsonl or Jepsen's history.edn", string(e), history.LatestLink)
+}
+
+// Read reads a history from a stream. The name appears in errors and as the run's target.
+func Read(r io.Reader, name string, o Options) (Result, error) {
+	text, err := decode(r)
+	if err != nil {
+		return Result{}, history.InFile(name, err)
+	}
+	result, err := parse(text, o)
+	// A parser may take damaged input for a syntax error, or for the end of the history.
+	if damage := text.verify(err == nil); damage != nil {
+		err = damage
+	}
+	if errors.Is(err, errUnknownFormat) {
+		return Result{}, fmt.Errorf("%s %w", name, err)
+	}
+	if err != nil {
+		return Result{}, history.InFile(name, err)
+	}
+	result.Run.Manifest.Target = name
+	return result, nil
+}
+
+var errUnknownFormat = errors.New(`is not a history in a known format; expected a history.jsonl (starting with {"rashomon":"history"), Jepsen operations as EDN, JSON or a log, or Plume's text format`)
+
+func parse(text io.Reader, o Options) (Result, error) {
+	in := bufio.NewReaderSize(text, 64<<10)
+	start, err := in.Peek(in.Size())
+	if err != nil && err != io.EOF {
+		return Result{}, err
+	}
+	run := &history.Run{}
+	switch {
+	case isRashomon(start):
+		run.History, err = history.ReadOptions{MemoryBytes: o.MemoryBytes}.ReadHistory(in)
+		return Result{Run: run, Format: Rashomon}, err
+	case plume.IsHistory(start):
+		if initial := o.Jepsen.Initial; initial != "" && initial != "0" {
+			return Result{}, fmt.Errorf("keys in Plume's format start at 0, not %.40s; omit the initial value", initial)
+		}
+		run.Manifest.Workload = "transactions"
+		run.Manifest.Claim.Guarantees = []string{history.StrongSessionSerializable} // the strongest level without real time
+		run.History, err = plume.Read(in, o.MemoryBytes)
+		return Result{Run: run, Format: Plume}, err
+	}
+	// A log may have any amount of other text before its first operation, so the start cannot rule it out.
+	recognized := jepsen.IsHistory(start)
+	made, err := jepsen.Read(in, o.Jepsen)
+	if err != nil && !recognized {
+		return Result{}, errUnknownFormat
+	}
+	run.History, run.Events, run.Manifest.Workload = made.History, made.Events, made.Model
+	return Result{Run: run, Format: Jepsen, Import: &made}, err
+}
+
+// isRashomon reports whether the first line is the header of a history.jsonl, even a damaged one.
+func isRashomon(start []byte) bool {
+	line, _, _ := bytes.Cut(start, []byte("\n"))
+	var header struct{ Rashomon *string }
+	return bytes.HasPrefix(line, []byte(`{"rashomon"`)) || json.Unmarshal(line, &header) == nil && header.Rashomon != nil
+}
+
+// storeFiles are the files of a Jepsen store directory that hold its history, the most exact first.
+var storeFiles = []string{"history.edn", "history.json", "history.txt", "jepsen.log"}
+
+func directory(dir string, o Options) (Result, error) {
+	if _, err := os.Stat(filepath.Join(dir, history.TrialFile)); err != nil {
+		entries, err := os.ReadDir(dir)
+		if err != nil {
+			return Result{}, err
+		}
+		for _, name := range storeFiles {
+			for _, entry := range entries {
+				if strings.TrimSuffix(strings.ToLower(entry.Name()), ".gz") == name && !entry.IsDir() {
+					return Path(filepath.Join(dir, entry.Name()), o)
+				}
+			}
+		}
+		if _, err := os.Stat(filepath.Join(dir, "test.jepsen")); err == nil {
+			return Result{}, fmt.Errorf("%s contains only Jepsen's binary test.jepsen, which is not supported; export the history from Jepsen as history.edn", dir)
+		}
+	}
+	run, err := history.ReadOptions{MemoryBytes: o.MemoryBytes, Pack: o.Pack}.ReadRun(dir)
+	if err != nil {
+		return Result{}, err
+	}
+	return Result{Run: run, Format: Rashomon}, nil
+}
