@@ -19,10 +19,14 @@ import (
 )
 
 const (
-	maxBytes  = 512 << 10
-	maxTokens = 20_000 // The parser is quadratic in the number of keys of a mapping.
+	maxBytes  = 256 << 10
+	maxTokens = 20_000
 	maxDepth  = 64
 	maxPath   = 2 << 10 // The parser stores the keys that lead to each node.
+
+	// The parser takes quadratic time in these.
+	maxKeys      = 1000 // of one mapping
+	maxDocuments = 100
 
 	maxExpandedNodes = 100_000
 	maxExpandedBytes = 4 << 20
@@ -95,6 +99,7 @@ func checkTokens(tokens token.Tokens) error {
 	type level struct {
 		column int // of a key or list entry; 0 for a bracket
 		path   int // total length of the keys up to here
+		keys   int // of the mapping so far
 	}
 	open := []level{{}}
 	closeFrom := func(column int) {
@@ -103,7 +108,7 @@ func checkTokens(tokens token.Tokens) error {
 		}
 	}
 	var previous, entry *token.Token // entry is the first token of the current key or value
-	count := 0
+	count, documents := 0, 0
 	for _, t := range tokens {
 		if t.Type == token.CommentType {
 			continue
@@ -116,18 +121,31 @@ func checkTokens(tokens token.Tokens) error {
 		}
 		switch t.Type {
 		case token.SequenceStartType, token.MappingStartType:
-			open, entry = append(open, level{0, open[len(open)-1].path}), nil
+			open, entry = append(open, level{path: open[len(open)-1].path}), nil
 		case token.SequenceEndType, token.MappingEndType:
 			closeFrom(0)
 			open = open[:max(len(open)-1, 1)]
-		case token.CollectEntryType, token.DocumentHeaderType:
+		case token.DocumentHeaderType, token.DocumentEndType:
+			if documents++; documents > maxDocuments {
+				return errorAt(t, "the file has more than %d document separators; remove some", maxDocuments)
+			}
+			open, entry = open[:1], nil
+		case token.CollectEntryType:
 			closeFrom(0)
 			entry = nil
 		case token.SequenceEntryType, token.MappingKeyType:
 			// A list may be in the column of its key, so it counts as one column further in.
 			closeFrom(t.Position.Column + 1)
-			open, entry = append(open, level{t.Position.Column + 1, open[len(open)-1].path}), nil
+			open, entry = append(open, level{column: t.Position.Column + 1, path: open[len(open)-1].path}), nil
 		case token.MappingValueType:
+			closeFrom(entry.Position.Column + 1)
+			keys := 1
+			if sibling := open[len(open)-1]; sibling.column == entry.Position.Column {
+				keys += sibling.keys
+			}
+			if keys > maxKeys {
+				return errorAt(entry, "the mapping has more than %d keys; split it", maxKeys)
+			}
 			closeFrom(entry.Position.Column)
 			path := open[len(open)-1].path
 			if previous != nil {
@@ -136,7 +154,7 @@ func checkTokens(tokens token.Tokens) error {
 			if path > maxPath {
 				return errorAt(entry, "this key and those above it are longer than %d bytes together; use shorter keys", maxPath)
 			}
-			open, entry = append(open, level{max(entry.Position.Column, 1), path}), nil
+			open, entry = append(open, level{max(entry.Position.Column, 1), path, keys}), nil
 		}
 		// A bracket and a key inside it are two entries for one level. The visitor counts exactly.
 		if len(open) > 2*maxDepth+1 {
