@@ -18,7 +18,9 @@ const shortHistory = 10_000
 // that the claim allows.
 func demand(run *history.Run) (claimed, needed set) {
 	claim := run.Manifest.Claim
-	for _, level := range claim.Guarantees {
+	for _, text := range claim.Guarantees {
+		guarantee, _ := history.ParseGuarantee(text)
+		level := guarantee.Name
 		if level == history.RepeatableRead { // they differ only in predicate reads
 			level = history.Serializable
 		}
@@ -27,7 +29,7 @@ func demand(run *history.Run) (claimed, needed set) {
 			needed |= implied[i]
 		}
 	}
-	if claimed == 0 || len(claim.Expect) > 0 {
+	if claimed == 0 || len(claim.Expect)+len(claim.Allow)+len(claim.Forbid) > 0 {
 		return claimed | implying(history.StrictSerializable), everyLevel
 	}
 	if run.IsTrial() || len(run.History.Operations) <= shortHistory {
