@@ -33,6 +33,8 @@ type Model struct {
 	kinds []history.Kind
 	// promise is what a valid history shows, if that is less than linearizability.
 	promise string
+	// ignores are anomalies that the model does not look for, although its histories can have them.
+	ignores []anomaly.Name
 	// versioned: a read outputs a version, too.
 	versioned bool
 	// json: operations carry any values, which judge looks at itself.
@@ -85,7 +87,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	measuring.Wait()
 	result.Statistics = measured
 	model.judgeGuarantees(bounded, run, options.Budget, &result)
-	model.limitGuarantees(&result)
+	model.limitGuarantees(run.Manifest.Claim, &result)
 	if run.History.SessionsOnly {
 		result.withdrawRealTime()
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/checker/internal/eventual"
 	"github.com/rashomon-io/rashomon/checker/internal/locks"
@@ -46,17 +47,26 @@ var Mutex = Model{
 		answer, lock := locks.DecideMutex(ctx, run, options.Budget.court())
 		result.take(answer)
 		result.Lock = lock
+		allow := run.Manifest.Claim.Allow
+		for _, v := range result.Violations {
+			if slices.Contains(allow, string(v.Anomaly)) && slices.Contains(allow, string(anomaly.HeldTwice)) != slices.Contains(allow, string(anomaly.NotHeld)) && v.Anomaly != anomaly.TokenWentBack {
+				result.leave("The mutex check stops at the first violation of each lock, so the allowed anomaly may not be the only one.")
+				break
+			}
+		}
 	},
 }
 
 // AtLeastOnceQueue is the model of queues that may reorder and redeliver elements, like Jepsen's
-// total-queue. Redeliveries are counted. The violations are an element that is dequeued without
-// having been enqueued, and an acknowledged element that is never dequeued, so a history must end
-// by draining the queue. The verdict is Unknown if dequeues with unknown outcome may have removed
-// all missing elements. Elements may repeat.
+// total-queue. Redeliveries are counted, and are violations only if the claim forbids "dequeued
+// twice". The other violations are an element that is dequeued without having been enqueued, and
+// an acknowledged element that is never dequeued, so a history must end by draining the queue. The
+// verdict is Unknown if dequeues with unknown outcome may have removed all missing elements.
+// Elements may repeat.
 var AtLeastOnceQueue = Model{
 	name:    "total-queue",
 	promise: "at-least-once delivery",
+	ignores: []anomaly.Name{anomaly.OutOfOrder},
 	kinds:   []history.Kind{history.Enqueue, history.Dequeue},
 	engines: []Engine{Polynomial},
 	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
@@ -78,6 +88,7 @@ const eventualConsistency = "eventual consistency"
 var EventualSet = Model{
 	name:    "g-set",
 	promise: eventualConsistency,
+	ignores: []anomaly.Name{anomaly.StaleRead, anomaly.DirtyRead},
 	kinds:   []history.Kind{history.Add, history.ReadAll},
 	engines: []Engine{Polynomial},
 	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
@@ -95,6 +106,7 @@ var EventualSet = Model{
 var EventualCounter = Model{
 	name:    "pn-counter",
 	promise: eventualConsistency,
+	ignores: []anomaly.Name{anomaly.StaleRead, anomaly.DirtyRead},
 	kinds:   []history.Kind{history.Increment, history.Read},
 	engines: []Engine{Polynomial},
 	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
@@ -122,6 +134,7 @@ var EventualCounter = Model{
 var Kafka = Model{
 	name:    "kafka",
 	promise: "ordered, durable logs",
+	ignores: []anomaly.Name{anomaly.StaleRead, anomaly.Gap},
 	kinds:   []history.Kind{history.Send, history.Poll, history.Assign, history.Subscribe, history.Reconnect, history.Describe},
 	json:    true,
 	engines: []Engine{Polynomial},
@@ -138,16 +151,21 @@ func (m Model) Promise() string { return m.promise }
 
 // limitGuarantees keeps the verdict of a model that allows stale reads from being taken for
 // linearizability. The verdict of an eventually consistent model decides convergence instead.
-func (m Model) limitGuarantees(result *Result) {
+func (m Model) limitGuarantees(claim history.Claim, result *Result) {
 	if m.promise == "" {
 		return
 	}
+	for _, name := range m.ignores {
+		if slices.Contains(claim.Forbid, string(name)) {
+			result.leave(fmt.Sprintf("The %s model does not look for %q, which is forbidden; choose a stricter model.", m, name))
+		}
+	}
 	for i := range result.Guarantees {
 		g := &result.Guarantees[i]
-		switch {
-		case g.Guarantee == history.Linearizable && g.Verdict == guarantees.Holds:
+		switch claimed, _ := history.ParseGuarantee(g.Guarantee); {
+		case claimed.Name == history.Linearizable && g.Verdict == guarantees.Holds:
 			g.Verdict, g.Reason = guarantees.Unknown, fmt.Sprintf("the %s model checks only %s", m, m.promise)
-		case g.Guarantee == history.Converges && m.promise == eventualConsistency:
+		case claimed.Name == history.Converges && claimed.Time == 0 && m.promise == eventualConsistency:
 			g.Verdict, g.Reason = map[Verdict]guarantees.Verdict{Valid: guarantees.Holds, Invalid: guarantees.Broken, Unknown: guarantees.Unknown}[result.Verdict], result.Reason
 		}
 	}

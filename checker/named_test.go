@@ -119,6 +119,28 @@ func TestGuaranteesOfNamedModels(t *testing.T) {
 	}
 }
 
+func TestExceptionsOfNamedModels(t *testing.T) {
+	const redelivered = "p0 n1 enqueue q 7 [0,1] ok; p1 n1 dequeue q -> 7 [2,3] ok; p1 n1 dequeue q -> 7 [4,5] ok"
+	const heldTwice = "p0 n1 acquire l [0,1] ok; p1 n1 acquire l [2,3] ok"
+	for _, test := range []struct {
+		model   Model
+		history string
+		claim   history.Claim
+		want    Conformance
+	}{
+		{AtLeastOnceQueue, redelivered, history.Claim{Forbid: []string{"dequeued twice"}}, NotAsClaimed},
+		{AtLeastOnceQueue, redelivered, history.Claim{Forbid: []string{"out of order"}}, Undecided},
+		{Mutex, heldTwice, history.Claim{Allow: []string{"lock held twice"}}, Undecided},
+		{Mutex, heldTwice, history.Claim{Allow: []string{"lock held twice", "lock not held"}}, AsClaimed},
+	} {
+		run := bare(t, test.history)
+		run.Manifest.Claim = test.claim
+		if got := Check(t.Context(), run, test.model, Options{}); got.AsClaimed != test.want {
+			t.Errorf("%s, %+v: %s, want %s", test.model, test.claim, got.AsClaimed, test.want)
+		}
+	}
+}
+
 // drawEffects returns a history of one object. Each operation takes effect, through apply, at a
 // point inside its interval; some get an unknown outcome instead.
 func drawEffects(r *rand.Rand, apply func(o *history.Operation)) []history.Operation {
@@ -150,6 +172,9 @@ func agreeWithPorcupine(t *testing.T, model Model, step func(state int64, call C
 		got := Check(t.Context(), &history.Run{History: history.History{Operations: operations}}, model, Options{})
 		if seen[want]++; got.Verdict != want || strings.Contains(explanation(got), "92233720") {
 			t.Fatalf("got %s (%s), want %s:\n%s", got.Verdict, explanation(got), want, script.List(operations))
+		}
+		if want == Valid && slices.ContainsFunc(got.Decisions, func(d Decision) bool { return strings.Contains(d.Why, "delete") }) && got.StaleReads.Possible > 0 {
+			t.Fatalf("a valid history has stale reads:\n%s", script.List(operations))
 		}
 		for _, v := range got.Violations {
 			for _, o := range v.Witness {

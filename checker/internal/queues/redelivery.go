@@ -3,6 +3,7 @@ package queues
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
@@ -16,6 +17,7 @@ import (
 // multiset of enqueued elements with that of dequeued ones.
 func DecideAtLeastOnce(ctx context.Context, run *history.Run, budget court.Budget) (*model.Answer, *counts.Queue) {
 	answer, total := model.NewAnswer(), &counts.Queue{}
+	once := slices.Contains(run.Manifest.Claim.Forbid, string(anomaly.DequeuedTwice))
 	cutOff := model.FinalBegins(run) == model.CutOff
 	answer.EachKey(ctx, run, budget, "queue", func(_ context.Context, _ *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
 		answer.Decided(model.Polynomial, "elements may be reordered and redelivered", key)
@@ -25,14 +27,19 @@ func DecideAtLeastOnce(ctx context.Context, run *history.Run, budget court.Budge
 		for _, d := range elements {
 			total.Attempted += d.attempts
 			total.Acknowledged += len(d.acknowledged)
-			missing = append(missing, d.acknowledged[min(d.dequeues, len(d.acknowledged)):]...)
-			if d.dequeues == 0 {
+			missing = append(missing, d.acknowledged[min(len(d.dequeued), len(d.acknowledged)):]...)
+			if len(d.dequeued) == 0 {
 				continue
 			}
-			total.Dequeued += max(1, min(d.dequeues, d.attempts))
-			total.Recovered += max(0, min(d.dequeues, d.attempts)-len(d.acknowledged))
-			if d.dequeues > max(1, d.attempts) {
+			total.Dequeued += max(1, min(len(d.dequeued), d.attempts))
+			total.Recovered += max(0, min(len(d.dequeued), d.attempts)-len(d.acknowledged))
+			if len(d.dequeued) > max(1, d.attempts) {
 				total.Duplicated++
+				if once {
+					found.Add(anomaly.DequeuedTwice, nil, func(t sentence.Teller) string {
+						return fmt.Sprintf("%s, and that element was dequeued %d times in all, after %s", t.Dated(d.dequeued[0]), len(d.dequeued), sentence.Several(d.attempts, "enqueue"))
+					}, d.dequeued...)
+				}
 			}
 			if d.enqueue == nil || d.dequeue.Complete < d.enqueue.Invoke {
 				total.Unexpected++
@@ -61,9 +68,9 @@ func DecideAtLeastOnce(ctx context.Context, run *history.Run, budget court.Budge
 
 // A delivery sums up the enqueues and dequeues of one element.
 type delivery struct {
-	enqueue, dequeue   *history.Operation // the first to be invoked and the first to complete
-	attempts, dequeues int
-	acknowledged       []*history.Operation
+	enqueue, dequeue       *history.Operation // the first to be invoked and the first to complete
+	attempts               int
+	acknowledged, dequeued []*history.Operation
 }
 
 // deliveries returns the elements in order of appearance, and the dequeues with unknown outcome.
@@ -91,7 +98,7 @@ func deliveries(operations []*history.Operation) (all []*delivery, unsure []*his
 			unsure = append(unsure, o)
 		case o.Output.Len() > 0:
 			d := of(o.Output.At(0))
-			if d.dequeues++; d.dequeue == nil || o.Complete < d.dequeue.Complete {
+			if d.dequeued = append(d.dequeued, o); d.dequeue == nil || o.Complete < d.dequeue.Complete {
 				d.dequeue = o
 			}
 		}

@@ -17,11 +17,14 @@ import (
 // The two histories have the same linearizations. The value repeats, so zones leaves these keys
 // to the search, which is exact for them.
 type rewrite struct {
-	run    history.Run
-	absent int64
+	run     history.Run
+	absent  int64
+	deleted map[string]bool // by key
 	// original maps a changed operation to the recorded one, and an initial write to nil.
 	original map[*history.Operation]*history.Operation
 }
+
+const whyDeleted = "a delete makes the initial state recur"
 
 func deletes(o history.Operation) bool { return o.Kind == history.Delete && o.Outcome != history.Fail }
 
@@ -37,7 +40,17 @@ func decideWithDeletes(ctx context.Context, run *history.Run, memory *court.Memo
 	bySearches(ctx, memory, budget, engine, objects, verdicts, hard)
 	all := findings(run, objects, verdicts, r.restore)
 	for i := range all {
-		all[i].losses = slices.DeleteFunc(all[i].losses, func(l counts.Loss) bool { return l.Value == r.absent })
+		f := &all[i]
+		if !r.deleted[f.key] {
+			continue
+		}
+		if f.why == whyRepeated {
+			f.why = whyDeleted
+		}
+		if len(f.violations) == 0 && f.err == nil { // an order exists in which nothing is stale or lost
+			f.stale, f.lost, f.losses = counts.Bounds{}, counts.Bounds{}, nil
+		}
+		f.losses = slices.DeleteFunc(f.losses, func(l counts.Loss) bool { return l.Value == r.absent })
 	}
 	return answerOf(budget, all)
 }
@@ -46,6 +59,7 @@ func newRewrite(run *history.Run) *rewrite {
 	recorded := run.History.Operations
 	r := &rewrite{run: *run, absent: math.MinInt64, original: map[*history.Operation]*history.Operation{}}
 	used, deleted := map[int64]bool{}, map[string]bool{}
+	r.deleted = deleted
 	var initial []history.Operation
 	for _, o := range recorded {
 		for _, v := range slices.Concat(o.Input.Ints(), o.Output.Ints()) {
