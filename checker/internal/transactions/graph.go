@@ -53,12 +53,17 @@ func (g *graph) finish() {
 	for n := range g.nodes {
 		g.begin[n+1] += g.begin[n]
 	}
-	next, sorted := slices.Clone(g.begin), make([]edge, len(g.edges))
-	for _, e := range g.edges {
-		sorted[next[e.from]] = e
+	next, place := slices.Clone(g.begin), make([]int32, len(g.edges))
+	for i, e := range g.edges {
+		place[i] = next[e.from]
 		next[e.from]++
 	}
-	g.edges = sorted
+	for i := range place { // in place, because the edges are the largest part of a check's memory
+		for j := place[i]; int(j) != i; j = place[i] {
+			g.edges[i], g.edges[j] = g.edges[j], g.edges[i]
+			place[i], place[j] = place[j], j
+		}
+	}
 }
 
 // A relation says which sequences of edges count: it has a state for what came before, and

@@ -101,8 +101,14 @@ func observe(operations []*history.Operation) (*observation, error) {
 		operations: operations, committed: make([]bool, len(operations)), refuted: map[anomaly.Name]bool{}, mostLooks: manyLooks,
 		claimed: implying(history.StrictSerializable), needed: everyLevel, memory: court.NewMemory(math.MaxInt64), firstWindow: smallestWindow,
 		keys: map[string]int32{}, failures: map[element][]int32{},
-		writes: make([]write, 0, len(operations)), reads: make([]read, 0, len(operations)),
 	}
+	steps, readSteps := 0, 0 // estimates, so that the slices need not be copied as they grow
+	for _, o := range operations {
+		text := cmp.Or(newCursor(o.Input).rest, newCursor(o.Output).rest)
+		steps += strings.Count(text, `["`)
+		readSteps += strings.Count(text, `["r"`)
+	}
+	h.writes, h.reads = make([]write, 0, steps-readSteps), make([]read, 0, readSteps)
 	for i, o := range operations {
 		if err := h.take(int32(i), o); err != nil {
 			return nil, court.Reason(fmt.Sprintf("p%d's transaction at %s %s", o.Process, sentence.Seconds(o.Invoke), err))

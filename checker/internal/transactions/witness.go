@@ -56,10 +56,10 @@ func (h *observation) candidate(key string, f finding) model.Candidate {
 	c.During = sentence.SpanOf(c.Told...)
 	c.Witness = h.witness(f)
 	c = model.ByWitness[situation](c, func(operations []history.Operation) []*retold { return retell(operations, f.scope) })
+	members := h.members(f)
 	place := func(t int32) int {
-		return slices.IndexFunc(c.Witness, func(o history.Operation) bool {
-			return o.Process == h.operations[t].Process && o.Invoke == h.operations[t].Invoke
-		})
+		i, _ := slices.BinarySearch(members, t)
+		return i
 	}
 	for _, l := range f.cycle {
 		c.Edges = append(c.Edges, anomaly.Edge{From: place(l.from), To: place(l.to), Kind: kindNames[l.kind]})
