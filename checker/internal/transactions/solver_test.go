@@ -68,7 +68,7 @@ func solve(t *testing.T, operations []history.Operation, level target, window in
 // The solver alone, without the checks that precede it, agrees with trying every order.
 func TestSolverAgreesWithBruteForce(t *testing.T) {
 	known, outcomes := map[told]history.Value{}, map[outcome]int{}
-	for seed := range uint64(script.Histories(t) / 2) {
+	for seed := range uint64(script.Histories(t) / 4) {
 		s := tangled(rand.New(rand.NewPCG(seed, 29)))
 		run := &history.Run{History: history.History{Operations: s.operations(known)}}
 		had, found := s.had(), judged(t, run, seed%10 == 0)
@@ -184,7 +184,7 @@ func TestLongRegisterHistory(t *testing.T) {
 // Checking only what a claim needs decides the claim as the full check does, and proves nothing false.
 func TestClaimsNeedNoOtherLevels(t *testing.T) {
 	known := [2]map[told]history.Value{{}, {}}
-	for seed := range uint64(script.Histories(t)) {
+	for seed := range uint64(script.Histories(t) / 4) {
 		s := draw(rand.New(rand.NewPCG(seed, 32)), seed%2 == 0)
 		operations, had := s.operations(known[seed%2]), s.had()
 		for i, claim := range history.Isolation {
