@@ -96,7 +96,11 @@ func (j *judge) objects(since, final time.Duration) map[string]*object {
 			if j.Model == "versioned-register" && len(told) > 0 {
 				told = told[1:]
 			}
-			of.Reads = append(of.Reads, convergence.Read{Node: o.Node, Told: told})
+			node := o.Node
+			if node == "" { // an imported history may name only processes
+				node = fmt.Sprintf("p%d", o.Process)
+			}
+			of.Reads = append(of.Reads, convergence.Read{Node: node, Told: told})
 			of.reads = append(of.reads, int32(i))
 		}
 	}

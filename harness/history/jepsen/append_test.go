@@ -47,7 +47,8 @@ func TestResolveAppendsAgreesWithPorcupine(t *testing.T) {
 		}
 		// A call of unknown outcome may also never have happened.
 		want := porcupine.CheckOperations(maybe(textModel), operations)
-		made, err := convert(calls, Options{Model: "register"})
+		made := Import{Names: map[int64]string{}}
+		err := made.convert(encodeTexts(calls), Options{Model: "register"})
 		if err != nil {
 			if !strings.Contains(err.Error(), "a prefix of another") && !strings.Contains(err.Error(), "could have seen either write") && !strings.Contains(err.Error(), "model") {
 				t.Fatal(err)
@@ -68,6 +69,25 @@ func TestResolveAppendsAgreesWithPorcupine(t *testing.T) {
 	if judged == 0 || invalid == 0 || invalid == judged {
 		t.Errorf("of %d judged, %d are invalid", judged, invalid)
 	}
+}
+
+// encodeTexts makes records of calls whose values are strings.
+func encodeTexts(decoded []call) *calls {
+	encode := func(d datum) string {
+		if d.kind == absent {
+			return ""
+		}
+		return string(appendText([]byte{byte(valueField)}, text, []byte(d.text)))
+	}
+	all := &calls{nextProcess: len(decoded)}
+	for _, c := range decoded {
+		all.records.add(record{
+			line: c.line, completed: c.line, process: c.process, f: c.f, invocation: encode(c.input), completion: encode(c.output),
+			invoke: c.invoke, complete: c.complete, outcome: c.outcome,
+		})
+	}
+	all.samples = all.all()
+	return all
 }
 
 // maybe makes calls of unknown outcome optional.

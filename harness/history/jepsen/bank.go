@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 )
@@ -95,14 +94,14 @@ func (o Options) bank() (initial datum, known *Bank, err error) {
 	case o.Initial != "" && o.Total != "":
 		return initial, nil, errors.New("give either the initial balances or the total, not both; the balances determine the total")
 	case o.Total != "":
-		d, err := newEDNReader(strings.NewReader(o.Total)).value(0)
+		d, err := parseValue(o.Total)
 		if err != nil || d.kind != integer {
 			return initial, nil, fmt.Errorf("invalid total %.40q: want an integer, the sum of all balances", o.Total)
 		}
 		known.Total = d.number
 		return initial, known, nil
 	case o.Initial != "":
-		initial, err = newEDNReader(strings.NewReader(o.Initial)).value(0)
+		initial, err = parseValue(o.Initial)
 		if err != nil || !slices.Contains([]kind{integer, mapping, vector}, initial.kind) {
 			return initial, nil, fmt.Errorf("invalid initial value %.40q: want an integer balance or a map from accounts to balances", o.Initial)
 		}

@@ -29,11 +29,19 @@ func TestEDN(t *testing.T) {
 		`"\uD83D\uDE00"`: `"😀"`, `"\uD83D"`: "\"\xed\xa0\xbd\"", `"\uDE00\uD83D"`: "\"\xed\xb8\x80\xed\xa0\xbd\"", "\"\xff\"": "\"\xff\"", `"\/"`: `"/"`,
 		`#object[java.lang.Object 0x4a "x"]`: `#object [java.lang.Object 0x4a "x"]`,
 	} {
-		d, err := newEDNReader(strings.NewReader(text)).value(0)
+		d, err := parseValue(text)
 		if err != nil || d.String() != want {
 			t.Errorf("%s became %s, %v; want %s", text, d, err, want)
 		}
 	}
+}
+
+func parseJSON(text []byte) (datum, error) {
+	s := scanner{in: text, json: true}
+	if err := s.value(0); err != nil {
+		return datum{}, err
+	}
+	return new(decoder).decode(string(s.out)), nil
 }
 
 func TestJSON(t *testing.T) {
@@ -41,9 +49,7 @@ func TestJSON(t *testing.T) {
 		`null`: `nil`, `true`: `true`, `-7`: `-7`, `1.5e3`: `1.5e3`, `"a\u00e9\/"`: `"aé/"`, `[1, [2], null]`: `[1 [2] nil]`,
 		`{"b":1,"a":null}`: `{"a" nil, "b" 1}`, `{"1": 100, "2":{"x" : [true,false]}}`: `{1 100, 2 {"x" [true false]}}`,
 	} {
-		r := newEDNReader(strings.NewReader(text))
-		r.json = true
-		d, err := r.value(0)
+		d, err := parseJSON([]byte(text))
 		if err != nil || d.String() != want {
 			t.Errorf("%s became %s, %v; want %s", text, d, err, want)
 		}
@@ -59,8 +65,8 @@ func TestBounds(t *testing.T) {
 		{"", "#_", "nested more than 100 deep"},
 		{"", "#a ", "nested more than 100 deep"},
 	} {
-		text := io.MultiReader(strings.NewReader(test.begin), &endless{test.then})
-		if _, err := newEDNReader(text).value(0); err == nil || !strings.Contains(err.Error(), test.want) {
+		text := io.MultiReader(strings.NewReader("{:value "+test.begin), &endless{test.then})
+		if _, err := Read(text, Options{}); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s: got %v, want %q", test.then, err, test.want)
 		}
 	}
@@ -141,15 +147,15 @@ func FuzzEDN(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		if len(text) > 1<<12 || bytes.Count(text, []byte("[")) > depthLimit/2 {
-			_, _ = newEDNReader(bytes.NewReader(text)).value(0) // does not panic
+			_, _ = parseValue(string(text)) // does not panic
 			return
 		}
-		d, err := newEDNReader(bytes.NewReader(text)).value(0)
+		d, err := parseValue(string(text))
 		if err != nil {
 			return
 		}
 		printed := d.String()
-		again, err := newEDNReader(strings.NewReader(printed)).value(0)
+		again, err := parseValue(printed)
 		if err != nil || again.String() != printed {
 			t.Errorf("%q was printed as %q and became %q, %v", text, printed, again, err)
 		}
@@ -169,9 +175,7 @@ func FuzzJSON(f *testing.F) {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		r := newEDNReader(bytes.NewReader(text))
-		r.json = true
-		d, err := r.value(0)
+		d, err := parseJSON(text)
 		if !json.Valid(text) || bytes.Count(text, []byte("["))+bytes.Count(text, []byte("{")) > depthLimit/2 {
 			return // but did not end the program
 		}

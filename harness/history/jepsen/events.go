@@ -1,347 +1,363 @@
 package jepsen
 
 import (
-	"bufio"
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"regexp"
+	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// An event is a line of a history, of a client or of the nemesis.
+// An event is a line of the nemesis.
 type event struct {
-	line int
-	// nemesis: whatever is not a client, whose processes are integers.
-	nemesis bool
-	process int
-	what    string // invoke, ok, fail or info
-	f       string
-	time    datum
-	// value, key, saw and failure are :value, :key, :saw and :error.
-	value, key, saw, failure datum
-	node                     string
-	own                      *history.Family // :family, of a user's own
+	f     string
+	value datum
+	own   *history.Family // :family, of a user's own
 }
 
-// readMaps hands use every event of a history.edn, or of the same in JSON. Torn
-// says so if the file was cut off inside the last one.
-func readMaps(in io.Reader, isJSON bool, use func(event) error) (torn string, err error) {
-	r := newEDNReader(in)
-	r.json = isJSON
-	var closing byte // of the collection that holds the events, if one does
-	for {
-		r.size, r.elements = 0, 0
-		c, err := r.begin(0)
-		if errors.Is(err, errCutOff) {
-			if closing != 0 {
-				return fmt.Sprintf("the file ends after line %d without a closing %q", r.line, closing), nil
-			}
-			return "", nil
-		}
-		switch {
-		case err != nil:
-			return "", err
-		case closing == 0 && c == '[':
-			closing = ']'
-			continue
-		case closing == 0 && c == '(':
-			closing = ')'
-			continue
-		case closing != 0 && c == closing:
-			closing = 0
-			continue
-		}
-		line := r.line
-		d, err := r.valueFrom(c, 1)
-		if errors.Is(err, errCutOff) {
-			return fmt.Sprintf("line %d is truncated", line), nil
-		}
-		if err != nil {
-			return "", err
-		}
-		e, err := ednEvent(d.untagged())
-		if err == nil {
-			e.line = line
-			err = use(e)
-		}
-		if err != nil {
-			return "", at(line, err)
-		}
-	}
+// A pairing matches invocations with completions, and accounts for every other entry.
+type pairing struct {
+	calls
+	moments   blocks[moment] // all events in file order
+	faults    []event
+	processes map[int]*processState
+	named     []string       // processes that are not integers; the first is math.MinInt until renumber
+	numbers   map[string]int // of those
+	shapes    map[uint64]bool
+	pending   int
+
+	index     int64 // the last :index
+	unindexed bool  // some event has no :index, or not a greater one than the event before
+	closing   byte  // of the collection that holds the events, if one does
+
+	torn         string
+	skipped      lineRanges
+	afterSkipped bool // the previous entry was skipped
+	firstMap     int  // the first skipped line that looks like an operation in EDN or JSON
+	uninvoked    int  // transactions that have only a completion
 }
 
-// at adds the line to an error that names none.
-func at(line int, err error) error {
-	var known *history.LineError
-	if errors.As(err, &known) {
-		return err
-	}
-	return &history.LineError{Line: line, Err: err}
+type processState struct {
+	open     int    // its pending call, or -1
+	shape    uint64 // of that call's invocation
+	retired  int    // the line of its :info
+	invoking bool   // it has had an invocation
+	bare     int    // the line of a completion without an invocation
 }
 
-func ednEvent(d datum) (event, error) {
-	if d.kind != mapping {
-		return event{}, fmt.Errorf("%.40s is not an operation; want a map such as {:type :invoke, :process 0, :f :read, :value nil}", strconv.Quote(d.String()))
+func newPairing(limit int64) *pairing {
+	return &pairing{calls: calls{memory: memory{limit: limit}}, processes: map[int]*processState{}, numbers: map[string]int{}, shapes: map[uint64]bool{}, index: -1}
+}
+
+// take adds the entries of a batch.
+func (p *pairing) take(b *batch, linesBefore int) error {
+	p.largest = max(p.largest, b.largest)
+	for i := range b.entries {
+		e := &b.entries[i]
+		e.line += linesBefore
+		if err := p.add(e, b.encoded[e.from:e.to]); err != nil {
+			return at(e.line, err)
+		}
 	}
-	e := event{
-		what: word(d.field("type")), f: word(d.field("f")), time: d.field("time"),
-		value: d.field("value"), key: d.field("key"), saw: d.field("saw"), failure: d.field("error"),
+	if b.last && b.err == nil && p.closing != 0 && p.torn == "" {
+		p.torn = fmt.Sprintf("the file ends after line %d without a closing %q", linesBefore+b.lines+1, p.closing)
 	}
-	if node := d.field("node"); node.kind == text {
-		e.node = node.text
+	if err := p.memory.use(len(b.encoded) + len(b.entries)*bytesPerEvent); err != nil {
+		return at(linesBefore+b.lines, err)
 	}
-	var own history.Family
-	if json.Unmarshal([]byte(d.field("family").text), &own) == nil { // else the word is another's
-		e.own = &own
+	return nil
+}
+
+func (p *pairing) add(e *entry, encoded string) error {
+	if e.doubtful && e.what != invocation && !p.completes(e) {
+		e.what = skipped
 	}
-	if e.f == "" && isTransaction(e.value) {
-		e.f = "txn"
-	}
-	process := d.field("process")
+	afterSkipped := p.afterSkipped
+	p.afterSkipped = e.what == skipped
 	switch {
-	case process.kind == absent:
-		return e, errors.New("the operation has no :process")
-	case process.kind == integer && int64(int(process.number)) == process.number:
-		e.process = int(process.number)
-	default:
-		e.nemesis = true
-	}
-	return e, e.check()
-}
-
-// word is a keyword, or what other recorders make of it in JSON: "ok", ":ok" or "OK".
-func word(d datum) string {
-	if d.kind == text {
-		return strings.ToLower(strings.TrimPrefix(d.text, ":"))
-	}
-	return d.text
-}
-
-func (e event) check() error {
-	switch {
-	case !slices.Contains([]string{"invoke", "ok", "fail", "info"}, e.what):
-		return fmt.Errorf("unknown :type %.40q (want :invoke, :ok, :fail or :info)", e.what)
+	case e.what == bracket:
+		return p.bracket(e.bracket)
+	case e.what == truncated, e.what == skipped && e.unterminated && p.records.len > 0 && (p.pending > 0 || !afterSkipped):
+		p.torn = fmt.Sprintf("line %d is truncated", e.line)
+		return nil
+	case e.what == skipped:
+		if p.skipped.add(e.line); e.isMap && p.firstMap == 0 {
+			p.firstMap = e.line
+		}
+		return nil
+	case e.open && !p.isWhole(e, encoded):
+		p.torn = fmt.Sprintf("line %d has no line break and may be truncated (add one if it is complete)", e.line)
+		return nil
+	case e.role == noRole && (e.what == invocation || !e.isTransaction()):
+		return errors.New("the operation has no :process")
 	case e.f == "":
 		return errors.New("the operation has no :f")
+	case p.records.len == math.MaxInt32 || len(p.faults) == math.MaxInt32:
+		return fmt.Errorf("the history has more than %d operations", math.MaxInt32)
+	}
+	p.unindexed = p.unindexed || !e.indexed || e.index <= p.index
+	p.index = e.index
+	if e.role == nemesisRole || e.role == namedRole && e.what == unknownOutcome && !p.completes(e) && !e.isTransaction() {
+		p.fault(e, encoded)
+		return nil
+	}
+	if !e.valued && e.unknown != "" && (e.what == success && needsValue(e.f) || e.what == invocation && e.f == "txn") {
+		return fmt.Errorf("the :%s has no :value, but a field :%s; rename that field, or add :value nil if there is no value", clip(e.f), clip(e.unknown))
+	}
+	state := p.stateOf(e)
+	if e.what == invocation {
+		return p.invoke(e, state, encoded)
+	}
+	return p.complete(e, state, encoded)
+}
+
+func (e *entry) isTransaction() bool { return e.f == "txn" || e.shape == transactionShape }
+
+// needsValue reports whether the :value of an :ok is what the function returned.
+func needsValue(f string) bool {
+	return slices.Contains(observing, f) && f != "acquire" && f != "release" && f != "use"
+}
+
+func (p *pairing) bracket(c byte) error {
+	switch {
+	case p.closing == 0 && c == '[':
+		p.closing = ']'
+	case p.closing == 0 && c == '(':
+		p.closing = ')'
+	case c == p.closing:
+		p.closing = 0
+	case c == '[' || c == '(':
+		return errors.New("a nested collection is not an operation; want a map such as {:type :invoke, :process 0, :f :read, :value nil}")
+	default:
+		return fmt.Errorf("unexpected %q", c)
 	}
 	return nil
 }
 
-// isTransaction: a value is a transaction's, such as [[:r 3 nil] [:append 4 1]].
-func isTransaction(value datum) bool {
-	if value.kind != vector && value.kind != list || len(value.items) == 0 {
+func (p *pairing) fault(e *entry, encoded string) {
+	var values fields
+	new(decoder).fields(&values, strings.Clone(encoded))
+	made := event{f: e.f, value: values[valueField]}
+	var own history.Family
+	if json.Unmarshal([]byte(values[familyField].text), &own) == nil { // else the word is another's
+		made.own = &own
+	}
+	p.moments.add(moment{time: e.time.value, unit: e.time.unit, of: int32(len(p.faults)), nemesis: true})
+	p.faults = append(p.faults, made)
+}
+
+// completes reports whether the entry's process has a pending call of its function.
+func (p *pairing) completes(e *entry) bool {
+	process, known := e.process, true
+	if e.role == namedRole {
+		process, known = p.numbers[e.name]
+	}
+	state := p.processes[process]
+	return known && state != nil && state.open >= 0 && p.records.at(state.open).f == e.f
+}
+
+// stateOf returns the state of the entry's process, and numbers one that has no number.
+// A transaction without a :process gets one of its own.
+func (p *pairing) stateOf(e *entry) *processState {
+	if e.role != numberedRole {
+		number, known := p.numbers[e.name]
+		if !known || e.role == noRole {
+			number = math.MinInt + len(p.named)
+			p.named, p.numbers[e.name] = append(p.named, e.name), number
+		}
+		e.process = number
+	}
+	state := p.processes[e.process]
+	if state == nil {
+		state = &processState{open: -1}
+		p.processes[e.process] = state
+		p.memory.used += bytesPerProcess
+	}
+	return state
+}
+
+// who names the entry's process in an error.
+func (e *entry) who() string {
+	if e.role == numberedRole {
+		return "p" + strconv.Itoa(e.process)
+	}
+	return "process " + clip(e.name)
+}
+
+func (p *pairing) invoke(e *entry, state *processState, encoded string) error {
+	switch {
+	case state.retired != 0:
+		return fmt.Errorf("%s invokes :%s after its :info on line %d; that operation may still be running, so the client must continue with a new process number", e.who(), clip(e.f), state.retired)
+	case state.open >= 0:
+		r := p.records.at(state.open)
+		return fmt.Errorf("%s invokes :%s, but its :%s on line %d is still pending", e.who(), clip(e.f), clip(r.f), r.line)
+	case state.bare != 0:
+		return fmt.Errorf("%s invokes :%s, but its completion on line %d has no invocation; record all of its invocations, or none", e.who(), clip(e.f), state.bare)
+	}
+	state.open, state.shape, state.invoking = p.records.len, e.shape, true
+	p.pending++
+	p.records.add(record{line: e.line, process: e.process, f: e.f, invocation: encoded, final: e.final})
+	p.moments.add(moment{time: e.time.value, unit: e.time.unit, of: int32(state.open)})
+	return nil
+}
+
+func (p *pairing) complete(e *entry, state *processState, encoded string) error {
+	if state.open < 0 {
+		switch {
+		case state.invoking || !e.isTransaction():
+			return fmt.Errorf("%s completes :%s, but it has no pending operation", e.who(), clip(e.f))
+		case state.retired != 0:
+			return fmt.Errorf("%s completes :%s after its :info on line %d; that operation may still be running, so the client must continue with a new process number", e.who(), clip(e.f), state.retired)
+		}
+		state.open, state.bare = p.records.len, e.line
+		p.records.add(record{line: e.line, process: e.process, f: e.f, uninvoked: true})
+		p.uninvoked++
+		p.pending++
+	}
+	r := p.records.at(state.open)
+	if r.f != e.f {
+		return fmt.Errorf("%s completes :%s, but its pending operation is the :%s on line %d", e.who(), clip(e.f), clip(r.f), r.line)
+	}
+	r.completed, r.completion, r.final = e.line, encoded, r.final || e.final
+	switch e.what {
+	case success:
+		r.outcome = history.OK
+	case failure:
+		r.outcome = history.Fail
+	default:
+		state.retired = e.line
+	}
+	p.moments.add(moment{time: e.time.value, unit: e.time.unit, of: int32(state.open), completes: true})
+	p.sample(state, e.shape)
+	state.open = -1
+	p.pending--
+	return nil
+}
+
+// sample notes the pending call of a process if it is the first of its shape. The guess
+// of a model also looks at the elements of every :add.
+func (p *pairing) sample(state *processState, completion uint64) {
+	r := p.records.at(state.open)
+	shape := mixText(mix(mix(state.shape, completion), uint64(r.outcome)), r.f)
+	if r.f == "add" || !p.shapes[shape] {
+		p.shapes[shape] = true
+		p.samples = append(p.samples, int32(state.open))
+	}
+}
+
+// isWhole decides whether the value that ends a log without a line break is complete. It is
+// if it repeats its invocation, or if it was written and no longer value begins with it.
+func (p *pairing) isWhole(e *entry, encoded string) bool {
+	if e.what != success || !p.completes(e) {
 		return false
 	}
-	return !slices.ContainsFunc(value.items, func(d datum) bool {
-		d = d.untagged()
-		return d.kind != vector && d.kind != list || len(d.items) < 2 || len(d.items) > 3 ||
-			d.items[0].kind != keyword && d.items[0].kind != text || !slices.Contains([]string{"r", "w", "append"}, d.items[0].text)
-	})
+	if p.records.at(p.stateOf(e).open).invocation == encoded {
+		return true
+	}
+	var r decoder
+	var values fields
+	r.fields(&values, encoded)
+	last, written, longer := values[valueField].String(), false, false
+	var visit func(d datum)
+	visit = func(d datum) {
+		for _, item := range d.items {
+			visit(item)
+		}
+		if d.kind > null && len(d.items) == 0 {
+			value := d.String()
+			written, longer = written || value == last, longer || value != last && strings.HasPrefix(value, last)
+		}
+	}
+	for i := range p.records.len {
+		if p.records.at(i).f == "add" { // a counter returns sums, which are not in the file
+			return false
+		}
+		r.reuse()
+		r.fields(&values, p.records.at(i).invocation)
+		visit(values[valueField])
+	}
+	return written && !longer
 }
 
-// operationLine is how jepsen.util logs an operation, after whatever the logger
-// writes first: process, type, function, value, and perhaps the error.
-var operationLine = regexp.MustCompile(`(?:^|[-:\]]\s+)(\d+|:nemesis)\s+:(invoke|ok|fail|info)\s+:(\S+)\s+(\S.*?)\s*$`)
-
-// readLog hands use every event in a log of Jepsen's; other lines are skipped.
-func readLog(in io.Reader, use func(event) error) error {
-	scanner := bufio.NewScanner(in)
-	scanner.Buffer(nil, sizeLimit)
-	line := 0
-	for scanner.Scan() {
-		line++
-		match := operationLine.FindSubmatch(scanner.Bytes())
-		if match == nil {
-			continue
+// finish samples the calls that are still pending and numbers the named processes. It
+// returns notes on what the history does not show.
+func (p *pairing) finish() (notes []string) {
+	for _, process := range slices.Sorted(maps.Keys(p.processes)) {
+		if state := p.processes[process]; state.open >= 0 {
+			p.sample(state, 0)
 		}
-		e, err := logEvent(match)
-		if err == nil {
-			e.line = line
-			err = use(e)
-		}
-		var inner *history.LineError
-		if errors.As(err, &inner) {
-			err = inner.Err // its lines are counted from this one
-		}
-		if err != nil {
-			return &history.LineError{Line: line, Err: err}
+		p.nextProcess = max(p.nextProcess, process+1)
+	}
+	slices.Sort(p.samples)
+	if p.skipped.count > 0 {
+		notes = append(notes, "Skipped as not an operation: "+p.skipped.String()+".")
+	}
+	if p.uninvoked > 0 {
+		notes = append(notes, fmt.Sprintf("%d of the transactions have no invocation, so each may have begun at any time after the previous one of its process.", p.uninvoked))
+	}
+	for i := 0; len(p.named) > 0 && i < p.records.len; i++ {
+		if r := p.records.at(i); r.process < lowestProcess {
+			r.process = r.process - math.MinInt + p.nextProcess
 		}
 	}
-	if err := scanner.Err(); err != nil {
-		if errors.Is(err, bufio.ErrTooLong) {
-			err = fmt.Errorf("longer than %d MiB", sizeLimit>>20)
+	var names []string
+	for i, name := range p.named {
+		if name != "" {
+			names = append(names, fmt.Sprintf("p%d is %s", p.nextProcess+i, clip(name)))
 		}
-		return &history.LineError{Line: line + 1, Err: err}
 	}
-	return nil
+	if p.nextProcess += len(p.named); len(names) > mostListed {
+		names = append(names[:mostListed], "…")
+	}
+	if len(names) > 0 {
+		notes = append(notes, "Named processes were numbered: "+strings.Join(names, ", ")+".")
+	}
+	return notes
 }
 
-func logEvent(match [][]byte) (event, error) {
-	e := event{what: string(match[2]), f: string(match[3])}
-	r := newEDNReader(bytes.NewReader(match[4]))
-	value, err := r.value(0)
-	e.value = value
-	if process, badProcess := strconv.Atoi(string(match[1])); badProcess == nil {
-		e.process = process
-	} else if match[1][0] == ':' {
-		e.nemesis = true
-		if err != nil || value.kind == symbol { // prose
-			e.value = datum{kind: text, text: string(match[4])}
+// mostListed bounds the lists in notes.
+const mostListed = 10
+
+// lineRanges counts ascending line numbers and keeps the first ranges of them.
+type lineRanges struct {
+	count  int
+	ranges [][2]int
+	more   bool
+}
+
+func (l *lineRanges) add(line int) {
+	l.count++
+	switch n := len(l.ranges); {
+	case n > 0 && l.ranges[n-1][1] == line-1:
+		l.ranges[n-1][1] = line
+	case n < mostListed:
+		l.ranges = append(l.ranges, [2]int{line, line})
+	default:
+		l.more = true
+	}
+}
+
+func (l *lineRanges) String() string {
+	var parts []string
+	for _, r := range l.ranges {
+		part := strconv.Itoa(r[0])
+		if r[1] > r[0] {
+			part += "-" + strconv.Itoa(r[1])
 		}
-		return e, nil
-	} else {
-		return e, fmt.Errorf("process %.40q is out of range", match[1])
+		parts = append(parts, part)
 	}
-	if err == nil {
-		err = e.check()
-	}
-	if err != nil {
-		return e, err
-	}
-	if e.failure, err = r.value(0); err != nil && !errors.Is(err, errCutOff) {
-		return e, err
-	}
-	if e.what != "invoke" && e.value.kind == keyword { // :timed-out
-		e.value, e.failure = datum{}, e.value
-	}
-	return e, nil
-}
-
-// A clock makes times of events. Jepsen's order of events is the truth: its times
-// may be coarse, and they may go back, because they are taken before an event
-// gets its place in the history. So no event is earlier than the one before it, and
-// where a completion stands before an invocation of the same time, the latter is a
-// nanosecond later.
-type clock struct {
-	untimed   bool // an event of a client had no time
-	now       time.Duration
-	completed bool // something was, at now
-}
-
-const latest = 1 << 62 // nanoseconds; no run is longer
-
-func (c *clock) read(e event) (time.Duration, error) {
-	now := c.now
-	if e.time.kind == integer && e.time.number != -1 { // which is how Jepsen says that there is none
-		if t := e.time.number; t < 0 || t > latest {
-			return 0, fmt.Errorf(":time %d is out of range", t)
-		}
-		now = max(now, time.Duration(e.time.number))
-	} else {
-		c.untimed = c.untimed || !e.nemesis
-		now++
-	}
-	if now > c.now {
-		c.completed = false
-	}
-	if !e.nemesis && e.what == "invoke" && c.completed {
-		now, c.completed = now+1, false
-	}
-	if !e.nemesis && e.what != "invoke" {
-		c.completed = true
-	}
-	c.now = now
-	return now, nil
-}
-
-// A call is one operation, with values as they were read.
-type call struct {
-	line             int // of its invocation
-	completed        int // the line of its completion
-	process          int
-	node             string
-	f                string
-	key              datum
-	input, output    datum // what it took and returned
-	invoked          datum // :value of the invocation
-	saw              datum
-	invoke, complete time.Duration
-	outcome          history.Outcome
-	failure          string
-}
-
-// A pairing makes calls of events.
-type pairing struct {
-	calls   []call
-	open    map[int]int // a process's open call
-	retired map[int]int // the line of the info that retired a process
-	clock   clock
-	nemesis nemesis
-}
-
-func (p *pairing) add(e event) error {
-	now, err := p.clock.read(e)
-	if err != nil {
-		return err
-	}
-	if e.nemesis {
-		p.nemesis.add(e, now)
-		return nil
-	}
-	i, busy := p.open[e.process]
-	if e.what == "invoke" {
-		if line, retired := p.retired[e.process]; retired {
-			return fmt.Errorf("p%d invokes :%s after its :info on line %d; that operation may still be running, so the client must continue with a new process number", e.process, clip(e.f), line)
-		}
-		if busy {
-			return fmt.Errorf("p%d invokes :%s, but its :%s on line %d is still pending", e.process, clip(e.f), clip(p.calls[i].f), p.calls[i].line)
-		}
-		p.open[e.process] = len(p.calls)
-		p.calls = append(p.calls, call{
-			line: e.line, process: e.process, node: e.node, f: e.f, key: e.key, input: e.value,
-			invoke: now, outcome: history.Info, failure: "no completion recorded",
-		})
-		return nil
-	}
-	if !busy {
-		return fmt.Errorf("p%d completes :%s, but it has no pending operation", e.process, clip(e.f))
-	}
-	c := &p.calls[i]
-	if c.f != e.f {
-		return fmt.Errorf("p%d completes :%s, but its pending operation is the :%s on line %d", e.process, clip(e.f), clip(c.f), c.line)
-	}
-	delete(p.open, e.process)
-	c.completed, c.complete, c.output, c.saw = e.line, now, e.value, e.saw
-	switch c.failure = e.reason(); e.what {
-	case "ok":
-		c.outcome = history.OK
-	case "fail":
-		c.outcome = history.Fail
-	case "info":
-		p.retired[e.process] = e.line
-	}
-	return nil
-}
-
-// reason is the error of a completion. Jepsen's fail means that an operation
-// did not happen, and not why, so without an error it gets one: an operation
-// that failed with none would be an observation (see history.Operation).
-func (e event) reason() string {
 	switch {
-	case e.failure.kind == text && e.failure.text != "":
-		return e.failure.text
-	case e.failure.kind > null:
-		return e.failure.String()
-	case e.what == "fail" && e.saw.kind == absent:
-		return "failed"
+	case l.count == 1:
+		return "line " + parts[0]
+	case l.more:
+		return fmt.Sprintf("lines %s, … (%d in all)", strings.Join(parts, ", "), l.count)
 	}
-	return ""
-}
-
-// finish ends the calls that are still open.
-func (p *pairing) finish() {
-	for _, i := range p.open {
-		p.calls[i].complete = p.clock.now
-	}
-	p.nemesis.finish()
+	return "lines " + strings.Join(parts, ", ")
 }
 
 // clip bounds what an error quotes.

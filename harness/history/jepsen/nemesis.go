@@ -164,7 +164,7 @@ func (n *nemesis) finish() {
 func victims(value datum) (nodes, links []string, processes string) {
 	value = value.untagged()
 	if grudge, ok := strings.CutPrefix(value.text, "Cut off "); ok && value.kind == text {
-		value, _ = newEDNReader(strings.NewReader(grudge)).value(0) // or it names nothing
+		value, _ = parseValue(grudge) // or it names nothing
 	}
 	if isWord(value) && len(value.items) == 2 && value.items[1].untagged().kind == mapping { // [:isolated {…}]
 		value = value.items[1].untagged()

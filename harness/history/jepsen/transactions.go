@@ -1,38 +1,136 @@
 package jepsen
 
 import (
+	"encoding/json"
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// transaction is that of micro-operations such as [:append 3 1], [:r :x nil] and [:w "y" 2].
-func transaction(n *numbers, d datum) (history.Value, error) {
-	steps := []any{}
-	for _, item := range d.untagged().items {
-		if !isTransaction(datum{kind: vector, items: []datum{item}}) {
-			return history.Value{}, fmt.Errorf("has the micro-operation %.40s; want :append, :r or :w, a key and a value", item)
-		}
-		item = item.untagged()
-		key, err := transactionKey(item.items[1])
-		if err != nil {
-			return history.Value{}, err
-		}
-		var value any
-		if len(item.items) > 2 {
-			value, err = transactionValue(n, item.items[2])
-		}
-		if does := item.items[0].text; err == nil && value == nil && does != "r" {
-			err = fmt.Errorf("has the micro-operation %.40s, which writes nil; nil is indistinguishable from an unwritten key", item)
-		}
-		if err != nil {
-			return history.Value{}, err
-		}
-		steps = append(steps, []any{item.items[0].text, key, value})
+// isTransaction: a value is a transaction's, such as [[:r 3 nil] [:append 4 1]].
+func isTransaction(value datum) bool {
+	if value.kind != vector && value.kind != list {
+		return false
 	}
-	return history.JSON(steps), nil
+	for i := range value.items {
+		if !isStep(behindTags(&value.items[i])) {
+			return false
+		}
+	}
+	return len(value.items) > 0
+}
+
+// behindTags is untagged without the copy.
+func behindTags(d *datum) *datum {
+	for d.kind == tagged {
+		d = &d.items[0]
+	}
+	return d
+}
+
+// isStep reports whether d is a micro-operation.
+func isStep(d *datum) bool {
+	if d.kind != vector && d.kind != list || len(d.items) < 2 || len(d.items) > 3 {
+		return false
+	}
+	does := &d.items[0]
+	return (does.kind == keyword || does.kind == text) && (does.text == "r" || does.text == "w" || does.text == "append")
+}
+
+// withoutReads returns the invocation that belongs to a transaction's completion.
+func withoutReads(completion datum) datum {
+	d := completion.untagged()
+	d.items = slices.Clone(d.items)
+	for i := range d.items {
+		if step := d.items[i].untagged(); isStep(&step) && step.items[0].text == "r" {
+			d.items[i] = datum{kind: vector, items: step.items[:2]}
+		}
+	}
+	return d
+}
+
+var buffers = sync.Pool{New: func() any { return new([]byte) }}
+
+// transaction is that of micro-operations such as [:append 3 1], [:r :x nil] and [:w "y" 2].
+func transaction(n *numbers, d datum) (value history.Value, err error) {
+	if d = d.untagged(); d.kind > null && d.kind < vector {
+		return value, fmt.Errorf("has :value %.40s; want micro-operations such as [[:r 1 nil] [:w 1 2]]", d)
+	}
+	buffer := buffers.Get().(*[]byte)
+	defer buffers.Put(buffer)
+	to := append((*buffer)[:0], '[')
+	for i := range d.items {
+		if i > 0 {
+			to = append(to, ',')
+		}
+		if to, err = appendStep(to, n, behindTags(&d.items[i])); err != nil {
+			return value, err
+		}
+	}
+	*buffer = append(to, ']')
+	err = value.UnmarshalJSON(*buffer)
+	return value, err
+}
+
+// appendStep writes a micro-operation as JSON. Its value is null, a number, or the numbers of a list.
+func appendStep(to []byte, n *numbers, step *datum) (_ []byte, err error) {
+	if !isStep(step) {
+		return nil, fmt.Errorf("has the micro-operation %.40s; want :append, :r or :w, a key and a value", *step)
+	}
+	does := step.items[0].text
+	to = append(append(append(to, `["`...), does...), `",`...)
+	if to, err = appendKey(to, &step.items[1]); err != nil {
+		return nil, err
+	}
+	if len(step.items) == 2 || step.items[2].kind <= null {
+		if does != "r" {
+			return nil, fmt.Errorf("has the micro-operation %.40s, which writes nil; nil is indistinguishable from an unwritten key", *step)
+		}
+		return append(to, ",null]"...), nil
+	}
+	value := &step.items[2]
+	if value.kind != vector && value.kind != list {
+		to, err = appendNumber(append(to, ','), n, value)
+		return append(to, ']'), err
+	}
+	to = append(to, ",["...)
+	for i := range value.items {
+		if value.items[i].kind == null {
+			return nil, fmt.Errorf("has :value %.40s; elements must not be nil", *value)
+		}
+		if i > 0 {
+			to = append(to, ',')
+		}
+		if to, err = appendNumber(to, n, &value.items[i]); err != nil {
+			return nil, err
+		}
+	}
+	return append(to, "]]"...), nil
+}
+
+func appendNumber(to []byte, n *numbers, d *datum) (_ []byte, err error) {
+	number := d.number
+	if d.kind != integer {
+		number, err = n.of(*d)
+	}
+	return strconv.AppendInt(to, number, 10), err
+}
+
+func appendKey(to []byte, d *datum) ([]byte, error) {
+	if d.kind == integer {
+		return strconv.AppendInt(to, d.number, 10), nil
+	}
+	key, err := transactionKey(*d)
+	if err != nil {
+		return nil, err
+	}
+	quoted, err := json.Marshal(key)
+	return append(to, quoted...), err
 }
 
 // transactionKey is an integer, a string's content, or EDN of a keyword, and of a string that
@@ -51,18 +149,6 @@ func transactionKey(d datum) (any, error) {
 }
 
 func looksLikeEDN(key string) bool { return strings.HasPrefix(key, ":") || strings.HasPrefix(key, `"`) }
-
-// transactionValue is nil, a number, or the numbers of a list.
-func transactionValue(n *numbers, d datum) (any, error) {
-	switch d.kind {
-	case absent, null:
-		return nil, nil
-	case vector, list:
-		all, err := elements(n, d)
-		return append([]int64{}, all.Ints()...), err
-	}
-	return n.of(d)
-}
 
 // transactionDatum is what transaction reads.
 func transactionDatum(value history.Value) datum {

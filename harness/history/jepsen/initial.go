@@ -1,0 +1,131 @@
+package jepsen
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// initially returns what registers hold at first; absent means nothing. Where
+// nil can be written or expected, nil is a value as any other.
+func initially(calls []call, m model, asked string) (datum, error) {
+	if asked != "" && m.name != "bank" {
+		d, err := parseValue(asked)
+		if err != nil {
+			return d, fmt.Errorf("invalid initial value %.40q: want a single EDN value", asked)
+		}
+		if !slices.Contains([]string{"register", "versioned-register", "transactions"}, m.name) {
+			return d, fmt.Errorf("invalid initial value %.40q: the %s model has none; only registers, banks and transactions do", asked, m.name)
+		}
+		return d, nil
+	}
+	if m.name != "register" {
+		return datum{}, nil
+	}
+	var initial datum
+	for i := range calls {
+		c := &calls[i]
+		switch {
+		case c.f == "append":
+			return datum{kind: text}, nil
+		case c.f == "get" && c.outcome == history.OK && c.output.kind == text && c.output.text == "":
+			initial = datum{kind: text}
+		case initial.kind == absent && (c.f == "write" || c.f == "put") && c.input.kind <= null,
+			initial.kind == absent && c.f == "cas" && slices.ContainsFunc(c.input.items, func(d datum) bool { return d.kind == null }):
+			initial = datum{kind: null}
+		}
+	}
+	return initial, nil
+}
+
+// nilValue is nil where it is a value as any other.
+var nilValue = datum{kind: literal, text: "nil"}
+
+// valueNil makes a nil that was read, written or expected a value.
+func (c *call) valueNil() {
+	if c.f == "write" || c.f == "put" {
+		c.input = orNilValue(c.input)
+	}
+	for i, item := range c.input.items {
+		c.input.items[i] = orNilValue(item)
+	}
+	if c.outcome == history.OK && (c.f == "read" || c.f == "get") {
+		c.output = orNilValue(c.output)
+	}
+}
+
+func orNilValue(d datum) datum {
+	if d.kind <= null {
+		return nilValue
+	}
+	return d
+}
+
+// initialized puts a write of the initial value before the operations of each
+// key, which then are a nanosecond later.
+func (c *conversion) initialized(operations []history.Operation, initial datum) ([]history.Operation, error) {
+	number, err := c.numbers.of(initial)
+	if err != nil {
+		return nil, err
+	}
+	var first []history.Operation
+	seen := map[string]bool{}
+	for i := range operations {
+		o := &operations[i]
+		o.Invoke, o.Complete = o.Invoke+1, o.Complete+1
+		if !seen[o.Key] {
+			seen[o.Key] = true
+			first = append(first, history.Operation{
+				Process: c.processes + len(first), Kind: history.Write, Key: o.Key, Input: history.Ints(number), Outcome: history.OK,
+			})
+		}
+	}
+	return append(first, operations...), nil
+}
+
+// transactionsFrom returns the function of transactions whose keys start with a value, or with
+// those in a map. The checker knows the initial state as nil, so a read of the initial
+// value becomes nil, and a read of nil becomes a value that was never written.
+func transactionsFrom(initial datum) map[string]function {
+	byKey := map[string]datum{}
+	for i := 0; initial.kind == mapping && i < len(initial.items); i += 2 {
+		byKey[initial.items[i].String()] = initial.items[i+1]
+	}
+	used := func(key datum) (first datum, err error) {
+		if first = initial; initial.kind != mapping {
+			return first, nil
+		}
+		first, known := byKey[key.String()]
+		other := datum{kind: text + keyword - key.kind, text: key.text}
+		if _, similar := byKey[other.String()]; !known && (key.kind == text || key.kind == keyword) && similar {
+			return first, fmt.Errorf("has key %.40s, but the initial values name %.40s; write the key as the history does", key, other)
+		}
+		return first, nil
+	}
+	from := func(completion bool) shape {
+		return func(n *numbers, d datum) (history.Value, error) {
+			for _, step := range d.untagged().items {
+				if step = step.untagged(); !isStep(&step) || len(step.items) < 3 {
+					continue
+				}
+				first, err := used(step.items[1])
+				switch does, value := step.items[0].text, &step.items[2]; {
+				case err != nil:
+					return history.Value{}, err
+				case first.kind <= null, (first.kind == vector || first.kind == list) && len(first.items) == 0:
+				case does == "append", first.kind >= vector:
+					return history.Value{}, fmt.Errorf("has the micro-operation %.40s, but its key starts as %.40s; lists must start empty, and registers with a single value", step, first)
+				case does == "w" && equal(value, &first):
+					return history.Value{}, fmt.Errorf("has the micro-operation %.40s, which writes the initial value, so reads of that value are ambiguous; write other values", step)
+				case does == "r" && equal(value, &first):
+					*value = datum{kind: null}
+				case does == "r" && value.kind == null && completion:
+					*value = nilValue
+				}
+			}
+			return transaction(n, d)
+		}
+	}
+	return map[string]function{"txn": {history.Transact, from(false), from(true)}}
+}

@@ -1,0 +1,268 @@
+package jepsen
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// mapFormat is history.edn, or the same in JSON.
+func mapFormat(json bool) format {
+	return format{cut: afterMap, parse: func(b *batch) {
+		b.json = json
+		b.parseMaps()
+	}}
+}
+
+func (b *batch) parseMaps() {
+	for {
+		b.elements = 0
+		for b.at < len(b.in) && isSpace(b.in[b.at]) {
+			if b.at++; b.in[b.at-1] == '\n' {
+				b.line++
+			}
+		}
+		b.used, b.lines = b.at, b.line-1
+		c, err := b.begin(0)
+		if err != nil {
+			if err != errCutOff {
+				b.err = err
+			}
+			return
+		}
+		b.entries = append(b.entries, entry{line: b.line})
+		e := &b.entries[len(b.entries)-1]
+		if c == '[' || c == ']' || c == '(' || c == ')' {
+			e.what, e.bracket = bracket, c
+			b.at++
+			continue
+		}
+		switch err := b.operation(e, c); {
+		case err == nil:
+			continue
+		case err == errCutOff && b.last:
+			*e = entry{line: e.line, what: truncated}
+			return
+		case err != errCutOff:
+			b.err = at(e.line, err)
+		}
+		b.entries = b.entries[:len(b.entries)-1]
+		return
+	}
+}
+
+// at adds the line to an error that names none.
+func at(line int, err error) error {
+	var known *history.LineError
+	if errors.As(err, &known) {
+		return err
+	}
+	return &history.LineError{Line: line, Err: err}
+}
+
+// operation reads one map, whose first byte is c.
+func (b *batch) operation(e *entry, c byte) (err error) {
+	e.from = len(b.out)
+	for c == '#' && b.at+1 < len(b.in) && beginsTag(b.in[b.at+1]) { // #jepsen.history.Op
+		if _, err = b.token(2); err == nil {
+			c, err = b.begin(0)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if c != '{' {
+		if err := b.valueAt(c, 1); err != nil {
+			return err
+		}
+		return fmt.Errorf("%.40s is not an operation; want a map such as {:type :invoke, :process 0, :f :read, :value nil}", strconv.Quote(b.decoded(e.from).String()))
+	}
+	b.at++
+	var seen [ignoredField + 1]bool
+	var problem error // reported only if the map is complete
+	for {
+		if c, err = b.begin(1); err != nil {
+			return err
+		}
+		if c == '}' {
+			break
+		}
+		start := len(b.out)
+		spelled, err := b.fieldName(c)
+		if err != nil {
+			return err
+		}
+		name := fieldNamed(spelled)
+		switch {
+		case name == unknownField && e.unknown == "":
+			e.unknown = b.intern(spelled)
+		case seen[name] && name != unknownField && name != ignoredField:
+			problem = fmt.Errorf("the operation has :%s twice", clip(string(spelled)))
+		}
+		seen[name], b.out = true, b.out[:start]
+		if c, err = b.begin(1); err != nil {
+			return err
+		}
+		if c == '}' {
+			return b.fault("a map has a key without a value")
+		}
+		b.out = append(b.out, byte(name))
+		largest := b.largest
+		if err := b.valueAt(c, 2); err != nil {
+			return err
+		}
+		if name != valueField && name != sawField {
+			b.largest = largest
+		}
+		if name == unknownField || name >= typeField {
+			if err := b.interpret(e, name, start+1); err != nil {
+				problem = err
+			}
+			b.out = b.out[:start]
+		}
+	}
+	b.at++
+	e.to, e.valued = len(b.out), seen[valueField]
+	switch {
+	case problem != nil:
+		return problem
+	case !seen[typeField]:
+		return unknownType("")
+	}
+	return nil
+}
+
+func (b *batch) decoded(from int) datum { return new(decoder).decode(string(b.out[from:])) }
+
+// fieldName reads a key of an operation's map. The result is valid until out changes.
+func (b *batch) fieldName(c byte) ([]byte, error) {
+	if c == ':' {
+		token, err := b.token(1)
+		return token[1:], err
+	}
+	start, largest := len(b.out), b.largest
+	if err := b.valueAt(c, 2); err != nil {
+		return nil, err
+	}
+	b.largest = largest
+	return encodedText(b.out[start:]), nil
+}
+
+func fieldNamed(name []byte) fieldName {
+	switch string(name) {
+	case "value":
+		return valueField
+	case "key":
+		return keyField
+	case "saw":
+		return sawField
+	case "error":
+		return errorField
+	case "node":
+		return nodeField
+	case "family":
+		return familyField
+	case "type":
+		return typeField
+	case "f":
+		return functionField
+	case "process":
+		return processField
+	case "time":
+		return timeField
+	case "index":
+		return indexField
+	case "final?", "final":
+		return finalField
+	case "exception", "debug":
+		return ignoredField
+	}
+	if plain := plainWord(name); len(plain) != len(name) || !bytes.Equal(plain, name) {
+		return fieldNamed(plain)
+	}
+	return unknownField
+}
+
+// plainWord is the name of a keyword as other recorders write it: "ok", ":ok" or "OK".
+func plainWord(word []byte) []byte {
+	word = bytes.TrimLeft(word, ":")
+	for _, c := range word {
+		if c-'A' < 26 {
+			return bytes.ToLower(word)
+		}
+	}
+	return word
+}
+
+func unknownType(word string) error {
+	return fmt.Errorf("unknown :type %.40q (want :invoke, :ok, :fail or :info)", word)
+}
+
+// interpret sets a field of e to the value that is encoded at the end of out.
+func (b *batch) interpret(e *entry, name fieldName, from int) (err error) {
+	value := b.out[from:]
+	word := encodedText(value)
+	number, isInteger := int64(value[0])-smallIntegers, value[0] >= smallIntegers
+	if kind(value[0]) == integer {
+		zigzag, _ := uvarint(value, 1)
+		number, isInteger = int64(zigzag>>1)^-int64(zigzag&1), true
+	}
+	switch name {
+	case typeField:
+		var known bool
+		if e.what, known = typeNamed(word); !known {
+			return unknownType(string(word))
+		}
+	case functionField:
+		if kind(value[0]) == text {
+			word = plainWord(word)
+		}
+		e.f = b.intern(word)
+	case processField:
+		switch {
+		case isInteger:
+			return e.setProcess(number)
+		case word != nil:
+			return e.nameProcess(b.intern(word), kind(value[0]))
+		case kind(value[0]) != null:
+			return e.nameProcess(b.decoded(from).String(), symbol)
+		}
+	case timeField:
+		switch {
+		case !isInteger:
+			e.time = inexactTime(string(word))
+		case number < -1 || number > latest:
+			return fmt.Errorf(":time %d is out of range", number)
+		case number != -1: // which is how Jepsen says that there is none
+			e.time = stamp{number, nanoseconds}
+		}
+	case indexField:
+		e.index, e.indexed = number, isInteger
+	case finalField:
+		e.final = string(word) == "true"
+	}
+	return nil
+}
+
+// inexactTime is a :time that is a fraction or a date. Its unit is unknown, so it only
+// shows whether the lines are in order.
+func inexactTime(word string) stamp {
+	number, err := strconv.ParseFloat(strings.TrimSuffix(word, "M"), 64)
+	if err != nil {
+		date, err := time.Parse(time.RFC3339Nano, strings.Replace(word, " ", "T", 1))
+		if err != nil {
+			return stamp{}
+		}
+		number = float64(date.UnixMicro())
+	}
+	if math.IsNaN(number) || number < 0 {
+		return stamp{}
+	}
+	return stamp{int64(math.Float64bits(number)), fraction}
+}
