@@ -209,7 +209,7 @@ var engines = []string{string(checker.Zones), string(checker.Search), string(che
 // foreignFlags are those that only histories from elsewhere need.
 func foreignFlags(command *cobra.Command, foreign *jepsen.Options) {
 	command.Flags().StringVar((*string)(&foreign.Independent), "independent", string(jepsen.Auto), "whether values are [key value] tuples; the `mode` is yes, no, or auto to detect it")
-	command.Flags().StringVar(&foreign.Initial, "initial", "", "initial EDN `value` of every register or bank account, or a map from accounts to balances (default: nil; a bank needs this or --total)")
+	command.Flags().StringVar(&foreign.Initial, "initial", "", "initial EDN `value` of every register, transaction key or bank account, or a map from keys or accounts to values (default: nil; a bank needs this or --total)")
 	group(command.Flags(), jepsenFlags, "independent", "initial")
 }
 
@@ -224,7 +224,8 @@ func checkForeign(foreign jepsen.Options) error {
 // provenance says in a line what was read, what was guessed about it, and which
 // values the numbers in the violations stand for.
 func provenance(path string, made *jepsen.Import, result checker.Result) string {
-	text := fmt.Sprintf("%s: %s, checked as %s", reports.Clean(path, 1000), reports.Counted(len(made.History.Operations), "operation"), made.Model)
+	operations, _, _, _ := made.History.Span()
+	text := fmt.Sprintf("%s: %s, checked as %s", reports.Clean(path, 1000), reports.Counted(operations, "operation"), made.Model)
 	if made.Why != "" {
 		text += ", because " + reports.Clean(made.Why, 400)
 	}
@@ -256,6 +257,9 @@ func provenance(path string, made *jepsen.Import, result checker.Result) string 
 	}
 	if len(names) > 0 {
 		text += "\nwhere " + strings.Join(names, ", ")
+	}
+	for _, note := range made.Notes {
+		text += "\n" + reports.Clean(note, 600)
 	}
 	return text + "\n"
 }

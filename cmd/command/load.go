@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"runtime/debug"
 
 	"github.com/spf13/cobra"
@@ -60,21 +61,33 @@ func loadHistory(command *cobra.Command, path string, options load.Options) (loa
 // for garbage. A packed history has no pointers, so frequent collections are cheap.
 const garbagePercent = 15
 
+// importGarbagePercent is the target for a large imported history, which has pointers.
+const importGarbagePercent = 50
+
 // loadLarge is like loadHistory, but reports progress and keeps a large history of registers packed.
 func loadLarge(command *cobra.Command, path string, options load.Options) (load.Result, error) {
 	out := command.ErrOrStderr()
 	defer live.To(out).Time(reports.Clean(inputName(path), 1000), "reading, %.0f s …")()
 	options.Pack = true
 	size := fileSize(path)
-	if size <= history.PackAbove {
+	if size <= history.PackAbove/2 {
 		return loadHistory(command, path, options)
 	}
-	usual := debug.SetGCPercent(garbagePercent)
+	percent := garbagePercent
+	if filepath.Ext(path) != ".jsonl" && !exists(path, history.HistoryFile) {
+		percent = importGarbagePercent
+	}
+	usual := debug.SetGCPercent(percent)
 	result, err := loadHistory(command, path, options)
-	if err != nil || result.Run.History.Packed == nil {
+	switch {
+	case err != nil:
+		debug.SetGCPercent(usual)
+	case result.Format == load.Jepsen:
+		runtime.GC() // so that the check reuses the memory of the encoded file
+	case result.Run.History.Packed == nil:
 		debug.SetGCPercent(usual)
 	}
-	if err == nil && result.Run.History.Packed == nil && result.Format == load.Rashomon {
+	if err == nil && size > history.PackAbove && result.Run.History.Packed == nil && result.Format == load.Rashomon {
 		fmt.Fprintf(out, "%s: the check needs about %d MiB of memory, because only register histories can be stored compactly\n",
 			reports.Clean(path, 1000), 5*size>>20)
 	}

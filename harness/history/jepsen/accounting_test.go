@@ -174,7 +174,7 @@ func TestLargeHistories(t *testing.T) {
 			t.Fatal(cmp.Diff(want, got))
 		}
 	}
-	if _, err := jepsen.Read(strings.NewReader(b.String()), jepsen.Options{MemoryLimit: 1 << 20}); !errors.Is(err, jepsen.ErrMemoryLimit) {
+	if _, err := jepsen.Read(strings.NewReader(b.String()), jepsen.Options{MemoryLimit: 1 << 20}); !errors.Is(err, history.ErrMemoryLimit) {
 		t.Errorf("got %v, want the memory limit", err)
 	}
 }

@@ -1,7 +1,6 @@
 package jepsen
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -160,9 +159,6 @@ func (b *blocks[T]) add(item T) {
 
 func (b *blocks[T]) at(i int) *T { return &b.of[uint(i)/blockSize][uint(i)%blockSize] }
 
-// ErrMemoryLimit is what the error of Read wraps if Options.MemoryLimit is too low.
-var ErrMemoryLimit = errors.New("loading the history exceeds the memory limit")
-
 // memory adds up what loading keeps. It counts sizes instead of asking the runtime, so
 // that the result does not depend on the rest of the program.
 type memory struct{ used, limit int64 }
@@ -180,7 +176,7 @@ const (
 
 func (m *memory) use(bytes int) error {
 	if m.used += int64(bytes); m.limit > 0 && m.used > m.limit {
-		return fmt.Errorf("%w of %.4g MiB", ErrMemoryLimit, float64(m.limit)/(1<<20))
+		return fmt.Errorf("%w of %d MiB", history.ErrMemoryLimit, m.limit>>20)
 	}
 	return nil
 }

@@ -83,7 +83,7 @@ type Options struct {
 	// NegativeBalances: the balances of a bank may be.
 	NegativeBalances bool
 	// MemoryLimit bounds, approximately and in bytes, what Read keeps in memory, including
-	// its result. Beyond it, the error wraps ErrMemoryLimit. Zero means no limit.
+	// its result. Beyond it, the error wraps history.ErrMemoryLimit. Zero means no limit.
 	MemoryLimit int64
 	// Pack allows Read to return a large history of registers in History.Packed instead
 	// of History.Operations.

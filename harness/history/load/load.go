@@ -8,11 +8,13 @@ package load
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -39,7 +41,8 @@ type Options struct {
 	// MemoryBytes limits the estimated size of the history in memory; 0 means no limit. A larger
 	// history gives an error that wraps history.ErrMemoryLimit.
 	MemoryBytes uint64
-	// Pack allows Path to store a large, uncompressed history of registers in History.Packed.
+	// Pack allows a large history of registers to be stored in History.Packed. For Rashomon's
+	// format, only Path does that, and only if the file is not compressed.
 	Pack bool
 }
 
@@ -136,8 +139,10 @@ func parse(text io.Reader, o Options) (Result, error) {
 	}
 	// A log may have any amount of other text before its first operation, so the start cannot rule it out.
 	recognized := jepsen.IsHistory(start)
+	o.Jepsen.Pack = o.Jepsen.Pack || o.Pack
+	o.Jepsen.MemoryLimit = cmp.Or(o.Jepsen.MemoryLimit, int64(min(o.MemoryBytes, math.MaxInt64)))
 	made, err := jepsen.Read(in, o.Jepsen)
-	if err != nil && !recognized {
+	if !recognized && (errors.Is(err, jepsen.ErrNoOperations) || err != nil && bytes.IndexByte(start, 0) >= 0) {
 		return Result{}, errUnknownFormat
 	}
 	run.History, run.Events, run.Manifest.Workload = made.History, made.Events, made.Model
