@@ -129,7 +129,7 @@ func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jeps
 		return judged, fmt.Errorf("interrupted; these were not checked and are unchanged: %s", strings.Join(paths, " "))
 	}
 	if loaded.Format == load.Plume {
-		fmt.Fprintf(command.OutOrStdout(), "%s: %s in Plume's format, which has no real-time order\nwhere pN is session N, and nil or nothing is the initial value 0\n\n",
+		fmt.Fprintf(command.OutOrStdout(), "%s: %s in Plume's format, which has no real-time order\nwhere pN is session N, pN.K is its Kth committed transaction, and nothing is the initial value 0\n\n",
 			reports.Clean(name, 1000), reports.Counted(len(run.History.Operations), "transaction"))
 	}
 	err = tellChecked(command.OutOrStdout(), name, run, made, result, !claim.given())
