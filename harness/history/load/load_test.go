@@ -101,6 +101,13 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
+func TestLogWithLongPreamble(t *testing.T) {
+	text := strings.Repeat("Setting up the cluster\n", 5000) + "INFO  jepsen.util - 0\t:invoke\t:write\t1\nINFO  jepsen.util - 0\t:ok\t:write\t1\n"
+	if got, err := read(compress(text)); err != nil || len(got.Run.History.Operations) != 1 {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}
+
 func TestStoreDirectory(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "HISTORY.EDN.GZ"), []byte(compress(edn)), 0o666); err != nil {
@@ -128,7 +135,7 @@ func TestMemoryLimit(t *testing.T) {
 			t.Errorf("%s, packed: got %v", path, err)
 		}
 	}
-	for _, content := range []string{compress(text), strings.Repeat("r(1,0,0,0)\n", 20_000)} {
+	for _, content := range []string{compress(text), strings.Repeat(edn, 50_000), strings.Repeat("r(1,0,0,0)\n", 20_000)} {
 		if _, err := load.Read(strings.NewReader(content), "f", load.Options{MemoryBytes: 1 << 20}); !errors.Is(err, history.ErrMemoryLimit) {
 			t.Errorf("%.20q: got %v", content, err)
 		}
