@@ -62,7 +62,7 @@ func loadHistory(command *cobra.Command, path string, options load.Options) (loa
 const garbagePercent = 15
 
 // importGarbagePercent is the target for a large imported history, which has pointers.
-const importGarbagePercent = 50
+const importGarbagePercent = 30
 
 // loadLarge is like loadHistory, but reports progress and keeps a large history of registers packed.
 func loadLarge(command *cobra.Command, path string, options load.Options) (load.Result, error) {

@@ -43,9 +43,12 @@ func (b *batch) parseMaps() {
 			b.at++
 			continue
 		}
-		switch err := b.operation(e, c); {
-		case err == nil:
+		largest := b.largest
+		if err = b.operation(e, c); err == nil {
 			continue
+		}
+		b.largest = largest
+		switch {
 		case err == errCutOff && b.last:
 			*e = entry{line: e.line, what: truncated}
 			return
