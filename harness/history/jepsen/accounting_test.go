@@ -72,6 +72,7 @@ func TestEveryLineIsAccountedFor(t *testing.T) {
 		"nil process":                {writes + done("nil", "read", "nil", "1"), "line 5: the operation has no :process"},
 		"text before maps":           {"Results\n" + writes, "line 2: this looks like an operation"},
 		"indented":                   {log + "  1\t:ok\t:read\t1\n", "invalid|"},
+		"carriage returns":           {strings.ReplaceAll(log, "\n", "\r"), "its lines end with a carriage return"},
 		"upper case":                 {log + "1\t:OK\t:READ\t1\n", "invalid|"},
 		"no colons":                  {strings.ReplaceAll(log+"1\t:ok\t:read\t1\n7 INFO main done\n", ":", ""), "invalid||Skipped as not an operation: line 7."},
 		"named process in a log":     {log + "last\t:invoke\t:read\tnil\nlast\t:ok\t:read\t1\n", "invalid||Named"},

@@ -214,6 +214,8 @@ func read(r io.Reader, o Options, chunkSize int) (Import, error) {
 	syntax := logFormat
 	if objects.Match(begin) || isEDN(begin) {
 		syntax = mapFormat(objects.Match(begin))
+	} else if !bytes.Contains(begin, []byte("\n")) && bytes.Count(begin, []byte("\r")) > 1 && hasOperation(begin) {
+		return Import{}, errors.New("its lines end with a carriage return alone; convert them to LF or CRLF")
 	}
 	p := newPairing(o.MemoryLimit)
 	if err := readChunks(in, syntax, chunkSize, p.take); err != nil {
