@@ -65,7 +65,7 @@ func TestBounds(t *testing.T) {
 		{"", "#_", "nested more than 100 deep"},
 		{"", "#a ", "nested more than 100 deep"},
 	} {
-		text := io.MultiReader(strings.NewReader("{:value "+test.begin), &endless{test.then})
+		text := io.MultiReader(strings.NewReader("{:value "+test.begin), &endless{text: test.then})
 		if _, err := Read(text, Options{}); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s: got %v, want %q", test.then, err, test.want)
 		}
@@ -73,10 +73,16 @@ func TestBounds(t *testing.T) {
 }
 
 // endless repeats a text for ever.
-type endless struct{ text string }
+type endless struct {
+	text string
+	at   int
+}
 
 func (e *endless) Read(p []byte) (int, error) {
-	return copy(p, strings.Repeat(e.text, len(p)/len(e.text)+1)[:len(p)/len(e.text)*len(e.text)]), nil
+	for i := range p {
+		p[i], e.at = e.text[e.at], (e.at+1)%len(e.text)
+	}
+	return len(p), nil
 }
 
 func seeds(f *testing.F) {
@@ -212,7 +218,7 @@ func BenchmarkRead(b *testing.B) {
 func BenchmarkLibrary(b *testing.B) {
 	b.SetBytes(int64(len(benchLine)))
 	b.ReportAllocs()
-	decoder := edn.NewDecoder(&endless{benchLine})
+	decoder := edn.NewDecoder(&endless{text: benchLine})
 	for range b.N {
 		var value any
 		if err := decoder.Decode(&value); err != nil {
