@@ -206,7 +206,7 @@ func Admission(e Cleaned) history.Claim {
 	claim := e.Run.Manifest.Claim
 	claim.Expect = slices.DeleteFunc(slices.Clone(claim.Expect), func(name string) bool {
 		model := anomaly.Name(name).Of()
-		return model != "" && model != e.Result.Model
+		return model != "" && model != e.Result.Model || slices.Contains(claim.Forbid, name)
 	})
 	return claim
 }
