@@ -29,11 +29,12 @@ func (f *file) readCompose() error {
 	if !filepath.IsAbs(from) {
 		from = filepath.Join(filepath.Dir(f.path), from)
 	}
-	guard := &composeGuard{checked: map[string]bool{}}
+	guard := newComposeGuard()
 	if err := guard.check(from); err != nil {
 		return fmt.Errorf("compose: %w", err)
 	}
-	options, err := cli.NewProjectOptions([]string{from}, cli.WithName("rashomon"), cli.WithOsEnv, cli.WithDotEnv, cli.WithDefaultProfiles(), cli.WithResourceLoader(guard))
+	options, err := cli.NewProjectOptions([]string{from}, cli.WithName("rashomon"), cli.WithOsEnv, cli.WithDotEnv, cli.WithDefaultProfiles(),
+		cli.WithResourceLoader(guard), cli.WithLoadOptions(guard.watchInterpolation))
 	if err != nil {
 		return fmt.Errorf("compose: %w", err)
 	}

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/compose-spec/compose-go/v2/loader"
+	"github.com/compose-spec/compose-go/v2/template"
 	"github.com/goccy/go-yaml"
 
 	"github.com/rashomon-io/rashomon/internal/yamlfile"
@@ -20,10 +22,34 @@ const maxComposeReferences = 1000
 // limit, and then fails to load it; compose-go reads all other files itself.
 type composeGuard struct {
 	// dirs are the directories that a path may be relative to. compose-go does not say which applies.
-	dirs       []string
-	checked    map[string]bool
-	references int
-	err        error
+	dirs    []string
+	checked map[string]bool
+	// projectDirs are the values of include's project_directory, before interpolation.
+	projectDirs map[string]bool
+	references  int
+	err         error
+}
+
+func newComposeGuard() *composeGuard {
+	return &composeGuard{checked: map[string]bool{}, projectDirs: map[string]bool{}}
+}
+
+// watchInterpolation lets the guard see what each project_directory becomes, which depends on the
+// .env files of the projects that include it.
+func (g *composeGuard) watchInterpolation(options *loader.Options) {
+	if options.Interpolate == nil {
+		return // The cli package also applies options to an empty value, to inspect them.
+	}
+	substitute := options.Interpolate.Substitute
+	options.Interpolate.Substitute = func(text string, variables template.Mapping) (string, error) {
+		value, err := substitute(text, variables)
+		if err == nil && g.projectDirs[text] {
+			for _, candidate := range g.candidates(value) {
+				g.addDir(candidate)
+			}
+		}
+		return value, err
+	}
 }
 
 func (g *composeGuard) Accept(path string) bool {
@@ -69,9 +95,7 @@ func (g *composeGuard) check(path string) error {
 	for _, include := range file.Include {
 		settings, _ := include.(map[string]any)
 		if dir, ok := settings["project_directory"].(string); ok {
-			for _, candidate := range g.candidates(os.ExpandEnv(dir)) {
-				g.addDir(candidate)
-			}
+			g.projectDirs[dir] = true
 		}
 	}
 	return nil

@@ -13,6 +13,13 @@ func TestComposeFilesHaveLimits(t *testing.T) {
 		"main file":         {"compose.yaml": deep},
 		"include":           {"compose.yaml": "include: [sub/a.yaml]", "sub/a.yaml": "include: ['${UNSET_NAME:-b}.yaml']", "sub/b.yaml": deep},
 		"project directory": {"compose.yaml": "include: [{path: a.yaml, project_directory: sub}]", "a.yaml": "include: [b.yaml]", "sub/b.yaml": deep},
+		"project directory with a default": {
+			"compose.yaml": "include: [{path: a.yaml, project_directory: '${UNSET_NAME:-sub}'}]", "a.yaml": "include: [b.yaml]", "sub/b.yaml": deep,
+		},
+		"project directory from .env": {
+			"compose.yaml": "include: [a.yaml]", ".env": "PLACE=sub",
+			"a.yaml": "include: [{path: b.yaml, project_directory: $PLACE}]", "b.yaml": "include: [c.yaml]", "sub/c.yaml": deep,
+		},
 		"extends": {
 			"compose.yaml": "services: {db: {extends: {file: sub/a.yaml, service: a}}}",
 			"sub/a.yaml":   "services: {a: {extends: {file: b.yaml, service: b}}}", "sub/b.yaml": deep,
