@@ -19,6 +19,7 @@ func (h *observation) dependencies() *graph {
 	}
 	latest := make([]*latecomers, len(h.objects))
 	versions := make([]*latecomers, h.versionsOfRegisters())
+	ordering := h.needsOrder()
 	for i := range h.reads {
 		r := &h.reads[i]
 		switch {
@@ -32,7 +33,9 @@ func (h *observation) dependencies() *graph {
 			if r.place > 0 {
 				h.saw(g, r.transaction, r.place-1)
 			}
-			lateAt(&versions[h.version(r.key, r.place)]).seen(h, r)
+			if ordering || r.wrote != none {
+				lateAt(&versions[h.version(r.key, r.place)]).seen(h, r)
+			}
 		}
 	}
 	h.unseen(latest, versions)
@@ -40,10 +43,15 @@ func (h *observation) dependencies() *graph {
 		l.link(h, g)
 	}
 	for _, l := range versions {
-		l.link(h, g)
+		switch {
+		case ordering:
+			l.link(h, g)
+		case l != nil && len(l.readers) > 1: // below causal, visible and views need no rw edges of registers
+			l.lostUpdate(h, l.readerSet())
+		}
 	}
-	h.sessions(g)
-	if h.needsOrder() || !h.hasRegisters() {
+	if ordering || !h.hasRegisters() {
+		h.sessions(g)
 		h.realTime(g)
 	}
 	g.finish()
@@ -167,10 +175,7 @@ func (l *latecomers) link(h *observation, g *graph) {
 		return
 	}
 	by := func(id int32) int32 { return h.writes[id].transaction }
-	earlier := map[int32]int{} // those that are before the others, by their place among them or none
-	for _, reader := range l.readers {
-		earlier[reader] = none
-	}
+	earlier := l.readerSet() // those that are before the others, by their place among them or none
 	l.lostUpdate(h, earlier)
 	if l.made != none {
 		earlier[by(l.made)] = none
@@ -207,6 +212,15 @@ func (l *latecomers) link(h *observation, g *graph) {
 			g.add(from, ahead[len(both)-at], l.writes[at-1], k)
 		}
 	}
+}
+
+// readerSet maps each reader of the version to none.
+func (l *latecomers) readerSet() map[int32]int {
+	readers := make(map[int32]int, len(l.readers))
+	for _, reader := range l.readers {
+		readers[reader] = none
+	}
+	return readers
 }
 
 // standFor returns a node for each write, which stands for the transaction that wrote it and

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 
@@ -40,7 +41,7 @@ type observation struct {
 	accessed    *accesses     // see accesses
 	completions []int32       // see byAcknowledgement
 
-	keys     map[string]int32
+	keys     keyTable
 	byValue  []valued            // writes, by key and value
 	byKey    []int32             // where those of each key begin
 	failures map[element][]int32 // writes of what another transaction wrote, too
@@ -73,26 +74,27 @@ type read struct {
 	wrote            int32  // the last such write before the key is read again, or none
 	place            int32  // of the version in a list's order; none if it is not in that
 	again            int32  // how many reads were noted when its transaction last read the same there
+	earlier          int32  // its transaction's previous read of the key with no write in between, or none
 }
 
 // An object is what one key names.
 type object struct {
-	name     string // as JSON
-	list     bool
-	register bool
+	name     string  // as JSON
 	longest  string  // of the lists that were read
 	observer int32   // who read that
 	order    []int32 // the writes of a list in their order; none for what no committed transaction wrote
 	agreed   int32   // how many versions of the order no read contradicts
+	list     bool
+	register bool
 
 	// What the transaction that used it last knows of it.
+	whole bool // it has read it, or written a register: saw, and then added
 	user  int32
-	whole bool   // it has read it, or written a register: saw, and then added
+	wrote int32
+	read  int32  // the read by which others come to know of it
+	early int32  // its last read since its last write, or none; see read.earlier
 	saw   string // what it read
 	added []byte // what it appended since
-	wrote int32
-	read  int32   // the read by which others come to know of it
-	early []int32 // its reads since its last write
 }
 
 // observe takes a history in, and finds what is wrong whatever the order of transactions.
@@ -100,15 +102,20 @@ func observe(operations []*history.Operation) (*observation, error) {
 	h := &observation{
 		operations: operations, committed: make([]bool, len(operations)), refuted: map[anomaly.Name]bool{}, mostLooks: manyLooks,
 		claimed: implying(history.StrictSerializable), needed: everyLevel, memory: court.NewMemory(math.MaxInt64), firstWindow: smallestWindow,
-		keys: map[string]int32{}, failures: map[element][]int32{},
+		failures: map[element][]int32{},
 	}
-	steps, readSteps := 0, 0 // estimates, so that the slices need not be copied as they grow
+	writeSteps, readSteps := 0, 0 // estimates, so that the slices need not be copied as they grow
 	for _, o := range operations {
 		text := cmp.Or(newCursor(o.Input).rest, newCursor(o.Output).rest)
-		steps += strings.Count(text, `["`)
-		readSteps += strings.Count(text, `["r"`)
+		for i := strings.IndexByte(text, '['); i >= 0; i = strings.IndexByte(text, '[') {
+			if text = text[i+1:]; strings.HasPrefix(text, reads) {
+				readSteps++
+			} else if strings.HasPrefix(text, `"`) {
+				writeSteps++
+			}
+		}
 	}
-	h.writes, h.reads = make([]write, 0, steps-readSteps), make([]read, 0, readSteps)
+	h.writes, h.reads = make([]write, 0, writeSteps), make([]read, 0, readSteps)
 	for i, o := range operations {
 		if err := h.take(int32(i), o); err != nil {
 			return nil, court.Reason(fmt.Sprintf("p%d's transaction at %s %s", o.Process, sentence.Seconds(o.Invoke), err))
@@ -143,7 +150,7 @@ func (h *observation) take(t int32, o *history.Operation) error {
 		x := &h.objects[key]
 		if x.user != t {
 			x.user, x.whole, x.saw, x.added, x.wrote, x.read = t, false, "", x.added[:0], none, none
-			x.early = x.early[:0]
+			x.early = none
 		}
 		err := error(nil)
 		switch {
@@ -168,10 +175,11 @@ func (h *observation) take(t int32, o *history.Operation) error {
 }
 
 func (h *observation) key(name string) int32 {
-	key, known := h.keys[name]
-	if !known {
-		key = int32(len(h.objects))
-		h.keys[name] = key
+	key := h.keys.number(name)
+	if int(key) == len(h.objects) {
+		if len(h.objects) == cap(h.objects) { // doubling copies less than append does
+			h.objects = slices.Grow(h.objects, len(h.objects))
+		}
 		h.objects = append(h.objects, object{name: name, user: none, observer: none})
 	}
 	return key
@@ -193,10 +201,9 @@ func (h *observation) write(t, key int32, s step) error {
 	if x.read != none {
 		h.reads[x.read].wrote = id
 	}
-	for _, i := range x.early {
-		h.reads[i].next = id
+	for ; x.early != none; x.early = h.reads[x.early].earlier {
+		h.reads[x.early].next = id
 	}
-	x.early = x.early[:0]
 	if s.does == appends {
 		x.added = extend(x.added, s.value)
 	} else {
@@ -223,7 +230,12 @@ func (h *observation) index() error {
 	}
 	for key := range int32(len(h.objects)) {
 		all := h.byValue[h.byKey[key]:h.byKey[key+1]]
-		slices.SortFunc(all, func(a, b valued) int { return cmp.Or(cmp.Compare(a.value, b.value), cmp.Compare(a.id, b.id)) })
+		slices.SortFunc(all, func(a, b valued) int {
+			if a.value != b.value {
+				return cmp.Compare(a.value, b.value)
+			}
+			return cmp.Compare(a.id, b.id)
+		})
 		for i := 1; i < len(all); i++ {
 			if all[i].value != all[i-1].value {
 				continue
@@ -248,19 +260,17 @@ func (h *observation) index() error {
 // writeOf returns the write of a value; of several, the one that did not fail.
 func (h *observation) writeOf(version element) (id int32, known bool) {
 	all := h.byValue[h.byKey[version.key]:h.byKey[version.key+1]]
-	after, _ := slices.BinarySearchFunc(all, version.value, func(w valued, value int64) int {
-		if w.value <= value {
-			return -1
-		}
-		return 1
-	})
+	after := sort.Search(len(all), func(i int) bool { return all[i].value > version.value })
 	if after == 0 || all[after-1].value != version.value {
 		return none, false
 	}
 	return all[after-1].id, true
 }
 
-func (h *observation) failed(t int32) bool { return h.operations[t].Outcome == history.Fail }
+// failed tests committed first, because that slice is small enough to stay in the cache.
+func (h *observation) failed(t int32) bool {
+	return !h.committed[t] && h.operations[t].Outcome == history.Fail
+}
 
 // read notes a read, unless the transaction could have answered it by itself: it must see
 // what it has read and written before (Cerone, Bernardi & Gotsman 2015: the axiom INT).
@@ -292,8 +302,8 @@ func (h *observation) read(t, key int32, s step) error {
 	}
 	if !own {
 		x.read = int32(len(h.reads))
-		x.early = append(x.early, x.read)
-		h.reads = append(h.reads, read{t, key, text, none, none, none, x.read})
+		h.reads = append(h.reads, read{t, key, text, none, none, none, x.read, x.early})
+		x.early = x.read
 	} else if x.read != none && x.wrote == none {
 		h.reads[x.read].again = int32(len(h.reads))
 	}

@@ -14,7 +14,7 @@ import (
 func (h *observation) replay(t target, order []int32) bool {
 	n := int32(len(h.operations))
 	began, ended := make([]int32, n), make([]int32, n) // positions, from 1
-	d := &store{keys: h.keys, cells: make([]cell, len(h.objects))}
+	d := &store{keys: &h.keys, cells: make([]cell, len(h.objects))}
 	running := map[int32][]update{}
 	invoked := time.Duration(math.MinInt64) // the latest invocation among those that have begun
 	for i, event := range order {
@@ -61,7 +61,7 @@ func (h *observation) replay(t target, order []int32) bool {
 
 // A store is the database of a replay.
 type store struct {
-	keys    map[string]int32
+	keys    *keyTable
 	cells   []cell
 	updates []update // reused between transactions
 }
@@ -92,7 +92,7 @@ func (d *store) execute(o *history.Operation, now int32) (updates []update, expl
 	d.updates = d.updates[:0]
 	c := newCursor(steps)
 	for s, more := c.next(); more; s, more = c.next() {
-		key := d.keys[s.key]
+		key := d.keys.number(s.key)
 		x := &d.cells[key]
 		if x.writer != now {
 			x.writer, x.replaced, x.own = now, false, x.own[:0]

@@ -49,8 +49,20 @@ func (c *cursor) next() (step, bool) {
 		return step{}, false
 	}
 	c.rest = c.rest[2:] // behind "[[" or ",["
-	s := step{c.piece(','), c.piece(','), c.piece(']')}
-	c.bad = c.bad || s.does != appends && s.does != reads && s.does != writes
+	var s step
+	switch {
+	case strings.HasPrefix(c.rest, reads+","):
+		s.does, c.rest = reads, c.rest[len(reads)+1:]
+	case strings.HasPrefix(c.rest, writes+","):
+		s.does, c.rest = writes, c.rest[len(writes)+1:]
+	case strings.HasPrefix(c.rest, appends+","):
+		s.does, c.rest = appends, c.rest[len(appends)+1:]
+	default:
+		c.bad = true
+		return step{}, false
+	}
+	s.key = c.piece(',')
+	s.value = c.piece(']')
 	return s, !c.bad
 }
 
@@ -119,7 +131,9 @@ func (c *cursor) piece(after byte) string {
 	case strings.HasPrefix(c.rest, "["):
 		end = strings.IndexByte(c.rest, ']') + 1
 	default:
-		end = strings.IndexAny(c.rest, ",]")
+		for end < len(c.rest) && c.rest[end] != ',' && c.rest[end] != ']' {
+			end++
+		}
 	}
 	if end <= 0 || end >= len(c.rest) || c.rest[end] != after {
 		c.bad = true

@@ -3,6 +3,7 @@ package transactions
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -257,15 +258,20 @@ func (h *observation) source(r *read, value int64) int32 {
 // lookUp finds who wrote the value that a register's read saw; false if that is no integer.
 // The place is that of the write, from 1, and 0 for nothing.
 func (h *observation) lookUp(r *read) bool {
-	r.place = 0
-	return elements(r.text, func(value int64) {
-		id := h.source(r, value)
-		if r.place = none; id != none {
-			r.place = id + 1
-			h.committed[h.writes[id].transaction] = true
-			h.intermediate(r, id)
-		}
-	})
+	if r.place = 0; r.text == "" {
+		return true
+	}
+	value, err := strconv.ParseInt(r.text, 10, 64)
+	if err != nil {
+		return false
+	}
+	id := h.source(r, value)
+	if r.place = none; id != none {
+		r.place = id + 1
+		h.committed[h.writes[id].transaction] = true
+		h.intermediate(r, id)
+	}
+	return true
 }
 
 // acknowledged reports whether a transaction's client was told that it had committed.

@@ -39,7 +39,7 @@ func (h *observation) views(ctx context.Context, g *graph, known *levels) {
 
 // knownBefore: who has seen a write of a transaction knows of all its others from then on.
 func (h *observation) knownBefore(context.Context, *graph) (edges []edge) {
-	all, made := make([]place, len(h.reads)), []place(nil)
+	all, made := make([]place, len(h.reads)), make([]place, 0, len(h.writes))
 	for i, r := range h.reads {
 		all[i] = place{r.transaction, r.key, int32(i)}
 	}
@@ -49,14 +49,13 @@ func (h *observation) knownBefore(context.Context, *graph) (edges []edge) {
 		}
 	}
 	reads, writes := sorted(all, len(h.operations)), sorted(made, len(h.operations))
-	type pair struct{ reader, writer int32 }
-	met := map[pair]bool{}
+	metBy := slices.Repeat([]int32{none}, len(h.operations)) // the latest reader of each transaction
 	for i := range h.reads {
 		reader, saw := h.reads[i].transaction, h.maker(&h.reads[i])
-		if saw == none || met[pair{reader, h.writes[saw].transaction}] {
+		if saw == none || metBy[h.writes[saw].transaction] == reader {
 			continue
 		}
-		met[pair{reader, h.writes[saw].transaction}] = true
+		metBy[h.writes[saw].transaction] = reader
 		common(reads.of(reader), writes.of(h.writes[saw].transaction), func(later, missed int32) {
 			if int32(i) < h.reads[later].again {
 				edges = h.mustSee(edges, &h.reads[later], saw, missed)

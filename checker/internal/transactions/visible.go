@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -113,13 +114,14 @@ func (p places) of(group int32) []place { return p.all[p.begin[group]:p.begin[gr
 
 // find returns the first place of a group that stands there or later.
 func find(group []place, at int32) (i int, found bool) {
-	return slices.BinarySearchFunc(group, at, func(p place, at int32) int { return int(p.at - at) })
+	i = sort.Search(len(group), func(i int) bool { return group[i].at >= at })
+	return i, i < len(group) && group[i].at == at
 }
 
 // registers returns what each transaction read of the registers that others wrote, or none where
 // nothing was, and its last write to each, by key.
 func (h *observation) registers() (reads, writes places) {
-	var seen, made []place
+	seen, made := make([]place, 0, len(h.reads)), make([]place, 0, len(h.writes))
 	for _, r := range h.reads {
 		if h.objects[r.key].register && r.place != none && (r.place == 0 || h.writes[r.place-1].transaction != r.transaction) {
 			seen = append(seen, place{r.transaction, r.key, r.place - 1})
@@ -142,6 +144,9 @@ func (h *observation) knownDirectly(_ context.Context, g *graph) (edges []edge) 
 			continue
 		}
 		common(reads.of(e.to), writes.of(e.from), func(saw, wrote int32) {
+			if saw == wrote {
+				return
+			}
 			if saw == none {
 				edges = append(edges, edge{e.to, e.from, wrote, rw})
 			} else if by := h.writes[saw].transaction; by != e.from {
