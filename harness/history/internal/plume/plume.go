@@ -8,6 +8,7 @@
 // The transactions of a session are in the order of their first lines. Transaction -1 marks
 // operations that were aborted; only their writes matter. Every key starts at 0, so a transaction
 // that starts a session and only writes zeros is taken as a statement of the initial state.
+// Any other write of 0 is an error if some read of that key returns 0.
 package plume
 
 import (
@@ -17,7 +18,9 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 )
@@ -36,11 +39,34 @@ type step struct {
 }
 
 type transaction struct {
-	session  int64
-	outcome  history.Outcome
-	steps    []step
-	line     int // of the first step
-	zeroLine int // of a write of 0, if there is one
+	id, session int64
+	line        int  // of the first step
+	onlyZeros   bool // every step is a write of 0
+	// Most transactions are on consecutive lines, and their steps are converted to a value as soon as
+	// another transaction starts. One that continues later keeps its steps as text until the end.
+	value history.Value
+	text  []byte // a JSON list without its closing bracket
+}
+
+// A zeroWrite is a committed write of the initial value.
+type zeroWrite struct {
+	by   *transaction
+	key  int64
+	line int
+}
+
+// A reader collects steps into transactions.
+type reader struct {
+	all     []*transaction
+	last    *transaction           // the transaction of the previous step
+	resumed bool                   // last had been interrupted by another transaction
+	buffer  []byte                 // reused for the text of new transactions
+	highest int64                  // of the IDs so far
+	byID    map[int64]*transaction // all[:indexed]; not needed while IDs increase
+	indexed int
+
+	zeros    []zeroWrite
+	readZero []int64 // the key of each read of 0
 }
 
 // Read returns a history of register transactions, with sessions as processes and nil for the
@@ -48,11 +74,11 @@ type transaction struct {
 // memoryBytes limits the estimated size of the history; 0 means no limit.
 func Read(r io.Reader, memoryBytes uint64) (history.History, error) {
 	const stepBytes, transactionBytes = 120, 360
-	var all []*transaction
-	var used uint64
-	byID := map[int64]*transaction{}
+	in := reader{byID: map[int64]*transaction{}}
+	var steps uint64
 	h := history.History{Untimed: true, SessionsOnly: true}
 	lines, line := bufio.NewScanner(r), 0
+	lines.Buffer(make([]byte, bufio.MaxScanTokenSize), bufio.MaxScanTokenSize)
 	for lines.Scan() {
 		line++
 		text := bytes.TrimSpace(lines.Bytes())
@@ -66,22 +92,10 @@ func Read(r io.Reader, memoryBytes uint64) (history.History, error) {
 		if s.transaction == aborted && !s.write {
 			continue
 		}
-		t := byID[s.transaction]
-		if t == nil {
-			t = &transaction{session: s.session, outcome: history.Fail, line: line}
-			all, used = append(all, t), used+transactionBytes
-			if s.transaction != aborted { // The file does not say which aborted writes belong together.
-				t.outcome, byID[s.transaction] = history.OK, t
-			}
+		if err := in.add(s, line); err != nil {
+			return h, err
 		}
-		if t.session != s.session {
-			return h, errorAt(line, "transaction %d is in session %d here, but in session %d on line %d; give each transaction its own number", s.transaction, s.session, t.session, t.line)
-		}
-		if s.write && s.value == 0 && t.outcome == history.OK {
-			t.zeroLine = line
-		}
-		t.steps = append(t.steps, s)
-		if used += stepBytes; memoryBytes > 0 && used > memoryBytes {
+		if steps++; memoryBytes > 0 && steps*stepBytes+uint64(len(in.all))*transactionBytes > memoryBytes {
 			return h, errorAt(line, "%w of %d MiB", history.ErrMemoryLimit, memoryBytes>>20)
 		}
 	}
@@ -91,7 +105,7 @@ func Read(r io.Reader, memoryBytes uint64) (history.History, error) {
 		return h, err
 	}
 	var err error
-	h.Operations, err = operations(all)
+	h.Operations, err = in.operations()
 	return h, err
 }
 
@@ -99,6 +113,73 @@ func errorAt(line int, format string, args ...any) error {
 	return &history.LineError{Line: line, Err: fmt.Errorf(format, args...)}
 }
 
+// add appends a step to its transaction.
+func (r *reader) add(s step, line int) error {
+	if r.last == nil || r.last.id != s.transaction || s.transaction == aborted { // The file does not say which aborted writes belong together.
+		if err := r.switchTo(s, line); err != nil {
+			return err
+		}
+	}
+	t := r.last
+	if t.session != s.session {
+		return errorAt(line, "transaction %d is in session %d here, but in session %d on line %d; give each transaction its own number", s.transaction, s.session, t.session, t.line)
+	}
+	if !s.write || s.value != 0 {
+		t.onlyZeros = false
+	} else if t.id != aborted {
+		r.zeros = append(r.zeros, zeroWrite{t, s.key, line})
+	}
+	if !s.write && s.value == 0 {
+		r.readZero = append(r.readZero, s.key)
+	}
+	t.text = s.appendJSON(t.text)
+	return nil
+}
+
+// switchTo sets last to the transaction of a step, which it creates at the first step.
+func (r *reader) switchTo(s step, line int) error {
+	if r.last != nil && !r.resumed {
+		r.buffer = r.last.text[:0]
+		if err := r.last.convert(); err != nil {
+			return err
+		}
+	}
+	t := r.find(s.transaction)
+	if r.resumed = t != nil; !r.resumed {
+		t = &transaction{id: s.transaction, session: s.session, line: line, onlyZeros: true, text: r.buffer}
+		r.all, r.highest = append(r.all, t), max(r.highest, t.id)
+	} else if t.text == nil {
+		t.text = []byte(strings.TrimSuffix(t.value.String(), "]"))
+	}
+	r.last = t
+	return nil
+}
+
+// find returns the committed transaction with an ID, or nil.
+func (r *reader) find(id int64) *transaction {
+	if id == aborted || id > r.highest {
+		return nil
+	}
+	for _, t := range r.all[r.indexed:] {
+		r.byID[t.id] = t
+	}
+	r.indexed = len(r.all)
+	return r.byID[id]
+}
+
+// convert replaces the text of a transaction, if it has any, with a value.
+func (t *transaction) convert() error {
+	if t.text == nil {
+		return nil
+	}
+	if err := t.value.UnmarshalJSON(append(t.text, ']')); err != nil {
+		return &history.LineError{Line: t.line, Err: err}
+	}
+	t.text = nil
+	return nil
+}
+
+// parse reads a line that has no surrounding white space.
 func parse(text []byte) (s step, ok bool) {
 	switch text[0] {
 	case 'w', 'W':
@@ -107,50 +188,78 @@ func parse(text []byte) (s step, ok bool) {
 	default:
 		return s, false
 	}
-	text, opened := bytes.CutPrefix(bytes.TrimSpace(text[1:]), []byte("("))
-	text, closed := bytes.CutSuffix(text, []byte(")"))
-	if !opened || !closed || bytes.Count(text, []byte(",")) != 3 {
+	if text = bytes.TrimSpace(text[1:]); len(text) == 0 || text[0] != '(' {
 		return s, false
 	}
+	text = text[1:]
 	var numbers [4]int64
-	for i := range numbers {
-		var field []byte
-		var err error
-		field, text, _ = bytes.Cut(text, []byte(","))
-		if numbers[i], err = strconv.ParseInt(string(bytes.TrimSpace(field)), 10, 64); err != nil {
+	for i, end := range [...]byte{',', ',', ',', ')'} {
+		if numbers[i], text, ok = cutInteger(text, end); !ok {
 			return s, false
 		}
 	}
 	s.key, s.value, s.session, s.transaction = numbers[0], numbers[1], numbers[2], numbers[3]
-	return s, true
+	return s, len(text) == 0
 }
 
-func operations(all []*transaction) ([]history.Operation, error) {
-	converted := make([]history.Operation, 0, len(all))
-	started := map[int64]bool{}
-	var text []byte
-	for _, t := range all {
-		first := !started[t.session]
-		started[t.session] = true
-		if t.zeroLine > 0 {
-			if first && t.writesOnlyZeros() {
+// cutInteger returns the integer before the first end byte, and the text after that byte.
+func cutInteger(text []byte, end byte) (n int64, rest []byte, ok bool) {
+	const safeDigits = 18 // cannot overflow
+	for i, c := range text {
+		if c == end && i > 0 {
+			return n, text[i+1:], true
+		}
+		if c < '0' || c > '9' || i == safeDigits {
+			break
+		}
+		n = 10*n + int64(c-'0')
+	}
+	field, rest, found := bytes.Cut(text, []byte{end})
+	n, err := strconv.ParseInt(string(bytes.TrimSpace(field)), 10, 64)
+	return n, rest, found && err == nil
+}
+
+// appendJSON appends the step to an unfinished JSON list, which it starts if text is empty.
+func (s step) appendJSON(text []byte) []byte {
+	if len(text) == 0 {
+		text = append(text, '[')
+	} else {
+		text = append(text, ',')
+	}
+	if s.write {
+		text = append(text, `["w",`...)
+	} else {
+		text = append(text, `["r",`...)
+	}
+	text = append(strconv.AppendInt(text, s.key, 10), ',')
+	if !s.write && s.value == 0 {
+		return append(text, "null]"...)
+	}
+	return append(strconv.AppendInt(text, s.value, 10), ']')
+}
+
+// operations converts the transactions. The format records no invocations, so a committed
+// transaction has only an output.
+func (r *reader) operations() ([]history.Operation, error) {
+	converted := make([]history.Operation, 0, len(r.all))
+	started, initial := map[int64]bool{}, map[*transaction]bool{}
+	for _, t := range r.all {
+		if err := t.convert(); err != nil {
+			return nil, err
+		}
+		o := history.Operation{Process: int(t.session), Kind: history.Transact, Outcome: history.OK, Output: t.value}
+		if t.id == aborted {
+			o.Outcome, o.Error, o.Input, o.Output = history.Fail, "aborted", t.value, history.Value{}
+		} else if !started[t.session] {
+			if started[t.session] = true; t.onlyZeros {
+				initial[t] = true
 				continue
 			}
-			return nil, errorAt(t.zeroLine, "a write of 0 cannot be distinguished from the initial value; write values other than 0")
 		}
-		o := history.Operation{Process: int(t.session), Kind: history.Transact, Outcome: t.outcome}
-		text = t.appendJSON(text[:0], false)
-		err := o.Input.UnmarshalJSON(text)
-		if t.outcome == history.OK {
-			text = t.appendJSON(text[:0], true)
-			err = errors.Join(err, o.Output.UnmarshalJSON(text))
-		} else {
-			o.Error = "aborted"
-		}
-		if err != nil {
-			return nil, &history.LineError{Line: t.line, Err: err}
-		}
-		converted, t.steps = append(converted, o), nil
+		converted = append(converted, o)
+	}
+	if err := r.checkZeros(initial); err != nil {
+		return nil, err
 	}
 	if len(converted) == 0 {
 		return nil, errors.New("contains no transactions")
@@ -158,33 +267,16 @@ func operations(all []*transaction) ([]history.Operation, error) {
 	return converted, nil
 }
 
-func (t *transaction) writesOnlyZeros() bool {
-	for _, s := range t.steps {
-		if !s.write || s.value != 0 {
-			return false
+// checkZeros returns an error if a read of 0 could have seen either the initial value or a write.
+func (r *reader) checkZeros(initial map[*transaction]bool) error {
+	zeros := slices.DeleteFunc(r.zeros, func(w zeroWrite) bool { return initial[w.by] })
+	if len(zeros) > 0 {
+		slices.Sort(r.readZero)
+	}
+	for _, w := range zeros {
+		if _, read := slices.BinarySearch(r.readZero, w.key); read {
+			return errorAt(w.line, "a write of 0 to a key that is read as 0 cannot be distinguished from the initial value; write values other than 0")
 		}
 	}
-	return true
-}
-
-// appendJSON appends the micro-operations, with or without the results of reads.
-func (t *transaction) appendJSON(text []byte, results bool) []byte {
-	text = append(text, '[')
-	for i, s := range t.steps {
-		if i > 0 {
-			text = append(text, ',')
-		}
-		if s.write {
-			text = append(text, `["w",`...)
-		} else {
-			text = append(text, `["r",`...)
-		}
-		text = append(strconv.AppendInt(text, s.key, 10), ',')
-		if s.write || results && s.value != 0 {
-			text = append(strconv.AppendInt(text, s.value, 10), ']')
-		} else {
-			text = append(text, "null]"...)
-		}
-	}
-	return append(text, ']')
+	return nil
 }
