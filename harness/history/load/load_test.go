@@ -93,7 +93,7 @@ func TestRefusals(t *testing.T) {
 		"\x28\xb5\x2f\xfd":         "zstd",
 		"w(1,1,0,0)\nr(1,1,0":      "f:2: \"r(1,1,0\" is not a Plume operation",
 		"w(1,1,0,0)\nr(1,1,1,0)":   "f:2: transaction 0 is in session 1 here",
-		"r(1,0,0,0)\nw(1,0,0,1)\n": "f:2: a write of 0",
+		"w(1,1,0,0)\nw(1,0,0,1)\n": "f:2: a write of 0",
 	} {
 		if _, err := read(content); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.30q: got %v, want %s", content, err, want)

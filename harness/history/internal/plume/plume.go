@@ -8,7 +8,7 @@
 // The transactions of a session are in the order of their first lines. Transaction -1 marks
 // operations that were aborted; only their writes matter. Every key starts at 0, so a transaction
 // that starts a session and only writes zeros is taken as a statement of the initial state.
-// Any other write of 0 is an error if some read of that key returns 0.
+// If it does other things too, its keys of value 0 must not be read as 0. Later writes of 0 are errors.
 package plume
 
 import (
@@ -41,6 +41,7 @@ type step struct {
 type transaction struct {
 	id, session int64
 	line        int  // of the first step
+	first       bool // it starts its session
 	onlyZeros   bool // every step is a write of 0
 	// Most transactions are on consecutive lines, and their steps are converted to a value as soon as
 	// another transaction starts. One that continues later keeps its steps as text until the end.
@@ -242,7 +243,7 @@ func (s step) appendJSON(text []byte) []byte {
 // transaction has only an output.
 func (r *reader) operations() ([]history.Operation, error) {
 	converted := make([]history.Operation, 0, len(r.all))
-	started, initial := map[int64]bool{}, map[*transaction]bool{}
+	started := map[int64]bool{}
 	for _, t := range r.all {
 		if err := t.convert(); err != nil {
 			return nil, err
@@ -251,14 +252,13 @@ func (r *reader) operations() ([]history.Operation, error) {
 		if t.id == aborted {
 			o.Outcome, o.Error, o.Input, o.Output = history.Fail, "aborted", t.value, history.Value{}
 		} else if !started[t.session] {
-			if started[t.session] = true; t.onlyZeros {
-				initial[t] = true
+			if started[t.session], t.first = true, true; t.onlyZeros {
 				continue
 			}
 		}
 		converted = append(converted, o)
 	}
-	if err := r.checkZeros(initial); err != nil {
+	if err := r.checkZeros(); err != nil {
 		return nil, err
 	}
 	if len(converted) == 0 {
@@ -267,15 +267,16 @@ func (r *reader) operations() ([]history.Operation, error) {
 	return converted, nil
 }
 
-// checkZeros returns an error if a read of 0 could have seen either the initial value or a write.
-func (r *reader) checkZeros(initial map[*transaction]bool) error {
-	zeros := slices.DeleteFunc(r.zeros, func(w zeroWrite) bool { return initial[w.by] })
+// checkZeros returns an error for a write of 0 that does not start a session, or that a read could
+// confuse with the initial value.
+func (r *reader) checkZeros() error {
+	zeros := slices.DeleteFunc(r.zeros, func(w zeroWrite) bool { return w.by.first && w.by.onlyZeros })
 	if len(zeros) > 0 {
 		slices.Sort(r.readZero)
 	}
 	for _, w := range zeros {
-		if _, read := slices.BinarySearch(r.readZero, w.key); read {
-			return errorAt(w.line, "a write of 0 to a key that is read as 0 cannot be distinguished from the initial value; write values other than 0")
+		if _, read := slices.BinarySearch(r.readZero, w.key); read || !w.by.first {
+			return errorAt(w.line, "a write of 0 cannot be distinguished from the initial value; write values other than 0")
 		}
 	}
 	return nil
