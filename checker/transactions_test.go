@@ -599,3 +599,23 @@ func TestPlantedAnomalies(t *testing.T) {
 		}
 	}
 }
+
+func TestExplanationWithoutTimesNamesTransactionsOnce(t *testing.T) {
+	run := &history.Run{History: history.History{Untimed: true, SessionsOnly: true}}
+	for process, steps := range []string{`[["w",1,1],["w",2,1]]`, `[["r",1,1],["r",2,null]]`} {
+		o := history.Operation{Process: process, Kind: history.Transact, Outcome: history.OK}
+		if err := o.Output.UnmarshalJSON([]byte(steps)); err != nil {
+			t.Fatal(err)
+		}
+		run.History.Operations = append(run.History.Operations, o)
+	}
+	violations := Check(t.Context(), run, Transactions, Options{}).Violations
+	if len(violations) == 0 {
+		t.Fatal("no violation")
+	}
+	for _, v := range violations {
+		if !strings.Contains(v.Sentence, "p1.1") || strings.Contains(v.Sentence, "also needs") {
+			t.Errorf("%s: %s", v.Anomaly, v.Sentence)
+		}
+	}
+}

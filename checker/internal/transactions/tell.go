@@ -48,6 +48,7 @@ func (n *narrator) who(t int32) string {
 	if !n.met[t] || again {
 		detail += n.At(moment)
 	}
+	n.met[t] = true
 	if n.Run.History.SessionsOnly && o.Outcome == history.OK { // There are no times to identify it by.
 		position := 0
 		for _, other := range n.operations[:t+1] {
@@ -57,7 +58,6 @@ func (n *narrator) who(t int32) string {
 		}
 		return fmt.Sprintf("p%d.%d", o.Process, position)
 	}
-	n.met[t] = true
 	if detail == "" {
 		return fmt.Sprintf("p%d", o.Process)
 	}
