@@ -116,32 +116,38 @@ var EventualCounter = Model{
 	},
 }
 
-// Kafka is the model of partitioned logs with producers and consumers (history.Send, Poll, Assign,
-// Subscribe and Reconnect), without transactions. Messages must be unique in each key. Offsets may
-// be sparse, and polls may lag.
+// Kafka is the model of partitioned logs with producers and consumers (history.Send, Poll,
+// SendPoll, Assign, Subscribe and Reconnect). Messages must be unique in each key. Offsets may be
+// sparse, and polls may lag. The sends of one operation commit together, but may interleave with
+// those of others (G0), as in Kafka.
 //
 //   - lost commit: an acknowledged message is never polled, although a later offset is.
 //   - phantom read: a polled message had not been sent, or its send failed.
+//   - G1c: transactions poll each other's messages in a cycle, or one polls its own.
 //   - appended twice: one message has two offsets.
 //   - offset reused: one offset has two messages.
 //   - offset went back: a producer's later message has a smaller offset.
 //   - poll skipped, poll went back: a consumer's next message is not the next in the log. Its
-//     position is forgotten at an assign, a subscribe, a reconnect and an unsuccessful poll, and
-//     between any two batches while it is subscribed.
+//     position is forgotten at an assign without the key, a subscribe, a reconnect and an
+//     unsuccessful poll, and between any two batches while it is subscribed. After any other
+//     assign, it may also return to the first message.
 //
 // The verdict is Unknown if other acknowledged messages are never polled, or if a poll with
 // unknown outcome may have consumed the missing ones.
 var Kafka = Model{
 	name:    "kafka",
 	promise: "ordered, durable logs",
-	ignores: []anomaly.Name{anomaly.StaleRead, anomaly.Gap},
-	kinds:   []history.Kind{history.Send, history.Poll, history.Assign, history.Subscribe, history.Reconnect, history.Describe},
+	ignores: []anomaly.Name{anomaly.StaleRead, anomaly.Gap, anomaly.G0},
+	kinds:   []history.Kind{history.Send, history.Poll, history.SendPoll, history.Assign, history.Subscribe, history.Reconnect, history.Describe},
 	json:    true,
 	engines: []Engine{Polynomial},
 	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
 		answer, log := topics.Decide(ctx, run, options.Budget.court())
 		result.take(answer)
 		result.Log = log
+		if slices.ContainsFunc(run.History.Operations, func(o history.Operation) bool { return o.Kind == history.SendPoll }) {
+			result.Warnings = append(result.Warnings, "Not checked, because Kafka does not promise them: that transactions' sends do not interleave (G0, and G1c through write order), and that an abort rewinds the consumer.")
+		}
 	},
 }
 

@@ -63,7 +63,7 @@ or --forbid is given. A truncated history is checked as far as it goes.`,
 				return errors.New("--workload is another name for --model; use only one of them")
 			}
 			if err := cmp.Or(oneOf("engine", string(options.Engine), engines), checkForeign(foreign),
-				oneOf("model", foreign.Model, jepsen.Models()), budget.sound(command), history.Claim{Guarantees: claim.guarantees}.Validate(), claim.resolve(c.workloads())); err != nil {
+				oneOf("model", jepsen.CanonicalModel(foreign.Model), jepsen.Models()), budget.sound(command), history.Claim{Guarantees: claim.guarantees}.Validate(), claim.resolve(c.workloads())); err != nil {
 				return err
 			}
 			if first := slices.Index(args, stdinOperand); first >= 0 && slices.Contains(args[first+1:], stdinOperand) {
@@ -121,7 +121,7 @@ func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jeps
 		}
 		options.Drawing = filepath.Join(run.Dir, history.PorcupineFile)
 	}
-	result, err := c.judge(command, name, run, made, foreign.Model, options)
+	result, err := c.judge(command, name, run, made, jepsen.CanonicalModel(foreign.Model), options)
 	if err != nil {
 		return judged, err
 	}

@@ -11,9 +11,11 @@ const Delete Kind = "delete"
 
 // The operations of Kafka-style logs. They have no Key, because one call may involve several. A
 // message is [key, offset, value]: a string or an integer, an integer or null, and an integer.
+// An unsuccessful operation may have the part of its Output that the client had received.
 const (
 	Send      Kind = "send"      // Input a list of messages without offsets; Output the same with offsets
 	Poll      Kind = "poll"      // Output a list of batches, each a list of messages
+	SendPoll  Kind = "send-poll" // a transaction: Input as for Send; Output {"sent": as for Send, "polled": as for Poll}
 	Assign    Kind = "assign"    // Input the keys that the consumer polls from now on
 	Subscribe Kind = "subscribe" // like Assign, but the system may rebalance the keys at any time
 	Reconnect Kind = "reconnect" // the client discards its consumer and its position
@@ -80,6 +82,7 @@ var builtIn = Kinds{
 		Words: Words{Did: "deleted {object}", Had: "the delete of {object}", Asked: "delete of {object}"}},
 	Send:      {Object: "kafka", Updates: true, Input: Any, Output: Any, Words: Words{Did: "sent {output}", Bare: "sent {input}"}},
 	Poll:      {Object: "kafka", Reads: true, Input: Any, Output: Any, Words: Words{Did: "polled {output}", Bare: "polled nothing"}},
+	SendPoll:  {Object: "kafka", Reads: true, Updates: true, Input: Any, Output: Any, Jepsen: "txn", Words: Words{Did: "ran {output}", Bare: "ran a transaction that sends {input}"}},
 	Assign:    {Object: "kafka", Input: Any, Words: Words{Did: "assigned itself {input}"}},
 	Subscribe: {Object: "kafka", Input: Any, Words: Words{Did: "subscribed to {input}"}},
 	Reconnect: {Object: "kafka", Jepsen: "crash", Words: Words{Did: "reconnected"}},

@@ -17,10 +17,11 @@ import (
 // A check looks for the anomalies of one partition.
 type check struct {
 	*partition
-	unsure *history.Operation // the first poll with unknown outcome
-	cutOff bool
-	total  *counts.Log
-	found  model.Evident
+	unsure   *history.Operation          // the first poll with unknown outcome
+	observed map[*history.Operation]bool // see split
+	cutOff   bool
+	total    *counts.Log
+	found    model.Evident
 
 	sendOf map[int64]record // by value; a failed send only if there is no other
 	pollOf map[int64]record // by value, the first to complete
@@ -30,7 +31,10 @@ type check struct {
 // run returns an error if the partition cannot be shown to be valid.
 func (c *check) run() error {
 	c.sendOf, c.pollOf = map[int64]record{}, map[int64]record{}
-	for _, r := range c.sends {
+	for i, r := range c.sends {
+		if !c.committed(r) {
+			c.sends[i].placed = false // an aborted transaction's offsets hold no messages
+		}
 		switch first, again := c.sendOf[r.value]; {
 		case !again || first.by.Outcome == history.Fail:
 			c.sendOf[r.value] = r
@@ -46,6 +50,11 @@ func (c *check) run() error {
 	c.sources()
 	c.offsets()
 	return c.losses(c.order())
+}
+
+// committed reports whether a send is known to have taken effect.
+func (c *check) committed(r record) bool {
+	return r.by.Outcome == history.OK || r.by.Outcome == history.Info && c.observed[r.by]
 }
 
 // report notes a violation. Each %s in the format stands for one of the records.
@@ -66,7 +75,7 @@ func (c *check) report(name anomaly.Name, format string, records ...record) {
 // describe returns a clause such as `p1 polled 7 from offset 0 of key "a" at 0.006 s`.
 func (r record) describe(t sentence.Teller) string {
 	verb, where := "sent %d to", fmt.Sprintf("key %q", t.Key)
-	if r.by.Kind == history.Poll {
+	if r.polled {
 		verb = "polled %d from"
 	}
 	if r.placed {
@@ -124,16 +133,27 @@ func (c *check) offsets() {
 
 // order checks each client's consecutive records. It returns the steps that skip a known offset.
 func (c *check) order() (skips []step) {
-	for _, s := range c.sendSteps {
-		if s.to.offset < s.from.offset {
-			c.total.WentBack++
-			c.report(anomaly.OffsetWentBack, "%s, after %s: one producer's messages were reordered", s.to, s.from)
+	last := map[int]record{} // by process
+	for _, r := range c.sends {
+		if poll, polled := c.pollOf[r.value]; polled && !r.placed {
+			r.offset, r.placed = poll.offset, true
 		}
+		if !r.placed || !c.committed(r) {
+			continue
+		}
+		if before, ok := last[r.by.Process]; ok && r.offset < before.offset {
+			c.total.WentBack++
+			c.report(anomaly.OffsetWentBack, "%s, after %s: one producer's messages were reordered", r, before)
+		}
+		last[r.by.Process] = r
 	}
 	for _, s := range c.pollSteps {
+		if s.reassigned && s.to.offset == c.log[0].offset {
+			continue
+		}
 		if s.to.offset <= s.from.offset {
 			c.total.WentBack++
-			c.report(anomaly.PollWentBack, "%s, after %s, with no reassignment in between", s.to, s.from)
+			c.report(anomaly.PollWentBack, "%s, after %s, although it kept the key in between", s.to, s.from)
 			continue
 		}
 		next := c.log[sort.Search(len(c.log), func(i int) bool { return c.log[i].offset > s.from.offset })]
@@ -151,7 +171,9 @@ func (c *check) order() (skips []step) {
 // skipped it.
 func (c *check) losses(skips []step) error {
 	var highest record
+	consumed := map[int64]bool{} // by polls that did not fail
 	for _, r := range c.polled {
+		consumed[r.value] = consumed[r.value] || r.by.Outcome != history.Fail
 		if !highest.placed || r.offset > highest.offset {
 			highest = r
 		}
@@ -166,11 +188,15 @@ func (c *check) losses(skips []step) error {
 	}
 	var unseen []int64
 	for _, r := range c.sends {
-		if r.by.Outcome != history.OK {
+		if r.by.Outcome == history.OK {
+			c.total.Acknowledged++
+		} else if !r.placed {
 			continue
 		}
-		c.total.Acknowledged++
-		if _, polled := c.pollOf[r.value]; polled {
+		if done, polled := consumed[r.value]; polled {
+			if !done {
+				unseen = append(unseen, r.value)
+			}
 			continue
 		}
 		passed := r.placed && highest.placed && r.offset <= highest.offset

@@ -22,28 +22,35 @@ type record struct {
 	by            *history.Operation
 	offset, value int64
 	placed        bool // the offset is known
+	polled        bool // not sent
 }
 
 // A step is two records that one client sent, or polled, one directly after the other.
-type step struct{ from, to record }
+type step struct {
+	from, to   record
+	reassigned bool // in between, so the consumer may have returned to the beginning
+}
 
 // A partition is the history of one key.
 type partition struct {
-	sends, polled        []record // by invocation
-	sendSteps, pollSteps []step
+	sends, polled []record // by invocation
+	pollSteps     []step
 }
 
 // A client is what one process has done so far.
 type client struct {
 	// subscribed means that the system may move the consumer between any two polls.
-	subscribed   bool
-	sent, polled map[string]record // the last of each key
+	subscribed bool
+	polled     map[string]record  // the last of each key
+	assigned   *history.Operation // the last assign
 }
 
 // A split is a history by key.
 type split struct {
 	partitions map[string]*partition
 	unsure     *history.Operation // the first poll with unknown outcome
+	// observed are the operations of which a successful poll returned a message.
+	observed map[*history.Operation]bool
 }
 
 // Decide checks a history of sends and polls.
@@ -56,12 +63,19 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 	}
 	cutOff := model.FinalBegins(run) == model.CutOff
 	answer.Keys = len(s.partitions)
+	flows := s.flows()
+	cycles := cyclesOf(flows)
+	s.observed = map[*history.Operation]bool{}
+	for _, f := range flows {
+		s.observed[f.send.by] = true
+	}
 	for _, key := range slices.Sorted(maps.Keys(s.partitions)) {
 		answer.Decided(model.Polynomial, "messages are sent once", key)
 		p := s.partitions[key]
-		c := check{partition: p, total: total, found: model.Evident{Key: key}, unsure: s.unsure, cutOff: cutOff}
+		c := check{partition: p, total: total, found: model.Evident{Key: key}, unsure: s.unsure, observed: s.observed, cutOff: cutOff}
 		err := ctx.Err()
 		if err == nil {
+			c.reportCycles(cycles[key])
 			err = c.run()
 		}
 		answer.Add(run, c.found.Confirmed(), err, fmt.Sprintf("key %q", key), len(p.sends)+len(p.polled), budget)
@@ -81,15 +95,19 @@ func (s *split) read(ctx context.Context, run *history.Run) error {
 	for _, o := range operations {
 		c := clients[o.Process]
 		if c == nil {
-			c = &client{subscribed: subscribes, sent: map[string]record{}, polled: map[string]record{}}
+			c = &client{subscribed: subscribes, polled: map[string]record{}}
 			clients[o.Process] = c
 		}
 		var err error
 		switch {
 		case o.Kind == history.Send:
-			err = s.send(c, o)
+			err = s.send(o, o.Output)
 		case o.Kind == history.Poll:
-			err = s.poll(c, o)
+			err = s.poll(c, o, o.Output)
+		case o.Kind == history.SendPoll:
+			err = s.sendPoll(c, o)
+		case o.Kind == history.Assign && o.Outcome == history.OK && !c.subscribed:
+			err = c.assign(o)
 		case o.Kind == history.Describe:
 		case o.Kind == history.Reconnect || o.Outcome != history.OK:
 			clear(c.polled)
@@ -118,11 +136,15 @@ func (s *split) of(key string) *partition {
 // A message is [key, offset, value].
 type message [3]json.RawMessage
 
+func keyOf(raw json.RawMessage) (key string) {
+	if json.Unmarshal(raw, &key) != nil {
+		return string(raw)
+	}
+	return key
+}
+
 func (m message) parse(by *history.Operation) (key string, r record, err error) {
 	var offset, value *int64
-	if json.Unmarshal(m[0], &key) != nil {
-		key = string(m[0])
-	}
 	if cmp.Or(json.Unmarshal(m[1], &offset), json.Unmarshal(m[2], &value)) != nil || value == nil {
 		return "", r, fmt.Errorf("has the message %.60s; want [key, offset, value] with an integer value", m)
 	}
@@ -130,20 +152,44 @@ func (m message) parse(by *history.Operation) (key string, r record, err error) 
 	if r.placed {
 		r.offset = *offset
 	}
-	return key, r, nil
+	return keyOf(m[0]), r, nil
 }
 
-func (s *split) send(c *client, o *history.Operation) error {
+// assign forgets the positions of the keys that the consumer gives up.
+func (c *client) assign(o *history.Operation) error {
+	var keys []json.RawMessage
+	if !o.Input.IsNone() && o.Input.Decode(&keys) != nil {
+		return fmt.Errorf("has input %.60s; want a list of keys", o.Input)
+	}
+	kept := map[string]record{}
+	for _, raw := range keys {
+		if r, ok := c.polled[keyOf(raw)]; ok {
+			kept[keyOf(raw)] = r
+		}
+	}
+	c.polled, c.assigned = kept, o
+	return nil
+}
+
+func (s *split) sendPoll(c *client, o *history.Operation) error {
+	var parts struct{ Sent, Polled history.Value }
+	if !o.Output.IsNone() && (o.Output.Decode(&parts) != nil || parts.Sent.IsNone() && !o.Input.IsNone()) {
+		return fmt.Errorf(`has output %.60s; want {"sent": messages, "polled": batches}`, o.Output)
+	}
+	return cmp.Or(s.send(o, parts.Sent), s.poll(c, o, parts.Polled))
+}
+
+func (s *split) send(o *history.Operation, output history.Value) error {
 	var asked, placed []message
-	if o.Input.Decode(&asked) != nil || !o.Output.IsNone() && (o.Output.Decode(&placed) != nil || len(placed) != len(asked)) {
-		return fmt.Errorf("has input %.60s and output %.60s; want the same list of [key, offset, value] in both", o.Input, o.Output)
+	if o.Input.Decode(&asked) != nil || !output.IsNone() && (output.Decode(&placed) != nil || len(placed) > len(asked) || len(placed) < len(asked) && o.Outcome == history.OK) {
+		return fmt.Errorf("has input %.60s and output %.60s; want the same list of [key, offset, value] in both", o.Input, output)
 	}
 	for i, m := range asked {
 		key, r, err := m.parse(o)
 		if err != nil {
 			return err
 		}
-		if r.placed = false; placed != nil && o.Outcome == history.OK {
+		if r.placed = false; i < len(placed) && o.Outcome != history.Fail {
 			sameKey, same, err := placed[i].parse(o)
 			if err != nil || sameKey != key || same.value != r.value {
 				return cmp.Or(err, fmt.Errorf("acknowledges %.60s instead of %.60s", placed[i], m))
@@ -152,28 +198,22 @@ func (s *split) send(c *client, o *history.Operation) error {
 		}
 		p := s.of(key)
 		p.sends = append(p.sends, r)
-		if !r.placed {
-			continue
-		}
-		if before, ok := c.sent[key]; ok {
-			p.sendSteps = append(p.sendSteps, step{before, r})
-		}
-		c.sent[key] = r
 	}
 	return nil
 }
 
-func (s *split) poll(c *client, o *history.Operation) error {
-	if o.Outcome != history.OK { // the consumer may have advanced before the error
-		clear(c.polled)
-		if o.Outcome == history.Info && s.unsure == nil {
-			s.unsure = o
-		}
-		return nil
+// poll also takes the messages of unsuccessful operations, because a consumer must return the
+// log's contents even if its transaction aborts later.
+func (s *split) poll(c *client, o *history.Operation, output history.Value) error {
+	if o.Outcome != history.OK {
+		defer clear(c.polled) // the consumer may have advanced, or have been rewound
+	}
+	if o.Outcome == history.Info && s.unsure == nil {
+		s.unsure = o
 	}
 	var batches [][]message
-	if !o.Output.IsNone() && o.Output.Decode(&batches) != nil {
-		return fmt.Errorf("has output %.60s; want a list of batches of [key, offset, value]", o.Output)
+	if !output.IsNone() && output.Decode(&batches) != nil {
+		return fmt.Errorf("has output %.60s; want a list of batches of [key, offset, value]", output)
 	}
 	for _, batch := range batches {
 		if c.subscribed {
@@ -184,10 +224,11 @@ func (s *split) poll(c *client, o *history.Operation) error {
 			if err != nil || !r.placed {
 				return cmp.Or(err, fmt.Errorf("returned the message %.60s without an offset", m))
 			}
+			r.polled = true
 			p := s.of(key)
 			p.polled = append(p.polled, r)
 			if before, ok := c.polled[key]; ok {
-				p.pollSteps = append(p.pollSteps, step{before, r})
+				p.pollSteps = append(p.pollSteps, step{before, r, c.assigned != nil && history.ByInvocation(before.by, c.assigned) < 0})
 			}
 			c.polled[key] = r
 		}

@@ -142,6 +142,9 @@ func (c *conversion) prepare(call *call) error {
 	if call.f != "txn" && isTransaction(call.input) {
 		call.f = "txn"
 	}
+	if (call.f == "txn" || call.f == "send" || call.f == "poll") && isKafka(call.input) {
+		call.f = kafkaFunction(call.input)
+	}
 	call.settle()
 	if call.input.kind == absent && (call.f == "write" || call.f == "put") {
 		return at(call.line, fmt.Errorf("p%d's :%s has no :value; check the spelling of that field, or add :value nil if it wrote nil", call.process, call.f))
@@ -344,12 +347,17 @@ func (c *conversion) operation(to []history.Operation, call *call) ([]history.Op
 		Process: call.process, Node: c.intern(call.node), Kind: f.kind, Key: key,
 		Invoke: call.invoke, Complete: call.complete, Outcome: call.outcome, Error: c.intern(call.failure),
 	}
+	if call.outcome == history.OK && isKafka(call.output) && (call.f == "send" || call.f == "poll") && kafkaFunction(call.output) != call.f {
+		return nil, fault(call.completed, fmt.Errorf("completes with %.40s, which has other micro-operations than its invocation", call.output))
+	}
 	if o.Input, err = f.input(&c.numbers, call.input); err != nil {
 		return nil, fault(call.line, err)
 	}
 	switch {
 	case call.outcome == history.OK:
 		o.Output, err = f.output(&c.numbers, call.output)
+	case f.kind == history.Send, f.kind == history.Poll, f.kind == history.SendPoll:
+		o.Output, err = partialOutput(&c.numbers, f, call)
 	case call.outcome == history.Fail && call.saw.kind == vector:
 		o.Output, err = elements(&c.numbers, call.saw)
 	case call.outcome == history.Fail:

@@ -93,8 +93,10 @@ func (p *pairing) add(e *entry, encoded string) error {
 	case e.open && !p.isWhole(e, encoded):
 		p.torn = fmt.Sprintf("line %d has no line break and may be truncated (add one if it is complete)", e.line)
 		return nil
-	case e.role == noRole && (e.what == invocation || !e.isTransaction()):
+	case e.role == noRole && !e.isTransaction():
 		return errors.New("the operation has no :process")
+	case e.role == noRole && e.what == invocation && p.anonymousPending():
+		return errors.New("the operation has no :process, and another without one is pending, so their completions are ambiguous")
 	case e.f == "":
 		return errors.New("the operation has no :f")
 	case p.records.len == math.MaxInt32 || len(p.faults) == math.MaxInt32:
@@ -161,12 +163,18 @@ func (p *pairing) completes(e *entry) bool {
 	return known && state != nil && state.open >= 0 && p.records.at(state.open).f == e.f
 }
 
+// anonymousPending reports whether a transaction without a :process awaits its completion.
+func (p *pairing) anonymousPending() bool {
+	process, known := p.numbers[""]
+	return known && p.processes[process].open >= 0
+}
+
 // stateOf returns the state of the entry's process, and numbers one that has no number.
 // A transaction without a :process gets one of its own.
 func (p *pairing) stateOf(e *entry) *processState {
 	if e.role != numberedRole {
 		number, known := p.numbers[e.name]
-		if !known || e.role == noRole {
+		if !known || e.role == noRole && !p.anonymousPending() {
 			number = math.MinInt + len(p.named)
 			p.named, p.numbers[e.name] = append(p.named, e.name), number
 		}

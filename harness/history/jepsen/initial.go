@@ -110,7 +110,7 @@ func transactionsFrom(initial datum) map[string]function {
 					continue
 				}
 				first, err := used(step.items[1])
-				switch does, value := step.items[0].text, &step.items[2]; {
+				switch does, value := stepName(&step), &step.items[2]; {
 				case err != nil:
 					return history.Value{}, err
 				case first.kind <= null, (first.kind == vector || first.kind == list) && len(first.items) == 0:

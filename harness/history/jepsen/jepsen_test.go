@@ -255,7 +255,7 @@ func TestReadRefuses(t *testing.T) {
 			op(0, "invoke", "put", `""`) + op(0, "ok", "put", `""`) + op(0, "invoke", "append", `"a"`) + op(0, "ok", "append", "nil") +
 			op(1, "invoke", "get", "nil") + op(1, "ok", "get", `"a"`), `line 7: "a" was also written on line 1`},
 		{op(0, "invoke", "transfer", "{:from 0}"), "line 1: p0's :transfer has :value {:from 0}"},
-		{"{:type :invoke, :f :read, :value [[:r 1 2]]}", "line 1: the operation has no :process"},
+		{strings.Repeat("{:type :invoke, :f :read, :value [[:r 1 2]]}\n", 2), "line 2: the operation has no :process"},
 		{"{\"type\":\"invoke\",\"f\":\"read\"}", "line 1: the operation has no :process"},
 		{"[{\"type\":\"invoke\",\"process\":0,\"f\":\"read\"},\n{\"type", "line 2 is truncated"},
 		{"INFO - 1\t:ok\t:read\t3\n", "line 1: p1 completes :read"},

@@ -1,7 +1,6 @@
 package jepsen
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -16,10 +15,18 @@ var kafkaFunctions = map[string]function{
 	"subscribe":              {history.Subscribe, partitionKeys, nothing},
 	"crash":                  {history.Reconnect, nothing, nothing},
 	"debug-topic-partitions": {history.Describe, nothing, nothing},
-	"txn":                    {history.Transact, func(*numbers, datum) (history.Value, error) { return history.Value{}, errKafkaTransaction }, nothing},
+	"txn":                    {history.SendPoll, sent, sentAndPolled},
 }
 
-var errKafkaTransaction = errors.New("is a Kafka transaction, which the kafka model cannot check; record the history without transactions (:txn? false)")
+// kafkaFunction returns the :f that fits the micro-operations of a value: "send", "poll", or
+// "txn" if it has both.
+func kafkaFunction(d datum) string {
+	steps := d.untagged().items
+	if slices.ContainsFunc(steps, func(step datum) bool { return microName(step) != microName(steps[0]) }) {
+		return "txn"
+	}
+	return microName(steps[0])
+}
 
 // isKafka reports whether a value starts with a :send or :poll micro-operation.
 func isKafka(d datum) bool {
@@ -35,21 +42,21 @@ func microName(d datum) string {
 	return d.items[0].text
 }
 
-// microOperations returns the arguments of each micro-operation. All must have the given name.
-func microOperations(d datum, name, form string, arguments ...int) ([][]datum, error) {
+// microOperations returns the arguments of each micro-operation with a name, "send" or "poll".
+func microOperations(d datum, name string) ([][]datum, error) {
+	const forms = "[:send key value] or " + pollForm
 	steps := d.untagged()
 	if steps.kind != vector && steps.kind != list {
-		return nil, fmt.Errorf("has :value %.40s; want [%s]", d, form)
+		return nil, fmt.Errorf("has :value %.40s; want a vector of %s", d, forms)
 	}
 	var all [][]datum
 	for _, step := range steps.items {
-		switch is, items := microName(step), step.untagged().items; {
-		case is == name && slices.Contains(arguments, len(items)-1):
+		is, items := microName(step), step.untagged().items
+		if wellFormed := is == "send" && len(items) == 3 || is == "poll" && len(items) <= 2; !wellFormed {
+			return nil, fmt.Errorf("has the micro-operation %.40s; want %s", step, forms)
+		}
+		if is == name {
 			all = append(all, items[1:])
-		case is != name && (is == "send" || is == "poll"):
-			return nil, errKafkaTransaction
-		default:
-			return nil, fmt.Errorf("has the micro-operation %.40s; want %s", step, form)
 		}
 	}
 	return all, nil
@@ -73,7 +80,7 @@ func kafkaMessage(n *numbers, key, d datum) ([]any, error) {
 }
 
 func sent(n *numbers, d datum) (history.Value, error) {
-	steps, err := microOperations(d, "send", "[:send key value]", 2)
+	steps, err := microOperations(d, "send")
 	if err != nil {
 		return history.Value{}, err
 	}
@@ -94,12 +101,12 @@ func pollsOnly(_ *numbers, d datum) (history.Value, error) {
 	if d.kind <= null {
 		return history.Value{}, nil
 	}
-	_, err := microOperations(d, "poll", pollForm, 0, 1)
+	_, err := microOperations(d, "poll")
 	return history.Value{}, err
 }
 
 func polled(n *numbers, d datum) (history.Value, error) {
-	steps, err := microOperations(d, "poll", pollForm, 0, 1)
+	steps, err := microOperations(d, "poll")
 	if err != nil {
 		return history.Value{}, err
 	}
@@ -117,6 +124,23 @@ func polled(n *numbers, d datum) (history.Value, error) {
 		}
 	}
 	return history.JSON(batches), nil
+}
+
+func sentAndPolled(n *numbers, d datum) (history.Value, error) {
+	messages, err := sent(n, d)
+	if err != nil {
+		return history.Value{}, err
+	}
+	batches, err := polled(n, d)
+	return history.JSON(map[string]history.Value{"sent": messages, "polled": batches}), err
+}
+
+// partialOutput returns the offsets and messages in the completion of an unsuccessful call, if any.
+func partialOutput(n *numbers, f function, c *call) (history.Value, error) {
+	if !isKafka(c.output) || equal(&c.output, &c.input) {
+		return history.Value{}, nil
+	}
+	return f.output(n, c.output)
 }
 
 func polledBatch(n *numbers, d datum) (batch []any, err error) {
@@ -158,7 +182,7 @@ func partitionKeys(_ *numbers, d datum) (history.Value, error) {
 func carriesMessages(o *history.Operation) bool {
 	var sent [][3]any
 	var polled [][][3]any
-	return o.Kind == history.Send && o.Input.Decode(&sent) == nil && len(sent) > 0 && sent[0][1] == nil ||
+	return o.Kind == history.SendPoll || o.Kind == history.Send && o.Input.Decode(&sent) == nil && len(sent) > 0 && sent[0][1] == nil ||
 		o.Kind == history.Poll && o.Output.Decode(&polled) == nil && len(polled) > 0
 }
 
@@ -177,6 +201,15 @@ func kafkaDatums(o *history.Operation) (input, output datum) {
 	}
 	input, output = of(), of()
 	switch name := (datum{kind: keyword, text: string(o.Kind)}); o.Kind {
+	case history.SendPoll:
+		var parts struct{ Sent, Polled history.Value }
+		_ = o.Output.Decode(&parts) // without an output, both are empty
+		input, output = kafkaDatums(&history.Operation{Kind: history.Send, Input: o.Input, Output: parts.Sent})
+		polls, batches := kafkaDatums(&history.Operation{Kind: history.Poll, Output: parts.Polled})
+		if len(batches.items) == 0 {
+			batches = polls
+		}
+		input.items, output.items = append(input.items, polls.items...), append(output.items, batches.items...)
 	case history.Send:
 		for _, m := range messages(jsonDatum(o.Input)) {
 			input.items = append(input.items, of(name, key(m.items[0]), m.items[2]))

@@ -1,6 +1,7 @@
 package jepsen
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -104,7 +105,19 @@ func Models() []string {
 	return names
 }
 
+// aliases maps the names that elle-cli, Knossos and Maelstrom use to those of Models.
+var aliases = map[string]string{
+	"cas-register": "register", "lin-kv": "register", "set-full": "g-set",
+	"list-append": "transactions", "rw-register": "transactions", "long-fork": "transactions", "multi-register": "transactions",
+	"txn-list-append": "transactions", "txn-rw-register": "transactions",
+}
+
+// CanonicalModel returns the one of Models that another tool's name stands for, such as "register"
+// for "cas-register". It returns any other name unchanged. Options.Model takes both.
+func CanonicalModel(name string) string { return cmp.Or(aliases[name], name) }
+
 func modelByName(name string) (model, error) {
+	name = CanonicalModel(name)
 	i := slices.IndexFunc(models, func(m model) bool { return m.name == name })
 	if i < 0 {
 		return model{}, fmt.Errorf("unknown model %.40q for a Jepsen history (available: %s)", name, strings.Join(Models(), ", "))

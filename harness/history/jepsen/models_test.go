@@ -58,7 +58,31 @@ func TestDetectedModels(t *testing.T) {
 	three := sendAt(0, 0, 7) + sendAt(0, 2, 8) + sendAt(0, 5, 9)
 	all, assign, subscribe := pollOf(2, "[0 7] [2 8] [5 9]"), acked(1, "assign", `["a"]`), acked(1, "subscribe", `["a"]`)
 	timeout := called(3, "poll", "[[:poll]]", "info", "[[:poll]]")
+	// txn sends one message and polls some.
+	txn := func(process int, outcome string, offset, value int, records string) string {
+		return called(process, "txn", fmt.Sprintf(`[[:send "a" %d] [:poll]]`, value), outcome, fmt.Sprintf(`[[:send "a" [%d %d]] [:poll {"a" [%s]}]]`, offset, value, records))
+	}
+	overlap := func(a, b string) string {
+		invocation, completion, _ := strings.Cut(a, "\n")
+		return invocation + "\n" + b + completion
+	}
+	twoSends := called(0, "send", `[[:send "a" 7] [:send "b" 7]]`, "info", `[[:send "a" [0 7]] [:send "b" [0 7]]]`) + sendAt(1, 1, 8) + pollOf(2, "[1 8]")
 	for name, test := range map[string]struct{ history, want string }{
+		"transactions":       {txn(0, "ok", 0, 7, "") + txn(1, "ok", 2, 8, "[0 7]") + pollOf(1, "[2 8]"), "kafka valid"},
+		"aborted":            {three + txn(1, "fail", 3, 6, "[0 7]") + pollOf(1, "[0 7] [2 8] [5 9]"), "kafka valid"},
+		"perhaps aborted":    {three + txn(1, "info", 3, 6, "[0 7]") + all, "kafka valid"},
+		"aborted read":       {txn(0, "fail", 0, 7, "") + pollOf(1, "[0 7]"), "kafka invalid, phantom read"},
+		"aborted duplicate":  {three + all + txn(1, "fail", 7, 6, "[6 9]"), "kafka invalid, appended twice"},
+		"only aborted polls": {sendAt(0, 0, 7) + txn(1, "fail", 3, 6, "[0 7]"), "kafka unknown"},
+		"transaction lost":   {txn(0, "ok", 0, 7, "") + sendAt(1, 1, 8) + pollOf(2, "[1 8]"), "kafka invalid, lost commit"},
+		"own message":        {txn(0, "ok", 0, 7, "[0 7]"), "kafka invalid, G1c"},
+		"cycle":              {overlap(txn(0, "ok", 0, 7, "[1 8]"), txn(1, "ok", 1, 8, "[0 7]")), "kafka invalid, G1c"},
+		"neither half":       {twoSends, "kafka valid"},
+		"torn":               {twoSends + called(3, "poll", "[[:poll]]", "ok", `[[:poll {"b" [[0 7]]}]]`), "kafka invalid, lost commit"},
+		"polled reordered":   {acked(0, "send", `[[:send "a" 7] [:send "a" 8]]`) + pollOf(1, "[0 8] [1 7]"), "kafka invalid, offset went back"},
+		"key kept":           {three + pollOf(1, "[0 7]") + assign + pollOf(1, "[5 9]") + all, "kafka invalid, poll skipped"},
+		"key given up":       {three + pollOf(1, "[0 7]") + acked(1, "assign", `["b"]`) + assign + pollOf(1, "[5 9]") + all, "kafka valid"},
+
 		"two holders":     {acked(0, "acquire", "nil") + acked(1, "acquire", "nil"), "mutex invalid, lock held twice"},
 		"lease":           {acked(0, "acquire", "nil") + acked(0, "use", "nil") + acked(1, "acquire", "nil"), "lock valid"},
 		"delete":          {acked(0, "write", "1") + acked(0, "delete", "nil") + acked(1, "read", "nil"), "register valid"},
@@ -100,10 +124,18 @@ func TestDetectedModels(t *testing.T) {
 	}
 }
 
-func TestKafkaTransactionsAreRefused(t *testing.T) {
-	for _, f := range []string{"txn", "send", "poll"} {
-		if got := outcomeOf(t, acked(0, f, `[[:send "a" 7] [:poll]]`)); !strings.Contains(got, "is a Kafka transaction") {
-			t.Errorf(":%s: %s", f, got)
+func TestTransactionsOfOtherTools(t *testing.T) {
+	const anonymous = "{:type :invoke, :f :txn, :value %s}\n{:type :ok, :f :txn, :value %s}\n"
+	write := fmt.Sprintf(anonymous, "[[:w 1 5]]", "[[:w 1 5]]")
+	both := acked(0, "txn", "[[:write :x 1] [:write :y 1]]")
+	for text, want := range map[string]string{
+		write + fmt.Sprintf(anonymous, "[[:r 1 nil]]", "[[:r 1 5]]"):                                      "transactions valid",
+		write + fmt.Sprintf(anonymous, "[[:r 1 nil]]", "[[:r 1 nil]]"):                                    "transactions invalid",
+		both + called(1, "txn", "[[:read :x nil] [:read :y nil]]", "ok", "[[:read :x 1] [:read :y 1]]"):   "transactions valid",
+		both + called(1, "txn", "[[:read :x nil] [:read :y nil]]", "ok", "[[:read :x 1] [:read :y nil]]"): "transactions invalid",
+	} {
+		if got := outcomeOf(t, text); !strings.HasPrefix(got, want) {
+			t.Errorf("got %q, want %q for\n%s", got, want, text)
 		}
 	}
 }
@@ -122,7 +154,7 @@ func TestKafkaRaisesNoFalseAlarm(t *testing.T) {
 			switch r.IntN(10) {
 			case 0:
 				subscribed[p], position[p] = r.IntN(2) == 0, r.IntN(len(log))
-				text += acked(p, map[bool]string{true: "subscribe", false: "assign"}[subscribed[p]], `["a"]`)
+				text += acked(p, "assign", "[]") + acked(p, map[bool]string{true: "subscribe", false: "assign"}[subscribed[p]], `["a"]`)
 			case 1:
 				text += called(p, "send", fmt.Sprintf(`[[:send "a" %d]]`, value), "info", "nil")
 				if processes[slot] += len(processes); r.IntN(2) == 0 {

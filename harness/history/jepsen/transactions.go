@@ -39,7 +39,21 @@ func isStep(d *datum) bool {
 		return false
 	}
 	does := &d.items[0]
-	return (does.kind == keyword || does.kind == text) && (does.text == "r" || does.text == "w" || does.text == "append")
+	return (does.kind == keyword || does.kind == text) && stepName(d) != ""
+}
+
+// stepName returns "r", "w" or "append" for a micro-operation, and otherwise "". Knossos's
+// multi-register spells the first two out, and always has a key and a value.
+func stepName(step *datum) string {
+	switch name := step.items[0].text; name {
+	case "r", "w", "append":
+		return name
+	case "read", "write":
+		if len(step.items) == 3 {
+			return name[:1]
+		}
+	}
+	return ""
 }
 
 // withoutReads returns the invocation that belongs to a transaction's completion.
@@ -47,8 +61,8 @@ func withoutReads(completion datum) datum {
 	d := completion.untagged()
 	d.items = slices.Clone(d.items)
 	for i := range d.items {
-		if step := d.items[i].untagged(); isStep(&step) && step.items[0].text == "r" {
-			d.items[i] = datum{kind: vector, items: step.items[:2]}
+		if step := d.items[i].untagged(); isStep(&step) && stepName(&step) == "r" {
+			d.items[i] = datum{kind: vector, items: []datum{{kind: keyword, text: "r"}, step.items[1]}}
 		}
 	}
 	return d
@@ -82,7 +96,7 @@ func appendStep(to []byte, n *numbers, step *datum) (_ []byte, err error) {
 	if !isStep(step) {
 		return nil, fmt.Errorf("has the micro-operation %.40s; want :append, :r or :w, a key and a value", *step)
 	}
-	does := step.items[0].text
+	does := stepName(step)
 	to = append(append(append(to, `["`...), does...), `",`...)
 	if to, err = appendKey(to, &step.items[1]); err != nil {
 		return nil, err

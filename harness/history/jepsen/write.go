@@ -106,7 +106,8 @@ func clientLines(operations []history.Operation, kinds history.Kinds) ([]line, e
 			return datum{kind: vector, items: []datum{key, d}}
 		}
 		input, output := inputDatum(o), outputDatum(o, isBank)
-		if hasMessages && history.Kinds(nil).Of(o.Kind).Object == "kafka" {
+		isKafka := hasMessages && history.Kinds(nil).Of(o.Kind).Object == "kafka"
+		if isKafka {
 			input, output = kafkaDatums(o)
 		}
 		if isVersioned {
@@ -124,10 +125,10 @@ func clientLines(operations []history.Operation, kinds history.Kinds) ([]line, e
 		if o.Complete == o.Invoke {
 			completion.rank = invocation.rank + 1
 		}
-		if o.Outcome == history.OK && output.kind != absent {
+		if (o.Outcome == history.OK || isKafka && !o.Output.IsNone()) && output.kind != absent {
 			completion.value = value(output)
 		}
-		if o.Outcome == history.Fail && (o.Error == "" || !o.Output.IsNone()) {
+		if o.Outcome == history.Fail && (o.Error == "" || !isKafka && !o.Output.IsNone()) {
 			completion.extra = append(completion.extra, field{"saw", outputDatum(o, false)})
 		}
 		if o.Error != "" {

@@ -83,7 +83,27 @@ func Path(path string, o Options) (Result, error) {
 			return Result{Run: &history.Run{Manifest: history.Manifest{Target: path}, History: h}, Format: Rashomon}, nil
 		}
 	}
-	return Read(file, path, o)
+	result, err := Read(file, path, o)
+	if err == nil && result.Import != nil && o.Jepsen.Model == "" {
+		result.adoptTestName(path)
+	}
+	return result, err
+}
+
+// relaxedModels maps the eventually consistent models to the linearizable ones that have the same operations.
+var relaxedModels = map[string]string{"g-set": "set", "g-counter": "counter", "pn-counter": "counter"}
+
+// adoptTestName chooses an eventually consistent model if the file is in Maelstrom's directory
+// for that workload, store/WORKLOAD/TIME. The operations alone do not show the difference.
+func (r *Result) adoptTestName(path string) {
+	path, err := filepath.Abs(path)
+	if err == nil {
+		path, err = filepath.EvalSymlinks(path)
+	}
+	test := filepath.Dir(filepath.Dir(path))
+	if name := filepath.Base(test); err == nil && relaxedModels[name] == r.Import.Model && filepath.Base(filepath.Dir(test)) == "store" {
+		r.Import.Model, r.Run.Manifest.Workload, r.Import.Why = name, name, "it is in store/"+name
+	}
 }
 
 type missingError string
@@ -146,6 +166,9 @@ func parse(text io.Reader, o Options) (Result, error) {
 		return Result{}, errUnknownFormat
 	}
 	run.History, run.Events, run.Manifest.Workload = made.History, made.Events, made.Model
+	if o.Jepsen.Model == "long-fork" {
+		run.Manifest.Claim.Guarantees = []string{history.SnapshotIsolation} // the weakest level that forbids long forks
+	}
 	return Result{Run: run, Format: Jepsen, Import: &made}, err
 }
 
