@@ -184,7 +184,7 @@ func (c Command) judge(command *cobra.Command, path string, run *history.Run, ma
 	}
 	if made != nil && made.Model == "bank" {
 		if made.Bank == nil {
-			return checker.Result{}, fmt.Errorf("%s is a bank history without initial balances; give them with --initial, or give their sum with --total", path)
+			return checker.Result{}, fmt.Errorf("%s is a bank history without initial balances; give them with --initial, or give their sum with --total%s", path, firstTotal(run))
 		}
 		models["bank"] = checker.BankOf(checker.BankRules{
 			Accounts: len(made.Accounts), Balances: made.Bank.Balances, Total: made.Bank.Total, Negative: made.Bank.NegativeBalances,
@@ -202,6 +202,23 @@ func (c Command) judge(command *cobra.Command, path string, run *history.Run, ma
 		return checker.Result{}, fmt.Errorf("%s: %w", path, err)
 	}
 	return workload.Check(command.Context(), run, options), nil
+}
+
+// firstTotal suggests a bank's total. It is not assumed, because the first read may be wrong.
+func firstTotal(run *history.Run) string {
+	for _, o := range run.History.Operations {
+		if o.Kind != history.ReadAll || o.Outcome != history.OK {
+			continue
+		}
+		var sum int64
+		for _, balance := range o.Output.Ints() {
+			if balance != history.NoBalance {
+				sum += balance
+			}
+		}
+		return fmt.Sprintf(" (the first read sums to %d)", sum)
+	}
+	return ""
 }
 
 var engines = []string{string(checker.Zones), string(checker.Search), string(checker.Porcupine), string(checker.Polynomial)}
