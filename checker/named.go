@@ -145,7 +145,10 @@ var Kafka = Model{
 		answer, log := topics.Decide(ctx, run, options.Budget.court())
 		result.take(answer)
 		result.Log = log
-		if slices.ContainsFunc(run.History.Operations, func(o history.Operation) bool { return o.Kind == history.SendPoll }) {
+		transactional := func(o history.Operation) bool {
+			return o.Kind == history.SendPoll || o.Kind == history.Poll && o.Outcome != history.OK && !o.Output.IsNone()
+		}
+		if slices.ContainsFunc(run.History.Operations, transactional) {
 			result.Warnings = append(result.Warnings, "Not checked, because Kafka does not promise them: that transactions' sends do not interleave (G0, and G1c through write order), and that an abort rewinds the consumer.")
 		}
 	},

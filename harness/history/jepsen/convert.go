@@ -70,6 +70,10 @@ func (made *Import) convert(all *calls, o Options) error {
 	if err != nil {
 		return err
 	}
+	if i := slices.IndexFunc(samples, lacksPollResult); i >= 0 {
+		made.MissingPolls = true
+		made.note(fmt.Sprintf("Successful polls without a result, as on line %d, count as empty. If Maelstrom wrote this file, check its directory or history.txt instead.", samples[i].completed))
+	}
 	final, note := all.finalPhase()
 	if made.note(note); final != history.Never && initial.kind != absent {
 		final++ // see initialized

@@ -120,6 +120,9 @@ type Import struct {
 	// Notes are sentences for the user about lines that were skipped, and about anything
 	// that the reader had to decide, such as the order of events.
 	Notes []string
+	// MissingPolls reports that a successful :poll has no result, not even an empty one. It is
+	// read as empty. Maelstrom writes its final polls that way to history.edn, but not to history.txt.
+	MissingPolls bool
 	// Balance is the initial balance of every account if Options.Initial is an integer,
 	// and otherwise 0.
 	//

@@ -143,6 +143,12 @@ func partialOutput(n *numbers, f function, c *call) (history.Value, error) {
 	return f.output(n, c.output)
 }
 
+func lacksPollResult(c call) bool {
+	return c.outcome == history.OK && slices.ContainsFunc(c.output.untagged().items, func(step datum) bool {
+		return microName(step) == "poll" && len(step.untagged().items) == 1
+	}) && isKafka(c.input)
+}
+
 func polledBatch(n *numbers, d datum) (batch []any, err error) {
 	if d.kind != mapping {
 		return nil, fmt.Errorf("returned %.40s; want %s", d, pollForm)
@@ -206,9 +212,6 @@ func kafkaDatums(o *history.Operation) (input, output datum) {
 		_ = o.Output.Decode(&parts) // without an output, both are empty
 		input, output = kafkaDatums(&history.Operation{Kind: history.Send, Input: o.Input, Output: parts.Sent})
 		polls, batches := kafkaDatums(&history.Operation{Kind: history.Poll, Output: parts.Polled})
-		if len(batches.items) == 0 {
-			batches = polls
-		}
 		input.items, output.items = append(input.items, polls.items...), append(output.items, batches.items...)
 	case history.Send:
 		for _, m := range messages(jsonDatum(o.Input)) {
@@ -230,6 +233,9 @@ func kafkaDatums(o *history.Operation) (input, output datum) {
 				byKey.items[at[k]].items = append(byKey.items[at[k]].items, of(m.items[1:]...))
 			}
 			output.items = append(output.items, of(name, byKey))
+		}
+		if len(output.items) == 0 {
+			output = of(of(name, datum{kind: mapping}))
 		}
 	default:
 		for _, k := range jsonDatum(o.Input).items {

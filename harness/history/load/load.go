@@ -182,18 +182,36 @@ func isRashomon(start []byte) bool {
 // storeFiles are the files of a Jepsen store directory that hold its history, the most exact first.
 var storeFiles = []string{"history.edn", "history.json", "history.txt", "jepsen.log"}
 
+// store reads the first file of a store directory, or the second if only that has the results of all polls.
+func store(paths []string, o Options) (Result, error) {
+	first, err := Path(paths[0], o)
+	if err != nil || first.Import == nil || !first.Import.MissingPolls || len(paths) == 1 {
+		return first, err
+	}
+	second, err := Path(paths[1], o)
+	if err != nil || second.Import == nil || second.Import.MissingPolls || len(second.Run.History.Operations) != len(first.Run.History.Operations) {
+		return first, nil //nolint:nilerr // the first file is still usable, and its notes say what it lacks
+	}
+	second.Import.Notes = append(second.Import.Notes, fmt.Sprintf("Read %s, because %s lacks the results of some polls.", filepath.Base(paths[1]), filepath.Base(paths[0])))
+	return second, nil
+}
+
 func directory(dir string, o Options) (Result, error) {
 	if _, err := os.Stat(filepath.Join(dir, history.TrialFile)); err != nil {
 		entries, err := os.ReadDir(dir)
 		if err != nil {
 			return Result{}, err
 		}
+		var paths []string
 		for _, name := range storeFiles {
 			for _, entry := range entries {
 				if strings.TrimSuffix(strings.ToLower(entry.Name()), ".gz") == name && !entry.IsDir() {
-					return Path(filepath.Join(dir, entry.Name()), o)
+					paths = append(paths, filepath.Join(dir, entry.Name()))
 				}
 			}
+		}
+		if len(paths) > 0 {
+			return store(paths, o)
 		}
 		if _, err := os.Stat(filepath.Join(dir, "test.jepsen")); err == nil {
 			return Result{}, fmt.Errorf("%s contains only Jepsen's binary test.jepsen, which is not supported; export the history from Jepsen as history.edn", dir)

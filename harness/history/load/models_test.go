@@ -48,3 +48,23 @@ func TestModelAliases(t *testing.T) {
 		}
 	}
 }
+
+func TestStoreWithMissingPolls(t *testing.T) {
+	const text = "0\t:invoke\t:poll\t[[:poll]]\n0\t:ok\t:poll\t[[:poll {1 [[0 7]]}]]\n"
+	for result, wantText := range map[string]bool{"[:poll]": true, "[:poll {}]": false} {
+		dir := t.TempDir()
+		edn := "{:process 0, :type :invoke, :f :poll, :value [[:poll]]}\n{:process 0, :type :ok, :f :poll, :value [" + result + "]}\n"
+		for name, content := range map[string]string{"history.edn": edn, "history.txt": text} {
+			if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		got, err := load.Path(dir, load.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if output := got.Run.History.Operations[0].Output.String(); (output == "[[[1,0,7]]]") != wantText {
+			t.Errorf("%s: the poll returned %s", result, output)
+		}
+	}
+}
