@@ -102,6 +102,10 @@ func seeds(f *testing.F) {
 // Whatever is read without an error can be written and read again.
 func FuzzRead(f *testing.F) {
 	seeds(f)
+	for _, outcome := range []string{"ok", "fail", "info"} {
+		f.Add([]byte(`{:process 0 :type :invoke :f :txn :value [[:send 1 7] [:poll]]} {:process 0 :type :` + outcome + ` :f :txn :value [[:send 1 [1 7]] [:poll {1 [[0 6]]}]]}`))
+		f.Add([]byte(`{:type :invoke :f :txn :value [[:read :x nil]]} {:type :` + outcome + ` :f :txn :value [[:read :x 1]]}`))
+	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		for _, options := range []Options{{Model: "total-queue"}, {Model: "versioned-register"}, {Model: "bank", Initial: "{0 1, \"a\" 2}"}, {Model: "bank", Total: "1", Independent: No}} {
 			if _, err := Read(bytes.NewReader(text), options); err != nil && strings.Contains(err.Error(), "\n") {

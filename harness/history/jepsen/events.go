@@ -194,6 +194,9 @@ func (e *entry) who() string {
 	if e.role == numberedRole {
 		return "p" + strconv.Itoa(e.process)
 	}
+	if e.role == noRole {
+		return "a client without a :process"
+	}
 	return "process " + clip(e.name)
 }
 
