@@ -19,12 +19,12 @@ func (h *observation) dependencies() *graph {
 	}
 	latest := make([]*latecomers, len(h.objects))
 	versions := make([]*latecomers, h.versionsOfRegisters())
-	ordering := h.needsOrder()
+	ordering, lists := h.needsOrder(), h.hasLists()
 	for i := range h.reads {
 		r := &h.reads[i]
 		switch {
 		case r.place == none:
-		case h.objects[r.key].list:
+		case lists && h.objects[r.key].list:
 			if h.sawList(g, r) {
 				lateAt(&latest[r.key]).seen(h, r)
 			}
@@ -38,7 +38,9 @@ func (h *observation) dependencies() *graph {
 			}
 		}
 	}
-	h.unseen(latest, versions)
+	if ordering || lists {
+		h.unseen(latest, versions)
+	}
 	for _, l := range latest {
 		l.link(h, g)
 	}

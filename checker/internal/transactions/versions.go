@@ -15,7 +15,8 @@ import (
 // all its versions up to itself (Kingsbury & Alvaro 2020: traceability), so the longest one
 // that was read tells the order of all that was ever seen.
 func (h *observation) order() error {
-	for i := range h.reads {
+	lists := h.hasLists() // if not, no read needs to fetch its object, which is a cache miss
+	for i := 0; lists && i < len(h.reads); i++ {
 		r := &h.reads[i]
 		if x := &h.objects[r.key]; x.observer == none || len(r.text) > len(x.longest) {
 			x.longest, x.observer = r.text, r.transaction
@@ -33,7 +34,7 @@ func (h *observation) order() error {
 	soonest := h.soonest()
 	for i := range h.reads {
 		r, find := &h.reads[i], h.lookUp
-		if h.objects[r.key].list {
+		if lists && h.objects[r.key].list {
 			find = h.place
 		}
 		if !find(r) {

@@ -66,8 +66,7 @@ type reader struct {
 	byID    map[int64]*transaction // all[:indexed]; not needed while IDs increase
 	indexed int
 
-	zeros    []zeroWrite
-	readZero []int64 // the key of each read of 0
+	zeros []zeroWrite
 }
 
 // Read returns a history of register transactions, with sessions as processes and nil for the
@@ -129,9 +128,6 @@ func (r *reader) add(s step, line int) error {
 		t.onlyZeros = false
 	} else if t.id != aborted {
 		r.zeros = append(r.zeros, zeroWrite{t, s.key, line})
-	}
-	if !s.write && s.value == 0 {
-		r.readZero = append(r.readZero, s.key)
 	}
 	t.text = s.appendJSON(t.text)
 	return nil
@@ -271,11 +267,17 @@ func (r *reader) operations() ([]history.Operation, error) {
 // confuse with the initial value.
 func (r *reader) checkZeros() error {
 	zeros := slices.DeleteFunc(r.zeros, func(w zeroWrite) bool { return w.by.first && w.by.onlyZeros })
-	if len(zeros) > 0 {
-		slices.Sort(r.readZero)
+	if len(zeros) == 0 {
+		return nil
+	}
+	readAsZero := map[string]bool{}
+	for _, t := range r.all {
+		for before := range strings.SplitSeq(t.value.String(), ",null]") {
+			readAsZero[before[strings.LastIndexByte(before, ',')+1:]] = true // the text after the last read is no key
+		}
 	}
 	for _, w := range zeros {
-		if _, read := slices.BinarySearch(r.readZero, w.key); read || !w.by.first {
+		if !w.by.first || readAsZero[strconv.FormatInt(w.key, 10)] {
 			return errorAt(w.line, "a write of 0 cannot be distinguished from the initial value; write values other than 0")
 		}
 	}
