@@ -122,7 +122,8 @@ func serial(tb testing.TB, transactions, stale int) *history.Run {
 
 // outdated draws a history of so many transactions on registers, each of which reads a state of
 // the past: at causal one that has all that its client saw and wrote, at read atomic any, and at
-// read committed another one with each read. Nobody minds what others write.
+// read committed another one with each read. Nobody minds what others write. The run claims
+// that level.
 func outdated(tb testing.TB, transactions int, level string) *history.Run {
 	type version struct{ at, value int }
 	const clients, keys, lag = 20, 100, 50
@@ -130,6 +131,7 @@ func outdated(tb testing.TB, transactions int, level string) *history.Run {
 	versions := make([][]version, keys)
 	knows := make([]int, clients)
 	run := &history.Run{}
+	run.Manifest.Claim.Guarantees = []string{level}
 	for i := range transactions {
 		p := i % clients
 		if level != history.Causal {
