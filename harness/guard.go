@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"runtime"
 	"strings"
@@ -98,14 +99,14 @@ func (r *run) program(place cluster.Place) (program cluster.Program) {
 		}
 	}()
 	defer r.guard("the target's Program", &err)
-	place.Members = r.members.foundBy(place.Node)
+	place.Members, place.Settings = r.members.foundBy(place.Node), maps.Clone(r.Settings)
 	program = r.versions.program(r.Target, place)
 	if program.Run != nil && program.Path == "" && program.Args == nil && program.Container.Image == "" && program.Image == "" { //nolint:staticcheck // The deprecated field still selects an image.
 		program.Args = r.Target.runs(place)
 	}
-	if run := program.Run; run != nil && place.Members != nil {
+	if run := program.Run; run != nil && (place.Members != nil || place.Settings != nil) {
 		program.Run = func(ctx context.Context, e cluster.Env) error {
-			e.Place.Members = place.Members
+			e.Place.Members, e.Place.Settings = place.Members, place.Settings
 			return run(ctx, e)
 		}
 	}

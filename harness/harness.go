@@ -55,6 +55,11 @@ type Trial struct {
 	// many bytes, from MinValueSize to MaxValueSize. The client must be a PayloadClient.
 	// Large values lower the default Rate.
 	ValueSize int
+	// Settings are values for the target's Settings, by name. The others have their defaults.
+	Settings map[string]string
+	// SyncTime is the typical duration of an fsync in a deterministic simulation; default
+	// DefaultSyncTime. Other worlds ignore it.
+	SyncTime time.Duration
 	// Timeouts limit the waits for the system to start, fail over and recover.
 	Timeouts Timeouts
 	// Waits, if not nil, pace the schedule in place of the system's behavior, to repeat an earlier run.
@@ -110,6 +115,8 @@ type Target struct {
 	World cluster.World
 	// Defaults are trial settings that suit this system.
 	Defaults Defaults
+	// Settings are tuning parameters that hunts vary from seed to seed.
+	Settings []Setting
 	// Ports names the ports that a node needs besides its main one.
 	Ports []string
 	// Services are the nodes' own names and port, if a Program cannot be told others.

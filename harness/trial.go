@@ -93,6 +93,9 @@ func (t *Trial) complete(ctx context.Context) error {
 	if _, err := NewValueCodec(t.ValueSize); err != nil {
 		return fmt.Errorf("trial: %w", err)
 	}
+	if err := t.completeSettings(); err != nil {
+		return err
+	}
 	if t.FailFast {
 		if err := CanFailFast(t.Workload); err != nil {
 			return fmt.Errorf("trial: %w", err)
@@ -331,7 +334,7 @@ func (r *run) writeManifest(virtual bool) error {
 		Nodes: cluster.Names(r.Nodes), Roles: r.layout.roles, Concurrency: r.Concurrency, RatePerSecond: max(r.Rate, 0), Operations: r.Operations,
 		Quiet: r.Quiet, Faults: r.Duration, Recovery: r.Recovery, Timeout: r.Timeout,
 		Derived: history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}, Timeouts: r.Timeouts,
-		Seed: r.Seed, ValueSize: r.ValueSize, Replayed: replayed, Test: r.test, Command: r.Command, KeyPrefix: r.keyPrefix, Started: time.Now(),
+		Seed: r.Seed, ValueSize: r.ValueSize, Settings: r.Settings, SyncTime: r.SyncTime, Replayed: replayed, Test: r.test, Command: r.Command, KeyPrefix: r.keyPrefix, Started: time.Now(),
 	}
 	return history.WriteManifest(r.Dir, r.manifest)
 }
@@ -372,7 +375,7 @@ func (r *run) build(ctx context.Context) (err error) {
 	r.members = newMembership(r)
 	all, err := r.World.Build(ctx, cluster.Spec{
 		Nodes: cluster.Names(r.Nodes + len(r.members.spares)), Roles: r.layout.roles, Ports: r.Target.Ports, Services: r.Target.Services, Program: r.program, Faults: r.needs(), Logs: filepath.Join(r.files, history.LogsDir),
-		Exited: r.exited, Lost: r.lost, Progress: progress,
+		Exited: r.exited, Lost: r.lost, Progress: progress, SyncTime: cmp.Or(r.SyncTime, DefaultSyncTime),
 	})
 	if err != nil {
 		return fmt.Errorf("build a %d-node cluster of %s: %w", r.Nodes, r.Target, err)

@@ -233,6 +233,9 @@ type Place struct {
 	// Data is the node's own directory. It survives kill and restart, and is
 	// removed with the cluster. Empty where nodes are goroutines, which have Env.Disk.
 	Data string
+	// Settings has the value of each setting that the target declares, by name. It is the same for
+	// all nodes of a trial.
+	Settings map[string]string `json:",omitempty"`
 }
 
 // A Port is a further TCP port of a node, for systems that need more than one,
@@ -367,6 +370,8 @@ type Spec struct {
 	// Progress is told what Build does that takes long, in a line, and again
 	// every few seconds; nil if nobody wants to know. Calls do not overlap.
 	Progress func(step string)
+	// SyncTime is the typical duration of an fsync on a simulated disk; 0 means none.
+	SyncTime time.Duration
 }
 
 // ProgramAt returns what Program says. That it panics is an error, and so are

@@ -47,6 +47,10 @@ type Manifest struct {
 	// ValueSize is the length in bytes of the payload that stood for each written integer; 0
 	// means that clients wrote the integers themselves.
 	ValueSize int `json:"value_size,omitempty"`
+	// Settings are the values of the target's settings, by name.
+	Settings map[string]string `json:"settings,omitempty"`
+	// SyncTime is the typical duration of a simulated fsync; 0 means the default.
+	SyncTime time.Duration `json:"sync_time_ns,omitempty"`
 	// Derived lists which of these the harness chose. Quiet and Faults include any extension.
 	Derived Derived `json:"derived,omitzero"`
 	// Timeouts are those that the user or the target set.

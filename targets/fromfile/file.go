@@ -46,6 +46,7 @@ type file struct {
 	Ready       inquiry           `json:"ready,omitempty" jsonschema:"readiness check that each node must pass before a trial starts: read, write, or a step"`
 	Claims      history.Claim     `json:"claims,omitempty" jsonschema:"guarantees that the system claims and anomalies to expect (default: linearizability)"`
 	Options     map[string][]word `json:"options,omitempty" jsonschema:"options and their values, default first; select one with FILE:NAME=VALUE; an option named version enables upgrades"`
+	Settings    map[string][]word `json:"settings,omitempty" jsonschema:"tuning parameters and their values, default first; hunt varies them by seed, and node templates read .Settings.NAME"`
 	Compose     string            `json:"compose,omitempty" jsonschema:"path of a Compose file that defines the nodes; replaces program and image"`
 	Nodes       []string          `json:"nodes,omitempty" jsonschema:"Compose services to use as nodes n1, n2 and so on"`
 	Roles       []role            `json:"roles,omitempty" jsonschema:"node roles, in start order, for clusters whose nodes are not all alike"`
@@ -185,6 +186,9 @@ func (f *file) validate() error {
 	if err := cmp.Or(f.Trial.validate(), f.validateSteps()); err != nil {
 		return err
 	}
+	if _, err := f.withSettings(cluster.Place{}); err != nil {
+		return err
+	}
 	if _, err := f.dataDirs(f.example(), f.defaults()); err != nil {
 		return err
 	}
@@ -236,6 +240,7 @@ func (f *file) example() cluster.Place {
 	const address = "127.0.0.1:1"
 	p := cluster.Place{Node: "n1", Listen: address, Data: os.TempDir(),
 		Peers: map[cluster.Node]string{}, Ports: map[string]cluster.Port{}, Public: map[cluster.Node]map[string]string{}}
+	p, _ = f.withSettings(p) // validate reports the error.
 	for _, node := range cluster.Names(cluster.MaxNodes) {
 		p.Peers[node], p.Public[node] = address, map[string]string{}
 		for _, port := range f.Ports {

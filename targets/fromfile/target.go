@@ -53,7 +53,7 @@ func Target(word string) (harness.Target, error) {
 	s := &system{file: f, chosen: chosen, asked: programs}
 	target := harness.Target{
 		Name: f.Name, Options: canonical, File: f.path, Claim: f.Claims, Lacks: f.Lacks, Ports: f.Ports, LogFiles: f.Logs.Files, Elected: f.Logs.Elected.Regexp,
-		Program: s.runs(chosen), Defaults: f.Trial.defaults(filepath.Dir(f.path)),
+		Program: s.runs(chosen), Settings: f.settings(), Defaults: f.Trial.defaults(filepath.Dir(f.path)),
 	}
 	for _, p := range f.Logs.Patterns {
 		target.LogPatterns = append(target.LogPatterns, p.Regexp)
@@ -119,7 +119,11 @@ func (s *system) runs(options map[string]string) func(cluster.Place) cluster.Pro
 		if s.project != nil {
 			run = s.service
 		}
-		program, err := run(p, options)
+		var program cluster.Program
+		p, err := s.withSettings(p)
+		if err == nil {
+			program, err = run(p, options)
+		}
 		if err == nil {
 			program.DataDirs, err = s.dataDirs(p, options)
 		}

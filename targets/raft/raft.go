@@ -93,6 +93,10 @@ func Target(options Options) harness.Target {
 		claim.Expect = []string{string(anomaly.StaleRead)}
 		claim.Guarantees = []string{history.LinearizableWrites}
 	}
+	settings := consensus.Settings()
+	if options.Reads == Lease {
+		settings = consensus.FixedTimeout()
+	}
 	return harness.Target{
 		Name:    "raft",
 		Options: options.String(),
@@ -110,6 +114,7 @@ func Target(options Options) harness.Target {
 
 		ReplicatedLog: consensus.ReplicatedLog,
 		Elected:       consensus.Elected,
+		Settings:      settings,
 	}
 }
 

@@ -98,6 +98,7 @@ func Target(options Options) harness.Target {
 
 		ReplicatedLog: consensus.ReplicatedLog,
 		Elected:       consensus.Elected,
+		Settings:      consensus.Settings(),
 	}
 }
 

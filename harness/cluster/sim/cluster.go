@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 )
 
 // A simulation is a cluster.Cluster of goroutines.
@@ -51,6 +52,9 @@ func build(spec cluster.Spec) (*simulation, error) {
 			place.Ports[port] = cluster.Port{Listen: at, Public: at}
 		}
 		n := &node{simulation: s, number: i + 1, place: place, disk: newDisk(), state: cluster.Down}
+		if overlay.Repeats() { // Otherwise time stops while a goroutine waits for a mutex that is held during a sync.
+			n.disk.syncTime = spec.SyncTime
+		}
 		if _, err := n.program(); err != nil {
 			return nil, fmt.Errorf("cannot build the simulated cluster: %s: %w", name, err)
 		}

@@ -21,6 +21,8 @@ import (
 // A disk is a directory of files in memory.
 type disk struct {
 	meter lossy.Meter
+	// syncTime is the typical duration of a sync. It is zero if syncs take no time.
+	syncTime time.Duration
 
 	mu     sync.Mutex
 	files  map[string]*content // as processes see them
@@ -166,8 +168,8 @@ func (d *disk) crawl() {
 	d.mu.Unlock()
 	if delay > 0 {
 		d.meter.Add(cluster.DiskActivity{Delayed: 1})
-		time.Sleep(delay)
 	}
+	time.Sleep(delay + syncDuration(d.syncTime))
 }
 
 // errGone is what a killed node is told.

@@ -36,18 +36,6 @@ const (
 	HeartbeatTimeout = 250 * time.Millisecond
 )
 
-// tune makes elections take some hundred milliseconds, and snapshots come about once a second,
-// also under a small load.
-func tune(config *hraft.Config) {
-	config.HeartbeatTimeout = HeartbeatTimeout
-	config.ElectionTimeout = 250 * time.Millisecond
-	config.LeaderLeaseTimeout = 200 * time.Millisecond
-	config.SnapshotInterval = 500 * time.Millisecond
-	config.SnapshotThreshold = 10
-	config.TrailingLogs = 50
-	config.NoLegacyTelemetry = true // each figure once is enough, as nobody collects them
-}
-
 // A Disk is what a member keeps over restarts: log, term and vote, and a snapshot.
 type Disk struct {
 	// Log is what raft is given as its log; it may be replaced before Join.
@@ -99,7 +87,9 @@ func Join(listener net.Listener, e cluster.Env, disk *Disk, machine hraft.FSM) (
 	config := hraft.DefaultConfig()
 	config.LocalID = hraft.ServerID(e.Place.Node)
 	config.Logger = disk.Logger
-	tune(config)
+	if err := configure(config, e.Place.Settings); err != nil {
+		return nil, err
+	}
 
 	m := &Member{env: e, listener: listener, transport: newTransport(e)}
 	m.transport.boasts, disk.store.lazy = disk.Boast, disk.Lazy

@@ -37,6 +37,9 @@ func Args(target, options string, place cluster.Place) []string {
 	if place.Members != nil {
 		args = append(args, "--members="+strings.Join(place.Members, ","))
 	}
+	for _, name := range slices.Sorted(maps.Keys(place.Settings)) {
+		args = append(args, "--set="+name+"="+place.Settings[name])
+	}
 	return args
 }
 
@@ -51,6 +54,14 @@ func Parse(target string, args []string) (place cluster.Place, options string, e
 	flags.StringVar(&place.Data, "data", "", "")
 	flags.Func("members", "", func(list string) error {
 		place.Members = strings.Split(list, ",")
+		return nil
+	})
+	flags.Func("set", "", func(setting string) error {
+		if place.Settings == nil {
+			place.Settings = map[string]string{}
+		}
+		name, value, _ := strings.Cut(setting, "=")
+		place.Settings[name] = value
 		return nil
 	})
 	flags.Func("peers", "", func(list string) error {
