@@ -1,0 +1,265 @@
+package spec
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/exceptions"
+	"github.com/rashomon-io/rashomon/internal/yamlfile"
+	"github.com/rashomon-io/rashomon/nemesis"
+	"github.com/rashomon-io/rashomon/workloads"
+)
+
+// The workload and faults of a resolved trial for which neither the [Trial] nor the target names any.
+const (
+	DefaultWorkload = "register"
+	DefaultNemesis  = "partition,kill,pause"
+)
+
+// ErrUnsupportedWorkload is wrapped by the error for a workload that the target's client does not
+// implement.
+var ErrUnsupportedWorkload = errors.New("choose another --workload")
+
+// A Catalog gives meaning to the names in a [Trial]. The zero Catalog knows the built-in workloads
+// and faults, which is enough for [Catalog.Apply].
+type Catalog struct {
+	// Program is the name of the command line in reproduce commands. If it is empty, trials get none.
+	Program string
+	// Target returns the target that Trial.Target names.
+	Target func(name string) (harness.Target, error)
+	// World returns the world that Trial.World names, or the target's default if that is empty.
+	// If World is nil, only the target's own world is known.
+	World func(t Trial, target harness.Target) (cluster.World, error)
+	// Workloads returns custom workloads, new ones on every call. It may be nil.
+	Workloads func() []harness.Workload
+	// Families are custom faults.
+	Families []nemesis.Family
+}
+
+// RandomSeed returns a seed that is short enough to type.
+func RandomSeed() uint64 { return 1 + rand.Uint64N(999_999) }
+
+// Complete fills the fields that t does not set from the run that it replays, or else from the
+// target's [harness.Defaults]. Completing a trial again does not change it.
+func (c Catalog) Complete(t Trial) (Trial, error) {
+	t, _, err := c.complete(t)
+	return t, err
+}
+
+func (c Catalog) complete(t Trial) (Trial, harness.Target, error) {
+	t, err := t.WithReplayed()
+	switch {
+	case err != nil:
+		return t, harness.Target{}, err
+	case t.Target == "":
+		return t, harness.Target{}, errors.New("the trial names no target")
+	case c.Target == nil:
+		return t, harness.Target{}, fmt.Errorf("unknown target %q: Catalog.Target is not set", t.Target)
+	}
+	target, err := c.Target(t.Target)
+	if err != nil || t.Replay != "" {
+		return t, target, err
+	}
+	d := target.Defaults // the harness applies d.Timeouts itself
+	defaults := Trial{
+		Workload: d.Workload, Nemesis: d.Nemesis, Interval: d.Interval, Nodes: d.Nodes, Concurrency: d.Concurrency,
+		Rate: d.Rate, Warmup: d.Quiet, Duration: d.Duration, Recovery: d.Recovery, Timeout: d.Timeout,
+	}
+	if strings.HasPrefix(t.World, "attach:") { // an existing cluster has its own size
+		defaults.Nodes = 0
+	}
+	if len(t.Waits) > 0 {
+		defaults.Interval = 0
+	}
+	return t.Or(defaults), target, nil
+}
+
+// Resolve returns the trial that the run command would run for t. It chooses a seed if t has none.
+// The result has no Dir, Progress or Report, and can be run once.
+func (c Catalog) Resolve(ctx context.Context, t Trial) (harness.Trial, error) {
+	t, target, err := c.complete(t)
+	if err != nil {
+		return harness.Trial{}, err
+	}
+	t.Seed = cmp.Or(t.Seed, RandomSeed())
+	withDefaults := t.Or(Trial{Workload: DefaultWorkload, Nemesis: DefaultNemesis})
+	trial, err := c.applyWorkload(ctx, withDefaults, harness.Trial{Target: target})
+	if err != nil {
+		return harness.Trial{}, err
+	}
+	if trial.World, err = c.world(t, target); err != nil {
+		return harness.Trial{}, err
+	}
+	if _, attached := trial.World.(cluster.Standing); !attached {
+		trial.Nodes = cmp.Or(len(target.Services.Names), target.Defaults.Nodes, 5)
+	}
+	if trial, err = c.applySettings(withDefaults, trial); err != nil {
+		return harness.Trial{}, err
+	}
+	if c.Program != "" {
+		trial.Command = t.Command(c.Program)
+		trial.Repeat = func(timing harness.Timing) string { return t.withTiming(timing).Command(c.Program) }
+	}
+	return trial, nil
+}
+
+// Apply returns base with the fields that t sets, except the target and the world. If t.Workload is
+// the name of base's own workload, that one is kept.
+func (c Catalog) Apply(ctx context.Context, t Trial, base harness.Trial) (harness.Trial, error) {
+	t, err := t.WithReplayed()
+	if err != nil {
+		return base, err
+	}
+	if base, err = c.applyWorkload(ctx, t, base); err != nil {
+		return base, err
+	}
+	return c.applySettings(t, base)
+}
+
+// Workload returns a new workload, given its name or the path of its file.
+func (c Catalog) Workload(name string) (harness.Workload, error) {
+	if yamlfile.HasExtension(name) {
+		workload, _, err := workloads.Weighed(name)
+		return workload, err
+	}
+	return workloads.ByName(name, c.customWorkloads()...)
+}
+
+func (c Catalog) customWorkloads() []harness.Workload {
+	if c.Workloads == nil {
+		return nil
+	}
+	return c.Workloads()
+}
+
+func (c Catalog) world(t Trial, target harness.Target) (cluster.World, error) {
+	switch {
+	case c.World != nil:
+		return c.World(t, target)
+	case target.World == nil:
+		return nil, fmt.Errorf("no world to run %s in; set Catalog.World or Target.World", target)
+	case t.World != "" && t.World != target.World.Name():
+		return nil, fmt.Errorf("unknown world %q: Catalog.World is not set", t.World)
+	}
+	return target.World, nil
+}
+
+// applyWorkload sets the workload and the claim, and checks that the target supports them.
+func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial) (_ harness.Trial, err error) {
+	switch {
+	case yamlfile.HasExtension(t.Workload):
+		workload, claim, err := workloads.Weighed(t.Workload)
+		if err != nil {
+			return trial, err
+		}
+		if trial.Workload = workload; claim != nil {
+			trial.Target.Claim = *claim
+		}
+		if trial.WorkloadFile, err = filepath.Abs(t.Workload); err != nil {
+			return trial, err
+		}
+	case t.Workload != "" && (trial.Workload == nil || trial.Workload.Name() != t.Workload):
+		if trial.Workload, err = c.Workload(t.Workload); err != nil {
+			return trial, err
+		}
+	case trial.Workload == nil:
+		return trial, errors.New("the trial has no workload")
+	}
+	if trial.Target.Claim, err = t.applyExceptions(trial.Target.Claim, trial.Workload); err != nil {
+		return trial, err
+	}
+	if lack, _ := harness.Serves(ctx, trial.Target, trial.Workload); lack != nil {
+		return trial, c.unsupported(ctx, trial.Target, cmp.Or(t.Workload, trial.Workload.Name()), lack)
+	}
+	if err := harness.CheckValueSize(ctx, trial.Target, trial.Workload, t.ValueSize); err != nil {
+		return trial, fmt.Errorf("--value-size: %s: %w", trial.Target, err)
+	}
+	if err := harness.CanFailFast(trial.Workload); t.FailFast && err != nil {
+		return trial, fmt.Errorf("--%w", err)
+	}
+	return trial, nil
+}
+
+func (t Trial) applyExceptions(claim history.Claim, workload harness.Workload) (history.Claim, error) {
+	allow, err := exceptions.Resolve(t.Allow, workload)
+	if err != nil {
+		return claim, err
+	}
+	forbid, err := exceptions.Resolve(t.Forbid, workload)
+	if err != nil {
+		return claim, err
+	}
+	return exceptions.Apply(claim, allow, forbid), history.Claim{Allow: allow, Forbid: forbid}.Validate()
+}
+
+// unsupported returns the error for a workload that the target does not support. It lists the
+// supported ones. If there are none, or a file defines the target, it says what the client lacks.
+func (c Catalog) unsupported(ctx context.Context, target harness.Target, name string, lack error) error {
+	var supported []string
+	for _, workload := range append(workloads.All(), c.customWorkloads()...) {
+		if lack, known := harness.Serves(ctx, target, workload); lack == nil && known {
+			supported = append(supported, workload.Name())
+		}
+	}
+	if target.File == "" && supported != nil {
+		lack = fmt.Errorf("%s does not support the %s workload (supported: %s)", target, name, strings.Join(supported, ", "))
+	}
+	switch {
+	case name == (workloads.Bank{}).Name() && slices.Contains(supported, "txn-bank"):
+		return fmt.Errorf("%w; for transfers in transactions use --workload txn-bank, or %w", lack, ErrUnsupportedWorkload)
+	case c.Program == "":
+		return fmt.Errorf("%w; %w", lack, ErrUnsupportedWorkload)
+	}
+	return fmt.Errorf("%w; %w or target (see \"%s list\")", lack, ErrUnsupportedWorkload, c.Program)
+}
+
+// applySettings sets everything but the target, the workload and the world.
+func (c Catalog) applySettings(t Trial, trial harness.Trial) (_ harness.Trial, err error) {
+	schedule, isSchedule := trial.Nemesis.(nemesis.Schedule)
+	switch {
+	case len(t.Waits) > 0 && (t.Interval != 0 || t.Replay != ""):
+		err = errors.New("--waits applies to the default schedule and cannot be combined with --interval or --replay")
+	case t.Replay != "":
+		trial, err = c.applyReplay(t, trial)
+	case t.Nemesis != "":
+		trial.Nemesis, err = nemesis.Parse(t.Nemesis, t.Interval, c.Families...)
+	case t.Interval != 0 && isSchedule:
+		schedule.Interval = t.Interval
+		trial.Nemesis = schedule
+	}
+	if len(t.Waits) > 0 {
+		trial.Waits = t.Waits
+	}
+	override(&trial.Nodes, t.Nodes)
+	override(&trial.Concurrency, t.Concurrency)
+	override(&trial.Rate, t.Rate)
+	override(&trial.Operations, t.Operations)
+	override(&trial.Quiet, t.Warmup)
+	override(&trial.Duration, t.Duration)
+	override(&trial.Recovery, t.Recovery)
+	override(&trial.Timeout, t.Timeout)
+	override(&trial.ValueSize, t.ValueSize)
+	override(&trial.Options.Budget.Time, t.CheckTime)
+	override(&trial.Options.Budget.MemoryBytes, t.CheckMemoryMiB<<20)
+	override(&trial.Timeouts.Failover, t.FailoverTimeout)
+	override(&trial.Timeouts.Leader, t.LeaderTimeout)
+	override(&trial.Timeouts.Membership, t.MembershipTimeout)
+	override(&trial.Timeouts.Ready, t.ReadyTimeout)
+	override(&trial.Timeouts.Recovery, t.RecoveryTimeout)
+	override(&trial.Timeouts.Start, t.StartTimeout)
+	override(&trial.FailFast, t.FailFast)
+	override(&trial.Seed, t.Seed)
+	return trial, err
+}
+
+// override stores value in field unless it is zero.
+func override[T comparable](field *T, value T) { *field = cmp.Or(value, *field) }
