@@ -1,0 +1,40 @@
+// Package mutant describes bugs as small edits to a library, and applies them to a copy of it.
+//
+// All edits of a library are compiled together. Each is guarded by a switch, so that one build
+// serves every mutant and the unmutated library.
+package mutant
+
+import "os"
+
+// Variable is the environment variable that names the active mutant. If it is empty, an edited
+// library behaves like the original.
+const Variable = "RASHOMON_MUTANT"
+
+// A Library is a Go module with its mutants. The benchmark's go.mod selects the version.
+type Library struct {
+	Name    string // short name, which is also the prefix of its mutants' names
+	Module  string // module path
+	Mutants []Mutant
+}
+
+// A Mutant is a library with one bug.
+type Mutant struct {
+	Name  string
+	Bug   string // one sentence that describes the bug
+	Edits []Edit // empty if the bug is in the target, which then calls Active
+}
+
+// An Edit replaces text in one source file.
+type Edit struct {
+	File   string // slash-separated, relative to the module root
+	Anchor string // must occur exactly once, after all earlier edits of the library
+	// Replacement takes the place of Anchor. In it, $0 stands for Anchor, and $mutant for a
+	// boolean expression that is true when this mutant is active. When that is false, the
+	// replacement must behave like Anchor.
+	Replacement string
+}
+
+var active = os.Getenv(Variable)
+
+// Active reports whether this process runs the named mutant.
+func Active(name string) bool { return name == active }
