@@ -55,7 +55,7 @@ func removeCheckDir(t testing.TB, dir string) {
 // leftNothing returns whether the trial did not begin, and no node said why.
 func (t *Trial) leftNothing() bool {
 	_, err := os.Stat(filepath.Join(t.Dir, history.HistoryFile))
-	return errors.Is(err, fs.ErrNotExist) && t.loggedNothing()
+	return errors.Is(err, fs.ErrNotExist) && logsIn(t.Dir).Empty()
 }
 
 // artifacts returns whether the test runs with -artifacts.

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
-	"strings"
 )
 
 // A lost error is of a companion or a node, and why a trial has ended.
@@ -13,10 +11,7 @@ type lost struct{ error }
 
 // lost is a cluster.Spec's Lost.
 func (r *run) lost(name, how string) {
-	said := strings.Join(firstAndLastWords(filepath.Join(r.watch.logs, name), name), " | ")
-	if said == "" {
-		said = "its log is empty"
-	}
+	said := r.watch.logs.Excerpt(name)
 	if _, companion := r.Target.Services.Companions[name]; companion {
 		name = "auxiliary service " + name
 	}

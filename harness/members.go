@@ -4,14 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/logwatch"
 )
 
 const (
@@ -36,7 +35,7 @@ type membership struct {
 	spares  []cluster.Node                  // that have never run
 	found   map[cluster.Node][]cluster.Node // what Place.Members is to each node; nil if nobody joins
 	homes   []cluster.Node                  // where each worker's clients are pinned
-	logged  map[string]stretch              // of the logs of who joined or left, by path: what a member wrote
+	logged  logwatch.Spans                  // what each node logged while it was a member
 	open    *change                         // of which nobody knows yet whether it took place
 }
 
@@ -46,9 +45,6 @@ type change struct {
 	joins bool
 	asked time.Duration // for first, since the run began
 }
-
-// A stretch is of a log, in bytes. Its end is 0 if that is the log's.
-type stretch struct{ from, to int64 }
 
 func (c change) String() string {
 	if c.joins {
@@ -64,7 +60,7 @@ func newMembership(r *run) *membership {
 	}
 	if slices.Contains(r.needs(), cluster.MembersFault) && r.changeable() == nil {
 		m.spares = cluster.Names(r.Nodes + spares(r.Nodes))[r.Nodes:]
-		m.found, m.logged = map[cluster.Node][]cluster.Node{}, map[string]stretch{}
+		m.found = map[cluster.Node][]cluster.Node{}
 		for _, node := range m.members {
 			m.found[node] = slices.Clone(m.members)
 		}
@@ -183,7 +179,7 @@ func (m *membership) leave(ctx context.Context, node cluster.Node) error {
 		if !slices.Contains(m.Nodes(), node) {
 			return change{}, fmt.Errorf("%s has already left: %w", node, errors.ErrUnsupported)
 		}
-		m.measure(node, func(s *stretch, size int64) { s.to = size }) // it may not like to be removed
+		m.logged.End(logsIn(m.run.files), node) // it may not like to be removed
 		return change{node: node}, nil
 	})
 }
@@ -295,7 +291,7 @@ func (m *membership) agree(ctx context.Context, c change, refusal error) error {
 	m.open = nil
 	if c.joins {
 		m.members = append(m.members, c.node)
-		m.measure(c.node, func(s *stretch, size int64) { s.from = size }) // it may have tried in vain
+		m.logged.Begin(logsIn(m.run.files), c.node) // it may have tried in vain
 	} else {
 		m.members = slices.DeleteFunc(m.members, func(node cluster.Node) bool { return node == c.node })
 		m.left = append(m.left, c.node)
@@ -314,18 +310,6 @@ func (m *membership) agree(ctx context.Context, c change, refusal error) error {
 		return m.run.gate.HarmDisk(ctx, c.node, cluster.Synced)
 	}
 	return nil
-}
-
-// measure tells note how long each of the node's logs is now.
-func (m *membership) measure(node cluster.Node, note func(s *stretch, size int64)) {
-	for _, log := range logNames {
-		path := filepath.Join(m.run.files, history.LogsDir, node, log)
-		if info, err := os.Stat(path); err == nil {
-			s := m.logged[path]
-			note(&s, info.Size())
-			m.logged[path] = s
-		}
-	}
 }
 
 // settleWorkers gives each member its share of the workers, of whom few move. The caller holds mu.

@@ -1,14 +1,10 @@
 package harness
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"sync"
@@ -76,28 +72,14 @@ func (r *run) won(node cluster.Node, told []history.Step) (steps []history.Step,
 	if r.Target.Elected == nil || slices.ContainsFunc(told, func(s history.Step) bool { return s.Type == history.Led }) {
 		return nil, nil
 	}
-	for _, name := range logNames {
-		file, err := os.Open(filepath.Join(r.files, history.LogsDir, node, name))
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		} else if err != nil {
-			return steps, err
-		}
-		defer file.Close()
-		lines := bufio.NewReaderSize(io.LimitReader(file, searchedBytes), searchedLine)
-		for {
-			line, _, err := lines.ReadLine()
-			if err != nil {
-				break
-			}
-			if found := r.Target.Elected.FindSubmatch(line); len(found) > 1 {
-				if term, err := strconv.ParseUint(string(found[1]), 0, 64); err == nil {
-					steps = append(steps, history.Step{Type: history.Led, Term: term})
-				}
+	err = logsIn(r.files).Scan(node, func(line []byte) {
+		if found := r.Target.Elected.FindSubmatch(line); len(found) > 1 {
+			if term, err := strconv.ParseUint(string(found[1]), 0, 64); err == nil {
+				steps = append(steps, history.Step{Type: history.Led, Term: term})
 			}
 		}
-	}
-	return steps, nil
+	})
+	return steps, err
 }
 
 // keepLogs writes what the nodes' own logs say into the run directory. Nodes that run are

@@ -34,7 +34,7 @@ func TestLogbook(t *testing.T) {
 func TestWon(t *testing.T) {
 	r := &run{files: t.TempDir(), Trial: &Trial{Target: Target{Elected: regexp.MustCompile(`I won (\w+)`)}}}
 	logs := filepath.Join(r.files, history.LogsDir, "n1")
-	if err := errors.Join(os.MkdirAll(logs, 0o755), os.WriteFile(filepath.Join(logs, logNames[0]), []byte("I run\nI won 3\nI lost 4\nI won 0x5"), 0o644)); err != nil {
+	if err := errors.Join(os.MkdirAll(logs, 0o755), os.WriteFile(filepath.Join(logs, "stderr.log"), []byte("I run\nI won 3\nI lost 4\nI won 0x5"), 0o644)); err != nil {
 		t.Fatal(err)
 	}
 	got, err := r.won("n1", nil)

@@ -27,7 +27,7 @@ func (r *run) start(ctx context.Context) error {
 			return err
 		}
 		if err := r.awaitReady(starting, stage); err != nil {
-			if !r.loggedNothing() {
+			if !logsIn(r.Dir).Empty() {
 				err = fmt.Errorf("%w; see %s", err, filepath.Join(r.Dir, history.LogsDir))
 			}
 			return fmt.Errorf("start %s: %w", r.Target, err)

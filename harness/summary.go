@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/logwatch"
 )
 
 // The most lines of each sort in a Summary.
@@ -104,7 +105,7 @@ func skipped(reasons map[string]int) (lines []string) {
 		if reasons[reason] == 1 {
 			faults = "fault"
 		}
-		lines = append(lines, fmt.Sprintf("%d %s skipped: %s", reasons[reason], faults, clip(strings.Join(strings.Fields(reason), " "), reasonBytes)))
+		lines = append(lines, fmt.Sprintf("%d %s skipped: %s", reasons[reason], faults, logwatch.Clip(strings.Join(strings.Fields(reason), " "), reasonBytes)))
 	}
 	return lines
 }

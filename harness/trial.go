@@ -362,7 +362,7 @@ func (r *run) build(ctx context.Context) (err error) {
 	for _, note := range r.Target.Notes {
 		r.tell("%s", note)
 	}
-	r.watch = newWatch(r.Trial, filepath.Join(r.files, history.LogsDir))
+	r.watch = newWatch(r.Trial, logsIn(r.files))
 	progress := func(step string) { r.tell("%s", step) }
 	if r.Target.Install != nil && !r.isShared() {
 		_, err := within(ctx, r, "the target's Install", func(ctx context.Context) (struct{}, error) {

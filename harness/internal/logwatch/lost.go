@@ -1,53 +1,38 @@
-package harness
+package logwatch
 
 import (
 	"bufio"
 	"bytes"
-	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// lostSuffix is appended to the name of one of Target.LogFiles for the lines that disk faults
-// removed from it. That file is stored beside the final copy of the log, and searched like it.
+// lostSuffix is appended to a log file's name to name the file with the lines that it lost.
 const lostSuffix = ".lost"
 
-// A logSaver saves the lines that a disk fault removes from Target.LogFiles. The files are not
-// exempt from the fault, because a pattern such as *.log may also match the system's data.
-type logSaver struct {
-	cluster.Injector
-	run *run
-}
-
-func (s logSaver) HarmDisk(ctx context.Context, node cluster.Node, harm cluster.Harm) error {
-	r := s.run
-	if !harm.AtRest() || len(r.Target.LogFiles) == 0 {
-		return s.Injector.HarmDisk(ctx, node, harm)
-	}
-	dir, err := os.MkdirTemp(r.files, history.LogsDir+"-")
+// SaveLost calls fault, which may damage log files in the node's data directory, and saves the
+// lines that it removes in [Dir.Copies], where a search finds them. The function collect must copy
+// the log files into the given directory; it is called before and after the fault.
+//
+// The result err is non-nil if the fault was not injected. Otherwise, incomplete is non-nil if
+// lines may have been lost.
+func (d Dir) SaveLost(node cluster.Node, collect func(dir string) error, fault func() error) (incomplete, err error) {
+	scratch, err := os.MkdirTemp(filepath.Dir(string(d)), filepath.Base(string(d))+"-")
 	if err != nil {
-		return err
+		return nil, err
 	}
-	defer os.RemoveAll(dir)
-	before, after := filepath.Join(dir, "before"), filepath.Join(dir, "after")
-	incomplete := r.cluster.Collect(ctx, node, before, r.Target.LogFiles...)
-	if err := s.Injector.HarmDisk(ctx, node, harm); err != nil {
-		return err
+	defer os.RemoveAll(scratch)
+	before, after := filepath.Join(scratch, "before"), filepath.Join(scratch, "after")
+	incomplete = collect(before)
+	if err := fault(); err != nil {
+		return nil, err
 	}
-	incomplete = errors.Join(incomplete,
-		r.cluster.Collect(ctx, node, after, r.Target.LogFiles...),
-		saveLostLines(before, after, filepath.Join(r.files, history.LogsDir, node, "data")))
-	if incomplete != nil {
-		r.trouble(node, fmt.Errorf("logs: lines may have been lost in a disk fault: %w", incomplete))
-	}
-	return nil
+	return errors.Join(incomplete, collect(after), saveLostLines(before, after, d.Copies(node))), nil
 }
 
 // saveLostLines compares each file in the directory before with the one in after, and appends

@@ -1,0 +1,131 @@
+package logwatch
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/internal/logs"
+)
+
+// Limits of a quotation from a log.
+const (
+	quotedLines = 10
+	quotedBytes = 2 << 10
+	windowBytes = 64 << 10 // the part of the log from which the lines are chosen
+)
+
+// goPanic matches the first line that a panicking Go program prints.
+var goPanic = regexp.MustCompile(`^(panic|fatal error): `)
+
+// LastLines returns up to ten non-blank lines that explain why a node exited: the start of a Go
+// panic if there is one, and otherwise the last lines since the node's latest start. They come
+// from its standard error or, if that is empty, from its standard output.
+func (d Dir) LastLines(node cluster.Node) []string {
+	lines := d.window(node, readEnd)
+	first := slices.IndexFunc(lines, goPanic.MatchString)
+	if first < 0 {
+		first = max(0, len(lines)-quotedLines)
+	}
+	return lines[first:min(len(lines), first+quotedLines)]
+}
+
+// Excerpt returns one line of text for an error message about a node that failed. Unless the node
+// panicked, it quotes both the first and the last lines, because a program that cannot start often
+// prints the cause followed by a long usage text.
+func (d Dir) Excerpt(node cluster.Node) string {
+	first, last := d.window(node, readStart), d.window(node, readEnd)
+	var lines []string
+	if len(first) <= quotedLines || len(last) <= quotedLines || slices.ContainsFunc(last, goPanic.MatchString) {
+		lines = Shorten(d.LastLines(node))
+	} else {
+		const half = quotedLines / 2
+		lines = slices.Concat(shorten(first[:half], quotedBytes/2), []string{"…"}, shorten(last[len(last)-half+1:], quotedBytes/2))
+	}
+	if len(lines) == 0 {
+		return "its log is empty"
+	}
+	return strings.Join(lines, " | ")
+}
+
+// Empty reports whether no node has logged anything since its latest start.
+func (d Dir) Empty() bool {
+	return !slices.ContainsFunc(d.outputs(), func(name string) bool {
+		return len(sinceLastStart(readEnd(filepath.Join(string(d), name)), path.Dir(name))) > 0
+	})
+}
+
+// Shorten returns the first 2 KiB of the lines, as valid UTF-8.
+func Shorten(lines []string) []string { return shorten(lines, quotedBytes) }
+
+func shorten(lines []string, limit int) (short []string) {
+	for _, line := range lines {
+		if line = Clip(line, limit); line == "" {
+			break
+		}
+		short = append(short, line)
+		limit -= len(line) + 1
+	}
+	return short
+}
+
+// window returns the lines in the part that read selects from the node's first non-empty log.
+func (d Dir) window(node cluster.Node, read func(path string) []byte) []string {
+	for _, name := range outputNames {
+		if lines := sinceLastStart(read(d.path(node, name)), node); len(lines) > 0 {
+			return lines
+		}
+	}
+	return nil
+}
+
+func readStart(path string) []byte { return readWindow(path, false) }
+func readEnd(path string) []byte   { return readWindow(path, true) }
+
+// readWindow returns the first or last windowBytes of a file, or nil if it cannot be read.
+func readWindow(path string, atEnd bool) []byte {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil
+	}
+	defer file.Close()
+	size, err := file.Seek(0, io.SeekEnd)
+	if err != nil {
+		return nil
+	}
+	text, offset := make([]byte, min(size, windowBytes)), int64(0)
+	if atEnd {
+		offset = size - int64(len(text))
+	}
+	n, err := file.ReadAt(text, offset) // short if the log has just been trimmed
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil
+	}
+	return text[:n]
+}
+
+// sinceLastStart returns the non-blank lines after the node's last start marker. A marker may
+// follow an unfinished line of the node without a line break.
+func sinceLastStart(text []byte, node cluster.Node) (lines []string) {
+	for raw := range bytes.Lines(text) {
+		line := strings.TrimRight(string(raw), " \t\r\n")
+		if at := strings.LastIndex(line, "--- "+node+" "); at >= 0 && logs.IsMark(line[at:], node) {
+			if strings.HasPrefix(line[at:], "--- "+node+" start ") {
+				lines = nil
+				continue
+			}
+			line = line[:at]
+		}
+		if line != "" {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
