@@ -3,6 +3,7 @@ package harness
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
 	"slices"
@@ -133,12 +134,18 @@ const (
 
 // serve replays, as this trial, the run directory that a pool names.
 func serve(t testing.TB, trial Trial) {
-	err := pool.Serve(t.Context(), os.Stdin, os.Stdout, func(ctx context.Context, arguments []string, dir string) (checker.Result, error) {
-		again, err := trial.Replay(arguments[len(arguments)-1])
+	err := pool.Receive(t.Context(), os.Stdin, os.Stdout, func(ctx context.Context, order pool.Order) (checker.Result, error) {
+		var described struct{ Replay string } // a spec.Trial, whose package imports this one
+		if len(order.Arguments) > 0 {
+			described.Replay = order.Arguments[len(order.Arguments)-1]
+		} else if err := json.Unmarshal(order.Trial, &described); err != nil {
+			return checker.Result{}, err
+		}
+		again, err := trial.Replay(described.Replay)
 		if err != nil {
 			return checker.Result{}, err
 		}
-		again.Dir, again.Report, again.Progress = dir, nil, nil
+		again.Dir, again.Report, again.Progress = order.Dir, nil, nil
 		_, result, err := Run(ctx, again)
 		return result, err
 	})

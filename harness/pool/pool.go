@@ -4,10 +4,12 @@
 // trial to the byte. One that dies, because a node in it panics, takes no other trial along.
 //
 // Processes are one binary, called with the argument Word. They are started ahead, so that
-// each has initialised when its trial comes. Who has a pool calls Try; the binary calls Serve.
+// each has initialised when its trial comes. The owner of a pool calls Send, and the binary
+// calls Receive.
 package pool
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -107,7 +109,21 @@ func (p *Pool) startAhead() {
 
 // Try carries out a trial, given the arguments of the command run: a target, and any flags
 // but --dir.
-func (p *Pool) Try(arguments ...string) Outcome {
+//
+// Deprecated: Use [Pool.Send].
+func (p *Pool) Try(arguments ...string) Outcome { return p.run(Order{Arguments: arguments}) }
+
+// Send runs a trial in one of the processes. The trial is encoded as JSON; the workers of the
+// rashomon command expect a spec.Trial.
+func (p *Pool) Send(trial any) Outcome {
+	encoded, err := json.Marshal(trial)
+	if err != nil {
+		return Outcome{Err: fmt.Errorf("encode the trial: %w", err)}
+	}
+	return p.run(Order{Trial: encoded})
+}
+
+func (p *Pool) run(order Order) Outcome {
 	p.tries.Add(1)
 	defer p.tries.Done()
 	if err := p.ctx.Err(); err != nil { // a process that waits might still be faster than its end
@@ -123,7 +139,8 @@ func (p *Pool) Try(arguments ...string) Outcome {
 		out.Err = p.failed
 		return out
 	}
-	out.Result, out.Err = next.try(order{arguments, dir}, p.limit)
+	order.Dir = dir
+	out.Result, out.Err = next.try(order, p.limit)
 	if ended := p.ctx.Err(); out.Err != nil && ended != nil {
 		out.Err = ended
 	}
@@ -143,12 +160,13 @@ func (p *Pool) Close() error {
 	return p.room.Remove()
 }
 
-// An order is what a process is told, on its standard input, after the room. One without a
+// An Order is what a process is told, on its standard input, after the room. One without a
 // Dir dismisses it: nobody wants to hear of the trial any more. If the input ends without
 // that, the pool's own process has died, and the room is removed by those that it leaves.
-type order struct {
-	Arguments []string `json:"arguments"`
-	Dir       string   `json:"dir"`
+type Order struct {
+	Trial     json.RawMessage `json:"trial,omitempty"` // as passed to [Pool.Send]
+	Arguments []string        `json:"arguments"`       // as passed to Pool.Try
+	Dir       string          `json:"dir"`             // the run directory
 }
 
 // An answer is what it says, on its standard output.
@@ -157,12 +175,44 @@ type answer struct {
 	Error  string         `json:"error,omitempty"`
 }
 
+// answerStart begins the line of an answer, among whatever else the process has printed.
+const answerStart = "\n" + `{"result":`
+
+func (a answer) write(out *os.File) error {
+	encoded, err := json.Marshal(a)
+	if err == nil {
+		_, err = fmt.Fprintf(out, "\n%s\n", encoded)
+	}
+	return err
+}
+
+// findAnswer returns the last answer in the output of a process.
+func findAnswer(output []byte) (a answer, found bool) {
+	start := bytes.LastIndex(output, []byte(answerStart))
+	if start < 0 { // earlier releases print nothing but the answer
+		found = json.Unmarshal(output, &a) == nil
+	} else {
+		found = json.NewDecoder(bytes.NewReader(output[start:])).Decode(&a) == nil
+	}
+	return a, found
+}
+
 // Serve carries out one trial that a pool sends: try is given what Pool.Try was, and the run
 // directory. The process should then end.
+//
+// Deprecated: Use [Receive].
 func Serve(ctx context.Context, in, out *os.File, try func(ctx context.Context, arguments []string, dir string) (checker.Result, error)) error {
+	return Receive(ctx, in, out, func(ctx context.Context, order Order) (checker.Result, error) {
+		return try(ctx, order.Arguments, order.Dir)
+	})
+}
+
+// Receive reads one order from a pool, calls run with it and writes the result. The process should
+// then exit. Anything else that the process writes to out is ignored.
+func Receive(ctx context.Context, in, out *os.File, run func(context.Context, Order) (checker.Result, error)) error {
 	orders := json.NewDecoder(in)
 	var room string
-	var told order
+	var told Order
 	if orders.Decode(&room) != nil || orders.Decode(&told) != nil {
 		return os.RemoveAll(room)
 	}
@@ -172,18 +222,18 @@ func Serve(ctx context.Context, in, out *os.File, try func(ctx context.Context, 
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() { // until the process ends
-		if orders.Decode(&order{}) != nil {
+		if orders.Decode(&Order{}) != nil {
 			cancel(errOrphaned)
 		}
 		cancel(nil)
 	}()
 	said := answer{}
 	var err error
-	if said.Result, err = try(ctx, told.Arguments, told.Dir); err != nil {
+	if said.Result, err = run(ctx, told); err != nil {
 		said.Error = err.Error()
 	}
 	signal.Ignore(unix.SIGPIPE) // which would end the process if out is standard output
-	if context.Cause(ctx) == errOrphaned || json.NewEncoder(out).Encode(said) != nil {
+	if context.Cause(ctx) == errOrphaned || said.write(out) != nil {
 		return os.RemoveAll(room)
 	}
 	return nil

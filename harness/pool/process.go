@@ -88,7 +88,7 @@ func start(ctx context.Context, binary Binary, room string) (*process, error) {
 func (p *process) tell(what any) error { return json.NewEncoder(p.stdin).Encode(what) }
 
 func (p *process) dismissed() error {
-	p.tell(order{})
+	p.tell(Order{})
 	return p.stdin.Close()
 }
 
@@ -98,17 +98,20 @@ func (p *process) dismiss() {
 	p.command.Wait()
 }
 
-func (p *process) try(o order, limit time.Duration) (checker.Result, error) {
+func (p *process) try(o Order, limit time.Duration) (checker.Result, error) {
 	told := p.tell(o)
 	late := time.AfterFunc(limit, func() { p.command.Process.Signal(unix.SIGQUIT) }) // Go's runtime tells what its goroutines do
 	defer late.Stop()
 	ended := p.command.Wait()
-	var a answer
-	if err := json.Unmarshal(p.answer.Bytes(), &a); err == nil {
+	a, answered := findAnswer(p.answer.Bytes())
+	if answered {
 		if a.Error != "" {
 			return a.Result, fmt.Errorf("%s", a.Error)
 		}
 		return a.Result, nil
+	}
+	if p.said.Len() == 0 { // a test binary reports failures on its standard output
+		p.said.Write(p.answer.Bytes())
 	}
 	said := p.said.String()
 	death := &Death{Status: p.command.ProcessState.String(), Words: lastWords(said), OfNode: nodePanicked(said)}

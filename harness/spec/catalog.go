@@ -236,8 +236,15 @@ func (c Catalog) applySettings(t Trial, trial harness.Trial) (_ harness.Trial, e
 		schedule.Interval = t.Interval
 		trial.Nemesis = schedule
 	}
+	if err != nil {
+		return trial, err
+	}
 	if len(t.Waits) > 0 {
 		trial.Waits = t.Waits
+	}
+	trial.Settings = t.Or(Trial{Settings: trial.Settings}).Settings
+	if _, err := trial.Target.ResolveSettings(trial.Settings); err != nil {
+		return trial, fmt.Errorf("--set: %w", err)
 	}
 	override(&trial.Nodes, t.Nodes)
 	override(&trial.Concurrency, t.Concurrency)
@@ -256,9 +263,10 @@ func (c Catalog) applySettings(t Trial, trial harness.Trial) (_ harness.Trial, e
 	override(&trial.Timeouts.Ready, t.ReadyTimeout)
 	override(&trial.Timeouts.Recovery, t.RecoveryTimeout)
 	override(&trial.Timeouts.Start, t.StartTimeout)
+	override(&trial.SyncTime, t.SyncTime)
 	override(&trial.FailFast, t.FailFast)
 	override(&trial.Seed, t.Seed)
-	return trial, err
+	return trial, nil
 }
 
 // override stores value in field unless it is zero.

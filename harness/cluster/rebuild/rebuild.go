@@ -173,7 +173,7 @@ func (p Program) compile(ctx context.Context, kind Kind, path, work string) erro
 		// program is of: what it requires for itself is not what they need.
 		args, env = append(args, "-mod=readonly"), append(env, "GOWORK=off")
 	}
-	args = append(append(args, kind.Flags...), "-buildvcs=false", "-ldflags=-s -w", "-o", path, p.Path)
+	args = append(append(append(args, "-ldflags=-s -w"), kind.Flags...), "-buildvcs=false", "-o", path, p.Path)
 	if err := toolchain(ctx, cmp.Or(kind.Go, "go"), append(env, kind.Env...), args...); err != nil {
 		return p.failed(ctx, fmt.Errorf("go %s %s: %w", args[0], p.Path, err))
 	}

@@ -1,0 +1,198 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
+	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/harness/pool"
+)
+
+// NotDeterministic starts the warning that one seed may give different histories.
+const NotDeterministic = "simulation runs are not deterministic"
+
+// WarnNotDeterministic prints that warning with its reason.
+func WarnNotDeterministic(out io.Writer, reason error) {
+	fmt.Fprintf(out, "%s: %s\n", NotDeterministic, strings.Join(strings.Fields(reason.Error()), " "))
+}
+
+// deterministicEnv is the environment of a worker with the patched runtime. HOST_PROC keeps
+// testcontainers from listing all processes of the machine when it is initialized.
+var deterministicEnv = append([]string{"HOST_PROC=/dev/null"}, overlay.Environment...)
+
+// Self returns the running program as a worker for trials in the world. The worker is started
+// with the arguments [pool.Word] and program, the name to use in reproduce commands.
+func Self(ctx context.Context, program string, world cluster.World, progress io.Writer) (pool.Binary, error) {
+	arguments := []string{pool.Word, program}
+	if path := Deterministic(ctx, world, progress); path != "" {
+		return pool.Binary{Path: path, Arguments: arguments, Env: slices.Clone(deterministicEnv), Repeats: true}, nil
+	}
+	return running(world, arguments)
+}
+
+// running returns the running executable as a worker.
+func running(world cluster.World, arguments []string) (pool.Binary, error) {
+	path, err := os.Executable()
+	if err != nil {
+		return pool.Binary{}, fmt.Errorf("cannot find this program's executable to start worker processes: %w", err)
+	}
+	binary := pool.Binary{Path: path, Arguments: arguments}
+	if IsVirtual(world) {
+		binary.Env = []string{"GOMAXPROCS=1"} // trials run side by side, and one gains little from more
+	}
+	return binary, nil
+}
+
+// Deterministic returns the path of the running program with the patched runtime, and builds it
+// if necessary. The path is empty if the world is not virtual, if this process is deterministic
+// already or is a test, or if the build fails, which is reported to progress.
+func Deterministic(ctx context.Context, world cluster.World, progress io.Writer) string {
+	if !IsVirtual(world) || overlay.Repeats() || testing.Testing() {
+		return ""
+	}
+	path, err := os.Executable()
+	if !overlay.Applied() {
+		stop := showBuild(progress)
+		path, err = overlay.Binary(ctx, rebuild.Command, nil)
+		stop()
+	}
+	if err != nil {
+		WarnNotDeterministic(progress, err)
+		return ""
+	}
+	return path
+}
+
+func showBuild(progress io.Writer) (stop func()) {
+	return live.To(progress).Time("building a deterministic binary for the simulation", "%.0f s so far …")
+}
+
+// TestPattern returns the value of go test's -run flag that selects only the named test.
+func TestPattern(name string) string {
+	return "^" + strings.ReplaceAll(regexp.QuoteMeta(name), "/", "$/^") + "$"
+}
+
+// TestArguments make a test binary run only the named test, without a timeout.
+func TestArguments(name string) []string {
+	return []string{"-test.run", TestPattern(name), "-test.timeout", "0"}
+}
+
+// StartDir is the working directory in which this process started. For a test, that is the
+// directory of its package.
+var StartDir, _ = os.Getwd()
+
+// ThisTest returns the running test binary as a worker that runs only the named test. For a virtual
+// world it is built again with the patched runtime. If that fails, unpatched is the reason, and
+// the running binary is used.
+func ThisTest(ctx context.Context, name string, world cluster.World, progress io.Writer) (binary pool.Binary, unpatched, err error) {
+	binary, err = running(world, TestArguments(name))
+	binary.Dir = StartDir
+	if err != nil || !IsVirtual(world) {
+		return binary, nil, err
+	}
+	if !overlay.Applied() {
+		defer showBuild(progress)()
+		path, unpatched := rebuildTest(ctx)
+		if unpatched != nil {
+			return binary, unpatched, context.Cause(ctx)
+		}
+		binary.Path = path
+	}
+	binary.Env, binary.Repeats = slices.Clone(deterministicEnv), true
+	return binary, nil, nil
+}
+
+// BuildSetting returns a setting with which the running binary was built, such as "-tags".
+func BuildSetting(key string) string {
+	if info, ok := debug.ReadBuildInfo(); ok {
+		for _, setting := range info.Settings {
+			if setting.Key == key {
+				return setting.Value
+			}
+		}
+	}
+	return ""
+}
+
+// TestPackage returns the import path of the package whose test is running, or "." if it is unknown.
+func TestPackage() string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok || info.Path == "" || strings.HasPrefix(info.Path, "command-line-arguments") {
+		return "."
+	}
+	return strings.TrimSuffix(info.Path, ".test")
+}
+
+// rebuildTest builds the running test binary with the patched runtime and the same tags and linker
+// flags. It leaves out the race detector, which randomizes the scheduler, and coverage.
+func rebuildTest(ctx context.Context) (string, error) {
+	toolchain, err := overlay.Prepare(ctx, StartDir)
+	if err != nil {
+		return "", err
+	}
+	flags := append(slices.Clone(toolchain.Flags), "-vet=off", "-race=false", "-cover=false")
+	for _, flag := range []string{"-tags", "-ldflags"} {
+		if value := BuildSetting(flag); value != "" {
+			flags = append(flags, flag+"="+value)
+		}
+	}
+	return rebuild.Program{Path: TestPackage(), In: StartDir, Test: true}.Build(ctx, rebuild.Kind{
+		GOOS: runtime.GOOS, GOARCH: runtime.GOARCH, Go: toolchain.Go, Flags: flags,
+		Env: append(toolchain.Env, "GOTOOLCHAIN=local", "CGO_ENABLED="+cmp.Or(BuildSetting("CGO_ENABLED"), "0")),
+	}, nil)
+}
+
+// TestOptions identify a test that calls [harness.Check].
+type TestOptions struct {
+	Dir      string // directory of its package
+	Name     string
+	Virtual  bool      // whether its trial runs in virtual time
+	Progress io.Writer // receives warnings
+}
+
+// Test builds a package's test binary as a worker that replays runs with the named test's trial.
+// Remove deletes the binary, and must be called even after an error.
+func Test(ctx context.Context, test TestOptions) (binary pool.Binary, remove func(), err error) {
+	dir, err := os.MkdirTemp("", "rashomon-test-")
+	if err != nil {
+		return binary, func() {}, err
+	}
+	remove = func() { os.RemoveAll(dir) }
+	binary = pool.Binary{Path: filepath.Join(dir, "test"), Arguments: TestArguments(test.Name), Dir: test.Dir, Env: []string{harness.ServeVariable + "=yes"}}
+	build := exec.CommandContext(ctx, "go", "test", "-c", "-o", binary.Path)
+	build.Dir, build.Env = test.Dir, append(os.Environ(), "GOTMPDIR="+dir)
+	build.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that compilers end with it
+	build.Cancel = func() error { return syscall.Kill(-build.Process.Pid, syscall.SIGKILL) }
+	if test.Virtual {
+		if toolchain, err := overlay.Prepare(ctx, test.Dir); err != nil {
+			WarnNotDeterministic(test.Progress, err)
+		} else {
+			build.Path, build.Args, build.Env = toolchain.Go, append(build.Args, toolchain.Flags...), append(build.Env, toolchain.Env...)
+			binary.Env, binary.Repeats = append(binary.Env, deterministicEnv...), true
+		}
+	}
+	output, err := build.CombinedOutput()
+	switch {
+	case ctx.Err() != nil:
+		err = fmt.Errorf("interrupted while building the test %s: %w", test.Name, context.Cause(ctx))
+	case err != nil:
+		err = fmt.Errorf("cannot build the test %s in %s: %w: %s", test.Name, test.Dir, err, output)
+	}
+	return binary, remove, err
+}

@@ -1,0 +1,74 @@
+// Package worker runs a [spec.Trial] in a process of its own. It builds the worker binaries for a
+// [pool.Pool], and implements both ends of the exchange.
+package worker
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/harness/spec"
+)
+
+// Slack is the real time that a worker may take beyond the trial's phases and its check.
+const Slack = 5 * time.Minute
+
+// Run runs the trial in one of the pool's processes.
+func Run(p *pool.Pool, trial spec.Trial) pool.Outcome { return p.Send(trial) }
+
+// A Resolver turns a description into a trial, like [spec.Catalog.Resolve].
+type Resolver func(context.Context, spec.Trial) (harness.Trial, error)
+
+// Serve runs the one trial that a pool sends on standard input. The process should then exit.
+// Parse converts the arguments of the deprecated [pool.Pool.Try]; it may be nil.
+func Serve(ctx context.Context, resolve Resolver, parse func(arguments []string) (spec.Trial, error)) error {
+	return pool.Receive(ctx, os.Stdin, os.Stdout, func(ctx context.Context, order pool.Order) (checker.Result, error) {
+		described, err := decode(order, parse)
+		if err != nil {
+			return checker.Result{}, err
+		}
+		trial, err := resolve(ctx, described)
+		if err != nil {
+			return checker.Result{}, err
+		}
+		trial.Dir, trial.Report, trial.Progress = order.Dir, nil, nil
+		_, result, err := harness.Run(ctx, trial)
+		return result, err
+	})
+}
+
+func decode(order pool.Order, parse func([]string) (spec.Trial, error)) (trial spec.Trial, err error) {
+	switch {
+	case order.Trial != nil:
+		if err := json.Unmarshal(order.Trial, &trial); err != nil {
+			return trial, fmt.Errorf("decode the trial: %w", err)
+		}
+		return trial, nil
+	case parse == nil:
+		return trial, errors.New("this worker accepts a spec.Trial, not command-line arguments")
+	}
+	return parse(order.Arguments)
+}
+
+// Limit returns how long a worker may take for the trial, in real time and including the check.
+func Limit(trial harness.Trial) time.Duration {
+	beyondPhases := 2*cmp.Or(trial.Options.Budget.Time, checker.DefaultBudget.Time) + Slack
+	if IsVirtual(cmp.Or(trial.World, trial.Target.World)) { // waiting takes no real time there
+		return trial.Quiet + cmp.Or(trial.Duration, harness.DefaultDuration) + trial.Recovery + beyondPhases
+	}
+	return trial.Longest() + beyondPhases
+}
+
+// IsVirtual reports whether the world runs in virtual time.
+func IsVirtual(world cluster.World) bool {
+	_, virtual := world.(cluster.Virtual)
+	return virtual
+}
