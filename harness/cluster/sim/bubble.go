@@ -41,7 +41,7 @@ func (world) Live(ctx context.Context, seed uint64, dir string, f func(ctx conte
 	showLabels()
 	name, release := overlay.Directory(dir)
 	defer release()
-	return live(ctx, standstill, func(ctx context.Context, aside func(func())) { f(ctx, name, aside) })
+	return live(ctx, standstill, func(ctx context.Context, aside func(func())) { f(context.WithValue(ctx, seedKey{}, seed), name, aside) })
 }
 
 // showLabels has the trace of a panic tell whether a node's goroutine did it.

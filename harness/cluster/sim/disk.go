@@ -23,6 +23,8 @@ type disk struct {
 	meter lossy.Meter
 	// syncTime is the typical duration of a sync. It is zero if syncs take no time.
 	syncTime time.Duration
+	// syncs chooses the duration of each sync, and losses what a power loss keeps.
+	syncs, losses *rand.Rand
 
 	mu     sync.Mutex
 	files  map[string]*content // as processes see them
@@ -39,7 +41,7 @@ type disk struct {
 }
 
 func newDisk() *disk {
-	return &disk{files: map[string]*content{}, synced: map[string]*content{}, evidence: &disk{files: map[string]*content{}}}
+	return &disk{files: map[string]*content{}, synced: map[string]*content{}, syncs: unseeded, losses: unseeded, evidence: &disk{files: map[string]*content{}}}
 }
 
 // Activity returns what has happened to the disk since it was created.
@@ -96,7 +98,7 @@ func (d *disk) suffer(harm cluster.Harm) error {
 	case cluster.Unsynced:
 		d.lose(func() bool { return false })
 	case cluster.Torn:
-		d.lose(func() bool { return rand.IntN(2) == 0 })
+		d.lose(func() bool { return d.losses.IntN(2) == 0 })
 	case cluster.Flipped, cluster.Truncated:
 		d.sync()
 		return d.spoil(harm)
@@ -169,7 +171,7 @@ func (d *disk) crawl() {
 	if delay > 0 {
 		d.meter.Add(cluster.DiskActivity{Delayed: 1})
 	}
-	time.Sleep(delay + syncDuration(d.syncTime))
+	time.Sleep(delay + syncDuration(d.syncs, d.syncTime))
 }
 
 // errGone is what a killed node is told.

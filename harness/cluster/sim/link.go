@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -30,6 +31,8 @@ func now() moment { return time.Now().UnixNano() }
 
 // A link is one direction between two hosts.
 type link struct {
+	random *rand.Rand // nil means unseeded
+
 	mu        sync.Mutex
 	condition cluster.Condition
 	free      moment  // when what was sent at a bounded rate has left
@@ -78,32 +81,32 @@ func (l *link) set(condition cluster.Condition) {
 func (l *link) cross(packet []byte) moment {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	c, now := &l.condition, now()
-	takes := leastHop + rand.N(mostHop-leastHop)
+	c, now, random := &l.condition, now(), cmp.Or(l.random, unseeded)
+	takes := leastHop + below(random, mostHop-leastHop)
 	if *c == (cluster.Condition{}) {
 		return now + int64(takes)
 	}
 	if c.Cut == cluster.Silent {
 		return never
 	}
-	takes += delay(c)
+	takes += delay(c, random)
 	if c.BytesPerSecond > 0 {
 		l.free = max(l.free, now) + int64(float64(len(packet))/float64(c.BytesPerSecond)*float64(time.Second))
 		takes += time.Duration(l.free - now)
 	}
-	if c.Repair && len(packet) > 0 && rand.Float64() < c.Corrupt {
-		packet[rand.IntN(len(packet))] ^= 1 << rand.IntN(8)
+	if c.Repair && len(packet) > 0 && random.Float64() < c.Corrupt {
+		packet[random.IntN(len(packet))] ^= 1 << random.IntN(8)
 	}
 	return now + int64(takes)
 }
 
 // delay draws how much longer than usual a packet takes.
-func delay(c *cluster.Condition) (takes time.Duration) {
+func delay(c *cluster.Condition, random *rand.Rand) (takes time.Duration) {
 	switch {
 	case c.Normal:
-		takes = max(0, c.Delay+time.Duration(rand.NormFloat64()*float64(c.Jitter)))
+		takes = max(0, c.Delay+time.Duration(random.NormFloat64()*float64(c.Jitter)))
 	case c.Jitter > 0:
-		takes = max(0, c.Delay-c.Jitter+rand.N(2*c.Jitter))
+		takes = max(0, c.Delay-c.Jitter+below(random, 2*c.Jitter))
 	default:
 		takes = c.Delay
 	}
@@ -111,10 +114,10 @@ func delay(c *cluster.Condition) (takes time.Duration) {
 	if !c.Repair { // the receiver drops what is corrupt
 		lost += (1 - lost) * c.Corrupt
 	}
-	for again := 0; again < maxLosses && rand.Float64() < lost; again++ {
+	for again := 0; again < maxLosses && random.Float64() < lost; again++ {
 		takes += resendAfter << again
 	}
-	if rand.Float64() < c.Reorder {
+	if random.Float64() < c.Reorder {
 		takes += mostHop // for what should have come first
 	}
 	return takes // and what comes twice is dropped

@@ -3,6 +3,7 @@ package sim
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"slices"
 	"strings"
@@ -19,6 +20,8 @@ const backlog = 1024
 // A network is links, and who listens.
 type network struct {
 	links map[cluster.Link]*link
+	// random has the random numbers of each direction, also of those that have no link.
+	random map[cluster.Link]*rand.Rand
 
 	mu        sync.Mutex
 	listeners map[string]*listener // by address
@@ -30,7 +33,7 @@ func (n *network) way(from, to cluster.Node) *link {
 	if l := n.links[cluster.Link{From: from, To: to}]; l != nil {
 		return l
 	}
-	return &link{}
+	return &link{random: n.random[cluster.Link{From: from, To: to}]}
 }
 
 // dial connects a node, or cluster.Clients, or with an empty name who is past all links, to

@@ -61,9 +61,14 @@ func (world) Supports(_ context.Context, fault cluster.Fault) error {
 	return fmt.Errorf("the simulation does not support the fault %q", fault)
 }
 
-func (world) Build(_ context.Context, spec cluster.Spec) (cluster.Cluster, error) {
+func (world) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
 	if err := spec.Validate(); err != nil {
 		return nil, fmt.Errorf("cannot build the simulated cluster: %w", err)
 	}
-	return build(spec)
+	s, err := build(spec)
+	if err != nil {
+		return nil, err
+	}
+	s.seed(seedOf(ctx))
+	return s, nil
 }

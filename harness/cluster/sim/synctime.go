@@ -14,12 +14,12 @@ const (
 // syncDuration returns a random duration of one sync, usually between half of the typical one and
 // one and a half times it. Without it, a node that acknowledges a write while it is still storing it
 // could never lose that write.
-func syncDuration(typical time.Duration) time.Duration {
+func syncDuration(random *rand.Rand, typical time.Duration) time.Duration {
 	if typical <= 0 {
 		return 0
 	}
-	duration := typical/2 + rand.N(typical)
-	if rand.N(slowSyncOdds) == 0 {
+	duration := typical/2 + below(random, typical)
+	if random.IntN(slowSyncOdds) == 0 {
 		duration *= slowSyncFactor
 	}
 	return duration

@@ -37,12 +37,13 @@ var edits = []edit{
 	// Whatever is random in a bubble follows from its seed: maps, select, timers, math/rand
 	// and crypto/rand.
 	{"runtime/runtime1.go", "	{name: \"cgocheck\", value: &debug.cgocheck},\n", "	{name: \"bubbleseed\", atomic: &bubbleSeed}, {name: \"cgocheck\", value: &debug.cgocheck},\n"},
-	{"runtime/rand.go", "	mp := getg().m\n	c := &mp.chacha8\n", "	if bubbled() { return bubbleRandom() }; mp := getg().m\n	c := &mp.chacha8\n"},
+	{"runtime/rand.go", "	mp := getg().m\n	c := &mp.chacha8\n", "	if bubbled() { return valueRandom() }; mp := getg().m\n	c := &mp.chacha8\n"},
+	{"runtime/rand.go", "func maps_rand() uint64 {\n", "func maps_rand() uint64 { if bubbled() { return orderRandom() }\n"},
 	{"runtime/rand.go", "func mrandinit(mp *m) {\n", "func mrandinit(mp *m) { rand := bootstrapRand\n"},
-	{"runtime/select.go", "		j := cheaprandn(uint32(norder + 1))\n", "		j := cheaprandn(uint32(norder + 1)); if bubbled() { j = uint32(bubbleRandom()>>32) % uint32(norder+1) }\n"},
+	{"runtime/select.go", "		j := cheaprandn(uint32(norder + 1))\n", "		j := cheaprandn(uint32(norder + 1)); if bubbled() { j = uint32(orderRandom()>>32) % uint32(norder+1) }\n"},
 	{"runtime/iface.go", "func typeAssert(s *abi.TypeAssert, t *_type) *itab {\n", "func typeAssert(s *abi.TypeAssert, t *_type) *itab { cheaprand := steadyRandom\n"},
 	{"runtime/iface.go", "func interfaceSwitch(s *abi.InterfaceSwitch, t *_type) (int, *itab) {\n", "func interfaceSwitch(s *abi.InterfaceSwitch, t *_type) (int, *itab) { cheaprand := steadyRandom\n"},
-	{"runtime/time.go", "			t.rand = cheaprand()\n", "			t.rand = uint32(bubbleRandom())\n"},
+	{"runtime/time.go", "			t.rand = cheaprand()\n", "			t.rand = uint32(orderRandom())\n"},
 	{"crypto/internal/sysrand/rand.go", "var testingOnlyFailRead bool\n", "//go:linkname bubbleRead\n"},
 	{"crypto/internal/sysrand/rand.go", "\n// Read fills b with", "func bubbleRead(b []byte) bool; var testingOnlyFailRead bool\n// Read fills b with"},
 	{"crypto/internal/sysrand/rand.go", "func Read(b []byte) {\n", "func Read(b []byte) { if bubbleRead(b) { return }\n"},

@@ -18,7 +18,18 @@ var turns struct {
 	line   gQueue   // who is runnable, and waits for the turn
 	halted gQueue   // who would be, if its node did not stand still
 	still  uint64   // the nodes that do, a bit each
-	state  uint64   // of the random numbers
+
+	seed  uint64
+	cache uint64 // the state of steadyRandom
+	// streams are the sources of random numbers, by node; 0 is for goroutines of no node. They are
+	// independent, so that a change to one part of a trial does not change the choices in the rest.
+	streams [65]struct {
+		starts uint64 // how often the node has been started
+		values uint64 // the state of valueRandom; it restarts with the node
+		// The draws of each kind at the virtual time now.
+		now            int64
+		orders, others uint64
+	}
 }
 
 // bubbleSeed is GODEBUG=bubbleseed: what is random in bubbles follows from it.
@@ -32,7 +43,9 @@ var bubbleSeed atomic.Int32
 func beginTurns(root *g) {
 	settleHeap()
 	startingStackSize = 8 << 10 // else most stacks are copied twice: only garbage collection learns how large they get
-	turns.state = uint64(bubbleSeed.Load()) * 0x9e3779b97f4a7c15
+	turns.seed = splitMix(uint64(bubbleSeed.Load()) * golden)
+	turns.cache = turns.seed
+	clear(turns.streams[:])
 	turns.holder.set(root)
 }
 
@@ -78,7 +91,7 @@ func queuesForTurn(gp *g) bool {
 	switch {
 	case free:
 		turns.holder.set(gp)
-	case bubbleRandom()&1 == 0:
+	case orderRandomOf(gp)&1 == 0:
 		turns.line.push(gp)
 	default:
 		turns.line.pushBack(gp)
@@ -157,10 +170,18 @@ var (
 var overlayApplied = true
 
 // setNode has the caller, and whatever it begins from now on, be of the node with that number,
-// from 1 to 64, or with 0 of none. The field is free: it is for builds for Valgrind.
+// from 1 to 64, or with 0 of none. The field is free: it is for builds for Valgrind. A number other
+// than 0 means that the node starts, with a new stream of values.
 //
 //go:linkname setNode runtime.setNode
-func setNode(node int) { getg().valgrindStackID = uintptr(node) }
+func setNode(node int) {
+	getg().valgrindStackID = uintptr(node)
+	if node > 0 && node < len(turns.streams) {
+		s := &turns.streams[node]
+		s.starts++
+		s.values = splitMix(turns.seed + s.starts<<8 + uint64(node))
+	}
+}
 
 // hold has a node's goroutines stand still, or go on. The caller has the turn, so each of them
 // waits, for the turn or for something else: it stops there, and never in the middle of work.
@@ -208,27 +229,81 @@ func halts(gp *g) bool {
 	return still
 }
 
+// asker returns the goroutine that runs, also while it is on the system stack.
+//
+//go:nosplit
+//go:linkname asker runtime.asker
+func asker() *g {
+	gp := getg()
+	if user := gp.m.curg; user != nil {
+		return user
+	}
+	return gp
+}
+
 // bubbled returns whether a goroutine of a bubble asks, or one of its timers.
 //
 //go:nosplit
 //go:linkname bubbled runtime.bubbled
-func bubbled() bool {
-	gp := getg()
-	if user := gp.m.curg; user != nil {
-		gp = user
-	}
-	return gp.bubble != nil
-}
+func bubbled() bool { return asker().bubble != nil }
 
-// bubbleRandom returns the next number of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014).
+// golden is the increment of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014).
+const golden = 0x9e3779b97f4a7c15
+
+// splitMix is the output function of SplitMix64.
 //
 //go:nosplit
-//go:linkname bubbleRandom runtime.bubbleRandom
-func bubbleRandom() uint64 {
-	z := atomic.Xadd64(&turns.state, -0x61c8864680b583eb)
+//go:linkname splitMix runtime.splitMix
+func splitMix(z uint64) uint64 {
 	z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9
 	z = (z ^ (z >> 27)) * 0x94d049bb133111eb
 	return z ^ (z >> 31)
+}
+
+// instantRandom returns a number that depends only on the seed, gp's node, the virtual time, and
+// how many numbers of that kind the node has drawn at that time. An additional draw therefore has
+// no effect once time has advanced.
+//
+//go:nosplit
+//go:linkname instantRandom runtime.instantRandom
+func instantRandom(gp *g, order bool) uint64 {
+	node := uint64(gp.valgrindStackID) % uint64(len(turns.streams))
+	s := &turns.streams[node]
+	if bubble := gp.bubble; bubble != nil && s.now != bubble.now {
+		s.now, s.orders, s.others = bubble.now, 0, 1<<48
+	}
+	count := &s.others
+	if order {
+		count = &s.orders
+	}
+	*count++
+	return splitMix(splitMix(turns.seed+uint64(s.now)*golden) + (*count<<8+node)*golden)
+}
+
+// orderRandomOf decides when gp runs.
+//
+//go:nosplit
+//go:linkname orderRandomOf runtime.orderRandomOf
+func orderRandomOf(gp *g) uint64 { return instantRandom(gp, true) }
+
+// orderRandom decides the order of select cases, of map entries, and of timers that are due at once.
+//
+//go:nosplit
+//go:linkname orderRandom runtime.orderRandom
+func orderRandom() uint64 { return instantRandom(asker(), true) }
+
+// valueRandom is the source of math/rand and crypto/rand. A node draws from one sequence per start,
+// so its nth election timeout stays the same when other events move in time.
+//
+//go:nosplit
+//go:linkname valueRandom runtime.valueRandom
+func valueRandom() uint64 {
+	gp := asker()
+	node := gp.valgrindStackID
+	if node == 0 || node >= uintptr(len(turns.streams)) {
+		return instantRandom(gp, false)
+	}
+	return splitMix(atomic.Xadd64(&turns.streams[node].values, golden-1<<64))
 }
 
 // steadyRandom decides when type assertions remember what they have found, which takes memory.
@@ -237,7 +312,7 @@ func bubbleRandom() uint64 {
 func steadyRandom() uint32 {
 	switch {
 	case bubbled():
-		return uint32(bubbleRandom() >> 32)
+		return uint32(splitMix(atomic.Xadd64(&turns.cache, golden-1<<64)) >> 32)
 	case bubbleSeed.Load() != 0:
 		return 1 // never: a bubble would find it remembered, or not
 	}
@@ -252,7 +327,7 @@ func bubbleRead(p []byte) bool {
 		return false
 	}
 	for i := range p {
-		p[i] = byte(bubbleRandom())
+		p[i] = byte(valueRandom())
 	}
 	return true
 }
