@@ -16,12 +16,18 @@ func planned(run *history.Run) *history.Run {
 	plan := &history.Run{Manifest: run.Manifest}
 	plan.Manifest.Replayed, plan.Manifest.RatePerSecond, plan.Manifest.Operations, plan.Manifest.Command = true, 0, 0, ""
 	plan.Manifest.Derived = history.Derived{}
+	injected := map[int]bool{}
 	for _, e := range run.Events {
+		if e.Type == history.Trouble && !injected[e.Fault] { // a failed injection may have had an effect
+			e.Type, e.Reason = history.Inject, ""
+		}
+		injected[e.Fault] = injected[e.Fault] || e.Type == history.Inject
 		if e.Type == history.PhaseBegins || e.Type == history.Unserved || e.Fault > 0 && (e.Type == history.Inject || e.Type == history.Heal) {
 			e.Time, e.Took = e.Time-e.Took, 0
 			plan.Events = append(plan.Events, e)
 		}
 	}
+	slices.SortStableFunc(plan.Events, func(a, b history.Event) int { return cmp.Compare(a.Time, b.Time) })
 	for client, operations := range run.Issued() {
 		for _, o := range operations {
 			if nodes := run.Manifest.Nodes; len(run.Manifest.Roles) == 0 {

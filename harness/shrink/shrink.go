@@ -7,12 +7,16 @@
 // What can be left out of faults, of operations and of time is found by delta debugging (Zeller
 // & Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002), beginning with the
 // few operations that the checker named as the witness.
+//
+// [Load] and [Finding.Shrink] shrink a run directory with worker processes. [Search] is the
+// algorithm alone.
 package shrink
 
 import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -30,97 +34,108 @@ type Search struct {
 	// must violate; if none does so often, once will do. Both are 1 where a trial goes the
 	// same way each time.
 	Tries, Enough int
-	// Seeds is under how many a candidate is tried that has not violated, as other seeds have
-	// the same faults and operations interleave in other ways. It is 1 where seeds decide little.
+	// Seeds is how many variants of a candidate are tried if it has not violated. Half have other
+	// seeds and half slightly different times, so that the same faults and operations interleave
+	// in other ways. It is 1 where seeds decide little.
 	Seeds int
 	// Parallel is how many candidates are tried at once.
 	Parallel int
-	// Better is told of each candidate that is smaller than the one before and violates.
+	// Better is told of each candidate that violates and is smaller, or more reliable, than the one before.
 	Better func(*history.Run)
 }
 
 // Run returns the smallest run that still violates, as far as ctx leaves time to find it;
 // nil if what went wrong never came back. The violations are those that would do, of which
 // the first are tried first.
+//
+// If ctx has a deadline, Run keeps trying further seeds and slightly different timings until then.
+// It returns earlier only with at most one fault and two operations, none of which it can leave out.
+// Without a deadline, it returns when no candidate succeeds under Seeds variants.
 func (s Search) Run(ctx context.Context, run *history.Run, violations []anomaly.Violation) *history.Run {
-	search := &search{Search: s, ctx: ctx, seeds: 1, failed: map[[sha256.Size]byte]bool{}}
+	s.Seeds = max(s.Seeds, 1)
+	search := &search{Search: s, ctx: ctx, failed: map[[sha256.Size]byte]bool{}}
+	_, search.persistent = ctx.Deadline()
 	if !search.begin(planned(run), violations) {
-		search.Enough = 1 // it depends on chance
-		clear(search.failed)
-		if s.Enough == 1 || !search.begin(planned(run), violations) {
-			return nil
+		return nil
+	}
+	parts := math.MaxInt
+	if search.persistent {
+		parts = 4 * quick.parts // finer cuts come later, so that no kind of edit takes all the time
+	}
+	for _, search.effort = range []effort{quick, {1, s.Seeds, parts}, {s.Seeds, s.Seeds, parts}} {
+		for before := (extent{}); extentOf(search.best) != before && ctx.Err() == nil; {
+			before = extentOf(search.best)
+			search.pass()
 		}
 	}
-	for _, search.seeds = range []int{1, s.Seeds} {
-		for before := (*history.Run)(nil); search.best != before && ctx.Err() == nil; {
-			before = search.best
-			search.oneFault()
-			search.fewerFaults()
-			search.fewerOperations()
-			search.shorter()
-			search.gentler()
-			search.fewerClients()
-			search.fewerNodes()
-		}
+	for search.persistent && !extentOf(search.best).minimal() && ctx.Err() == nil {
+		search.effort.parts = min(2*search.effort.parts, math.MaxInt32/2)
+		search.nextVariants(s.Seeds)
+		search.pass()
 	}
 	return search.best
-}
-
-// most bounds the violations that a search begins with.
-const most = 6
-
-// begin finds a first candidate that violates: a witness with all faults; all operations of the
-// first one's key; all until then; or all.
-func (s *search) begin(run *history.Run, violations []anomaly.Violation) bool {
-	var few, many []*history.Run
-	for _, v := range violations[:min(len(violations), most)] {
-		few = append(few, until(v.At(), withOperations(run, witness(run, v))))
-	}
-	if len(violations) > 0 {
-		v := violations[0]
-		ofKey := slices.DeleteFunc(slices.Clone(run.History.Operations), func(o history.Operation) bool { return o.Key != v.Key })
-		many = append(many, until(v.At(), withOperations(run, ofKey)), until(v.At(), run))
-	}
-	many = append(many, run)
-	if s.take(len(few), func(i int) *history.Run { return few[i] }) >= 0 {
-		return true
-	}
-	s.seeds = s.Seeds * s.Seeds // as without a beginning there is nothing
-	return s.take(len(many), func(i int) *history.Run { return many[i] }) >= 0
 }
 
 // A search is a Search under way.
 type search struct {
 	Search
-	ctx    context.Context
-	best   *history.Run
-	seeds  int                        // under how many all candidates are tried now
-	failed map[[sha256.Size]byte]bool // what need not be tried again, by key
+	ctx        context.Context
+	persistent bool // whether to continue until ctx ends
+	best       *history.Run
+	effort     effort
+	variant    int                        // the first one that is tried of each candidate
+	failed     map[[sha256.Size]byte]bool // what need not be tried again, by key
+}
+
+// An effort limits the work of one pass.
+type effort struct {
+	variants    int // of each candidate
+	fewVariants int // of each candidate, if there are at most two
+	parts       int // into which a list is cut
+}
+
+// quick is the effort of the first passes, which make later attempts cheaper.
+var quick = effort{variants: 1, fewVariants: 1, parts: 8}
+
+// pass tries each kind of edit.
+func (s *search) pass() {
+	s.oneFault()
+	s.fewerFaults()
+	s.fewerOperations()
+	s.shorter()
+	s.gentler()
+	s.fewerClients()
+	s.fewerNodes()
+}
+
+// nextVariants skips the given number of variants, which have been tried.
+func (s *search) nextVariants(tried int) {
+	s.variant += tried
+	clear(s.failed)
 }
 
 // take makes the first of so many candidates that violates the best one, and returns which
-// it is; -1 if none does. All are tried under one seed before the next one. If there are few,
-// each leaves out much, and is worth more seeds. Candidates are made when their turn comes, as
+// it is; -1 if none does. One variant of all is tried before the next one. If there are few,
+// each leaves out much, and is worth more variants. Candidates are made when their turn comes, as
 // there may be thousands of long ones.
 func (s *search) take(count int, candidate func(int) *history.Run) int {
-	tries := count * max(s.seeds, min(s.Seeds, 2*s.Seeds/max(count, 1)))
+	tries := count * max(s.effort.variants, min(s.effort.fewVariants, 2*s.effort.fewVariants/max(count, 1)))
 	for begin := 0; begin < tries && s.ctx.Err() == nil; begin += s.Parallel {
 		batch := make([]*history.Run, min(s.Parallel, tries-begin))
 		keys := make([][sha256.Size]byte, len(batch))
 		violate := make([]bool, len(batch))
 		var trying sync.WaitGroup
 		for i := range batch {
-			batch[i] = s.reseeded(candidate((begin+i)%count), (begin+i)/count)
+			batch[i] = s.varied(candidate((begin+i)%count), s.variant+(begin+i)/count)
 			keys[i] = key(batch[i])
 			if !s.failed[keys[i]] {
-				trying.Go(func() { violate[i] = s.often(batch[i]) })
+				trying.Go(func() { violate[i] = s.often(batch[i], 0) })
 			}
 		}
 		trying.Wait()
 		for i := range batch {
 			if violate[i] {
-				s.best = batch[i]
-				s.Better(s.best)
+				s.accept(batch[i])
 				return (begin + i) % count
 			}
 			s.failed[keys[i]] = true
@@ -129,14 +144,9 @@ func (s *search) take(count int, candidate func(int) *history.Run) int {
 	return -1
 }
 
-// reseeded gives the candidate the best one's seed, or one so much higher.
-func (s *search) reseeded(candidate *history.Run, by int) *history.Run {
-	changed := *candidate
-	if s.best != nil {
-		changed.Manifest.Seed = s.best.Manifest.Seed
-	}
-	changed.Manifest.Seed += uint64(by)
-	return &changed
+func (s *search) accept(candidate *history.Run) {
+	s.best = candidate
+	s.Better(candidate)
 }
 
 // takeOne makes the candidate the best one if it violates, and returns whether it does.
@@ -150,48 +160,36 @@ func key(run *history.Run) [sha256.Size]byte {
 	return sha256.Sum256(text)
 }
 
-// often reports whether the candidate violates often enough.
-func (s *search) often(candidate *history.Run) bool {
-	violating := 0
-	for try := 1; violating < s.Enough && violating+s.Tries-try+1 >= s.Enough; try++ {
+// often reports whether the candidate violates often enough, given how many tries it has had, all of
+// which violated.
+func (s *search) often(candidate *history.Run, violating int) bool {
+	for left := s.Tries - violating; violating < s.Enough && violating+left >= s.Enough && s.ctx.Err() == nil; left-- {
 		if s.Violates(s.ctx, candidate) {
 			violating++
-		}
-		if s.ctx.Err() != nil {
-			return false
 		}
 	}
 	return violating >= s.Enough
 }
 
-// minimize finds few of the items with which the candidate still violates: none of them can
-// be left out alone. The best candidate violates with all of them.
+// minimize finds few of the items with which the candidate still violates. It leaves out halves,
+// then quarters and so on, down to single items if the effort allows. The best candidate violates
+// with all of them.
 func minimize[T any](s *search, items []T, with func([]T) *history.Run) []T {
 	if len(items) == 0 || s.takeOne(with(nil)) {
 		return nil
 	}
-	for parts := 2; len(items) > 1 && s.ctx.Err() == nil; {
-		parts = min(parts, len(items))
-		subset := func(i int) []T { // each part alone, then all but one
-			begin, end := i%parts*len(items)/parts, (i%parts+1)*len(items)/parts
-			if i < parts {
-				return items[begin:end]
+	for size := len(items); size > 1 && len(items)/size < s.effort.parts && s.ctx.Err() == nil; {
+		size = (min(size, len(items)) + 1) / 2
+		for from := 0; from < len(items) && size < len(items); {
+			without := func(part int) []T {
+				begin := from + part*size
+				return slices.Concat(items[:begin], items[min(begin+size, len(items)):])
 			}
-			return slices.Concat(items[:begin], items[end:])
-		}
-		count := 2 * parts
-		if parts == 2 { // all but one part is the other one
-			count = parts
-		}
-		switch found := s.take(count, func(i int) *history.Run { return with(subset(i)) }); {
-		case found >= parts:
-			items, parts = subset(found), max(parts-1, 2)
-		case found >= 0:
-			items, parts = subset(found), 2
-		case parts == len(items):
-			return items
-		default:
-			parts *= 2
+			found := s.take((len(items)-from+size-1)/size, func(part int) *history.Run { return with(without(part)) })
+			if found < 0 {
+				break
+			}
+			items, from = without(found), from+found*size
 		}
 	}
 	return items
@@ -216,6 +214,9 @@ func (s *search) fewerFaults() {
 // takeAlone makes the first of these sets of faults that does alone the best one's, whoever leads
 // then.
 func (s *search) takeAlone(sets [][]int) {
+	if s.effort == quick {
+		return
+	}
 	run := s.best
 	nodes := run.Manifest.Nodes
 	s.take(len(sets)*len(nodes), func(i int) *history.Run { return alone(run, sets[i%len(sets)], nodes[i/len(sets)]) })
@@ -238,9 +239,28 @@ func pairs(numbers []int) (sets [][]int) {
 	return sets
 }
 
+// fewerOperations leaves out whole keys, then whole kinds, then single operations.
 func (s *search) fewerOperations() {
+	s.fewerGroups(func(o history.Operation) string { return o.Key })
+	s.fewerGroups(func(o history.Operation) string { return string(o.Kind) })
 	run := s.best
 	minimize(s, run.History.Operations, func(operations []history.Operation) *history.Run { return withOperations(run, operations) })
+}
+
+// fewerGroups leaves out the operations of as many groups as it can.
+func (s *search) fewerGroups(groupOf func(history.Operation) string) {
+	run := s.best
+	var groups []string
+	for _, o := range run.History.Operations {
+		groups = append(groups, groupOf(o))
+	}
+	slices.Sort(groups)
+	minimize(s, slices.Compact(groups), func(kept []string) *history.Run {
+		return withOperations(run, slices.DeleteFunc(slices.Clone(run.History.Operations), func(o history.Operation) bool {
+			_, found := slices.BinarySearch(kept, groupOf(o))
+			return !found
+		}))
+	})
 }
 
 // cuts are by how much a pause that is needed may be cut down.
@@ -250,7 +270,7 @@ var cuts = []time.Duration{8, 4, 2}
 func (s *search) shorter() {
 	run := s.best
 	needed := minimize(s, pauses(run), func(kept []pause) *history.Run { return squeezed(run, kept) })
-	for i := 0; i < len(needed) && s.ctx.Err() == nil; i++ {
+	for i := 0; i < len(needed) && len(needed) <= s.effort.parts && s.ctx.Err() == nil; i++ {
 		cut := func(part int) []pause {
 			kept := slices.Clone(needed)
 			kept[i].length /= cuts[part]

@@ -1,0 +1,135 @@
+package shrink
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/fileversion"
+	"github.com/rashomon-io/rashomon/reports"
+)
+
+// ErrUnchecked is wrapped by the error for a run whose result.json is missing or damaged.
+var ErrUnchecked = errors.New("the run has no result")
+
+// A Finding is a recorded run and one of its violations. Get one from [Load].
+type Finding struct {
+	// Run is the recorded run, or its plan if it has been shrunk before. Its Dir is absolute.
+	Run *history.Run
+	// Violation is the one that a smaller run must still show.
+	Violation anomaly.Violation
+
+	similar []anomaly.Violation // all of the run's violations of that kind
+}
+
+// Load reads a run directory and selects its first violation with the given anomaly. An empty name
+// selects the first unexpected violation, or else the first one.
+func Load(dir string, name anomaly.Name) (*Finding, error) {
+	run, err := readRun(dir)
+	if err != nil {
+		return nil, err
+	}
+	var result checker.Result
+	path := filepath.Join(dir, history.ResultFile)
+	text, err := os.ReadFile(path)
+	if err == nil && json.Unmarshal(text, &result) != nil {
+		err = fmt.Errorf("%s is damaged", path)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrUnchecked, err)
+	}
+	violations := result.Foremost(run.Manifest.Claim)
+	if len(violations) == 0 {
+		return nil, fmt.Errorf("%s has no violation to shrink (verdict: %s)", dir, result.Judgement())
+	}
+	var names []string
+	for _, v := range violations {
+		if name == "" || v.Anomaly == name {
+			similar := slices.DeleteFunc(violations, func(other anomaly.Violation) bool { return !sameKind(other, v) })
+			return &Finding{Run: run, Violation: v, similar: similar}, nil
+		}
+		if !slices.Contains(names, string(v.Anomaly)) {
+			names = append(names, string(v.Anomaly))
+		}
+	}
+	return nil, fmt.Errorf("%s has no anomaly %q (found: %s)", dir, name, strings.Join(names, ", "))
+}
+
+// readRun reads a finished run.
+func readRun(dir string) (*history.Run, error) {
+	path, err := filepath.Abs(dir) // a test's worker runs in another directory
+	if err == nil {
+		path, err = filepath.EvalSymlinks(path) // runs/latest will point to another run
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%s does not exist; give a run directory, such as runs/%s", dir, history.LatestLink)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := fileversion.CheckDir(dir); err != nil {
+		return nil, err
+	}
+	run, err := history.ReadRun(history.PlanOf(path))
+	if err == nil && run.Dir != path && !run.Manifest.Replayed { // the plan has faults, but no operations
+		run, err = history.ReadRun(path)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if run.PhaseBegins(history.Done) == history.Never {
+		return nil, fmt.Errorf("%s is incomplete; only a finished run can be shrunk", dir)
+	}
+	run.Dir = path
+	return run, nil
+}
+
+// in returns the result's first violation of the finding's kind.
+func (f *Finding) in(result checker.Result) (anomaly.Violation, bool) {
+	for _, v := range result.Foremost(f.Run.Manifest.Claim) {
+		if sameKind(v, f.Violation) {
+			return v, true
+		}
+	}
+	return anomaly.Violation{}, false
+}
+
+// numbered matches a number, an address, or a name with a digit in it.
+var numbered = regexp.MustCompile(`\w*[0-9]\w*`)
+
+// sameKind reports whether two violations have the same title and, if they come from log lines, the
+// same words. Clients, nodes and values may differ.
+func sameKind(a, b anomaly.Violation) bool {
+	words := func(v anomaly.Violation) string { return numbered.ReplaceAllString(v.Sentence, "") }
+	return a.Title() == b.Title() && (a.Anomaly != anomaly.LogPattern || words(a) == words(b))
+}
+
+// A Size counts what a run consists of.
+type Size struct {
+	Faults     int `json:"faults"`
+	Operations int `json:"operations"`
+	Nodes      int `json:"nodes"`
+}
+
+// SizeOf returns the size of a run. Retries of a final operation are not counted.
+func SizeOf(run *history.Run) Size {
+	size := Size{Faults: len(faults(run)), Nodes: len(run.Manifest.Nodes)}
+	for _, issued := range run.Issued() {
+		size.Operations += len(issued)
+	}
+	return size
+}
+
+// String returns a text such as "3 faults, 41 operations, 5 nodes".
+func (s Size) String() string {
+	return reports.Counted(s.Faults, "fault") + ", " + reports.Counted(s.Operations, "operation") + ", " + reports.Counted(s.Nodes, "node")
+}

@@ -1,0 +1,269 @@
+package shrink
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"runtime"
+	"sync"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/reports"
+)
+
+const (
+	defaultLimit   = time.Minute     // of a search; in real time, its minimum
+	defaultLengths = 20              // the default limit in real time, in lengths of the run
+	attemptSlack   = 5 * time.Minute // how much longer than the run an attempt may take
+	seedsPerPass   = 8               // Search.Seeds where trials repeat
+	confirmations  = 10              // replays of the smallest run
+)
+
+// ErrNotReproduced is returned if the violation did not recur in any attempt.
+var ErrNotReproduced = errors.New("the violation did not recur")
+
+// Options configure [Finding.Shrink]. All are optional.
+type Options struct {
+	// For limits the search, which uses all of this time unless it reaches a minimum; see
+	// [Search.Run]. The default is one minute in a simulation, and otherwise 20 times the run's
+	// length or one minute, whichever is longer. The first replay of a run that repeats and the
+	// final confirmations do not count.
+	For time.Duration
+	// Parent is the directory in which the new run directory is created. The default is "runs".
+	Parent string
+	// Command returns the command that replays the given run directory, for its report.
+	Command func(dir string) string
+	// Progress receives the size of the smallest run so far.
+	Progress io.Writer
+}
+
+// A Result describes the smallest run that a search found.
+type Result struct {
+	// Run is the smallest run. Its Dir is a new run directory with a report.
+	Run *history.Run
+	// Check is the result of checking Run, and Violation the violation in it that was preserved.
+	Check     checker.Result
+	Violation anomaly.Violation
+	From, To  Size
+	// Attempts is the number of trials that the search ran.
+	Attempts int
+	// Limit is the time limit of the search, and TimedOut reports whether it was reached.
+	Limit    time.Duration
+	TimedOut bool
+	// The violation recurred in Reproduced of Replays further replays of Run.
+	Reproduced, Replays int
+
+	plan *history.Run
+}
+
+// WritePlan writes the files that are needed to replay the smallest run, without its logs and
+// report, to a directory such as one under testdata.
+func (r Result) WritePlan(dir string) error { return history.WriteRun(dir, r.plan) }
+
+// Shrink searches for the smallest run that still shows the violation, and saves it. The binary must
+// know the run's target. If it repeats, the search starts from an exact replay, so the result is at
+// worst the run itself. When ctx ends, the smallest run so far is saved.
+//
+// With ErrNotReproduced, only From, Attempts, Limit and TimedOut of the result are set.
+func (f *Finding) Shrink(ctx context.Context, binary pool.Binary, options Options) (Result, error) {
+	m := f.Run.Manifest
+	length, limit := m.Quiet+m.Faults+m.Recovery, defaultLimit
+	s := &session{finding: f, outcomes: map[*history.Run]*pool.Outcome{}}
+	search := Search{Better: s.better, Tries: 3, Enough: 2, Seeds: 1, Parallel: 1}
+	if m.Virtual {
+		search.Tries, search.Parallel = 2, runtime.GOMAXPROCS(0)
+	} else {
+		limit = max(limit, defaultLengths*length)
+	}
+	if binary.Repeats {
+		search.Tries, search.Enough, search.Seeds = 1, 1, seedsPerPass
+	}
+	if options.For < 0 {
+		return Result{}, fmt.Errorf("shrink: the time limit must not be negative, got %v", options.For)
+	}
+	result := Result{From: SizeOf(f.Run), Limit: cmp.Or(options.For, limit)}
+	var err error
+	if s.pool, err = pool.New(ctx, binary, search.Parallel, length+attemptSlack); err != nil {
+		return result, err
+	}
+	defer s.pool.Close()
+
+	progress := live.To(cmp.Or(options.Progress, io.Discard))
+	hide := progress.Show(func() string { return s.status(result.Limit) })
+	result.TimedOut = s.search(ctx, search, binary.Repeats, result.Limit)
+	hide()
+	result.Attempts = s.attempts
+	if err := s.failure(ctx); err != nil {
+		return result, err
+	}
+	if err := s.save(&result, options); err != nil {
+		return result, err
+	}
+	fmt.Fprintf(progress, "shrunk to %s; replaying it %d times …\n", result.To, confirmations)
+	return result, s.confirm(ctx, &result)
+}
+
+// A session runs the candidates of one search in worker processes.
+type session struct {
+	finding *Finding
+	pool    *pool.Pool
+
+	mu       sync.Mutex
+	attempts int
+	best     *history.Run                   // nil until the violation has recurred
+	outcomes map[*history.Run]*pool.Outcome // of best, and of candidates that may replace it
+	checked  bool                           // whether any attempt had a verdict
+	firstErr error                          // of the first attempt without a verdict
+}
+
+// search looks for the best candidate and reports whether it ran out of time.
+func (s *session) search(ctx context.Context, search Search, repeats bool, limit time.Duration) bool {
+	run := s.finding.Run
+	if repeats && s.record(run, s.replay(run.Dir)) {
+		s.better(run)
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	search.Violates = func(ctx context.Context, candidate *history.Run) bool {
+		violates := s.violates(ctx, candidate)
+		if s.cannotRun() {
+			cancel()
+		}
+		return violates
+	}
+	search.Run(ctx, run, s.finding.similar)
+	return errors.Is(ctx.Err(), context.DeadlineExceeded)
+}
+
+func (s *session) replay(dir string) pool.Outcome { return s.pool.Send(spec.Trial{Replay: dir}) }
+
+// violates implements Search.Violates.
+func (s *session) violates(_ context.Context, candidate *history.Run) bool {
+	dir, err := s.pool.TempDir()
+	if err == nil {
+		defer os.RemoveAll(dir)
+		err = history.WriteRun(dir, candidate)
+	}
+	if err != nil {
+		return s.record(candidate, pool.Outcome{Err: err})
+	}
+	return s.record(candidate, s.replay(dir))
+}
+
+// record counts an attempt and reports whether it shows the violation. It keeps the outcome only
+// while the candidate is, or may become, the best one.
+func (s *session) record(candidate *history.Run, outcome pool.Outcome) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.attempts++
+	s.checked = s.checked || outcome.Result.Verdict != ""
+	s.firstErr = cmp.Or(s.firstErr, outcome.Err)
+	_, violates := s.finding.in(outcome.Result)
+	if earlier := s.outcomes[candidate]; earlier != nil && (violates || candidate != s.best) {
+		earlier.Discard()
+		delete(s.outcomes, candidate)
+	}
+	if violates {
+		s.outcomes[candidate] = &outcome
+	} else {
+		outcome.Discard()
+	}
+	return violates
+}
+
+// better implements Search.Better.
+func (s *session) better(candidate *history.Run) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.best = candidate
+	for other, outcome := range s.outcomes {
+		if other != candidate {
+			outcome.Discard()
+			delete(s.outcomes, other)
+		}
+	}
+}
+
+// cannotRun reports whether so many attempts have ended without any verdict that more are useless.
+func (s *session) cannotRun() bool {
+	const limit = 20
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return !s.checked && s.attempts >= limit
+}
+
+func (s *session) status(limit time.Duration) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return fmt.Sprintf("smallest so far: %s (%d attempts, time limit %v)", SizeOf(cmp.Or(s.best, s.finding.Run)), s.attempts, limit)
+}
+
+// failure returns why the search has no result, or nil if it has one.
+func (s *session) failure(ctx context.Context) error {
+	switch {
+	case s.best != nil:
+		return nil
+	case ctx.Err() != nil:
+		return errors.New("interrupted before the violation was reproduced")
+	case !s.checked && s.firstErr != nil:
+		return fmt.Errorf("cannot replay the run: %w", s.firstErr)
+	}
+	return ErrNotReproduced
+}
+
+// save copies the best candidate's run to a new directory and writes its report.
+func (s *session) save(result *Result, options Options) error {
+	from, outcome := s.finding.Run.Manifest, s.outcomes[s.best]
+	dir, err := history.CreateRunDir(cmp.Or(options.Parent, "runs"), from.System()+"-"+from.Workload+"-shrunk", time.Now())
+	if err != nil {
+		return err
+	}
+	if err := outcome.Keep(dir); err != nil {
+		return err
+	}
+	run, err := history.ReadRun(dir)
+	if err != nil {
+		return err
+	}
+	plan := *s.best
+	run.Manifest.Command = ""
+	if options.Command != nil {
+		run.Manifest.Command = options.Command(dir)
+	}
+	result.Run, result.Check, result.To, result.plan = run, outcome.Result, SizeOf(run), &plan
+	result.Violation, _ = s.finding.in(outcome.Result)
+	if plan.Manifest.Replayed {
+		err = result.WritePlan(filepath.Join(dir, history.PlanDir))
+	}
+	return errors.Join(err, history.WriteManifest(dir, run.Manifest), reports.WriteRun(run, outcome.Result))
+}
+
+// confirm replays the saved run and counts how often the violation recurs.
+func (s *session) confirm(ctx context.Context, result *Result) error {
+	dir, err := filepath.Abs(result.Run.Dir)
+	if err != nil {
+		return err
+	}
+	for result.Replays < confirmations {
+		outcome := s.replay(dir)
+		outcome.Discard()
+		if ctx.Err() != nil {
+			break
+		}
+		result.Replays++
+		if _, recurred := s.finding.in(outcome.Result); recurred {
+			result.Reproduced++
+		}
+	}
+	return nil
+}

@@ -1,0 +1,93 @@
+package shrink
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+const (
+	// maxWitnesses limits the violations whose witnesses are tried as a first candidate.
+	maxWitnesses = 6
+	// safeMargin is how far from the start and end of every fault an operation must be to stay on
+	// the same side of it in a replay.
+	safeMargin = 200 * time.Millisecond
+)
+
+// begin finds a first candidate that violates.
+func (s *search) begin(run *history.Run, violations []anomaly.Violation) bool {
+	candidates := firstCandidates(run, violations)
+	if s.Enough > 1 {
+		return s.beginByChance(candidates)
+	}
+	s.effort = effort{variants: s.Seeds * s.Seeds}
+	for s.take(len(candidates), func(i int) *history.Run { return candidates[i] }) < 0 {
+		if !s.persistent || s.ctx.Err() != nil {
+			return false
+		}
+		s.nextVariants(s.effort.variants)
+	}
+	s.variant = 0
+	return true
+}
+
+// beginByChance is begin for trials that do not repeat, and may be slow. Each candidate gets one try
+// before any gets a second. The first that violates is accepted at once, and is replaced only by
+// one that violates often enough. If none does, a single violation is enough from then on.
+func (s *search) beginByChance(candidates []*history.Run) bool {
+	for round := 0; s.best == nil && (round < s.Tries || s.persistent); round++ {
+		for _, candidate := range candidates {
+			if s.ctx.Err() != nil {
+				return s.best != nil
+			}
+			if !s.Violates(s.ctx, candidate) {
+				continue
+			}
+			if s.best == nil {
+				s.accept(candidate)
+			}
+			if s.often(candidate, 1) {
+				if s.best != candidate {
+					s.accept(candidate)
+				}
+				return true
+			}
+		}
+	}
+	s.Enough = 1
+	return s.best != nil
+}
+
+// firstCandidates returns the candidates to start from, in the order in which to try them: the most
+// promising witness with all earlier faults, the run up to that violation, the whole run, and the
+// other witnesses.
+func firstCandidates(run *history.Run, violations []anomaly.Violation) []*history.Run {
+	if len(violations) == 0 {
+		return []*history.Run{run}
+	}
+	violations = slices.Clone(violations)
+	slices.SortStableFunc(violations, func(a, b anomaly.Violation) int { return cmp.Compare(margin(run, b), margin(run, a)) })
+	var witnesses []*history.Run
+	for _, v := range violations[:min(len(violations), maxWitnesses)] {
+		witnesses = append(witnesses, until(v.At(), withOperations(run, witness(run, v))))
+	}
+	return slices.Insert(witnesses, 1, until(violations[0].At(), run), run)
+}
+
+// margin returns the least distance between an operation of the witness and the start or end of a
+// fault, up to safeMargin.
+func margin(run *history.Run, v anomaly.Violation) time.Duration {
+	least := safeMargin
+	for _, e := range run.Events {
+		if e.Fault == 0 {
+			continue
+		}
+		for _, o := range v.Witness {
+			least = min(least, (o.Invoke - e.Time).Abs())
+		}
+	}
+	return least
+}
