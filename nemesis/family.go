@@ -93,6 +93,7 @@ type Shape struct {
 
 	members []cluster.Node // that the cluster must have
 	clients bool           // links between clients and nodes are hit, which is drawn only if it is named
+	byName  bool           // it is chosen only if a word names it
 	role    string         // of the first of the order, if it must have one
 	writer  bool           // the first of the order must be who wrote the line that was waited for
 }

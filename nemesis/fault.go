@@ -19,6 +19,7 @@ type injection struct {
 	processes string         // hit alone, by name; empty means whole nodes
 	clients   bool           // links between clients and nodes are hit
 	moment    history.Moment // that is waited for; or noMoment
+	options
 }
 
 // requires returns what the world must be able to inject.
@@ -155,7 +156,7 @@ func (f fault) event(what history.EventType) history.Event {
 		event.Links = append(event.Links, link.String())
 	}
 	if moment := f.moment; moment != noMoment {
-		moment.Writer, moment.Line = f.sighting.node, f.sighting.line
+		moment.Writer, moment.Line, moment.After = f.sighting.node, f.sighting.line, f.after
 		event.Moment = &moment
 	}
 	f.Effect.record(&event)

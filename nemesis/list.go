@@ -27,6 +27,11 @@ func List(own ...Family) []Entry {
 		Entry{`pause@log:"election won"`, "log trigger: inject the fault when any node logs a line that matches the regular expression"},
 		Entry{`pause@n1:log:"election won"`, "log trigger: inject the fault when the named node logs a matching line"},
 		Entry{`kill:writer@log:"election won"`, "log trigger: inject the fault on the node that logged the matching line"},
+		Entry{`partition:writer-minority@log:"election won"`, "log trigger: any leader-… variant, with the node that logged the line in place of the leader"},
+		Entry{`kill:after=20ms@log:"election won"`, "log trigger: wait a random time, up to this long, after the line"},
+		Entry{"kill:for=10ms", "heal each fault after about this long; for=always injects one fault that lasts the whole phase"},
+		Entry{"kill:every=500ms", "inject at random times, this far apart on average, independently of the other faults"},
+		Entry{"latency:all:delay=5ms", "delay traffic by this much on average"},
 		Entry{"all", "every fault that the world supports, except eio, enospc, bitflip, truncate, rollback, upgrade and members"},
 		Entry{"overlap", "let a fault start before the previous one is healed, as in all,overlap"},
 		Entry{"none", "inject no faults"})

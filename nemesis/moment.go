@@ -157,11 +157,24 @@ func (p *player) seize(ctx context.Context) {
 		p.late[f.moment] = at - f.begin
 		p.waiting = slices.DeleteFunc(p.waiting, func(g fault) bool { return g.number == f.number })
 		f.sighting = line
-		end := min(time.Since(p.began)+f.end-f.begin, p.stage.Duration)
-		i, _ := slices.BinarySearchFunc(p.steps, end, func(s step, end time.Duration) int { return cmp.Compare(s.at, end) })
-		p.steps = slices.Insert(p.steps, i, step{end, true, f})
-		p.inject(ctx, f)
+		begin := time.Since(p.began) + f.after
+		if f.after > 0 && begin >= p.stage.Duration {
+			p.skip(f, errors.New("the fault phase ended during the wait after the log line"))
+			continue
+		}
+		p.insert(step{min(begin+f.end-f.begin, p.stage.Duration), true, f})
+		if f.after > 0 {
+			p.insert(step{begin, false, f})
+		} else {
+			p.inject(ctx, f)
+		}
 	}
+}
+
+// insert adds a step before the others of the same time.
+func (p *player) insert(s step) {
+	i, _ := slices.BinarySearchFunc(p.steps, s.at, func(s step, at time.Duration) int { return cmp.Compare(s.at, at) })
+	p.steps = slices.Insert(p.steps, i, s)
 }
 
 // tellMissed records the faults whose moments did not come.

@@ -229,7 +229,7 @@ func (s Schedule) Play(ctx context.Context, stage harness.Stage) error {
 	for _, event := range skipped {
 		stage.Record(event)
 	}
-	if s.Interval != 0 {
+	if s.Interval != 0 || slices.ContainsFunc(s.picks, pick.independent) {
 		stage.Pace = nil
 	}
 	return play(ctx, stage, faults)

@@ -62,7 +62,7 @@ func Parse(text string, interval time.Duration, own ...Family) (harness.Nemesis,
 // everything picks from all modes of a family, and all shapes that need not be named.
 func everything(f *Family) pick {
 	p := pick{injection: injection{family: f}, word: f.Name, modes: f.Modes}
-	p.take(func(s Shape) bool { return !s.clients })
+	p.take(func(s Shape) bool { return !s.clients && !s.byName })
 	if len(p.shapes) == 0 {
 		p.take(func(Shape) bool { return true })
 	}
@@ -114,12 +114,23 @@ func parseWord(word string, known []*Family) (pick, error) {
 	if err != nil {
 		return pick{}, fmt.Errorf("%q: %w", word, err)
 	}
-	p, err := parseFault(timeless, known)
+	plain, options, err := cutOptions(timeless)
+	if err != nil {
+		return pick{}, fmt.Errorf("%q: %w", word, err)
+	}
+	p, err := parseFault(plain, known)
+	if err != nil {
+		return p, err
+	}
+	p.word, p.options = timeless, options
 	if moment != noMoment {
 		p.moment = moment
 		p.word += "@" + moment.String()
 	}
-	return p, err
+	if err := p.validateOptions(); err != nil {
+		return p, fmt.Errorf("%q: %w", word, err)
+	}
+	return p, nil
 }
 
 func parseFault(word string, known []*Family) (pick, error) {
@@ -180,6 +191,12 @@ func (p *pick) choose(name string) error {
 			} else {
 				s.writer = true
 			}
+		}
+	case strings.HasPrefix(name, writer+"-") && !slices.ContainsFunc(p.family.Shapes, func(s Shape) bool { return s.Name == name }):
+		p.take(func(s Shape) bool { return s.Leader && s.Name == "leader"+strings.TrimPrefix(name, writer) })
+		for i := range p.shapes {
+			s := &p.shapes[i]
+			s.Name, s.Leader, s.writer = name, false, true
 		}
 	case looksLikeNode.MatchString(name):
 		these, err := p.family.these(strings.Split(name, ","))

@@ -27,6 +27,8 @@ var partition = Family{
 		{Name: "bridge", Doc: "split the cluster in half, except for one node that reaches both sides", Weight: 1, AtLeast: 3, Choose: bridge},
 		{Name: "one-way", Doc: "block traffic from a minority to the other nodes, but not the reverse", Weight: 1, AtLeast: 3, Choose: oneWay},
 		{Name: "isolated", Doc: "isolate every node from all other nodes", Weight: 1, AtLeast: 2, Choose: isolated},
+		{Name: "link", Doc: "cut the link between two random nodes; only if named", byName: true, AtLeast: 2, Choose: oneLink},
+		{Name: "link-one-way", Doc: "block traffic from one random node to another; only if named", byName: true, AtLeast: 2, Choose: oneDirection},
 	}, clientCuts),
 	Modes: []Mode{
 		{Name: string(cluster.Silent), Draw: func(*rand.Rand) Effect { return severed(cluster.Silent) }},
@@ -51,6 +53,14 @@ func mute(order []cluster.Node) Victims {
 
 func deaf(order []cluster.Node) Victims {
 	return Victims{order[:1], from(order[1:], order[:1])}
+}
+
+func oneLink(order []cluster.Node) Victims {
+	return Victims{Links: between(order[:1], order[1:2])}
+}
+
+func oneDirection(order []cluster.Node) Victims {
+	return Victims{Links: from(order[:1], order[1:2])}
 }
 
 func halves(order []cluster.Node) Victims {

@@ -133,6 +133,7 @@ func recorded(e history.Event, known []*Family) (fault, error) {
 		}
 		f.shape = p.shapes[0]
 	}
+	f.after = min(max(0, e.Moment.After), maxOption)
 	f.moment, err = newMoment(e.Moment.Node, e.Moment.Pattern)
 	return f, err
 }

@@ -13,11 +13,11 @@ import (
 // maxFaults bounds a plan.
 const maxFaults = 10_000
 
-// plan makes the whole schedule. The duration is divided into one slot a fault,
+// planSlots plans the words that share the interval. The duration is divided into one slot a fault,
 // of random lengths; each fault begins with its slot and leaves a gap at the
 // slot's end, or may reach into the next slots if faults overlap. Shapes that
 // these nodes do not allow are left out, and reported as skipped.
-func (s Schedule) plan(nodes []cluster.Node, roles map[cluster.Node]string, duration time.Duration, rng *rand.Rand) (faults []fault, skipped []history.Event, err error) {
+func (s Schedule) planSlots(nodes []cluster.Node, roles map[cluster.Node]string, duration time.Duration, rng *rand.Rand) (faults []fault, skipped []history.Event, err error) {
 	interval := s.Interval
 	if interval == 0 {
 		interval = DefaultInterval
@@ -66,6 +66,9 @@ func (s Schedule) plan(nodes []cluster.Node, roles map[cluster.Node]string, dura
 			return min(time.Duration(share/sum*float64(duration)), duration).Truncate(time.Microsecond)
 		}
 		faults[i].begin, faults[i].end = at(begin), at(begin+length)
+		if f := &faults[i]; f.length != 0 {
+			f.end = endAfter(f.begin, f.length, duration, rng)
+		}
 		begin += shares[i]
 	}
 	waitFromTheBeginning(faults)
@@ -178,5 +181,6 @@ func (d *deck) deal(rng *rand.Rand) fault {
 			f.Effect = mode.Draw(rng)
 		}
 	}
+	f.applyOptions(rng)
 	return f
 }

@@ -306,6 +306,8 @@ type Moment struct {
 	// kept. Both are empty if it did not come.
 	Writer string `json:"writer,omitempty"`
 	Line   string `json:"line,omitempty"`
+	// After is how long the fault was planned to wait after the line.
+	After time.Duration `json:"after_ns,omitempty"`
 	// Delay is from when the line was seen until the fault had taken effect.
 	Delay time.Duration `json:"delay_ns,omitempty"`
 }

@@ -1,0 +1,140 @@
+package nemesis
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// maxOption is the largest duration that an option accepts.
+const maxOption = 24 * time.Hour
+
+// options are the KEY=DURATION parts of a word, as in kill:one:for=10ms:every=1s. Zero means not set.
+type options struct {
+	length time.Duration // for=: the mean length of a fault, or forever
+	every  time.Duration // every=: the mean time between faults, apart from the schedule's interval
+	after  time.Duration // after=: the longest wait after a log trigger; in a fault, the actual wait
+	delay  time.Duration // delay=: the mean delay of a latency fault
+}
+
+// cutOptions removes the options from FAMILY[:SHAPE][:MODE][:OPTION…][@PROCESS].
+func cutOptions(word string) (rest string, o options, err error) {
+	head, process, hasProcess := strings.Cut(word, "@")
+	fields := map[string]*time.Duration{"for": &o.length, "every": &o.every, "after": &o.after, "delay": &o.delay}
+	var kept []string
+	for i, part := range strings.Split(head, ":") {
+		key, value, isPair := strings.Cut(part, "=")
+		field := fields[key]
+		switch {
+		case i == 0 || !isPair || field == nil:
+			kept = append(kept, part)
+		case *field != 0:
+			return "", o, fmt.Errorf("%s= is given twice", key)
+		case part == "for=always":
+			*field = forever
+		default:
+			if *field, err = time.ParseDuration(value); err != nil || *field <= 0 || *field > maxOption {
+				return "", o, fmt.Errorf("%s= needs a positive duration of at most %v, such as 50ms", key, maxOption)
+			}
+		}
+	}
+	rest = strings.Join(kept, ":")
+	if hasProcess {
+		rest += "@" + process
+	}
+	return rest, o, nil
+}
+
+// validateOptions rejects options that would have no effect.
+func (i injection) validateOptions() error {
+	switch {
+	case i.after != 0 && i.moment == noMoment:
+		return errors.New(`after= needs a log trigger, as in kill:after=5ms@log:"…"`)
+	case i.delay != 0 && i.family != &latency:
+		return errors.New("delay= applies only to latency")
+	case i.length == forever && i.every != 0:
+		return errors.New("for=always cannot be combined with every=")
+	}
+	return nil
+}
+
+// independent reports whether the faults are planned apart from those of the other words.
+func (o options) independent() bool { return o.every != 0 || o.length == forever }
+
+// applyOptions chooses the fault's wait and delay.
+func (f *fault) applyOptions(rng *rand.Rand) {
+	if f.after != 0 {
+		// The next protocol step may follow at once or after some round trips, so short waits are likelier.
+		share := max(0, uniform(rng, -0.3, 1))
+		f.after = time.Duration(share * share * float64(f.after)).Truncate(time.Microsecond)
+	}
+	if f.delay != 0 {
+		f.Condition.Delay = f.delay
+		f.Condition.Jitter = time.Duration(rng.Float64() * float64(f.delay)).Truncate(time.Microsecond)
+	}
+}
+
+// endAfter returns the end of a fault that begins then and has this mean length.
+func endAfter(begin, length, duration time.Duration, rng *rand.Rand) time.Duration {
+	if length == forever {
+		return duration
+	}
+	return min(begin+time.Duration(uniform(rng, 0.5, 1.5)*float64(length)), duration).Truncate(time.Microsecond)
+}
+
+// plan returns the faults of the whole schedule, numbered from 1, and an event for each shape that
+// these nodes do not allow.
+func (s Schedule) plan(nodes []cluster.Node, roles map[cluster.Node]string, duration time.Duration, rng *rand.Rand) ([]fault, []history.Event, error) {
+	shared := s
+	shared.picks = slices.DeleteFunc(slices.Clone(s.picks), pick.independent)
+	faults, skipped, err := shared.planSlots(nodes, roles, duration, rng)
+	if err != nil || len(shared.picks) == len(s.picks) {
+		return faults, skipped, err
+	}
+	for _, p := range s.picks {
+		if !p.independent() {
+			continue
+		}
+		if p.every != 0 && len(faults)+int(duration/p.every) >= maxFaults {
+			return nil, nil, fmt.Errorf("nemesis: %s for %v exceeds the limit of %d faults; use a longer every=", p.word, duration, maxFaults)
+		}
+		decks, impossible := Schedule{picks: []pick{p}}.decks(nodes, roles)
+		skipped = append(skipped, impossible...)
+		if len(decks) > 0 {
+			faults = append(faults, p.planIndependent(decks[0], nodes, duration, rng)...)
+		}
+	}
+	slices.SortStableFunc(faults, func(a, b fault) int { return cmp.Compare(a.begin, b.begin) })
+	for i := range faults {
+		faults[i].number = i + 1
+	}
+	return faults, skipped, nil
+}
+
+// planIndependent plans the faults of a word that has its own rate. The gaps between them are
+// exponentially distributed, so that a trial has both bursts of faults and calm periods.
+func (p pick) planIndependent(d *deck, nodes []cluster.Node, duration time.Duration, rng *rand.Rand) (faults []fault) {
+	var begin time.Duration
+	if p.moment == noMoment {
+		begin = time.Duration(rng.Float64() * float64(min(p.every, duration/2))).Truncate(time.Microsecond)
+	}
+	for begin < duration {
+		f := d.deal(rng)
+		f.order = slices.Clone(nodes)
+		rng.Shuffle(len(nodes), func(i, j int) { f.order[i], f.order[j] = f.order[j], f.order[i] })
+		f.begin, f.end = begin, endAfter(begin, cmp.Or(p.length, p.every/2), duration, rng)
+		faults = append(faults, f)
+		if p.every == 0 {
+			break
+		}
+		begin += max(time.Duration(rng.ExpFloat64()*float64(p.every)).Truncate(time.Microsecond), time.Microsecond)
+	}
+	return faults
+}
