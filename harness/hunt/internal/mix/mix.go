@@ -1,0 +1,271 @@
+// Package mix chooses the configuration of each seed of a hunt.
+//
+// No single configuration finds every bug, because a fault that is in all trials can hide a bug in
+// all of them (Groce et al., "Swarm testing", ISSTA 2012). Each seed therefore has only a few kinds
+// of faults, and its own workload, cluster size and settings. It chooses only among faults that a
+// correct system must survive.
+package mix
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/hunt/internal/triggers"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/nemesis"
+)
+
+const ms = time.Millisecond
+
+// Config says what a hunt tests and what its seeds may vary.
+type Config struct {
+	// Trial has the target and the world.
+	Trial harness.Trial
+	// Fixed has the fields that every seed keeps. The target's Defaults are kept too.
+	Fixed spec.Trial
+	// KeepTrial also keeps the non-zero fields of Trial. Draw leaves them unset.
+	KeepTrial bool
+	// Workloads are those that a seed may name. If there are none, it names no workload.
+	Workloads []harness.Workload
+	// Families are custom faults. Those that set ByName are left out.
+	Families []nemesis.Family
+	// Repeats means that trials run on the deterministic runtime, which can pause simulated nodes.
+	Repeats bool
+	// FirstSeed is the hunt's lowest seed.
+	FirstSeed uint64
+}
+
+// A Mix chooses the trials of one hunt. It is safe for concurrent use.
+type Mix struct {
+	fixed     spec.Trial // including what KeepTrial keeps
+	kept      spec.Trial // what KeepTrial keeps
+	target    harness.Target
+	virtual   bool
+	firstSeed uint64
+	nodes     []option[int]
+	workloads []option[string]
+	faults    vocabulary
+	learner   *learner // nil if no seed uses triggers
+}
+
+var (
+	clusterSizes = []option[int]{{3, 52}, {4, 14}, {5, 31}, {6, 2}, {7, 1}}
+	syncTimes    = []option[time.Duration]{{0, 4}, {200 * time.Microsecond, 1}, {5 * ms, 3}, {20 * ms, 2}}
+	// A longer timeout lets clients see the replies that a fault has held back.
+	clientTimeouts = []option[time.Duration]{{0, 3}, {time.Second, 1}}
+	intervals      = []option[time.Duration]{{150 * ms, 1}, {300 * ms, 2}, {600 * ms, 3}, {1200 * ms, 2}}
+	// Real nodes take seconds to start and to elect a leader.
+	realIntervals = []option[time.Duration]{{600 * ms, 1}, {1200 * ms, 2}, {2400 * ms, 2}}
+)
+
+// A load is the length of the faults phase and the request rate. Expensive ones are rare.
+type load struct {
+	duration time.Duration
+	rate     float64
+}
+
+var (
+	loads = []option[load]{
+		{load{4 * time.Second, 20}, 8}, {load{4 * time.Second, 50}, 28}, {load{4 * time.Second, 150}, 34},
+		{load{3 * time.Second, 400}, 10}, {load{2 * time.Second, 1000}, 2},
+		{load{10 * time.Second, 30}, 12}, {load{10 * time.Second, 150}, 4}, {load{30 * time.Second, 20}, 2},
+	}
+	realLoads = []option[load]{
+		{load{10 * time.Second, 50}, 4}, {load{10 * time.Second, 150}, 4}, {load{10 * time.Second, 500}, 1}, {load{longestDuration, 50}, 1},
+	}
+)
+
+const (
+	warmup          = 500 * ms
+	recovery        = 500 * ms
+	longestDuration = 30 * time.Second
+)
+
+// New returns the mix of a hunt.
+func New(ctx context.Context, c Config) *Mix {
+	m := &Mix{fixed: c.Fixed, target: c.Trial.Target, firstSeed: c.FirstSeed}
+	if c.Fixed.Replay != "" {
+		return m
+	}
+	c.Trial.World = cmp.Or(c.Trial.World, m.target.World)
+	_, m.virtual = c.Trial.World.(cluster.Virtual)
+	attached, isAttached := c.Trial.World.(cluster.Standing)
+	if c.KeepTrial {
+		m.kept = fieldsOf(c.Trial)
+		m.fixed = m.fixed.Or(m.kept)
+	}
+	d := m.target.Defaults
+	if isAttached {
+		d.Nodes = 0
+	}
+	if len(m.fixed.Waits) > 0 {
+		d.Interval = 0
+	}
+	m.fixed = m.fixed.Or(spec.Trial{
+		Workload: d.Workload, Nemesis: d.Nemesis, Interval: d.Interval, Nodes: d.Nodes, Concurrency: d.Concurrency,
+		Rate: d.Rate, Warmup: d.Quiet, Duration: d.Duration, Recovery: d.Recovery, Timeout: d.Timeout,
+	})
+	size := cmp.Or(m.fixed.Nodes, len(m.target.Services.Names))
+	if isAttached {
+		size = cmp.Or(m.fixed.Nodes, attached.Size())
+	}
+	if size == 0 && len(m.target.Roles) == 0 {
+		m.nodes = possibleSizes(ctx, c, m.fixed.Nemesis)
+	}
+	if m.fixed.Workload == "" {
+		m.workloads = servedWorkloads(ctx, c)
+	}
+	if m.fixed.Nemesis == "" {
+		m.faults = newVocabulary(ctx, c, size)
+		m.learner = newLearner()
+	}
+	return m
+}
+
+// fieldsOf returns the fields of t that a seed could vary.
+func fieldsOf(t harness.Trial) spec.Trial {
+	fields := spec.Trial{
+		Nodes: t.Nodes, Concurrency: t.Concurrency, Rate: t.Rate, Warmup: t.Quiet, Duration: t.Duration, Recovery: t.Recovery,
+		Timeout: t.Timeout, Settings: t.Settings, SyncTime: t.SyncTime,
+	}
+	if t.Workload != nil {
+		fields.Workload = t.Workload.Name()
+	}
+	if t.Nemesis != nil {
+		fields.Nemesis = t.Nemesis.Name()
+	}
+	if schedule, ok := t.Nemesis.(nemesis.Schedule); ok {
+		fields.Interval = schedule.Interval
+	}
+	return fields
+}
+
+// possibleSizes returns the cluster sizes with which the user's faults, if any, can be injected.
+func possibleSizes(ctx context.Context, c Config, expression string) []option[int] {
+	faults := c.Trial.Nemesis
+	if c.Fixed.Nemesis != "" || !c.KeepTrial || faults == nil {
+		var err error
+		if faults, err = nemesis.Parse(expression, 0, c.Families...); err != nil {
+			return clusterSizes
+		}
+	}
+	sizes := slices.DeleteFunc(slices.Clone(clusterSizes), func(size option[int]) bool {
+		return faults.Possible(ctx, trialWorld{c.Trial.World, c}, cluster.Names(size.value), nil) != nil
+	})
+	if len(sizes) == 0 {
+		return clusterSizes // the trial reports the reason
+	}
+	return sizes
+}
+
+// Draw returns the trial of a seed. It waits until Learn has been called for the seeds that this one
+// learns from, which are at most the first half of the earlier ones. It fails only if ctx ends.
+func (m *Mix) Draw(ctx context.Context, seed uint64) (spec.Trial, error) {
+	var learned triggers.Set
+	if m.learner != nil {
+		var err error
+		if learned, err = m.learner.await(ctx, seed-m.firstSeed); err != nil {
+			return spec.Trial{}, err
+		}
+	}
+	t := m.fixed
+	if t.Replay == "" {
+		t = m.withoutKept(m.draw(rand.New(rand.NewPCG(seed, 0)), learned))
+	}
+	t.Seed = seed
+	return t, nil
+}
+
+// Learn reads the logs of a finished trial. It must be called for every seed that was drawn, with an
+// empty runDir if the trial left none.
+func (m *Mix) Learn(seed uint64, runDir string) {
+	if m.learner != nil {
+		m.learner.learn(seed-m.firstSeed, runDir)
+	}
+}
+
+// Longest returns the largest sum of warm-up, faults phase and recovery that Draw can return.
+func (m *Mix) Longest() time.Duration {
+	return cmp.Or(m.fixed.Warmup, warmup) + cmp.Or(m.fixed.Duration, longestDuration) + cmp.Or(m.fixed.Recovery, m.recovery())
+}
+
+func (m *Mix) draw(random *rand.Rand, learned triggers.Set) spec.Trial {
+	t := spec.Trial{Nodes: choose(random, m.nodes), Settings: m.drawSettings(random), Warmup: warmup, Recovery: m.recovery()}
+	chosen, interval := choose(random, realLoads), choose(random, realIntervals)
+	if m.virtual {
+		chosen, interval = choose(random, loads), choose(random, intervals)
+		t.SyncTime, t.Timeout = choose(random, syncTimes), choose(random, clientTimeouts)
+	}
+	t.Duration, t.Rate = chosen.duration, chosen.rate
+	t = m.fixed.Or(t)
+
+	s := schedule{random: random, vocabulary: m.faults, nodes: t.Nodes, duration: t.Duration}
+	if t.Nemesis == "" {
+		t.Nemesis = s.draw(m.virtual, t.Interval != 0 || len(t.Waits) > 0, m.triggerSource(learned))
+	}
+	if len(t.Waits) == 0 && (m.fixed.Nemesis != "" || s.usesInterval) {
+		t.Interval = cmp.Or(t.Interval, interval)
+	}
+	t.Workload = cmp.Or(t.Workload, chooseWorkload(random, m.workloads, s.losesMemory))
+	return t
+}
+
+// drawSettings chooses a value for each of the target's settings. Some seeds keep all the defaults,
+// which are what most users run.
+func (m *Mix) drawSettings(random *rand.Rand) map[string]string {
+	if percent(random, 15) {
+		return nil
+	}
+	settings := map[string]string{}
+	for _, setting := range m.target.Settings {
+		if len(setting.Values) < 2 {
+			continue
+		}
+		if i := random.IntN(len(setting.Values)); i > 0 {
+			settings[setting.Name] = setting.Values[i]
+		}
+	}
+	return settings
+}
+
+// recovery returns a recovery phase that is long enough to check a claim of convergence.
+func (m *Mix) recovery() time.Duration {
+	length := recovery
+	for _, text := range m.target.Claim.Guarantees {
+		if g, _ := history.ParseGuarantee(text); g.Name == history.Converges {
+			length = max(length, g.Time)
+		}
+	}
+	return length
+}
+
+// withoutKept clears the fields of t that come from Config.Trial.
+func (m *Mix) withoutKept(t spec.Trial) spec.Trial {
+	k := m.kept
+	unset(&t.Workload, k.Workload)
+	unset(&t.Nemesis, k.Nemesis)
+	unset(&t.Interval, k.Interval)
+	unset(&t.Nodes, k.Nodes)
+	unset(&t.Concurrency, k.Concurrency)
+	unset(&t.Rate, k.Rate)
+	unset(&t.Warmup, k.Warmup)
+	unset(&t.Duration, k.Duration)
+	unset(&t.Recovery, k.Recovery)
+	unset(&t.Timeout, k.Timeout)
+	unset(&t.SyncTime, k.SyncTime)
+	t.Settings = maps.Clone(t.Settings) // so that callers do not share a map
+	return t
+}
+
+func unset[T comparable](field *T, kept T) {
+	if *field == kept {
+		*field = *new(T)
+	}
+}

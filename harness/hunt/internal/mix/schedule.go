@@ -1,0 +1,186 @@
+package mix
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/hunt/internal/triggers"
+)
+
+// A triggerSource has the log patterns that faults can wait for.
+type triggerSource struct {
+	hints   []option[string] // from the target
+	learned triggers.Set
+	share   int // percentage of seeds that use triggers
+}
+
+func (m *Mix) triggerSource(learned triggers.Set) triggerSource {
+	source := triggerSource{learned: learned, share: 55}
+	for _, moment := range m.target.Moments {
+		source.hints, source.share = append(source.hints, option[string]{moment.String(), 1}), 80
+	}
+	if m.target.Elected != nil {
+		source.hints = append(source.hints, option[string]{m.target.Elected.String(), 1})
+	}
+	if len(source.hints)+learned.Len() == 0 {
+		source.share = 0
+	}
+	return source
+}
+
+func (s triggerSource) choose(random *rand.Rand) string {
+	if s.learned.Len() == 0 || len(s.hints) > 0 && percent(random, 40) {
+		return choose(random, s.hints)
+	}
+	return s.learned.Choose(random)
+}
+
+// A schedule builds the nemesis expression of one seed.
+type schedule struct {
+	vocabulary
+	random   *rand.Rand
+	nodes    int // zero if unknown
+	duration time.Duration
+
+	words        []string
+	usesInterval bool // some words share the trial's interval
+	losesMemory  bool // a quorum restarts at once
+}
+
+var (
+	instant     = span{ms, 30 * ms}         // shorter than any failure detector's timeout
+	outage      = span{150 * ms, 1500 * ms} // about as long as an election timeout
+	degradation = span{300 * ms, 3000 * ms} // several retransmissions
+	linkDelay   = span{ms, 40 * ms}         // enough to separate protocol steps, too little to cause elections
+	triggerWait = span{2 * ms, 200 * ms}    // up to a few round trips
+	faultCounts = []option[int]{{1, 4}, {2, 4}, {3, 2}}
+)
+
+// draw returns the expression. With onlyInterval, the trial's interval decides when faults begin.
+func (s *schedule) draw(virtual, onlyInterval bool, source triggerSource) string {
+	triggered := len(s.triggered) > 0 && percent(s.random, source.share)
+	if onlyInterval || !virtual || !triggered && percent(s.random, 35) {
+		s.drawShared(virtual, triggered, source)
+	} else {
+		s.drawIndependent(triggered, source)
+	}
+	// Without latency, a protocol step is over before a fault can interrupt it.
+	if s.canLatency && (virtual || triggered) && percent(s.random, 70) {
+		s.add(fmt.Sprintf("latency:all:delay=%v:for=always", linkDelay.choose(s.random)))
+	}
+	if len(s.words) == 0 {
+		return "none"
+	}
+	return strings.Join(s.words, ",")
+}
+
+// drawShared adds faults that take turns at the trial's interval.
+func (s *schedule) drawShared(virtual, triggered bool, source triggerSource) {
+	for range choose(s.random, faultCounts) {
+		if w, ok := s.choose(s.outages); ok && w.restarts() && percent(s.random, 25) {
+			s.add(fmt.Sprintf("%s:for=%v", w.text, instant.choose(s.random)))
+		} else if ok {
+			s.add(w.text)
+		}
+	}
+	if triggered {
+		if w, ok := s.choose(s.triggered); ok {
+			s.add(w.text + triggers.Suffix(source.choose(s.random)))
+		}
+	}
+	if w, ok := s.choose(s.degraders); ok && percent(s.random, 50) {
+		s.add(w.text)
+	}
+	// In real time, a membership change takes many seconds.
+	if w, ok := s.choose(s.members); ok && (virtual || s.duration >= longestDuration) && percent(s.random, 30) {
+		s.add(w.text)
+	}
+	if s.usesInterval = len(s.words) > 0; s.usesInterval && percent(s.random, 70) {
+		s.add("overlap")
+	}
+}
+
+// drawIndependent adds faults that each have their own length and rate.
+func (s *schedule) drawIndependent(triggered bool, source triggerSource) {
+	count := choose(s.random, faultCounts)
+	if triggered {
+		count = min(count, 2) // the rarer lines appear only after other faults
+		for range 1 + s.random.IntN(2) {
+			s.addTriggered(source.choose(s.random))
+		}
+	}
+	for range count {
+		if w, ok := s.choose(s.outages); ok {
+			length := s.length(w)
+			s.add(fmt.Sprintf("%s:for=%v:every=%v", w.text, length, s.gap(w, length, count)))
+		}
+	}
+	if w, ok := s.choose(s.degraders); ok && percent(s.random, 40) {
+		length := degradation.choose(s.random)
+		s.add(fmt.Sprintf("%s:for=%v:every=%v", w.text, length, span{length, 2 * length}.choose(s.random)))
+	}
+	if w, ok := s.choose(s.members); ok && percent(s.random, 22) {
+		s.add(fmt.Sprintf("%s:every=%v", w.text, span{200 * ms, 1500 * ms}.choose(s.random)))
+	}
+}
+
+func (s *schedule) addTriggered(pattern string) {
+	w, ok := s.choose(s.triggered)
+	if !ok {
+		return
+	}
+	text := fmt.Sprintf("%s:for=%v:every=%v", w.text, s.length(w), s.limited(span{100 * ms, 1000 * ms}.choose(s.random)))
+	if percent(s.random, 60) {
+		text += fmt.Sprintf(":after=%v", triggerWait.choose(s.random))
+	}
+	s.add(text + triggers.Suffix(pattern))
+}
+
+// length returns the mean length of a word's faults.
+func (s *schedule) length(w word) time.Duration {
+	share := 8
+	if w.restarts() {
+		share = 55
+	}
+	if percent(s.random, share) {
+		return instant.choose(s.random)
+	}
+	if s.duration >= 10*time.Second && percent(s.random, 30) { // for systems with long timeouts
+		return span{outage.high, 4 * time.Second}.choose(s.random)
+	}
+	return outage.choose(s.random)
+}
+
+// gap returns the mean time between a word's faults, given the number of words. It leaves the
+// system time to make progress, without which there is nothing to check.
+func (s *schedule) gap(w word, length time.Duration, words int) time.Duration {
+	rest := span{100 * ms, 800 * ms}
+	switch {
+	case w.hitsQuorum():
+		rest = span{500 * ms, 1500 * ms}
+	case strings.HasPrefix(w.shape(), "link"): // several cuts at once make arbitrary topologies
+		return s.limited(span{length / 3, length}.choose(s.random))
+	}
+	return s.limited(rounded((length + rest.choose(s.random)) * time.Duration(3+words) / 4))
+}
+
+// limited raises a gap so that a word has at most about 500 faults.
+func (s *schedule) limited(gap time.Duration) time.Duration {
+	return max(gap, 30*ms, rounded(s.duration/500))
+}
+
+// choose returns a word that suits the cluster's size, if there is one.
+func (s *schedule) choose(words []option[word]) (word, bool) {
+	w := choose(s.random, slices.DeleteFunc(slices.Clone(words), func(w option[word]) bool { return s.nodes != 0 && w.value.nodes > s.nodes }))
+	s.losesMemory = s.losesMemory || w.restarts() && w.hitsQuorum()
+	return w, w.text != ""
+}
+
+func (s *schedule) add(text string) {
+	if !slices.Contains(s.words, text) {
+		s.words = append(s.words, text)
+	}
+}

@@ -1,0 +1,146 @@
+package mix
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/hunt/internal/triggers"
+	"github.com/rashomon-io/rashomon/nemesis"
+)
+
+// A vocabulary has the words of a nemesis expression that seeds choose from.
+type vocabulary struct {
+	outages    []option[word] // take nodes or links out of service
+	degraders  []option[word] // slow the system down or mislead it
+	members    []option[word]
+	triggered  []option[word] // outages for log triggers
+	canLatency bool
+}
+
+// A word is a fault without options, and the smallest cluster that it can be injected into.
+type word struct {
+	text  string
+	nodes int
+}
+
+func (w word) family() string {
+	family, _, _ := strings.Cut(w.text, ":")
+	return family
+}
+
+func (w word) shape() string {
+	_, shape, _ := strings.Cut(w.text, ":")
+	return shape
+}
+
+// restarts reports whether the victims lose their memory.
+func (w word) restarts() bool { return w.family() == "kill" || w.family() == "powerloss" }
+
+// hitsQuorum reports whether no quorum is left to serve during the fault.
+func (w word) hitsQuorum() bool {
+	return slices.Contains([]string{"all", "majority", "isolated"}, w.shape())
+}
+
+var (
+	outageWords = []option[string]{
+		{"partition", 14}, {"partition:leader", 10}, {"partition:leader-minority", 6}, {"partition:leader-mute", 3}, {"partition:leader-deaf", 3},
+		{"partition:one", 4}, {"partition:follower", 4}, {"partition:majority-minority", 2}, {"partition:halves", 3}, {"partition:bridge", 2},
+		{"partition:majorities-ring", 1}, {"partition:one-way", 1}, {"partition:isolated", 1}, {"partition:link", 5}, {"partition:link-one-way", 5},
+		{"kill", 5}, {"kill:one", 5}, {"kill:leader", 4}, {"kill:follower", 2}, {"kill:majority", 2}, {"kill:all", 4},
+		{"pause", 4}, {"pause:leader", 5}, {"pause:one", 2},
+		{"powerloss", 4}, {"powerloss:one", 5}, {"powerloss:leader", 2}, {"powerloss:majority", 4}, {"powerloss:all", 7},
+	}
+	degraderWords = []option[string]{
+		{"latency", 5}, {"latency:all", 2}, {"latency:one", 3}, {"loss", 4}, {"loss:all", 3}, {"flaky", 3}, {"slow", 2},
+		{"slowdisk", 4}, {"slowdisk:all", 1}, {"clock", 4}, {"partition:clients", 1}, {"latency:clients", 1},
+	}
+	memberWords = []option[string]{
+		{"members", 6}, {"members:leader", 5}, {"members:grow", 1}, {"members:shrink", 1}, {"members:replace", 1}, {"members:renew", 1},
+	}
+	triggeredWords = []option[string]{
+		{"partition:writer", 10}, {"partition:writer-minority", 3}, {"partition:writer-mute", 2}, {"partition:writer-deaf", 2},
+		{"partition:halves", 1}, {"partition:majority-minority", 2}, {"partition:link", 1}, {"partition:leader", 2},
+		{"pause:writer", 4}, {"kill:writer", 4}, {"kill:one", 3}, {"kill:leader", 1}, {"kill:all", 2},
+		{"powerloss:writer", 6}, {"powerloss:one", 4}, {"powerloss:majority", 1}, {"powerloss:all", 3},
+	}
+)
+
+// customFamilyWeight is that of each custom family among the outages, and half of it among the triggered faults.
+const customFamilyWeight = 20
+
+// newVocabulary returns the words that the world and the target support. A size of zero means that
+// the size of the cluster varies or is unknown.
+func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
+	world := &cachedWorld{World: trialWorld{c.Trial.World, c}, answers: map[cluster.Fault]error{}}
+	sizes := []int{size}
+	if size == 0 {
+		sizes = []int{3, 4, 5}
+	}
+	supported := func(texts []option[string], suffix string) (words []option[word]) {
+		for _, text := range texts {
+			faults, err := nemesis.Parse(text.value+suffix, 0, c.Families...)
+			if err != nil {
+				continue // a custom family need not have the writer variant
+			}
+			i := slices.IndexFunc(sizes, func(n int) bool { return faults.Possible(ctx, world, cluster.Names(n), nil) == nil })
+			if i >= 0 {
+				words = append(words, option[word]{word{text.value, sizes[i]}, text.weight})
+			}
+		}
+		return words
+	}
+	outages, triggered := slices.Clone(outageWords), slices.Clone(triggeredWords)
+	for _, family := range c.Families {
+		if !family.ByName {
+			outages = append(outages, option[string]{family.Name, customFamilyWeight})
+			triggered = append(triggered, option[string]{family.Name + ":writer", customFamilyWeight / 2})
+		}
+	}
+	return vocabulary{
+		outages: supported(outages, ""), degraders: supported(degraderWords, ""), members: supported(memberWords, ""),
+		triggered:  supported(triggered, triggers.Suffix(".")),
+		canLatency: len(supported([]option[string]{{"latency:all", 1}}, "")) > 0,
+	}
+}
+
+// A trialWorld supports the faults that the hunt's trials can inject, which depend on the target
+// and on the workers' runtime too.
+type trialWorld struct {
+	cluster.World
+	config Config
+}
+
+func (w trialWorld) Supports(ctx context.Context, fault cluster.Fault) error {
+	target := w.config.Trial.Target
+	_, attached := w.World.(cluster.Standing)
+	switch {
+	case fault == cluster.PauseFault && w.config.Repeats:
+		return nil
+	case fault == cluster.VersionFault && target.Upgrade == nil:
+		return errors.ErrUnsupported
+	case fault != cluster.MembersFault:
+		return w.World.Supports(ctx, fault)
+	case attached, target.Join == nil, target.Leave == nil, target.Members == nil, len(target.Roles) > 0,
+		target.MembersIn != "" && target.MembersIn != w.Name():
+		return errors.ErrUnsupported
+	}
+	return nil
+}
+
+// A cachedWorld asks about each fault only once, because a real world may run a program to find out.
+type cachedWorld struct {
+	cluster.World
+	answers map[cluster.Fault]error
+}
+
+func (w *cachedWorld) Supports(ctx context.Context, fault cluster.Fault) error {
+	answer, known := w.answers[fault]
+	if !known {
+		answer = w.World.Supports(ctx, fault)
+		w.answers[fault] = answer
+	}
+	return answer
+}

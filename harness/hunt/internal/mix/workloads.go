@@ -1,0 +1,60 @@
+package mix
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/workloads"
+)
+
+// Workloads are the names of the built-in workloads that seeds choose from, best first.
+var Workloads = func() (names []string) {
+	for _, w := range workloadWeights {
+		names = append(names, w.value)
+	}
+	return names
+}()
+
+// workloadWeights favor the workloads whose checkers detect the most.
+var workloadWeights = []option[string]{
+	{"register", 36}, {"set", 18}, {"atomic-commit", 40}, {"list-append", 22},
+	{"log", 4}, {"queue", 3}, {"counter", 3}, {"lock", 2}, {"unique-ids", 2}, {"bank", 2},
+	{"rw-register", 1}, {"txn-bank", 1}, {"write-skew", 1}, {"long-fork", 1}, {"monotonic", 1}, {"txn-lock", 1},
+}
+
+const customWorkloadWeight = 20
+
+// servedWorkloads returns the workloads that the target's client implements and the trial's flags allow.
+func servedWorkloads(ctx context.Context, c Config) (served []option[string]) {
+	failFast, valueSize := c.Fixed.FailFast || c.Trial.FailFast, max(c.Fixed.ValueSize, c.Trial.ValueSize)
+	for _, workload := range c.Workloads {
+		name, weight := workload.Name(), customWorkloadWeight
+		if i := slices.Index(Workloads, name); i >= 0 {
+			weight = workloadWeights[i].weight
+		} else if _, err := workloads.ByName(name); err == nil {
+			continue
+		}
+		if lack, known := harness.Serves(ctx, c.Trial.Target, workload); lack != nil || !known ||
+			failFast && harness.CanFailFast(workload) != nil ||
+			harness.CheckValueSize(ctx, c.Trial.Target, workload, valueSize) != nil {
+			continue
+		}
+		served = append(served, option[string]{name, weight})
+	}
+	if len(served) == 0 && len(c.Workloads) > 0 && c.Trial.Workload != nil {
+		return []option[string]{{c.Trial.Workload.Name(), 1}} // a client may need a cluster to say what it supports
+	}
+	return served
+}
+
+// chooseWorkload returns a random workload. If most nodes will restart together, it prefers set,
+// in which no later write hides a lost one.
+func chooseWorkload(random *rand.Rand, served []option[string], losesMemory bool) string {
+	const set = "set"
+	if losesMemory && percent(random, 60) && slices.ContainsFunc(served, func(w option[string]) bool { return w.value == set }) {
+		return set
+	}
+	return choose(random, served)
+}
