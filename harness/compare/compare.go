@@ -1,0 +1,195 @@
+// Package compare runs several systems under the same operations and faults, and sums up what each
+// one refused and what it got wrong. It is the library behind the compare command.
+package compare
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/runname"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/oneline"
+	"github.com/rashomon-io/rashomon/reports"
+)
+
+// MaxRepeat is the limit of Options.Repeat.
+const MaxRepeat = 1000
+
+// Options configure a comparison. The zero value is valid.
+type Options struct {
+	// Seed is the seed of each system's first trial. The default is random.
+	Seed uint64
+	// Repeat is the number of trials per system, with consecutive seeds. The default is 1; with
+	// more, the metrics get confidence intervals.
+	Repeat int
+	// Dir is a new or empty directory for the runs, comparison.json and report.html. The default
+	// is runs/compare-TIME.
+	Dir string
+	// Command is shown in the reports as the way to repeat the comparison.
+	Command string
+	// Progress, if not nil, receives a line for each trial that begins or cannot be run.
+	Progress io.Writer
+}
+
+// A Result is the outcome of a comparison.
+type Result struct {
+	// Comparison is the content of comparison.json. [reports.ComparisonSummary] prints it.
+	Comparison reports.Comparison
+	// AsClaimed is NotAsClaimed if any run broke its target's claim. Otherwise it is Undecided if
+	// any trial was inconclusive or did not run.
+	AsClaimed checker.Conformance
+	// Runs are the trials that have a verdict, ordered by system and seed, without their histories.
+	Runs []reports.Entry
+	// Dir is the comparison's directory, and Report the path of its HTML page.
+	Dir, Report string
+}
+
+// Run runs the systems' trials one after another and writes the comparison. It runs every system
+// under one seed before it takes the next, so that stopping early leaves them comparable.
+//
+// A trial that cannot be run does not stop the others. In that case, or if ctx ends, Run returns
+// the result of the remaining trials together with an error. The result is nil only if no
+// comparison was written.
+func Run(ctx context.Context, systems []System, options Options) (*Result, error) {
+	c, err := newComparison(systems, options)
+	if err != nil {
+		return nil, err
+	}
+	interrupted := c.runAll(ctx)
+	result := &Result{Comparison: reports.NewComparison(c.Command, c.tried), Dir: c.Dir, Report: filepath.Join(c.Dir, history.ReportFile)}
+	if err := reports.WriteComparison(c.Dir, result.Comparison); err != nil {
+		return nil, errors.Join(interrupted, err)
+	}
+	for _, tried := range c.tried {
+		result.Runs = append(result.Runs, tried.Runs...)
+	}
+	result.AsClaimed = conformance(result.Runs, c.planned())
+	if c.failed > 0 {
+		c.errs = append(c.errs, fmt.Errorf("%d of %d trials could not be run", c.failed, c.planned()))
+	}
+	return result, errors.Join(append(c.errs, interrupted)...)
+}
+
+func conformance(runs []reports.Entry, planned int) checker.Conformance {
+	switch {
+	case slices.ContainsFunc(runs, func(e reports.Entry) bool { return e.Result.AsClaimed == checker.NotAsClaimed }):
+		return checker.NotAsClaimed
+	case len(runs) < planned, slices.ContainsFunc(runs, func(e reports.Entry) bool { return e.Result.AsClaimed != checker.AsClaimed }):
+		return checker.Undecided
+	}
+	return checker.AsClaimed
+}
+
+// A comparison is the state of one call of Run.
+type comparison struct {
+	Options
+	systems []System
+	tried   []reports.Tried // by system
+	began   time.Time
+	begun   int     // trials
+	failed  int     // trials that could not be run
+	errs    []error // from trials that have a verdict, such as a failed cleanup
+}
+
+// newComparison validates the arguments, fills in the defaults and creates the directory.
+func newComparison(systems []System, options Options) (*comparison, error) {
+	if len(systems) == 0 {
+		return nil, errors.New("compare: there are no systems to compare")
+	}
+	if options.Repeat < 0 || options.Repeat > MaxRepeat {
+		return nil, fmt.Errorf("compare: invalid Repeat %d (want 1 to %d)", options.Repeat, MaxRepeat)
+	}
+	c := &comparison{Options: options, systems: systems, began: time.Now()}
+	for _, system := range systems {
+		if system.Trial == nil {
+			return nil, fmt.Errorf("compare: the system %q has no Trial function", system.Name)
+		}
+		c.tried = append(c.tried, reports.Tried{Name: system.Name})
+	}
+	c.Seed, c.Repeat = cmp.Or(c.Seed, spec.RandomSeed()), max(c.Repeat, 1)
+	if c.Progress == nil {
+		c.Progress = io.Discard
+	}
+	return c, c.makeDir()
+}
+
+func (c *comparison) makeDir() (err error) {
+	if c.Dir == "" {
+		c.Dir, err = history.CreateRunDir("runs", "compare", c.began)
+		return err
+	}
+	entries, _ := os.ReadDir(c.Dir) // MkdirAll reports an unusable path
+	// CreateRunDir leaves a directory for logs.
+	if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() != history.LogsDir }) {
+		return fmt.Errorf("compare: %s is not empty; choose a new or empty directory", c.Dir)
+	}
+	return os.MkdirAll(c.Dir, 0o777)
+}
+
+func (c *comparison) planned() int { return len(c.systems) * c.Repeat }
+
+// runAll runs the trials. It returns an error if ctx ended before they were done.
+func (c *comparison) runAll(ctx context.Context) error {
+	for round := range c.Repeat {
+		seed := c.Seed + uint64(round)
+		for i := range c.systems {
+			tried := &c.tried[i]
+			label, entry, err := c.runTrial(ctx, i, seed)
+			if err == nil || entry.Result.Verdict != "" {
+				entry.Run.History = history.History{} // to save memory; reports read it again
+				tried.Runs = append(tried.Runs, entry)
+				if err != nil {
+					c.errs = append(c.errs, fmt.Errorf("%s: %w", label, err))
+				}
+				continue
+			}
+			tried.Untried = append(tried.Untried, reports.Untried{Seed: seed, Reason: err.Error()})
+			if ctx.Err() != nil {
+				return err
+			}
+			c.failed++
+			fmt.Fprintf(c.Progress, "%s could not be run: %s\n", label, oneline.Error(err))
+		}
+	}
+	return nil
+}
+
+// runTrial runs one trial of the i'th system. The label names the system in messages.
+func (c *comparison) runTrial(ctx context.Context, i int, seed uint64) (label string, entry reports.Entry, err error) {
+	system := c.systems[i]
+	trial, err := system.Trial(seed)
+	if err != nil {
+		c.announce(system.Name, seed)
+		return system.Name, entry, err
+	}
+	label = trial.Target.String()
+	c.announce(label, seed)
+	name := runname.Numbered(i+1, system.Name)
+	if c.Repeat > 1 {
+		name = runname.Seeded(i+1, system.Name, seed)
+	}
+	trial.Seed, trial.Dir = seed, filepath.Join(c.Dir, name)
+	entry.Run, entry.Result, err = harness.Run(ctx, trial)
+	return label, entry, err
+}
+
+// announce reports that a trial begins, and estimates the remaining time.
+func (c *comparison) announce(label string, seed uint64) {
+	estimate := ""
+	if c.begun > 0 {
+		left := time.Since(c.began) / time.Duration(c.begun) * time.Duration(c.planned()-c.begun)
+		estimate = fmt.Sprintf(", about %v left", left.Round(time.Second))
+	}
+	c.begun++
+	fmt.Fprintf(c.Progress, "trial %d of %d: %s, seed %d%s\n", c.begun, c.planned(), label, seed, estimate)
+}

@@ -1,0 +1,61 @@
+package compare
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/nemesis"
+	"github.com/rashomon-io/rashomon/reports"
+)
+
+// The settings that [Targets] gives a trial that does not set them. With DefaultDuration, comparing
+// four systems in containers takes less than five minutes.
+const (
+	DefaultDuration = 10 * time.Second
+	DefaultRate     = 600 // operations per second
+
+	defaultQuiet    = 2 * time.Second
+	defaultRecovery = 3 * time.Second
+)
+
+// A System is one side of a comparison.
+type System struct {
+	// Name labels the system's run directories, and the system itself if none of its trials ran.
+	Name string
+	// Trial returns a new trial for the seed. [Run] sets its Seed and Dir.
+	Trial func(seed uint64) (harness.Trial, error)
+}
+
+// Targets returns systems that run the same trial against each of the targets. It calls newTrial
+// once for every run, because some workloads can be used only once.
+//
+// A single trial adapts its rate, its phases and the pace of its faults to the target, which would
+// make the results incomparable. Targets therefore fixes those that the trial does not set. Each run
+// gets an HTML report unless the trial has its own Report function.
+func Targets(newTrial func() harness.Trial, targets ...harness.Target) []System {
+	systems := make([]System, len(targets))
+	for i, target := range targets {
+		systems[i] = System{Name: target.String(), Trial: func(uint64) (harness.Trial, error) {
+			trial := withFixedTiming(newTrial())
+			trial.Target = target
+			if trial.Report == nil {
+				trial.Report = reports.Write
+			}
+			return trial, nil
+		}}
+	}
+	return systems
+}
+
+func withFixedTiming(trial harness.Trial) harness.Trial {
+	trial.Rate = cmp.Or(trial.Rate, DefaultRate)
+	trial.Quiet = cmp.Or(trial.Quiet, defaultQuiet)
+	trial.Duration = cmp.Or(trial.Duration, DefaultDuration)
+	trial.Recovery = cmp.Or(trial.Recovery, defaultRecovery)
+	if schedule, ok := trial.Nemesis.(nemesis.Schedule); ok && len(trial.Waits) == 0 {
+		schedule.Interval = cmp.Or(schedule.Interval, nemesis.DefaultInterval)
+		trial.Nemesis = schedule
+	}
+	return trial
+}
