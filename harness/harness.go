@@ -72,6 +72,9 @@ type Trial struct {
 
 	// WorkloadFile is the absolute path of the file that describes the Workload, if one does: a replay needs it.
 	WorkloadFile string
+	// ReplayOf is the path of the nemesis.jsonl that Nemesis replays, if any. The run then notes if the
+	// violation that was recorded with it does not recur. [Trial.Replay] sets it.
+	ReplayOf string
 	// Dir is the run directory; default runs/<target>-<workload>-<time>.
 	Dir string
 	// Progress receives a line now and then; nil means silence. live.Terminal(os.Stderr) has a line
@@ -91,6 +94,8 @@ type Trial struct {
 	deadline  time.Time // by which it must have ended; zero means never
 	watched   bool      // for violations while it runs
 	test      string    // whose Check it is
+
+	recordedAnomaly string // of the run that Rerun repeats
 }
 
 // The bounds of a trial.

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -97,11 +98,19 @@ type Replayer interface {
 }
 
 // Replay returns the trial that a run directory holds, of the same Target, Workload and
-// World: clients issue the same operations at the same times (see Again), and the same
+// World. Where possible, that is the exact repetition of [Trial.Rerun]. Otherwise
+// clients issue the same operations at the same times (see Again), and the same
 // faults are played. If there are any, the Nemesis must be a Replayer, such as
 // nemesis.Schedule{}, which knows the built-in faults.
 func (t Trial) Replay(dir string) (Trial, error) {
-	run, err := history.ReadRun(history.PlanOf(dir))
+	if rerun, ok := t.Rerun(dir); ok {
+		return rerun, nil
+	}
+	plan, err := filepath.Abs(history.PlanOf(dir))
+	if err != nil {
+		return t, fmt.Errorf("replay: %w", err)
+	}
+	run, err := history.ReadRun(plan)
 	if err != nil {
 		return t, fmt.Errorf("replay: %w", err)
 	}
@@ -114,12 +123,13 @@ func (t Trial) Replay(dir string) (Trial, error) {
 	case slices.ContainsFunc(run.Events, func(e history.Event) bool { return e.Type == history.Inject }):
 		return t, fmt.Errorf("replay: %s contains faults, but the trial's Nemesis cannot replay them; use nemesis.Schedule{}, or nemesis.With for custom faults", dir)
 	}
-	was := run.Manifest
-	t.Workload = Again(t.Workload, run)
-	t.Nodes, t.Concurrency, t.Rate, t.Operations, t.FailFast = len(was.Nodes), was.Concurrency, -1, 0, false
-	t.Quiet, t.Duration, t.Recovery, t.Timeout, t.Seed = was.Quiet, was.Faults, was.Recovery, was.Timeout, was.Seed
-	t.ValueSize = was.ValueSize
-	t.Timeouts, t.Waits = withDefaults(t.Timeouts, was.Timeouts), nil
+	t.adoptSettings(run.Manifest)
+	if len(run.Events) > 0 {
+		t.ReplayOf = filepath.Join(plan, history.NemesisFile)
+	}
+	if run.Manifest.Replayed || len(run.History.Operations) > 0 { // the plan of a replay of faults has none
+		t.Workload, t.Rate, t.Operations = Again(t.Workload, run), -1, 0
+	}
 	return t, nil
 }
 

@@ -72,6 +72,9 @@ func tellsWrong(r checker.Result) bool {
 
 func heading(manifest history.Manifest, result checker.Result) string {
 	line := manifest.System() + ": " + result.Judgement()
+	if missing := result.NotRecurred(manifest); missing != "" {
+		line = manifest.System() + ": " + missing + "; the replay itself is " + result.Judgement()
+	}
 	if expect := manifest.Claim.Expect; len(expect) > 0 {
 		line += fmt.Sprintf(" (expect: %s)", strings.Join(expect, ", "))
 	}

@@ -336,7 +336,8 @@ func (r *run) writeManifest(virtual bool) error {
 		Derived: history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}, Timeouts: r.Timeouts,
 		Seed: r.Seed, ValueSize: r.ValueSize, Settings: r.Settings, SyncTime: r.SyncTime, Replayed: replayed, Test: r.test, Command: r.Command, KeyPrefix: r.keyPrefix, Started: time.Now(),
 	}
-	return history.WriteManifest(r.Dir, r.manifest)
+	r.manifest.Request, r.manifest.RecordedAnomaly = r.request(), r.replayedAnomaly()
+	return errors.Join(history.WriteManifest(r.Dir, r.manifest), r.writePlan())
 }
 
 // updateManifest records the timing that has been chosen so far.
@@ -349,7 +350,9 @@ func (r *run) updateManifest() (err error) {
 	if r.Repeat != nil && !m.Virtual { // in a simulation, the seed determines the timing
 		m.Command = r.Repeat(r.timing())
 	}
-	if !reflect.DeepEqual(m, r.manifest) {
+	if r.deterministic() { // see finishManifest
+		r.manifest = m
+	} else if !reflect.DeepEqual(m, r.manifest) {
 		r.manifest = m
 		r.aside(func(context.Context) { err = history.WriteManifest(r.Dir, m) })
 	}
@@ -460,6 +463,9 @@ func (r *run) judge(ctx context.Context) (recorded *history.Run, result checker.
 	r.tell("checking …")
 	defer live.To(r.Progress).Time(r.Target.String(), "checking, %.0f s …")()
 	recorded, err = history.ReadRun(r.Dir)
+	if err == nil {
+		err = r.finishManifest(recorded)
+	}
 	if err != nil {
 		return nil, result, err
 	}

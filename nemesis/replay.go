@@ -66,14 +66,25 @@ func Replay(events []history.Event, own ...Family) (harness.Nemesis, error) {
 
 // Replay implements harness.Replayer. It knows the built-in families, and the schedule's.
 func (s Schedule) Replay(events []history.Event) (harness.Nemesis, error) {
-	var own []Family
+	return Replay(events, s.customFamilies()...)
+}
+
+// FaultInterval implements harness.Scheduler.
+func (s Schedule) FaultInterval() time.Duration { return s.Interval }
+
+// Reschedule implements harness.Scheduler. It knows the built-in families, and the schedule's.
+func (s Schedule) Reschedule(name string, interval time.Duration) (harness.Nemesis, error) {
+	return Parse(name, interval, s.customFamilies()...)
+}
+
+func (s Schedule) customFamilies() (own []Family) {
 	for _, p := range s.picks {
 		known := func(f Family) bool { return f.Name == p.family.Name }
 		if p.family.own() != nil && !slices.ContainsFunc(own, known) {
 			own = append(own, *p.family)
 		}
 	}
-	return Replay(events, own...)
+	return own
 }
 
 const forever = time.Duration(1<<63 - 1)
@@ -157,6 +168,7 @@ func (r replay) Name() string {
 
 // Play implements harness.Nemesis.
 func (r replay) Play(ctx context.Context, stage harness.Stage) error {
+	defer r.askAhead(ctx, &stage)()
 	return playListed(ctx, stage, r)
 }
 

@@ -45,6 +45,8 @@ func runsReason(runs []reports.Entry) string {
 			why = first.Run.Manifest.System() + ": " + why
 		}
 		return ofSeveral(len(undecided), len(runs), "runs could not be decided") + why
+	case len(runs) == 1 && runs[0].Result.NotRecurred(runs[0].Run.Manifest) != "":
+		return runs[0].Result.NotRecurred(runs[0].Run.Manifest)
 	case len(anomalies) > 0:
 		return onlyExpected(violators, anomalies)
 	case len(runs) == 1:

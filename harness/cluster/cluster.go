@@ -488,6 +488,13 @@ type Virtual interface {
 	Live(ctx context.Context, seed uint64, dir string, f func(ctx context.Context, dir string, aside func(func()))) error
 }
 
+// A Deterministic is a Virtual in which the seed may determine a trial's whole history.
+type Deterministic interface {
+	Virtual
+	// Repeats reports whether it does in this process.
+	Repeats() bool
+}
+
 // An Injector changes nodes and links: it injects faults and heals them. All methods
 // may be called concurrently.
 type Injector interface {

@@ -58,6 +58,10 @@ type Manifest struct {
 	// Replayed means that clients did what a history says, and no more: that is not little by
 	// mistake. A replay of this run has them do the same again.
 	Replayed bool `json:"replayed,omitempty"`
+	// RecordedAnomaly, in a replay or its plan, is the anomaly that the replayed run showed.
+	RecordedAnomaly string `json:"recorded_anomaly,omitempty"`
+	// Request is set if the seed determines the run.
+	Request *Request `json:"request,omitempty"`
 	// Test is the name of the Go test whose harness.Check it was; empty for a command's run.
 	Test string `json:"test,omitempty"`
 	// Command repeats the run.

@@ -15,7 +15,7 @@ import (
 func planned(run *history.Run) *history.Run {
 	plan := &history.Run{Manifest: run.Manifest}
 	plan.Manifest.Replayed, plan.Manifest.RatePerSecond, plan.Manifest.Operations, plan.Manifest.Command = true, 0, 0, ""
-	plan.Manifest.Derived = history.Derived{}
+	plan.Manifest.Derived, plan.Manifest.Request = history.Derived{}, nil
 	injected := map[int]bool{}
 	for _, e := range run.Events {
 		if e.Type == history.Trouble && !injected[e.Fault] { // a failed injection may have had an effect

@@ -236,7 +236,8 @@ func (s *session) save(result *Result, options Options) error {
 		return err
 	}
 	plan := *s.best
-	run.Manifest.Command = ""
+	plan.Manifest.RecordedAnomaly = string(s.finding.Violation.Anomaly)
+	run.Manifest.RecordedAnomaly, run.Manifest.Command = plan.Manifest.RecordedAnomaly, ""
 	if options.Command != nil {
 		run.Manifest.Command = options.Command(dir)
 	}

@@ -74,7 +74,21 @@ func firstCandidates(run *history.Run, violations []anomaly.Violation) []*histor
 	for _, v := range violations[:min(len(violations), maxWitnesses)] {
 		witnesses = append(witnesses, until(v.At(), withOperations(run, witness(run, v))))
 	}
-	return slices.Insert(witnesses, 1, until(violations[0].At(), run), run)
+	whole := []*history.Run{until(violations[0].At(), run), run}
+	if slices.ContainsFunc(run.Events, func(e history.Event) bool { return e.Moment != nil }) {
+		whole = append(whole, withoutTriggers(run))
+	}
+	return slices.Insert(witnesses, 1, whole...)
+}
+
+// withoutTriggers makes faults start at their recorded times instead of waiting for log lines.
+func withoutTriggers(run *history.Run) *history.Run {
+	changed := *run
+	changed.Events = slices.Clone(run.Events)
+	for i := range changed.Events {
+		changed.Events[i].Moment = nil
+	}
+	return &changed
 }
 
 // margin returns the least distance between an operation of the witness and the start or end of a

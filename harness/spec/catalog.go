@@ -228,8 +228,7 @@ func (c Catalog) applySettings(t Trial, trial harness.Trial) (_ harness.Trial, e
 	switch {
 	case len(t.Waits) > 0 && (t.Interval != 0 || t.Replay != ""):
 		err = errors.New("--waits applies to the default schedule and cannot be combined with --interval or --replay")
-	case t.Replay != "":
-		trial, err = c.applyReplay(t, trial)
+	case t.Replay != "": // applied last
 	case t.Nemesis != "":
 		trial.Nemesis, err = nemesis.Parse(t.Nemesis, t.Interval, c.Families...)
 	case t.Interval != 0 && isSchedule:
@@ -266,6 +265,9 @@ func (c Catalog) applySettings(t Trial, trial harness.Trial) (_ harness.Trial, e
 	override(&trial.SyncTime, t.SyncTime)
 	override(&trial.FailFast, t.FailFast)
 	override(&trial.Seed, t.Seed)
+	if t.Replay != "" {
+		return c.applyReplay(t, trial)
+	}
 	return trial, nil
 }
 

@@ -7,9 +7,12 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/yamlfile"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -41,6 +44,9 @@ func (t Trial) WithReplayed() (Trial, error) {
 		FailoverTimeout: m.Timeouts.Failover, LeaderTimeout: m.Timeouts.Leader, MembershipTimeout: m.Timeouts.Membership,
 		ReadyTimeout: m.Timeouts.Ready, RecoveryTimeout: m.Timeouts.Recovery, StartTimeout: m.Timeouts.Start,
 	}
+	if name, _, _ := strings.Cut(t.Target, ":"); name != "" && name != m.Target && (m.File == "" || !yamlfile.HasExtension(name)) {
+		recorded.Settings = nil // they belong to another target
+	}
 	if len(t.Allow)+len(t.Forbid) == 0 {
 		recorded.Allow, recorded.Forbid = m.Claim.Allow, m.Claim.Forbid
 	}
@@ -61,13 +67,35 @@ func (t Trial) withReplayedDuration() (Trial, error) {
 	return t, nil
 }
 
+// rerun returns the exact repetition of the replayed run, if that is possible and t changes nothing
+// that affects its history.
+func (c Catalog) rerun(t Trial, trial harness.Trial) (harness.Trial, bool) {
+	recorded, err := Trial{Replay: t.Replay}.WithReplayed()
+	recorded.Nemesis, recorded.Interval = t.Nemesis, t.Interval // which a replay ignores
+	recorded.CheckTime, recorded.CheckMemoryMiB, recorded.Allow, recorded.Forbid = t.CheckTime, t.CheckMemoryMiB, t.Allow, t.Forbid
+	if err != nil || filepath.Base(t.Replay) != history.NemesisFile || t.Target != recorded.Target || !slices.Equal(t.Flags(), recorded.Flags()) {
+		return trial, false
+	}
+	if schedule, ok := trial.Nemesis.(nemesis.Schedule); ok || trial.Nemesis == nil {
+		if _, err := nemesis.Parse("none", 0, c.Families...); err != nil { // With would panic
+			return trial, false
+		}
+		trial.Nemesis = nemesis.Combine(schedule, nemesis.With(c.Families...))
+	}
+	return trial.Rerun(filepath.Dir(t.Replay))
+}
+
 // applyReplay makes the trial inject the recorded faults. If the recorded run had fixed operations,
 // as a shrunk run does, the trial issues those too.
 func (c Catalog) applyReplay(t Trial, trial harness.Trial) (harness.Trial, error) {
+	if rerun, ok := c.rerun(t, trial); ok {
+		return rerun, nil
+	}
 	events, err := readEvents(t.Replay)
 	if err != nil {
 		return trial, err
 	}
+	trial.ReplayOf = t.Replay
 	if replayer, ok := trial.Nemesis.(harness.Replayer); ok {
 		trial.Nemesis, err = replayer.Replay(events)
 	} else {

@@ -44,6 +44,9 @@ func (world) Live(ctx context.Context, seed uint64, dir string, f func(ctx conte
 	return live(ctx, standstill, func(ctx context.Context, aside func(func())) { f(context.WithValue(ctx, seedKey{}, seed), name, aside) })
 }
 
+// Repeats implements cluster.Deterministic.
+func (world) Repeats() bool { return overlay.Repeats() }
+
 // showLabels has the trace of a panic tell whether a node's goroutine did it.
 func showLabels() {
 	const labels = "tracebacklabels=1"

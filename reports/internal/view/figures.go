@@ -231,6 +231,9 @@ func expected(e Cleaned) string {
 // VerdictLine is the judgement in one line, with its reasons.
 func VerdictLine(e Cleaned) string {
 	line := e.Name() + ": " + e.Result.Judgement()
+	if missing := e.Unclean.Result.NotRecurred(e.Run.Manifest); missing != "" {
+		line = e.Name() + ": " + Clean(missing, 300) + "; the replay itself is " + e.Result.Judgement()
+	}
 	promises := promised(e)
 	if len(Admission(e).Expect) > 0 && e.Result.Verdict == checker.Valid {
 		promises[0] += ", and showed none"

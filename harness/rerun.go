@@ -1,0 +1,220 @@
+package harness
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"maps"
+	"os"
+	"path/filepath"
+	"reflect"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// A Scheduler is a Nemesis whose faults follow from its name, its interval and the trial's seed.
+type Scheduler interface {
+	Nemesis
+	// FaultInterval returns the mean time between faults, or zero if the harness paces them.
+	FaultInterval() time.Duration
+	// Reschedule returns the nemesis of the same kind with the given name and interval.
+	Reschedule(name string, interval time.Duration) (Nemesis, error)
+}
+
+// Rerun returns the trial that repeats the run in dir from its seed, with t's Target, Workload and
+// World. If those are unchanged, the history is the same byte for byte.
+//
+// It returns false unless the run and this process are deterministic simulations with the same
+// versions of Go and Rashomon, the run's nemesis.jsonl has not been edited, and t.Nemesis is the run's
+// own or a [Scheduler] that knows its faults. [Trial.Replay] works in every case.
+func (t Trial) Rerun(dir string) (Trial, bool) {
+	was, err := history.ReadManifest(dir)
+	request := was.Request
+	if err != nil || request == nil || request.Build != buildVersion() || !t.deterministic() {
+		return t, false
+	}
+	if request.Events != "" && request.Events != digestOfEvents(dir) {
+		return t, false
+	}
+	rerun := t
+	if fixed, ok := t.Workload.(again); ok {
+		rerun.Workload = fixed.Workload
+	}
+	scheduler, isScheduler := t.Nemesis.(Scheduler)
+	switch {
+	case request.NoNemesis:
+		rerun.Nemesis = nil
+	case isScheduler:
+		if rerun.Nemesis, err = scheduler.Reschedule(was.Nemesis, request.Interval); err != nil {
+			return t, false
+		}
+	case t.Nemesis == nil || t.Nemesis.Name() != was.Nemesis:
+		return t, false
+	}
+	rerun.adoptSettings(was)
+	rerun.Rate, rerun.Quiet, rerun.Duration, rerun.Timeout = request.Rate, request.Quiet, request.Faults, request.Timeout
+	rerun.Waits, rerun.FailFast, rerun.ReplayOf = request.Waits, request.FailFast, ""
+	rerun.recordedAnomaly = recordedAnomaly(dir)
+	return rerun, true
+}
+
+// adoptSettings gives the trial the settings of a recorded run.
+func (t *Trial) adoptSettings(was history.Manifest) {
+	t.Nodes, t.Concurrency, t.Rate, t.Operations = len(was.Nodes), was.Concurrency, cmp.Or(was.RatePerSecond, -1), was.Operations
+	t.Quiet, t.Duration, t.Recovery, t.Timeout = was.Quiet, was.Faults, was.Recovery, was.Timeout
+	t.Seed, t.ValueSize, t.Settings, t.SyncTime = was.Seed, was.ValueSize, t.declared(was.Settings), was.SyncTime
+	t.Timeouts, t.Waits, t.FailFast, t.automatic = withDefaults(t.Timeouts, was.Timeouts), nil, false, automatic{}
+}
+
+// declared returns the settings that the target has. It may be another one than was recorded.
+func (t *Trial) declared(settings map[string]string) map[string]string {
+	settings = maps.Clone(settings)
+	maps.DeleteFunc(settings, func(name, _ string) bool {
+		return !slices.ContainsFunc(t.Target.Settings, func(s Setting) bool { return s.Name == name })
+	})
+	return settings
+}
+
+// deterministic reports whether the trial's seed determines its history.
+func (t *Trial) deterministic() bool {
+	world, ok := cmp.Or(t.World, t.Target.World).(cluster.Deterministic)
+	return ok && world.Repeats()
+}
+
+// request returns what Rerun needs beyond the manifest, or nil if the seed does not determine the
+// run. The trial must not have started.
+func (t *Trial) request() *history.Request {
+	if _, fixed := t.Workload.(again); fixed || t.ReplayOf != "" || !t.deterministic() {
+		return nil
+	}
+	request := &history.Request{Build: buildVersion(), NoNemesis: t.Nemesis == nil, Waits: t.Waits, Quiet: t.Quiet, FailFast: t.FailFast}
+	if scheduler, ok := t.Nemesis.(Scheduler); ok {
+		request.Interval = scheduler.FaultInterval()
+	}
+	if !t.automatic.rate {
+		request.Rate = t.Rate
+	}
+	if !t.automatic.duration {
+		request.Faults = t.Duration
+	}
+	if !t.automatic.timeout {
+		request.Timeout = t.Timeout
+	}
+	return request
+}
+
+// finishManifest writes the manifest of a deterministic run that has ended. Writing it earlier would
+// make the addresses of objects, and so the history, depend on texts such as the reproduce command.
+func (r *run) finishManifest(recorded *history.Run) error {
+	if !r.deterministic() {
+		return nil
+	}
+	if r.manifest.Request != nil {
+		r.manifest.Request.Events = digest(recorded.Events)
+	}
+	recorded.Manifest = r.manifest
+	return history.WriteManifest(r.Dir, r.manifest)
+}
+
+// digestOfEvents returns the digest of a run directory's events, or "" if they cannot be read.
+func digestOfEvents(dir string) string {
+	file, err := os.Open(filepath.Join(dir, history.NemesisFile))
+	if err != nil {
+		return ""
+	}
+	defer file.Close()
+	events, err := history.ReadEvents(file)
+	if err != nil {
+		return ""
+	}
+	return digest(events)
+}
+
+func digest(events []history.Event) string {
+	text, err := json.Marshal(events)
+	if err != nil {
+		return ""
+	}
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:8])
+}
+
+// buildVersion returns the versions of Go and of this module. It ignores the system under test, so
+// that a fixed system gets the schedule that exposed its bug.
+var buildVersion = sync.OnceValue(func() string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return runtime.Version()
+	}
+	self := strings.TrimSuffix(reflect.TypeFor[Trial]().PkgPath(), "/harness")
+	for _, module := range info.Deps {
+		if module.Path == self {
+			return runtime.Version() + " " + module.Version
+		}
+	}
+	if info.Main.Path == self && info.Main.Version != "" && info.Main.Version != "(devel)" {
+		return runtime.Version() + " " + strings.TrimSuffix(info.Main.Version, "+dirty")
+	}
+	return runtime.Version()
+})
+
+// recordedAnomaly returns the anomaly that a replay of the run or plan in dir should show, if any.
+func recordedAnomaly(dir string) string {
+	was, _ := history.ReadManifest(dir) // a list of faults has none
+	var result checker.Result
+	text, err := os.ReadFile(filepath.Join(dir, history.ResultFile))
+	if err != nil || json.Unmarshal(text, &result) != nil {
+		return was.RecordedAnomaly
+	}
+	violations := result.Foremost(was.Claim)
+	switch {
+	case len(violations) == 0:
+		return ""
+	case was.RecordedAnomaly != "" && result.NotRecurred(was) == "":
+		return was.RecordedAnomaly
+	}
+	return string(violations[0].Anomaly)
+}
+
+// replayedAnomaly returns the anomaly that the run which this trial replays has shown, if any.
+func (t *Trial) replayedAnomaly() string {
+	if t.ReplayOf == "" {
+		return t.recordedAnomaly
+	}
+	dir := filepath.Dir(t.ReplayOf)
+	if parent := filepath.Dir(dir); history.PlanOf(parent) == dir {
+		if _, err := os.Stat(filepath.Join(parent, history.ResultFile)); err == nil {
+			dir = parent
+		}
+	}
+	return recordedAnomaly(dir)
+}
+
+// writePlan saves the faults and operations that a deterministic replay was given. What the replay
+// records differs from them by microseconds, so only the plan repeats it exactly.
+func (r *run) writePlan() error {
+	if r.ReplayOf == "" || !r.deterministic() {
+		return nil
+	}
+	events, err := os.ReadFile(r.ReplayOf)
+	if err != nil {
+		return err
+	}
+	plan, dir := &history.Run{Manifest: r.manifest}, filepath.Join(r.Dir, history.PlanDir)
+	if fixed, ok := r.Workload.(again); ok {
+		plan.History = fixed.run.History
+	}
+	if err := history.WriteRun(dir, plan); err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, history.NemesisFile), events, 0o666)
+}
