@@ -43,7 +43,7 @@ func runScripts(ctx context.Context, out io.Writer, chosen []mutant.Library) err
 }
 
 func runScript(ctx context.Context, binary, script, active string) (string, error) {
-	command := exec.CommandContext(ctx, binary, "-test.v", "-test.timeout=1m", "-test.run=^TestScripts$/^"+script+"$")
+	command := exec.CommandContext(ctx, binary, "-test.v", "-test.timeout=10s", "-test.run=^TestScripts$/^"+script+"$")
 	command.Env = append(append(os.Environ(), overlay.Environment...), mutant.Variable+"="+active)
 	output, err := command.CombinedOutput()
 	if err != nil {
