@@ -32,8 +32,10 @@ require (
 )
 
 require (
+	github.com/gogo/protobuf v1.3.2 // indirect
+	github.com/golang/protobuf v1.5.4 // indirect
 	github.com/rashomon-io/rashomon v0.0.0
-	go.etcd.io/raft/v3 v3.7.0
+	go.etcd.io/raft/v3 v3.6.0
 	google.golang.org/protobuf v1.36.11
 )
 

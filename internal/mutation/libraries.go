@@ -15,7 +15,7 @@ var libraries = []mutant.Library{hashicorpraft.Library, etcdraft.Library}
 
 var scriptPackages = map[string]string{
 	hashicorpraft.Library.Name: "./hashicorpraft",
-	etcdraft.Library.Name:      "./etcdraft",
+	etcdraft.Library.Name:      "./etcdraft/target",
 }
 
 // choose returns the libraries with only the named mutants. A library's name selects all its
