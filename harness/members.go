@@ -36,7 +36,9 @@ type membership struct {
 	found   map[cluster.Node][]cluster.Node // what Place.Members is to each node; nil if nobody joins
 	homes   []cluster.Node                  // where each worker's clients are pinned
 	logged  logwatch.Spans                  // what each node logged while it was a member
-	open    *change                         // of which nobody knows yet whether it took place
+	open    []change                        // whose outcome is unknown; nil if there is none
+
+	reporting sync.Mutex // keeps the events of concurrent changes in order
 }
 
 // A change is one node's.
@@ -154,34 +156,50 @@ func (m *membership) foundBy(node cluster.Node) []cluster.Node {
 func (m *membership) mayEnd(node cluster.Node) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return !slices.Contains(m.members, node) || m.open != nil && m.open.node == node
+	return !slices.Contains(m.members, node) || slices.ContainsFunc(m.open, func(c change) bool { return c.node == node })
 }
 
 // join is a Stage's Join.
-func (m *membership) join(ctx context.Context) (node cluster.Node, err error) {
-	err = m.change(ctx, func() (change, error) {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		if len(m.spares) == 0 {
-			return change{}, fmt.Errorf("no spare node is left to add: %w", errors.ErrUnsupported)
-		}
-		node, m.spares = m.spares[0], m.spares[1:]
-		m.found[node] = slices.Clone(m.members)
-		m.run.versions.joins(node)
-		return change{node: node, joins: true}, nil
-	})
-	return node, err
+func (m *membership) join(ctx context.Context) (cluster.Node, error) {
+	joining, err := m.changeTogether(ctx, 1, nil)
+	if len(joining) == 0 {
+		return "", err
+	}
+	return joining[0], err
 }
 
 // leave is a Stage's Leave.
 func (m *membership) leave(ctx context.Context, node cluster.Node) error {
-	return m.change(ctx, func() (change, error) {
-		if !slices.Contains(m.Nodes(), node) {
-			return change{}, fmt.Errorf("%s has already left: %w", node, errors.ErrUnsupported)
+	_, err := m.changeTogether(ctx, 0, []cluster.Node{node})
+	return err
+}
+
+// changeTogether is a Stage's Change.
+func (m *membership) changeTogether(ctx context.Context, joins int, leaving []cluster.Node) (joining []cluster.Node, err error) {
+	err = m.change(ctx, func() (changes []change, err error) {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		if joins < 0 || joins > len(m.spares) {
+			return nil, fmt.Errorf("no spare node is left to add: %w", errors.ErrUnsupported)
 		}
-		m.logged.End(logsIn(m.run.files), node) // it may not like to be removed
-		return change{node: node}, nil
+		for i, node := range leaving {
+			if !slices.Contains(m.members, node) || slices.Contains(leaving[:i], node) {
+				return nil, fmt.Errorf("%s has already left: %w", node, errors.ErrUnsupported)
+			}
+		}
+		joining, m.spares = slices.Clone(m.spares[:joins]), m.spares[joins:]
+		for _, node := range joining {
+			m.found[node] = slices.Clone(m.members)
+			m.run.versions.joins(node)
+			changes = append(changes, change{node: node, joins: true})
+		}
+		for _, node := range leaving {
+			m.logged.End(logsIn(m.run.files), node) // it may not like to be removed
+			changes = append(changes, change{node: node})
+		}
+		return changes, nil
 	})
+	return joining, err
 }
 
 // settle returns when it is known who the members are, or nobody could tell in time. Everything
@@ -201,9 +219,8 @@ func (m *membership) settle(ctx context.Context) {
 	}
 }
 
-// change carries out the next change, if there is one, after the one that is open. One is made at
-// a time.
-func (m *membership) change(ctx context.Context, next func() (change, error)) error {
+// change completes the open changes, and then makes the next ones, if any. Calls do not overlap.
+func (m *membership) change(ctx context.Context, next func() ([]change, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, m.run.membershipTimeout())
 	defer cancel()
 	select {
@@ -212,28 +229,39 @@ func (m *membership) change(ctx context.Context, next func() (change, error)) er
 	case <-ctx.Done():
 		return fmt.Errorf("the previous membership change took too long: %w", errors.ErrUnsupported)
 	}
-	if m.open != nil {
-		if err := m.carryOut(ctx); err != nil {
-			return err
-		}
+	if err := m.completeOpen(ctx); err != nil || next == nil {
+		return err
 	}
-	if next == nil {
-		return nil
-	}
-	c, err := next()
+	changes, err := next()
 	if err != nil {
 		return err
 	}
-	c.asked = m.run.recorder.Now()
+	for i := range changes {
+		changes[i].asked = m.run.recorder.Now()
+	}
 	m.mu.Lock()
-	m.open = &c
+	m.open = changes
 	m.mu.Unlock()
-	return m.carryOut(ctx)
+	return m.completeOpen(ctx)
 }
 
-// carryOut has the target make the open change, again and again until it has an answer.
-func (m *membership) carryOut(ctx context.Context) error {
-	c := *m.open
+// completeOpen makes the open changes concurrently.
+func (m *membership) completeOpen(ctx context.Context) error {
+	open := slices.Clone(m.open)
+	if len(open) == 1 {
+		return m.carryOut(ctx, open[0])
+	}
+	errs := make([]error, len(open))
+	var all sync.WaitGroup
+	for i, c := range open {
+		all.Go(func() { errs[i] = m.carryOut(ctx, c) })
+	}
+	all.Wait()
+	return errors.Join(errs...)
+}
+
+// carryOut has the target make an open change, again and again until it has an answer.
+func (m *membership) carryOut(ctx context.Context, c change) error {
 	what, call := "the target's Leave", m.run.Target.Leave
 	if c.joins {
 		what, call = "the target's Join", m.run.Target.Join
@@ -287,8 +315,11 @@ func (m *membership) believed(c change) bool {
 func (m *membership) agree(ctx context.Context, c change, refusal error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), m.run.membershipTimeout()/changeAttempts)
 	defer cancel()
+	m.reporting.Lock()
 	m.mu.Lock()
-	m.open = nil
+	if m.open = slices.DeleteFunc(m.open, func(open change) bool { return open == c }); len(m.open) == 0 {
+		m.open = nil
+	}
 	if c.joins {
 		m.members = append(m.members, c.node)
 		m.logged.Begin(logsIn(m.run.files), c.node) // it may have tried in vain
@@ -303,6 +334,7 @@ func (m *membership) agree(ctx context.Context, c change, refusal error) error {
 		event.Reason = refusal.Error()
 	}
 	m.run.recorder.Event(event)
+	m.reporting.Unlock()
 	if !c.joins {
 		return m.run.gate.Kill(ctx, c.node)
 	}

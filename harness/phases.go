@@ -164,6 +164,11 @@ func (r *run) play(trial context.Context) (heal func() error) {
 		defer cancel()
 		return r.members.join(ctx)
 	}
+	stage.Change = func(ctx context.Context, joins int, leaving []cluster.Node) ([]cluster.Node, error) {
+		ctx, cancel := during(trial, ctx)
+		defer cancel()
+		return r.members.changeTogether(ctx, joins, leaving)
+	}
 	stage.Leave = func(ctx context.Context, node cluster.Node) error {
 		ctx, cancel := during(trial, ctx)
 		defer cancel()

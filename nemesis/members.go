@@ -20,6 +20,19 @@ const (
 	renew   = "renew"
 )
 
+// The shapes of members that request two changes at once. Their victims leave, and the other changes are joins.
+const (
+	growTwo   = "grow-two"
+	shrinkTwo = "shrink-two"
+	swap      = "swap"
+)
+
+// concurrentJoins returns how many nodes join in a fault that requests two changes at once, and
+// whether it is such a fault.
+func concurrentJoins(f fault) (joins int, concurrent bool) {
+	return 2 - len(f.hit.Nodes), slices.Contains([]string{growTwo, shrinkTwo, swap}, f.shape.Name) && len(f.hit.Nodes) <= 2
+}
+
 // fewestMembers is how many shrinking leaves: without one of them, there still is a majority.
 const fewestMembers = 3
 
@@ -38,14 +51,27 @@ var members = Family{
 		{Name: "leader", Doc: "remove the leader and add a new node", Leader: true, AtLeast: 2, Choose: first},
 		{Name: replace, Doc: "kill a node permanently, remove it and add a new node", AtLeast: 3, Choose: first},
 		{Name: renew, Doc: "replace every node with a new one, one at a time", Choose: func(order []cluster.Node) Victims { return Victims{Nodes: order} }},
+		{Name: growTwo, Doc: "add two nodes concurrently; only if named", byName: true, Choose: func([]cluster.Node) Victims { return Victims{} }},
+		{Name: shrinkTwo, Doc: "remove two nodes concurrently, as long as at least three remain; only if named", byName: true, AtLeast: 2,
+			Choose: func(order []cluster.Node) Victims { return Victims{Nodes: order[:2]} }},
+		{Name: swap, Doc: "add one node and remove another concurrently; only if named", byName: true, AtLeast: 2, Choose: first},
 	},
 }
 
 // allows returns nil, or why the members must not change so.
 func (p *player) allows(f fault) error {
+	joins, concurrent := concurrentJoins(f)
 	switch count := len(p.stage.Cluster.Nodes()); {
 	case p.changing:
 		return errors.New("another membership change is in progress")
+	case concurrent && p.stage.Change == nil:
+		return errors.New("the stage does not support concurrent membership changes")
+	case concurrent && joins > p.spares:
+		return errors.New("too few spare nodes are left to add")
+	case concurrent && (joins == 0 && count-2 < fewestMembers || joins == 2 && count+2 > p.members+mostAdded):
+		return fmt.Errorf("the cluster has %d members", count)
+	case concurrent:
+		return nil
 	case f.shape.Name == shrink && count <= fewestMembers:
 		return fmt.Errorf("the cluster has only %d members", count)
 	case count == 1 && f.shape.Name != grow && f.shape.Name != renew:
@@ -61,6 +87,9 @@ func (p *player) allows(f fault) error {
 // change has the fault's nodes leave, and others join, one after the other. The end of the faults
 // phase ends it between two of them.
 func (p *player) change(ctx context.Context, f fault) (note string, err error) {
+	if joins, concurrent := concurrentJoins(f); concurrent {
+		return p.changeConcurrently(ctx, joins, f.hit.Nodes)
+	}
 	var done []string
 	join := func() error {
 		node, err := p.stage.Join(ctx)
@@ -111,6 +140,23 @@ func (p *player) change(ctx context.Context, f fault) (note string, err error) {
 		err = fmt.Errorf("the fault phase has ended: %w", errors.ErrUnsupported)
 	}
 	return strings.Join(done, ", "), err
+}
+
+// changeConcurrently requests all the changes at once.
+func (p *player) changeConcurrently(ctx context.Context, joins int, leaving []cluster.Node) (note string, err error) {
+	joining, err := p.stage.Change(ctx, joins, leaving)
+	p.spares -= len(joining)
+	if err != nil {
+		return "", err
+	}
+	var done []string
+	for _, node := range joining {
+		done = append(done, node+" joined")
+	}
+	for _, node := range leaving {
+		done = append(done, node+" left")
+	}
+	return strings.Join(done, ", "), nil
 }
 
 // removeDead kills a node and has it leave. One that cannot be removed is a member still, and runs

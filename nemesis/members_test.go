@@ -41,6 +41,16 @@ func (f *fake) changing(duration time.Duration, seed uint64, spares int) harness
 		change(node, cluster.Down, slices.DeleteFunc(f.Nodes(), func(n cluster.Node) bool { return n == node }))
 		return nil
 	}
+	stage.Change = func(ctx context.Context, joins int, leaving []cluster.Node) (joining []cluster.Node, err error) {
+		for range joins {
+			node, _ := stage.Join(ctx)
+			joining = append(joining, node)
+		}
+		for _, node := range leaving {
+			err = errors.Join(err, stage.Leave(ctx, node))
+		}
+		return joining, err
+	}
 	return stage
 }
 
@@ -58,12 +68,15 @@ func sizes(events []history.Event, first int) (least, most, last int) {
 
 func TestMembers(t *testing.T) {
 	for word, want := range map[string][3]int{
-		"members:grow":    {5, 7, 7},
-		"members:shrink":  {3, 5, 3},
-		"members:leader":  {4, 5, 5},
-		"members:replace": {4, 5, 5},
-		"members:renew":   {5, 6, 5},
-		"members:n3":      {4, 5, 5},
+		"members:grow":       {5, 7, 7},
+		"members:shrink":     {3, 5, 3},
+		"members:leader":     {4, 5, 5},
+		"members:replace":    {4, 5, 5},
+		"members:renew":      {5, 6, 5},
+		"members:grow-two":   {5, 7, 7},
+		"members:shrink-two": {3, 5, 3},
+		"members:swap":       {5, 6, 5},
+		"members:n3":         {4, 5, 5},
 	} {
 		t.Run(word, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

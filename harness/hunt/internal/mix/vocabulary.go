@@ -60,7 +60,9 @@ var (
 	memberWords = []option[string]{
 		{"members", 6}, {"members:leader", 5}, {"members:grow", 1}, {"members:shrink", 1}, {"members:replace", 1}, {"members:renew", 1},
 	}
-	triggeredWords = []option[string]{
+	// A real system may start a joining node with the list of members, which a concurrent change outdates.
+	simulatedMemberWords = []option[string]{{"members:swap", 2}, {"members:grow-two", 2}, {"members:shrink-two", 2}}
+	triggeredWords       = []option[string]{
 		{"partition:writer", 10}, {"partition:writer-minority", 3}, {"partition:writer-mute", 2}, {"partition:writer-deaf", 2},
 		{"partition:halves", 1}, {"partition:majority-minority", 2}, {"partition:link", 1}, {"partition:leader", 2},
 		{"pause:writer", 4}, {"kill:writer", 4}, {"kill:one", 3}, {"kill:leader", 1}, {"kill:all", 2},
@@ -99,8 +101,12 @@ func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
 			triggered = append(triggered, option[string]{family.Name + ":writer", customFamilyWeight / 2})
 		}
 	}
+	members := memberWords
+	if _, virtual := c.Trial.World.(cluster.Virtual); virtual {
+		members = slices.Concat(memberWords, simulatedMemberWords)
+	}
 	return vocabulary{
-		outages: supported(outages, ""), degraders: supported(degraderWords, ""), members: supported(memberWords, ""),
+		outages: supported(outages, ""), degraders: supported(degraderWords, ""), members: supported(members, ""),
 		triggered:  supported(triggered, triggers.Suffix(".")),
 		canLatency: len(supported([]option[string]{{"latency:all", 1}}, "")) > 0,
 	}

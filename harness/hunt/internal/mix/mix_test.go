@@ -1,0 +1,185 @@
+package mix
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/nemesis"
+	"github.com/rashomon-io/rashomon/targets/raft"
+	"github.com/rashomon-io/rashomon/workloads"
+)
+
+func raftConfig() Config {
+	return Config{Trial: harness.Trial{Target: raft.Target(raft.Options{}), World: sim.World()}, Workloads: workloads.All(), Repeats: true, FirstSeed: 1}
+}
+
+// drawAll draws the first seeds on some goroutines. runDir returns each trial's directory, or is nil.
+func drawAll(t *testing.T, c Config, seeds, parallel int, runDir func(index int) string) []spec.Trial {
+	m, trials := New(t.Context(), c), make([]spec.Trial, seeds)
+	var next atomic.Int64
+	var workers sync.WaitGroup
+	for range parallel {
+		workers.Go(func() {
+			for i := int(next.Add(1)) - 1; i < seeds; i = int(next.Add(1)) - 1 {
+				seed, dir := c.FirstSeed+uint64(i), ""
+				trial, err := m.Draw(t.Context(), seed)
+				if length := trial.Warmup + trial.Duration + trial.Recovery; err != nil || trial.Seed != seed || length > m.Longest() {
+					t.Errorf("seed %d: %v, %v", seed, trial.Flags(), err)
+				}
+				if runDir != nil {
+					dir = runDir(i)
+				}
+				trials[i] = trial
+				m.Learn(seed, dir)
+			}
+		})
+	}
+	workers.Wait()
+	return trials
+}
+
+// flagsOf returns the flags of all trials, one trial per line.
+func flagsOf(trials []spec.Trial) string {
+	var text strings.Builder
+	for _, trial := range trials {
+		fmt.Fprintln(&text, strings.Join(trial.Flags(), " "))
+	}
+	return text.String()
+}
+
+func wantDrawn(t *testing.T, trials []spec.Trial, present, absent []string) {
+	t.Helper()
+	text := flagsOf(trials)
+	for _, part := range slices.Concat(present, absent) {
+		if got := strings.Contains(text, part); got != slices.Contains(present, part) {
+			t.Errorf("some seed has %q: %t", part, got)
+		}
+	}
+}
+
+func TestEverythingSupportedIsDrawn(t *testing.T) {
+	c := raftConfig()
+	c.Trial.Target.Moments = []*regexp.Regexp{regexp.MustCompile(`votes, "yes"$`)}
+	inject := func(context.Context, nemesis.Hit) (string, error) { return "", nil }
+	c.Families = []nemesis.Family{
+		{Family: history.Family{Name: "flush", On: history.OnNodes}, Inject: inject},
+		{Family: history.Family{Name: "wipe", On: history.OnNodes}, Inject: inject, ByName: true},
+	}
+	trials := drawAll(t, c, 3000, 1, nil)
+	for _, trial := range trials {
+		faults, err := nemesis.Parse(trial.Nemesis, trial.Interval, c.Families...)
+		if err == nil {
+			err = faults.Possible(t.Context(), trialWorld{sim.World(), c}, cluster.Names(trial.Nodes), nil)
+		}
+		if err != nil {
+			t.Fatalf("%v: %v", trial.Flags(), err)
+		}
+	}
+	present := []string{"flush:writer", `@log:"votes, \x22yes\x22$"`, "--nodes 4", "--duration 30s", "--rate 1000", "--sync-time", "--set ", "--workload queue"}
+	for _, w := range slices.Concat(outageWords, degraderWords, memberWords, simulatedMemberWords, triggeredWords) {
+		present = append(present, w.value)
+	}
+	wantDrawn(t, trials, present, []string{"wipe", "atomic-commit", "bitflip", "eio", "upgrade"})
+}
+
+func TestFixedFieldsStay(t *testing.T) {
+	c := raftConfig()
+	setting := c.Trial.Target.Settings[0]
+	c.Trial.Target.Defaults = harness.Defaults{Nodes: 3, Rate: 1}
+	c.Fixed = spec.Trial{
+		Workload: "set", Nemesis: "kill", Interval: time.Second, Rate: 77, Warmup: 1, Duration: 2, Recovery: 3, Timeout: 4, SyncTime: 5,
+		Settings: map[string]string{setting.Name: setting.Values[0]},
+	}
+	for _, got := range drawAll(t, c, 50, 1, nil) {
+		want := c.Fixed
+		want.Nodes, want.Seed = 3, got.Seed
+		got.Settings = map[string]string{setting.Name: got.Settings[setting.Name]}
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Fatal(diff)
+		}
+	}
+}
+
+// A world that has real time and can only kill nodes.
+type killingWorld struct{ cluster.World }
+
+func (killingWorld) Name() string { return "real" }
+
+func (killingWorld) Supports(_ context.Context, fault cluster.Fault) error {
+	if fault == cluster.KillFault {
+		return nil
+	}
+	return errors.ErrUnsupported
+}
+
+func TestConstraints(t *testing.T) {
+	for name, test := range map[string]struct {
+		edit            func(*Config)
+		present, absent []string
+	}{
+		"services":  {func(c *Config) { c.Trial.Target.Services.Names = map[cluster.Node]string{"n1": "a", "n2": "b"} }, []string{"partition"}, []string{"--nodes", "bridge"}},
+		"roles":     {func(c *Config) { c.Trial.Target.Roles = []harness.Role{{Name: "router"}} }, nil, []string{"--nodes", "members"}},
+		"one node":  {func(c *Config) { c.Fixed.Nodes = 1 }, []string{"kill"}, []string{"partition:leader", "latency:all", "follower"}},
+		"named":     {func(c *Config) { c.Fixed.Nemesis = "kill:n5" }, []string{"--nodes 5"}, []string{"--nodes 3", "--nodes 4"}},
+		"interval":  {func(c *Config) { c.Fixed.Interval = time.Second }, []string{"@log"}, []string{"every="}},
+		"fail fast": {func(c *Config) { c.Fixed.FailFast = true }, []string{"register"}, []string{"--workload set"}},
+		"replay":    {func(c *Config) { c.Fixed.Replay = "runs/latest" }, nil, []string{"--nodes", "--nemesis", "--duration"}},
+		"go trial": {func(c *Config) {
+			c.KeepTrial, c.Trial.Nemesis, c.Trial.Workload, c.Trial.Nodes = true, nemesis.Kills(), workloads.Register{}, 3
+		}, []string{"--rate", "--interval"}, []string{"--nodes", "--nemesis", "--workload"}},
+		"real time": {
+			func(c *Config) { c.Trial.World, c.Repeats = killingWorld{}, false },
+			[]string{"kill", "--duration 10s"}, []string{"partition", "pause", "latency", "swap", "--sync-time", "--timeout", "--interval 150ms", "--duration 4s"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := raftConfig()
+			test.edit(&c)
+			wantDrawn(t, drawAll(t, c, 300, 1, nil), test.present, test.absent)
+		})
+	}
+}
+
+func TestLearningIsIndependentOfParallelism(t *testing.T) {
+	var dirs []string
+	for _, line := range []string{"voted for n1", "snapshot 7 saved", "truncated at 9"} {
+		dir := t.TempDir()
+		node := filepath.Join(dir, history.LogsDir, "n1")
+		if err := errors.Join(os.MkdirAll(node, 0o755), os.WriteFile(filepath.Join(node, "stdout.log"), []byte(line), 0o644)); err != nil {
+			t.Fatal(err)
+		}
+		dirs = append(dirs, dir)
+	}
+	runDir := func(index int) string { return dirs[min(index/20, 2)] }
+	serial := drawAll(t, raftConfig(), 400, 1, runDir)
+	if diff := cmp.Diff(flagsOf(serial), flagsOf(drawAll(t, raftConfig(), 400, 32, runDir))); diff != "" {
+		t.Error(diff)
+	}
+	wantDrawn(t, serial, []string{`@log:"voted for"`, `@log:"snapshot.*saved"`, `@log:"truncated at"`}, nil)
+}
+
+func TestDrawStopsWaitingWhenCanceled(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	m := New(ctx, raftConfig())
+	cancel()
+	if _, err := m.Draw(ctx, 100); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v", err)
+	}
+}
