@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/internal/gotest"
 )
 
 // Check runs the trial and fails the test unless the target kept what it
@@ -27,7 +28,7 @@ import (
 // Check returns the result for tests that want to know more.
 func Check(t testing.TB, trial Trial) checker.Result {
 	t.Helper()
-	uncache()
+	gotest.DisableCache()
 	if test, ok := t.(interface{ Deadline() (time.Time, bool) }); ok {
 		trial.deadline, _ = test.Deadline()
 	}
@@ -57,8 +58,8 @@ func Check(t testing.TB, trial Trial) checker.Result {
 	}
 	run, result, err := Run(t.Context(), trial)
 	switch {
-	case err != nil && result.Verdict == "" && ours && !artifacts() && trial.leftNothing():
-		removeCheckDir(t, trial.Dir)
+	case err != nil && result.Verdict == "" && ours && !gotest.Artifacts() && trial.leftNothing():
+		gotest.RemoveRun(t, trial.Dir)
 		t.Fatal(err)
 	case err != nil && result.Verdict == "":
 		t.Fatalf("%v\nrun directory: %s", err, trial.Dir)
@@ -71,8 +72,8 @@ func Check(t testing.TB, trial Trial) checker.Result {
 		t.Errorf("%s\nrun directory: %s\nto shrink it: rashomon shrink %[2]s", summary, trial.Dir)
 	case result.AsClaimed != checker.AsClaimed:
 		t.Errorf("%s\nrun directory: %s", summary, trial.Dir)
-	case ours && err == nil && !artifacts():
-		removeCheckDir(t, trial.Dir)
+	case ours && err == nil && !gotest.Artifacts():
+		gotest.RemoveRun(t, trial.Dir)
 		kept := "use go test -artifacts to keep it"
 		if trial.Report != nil {
 			kept += " and its report"

@@ -2,40 +2,23 @@ package command
 
 import (
 	"context"
-	"fmt"
-	"os"
 
 	"github.com/spf13/cobra"
 
-	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/worker"
 )
 
-// apart is the binary that carries out trials in processes of their own: this program, built
-// so that they repeat if it can be.
+// apart returns this program as a worker binary for trials in the world.
 func apart(command *cobra.Command, world cluster.World) (pool.Binary, error) {
-	words := []string{pool.Word, command.Root().Name()}
-	if path := repeating(command, world); path != "" {
-		// testcontainers lists all processes of the machine as it is initialised, though no trial
-		// in virtual time has containers. Where there are none, that costs nothing.
-		return pool.Binary{Path: path, Arguments: words, Env: append([]string{"HOST_PROC=/dev/null"}, overlay.Environment...), Repeats: true}, nil
-	}
-	path, err := os.Executable()
-	if err != nil {
-		return pool.Binary{}, fmt.Errorf("cannot find this program's executable to start worker processes: %w", err)
-	}
-	binary := pool.Binary{Path: path, Arguments: words}
-	if _, virtual := world.(cluster.Virtual); virtual {
-		binary.Env = []string{"GOMAXPROCS=1"} // goroutines of one trial gain little by more, and trials run side by side
-	}
-	return binary, nil
+	return worker.Self(command.Context(), command.Root().Name(), world, command.ErrOrStderr())
 }
 
-// trialCommand is what package pool calls, and nobody else, with the name of the command that
-// the user has called: this program may have been built for the purpose, and have another.
+// trialCommand is the entry point of a worker process. Its argument is the name of the command
+// that the user called, because a rebuilt binary has another.
 func (c Command) trialCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    pool.Word,
@@ -44,37 +27,31 @@ func (c Command) trialCommand() *cobra.Command {
 		Args:   cobra.ExactArgs(1),
 		RunE: func(command *cobra.Command, args []string) error {
 			c.Name = args[0]
-			return pool.Serve(command.Context(), os.Stdin, os.Stdout, c.try)
+			return worker.Serve(command.Context(), c.catalog().Resolve, c.parseSpec)
 		},
 	}
 }
 
-// try carries out the trial that the command run would with these arguments, without a
-// report.
-func (c Command) try(ctx context.Context, args []string, dir string) (result checker.Result, err error) {
-	err = c.parse(ctx, args, func(command *cobra.Command, flags *trialFlags, name string, trial harness.Trial) error {
-		trial.Dir, trial.Seed = dir, flags.seed
-		flags.setCommand(command, name, &trial)
-		trial.Report, trial.Progress = nil, nil
-		_, result, err = harness.Run(command.Context(), trial)
-		return err
-	})
-	return result, err
+// parseSpec returns the trial that the arguments of the run command describe.
+func (c Command) parseSpec(args []string) (spec.Trial, error) {
+	flags, run := trialFlags{of: c}, &cobra.Command{Use: "run"}
+	flags.register(run, runDuration)
+	flags.exceptions.register(run)
+	if err := run.ParseFlags(args); err != nil {
+		return spec.Trial{}, flagError(err)
+	}
+	return flags.asked(run, run.Flags().Args())
 }
 
-// parse has then do something with the trial that the command run would carry out with these
-// arguments.
+// parse calls then with the trial that the arguments of the run command describe.
 func (c Command) parse(ctx context.Context, args []string, then func(command *cobra.Command, flags *trialFlags, name string, trial harness.Trial) error) error {
-	flags := trialFlags{of: c}
-	run := &cobra.Command{Use: "run", SilenceUsage: true, SilenceErrors: true}
-	run.RunE = func(command *cobra.Command, args []string) error {
-		name, trial, err := flags.asked(command, args)
-		if err != nil {
-			return err
-		}
-		return then(command, &flags, name, trial)
+	described, err := c.parseSpec(args)
+	if err != nil {
+		return err
 	}
-	flags.register(run, runDuration)
-	run.SetArgs(args)
-	return run.ExecuteContext(ctx)
+	trial, err := c.catalog().Resolve(ctx, described)
+	if err != nil {
+		return err
+	}
+	return then(nil, &trialFlags{of: c}, described.Target, trial)
 }

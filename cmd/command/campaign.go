@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/campaign/bucket"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -176,21 +177,21 @@ func (s *shard) Set(text string) error {
 func (f *campaignFlags) sound(command *cobra.Command) error {
 	given := command.Flags().Changed
 	if given("for") && !given("seeds") {
-		f.seeds = maxSeeds
+		f.seeds = hunt.MaxSeeds
 	}
 	switch {
 	case len(f.targets) == 0:
 		return fmt.Errorf(`the campaign has no targets; name at least one with --target or in a campaign file (see "%s list targets")`, f.of.Name)
-	case f.seeds < 1 || f.seeds > maxSeeds:
-		return badFlag("seeds", f.seeds, "must be between 1 and %d", maxSeeds)
+	case f.seeds < 1 || f.seeds > hunt.MaxSeeds:
+		return badFlag("seeds", f.seeds, "must be between 1 and %d", hunt.MaxSeeds)
 	case given("seed") && f.seed == 0:
 		return errZeroSeed
 	case given("for") && f.length <= 0:
 		return badFlag("for", f.length, "must be a positive duration, such as 8h")
 	case f.shrink < 0:
 		return badFlag("shrink", f.shrink, "must not be negative")
-	case given("parallel") && (f.parallel < 1 || f.parallel > maxParallel):
-		return badFlag("parallel", f.parallel, "must be between 1 and %d", maxParallel)
+	case given("parallel") && (f.parallel < 1 || f.parallel > hunt.MaxParallel):
+		return badFlag("parallel", f.parallel, "must be between 1 and %d", hunt.MaxParallel)
 	case given("shard") && (f.id == "" || f.seed == 0):
 		return errors.New("--shard requires --id and --seed, with the same values on every machine")
 	case f.bucket != "" && !given("shard") && !f.kubernetes.asked:

@@ -14,6 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -46,16 +47,21 @@ each target runs under several seeds and the metrics get confidence intervals.`,
   NAME compare --world docker`),
 		ValidArgsFunction: c.completeTarget,
 		RunE: func(command *cobra.Command, names []string) error {
-			if _, err := flags.takeOver(command); err != nil {
+			described, err := flags.spec(command, "")
+			if err == nil {
+				described, err = described.WithReplayed()
+			}
+			if err != nil {
 				return err
 			}
+			flags.world, flags.seed = cmp.Or(described.World, flags.world), described.Seed
 			if len(names) == 0 {
 				if names = c.comparedIn(flags.world); len(names) == 0 {
 					_, err := worldByName(flags.world)
 					return cmp.Or(err, fmt.Errorf("the %s world has no default targets; name the targets to compare", flags.world))
 				}
 			}
-			return flags.compare(command, names, repeat, verbose)
+			return flags.compare(command, described, names, repeat, verbose)
 		},
 	}
 	flags.register(command, compareDuration)
@@ -78,21 +84,30 @@ func (c Command) comparedIn(world string) (names []string) {
 	return names
 }
 
-func (f *trialFlags) compare(command *cobra.Command, names []string, repeat int, verbose bool) error {
+func (f *trialFlags) compare(command *cobra.Command, described spec.Trial, names []string, repeat int, verbose bool) error {
 	if repeat < 1 || repeat > maxRepeat {
 		return badFlag("repeat", repeat, "must be between 1 and %d", maxRepeat)
+	}
+	// All targets get the same rate, phases and schedule, whatever their defaults.
+	shared := described.Or(spec.Trial{Workload: f.workload, Nemesis: f.nemesis, Rate: f.rate, Warmup: f.quiet, Duration: f.duration, Recovery: f.recovery})
+	if len(shared.Waits) == 0 && shared.Replay == "" {
+		shared.Interval = f.interval
+	}
+	resolve := func(name string) (harness.Trial, error) {
+		shared.Target, shared.Seed = name, f.seed
+		return f.of.catalog().Resolve(command.Context(), shared)
 	}
 	var trials []harness.Trial
 	var all []reports.Tried
 	for _, name := range names {
-		trial, err := f.trial(command, name)
+		trial, err := resolve(name)
 		if err != nil {
 			return err
 		}
 		trials = append(trials, trial)
 		all = append(all, reports.Tried{Name: name})
 	}
-	if err := f.prepare("compare-" + f.workload); err != nil {
+	if err := f.prepare("compare-" + shared.Workload); err != nil {
 		return err
 	}
 	first := f.seed
@@ -105,10 +120,12 @@ rounds: // by seed, so that an interrupted comparison has tried all alike
 		f.seed = seed
 		for i, trial := range trials {
 			tell.begin(trial.Target, seed)
-			trial.Seed = seed
-			f.setCommand(command, names[i], &trial)
+			trial, err := resolve(names[i])
+			if err != nil {
+				return err
+			}
+			trial.Progress, trial.Report = command.ErrOrStderr(), reports.Write
 			trial.Dir = filepath.Join(f.dir, runName(i, names[i], seed, repeat))
-			trial.Workload, _ = f.newWorkload() // which exists; some serve one trial only
 			run, result, err := harness.Run(command.Context(), trial)
 			if err != nil && result.Verdict != "" {
 				afterwards, err = errors.Join(afterwards, fmt.Errorf("%s: %w", trial.Target, err)), nil
@@ -128,8 +145,8 @@ rounds: // by seed, so that an interrupted comparison has tried all alike
 			}
 		}
 	}
-	f.seed = first
-	if err := f.conclude(command, all, names, repeat, verbose); err != nil {
+	described.Seed = first
+	if err := f.conclude(command, described, all, names, repeat, verbose); err != nil {
 		return failureError{errors.Join(interrupted, err)}
 	}
 	if untried > 0 {
@@ -143,8 +160,8 @@ rounds: // by seed, so that an interrupted comparison has tried all alike
 }
 
 // conclude writes and prints the comparison of what there is.
-func (f *trialFlags) conclude(command *cobra.Command, all []reports.Tried, names []string, repeat int, verbose bool) error {
-	again := f.repeat(command, "compare", names...)
+func (f *trialFlags) conclude(command *cobra.Command, described spec.Trial, all []reports.Tried, names []string, repeat int, verbose bool) error {
+	again := shell(slices.Concat([]string{f.of.Name, "compare"}, names, described.Flags()))
 	if repeat > 1 {
 		again += fmt.Sprintf(" --repeat %d", repeat)
 	}

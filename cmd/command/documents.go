@@ -45,6 +45,9 @@ type huntDocument struct {
 	// Nondeterminism describes how two runs of one seed differed, if any did.
 	Nondeterminism string `json:"nondeterminism,omitempty"`
 	Report         string `json:"report,omitempty"`
+	FirstSeed      uint64 `json:"first_seed"`
+	// NeverHappened names the sometimes assertions that held in no seed.
+	NeverHappened []string `json:"never_happened,omitempty"`
 }
 
 type findingDocument struct {
@@ -55,17 +58,35 @@ type findingDocument struct {
 	Dir       string `json:"dir"`
 	ShrunkDir string `json:"shrunk_dir,omitempty"`
 	Command   string `json:"command"`
+	// Seed is the lowest seed with the finding. LastFaults counts seeds by the last fault before the violation.
+	Seed       uint64            `json:"seed"`
+	LastFaults map[string]int    `json:"last_faults"`
+	Others     []exampleDocument `json:"others,omitempty"`
 }
 
-func (f *findings) document(target, report string, outcome error) huntDocument {
+// An exampleDocument is the saved run of a further anomaly in a finding.
+type exampleDocument struct {
+	Title    string `json:"title"`
+	Sentence string `json:"sentence"`
+	Dir      string `json:"dir"`
+	Command  string `json:"command"`
+}
+
+func (f findings) document(target, report string, outcome error) huntDocument {
 	document := huntDocument{
-		Target: target, AsClaimed: conformanceOf(outcome), Trials: f.trials, Faults: f.faults, Findings: []findingDocument{},
-		Vacuous: f.vacuous, Undecided: f.undecided, NotRun: f.failures, Nondeterminism: f.different, Report: report,
+		Target: target, AsClaimed: conformanceOf(outcome), Trials: f.Trials, Faults: f.Faults, Findings: []findingDocument{},
+		Vacuous: f.Vacuous, Undecided: f.Undecided, NotRun: f.NotRun, Nondeterminism: f.Nondeterminism, Report: report,
+		FirstSeed: f.FirstSeed, NeverHappened: f.NeverHappened,
 	}
-	for _, s := range f.sorts {
-		document.Findings = append(document.Findings, findingDocument{
-			Title: s.title, Expected: s.admitted, Seeds: s.seeds, Sentence: s.sentence, Dir: s.dir, ShrunkDir: s.smallest, Command: s.command,
-		})
+	for _, s := range f.Findings {
+		finding := findingDocument{
+			Title: s.Title(), Expected: s.Expected, Seeds: s.Seeds, Sentence: s.Violation.Sentence, Dir: s.Dir, ShrunkDir: s.ShrunkDir, Command: s.Command,
+			Seed: s.FirstSeed, LastFaults: s.LastFaults,
+		}
+		for _, other := range s.Others {
+			finding.Others = append(finding.Others, exampleDocument{other.Title(), other.Violation.Sentence, other.Dir, other.Command})
+		}
+		document.Findings = append(document.Findings, finding)
 	}
 	return document
 }

@@ -21,7 +21,7 @@ var errZeroSeed = badFlag("seed", 0, "must be at least 1; omit it for a random s
 // sound refuses numbers that no trial can have, and those that a Trial would take
 // for "the default", before anything is made.
 func (f *trialFlags) sound(command *cobra.Command) error {
-	if err := cmp.Or(positive(command, "interval", "warmup", "duration", "recovery", "timeout"), validateTimeouts(command), f.soundNodes()); err != nil {
+	if err := cmp.Or(positive(command, "interval", "warmup", "duration", "recovery", "timeout", "sync-time"), validateTimeouts(command), f.soundNodes()); err != nil {
 		return err
 	}
 	given := command.Flags().Changed
@@ -32,6 +32,8 @@ func (f *trialFlags) sound(command *cobra.Command) error {
 		return badFlag("rate", f.rate, "must be at least %v operations per second, or -1 for no limit", minRate)
 	case given("operations") && f.operations < 1:
 		return badFlag("operations", f.operations, "must be at least 1; omit it for no limit")
+	case f.syncTime > harness.MaxSyncTime:
+		return badFlag("sync-time", f.syncTime, "must be at most %v", harness.MaxSyncTime)
 	case given("seed") && f.seed == 0:
 		return errZeroSeed
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/internal/fileversion"
+	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -344,7 +345,7 @@ func (n *night) try(ctx context.Context, c cell, seed uint64) error {
 func judged(outcome pool.Outcome) (run campaign.Run, begun bool) {
 	manifest, err := history.ReadManifest(outcome.Dir)
 	result := outcome.Result
-	if crash := crashed(outcome.Err, manifest); crash != nil && result.Verdict == "" {
+	if crash := worker.Crash(outcome.Err, manifest); crash != nil && result.Verdict == "" {
 		result = checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed, Violations: []anomaly.Violation{*crash}}
 	}
 	if outcome.Err != nil && result.AsClaimed != checker.NotAsClaimed { // which stays proven, whatever failed afterwards

@@ -97,29 +97,29 @@ func campaignReason(tallies []campaign.Tally, missing int) string {
 }
 
 // reason explains the outcome that conclude returns.
-func (f *findings) reason(target string, interrupted bool) string {
+func (f findings) reason() string {
 	var found, expected []string
-	for _, s := range f.sorts {
-		if s.admitted {
-			expected = append(expected, s.title)
+	for _, finding := range f.Findings {
+		if finding.Expected {
+			expected = append(expected, finding.Title())
 		} else {
-			found = append(found, s.title)
+			found = append(found, finding.Title())
 		}
 	}
-	trials := reports.Counted(f.trials, "trial")
+	trials := reports.Counted(f.Trials, "trial")
 	switch {
 	case len(found) > 0:
-		return unexpected(target, enumerate(found))
-	case interrupted:
+		return unexpected(f.Target, enumerate(found))
+	case f.Interrupted:
 		return "interrupted after " + trials + " without an unexpected violation"
-	case f.trials == 0:
+	case f.Trials == 0:
 		return "no trial was run"
-	case len(f.undecided) > 0:
-		return fmt.Sprintf("%d of %s could not be decided", total(f.undecided), trials)
-	case f.trials == total(f.vacuous):
+	case len(f.Undecided) > 0:
+		return fmt.Sprintf("%d of %s could not be decided", total(f.Undecided), trials)
+	case f.Trials == total(f.Vacuous):
 		return "every trial was vacuous: it tested too little to count as a pass"
 	case len(expected) > 0:
-		return onlyExpected([]string{target}, expected)
+		return onlyExpected([]string{f.Target}, expected)
 	}
 	return "no violations found in " + trials
 }

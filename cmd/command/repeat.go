@@ -7,51 +7,22 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
-	"testing"
 
 	"github.com/spf13/cobra"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
-	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/worker"
 )
 
-// repeating returns the path of this program, built so that trials in virtual time repeat.
-// Empty means that they do not, and why is told, or that this process is it, or a test's.
-func repeating(command *cobra.Command, world cluster.World) string {
-	if _, virtual := world.(cluster.Virtual); !virtual || overlay.Repeats() || testing.Testing() {
-		return ""
-	}
-	path, err := overlayBinary(command)
-	if err != nil {
-		tellUnrepeated(command, err)
-		return ""
-	}
-	return path
-}
-
-// overlayBinary returns the path of this program with the overlay applied, and builds it if the
-// running binary lacks the overlay.
-func overlayBinary(command *cobra.Command) (string, error) {
-	if overlay.Applied() {
-		return os.Executable()
-	}
-	defer live.To(command.ErrOrStderr()).Time("building a deterministic binary for the simulation", "%.0f s so far …")()
-	return overlay.Binary(command.Context(), rebuild.Command, nil)
-}
-
-// notDeterministic starts the warning that one seed may give different histories.
-const notDeterministic = "simulation runs are not deterministic"
-
 func tellUnrepeated(command *cobra.Command, why error) {
-	fmt.Fprintf(command.ErrOrStderr(), "%s: %s\n", notDeterministic, oneLine(why))
+	worker.WarnNotDeterministic(command.ErrOrStderr(), why)
 }
 
 // repeatably has a program that repeats carry out the present command line, in place of this
 // process, with these further words. It returns if there is none.
 func repeatably(command *cobra.Command, world cluster.World, words ...string) {
-	path := repeating(command, world)
+	path := worker.Deterministic(command.Context(), world, command.ErrOrStderr())
 	if path == "" || command.Context().Err() != nil {
 		return
 	}

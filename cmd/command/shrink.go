@@ -30,6 +30,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/internal/fileversion"
+	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -139,7 +140,7 @@ func (s *shrinking) run(command *cobra.Command, dir string) error {
 		search.Tries, search.Enough, search.Seeds = 1, 1, shrinkSeeds
 	}
 	if err == nil {
-		s.pool, err = pool.New(command.Context(), binary, search.Parallel, length+trialSlack)
+		s.pool, err = pool.New(command.Context(), binary, search.Parallel, length+worker.Slack)
 	}
 	if err != nil {
 		return failureError{err}

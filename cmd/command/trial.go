@@ -2,21 +2,16 @@ package command
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"maps"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
+	"reflect"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/attach"
@@ -25,10 +20,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/shellwords"
+	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/targets/fromfile"
-	"github.com/rashomon-io/rashomon/workloads"
 )
 
 // attachWord comes before the file of a cluster that exists, in --world.
@@ -54,12 +51,13 @@ type trialFlags struct {
 	timeouts                         harness.Timeouts
 	waits                            string
 	comparing                        bool // several systems get one schedule and one rate
+	settings                         []string
+	syncTime                         time.Duration
 	check                            budgetFlags
 	exceptions                       exceptionFlags // only for run
 	seed                             uint64
 	failFast                         bool
 	valueSize                        byteSize
-	again                            *history.Run // whose operations are replayed, too; or nil
 	dir                              string
 }
 
@@ -68,9 +66,11 @@ func (f *trialFlags) register(command *cobra.Command, duration time.Duration) {
 	flags.StringVar(&f.world, "world", process.World().Name(), "`name` of the environment that runs the nodes: process, docker, kubernetes, sim (simulation), or attach:FILE (an existing cluster)")
 	flags.StringVar(&f.consent, "consent", "", "`name` of the attached cluster, to confirm that faults may damage it (--world attach:FILE only)")
 	flags.IntVar(&f.nodes, "nodes", 5, "number of nodes")
-	group(flags, clusterFlags, "world", "consent", "nodes")
+	flags.StringArrayVar(&f.settings, "set", nil, "`NAME=VALUE` of a setting that the target declares; may be repeated")
+	flags.DurationVar(&f.syncTime, "sync-time", harness.DefaultSyncTime, "typical duration of an fsync (--world sim only)")
+	group(flags, clusterFlags, "world", "consent", "nodes", "set", "sync-time")
 
-	flags.StringVar(&f.workload, "workload", "register", "`name` or YAML file of the workload (see \"list workloads\")")
+	flags.StringVar(&f.workload, "workload", spec.DefaultWorkload, "`name` or YAML file of the workload (see \"list workloads\")")
 	flags.IntVar(&f.concurrency, "concurrency", 0, "number of clients, spread over the nodes (default: 4 per node)")
 	flags.Float64Var(&f.rate, "rate", 600, "total `number` of operations per second, or -1 for no limit; if not set, it is lowered for a slow system")
 	flags.IntVar(&f.operations, "operations", 0, "stop the workload after this many operations (default: no limit)")
@@ -78,7 +78,7 @@ func (f *trialFlags) register(command *cobra.Command, duration time.Duration) {
 	flags.Uint64Var(&f.seed, "seed", 0, "`number` that seeds the random operations and faults (default: random, and printed)")
 	group(flags, loadFlags, "workload", "concurrency", "rate", "operations", "value-size", "seed")
 
-	flags.StringVar(&f.nemesis, "nemesis", "partition,kill,pause", "comma-separated `faults` to inject, or none (see \"list faults\")")
+	flags.StringVar(&f.nemesis, "nemesis", spec.DefaultNemesis, "comma-separated `faults` to inject, or none (see \"list faults\")")
 	flags.StringVar(&f.replay, "replay", "", "replay the faults of the run directory or nemesis.jsonl at `path`; flags that are not given default to that run's settings")
 	flags.DurationVar(&f.interval, "interval", nemesis.DefaultInterval, "mean time between faults; if not set, the schedule also waits for failovers and for the cluster to serve again")
 	flags.StringVar(&f.waits, "waits", "", "`list` of the waits in an earlier run's schedule, as printed in its reproduce command")
@@ -102,193 +102,101 @@ func (f *trialFlags) register(command *cobra.Command, duration time.Duration) {
 	group(flags, outputFlags, "dir")
 }
 
-var errUnserved = errors.New("choose another --workload")
+// catalog gives meaning to the names on this command line.
+func (c Command) catalog() spec.Catalog {
+	return spec.Catalog{Program: c.Name, Target: c.target, World: chooseWorld, Workloads: c.Workloads, Families: c.Families}
+}
 
-// trial returns the trial of one target, and its command line for repeating it.
-func (f *trialFlags) trial(command *cobra.Command, name string) (harness.Trial, error) {
-	none := harness.Trial{}
+// spec validates the flags and returns the trial that they describe. Flags that are not on the
+// command line are not set in it.
+func (f *trialFlags) spec(command *cobra.Command, target string) (t spec.Trial, err error) {
 	if err := f.sound(command); err != nil {
-		return none, err
+		return t, err
 	}
-	target, err := f.of.target(name)
-	if err != nil {
-		return none, err
+	t = spec.Trial{
+		Target: target, Workload: f.workload, Nemesis: f.nemesis, Replay: f.replay, Interval: f.interval, World: f.world, Consent: f.consent,
+		Nodes: f.nodes, Concurrency: f.concurrency, Rate: f.rate, Operations: f.operations, ValueSize: int(f.valueSize),
+		Warmup: f.quiet, Duration: f.duration, Recovery: f.recovery, Timeout: f.timeout,
+		CheckTime: f.check.time, CheckMemoryMiB: f.check.memoryMB, SyncTime: f.syncTime,
+		FailoverTimeout: f.timeouts.Failover, LeaderTimeout: f.timeouts.Leader, MembershipTimeout: f.timeouts.Membership,
+		ReadyTimeout: f.timeouts.Ready, RecoveryTimeout: f.timeouts.Recovery, StartTimeout: f.timeouts.Start,
+		FailFast: f.failFast, Allow: f.exceptions.allow, Forbid: f.exceptions.forbid, Seed: f.seed,
 	}
-	workload, err := f.newWorkload()
-	if err != nil {
-		return none, err
+	if t.Settings, err = parseSettings(f.settings); err != nil {
+		return t, err
 	}
-	workloadFile := ""
-	if fromfile.Names(f.workload) {
-		if _, claims, err := workloads.Weighed(f.workload); err == nil && claims != nil {
-			target.Claim = *claims
-		}
-		if workloadFile, err = filepath.Abs(f.workload); err != nil {
-			return none, err
-		}
-	}
-	if err := f.exceptions.resolve([]harness.Workload{workload}); err != nil {
-		return none, err
-	}
-	target.Claim = f.exceptions.apply(target.Claim)
-	if lack, _ := harness.Serves(command.Context(), target, workload); lack != nil {
-		return none, f.unserved(command.Context(), target, lack)
-	}
-	if err := harness.CheckValueSize(command.Context(), target, workload, int(f.valueSize)); err != nil {
-		return none, fmt.Errorf("--value-size: %s: %w", target, err)
-	}
-	if err := harness.CanFailFast(workload); f.failFast && err != nil {
-		return none, fmt.Errorf("--%w", err)
-	}
-	world, err := f.worldFor(target, command.Flags().Changed)
-	if err != nil {
-		return none, err
-	}
-	nodes := f.nodesOf(target, command.Flags().Changed)
-	if _, standing := world.(cluster.Standing); standing && !command.Flags().Changed("nodes") {
-		nodes = 0 // all of it
-	}
-	faults, err := f.faults(f.scheduleInterval(command))
-	if err != nil {
-		return none, err
-	}
-	trial := harness.Trial{
-		Target: target, Workload: workload, WorkloadFile: workloadFile, Nemesis: faults, World: world,
-		Nodes: nodes, Concurrency: f.concurrency, Operations: f.operations,
-		Seed: f.seed, FailFast: f.failFast, ValueSize: int(f.valueSize),
-		Options:  checker.Options{Budget: f.check.budget()},
-		Progress: command.ErrOrStderr(), Command: f.repeat(command, "run", name), Report: reports.Write,
-	}
-	err = f.setTiming(command, &trial)
-	return trial, err
-}
-
-// unserved says which workloads the target serves. If it is none, or a file that says which, what it
-// lacks is for who writes the client.
-func (f *trialFlags) unserved(ctx context.Context, target harness.Target, lack error) error {
-	var served []string
-	for _, workload := range f.of.workloads() {
-		if lack, known := harness.Serves(ctx, target, workload); lack == nil && known {
-			served = append(served, workload.Name())
+	flags := command.Flags()
+	if flags.Changed("waits") {
+		if t.Waits, err = history.ParseWaits(f.waits); err != nil {
+			return t, fmt.Errorf("--waits: %w", err)
 		}
 	}
-	if target.File == "" && served != nil {
-		lack = fmt.Errorf("%s does not support the %s workload (supported: %s)", target, f.workload, strings.Join(served, ", "))
+	for field, value := range reflect.ValueOf(&t).Elem().Fields() {
+		switch name := field.Tag.Get("flag"); {
+		case name == "":
+		case !flags.Changed(name):
+			value.SetZero()
+		case value.Kind() == reflect.String && value.IsZero() && name != "replay":
+			return t, badFlag(name, `""`, "must not be empty")
+		}
 	}
-	if f.workload == (workloads.Bank{}).Name() && slices.Contains(served, "txn-bank") {
-		return fmt.Errorf("%w; for transfers in transactions use --workload txn-bank, or %w", lack, errUnserved)
-	}
-	return fmt.Errorf("%w; %w or target (see \"%s list\")", lack, errUnserved, f.of.Name)
+	return t, nil
 }
 
-// newWorkload returns the workload for one trial.
-func (f *trialFlags) newWorkload() (harness.Workload, error) {
-	workload, err := f.of.workload(f.workload)
-	if err == nil && f.again != nil {
-		workload = harness.Again(workload, f.again)
+// parseSettings parses the values of --set.
+func parseSettings(pairs []string) (map[string]string, error) {
+	settings := map[string]string{}
+	for _, pair := range pairs {
+		name, value, ok := strings.Cut(pair, "=")
+		if !ok {
+			return nil, badFlag("set", pair, "must be NAME=VALUE")
+		}
+		settings[name] = value
 	}
-	return workload, err
+	return settings, nil
 }
 
-// takeOver sets the flags that are not given to what the replayed run was, and returns its
-// target, as far as a trial.json tells it.
-func (f *trialFlags) takeOver(command *cobra.Command) (target string, err error) {
-	if f.replay == "" {
-		return "", nil
-	}
-	if info, err := os.Stat(f.replay); err == nil && info.IsDir() {
-		f.replay = filepath.Join(history.PlanOf(f.replay), history.NemesisFile)
-	}
-	path, err := filepath.EvalSymlinks(f.replay)
-	if err != nil {
-		return "", fmt.Errorf("--replay needs a run directory or its %s: %w", history.NemesisFile, err)
-	}
-	f.replay = path // runs/latest will be another
-	was, err := history.ReadManifest(filepath.Dir(f.replay))
-	if errors.Is(err, fs.ErrNotExist) {
-		return "", f.adoptPhases(command) // the faults alone
-	}
-	if err == nil && was.Replayed {
-		f.again, err = history.ReadRun(filepath.Dir(f.replay))
-	}
-	values := map[string]any{
-		"workload": cmp.Or(was.WorkloadFile, was.Workload), "world": was.World, "nodes": len(was.Nodes), "concurrency": was.Concurrency,
-		"rate": cmp.Or(was.RatePerSecond, -1), "operations": was.Operations, "seed": was.Seed, "value-size": was.ValueSize,
-		"warmup": was.Quiet, "duration": was.Faults, "recovery": was.Recovery, "timeout": was.Timeout,
-	}
-	if command.Flags().Lookup("allow") != nil && !f.exceptions.given() {
-		f.exceptions = exceptionFlags{was.Claim.Allow, was.Claim.Forbid}
-	}
-	maps.Copy(values, timeoutValues(was.Timeouts))
-	if err == nil {
-		err = setUnchanged(command.Flags(), values)
-	}
-	if err != nil {
-		return "", fmt.Errorf("--replay: %w", err)
-	}
-	return was.Asked(), nil
-}
-
-func (f *trialFlags) faults(interval time.Duration) (harness.Nemesis, error) {
-	if f.replay == "" {
-		return nemesis.Parse(f.nemesis, interval, f.of.Families...)
-	}
-	events, err := f.replayedEvents()
-	if err != nil {
-		return nil, err
-	}
-	return nemesis.Replay(events, f.of.Families...)
-}
-
-func (f *trialFlags) replayedEvents() ([]history.Event, error) {
-	file, err := os.Open(f.replay)
-	if err != nil {
-		return nil, fmt.Errorf("--replay: %w", err)
-	}
-	defer file.Close()
-	events, err := history.ReadEvents(file)
-	if err != nil {
-		return nil, fmt.Errorf("--replay %w", history.InFile(f.replay, err))
-	}
-	return events, nil
-}
-
-// worldFor is the one that was asked for, else the target's own.
+// worldFor returns the world that --world names, or the target's default.
 func (f *trialFlags) worldFor(target harness.Target, given func(flag string) bool) (cluster.World, error) {
-	file, attaches := strings.CutPrefix(f.world, attachWord)
+	if given("world") {
+		return chooseWorld(spec.Trial{World: f.world}, target)
+	}
+	return chooseWorld(spec.Trial{}, target)
+}
+
+// chooseWorld returns the world that the trial names, or the target's default.
+func chooseWorld(t spec.Trial, target harness.Target) (cluster.World, error) {
+	file, attaches := strings.CutPrefix(t.World, attachWord)
 	switch {
 	case attaches:
 		existing, err := attach.Read(file)
 		if err != nil {
 			return nil, fmt.Errorf("--world: %w", err)
 		}
-		existing.Consent = f.consent
+		existing.Consent = t.Consent
 		if err := existing.Validate(); err != nil {
 			return nil, fmt.Errorf("--world, --consent: %w", err)
 		}
 		return attach.World(existing), nil
-	case f.consent != "":
+	case t.Consent != "":
 		return nil, errors.New("--consent requires --world attach:FILE")
-	case target.World != nil && (!given("world") || f.world == target.World.Name()):
+	case target.World != nil && (t.World == "" || t.World == target.World.Name()):
 		return target.World, nil
 	}
 	program, unknown := programOf(target)
-	if (program.Container.Only || len(target.Services.Names) > 0) && !given("world") {
+	if (program.Container.Only || len(target.Services.Names) > 0) && t.World == "" {
 		return docker.World(), nil
 	}
-	name, programs := f.world, target.File != "" || unknown == nil && program.Run == nil
-	if programs && !given("world") {
-		name = process.World().Name() // also for hunts, which else are in virtual time
-	}
+	name := cmp.Or(t.World, process.World().Name())
 	world, err := worldByName(name)
 	if err == nil && target.File != "" {
 		err = fromfile.Fits(target.File, name)
 	}
 	if err == nil && program.Container.Only && !cluster.Contained(world.Name()) {
-		return nil, fmt.Errorf("--world %s: %s runs only in containers; use --world docker, or omit the flag", f.world, target)
+		return nil, fmt.Errorf("--world %s: %s runs only in containers; use --world docker, or omit the flag", name, target)
 	}
-	if _, virtual := world.(cluster.Virtual); virtual && programs {
-		return nil, fmt.Errorf("--world %s: %s runs as separate programs, and the simulation can only run Go functions; use --world process or docker", f.world, target)
+	if programs := target.File != "" || unknown == nil && program.Run == nil; programs && worker.IsVirtual(world) {
+		return nil, fmt.Errorf("--world %s: %s runs as separate programs, and the simulation can only run Go functions; use --world process or docker", name, target)
 	}
 	return world, err
 }
@@ -311,6 +219,7 @@ func programOf(target harness.Target) (cluster.Program, error) {
 		World: docker.World().Name(), Node: node, Listen: address, Peers: map[cluster.Node]string{node: address},
 		Ports: map[string]cluster.Port{}, Public: map[cluster.Node]map[string]string{node: {}},
 	}
+	at.Settings, _ = target.ResolveSettings(nil) // a trial reports invalid settings
 	for _, port := range target.Ports {
 		at.Ports[port], at.Public[node][port] = cluster.Port{Listen: address, Public: address}, address
 	}
@@ -328,54 +237,14 @@ func worldByName(name string) (cluster.World, error) {
 	return nil, fmt.Errorf("unknown world %q (available: %s, attach:FILE)", name, strings.Join(names, ", "))
 }
 
-// repeat is the command that repeats the run, with the seed spelled out.
-func (f *trialFlags) repeat(command *cobra.Command, verb string, names ...string) string {
-	words := append([]string{f.of.Name, verb}, f.words(command, verb, names...)...)
-	return shell(append(words, "--seed", fmt.Sprint(f.seed)))
-}
-
-// words are the arguments, but for the seed, with which the verb does what this command does.
-func (f *trialFlags) words(command *cobra.Command, verb string, names ...string) []string {
-	return f.wordsWith(command, verb, nil, names)
-}
-
-// wordsWith is like words, with the chosen values in place of those of the flags of the same names.
-func (f *trialFlags) wordsWith(command *cobra.Command, verb string, chosen map[string]string, names []string) []string {
-	words := slices.Clone(names)
-	usual := f.of.runCommand().Flags()
-	for _, name := range append([]string{"workload", "nemesis", "replay", "interval", "waits", "world", "nodes", "concurrency", "rate",
-		"operations", "warmup", "duration", "recovery", "timeout", "value-size", "check-time", "check-memory"}, timeoutFlagNames()...) {
-		flag := command.Flags().Lookup(name)
-		if value, ok := chosen[name]; ok {
-			words = append(words, "--"+name, value)
-		} else if flag.Changed || verb != command.Name() && flag.DefValue != usual.Lookup(name).DefValue && flag.DefValue != drawn {
-			words = append(words, "--"+name, flag.Value.String())
-		}
-	}
-	if f.failFast {
-		words = append(words, "--fail-fast")
-	}
-	return append(words, f.exceptions.words()...)
-}
-
 // shell is a command line that a POSIX shell splits into these words again.
-func shell(words []string) string {
-	quoted := make([]string, len(words))
-	for i, word := range words {
-		plain := strings.Trim(word, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-+=:,./@%") == ""
-		if !plain || word == "" {
-			word = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
-		quoted[i] = word
-	}
-	return strings.Join(quoted, " ")
-}
+func shell(words []string) string { return shellwords.Join(words) }
 
 // drawSeed draws the seed if none is given.
 func (f *trialFlags) drawSeed() { f.seed = cmp.Or(f.seed, randomSeed()) }
 
 // randomSeed is short enough to be typed.
-func randomSeed() uint64 { return 1 + rand.Uint64N(999_999) }
+func randomSeed() uint64 { return spec.RandomSeed() }
 
 // prepare draws the seed and makes the directory, which reports and runs share.
 func (f *trialFlags) prepare(name string) error {
@@ -407,22 +276,16 @@ func (c Command) oneTarget() string {
 	return "one target, such as " + c.example(`TARGET (see "NAME list targets")`)
 }
 
-// asked is the one trial that a command line asks for, and its target as it is named there.
-func (f *trialFlags) asked(command *cobra.Command, args []string) (name string, trial harness.Trial, err error) {
-	if name, err = f.takeOver(command); err != nil {
-		return "", trial, err
+// asked returns the one trial that a command line describes.
+func (f *trialFlags) asked(command *cobra.Command, args []string) (spec.Trial, error) {
+	t, err := f.spec(command, strings.Join(args[:min(len(args), 1)], ""))
+	if err == nil {
+		t, err = t.WithReplayed()
 	}
-	switch {
-	case len(args) > 0:
-		name = args[0]
-	case name == "":
-		return "", trial, operandError(command, f.of.oneTarget())
+	if err == nil && t.Target == "" {
+		err = operandError(command, f.of.oneTarget())
 	}
-	if err := f.adoptDefaults(command, name); err != nil {
-		return "", trial, err
-	}
-	trial, err = f.trial(command, name)
-	return name, trial, err
+	return t, err
 }
 
 func (c Command) runCommand() *cobra.Command {
@@ -444,7 +307,11 @@ comma-separated list of key=value pairs.`,
 		Args:              operands(0, 1, c.oneTarget()),
 		ValidArgsFunction: c.completeOneTarget,
 		RunE: func(command *cobra.Command, args []string) error {
-			name, trial, err := flags.asked(command, args)
+			described, err := flags.asked(command, args)
+			if err != nil {
+				return err
+			}
+			trial, err := c.catalog().Resolve(command.Context(), described)
 			if err != nil {
 				return err
 			}
@@ -453,13 +320,11 @@ comma-separated list of key=value pairs.`,
 					return err
 				}
 			}
-			flags.drawSeed()
-			repeatably(command, trial.World, "--seed", fmt.Sprint(flags.seed)) // before runs/latest is another
-			if err := flags.prepare(trial.Target.String() + "-" + flags.workload); err != nil {
+			repeatably(command, trial.World, "--seed", fmt.Sprint(trial.Seed)) // before runs/latest is another
+			if err := flags.prepare(trial.Target.String() + "-" + trial.Workload.Name()); err != nil {
 				return err
 			}
-			trial.Seed, trial.Dir = flags.seed, flags.dir
-			flags.setCommand(command, name, &trial)
+			trial.Dir, trial.Progress, trial.Report = flags.dir, command.ErrOrStderr(), reports.Write
 			run, result, err := harness.Run(command.Context(), trial)
 			if err != nil && result.Verdict == "" {
 				return failureError{err}

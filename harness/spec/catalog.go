@@ -12,6 +12,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/exceptions"
 	"github.com/rashomon-io/rashomon/internal/yamlfile"
@@ -37,7 +39,7 @@ type Catalog struct {
 	// Target returns the target that Trial.Target names.
 	Target func(name string) (harness.Target, error)
 	// World returns the world that Trial.World names, or the target's default if that is empty.
-	// If World is nil, only the target's own world is known.
+	// If World is nil, the worlds are the target's own, process and sim.
 	World func(t Trial, target harness.Target) (cluster.World, error)
 	// Workloads returns custom workloads, new ones on every call. It may be nil.
 	Workloads func() []harness.Workload
@@ -145,12 +147,14 @@ func (c Catalog) world(t Trial, target harness.Target) (cluster.World, error) {
 	switch {
 	case c.World != nil:
 		return c.World(t, target)
-	case target.World == nil:
-		return nil, fmt.Errorf("no world to run %s in; set Catalog.World or Target.World", target)
-	case t.World != "" && t.World != target.World.Name():
-		return nil, fmt.Errorf("unknown world %q: Catalog.World is not set", t.World)
+	case target.World != nil && (t.World == "" || t.World == target.World.Name()):
+		return target.World, nil
+	case t.World == "" || t.World == process.World().Name():
+		return process.World(), nil
+	case t.World == sim.World().Name():
+		return sim.World(), nil
 	}
-	return target.World, nil
+	return nil, fmt.Errorf("unknown world %q; set Catalog.World to use it", t.World)
 }
 
 // applyWorkload sets the workload and the claim, and checks that the target supports them.

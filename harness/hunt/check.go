@@ -1,0 +1,260 @@
+package hunt
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/harness/hunt/internal/mix"
+	"github.com/rashomon-io/rashomon/harness/internal/gotest"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/worker"
+	"github.com/rashomon-io/rashomon/reports/runreport"
+)
+
+// The defaults of [Check] for [Options].
+const (
+	checkSeeds         = 100
+	checkRealTimeSeeds = 3
+	checkShrink        = 10 * time.Second
+)
+
+// maxReserve is the most time that Check keeps before go test's timeout, to stop its workers.
+const maxReserve = 15 * time.Second
+
+var errTestTimeout = errors.New("go test is about to reach its -timeout")
+
+// Check hunts from a test, and fails the test unless the hunt's [Result.Conformance] is AsClaimed.
+// It needs no main.go and no TestMain:
+//
+//	func TestStore(t *testing.T) {
+//		hunt.Check(t, harness.Trial{Target: store}, hunt.Options{})
+//	}
+//
+// Each seed varies what the trial leaves unset. Trial.Seed is the first seed, and the default world
+// is the simulation. By default Check runs 100 seeds in the simulation and shrinks each finding for
+// 10 s, or 3 seeds in real time without shrinking. A negative Options.Shrink turns shrinking off.
+// Runs are saved with their reports in rashomon-runs, or in t.ArtifactDir() with -artifacts.
+//
+// # Saved failures
+//
+// Like go test -fuzz, Check saves each failure under testdata/rashomon/<test name>. Later runs replay
+// these first and fail without hunting while the bug is there. Commit them as regression tests. A
+// change to the code can shift the timing so that a replay misses the bug, so a shrunk run is also
+// replayed with several other seeds.
+//
+// A failure message includes a command that runs only the failing trial, using [TrialVariable].
+//
+// # Workers
+//
+// Each trial runs in a new process of the test binary, which runs the test function again up to this
+// call. The code before it must therefore build the same trial every time, and should be quick. There,
+// an earlier call of Check just returns its result. In the process world, nodes start the same way.
+//
+// For the simulation, the Go toolchain builds the test binary again with a deterministic runtime, with
+// the same -tags and -ldflags but without -race and -cover. The first build can take a minute. If
+// there is no toolchain or source, Check logs a warning and continues without determinism.
+//
+// Check stops before go test's -timeout, and fails if the hunt is not done by then. A pass is not cached.
+func Check(t testing.TB, trial harness.Trial, options Options) Result {
+	t.Helper()
+	c := &checkCall{t: t, id: nextCheckID(t), trial: trial, options: options}
+	c.trial.World = cmp.Or[cluster.World](trial.World, trial.Target.World, sim.World())
+	c.options.Catalog = spec.Catalog{Workloads: options.Catalog.Workloads, Families: options.Catalog.Families}
+	if path := os.Getenv(workerVariable); path != "" {
+		return c.inWorker(path)
+	}
+	gotest.DisableCache()
+	ctx, cancel := beforeTimeout(t)
+	defer cancel()
+	result, err := c.run(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	rememberResult(c.id, result)
+	return result
+}
+
+// A checkCall is one call of Check.
+type checkCall struct {
+	t       testing.TB
+	id      checkID
+	trial   harness.Trial
+	options Options
+}
+
+// beforeTimeout returns a context that ends shortly before go test would panic.
+func beforeTimeout(t testing.TB) (context.Context, context.CancelFunc) {
+	if test, ok := t.(interface{ Deadline() (time.Time, bool) }); ok {
+		if deadline, ok := test.Deadline(); ok {
+			return context.WithDeadlineCause(t.Context(), deadline.Add(-min(maxReserve, time.Until(deadline)/4)), errTestTimeout)
+		}
+	}
+	return context.WithCancel(t.Context())
+}
+
+func (c *checkCall) run(ctx context.Context) (Result, error) {
+	c.t.Helper()
+	s, err := c.newSearch(ctx)
+	if err != nil {
+		return Result{}, err
+	}
+	requested, ok, err := c.requestedTrial()
+	switch {
+	case err != nil:
+		return Result{}, err
+	case ok:
+		result, err := s.runEach(ctx, []spec.Trial{requested})
+		if err == nil {
+			c.report(ctx, s, result)
+		}
+		return result, err
+	}
+	if result, failed, err := c.replaySaved(ctx, s); failed || err != nil {
+		return result, err
+	}
+	result, err := s.run(ctx)
+	if err != nil {
+		return result, err
+	}
+	for i := range result.Findings {
+		if finding := &result.Findings[i]; !finding.Expected {
+			if finding.SavedDir, err = c.save(*finding); err != nil {
+				c.t.Errorf("cannot save the failure: %v", err)
+			}
+		}
+	}
+	c.report(ctx, s, result)
+	return result, nil
+}
+
+// newSearch validates the call and builds the worker binary.
+func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
+	c.t.Helper()
+	if c.trial.Target.Open == nil {
+		return nil, errors.New("hunt: the trial's target must set Program and Open")
+	}
+	config := mix.Config{Trial: c.trial, KeepTrial: true, Fixed: spec.Trial{Seed: c.trial.Seed}}
+	var example spec.Trial
+	if c.trial.Workload != nil {
+		example.Workload = c.trial.Workload.Name()
+	} else {
+		example.Workload = c.trial.Target.Defaults.Workload
+	}
+	resolved, err := withSupportedWorkload(example, func(t spec.Trial) (harness.Trial, error) { return c.options.Catalog.Apply(ctx, t, c.trial) })
+	if err != nil {
+		return nil, fmt.Errorf("hunt: %w", err)
+	}
+	if c.trial.Workload == nil {
+		// A client may need a cluster to show what it supports, and then no workload would be left.
+		if _, known := harness.Serves(ctx, resolved.Target, resolved.Workload); !known {
+			config.Fixed.Workload = resolved.Workload.Name()
+		}
+		config.Workloads = knownWorkloads(c.options.Catalog)
+	}
+	options, err := c.completeOptions()
+	if err != nil {
+		return nil, err
+	}
+	binary, unpatched, err := worker.ThisTest(ctx, c.id.Test, c.trial.World, options.Progress)
+	if err != nil {
+		return nil, fmt.Errorf("hunt: build the test with the deterministic runtime: %w", err)
+	}
+	if unpatched != nil {
+		c.t.Logf("warning: %s, so failures may not reproduce: %v", worker.NotDeterministic, unpatched)
+	} else if binary.Repeats && worker.BuildSetting("-race") == "true" {
+		c.t.Log("simulated trials run without the race detector; use harness.Check to look for data races")
+	}
+	assignment, err := c.writeAssignment()
+	if err != nil {
+		return nil, err
+	}
+	binary.Env = append(binary.Env, workerVariable+"="+assignment)
+	replay := func(dir string) string { return c.command(spec.Trial{Replay: dir}) }
+	return &search{options: options, binary: binary, config: config, replayCommand: replay}, nil
+}
+
+func (c *checkCall) completeOptions() (Options, error) {
+	o, seeds := c.options, checkRealTimeSeeds
+	if worker.IsVirtual(c.trial.World) {
+		seeds, o.Shrink = checkSeeds, cmp.Or(o.Shrink, checkShrink)
+	}
+	if o.For == 0 {
+		o.Seeds = cmp.Or(o.Seeds, seeds)
+	}
+	switch {
+	case o.Dir != "" || c.trial.Dir != "":
+		o.Dir = cmp.Or(o.Dir, c.trial.Dir)
+	case gotest.Artifacts():
+		o.Dir = c.t.ArtifactDir()
+	default:
+		o.Dir = filepath.Join(worker.StartDir, gotest.RunsDir)
+	}
+	if o.Report == nil {
+		if o.Report = c.trial.Report; o.Report == nil {
+			o.Report = runreport.Write
+		}
+	}
+	if o.Progress == nil && testing.Verbose() {
+		o.Progress = c.t.Output()
+	}
+	var err error
+	if o.Dir, err = filepath.Abs(o.Dir); err != nil { // workers start in the package's directory
+		return o, err
+	}
+	return o, o.complete(c.trial.World)
+}
+
+// report fails the test unless the result is a pass.
+func (c *checkCall) report(ctx context.Context, s *search, result Result) {
+	c.t.Helper()
+	switch result.Conformance() {
+	case checker.NotAsClaimed:
+		c.t.Error(c.failureMessage(s, result, "violated its claim"))
+	case checker.AsClaimed:
+		c.t.Logf("%sfirst seed: %d", result.Summary(), result.FirstSeed)
+		c.removeRuns(s, &result)
+	default:
+		c.t.Errorf("the hunt is inconclusive: %s\n%sfirst seed: %d", whyUndecided(ctx, result), result.Summary(), result.FirstSeed)
+	}
+}
+
+// removeRuns deletes the runs that a passing hunt saved for expected findings, unless the user chose
+// a place for them.
+func (c *checkCall) removeRuns(s *search, result *Result) {
+	if s.options.Dir != filepath.Join(worker.StartDir, gotest.RunsDir) {
+		return
+	}
+	for i := range result.Findings {
+		finding := &result.Findings[i]
+		gotest.RemoveRun(c.t, finding.Dir)
+		finding.Dir = ""
+		for j := range finding.Others {
+			gotest.RemoveRun(c.t, finding.Others[j].Dir)
+			finding.Others[j].Dir = ""
+		}
+	}
+}
+
+func whyUndecided(ctx context.Context, result Result) string {
+	switch {
+	case errors.Is(context.Cause(ctx), errTestTimeout):
+		return errTestTimeout.Error() + "; raise it, or lower Options.Seeds or Options.For"
+	case result.Interrupted:
+		return "it was interrupted"
+	case len(result.NotRun) > 0:
+		return counted(sum(result.NotRun), "trial") + " could not be run"
+	case len(result.Undecided) > 0:
+		return counted(sum(result.Undecided), "trial") + " could not be decided"
+	}
+	return "no trial tested enough to count as a pass"
+}

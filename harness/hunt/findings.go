@@ -1,0 +1,131 @@
+package hunt
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// A group collects the seeds whose foremost violation has the same title.
+type group struct {
+	Finding
+	titles map[string]bool // of all violations in those seeds
+}
+
+// addViolations adds a run to the group of its foremost violation. It replaces the group's saved run
+// if the violation appeared sooner.
+func (t *tally) addViolations(run seedRun, manifest history.Manifest, violations []anomaly.Violation, expected bool) (news string, err error) {
+	foremost, seed := violations[0], run.trial.Seed
+	fault, err := lastFault(run.Dir, foremost.At())
+	if err != nil {
+		return "", err
+	}
+	i := slices.IndexFunc(t.groups, func(g *group) bool { return g.Title() == foremost.Title() && g.Expected == expected })
+	if i < 0 {
+		i, news = len(t.groups), fmt.Sprintf("seed %d: %s", seed, foremost.Title())
+		t.groups = append(t.groups, &group{titles: map[string]bool{}, Finding: Finding{
+			Example: Example{Violation: foremost}, Expected: expected, FirstSeed: seed, FoundAfter: time.Since(t.began), LastFaults: map[string]int{},
+		}})
+	}
+	g := t.groups[i]
+	g.Seeds++
+	g.LastFaults[fault]++
+	g.FirstSeed = min(g.FirstSeed, seed)
+	for _, violation := range violations {
+		g.titles[violation.Title()] = true
+	}
+	checked := run.Result.Verdict != ""
+	if g.Dir != "" && (g.Checked && !checked || g.Checked == checked && foremost.At() >= g.Violation.At()) {
+		return news, nil
+	}
+	dir, err := t.save(run, manifest)
+	if err == nil && checked && t.options.Report != nil {
+		err = t.options.Report(dir)
+	}
+	if err == nil && g.Dir != "" {
+		err = os.RemoveAll(g.Dir)
+	}
+	g.Example = Example{Violation: foremost, Trial: run.trial, Dir: dir, Command: manifest.Command, Checked: checked}
+	return news, err
+}
+
+// lastFault returns the family of the last fault that began before the given time, or "none". Zero
+// means the end of the run.
+func lastFault(dir string, before time.Duration) (string, error) {
+	family := "none"
+	events, err := readEvents(dir)
+	for _, event := range events {
+		if event.Type == history.Inject && (event.Time <= before || before == 0) {
+			family = event.Family
+		}
+	}
+	return family, err
+}
+
+func readEvents(dir string) ([]history.Event, error) {
+	file, err := os.Open(filepath.Join(dir, history.NemesisFile))
+	if errors.Is(err, fs.ErrNotExist) { // a node panicked before the workload began
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return history.ReadEvents(file)
+}
+
+// related reports whether a run of one group also showed the other group's anomaly.
+func (g *group) related(other *group) bool {
+	return g.Expected == other.Expected && (g.titles[other.Title()] || other.titles[g.Title()])
+}
+
+// mergeGroups makes one finding of each set of groups that are related, directly or through others.
+// One bug often causes several anomalies, and which of them comes first is chance.
+func mergeGroups(groups []*group) []Finding {
+	rest := slices.Clone(groups)
+	slices.SortStableFunc(rest, func(a, b *group) int { return cmp.Compare(b.Seeds, a.Seeds) })
+	var findings []Finding
+	for len(rest) > 0 {
+		members := []*group{rest[0]}
+		finding := rest[0].Finding
+		finding.LastFaults, rest = maps.Clone(finding.LastFaults), rest[1:]
+		for {
+			i := slices.IndexFunc(rest, func(g *group) bool { return slices.ContainsFunc(members, g.related) })
+			if i < 0 {
+				break
+			}
+			members = append(members, rest[i])
+			finding.absorb(rest[i].Finding)
+			rest = slices.Delete(rest, i, i+1)
+		}
+		findings = append(findings, finding)
+	}
+	slices.SortStableFunc(findings, func(a, b Finding) int {
+		switch {
+		case a.Expected == b.Expected:
+			return cmp.Compare(b.Seeds, a.Seeds)
+		case a.Expected:
+			return 1
+		}
+		return -1
+	})
+	return findings
+}
+
+func (f *Finding) absorb(other Finding) {
+	f.Others = append(f.Others, other.Example)
+	f.Seeds += other.Seeds
+	f.FirstSeed, f.FoundAfter = min(f.FirstSeed, other.FirstSeed), min(f.FoundAfter, other.FoundAfter)
+	for family, seeds := range other.LastFaults {
+		f.LastFaults[family] += seeds
+	}
+}

@@ -1,0 +1,175 @@
+// Package hunt runs many trials of one target with consecutive seeds, to find rare bugs.
+//
+// Each seed chooses at random whatever the trial leaves unset: the workload, the faults and their
+// pace, the request rate, the cluster size and the target's settings. Each trial runs in a worker
+// process of its own. In the simulation, workers are built with a patched Go runtime, so that a seed
+// always produces the same history.
+//
+// [Check] hunts from go test. [Run] hunts from a program, as the hunt command does.
+package hunt
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"runtime"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/harness/hunt/internal/mix"
+	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/worker"
+	"github.com/rashomon-io/rashomon/workloads"
+)
+
+// The default and the limits of [Options].
+const (
+	DefaultSeeds = 1000
+	MaxSeeds     = 100_000_000
+	MaxParallel  = 1024
+)
+
+// Options control a hunt. [Check] has other defaults for some of them.
+type Options struct {
+	// Catalog resolves the names in the trial. [Check] uses only its Workloads and Families.
+	Catalog spec.Catalog
+	// Seeds is the number of seeds to run. The default is DefaultSeeds, or MaxSeeds if For is set.
+	Seeds int
+	// For, if positive, is the time after which no more trials start.
+	For time.Duration
+	// Parallel is the number of concurrent trials. The default is one per CPU in the simulation,
+	// and otherwise 1.
+	Parallel int
+	// KeepGoing continues the hunt after the first violation that the claim does not allow.
+	KeepGoing bool
+	// Shrink, if positive, is the time to spend shrinking each unexpected finding.
+	Shrink time.Duration
+	// Dir is where runs are saved. The default is "runs".
+	Dir string
+	// Progress receives a line now and then. It may be nil.
+	Progress io.Writer
+	// Report, if not nil, is called with the directory of each saved run, as in [harness.Trial].
+	Report func(dir string) error
+}
+
+// complete validates the options and fills in the defaults for the world.
+func (o *Options) complete(world cluster.World) error {
+	switch {
+	case o.Seeds < 0 || o.Seeds > MaxSeeds:
+		return fmt.Errorf("hunt: invalid Seeds %d (want 1 to %d)", o.Seeds, MaxSeeds)
+	case o.Parallel < 0 || o.Parallel > MaxParallel:
+		return fmt.Errorf("hunt: invalid Parallel %d (want 1 to %d)", o.Parallel, MaxParallel)
+	case o.For < 0:
+		return fmt.Errorf("hunt: invalid For %v (want a positive duration)", o.For)
+	}
+	if o.For > 0 {
+		o.Seeds = cmp.Or(o.Seeds, MaxSeeds)
+	}
+	if worker.IsVirtual(world) {
+		o.Parallel = cmp.Or(o.Parallel, min(runtime.GOMAXPROCS(0), MaxParallel))
+	}
+	o.Seeds, o.Parallel, o.Dir = cmp.Or(o.Seeds, DefaultSeeds), cmp.Or(o.Parallel, 1), cmp.Or(o.Dir, "runs")
+	if o.Progress == nil {
+		o.Progress = io.Discard
+	}
+	o.Progress = live.To(o.Progress)
+	return nil
+}
+
+// Run hunts the trial's target, starting at trial.Seed or at a random seed. Fields that the trial
+// sets apply to every seed. Without a world, the hunt uses the simulation if the target supports it.
+//
+// Workers are copies of the running program, so main must call [Main] first. A program that uses
+// rashomon.Command.Main need not.
+//
+// If ctx ends, Run returns the results so far, marked as interrupted. An error means that the hunt
+// could not start or could not save a run. Trials that fail to run are counted in Result.NotRun.
+func Run(ctx context.Context, trial spec.Trial, options Options) (Result, error) {
+	if isWorker() {
+		return Result{}, errors.New("hunt: Run was called in a worker process; call hunt.Main first in main")
+	}
+	fixed, base, err := Resolve(ctx, trial, options.Catalog)
+	if err != nil {
+		return Result{}, err
+	}
+	if err := options.complete(base.World); err != nil {
+		return Result{}, err
+	}
+	binary, err := worker.Self(ctx, options.Catalog.Program, base.World, options.Progress)
+	if err != nil {
+		return Result{}, err
+	}
+	s := search{options: options, binary: binary, config: mix.Config{Trial: base, Fixed: fixed}}
+	if fixed.Workload == "" {
+		s.config.Workloads = knownWorkloads(options.Catalog)
+	}
+	if program := options.Catalog.Program; program != "" {
+		s.replayCommand = func(dir string) string { return spec.Trial{Replay: dir}.Command(program) }
+	}
+	return s.run(ctx)
+}
+
+// Resolve checks a trial as [Run] does before it starts. It returns the settings that all seeds
+// share, including the world, and an example of a trial with them.
+func Resolve(ctx context.Context, trial spec.Trial, catalog spec.Catalog) (fixed spec.Trial, example harness.Trial, err error) {
+	if fixed, err = catalog.Complete(trial); err != nil {
+		return fixed, example, err
+	}
+	resolve := func(t spec.Trial) (harness.Trial, error) { return catalog.Resolve(ctx, t) }
+	if example, err = withSupportedWorkload(fixed, resolve); err != nil || fixed.World != "" {
+		return fixed, example, err
+	}
+	fixed.World = example.World.Name()
+	if example.Target.World == nil && fixed.World == process.World().Name() {
+		simulated := spec.Trial{World: sim.World().Name()}.Or(fixed)
+		if inSimulation, err := withSupportedWorkload(simulated, resolve); err == nil {
+			return simulated, inSimulation, nil
+		}
+	}
+	return fixed, example, nil
+}
+
+// withSupportedWorkload resolves t. If t has no workload, it uses the first one that a seed may
+// choose and the target supports.
+func withSupportedWorkload(t spec.Trial, resolve func(spec.Trial) (harness.Trial, error)) (trial harness.Trial, err error) {
+	if t.Workload != "" || t.Replay != "" {
+		return resolve(t)
+	}
+	for _, t.Workload = range mix.Workloads {
+		if trial, err = resolve(t); !errors.Is(err, spec.ErrUnsupportedWorkload) {
+			break
+		}
+	}
+	return trial, err
+}
+
+func knownWorkloads(catalog spec.Catalog) []harness.Workload {
+	if catalog.Workloads == nil {
+		return workloads.All()
+	}
+	return slices.Concat(workloads.All(), catalog.Workloads())
+}
+
+// Main runs one trial and exits if [Run] started this process as a worker. Otherwise it returns at
+// once. The catalog must be the one that is passed to Run.
+func Main(catalog spec.Catalog) {
+	if !isWorker() {
+		return
+	}
+	if err := worker.Serve(context.Background(), catalog.Resolve, nil); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+	os.Exit(0)
+}
+
+func isWorker() bool { return len(os.Args) == 3 && os.Args[1] == pool.Word }

@@ -1,0 +1,167 @@
+package hunt
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"runtime/debug"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/oneline"
+	"github.com/rashomon-io/rashomon/internal/shellwords"
+	"github.com/rashomon-io/rashomon/internal/worker"
+)
+
+// TrialVariable is the environment variable that makes [Check] run one trial instead of hunting. Its
+// value is a [spec.Trial] in JSON. If a test calls Check several times, the key "check" selects
+// the call, counting from 1.
+const TrialVariable = "RASHOMON_TRIAL"
+
+// maxStackLines is how much of a panic a failure message shows.
+const maxStackLines = 14
+
+// A trialRequest is the value of TrialVariable.
+type trialRequest struct {
+	Check int `json:"check,omitempty"`
+	spec.Trial
+}
+
+// requestedTrial returns the trial that TrialVariable requests of this call, if any.
+func (c *checkCall) requestedTrial() (trial spec.Trial, ok bool, err error) {
+	value := os.Getenv(TrialVariable)
+	if value == "" {
+		return trial, false, nil
+	}
+	var request trialRequest
+	decoder := json.NewDecoder(strings.NewReader(value))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(&request); err != nil {
+		return trial, false, fmt.Errorf("invalid %s (want the JSON from a failure message): %w", TrialVariable, err)
+	}
+	if request.Seed == 0 && request.Replay == "" {
+		return trial, false, fmt.Errorf(`invalid %s: it needs a "seed" or a "replay"`, TrialVariable)
+	}
+	return request.Trial, cmp.Or(request.Check, 1) == c.id.Call, nil
+}
+
+// command returns the go test command that runs only the trial, or the whole test if the trial is zero.
+func (c *checkCall) command(trial spec.Trial) string {
+	words := []string{"go", "test", worker.TestPackage(), "-run", worker.TestPattern(c.id.Test)}
+	if tags := worker.BuildSetting("-tags"); tags != "" {
+		words = append(words, "-tags", tags)
+	}
+	if trial.Seed == 0 && trial.Replay == "" {
+		return shellwords.Join(words)
+	}
+	request := trialRequest{Trial: trial}
+	if request.Replay = relative(trial.Replay); c.id.Call > 1 {
+		request.Check = c.id.Call
+	}
+	encoded, _ := json.Marshal(request) // it has been sent to a worker
+	return TrialVariable + "=" + shellwords.Join(append([]string{string(encoded)}, words...))
+}
+
+// relative shortens a path within the package's directory.
+func relative(path string) string {
+	if short, err := filepath.Rel(worker.StartDir, path); err == nil && filepath.IsLocal(short) {
+		return short
+	}
+	return path
+}
+
+// failureMessage describes the unexpected findings with all that a bug report needs.
+func (c *checkCall) failureMessage(s *search, result Result, what string) string {
+	var b strings.Builder
+	row := func(label, value string) {
+		if value != "" {
+			fmt.Fprintf(&b, "  %-12s %s\n", label, value)
+		}
+	}
+	for _, finding := range result.Findings {
+		if finding.Expected {
+			continue
+		}
+		violation, dir := finding.Violation, finding.Dir
+		if finding.shrunk != nil {
+			violation, dir = finding.shrunk.Violation, finding.ShrunkDir
+		}
+		fmt.Fprintf(&b, "%s %s: %s\n\n  %s\n\n", result.Target, what, violation.Title(), oneline.Error(errors.New(violation.Sentence)))
+		b.WriteString(panicStack(finding.Dir))
+		if finding.Trial.Replay == "" {
+			row("found by", fmt.Sprintf("%s (%d of %s)", shellwords.Join(finding.Trial.Flags()), finding.Seeds, counted(result.Trials, "seed")))
+		}
+		for _, other := range finding.Others {
+			row("also seen as", other.Title()+", in "+relative(other.Dir))
+		}
+		if shrunk := finding.shrunk; shrunk != nil {
+			row("shrunk", fmt.Sprintf("from %v to %v; recurred in %d of %d replays", shrunk.From, shrunk.To, shrunk.Reproduced, shrunk.Replays))
+		}
+		row("faults", listFaults(dir))
+		row("run", relative(dir))
+		if _, err := os.Stat(filepath.Join(dir, history.ReportFile)); err == nil {
+			row("report", filepath.Join(dir, history.ReportFile))
+		}
+		if finding.SavedDir != "" {
+			row("saved in", relative(finding.SavedDir)+" (replayed first from now on; commit it as a regression test)")
+			row("run again", c.command(spec.Trial{}))
+		}
+		row("reproduce", finding.Command)
+		b.WriteString("\n")
+	}
+	determinism := "deterministic"
+	if !s.binary.Repeats {
+		determinism = "not deterministic"
+	}
+	fmt.Fprintf(&b, "%sworld %s (%s), %s %s/%s, rashomon %s",
+		result.Summary(), c.trial.World.Name(), determinism, runtime.Version(), runtime.GOOS, runtime.GOARCH, moduleVersion())
+	return b.String()
+}
+
+// panicStack returns the start of the stack trace that a crashed worker left, as an indented paragraph.
+func panicStack(dir string) string {
+	text, err := os.ReadFile(filepath.Join(dir, pool.CrashFile))
+	_, stack, found := strings.Cut(string(text), "\ngoroutine ")
+	if err != nil || !found {
+		return ""
+	}
+	stack, _, _ = strings.Cut("goroutine "+stack, "\n\n")
+	lines := strings.Split(strings.TrimSpace(stack), "\n")
+	return "  " + strings.Join(lines[:min(len(lines), maxStackLines)], "\n  ") + "\n\n"
+}
+
+// maxListedFaults is the number of faults that a failure message lists.
+const maxListedFaults = 6
+
+// listFaults lists the first faults of a run with their times.
+func listFaults(dir string) string {
+	events, _ := readEvents(dir) // the message is useful without them
+	var faults []string
+	for _, event := range events {
+		if event.Type == history.Inject {
+			faults = append(faults, fmt.Sprintf("%s at %.3f s", strings.TrimSpace(event.Family+" "+strings.Join(event.Nodes, ",")), event.Time.Seconds()))
+		}
+	}
+	if more := len(faults) - maxListedFaults; more > 0 {
+		faults = append(faults[:maxListedFaults], fmt.Sprintf("and %d more", more))
+	}
+	return cmp.Or(strings.Join(faults, "; "), "none")
+}
+
+func moduleVersion() string {
+	if info, ok := debug.ReadBuildInfo(); ok {
+		for _, module := range info.Deps {
+			if module.Path == rebuild.Module && module.Replace == nil {
+				return module.Version
+			}
+		}
+	}
+	return "(devel)"
+}

@@ -1,0 +1,193 @@
+package hunt
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/shrink"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/worker"
+)
+
+// maxReasons is the number of reasons of each kind that a summary lists.
+const maxReasons = 3
+
+// A Result is what a hunt found and how much it tested.
+type Result struct {
+	Target    string // its name and options
+	FirstSeed uint64
+	// Findings are ordered by the number of seeds, unexpected ones first.
+	Findings []Finding
+
+	// Trials counts the seeds that ran to a verdict or crashed a node.
+	Trials int
+	// Elapsed is real time. TestTime is the sum of the trials' own clocks.
+	Elapsed, TestTime time.Duration
+	// Faults counts the injected faults by family.
+	Faults map[string]int
+	// LeaderChanges counts new leaders after a fault, and Terms the terms with a known leader.
+	LeaderChanges, Terms int
+	// NeverHappened names the sometimes assertions that held in no seed.
+	NeverHappened []string
+
+	// These count seeds by reason: those that tested nothing, those without a verdict, and those
+	// that could not be run.
+	Vacuous, Undecided, NotRun map[string]int
+	// NotRunDir is the saved run of the first seed that started but could not be completed.
+	NotRunDir string
+	// RunTwice counts the seeds that ran a second time. Nondeterminism describes the first
+	// difference between two such runs.
+	RunTwice       int
+	Nondeterminism string
+	// Interrupted reports whether the hunt's context ended.
+	Interrupted bool
+}
+
+// A Finding is a group of violations that probably have one cause: they show the same anomaly, or
+// anomalies that some run showed together.
+type Finding struct {
+	// Example is the saved run of the most frequent anomaly. Others has one for each further anomaly.
+	Example
+	Others []Example
+	// Expected reports whether the target's claim allows the violations.
+	Expected bool
+	// Seeds counts the seeds with any of the anomalies. FirstSeed is the lowest of them.
+	Seeds     int
+	FirstSeed uint64
+	// FoundAfter is the time from the start of the hunt to the first violation.
+	FoundAfter time.Duration
+	// LastFaults counts the seeds by the family of the last fault before the violation, or "none".
+	LastFaults map[string]int
+	// ShrunkDir is the directory of the shrunk run, if there is one.
+	ShrunkDir string
+	// SavedDir is the directory under testdata in which [Check] saved the failure.
+	SavedDir string
+
+	shrunk *shrink.Result
+}
+
+// An Example is the run in which an anomaly appeared soonest.
+type Example struct {
+	Violation anomaly.Violation
+	// Trial describes the run, including its seed and everything that the seed chose.
+	Trial spec.Trial
+	// Dir is the run directory, and Command reproduces the run.
+	Dir, Command string
+	// Checked is false if a node's panic ended the run before its history was checked. Such a run
+	// has no report and cannot be shrunk.
+	Checked bool
+}
+
+// Title names the anomaly.
+func (e Example) Title() string { return e.Violation.Title() }
+
+// Conformance is the hunt's verdict. It is AsClaimed only if every seed ran and was decided, at least
+// one was not vacuous, and none violated the claim.
+func (r Result) Conformance() checker.Conformance {
+	switch {
+	case slices.ContainsFunc(r.Findings, func(f Finding) bool { return !f.Expected }):
+		return checker.NotAsClaimed
+	case r.Interrupted || len(r.NotRun) > 0 || len(r.Undecided) > 0 || r.Trials <= sum(r.Vacuous):
+		return checker.Undecided
+	}
+	return checker.AsClaimed
+}
+
+// Summary describes in a few lines how much the hunt tested. It does not list the findings.
+func (r Result) Summary() string {
+	violations := 0
+	for _, finding := range r.Findings {
+		violations += finding.Seeds
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s: %s\n", r.Target, strings.TrimSpace(progressLine(r.Elapsed, r.TestTime, r.Trials, violations)))
+	fmt.Fprintf(&b, "faults injected: %s; leader changes after a fault: %d", cmp.Or(listCounts(r.Faults), "none"), r.LeaderChanges)
+	if r.Terms > 0 {
+		fmt.Fprintf(&b, "; terms with a leader: %d", r.Terms)
+	}
+	b.WriteString("\n")
+	if len(r.NeverHappened) > 0 {
+		fmt.Fprintf(&b, "sometimes assertions that never held: %s\n", strings.Join(r.NeverHappened, ", "))
+	}
+	switch {
+	case r.Nondeterminism != "":
+		fmt.Fprintf(&b, "%s: %s\n", worker.NotDeterministic, r.Nondeterminism)
+	case r.RunTwice > 0:
+		fmt.Fprintf(&b, "determinism check: %s run twice, with identical histories\n", counted(r.RunTwice, "seed"))
+	}
+	writeReasons(&b, "vacuous", r.Vacuous)
+	writeReasons(&b, "inconclusive", r.Undecided)
+	writeReasons(&b, "could not be run", r.NotRun)
+	if r.NotRunDir != "" {
+		fmt.Fprintf(&b, "the first trial that could not be run is saved in %s\n", r.NotRunDir)
+	}
+	return b.String()
+}
+
+// progressLine gives the speed in a unit that suits it, because a real-time seed can take minutes.
+func progressLine(elapsed, testTime time.Duration, seeds, violations int) string {
+	seconds := max(elapsed.Seconds(), 1e-3)
+	speed := ""
+	switch perSecond := float64(seeds) / seconds; {
+	case perSecond >= 1:
+		speed = fmt.Sprintf(" (%.1f/s)", perSecond)
+	case seeds > 0:
+		speed = fmt.Sprintf(" (%.1f s each)", 1/perSecond)
+	}
+	speedup := ""
+	if ratio := testTime.Seconds() / seconds; ratio >= 1.5 {
+		speedup = fmt.Sprintf(" (%.0fx)", ratio)
+	}
+	return fmt.Sprintf("%6.0f s  %s%s, %.0f s of test time%s, %d with violations",
+		seconds, counted(seeds, "seed"), speed, testTime.Seconds(), speedup, violations)
+}
+
+// writeReasons lists the most frequent reasons.
+func writeReasons(b *strings.Builder, kind string, reasons map[string]int) {
+	rest := sum(reasons)
+	byFrequency := slices.SortedFunc(maps.Keys(reasons), func(x, y string) int {
+		return cmp.Or(cmp.Compare(reasons[y], reasons[x]), cmp.Compare(x, y))
+	})
+	for _, reason := range byFrequency[:min(len(byFrequency), maxReasons)] {
+		fmt.Fprintf(b, "%s (%s): %s\n", kind, counted(reasons[reason], "trial"), reason)
+		rest -= reasons[reason]
+	}
+	if rest > 0 {
+		fmt.Fprintf(b, "%s: %d more for other reasons\n", kind, rest)
+	}
+}
+
+// listCounts returns a list such as "kill 3, partition 4".
+func listCounts(counts map[string]int) string {
+	var items []string
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		items = append(items, fmt.Sprintf("%s %d", name, counts[name]))
+	}
+	return strings.Join(items, ", ")
+}
+
+func sum(counts map[string]int) (total int) {
+	for _, n := range counts {
+		total += n
+	}
+	return total
+}
+
+// counted returns "1 seed" or "2,000 seeds".
+func counted(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	digits := strconv.Itoa(n)
+	for i := len(digits) - 3; i > 0; i -= 3 {
+		digits = digits[:i] + "," + digits[i:]
+	}
+	return digits + " " + noun
+}

@@ -1,0 +1,134 @@
+package hunt
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/worker"
+)
+
+// A saved failure is a directory with seedFile, the spec.Trial that found it, and with the files of
+// the shrunk run if there is one.
+const seedFile = "seed.json"
+
+// otherSeeds is the number of further seeds with which a simulated shrunk run is replayed.
+const otherSeeds = 7
+
+// savedDir returns the directory of this call's saved failures.
+func (c *checkCall) savedDir() string {
+	parts := []string{worker.StartDir, "testdata", "rashomon"}
+	for name := range strings.SplitSeq(c.id.Test, "/") {
+		if name = url.QueryEscape(name); strings.Trim(name, ".") == "" {
+			name += "_"
+		}
+		parts = append(parts, name)
+	}
+	if c.id.Call > 1 {
+		parts[len(parts)-1] += fmt.Sprintf("@%d", c.id.Call)
+	}
+	return filepath.Join(parts...)
+}
+
+var notInName = regexp.MustCompile(`[^a-z0-9]+`)
+
+// save writes a finding to testdata and returns its directory.
+func (c *checkCall) save(finding Finding) (string, error) {
+	encoded, err := json.MarshalIndent(finding.Trial, "", "  ")
+	if err != nil {
+		return "", err
+	}
+	hash := sha256.Sum256(encoded)
+	name := notInName.ReplaceAllString(strings.ToLower(string(finding.Violation.Anomaly)), "-")
+	dir := filepath.Join(c.savedDir(), fmt.Sprintf("%s-%x", name, hash[:4]))
+	if err := os.MkdirAll(dir, 0o777); err != nil {
+		return "", err
+	}
+	if err := os.WriteFile(filepath.Join(dir, seedFile), append(encoded, '\n'), 0o666); err != nil {
+		return "", err
+	}
+	if finding.shrunk != nil {
+		return dir, finding.shrunk.WritePlan(dir)
+	}
+	return dir, nil
+}
+
+// savedTrials returns the trials that replay the saved failure in dir, smallest first. There are
+// none if dir is not a saved failure, such as the directory of a subtest.
+func savedTrials(dir string, virtual bool) (trials []spec.Trial, err error) {
+	switch manifest, err := history.ReadManifest(dir); {
+	case err == nil:
+		trials = append(trials, spec.Trial{Replay: dir})
+		for i := uint64(1); virtual && i <= otherSeeds; i++ {
+			trials = append(trials, spec.Trial{Replay: dir, Seed: manifest.Seed + i})
+		}
+	case !errors.Is(err, fs.ErrNotExist):
+		return nil, err
+	}
+	encoded, err := os.ReadFile(filepath.Join(dir, seedFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return trials, nil
+	}
+	var original spec.Trial
+	if err == nil {
+		err = json.Unmarshal(encoded, &original)
+	}
+	if err == nil && original.Seed == 0 {
+		err = errors.New("it has no seed")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", seedFile, err)
+	}
+	return append(trials, original), nil
+}
+
+// replaySaved replays every saved failure. If any still fails, it fails the test and returns that result.
+func (c *checkCall) replaySaved(ctx context.Context, s *search) (last Result, failed bool, err error) {
+	c.t.Helper()
+	entries, err := os.ReadDir(c.savedDir())
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return last, false, err
+	}
+	for _, entry := range entries {
+		if !entry.IsDir() {
+			continue
+		}
+		dir := filepath.Join(c.savedDir(), entry.Name())
+		trials, err := savedTrials(dir, worker.IsVirtual(c.trial.World))
+		if err != nil {
+			return last, false, fmt.Errorf("the saved failure %s is damaged; restore or delete it: %w", relative(dir), err)
+		}
+		if len(trials) == 0 {
+			continue
+		}
+		result, err := s.runEach(ctx, trials)
+		switch {
+		case err != nil:
+			return last, false, err
+		case result.Conformance() == checker.NotAsClaimed:
+			result.Findings[0].SavedDir = dir
+			c.t.Error(c.failureMessage(s, result, "still has a saved failure"))
+		case result.Interrupted:
+			return last, false, fmt.Errorf("cannot replay %s: %s", relative(dir), whyUndecided(ctx, result))
+		case len(result.NotRun) > 0:
+			c.t.Errorf("cannot replay %s; delete it if it no longer applies\n%s", relative(dir), result.Summary())
+		default: // a shrunk run is often too small for more than this
+			c.t.Logf("the saved failure %s did not recur in %s", relative(dir), counted(result.Trials, "replay"))
+			c.removeRuns(s, &result)
+			continue
+		}
+		last, failed = result, true
+	}
+	return last, failed, nil
+}

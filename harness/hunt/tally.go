@@ -1,0 +1,173 @@
+package hunt
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/oneline"
+	"github.com/rashomon-io/rashomon/internal/worker"
+)
+
+// A tally collects the outcomes of seeds into a Result.
+type tally struct {
+	options Options
+	began   time.Time
+
+	mu sync.Mutex // add changes the fields below while progress reads them
+	Result
+	groups    []*group
+	sometimes map[string]bool // whether each sometimes assertion has held
+}
+
+func newTally(target string, firstSeed uint64, options Options) *tally {
+	return &tally{
+		options: options, began: time.Now(), sometimes: map[string]bool{},
+		Result: Result{
+			Target: target, FirstSeed: firstSeed,
+			Faults: map[string]int{}, Vacuous: map[string]int{}, Undecided: map[string]int{}, NotRun: map[string]int{},
+		},
+	}
+}
+
+// add counts a run and removes its directory, after saving it if it is needed. News is a line to
+// print if the run is the first to show its anomaly.
+func (t *tally) add(run seedRun) (news string, err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	defer run.Discard()
+	if run.second != nil {
+		defer run.second.Discard()
+		if !errors.Is(run.second.Err, context.Canceled) && !errors.Is(run.second.Err, context.DeadlineExceeded) {
+			t.RunTwice++
+			t.Nondeterminism = cmp.Or(t.Nondeterminism, difference(run))
+		}
+	}
+	manifest, err := history.ReadManifest(run.Dir)
+	crash := worker.Crash(run.Err, manifest)
+	violated := crash != nil || run.Result.AsClaimed == checker.NotAsClaimed // whatever failed afterwards
+	if run.Err != nil && !violated {
+		return "", t.addFailure(run, manifest, err == nil)
+	}
+	if err != nil {
+		return "", err
+	}
+	t.Trials++
+	violations := run.Result.Foremost(manifest.Claim)
+	if crash != nil {
+		violations = append(violations, *crash)
+	} else {
+		t.addCoverage(run.Result)
+	}
+	if len(violations) == 0 {
+		if violated { // it must not pass for lack of a violation to show
+			t.Undecided["the claim was broken, but no violation was recorded"]++
+		}
+		return "", nil
+	}
+	return t.addViolations(run, manifest, violations, !violated)
+}
+
+// addFailure counts a seed that could not be run, and saves the first one that had started.
+func (t *tally) addFailure(run seedRun, manifest history.Manifest, started bool) (err error) {
+	reason := oneline.Error(run.Err)
+	if started {
+		reason = strings.ReplaceAll(reason, run.Dir, "<run directory>")
+	}
+	t.NotRun[reason]++
+	if started && t.NotRunDir == "" {
+		t.NotRunDir, err = t.save(run, manifest)
+	}
+	return err
+}
+
+// save copies the run to a new directory.
+func (t *tally) save(run seedRun, manifest history.Manifest) (string, error) {
+	dir, err := history.CreateRunDir(t.options.Dir, manifest.System()+"-"+manifest.Workload, time.Now())
+	if err != nil {
+		return "", err
+	}
+	return dir, run.Keep(dir)
+}
+
+func (t *tally) addCoverage(result checker.Result) {
+	s := result.Statistics
+	t.TestTime += s.SeriesStep * time.Duration(len(s.Series))
+	for _, change := range s.LeaderChanges {
+		if change.Took >= 0 {
+			t.LeaderChanges++
+		}
+	}
+	for family, injected := range s.Faults {
+		t.Faults[family] += injected
+	}
+	if result.Logs != nil {
+		t.Terms += result.Logs.Leaders
+	}
+	switch {
+	case result.Vacuous != "" && result.Verdict != checker.Unknown:
+		t.Vacuous[result.Vacuous]++
+	case result.AsClaimed != checker.AsClaimed && result.AsClaimed != checker.NotAsClaimed:
+		t.Undecided[cmp.Or(result.Why(), "the checker reached no verdict")]++
+	}
+}
+
+// difference describes how the two runs of a seed differ. It is empty if they do not.
+func difference(run seedRun) string {
+	seed := run.trial.Seed
+	if run.second.Err != nil {
+		return fmt.Sprintf("the second run of seed %d failed: %s", seed, oneline.Error(run.second.Err))
+	}
+	for _, name := range []string{history.HistoryFile, history.NemesisFile} {
+		first, firstErr := os.ReadFile(filepath.Join(run.Dir, name))
+		second, secondErr := os.ReadFile(filepath.Join(run.second.Dir, name))
+		if err := errors.Join(firstErr, secondErr); err != nil {
+			return oneline.Error(err)
+		}
+		if !bytes.Equal(first, second) {
+			same := 0
+			for same < min(len(first), len(second)) && first[same] == second[same] {
+				same++
+			}
+			return fmt.Sprintf("two runs of seed %d differ in %s, starting at line %d", seed, name, 1+bytes.Count(first[:same], []byte("\n")))
+		}
+	}
+	return ""
+}
+
+// violated reports whether some seed has violated the claim.
+func (t *tally) violated() bool {
+	return slices.ContainsFunc(t.groups, func(g *group) bool { return !g.Expected })
+}
+
+func (t *tally) progress() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	violations := 0
+	for _, g := range t.groups {
+		violations += g.Seeds
+	}
+	return progressLine(time.Since(t.began), t.TestTime, t.Trials, violations)
+}
+
+func (t *tally) result() Result {
+	result := t.Result
+	result.Elapsed, result.Findings = time.Since(t.began), mergeGroups(t.groups)
+	for _, name := range slices.Sorted(maps.Keys(t.sometimes)) {
+		if !t.sometimes[name] {
+			result.NeverHappened = append(result.NeverHappened, name)
+		}
+	}
+	return result
+}
