@@ -118,7 +118,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 // judgeCoverage adds the evidence that faults reached the system. A run whose faults could not
 // is no pass, even if it shows anomalies that the claim admits. A broken claim stays broken.
 func (r *Result) judgeCoverage(run *history.Run) {
-	r.Coverage = trial.Coverage(run, r.Statistics)
+	r.Coverage = append(trial.Coverage(run, r.Statistics), sometimesCoverage(r.Assertions)...)
 	vacuous, warnings := trial.Unreached(run)
 	switch {
 	case vacuous == "":
@@ -286,6 +286,7 @@ func (r *Result) judgeTrial(run *history.Run) {
 	r.Uncovered = uncovered
 	r.leave(gaps...)
 	r.Warnings = trial.Warnings(run, r.Statistics)
+	r.checkProbes(run)
 }
 
 // take enters what was found about the keys.

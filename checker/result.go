@@ -109,7 +109,8 @@ type Result struct {
 	// a fault family could not reach the system.
 	Vacuous string `json:"vacuous,omitempty"`
 	// Coverage is the evidence that each fault family reached the system. It is absent for
-	// runs without faults, interrupted runs and runs of earlier releases.
+	// runs without faults, interrupted runs and runs of earlier releases. Rows named "sometimes"
+	// follow for the assertions of that kind.
 	Coverage []counts.Coverage `json:"coverage,omitempty"`
 	// AsClaimed compares the verdict with the target's claim. An anomaly that
 	// the claim does not admit breaks it, and so does a broken guarantee, however vacuous
@@ -164,6 +165,10 @@ type Result struct {
 	AtomicCommit *counts.AtomicCommit `json:"atomic_commit,omitempty"`
 	// Transactions is present for histories of transactions.
 	Transactions *counts.Transactions `json:"transactions,omitempty"`
+	// Probes summarizes what was compared among the samples of the target's probe, if it has one.
+	Probes string `json:"probes,omitempty"`
+	// Assertions are the always and sometimes assertions that nodes logged or the target declares.
+	Assertions []counts.Assertion `json:"assertions,omitempty"`
 	// Logs is present if the nodes' own copies of a replicated log were read.
 	Logs       *replicas.Report      `json:"logs,omitempty"`
 	Statistics statistics.Statistics `json:"statistics"`

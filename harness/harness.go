@@ -190,6 +190,12 @@ type Target struct {
 	// ReplicatedLog is how to read the nodes' own copies of a replicated log, if the system
 	// has one; see package checker/replicas.
 	ReplicatedLog ReplicatedLog
+	// Probe reads a node's term, applied index and state hash, to check the replicas against each other.
+	Probe Probe
+	// Sometimes names situations that a good trial should reach, such as "snapshot installed".
+	// One is reached if a log line matches its pattern, which may be nil, or if a node asserts it
+	// (see package assert). The coverage section lists those that never happened.
+	Sometimes map[string]*regexp.Regexp
 }
 
 // String is the target's name and options: "raft reads=local".

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/probing"
 )
 
 // Timeouts limit how long the harness waits for the system.
@@ -87,6 +88,9 @@ func (t Trial) Longest() time.Duration {
 	start := t.startTimeout()
 	longest := 2*start + maxWarmUp + t.Quiet + cmp.Or(t.Duration, DefaultDuration) + t.Recovery + maxFinalTimeout
 	longest += waitsPerRun*t.failoverTimeout() + cmp.Or(t.Timeouts.Recovery, startupFactor*start) + t.Timeouts.Membership
+	if t.Target.Probe.Read != nil || t.Target.ReplicatedLog.Read != nil {
+		longest += probing.MaxTimeouts * cmp.Or(t.Timeouts.Recovery, defaultRecoveryTimeout)
+	}
 	for _, wait := range t.Waits {
 		longest += wait.Length
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/harness/live"
 )
 
@@ -88,6 +89,9 @@ func (t *Trial) complete(ctx context.Context) error {
 		return errors.New("trial: Workload is not set; use one such as workloads.Register{}")
 	}
 	if err := t.validateClaim(); err != nil {
+		return err
+	}
+	if err := t.Target.Probe.validate(); err != nil {
 		return err
 	}
 	if _, err := NewValueCodec(t.ValueSize); err != nil {
@@ -237,6 +241,7 @@ type run struct {
 	monitor      failoverMonitor
 	pacer        *pacer // nil before the faults phase
 	stalls       stallDetector
+	sampler      *probing.Sampler // nil if the target has no probe
 }
 
 func newRun(trial *Trial) *run {
@@ -388,6 +393,9 @@ func (r *run) build(ctx context.Context) (err error) {
 	if r.Target.ReplicatedLog.Forgets {
 		r.gate = newGate(rereader{logSaver{r.cluster, r}, r})
 	}
+	if r.sampler = r.newSampler(); r.sampler != nil {
+		r.gate = newGate(restartNotifier{r.gate.inner, r.sampler})
+	}
 	return nil
 }
 
@@ -429,16 +437,19 @@ func (r *run) record(ctx context.Context) (err error) {
 		}})
 	}
 	r.load = newLoad(r, sessions)
+	stopSampling := r.startSampling(ctx)
 	err = r.phases(ctx, clean)
+	stopSampling()
 	if hung := r.load.close(); hung != nil {
 		r.tell("%v", hung)
 	}
 	if err == nil {
 		r.lookOn(ctx)
+		catchUp := r.awaitCatchUp(ctx)
 		meter.finish(ctx)
 		r.searchLogs(ctx)
 		r.keepLogs(ctx)
-		err = r.failure(ctx)
+		err = cmp.Or(r.failure(ctx), r.writeProbes(catchUp))
 	}
 	if err == nil {
 		r.recorder.Event(history.Event{Type: history.PhaseBegins, Phase: history.Done})

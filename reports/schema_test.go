@@ -52,6 +52,8 @@ var resultFields = map[string]string{
 	"log":                "Counts for the log workload.",
 	"atomic_commit":      "Counts for the atomic-commit workload.",
 	"transactions":       "Counts and isolation levels for a history of transactions.",
+	"probes":             "What was compared among the samples of the target's probe, if it has one.",
+	"assertions":         "How often each always or sometimes assertion was logged as true and as false.",
 	"logs":               "The result of comparing the nodes' copies of a replicated log, if they were read.",
 	"statistics":         "Availability, throughput, latency, faults and client errors.",
 	"torn":               "Set if the history file was truncated; says where.",

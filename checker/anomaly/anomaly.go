@@ -74,6 +74,13 @@ const (
 	LogMatching        Name = "log matching"         // logs have the same entry, by index and term, and differ in it or before it
 	LeaderCompleteness Name = "leader completeness"  // a leader lacked what had been committed, or got a vote although it might
 	StateMachineSafety Name = "state machine safety" // nodes took different entries for committed at one index
+	CommitTruncated    Name = "commit truncated"     // a node removed a committed entry from its log
+
+	// What nodes report about themselves, through a probe or as assertions.
+	StateDivergence Name = "state divergence" // two state hashes differ at the same applied index
+	TermWentBack    Name = "term went back"   // a node reported a lower term than before
+	NoCatchUp       Name = "no catch-up"      // a replica stayed behind after all faults were healed
+	AssertionFailed Name = "assertion failed" // a node logged that an always assertion was false
 )
 
 // All of them: what a claim can admit.
@@ -85,6 +92,7 @@ var All = slices.Concat([]Name{
 }, ofIsolation, []Name{
 	NoRecovery, NodeCrashed, NoRestart, LogPattern,
 	ElectionSafety, LeaderAppendOnly, LogMatching, LeaderCompleteness, StateMachineSafety,
+	CommitTruncated, StateDivergence, TermWentBack, NoCatchUp, AssertionFailed,
 })
 
 var ofIsolation = []Name{
@@ -123,7 +131,8 @@ func OfNoSync() (expect []string) { return append(OfLoss(), string(NoRestart)) }
 // and votes: they log that something is wrong, and none of Raft's properties is sure.
 func OfLostLog() (expect []string) {
 	expect = OfNoSync()
-	for _, name := range []Name{LogPattern, ElectionSafety, LeaderAppendOnly, LogMatching, LeaderCompleteness, StateMachineSafety} {
+	for _, name := range []Name{LogPattern, ElectionSafety, LeaderAppendOnly, LogMatching, LeaderCompleteness, StateMachineSafety,
+		CommitTruncated, StateDivergence, TermWentBack, NoCatchUp} {
 		expect = append(expect, string(name))
 	}
 	return expect

@@ -34,6 +34,9 @@ func (j *judge) commit(l *log, s history.Step) {
 			continue
 		}
 		j.agreed = j.agreed || first.node != l.node
+		if first.term == term && in < first.in {
+			j.commits[index] = commit{term, l.node, in}
+		}
 		if first.term != term {
 			who := first.node + " and " + l.node
 			if first.node == l.node {

@@ -92,6 +92,7 @@ type change struct {
 func (j *judge) remove(l *log, index, term uint64, by *entry) {
 	j.undated = j.undated || term == 0
 	key, old := removal{l.node, term}, position{index, l.termAt(index)}
+	j.truncations = append(j.truncations, truncation{node: l.node, first: old, count: l.last() - index + 1, term: term, applied: index <= l.committed})
 	if by == nil || old.term != term { // else it was no conflict of two leaders
 		j.counted.Truncated++
 		j.counted.Deepest = max(j.counted.Deepest, int(l.last()-index+1))

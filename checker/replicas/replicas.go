@@ -96,6 +96,7 @@ func Judge(run *history.Run) (Report, []anomaly.Violation) {
 	j.elections()
 	j.removed()
 	j.completeness()
+	j.checkTruncations()
 	j.unbacked()
 	return j.report(), j.violations
 }
@@ -116,6 +117,8 @@ type judge struct {
 	votes    map[uint64]map[string]vote // by term and voter
 	removals map[removal]change         // the first of each node and term
 	undated  bool                       // a node removed something, and nobody knows in which term
+
+	truncations []truncation
 
 	commits map[uint64]commit // by index
 	agreed  bool              // two nodes committed one index

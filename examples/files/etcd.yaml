@@ -41,6 +41,11 @@ leader:
   http: POST /v3/maintenance/status
   body: '{}'
   answer: '{{if eq .Reply.leader .Reply.header.member_id}}ok {{.Reply.raftTerm}}{{else}}no{{end}}'
+probe:
+  steps:
+    - http: POST /v3/maintenance/hashkv
+      body: '{}'
+      answer: '{{if eq .Status 200}}ok applied={{.Reply.header.revision}} hash={{.Reply.hash}}{{end}}'
 members:
   list:
     http: POST /v3/cluster/member/list

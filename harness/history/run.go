@@ -95,6 +95,8 @@ type Run struct {
 	// Steps are what the nodes' own copies of a replicated log say, by node; nil if the
 	// target has no such log, or none that can be read.
 	Steps map[string][]Step
+	// Probes is what the nodes reported about themselves; nil if they reported nothing.
+	Probes *Probes
 }
 
 // Never is later than any time of a run.

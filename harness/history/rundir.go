@@ -173,10 +173,13 @@ func (o ReadOptions) ReadRun(dir string) (*Run, error) {
 	if run.Steps, err = readSteps(dir); err != nil {
 		return nil, err
 	}
+	if run.Probes, err = readProbes(dir); err != nil {
+		return nil, err
+	}
 	return run, nil
 }
 
-// WriteRun writes what ReadRun reads, but for Steps.
+// WriteRun writes what ReadRun reads, except Steps and Probes.
 func WriteRun(dir string, run *Run) error {
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return err

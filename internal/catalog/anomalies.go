@@ -85,10 +85,11 @@ var anomalies = map[string]map[anomaly.Name]string{
 		anomaly.DuplicateElements:  "an element that was appended once appears twice in a list",
 	},
 	"Node failures": {
-		anomaly.NoRecovery:  "after all faults were healed, the cluster served no reads or no updates within the recovery timeout",
-		anomaly.NodeCrashed: "a node exited unexpectedly after the cluster was ready",
-		anomaly.NoRestart:   "a node exited after a power loss, before it had served a request again",
-		anomaly.LogPattern:  "a node logged a panic, a fatal error, a data race, or a line that the target forbids",
+		anomaly.NoRecovery:      "after all faults were healed, the cluster served no reads or no updates within the recovery timeout",
+		anomaly.NodeCrashed:     "a node exited unexpectedly after the cluster was ready",
+		anomaly.NoRestart:       "a node exited after a power loss, before it had served a request again",
+		anomaly.LogPattern:      "a node logged a panic, a fatal error, a data race, or a line that the target forbids",
+		anomaly.AssertionFailed: "a node logged that an always assertion was false",
 	},
 	"Replica logs": {
 		anomaly.ElectionSafety:     "two nodes led the same term, or a node voted for two candidates in one term",
@@ -96,5 +97,9 @@ var anomalies = map[string]map[anomaly.Name]string{
 		anomaly.LogMatching:        "two logs have an entry with the same index and term, but differ at or before it",
 		anomaly.LeaderCompleteness: "a leader lacked a committed entry, or a node voted for a candidate with a shorter log",
 		anomaly.StateMachineSafety: "two nodes committed different entries at the same index",
+		anomaly.CommitTruncated:    "a node removed a committed entry from its log",
+		anomaly.StateDivergence:    "a probe reported different state hashes for the same applied index",
+		anomaly.TermWentBack:       "a probe reported a lower term than before for the same node",
+		anomaly.NoCatchUp:          "after healing, a running member stayed behind and made no progress for the recovery timeout",
 	},
 }

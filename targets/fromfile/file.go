@@ -52,6 +52,7 @@ type file struct {
 	Roles       []role            `json:"roles,omitempty" jsonschema:"node roles, in start order, for clusters whose nodes are not all alike"`
 	Leader      inquiry           `json:"leader,omitempty" jsonschema:"step that asks a node whether it is the leader (answer ok, ok TERM, or no), or client to ask the client program"`
 	Members     *members          `json:"members,omitempty" jsonschema:"steps that add, remove and list cluster members"`
+	Probe       *probe            `json:"probe,omitempty" jsonschema:"how to read a node's term, applied index and state hash, to check the replicas against each other"`
 	Trial       trialDefaults     `json:"trial,omitempty" jsonschema:"defaults for the flags of run, by flag name"`
 	Logs        logs              `json:"logs,omitempty" jsonschema:"extra log files to read and patterns to look for in the logs"`
 }
@@ -76,9 +77,10 @@ type role struct {
 }
 
 type logs struct {
-	Files    []string  `json:"files,omitempty" jsonschema:"glob patterns for extra log files in a node's directory, such as log/*.txt"`
-	Patterns []pattern `json:"patterns,omitempty" jsonschema:"regular expressions; a log line that matches one is reported as a violation"`
-	Elected  pattern   `json:"elected,omitempty" jsonschema:"regular expression for the line that a node logs when it becomes leader; the first group, if any, captures the term"`
+	Files     []string           `json:"files,omitempty" jsonschema:"glob patterns for extra log files in a node's directory, such as log/*.txt"`
+	Patterns  []pattern          `json:"patterns,omitempty" jsonschema:"regular expressions; a log line that matches one is reported as a violation"`
+	Elected   pattern            `json:"elected,omitempty" jsonschema:"regular expression for the line that a node logs when it becomes leader; the first group, if any, captures the term"`
+	Sometimes map[string]pattern `json:"sometimes,omitempty" jsonschema:"situations that a trial should reach, as a map from name to the regular expression of a log line; the coverage section lists those that never happened"`
 }
 
 // clients say how clients ask nodes: by a program, or else by steps.
@@ -213,6 +215,9 @@ func (f *file) validateSteps() error {
 		if err := f.Database.validate(example); err != nil {
 			return err
 		}
+	}
+	if err := f.Probe.addSteps(steps); err != nil {
+		return err
 	}
 	if f.Members != nil {
 		steps["members: join"], steps["members: leave"], steps["members: list"] = &f.Members.Join, &f.Members.Leave, &f.Members.List

@@ -141,6 +141,7 @@ var functions = template.FuncMap{
 		plain, err := base64.StdEncoding.DecodeString(coded)
 		return string(plain), err
 	},
+	"find": find,
 	"host": func(address string) (string, error) { host, _, err := net.SplitHostPort(address); return host, err },
 	"port": func(address string) (string, error) { _, port, err := net.SplitHostPort(address); return port, err },
 	// join is one text of all nodes: join "," "%s=http://%s" .Peers

@@ -113,6 +113,8 @@ func Target(options Options) harness.Target {
 		Members: members,
 
 		ReplicatedLog: consensus.ReplicatedLog,
+		Probe:         consensus.Probe(askState),
+		Sometimes:     consensus.Sometimes(),
 		Elected:       consensus.Elected,
 		Settings:      settings,
 	}

@@ -82,6 +82,7 @@ func (s *server) serve(ctx context.Context, client net.Conn) {
 //	barrier            ok, once the leader has applied all that was before
 //	leader             leader NODE TERM
 //	members            members NODE…, as this node believes
+//	state              state TERM LEADS APPLIED HASH
 //	join NODE          ok, once it is a member
 //	leave NODE         ok, once it is none
 func (s *server) answer(ctx context.Context, request []string) string {
@@ -97,6 +98,8 @@ func (s *server) answer(ctx context.Context, request []string) string {
 	leads := s.raft.State() == hraft.Leader
 	_, leader := s.raft.LeaderWithID()
 	switch {
+	case verb == "state":
+		return s.raft.ProbeReply(s.store.probe())
 	case verb == "members":
 		return strings.Join(append([]string{verb}, s.raft.Members()...), " ")
 	case isRead && s.options.Reads == Any:

@@ -114,6 +114,7 @@ type store struct {
 
 	mu       sync.RWMutex
 	state    state
+	progress progress
 	previous state // before the last command; for ShortSnapshot only
 }
 
@@ -141,13 +142,16 @@ func (s *store) Apply(entry *hraft.Log) any {
 	command := strings.Fields(string(entry.Data))
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	var view line.Store = s.state.at(entry.Index)
 	switch s.bug {
 	case BlindCAS:
-		return s.state.answer(blindState{s.state.at(entry.Index)}, command)
+		view = blindState{s.state.at(entry.Index)}
 	case ShortSnapshot:
 		s.previous = s.state.clone()
 	}
-	return s.state.answer(s.state.at(entry.Index), command)
+	reply := s.state.answer(view, command)
+	s.progress.advance(entry, reply)
+	return reply
 }
 
 // Snapshot copies the state, so that it can be written down while the store
@@ -156,9 +160,9 @@ func (s *store) Snapshot() (hraft.FSMSnapshot, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	if s.bug == ShortSnapshot {
-		return snapshot(s.previous.clone()), nil
+		return snapshot{s.previous.clone(), s.progress}, nil
 	}
-	return snapshot(s.state.clone()), nil
+	return snapshot{s.state.clone(), s.progress}, nil
 }
 
 // Restore replaces the state by a snapshot's.
@@ -166,7 +170,11 @@ func (s *store) Restore(from io.ReadCloser) error {
 	restored := newState()
 	scanner := bufio.NewScanner(from)
 	scanner.Buffer(nil, line.MaxBytes)
-	for scanner.Scan() {
+	var applied progress
+	for first := true; scanner.Scan(); first = false {
+		if first && applied.parse(scanner.Text()) {
+			continue
+		}
 		if reply := restored.answer(restored, strings.Split(scanner.Text(), " ")); reply != "ok" && reply != "acquired 0" {
 			return fmt.Errorf("snapshot: %.100q: %s", scanner.Text(), reply)
 		}
@@ -176,15 +184,19 @@ func (s *store) Restore(from io.ReadCloser) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.state, s.previous = restored, restored.clone()
+	s.state, s.previous, s.progress = restored, restored.clone(), applied
 	return nil
 }
 
 // A snapshot is a state on its way to disk, as commands that make it.
-type snapshot state
+type snapshot struct {
+	state
+	progress progress
+}
 
 func (s snapshot) Persist(sink hraft.SnapshotSink) error {
 	buffer := bufio.NewWriter(sink)
+	fmt.Fprintf(buffer, progressFormat+"\n", s.progress.index, s.progress.hash)
 	for key, value := range s.values {
 		if payload := s.payloads[key]; payload != "" {
 			fmt.Fprintln(buffer, "set", key, value, payload)

@@ -95,6 +95,9 @@ func (m *machine) Apply(log *hraft.Log) any {
 		err = changes.Set(appliedKey, binary.BigEndian.AppendUint64(nil, log.Index), nil)
 	}
 	if err == nil {
+		err = m.extendDigest(changes)
+	}
+	if err == nil {
 		err = changes.Commit(pebble.NoSync)
 	}
 	if err != nil {
@@ -210,7 +213,7 @@ func (m *machine) restore(from *bufio.Reader) error {
 		if errors.Is(err, io.EOF) {
 			break
 		}
-		if err == nil && key[0] != elementByte && key[0] != keyByte {
+		if err == nil && key[0] != digestByte && key[0] != elementByte && key[0] != keyByte {
 			err = fmt.Errorf("unknown key %.100q", key)
 		}
 		if err == nil {

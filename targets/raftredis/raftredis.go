@@ -97,6 +97,8 @@ func Target(options Options) harness.Target {
 		Members: members,
 
 		ReplicatedLog: consensus.ReplicatedLog,
+		Probe:         consensus.Probe(askState),
+		Sometimes:     consensus.Sometimes(),
 		Elected:       consensus.Elected,
 		Settings:      consensus.Settings(),
 	}

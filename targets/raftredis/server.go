@@ -82,6 +82,7 @@ func (s *server) serve(ctx context.Context, client net.Conn) {
 //	PING                  PONG
 //	INFO [replication]    what follower and leader say of themselves
 //	MEMBERS               who makes up the cluster, as this node believes
+//	STATE                 state TERM LEADS APPLIED HASH
 //	JOIN NODE, LEAVE NODE OK, once it is a member, or none
 //
 // Clients take READONLY and MASTERDOWN, with which Redis' replicas refuse what they
@@ -92,6 +93,12 @@ func (s *server) answer(ctx context.Context, request []string) []byte {
 		return redcon.AppendString(nil, "PONG")
 	case "INFO":
 		return redcon.AppendBulkString(nil, s.replication())
+	case "STATE":
+		applied, hash, err := s.machine.probe()
+		if err != nil {
+			return refuse(fmt.Errorf("ERR %w", err))
+		}
+		return redcon.AppendBulkString(nil, s.raft.ProbeReply(applied, hash))
 	case "MEMBERS":
 		return encode(s.raft.Members()...)
 	case "JOIN", "LEAVE":

@@ -11,14 +11,16 @@ import (
 // The state's keys in pebble are
 //
 //	applied                        the index of the last entry that made it
+//	digest                         a running hash of all changes
 //	element LENGTH KEY MEMBER      nothing, for each member of the set KEY
 //	element LENGTH KEY POSITION    an element of the list KEY
 //	key KEY                        a record
 //
-// where applied, element and key stand for one byte each, which put them in this
+// where applied, digest, element and key stand for one byte each, which put them in this
 // order, LENGTH is KEY's, a varint, and POSITION has 8 bytes.
 const (
 	appliedByte = 'a'
+	digestByte  = 'd'
 	elementByte = 'e'
 	keyByte     = 'k'
 	lastByte    = 'z'

@@ -1,6 +1,9 @@
 package view
 
-import "github.com/rashomon-io/rashomon/checker/counts"
+import (
+	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
 
 // maxCoverage bounds the rows of the coverage table: more than all built-in families.
 const maxCoverage = 32
@@ -19,7 +22,11 @@ func CoverageRows(e Cleaned) (rows [][]string) {
 		case counts.NotInjected:
 			detail = Unmeasured // the notes give the reason
 		}
-		rows = append(rows, []string{row.Name, Count(row.Faults), reach, detail})
+		injected := Count(row.Faults)
+		if row.Name == string(history.Sometimes) {
+			injected = Unmeasured
+		}
+		rows = append(rows, []string{row.Name, injected, reach, detail})
 	}
 	if more := len(all) - maxCoverage; more > 0 {
 		rows = append(rows, []string{"…", "", "", Counted(more, "more row") + " in result.json"})

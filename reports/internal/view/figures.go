@@ -172,6 +172,9 @@ func Rows(e Cleaned) [][]string {
 		}
 		table = append(table, []string{"check: " + part.Name, verdict})
 	}
+	if e.Result.Probes != "" {
+		table = append(table, []string{"probe", e.Result.Probes})
+	}
 	return append(table, guaranteeRows(e)...)
 }
 

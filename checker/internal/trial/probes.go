@@ -1,0 +1,173 @@
+package trial
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// maxProbeViolations bounds the violations of each anomaly that the probes report.
+const maxProbeViolations = 3
+
+// ProbeFindings are the result of checking what the nodes reported about themselves.
+type ProbeFindings struct {
+	Violations []anomaly.Violation
+	// Gaps prevent a valid verdict; Warnings do not.
+	Gaps, Warnings []string
+	// Summary says what was compared. It is empty if the target has no probe.
+	Summary string
+}
+
+type probeCheck struct {
+	ProbeFindings
+	run      *history.Run
+	reported map[anomaly.Name]int
+}
+
+// CheckProbes checks the samples of a run and whether its replicas caught up. The run's Probes
+// must not be nil.
+func CheckProbes(run *history.Run) ProbeFindings {
+	c := &probeCheck{run: run, reported: map[anomaly.Name]int{}}
+	compared := c.checkHashes()
+	c.checkTerms()
+	terms := c.checkLeaders()
+	caughtUp := c.checkCatchUp()
+	if !run.Probes.Probed {
+		return c.ProbeFindings
+	}
+	samples := run.Probes.Samples
+	c.Summary = fmt.Sprintf("samples: %d, hashes compared: %d, terms with a known leader: %d, %s", len(samples), compared, terms, caughtUp)
+	informative := slices.ContainsFunc(samples, func(s history.Sample) bool { return s.Term > 0 || s.Applied > 0 || s.Hash != "" })
+	if !informative && len(c.Gaps) == 0 {
+		c.Gaps = append(c.Gaps, "The probe never reported a term, an applied index or a hash.")
+	}
+	if compared == 0 && slices.ContainsFunc(samples, func(s history.Sample) bool { return s.Applied > 0 && s.Hash != "" }) {
+		c.Warnings = append(c.Warnings, "No two probe samples had the same applied index, so no state hashes were compared.")
+	}
+	return c.ProbeFindings
+}
+
+func (c *probeCheck) report(name anomaly.Name, at time.Duration, format string, arguments ...any) {
+	if c.reported[name]++; c.reported[name] <= maxProbeViolations {
+		c.Violations = append(c.Violations, anomaly.Violation{Anomaly: name, Time: at, Sentence: fmt.Sprintf(format, arguments...)})
+	}
+}
+
+// A groupNumber is an index or a term of one group.
+type groupNumber struct {
+	group  string
+	number uint64
+}
+
+// checkHashes returns how many samples it compared with an earlier one.
+func (c *probeCheck) checkHashes() (compared int) {
+	first := map[groupNumber]history.Sample{}
+	differing := map[[2]string]bool{}
+	for _, s := range c.run.Probes.Samples {
+		if s.Applied == 0 || s.Hash == "" {
+			continue
+		}
+		key := groupNumber{s.Group, s.Applied}
+		earlier, seen := first[key]
+		if !seen {
+			first[key] = s
+			continue
+		}
+		compared++
+		if pair := [2]string{min(earlier.Node, s.Node), max(earlier.Node, s.Node)}; earlier.Hash != s.Hash && !differing[pair] {
+			differing[pair] = true
+			c.report(anomaly.StateDivergence, s.Time, "At applied index %d, %s reported the state hash %q at %s, but %s reported %q at %s.",
+				s.Applied, earlier.Node, earlier.Hash, sentence.Seconds(earlier.Time), s.Node, s.Hash, sentence.Seconds(s.Time))
+		}
+	}
+	return compared
+}
+
+func (c *probeCheck) checkTerms() {
+	probes := c.run.Probes
+	last := map[[2]string]history.Sample{}
+	for _, s := range probes.Samples {
+		key := [2]string{s.Node, s.Group}
+		before := last[key]
+		last[key] = s
+		if s.Term >= before.Term {
+			continue
+		}
+		when := "later"
+		if s.Incarnation != before.Incarnation {
+			if !probes.DurableTerm || damagedBy(c.run, s.Node, s.Time) {
+				continue
+			}
+			when = "after a restart"
+		}
+		c.report(anomaly.TermWentBack, s.Time, "%s reported term %d at %s, but term %d %s, at %s.",
+			s.Node, before.Term, sentence.Seconds(before.Time), s.Term, when, sentence.Seconds(s.Time))
+	}
+}
+
+// checkLeaders returns the number of terms in which a node reported that it leads.
+func (c *probeCheck) checkLeaders() (terms int) {
+	leaders := map[groupNumber]history.Sample{}
+	contested := map[groupNumber]bool{}
+	for _, s := range c.run.Probes.Samples {
+		if !s.Leader || s.Term == 0 {
+			continue
+		}
+		key := groupNumber{s.Group, s.Term}
+		if first, seen := leaders[key]; !seen {
+			leaders[key] = s
+		} else if first.Node != s.Node && !contested[key] {
+			contested[key] = true
+			c.report(anomaly.ElectionSafety, s.Time, "%s (at %s) and %s (at %s) both reported that they led term %d.",
+				first.Node, sentence.Seconds(first.Time), s.Node, sentence.Seconds(s.Time), s.Term)
+		}
+	}
+	return len(leaders)
+}
+
+// checkCatchUp returns the outcome in a few words.
+func (c *probeCheck) checkCatchUp() string {
+	outcome := c.run.Probes.CatchUp
+	if outcome == nil {
+		return "catch-up not checked"
+	}
+	// Followers cannot catch up without a leader, and other checks report a cluster that has none.
+	e, unserved := lastUnserved(c.run)
+	unavailable := unserved && e.Detail != "" || len(outcome.Down) > 0 && 2*len(outcome.Down) >= len(c.run.Members(history.Never))
+	for _, lag := range outcome.Behind {
+		switch {
+		case damagedBy(c.run, lag.Node, outcome.Time):
+		case lag.Error != "":
+			c.Gaps = append(c.Gaps, fmt.Sprintf("The probe of %s failed at the end of the trial: %s.", lag.Node, strings.TrimSuffix(sentence.OneLine(lag.Error), ".")))
+		case unavailable:
+		case !lag.TimedOut:
+			c.Gaps = append(c.Gaps, fmt.Sprintf("The trial ended before %s had caught up: %s.", lag.Node, describeLag(lag, outcome.FromLog)))
+		default:
+			c.report(anomaly.NoCatchUp, outcome.Time, "%s did not catch up after all faults were healed: %s, and it made no progress for %s. If the system needs longer, raise --recovery-timeout.",
+				lag.Node, describeLag(lag, outcome.FromLog), sentence.Seconds(lag.Stalled))
+		}
+	}
+	return fmt.Sprintf("members not caught up: %d", len(outcome.Behind)+len(outcome.Down))
+}
+
+func describeLag(lag history.Lag, fromLog bool) string {
+	switch {
+	case lag.Goal == 0:
+		return "its state hash differs from that of " + lag.Ahead
+	case fromLog:
+		return fmt.Sprintf("its log ends at index %d, but %s had committed index %d", lag.Index, lag.Ahead, lag.Goal)
+	}
+	return fmt.Sprintf("it has applied index %d, but %s had applied index %d", lag.Index, lag.Ahead, lag.Goal)
+}
+
+// damagedBy reports whether a fault had permanently changed the node's files by that time.
+func damagedBy(run *history.Run, node string, at time.Duration) bool {
+	return slices.ContainsFunc(sentence.FaultsUntil(run.Events, at), func(f sentence.Fault) bool {
+		return stays(f) && slices.Contains(f.Nodes, node)
+	})
+}

@@ -1,0 +1,57 @@
+package trial
+
+import (
+	"testing"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+func runWithProbes(probes history.Probes, events ...history.Event) *history.Run {
+	return &history.Run{Manifest: history.Manifest{Nodes: []string{"n1", "n2", "n3"}}, Events: events, Probes: &probes}
+}
+
+func faultOn(node string, family history.Family) history.Event {
+	return history.Event{Time: 2, Type: history.Inject, Fault: 1, Family: family.Name, Nodes: []string{node}}
+}
+
+func TestTermOverRestart(t *testing.T) {
+	samples := []history.Sample{
+		{Time: 1, Node: "n1", NodeState: history.NodeState{Term: 5}},
+		{Time: 3, Node: "n1", Incarnation: 1, NodeState: history.NodeState{Term: 4}},
+	}
+	for name, test := range map[string]struct {
+		durable bool
+		fault   history.Event
+		want    int
+	}{
+		"killed":                   {true, faultOn("n1", history.FamilyKill), 1},
+		"power loss":               {true, faultOn("n1", history.FamilyPowerLoss), 1},
+		"not durable":              {false, faultOn("n1", history.FamilyKill), 0},
+		"rolled back":              {true, faultOn("n1", history.FamilyRollback), 0},
+		"another node rolled back": {true, faultOn("n2", history.FamilyRollback), 1},
+	} {
+		found := CheckProbes(runWithProbes(history.Probes{Probed: true, DurableTerm: test.durable, Samples: samples}, test.fault))
+		if len(found.Violations) != test.want {
+			t.Errorf("%s: got %v, want %d violations", name, found.Violations, test.want)
+		}
+	}
+}
+
+func TestCatchUpExemptions(t *testing.T) {
+	for name, test := range map[string]struct {
+		down  []string
+		event history.Event
+		want  int
+	}{
+		"killed earlier":     {nil, faultOn("n1", history.FamilyKill), 1},
+		"minority down":      {[]string{"n2"}, faultOn("n2", history.FamilyBitFlip), 1},
+		"damaged":            {nil, faultOn("n1", history.FamilyBitFlip), 0},
+		"majority down":      {[]string{"n2", "n3"}, history.Event{}, 0},
+		"cluster not served": {nil, history.Event{Type: history.Unserved, Detail: "no update was acknowledged"}, 0},
+	} {
+		outcome := &history.CatchUp{Time: 9, Down: test.down, Behind: []history.Lag{{Node: "n1", Index: 1, Goal: 7, Ahead: "n3", TimedOut: true}}}
+		if found := CheckProbes(runWithProbes(history.Probes{CatchUp: outcome}, test.event)); len(found.Violations) != test.want {
+			t.Errorf("%s: got %v, want %d violations", name, found.Violations, test.want)
+		}
+	}
+}

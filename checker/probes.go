@@ -1,0 +1,67 @@
+package checker
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/checker/internal/trial"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// checkProbes adds what the nodes reported about themselves, through a probe or as assertions.
+func (r *Result) checkProbes(run *history.Run) {
+	if run.Probes == nil {
+		return
+	}
+	found := trial.CheckProbes(run)
+	r.Probes = found.Summary
+	r.leave(found.Gaps...)
+	r.Warnings = append(r.Warnings, found.Warnings...)
+	if reasons := run.Probes.AssertionErrors; len(reasons) > 0 {
+		r.leave("Some assertions could not be read: " + sentence.OneLine(strings.Join(reasons, "; ")) + ".")
+	}
+	for _, a := range run.Probes.Assertions {
+		r.Assertions = append(r.Assertions, counts.Assertion{Kind: a.Kind, Name: a.Name, Held: a.Held, Failed: a.Failed})
+		if a.Kind == history.Always && a.Failed > 0 {
+			found.Violations = append(found.Violations, failedAssertion(run, a))
+		}
+	}
+	if len(found.Violations) > 0 {
+		r.Verdict = Invalid
+		r.Violations = append(r.Violations, found.Violations...)
+	}
+}
+
+func failedAssertion(run *history.Run, a history.Assertion) anomaly.Violation {
+	v := anomaly.Violation{Anomaly: anomaly.AssertionFailed, Sentence: fmt.Sprintf("The assertion %q failed on %s", a.Name, a.Node)}
+	if a.Details != "" {
+		v.Sentence += ": " + strings.TrimSuffix(sentence.OneLine(a.Details), ".")
+	}
+	v.Sentence += "."
+	if done := run.PhaseBegins(history.Done); done != history.Never { // when the logs were read
+		v.Time = done
+	}
+	return v
+}
+
+// sometimesCoverage returns a row for the sometimes assertions that held, and one for each
+// that never did.
+func sometimesCoverage(assertions []counts.Assertion) (rows []counts.Coverage) {
+	var held []string
+	for _, a := range assertions {
+		switch {
+		case a.Kind != history.Sometimes:
+		case a.Held > 0:
+			held = append(held, a.Name)
+		default:
+			rows = append(rows, counts.Coverage{Name: string(history.Sometimes), Reach: counts.NeverHappened, Detail: a.Name})
+		}
+	}
+	if len(held) > 0 {
+		rows = append(rows, counts.Coverage{Name: string(history.Sometimes), Reach: counts.Reached, Detail: sentence.OneLine(strings.Join(held, "; "))})
+	}
+	return rows
+}

@@ -1,0 +1,130 @@
+package history
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// ProbesFile is the file of a run directory that holds [Probes].
+const ProbesFile = "probes.json"
+
+// NodeState is what one node reports about its replica. Every field is optional.
+type NodeState struct {
+	// Term is the node's term, epoch, view or ballot number.
+	Term uint64 `json:"term,omitempty"`
+	// Leader means that the node leads in Term. The two must be read atomically.
+	Leader bool `json:"leader,omitempty"`
+	// Applied is the index of the last log entry that the state includes.
+	Applied uint64 `json:"applied,omitempty"`
+	// Hash identifies the state at Applied. The two must be read atomically. A running hash of
+	// the applied commands also reveals a difference that later writes have overwritten.
+	Hash string `json:"hash,omitempty"`
+	// Group names the node's shard. Nodes are compared only with others of their group.
+	Group string `json:"group,omitempty"`
+}
+
+// A Sample is one answer of a node's probe.
+type Sample struct {
+	// Time is when the answer arrived, since the run began.
+	Time time.Duration `json:"time_ns"`
+	Node string        `json:"node"`
+	// Incarnation differs between two samples if the node may have restarted between them.
+	Incarnation int `json:"incarnation,omitempty"`
+	NodeState
+}
+
+// MaxSamples bounds the samples of a run. At the limit, the harness drops every other sample
+// and halves the sampling rate.
+const MaxSamples = 50_000
+
+// Probes is what the nodes reported about themselves during a trial.
+type Probes struct {
+	// Probed means that the target has a probe, whether or not it answered.
+	Probed bool `json:"probed,omitempty"`
+	// DurableTerm means that the target promises that a reported term survives a restart.
+	DurableTerm bool `json:"durable_term,omitempty"`
+	// Samples are ordered by time. A node's repeated answers are left out.
+	Samples []Sample `json:"samples,omitempty"`
+	// CatchUp is nil if the harness did not wait for the replicas to catch up.
+	CatchUp    *CatchUp    `json:"catch_up,omitempty"`
+	Assertions []Assertion `json:"assertions,omitempty"`
+	// AssertionErrors say why Assertions may be incomplete.
+	AssertionErrors []string `json:"assertion_errors,omitempty"`
+}
+
+// CatchUp is the outcome of the wait for all members to catch up, after the final operations.
+type CatchUp struct {
+	// Time is when the wait ended, since the run began.
+	Time time.Duration `json:"time_ns"`
+	// FromLog means that the indices are those of stored entries, read from the nodes'
+	// replicated logs because no probe reports applied ones.
+	FromLog bool `json:"from_log,omitempty"`
+	// Down lists the members that were not running.
+	Down []string `json:"down,omitempty"`
+	// Behind lists the running members that had not caught up.
+	Behind []Lag `json:"behind,omitempty"`
+}
+
+// A Lag describes a member that did not catch up.
+type Lag struct {
+	Node string `json:"node"`
+	// Index is how far the node got, and Goal how far the node Ahead was. Both are zero if
+	// the nodes report only hashes, and those differ.
+	Index uint64 `json:"index,omitempty"`
+	Goal  uint64 `json:"goal,omitempty"`
+	Ahead string `json:"ahead,omitempty"`
+	// Stalled is how long the node had made no progress.
+	Stalled time.Duration `json:"stalled_ns"`
+	// TimedOut means that Stalled reached the recovery timeout. Otherwise the harness
+	// stopped waiting for another reason, and the node might still have caught up.
+	TimedOut bool `json:"timed_out,omitempty"`
+	// Error is the last error of a node whose state is unknown.
+	Error string `json:"error,omitempty"`
+}
+
+// AssertionKind is [Always] or [Sometimes].
+type AssertionKind string
+
+// The kinds of assertions.
+const (
+	Always    AssertionKind = "always"    // must hold each time it is evaluated
+	Sometimes AssertionKind = "sometimes" // should hold at least once
+)
+
+// An Assertion sums up the log lines of one assertion, over all nodes.
+type Assertion struct {
+	Kind AssertionKind `json:"kind"`
+	Name string        `json:"name"`
+	// Held and Failed count the lines that report it as true and as false.
+	Held   int `json:"held"`
+	Failed int `json:"failed"`
+	// Node and Details are from the first line found that reports an Always as false.
+	Node    string `json:"node,omitempty"`
+	Details string `json:"details,omitempty"`
+}
+
+// WriteProbes writes the ProbesFile of a run directory.
+func WriteProbes(dir string, probes *Probes) error {
+	text, err := json.Marshal(probes)
+	if err != nil {
+		return err
+	}
+	path := filepath.Join(dir, ProbesFile)
+	if err := os.WriteFile(path+".tmp", append(text, '\n'), 0o666); err != nil { //nolint:gosec // Like the other files of a run.
+		return err
+	}
+	return os.Rename(path+".tmp", path)
+}
+
+// readProbes reads the ProbesFile of a run directory, if there is one.
+func readProbes(dir string) (probes *Probes, err error) {
+	err = readFile(dir, ProbesFile, func(f *os.File) error { return describeJSONError(json.NewDecoder(f).Decode(&probes)) })
+	if errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	}
+	return probes, err
+}

@@ -1,0 +1,140 @@
+// Package assertions finds always and sometimes assertions in the nodes' logs. Package
+// harness/assert documents the format.
+package assertions
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/harness/assert"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+const (
+	// maxNames bounds the assertions of a run. One failed always is recorded beyond it.
+	maxNames  = 1000
+	maxLine   = 64 << 10 // bytes of a line that are searched
+	maxText   = 500      // bytes of a name or of details that are kept
+	maxErrors = 3
+)
+
+var (
+	marker = []byte(assert.Marker + " ")
+	format = regexp.MustCompile(assert.Marker + ` +(always|sometimes) +(?i:(true|false)) +\[([^\]]+)\](.*)`)
+)
+
+type key struct {
+	kind history.AssertionKind
+	name string
+}
+
+// A Tally sums up the assertions in the logs that it has scanned.
+type Tally struct {
+	patterns map[string]*regexp.Regexp // of the sometimes assertions that have not matched yet
+	found    map[key]*history.Assertion
+	failed   bool // whether found has a failed always
+	errors   []string
+	lines    *bufio.Reader
+}
+
+// NewTally returns a Tally with the declared sometimes assertions. Each holds once a line
+// matches its pattern, which may be nil.
+func NewTally(sometimes map[string]*regexp.Regexp) *Tally {
+	t := &Tally{patterns: map[string]*regexp.Regexp{}, found: map[key]*history.Assertion{}, lines: bufio.NewReaderSize(nil, maxLine)}
+	for name, pattern := range sometimes {
+		t.found[key{history.Sometimes, name}] = &history.Assertion{Kind: history.Sometimes, Name: name}
+		if pattern != nil {
+			t.patterns[name] = pattern
+		}
+	}
+	return t
+}
+
+// Scan reads one log of a node.
+func (t *Tally) Scan(node string, log io.Reader) error {
+	t.lines.Reset(log)
+	for {
+		line, err := t.lines.ReadSlice('\n')
+		t.scanLine(node, bytes.TrimRight(line, " \t\r\n"), err == nil)
+		for errors.Is(err, bufio.ErrBufferFull) {
+			_, err = t.lines.ReadSlice('\n')
+		}
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+func (t *Tally) scanLine(node string, line []byte, complete bool) {
+	for name, pattern := range t.patterns {
+		if pattern.Match(line) {
+			t.found[key{history.Sometimes, name}].Held++
+			delete(t.patterns, name)
+		}
+	}
+	if !bytes.Contains(line, marker) {
+		return
+	}
+	match := format.FindStringSubmatch(string(line))
+	if match == nil {
+		// A node may be killed while it writes a line, which the world's own mark then completes.
+		if complete && !bytes.Contains(line, []byte("--- "+node+" ")) {
+			t.AddError(fmt.Sprintf("%s logged %.200q (want %s always|sometimes true|false [NAME] DETAILS)", node, line, assert.Marker))
+		}
+		return
+	}
+	t.add(node, key{history.AssertionKind(match[1]), clip(match[3])}, strings.EqualFold(match[2], "true"), clip(match[4]))
+}
+
+func (t *Tally) add(node string, k key, holds bool, details string) {
+	violation := k.kind == history.Always && !holds
+	a := t.found[k]
+	if a == nil {
+		if len(t.found) >= maxNames && (t.failed || !violation) {
+			t.AddError(fmt.Sprintf("there are more than %d names; put variable text after the brackets", maxNames))
+			return
+		}
+		a = &history.Assertion{Kind: k.kind, Name: k.name}
+		t.found[k] = a
+	}
+	if holds {
+		a.Held++
+		return
+	}
+	if a.Failed++; violation && a.Failed == 1 {
+		a.Node, a.Details, t.failed = node, details, true
+	}
+}
+
+// AddError records a reason why assertions may have been missed.
+func (t *Tally) AddError(reason string) {
+	if len(t.errors) < maxErrors && !slices.Contains(t.errors, reason) {
+		t.errors = append(t.errors, reason)
+	}
+}
+
+// Result returns the assertions, ordered by kind and name, and the reasons why some may be missing.
+func (t *Tally) Result() (all []history.Assertion, reasons []string) {
+	for _, a := range t.found {
+		all = append(all, *a)
+	}
+	slices.SortFunc(all, func(a, b history.Assertion) int {
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
+	})
+	return all, t.errors
+}
+
+func clip(text string) string {
+	text = strings.TrimSpace(text)
+	return strings.ToValidUTF8(text[:min(len(text), maxText)], "")
+}
