@@ -354,6 +354,8 @@ type Stage struct {
 	// Change is like Join and Leave, but requests several changes at once: it calls the target's Join
 	// and Leave concurrently. It returns the spare nodes that it has used. It may be nil.
 	Change func(ctx context.Context, joins int, leaving []cluster.Node) ([]cluster.Node, error)
+	// Liveness is the trial's part of a liveness check.
+	Liveness *Liveness
 	// Spares are the nodes that may join.
 	Spares []cluster.Node
 	// Lines calls told with each line that a node writes to its standard output or error

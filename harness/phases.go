@@ -39,7 +39,7 @@ func (r *run) phases(ctx, clean context.Context) error {
 		r.begin(history.Faults)
 		r.pacer = newPacer(r)
 		if r.Nemesis != nil {
-			heal = r.play(ctx)
+			heal = r.play(ctx, clean)
 		}
 		for left := r.Duration; left > 0 && r.load.wait(clean, max(left, time.Millisecond), r.Operations); {
 			left = r.pacer.began + r.Duration + r.pacer.extension() - r.recorder.Now()
@@ -148,12 +148,12 @@ func (r *run) plan() (err error) {
 }
 
 // play lets the nemesis work until heal is called, which returns when all is
-// healed.
-func (r *run) play(trial context.Context) (heal func() error) {
+// healed. A liveness check ends with clean.
+func (r *run) play(trial, clean context.Context) (heal func() error) {
 	ctx, cancel := context.WithCancel(trial)
 	stage := Stage{
 		Cluster: gated{ungated{r.cluster}, r.gate}, World: changeable{r.World, r.Trial}, Duration: r.Duration, Rand: random(r.Seed, 0), Lines: r.follow,
-		Spares: slices.Clone(r.members.spares), Versions: r.versions, Pace: r.pacer.pace,
+		Spares: slices.Clone(r.members.spares), Versions: r.versions, Pace: r.pacer.pace, Liveness: r.liveness(clean),
 		Record: func(event history.Event) { r.monitor.record(ctx, event) },
 	}
 	if r.leaders != nil {

@@ -132,7 +132,7 @@ func families(own []Family) ([]*Family, error) {
 var isName = regexp.MustCompile(`^[a-z][a-z0-9-]{0,19}$`)
 
 // reserved are words of schedules and of reports that name no family.
-var reserved = []string{"none", "all", "overlap", "rooms", "crash", "other"}
+var reserved = []string{"none", "all", "overlap", livenessWord, "rooms", "crash", "other"}
 
 func (f *Family) validate() error {
 	switch {

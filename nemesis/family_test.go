@@ -185,7 +185,7 @@ func TestOwnFamilyIsHealed(t *testing.T) {
 						t.Errorf("(-want +got):\n%s", diff)
 					}
 				}()
-				if err := play(t.Context(), f.stage(10*time.Second, 1), []fault{freeze, a(2, &kill, find(t, &kill, "one"), 2, 4, "n3", "n1", "n2", "n4", "n5")}); err != nil {
+				if err := play(t.Context(), f.stage(10*time.Second, 1), []fault{freeze, a(2, &kill, find(t, &kill, "one"), 2, 4, "n3", "n1", "n2", "n4", "n5")}, nil); err != nil {
 					t.Error(err)
 				}
 			})
@@ -237,7 +237,7 @@ func TestOwnFamilyThatDoesNotHeal(t *testing.T) {
 						t.Errorf("(-want +got):\n%s", diff)
 					}
 				}()
-				err := play(t.Context(), f.stage(10*time.Second, 1), []fault{a(1, &own, find(t, &kill, "one"), 1, 3, f.nodes...)})
+				err := play(t.Context(), f.stage(10*time.Second, 1), []fault{a(1, &own, find(t, &kill, "one"), 1, 3, f.nodes...)}, nil)
 				if err != nil && err.Error() != test.says || err == nil && test.says != "" {
 					t.Errorf("got %v, want %q", err, test.says)
 				}
@@ -261,7 +261,7 @@ func TestOwnFamilyThatWaits(t *testing.T) {
 		one := find(t, &kill, "one")
 		err := play(t.Context(), f.stage(10*time.Second, 1), []fault{
 			a(1, &slow, one, 0, 2, "n2"), a(2, &pause, one, 1, 4, "n1"), a(3, &slow, one, 2.55, 3, "n2"), a(4, &kill, one, 3, 3.5, "n3"),
-		})
+		}, nil)
 		wantHealed(t, f, err)
 		wantEvents(t, f, "0s inject slowly one [n2]", "1s inject pause one [n1]", "3s inject kill one [n3]", "3.5s heal kill one [n3]",
 			"4s heal pause one [n1]", "4.05s inject slowly one [n2]", "4.05s heal slowly one [n2]", "4.1s heal slowly one [n2]")

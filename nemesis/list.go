@@ -34,6 +34,7 @@ func List(own ...Family) []Entry {
 		Entry{"latency:all:delay=5ms", "delay traffic by this much on average"},
 		Entry{"all", "every fault that the world supports, except eio, enospc, bitflip, truncate, rollback, upgrade and members"},
 		Entry{"overlap", "let a fault start before the previous one is healed, as in all,overlap"},
+		Entry{livenessWord, "finally heal only a majority of the nodes and require it to serve, as in partition,kill,liveness"},
 		Entry{"none", "inject no faults"})
 }
 

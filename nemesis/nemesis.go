@@ -76,6 +76,9 @@ type Schedule struct {
 	Interval time.Duration
 	// Overlap lets faults last longer than until the next one begins.
 	Overlap bool
+	// Liveness ends the faults phase with a liveness check: the last faults are healed only on a
+	// majority of the members, which must then serve. The target must set Claim.Available.
+	Liveness bool
 
 	picks []pick
 }
@@ -168,7 +171,7 @@ func must(family *Family, shapes []string) Schedule {
 }
 
 // Combine draws from the faults of all schedules. Interval is the first one
-// that is set; faults overlap if they do in one of them.
+// that is set; Overlap and Liveness are set if one of them sets them.
 func Combine(schedules ...Schedule) Schedule {
 	var all Schedule
 	for _, s := range schedules {
@@ -176,6 +179,7 @@ func Combine(schedules ...Schedule) Schedule {
 			all.Interval = s.Interval
 		}
 		all.Overlap = all.Overlap || s.Overlap
+		all.Liveness = all.Liveness || s.Liveness
 		for _, p := range s.picks {
 			all.add(p)
 		}
@@ -215,6 +219,9 @@ func (s Schedule) Name() string {
 	if s.Overlap {
 		words = append(words, "overlap")
 	}
+	if s.Liveness {
+		words = append(words, livenessWord)
+	}
 	return strings.Join(words, ",")
 }
 
@@ -232,7 +239,11 @@ func (s Schedule) Play(ctx context.Context, stage harness.Stage) error {
 	if s.Interval != 0 || slices.ContainsFunc(s.picks, pick.independent) {
 		stage.Pace = nil
 	}
-	return play(ctx, stage, faults)
+	var check *livenessCheck
+	if s.Liveness {
+		check = planLiveness(stage, faults)
+	}
+	return play(ctx, stage, faults, check)
 }
 
 // Needs implements harness.Nemesis.

@@ -39,6 +39,8 @@ func Parse(text string, interval time.Duration, own ...Family) (harness.Nemesis,
 			}
 		case "overlap":
 			s.Overlap = true
+		case livenessWord:
+			s.Liveness = true
 		case "all":
 			for _, f := range known {
 				if !f.ByName {
@@ -55,6 +57,9 @@ func Parse(text string, interval time.Duration, own ...Family) (harness.Nemesis,
 	}
 	if s.Overlap && len(s.picks) == 0 {
 		return nil, errors.New(`"overlap" must be combined with faults, as in "all,overlap"`)
+	}
+	if s.Liveness && len(s.picks) == 0 {
+		return nil, errors.New(`"liveness" must be combined with faults, as in "partition,kill,liveness"`)
 	}
 	return s, nil
 }
@@ -255,7 +260,7 @@ func parseRooms(text string) (Shape, error) {
 }
 
 func vocabulary(known []*Family) string {
-	words := []string{"none", "all", "overlap"}
+	words := []string{"none", "all", "overlap", livenessWord}
 	for _, f := range known {
 		words = append(words, f.Name, f.Name+":SHAPE")
 	}

@@ -47,7 +47,7 @@ func TestParse(t *testing.T) {
 
 func TestParseErrors(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                      `unknown fault ""; use a comma-separated list of: none, all, overlap, partition, partition:SHAPE, kill,`,
+		"":                      `unknown fault ""; use a comma-separated list of: none, all, overlap, liveness, partition, partition:SHAPE, kill,`,
 		"parttion":              `unknown fault "parttion"; use a comma-separated list of: none, all`,
 		"kill,":                 `unknown fault ""`,
 		"kill:boss":             `"kill:boss": unknown kill variant; choose from: one, leader, follower, minority`,
@@ -99,7 +99,7 @@ func TestListRoundTrip(t *testing.T) {
 			t.Errorf("%q is not described", entry.Word)
 		}
 		switch entry.Word {
-		case "all", "overlap":
+		case "all", "overlap", "liveness":
 			continue
 		}
 		if got := parse(t, entry.Word, 0).Name(); got != entry.Word {

@@ -68,8 +68,8 @@ type step struct {
 }
 
 // play injects and heals the faults at their times, or their moments, until
-// stage.Duration is over or ctx ends.
-func play(ctx context.Context, stage harness.Stage, faults []fault) (err error) {
+// stage.Duration is over or ctx ends. Then it runs the check, if that is not nil.
+func play(ctx context.Context, stage harness.Stage, faults []fault, check *livenessCheck) (err error) {
 	for i := range faults { // who joins later is hit as well
 		if len(faults[i].order) == 0 { // a replay's, which knows whom it hits
 			continue
@@ -115,9 +115,10 @@ func play(ctx context.Context, stage harness.Stage, faults []fault) (err error) 
 	}
 	p.watch = newWatch(p.waiting)
 	defer p.watch.begin(ctx, stage)()
-	for p.panicked == "" && p.next(ctx) {
+	for p.panicked == "" && p.next(ctx, check) {
 	}
 	p.tellMissed()
+	p.checkLiveness(ctx, check)
 	return nil
 }
 
@@ -143,7 +144,7 @@ func steps(faults []fault) []step {
 }
 
 // next does what comes next, and returns whether there may be more.
-func (p *player) next(ctx context.Context) bool {
+func (p *player) next(ctx context.Context, check *livenessCheck) bool {
 	at := p.stage.Duration
 	if len(p.steps) > 0 {
 		at = p.steps[0].at
@@ -166,6 +167,9 @@ func (p *player) next(ctx context.Context) bool {
 	}
 	s := p.steps[0]
 	p.steps = p.steps[1:]
+	if check.postpones(p, s) {
+		return true
+	}
 	if !p.pace(ctx, &s) {
 		return false
 	}

@@ -34,7 +34,7 @@ func run(t *testing.T, nodes int, faults func(*fake) []fault, check func(t *test
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(nodes)
 		planned := faults(f)
-		check(t, f, play(t.Context(), f.stage(10*time.Second, 1), planned))
+		check(t, f, play(t.Context(), f.stage(10*time.Second, 1), planned, nil))
 	})
 }
 
@@ -231,7 +231,7 @@ func TestLeader(t *testing.T) {
 			f := newFake(5)
 			stage := f.stage(10*time.Second, 1)
 			stage.Leader = nil
-			wantHealed(t, f, play(t.Context(), stage, leader(t)))
+			wantHealed(t, f, play(t.Context(), stage, leader(t), nil))
 			wantEvents(t, f, "1s inject kill random-minority [n1 n2] the system has no leader, so a random node was chosen",
 				"3s heal kill random-minority [n1 n2]")
 		})
@@ -427,7 +427,7 @@ func TestCancelHeals(t *testing.T) {
 		f := newFake(5)
 		ctx, cancel := context.WithTimeout(t.Context(), 1500*time.Millisecond)
 		defer cancel()
-		wantHealed(t, f, play(ctx, f.stage(10*time.Second, 1), messy(t)))
+		wantHealed(t, f, play(ctx, f.stage(10*time.Second, 1), messy(t), nil))
 		wantEvents(t, f,
 			"1s inject partition bridge silent",
 			"1s inject kill one [n1]",
@@ -464,7 +464,7 @@ func TestPanicHeals(t *testing.T) {
 			}
 			wantHealed(t, f, nil)
 		}()
-		play(t.Context(), f.stage(10*time.Second, 1), messy(t))
+		play(t.Context(), f.stage(10*time.Second, 1), messy(t), nil)
 	})
 }
 

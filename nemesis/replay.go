@@ -40,6 +40,8 @@ func Replay(events []history.Event, own ...Family) (harness.Nemesis, error) {
 		at := max(0, e.Time-e.Took-began) - late[e.Fault]
 		i, known := index[e.Fault]
 		switch {
+		case e.Type == history.Quorum: // the check repeats what followed
+			return livenessReplay{faults, at, e.Nodes}, nil
 		case e.Type == history.Inject && known:
 			return nil, fmt.Errorf("replay: fault %d is injected twice", e.Fault)
 		case e.Type == history.Inject:
@@ -169,11 +171,11 @@ func (r replay) Name() string {
 // Play implements harness.Nemesis.
 func (r replay) Play(ctx context.Context, stage harness.Stage) error {
 	defer r.askAhead(ctx, &stage)()
-	return playListed(ctx, stage, r)
+	return playListed(ctx, stage, r, nil)
 }
 
 // playListed plays faults that have their times. Those that cannot be had here are skipped.
-func playListed(ctx context.Context, stage harness.Stage, listed []fault) error {
+func playListed(ctx context.Context, stage harness.Stage, listed []fault, check *livenessCheck) error {
 	stage.Pace = nil
 	var faults []fault
 	refused := refusal(ctx, stage)
@@ -194,7 +196,7 @@ func playListed(ctx context.Context, stage harness.Stage, listed []fault) error 
 		f.end = min(f.end, stage.Duration)
 		faults = append(faults, f)
 	}
-	return play(ctx, stage, faults)
+	return play(ctx, stage, faults, check)
 }
 
 // Needs implements harness.Nemesis.

@@ -75,7 +75,7 @@ func (s Script) Play(ctx context.Context, stage harness.Stage) error {
 		}
 		faults = append(faults, f)
 	}
-	return playListed(ctx, stage, faults)
+	return playListed(ctx, stage, faults, nil)
 }
 
 // Needs implements harness.Nemesis.

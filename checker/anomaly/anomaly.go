@@ -63,6 +63,7 @@ const (
 
 	// What only a trial can show, whatever its model.
 	NoRecovery  Name = "no recovery"  // the cluster served no read, or no update, after all faults were healed
+	NoProgress  Name = "no progress"  // a healthy quorum served no read, or no update, while faults remained outside it
 	NodeCrashed Name = "node crashed" // a node ended by itself
 	NoRestart   Name = "no restart"   // one did that before it served again after a power loss
 	LogPattern  Name = "log pattern"  // a node's log has a line that the target's patterns forbid
@@ -90,7 +91,7 @@ var All = slices.Concat([]Name{
 	OffsetWentBack, OffsetReused, AppendedTwice, Gap, PollSkipped, PollWentBack,
 	SplitDecision, DecisionReversed, ForcedCommit, NeedlessAbort, Undecided,
 }, ofIsolation, []Name{
-	NoRecovery, NodeCrashed, NoRestart, LogPattern,
+	NoRecovery, NoProgress, NodeCrashed, NoRestart, LogPattern,
 	ElectionSafety, LeaderAppendOnly, LogMatching, LeaderCompleteness, StateMachineSafety,
 	CommitTruncated, StateDivergence, TermWentBack, NoCatchUp, AssertionFailed,
 })

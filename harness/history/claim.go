@@ -27,6 +27,8 @@ type Claim struct {
 	// fields say. Unlike Expect, they leave the rest of the claim as it is.
 	Allow  []string `json:"allow,omitempty"`
 	Forbid []string `json:"forbid,omitempty"`
+	// Available names the faults under which the target keeps serving. The liveness check needs it.
+	Available Availability `json:"available,omitempty"`
 }
 
 // Admits reports whether the target admits to the anomaly by its name.
@@ -165,5 +167,5 @@ func (c Claim) Validate() error {
 			return fmt.Errorf("the anomaly %q is both allowed and forbidden; choose one", name)
 		}
 	}
-	return nil
+	return c.Available.validate()
 }

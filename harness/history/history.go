@@ -290,6 +290,8 @@ type Event struct {
 	Detail string `json:"detail,omitempty"`
 	// Activity is set on Coverage, and on the Heal of a fault whose effect the world counts.
 	Activity *Activity `json:"activity,omitempty"`
+	// Elections is how many elections were seen during a Liveness check.
+	Elections int `json:"elections,omitempty"`
 	// Took is how long the action needed, ending at Time.
 	Took time.Duration `json:"took_ns,omitempty"`
 	// Planned is when the schedule wanted it, since the faults phase began; of a fault

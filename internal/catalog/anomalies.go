@@ -85,6 +85,7 @@ var anomalies = map[string]map[anomaly.Name]string{
 		anomaly.DuplicateElements:  "an element that was appended once appears twice in a list",
 	},
 	"Node failures": {
+		anomaly.NoProgress:      "in a liveness check, a healthy majority served no reads or no updates within the recovery timeout",
 		anomaly.NoRecovery:      "after all faults were healed, the cluster served no reads or no updates within the recovery timeout",
 		anomaly.NodeCrashed:     "a node exited unexpectedly after the cluster was ready",
 		anomaly.NoRestart:       "a node exited after a power loss, before it had served a request again",

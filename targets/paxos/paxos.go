@@ -125,6 +125,9 @@ func Target(options Options) harness.Target {
 		Open:    line.Open,
 		Moments: []*regexp.Regexp{regexp.MustCompile(`prepared`)},
 	}
+	if options.Proposers == 0 && options.Backoff != None { // otherwise a quorum may lack a proposer, or they duel
+		target.Claim.Available = history.WithMajority
+	}
 	if options.Leader {
 		target.Leader = leader
 	}

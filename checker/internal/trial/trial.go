@@ -25,7 +25,7 @@ import (
 // ended by themselves, that logs have lines that they must not have, that the cluster
 // did not serve again.
 func Violations(run *history.Run) []anomaly.Violation {
-	return slices.Concat(crashes(run), forbiddenLines(run), noRecovery(run))
+	return slices.Concat(crashes(run), forbiddenLines(run), noProgress(run), noRecovery(run))
 }
 
 // Gaps say what a trial did not come to see: a final phase, nodes that serve again, or
@@ -46,7 +46,7 @@ func Gaps(run *history.Run) (gaps []string, uncoveredUpdates int) {
 
 // Warnings say what makes a trial worth less than it seems, but change no verdict.
 func Warnings(run *history.Run, s statistics.Statistics) []string {
-	return slices.Concat(shortFaults(run, s.LeaderChanges), fewAnswers(s), stalls(run), bypassed(run, s), neverCame(run, s))
+	return slices.Concat(shortFaults(run, s.LeaderChanges), fewAnswers(s), stalls(run), bypassed(run, s), neverCame(run, s), livenessWarnings(run))
 }
 
 // neverCame warns of phases of the workload's plan, and of kinds of operations that it

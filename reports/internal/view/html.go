@@ -360,6 +360,13 @@ func newEvent(event history.Event) eventRow {
 		if event.Detail != "" {
 			row.What = "waited for " + event.Detail
 		}
+	case history.Quorum:
+		row.What = "healing only the quorum " + strings.Join(event.Nodes, " ")
+	case history.Liveness:
+		row.What = "liveness check: " + cmp.Or(event.Detail, "the quorum served")
+		if event.Reason != "" {
+			row.What = "liveness check skipped"
+		}
 	case history.Stall:
 		row.What = "the harness stalled"
 	}

@@ -1,0 +1,139 @@
+package trial
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/corrupt"
+)
+
+// stormElections is the number of elections during a liveness check that make a storm. Healing the
+// quorum explains one or two.
+const stormElections = 4
+
+// livenessEvent returns the event that ends the run's liveness check.
+func livenessEvent(run *history.Run) (history.Event, bool) {
+	i := slices.IndexFunc(run.Events, func(e history.Event) bool { return e.Type == history.Liveness })
+	if i < 0 {
+		return history.Event{}, false
+	}
+	return run.Events[i], true
+}
+
+// A silence describes the operations of one kind that were sent to the quorum.
+type silence struct {
+	tally               // of the second half of the check
+	since time.Duration // the last acknowledgement, or the beginning of the check
+	asked []string      // the nodes that got such an operation in the second half
+	// elsewhere reports whether a node outside the quorum acknowledged one in the second half.
+	elsewhere bool
+}
+
+func (s *silence) add(o *history.Operation, check history.Event, acknowledged bool) {
+	half := check.Time - check.Took/2
+	if !slices.Contains(check.Nodes, o.Node) {
+		s.elsewhere = s.elsewhere || acknowledged && o.Invoke >= half
+		if acknowledged && o.Invoke < half {
+			s.before++
+		}
+		return
+	}
+	s.tally.add(o, half, acknowledged)
+	if acknowledged {
+		s.since = max(s.since, o.Complete)
+	}
+	if o.Invoke >= half && !slices.Contains(s.asked, o.Node) {
+		s.asked = append(s.asked, o.Node)
+	}
+}
+
+// proven reports whether the quorum was asked and did not serve. If the system served through
+// another node, every node of the quorum must have been asked: some may not reach the leader.
+func (s *silence) proven(quorum []string) bool {
+	return s.none() && s.tried > 0 && (!s.elsewhere || len(s.asked) == len(quorum))
+}
+
+// noProgress returns a violation if the liveness check reached its limit and the history confirms it:
+// during the second half of the check, clients sent reads or updates to the quorum and none of them was
+// acknowledged.
+func noProgress(run *history.Run) []anomaly.Violation {
+	check, found := livenessEvent(run)
+	if !found || check.Reason != "" || check.Detail == "" {
+		return nil
+	}
+	healed := check.Time - check.Took
+	reads, updates := silence{since: healed}, silence{since: healed}
+	for o := range run.History.Each() {
+		if o.Invoke >= check.Time {
+			continue
+		}
+		kind, inTime := run.Manifest.Kinds.OfOperation(o), o.Complete <= check.Time
+		if kind.Reads {
+			reads.add(o, check, inTime && (o.Outcome == history.OK || corrupt.Marked(o)))
+		}
+		if kind.Updates {
+			updates.add(o, check, inTime && (corrupt.Marked(o) || kind.Changed(o) || kind.Granted(o) || o.Answered() && !kind.Compares))
+		}
+	}
+	what, since, example := "read or update", max(reads.since, updates.since), cmp.Or(updates.example, reads.example)
+	switch noReads, noUpdates := reads.proven(check.Nodes), updates.proven(check.Nodes); {
+	case noReads && noUpdates:
+	case noReads:
+		what, since, example = "read", reads.since, reads.example
+	case noUpdates:
+		what, since, example = "update", updates.since, updates.example
+	default:
+		return nil
+	}
+	text := fmt.Sprintf("A healthy quorum made no progress: from %s on, %s ran and reached each other and their clients, but they acknowledged no %s for %s; %s",
+		sentence.Seconds(healed), sentence.And(check.Nodes), what, sentence.Seconds(check.Time-since), faultsLeft(run, check))
+	if check.Elections >= stormElections {
+		text += fmt.Sprintf("; there was an election storm, with %d elections", check.Elections)
+	}
+	if example != "" {
+		text += "; example error: " + sentence.OneLine(example)
+	}
+	return []anomaly.Violation{{Anomaly: anomaly.NoProgress, Time: check.Time, Sentence: text + ". If the system needs longer, raise --recovery-timeout."}}
+}
+
+// faultsLeft names the faults that were active throughout the check.
+func faultsLeft(run *history.Run, check history.Event) string {
+	var left []string
+	for _, f := range sentence.FaultsUntil(run.Events, check.Time-check.Took/2) {
+		if f.Over() || f.Type != history.Inject {
+			continue
+		}
+		if len(f.Links) > 0 {
+			left = append(left, fmt.Sprintf("%s of %s", f.Family, strings.Join(f.Links, " ")))
+		} else {
+			left = append(left, fmt.Sprintf("%s of %s", f.Family, strings.Join(f.Nodes, " ")))
+		}
+	}
+	if len(left) == 0 {
+		return "no fault was left in place"
+	}
+	return "faults left in place: " + strings.Join(left, ", ")
+}
+
+// livenessWarnings reports a liveness check that showed nothing, and an election storm during one that
+// passed.
+func livenessWarnings(run *history.Run) []string {
+	check, found := livenessEvent(run)
+	switch {
+	case !found || len(noProgress(run)) > 0:
+	case check.Reason != "":
+		return []string{fmt.Sprintf("The liveness check was skipped: %s.", sentence.OneLine(check.Reason))}
+	case check.Detail != "":
+		return []string{fmt.Sprintf("The liveness check was inconclusive: %s by %s, but they got too few requests that they had to grant.", check.Detail, sentence.And(check.Nodes))}
+	case check.Elections >= stormElections:
+		return []string{fmt.Sprintf("Election storm: there were %d elections in %s while the quorum of %s was healthy; %s.",
+			check.Elections, sentence.Seconds(check.Took), sentence.And(check.Nodes), faultsLeft(run, check))}
+	}
+	return nil
+}
