@@ -173,3 +173,26 @@ func FuzzReplay(f *testing.F) {
 		})
 	})
 }
+
+// A slow leader query does not move replayed faults, and they still name the leader.
+func TestReplayIsNotDelayedByLeaderQueries(t *testing.T) {
+	n, err := Replay([]history.Event{begins, injected(1, 3*time.Second, "n2"), {Time: 4 * time.Second, Type: history.Heal, Fault: 1, Family: "kill"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(3)
+		f.leader = func() (string, error) {
+			time.Sleep(50 * time.Millisecond)
+			return "n2", nil
+		}
+		wantHealed(t, f, n.Play(t.Context(), f.stage(5*time.Second, 0)))
+		var got []string
+		for _, e := range f.events[1:] {
+			got = append(got, fmt.Sprint(e.Time-e.Took, " ", e.Type, " ", e.Leader))
+		}
+		if diff := cmp.Diff([]string{"1s inject n2", "2s heal n2"}, got); diff != "" {
+			t.Errorf("(-want +got):\n%s", diff)
+		}
+	})
+}

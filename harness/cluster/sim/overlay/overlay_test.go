@@ -25,9 +25,10 @@ func checkRepeats(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	run := func(seed, environment string) (said string) {
-		dir := filepath.Join(t.TempDir(), environment)
-		trial := exec.CommandContext(t.Context(), binary, "paxos", seed, "9s", dir)
+	var dir string // of the last run
+	run := func(seed, environment string, replayed ...string) (said string) {
+		dir = filepath.Join(t.TempDir(), environment)
+		trial := exec.CommandContext(t.Context(), binary, append([]string{"paxos", seed, "9s", dir}, replayed...)...)
 		trial.Env = append(append(os.Environ(), Environment...), "ANYTHING="+environment)
 		output, err := trial.CombinedOutput()
 		if err != nil {
@@ -45,6 +46,9 @@ func checkRepeats(t *testing.T) string {
 	first := run("1", "short")
 	if second := run("1", strings.Repeat("long", 50)); first != second {
 		t.Errorf("one seed has two histories: %s", difference(first, second))
+	}
+	if replay := run("2", "short", dir); first != replay {
+		t.Errorf("a replay has another history: %s", difference(first, replay))
 	}
 	if run("2", "short") == first {
 		t.Error("two seeds have one history")
@@ -64,7 +68,7 @@ func TestPauses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	test := toolchain.Command(t.Context(), "test", "-vet=off", "-run=Pause", "-count=1", "-v", "-exec=env "+strings.Join(Environment, " "), rebuild.Module+"/harness/cluster/sim")
+	test := toolchain.Command(t.Context(), "test", "-vet=off", "-run=Pause|NodeStreams", "-count=1", "-v", "-exec=env "+strings.Join(Environment, " "), rebuild.Module+"/harness/cluster/sim")
 	test.Env = append(test.Env, "CGO_ENABLED=0")
 	said, err := test.CombinedOutput()
 	if err != nil || strings.Contains(string(said), "--- SKIP") || !strings.Contains(string(said), "--- PASS: TestPause") {

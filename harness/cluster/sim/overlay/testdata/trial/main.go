@@ -1,4 +1,4 @@
-// Command trial carries out a trial in virtual time: trial TARGET SEED DURATION DIRECTORY.
+// Command trial carries out a trial in virtual time: trial TARGET SEED DURATION DIRECTORY [REPLAYED].
 package main
 
 import (
@@ -53,6 +53,11 @@ func main() {
 		trial.Target, trial.Workload = twopc.Target(twopc.Options{}), unchecked{workloads.AtomicCommit{}}
 	case "3pc":
 		trial.Target, trial.Workload = threepc.Target(threepc.Options{}), unchecked{workloads.AtomicCommit{}}
+	}
+	if len(os.Args) > 5 {
+		trial.Nemesis = nemesis.Schedule{}
+		trial, err = trial.Replay(os.Args[5])
+		must(err)
 	}
 	bubble()
 	_, _, err = harness.Run(context.Background(), trial)
