@@ -7,7 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/campaign"
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/shrink"
 )
 
 // These types are what --json prints where no stored file has the right shape. Like the stored
@@ -94,9 +94,9 @@ func (f findings) document(target, report string, outcome error) huntDocument {
 type shrinkDocument struct {
 	Anomaly string  `json:"anomaly"`
 	Tries   int     `json:"tries"`
-	From    runSize `json:"from"`
+	From    shrink.Size `json:"from"`
 	// The other fields are absent or zero if the violation did not recur.
-	To         *runSize        `json:"to,omitempty"`
+	To         *shrink.Size        `json:"to,omitempty"`
 	Replays    int             `json:"replays"`
 	Reproduced int             `json:"reproduced"`
 	Dir        string          `json:"dir,omitempty"`
@@ -105,24 +105,6 @@ type shrinkDocument struct {
 	Result     *checker.Result `json:"result,omitempty"`
 }
 
-type runSize struct {
-	Faults     int `json:"faults"`
-	Operations int `json:"operations"`
-	Nodes      int `json:"nodes"`
-}
-
-func sizeOf(run *history.Run) runSize {
-	s := runSize{Nodes: len(run.Manifest.Nodes)}
-	for _, e := range run.Events {
-		if e.Type == history.Inject {
-			s.Faults++
-		}
-	}
-	for _, issued := range run.Issued() {
-		s.Operations += len(issued)
-	}
-	return s
-}
 
 type campaignDocument struct {
 	ID           string                `json:"id"`

@@ -19,9 +19,9 @@ import (
 	"unicode"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -52,13 +52,12 @@ func (r replayTest) source() ([]byte, error) {
 func testDir(run *history.Run) string { return filepath.Join(run.Dir, "test") }
 
 // writeTest writes a Go test that replays the run, and a copy of that, into its directory.
-func (s *shrinking) writeTest(out io.Writer, from, run *history.Run, result checker.Result) error {
-	found := result.Foremost(s.claim)
-	v := found[slices.IndexFunc(found, func(v anomaly.Violation) bool { return alike(v, s.found) })]
-	words := strings.FieldsFunc(string(s.anomaly), func(r rune) bool { return !unicode.IsLetter(r) })
+func writeTest(out io.Writer, from *history.Run, result shrink.Result) error {
+	run, v, target := result.Run, result.Violation, from.Manifest.Asked()
+	words := strings.FieldsFunc(string(v.Anomaly), func(r rune) bool { return !unicode.IsLetter(r) })
 	test := replayTest{
-		Data: strings.Join(words, "-"), Title: fmt.Sprintf("%s: %s, with %s", s.target, s.anomaly, size(run)), Sentence: reports.Clean(v.Sentence, 1000),
-		Target: s.target, Workload: run.Manifest.Workload, World: run.Manifest.World, Admitted: result.AsClaimed != checker.NotAsClaimed,
+		Data: strings.Join(words, "-"), Title: fmt.Sprintf("%s: %s, with %s", target, v.Anomaly, result.To), Sentence: reports.Clean(v.Sentence, 1000),
+		Target: target, Workload: run.Manifest.Workload, World: run.Manifest.World, Admitted: result.Check.AsClaimed != checker.NotAsClaimed,
 	}
 	for _, word := range words {
 		test.Name += strings.ToUpper(word[:1]) + word[1:]
@@ -77,7 +76,7 @@ func (s *shrinking) writeTest(out io.Writer, from, run *history.Run, result chec
 		return errors.New("cannot write a test: it needs this program's import path, but the program was built from a list of files; build it as a package")
 	}
 	if test.Admitted && !test.BuiltIn {
-		return fmt.Errorf("cannot write a test: the claim of %s allows this anomaly (%s), so the test would never fail", s.target, s.anomaly)
+		return fmt.Errorf("cannot write a test: the claim of %s allows this anomaly (%s), so the test would never fail", target, v.Anomaly)
 	}
 	source, err := test.source()
 	if err != nil {
@@ -85,7 +84,7 @@ func (s *shrinking) writeTest(out io.Writer, from, run *history.Run, result chec
 	}
 	dir := testDir(run)
 	data := filepath.Join(dir, "testdata", test.Data)
-	if err := history.WriteRun(data, s.best); err != nil {
+	if err := result.WritePlan(data); err != nil {
 		return failureError{err}
 	}
 	if err := os.WriteFile(filepath.Join(dir, strings.Join(words, "_")+"_test.go"), source, 0o666); err != nil {
