@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/hunt/internal/mix"
 	"github.com/rashomon-io/rashomon/harness/internal/gotest"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/plural"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
@@ -252,9 +253,9 @@ func whyUndecided(ctx context.Context, result Result) string {
 	case result.Interrupted:
 		return "it was interrupted"
 	case len(result.NotRun) > 0:
-		return counted(sum(result.NotRun), "trial") + " could not be run"
+		return plural.Count(sum(result.NotRun), "trial") + " could not be run"
 	case len(result.Undecided) > 0:
-		return counted(sum(result.Undecided), "trial") + " could not be decided"
+		return plural.Count(sum(result.Undecided), "trial") + " could not be decided"
 	}
 	return "no trial tested enough to count as a pass"
 }

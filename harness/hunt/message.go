@@ -3,7 +3,6 @@ package hunt
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -16,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/oneline"
+	"github.com/rashomon-io/rashomon/internal/plural"
 	"github.com/rashomon-io/rashomon/internal/shellwords"
 	"github.com/rashomon-io/rashomon/internal/worker"
 )
@@ -93,10 +93,10 @@ func (c *checkCall) failureMessage(s *search, result Result, what string) string
 		if finding.shrunk != nil {
 			violation, dir = finding.shrunk.Violation, finding.ShrunkDir
 		}
-		fmt.Fprintf(&b, "%s %s: %s\n\n  %s\n\n", result.Target, what, violation.Title(), oneline.Error(errors.New(violation.Sentence)))
+		fmt.Fprintf(&b, "%s %s: %s\n\n  %s\n\n", result.Target, what, violation.Title(), oneline.Text(violation.Sentence))
 		b.WriteString(panicStack(finding.Dir))
 		if finding.Trial.Replay == "" {
-			row("found by", fmt.Sprintf("%s (%d of %s)", shellwords.Join(finding.Trial.Flags()), finding.Seeds, counted(result.Trials, "seed")))
+			row("found by", fmt.Sprintf("%s (%d of %s)", shellwords.Join(finding.Trial.Flags()), finding.Seeds, plural.Count(result.Trials, "seed")))
 		}
 		for _, other := range finding.Others {
 			row("also seen as", other.Title()+", in "+relative(other.Dir))

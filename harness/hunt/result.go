@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/plural"
 	"github.com/rashomon-io/rashomon/internal/worker"
 )
 
@@ -120,7 +120,7 @@ func (r Result) Summary() string {
 	case r.Nondeterminism != "":
 		fmt.Fprintf(&b, "%s: %s\n", worker.NotDeterministic, r.Nondeterminism)
 	case r.RunTwice > 0:
-		fmt.Fprintf(&b, "determinism check: %s run twice, with identical histories\n", counted(r.RunTwice, "seed"))
+		fmt.Fprintf(&b, "determinism check: %s run twice, with identical histories\n", plural.Count(r.RunTwice, "seed"))
 	}
 	writeReasons(&b, "vacuous", r.Vacuous)
 	writeReasons(&b, "inconclusive", r.Undecided)
@@ -146,7 +146,7 @@ func progressLine(elapsed, testTime time.Duration, seeds, violations int) string
 		speedup = fmt.Sprintf(" (%.0fx)", ratio)
 	}
 	return fmt.Sprintf("%6.0f s  %s%s, %.0f s of test time%s, %d with violations",
-		seconds, counted(seeds, "seed"), speed, testTime.Seconds(), speedup, violations)
+		seconds, plural.Count(seeds, "seed"), speed, testTime.Seconds(), speedup, violations)
 }
 
 // writeReasons lists the most frequent reasons.
@@ -156,7 +156,7 @@ func writeReasons(b *strings.Builder, kind string, reasons map[string]int) {
 		return cmp.Or(cmp.Compare(reasons[y], reasons[x]), cmp.Compare(x, y))
 	})
 	for _, reason := range byFrequency[:min(len(byFrequency), maxReasons)] {
-		fmt.Fprintf(b, "%s (%s): %s\n", kind, counted(reasons[reason], "trial"), reason)
+		fmt.Fprintf(b, "%s (%s): %s\n", kind, plural.Count(reasons[reason], "trial"), reason)
 		rest -= reasons[reason]
 	}
 	if rest > 0 {
@@ -178,16 +178,4 @@ func sum(counts map[string]int) (total int) {
 		total += n
 	}
 	return total
-}
-
-// counted returns "1 seed" or "2,000 seeds".
-func counted(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	digits := strconv.Itoa(n)
-	for i := len(digits) - 3; i > 0; i -= 3 {
-		digits = digits[:i] + "," + digits[i:]
-	}
-	return digits + " " + noun
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/plural"
 	"github.com/rashomon-io/rashomon/internal/worker"
 )
 
@@ -124,7 +125,7 @@ func (c *checkCall) replaySaved(ctx context.Context, s *search) (last Result, fa
 		case len(result.NotRun) > 0:
 			c.t.Errorf("cannot replay %s; delete it if it no longer applies\n%s", relative(dir), result.Summary())
 		default: // a shrunk run is often too small for more than this
-			c.t.Logf("the saved failure %s did not recur in %s", relative(dir), counted(result.Trials, "replay"))
+			c.t.Logf("the saved failure %s did not recur in %s", relative(dir), plural.Count(result.Trials, "replay"))
 			c.removeRuns(s, &result)
 			continue
 		}

@@ -115,6 +115,11 @@ func (t *tally) addCoverage(result checker.Result) {
 	if result.Logs != nil {
 		t.Terms += result.Logs.Leaders
 	}
+	for _, assertion := range result.Assertions {
+		if assertion.Kind == history.Sometimes {
+			t.sometimes[assertion.Name] = t.sometimes[assertion.Name] || assertion.Held > 0
+		}
+	}
 	switch {
 	case result.Vacuous != "" && result.Verdict != checker.Unknown:
 		t.Vacuous[result.Vacuous]++

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
@@ -129,6 +130,20 @@ func TestSecondRuns(t *testing.T) {
 	first.second = new(recorded(t, 1, "pause", pass, nil).Outcome)
 	if result := resultOf(t, first); !strings.Contains(result.Nondeterminism, "differ in "+history.NemesisFile) {
 		t.Errorf("got %q", result.Nondeterminism)
+	}
+}
+
+func TestSometimesAssertionsThatNeverHeld(t *testing.T) {
+	with := func(snapshots int) checker.Result {
+		result := pass
+		result.Assertions = []counts.Assertion{
+			{Kind: history.Sometimes, Name: "snapshot", Held: snapshots}, {Kind: history.Sometimes, Name: "truncate", Failed: 4}, {Kind: history.Always, Name: "sorted"},
+		}
+		return result
+	}
+	result := resultOf(t, recorded(t, 1, "kill", with(1), nil), recorded(t, 2, "kill", with(0), nil))
+	if summary := result.Summary(); !strings.Contains(summary, "never held: truncate\n") {
+		t.Error(summary)
 	}
 }
 

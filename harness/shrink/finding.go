@@ -15,7 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/fileversion"
-	"github.com/rashomon-io/rashomon/reports"
+	"github.com/rashomon-io/rashomon/internal/plural"
 )
 
 // ErrUnchecked is wrapped by the error for a run whose result.json is missing or damaged.
@@ -131,5 +131,5 @@ func SizeOf(run *history.Run) Size {
 
 // String returns a text such as "3 faults, 41 operations, 5 nodes".
 func (s Size) String() string {
-	return reports.Counted(s.Faults, "fault") + ", " + reports.Counted(s.Operations, "operation") + ", " + reports.Counted(s.Nodes, "node")
+	return plural.Count(s.Faults, "fault") + ", " + plural.Count(s.Operations, "operation") + ", " + plural.Count(s.Nodes, "node")
 }

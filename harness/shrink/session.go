@@ -18,7 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/reports"
+	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
 const (
@@ -246,7 +246,7 @@ func (s *session) save(result *Result, options Options) error {
 	if plan.Manifest.Replayed {
 		err = result.WritePlan(filepath.Join(dir, history.PlanDir))
 	}
-	return errors.Join(err, history.WriteManifest(dir, run.Manifest), reports.WriteRun(run, outcome.Result))
+	return errors.Join(err, history.WriteManifest(dir, run.Manifest), runreport.WriteRun(run, outcome.Result))
 }
 
 // confirm replays the saved run and counts how often the violation recurs.

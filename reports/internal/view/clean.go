@@ -6,13 +6,11 @@ import (
 	"maps"
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 )
 
 // A Cleaned is an Entry that has come in: every text in it is clean. Its operations and
@@ -182,26 +180,7 @@ func cleanedMap(data reflect.Value, limit int) reflect.Value {
 // Clean makes text from a run safe to print in one line, and puts "…" for what is
 // beyond its first limit runes. What cannot be printed is shown as Go would escape
 // it: \x1b, \n, \u202e.
-func Clean(text string, limit int) string {
-	var b strings.Builder
-	for n := 0; text != ""; n++ {
-		if n == limit {
-			b.WriteString("…")
-			break
-		}
-		r, size := utf8.DecodeRuneInString(text)
-		switch {
-		case r == utf8.RuneError && size == 1:
-			fmt.Fprintf(&b, `\x%02x`, text[0])
-		case unicode.IsPrint(r):
-			b.WriteRune(r)
-		default:
-			b.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
-		}
-		text = text[size:]
-	}
-	return b.String()
-}
+func Clean(text string, limit int) string { return oneline.Escape(text, limit) }
 
 // Explained is a violation as [Cleaned.Violations] returns it.
 type Explained = told

@@ -1,0 +1,84 @@
+package hunt
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/testtier"
+)
+
+// A user of Check must not need the dependencies of the command line, of containers or of campaigns.
+func TestDependencies(t *testing.T) {
+	list, err := exec.CommandContext(t.Context(), "go", "list", "-deps", ".").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	heavy := regexp.MustCompile(`(?m)^.*(cobra|docker|moby|testcontainers|k8s\.io|sqlite|prometheus|rashomon/targets).*$`)
+	if found := heavy.FindAll(list, 5); found != nil {
+		t.Errorf("package hunt depends on %s", found)
+	}
+}
+
+// userModule copies testdata/store into a module of its own, and returns a function that runs a shell
+// command there.
+func userModule(t *testing.T) (dir string, run func(command string, wantPass bool, want ...string) string) {
+	testtier.Full(t, "builds a module with the patched runtime")
+	root, err := rebuild.Sources(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir = t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS("testdata/store")); err != nil {
+		t.Fatal(err)
+	}
+	run = func(command string, wantPass bool, want ...string) string {
+		t.Helper()
+		shell := exec.CommandContext(t.Context(), "sh", "-c", command)
+		shell.Dir, shell.Env = dir, append(os.Environ(), "ROOT="+root, "GOFLAGS=-mod=mod", "GOWORK=off")
+		output, err := shell.CombinedOutput()
+		if (err == nil) != wantPass {
+			t.Fatalf("%s: %v\n%s", command, err, output)
+		}
+		for _, text := range want {
+			if !strings.Contains(string(output), text) {
+				t.Fatalf("%s: want %q in\n%s", command, text, output)
+			}
+		}
+		return string(output)
+	}
+	run(`cp "$ROOT/go.mod" "$ROOT/go.sum" . && chmod u+w go.mod go.sum && go mod edit -module example.com/store `+
+		`-require `+rebuild.Module+`@v0.0.0 -replace `+rebuild.Module+`="$ROOT"`, true)
+	return dir, run
+}
+
+func TestCheckSavesAFailureAndReplaysItUntilTheBugIsFixed(t *testing.T) {
+	dir, run := userModule(t)
+	output := run("STORE_BUG=nosync go test -run TestStore", false, "store violated its claim", "shrunk ", "world sim (deterministic)")
+	saved, _ := filepath.Glob(filepath.Join(dir, "testdata/rashomon/TestStore/*/*", seedFile))
+	if len(saved) == 0 {
+		t.Fatalf("no failure was saved:\n%s", output)
+	}
+	reproduce := regexp.MustCompile(`(?m)^ +reproduce +(.*)$`).FindStringSubmatch(output)[1]
+	run("STORE_BUG=nosync "+reproduce, false, "store violated its claim", "(1 of 1 seed)")
+	run("STORE_BUG=nosync go test -run TestStore", false, "store still has a saved failure")
+	run("go test -v -run TestStore", true, "did not recur", "store: ", "20 seeds")
+
+	if err := os.WriteFile(saved[0], []byte("{"), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	run("go test -run TestStore", false, "is damaged")
+	run("rm -r testdata && STORE_BUG=panic go test -run TestStore", false, "node crashed", "cannot recover from a log", "store_test.go:")
+	run("STORE_BUG=panic go test -run TestStore", false, "still has a saved failure: node crashed")
+}
+
+func TestCheckRunsProcessesWithoutTestMain(t *testing.T) {
+	_, run := userModule(t)
+	run("go test -run TestProcesses", true)
+	run("STORE_BUG=forget go test -run TestProcesses", false, "store violated its claim", "world process")
+	run("rm -r testdata && go test -run TestProcesses -timeout 2s", false, "inconclusive", "-timeout")
+}
