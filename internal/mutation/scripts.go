@@ -26,7 +26,7 @@ func runScripts(ctx context.Context, out io.Writer, chosen []mutant.Library) err
 			return err
 		}
 		for _, m := range library.Mutants {
-			_, unmutated := runScript(ctx, binary, m.Name, "")
+			_, unmutated := runScript(ctx, binary, m.Name, mutant.Baseline)
 			output, mutated := runScript(ctx, binary, m.Name, m.Name)
 			_, harm, harmful := strings.Cut(output, mutant.HarmPrefix)
 			harm, _, _ = strings.Cut(harm, "\n")

@@ -39,9 +39,14 @@ func (l Library) Source(ctx context.Context) (string, error) {
 // the changed and added files by their relative paths, and writes nothing.
 func (l Library) Edited(source string) (map[string]string, error) {
 	files := map[string]string{}
+	for _, fix := range l.Fixes {
+		if err := fix.apply(`(activeMutant != "")`, source, files); err != nil {
+			return nil, fmt.Errorf("fix of %s: %s: %w", l.Name, fix.File, err)
+		}
+	}
 	for _, m := range l.Mutants {
 		for _, edit := range m.Edits {
-			if err := edit.apply(m.Name, source, files); err != nil {
+			if err := edit.apply(fmt.Sprintf("(activeMutant == %q)", m.Name), source, files); err != nil {
 				return nil, fmt.Errorf("mutant %s: %s: %w", m.Name, edit.File, err)
 			}
 		}
@@ -49,7 +54,7 @@ func (l Library) Edited(source string) (map[string]string, error) {
 	return files, nil
 }
 
-func (e Edit) apply(name, source string, files map[string]string) error {
+func (e Edit) apply(guard, source string, files map[string]string) error {
 	text, read := files[e.File]
 	if !read {
 		original, err := os.ReadFile(filepath.Join(source, e.File))
@@ -64,7 +69,7 @@ func (e Edit) apply(name, source string, files map[string]string) error {
 	if !strings.Contains(e.Replacement, "$mutant") {
 		return fmt.Errorf("the replacement %q is not guarded by $mutant", e.Replacement)
 	}
-	expand := strings.NewReplacer("$0", e.Anchor, "$mutant", fmt.Sprintf("(activeMutant == %q)", name))
+	expand := strings.NewReplacer("$0", e.Anchor, "$mutant", guard)
 	text = strings.Replace(text, e.Anchor, expand.Replace(e.Replacement), 1)
 	parsed, err := parser.ParseFile(token.NewFileSet(), e.File, text, parser.SkipObjectResolution)
 	if err != nil {

@@ -10,11 +10,17 @@ import "os"
 // library behaves like the original.
 const Variable = "RASHOMON_MUTANT"
 
+// Baseline is the value of Variable that selects a library's fixes but no mutant.
+const Baseline = "baseline"
+
 // A Library is a Go module with its mutants. The benchmark's go.mod selects the version.
 type Library struct {
 	Name    string // short name, which is also the prefix of its mutants' names
 	Module  string // module path
 	Mutants []Mutant
+	// Fixes correct known bugs of the library, which would otherwise be credited to its mutants.
+	// In them, $mutant is true for every mutant and for Baseline.
+	Fixes []Edit
 }
 
 // A Mutant is a library with one bug.

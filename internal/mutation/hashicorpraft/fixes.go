@@ -1,0 +1,31 @@
+package hashicorpraft
+
+import "github.com/rashomon-io/rashomon/internal/mutation/mutant"
+
+// leaderlessFix corrects a bug that leaves a cluster without a leader after membership changes
+// (see docs/published-bugs.md). With it, a node campaigns until its own removal is committed, and a
+// voter disregards its configuration if the candidate's log is ahead of its own.
+var leaderlessFix = []mutant.Edit{
+	{File: "raft.go", Anchor: "hasVote(r.configurations.latest, r.localID) {\n\t\t\t\t\tr.logger.Warn(\"heartbeat", Replacement: "$mutant && hasVote(r.configurations.committed, r.localID) || $0"},
+	{File: "raft.go", Anchor: "func (r *Raft) persistVote(", Replacement: `// Used if $mutant.
+	func (r *Raft) isBehind(term, index uint64) bool {
+		ownIndex, ownTerm := r.getLastEntry()
+		return term > ownTerm || term == ownTerm && index > ownIndex
+	}
+
+	$0`},
+	unlessBehind("!inConfiguration", "vote"),
+	unlessBehind("!hasVote", "vote"),
+	unlessBehind("!inConfiguration", "pre-vote"),
+	unlessBehind("!hasVote", "pre-vote"),
+}
+
+// unlessBehind disables one check of the candidate's membership in a voter whose log is behind.
+func unlessBehind(check, request string) mutant.Edit {
+	indent := map[string]string{"vote": "\t\t\t", "pre-vote": "\t\t"}[request]
+	return mutant.Edit{
+		File:        "raft.go",
+		Anchor:      check + "(r.configurations.latest, candidateID) {\n" + indent + `r.logger.Warn("rejecting ` + request,
+		Replacement: "!($mutant && r.isBehind(req.LastLogTerm, req.LastLogIndex)) && $0",
+	}
+}
