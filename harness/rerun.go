@@ -112,6 +112,14 @@ func (t *Trial) request() *history.Request {
 	return request
 }
 
+// warmCaches fills the caches of encoding/json for the files that a replay reads. Filling them inside
+// the simulation draws random numbers, so the original run and its replay must both find them full.
+func warmCaches() {
+	for _, value := range []any{[]history.Event{{}}, &history.Event{}, &history.Manifest{}, &checker.Result{}} {
+		_, _ = json.Marshal(value) // only the side effect matters
+	}
+}
+
 // finishManifest writes the manifest of a deterministic run that has ended. Writing it earlier would
 // make the addresses of objects, and so the history, depend on texts such as the reproduce command.
 func (r *run) finishManifest(recorded *history.Run) error {

@@ -269,6 +269,7 @@ func (r *run) live(ctx context.Context) (recorded *history.Run, result checker.R
 		left, err error
 	}
 	told := make(chan outcome, 1)
+	warmCaches()
 	standstill := virtual.Live(ctx, r.Seed, r.Dir, func(inner context.Context, dir string, aside func(func())) {
 		r.files = dir
 		r.aside = func(f func(context.Context)) { aside(func() { f(ctx) }) }

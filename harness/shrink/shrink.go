@@ -212,11 +212,12 @@ func (s *search) fewerFaults() {
 }
 
 // takeAlone makes the first of these sets of faults that does alone the best one's, whoever leads
-// then.
+// then. The effort limits how many sets are tried.
 func (s *search) takeAlone(sets [][]int) {
 	if s.effort == quick {
 		return
 	}
+	sets = sets[:min(len(sets), s.effort.parts/quick.parts*3)]
 	run := s.best
 	nodes := run.Manifest.Nodes
 	s.take(len(sets)*len(nodes), func(i int) *history.Run { return alone(run, sets[i%len(sets)], nodes[i/len(sets)]) })
@@ -287,6 +288,9 @@ const late = 300 * time.Millisecond
 
 // gentler has faults hit fewer nodes or links, and delay what they cut.
 func (s *search) gentler() {
+	if len(faults(s.best)) > s.effort.parts/2 {
+		return
+	}
 	for _, number := range faults(s.best) {
 		run := s.best
 		fault := injection(run, number)
