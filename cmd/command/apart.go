@@ -1,11 +1,8 @@
 package command
 
 import (
-	"context"
-
 	"github.com/spf13/cobra"
 
-	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
@@ -41,17 +38,4 @@ func (c Command) parseSpec(args []string) (spec.Trial, error) {
 		return spec.Trial{}, flagError(err)
 	}
 	return flags.asked(run, run.Flags().Args())
-}
-
-// parse calls then with the trial that the arguments of the run command describe.
-func (c Command) parse(ctx context.Context, args []string, then func(command *cobra.Command, flags *trialFlags, name string, trial harness.Trial) error) error {
-	described, err := c.parseSpec(args)
-	if err != nil {
-		return err
-	}
-	trial, err := c.catalog().Resolve(ctx, described)
-	if err != nil {
-		return err
-	}
-	return then(nil, &trialFlags{of: c}, described.Target, trial)
 }

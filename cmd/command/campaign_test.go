@@ -2,7 +2,7 @@ package command
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,9 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/spf13/cobra"
 
-	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/campaign"
-	"github.com/rashomon-io/rashomon/harness/history"
 )
 
 // asked are the cells that a file asks for, as arguments of the command run.
@@ -28,22 +26,28 @@ func asked(t *testing.T, text string, arguments ...string) (cells []string, err 
 	command := &cobra.Command{Use: "campaign"}
 	command.SetContext(t.Context())
 	command.SetErr(t.Output())
-	f := campaignFlags{of: rashomon, weights: map[string]float64{}, shard: campaign.Shard{Of: 1}}
+	f := campaignFlags{of: rashomon}
 	f.register(command)
 	if err := command.ParseFlags(arguments); err != nil {
 		return nil, err
 	}
-	if err := readFlags(path, command.Flags()); err != nil {
+	r, err := f.newRunner(command, []string{path})
+	if err != nil {
 		return nil, err
 	}
-	if err := f.sound(command); err != nil {
-		return nil, err
+	for _, c := range r.Cells() {
+		cells = append(cells, fmt.Sprintf("%s --workload %s --nemesis %s %s --world %s", c.Target, c.Workload, c.Nemesis, c.Flags, c.World))
 	}
-	all, err := f.cells(command)
-	for _, cell := range all {
-		cells = append(cells, strings.Join(cell.arguments(), " "))
+	return cells, nil
+}
+
+// Cells record each value of a repeated flag, and flags that are given their zero value.
+func TestRepeatedFlagsOfACampaign(t *testing.T) {
+	got, err := asked(t, "target: raft\nworld: sim\nallow: [stale read, lost commit]\nfail-fast: false")
+	want := "raft --workload register --nemesis partition,kill,pause '--allow=stale read' '--allow=lost commit' --fail-fast=false --world sim"
+	if err != nil || !slices.Equal(got, []string{want}) {
+		t.Errorf("got %q, %v\nwant %q", got, err, want)
 	}
-	return cells, err
 }
 
 func TestCampaignFiles(t *testing.T) {
@@ -134,63 +138,6 @@ func TestAKilledCampaignGoesOn(t *testing.T) {
 		if !slices.ContainsFunc(all, func(r campaign.Run) bool { return cmp.Equal(r, run) }) {
 			t.Errorf("lost, or repeated: %+v", run)
 		}
-	}
-}
-
-// A merge takes whole run directories, of shards that have begun, and to where they belong.
-func TestMerge(t *testing.T) {
-	dir, shard := t.TempDir(), t.TempDir()
-	to, err := campaign.Create(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer to.Close()
-	from, err := campaign.Create(shard)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer from.Close()
-	if all, err := merge(to, t.TempDir()); err != nil || len(all) > 0 {
-		t.Errorf("of a shard that has not begun: %v, %v", all, err)
-	}
-	run := campaign.Run{Campaign: "release", Seed: 1, Started: time.Unix(1, 0), Dir: "release/1"}
-	path := filepath.Join("release", "1", history.ResultFile)
-	if err := errors.Join(from.Save(campaign.Campaign{ID: "release"}), from.Record(run), os.MkdirAll(filepath.Join(shard, run.Dir), 0o755)); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := merge(to, shard); err != nil { // the trial could not be carried out, and has no result
-		t.Error(err)
-	}
-	run.Verdict = checker.Invalid
-	if err := errors.Join(from.Record(run), os.WriteFile(filepath.Join(shard, path), nil, 0o644)); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := merge(to, shard); err != nil {
-		t.Error(err)
-	}
-	if _, err := os.Stat(filepath.Join(dir, path)); err != nil {
-		t.Errorf("when the trial was carried out again: %v", err)
-	}
-	for _, elsewhere := range []string{"../elsewhere", ".", "release", "release/..", "other/1"} {
-		hostile := t.TempDir()
-		from, err := campaign.Create(hostile)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer from.Close()
-		run.Dir = elsewhere
-		if err := errors.Join(from.Save(campaign.Campaign{ID: "release"}), from.Record(run)); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := merge(to, hostile); err == nil || !strings.Contains(err.Error(), "outside") {
-			t.Errorf("of the run directory %s: %v", elsewhere, err)
-		}
-	}
-	if err := from.Save(campaign.Campaign{ID: "../elsewhere"}); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := merge(to, shard); err == nil || !strings.Contains(err.Error(), "not a valid directory name") {
-		t.Errorf("of a campaign elsewhere: %v", err)
 	}
 }
 

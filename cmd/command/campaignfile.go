@@ -11,6 +11,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 	"github.com/spf13/pflag"
 
+	"github.com/rashomon-io/rashomon/harness/campaign/runner"
 	"github.com/rashomon-io/rashomon/internal/yamlfile"
 )
 
@@ -62,7 +63,7 @@ func readFlags(path string, flags *pflag.FlagSet) error {
 		}
 		values := expander.values(entry.Value)
 		if expander.exhausted() {
-			return at(entry.Key.GetToken(), "%s: too many combinations of options (a campaign may have %d); split the campaign", name, maxCells)
+			return at(entry.Key.GetToken(), "%s: too many combinations of options (a campaign may have %d); split the campaign", name, runner.MaxCells)
 		}
 		for _, value := range values {
 			if err := flags.Set(name, value.text); err != nil {
@@ -143,7 +144,7 @@ func (e *expander) combined(options *ast.MappingNode) []value {
 				longer = e.add(longer, text, before.at)
 			}
 		}
-		all = longer[:min(len(longer), maxCells+1)] // which are too many
+		all = longer[:min(len(longer), runner.MaxCells+1)] // which are too many
 	}
 	return all
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rashomon-io/rashomon/harness/campaign/kubernetes"
+	"github.com/rashomon-io/rashomon/harness/campaign/runner"
+	"github.com/rashomon-io/rashomon/harness/spec"
 )
 
 // deletes is how long a job may take to be deleted, once the command has been interrupted.
@@ -44,21 +46,20 @@ func (k *kubernetesFlags) register(command *cobra.Command) {
 
 // onKubernetes has a cluster carry out the campaign that the flags ask for.
 func (f *campaignFlags) onKubernetes(command *cobra.Command) error {
-	now := time.Now()
-	if f.id == "" {
-		f.id = f.name + "-" + now.Format(campaignTime)
+	if f.options.ID == "" {
+		f.options.ID = runner.NewID(f.options.Name, time.Now())
 	}
-	if f.seed == 0 {
-		f.seed = randomSeed()
+	if f.options.Seed == 0 {
+		f.options.Seed = spec.RandomSeed()
 	}
 	k := &f.kubernetes
-	if k.job.Shards < 1 || k.job.Shards > maxShards {
-		return badFlag("shards", k.job.Shards, "must be between 1 and %d", maxShards)
+	if k.job.Shards < 1 || k.job.Shards > runner.MaxShards {
+		return badFlag("shards", k.job.Shards, "must be between 1 and %d", runner.MaxShards)
 	}
 	if k.job.Parallel == 0 {
 		k.job.Parallel = k.job.Shards
 	}
-	k.job.Name, k.job.Usage, k.job.Bucket, k.job.Arguments = f.id, exitUsage, f.bucket, f.shardArguments(command)
+	k.job.Name, k.job.Usage, k.job.Bucket, k.job.Arguments = f.options.ID, exitUsage, f.options.Bucket, f.shardArguments(command)
 	if err := k.job.Validate(); err != nil {
 		return fmt.Errorf("--kubernetes: %w; see --id, --image, --pvc, --bucket, --secret, --cpu and --memory", err)
 	}
@@ -81,16 +82,16 @@ func (f *campaignFlags) onKubernetes(command *cobra.Command) error {
 // shardArguments are those of each pod.
 func (f *campaignFlags) shardArguments(command *cobra.Command) []string {
 	arguments := slices.Concat([]string{"campaign"}, f.combinations(command), f.shared(command))
-	for _, word := range slices.Sorted(maps.Keys(f.weights)) {
-		arguments = append(arguments, fmt.Sprintf("--weight=%s=%v", word, f.weights[word]))
+	for _, word := range slices.Sorted(maps.Keys(f.options.Weights)) {
+		arguments = append(arguments, fmt.Sprintf("--weight=%s=%v", word, f.options.Weights[word]))
 	}
 	for _, name := range []string{"seeds", "for", "parallel", "shrink", "bucket"} {
 		if flag := command.Flags().Lookup(name); flag.Changed {
 			arguments = append(arguments, "--"+name+"="+flag.Value.String())
 		}
 	}
-	return append(arguments, "--name="+f.name, "--id="+f.id, fmt.Sprintf("--seed=%d", f.seed),
-		fmt.Sprintf("--shard=%s/%d", kubernetes.Index, f.kubernetes.job.Shards), "--dir="+path.Join(kubernetes.Results, f.id, kubernetes.Index))
+	return append(arguments, "--name="+f.options.Name, "--id="+f.options.ID, fmt.Sprintf("--seed=%d", f.options.Seed),
+		fmt.Sprintf("--shard=%s/%d", kubernetes.Index, f.kubernetes.job.Shards), "--dir="+path.Join(kubernetes.Results, f.options.ID, kubernetes.Index))
 }
 
 // follow tells how far the job is, until it is done or the command is interrupted.
@@ -113,18 +114,18 @@ func (f *campaignFlags) follow(command *cobra.Command, cluster *kubernetes.Clust
 			return failureError{fmt.Errorf("cannot delete the job %s: %w", name, err)}
 		}
 		result.document = document
-		result.reason = "interrupted; the job was deleted, and its results so far are in " + cmp.Or(f.bucket, "the PersistentVolumeClaim "+f.kubernetes.job.Claim)
+		result.reason = "interrupted; the job was deleted, and its results so far are in " + cmp.Or(f.options.Bucket, "the PersistentVolumeClaim "+f.kubernetes.job.Claim)
 		return ErrUndecided
 	case errors.Is(err, context.Canceled):
 		result.document = document
-		result.reason = fmt.Sprintf(`interrupted, but the job is still running; follow it again with --id %s --seed %d, or stop it with "kubectl delete job %s"`, name, f.seed, name)
+		result.reason = fmt.Sprintf(`interrupted, but the job is still running; follow it again with --id %s --seed %d, or stop it with "kubectl delete job %s"`, name, f.options.Seed, name)
 		return ErrUndecided
 	case err != nil:
 		return failureError{err}
 	}
 	where, which := fmt.Sprintf("where the PersistentVolumeClaim %s is mounted", f.kubernetes.job.Claim), name
-	if f.bucket != "" {
-		where, which = "with the bucket's credentials", strings.TrimSuffix(f.bucket, "/")+"/"+name
+	if f.options.Bucket != "" {
+		where, which = "with the bucket's credentials", strings.TrimSuffix(f.options.Bucket, "/")+"/"+name
 	}
 	document.Finished, document.MergeCommand = true, f.of.Name+" campaign merge "+which
 	result.document = document

@@ -2,7 +2,6 @@ package command
 
 import (
 	"encoding/json"
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -53,34 +52,14 @@ func TestRenamedFlagKeepsTheIdentityOfACampaign(t *testing.T) {
 	if err := os.CopyFS(dir, os.DirFS(filepath.Join(release, "campaign"))); err != nil {
 		t.Fatal(err)
 	}
-	database, err := campaign.Open(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer database.Close()
-	campaigns, err := database.Campaigns("")
-	if err != nil {
-		t.Fatal(err)
-	}
-	runs, err := database.Runs(campaign.Filter{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, args := range [][]string{nil, {"--warmup=500ms"}, {"--quiet=500ms"}} {
-		command := &cobra.Command{Use: "campaign"}
-		command.SetContext(t.Context())
-		f := campaignFlags{of: rashomon, weights: map[string]float64{}}
-		f.register(command)
-		printsResult(command, "the summary")
-		if err := errors.Join(command.ParseFlags(append(args, "--json")), readFlags(filepath.Join(release, "files/campaign.yaml"), command.Flags())); err != nil {
-			t.Fatal(err)
+	for _, flags := range [][]string{nil, {"--warmup=500ms"}, {"--quiet=500ms"}} {
+		code, stdout, stderr := Execute(append([]string{"campaign", filepath.Join(release, "files/campaign.yaml"), "--id=nightly-1", "--dir", dir, "--json"}, flags...)...)
+		var document campaignDocument
+		if err := json.Unmarshal([]byte(stdout), &document); err != nil || code != 0 || !strings.Contains(stderr, "resuming nightly-1") {
+			t.Fatalf("%q: exit code %d, %v\n%s", flags, code, err, stderr)
 		}
-		if got := f.plan(command); got != campaigns[0].Plan {
-			t.Errorf("%q: plan %s, want %s", args, got, campaigns[0].Plan)
-		}
-		cells, err := f.cells(command)
-		if err != nil || !slices.ContainsFunc(cells, func(c cell) bool { return c.Cell == runs[0].Cell }) {
-			t.Errorf("%q: cells %+v, %v; want one to be %+v", args, cells, err, runs[0].Cell)
+		if document.Trials != 4 || len(document.Combinations) != 2 {
+			t.Errorf("%q: got %d trials in %d combinations, want the recorded 4 in 2", flags, document.Trials, len(document.Combinations))
 		}
 	}
 }

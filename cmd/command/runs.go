@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/campaign"
+	"github.com/rashomon-io/rashomon/harness/campaign/runner"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -96,50 +98,37 @@ func listRuns(command *cobra.Command, dir string, runs []campaign.Run) error {
 	return table.Flush()
 }
 
-// concludeCampaign tells of a campaign, and is how the command ends.
-func concludeCampaign(command *cobra.Command, database *campaign.Database, c campaign.Campaign, metrics string) error {
-	runs, err := database.Runs(campaign.Filter{Campaign: c.ID})
-	if err != nil {
-		return failureError{err}
-	}
-	before, err := database.Before(c)
-	if err != nil {
-		return failureError{err}
-	}
-	tallies := campaign.Sum(runs, before)
-	reports.Campaign(command.OutOrStdout(), database.Dir, tallies)
+// concludeCampaign prints a campaign's result and returns the error that determines the exit code.
+func concludeCampaign(command *cobra.Command, result *runner.Result, metrics string) error {
+	stdout := command.OutOrStdout()
+	reports.Campaign(stdout, result.Dir, result.Tallies)
 	if metrics != "" {
-		if err := writeMetrics(metrics, c, tallies); err != nil {
+		if err := writeMetrics(metrics, result.Campaign, result.Tallies); err != nil {
 			return failureError{err}
 		}
 	}
-	document := newCampaignDocument(database.Dir, c, tallies)
-	if page, err := reports.WriteCampaign(database.Dir, c, tallies); err != nil {
-		fmt.Fprintf(command.ErrOrStderr(), "cannot write the report: %s\n", oneLine(err))
-	} else {
-		fmt.Fprintf(command.OutOrStdout(), "\nreport         %s\n", page)
-		document.Report = page
+	if result.Report != "" {
+		fmt.Fprintf(stdout, "\nreport         %s\n", result.Report)
 	}
-	var broken, failures, undecided int
-	for _, t := range tallies {
-		broken, failures, undecided = broken+t.Broken, failures+t.Failures, undecided+t.Undecided
+	if result.Missing > 0 {
+		fmt.Fprintf(stdout, "\n%d of %d trials are missing.\n", result.Missing, result.Campaign.Trials)
 	}
-	missing := c.Trials - len(runs)
-	if missing > 0 {
-		fmt.Fprintf(command.OutOrStdout(), "\n%d of %d trials are missing.\n", missing, c.Trials)
-	}
+	document, out := newCampaignDocument(result.Dir, result.Campaign, result.Tallies), outputOf(command)
+	document.AsClaimed, document.Missing, document.Report = result.AsClaimed, result.Missing, result.Report
+	out.document, out.report, out.reason = document, result.Report, campaignReason(result.Tallies, result.Missing)
 	switch {
-	case broken > 0:
-		err = ErrNotAsClaimed
-	case failures > 0:
-		err = failureError{fmt.Errorf("%d of %d trials could not be run", failures, len(runs))}
-	case undecided > 0 || missing > 0 || len(runs) == 0:
-		err = ErrUndecided
+	case result.AsClaimed == checker.AsClaimed:
+		return nil
+	case result.AsClaimed == checker.NotAsClaimed:
+		return ErrNotAsClaimed
+	case result.Failed > 0:
+		return failureError{fmt.Errorf("%d of %d trials could not be run", result.Failed, result.Recorded)}
 	}
-	document.AsClaimed, document.Missing = conformanceOf(err), max(missing, 0)
-	out := outputOf(command)
-	out.document, out.report, out.reason = document, document.Report, campaignReason(tallies, missing)
-	return err
+	inconclusive := slices.ContainsFunc(result.Tallies, func(t campaign.Tally) bool { return t.Undecided > 0 })
+	if result.Interrupted && result.Recorded > 0 && result.Missing == 0 && !inconclusive {
+		out.reason = "interrupted before the campaign finished"
+	}
+	return ErrUndecided
 }
 
 // writeMetrics puts the whole file in place at once: others may be reading it.

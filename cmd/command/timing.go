@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/internal/worker"
 )
 
 // timeoutFlags maps flag names to the fields of t.
@@ -46,6 +45,3 @@ func validateTimeouts(command *cobra.Command) error {
 	given := slices.DeleteFunc(timeoutFlagNames(), func(name string) bool { return !command.Flags().Changed(name) })
 	return positive(command, given...)
 }
-
-// longest returns how long a worker process may take for the trial, including the check.
-func (*trialFlags) longest(trial harness.Trial) time.Duration { return worker.Limit(trial) }

@@ -50,7 +50,6 @@ type trialFlags struct {
 	timeout                          time.Duration
 	timeouts                         harness.Timeouts
 	waits                            string
-	comparing                        bool // several systems get one schedule and one rate
 	settings                         []string
 	syncTime                         time.Duration
 	check                            budgetFlags
@@ -240,15 +239,8 @@ func worldByName(name string) (cluster.World, error) {
 // shell is a command line that a POSIX shell splits into these words again.
 func shell(words []string) string { return shellwords.Join(words) }
 
-// drawSeed draws the seed if none is given.
-func (f *trialFlags) drawSeed() { f.seed = cmp.Or(f.seed, randomSeed()) }
-
-// randomSeed is short enough to be typed.
-func randomSeed() uint64 { return spec.RandomSeed() }
-
-// prepare draws the seed and makes the directory, which reports and runs share.
+// prepare creates the directory for the results.
 func (f *trialFlags) prepare(name string) error {
-	f.drawSeed()
 	if f.dir != "" {
 		return f.makeDir()
 	}

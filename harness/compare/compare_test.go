@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/compare"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/targets/lww"
@@ -39,6 +40,28 @@ func TestTargetsFixTheTiming(t *testing.T) {
 	}
 	if got := trial.Nemesis.(nemesis.Schedule).Interval; got != nemesis.DefaultInterval {
 		t.Errorf("interval %v, want %v", got, nemesis.DefaultInterval)
+	}
+}
+
+func TestSpecsIgnoreTargetDefaults(t *testing.T) {
+	catalog := spec.Catalog{Program: "trials", Target: func(name string) (harness.Target, error) {
+		target := lww.Target()
+		target.World, target.Defaults = sim.World(), harness.Defaults{Workload: "set", Nemesis: "kill", Rate: 7, Interval: time.Hour}
+		if name != target.Name {
+			return target, os.ErrNotExist
+		}
+		return target, nil
+	}}
+	systems, err := compare.Specs(t.Context(), catalog, spec.Trial{Duration: time.Second}, nil, "lww")
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := "trials run lww --workload register --nemesis partition,kill,pause --interval 1.5s --rate 600 --warmup 2s --duration 1s --recovery 3s --seed 9"
+	if trial, err := systems[0].Trial(9); err != nil || trial.Command != want {
+		t.Errorf("got %q, %v\nwant %q", trial.Command, err, want)
+	}
+	if _, err := compare.Specs(t.Context(), catalog, spec.Trial{}, nil, "lww", "other"); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("unknown target: got error %v", err)
 	}
 }
 

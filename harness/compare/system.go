@@ -2,14 +2,17 @@ package compare
 
 import (
 	"cmp"
+	"context"
+	"io"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
-// The settings that [Targets] gives a trial that does not set them. With DefaultDuration, comparing
+// The settings that [Targets] and [Specs] give a trial that does not set them. With DefaultDuration, comparing
 // four systems in containers takes less than five minutes.
 const (
 	DefaultDuration = 10 * time.Second
@@ -46,6 +49,37 @@ func Targets(newTrial func() harness.Trial, targets ...harness.Target) []System 
 		}}
 	}
 	return systems
+}
+
+// Specs returns systems that run the described trial against each of the targets, which are names in
+// the catalog. It fixes the timing as [Targets] does, and the workload and faults too, so that no
+// target's defaults apply to them. It returns an error if any of the trials cannot be resolved.
+// Progress, which may be nil, becomes the trials' Progress.
+func Specs(ctx context.Context, catalog spec.Catalog, described spec.Trial, progress io.Writer, targets ...string) ([]System, error) {
+	described, err := described.WithReplayed()
+	if err != nil {
+		return nil, err
+	}
+	fixed := spec.Trial{Workload: spec.DefaultWorkload, Rate: DefaultRate, Warmup: defaultQuiet, Duration: DefaultDuration, Recovery: defaultRecovery}
+	if described.Replay == "" {
+		fixed.Nemesis = spec.DefaultNemesis
+		if len(described.Waits) == 0 {
+			fixed.Interval = nemesis.DefaultInterval
+		}
+	}
+	described = described.Or(fixed)
+	systems := make([]System, len(targets))
+	for i, target := range targets {
+		systems[i] = System{Name: target, Trial: func(seed uint64) (harness.Trial, error) {
+			trial, err := catalog.Resolve(ctx, spec.Trial{Target: target, Seed: seed}.Or(described))
+			trial.Progress, trial.Report = progress, reports.Write
+			return trial, err
+		}}
+		if _, err := systems[i].Trial(described.Seed); err != nil {
+			return nil, err
+		}
+	}
+	return systems, nil
 }
 
 func withFixedTiming(trial harness.Trial) harness.Trial {

@@ -14,7 +14,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"runtime"
 	"slices"
 	"time"
@@ -25,7 +24,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/hunt/internal/mix"
 	"github.com/rashomon-io/rashomon/harness/live"
-	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -94,7 +92,7 @@ func (o *Options) complete(world cluster.World) error {
 // If ctx ends, Run returns the results so far, marked as interrupted. An error means that the hunt
 // could not start or could not save a run. Trials that fail to run are counted in Result.NotRun.
 func Run(ctx context.Context, trial spec.Trial, options Options) (Result, error) {
-	if isWorker() {
+	if worker.IsWorker() {
 		return Result{}, errors.New("hunt: Run was called in a worker process; call hunt.Main first in main")
 	}
 	fixed, base, err := Resolve(ctx, trial, options.Catalog)
@@ -161,15 +159,4 @@ func knownWorkloads(catalog spec.Catalog) []harness.Workload {
 
 // Main runs one trial and exits if [Run] started this process as a worker. Otherwise it returns at
 // once. The catalog must be the one that is passed to Run.
-func Main(catalog spec.Catalog) {
-	if !isWorker() {
-		return
-	}
-	if err := worker.Serve(context.Background(), catalog.Resolve, nil); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	os.Exit(0)
-}
-
-func isWorker() bool { return len(os.Args) == 3 && os.Args[1] == pool.Word }
+func Main(catalog spec.Catalog) { worker.Main(catalog.Resolve) }

@@ -48,6 +48,21 @@ func Serve(ctx context.Context, resolve Resolver, parse func(arguments []string)
 	})
 }
 
+// IsWorker reports whether this process was started as the binary that [Self] returns.
+func IsWorker() bool { return len(os.Args) == 3 && os.Args[1] == pool.Word }
+
+// Main serves one trial and exits if this process is a worker. Otherwise it returns at once.
+func Main(resolve Resolver) {
+	if !IsWorker() {
+		return
+	}
+	if err := Serve(context.Background(), resolve, nil); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+	os.Exit(0)
+}
+
 func decode(order pool.Order, parse func([]string) (spec.Trial, error)) (trial spec.Trial, err error) {
 	switch {
 	case order.Trial != nil:
