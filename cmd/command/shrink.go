@@ -57,17 +57,6 @@ The exit code is 0 if the violation was reproduced and 2 if it was not.`,
 	return command
 }
 
-// makeSmall shrinks a run for another command, and returns the directory of the result, which is in
-// parent. If there is none, it prints why and returns "".
-func (c Command) makeSmall(command *cobra.Command, dir, parent string, limit time.Duration) string {
-	_, result, err := (&shrinkFlags{of: c, limit: limit}).shrink(command, dir, parent)
-	if err != nil {
-		fmt.Fprintf(command.ErrOrStderr(), "could not shrink %s: %s\n", dir, oneLine(err))
-		return ""
-	}
-	return result.Run.Dir
-}
-
 func (s *shrinkFlags) run(command *cobra.Command, dir string) error {
 	if command.Flags().Changed("for") && s.limit <= 0 {
 		return badFlag("for", s.limit, "must be a positive duration, such as 10m")

@@ -9,7 +9,10 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
+
+	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/campaign/bucket"
@@ -21,6 +24,24 @@ const (
 	interruptedUploadTimeout = 25 * time.Second // Kubernetes gives a pod 30 seconds to exit
 )
 
+// lastKeys remembers the credentials, because reading them removes them from the environment.
+var lastKeys struct {
+	sync.Mutex
+	keys *credentials.Credentials
+}
+
+// bucketKeys returns the credentials in the environment, or else those that were last there.
+func bucketKeys() (*credentials.Credentials, error) {
+	lastKeys.Lock()
+	defer lastKeys.Unlock()
+	if keys, err := bucket.Credentials(); err == nil {
+		lastKeys.keys = keys
+	} else if lastKeys.keys == nil {
+		return nil, err
+	}
+	return lastKeys.keys, nil
+}
+
 // A remoteShard is a shard whose directory is kept in a bucket.
 type remoteShard struct {
 	bucket *bucket.Bucket
@@ -29,7 +50,7 @@ type remoteShard struct {
 }
 
 func openRemoteShard(o Options) (*remoteShard, error) {
-	keys, err := bucket.Credentials()
+	keys, err := bucketKeys()
 	if err != nil {
 		return nil, fmt.Errorf("--bucket: %w", err)
 	}
@@ -65,7 +86,7 @@ func isAddress(source string) bool { return strings.Contains(source, "://") }
 
 // downloadShards copies each shard at the address into a subdirectory of dir.
 func downloadShards(ctx context.Context, address, dir string) error {
-	keys, err := bucket.Credentials()
+	keys, err := bucketKeys()
 	if err != nil {
 		return err
 	}

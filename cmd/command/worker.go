@@ -3,16 +3,10 @@ package command
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/worker"
 )
-
-// apart returns this program as a worker binary for trials in the world.
-func apart(command *cobra.Command, world cluster.World) (pool.Binary, error) {
-	return worker.Self(command.Context(), command.Root().Name(), world, command.ErrOrStderr())
-}
 
 // trialCommand is the entry point of a worker process. Its argument is the name of the command
 // that the user called, because a rebuilt binary has another.
