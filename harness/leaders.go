@@ -23,8 +23,10 @@ const (
 type leaderQuery struct {
 	run *run
 	// slow is how long a query may need. It is zero if quickLeaderTimeout is enough.
-	slow    time.Duration
-	calling chan struct{} // holds a value during a call
+	slow time.Duration
+	// calling returns a channel that holds a value during a call. The channel is made on first use,
+	// because waiting on one made outside the simulation would stop virtual time.
+	calling func() chan struct{}
 
 	mu       sync.Mutex
 	last     []cluster.Node // the result of the last query
@@ -37,7 +39,8 @@ func newLeaderQuery(r *run) *leaderQuery {
 	if r.Target.Leader == nil {
 		return nil
 	}
-	return &leaderQuery{run: r, slow: r.Timeouts.Leader, calling: make(chan struct{}, 1)}
+	calling := sync.OnceValue(func() chan struct{} { return make(chan struct{}, 1) })
+	return &leaderQuery{run: r, slow: r.Timeouts.Leader, calling: calling}
 }
 
 // measure derives the timeout from how long a query takes on the healthy cluster. A slow first
@@ -125,12 +128,12 @@ func (q *leaderQuery) ask(ctx context.Context, timeout time.Duration, query func
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	select {
-	case q.calling <- struct{}{}:
+	case q.calling() <- struct{}{}:
 	case <-ctx.Done():
 		return nil, errors.New("the previous call to the target's Leader has not returned")
 	}
 	leaders, err := within(ctx, q.run, "the target's Leader", func(ctx context.Context) ([]cluster.Node, error) {
-		defer func() { <-q.calling }()
+		defer func() { <-q.calling() }()
 		return query(ctx)
 	})
 	if err == nil && len(leaders) == 0 {

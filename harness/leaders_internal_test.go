@@ -1,0 +1,31 @@
+package harness
+
+import (
+	"context"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+)
+
+// A run is created outside the simulation. Virtual time must still advance while one leader query
+// waits for another.
+func TestConcurrentLeaderQueriesInVirtualTime(t *testing.T) {
+	r := newRun(&Trial{Target: Target{Leader: func(context.Context, cluster.Cluster) (cluster.Node, error) {
+		time.Sleep(time.Second)
+		return "n1", nil
+	}}})
+	synctest.Test(t, func(t *testing.T) {
+		var queries sync.WaitGroup
+		for range 2 {
+			queries.Go(func() {
+				if leaders, err := r.leaders.ask(t.Context(), time.Minute, r.leaders.all); err != nil || leaders[0] != "n1" {
+					t.Errorf("got %v, %v; want n1", leaders, err)
+				}
+			})
+		}
+		queries.Wait()
+	})
+}
