@@ -24,6 +24,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/kubernetes"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/targets/fromfile"
@@ -161,9 +162,7 @@ func (c Command) validate() error {
 
 // oneLine is an error that is safe to print, whatever it quotes: names of files,
 // histories, an engine's long complaint, or cobra's suggestions in several lines.
-func oneLine(err error) string {
-	return reports.Clean(strings.Join(strings.Fields(err.Error()), " "), 2000)
-}
+func oneLine(err error) string { return oneline.Error(err) }
 
 // operands demands so many of them, or else says what is wanted.
 func operands(least, most int, want string) cobra.PositionalArgs {

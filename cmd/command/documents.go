@@ -92,11 +92,11 @@ func (f findings) document(target, report string, outcome error) huntDocument {
 }
 
 type shrinkDocument struct {
-	Anomaly string  `json:"anomaly"`
-	Tries   int     `json:"tries"`
+	Anomaly string      `json:"anomaly"`
+	Tries   int         `json:"tries"`
 	From    shrink.Size `json:"from"`
 	// The other fields are absent or zero if the violation did not recur.
-	To         *shrink.Size        `json:"to,omitempty"`
+	To         *shrink.Size    `json:"to,omitempty"`
 	Replays    int             `json:"replays"`
 	Reproduced int             `json:"reproduced"`
 	Dir        string          `json:"dir,omitempty"`
@@ -104,7 +104,6 @@ type shrinkDocument struct {
 	TestDir    string          `json:"test_dir,omitempty"`
 	Result     *checker.Result `json:"result,omitempty"`
 }
-
 
 type campaignDocument struct {
 	ID           string                `json:"id"`
