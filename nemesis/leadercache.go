@@ -13,14 +13,17 @@ import (
 // leaderRefresh is how long before a replayed step the leader is queried for the second time.
 const leaderRefresh = 20 * time.Millisecond
 
-// A leaderCache holds the result of the last leader query.
+// A leaderCache queries the leader shortly before each of a list of steps.
 type leaderCache struct {
-	query func(context.Context) (cluster.Node, error)
+	query   func(context.Context) (cluster.Node, error)
+	timeout time.Duration // of a query
+	began   time.Time
+	steps   []time.Duration // since began, in order
 
-	mu      sync.Mutex
-	leader  cluster.Node
-	err     error
-	expires time.Time
+	mu       sync.Mutex
+	leader   cluster.Node
+	err      error
+	answered time.Time
 }
 
 // askAhead makes the stage query the leader shortly before each fault starts or ends, until stop is
@@ -30,64 +33,58 @@ func (r replay) askAhead(ctx context.Context, stage *harness.Stage) (stop func()
 	if stage.Leader == nil {
 		return func() {}
 	}
-	timeout := max(leaderGlance, stage.LeaderTimeout)
-	var times []time.Duration
+	cache := &leaderCache{query: stage.Leader, timeout: max(leaderGlance, stage.LeaderTimeout), began: time.Now()}
 	for _, f := range r {
 		if f.moment == noMoment {
-			times = append(times, min(f.begin, stage.Duration), min(f.end, stage.Duration))
+			cache.steps = append(cache.steps, min(f.begin, stage.Duration), min(f.end, stage.Duration))
 		}
 	}
-	slices.Sort(times)
-	cache, began := &leaderCache{query: stage.Leader}, time.Now()
+	slices.Sort(cache.steps)
 	stage.Leader = cache.get
 	ctx, cancel := context.WithCancel(ctx)
 	var asking sync.WaitGroup
-	asking.Go(func() {
-		for _, at := range slices.Compact(times) {
-			step := began.Add(at)
-			for _, lead := range []time.Duration{timeout, leaderRefresh} {
-				select {
-				case <-time.After(time.Until(step) - lead):
-				case <-ctx.Done():
-					return
-				}
-				if time.Now().Before(step) {
-					cache.refresh(ctx, timeout, step.Add(leaderRefresh))
-				}
-			}
-		}
-	})
+	asking.Go(func() { cache.run(ctx) })
 	return func() {
 		cancel()
 		asking.Wait()
 	}
 }
 
-// refresh queries the leader. Until the query returns, get returns the previous result if that is
-// still valid, and otherwise that the leader is unknown.
-func (c *leaderCache) refresh(ctx context.Context, timeout time.Duration, expires time.Time) {
-	c.mu.Lock()
-	if !time.Now().Before(c.expires) {
-		c.leader, c.err = "", context.DeadlineExceeded
+// run makes the queries: an early one in case the system is slow, and a recent one.
+func (c *leaderCache) run(ctx context.Context) {
+	var last time.Time // when a query was started
+	for _, at := range c.steps {
+		step := c.began.Add(at)
+		for _, lead := range []time.Duration{c.timeout, leaderRefresh} {
+			if !last.Before(step.Add(-lead)) {
+				continue
+			}
+			select {
+			case <-time.After(time.Until(step) - lead):
+			case <-ctx.Done():
+				return
+			}
+			last = time.Now()
+			asking, cancel := context.WithTimeout(ctx, c.timeout)
+			leader, err := c.query(asking)
+			cancel()
+			c.mu.Lock()
+			c.leader, c.err, c.answered = leader, err, time.Now()
+			c.mu.Unlock()
+		}
 	}
-	c.expires = expires
-	c.mu.Unlock()
-
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	leader, err := c.query(ctx)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.leader, c.err = leader, err
 }
 
-// get returns the cached result, or queries the leader if that has expired.
+// get returns the latest answer if a step is due, and queries the leader at any other time.
 func (c *leaderCache) get(ctx context.Context) (cluster.Node, error) {
-	c.mu.Lock()
-	leader, valid, err := c.leader, time.Now().Before(c.expires), c.err
-	c.mu.Unlock()
-	if valid {
-		return leader, err
+	now := time.Since(c.began)
+	if i, _ := slices.BinarySearch(c.steps, now-leaderRefresh); i == len(c.steps) || c.steps[i] > now {
+		return c.query(ctx)
 	}
-	return c.query(ctx)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if time.Since(c.answered) > c.timeout+leaderRefresh {
+		return "", context.DeadlineExceeded
+	}
+	return c.leader, c.err
 }
