@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -63,6 +64,13 @@ func trial(world cluster.World, options string) harness.Trial {
 
 // In virtual time, that takes about a second.
 func TestLinearizable(t *testing.T) { harness.Check(t, trial(sim.World(), "")) }
+
+// Each seed chooses its own faults, cluster size and request rate. A failure would be shrunk, saved
+// under testdata and replayed first from then on.
+func TestHunt(t *testing.T) {
+	store, _ := target("")
+	hunt.Check(t, harness.Trial{Target: store}, hunt.Options{Seeds: 20})
+}
 
 // The same nodes run as processes, in real time.
 func TestLinearizableAsProcesses(t *testing.T) {
