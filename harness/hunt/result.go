@@ -38,7 +38,7 @@ type Result struct {
 	NeverHappened []string
 
 	// These count seeds by reason: those that tested nothing, those without a verdict, and those
-	// that could not be run.
+	// that could not be run. Beyond 1,000 distinct reasons, the rest are counted together.
 	Vacuous, Undecided, NotRun map[string]int
 	// NotRunDir is the saved run of the first seed that started but could not be completed.
 	NotRunDir string

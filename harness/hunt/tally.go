@@ -72,7 +72,7 @@ func (t *tally) add(run seedRun) (news string, err error) {
 	}
 	if len(violations) == 0 {
 		if violated { // it must not pass for lack of a violation to show
-			t.Undecided["the claim was broken, but no violation was recorded"]++
+			countReason(t.Undecided, "the claim was broken, but no violation was recorded")
 		}
 		return "", nil
 	}
@@ -85,11 +85,22 @@ func (t *tally) addFailure(run seedRun, manifest history.Manifest, started bool)
 	if started {
 		reason = strings.ReplaceAll(reason, run.Dir, "<run directory>")
 	}
-	t.NotRun[reason]++
+	countReason(t.NotRun, reason)
 	if started && t.NotRunDir == "" {
 		t.NotRunDir, err = t.save(run, manifest)
 	}
 	return err
+}
+
+// maxDistinctReasons limits each map of reasons in a Result. Reasons can contain numbers, and a hunt
+// can run for days.
+const maxDistinctReasons = 1000
+
+func countReason(reasons map[string]int, reason string) {
+	if reasons[reason] == 0 && len(reasons) >= maxDistinctReasons {
+		reason = "other reasons"
+	}
+	reasons[reason]++
 }
 
 // save copies the run to a new directory.
@@ -122,9 +133,9 @@ func (t *tally) addCoverage(result checker.Result) {
 	}
 	switch {
 	case result.Vacuous != "" && result.Verdict != checker.Unknown:
-		t.Vacuous[result.Vacuous]++
+		countReason(t.Vacuous, result.Vacuous)
 	case result.AsClaimed != checker.AsClaimed && result.AsClaimed != checker.NotAsClaimed:
-		t.Undecided[cmp.Or(result.Why(), "the checker reached no verdict")]++
+		countReason(t.Undecided, cmp.Or(result.Why(), "the checker reached no verdict"))
 	}
 }
 
