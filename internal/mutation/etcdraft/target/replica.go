@@ -119,8 +119,7 @@ func (r *replica) submit(req request, respond func(response)) {
 	var err error
 	switch req.op {
 	case opStatus:
-		status := r.BasicStatus()
-		respond(response{values: []int64{int64(status.Term), int64(status.Lead)}})
+		respond(response{values: r.status()})
 		return
 	case opMembers:
 		var ids []int64
@@ -149,6 +148,15 @@ func (r *replica) submit(req request, respond func(response)) {
 		return
 	}
 	r.waiting = append(r.waiting, &waiter{request: req, respond: respond, expires: r.ticks + requestTicks})
+}
+
+// status returns the stored term, the leader in that term if it is known, the applied index and the state's hash.
+func (r *replica) status() []int64 {
+	term, leader := r.storage.hard.Term, raft.None
+	if status := r.BasicStatus(); status.Term == term {
+		leader = status.Lead
+	}
+	return []int64{int64(term), int64(leader), int64(r.applied), int64(r.state.hash())}
 }
 
 func (r *replica) find(id uint64) int {
@@ -239,6 +247,7 @@ func (r *replica) apply(entry pb.Entry) error {
 	if len(entry.Data) == 0 {
 		return nil
 	}
+	r.state.note(entry.Data)
 	req, err := command(entry)
 	if err != nil {
 		return err

@@ -1,6 +1,9 @@
 package target
 
-import "errors"
+import (
+	"errors"
+	"hash/crc32"
+)
 
 // A state is the replicated state machine. Replicas that applied the same commands have the same encoding.
 type state struct {
@@ -8,6 +11,7 @@ type state struct {
 	values   map[string]int64
 	elements []int64
 	removed  []int64 // IDs of former members, which may not join again
+	commands uint32  // a running checksum of the applied commands
 }
 
 func newState() *state { return &state{values: map[string]int64{}} }
@@ -41,8 +45,14 @@ func (s *state) put(key string, value int64) {
 	s.values[key] = value
 }
 
+// note adds a command to the running checksum.
+func (s *state) note(command []byte) { s.commands = crc32.Update(s.commands, crc32.IEEETable, command) }
+
+// hash identifies the contents and the commands that led to them.
+func (s *state) hash() uint32 { return crc32.ChecksumIEEE(s.encode()) }
+
 func (s *state) encode() []byte {
-	b := appendInts(appendInts(nil, s.elements...), s.removed...)
+	b := appendInts(appendInts(appendInts(nil, int64(s.commands)), s.elements...), s.removed...)
 	for _, key := range s.keys {
 		b = appendInts(appendFrame(b, []byte(key)), s.values[key])
 	}
@@ -50,7 +60,12 @@ func (s *state) encode() []byte {
 }
 
 func decodeState(b []byte) (s *state, err error) {
+	commands, b, err := cutInts(b)
+	if err != nil || len(commands) != 1 {
+		return nil, errMalformed
+	}
 	s = newState()
+	s.commands = uint32(commands[0])
 	if s.elements, b, err = cutInts(b); err != nil {
 		return nil, err
 	}

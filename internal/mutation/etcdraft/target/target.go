@@ -32,7 +32,7 @@ const (
 func Target() harness.Target {
 	return harness.Target{
 		Name:     "etcd-raft",
-		Claim:    history.Claim{CAP: "CP"},
+		Claim:    history.Claim{CAP: "CP", Available: history.WithPartialPartitions},
 		Settings: declaredSettings(),
 		Program:  func(cluster.Place) cluster.Program { return cluster.Program{Run: run} },
 		Ready:    ready,
@@ -54,6 +54,12 @@ func Target() harness.Target {
 		Members:       members,
 		Elected:       regexp.MustCompile(`became leader at term (\d+)`),
 		ReplicatedLog: harness.ReplicatedLog{Files: []string{traceFile}, Read: readTrace},
+		Probe:         harness.Probe{Read: probe, DurableTerm: true},
+		Sometimes: map[string]*regexp.Regexp{
+			"snapshot installed":           regexp.MustCompile(`restored snapshot`),
+			"conflicting entries replaced": regexp.MustCompile(`found conflict at index`),
+			"leader lost its quorum":       regexp.MustCompile(`stepped down to follower`),
+		},
 	}
 }
 
@@ -82,21 +88,35 @@ func ready(ctx context.Context, c cluster.Cluster) error {
 	return nil
 }
 
+func probe(ctx context.Context, c cluster.Cluster, node cluster.Node) (harness.NodeState, error) {
+	status, err := ask(ctx, c, node, request{op: opStatus})
+	if err != nil {
+		return harness.NodeState{}, err
+	}
+	if len(status) != 4 {
+		return harness.NodeState{}, errMalformed
+	}
+	return harness.NodeState{
+		Term: uint64(status[0]), Leader: uint64(status[1]) == nodeID(node),
+		Applied: uint64(status[2]), Hash: strconv.FormatInt(status[3], 16),
+	}, nil
+}
+
 // leader returns the node that claims to lead in the highest term.
 func leader(ctx context.Context, c cluster.Cluster, nodes []cluster.Node) (cluster.Node, error) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	terms := make([]int64, len(nodes))
+	terms := make([]uint64, len(nodes))
 	var asking sync.WaitGroup
 	for i, node := range nodes {
 		asking.Go(func() {
-			if status, err := ask(ctx, c, node, request{op: opStatus}); err == nil && uint64(status[1]) == nodeID(node) {
-				terms[i] = status[0]
+			if state, err := probe(ctx, c, node); err == nil && state.Leader {
+				terms[i] = state.Term
 			}
 		})
 	}
 	asking.Wait()
-	best, highest := "", int64(0)
+	best, highest := "", uint64(0)
 	for i, term := range terms {
 		if term > highest {
 			best, highest = nodes[i], term
