@@ -19,6 +19,9 @@ const (
 	peerTimeout = time.Second
 	// queueLength limits the events that wait for the replica, and the messages that wait for each peer.
 	queueLength = 256
+	// messagesPerTick limits the rate of messages to each peer. If a follower rejects every append,
+	// each heartbeat starts another endless exchange, which would take minutes to simulate.
+	messagesPerTick = 150
 )
 
 // A server connects a replica to the network and the clock. Only the goroutine in run uses the replica.
@@ -170,16 +173,22 @@ func (s *server) transmit(ctx context.Context, to uint64, queue chan pb.Message)
 	link := link{network: s.env.Network, address: s.env.Place.Peers[nodeName(to)]}
 	defer link.close()
 	var frames []byte
+	count, since := 0, time.Now()
 	for {
+		if count >= messagesPerTick {
+			time.Sleep(tickInterval - min(tickInterval, time.Since(since)))
+			count, since = 0, time.Now()
+		}
 		frames = frames[:0]
 		hasSnapshot := false
-		for len(frames) == 0 || len(queue) > 0 {
+		for len(frames) == 0 || len(queue) > 0 && count < messagesPerTick {
 			select {
 			case <-ctx.Done():
 				return
 			case m := <-queue:
 				payload, _ := m.Marshal() // Marshaling a Message cannot fail.
 				frames, hasSnapshot = appendFrame(frames, payload), hasSnapshot || m.Type == pb.MsgSnap
+				count++
 			}
 		}
 		if err := link.write(ctx, frames); err != nil || hasSnapshot {
