@@ -43,9 +43,12 @@ leader:
   answer: '{{if eq .Reply.leader .Reply.header.member_id}}ok {{.Reply.raftTerm}}{{else}}no{{end}}'
 probe:
   steps:
-    - http: POST /v3/maintenance/hashkv
+    - http: POST /v3/maintenance/status
       body: '{}'
-      answer: '{{if eq .Status 200}}ok applied={{.Reply.header.revision}} hash={{.Reply.hash}}{{end}}'
+      answer: '{{if eq .Status 200}}ok term={{.Reply.raftTerm}} leader={{eq .Reply.leader .Reply.header.member_id}}{{end}}'
+    - http: POST /v3/kv/range # all keys, from the node's own state
+      body: '{"key": "AA==", "range_end": "AA==", "serializable": true}'
+      answer: '{{if eq .Status 200}}ok applied={{.Reply.header.revision}} hash={{base64 .Reply.kvs}}{{end}}'
 members:
   list:
     http: POST /v3/cluster/member/list
