@@ -17,13 +17,42 @@ import (
 // quorum explains one or two.
 const stormElections = 4
 
-// livenessEvent returns the event that ends the run's liveness check.
+// livenessEvent returns the event that ends the run's liveness check, with the elections that either
+// the logs or the probes show.
 func livenessEvent(run *history.Run) (history.Event, bool) {
 	i := slices.IndexFunc(run.Events, func(e history.Event) bool { return e.Type == history.Liveness })
 	if i < 0 {
 		return history.Event{}, false
 	}
-	return run.Events[i], true
+	check := run.Events[i]
+	check.Elections = max(check.Elections, termsBegun(run, check))
+	return check, true
+}
+
+// termsBegun returns how many new terms the quorum's probes reported during the check, which includes
+// elections without a winner. It counts distinct values, because a term may grow by any amount, and
+// ignores the terms that a lagging node only caught up with.
+func termsBegun(run *history.Run, check history.Event) (most int) {
+	if run.Probes == nil {
+		return 0
+	}
+	before, begun := map[string]uint64{}, map[string]map[uint64]bool{} // by group
+	for _, s := range run.Probes.Samples {
+		if s.Time <= check.Time-check.Took {
+			before[s.Group] = max(before[s.Group], s.Term)
+		}
+	}
+	for _, s := range run.Probes.Samples {
+		if s.Time > check.Time || s.Term <= before[s.Group] || !slices.Contains(check.Nodes, s.Node) {
+			continue
+		}
+		if begun[s.Group] == nil {
+			begun[s.Group] = map[uint64]bool{}
+		}
+		begun[s.Group][s.Term] = true
+		most = max(most, len(begun[s.Group]))
+	}
+	return most
 }
 
 // A silence describes the operations of one kind that were sent to the quorum.
@@ -94,7 +123,7 @@ func noProgress(run *history.Run) []anomaly.Violation {
 	text := fmt.Sprintf("A healthy quorum made no progress: from %s on, %s ran and reached each other and their clients, but they acknowledged no %s for %s; %s",
 		sentence.Seconds(healed), sentence.And(check.Nodes), what, sentence.Seconds(check.Time-since), faultsLeft(run, check))
 	if check.Elections >= stormElections {
-		text += fmt.Sprintf("; there was an election storm, with %d elections", check.Elections)
+		text += fmt.Sprintf("; there was an election storm, with at least %d elections", check.Elections)
 	}
 	if example != "" {
 		text += "; example error: " + sentence.OneLine(example)
@@ -132,7 +161,7 @@ func livenessWarnings(run *history.Run) []string {
 	case check.Detail != "":
 		return []string{fmt.Sprintf("The liveness check was inconclusive: %s by %s, but they got too few requests that they had to grant.", check.Detail, sentence.And(check.Nodes))}
 	case check.Elections >= stormElections:
-		return []string{fmt.Sprintf("Election storm: there were %d elections in %s while the quorum of %s was healthy; %s.",
+		return []string{fmt.Sprintf("Election storm: there were at least %d elections in %s while the quorum of %s was healthy; %s.",
 			check.Elections, sentence.Seconds(check.Took), sentence.And(check.Nodes), faultsLeft(run, check))}
 	}
 	return nil

@@ -25,7 +25,7 @@ func TestLivenessVerdicts(t *testing.T) {
 		{
 			name: "stopped serving", check: history.Event{Detail: timedOut, Elections: 9},
 			later:     []history.Operation{write("n1", 11, history.OK), write("n1", 25, history.Info), write("n1", 31, history.OK)},
-			violation: "no update for 19.000 s; faults left in place: pause of n3; there was an election storm, with 9 elections",
+			violation: "no update for 19.000 s; faults left in place: pause of n3; there was an election storm, with at least 9 elections",
 		},
 		{name: "asked only early", check: history.Event{Detail: timedOut}, later: []history.Operation{write("n1", 11, history.Info)}, warning: "inconclusive"},
 		{
@@ -55,5 +55,28 @@ func TestLivenessVerdicts(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestStormFromProbes(t *testing.T) {
+	check := history.Event{Type: history.Liveness, Nodes: []string{"n1", "n2"}, Time: 30 * time.Second, Took: 20 * time.Second}
+	for _, c := range []struct {
+		name   string
+		node   string // goes through the terms 2 to 7 during the check
+		before uint64 // the highest term until then
+		storm  bool
+	}{
+		{"in the quorum", "n1", 1, true},
+		{"outside the quorum", "n3", 1, false},
+		{"catching up", "n1", 7, false},
+	} {
+		samples := []history.Sample{{Time: 9 * time.Second, Node: "n2", NodeState: history.NodeState{Term: c.before}}}
+		for term := uint64(2); term <= 7; term++ {
+			samples = append(samples, history.Sample{Time: time.Duration(10+term) * time.Second, Node: c.node, NodeState: history.NodeState{Term: term}})
+		}
+		warnings := livenessWarnings(&history.Run{Events: []history.Event{check}, Probes: &history.Probes{Samples: samples}})
+		if storm := strings.Contains(strings.Join(warnings, ""), "at least 6 elections"); storm != c.storm || !storm && len(warnings) > 0 {
+			t.Errorf("%s: got %q", c.name, warnings)
+		}
 	}
 }
