@@ -50,6 +50,9 @@ func configure(config *hraft.Config, chosen map[string]string) error {
 	config.ElectionTimeout = config.HeartbeatTimeout
 	config.LeaderLeaseTimeout = config.HeartbeatTimeout * 4 / 5
 	config.NoLegacyTelemetry = true // Nothing collects the metrics, so duplicates only cost time.
+	// A leader that shuts down on its own removal never answers the commands that it has committed
+	// but not yet applied, so their callers would block forever.
+	config.ShutdownOnRemove = false
 	return errors.Join(errs...)
 }
 
