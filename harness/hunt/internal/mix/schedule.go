@@ -71,6 +71,9 @@ func (s *schedule) draw(virtual, onlyInterval bool, source triggerSource) string
 	if s.canLatency && (virtual || triggered) && percent(s.random, 70) {
 		s.add(fmt.Sprintf("latency:all:delay=%v:for=always", linkDelay.choose(s.random)))
 	}
+	if s.canLiveness && len(s.outages) > 0 && percent(s.random, 25) {
+		s.add("liveness")
+	}
 	if len(s.words) == 0 {
 		return "none"
 	}

@@ -13,11 +13,12 @@ import (
 
 // A vocabulary has the words of a nemesis expression that seeds choose from.
 type vocabulary struct {
-	outages    []option[word] // take nodes or links out of service
-	degraders  []option[word] // slow the system down or mislead it
-	members    []option[word]
-	triggered  []option[word] // outages for log triggers
-	canLatency bool
+	outages     []option[word] // take nodes or links out of service
+	degraders   []option[word] // slow the system down or mislead it
+	members     []option[word]
+	triggered   []option[word] // outages for log triggers
+	canLatency  bool
+	canLiveness bool // the target claims to be available with a quorum
 }
 
 // A word is a fault without options, and the smallest cluster that it can be injected into.
@@ -107,8 +108,9 @@ func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
 	}
 	return vocabulary{
 		outages: supported(outages, ""), degraders: supported(degraderWords, ""), members: supported(members, ""),
-		triggered:  supported(triggered, triggers.Suffix(".")),
-		canLatency: len(supported([]option[string]{{"latency:all", 1}}, "")) > 0,
+		triggered:   supported(triggered, triggers.Suffix(".")),
+		canLiveness: c.Trial.Target.Claim.Available != "" && len(c.Trial.Target.Roles) == 0,
+		canLatency:  len(supported([]option[string]{{"latency:all", 1}}, "")) > 0,
 	}
 }
 
