@@ -86,6 +86,7 @@ const (
 	warmup          = 500 * ms
 	recovery        = 500 * ms
 	longestDuration = 30 * time.Second
+	mostOperations  = 1000 // a long trial is shortened to this many if a scenario raises its rate
 )
 
 // New returns the mix of a hunt.
@@ -206,14 +207,22 @@ func (m *Mix) draw(random *rand.Rand, learned triggers.Set) spec.Trial {
 	t.Duration, t.Rate = chosen.duration, chosen.rate
 	t = m.fixed.Or(t)
 
-	s := schedule{random: random, vocabulary: m.faults, nodes: t.Nodes, duration: t.Duration}
+	s := schedule{vocabulary: m.faults, triggers: triggerSource{m.target.Moments, m.target.Elected, learned}, random: random, nodes: t.Nodes, duration: t.Duration}
 	if t.Nemesis == "" {
-		t.Nemesis = s.draw(m.virtual, t.Interval != 0 || len(t.Waits) > 0, m.triggerSource(learned))
+		t.Nemesis = s.draw(m.virtual, t.Interval != 0 || len(t.Waits) > 0)
 	}
 	if len(t.Waits) == 0 && (m.fixed.Nemesis != "" || s.usesInterval) {
 		t.Interval = cmp.Or(t.Interval, interval)
 	}
-	t.Workload = cmp.Or(t.Workload, chooseWorkload(random, m.workloads, s.losesMemory))
+	t.Workload = cmp.Or(t.Workload, chooseWorkload(random, m.workloads, s.prefer.workload))
+	t.SyncTime = cmp.Or(m.fixed.SyncTime, s.prefer.syncTime, t.SyncTime)
+	if t.Workload == s.prefer.workload { // other checkers may be slow with many clients
+		t.Concurrency = cmp.Or(t.Concurrency, s.prefer.clientsPerNode*t.Nodes)
+	}
+	if m.fixed.Rate == 0 && t.Rate < s.prefer.leastRate {
+		t.Rate = s.prefer.leastRate
+		t.Duration = cmp.Or(m.fixed.Duration, min(t.Duration, max(4*time.Second, time.Duration(mostOperations/t.Rate)*time.Second)))
+	}
 	return t
 }
 

@@ -6,48 +6,19 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/rashomon-io/rashomon/harness/hunt/internal/triggers"
 )
-
-// A triggerSource has the log patterns that faults can wait for.
-type triggerSource struct {
-	hints   []option[string] // from the target
-	learned triggers.Set
-	share   int // percentage of seeds that use triggers
-}
-
-func (m *Mix) triggerSource(learned triggers.Set) triggerSource {
-	source := triggerSource{learned: learned, share: 55}
-	for _, moment := range m.target.Moments {
-		source.hints, source.share = append(source.hints, option[string]{moment.String(), 1}), 80
-	}
-	if m.target.Elected != nil {
-		source.hints = append(source.hints, option[string]{m.target.Elected.String(), 1})
-	}
-	if len(source.hints)+learned.Len() == 0 {
-		source.share = 0
-	}
-	return source
-}
-
-func (s triggerSource) choose(random *rand.Rand) string {
-	if s.learned.Len() == 0 || len(s.hints) > 0 && percent(random, 40) {
-		return choose(random, s.hints)
-	}
-	return s.learned.Choose(random)
-}
 
 // A schedule builds the nemesis expression of one seed.
 type schedule struct {
 	vocabulary
+	triggers triggerSource
 	random   *rand.Rand
 	nodes    int // zero if unknown
 	duration time.Duration
 
 	words        []string
 	usesInterval bool // some words share the trial's interval
-	losesMemory  bool // a quorum restarts at once
+	prefer       preference
 }
 
 var (
@@ -59,29 +30,48 @@ var (
 	faultCounts = []option[int]{{1, 4}, {2, 4}, {3, 2}}
 )
 
+// Percentages of the simulated seeds.
+const (
+	membershipShare = 14 // of those whose target can change its members
+	scenarioShare   = 55 // of the rest
+)
+
 // draw returns the expression. With onlyInterval, the trial's interval decides when faults begin.
-func (s *schedule) draw(virtual, onlyInterval bool, source triggerSource) string {
-	triggered := len(s.triggered) > 0 && percent(s.random, source.share)
-	if onlyInterval || !virtual || !triggered && percent(s.random, 35) {
-		s.drawShared(virtual, triggered, source)
-	} else {
-		s.drawIndependent(triggered, source)
+func (s *schedule) draw(virtual, onlyInterval bool) string {
+	switch free := virtual && !onlyInterval; {
+	case free && len(s.members) > 0 && percent(s.random, membershipShare):
+		s.interruptedChanges()
+	case free && percent(s.random, s.triggers.scenarioShare()):
+		choose(s.random, scenarios)(s)
 	}
-	// Without latency, a protocol step is over before a fault can interrupt it.
-	if s.canLatency && (virtual || triggered) && percent(s.random, 70) {
-		s.add(fmt.Sprintf("latency:all:delay=%v:for=always", linkDelay.choose(s.random)))
-	}
-	if s.canLiveness && len(s.outages) > 0 && percent(s.random, 25) {
-		s.add("liveness")
+	if len(s.words) == 0 {
+		s.prefer = preference{}
+		s.drawUnrelated(virtual, onlyInterval)
 	}
 	if len(s.words) == 0 {
 		return "none"
 	}
+	if s.canLiveness && percent(s.random, 25) {
+		s.add("liveness")
+	}
 	return strings.Join(s.words, ",")
 }
 
+// drawUnrelated adds faults that are chosen independently of each other.
+func (s *schedule) drawUnrelated(virtual, onlyInterval bool) {
+	triggered := len(s.triggered) > 0 && percent(s.random, s.triggers.share())
+	if onlyInterval || !virtual || !triggered && percent(s.random, 45) {
+		s.drawShared(virtual, triggered)
+	} else {
+		s.drawIndependent(triggered)
+	}
+	if (virtual || triggered) && percent(s.random, 70) {
+		s.addLatency(linkDelay)
+	}
+}
+
 // drawShared adds faults that take turns at the trial's interval.
-func (s *schedule) drawShared(virtual, triggered bool, source triggerSource) {
+func (s *schedule) drawShared(virtual, triggered bool) {
 	for range choose(s.random, faultCounts) {
 		if w, ok := s.choose(s.outages); ok && w.restarts() && percent(s.random, 25) {
 			s.add(fmt.Sprintf("%s:for=%v", w.text, instant.choose(s.random)))
@@ -91,7 +81,7 @@ func (s *schedule) drawShared(virtual, triggered bool, source triggerSource) {
 	}
 	if triggered {
 		if w, ok := s.choose(s.triggered); ok {
-			s.add(w.text + triggers.Suffix(source.choose(s.random)))
+			s.add(w.text + s.triggers.choose(s.random))
 		}
 	}
 	if w, ok := s.choose(s.degraders); ok && percent(s.random, 50) {
@@ -107,12 +97,12 @@ func (s *schedule) drawShared(virtual, triggered bool, source triggerSource) {
 }
 
 // drawIndependent adds faults that each have their own length and rate.
-func (s *schedule) drawIndependent(triggered bool, source triggerSource) {
+func (s *schedule) drawIndependent(triggered bool) {
 	count := choose(s.random, faultCounts)
 	if triggered {
 		count = min(count, 2) // the rarer lines appear only after other faults
 		for range 1 + s.random.IntN(2) {
-			s.addTriggered(source.choose(s.random))
+			s.addTriggered(s.triggers.choose(s.random))
 		}
 	}
 	for range count {
@@ -125,12 +115,12 @@ func (s *schedule) drawIndependent(triggered bool, source triggerSource) {
 		length := degradation.choose(s.random)
 		s.add(fmt.Sprintf("%s:for=%v:every=%v", w.text, length, span{length, 2 * length}.choose(s.random)))
 	}
-	if w, ok := s.choose(s.members); ok && percent(s.random, 22) {
+	if w, ok := s.choose(s.members); ok && percent(s.random, 12) {
 		s.add(fmt.Sprintf("%s:every=%v", w.text, span{200 * ms, 1500 * ms}.choose(s.random)))
 	}
 }
 
-func (s *schedule) addTriggered(pattern string) {
+func (s *schedule) addTriggered(trigger string) {
 	w, ok := s.choose(s.triggered)
 	if !ok {
 		return
@@ -139,7 +129,7 @@ func (s *schedule) addTriggered(pattern string) {
 	if percent(s.random, 60) {
 		text += fmt.Sprintf(":after=%v", triggerWait.choose(s.random))
 	}
-	s.add(text + triggers.Suffix(pattern))
+	s.add(text + trigger)
 }
 
 // length returns the mean length of a word's faults.
@@ -172,13 +162,15 @@ func (s *schedule) gap(w word, length time.Duration, words int) time.Duration {
 
 // limited raises a gap so that a word has at most about 500 faults.
 func (s *schedule) limited(gap time.Duration) time.Duration {
-	return max(gap, 30*ms, rounded(s.duration/500))
+	return max(gap, 20*ms, rounded(s.duration/500))
 }
 
 // choose returns a word that suits the cluster's size, if there is one.
 func (s *schedule) choose(words []option[word]) (word, bool) {
 	w := choose(s.random, slices.DeleteFunc(slices.Clone(words), func(w option[word]) bool { return s.nodes != 0 && w.value.nodes > s.nodes }))
-	s.losesMemory = s.losesMemory || w.restarts() && w.hitsQuorum()
+	if w.restarts() && w.hitsQuorum() {
+		s.prefer.workload = "set" // in which no later write hides a lost one
+	}
 	return w, w.text != ""
 }
 

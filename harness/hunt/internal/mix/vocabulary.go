@@ -51,7 +51,7 @@ var (
 		{"partition:one", 4}, {"partition:follower", 4}, {"partition:majority-minority", 2}, {"partition:halves", 3}, {"partition:bridge", 2},
 		{"partition:majorities-ring", 1}, {"partition:one-way", 1}, {"partition:isolated", 1}, {"partition:link", 5}, {"partition:link-one-way", 5},
 		{"kill", 5}, {"kill:one", 5}, {"kill:leader", 4}, {"kill:follower", 2}, {"kill:majority", 2}, {"kill:all", 4},
-		{"pause", 4}, {"pause:leader", 5}, {"pause:one", 2},
+		{"pause", 4}, {"pause:leader", 5}, {"pause:one", 2}, {"pause:all", 1},
 		{"powerloss", 4}, {"powerloss:one", 5}, {"powerloss:leader", 2}, {"powerloss:majority", 4}, {"powerloss:all", 7},
 	}
 	degraderWords = []option[string]{

@@ -49,12 +49,10 @@ func servedWorkloads(ctx context.Context, c Config) (served []option[string]) {
 	return served
 }
 
-// chooseWorkload returns a random workload. If most nodes will restart together, it prefers set,
-// in which no later write hides a lost one.
-func chooseWorkload(random *rand.Rand, served []option[string], losesMemory bool) string {
-	const set = "set"
-	if losesMemory && percent(random, 60) && slices.ContainsFunc(served, func(w option[string]) bool { return w.value == set }) {
-		return set
+// chooseWorkload returns a random workload, most often the preferred one if the target serves it.
+func chooseWorkload(random *rand.Rand, served []option[string], preferred string) string {
+	if percent(random, 75) && slices.ContainsFunc(served, func(w option[string]) bool { return w.value == preferred }) {
+		return preferred
 	}
 	return choose(random, served)
 }
