@@ -29,3 +29,11 @@ func unlessBehind(check, request string) mutant.Edit {
 		Replacement: "!($mutant && r.isBehind(req.LastLogTerm, req.LastLogIndex)) && $0",
 	}
 }
+
+// snapshotLoopFix lets a follower match an AppendEntries request against its snapshot. Without it,
+// a follower that keeps stale entries past an installed snapshot rejects the entries that follow,
+// and receives the same snapshot until the leader takes another.
+var snapshotLoopFix = mutant.Edit{
+	File: "raft.go", Anchor: "if a.PrevLogEntry == lastIdx {",
+	Replacement: "if index, term := r.getLastSnapshot(); $mutant && a.PrevLogEntry == index { prevLogTerm = term } else $0",
+}
