@@ -2,76 +2,127 @@ package mix
 
 import (
 	"context"
+	"encoding/json"
 	"math/bits"
+	"os"
+	"path/filepath"
 	"sync"
 
+	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/hunt/internal/triggers"
 )
 
-// A hunt learns from its first 2^maxStage trials.
-const maxStage = 10
+const (
+	firstStage = 2  // earlier stages know too little to be worth waiting for
+	lastStage  = 10 // a hunt learns from its first 1,024 trials
+)
 
-// A learner collects the log templates of finished trials in the order of their seeds. Stage k is
-// what the first 2^k trials showed. Each trial uses a fixed stage, so what it does is independent of
-// the order in which earlier trials finished.
+// knowledge is what some trials have shown about the system.
+type knowledge struct {
+	triggers triggers.Set
+	// unreachable has the families that were injected but never reached the system, such as clock
+	// faults if no node reads its clock.
+	unreachable map[string]bool
+}
+
+// An observation is what one trial has shown.
+type observation struct {
+	templates triggers.Counts
+	coverage  []counts.Coverage
+}
+
+// observe reads a run directory. A trial that failed may have left only a part of it.
+func observe(runDir string) observation {
+	if runDir == "" {
+		return observation{}
+	}
+	var result struct {
+		Coverage []counts.Coverage `json:"coverage"`
+	}
+	if text, err := os.ReadFile(filepath.Join(runDir, history.ResultFile)); err != nil || json.Unmarshal(text, &result) != nil {
+		result.Coverage = nil
+	}
+	return observation{triggers.Read(runDir), result.Coverage}
+}
+
+// A learner adds up observations in the order of their seeds. Stage k is the knowledge from the first
+// 2^k trials. Each trial uses a fixed stage, so what it does is independent of the order in which
+// earlier trials finished.
 type learner struct {
-	stages [maxStage + 1]stage
+	stages [lastStage + 1]stage
 
-	mu      sync.Mutex
-	table   triggers.Table
-	added   uint64                     // number of trials in table
-	pending map[uint64]triggers.Counts // finished trials that wait for earlier ones, by index
+	mu        sync.Mutex
+	templates triggers.Table
+	reachable map[string]bool        // by injected family
+	added     uint64                 // number of trials so far
+	pending   map[uint64]observation // finished trials that wait for earlier ones, by index
 }
 
 type stage struct {
-	ready    chan struct{} // closed once triggers is set
-	triggers triggers.Set
+	ready chan struct{} // closed once the knowledge is set
+	knowledge
 }
 
 func newLearner() *learner {
-	l := &learner{pending: map[uint64]triggers.Counts{}}
+	l := &learner{reachable: map[string]bool{}, pending: map[uint64]observation{}}
 	for i := range l.stages {
 		l.stages[i].ready = make(chan struct{})
 	}
 	return l
 }
 
-// learn records the logs of the trial with the given index. An empty runDir means that there are none.
+// learn records the trial with the given index. An empty runDir means that it left nothing.
 func (l *learner) learn(index uint64, runDir string) {
-	if index >= 1<<maxStage {
+	if index >= 1<<lastStage {
 		return
 	}
-	counts := triggers.Counts{}
-	if runDir != "" {
-		counts = triggers.Read(runDir)
-	}
+	seen := observe(runDir)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if index >= l.added {
-		l.pending[index] = counts
+		l.pending[index] = seen
 	}
-	for l.pending[l.added] != nil {
-		l.table.Add(l.pending[l.added])
-		delete(l.pending, l.added)
-		if l.added++; bits.OnesCount64(l.added) == 1 {
-			s := &l.stages[bits.TrailingZeros64(l.added)]
-			s.triggers = l.table.Triggers()
-			close(s.ready)
+	for {
+		next, finished := l.pending[l.added]
+		if !finished {
+			return
 		}
+		delete(l.pending, l.added)
+		l.add(next)
 	}
 }
 
-// await returns the triggers for the trial with the given index. They come from at most the first
+// add adds the next trial, and publishes the stage that it completes.
+func (l *learner) add(seen observation) {
+	l.templates.Add(seen.templates)
+	for _, row := range seen.coverage {
+		if row.Faults > 0 {
+			l.reachable[row.Name] = l.reachable[row.Name] || row.Reach != counts.Unreachable
+		}
+	}
+	if l.added++; bits.OnesCount64(l.added) > 1 {
+		return
+	}
+	s := &l.stages[bits.TrailingZeros64(l.added)]
+	s.triggers, s.unreachable = l.templates.Triggers(), map[string]bool{}
+	for family, reachable := range l.reachable {
+		s.unreachable[family] = !reachable
+	}
+	close(s.ready)
+}
+
+// await returns the knowledge for the trial with the given index. It comes from at most the first
 // half of the earlier trials, so that parallel workers seldom wait.
-func (l *learner) await(ctx context.Context, index uint64) (triggers.Set, error) {
-	k := min(bits.Len64(index)-2, maxStage)
-	if k < 2 {
-		return triggers.Set{}, nil
+func (l *learner) await(ctx context.Context, index uint64) (knowledge, error) {
+	k := min(bits.Len64(index)-2, lastStage)
+	if k < firstStage {
+		return knowledge{}, nil
 	}
 	select {
 	case <-l.stages[k].ready:
-		return l.stages[k].triggers, nil
+		return l.stages[k].knowledge, nil
 	case <-ctx.Done():
-		return triggers.Set{}, ctx.Err()
+		return knowledge{}, ctx.Err()
 	}
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/hunt/internal/triggers"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
@@ -169,7 +168,7 @@ func possibleSizes(ctx context.Context, c Config, expression string) []option[in
 // Draw returns the trial of a seed. It waits until Learn has been called for the seeds that this one
 // learns from, which are at most the first half of the earlier ones. It fails only if ctx ends.
 func (m *Mix) Draw(ctx context.Context, seed uint64) (spec.Trial, error) {
-	var learned triggers.Set
+	var learned knowledge
 	if m.learner != nil {
 		var err error
 		if learned, err = m.learner.await(ctx, seed-m.firstSeed); err != nil {
@@ -184,7 +183,7 @@ func (m *Mix) Draw(ctx context.Context, seed uint64) (spec.Trial, error) {
 	return t, nil
 }
 
-// Learn reads the logs of a finished trial. It must be called for every seed that was drawn, with an
+// Learn reads the logs and the result of a finished trial. It must be called for every seed that was drawn, with an
 // empty runDir if the trial left none.
 func (m *Mix) Learn(seed uint64, runDir string) {
 	if m.learner != nil {
@@ -197,7 +196,7 @@ func (m *Mix) Longest() time.Duration {
 	return cmp.Or(m.fixed.Warmup, warmup) + cmp.Or(m.fixed.Duration, longestDuration) + cmp.Or(m.fixed.Recovery, m.recovery())
 }
 
-func (m *Mix) draw(random *rand.Rand, learned triggers.Set) spec.Trial {
+func (m *Mix) draw(random *rand.Rand, learned knowledge) spec.Trial {
 	t := spec.Trial{Nodes: choose(random, m.nodes), Settings: m.drawSettings(random), Warmup: warmup, Recovery: m.recovery()}
 	chosen, interval := choose(random, realLoads), choose(random, realIntervals)
 	if m.virtual {
@@ -207,7 +206,10 @@ func (m *Mix) draw(random *rand.Rand, learned triggers.Set) spec.Trial {
 	t.Duration, t.Rate = chosen.duration, chosen.rate
 	t = m.fixed.Or(t)
 
-	s := schedule{vocabulary: m.faults, triggers: triggerSource{m.target.Moments, m.target.Elected, learned}, random: random, nodes: t.Nodes, duration: t.Duration}
+	s := schedule{vocabulary: m.faults, triggers: triggerSource{m.target.Moments, m.target.Elected, learned.triggers}, random: random, nodes: t.Nodes, duration: t.Duration}
+	if percent(random, 85) { // the rest keep trying, because another workload may use the clock or the disk
+		s.degraders = slices.DeleteFunc(slices.Clone(s.degraders), func(w option[word]) bool { return learned.unreachable[w.value.family()] })
+	}
 	if t.Nemesis == "" {
 		t.Nemesis = s.draw(m.virtual, t.Interval != 0 || len(t.Waits) > 0)
 	}

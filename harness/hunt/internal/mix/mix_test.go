@@ -16,6 +16,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
@@ -92,7 +94,7 @@ func TestEverythingSupportedIsDrawn(t *testing.T) {
 			t.Fatalf("%v: %v", trial.Flags(), err)
 		}
 	}
-	present := []string{"flush:writer", `@log:"votes, \x22yes\x22$"`, "--nodes 4", "--duration 30s", "--rate 1000", "--sync-time", "--set ", "--workload queue"}
+	present := []string{"flush:writer", `@log:"votes, \x22yes\x22$"`, "--nodes 4", "--duration 30s", "--rate 1000", "--sync-time", "--set ", "--workload queue", "liveness", "kill:n2:for="}
 	for _, w := range slices.Concat(outageWords, degraderWords, memberWords, simulatedMemberWords, triggeredWords) {
 		present = append(present, w.value)
 	}
@@ -173,6 +175,19 @@ func TestLearningIsIndependentOfParallelism(t *testing.T) {
 		t.Error(diff)
 	}
 	wantDrawn(t, serial, []string{`@log:"voted for"`, `@log:"snapshot.*saved"`, `@log:"truncated at"`}, nil)
+}
+
+func TestUnreachableFaultsBecomeRare(t *testing.T) {
+	dir := t.TempDir()
+	result := checker.Result{Coverage: []counts.Coverage{{Name: "clock", Faults: 1, Reach: counts.Unreachable}}}
+	if err := history.WriteJSON(filepath.Join(dir, history.ResultFile), result); err != nil {
+		t.Fatal(err)
+	}
+	usual := strings.Count(flagsOf(drawAll(t, raftConfig(), 2000, 1, nil)), "clock")
+	rare := strings.Count(flagsOf(drawAll(t, raftConfig(), 2000, 1, func(int) string { return dir })), "clock")
+	if rare == 0 || rare > usual/3 {
+		t.Errorf("%d seeds have clock faults, and usually %d", rare, usual)
+	}
 }
 
 func TestDrawStopsWaitingWhenCanceled(t *testing.T) {

@@ -20,6 +20,7 @@ var scenarios = []option[scenario]{
 	{(*schedule).staleLeaders, 7},
 	{(*schedule).laggingFollowers, 7},
 	{(*schedule).lateMessages, 7},
+	{(*schedule).brokenConnections, 9},
 }
 
 // A preference is what a scenario asks of the rest of the trial. Zero fields ask nothing.
@@ -59,6 +60,9 @@ func (s *schedule) shortLivedLeaders() {
 	s.prefer = preference{leastRate: 50}
 	delay := s.addLatency(span{4 * ms, 40 * ms})
 	s.repeat(s.oneOf("partition:leader", "partition:leader-minority", "partition:leader-mute", "kill:leader"), span{300 * ms, 700 * ms}, span{1000 * ms, 2000 * ms})
+	if percent(s.random, 40) {
+		s.repeat(s.oneOf("kill:follower", "partition:follower"), span{200 * ms, 700 * ms}, span{800 * ms, 1600 * ms})
+	}
 	if fault := s.oneOf("partition:writer", "partition:writer", "partition:writer-minority", "partition:writer-mute", "kill:writer"); fault != "" && s.triggers.available() {
 		s.add(fmt.Sprintf("%s:for=%v:every=%v:after=%v%s", fault, span{250 * ms, 700 * ms}.choose(s.random),
 			s.limited(span{100 * ms, 400 * ms}.choose(s.random)), max(delay, ms)*time.Duration(4+s.random.IntN(10)), s.triggers.election(s.random)))
@@ -69,8 +73,8 @@ func (s *schedule) shortLivedLeaders() {
 func (s *schedule) staleLeaders() {
 	s.prefer = preference{workload: "register", leastRate: 400, clientsPerNode: 16}
 	s.repeat(s.oneOf("partition:leader", "partition:leader-minority", "partition:leader-deaf", "pause:leader", "kill:leader"), span{400 * ms, 900 * ms}, span{600 * ms, 1100 * ms})
-	if percent(s.random, 50) {
-		s.repeat(s.oneOf("pause:leader", "partition:follower", "partition:link", "latency:one", "clock"), span{200 * ms, 800 * ms}, span{500 * ms, 1200 * ms})
+	if percent(s.random, 70) { // a new leader commits late if its quorum has a lagging follower
+		s.repeat(s.oneOf("pause:leader", "partition:follower", "kill:follower", "kill:one", "partition:link", "latency:one", "clock"), span{200 * ms, 800 * ms}, span{500 * ms, 1200 * ms})
 	}
 	if percent(s.random, 65) {
 		s.addLatency(span{3 * ms, 40 * ms})
@@ -97,6 +101,17 @@ func (s *schedule) lateMessages() {
 	if percent(s.random, 50) {
 		s.addLatency(linkDelay)
 	}
+}
+
+// brokenConnections resets connections while requests and replies are in flight, so that senders
+// repeat what has arrived and transfers end halfway.
+func (s *schedule) brokenConnections() {
+	s.prefer = preference{leastRate: 150}
+	if fault := s.oneOf("partition:link", "partition:link", "partition:one"); fault != "" {
+		s.repeat(fault+":reset", span{ms, 5 * ms}, span{20 * ms, 150 * ms})
+	}
+	s.repeat(s.oneOf("partition:leader", "kill:leader", "kill:follower", "kill:one"), span{300 * ms, 900 * ms}, span{700 * ms, 1500 * ms})
+	s.addLatency(span{5 * ms, 50 * ms})
 }
 
 // interruptedChanges changes the members while leaders come and go.
