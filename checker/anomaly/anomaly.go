@@ -91,9 +91,9 @@ var All = slices.Concat([]Name{
 	OffsetWentBack, OffsetReused, AppendedTwice, Gap, PollSkipped, PollWentBack,
 	SplitDecision, DecisionReversed, ForcedCommit, NeedlessAbort, Undecided,
 }, ofIsolation, []Name{
-	NoRecovery, NoProgress, NodeCrashed, NoRestart, LogPattern,
+	NoRecovery, NoProgress, NodeCrashed, NoRestart, LogPattern, AssertionFailed,
 	ElectionSafety, LeaderAppendOnly, LogMatching, LeaderCompleteness, StateMachineSafety,
-	CommitTruncated, StateDivergence, TermWentBack, NoCatchUp, AssertionFailed,
+	CommitTruncated, StateDivergence, TermWentBack, NoCatchUp,
 })
 
 var ofIsolation = []Name{

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/hunt/internal/mix"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/pool"
@@ -34,6 +35,11 @@ type seedRun struct {
 	second *pool.Outcome // of the same trial, if it ran twice
 }
 
+// cutShort reports whether the end of the hunt may have interrupted the trial or its check.
+func (r seedRun) cutShort(ended error) bool {
+	return errors.Is(r.Err, ended) || r.Err == nil && r.Result.Verdict == checker.Unknown
+}
+
 func (s *search) run(ctx context.Context) (Result, error) {
 	config := s.config
 	config.FirstSeed = cmp.Or(config.Fixed.Seed, spec.RandomSeed())
@@ -51,7 +57,7 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	totals := newTally(config.Trial.Target.String(), config.FirstSeed, s.options)
 	hideProgress := live.To(s.options.Progress).Show(totals.progress)
 	for run := range s.start(running, workers, mixer, config.FirstSeed) {
-		if running.Err() != nil && errors.Is(run.Err, running.Err()) {
+		if running.Err() != nil && run.cutShort(running.Err()) {
 			continue
 		}
 		news, addErr := totals.add(run)
@@ -82,7 +88,7 @@ func (s *search) runEach(ctx context.Context, trials []spec.Trial) (Result, erro
 	totals := newTally(s.config.Trial.Target.String(), trials[0].Seed, s.options)
 	for _, trial := range trials {
 		run := seedRun{Outcome: worker.Run(workers, trial), trial: trial}
-		if ctx.Err() != nil && errors.Is(run.Err, ctx.Err()) {
+		if ctx.Err() != nil && run.cutShort(ctx.Err()) {
 			break
 		}
 		if _, err = totals.add(run); err != nil || totals.violated() || len(totals.NotRun) > 0 {

@@ -169,3 +169,20 @@ func TestATimeLimitLiftsTheDefaultSeedLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestCutShort(t *testing.T) {
+	for name, test := range map[string]struct {
+		outcome pool.Outcome
+		want    bool
+	}{
+		"during the trial": {pool.Outcome{Err: context.Canceled}, true},
+		"during the check": {pool.Outcome{Result: checker.Result{Verdict: checker.Unknown}}, true},
+		"passed":           {pool.Outcome{Result: pass}, false},
+		"violated":         {pool.Outcome{Result: violating(time.Second, anomaly.StaleRead)}, false},
+		"failed":           {pool.Outcome{Err: errors.New("no space left")}, false},
+	} {
+		if got := (seedRun{Outcome: test.outcome}).cutShort(context.Canceled); got != test.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
