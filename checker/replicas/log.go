@@ -29,6 +29,8 @@ type log struct {
 	committed uint64
 	cut       string
 	starts    int
+
+	appended map[uint64]uint64 // the highest index ever appended, by the term of the entry
 }
 
 func (l *log) last() uint64 { return l.base + uint64(len(l.terms)) }
@@ -103,8 +105,16 @@ func (j *judge) append(l *log, at position, command string) {
 			l.end(at.index) // written again
 			return
 		}
-		j.remove(l, at.index, at.term, &entry{command: command})
+		term := at.term
+		if old != at && at.index <= l.appended[at.term] {
+			term = 0 // A later leader restores an entry that this node had lost, in an unknown term.
+		}
+		j.remove(l, at.index, term, &entry{command: command})
 	}
+	if l.appended == nil {
+		l.appended = map[uint64]uint64{}
+	}
+	l.appended[at.term] = max(l.appended[at.term], at.index)
 	l.end(at.index - 1)
 	j.match(l, at, entry{command: command, before: l.termAt(at.index - 1), node: l.node})
 	l.terms = append(l.terms, at.term)

@@ -47,6 +47,7 @@ func TestProperties(t *testing.T) {
 		{"a leader rewrites an entry", []string{"lead 1 0, " + one + ", append 1 2 c"}, anomaly.LeaderAppendOnly, []string{`entry 2 of term 1`, `"b" became "c"`}},
 		{"a known leader by votes does", []string{"vote 1 0 n1, " + one + ", append 1 2 c", "vote 1 0 n1"}, anomaly.LeaderAppendOnly, nil},
 		{"it might have been another", []string{"vote 1 0 n1, " + one + ", append 1 2 c", "vote 1 0 n2"}, "", nil},
+		{"a later leader restores a former leader's entry", []string{"lead 1 0, " + one + ", append 2 2 c, append 1 2 b", "append 1 1 a, lead 2 1, append 2 2 c", one + ", lead 3 2"}, "", nil},
 		{"an entry is written again", []string{"lead 1 0, " + one + ", append 1 2 b"}, "", nil},
 
 		{"logs match", []string{one, one, one + ", append 2 3 c"}, "", nil},
