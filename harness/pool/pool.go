@@ -224,6 +224,9 @@ func Receive(ctx context.Context, in, out *os.File, run func(context.Context, Or
 	go func() { // until the process ends
 		if orders.Decode(&Order{}) != nil {
 			cancel(errOrphaned)
+			time.Sleep(orphanTimeout)
+			os.RemoveAll(room)
+			os.Exit(1)
 		}
 		cancel(nil)
 	}()
@@ -238,6 +241,10 @@ func Receive(ctx context.Context, in, out *os.File, run func(context.Context, Or
 	}
 	return nil
 }
+
+// orphanTimeout is how long a trial may take to end once the pool's process has died. A simulation
+// that is busy at one instant of virtual time never notices that it was canceled.
+var orphanTimeout = time.Minute
 
 var errOrphaned = errors.New("the trial's parent process has exited")
 
