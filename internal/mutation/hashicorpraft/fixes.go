@@ -32,8 +32,23 @@ func unlessBehind(check, request string) mutant.Edit {
 
 // snapshotLoopFix lets a follower match an AppendEntries request against its snapshot. Without it,
 // a follower that keeps stale entries past an installed snapshot rejects the entries that follow,
-// and receives the same snapshot until the leader takes another.
-var snapshotLoopFix = mutant.Edit{
-	File: "raft.go", Anchor: "if a.PrevLogEntry == lastIdx {",
-	Replacement: "if index, term := r.getLastSnapshot(); $mutant && a.PrevLogEntry == index { prevLogTerm = term } else $0",
+// and receives the same snapshot until the leader takes another. The same happens to a follower that
+// has compacted the entries that the leader sends again.
+var snapshotLoopFix = []mutant.Edit{
+	{File: "raft.go", Anchor: "// Verify the last log entry", Replacement: `if index, term := r.getLastSnapshot(); $mutant && a.PrevLogEntry < index && (a.PrevLogEntry > 0 || len(a.Entries) > 0) {
+		covered := index - a.PrevLogEntry
+		if covered >= uint64(len(a.Entries)) {
+			resp.Success = true
+			r.setLastContact()
+			return
+		}
+		rest := *a
+		rest.PrevLogEntry, rest.PrevLogTerm, rest.Entries = index, term, a.Entries[covered:]
+		a = &rest
+	}
+	$0`},
+	{
+		File: "raft.go", Anchor: "if a.PrevLogEntry == lastIdx {",
+		Replacement: "if index, term := r.getLastSnapshot(); $mutant && a.PrevLogEntry == index { prevLogTerm = term } else $0",
+	},
 }
