@@ -116,6 +116,10 @@ func (s *schedule) brokenConnections() {
 
 // interruptedChanges changes the members while leaders come and go.
 func (s *schedule) interruptedChanges() {
+	if percent(s.random, 30) {
+		s.changeAtIsolatedLeader()
+		return
+	}
 	for range 1 + s.random.IntN(2) {
 		if w, ok := s.choose(s.members); ok {
 			s.add(fmt.Sprintf("%s:every=%v", w.text, s.limited(span{150 * ms, 800 * ms}.choose(s.random))))
@@ -131,9 +135,25 @@ func (s *schedule) interruptedChanges() {
 	s.addLatency(linkDelay)
 }
 
+// changeAtIsolatedLeader asks a leader for changes at the moment when it loses its quorum. Faults
+// that last the whole phase begin together.
+func (s *schedule) changeAtIsolatedLeader() {
+	for _, fault := range []string{
+		s.oneOf("partition:leader", "partition:leader-minority"),
+		s.oneOf("members:grow-two", "members:grow-two", "members:shrink-two", "members:swap", "members"),
+	} {
+		if fault != "" {
+			s.add(fault + ":for=always")
+		}
+	}
+	if percent(s.random, 50) {
+		s.addLatency(linkDelay)
+	}
+}
+
 // oneOf returns one of the faults that can be injected, or "" if there is none.
 func (s *schedule) oneOf(faults ...string) string {
-	known := slices.Concat(s.outages, s.degraders, s.triggered)
+	known := slices.Concat(s.outages, s.degraders, s.members, s.triggered)
 	var options []option[word]
 	for _, fault := range faults {
 		if i := slices.IndexFunc(known, func(w option[word]) bool { return w.value.text == fault }); i >= 0 {
