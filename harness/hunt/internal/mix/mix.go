@@ -214,7 +214,7 @@ func (m *Mix) draw(random *rand.Rand, learned knowledge) spec.Trial {
 		t.Nemesis = s.draw(m.virtual, t.Interval != 0 || len(t.Waits) > 0)
 	}
 	if len(t.Waits) == 0 && (m.fixed.Nemesis != "" || s.usesInterval) {
-		t.Interval = cmp.Or(t.Interval, interval)
+		t.Interval = cmp.Or(t.Interval, s.prefer.interval, interval)
 	}
 	t.Workload = cmp.Or(t.Workload, chooseWorkload(random, m.workloads, s.prefer.workload))
 	t.SyncTime = cmp.Or(m.fixed.SyncTime, s.prefer.syncTime, t.SyncTime)

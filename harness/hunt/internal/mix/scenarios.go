@@ -21,6 +21,7 @@ var scenarios = []option[scenario]{
 	{(*schedule).laggingFollowers, 7},
 	{(*schedule).lateMessages, 7},
 	{(*schedule).brokenConnections, 9},
+	{(*schedule).interruptedSteps, 5},
 }
 
 // A preference is what a scenario asks of the rest of the trial. Zero fields ask nothing.
@@ -29,6 +30,7 @@ type preference struct {
 	leastRate      float64
 	clientsPerNode int
 	syncTime       time.Duration
+	interval       time.Duration
 }
 
 // unsyncedWrites cuts the power while syncs are slower than the network, so that an acknowledgment
@@ -112,6 +114,24 @@ func (s *schedule) brokenConnections() {
 	}
 	s.repeat(s.oneOf("partition:leader", "kill:leader", "kill:follower", "kill:one"), span{300 * ms, 900 * ms}, span{700 * ms, 1500 * ms})
 	s.addLatency(span{5 * ms, 50 * ms})
+}
+
+// interruptedSteps repeats one fault after one log line, on links so slow that the fault can end
+// before the protocol's next message arrives.
+func (s *schedule) interruptedSteps() {
+	if !s.triggers.available() {
+		return
+	}
+	fault := s.oneOf("partition", "pause:writer", "kill:all", "powerloss:writer", "powerloss:all")
+	if fault == "" {
+		return
+	}
+	s.prefer.interval, s.usesInterval = span{150 * ms, 300 * ms}.choose(s.random), true
+	s.add(fault + s.triggers.step(s.random))
+	if s.canLatency {
+		s.add("latency:all")
+	}
+	s.add("overlap")
 }
 
 // interruptedChanges changes the members while leaders come and go.

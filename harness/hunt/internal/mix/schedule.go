@@ -33,6 +33,7 @@ var (
 // Percentages of the simulated seeds.
 const (
 	membershipShare = 14 // of those whose target can change its members
+	momentShare     = 50 // of the rest, if the target names its protocol steps
 	scenarioShare   = 55 // of the rest
 )
 
@@ -41,7 +42,9 @@ func (s *schedule) draw(virtual, onlyInterval bool) string {
 	switch free := virtual && !onlyInterval; {
 	case free && len(s.members) > 0 && percent(s.random, membershipShare):
 		s.interruptedChanges()
-	case free && percent(s.random, s.triggers.scenarioShare()):
+	case free && len(s.triggers.moments) > 0 && percent(s.random, momentShare):
+		s.interruptedSteps()
+	case free && percent(s.random, scenarioShare):
 		choose(s.random, scenarios)(s)
 	}
 	if len(s.words) == 0 {

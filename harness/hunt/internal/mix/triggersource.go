@@ -29,15 +29,6 @@ func (s triggerSource) share() int {
 	return 0
 }
 
-// scenarioShare returns the percentage of seeds that follow a scenario. A target that names its
-// protocol steps gets more seeds that interrupt those.
-func (s triggerSource) scenarioShare() int {
-	if len(s.moments) > 0 {
-		return scenarioShare / 2
-	}
-	return scenarioShare
-}
-
 // choose returns a random trigger as the suffix of a word. One must be available.
 func (s triggerSource) choose(random *rand.Rand) string {
 	sources := make([]option[string], 0, 3)
@@ -57,6 +48,14 @@ func (s triggerSource) choose(random *rand.Rand) string {
 func (s triggerSource) election(random *rand.Rand) string {
 	if s.elected != nil && percent(random, 85) {
 		return triggers.Suffix(s.elected.String())
+	}
+	return s.choose(random)
+}
+
+// step is like choose, but prefers the protocol steps that the target names.
+func (s triggerSource) step(random *rand.Rand) string {
+	if len(s.moments) > 0 && percent(random, 85) {
+		return triggers.Suffix(s.moments[random.IntN(len(s.moments))].String())
 	}
 	return s.choose(random)
 }
