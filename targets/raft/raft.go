@@ -84,7 +84,7 @@ func (o *Options) list() options.List {
 
 // Target returns the target. Its World is nil.
 func Target(options Options) harness.Target {
-	claim := history.Claim{CAP: "CP", Available: history.WithPartialPartitions}
+	claim := history.Claim{CAP: "CP", Available: history.WithMajority}
 	if options.Reads == Local || options.Reads == Any {
 		// Writes and compare-and-sets go through the log whatever reads do, and
 		// each state that a node can have is a committed prefix of the log. So

@@ -82,7 +82,7 @@ func Target(options Options) harness.Target {
 	return harness.Target{
 		Name:    name,
 		Options: options.String(),
-		Claim:   history.Claim{CAP: "CP", Expect: expect, Available: history.WithPartialPartitions},
+		Claim:   history.Claim{CAP: "CP", Expect: expect, Available: history.WithMajority},
 		Program: func(place cluster.Place) cluster.Program {
 			return node.Program(name, options.String(), place, run)
 		},
