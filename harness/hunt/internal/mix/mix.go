@@ -56,7 +56,7 @@ type Mix struct {
 
 var (
 	clusterSizes = []option[int]{{3, 52}, {4, 14}, {5, 31}, {6, 2}, {7, 1}}
-	syncTimes    = []option[time.Duration]{{0, 4}, {200 * time.Microsecond, 1}, {5 * ms, 3}, {20 * ms, 2}}
+	syncTimes    = []option[time.Duration]{{0, 3}, {time.Microsecond, 2}, {200 * time.Microsecond, 1}, {5 * ms, 3}, {20 * ms, 2}}
 	// A longer timeout lets clients see the replies that a fault has held back.
 	clientTimeouts = []option[time.Duration]{{0, 3}, {time.Second, 1}}
 	intervals      = []option[time.Duration]{{150 * ms, 1}, {300 * ms, 2}, {600 * ms, 3}, {1200 * ms, 2}}

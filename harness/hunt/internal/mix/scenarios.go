@@ -127,6 +127,9 @@ func (s *schedule) interruptedSteps() {
 		return
 	}
 	s.prefer.interval, s.usesInterval = span{150 * ms, 300 * ms}.choose(s.random), true
+	if percent(s.random, 70) { // so that the write that follows the line is over before the fault
+		s.prefer.syncTime = time.Microsecond
+	}
 	s.add(fault + s.triggers.step(s.random))
 	if s.canLatency {
 		s.add("latency:all")
