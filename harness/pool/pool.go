@@ -160,9 +160,9 @@ func (p *Pool) Close() error {
 	return p.room.Remove()
 }
 
-// An Order is what a process is told, on its standard input, after the room. One without a
-// Dir dismisses it: nobody wants to hear of the trial any more. If the input ends without
-// that, the pool's own process has died, and the room is removed by those that it leaves.
+// An Order follows the room on the standard input of a worker process. An Order without a Dir
+// dismisses the worker. If the input ends without one, the process that owns the pool has died, and
+// its workers remove the room.
 type Order struct {
 	Trial     json.RawMessage `json:"trial,omitempty"` // as passed to [Pool.Send]
 	Arguments []string        `json:"arguments"`       // as passed to Pool.Try
