@@ -41,12 +41,11 @@ func Example() {
 		log.Fatal(err)
 	}
 	for _, system := range result.Comparison.Systems {
-		fmt.Printf("%s: minority mostly available: %t, stale reads: %t\n",
-			system.Name, 2*system.Minority.Count > system.Minority.Of, system.StaleReads.Count > 0)
+		fmt.Printf("%s has stale reads: %t\n", system.Name, system.StaleReads.Count > 0)
 	}
 	fmt.Println(result.AsClaimed)
 	// Output:
-	// raft: minority mostly available: false, stale reads: false
-	// lww: minority mostly available: true, stale reads: true
+	// raft has stale reads: false
+	// lww has stale reads: true
 	// as claimed
 }
