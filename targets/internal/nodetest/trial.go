@@ -65,7 +65,7 @@ func Admits(t *testing.T, image string, target harness.Target, workload string, 
 	}
 	_, result := Run(t, harness.Trial{
 		Target: target, Workload: clients, Nodes: 1, Concurrency: 20, Rate: -1, Operations: 3000,
-		Quiet: 100 * time.Millisecond, Duration: time.Minute, Recovery: 100 * time.Millisecond, Timeout: 5 * time.Second,
+		Quiet: 2 * time.Second, Duration: time.Minute, Recovery: 100 * time.Millisecond, Timeout: 5 * time.Second,
 	})
 	WantAsClaimed(t, result)
 	if want != "" {
