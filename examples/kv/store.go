@@ -235,6 +235,8 @@ func (s *store) open(disk cluster.Disk, nodes int) (err error) {
 	}
 	s.entries = raft.NewMemoryStorage()
 	s.entries.ApplySnapshot(&raftpb.Snapshot{Metadata: &raftpb.SnapshotMetadata{ConfState: members}})
+	// A power loss can leave zeros in the line that was being synced, which is the last one.
+	text, _, _ = bytes.Cut(text, []byte{0})
 	whole := bytes.LastIndexByte(text, '\n') + 1 // a crash cut off what follows
 	for line := range bytes.Lines(text[:whole]) {
 		var kept raft.Ready
