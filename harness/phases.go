@@ -82,6 +82,7 @@ func (r *run) note(event history.Event) {
 }
 
 func (r *run) begin(phase history.Phase) {
+	r.phase = phase
 	event := history.Event{Type: history.PhaseBegins, Phase: phase}
 	if phase == history.Quiet {
 		event.Wall = time.Now().UTC()

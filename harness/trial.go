@@ -235,6 +235,7 @@ type run struct {
 	versions *Versions // that nodes run; nil if the target has but one
 
 	manifest     history.Manifest // as it was last written
+	phase        history.Phase    // the last one that began
 	plannedQuiet time.Duration
 	connects     bool         // whether the clients are Connectors
 	leaders      *leaderQuery // nil if the system has no leader
@@ -322,7 +323,8 @@ func (r *run) onCluster(ctx context.Context, do func(context.Context) error) (le
 		r.watch.end()
 		left = r.cluster.Close()
 	}()
-	if err := r.start(ctx); err != nil {
+	err = r.start(ctx)
+	if _, stormed := stormOf(ctx); err != nil && !stormed { // a storm is a violation even at the start
 		return nil, whyNot(ctx, err)
 	}
 	return nil, do(ctx)
@@ -384,7 +386,7 @@ func (r *run) build(ctx context.Context) (err error) {
 	r.members = newMembership(r)
 	all, err := r.World.Build(ctx, cluster.Spec{
 		Nodes: cluster.Names(r.Nodes + len(r.members.spares)), Roles: r.layout.roles, Ports: r.Target.Ports, Services: r.Target.Services, Program: r.program, Faults: r.needs(), Logs: filepath.Join(r.files, history.LogsDir),
-		Exited: r.exited, Lost: r.lost, Progress: progress, SyncTime: cmp.Or(r.SyncTime, DefaultSyncTime),
+		Exited: r.exited, Lost: r.lost, Stormed: r.stormed, Progress: progress, SyncTime: cmp.Or(r.SyncTime, DefaultSyncTime),
 	})
 	if err != nil {
 		return fmt.Errorf("build a %d-node cluster of %s: %w", r.Nodes, r.Target, err)
@@ -451,6 +453,9 @@ func (r *run) record(ctx context.Context) (err error) {
 		r.searchLogs(ctx)
 		r.keepLogs(ctx)
 		err = cmp.Or(r.failure(ctx), r.writeProbes(catchUp))
+	}
+	if s, stormed := stormOf(ctx); stormed {
+		err = r.recordStorm(s)
 	}
 	if err == nil {
 		r.recorder.Event(history.Event{Type: history.PhaseBegins, Phase: history.Done})

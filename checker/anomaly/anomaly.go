@@ -68,6 +68,9 @@ const (
 	NoRestart   Name = "no restart"   // one did that before it served again after a power loss
 	LogPattern  Name = "log pattern"  // a node's log has a line that the target's patterns forbid
 
+	// MessageStorm means that two simulated nodes exchanged messages without end.
+	MessageStorm Name = "message storm"
+
 	// What only the nodes' own copies of a replicated log can show: which of Raft's
 	// properties was broken.
 	ElectionSafety     Name = "election safety"      // two nodes led one term, or a node voted for two
@@ -91,7 +94,7 @@ var All = slices.Concat([]Name{
 	OffsetWentBack, OffsetReused, AppendedTwice, Gap, PollSkipped, PollWentBack,
 	SplitDecision, DecisionReversed, ForcedCommit, NeedlessAbort, Undecided,
 }, ofIsolation, []Name{
-	NoRecovery, NoProgress, NodeCrashed, NoRestart, LogPattern, AssertionFailed,
+	NoRecovery, NoProgress, NodeCrashed, NoRestart, LogPattern, AssertionFailed, MessageStorm,
 	ElectionSafety, LeaderAppendOnly, LogMatching, LeaderCompleteness, StateMachineSafety,
 	CommitTruncated, StateDivergence, TermWentBack, NoCatchUp,
 })

@@ -367,6 +367,10 @@ type Spec struct {
 	// as "has ended: exit status 1". Its logs are there by then. Who waits for it does not start. It is never called after Close has
 	// returned. Nil if nobody wants to know.
 	Lost func(name, how string)
+	// Stormed is called at most once, by a simulation, when two nodes exchange packets so fast and for
+	// so long that the trial would not finish. No packet between nodes arrives afterwards. It must
+	// not block, and may be nil.
+	Stormed func(nodes []Node, description string)
 	// Progress is told what Build does that takes long, in a line, and again
 	// every few seconds; nil if nobody wants to know. Calls do not overlap.
 	Progress func(step string)

@@ -224,6 +224,9 @@ const (
 	// connected to another over a link, or one did past the one of Links. Only runs of
 	// earlier releases have it; Coverage replaces it.
 	Unlinked EventType = "unlinked"
+	// Storm reports that a message storm between the Nodes ended a simulated trial. Detail has the
+	// packet counts.
+	Storm EventType = "storm"
 	// Coverage: Activity is what the system used during the whole run. A trial with a
 	// nemesis records it once, after the final operations.
 	Coverage EventType = "coverage"

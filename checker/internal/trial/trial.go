@@ -25,7 +25,7 @@ import (
 // ended by themselves, that logs have lines that they must not have, that the cluster
 // did not serve again.
 func Violations(run *history.Run) []anomaly.Violation {
-	return slices.Concat(crashes(run), forbiddenLines(run), noProgress(run), noRecovery(run))
+	return slices.Concat(crashes(run), forbiddenLines(run), messageStorms(run), noProgress(run), noRecovery(run))
 }
 
 // Gaps say what a trial did not come to see: a final phase, nodes that serve again, or
@@ -33,6 +33,9 @@ func Violations(run *history.Run) []anomaly.Violation {
 func Gaps(run *history.Run) (gaps []string, uncoveredUpdates int) {
 	if run.PhaseBegins(history.Done) == history.Never {
 		return []string{"The trial stopped before its final reads finished, so lost writes could go undetected. Run it again."}, 0
+	}
+	if len(messageStorms(run)) > 0 {
+		return []string{"A message storm ended the trial early, so lost writes could go undetected."}, 0
 	}
 	if run.Manifest.Replayed || len(noRecovery(run)) > 0 { // which says that nothing could be read
 		return nil, 0

@@ -30,6 +30,11 @@ func (s *simulation) Activity(context.Context) (cluster.Activity, error) {
 
 // count records one packet.
 func (l *link) count() {
+	if l.exchange != nil {
+		l.exchange.count(l.sender)
+	} else if l.clientPackets != nil {
+		l.clientPackets.Add(1)
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.usage.Total++

@@ -39,6 +39,7 @@ func address(node cluster.Node, port int) string { return fmt.Sprint(node, ":", 
 func build(spec cluster.Spec) (*simulation, error) {
 	links := linksOf(spec.Nodes, slices.Contains(spec.Faults, cluster.ClientFault))
 	s := &simulation{spec: spec, network: &network{links: links, listeners: map[string]*listener{}}, nodes: map[cluster.Node]*node{}}
+	s.network.watchForStorms(spec.Nodes, spec.Stormed)
 	peers, public := map[cluster.Node]string{}, map[cluster.Node]map[string]string{}
 	for _, name := range spec.Nodes {
 		peers[name], public[name] = address(name, 0), map[string]string{}

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -32,6 +33,10 @@ func now() moment { return time.Now().UnixNano() }
 // A link is one direction between two hosts.
 type link struct {
 	random *rand.Rand // nil means unseeded
+
+	exchange      *exchange     // nil unless the link is between two nodes
+	sender        int           // the index of the sending node in exchange
+	clientPackets *atomic.Int64 // nil unless one end is a client
 
 	mu        sync.Mutex
 	condition cluster.Condition
@@ -81,6 +86,9 @@ func (l *link) set(condition cluster.Condition) {
 func (l *link) cross(packet []byte) moment {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if l.exchange.cut() {
+		return never
+	}
 	c, now, random := &l.condition, now(), cmp.Or(l.random, unseeded)
 	takes := leastHop + below(random, mostHop-leastHop)
 	if *c == (cluster.Condition{}) {

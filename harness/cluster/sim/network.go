@@ -22,6 +22,7 @@ type network struct {
 	links map[cluster.Link]*link
 	// random has the random numbers of each direction, also of those that have no link.
 	random map[cluster.Link]*rand.Rand
+	storms stormDetector
 
 	mu        sync.Mutex
 	listeners map[string]*listener // by address
@@ -33,7 +34,11 @@ func (n *network) way(from, to cluster.Node) *link {
 	if l := n.links[cluster.Link{From: from, To: to}]; l != nil {
 		return l
 	}
-	return &link{random: n.random[cluster.Link{From: from, To: to}]}
+	l := &link{random: n.random[cluster.Link{From: from, To: to}]}
+	if from != to {
+		n.meterClients(l)
+	}
+	return l
 }
 
 // dial connects a node, or cluster.Clients, or with an empty name who is past all links, to

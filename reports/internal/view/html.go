@@ -367,6 +367,8 @@ func newEvent(event history.Event) eventRow {
 		if event.Reason != "" {
 			row.What = "liveness check skipped"
 		}
+	case history.Storm:
+		row.What = "message storm: " + event.Detail
 	case history.Stall:
 		row.What = "the harness stalled"
 	}
