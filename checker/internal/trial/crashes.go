@@ -1,0 +1,112 @@
+package trial
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// crashes are the nodes that ended by themselves, one violation a node; those that did not
+// come back after a power loss are told apart.
+func crashes(run *history.Run) []anomaly.Violation {
+	var others, unstarted []history.Event
+	for _, e := range run.Events {
+		switch {
+		case e.Type != history.Crash || len(e.Nodes) == 0 || excused(run, e):
+		case neverBack(run, e):
+			unstarted = append(unstarted, e)
+		default:
+			others = append(others, e)
+		}
+	}
+	return append(crashesOf(run, anomaly.NodeCrashed, others), crashesOf(run, anomaly.NoRestart, unstarted)...)
+}
+
+// neverBack: the node has lost power before, and has answered nothing since.
+func neverBack(run *history.Run, crash history.Event) bool {
+	node, lost := crash.Nodes[0], history.Never
+	for _, e := range run.Events {
+		if e.Type == history.Inject && e.Family == history.FamilyPowerLoss.Name && e.Time <= crash.Time && slices.Contains(e.Nodes, node) {
+			lost = e.Time
+		}
+	}
+	if lost == history.Never {
+		return false
+	}
+	for o := range run.History.Each() {
+		if o.Node == node && o.Invoke >= lost && o.Complete <= crash.Time && o.Answered() {
+			return false
+		}
+	}
+	return true
+}
+
+func crashesOf(run *history.Run, name anomaly.Name, crashes []history.Event) []anomaly.Violation {
+	times := map[string]int{}
+	first := map[string]history.Event{}
+	for _, e := range crashes {
+		node := e.Nodes[0]
+		if times[node]++; times[node] == 1 {
+			first[node] = e
+		}
+	}
+	var all []anomaly.Violation
+	for _, node := range run.Nodes() {
+		e, crashed := first[node]
+		if !crashed {
+			continue
+		}
+		often := ""
+		if times[node] > 1 {
+			often = fmt.Sprintf(" %d times, first", times[node])
+		}
+		text := fmt.Sprintf("%s crashed%s at %s", node, often, sentence.Seconds(e.Time))
+		if e.Detail != "" {
+			text += " with " + e.Detail
+		}
+		before := e.Time - 1
+		text += sentence.Faults(run, sentence.Span{From: before, To: before}, node)
+		if e.Reason != "" {
+			text += "; its log ends with: " + sentence.OneLine(e.Reason)
+		}
+		all = append(all, anomaly.Violation{Anomaly: name, Time: e.Time, Sentence: strings.TrimRight(text, ".") + "."})
+	}
+	return all
+}
+
+// excused: a fault was in force with which the node may rightly end, such as a kill of
+// some of its processes, and say why. A data race is no fault's doing.
+func excused(run *history.Run, e history.Event) bool {
+	if e.Type == history.Logged && strings.Contains(e.Reason, "DATA RACE") {
+		return false
+	}
+	return slices.ContainsFunc(sentence.FaultsUntil(run.Events, e.Time), func(f sentence.Fault) bool {
+		family := f.Of()
+		meanwhile := !f.Over()
+		if e.Type == history.Logged { // nobody knows when, but since when the node had run
+			meanwhile = e.Took == 0 || !f.Before(e.Time-e.Took)
+		}
+		return (stays(f) || meanwhile) && (family.Exits || family.Ends && f.Processes != "") && slices.Contains(f.Nodes, e.Nodes[0])
+	})
+}
+
+// stays: what the fault did to its nodes' files is not undone.
+func stays(f sentence.Fault) bool { return f.Of().Ends && f.Of().Exits }
+
+// forbiddenLines are the lines in logs that match the target's patterns.
+func forbiddenLines(run *history.Run) []anomaly.Violation {
+	var all []anomaly.Violation
+	for _, e := range run.Events {
+		if e.Type == history.Logged && len(e.Nodes) > 0 && !excused(run, e) {
+			all = append(all, anomaly.Violation{
+				Anomaly: anomaly.LogPattern, Time: e.Time,
+				Sentence: fmt.Sprintf("%s logged a line that matches a forbidden pattern, in %s: %s", e.Nodes[0], e.Detail, sentence.OneLine(e.Reason)),
+			})
+		}
+	}
+	return all
+}

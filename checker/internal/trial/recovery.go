@@ -1,0 +1,182 @@
+package trial
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/corrupt"
+)
+
+// noRecovery is a violation if the cluster had its time to serve again, all nodes
+// ran and all links were whole, and no read or no update was acknowledged since,
+// through any node, though some had been before. (If none ever was, the run is
+// vacuous: the fault may be the client's.)
+func noRecovery(run *history.Run) []anomaly.Violation {
+	e, found := lastUnserved(run)
+	if !found || e.Reason != "" {
+		return nil
+	}
+	healed := e.Time - e.Took
+	var reads, updates tally
+	for o := range run.History.Each() {
+		m := run.Manifest.Kinds.OfOperation(o)
+		if m.Reads {
+			reads.add(o, healed, o.Outcome == history.OK || corrupt.Marked(o))
+		}
+		if m.Updates {
+			updates.add(o, healed, corrupt.Marked(o) || m.Changed(o) || m.Granted(o) || o.Answered() && !m.Compares)
+		}
+	}
+	var what string
+	switch {
+	case reads.none() && updates.none():
+		what = fmt.Sprintf("no read or update was acknowledged (%d attempted)", reads.tried+updates.tried)
+	case reads.none():
+		what = fmt.Sprintf("no read was acknowledged (%d attempted)", reads.tried)
+	case updates.none():
+		what = fmt.Sprintf("no update was acknowledged (%d attempted)", updates.tried)
+	default:
+		return nil
+	}
+	text := fmt.Sprintf("The cluster did not recover: by %s all faults were healed, all nodes were running and all links were up, but in the next %s %s",
+		sentence.Seconds(healed), sentence.Seconds(e.Took), what)
+	if faultless(run) {
+		text = fmt.Sprintf("The cluster stopped serving requests: no fault was injected, all nodes were running and all links were up, but for %s starting at %s %s",
+			sentence.Seconds(e.Took), sentence.Seconds(healed), what)
+	}
+	if example := cmp.Or(reads.example, updates.example); example != "" {
+		text += "; example error: " + sentence.OneLine(example)
+	}
+	if len(e.Nodes) > 0 {
+		text += fmt.Sprintf("; %s served no requests", sentence.And(e.Nodes))
+	}
+	return []anomaly.Violation{{Anomaly: anomaly.NoRecovery, Time: e.Time, Sentence: text + ". If the system needs longer, raise --recovery-timeout."}}
+}
+
+// A tally counts operations of one sort.
+type tally struct {
+	before       int    // acknowledged before the healing
+	tried, acked int    // since then
+	example      string // the last to be invoked
+	at           time.Duration
+}
+
+func (t *tally) add(o *history.Operation, since time.Duration, acked bool) {
+	switch {
+	case o.Invoke >= since && acked:
+		t.acked++
+	case acked:
+		t.before++
+	}
+	if o.Invoke < since {
+		return
+	}
+	t.tried++
+	if o.Error != "" && o.Invoke >= t.at {
+		t.example, t.at = o.Error, o.Invoke
+	}
+}
+
+func (t *tally) none() bool { return t.before > 0 && t.acked == 0 }
+
+// faultless: the trial had no nemesis.
+func faultless(run *history.Run) bool { return run.Manifest.Nemesis == "none" }
+
+func lastUnserved(run *history.Run) (history.Event, bool) {
+	for _, e := range slices.Backward(run.Events) {
+		if e.Type == history.Unserved {
+			return e, true
+		}
+	}
+	return history.Event{}, false
+}
+
+// unserved says which nodes did not serve again, though they had not crashed, and
+// whether no read or no update was acknowledged. That is no violation where something
+// excuses it, or locks were only refused: they may be held.
+func unserved(run *history.Run) (gaps []string) {
+	e, found := lastUnserved(run)
+	if !found {
+		return askedInVain(run)
+	}
+	healed := e.Time - e.Took
+	served := crashed(run)
+	var reads, updates tally
+	for o := range run.History.Each() {
+		if o.Invoke >= healed && o.Answered() {
+			served[o.Node] = true
+		}
+		m := run.Manifest.Kinds.OfOperation(o)
+		if m.Reads {
+			reads.add(o, healed, o.Outcome == history.OK)
+		}
+		used := o.Kind == history.Use && o.Outcome == history.OK && o.Invoke >= e.Time-e.Took/2
+		if used || m.Updates { // locks are not granted while others use them, for long
+			updates.add(o, healed, used || m.Changed(o) || m.Granted(o))
+		}
+	}
+	why := ", although all nodes were running and all links were up"
+	if e.Reason != "" {
+		why = ", " + sentence.OneLine(e.Reason)
+	}
+	when := fmt.Sprintf(" in the %s after the faults were healed", sentence.Seconds(e.Took))
+	if faultless(run) {
+		when = fmt.Sprintf(" for %s starting at %s", sentence.Seconds(e.Took), sentence.Seconds(healed))
+	}
+	missing := slices.DeleteFunc(slices.Clone(e.Nodes), func(node string) bool { return served[node] })
+	if len(missing) > 0 {
+		gaps = append(gaps, sentence.And(missing)+" served no requests"+when+why+".")
+	}
+	for _, lack := range []struct {
+		of   tally
+		what string
+	}{{reads, "read"}, {updates, "update"}} {
+		if lack.of.none() && lack.of.tried > 0 {
+			gaps = append(gaps, fmt.Sprintf("No %s was acknowledged%s (%d attempted)%s.", lack.what, when, lack.of.tried, why))
+		}
+	}
+	return gaps
+}
+
+// crashed are the nodes that ended by themselves, of which another violation tells, or which may
+// never serve again, as their files were damaged. Others were started again, and must.
+func crashed(run *history.Run) map[string]bool {
+	nodes := map[string]bool{}
+	for _, e := range run.Events {
+		if e.Type != history.Crash || len(e.Nodes) == 0 {
+			continue
+		}
+		damaged := slices.ContainsFunc(sentence.FaultsUntil(run.Events, e.Time), func(f sentence.Fault) bool {
+			return stays(f) && slices.Contains(f.Nodes, e.Nodes[0])
+		})
+		if damaged || !excused(run, e) {
+			nodes[e.Nodes[0]] = true
+		}
+	}
+	return nodes
+}
+
+// askedInVain says which nodes were asked again and again after the healing and never
+// answered. A load that goes on shows that by itself; one that has ended leaves it to
+// the final operations.
+func askedInVain(run *history.Run) (gaps []string) {
+	const again = 3
+	healed, tried, settled := run.Healed(), map[string]int{}, crashed(run)
+	for o := range run.History.Each() {
+		if o.Invoke >= healed && o.Kind != history.Use {
+			tried[o.Node]++
+			settled[o.Node] = settled[o.Node] || o.Answered()
+		}
+	}
+	for _, node := range run.Members(history.Never) {
+		if tried[node] >= again && !settled[node] {
+			gaps = append(gaps, fmt.Sprintf("%s served no requests after %s (%d attempted).", node, sentence.Seconds(healed), tried[node]))
+		}
+	}
+	return gaps
+}

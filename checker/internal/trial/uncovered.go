@@ -1,0 +1,134 @@
+package trial
+
+import (
+	"fmt"
+	"iter"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/internal/transactions"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// uncovered counts the acknowledged updates that nothing looked for after the
+// faults: an update is covered if, after the healing and after its
+// acknowledgement, a read of its key, or of the whole set, succeeded, or a dequeue
+// found its queue empty, through any node. An element that was dequeued is covered
+// too; of a log, a read covers the offsets that it was about. Nothing reads ids and locks.
+func uncovered(run *history.Run) (gap string, count int) {
+	healed := run.Healed()
+	lastRead := map[string]time.Duration{}   // by key, invocation
+	dequeued := map[string]map[string]bool{} // by key and value
+	parts := map[string][]part{}
+	for o := range singly(run) {
+		m := run.Manifest.Kinds.Of(o.Kind)
+		switch {
+		case o.Kind == history.Dequeue && o.Outcome == history.OK && !o.Output.IsNone():
+			if dequeued[o.Key] == nil {
+				dequeued[o.Key] = map[string]bool{}
+			}
+			dequeued[o.Key][o.Output.String()] = true
+		case o.Kind == history.ReadLog && o.Input.Len() == 2:
+			if o.Outcome == history.OK && o.Invoke >= healed {
+				parts[o.Key] = append(parts[o.Key], partOf(o))
+			}
+		case m.Saw(o), o.Outcome == history.OK && (m.Reads || m.Compares):
+			if o.Invoke >= healed {
+				lastRead[o.Key] = max(lastRead[o.Key], o.Invoke)
+			}
+		}
+	}
+	keys, acknowledged, why := map[string]int{}, 0, "no later read succeeded"
+	for o := range singly(run) {
+		if !run.Manifest.Kinds.Of(o.Kind).Changed(o) {
+			continue
+		}
+		acknowledged++
+		read, any := lastRead[o.Key]
+		if any && read >= o.Complete || o.Kind == history.Enqueue && dequeued[o.Key][o.Input.String()] || o.Kind == history.Append && covered(parts[o.Key], o) {
+			continue
+		}
+		count++
+		keys[o.Key]++
+		if o.Kind == history.Enqueue {
+			why = "no client dequeued them, and no later dequeue found the queue empty"
+		}
+	}
+	if count == 0 {
+		return "", 0
+	}
+	where := ""
+	if key := earliestKey(keys); key != "" {
+		where = fmt.Sprintf(" (including %d on %s)", keys[key], key)
+	}
+	when := "after the faults"
+	if faultless(run) {
+		when = "at the end of the run"
+	}
+	return fmt.Sprintf("%d of %d acknowledged updates were not read back %s%s: %s, so they may or may not be lost.",
+		count, acknowledged, when, where, why), count
+}
+
+// A part of a log is what one read was about: the offsets from the first to before the end.
+type part struct {
+	invoke     time.Duration
+	first, end int64
+}
+
+func partOf(read *history.Operation) part {
+	p := part{read.Invoke, read.Input.At(0), math.MaxInt64}
+	if n := read.Output.Len(); int64(n/2) >= read.Input.At(1) && n > 1 { // it may have ended later
+		p.end = read.Output.At(n-2) + 1
+	}
+	return p
+}
+
+// covered begins with the last parts: final reads are about all of a log, others about its end.
+func covered(parts []part, appended *history.Operation) bool {
+	for _, p := range slices.Backward(parts) {
+		if appended.Output.Len() > 0 && p.invoke >= appended.Complete && p.first <= appended.Output.At(0) && appended.Output.At(0) < p.end {
+			return true
+		}
+	}
+	return false
+}
+
+// singly goes through the operations of a run, with a read or a write for each step of a
+// transaction, which is not to be kept.
+func singly(run *history.Run) iter.Seq[*history.Operation] {
+	return func(yield func(*history.Operation) bool) {
+		var step history.Operation
+		for o := range run.History.Each() {
+			if o.Kind != history.Transact {
+				if !yield(o) {
+					return
+				}
+				continue
+			}
+			told := o.Output
+			if told.IsNone() {
+				told = o.Input
+			}
+			for key, changes := range transactions.Keys(told) {
+				step = history.Operation{Kind: history.Read, Key: key, Invoke: o.Invoke, Complete: o.Complete, Outcome: o.Outcome}
+				if changes {
+					step.Kind = history.Write
+				}
+				if !yield(&step) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func earliestKey(keys map[string]int) string {
+	least := ""
+	for key := range keys {
+		if least == "" || key < least {
+			least = key
+		}
+	}
+	return least
+}
