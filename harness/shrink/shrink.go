@@ -40,13 +40,13 @@ type Search struct {
 	Seeds int
 	// Parallel is how many candidates are tried at once.
 	Parallel int
-	// Better is told of each candidate that violates and is smaller, or more reliable, than the one before.
+	// Better is called with each failing candidate that is smaller, or fails more reliably, than the last.
 	Better func(*history.Run)
 }
 
-// Run returns the smallest run that still violates, as far as ctx leaves time to find it;
-// nil if what went wrong never came back. The violations are those that would do, of which
-// the first are tried first.
+// Run returns the smallest failing run that it finds before ctx ends, or nil if the failure never
+// recurs. The violations are the run's instances of that failure; the search starts from their
+// witnesses.
 //
 // If ctx has a deadline, Run keeps trying further seeds and slightly different timings until then.
 // It returns earlier only with at most one fault and two operations, none of which it can leave out.
