@@ -1,8 +1,10 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -12,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/internal/shellwords"
@@ -92,6 +95,9 @@ func (s *shrinkFlags) run(command *cobra.Command, dir string) error {
 
 // shrink shrinks the run in dir into a new directory in parent.
 func (s *shrinkFlags) shrink(command *cobra.Command, dir, parent string) (finding *shrink.Finding, result shrink.Result, err error) {
+	if err := s.refuseHuntCheckRun(dir); err != nil {
+		return nil, result, err
+	}
 	finding, err = shrink.Load(dir, s.anomaly)
 	if errors.Is(err, shrink.ErrUnchecked) {
 		err = fmt.Errorf(`%w; run "%s check %s" first`, err, s.of.Name, dir)
@@ -115,6 +121,20 @@ func (s *shrinkFlags) shrink(command *cobra.Command, dir, parent string) (findin
 		err = failureError{err}
 	}
 	return finding, result, err
+}
+
+// refuseHuntCheckRun returns an error if dir is from hunt.Check, whose target only the test knows.
+func (s *shrinkFlags) refuseHuntCheckRun(dir string) error {
+	m, _ := history.ReadManifest(dir) // shrink.Load reports a damaged run
+	before, after, _ := strings.Cut(m.Command, "{")
+	if strings.HasPrefix(before, hunt.TrialVariable+"=") {
+		return fmt.Errorf(`%s is from hunt.Check, which shrinks its own failures and saves them as regression tests; to shrink this one further, run in its module: %s{"shrink":%q,%s`,
+			dir, before, cmp.Or(s.limit, time.Minute), after)
+	}
+	if _, err := os.Stat(filepath.Join(dir, "seed.json")); err == nil {
+		return fmt.Errorf("%s is a failure that hunt.Check saved, not a run; run the test, and shrink the run that its failure message names", dir)
+	}
+	return nil
 }
 
 // replayCommand returns the command that replays a run of this program, or of the named test.

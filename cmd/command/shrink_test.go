@@ -5,9 +5,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
@@ -52,5 +54,18 @@ func TestShrinkingAdvises(t *testing.T) {
 	late.To = small
 	if got := shrinkAdvice(late) + shrinkAdvice(shrink.Result{From: large, To: large}); got != "" {
 		t.Errorf("%q", got)
+	}
+}
+
+// The user's target may have the name of a built-in one, which must not be shrunk in its place.
+func TestShrinkRefersHuntCheckRunsToTheirTest(t *testing.T) {
+	dir := t.TempDir()
+	manifest := history.Manifest{Version: history.Version, Target: "raft", Command: `RASHOMON_TRIAL='{"seed":7}' go test .`}
+	if err := history.WriteManifest(dir, manifest); err != nil {
+		t.Fatal(err)
+	}
+	_, _, err := (&shrinkFlags{limit: 5 * time.Second}).shrink(nil, dir, "runs")
+	if want := `RASHOMON_TRIAL='{"shrink":"5s","seed":7}' go test .`; err == nil || !strings.HasSuffix(err.Error(), want) {
+		t.Errorf("got %v, want an error that ends with %s", err, want)
 	}
 }

@@ -54,6 +54,7 @@ var errTestTimeout = errors.New("go test is about to reach its -timeout")
 // replayed with several other seeds.
 //
 // A failure message includes a command that runs only the failing trial, using [TrialVariable].
+// [harness.ReplayVariable] also works.
 //
 // # Workers
 //
@@ -109,16 +110,21 @@ func (c *checkCall) run(ctx context.Context) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	requested, ok, err := c.requestedTrial()
+	requested, shrink, ok, err := c.requestedTrial()
 	switch {
 	case err != nil:
 		return Result{}, err
 	case ok:
 		result, err := s.runEach(ctx, []spec.Trial{requested})
-		if err == nil {
-			c.report(ctx, s, result)
+		if err != nil {
+			return result, err
 		}
-		return result, err
+		if s.options.Shrink = shrink; shrink > 0 {
+			s.shrink(ctx, result.Findings)
+			c.saveFindings(result.Findings)
+		}
+		c.report(ctx, s, result)
+		return result, nil
 	}
 	if result, failed, err := c.replaySaved(ctx, s); failed || err != nil {
 		return result, err
@@ -127,13 +133,7 @@ func (c *checkCall) run(ctx context.Context) (Result, error) {
 	if err != nil {
 		return result, err
 	}
-	for i := range result.Findings {
-		if finding := &result.Findings[i]; !finding.Expected {
-			if finding.SavedDir, err = c.save(*finding); err != nil {
-				c.t.Errorf("cannot save the failure: %v", err)
-			}
-		}
-	}
+	c.saveFindings(result.Findings)
 	c.report(ctx, s, result)
 	return result, nil
 }

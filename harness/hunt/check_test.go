@@ -65,6 +65,8 @@ func TestCheckSavesAFailureAndReplaysItUntilTheBugIsFixed(t *testing.T) {
 	}
 	reproduce := regexp.MustCompile(`(?m)^ +reproduce +(.*)$`).FindStringSubmatch(output)[1]
 	run("STORE_BUG=nosync "+reproduce, false, "store violated its claim", "(1 of 1 seed)")
+	run("STORE_BUG=nosync "+strings.Replace(reproduce, "{", `{"shrink":"1ms",`, 1), false, "(1 of 1 seed)", "shrunk ", "saved in")
+	run("STORE_BUG=nosync "+strings.Replace(reproduce, "{", `{"shrink":"soon",`, 1), false, "must be a duration")
 	run("STORE_BUG=nosync go test -run TestStore", false, "store still has a saved failure")
 	run("go test -v -run TestStore", true, "did not recur", "store: ", "20 seeds")
 

@@ -9,7 +9,9 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strings"
+	"time"
 
+	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
@@ -22,7 +24,7 @@ import (
 
 // TrialVariable is the environment variable that makes [Check] run one trial instead of hunting. Its
 // value is a [spec.Trial] in JSON. If a test calls Check several times, the key "check" selects
-// the call, counting from 1.
+// the call, counting from 1. The key "shrink", a duration such as "1m", shrinks a failure for that long.
 const TrialVariable = "RASHOMON_TRIAL"
 
 // maxStackLines is how much of a panic a failure message shows.
@@ -30,26 +32,32 @@ const maxStackLines = 14
 
 // A trialRequest is the value of TrialVariable.
 type trialRequest struct {
-	Check int `json:"check,omitempty"`
+	Check  int    `json:"check,omitempty"`
+	Shrink string `json:"shrink,omitempty"`
 	spec.Trial
 }
 
-// requestedTrial returns the trial that TrialVariable requests of this call, if any.
-func (c *checkCall) requestedTrial() (trial spec.Trial, ok bool, err error) {
+// requestedTrial returns the trial that TrialVariable or harness.ReplayVariable requests of this call,
+// if any, and how long to shrink it.
+func (c *checkCall) requestedTrial() (trial spec.Trial, shrink time.Duration, ok bool, err error) {
 	value := os.Getenv(TrialVariable)
 	if value == "" {
-		return trial, false, nil
+		trial.Replay = os.Getenv(harness.ReplayVariable)
+		return trial, 0, trial.Replay != "", nil
 	}
 	var request trialRequest
 	decoder := json.NewDecoder(strings.NewReader(value))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&request); err != nil {
-		return trial, false, fmt.Errorf("invalid %s (want the JSON from a failure message): %w", TrialVariable, err)
+		return trial, 0, false, fmt.Errorf("invalid %s (want the JSON from a failure message): %w", TrialVariable, err)
 	}
 	if request.Seed == 0 && request.Replay == "" {
-		return trial, false, fmt.Errorf(`invalid %s: it needs a "seed" or a "replay"`, TrialVariable)
+		return trial, 0, false, fmt.Errorf(`invalid %s: it needs a "seed" or a "replay"`, TrialVariable)
 	}
-	return request.Trial, cmp.Or(request.Check, 1) == c.id.Call, nil
+	if shrink, err = time.ParseDuration(cmp.Or(request.Shrink, "0")); err != nil || shrink < 0 {
+		return trial, 0, false, fmt.Errorf(`invalid %s: "shrink" must be a duration such as "1m", not %q`, TrialVariable, request.Shrink)
+	}
+	return request.Trial, shrink, cmp.Or(request.Check, 1) == c.id.Call, nil
 }
 
 // command returns the go test command that runs only the trial, or the whole test if the trial is zero.

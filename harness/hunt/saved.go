@@ -44,6 +44,19 @@ func (c *checkCall) savedDir() string {
 
 var notInName = regexp.MustCompile(`[^a-z0-9]+`)
 
+// saveFindings saves the unexpected findings that came from a seed.
+func (c *checkCall) saveFindings(findings []Finding) {
+	c.t.Helper()
+	for i := range findings {
+		if finding := &findings[i]; !finding.Expected && finding.Trial.Replay == "" {
+			var err error
+			if finding.SavedDir, err = c.save(*finding); err != nil {
+				c.t.Errorf("cannot save the failure: %v", err)
+			}
+		}
+	}
+}
+
 // save writes a finding to testdata and returns its directory.
 func (c *checkCall) save(finding Finding) (string, error) {
 	encoded, err := json.MarshalIndent(finding.Trial, "", "  ")
