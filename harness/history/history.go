@@ -225,7 +225,7 @@ const (
 	// earlier releases have it; Coverage replaces it.
 	Unlinked EventType = "unlinked"
 	// Storm reports that a message storm between the Nodes ended a simulated trial. Detail has the
-	// packet counts.
+	// amounts that they sent.
 	Storm EventType = "storm"
 	// Coverage: Activity is what the system used during the whole run. A trial with a
 	// nemesis records it once, after the final operations.

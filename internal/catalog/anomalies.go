@@ -87,7 +87,7 @@ var anomalies = map[string]map[anomaly.Name]string{
 	"Node failures": {
 		anomaly.NoProgress:      "in a liveness check, a healthy majority served no reads or no updates within the recovery timeout",
 		anomaly.NoRecovery:      "after all faults were healed, the cluster served no reads or no updates within the recovery timeout",
-		anomaly.MessageStorm:    "two simulated nodes exchanged millions of packets without a break, which ended the trial",
+		anomaly.MessageStorm:    "two simulated nodes exchanged millions of packets or gigabytes without a break, which ended the trial",
 		anomaly.NodeCrashed:     "a node exited unexpectedly after the cluster was ready",
 		anomaly.NoRestart:       "a node exited after a power loss, before it had served a request again",
 		anomaly.LogPattern:      "a node logged a panic, a fatal error, a data race, or a line that the target forbids",

@@ -28,10 +28,10 @@ func (s *simulation) Activity(context.Context) (cluster.Activity, error) {
 	return activity, nil
 }
 
-// count records one packet.
-func (l *link) count() {
+// count records one packet of the given size.
+func (l *link) count(size int) {
 	if l.exchange != nil {
-		l.exchange.count(l.sender)
+		l.exchange.count(l.sender, size)
 	} else if l.clientPackets != nil {
 		l.clientPackets.Add(1)
 	}

@@ -161,7 +161,7 @@ func (c *conn) send(text []byte, last error) {
 	if to.over != nil {
 		return
 	}
-	c.out.count()
+	c.out.count(len(text))
 	sent := to.text.Len()
 	to.text.Write(text)
 	due := c.out.cross(to.text.Bytes()[sent:])

@@ -74,7 +74,7 @@ func (l *link) set(condition cluster.Condition) {
 	l.mu.Unlock()
 	for _, c := range senders {
 		if condition.Cut == cluster.Reset {
-			l.count()
+			l.count(0)
 			c.reset()
 		} else {
 			c.resend()

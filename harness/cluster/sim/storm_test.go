@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"io"
+	"math"
 	"net"
 	"path/filepath"
 	"strings"
@@ -84,19 +85,54 @@ func answer(conn net.Conn, replies int) {
 	}
 }
 
+// exchangeBatches makes n1 send requests of one size, and wait for n2's replies of another.
+func exchangeBatches(rounds, requestSize, replySize int, pause time.Duration) conversation {
+	return conversation{
+		n1: func(conn net.Conn) {
+			request, reply := make([]byte, requestSize), make([]byte, replySize)
+			for range rounds {
+				if _, err := conn.Write(request); err != nil {
+					return
+				}
+				if _, err := io.ReadFull(conn, reply); err != nil {
+					return
+				}
+				time.Sleep(pause)
+			}
+		},
+		n2: func(conn net.Conn) {
+			for request, reply := make([]byte, requestSize), make([]byte, replySize); ; {
+				if _, err := io.ReadFull(conn, request); err != nil {
+					return
+				}
+				if _, err := conn.Write(reply); err != nil {
+					return
+				}
+			}
+		},
+	}
+}
+
 func TestMessageStorm(t *testing.T) {
 	pingPong := conversation{
 		n1: func(conn net.Conn) { send(conn, 10_000); answer(conn, 1) },
 		n2: func(conn net.Conn) { answer(conn, 1) },
 	}
-	for name, delay := range map[string]time.Duration{"at the start": time.Microsecond, "under load": 2 * time.Second} {
+	for name, c := range map[string]struct {
+		conversation
+		delay time.Duration
+	}{
+		"at the start":     {pingPong, time.Microsecond},
+		"under load":       {pingPong, 2 * time.Second},
+		"batched messages": {exchangeBatches(math.MaxInt, 512<<10, 16<<10, 0), 2 * time.Second},
+	} {
 		t.Run(name, func(t *testing.T) {
-			run, result := pingPong.run(t, delay)
+			run, result := c.run(t, c.delay)
 			if len(result.Violations) != 1 || result.AsClaimed != checker.NotAsClaimed {
 				t.Fatalf("got %s with %v, want one unexpected violation", result.Judgement(), result.Violations)
 			}
 			v := result.Violations[0]
-			if v.Anomaly != anomaly.MessageStorm || !strings.HasPrefix(v.Sentence, "n1 and n2 ") || v.Time > delay+time.Second {
+			if v.Anomaly != anomaly.MessageStorm || !strings.HasPrefix(v.Sentence, "n1 and n2 ") || v.Time > c.delay+2*time.Second {
 				t.Errorf("got %s at %v: %s", v.Anomaly, v.Time, v.Sentence)
 			}
 			for _, phase := range []history.Phase{history.Quiet, history.Faults, history.Recovery, history.Final, history.Done} {
@@ -121,6 +157,7 @@ func TestHeavyTrafficIsNoStorm(t *testing.T) {
 				}
 			},
 		},
+		"snapshot of 1.5 GiB in chunks": exchangeBatches(3000, 512<<10, 64, 0),
 		"600,000 packets per second": {
 			n1: func(conn net.Conn) {
 				replies := make([]byte, 3000)
