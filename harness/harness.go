@@ -354,6 +354,11 @@ type Stage struct {
 	// Change is like Join and Leave, but requests several changes at once: it calls the target's Join
 	// and Leave concurrently. It returns the spare nodes that it has used. It may be nil.
 	Change func(ctx context.Context, joins int, leaving []cluster.Node) ([]cluster.Node, error)
+	// Attempt requests one change once, as an operator who gives up would: that a node leave or, if
+	// leaving is empty, that a spare node join. It returns that node, and whether the cluster agreed.
+	// If not, the request is repeated by the next Join, Leave or Change, or after all faults are
+	// healed. It may be nil.
+	Attempt func(ctx context.Context, leaving cluster.Node) (node cluster.Node, agreed bool, err error)
 	// Liveness is the trial's part of a liveness check.
 	Liveness *Liveness
 	// Spares are the nodes that may join.

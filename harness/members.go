@@ -46,6 +46,7 @@ type change struct {
 	node  cluster.Node
 	joins bool
 	asked time.Duration // for first, since the run began
+	once  bool          // it is not repeated until another change needs its outcome, or the faults end
 }
 
 func (c change) String() string {
@@ -176,30 +177,41 @@ func (m *membership) leave(ctx context.Context, node cluster.Node) error {
 
 // changeTogether is a Stage's Change.
 func (m *membership) changeTogether(ctx context.Context, joins int, leaving []cluster.Node) (joining []cluster.Node, err error) {
-	err = m.change(ctx, func() (changes []change, err error) {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		if joins < 0 || joins > len(m.spares) {
-			return nil, fmt.Errorf("no spare node is left to add: %w", errors.ErrUnsupported)
-		}
-		for i, node := range leaving {
-			if !slices.Contains(m.members, node) || slices.Contains(leaving[:i], node) {
-				return nil, fmt.Errorf("%s has already left: %w", node, errors.ErrUnsupported)
+	err = m.change(ctx, func() ([]change, error) {
+		changes, err := m.prepare(joins, leaving)
+		for _, c := range changes {
+			if c.joins {
+				joining = append(joining, c.node)
 			}
 		}
-		joining, m.spares = slices.Clone(m.spares[:joins]), m.spares[joins:]
-		for _, node := range joining {
-			m.found[node] = slices.Clone(m.members)
-			m.run.versions.joins(node)
-			changes = append(changes, change{node: node, joins: true})
-		}
-		for _, node := range leaving {
-			m.logged.End(logsIn(m.run.files), node) // it may not like to be removed
-			changes = append(changes, change{node: node})
-		}
-		return changes, nil
+		return changes, err
 	})
 	return joining, err
+}
+
+// prepare takes spare nodes for the joins, and returns the changes to request.
+func (m *membership) prepare(joins int, leaving []cluster.Node) (changes []change, err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if joins < 0 || joins > len(m.spares) {
+		return nil, fmt.Errorf("no spare node is left to add: %w", errors.ErrUnsupported)
+	}
+	for i, node := range leaving {
+		if !slices.Contains(m.members, node) || slices.Contains(leaving[:i], node) {
+			return nil, fmt.Errorf("%s has already left: %w", node, errors.ErrUnsupported)
+		}
+	}
+	for _, node := range m.spares[:joins] {
+		m.found[node] = slices.Clone(m.members)
+		m.run.versions.joins(node)
+		changes = append(changes, change{node: node, joins: true})
+	}
+	m.spares = m.spares[joins:]
+	for _, node := range leaving {
+		m.logged.End(logsIn(m.run.files), node) // it may not like to be removed
+		changes = append(changes, change{node: node})
+	}
+	return changes, nil
 }
 
 // settle returns when it is known who the members are, or nobody could tell in time. Everything
@@ -262,17 +274,9 @@ func (m *membership) completeOpen(ctx context.Context) error {
 
 // carryOut has the target make an open change, again and again until it has an answer.
 func (m *membership) carryOut(ctx context.Context, c change) error {
-	what, call := "the target's Leave", m.run.Target.Leave
-	if c.joins {
-		what, call = "the target's Join", m.run.Target.Join
-	}
 	var refusal error
 	for {
-		_, err := within(ctx, m.run, what, func(ctx context.Context) (struct{}, error) {
-			ctx, cancel := context.WithTimeout(ctx, m.run.membershipTimeout()/changeAttempts)
-			defer cancel()
-			return struct{}{}, call(ctx, starter{gated{ungated{m}, m.run.gate}}, c.node)
-		})
+		err := m.request(ctx, c)
 		if err == nil {
 			return m.agree(ctx, c, refusal)
 		}
@@ -286,6 +290,20 @@ func (m *membership) carryOut(ctx context.Context, c change) error {
 			return fmt.Errorf("cannot determine whether %s: %w; the change exceeded %s", c, refusal, m.run.describeTimeout("Membership", m.run.membershipTimeout()))
 		}
 	}
+}
+
+// request calls the target's Join or Leave once.
+func (m *membership) request(ctx context.Context, c change) error {
+	what, call := "the target's Leave", m.run.Target.Leave
+	if c.joins {
+		what, call = "the target's Join", m.run.Target.Join
+	}
+	_, err := within(ctx, m.run, what, func(ctx context.Context) (struct{}, error) {
+		ctx, cancel := context.WithTimeout(ctx, m.run.membershipTimeout()/changeAttempts)
+		defer cancel()
+		return struct{}{}, call(ctx, starter{gated{ungated{m}, m.run.gate}}, c.node)
+	})
+	return err
 }
 
 // believed reports whether all members that answer believe that the change took place, and

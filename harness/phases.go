@@ -60,6 +60,8 @@ func (r *run) phases(ctx, clean context.Context) error {
 	if err := r.updateManifest(); err != nil {
 		return err
 	}
+	r.healed = r.recorder.Now()
+	r.compareMembersBeforeRetry(ctx)
 	r.members.settle(ctx)
 	r.begin(history.Recovery)
 	healed := r.recorder.Now()
@@ -169,6 +171,11 @@ func (r *run) play(trial, clean context.Context) (heal func() error) {
 		ctx, cancel := during(trial, ctx)
 		defer cancel()
 		return r.members.changeTogether(ctx, joins, leaving)
+	}
+	stage.Attempt = func(ctx context.Context, leaving cluster.Node) (cluster.Node, bool, error) {
+		ctx, cancel := during(trial, ctx)
+		defer cancel()
+		return r.members.attempt(ctx, leaving)
 	}
 	stage.Leave = func(ctx context.Context, node cluster.Node) error {
 		ctx, cancel := during(trial, ctx)

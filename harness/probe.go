@@ -68,7 +68,7 @@ func (r *run) newSampler() *probing.Sampler {
 	if r.Target.Probe.Read == nil {
 		return nil
 	}
-	timeout := max(minProbeTimeout, r.Timeout, r.Timeouts.Leader)
+	timeout := r.probeTimeout()
 	read := func(ctx context.Context, node cluster.Node) (NodeState, error) {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
@@ -82,6 +82,10 @@ func (r *run) newSampler() *probing.Sampler {
 		Read: read, Running: r.isRunningMember, Now: func() time.Duration { return r.recorder.Now() },
 		Interval: cmp.Or(r.Target.Probe.Interval, defaultProbeInterval),
 	}
+}
+
+func (r *run) probeTimeout() time.Duration {
+	return max(minProbeTimeout, r.Timeout, r.Timeouts.Leader)
 }
 
 // storable replaces text that is long or not valid UTF-8 with its hash.
@@ -174,7 +178,7 @@ func (r *run) storedPosition(ctx context.Context, node cluster.Node) (probing.Po
 
 // writeProbes records the samples, the outcome of awaitCatchUp and the assertions in the logs.
 func (r *run) writeProbes(catchUp *history.CatchUp) error {
-	probes := history.Probes{CatchUp: catchUp}
+	probes := history.Probes{CatchUp: catchUp, MemberViews: r.memberViews}
 	if r.sampler != nil {
 		probes.Probed, probes.DurableTerm, probes.Samples = true, r.Target.Probe.DurableTerm, r.sampler.Samples()
 	}

@@ -242,7 +242,9 @@ type run struct {
 	monitor      failoverMonitor
 	pacer        *pacer // nil before the faults phase
 	stalls       stallDetector
-	sampler      *probing.Sampler // nil if the target has no probe
+	sampler      *probing.Sampler     // nil if the target has no probe
+	healed       time.Duration        // when the last fault was healed
+	memberViews  *history.MemberViews // the first lasting disagreement about the members
 }
 
 func newRun(trial *Trial) *run {
@@ -449,6 +451,7 @@ func (r *run) record(ctx context.Context) (err error) {
 	if err == nil {
 		r.lookOn(ctx)
 		catchUp := r.awaitCatchUp(ctx)
+		r.compareMembers(ctx, catchUp)
 		meter.finish(ctx)
 		r.searchLogs(ctx)
 		r.keepLogs(ctx)

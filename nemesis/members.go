@@ -27,6 +27,17 @@ const (
 	swap      = "swap"
 )
 
+// The shapes of members that request a change only once.
+const (
+	tryGrow   = "try-grow"
+	tryShrink = "try-shrink"
+)
+
+// isAttempt reports whether the fault requests a change only once.
+func isAttempt(f fault) bool {
+	return (f.shape.Name == tryGrow || f.shape.Name == tryShrink) && len(f.hit.Nodes) <= 1
+}
+
 // concurrentJoins returns how many nodes join in a fault that requests two changes at once, and
 // whether it is such a fault.
 func concurrentJoins(f fault) (joins int, concurrent bool) {
@@ -55,6 +66,8 @@ var members = Family{
 		{Name: shrinkTwo, Doc: "remove two nodes concurrently, as long as at least three remain; only if named", byName: true, AtLeast: 2,
 			Choose: func(order []cluster.Node) Victims { return Victims{Nodes: order[:2]} }},
 		{Name: swap, Doc: "add one node and remove another concurrently; only if named", byName: true, AtLeast: 2, Choose: first},
+		{Name: tryGrow, Doc: "add a node, without retrying during the faults; only if named", byName: true, Choose: func([]cluster.Node) Victims { return Victims{} }},
+		{Name: tryShrink, Doc: "remove a node, without retrying during the faults; only if named", byName: true, AtLeast: 3, Choose: first},
 	},
 }
 
@@ -64,6 +77,10 @@ func (p *player) allows(f fault) error {
 	switch count := len(p.stage.Cluster.Nodes()); {
 	case p.changing:
 		return errors.New("another membership change is in progress")
+	case isAttempt(f) && p.stage.Attempt == nil:
+		return errors.New("the stage does not support single attempts at membership changes")
+	case isAttempt(f) && len(f.hit.Nodes) > 0:
+		return nil // the stage knows which members are sure to stay
 	case concurrent && p.stage.Change == nil:
 		return errors.New("the stage does not support concurrent membership changes")
 	case concurrent && joins > p.spares:
@@ -74,9 +91,9 @@ func (p *player) allows(f fault) error {
 		return nil
 	case f.shape.Name == shrink && count <= fewestMembers:
 		return fmt.Errorf("the cluster has only %d members", count)
-	case count == 1 && f.shape.Name != grow && f.shape.Name != renew:
+	case count == 1 && len(f.hit.Nodes) > 0 && f.shape.Name != renew:
 		return fmt.Errorf("%s is the only member", f.hit.Nodes[0])
-	case f.shape.Name == grow && count >= p.members+mostAdded:
+	case (f.shape.Name == grow || f.shape.Name == tryGrow) && count >= p.members+mostAdded:
 		return fmt.Errorf("the cluster already has %d members", count)
 	case f.shape.Name != shrink && p.spares == 0:
 		return errors.New("no spare node is left to add")
@@ -89,6 +106,9 @@ func (p *player) allows(f fault) error {
 func (p *player) change(ctx context.Context, f fault) (note string, err error) {
 	if joins, concurrent := concurrentJoins(f); concurrent {
 		return p.changeConcurrently(ctx, joins, f.hit.Nodes)
+	}
+	if isAttempt(f) {
+		return p.attempt(ctx, f.hit.Nodes)
 	}
 	var done []string
 	join := func() error {
@@ -157,6 +177,25 @@ func (p *player) changeConcurrently(ctx context.Context, joins int, leaving []cl
 		done = append(done, node+" left")
 	}
 	return strings.Join(done, ", "), nil
+}
+
+// attempt requests once that the victim leave or, if there is none, that a node join.
+func (p *player) attempt(ctx context.Context, victims []cluster.Node) (note string, err error) {
+	leaving, verb := "", "joined"
+	if len(victims) > 0 {
+		leaving, verb = victims[0], "left"
+	}
+	node, agreed, err := p.stage.Attempt(ctx, leaving)
+	if leaving == "" && node != "" {
+		p.spares--
+	}
+	if err != nil {
+		return "", err
+	}
+	if !agreed {
+		verb = "may have " + verb
+	}
+	return node + " " + verb, nil
 }
 
 // removeDead kills a node and has it leave. One that cannot be removed is a member still, and runs

@@ -51,6 +51,13 @@ func (f *fake) changing(duration time.Duration, seed uint64, spares int) harness
 		}
 		return joining, err
 	}
+	stage.Attempt = func(ctx context.Context, leaving cluster.Node) (cluster.Node, bool, error) {
+		if leaving == "" {
+			node, err := stage.Join(ctx)
+			return node, true, err
+		}
+		return leaving, true, stage.Leave(ctx, leaving)
+	}
 	return stage
 }
 
@@ -76,6 +83,8 @@ func TestMembers(t *testing.T) {
 		"members:grow-two":   {5, 7, 7},
 		"members:shrink-two": {3, 5, 3},
 		"members:swap":       {5, 6, 5},
+		"members:try-grow":   {5, 7, 7},
+		"members:try-shrink": {2, 5, 2},
 		"members:n3":         {4, 5, 5},
 	} {
 		t.Run(word, func(t *testing.T) {

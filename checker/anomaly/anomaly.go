@@ -84,6 +84,7 @@ const (
 	StateDivergence Name = "state divergence" // two state hashes differ at the same applied index
 	TermWentBack    Name = "term went back"   // a node reported a lower term than before
 	NoCatchUp       Name = "no catch-up"      // a replica stayed behind after all faults were healed
+	MembersDiffer   Name = "members differ"   // replicas kept different member lists after all faults were healed
 	AssertionFailed Name = "assertion failed" // a node logged that an always assertion was false
 )
 
@@ -96,7 +97,7 @@ var All = slices.Concat([]Name{
 }, ofIsolation, []Name{
 	NoRecovery, NoProgress, NodeCrashed, NoRestart, LogPattern, AssertionFailed, MessageStorm,
 	ElectionSafety, LeaderAppendOnly, LogMatching, LeaderCompleteness, StateMachineSafety,
-	CommitTruncated, StateDivergence, TermWentBack, NoCatchUp,
+	CommitTruncated, StateDivergence, TermWentBack, NoCatchUp, MembersDiffer,
 })
 
 var ofIsolation = []Name{
@@ -136,7 +137,7 @@ func OfNoSync() (expect []string) { return append(OfLoss(), string(NoRestart)) }
 func OfLostLog() (expect []string) {
 	expect = OfNoSync()
 	for _, name := range []Name{LogPattern, ElectionSafety, LeaderAppendOnly, LogMatching, LeaderCompleteness, StateMachineSafety,
-		CommitTruncated, StateDivergence, TermWentBack, NoCatchUp} {
+		CommitTruncated, StateDivergence, TermWentBack, NoCatchUp, MembersDiffer} {
 		expect = append(expect, string(name))
 	}
 	return expect

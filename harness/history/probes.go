@@ -50,8 +50,10 @@ type Probes struct {
 	// Samples are ordered by time. A node's repeated answers are left out.
 	Samples []Sample `json:"samples,omitempty"`
 	// CatchUp is nil if the harness did not wait for the replicas to catch up.
-	CatchUp    *CatchUp    `json:"catch_up,omitempty"`
-	Assertions []Assertion `json:"assertions,omitempty"`
+	CatchUp *CatchUp `json:"catch_up,omitempty"`
+	// MemberViews is nil unless replicas kept disagreeing about the members.
+	MemberViews *MemberViews `json:"member_views,omitempty"`
+	Assertions  []Assertion  `json:"assertions,omitempty"`
 	// AssertionErrors say why Assertions may be incomplete.
 	AssertionErrors []string `json:"assertion_errors,omitempty"`
 }
@@ -84,6 +86,20 @@ type Lag struct {
 	TimedOut bool `json:"timed_out,omitempty"`
 	// Error is the last error of a node whose state is unknown.
 	Error string `json:"error,omitempty"`
+}
+
+// MemberViews are the differing member lists of replicas that had caught up after healing.
+type MemberViews struct {
+	// Time is when they were read, since the run began, and Waited how long they had differed.
+	Time   time.Duration `json:"time_ns"`
+	Waited time.Duration `json:"waited_ns"`
+	Views  []MemberView  `json:"views"`
+}
+
+// A MemberView is the sorted list of members according to one node.
+type MemberView struct {
+	Node    string   `json:"node"`
+	Members []string `json:"members"`
 }
 
 // AssertionKind is [Always] or [Sometimes].

@@ -103,5 +103,6 @@ var anomalies = map[string]map[anomaly.Name]string{
 		anomaly.StateDivergence:    "a probe reported different state hashes for the same applied index",
 		anomaly.TermWentBack:       "a probe reported a lower term than before for the same node",
 		anomaly.NoCatchUp:          "after healing, a running member stayed behind and made no progress for the recovery timeout",
+		anomaly.MembersDiffer:      "after healing, replicas that had caught up listed different members for the recovery timeout",
 	},
 }

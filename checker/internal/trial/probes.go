@@ -37,6 +37,7 @@ func CheckProbes(run *history.Run) ProbeFindings {
 	c.checkTerms()
 	terms := c.checkLeaders()
 	caughtUp := c.checkCatchUp()
+	c.checkMemberViews()
 	if !run.Probes.Probed {
 		return c.ProbeFindings
 	}
@@ -153,6 +154,33 @@ func (c *probeCheck) checkCatchUp() string {
 		}
 	}
 	return fmt.Sprintf("members not caught up: %d", len(outcome.Behind)+len(outcome.Down))
+}
+
+func (c *probeCheck) checkMemberViews() {
+	outcome := c.run.Probes.MemberViews
+	if outcome == nil {
+		return
+	}
+	var lists []string
+	nodes := map[string][]string{} // by list
+	for _, view := range outcome.Views {
+		if damagedBy(c.run, view.Node, outcome.Time) {
+			continue
+		}
+		list := "[" + strings.Join(view.Members, " ") + "]"
+		if nodes[list] == nil {
+			lists = append(lists, list)
+		}
+		nodes[list] = append(nodes[list], view.Node)
+	}
+	if len(lists) < 2 {
+		return
+	}
+	for i, list := range lists {
+		lists[i] = list + " according to " + strings.Join(nodes[list], " ")
+	}
+	c.report(anomaly.MembersDiffer, outcome.Time, "After all faults were healed and the replicas had caught up, they disagreed about the members for %s: %s. If the system needs longer, raise --recovery-timeout.",
+		sentence.Seconds(outcome.Waited), strings.Join(lists, ", but "))
 }
 
 func describeLag(lag history.Lag, fromLog bool) string {
