@@ -213,6 +213,9 @@ func (m *Mix) draw(random *rand.Rand, learned knowledge) spec.Trial {
 	if t.Nemesis == "" {
 		t.Nemesis = s.draw(m.virtual, t.Interval != 0 || len(t.Waits) > 0)
 	}
+	if s.prefer.fewestNodes && len(m.nodes) > 0 {
+		t.Nodes = m.nodes[0].value
+	}
 	if len(t.Waits) == 0 && (m.fixed.Nemesis != "" || s.usesInterval) {
 		t.Interval = cmp.Or(t.Interval, s.prefer.interval, interval)
 	}

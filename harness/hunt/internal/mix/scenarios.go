@@ -16,7 +16,8 @@ type scenario func(*schedule)
 var scenarios = []option[scenario]{
 	{(*schedule).unsyncedWrites, 7},
 	{(*schedule).contestedElections, 10},
-	{(*schedule).shortLivedLeaders, 14},
+	{(*schedule).shortLivedLeaders, 6},
+	{(*schedule).leaderChurn, 12},
 	{(*schedule).staleLeaders, 7},
 	{(*schedule).laggingFollowers, 7},
 	{(*schedule).lateMessages, 7},
@@ -29,6 +30,7 @@ type preference struct {
 	workload       string
 	leastRate      float64
 	clientsPerNode int
+	fewestNodes    bool // only for scenarios whose faults suit any size
 	syncTime       time.Duration
 	interval       time.Duration
 }
@@ -69,6 +71,21 @@ func (s *schedule) shortLivedLeaders() {
 		s.add(fmt.Sprintf("%s:for=%v:every=%v:after=%v%s", fault, span{250 * ms, 700 * ms}.choose(s.random),
 			s.limited(span{100 * ms, 400 * ms}.choose(s.random)), max(delay, ms)*time.Duration(4+s.random.IntN(10)), s.triggers.election(s.random)))
 	}
+}
+
+// leaderChurn isolates every new leader, at once or while it repairs its followers' logs. In a small
+// cluster the same nodes lead in turn, each with a log that no other node has.
+func (s *schedule) leaderChurn() {
+	first, each := s.oneOf("partition:leader"), s.oneOf("partition:writer")
+	if first == "" || each == "" || !s.triggers.available() {
+		return
+	}
+	s.prefer = preference{leastRate: 150, fewestNodes: true}
+	delay, length := s.addLatency(span{15 * ms, 45 * ms}), span{500 * ms, 1100 * ms}.choose(s.random)
+	// A reset discards what the leader has sent, whereas a silent cut would deliver it later.
+	s.add(fmt.Sprintf("%s:reset:for=%v:every=3s", first, length))
+	s.add(fmt.Sprintf("%s:reset:for=%v:every=%v:after=%v%s", each, length, s.limited(0),
+		max(delay, ms)*time.Duration(8+s.random.IntN(10)), s.triggers.election(s.random)))
 }
 
 // staleLeaders replaces the leader under many reads, which reach both the old and the new one.
@@ -139,8 +156,8 @@ func (s *schedule) interruptedSteps() {
 
 // interruptedChanges changes the members while leaders come and go.
 func (s *schedule) interruptedChanges() {
-	if percent(s.random, 30) {
-		s.changeAtIsolatedLeader()
+	if percent(s.random, 40) {
+		s.changeDuringOutage()
 		return
 	}
 	for range 1 + s.random.IntN(2) {
@@ -158,13 +175,16 @@ func (s *schedule) interruptedChanges() {
 	s.addLatency(linkDelay)
 }
 
-// changeAtIsolatedLeader asks a leader for changes at the moment when it loses its quorum. Faults
-// that last the whole phase begin together.
-func (s *schedule) changeAtIsolatedLeader() {
-	for _, fault := range []string{
-		s.oneOf("partition:leader", "partition:leader-minority"),
-		s.oneOf("members:grow-two", "members:grow-two", "members:shrink-two", "members:swap", "members"),
-	} {
+// changeDuringOutage requests one change, which no later one can repair, at the moment when the
+// leader loses its quorum or a follower begins to fall behind. Faults that last the whole phase begin together.
+func (s *schedule) changeDuringOutage() {
+	outage := s.oneOf("partition:leader", "partition:leader-minority")
+	change := s.oneOf("members:grow-two", "members:grow-two", "members:shrink-two", "members:try-grow", "members:try-shrink", "members")
+	if percent(s.random, 25) {
+		s.prefer.leastRate = 150
+		outage, change = s.oneOf("partition:follower", "kill:follower"), s.oneOf("members:grow", "members:swap", "members")
+	}
+	for _, fault := range []string{outage, change} {
 		if fault != "" {
 			s.add(fault + ":for=always")
 		}

@@ -62,8 +62,11 @@ var (
 		{"members", 6}, {"members:leader", 5}, {"members:grow", 1}, {"members:shrink", 1}, {"members:replace", 1}, {"members:renew", 1},
 	}
 	// A real system may start a joining node with the list of members, which a concurrent change outdates.
-	simulatedMemberWords = []option[string]{{"members:swap", 2}, {"members:grow-two", 2}, {"members:shrink-two", 2}}
-	triggeredWords       = []option[string]{
+	simulatedMemberWords = []option[string]{
+		{"members:swap", 2}, {"members:grow-two", 2}, {"members:shrink-two", 2},
+		{"members:try-grow", 2}, {"members:try-shrink", 2},
+	}
+	triggeredWords = []option[string]{
 		{"partition:writer", 10}, {"partition:writer-minority", 3}, {"partition:writer-mute", 2}, {"partition:writer-deaf", 2},
 		{"partition:halves", 1}, {"partition:majority-minority", 2}, {"partition:link", 1}, {"partition:leader", 2},
 		{"pause:writer", 4}, {"kill:writer", 4}, {"kill:one", 3}, {"kill:leader", 1}, {"kill:all", 2},
