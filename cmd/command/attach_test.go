@@ -89,7 +89,9 @@ func allAnswer(t *testing.T, c attach.Cluster) {
 func attached(t *testing.T, file, dir string, flags ...string) *exec.Cmd {
 	flags = append([]string{"run", "mystore:nodes=one", "--world", "attach:" + file, "--dir", dir, "--workload", "my-registers", "--warmup", "500ms", "--interval", "500ms", "--recovery", "500ms"}, flags...)
 	command := exec.CommandContext(t.Context(), os.Args[0], flags...)
-	command.Env = append(os.Environ(), "RASHOMON_TEST_COMMAND=own")
+	// The watchdog of a killed harness may hold its locks after the test has freed their ports.
+	cache := filepath.Dir(file)
+	command.Env = append(os.Environ(), "RASHOMON_TEST_COMMAND=own", "HOME="+cache, "XDG_CACHE_HOME="+cache)
 	return command
 }
 

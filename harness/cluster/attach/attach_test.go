@@ -39,7 +39,22 @@ func TestMain(m *testing.M) {
 			breakAndWait(os.Args[2], os.Args[3])
 		}
 	}
-	os.Exit(m.Run())
+	os.Exit(runWithOwnCache(m))
+}
+
+// runWithOwnCache keeps the tests' locks apart from those of other programs. Locks are named by
+// address, and another program's watchdog may still hold one for a port that is free again.
+func runWithOwnCache(m *testing.M) int {
+	dir, err := os.MkdirTemp("", "attach-test-")
+	if err == nil {
+		defer os.RemoveAll(dir)
+		err = errors.Join(os.Setenv("HOME", dir), os.Setenv("XDG_CACHE_HOME", dir))
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
+	return m.Run()
 }
 
 // serveEcho is a node.
