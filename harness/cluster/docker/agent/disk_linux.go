@@ -18,6 +18,7 @@ import (
 // A disk is the node's volume, as a file system that the target sees and nobody else. It is
 // gone with the target's mount namespace.
 type disk struct {
+	data     string // the directory
 	disk     *lossy.Disk
 	files    *changed.Tracker
 	listener net.Listener
@@ -26,9 +27,9 @@ type disk struct {
 }
 
 // newDisk also begins to answer onDisk, until close.
-func newDisk() *disk {
-	d := &disk{disk: lossy.New(Data), files: changed.NewTracker(Data)}
-	if _, err := os.Stat(Data); err != nil {
+func newDisk(data string) *disk {
+	d := &disk{data: data, disk: lossy.New(data), files: changed.NewTracker(data)}
+	if _, err := os.Stat(data); err != nil {
 		d.lack = errors.New("disk faults were not enabled when the cluster was built")
 		return d
 	}
@@ -107,9 +108,9 @@ func (d *disk) mount(pid int, try bool) error {
 	}
 	device, err := unix.Open(path, unix.O_RDWR|unix.O_CLOEXEC, 0)
 	if err != nil {
-		return fmt.Errorf("open %s: %w; load the fuse kernel module on the Docker host", path, err)
+		return fmt.Errorf("open %s: %w; load the fuse kernel module on the host, and make the device accessible", path, err)
 	}
-	at, bound := Data, d.bound.Load()
+	at, bound := d.data, d.bound.Load()
 	if bound != nil {
 		at = DiskRoot
 	}

@@ -20,6 +20,11 @@ func Main(args []string) error {
 	if len(args) > 0 {
 		return fmt.Errorf("the agent takes no arguments, got %q", args)
 	}
+	return Run(Data)
+}
+
+// Run is Main for a node whose data directory is data. If that is empty, there are no disk faults.
+func Run(data string) error {
 	// A harness that is gone must not kill the agent before it has undone.
 	ossignal.Ignore(syscall.SIGPIPE)
 	ctx, stop := ossignal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
@@ -27,7 +32,7 @@ func Main(args []string) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 
-	links, clocks, disk := newLinks(fail), newClocks(), newDisk()
+	links, clocks, disk := newLinks(fail), newClocks(), newDisk(data)
 	return serve(ctx, os.Stdin, os.Stdout, hands{
 		links:  links.set,
 		clock:  clocks.set,

@@ -22,9 +22,11 @@ const (
 type Door struct {
 	proxy   *proxy
 	address string
+	probe   Dialer
 
-	mu     sync.Mutex
-	forget context.CancelFunc // that it is to be opened
+	mu      sync.Mutex
+	waiting bool               // Open was called, and the door is still closed
+	forget  context.CancelFunc // that it is to be opened
 }
 
 // Door returns a closed door at the address, which must be the caller's own.
@@ -32,7 +34,14 @@ func (n *Network) Door(way cluster.Link, address, destination string) *Door {
 	there, back := n.link(way), n.link(way.Opposite())
 	p := newProxy(destination, func(*net.TCPConn) (*link, *link, bool) { return there, back, true })
 	n.proxies = append(n.proxies, p)
-	return &Door{proxy: p, address: address, forget: func() {}}
+	return &Door{proxy: p, address: address, probe: dialHost, forget: func() {}}
+}
+
+// Via makes the door reach its destination with connect, and check whether that accepts connections
+// with probe. It must be called before Open.
+func (d *Door) Via(connect, probe Dialer) *Door {
+	d.proxy.connect, d.probe = connect, probe
+	return d
 }
 
 // Open opens a closed door as soon as the destination accepts connections.
@@ -40,6 +49,7 @@ func (d *Door) Open() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.forget()
+	d.waiting = true
 	var ctx context.Context
 	ctx, d.forget = context.WithCancel(d.proxy.ctx)
 	d.proxy.group.Go(func() {
@@ -55,17 +65,33 @@ func (d *Door) Open() {
 
 // knock opens the door if somebody is there. It returns false if that is to be tried again.
 func (d *Door) knock(ctx context.Context) bool {
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp4", d.proxy.destination)
+	conn, err := d.probe(ctx, d.proxy.destination)
 	if err != nil {
 		return false
 	}
 	conn.Close()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if ctx.Err() == nil {
-		_, err = d.proxy.listen(d.address)
+	return ctx.Err() != nil || d.listen()
+}
+
+// Reached reports that the destination has accepted a connection, so that Open need not wait any longer.
+func (d *Door) Reached() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.waiting {
+		d.listen()
 	}
-	return err == nil
+}
+
+// listen opens the door and reports whether that succeeded. The caller holds d.mu.
+func (d *Door) listen() bool {
+	if _, err := d.proxy.listen(d.address); err != nil {
+		return false
+	}
+	d.waiting = false
+	d.forget()
+	return true
 }
 
 // Close has who comes refused. Connections that are there go on.
@@ -73,5 +99,6 @@ func (d *Door) Close() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.forget()
+	d.waiting = false
 	d.proxy.refuse()
 }

@@ -26,6 +26,7 @@ const (
 // A proxy carries connections to one address.
 type proxy struct {
 	destination string
+	connect     Dialer
 	route       route
 
 	ctx    context.Context // ends with the proxy
@@ -42,9 +43,16 @@ type proxy struct {
 // means that nobody can tell, and that the connection must not be.
 type route func(source *net.TCPConn) (there, back *link, ok bool)
 
+// A Dialer returns a *net.TCPConn to address.
+type Dialer func(ctx context.Context, address string) (net.Conn, error)
+
+func dialHost(ctx context.Context, address string) (net.Conn, error) {
+	return new(net.Dialer).DialContext(ctx, "tcp4", address)
+}
+
 // newProxy returns one that does not listen yet.
 func newProxy(destination string, route route) *proxy {
-	p := &proxy{destination: destination, route: route, slots: make(chan struct{}, maxConnections), open: map[*connection]struct{}{}}
+	p := &proxy{destination: destination, connect: dialHost, route: route, slots: make(chan struct{}, maxConnections), open: map[*connection]struct{}{}}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	return p
 }
@@ -203,8 +211,7 @@ func (p *proxy) dial(c *connection, over <-chan struct{}) (*net.TCPConn, bool) {
 		default:
 		}
 	}
-	var dialer net.Dialer
-	socket, err := dialer.DialContext(c.ctx, "tcp4", p.destination)
+	socket, err := p.connect(c.ctx, p.destination)
 	if err != nil {
 		return nil, false
 	}

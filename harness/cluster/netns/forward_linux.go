@@ -1,0 +1,134 @@
+package netns
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"strings"
+	"sync"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
+	"github.com/rashomon-io/rashomon/harness/internal/origin"
+)
+
+// A forward leads from a port on the machine's loopback interface to a port of a node.
+type forward struct {
+	address     string // on loopback
+	destination string // in the cluster's network
+	from        *Network
+	door        *proxy.Door
+	reservation *os.File
+}
+
+// An endpoint is a node's port. The main port has no name.
+type endpoint struct {
+	node cluster.Node
+	port string
+}
+
+// forwards has the *forward of each loopback address, for all clusters of this process.
+var forwards sync.Map
+
+// forward gives every port of every node its loopback addresses.
+func (c *namespaces) forward() error {
+	c.forwards = map[string]*forward{}
+	c.direct = &Network{host: c.hub, loopback: map[endpoint]string{}}
+	c.clients = c.direct
+	if err := c.forwardFrom(c.direct); err != nil {
+		return err
+	}
+	if m := c.machines[cluster.Clients]; m != nil {
+		c.clients = &Network{host: m.host, loopback: map[endpoint]string{}}
+		return c.forwardFrom(c.clients)
+	}
+	return nil
+}
+
+func (c *namespaces) forwardFrom(network *Network) error {
+	for name, n := range c.nodes {
+		destinations := map[string]string{"": n.place.Listen}
+		for port, addresses := range n.place.Ports {
+			destinations[port] = addresses.Listen
+		}
+		for port, destination := range destinations {
+			address, reservation, err := reservePort()
+			if err != nil {
+				return fmt.Errorf("reserve a loopback port for %s: %w", name, err)
+			}
+			door := c.proxies.Door(cluster.Link{From: cluster.Clients, To: name}, address, destination).Via(network.host.Dial, c.hub.Dial)
+			f := &forward{address: address, destination: destination, from: network, door: door, reservation: reservation}
+			n.doors = append(n.doors, door)
+			network.loopback[endpoint{name, port}], c.forwards[address] = address, f
+			forwards.Store(address, f)
+		}
+	}
+	return nil
+}
+
+func (f *forward) close() {
+	forwards.Delete(f.address)
+	f.reservation.Close()
+}
+
+// reservePort binds a socket to a free loopback port without listening. Connections are refused, and the
+// kernel assigns the port to no other socket, but a listener with SO_REUSEADDR can share it.
+func reservePort() (address string, reservation *os.File, err error) {
+	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return "", nil, err
+	}
+	reservation = os.NewFile(uintptr(fd), "port reservation")
+	var bound unix.Sockaddr
+	if err = unix.Bind(fd, &unix.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}); err == nil {
+		err = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1)
+	}
+	if err == nil {
+		bound, err = unix.Getsockname(fd)
+	}
+	if err != nil {
+		reservation.Close()
+		return "", nil, err
+	}
+	return fmt.Sprintf("127.0.0.1:%d", bound.(*unix.SockaddrInet4).Port), reservation, nil
+}
+
+func (c *namespaces) Address(name cluster.Node) string { return c.PortAddress(name, "") }
+
+func (c *namespaces) PortAddress(name cluster.Node, port string) string {
+	return c.direct.loopback[endpoint{name, port}]
+}
+
+func (c *namespaces) ClientAddress(name cluster.Node, port string) string {
+	return c.clients.loopback[endpoint{name, port}]
+}
+
+// Dial also accepts the nodes' own addresses and host names. It never uses the machine's network.
+func (c *namespaces) Dial(ctx context.Context, address string) (net.Conn, error) {
+	if f := c.forwards[address]; f != nil {
+		conn, err := f.from.host.Dial(ctx, f.destination)
+		if err == nil {
+			f.door.Reached()
+		}
+		return conn, err
+	}
+	name, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: err}
+	}
+	ip, err := netip.ParseAddr(name)
+	if err != nil {
+		if ip = c.names[strings.ToLower(name)]; !ip.IsValid() {
+			return nil, &net.OpError{Op: "dial", Net: "tcp", Err: &net.DNSError{Err: "no such node", Name: name, IsNotFound: true}}
+		}
+	}
+	from := c.direct
+	if origin.IsClient(ctx) {
+		from = c.clients
+	}
+	return from.host.Dial(ctx, net.JoinHostPort(ip.String(), port))
+}
