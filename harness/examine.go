@@ -24,6 +24,9 @@ type Sampler interface {
 
 // An Examination is what a short look at a target has shown, before any trial.
 type Examination struct {
+	// World is the name of the world in which the cluster ran.
+	World string
+
 	Serving []cluster.Node // through which clients went
 	Startup time.Duration  // until the cluster served
 	Looks   []Look         // at one workload each
@@ -86,12 +89,18 @@ func Examine(ctx context.Context, trial Trial, workloads []Sampler) (found Exami
 		return found, err
 	}
 	r := newRun(&trial)
-	left, err := r.onCluster(ctx, func(ctx context.Context) error {
+	examine := func(ctx context.Context) error {
+		found.World = r.World.Name()
 		r.watch.recordBy(func(crash history.Event) { found.Crashes = append(found.Crashes, crash) })
 		found.Serving, found.Startup = r.serving(), r.startup
 		e := examiner{run: r, began: time.Now(), Examination: &found}
 		return whyNot(ctx, e.examine(ctx, workloads))
-	})
+	}
+	left, err := r.onCluster(ctx, examine)
+	if left == nil && trial.fallBack(err) {
+		r = newRun(&trial)
+		left, err = r.onCluster(ctx, examine)
+	}
 	return found, errors.Join(err, left)
 }
 

@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"path"
 	"runtime"
 	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/internal/origin"
 )
 
 // A panicked is the error of a trial in which code that is not the harness's own
@@ -130,6 +132,10 @@ func (c clientSide) Address(node cluster.Node) string { return c.ClientAddress(n
 
 func (c clientSide) PortAddress(node cluster.Node, port string) string {
 	return c.ClientAddress(node, port)
+}
+
+func (c clientSide) Dial(ctx context.Context, address string) (net.Conn, error) {
+	return c.Cluster.Dial(origin.Client(ctx), address)
 }
 
 var errNoClient = errors.New("Open returned a nil client and a nil error")

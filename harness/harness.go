@@ -41,6 +41,9 @@ type Trial struct {
 	Workload Workload
 	Nemesis  Nemesis       // default: none
 	World    cluster.World // default: whatever the Target brings
+	// Fallback, if not nil, is the world in which the trial starts over if, once the cluster is ready,
+	// its nodes turn out to connect to each other past World's links.
+	Fallback cluster.World
 
 	Nodes       int           // default 5, at most MaxNodes
 	Concurrency int           // clients, spread evenly over the nodes that serve; default 4 a node
@@ -118,6 +121,8 @@ type Target struct {
 	Lacks []history.Kind
 	// World is where the target runs unless the Trial says otherwise.
 	World cluster.World
+	// WorldReason, if set, says why World was chosen. A trial in that world prints it.
+	WorldReason string
 	// Defaults are trial settings that suit this system.
 	Defaults Defaults
 	// Settings are tuning parameters that hunts vary from seed to seed.

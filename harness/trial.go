@@ -53,6 +53,9 @@ func Run(ctx context.Context, trial Trial) (*history.Run, checker.Result, error)
 		defer cancel()
 	}
 	recorded, result, left, err := newRun(&trial).live(ctx)
+	if left == nil && trial.fallBack(err) {
+		recorded, result, left, err = newRun(&trial).live(ctx)
+	}
 	if err != nil {
 		return recorded, result, errors.Join(err, left)
 	}
@@ -329,6 +332,9 @@ func (r *run) onCluster(ctx context.Context, do func(context.Context) error) (le
 	if _, stormed := stormOf(ctx); err != nil && !stormed { // a storm is a violation even at the start
 		return nil, whyNot(ctx, err)
 	}
+	if err := r.checkLinks(ctx); err != nil {
+		return nil, err
+	}
 	return nil, do(ctx)
 }
 
@@ -371,6 +377,9 @@ func (r *run) updateManifest() (err error) {
 
 // build has the world lay out the cluster.
 func (r *run) build(ctx context.Context) (err error) {
+	if own := r.Target.World; r.Target.WorldReason != "" && own != nil && own.Name() == r.World.Name() {
+		r.tell("using the %s world, because %s", own.Name(), r.Target.WorldReason)
+	}
 	r.tell("starting a %d-node cluster (world %s, seed %d) …", r.Nodes, r.World.Name(), r.Seed)
 	for _, note := range r.Target.Notes {
 		r.tell("%s", note)

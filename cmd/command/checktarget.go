@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -40,7 +41,7 @@ line or target file, 255 if the cluster does not start.`,
 		ValidArgsFunction: c.completeOneTarget,
 		RunE:              func(command *cobra.Command, args []string) error { return flags.checkTarget(command, args[0]) },
 	}
-	command.Flags().StringVar(&flags.world, "world", process.World().Name(), "`name` of the environment that runs the nodes: process or docker")
+	command.Flags().StringVar(&flags.world, "world", process.World().Name(), "`name` of the environment that runs the nodes: process, netns or docker")
 	command.Flags().IntVar(&flags.nodes, "nodes", 3, "number of nodes")
 	group(command.Flags(), clusterFlags, "world", "nodes")
 	command.Flags().DurationVar(&flags.timeout, "timeout", time.Second, "timeout of each client operation")
@@ -89,6 +90,9 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 		}
 	}()
 	trial := harness.Trial{Target: target, World: world, Nodes: f.nodes, Timeout: f.timeout, Timeouts: f.timeouts, Dir: dir, Progress: command.ErrOrStderr()}
+	if !command.Flags().Changed("world") {
+		trial = spec.AdaptWorld(command.Context(), trial)
+	}
 	found, err := harness.Examine(command.Context(), trial, samplers)
 	if err != nil {
 		keep = strings.Contains(err.Error(), dir)
@@ -96,10 +100,10 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 	}
 	out := command.OutOrStdout()
 	p := page{found, out}
-	fmt.Fprintf(out, "%s, world %s: %s ready after %.1f s\n\n", target, world.Name(), reports.Counted(f.nodes, "node"), found.Startup.Seconds())
+	fmt.Fprintf(out, "%s, world %s: %s ready after %.1f s\n\n", target, found.World, reports.Counted(f.nodes, "node"), found.Startup.Seconds())
 	p.table()
 	document := &checkTargetDocument{
-		Target: name, World: world.Name(), Nodes: f.nodes, Startup: found.Startup, Leader: found.Leader, Restart: found.Return,
+		Target: name, World: found.World, Nodes: f.nodes, Startup: found.Startup, Leader: found.Leader, Restart: found.Return,
 		Working: orEmpty(p.working()), Unsupported: orEmpty(p.unsupported()), Problems: orEmpty(p.problems()),
 	}
 	result := outputOf(command)

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/attach"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/cluster/kubernetes"
+	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -35,7 +36,7 @@ const attachWord = "attach:"
 const runDuration = harness.DefaultDuration
 
 // worlds are what --world names, besides.
-var worlds = []cluster.World{process.World(), docker.World(), kubernetes.World(), sim.World()}
+var worlds = []cluster.World{process.World(), netns.World(), docker.World(), kubernetes.World(), sim.World()}
 
 // trialFlags are what run and compare have in common.
 type trialFlags struct {
@@ -62,7 +63,7 @@ type trialFlags struct {
 
 func (f *trialFlags) register(command *cobra.Command, duration time.Duration) {
 	flags := command.Flags()
-	flags.StringVar(&f.world, "world", process.World().Name(), "`name` of the environment that runs the nodes: process, docker, kubernetes, sim (simulation), or attach:FILE (an existing cluster)")
+	flags.StringVar(&f.world, "world", process.World().Name(), "`name` of the environment that runs the nodes: process, netns, docker, kubernetes, sim (simulation), or attach:FILE (an existing cluster)")
 	flags.StringVar(&f.consent, "consent", "", "`name` of the attached cluster, to confirm that faults may damage it (--world attach:FILE only)")
 	flags.IntVar(&f.nodes, "nodes", 5, "number of nodes")
 	flags.StringArrayVar(&f.settings, "set", nil, "`NAME=VALUE` of a setting that the target declares; may be repeated")

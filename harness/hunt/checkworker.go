@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/env"
+	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/worker"
@@ -104,7 +105,7 @@ func (c *checkCall) inWorker(path string) Result {
 func (c *checkCall) resolve(ctx context.Context, described spec.Trial) (harness.Trial, error) {
 	trial, err := c.options.Catalog.Apply(ctx, described, c.trial)
 	trial.Command, trial.Repeat = c.command(described), nil
-	if program := trial.Target.Program; program != nil && trial.World.Name() == process.World().Name() {
+	if program := trial.Target.Program; program != nil && (trial.World.Name() == process.World().Name() || trial.World.Name() == netns.World().Name()) {
 		trial.Target.Program = func(place cluster.Place) cluster.Program { return c.asTest(program(place), place) }
 	}
 	return trial, err
@@ -119,7 +120,7 @@ func (c *checkCall) asTest(program cluster.Program, place cluster.Place) cluster
 	return program
 }
 
-// runNode runs a node of the process world and exits.
+// runNode runs a node of the process or netns world and exits.
 func (c *checkCall) runNode(encodedPlace string) {
 	var place cluster.Place
 	err := json.Unmarshal([]byte(encodedPlace), &place)

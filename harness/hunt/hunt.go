@@ -102,6 +102,19 @@ func Run(ctx context.Context, trial spec.Trial, options Options) (Result, error)
 	if err := options.complete(base.World); err != nil {
 		return Result{}, err
 	}
+	if reason := base.Target.WorldReason; trial.World == "" && reason != "" {
+		fmt.Fprintf(options.Progress, "%s: using the %s world, because %s\n", base.Target, base.World.Name(), reason)
+	}
+	probe := base
+	probe.Progress = options.Progress
+	if world, err := harness.ChooseWorld(ctx, probe); err != nil {
+		return Result{}, err
+	} else if world.Name() != base.World.Name() {
+		trial.World = world.Name()
+		if fixed, base, err = Resolve(ctx, trial, options.Catalog); err != nil {
+			return Result{}, err
+		}
+	}
 	binary, err := worker.Self(ctx, options.Catalog.Program, base.World, options.Progress)
 	if err != nil {
 		return Result{}, err

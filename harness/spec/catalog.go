@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -39,7 +40,7 @@ type Catalog struct {
 	// Target returns the target that Trial.Target names.
 	Target func(name string) (harness.Target, error)
 	// World returns the world that Trial.World names, or the target's default if that is empty.
-	// If World is nil, the worlds are the target's own, process and sim.
+	// If World is nil, the worlds are the target's own, process, netns and sim.
 	World func(t Trial, target harness.Target) (cluster.World, error)
 	// Workloads returns custom workloads, new ones on every call. It may be nil.
 	Workloads func() []harness.Workload
@@ -107,6 +108,9 @@ func (c Catalog) Resolve(ctx context.Context, t Trial) (harness.Trial, error) {
 	if trial, err = c.applySettings(withDefaults, trial); err != nil {
 		return harness.Trial{}, err
 	}
+	if t.World == "" {
+		trial = AdaptWorld(ctx, trial)
+	}
 	if c.Program != "" {
 		trial.Command = t.Command(c.Program)
 		trial.Repeat = func(timing harness.Timing) string { return t.withTiming(timing).Command(c.Program) }
@@ -151,6 +155,8 @@ func (c Catalog) world(t Trial, target harness.Target) (cluster.World, error) {
 		return target.World, nil
 	case t.World == "" || t.World == process.World().Name():
 		return process.World(), nil
+	case t.World == netns.World().Name():
+		return netns.World(), nil
 	case t.World == sim.World().Name():
 		return sim.World(), nil
 	}

@@ -52,6 +52,12 @@ var Worlds = []World{
 		conditions:  map[cluster.Fault]string{cluster.DiskFault: "Linux, /dev/fuse, and root or user namespaces"},
 	},
 	{
+		Name:        "netns",
+		Description: "local processes, each with its own IP address and host name, and with packet-level network faults",
+		Needs:       "Linux with unprivileged user namespaces, and the target's programs; for network faults, nftables and NFQUEUE",
+		conditions:  map[cluster.Fault]string{cluster.ClockFault: needsPtrace, cluster.DiskFault: "access to /dev/fuse"},
+	},
+	{
 		Name:        "docker",
 		Description: "containers, with packet-level network faults and a clock for each node",
 		Needs:       "a Docker engine; for network faults, nftables and NFQUEUE in its kernel",

@@ -14,6 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
@@ -64,6 +65,7 @@ type answer struct {
 // A client implements workloads.AnyClient by a program that others have written.
 type client struct {
 	programs *programs
+	network  *netns.Network // in which the program runs; nil for the machine's
 	codec    harness.ValueCodec
 	life     context.Context // which Close ends, and with it a call that hangs
 	end      context.CancelFunc
@@ -130,7 +132,7 @@ func (c *client) open(ctx context.Context) (err error) {
 		return nil
 	}
 	if c.program == nil {
-		if c.program, err = c.programs.take(); err != nil {
+		if c.program, err = c.programs.take(c.network); err != nil {
 			return err
 		}
 	}

@@ -41,6 +41,7 @@ type file struct {
 	Environment map[string]text   `json:"environment,omitempty" jsonschema:"environment variables of each node"`
 	Files       map[string]text   `json:"files,omitempty" jsonschema:"files to write into a node's directory before each start, as a map from name to content"`
 	Data        []text            `json:"data,omitempty" jsonschema:"absolute paths of container directories that disk faults affect, in addition to .Data (default: the volumes of the image and the Compose service)"`
+	Port        *int              `json:"port,omitempty" jsonschema:"main port of every node, which the extra ports follow; each node then needs its own IP address, so the default world is netns"`
 	Ports       []string          `json:"ports,omitempty" jsonschema:"names of the extra ports that each node needs"`
 	Image       text              `json:"image,omitempty" jsonschema:"container image for --world docker; without program, the image's default command runs"`
 	Ready       inquiry           `json:"ready,omitempty" jsonschema:"readiness check that each node must pass before a trial starts: read, write, or a step"`
@@ -185,7 +186,7 @@ func (f *file) validate() error {
 	if err := f.Claims.Validate(); err != nil {
 		return fmt.Errorf("claims: guarantees: %w", err)
 	}
-	if err := cmp.Or(f.Trial.validate(), f.validateSteps()); err != nil {
+	if err := cmp.Or(f.Trial.validate(), f.validateWorld(), f.validateSteps()); err != nil {
 		return err
 	}
 	if _, err := f.withSettings(cluster.Place{}); err != nil {

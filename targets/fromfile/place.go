@@ -16,6 +16,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
+	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/targets/images"
 )
 
@@ -62,6 +63,8 @@ func (f *file) fits(world string) error {
 		return errors.New("missing key \"image\", which is required to run nodes in containers; add it, or use --world process")
 	case world != docker.World().Name() && f.project != nil:
 		return errors.New("a target that uses a Compose file requires --world docker")
+	case world != "" && world != netns.World().Name() && world != docker.World().Name() && f.needsAddresses() != "":
+		return fmt.Errorf("the target file %s, which requires --world netns or docker", f.needsAddresses())
 	}
 	return nil
 }

@@ -9,10 +9,12 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 )
 
 const (
@@ -44,20 +46,23 @@ func (p *programs) open(seat request) *client {
 	defer p.mu.Unlock()
 	p.clients++
 	life, end := context.WithCancel(context.Background())
-	return &client{programs: p, life: life, end: end, seat: seat}
+	network, address, ports := inside(seat.Address, seat.Ports)
+	seat.Address, seat.Ports = address, ports
+	return &client{programs: p, network: network, life: life, end: end, seat: seat}
 }
 
-// take returns a program that nobody uses.
-func (p *programs) take() (*program, error) {
+// take returns a program that nobody uses, and that runs in the network.
+func (p *programs) take(network *netns.Network) (*program, error) {
 	p.mu.Lock()
-	if last := len(p.idle) - 1; last >= 0 {
-		taken := p.idle[last]
-		p.idle = p.idle[:last]
-		p.mu.Unlock()
-		return taken, nil
+	for i, idle := range slices.Backward(p.idle) {
+		if idle.network == network {
+			p.idle = slices.Delete(p.idle, i, i+1)
+			p.mu.Unlock()
+			return idle, nil
+		}
 	}
 	p.mu.Unlock()
-	return start(p.command, p.dir)
+	return start(p.command, p.dir, network)
 }
 
 // give takes a program back, and ends it if it owes an answer.
@@ -93,6 +98,10 @@ func (p *programs) close(had *program) {
 // A program carries out operations for one client at a time.
 type program struct {
 	command  *exec.Cmd
+	network  *netns.Network
+	kill     func() // also what a script has started
+	wait     func() error
+	exit     error // of wait
 	in, out  *os.File
 	lines    *bufio.Reader // of out
 	said     tail
@@ -104,10 +113,9 @@ type program struct {
 	ended    chan struct{}
 }
 
-func start(command []string, dir string) (*program, error) {
-	p := &program{command: exec.Command(command[0], command[1:]...), started: time.Now(), ended: make(chan struct{})}
+func start(command []string, dir string, network *netns.Network) (*program, error) {
+	p := &program{command: exec.Command(command[0], command[1:]...), network: network, started: time.Now(), ended: make(chan struct{})}
 	p.command.Dir, p.command.Stderr, p.command.WaitDelay = dir, &p.said, endPatience
-	p.command.SysProcAttr = groupLeader() // as Ctrl-C is for the harness
 	stdin, in, err := os.Pipe()
 	if err != nil {
 		return nil, err
@@ -141,7 +149,8 @@ func (p *program) fork() error {
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		forking.Lock()
-		err := p.command.Start()
+		var err error
+		p.kill, p.wait, err = launch(p.command, p.network)
 		forking.Unlock()
 		started <- err
 		if err == nil {
@@ -154,12 +163,11 @@ func (p *program) fork() error {
 // finish has the program end: by itself, if it owes nothing.
 func (p *program) finish() {
 	p.in.Close()
-	kill := func() { syscall.Kill(-p.command.Process.Pid, syscall.SIGKILL) } // also what a script has started
 	if p.owes {
-		kill()
+		p.kill()
 	}
-	late := time.AfterFunc(endPatience, kill)
-	p.command.Wait() // how it ended, its ProcessState says
+	late := time.AfterFunc(endPatience, p.kill)
+	p.exit = p.wait()
 	late.Stop()
 	close(p.ended)
 	p.out.Close()
@@ -247,7 +255,11 @@ type hopeless struct{ error }
 // died tells how a program ended that should not have.
 func (p *program) died() error {
 	p.end()
-	return hopeless{fmt.Errorf("the client program exited unexpectedly (%s): %s", p.command.ProcessState, cmp.Or(p.said.lastLine(), "no output on standard error"))}
+	how := "exit status 0"
+	if p.exit != nil && !errors.Is(p.exit, exec.ErrWaitDelay) {
+		how = p.exit.Error()
+	}
+	return hopeless{fmt.Errorf("the client program exited unexpectedly (%s): %s", how, cmp.Or(p.said.lastLine(), "no output on standard error"))}
 }
 
 // A tail keeps the last saidLimit bytes. The process that writes has ended when it is read.

@@ -17,7 +17,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 
 	goredis "github.com/redis/go-redis/v9"
 
@@ -327,17 +326,17 @@ func (a *asker) askHTTP(ctx context.Context, address string, s *step, r *reply) 
 
 // run returns what a program writes.
 func run(ctx context.Context, command []text, q question) (any, error) {
+	network, address, ports := inside(q.Address, q.Ports)
+	q.Address, q.Ports = address, ports
 	words, err := fill(command, q)
 	if err != nil {
 		return nil, harness.Definite(err)
 	}
 	var said bounded
 	var complaint tail
-	program := exec.CommandContext(ctx, words[0], words[1:]...)
+	program := exec.Command(words[0], words[1:]...)
 	program.Dir, program.WaitDelay, program.Stdout, program.Stderr = q.Dir, endPatience, &said, &complaint
-	program.SysProcAttr = groupLeader()
-	program.Cancel = func() error { return syscall.Kill(-program.Process.Pid, syscall.SIGKILL) } // also what a script has started
-	switch err := program.Run(); {
+	switch err := runIn(ctx, program, network); {
 	case said.full:
 		return nil, fmt.Errorf("%s: %w", words[0], errLarge)
 	case err != nil:

@@ -55,6 +55,8 @@ func Target(word string) (harness.Target, error) {
 		Name: f.Name, Options: canonical, File: f.path, Claim: f.Claims, Lacks: f.Lacks, Ports: f.Ports, LogFiles: f.Logs.Files, Elected: f.Logs.Elected.Regexp,
 		Program: s.runs(chosen), Settings: f.settings(), Defaults: f.Trial.defaults(filepath.Dir(f.path)),
 	}
+	target.World, target.WorldReason = f.world()
+	target.Services.Port = valueOf(f.Port)
 	target.Probe, target.Sometimes = s.probe(), f.Logs.sometimes()
 	for _, p := range f.Logs.Patterns {
 		target.LogPatterns = append(target.LogPatterns, p.Regexp)

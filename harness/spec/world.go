@@ -1,0 +1,37 @@
+package spec
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/netns"
+	"github.com/rashomon-io/rashomon/harness/cluster/process"
+)
+
+// AdaptWorld is for a trial whose world the user did not choose. If the trial runs a target file in the
+// process world, AdaptWorld moves it to the netns world when only that has one of its faults. Otherwise,
+// if it has network faults, netns becomes its Fallback. A trial without a Nemesis counts as having them.
+func AdaptWorld(ctx context.Context, trial harness.Trial) harness.Trial {
+	if trial.Target.File == "" || trial.Target.World != nil || trial.World.Name() != process.World().Name() {
+		return trial
+	}
+	needs := []cluster.Fault{cluster.CutFault}
+	if trial.Nemesis != nil {
+		needs = trial.Nemesis.Needs()
+	}
+	namespaces := netns.World()
+	for _, fault := range needs {
+		if slices.Contains(cluster.Faults, fault) && trial.World.Supports(ctx, fault) != nil && namespaces.Supports(ctx, fault) == nil {
+			trial.World, trial.Target.World, trial.Fallback = namespaces, namespaces, nil
+			trial.Target.WorldReason = fmt.Sprintf("the process world cannot inject %s faults", fault)
+			break
+		}
+		if fault == cluster.CutFault || fault == cluster.DelayFault || fault == cluster.RateFault {
+			trial.Fallback = namespaces
+		}
+	}
+	return trial
+}

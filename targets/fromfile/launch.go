@@ -1,0 +1,49 @@
+package fromfile
+
+import (
+	"context"
+	"os/exec"
+	"syscall"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/netns"
+)
+
+// launch starts a client's command in a cluster's network, or on the machine's if that is nil. The
+// function kill ends the command's process group, and wait is like cmd.Wait.
+func launch(cmd *exec.Cmd, network *netns.Network) (kill func(), wait func() error, err error) {
+	if network != nil {
+		return network.Start(cmd)
+	}
+	cmd.SysProcAttr = groupLeader() // Ctrl-C is for the harness
+	if err := cmd.Start(); err != nil {
+		return nil, nil, err
+	}
+	return func() { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }, cmd.Wait, nil
+}
+
+// runIn runs a command to its end, or kills it when ctx ends.
+func runIn(ctx context.Context, cmd *exec.Cmd, network *netns.Network) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	kill, wait, err := launch(cmd, network)
+	if err != nil {
+		return err
+	}
+	defer context.AfterFunc(ctx, kill)()
+	return wait()
+}
+
+// inside returns the network in which a program for the node at address runs, and the node's addresses
+// as that program must use them. Outside the netns world, the network is nil and nothing changes.
+func inside(address string, ports map[string]string) (*netns.Network, string, map[string]string) {
+	network := netns.NetworkOf(address)
+	if network == nil {
+		return nil, address, ports
+	}
+	translated := make(map[string]string, len(ports))
+	for name, port := range ports {
+		translated[name] = network.Address(port)
+	}
+	return network, network.Address(address), translated
+}

@@ -1,0 +1,136 @@
+package fromfile
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"net"
+	"slices"
+	tree "text/template/parse"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/docker"
+	"github.com/rashomon-io/rashomon/harness/cluster/netns"
+	"github.com/rashomon-io/rashomon/harness/cluster/process"
+)
+
+// addressFields are the fields of a place that need a world in which each node has its own address.
+var addressFields = []string{"IP", "IPs", "Host", "Hosts"}
+
+// IP is the node's own address.
+func (p place) IP() string { return p.IPs()[p.Node] }
+
+// IPs maps each node to its address.
+func (p place) IPs() map[cluster.Node]string {
+	ips := map[cluster.Node]string{}
+	for node, address := range p.Peers {
+		ips[node], _, _ = net.SplitHostPort(address)
+	}
+	return ips
+}
+
+// Host is the node's host name.
+func (p place) Host() string { return p.Node }
+
+// Hosts maps each node to its host name.
+func (p place) Hosts() map[cluster.Node]string {
+	hosts := map[cluster.Node]string{}
+	for node := range p.Peers {
+		hosts[node] = node
+	}
+	return hosts
+}
+
+// world returns the file's default world and the reason for it, or nil if any world will do.
+func (f *file) world() (cluster.World, string) {
+	for _, world := range []cluster.World{process.World(), netns.World(), docker.World()} {
+		if world.Name() == f.Trial.World {
+			return world, "the target file names it"
+		}
+	}
+	if need := f.needsAddresses(); need != "" && len(f.Program) > 0 && f.Compose == "" {
+		return netns.World(), "the target file " + need
+	}
+	return nil, ""
+}
+
+func (f *file) validateWorld() error {
+	if last := math.MaxUint16 - len(f.Ports); f.Port != nil && (*f.Port < 1 || *f.Port > last) {
+		return fmt.Errorf("port: %d is out of range (want 1 to %d)", *f.Port, last)
+	}
+	if f.Trial.World == "" {
+		return nil
+	}
+	if world, _ := f.world(); world == nil || world.Name() != f.Trial.World {
+		return fmt.Errorf("trial: world: invalid value %q (want process, netns or docker)", f.Trial.World)
+	}
+	if f.Trial.World != docker.World().Name() && len(f.Program) == 0 {
+		return errors.New("trial: world: a target without program runs only in docker")
+	}
+	if f.Compose != "" {
+		return nil
+	}
+	if err := f.fits(f.Trial.World); err != nil {
+		return fmt.Errorf("trial: world: %w", err)
+	}
+	return nil
+}
+
+// needsAddresses returns what in the file requires an IP address for each node, or "".
+func (f *file) needsAddresses() string {
+	if f.Port != nil {
+		return fmt.Sprintf("gives every node the port %d", *f.Port)
+	}
+	var used []string
+	for _, t := range slices.Concat(f.Program, f.Data, slices.Collect(maps.Values(f.Environment)), slices.Collect(maps.Values(f.Files))) {
+		if !t.isEmpty() {
+			for _, defined := range t.template.Templates() {
+				used = append(used, fieldsIn(defined.Root)...)
+			}
+		}
+	}
+	for _, field := range addressFields {
+		if slices.Contains(used, field) {
+			return "uses ." + field
+		}
+	}
+	return ""
+}
+
+// fieldsIn returns the first name of every field chain in a template, such as Ports for .Ports.db.
+func fieldsIn(node tree.Node) (names []string) {
+	var children []tree.Node
+	switch n := node.(type) {
+	case *tree.FieldNode:
+		return n.Ident[:1]
+	case *tree.VariableNode:
+		return n.Ident[1:min(2, len(n.Ident))]
+	case *tree.ListNode:
+		if n != nil {
+			children = n.Nodes
+		}
+	case *tree.PipeNode:
+		if n != nil {
+			for _, command := range n.Cmds {
+				children = append(children, command.Args...)
+			}
+		}
+	case *tree.ChainNode:
+		children = []tree.Node{n.Node}
+	case *tree.ActionNode:
+		children = []tree.Node{n.Pipe}
+	case *tree.TemplateNode:
+		children = []tree.Node{n.Pipe}
+	case *tree.IfNode:
+		children = []tree.Node{n.Pipe, n.List, n.ElseList}
+	case *tree.RangeNode:
+		children = []tree.Node{n.Pipe, n.List, n.ElseList}
+	case *tree.WithNode:
+		children = []tree.Node{n.Pipe, n.List, n.ElseList}
+	}
+	for _, child := range children {
+		names = append(names, fieldsIn(child)...)
+	}
+	return names
+}
