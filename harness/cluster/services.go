@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"net/netip"
 	"time"
 )
 
@@ -21,13 +22,58 @@ type Services struct {
 	// After says what must have become of others before a node, or a companion, starts for the
 	// first time; all by name.
 	After map[string]map[string]Stage
+	// Restarts is how many times a service is restarted after it fails, by name. A node is restarted
+	// only until AwaitCompanions is called, and a companion only until it has been healthy.
+	Restarts map[string]int
+	// Builds has the images that the world builds, by their name in Container.Image.
+	Builds map[string]Build
+	// Subnet contains every Host.Address. If it is zero, the world chooses all addresses.
+	Subnet Subnet
 }
+
+// A Build describes how to build an image.
+type Build struct {
+	Context    string // absolute path of a directory
+	Dockerfile string // absolute path; ignored if Inline is set
+	Inline     string // the text of a Dockerfile
+	Args       map[string]string
+	Target     string // the stage to build; empty means the last
+	NoCache    bool
+	// Fallback builds the image only if the engine does not have it and cannot pull it.
+	Fallback bool
+}
+
+// A Subnet is the IPv4 address range of a cluster's network.
+type Subnet struct {
+	Prefix  netip.Prefix
+	Gateway netip.Addr // zero means the first address
+	// Required makes it an error if the range is in use. Otherwise the world reports that, and
+	// chooses all addresses itself.
+	Required bool
+}
+
+// A PublishedPort is a TCP port of a node that clients can also reach at a fixed port of 127.0.0.1,
+// over the links between Clients and the node.
+type PublishedPort struct {
+	Host, Node int
+	// Required makes it an error if the host's port is in use. Otherwise the world reports that,
+	// and does not publish the port.
+	Required bool
+}
+
+// ExposedPort in Host.Ports stands for the only TCP port that the node's image exposes.
+const ExposedPort = -1
 
 // A Host has further names.
 type Host struct {
 	Name    string   // its own, if that is not the one of the service
 	Aliases []string // by which others find it, besides all its other names
 	Knows   []string // NAME:ADDRESS, of hosts outside the cluster
+	// Address is a static address in Services.Subnet, or zero.
+	Address netip.Addr
+	// Ports overrides a node's port numbers, by the names in Spec.Ports. The main port's name is empty.
+	Ports     map[string]int
+	Published []PublishedPort
 }
 
 // A Stage is how far a node or companion has come. It does not go back.
@@ -41,14 +87,15 @@ const (
 
 // A Check is a command that succeeds in a container once that serves. It is not asked again.
 type Check struct {
-	Command  []string
-	Patience time.Duration // until it must have succeeded
+	Command  []string      // empty means the image's HEALTHCHECK, with its timing
+	Patience time.Duration // until it must have succeeded, if another service waits for it
+	Timeout  time.Duration // of one attempt; at least 30 seconds are allowed
 }
 
 // An Accompanied is a Cluster that may have companions.
 type Accompanied interface {
 	Cluster
 	// AwaitCompanions returns nil once each has started, and is healthy if it has a Check. It
-	// must not be called before the nodes have been started.
+	// also waits for services that are being restarted. It must not be called before the nodes have been started.
 	AwaitCompanions(context.Context) error
 }

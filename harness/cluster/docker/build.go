@@ -64,19 +64,20 @@ func (c *containers) names(name string) (host string, all []string) {
 func (n *node) createHolder(ctx context.Context) error {
 	var ports []string
 	bindings := network.PortMap{}
-	for i := range 1 + len(n.spec.Ports) {
-		ports = append(ports, exposed(n.port()+i).String())
-		bindings[exposed(n.port()+i)] = []network.PortBinding{{HostIP: n.engine.bind}}
+	for _, port := range n.portNumbers() {
+		ports = append(ports, exposed(port).String())
+		bindings[exposed(port)] = []network.PortBinding{{HostIP: n.engine.bind}}
 	}
 	host, names := n.names(n.name)
 	var err error
 	n.holder, err = n.create(ctx, n.name+"-holder", testcontainers.ContainerRequest{
-		Image:          n.image,
-		Cmd:            []string{"holder"},
-		ExposedPorts:   ports,
-		Networks:       []string{n.network},
-		NetworkAliases: map[string][]string{n.network: names},
-		ConfigModifier: func(config *container.Config) { config.Hostname = host },
+		Image:                    n.image,
+		Cmd:                      []string{"holder"},
+		ExposedPorts:             ports,
+		Networks:                 []string{n.network},
+		NetworkAliases:           map[string][]string{n.network: names},
+		EndpointSettingsModifier: n.assignAddress(n.name),
+		ConfigModifier:           func(config *container.Config) { config.Hostname = host },
 		HostConfigModifier: func(host *container.HostConfig) {
 			host.NetworkMode = container.NetworkMode(n.network)
 			host.ExtraHosts = n.spec.Services.Hosts[n.name].Knows
@@ -108,8 +109,9 @@ func (n *node) createHolder(ctx context.Context) error {
 		return fmt.Errorf("the node is attached to several networks (%q), so a partition could not isolate it", slices.Sorted(maps.Keys(settings.Networks)))
 	}
 	n.ip = settings.Networks[n.network].IPAddress
-	for i := range len(bindings) {
-		n.addresses = append(n.addresses, n.engine.address(settings.Ports[exposed(n.port()+i)][0].HostPort))
+	n.addresses = map[int]string{}
+	for _, port := range n.portNumbers() {
+		n.addresses[port] = n.engine.address(settings.Ports[exposed(port)][0].HostPort)
 	}
 	return n.createAgent(ctx)
 }
@@ -167,7 +169,7 @@ func (n *node) createTarget(ctx context.Context, program cluster.Program) error 
 	image := cmp.Or(n.own, n.image)
 	if program.Container.Image != "" {
 		var err error
-		if image, err = n.engine.imageOf(ctx, program.Container, nil); err != nil {
+		if image, err = n.imageOf(ctx, program.Container, nil); err != nil {
 			return err
 		}
 	}
@@ -210,7 +212,10 @@ func (n *node) createTarget(ctx context.Context, program cluster.Program) error 
 		HostConfigModifier: func(host *container.HostConfig) {
 			n.join(host)
 			configureHost(host, program)
-			host.Mounts = append(n.volumes(program), n.volume(n.name+"-data", n.volumeDir()))
+			host.Mounts = n.volumes(program)
+			if program.Container.Volumes[n.volumeDir()] == "" {
+				host.Mounts = append(host.Mounts, n.volume(n.name+"-data", n.volumeDir()))
+			}
 			if (n.clocks || onDisk) && program.Container.Image != "" {
 				host.Mounts = append(host.Mounts, n.gateMount(true))
 			}
@@ -230,6 +235,7 @@ func (n *node) createTarget(ctx context.Context, program cluster.Program) error 
 	if err := n.engine.write(ctx, id, files); err != nil || !first {
 		return err
 	}
+	n.stale = len(n.spec.Services.After[n.name]) > 0
 	return n.seedDataDirs(ctx)
 }
 

@@ -1,7 +1,6 @@
 package docker
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -12,21 +11,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/api/types/container"
-	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
-)
-
-const (
-	// checkPause is between two Checks, each of which starts a process.
-	checkPause = 200 * time.Millisecond
-	// checkTimeout bounds one Check, as Docker does unless told otherwise.
-	checkTimeout = 30 * time.Second
 )
 
 // A company is the companions of a cluster, and who waits for whom. Each companion is one
@@ -39,6 +29,11 @@ type company struct {
 
 	mu      sync.Mutex
 	reached map[milestone]chan struct{} // closed when it is
+	// unsettled has the last failure of each service that is being restarted.
+	unsettled map[string]string
+	unhealthy map[string]error // the last failure of each Check
+	restarts  map[cluster.Node]int
+	begun     bool // the cluster has started, so nodes are no longer restarted or checked
 }
 
 // A milestone is what others wait for.
@@ -48,7 +43,8 @@ type milestone struct {
 }
 
 func newCompany(c *containers) *company {
-	all := &company{containers: c, reached: map[milestone]chan struct{}{}}
+	all := &company{containers: c, reached: map[milestone]chan struct{}{},
+		unsettled: map[string]string{}, unhealthy: map[string]error{}, restarts: map[cluster.Node]int{}}
 	all.life, all.end = context.WithCancelCause(context.Background())
 	return all
 }
@@ -61,6 +57,25 @@ func (c *company) at(m milestone) chan struct{} {
 		c.reached[m] = make(chan struct{})
 	}
 	return c.reached[m]
+}
+
+func (c *company) hasReached(m milestone) bool {
+	select {
+	case <-c.at(m):
+		return true
+	default:
+		return false
+	}
+}
+
+// pause sleeps, and reports whether the cluster is still running.
+func (c *company) pause(length time.Duration) bool {
+	select {
+	case <-time.After(length):
+		return true
+	case <-c.life.Done():
+		return false
+	}
 }
 
 // reach lets those go on who wait for the milestone, and returns whether it is new.
@@ -78,12 +93,15 @@ func (c *company) reach(m milestone) bool {
 }
 
 // createCompanions creates the containers, each of which starts as soon as it may.
-func (c *containers) createCompanions(ctx context.Context) error {
+func (c *containers) createCompanions(ctx context.Context) (err error) {
+	// None starts before all exist, because creating a container writes files to shared volumes.
+	ids := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(c.spec.Services.Companions)) {
-		id, err := c.createCompanion(ctx, name)
-		if err != nil {
+		if ids[name], err = c.createCompanion(ctx, name); err != nil {
 			return fmt.Errorf("cannot create auxiliary service %s: %w", name, err)
 		}
+	}
+	for name, id := range ids {
 		c.company.running.Go(func() { c.company.accompany(name, id) })
 	}
 	return nil
@@ -93,7 +111,7 @@ func (c *containers) createCompanion(ctx context.Context, name string) (id strin
 	program := c.spec.Services.Companions[name]
 	image := cmp.Or(c.own, c.image)
 	if program.Container.Image != "" {
-		if image, err = c.engine.imageOf(ctx, program.Container, c.spec.Progress); err != nil {
+		if image, err = c.imageOf(ctx, program.Container, c.spec.Progress); err != nil {
 			return "", err
 		}
 	}
@@ -105,11 +123,12 @@ func (c *containers) createCompanion(ctx context.Context, name string) (id strin
 	ctx, cancel := uninterrupted(ctx)
 	defer cancel()
 	id, err = c.create(ctx, "companion-"+name, testcontainers.ContainerRequest{
-		Image:          image,
-		Entrypoint:     entrypoint,
-		Cmd:            program.Args,
-		Networks:       []string{c.network},
-		NetworkAliases: map[string][]string{c.network: names},
+		Image:                    image,
+		Entrypoint:               entrypoint,
+		Cmd:                      program.Args,
+		Networks:                 []string{c.network},
+		NetworkAliases:           map[string][]string{c.network: names},
+		EndpointSettingsModifier: c.assignAddress(name),
 		ConfigModifier: func(config *container.Config) {
 			configure(config, program)
 			config.Hostname = host
@@ -127,25 +146,45 @@ func (c *containers) createCompanion(ctx context.Context, name string) (id strin
 	return id, errors.Join(c.engine.write(ctx, id, program.Container.Files), c.engine.write(ctx, id, program.Files))
 }
 
-// accompany has a companion run, once it may, until it ends.
+// accompany runs a companion, once it may, until it completes or has used up its restarts.
 func (c *company) accompany(name, id string) {
 	if c.await(c.life, name) != nil { // of which somebody else has told
 		return
 	}
-	output, err := logs.OpenOutput(filepath.Join(c.spec.Logs, name), name, "start 1")
+	defer c.settle(name)
+	for start := 1; ; start++ {
+		failure, exited := c.runCompanion(name, id, start)
+		switch {
+		case failure == "":
+			c.reach(milestone{name, cluster.Completed})
+			return
+		case !exited || c.hasReached(milestone{name, cluster.Healthy}) || start > c.spec.Services.Restarts[name]:
+			c.lose(name, failure+afterRestarts(start-1))
+			return
+		}
+		c.restarting(name, failure, start)
+		if !c.pause(restartPause(start)) {
+			return
+		}
+	}
+}
+
+// runCompanion runs a companion once. It returns how that failed, if it did, and whether the program
+// ran and exited.
+func (c *company) runCompanion(name, id string, start int) (failure string, exited bool) {
+	output, err := logs.OpenOutput(filepath.Join(c.spec.Logs, name), name, fmt.Sprintf("start %d", start))
 	if err != nil {
-		c.lose(name, "could not open its log: "+err.Error())
-		return
+		return "could not open its log: " + err.Error(), false
 	}
 	defer output.Close()
 	ctx, cancel := uninterrupted(c.life)
 	defer cancel()
 	r, err := c.engine.run(ctx, id, output, nil)
 	if err != nil {
-		c.lose(name, "failed to start: "+err.Error())
-		return
+		return "failed to start: " + err.Error(), false
 	}
 	c.started(name, func() string { return id })
+	defer time.AfterFunc(stableAfter, func() { c.settle(name) }).Stop()
 	defer context.AfterFunc(c.life, r.forget)()
 	r.Await()
 	var end string
@@ -155,14 +194,13 @@ func (c *company) accompany(name, id string) {
 	case ending.Lost != nil:
 		end = ending.Lost.Error()
 	default:
-		end = "exited: " + ending.Status()
+		end, exited = "exited: "+ending.Status(), true
 	}
 	output.Stderr.Mark(end)
 	if r.err != nil || r.status != 0 {
-		c.lose(name, end)
-		return
+		return end, exited
 	}
-	c.reach(milestone{name, cluster.Completed})
+	return "", exited
 }
 
 // lose tells that a companion, or a node's Check, has failed, unless somebody has, or the cluster
@@ -182,30 +220,6 @@ func (c *company) started(name string, id func() string) {
 	check, is := c.spec.Services.Checks[name]
 	if c.reach(milestone{name, cluster.Started}) && is {
 		c.running.Go(func() { c.check(name, id, check) })
-	}
-}
-
-// check asks whether somebody is healthy, until that is so or takes too long. On a busy machine one
-// answer may take longer than that, and is still awaited.
-func (c *company) check(name string, id func() string, check cluster.Check) {
-	began := time.Now()
-	pause := time.NewTicker(checkPause)
-	defer pause.Stop()
-	for {
-		err := c.engine.execute(c.life, id(), check.Command)
-		if err == nil {
-			c.reach(milestone{name, cluster.Healthy})
-			return
-		}
-		if time.Since(began) >= check.Patience {
-			c.lose(name, fmt.Sprintf("is not healthy after %v: %v", check.Patience, err))
-			return
-		}
-		select {
-		case <-pause.C:
-		case <-c.life.Done():
-			return
-		}
 	}
 }
 
@@ -231,44 +245,38 @@ func (c *company) awaitAll(ctx context.Context) error {
 			return err
 		}
 	}
-	return nil
+	return c.begin(ctx)
 }
 
 func (c *company) awaitOne(ctx context.Context, m milestone) error {
+	var completed chan struct{} // A job that has completed cannot become healthy, and need not.
+	if m.stage == cluster.Healthy {
+		completed = c.at(milestone{m.name, cluster.Completed})
+	}
 	select {
 	case <-c.at(m):
+		return nil
+	case <-completed:
 		return nil
 	case <-c.life.Done():
 		return context.Cause(c.life)
 	case <-ctx.Done():
-		return fmt.Errorf("%s is not %s yet: %w", m.name, m.stage, context.Cause(ctx))
+		return fmt.Errorf("%s is not %s yet: %w%s", m.name, m.stage, context.Cause(ctx), c.lastFailure(m.name))
 	}
+}
+
+// lastFailure returns the end of an error message about a service that has not come up.
+func (c *company) lastFailure(name string) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if failure := c.unsettled[name]; failure != "" {
+		return fmt.Sprintf("; it last %s; see %s", failure, filepath.Join(c.spec.Logs, name))
+	}
+	if err := c.unhealthy[name]; err != nil {
+		return fmt.Sprintf("; last health check: %v", err)
+	}
+	return ""
 }
 
 // dismiss has nobody start any more, nor be missed.
 func (c *company) dismiss() { c.end(lifecycle.ErrClosed) }
-
-// execute carries out a command in a container. If it fails, the error has its first words.
-func (e *engine) execute(ctx context.Context, id string, command []string) error {
-	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
-	defer cancel()
-	created, err := e.api.ExecCreate(ctx, id, client.ExecCreateOptions{Cmd: command, AttachStdout: true, AttachStderr: true})
-	if err != nil {
-		return err
-	}
-	attached, err := e.api.ExecAttach(ctx, created.ID, client.ExecAttachOptions{})
-	if err != nil {
-		return err
-	}
-	defer attached.Close()
-	defer context.AfterFunc(ctx, attached.Close)()
-	var said bytes.Buffer
-	if _, err := stdcopy.StdCopy(&said, &said, attached.Reader); err != nil {
-		return errors.Join(ctx.Err(), err)
-	}
-	ended, err := e.api.ExecInspect(ctx, created.ID, client.ExecInspectOptions{})
-	if err == nil && ended.ExitCode != 0 {
-		err = fmt.Errorf("%q: exit status %d: %.200s", command, ended.ExitCode, bytes.TrimSpace(said.Bytes()))
-	}
-	return err
-}

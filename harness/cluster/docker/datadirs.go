@@ -50,9 +50,24 @@ func sharedVolumes(groups ...map[string]cluster.Program) map[string]bool {
 	return shared
 }
 
+// concurrentVolumes returns the names of the volumes that programs may use at the same time. A volume
+// that one node shares only with jobs that complete before it starts is that node's own.
+func concurrentVolumes(nodes map[cluster.Node]cluster.Program, services cluster.Services) map[string]bool {
+	shared := sharedVolumes(nodes, services.Companions)
+	for node, program := range nodes {
+		others := maps.Clone(services.Companions)
+		maps.DeleteFunc(others, func(name string, _ cluster.Program) bool { return services.After[node][name] == cluster.Completed })
+		concurrent := sharedVolumes(nodes, others)
+		for _, volume := range program.Container.Volumes {
+			shared[volume] = concurrent[volume]
+		}
+	}
+	return shared
+}
+
 // dataDirs returns the directories to put on a node's disk: Place.Data and those that the
 // program names, or else the volumes of the program and its image. None lies within another.
-// It returns nil if Place.Data is the only one.
+// It returns nil if Place.Data is the only one, and the program mounts no volume of its own there.
 func dataDirs(program cluster.Program, imageVolumes []string, shared map[string]bool) ([]string, error) {
 	// Binding a directory would hide these mounts, or replace them with something durable and private.
 	reserved := map[string]string{path.Dir(binary): "rashomon's own directory", agent.DiskRoot: "rashomon's own directory"}
@@ -63,6 +78,9 @@ func dataDirs(program cluster.Program, imageVolumes []string, shared map[string]
 		if shared[volume] {
 			reserved[path.Clean(dir)] = "a volume that is shared with another container"
 		}
+	}
+	if why := reserved[data]; why != "" {
+		return nil, fmt.Errorf("cannot inject disk faults into the data directory %s, which is %s; give each node its own volume, or run without disk faults", data, why)
 	}
 	candidates, named := program.DataDirs, program.DataDirs != nil
 	if !named {
@@ -87,7 +105,7 @@ func dataDirs(program cluster.Program, imageVolumes []string, shared map[string]
 			outermost = append(outermost, dir)
 		}
 	}
-	if len(outermost) == 1 {
+	if len(outermost) == 1 && program.Container.Volumes[data] == "" {
 		return nil, nil
 	}
 	return outermost, nil

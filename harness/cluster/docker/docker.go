@@ -25,6 +25,8 @@
 // past all faults of links. Nodes are never told that port: peers that met there
 // would meet behind a partition's back.
 //
+// Services may ask for static addresses and for fixed ports on loopback; see subnet.go and ports.go.
+//
 // Whoever connects to a published port is accepted by the engine, also if the
 // node is down. Such a connection ends at once, with a reset or an EOF. If the trial
 // may hit links of clients, these reach the published port through a proxy in the
@@ -76,8 +78,6 @@ import (
 	"sync"
 	"syscall"
 	"time"
-
-	"github.com/moby/moby/client"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
@@ -145,7 +145,11 @@ type containers struct {
 	clients *proxy.Network                     // their links
 	front   map[cluster.Node]map[string]string // where clients reach ports; nil if they go past all links
 	company *company
-	shared  map[string]bool // volumes that several containers mount
+	shared  map[string]bool       // volumes that containers may use at the same time
+	built   map[string]string     // the IDs of Services.Builds, by name
+	static  map[string]netip.Addr // the addresses of nodes and companions; nil if the engine chooses
+
+	reporting sync.Mutex // serializes report
 
 	closing  sync.Once
 	closeErr error
@@ -175,7 +179,8 @@ func (c *containers) createAll(ctx context.Context) (err error) {
 	}
 	// From here on there is something to be left behind.
 	for _, step := range []func(context.Context) error{
-		c.keepClean, c.createShared, c.createHolders, c.openFront, c.createTargets, c.createCompanions,
+		c.buildImages, c.keepClean, c.createShared, c.createHolders, c.openFront, c.publishPorts,
+		c.createTargets, c.createCompanions,
 	} {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -208,11 +213,7 @@ func (c *containers) createShared(ctx context.Context) error {
 	ctx, cancel := uninterrupted(ctx)
 	defer cancel()
 	return together(
-		func() error {
-			c.network = c.session.name("network")
-			_, err := c.engine.api.NetworkCreate(ctx, c.network, client.NetworkCreateOptions{Driver: "bridge", Labels: c.session.labels()})
-			return err
-		},
+		func() error { return c.createNetwork(ctx) },
 		func() error {
 			c.clocks = slices.Contains(c.spec.Faults, cluster.ClockFault)
 			c.disks = slices.Contains(c.spec.Faults, cluster.DiskFault)
@@ -226,7 +227,10 @@ func (c *containers) createShared(ctx context.Context) error {
 
 func (c *containers) createHolders(ctx context.Context) error {
 	for _, name := range c.spec.Nodes {
-		c.nodes[name] = &node{containers: c, name: name, life: lifecycle.Node[*run]{Name: name, Logs: filepath.Join(c.spec.Logs, name), Exited: c.spec.Exited, Lost: c.spec.Lost}}
+		c.nodes[name] = &node{containers: c, name: name, life: lifecycle.Node[*run]{Name: name, Logs: filepath.Join(c.spec.Logs, name), Exited: c.company.nodeExited, Lost: c.spec.Lost}}
+		if err := c.nodes[name].choosePorts(ctx); err != nil {
+			return err
+		}
 	}
 	if err := c.Each(ctx, "create", (*node).createHolder); err != nil {
 		return err
@@ -236,7 +240,7 @@ func (c *containers) createHolders(ctx context.Context) error {
 		addresses[name] = n.ip
 	}
 	for name, place := range agent.Places(worldName, c.spec, c.port(), addresses) {
-		c.nodes[name].place = place
+		c.nodes[name].place = c.withOwnPorts(place)
 	}
 	return nil
 }
@@ -262,7 +266,7 @@ func (c *containers) createTargets(ctx context.Context) error {
 			}
 		}
 	}
-	c.shared = sharedVolumes(programs, c.spec.Services.Companions)
+	c.shared = concurrentVolumes(programs, c.spec.Services)
 	// A pull takes its time, and leaves nothing of ours when interrupted.
 	pulled := map[string]bool{"": true}
 	for _, program := range programs {
@@ -270,11 +274,11 @@ func (c *containers) createTargets(ctx context.Context) error {
 		if pulled[wanted] {
 			continue
 		}
-		image, err := c.engine.imageOf(ctx, program.Container, c.spec.Progress)
+		image, err := c.imageOf(ctx, program.Container, c.spec.Progress)
 		if err != nil {
 			return err
 		}
-		if image != wanted && c.spec.Progress != nil { // versions may differ
+		if image != wanted && c.built[wanted] == "" && c.spec.Progress != nil { // versions may differ
 			c.spec.Progress(fmt.Sprintf("image %s is not available locally; using %s instead", wanted, image))
 		}
 		pulled[wanted] = true
@@ -310,13 +314,10 @@ func (c *containers) ClientAddress(name cluster.Node, port string) string {
 // has no name.
 func (c *containers) published(name cluster.Node, port string) string {
 	n, i := c.nodes[name], slices.Index(c.spec.Ports, port)
-	switch {
-	case n == nil || i < 0 && port != "":
+	if n == nil || i < 0 && port != "" {
 		return ""
-	case port == "":
-		return n.addresses[0]
 	}
-	return n.addresses[1+i]
+	return n.addresses[n.ports[port]]
 }
 
 func (c *containers) Start(ctx context.Context, name cluster.Node) error {

@@ -29,8 +29,9 @@ type node struct {
 	name       cluster.Node
 	place      cluster.Place
 	ip         netip.Addr
-	addresses  []string // where clients reach its ports: the main one, then the Spec's
-	holder     string   // the container's ID
+	ports      map[string]int // by the names in Spec.Ports; the main port's name is empty
+	addresses  map[int]string // where this machine reaches each port
+	holder     string         // the container's ID
 	holderLog  logs.File
 	holderEnds *stdio
 	agent      *agent.Client
@@ -43,6 +44,7 @@ type node struct {
 	// Guarded by life's Hold.
 	target  string          // the container's ID
 	program cluster.Program // that the container was created for
+	stale   bool            // jobs may have written to the data directories since they were copied to the disk
 }
 
 // Life is what lifecycle.Nodes wants.
@@ -63,6 +65,12 @@ func (n *node) start(ctx context.Context) error {
 			if err := n.createTarget(ctx, program); err != nil {
 				return nil, err
 			}
+		}
+		if n.stale {
+			if err := n.seedDataDirs(ctx); err != nil {
+				return nil, err
+			}
+			n.stale = false
 		}
 		if err := n.writeFiles(ctx, program.Files); err != nil {
 			return nil, err

@@ -1,0 +1,116 @@
+package docker
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/moby/moby/api/pkg/stdcopy"
+	"github.com/moby/moby/client"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+)
+
+const (
+	// The pause between two health checks grows with the time since the first, because each starts a process.
+	minCheckPause = 200 * time.Millisecond
+	maxCheckPause = 3 * time.Second
+	// checkTimeout, checkInterval and checkRetries are Docker's defaults.
+	checkTimeout  = 30 * time.Second
+	checkInterval = 30 * time.Second
+	checkRetries  = 3
+)
+
+// check repeats a health check until it succeeds. As under Compose, a service that stays unhealthy fails
+// only if another waits for it. An attempt that outlasts the Patience is still awaited.
+func (c *company) check(name string, id func() string, check cluster.Check) {
+	if len(check.Command) == 0 {
+		var err error
+		if check, err = c.engine.imageCheck(c.life, id()); err != nil {
+			c.lose(name, "cannot become healthy: "+err.Error())
+			return
+		}
+	}
+	_, isCompanion := c.spec.Services.Companions[name]
+	awaited := c.awaitedHealthy(name)
+	for began := time.Now(); !c.hasReached(milestone{name, cluster.Completed}); {
+		err := c.engine.execute(c.life, id(), check.Command, max(check.Timeout, checkTimeout))
+		c.mu.Lock()
+		c.unhealthy[name] = err
+		begun := c.begun
+		c.mu.Unlock()
+		switch overdue := time.Since(began) >= check.Patience; {
+		case err == nil:
+			c.reach(milestone{name, cluster.Healthy})
+			return
+		case overdue && awaited:
+			c.lose(name, fmt.Sprintf("is not healthy after %v: %v", check.Patience, err))
+			return
+		case overdue && begun && !isCompanion:
+			return
+		}
+		if !c.pause(min(max(time.Since(began)/10, minCheckPause), maxCheckPause)) {
+			return
+		}
+	}
+}
+
+// awaitedHealthy reports whether some service starts only when the named one is healthy.
+func (c *company) awaitedHealthy(name string) bool {
+	for _, after := range c.spec.Services.After {
+		if after[name] == cluster.Healthy {
+			return true
+		}
+	}
+	return false
+}
+
+// imageCheck returns the HEALTHCHECK that a container has from its image.
+func (e *engine) imageCheck(ctx context.Context, id string) (cluster.Check, error) {
+	inspected, err := e.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
+	if err != nil {
+		return cluster.Check{}, err
+	}
+	config := inspected.Container.Config
+	if config == nil || config.Healthcheck == nil || len(config.Healthcheck.Test) < 2 {
+		return cluster.Check{}, errors.New("neither the service nor its image has a health check; add one, or use the condition service_started")
+	}
+	health := config.Healthcheck
+	check := cluster.Check{
+		Command: health.Test[1:], Timeout: health.Timeout,
+		Patience: health.StartPeriod + cmp.Or(health.Interval, checkInterval)*time.Duration(cmp.Or(health.Retries, checkRetries)),
+	}
+	if health.Test[0] == "CMD-SHELL" {
+		check.Command = slices.Concat([]string{"/bin/sh", "-c"}, check.Command)
+	}
+	return check, nil
+}
+
+// execute runs a command in a container. If it fails, the error has the start of its output.
+func (e *engine) execute(ctx context.Context, id string, command []string, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	created, err := e.api.ExecCreate(ctx, id, client.ExecCreateOptions{Cmd: command, AttachStdout: true, AttachStderr: true})
+	if err != nil {
+		return err
+	}
+	attached, err := e.api.ExecAttach(ctx, created.ID, client.ExecAttachOptions{})
+	if err != nil {
+		return err
+	}
+	defer attached.Close()
+	defer context.AfterFunc(ctx, attached.Close)()
+	var output bytes.Buffer
+	if _, err := stdcopy.StdCopy(&output, &output, attached.Reader); err != nil {
+		return errors.Join(ctx.Err(), err)
+	}
+	ended, err := e.api.ExecInspect(ctx, created.ID, client.ExecInspectOptions{})
+	if err == nil && ended.ExitCode != 0 {
+		err = fmt.Errorf("%q: exit status %d: %.200s", command, ended.ExitCode, bytes.TrimSpace(output.Bytes()))
+	}
+	return err
+}
