@@ -2,6 +2,7 @@ package command
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -10,13 +11,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rashomon-io/rashomon/cmd/command/internal/scaffold"
+	"github.com/rashomon-io/rashomon/targets/fromfile"
 )
 
 func (c Command) initCommand() *cobra.Command {
 	var source string
 	var options scaffold.Options
 	command := &cobra.Command{
-		Use:   "init [DIR]",
+		Use:   "init [DIR | COMPOSE_FILE]",
 		Short: "Create a passing first test and a GitHub Actions workflow",
 		Long: `Creates a test of a small placeholder store in DIR (default faulttest), which must be
 new or empty. The parts to edit for your system are marked REPLACE. It also creates a
@@ -24,13 +26,22 @@ workflow at the repository root that runs the test and uploads its report. No ex
 file is changed.
 
 The test is a YAML target file or, with --go, a nested Go module that uses the same
-dependency versions as the module around it.`,
-		Example: c.example("  NAME init\n  NAME init --go\n  NAME init --go test/faults"),
-		Args:    operands(0, 1, "at most one directory"),
+dependency versions as the module around it.
+
+Given a Compose file (.yaml or .yml), it only creates faulttest.yaml beside it, with a
+guess at the nodes, their client ports, their data directories and the client.`,
+		Example: c.example("  NAME init\n  NAME init --go\n  NAME init --go test/faults\n  NAME init compose.yaml"),
+		Args:    operands(0, 1, "at most one directory or Compose file"),
 		RunE: func(command *cobra.Command, args []string) (err error) {
 			options.Dir, options.Progress = "faulttest", command.ErrOrStderr()
 			if len(args) > 0 {
 				options.Dir = args[0]
+			}
+			if info, err := os.Stat(options.Dir); fromfile.Names(options.Dir) && (err != nil || !info.IsDir()) {
+				if options.Go || source != "" {
+					return errors.New("--go and --rashomon cannot be combined with a Compose file")
+				}
+				return c.initCompose(command, options.Dir)
 			}
 			if source = cmp.Or(source, releaseVersion); source == "" {
 				options.Rashomon = scaffold.OwnSource(command.Context())
@@ -51,7 +62,29 @@ dependency versions as the module around it.`,
 	return command
 }
 
+func (c Command) initCompose(command *cobra.Command, compose string) error {
+	result, err := scaffold.WriteForCompose(compose)
+	if err != nil {
+		return failureError{fmt.Errorf("init: %w", err)}
+	}
+	printCreated(command, result, "Check the guesses and edit any part marked REPLACE, then run the test",
+		[]string{c.Name, "run", filepath.Join(filepath.Dir(compose), scaffold.ComposeTargetFile)})
+	return nil
+}
+
 func (c Command) printScaffold(command *cobra.Command, options scaffold.Options, result scaffold.Result) {
+	next := []string{"go", "test", "-C", options.Dir, "-v", "-artifacts"}
+	if !options.Go {
+		next = []string{c.Name, "run", filepath.Join(options.Dir, scaffold.TargetFile)}
+		if _, err := exec.LookPath("python3"); err != nil {
+			result.Notes = append(result.Notes, "The placeholder store needs python3, which is not in PATH.")
+		}
+	}
+	printCreated(command, result, "Run the test, then edit the parts marked REPLACE", next)
+}
+
+// printCreated prints the files, the notes, and the command to run next.
+func printCreated(command *cobra.Command, result scaffold.Result, advice string, next []string) {
 	out := command.OutOrStdout()
 	cwd, _ := os.Getwd() // Without it, paths are printed in full.
 	cwd, _ = filepath.EvalSymlinks(cwd)
@@ -66,16 +99,7 @@ func (c Command) printScaffold(command *cobra.Command, options scaffold.Options,
 	for _, note := range result.Notes {
 		fmt.Fprintf(out, "\n%s\n", note)
 	}
-	next := []string{"go", "test", "-C", options.Dir, "-v", "-artifacts"}
-	if !options.Go {
-		next = []string{c.Name, "run", filepath.Join(options.Dir, scaffold.TargetFile)}
-		if _, err := exec.LookPath("python3"); err != nil {
-			const note = "The placeholder store needs python3, which is not in PATH."
-			fmt.Fprintf(out, "\n%s\n", note)
-			document.Notes = append(document.Notes, note)
-		}
-	}
-	fmt.Fprintf(out, "\nRun the test, then edit the parts marked REPLACE:\n    %s\n", shell(next))
+	fmt.Fprintf(out, "\n%s:\n    %s\n", advice, shell(next))
 	document.Command = shell(next)
 	outputOf(command).document = document
 }

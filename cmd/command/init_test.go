@@ -36,6 +36,36 @@ func TestInitWritesAValidTargetOnce(t *testing.T) {
 	}
 }
 
+func TestInitProposesATargetForAComposeFile(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const compose = "services: {db1: {image: redis}, db2: {image: redis}}\n"
+	if err := os.WriteFile("compose.yaml", []byte(compose), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	if code, stdout, stderr := Execute("init", "compose.yaml"); code != exitAsClaimed || !strings.HasSuffix(stdout, " run faulttest.yaml\n") {
+		t.Fatalf("exit code %d: %s%s", code, stdout, stderr)
+	}
+	if target, err := fromfile.Target("faulttest.yaml"); err != nil || len(target.Services.Names) != 2 {
+		t.Errorf("nodes %v, error %v", target.Services.Names, err)
+	}
+	if err := os.WriteFile("faulttest.yaml", []byte("edited"), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	for args, want := range map[string]string{"compose.yaml": "already exists", "missing.yml": "missing.yml", "compose.yaml --go": "cannot be combined"} {
+		if code, _, stderr := Execute(strings.Fields("init " + args)...); code == exitAsClaimed || !strings.Contains(stderr, want) {
+			t.Errorf("init %s: exit code %d: %s", args, code, stderr)
+		}
+	}
+	for name, want := range map[string]string{"compose.yaml": compose, "faulttest.yaml": "edited"} {
+		if got, err := os.ReadFile(name); string(got) != want {
+			t.Errorf("%s is now %q, %v", name, got, err)
+		}
+	}
+	if entries, err := os.ReadDir("."); len(entries) != 2 {
+		t.Errorf("the directory has %v, %v", entries, err)
+	}
+}
+
 func TestInitUsesTheVersionOfAReleaseArchive(t *testing.T) {
 	defer func(before string) { releaseVersion = before }(releaseVersion)
 	releaseVersion = "v1.2.3"

@@ -1,13 +1,16 @@
 package fromfile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -17,45 +20,69 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
-// readCompose finds the services that are the nodes. All others are their companions.
+// These limit how often "restart" restarts a service that fails.
+const (
+	maxNodeRestarts      = 10
+	maxAuxiliaryRestarts = 60
+)
+
+// readCompose finds the services that are the nodes. All others are their companions. It removes the
+// port numbers from f.Nodes and f.Ports.
 func (f *file) readCompose() error {
-	if len(f.Program)+len(f.Environment)+len(f.Files)+len(f.Ports) > 0 || !f.Image.isEmpty() {
-		return errors.New("compose: cannot be combined with program, image, environment, files or ports; move those settings to the Compose file")
+	if len(f.Program)+len(f.Environment)+len(f.Files) > 0 || !f.Image.isEmpty() {
+		return errors.New("compose: cannot be combined with program, image, environment or files; move those settings to the Compose file")
 	}
 	if len(f.Nodes) == 0 {
 		return errors.New(`compose: missing key "nodes"; list the services to use as nodes, such as "nodes: [db1, db2, db3]"`)
 	}
-	from := f.Compose
-	if !filepath.IsAbs(from) {
-		from = filepath.Join(filepath.Dir(f.path), from)
+	path := f.Compose
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(filepath.Dir(f.path), path)
 	}
-	guard := newComposeGuard()
-	if err := guard.check(from); err != nil {
-		return fmt.Errorf("compose: %w", err)
-	}
-	options, err := cli.NewProjectOptions([]string{from}, cli.WithName("rashomon"), cli.WithOsEnv, cli.WithDotEnv, cli.WithDefaultProfiles(),
-		cli.WithResourceLoader(guard), cli.WithLoadOptions(guard.watchInterpolation))
+	from, err := loadCompose(path)
 	if err != nil {
 		return fmt.Errorf("compose: %w", err)
+	}
+	f.project = newProject(from, f)
+	f.project.notes = append(f.project.notes, overrideNote(path)...)
+	switch all := f.project.problems; len(all) {
+	case 0:
+		return nil
+	case 1:
+		return errors.New("compose: " + all[0])
+	default:
+		return fmt.Errorf("compose: %d problems:\n  %s", len(all), strings.Join(all, "\n  "))
+	}
+}
+
+// loadCompose reads a Compose file as "docker compose -f" does. Variables come from the environment,
+// or else from the .env file beside it.
+func loadCompose(path string) (*types.Project, error) {
+	guard := newComposeGuard()
+	if err := cmp.Or(guard.check(path), checkDotEnv(filepath.Join(filepath.Dir(path), ".env"))); err != nil {
+		return nil, err
+	}
+	options, err := cli.NewProjectOptions([]string{path}, cli.WithName("rashomon"), cli.WithOsEnv, cli.WithEnvFiles(), cli.WithDotEnv,
+		cli.WithDefaultProfiles(), cli.WithResourceLoader(guard), cli.WithLoadOptions(guard.watchInterpolation))
+	if err != nil {
+		return nil, err
 	}
 	project, err := options.LoadProject(context.Background())
 	if err != nil {
-		return errors.New("compose: " + strings.Replace(err.Error(), " false schema", " is not a valid Compose key", 1))
+		return nil, errors.New(strings.Replace(err.Error(), " false schema", " is not a valid Compose key", 1))
 	}
-	for i, name := range f.Nodes {
-		service, ok := project.Services[name]
-		if !ok {
-			return fmt.Errorf("compose: nodes lists %q, but %s defines no such service", name, f.Compose)
-		}
-		if slices.Contains(f.Nodes[:i], name) {
-			return fmt.Errorf("compose: nodes lists service %s twice", name)
-		}
-		if port := portOf(service); port == 0 || port != portOf(project.Services[f.Nodes[0]]) {
-			return fmt.Errorf("compose: service %s must list the client port first under expose or ports, and all nodes must use the same port", name)
-		}
+	return project, nil
+}
+
+// overrideNote returns a note if a plain "docker compose" would merge another file into this one.
+func overrideNote(path string) []string {
+	if !slices.Contains(cli.DefaultFileNames, filepath.Base(path)) {
+		return nil
 	}
-	if f.project, err = newProject(project, f.Nodes); err != nil {
-		return fmt.Errorf("compose: %w", err)
+	for _, name := range cli.DefaultOverrideFileNames {
+		if _, err := os.Stat(filepath.Join(filepath.Dir(path), name)); err == nil {
+			return []string{fmt.Sprintf("compose: %s is not read; to apply it, use a Compose file with \"include: [{path: [%s, %[1]s]}]\"", name, filepath.Base(path))}
+		}
 	}
 	return nil
 }
@@ -63,55 +90,132 @@ func (f *file) readCompose() error {
 // A project is what the compose file says.
 type project struct {
 	cluster.Services
-	nodes map[cluster.Node]cluster.Program
-	notes []string
+	nodes    map[cluster.Node]cluster.Program
+	notes    []string
+	problems []string // why it cannot run
+
+	from   *types.Project
+	called map[string]string // by service: a node's name, or its own
 }
 
-func newProject(from *types.Project, nodes []string) (*project, error) {
-	p := &project{nodes: map[cluster.Node]cluster.Program{}, Services: cluster.Services{
-		Port: portOf(from.Services[nodes[0]]), Names: map[cluster.Node]string{},
-		Companions: map[string]cluster.Program{}, Hosts: map[string]cluster.Host{}, Checks: map[string]cluster.Check{}, After: map[string]map[string]cluster.Stage{},
+func newProject(from *types.Project, f *file) *project {
+	p := &project{from: from, called: map[string]string{}, nodes: map[cluster.Node]cluster.Program{}, Services: cluster.Services{
+		Names: map[cluster.Node]string{}, Companions: map[string]cluster.Program{}, Hosts: map[string]cluster.Host{}, Checks: map[string]cluster.Check{},
+		After: map[string]map[string]cluster.Stage{}, Restarts: map[string]int{}, Builds: map[string]cluster.Build{},
 	}}
-	called := map[string]string{} // by service: a node's name, or its own
-	for name := range from.Services {
-		called[name] = name
+	clientPorts := cutPorts(f.Nodes)
+	p.nameNodes(f)
+	for _, name := range from.ServiceNames() {
+		p.addService(from.Services[name])
 	}
-	for i, node := range cluster.Names(len(nodes)) {
-		called[nodes[i]], p.Names[node] = node, nodes[i]
+	p.addLinks()
+	p.checkOrder()
+	p.addPorts(f, clientPorts)
+	p.addAddresses()
+	p.shareDirectories(f)
+	p.notes = append(notes(from), p.notes...)
+	return p
+}
+
+func (p *project) problem(format string, args ...any) {
+	p.problems = append(p.problems, fmt.Sprintf(format, args...))
+}
+
+func (p *project) note(format string, args ...any) {
+	if note := "compose: " + fmt.Sprintf(format, args...); !slices.Contains(p.notes, note) {
+		p.notes = append(p.notes, note)
 	}
-	for _, name := range slices.Sorted(maps.Keys(from.Services)) {
-		service := from.Services[name]
-		if node := p.Names[name]; node != "" && node != name {
-			return nil, fmt.Errorf("service %s must be renamed: its name is taken by the node that runs service %s", name, node)
+}
+
+func (p *project) isNode(service string) bool { return p.Names[p.called[service]] == service }
+
+func (p *project) program(service string) cluster.Program {
+	if p.isNode(service) {
+		return p.nodes[p.called[service]]
+	}
+	return p.Companions[service]
+}
+
+func (p *project) changeHost(service string, change func(*cluster.Host)) {
+	host := p.Hosts[p.called[service]]
+	if change(&host); !reflect.ValueOf(host).IsZero() {
+		p.Hosts[p.called[service]] = host
+	}
+}
+
+func (p *project) nameNodes(f *file) {
+	for name := range p.from.Services {
+		p.called[name] = name
+	}
+	for i, node := range cluster.Names(len(f.Nodes)) {
+		switch name := f.Nodes[i]; {
+		case p.called[name] == "":
+			p.problem("nodes lists %q, but %s defines no such service", name, f.Compose)
+		case slices.Contains(f.Nodes[:i], name):
+			p.problem("nodes lists service %s twice", name)
+		default:
+			p.called[name], p.Names[node] = node, name
 		}
-		program, err := programOf(service, from)
-		if err == nil {
-			err = p.order(service, called)
-		}
+	}
+}
+
+func (p *project) addService(service types.ServiceConfig) {
+	name := p.called[service.Name]
+	if node := p.Names[service.Name]; node != "" && node != service.Name {
+		p.problem("service %s must be renamed: its name is taken by the node that runs service %s", service.Name, node)
+	}
+	program, problems := programOf(service, p.from)
+	problems = append(problems, p.addBuild(service, &program.Container), p.order(service, p.called))
+	for _, err := range problems {
 		if err != nil {
-			return nil, fmt.Errorf("service %s %w", name, err)
-		}
-		if host := hostOf(service); !reflect.ValueOf(host).IsZero() {
-			p.Hosts[called[name]] = host
-		}
-		if p.Names[called[name]] != "" {
-			p.nodes[called[name]] = program
-		} else {
-			p.Companions[name] = program
+			p.problem("service %s %v", service.Name, err)
 		}
 	}
-	for name, after := range p.After {
-		for other, stage := range after {
-			if _, checked := p.Checks[other]; stage == cluster.Healthy && !checked {
-				return nil, fmt.Errorf("%s waits for %s to be healthy, but %[2]s has no healthcheck; add one, or use the condition service_started", name, other)
-			}
-			if stage == cluster.Completed && p.Names[other] != "" {
-				return nil, fmt.Errorf("%s waits for %s to complete, but %[2]s is a node and keeps running; use the condition service_started or service_healthy", name, other)
+	p.changeHost(service.Name, func(host *cluster.Host) { *host = hostOf(service) })
+	limit := maxAuxiliaryRestarts
+	if p.isNode(service.Name) {
+		p.nodes[name], limit = program, maxNodeRestarts
+	} else {
+		p.Companions[name] = program
+	}
+	if restarts := restartsOf(service, limit); restarts > 0 {
+		p.Restarts[name] = restarts
+	}
+}
+
+// restartsOf returns how often the service is restarted after a failure, at most limit.
+func restartsOf(service types.ServiceConfig, limit int) int {
+	policy, count, _ := strings.Cut(service.Restart, ":")
+	restarts, _ := strconv.Atoi(count) // Like Compose, take anything else to mean no limit.
+	if service.Deploy != nil && service.Deploy.RestartPolicy != nil {
+		deploy := service.Deploy.RestartPolicy
+		policy, restarts = cmp.Or(deploy.Condition, "any"), int(min(valueOf(deploy.MaxAttempts), uint64(limit)))
+	}
+	switch {
+	case policy == "" || policy == "no" || policy == "none":
+		return 0
+	case restarts > 0:
+		return min(restarts, limit)
+	}
+	return limit
+}
+
+// checkOrder reports dependencies that can never be met.
+func (p *project) checkOrder() {
+	for _, name := range p.from.ServiceNames() {
+		after := p.from.Services[name].DependsOn
+		for _, other := range slices.Sorted(maps.Keys(after)) {
+			_, checked := p.Checks[p.called[other]]
+			switch stage, check := p.After[p.called[name]][p.called[other]], p.from.Services[other].HealthCheck; {
+			case stage == cluster.Healthy && !checked && check != nil && (check.Disable || len(check.Test) > 0):
+				p.problem("service %s waits for %s to be healthy, but its healthcheck is disabled; use the condition service_started", name, other)
+			case stage == cluster.Healthy && !checked:
+				p.Checks[p.called[other]] = cluster.Check{} // the image's
+			case stage == cluster.Completed && p.isNode(other):
+				p.problem("service %s waits for %s to complete, but %[2]s is a node and keeps running; use the condition service_started or service_healthy", name, other)
 			}
 		}
 	}
-	p.notes = notes(from)
-	return p, nil
 }
 
 // order says when the service starts, and when it is healthy.
@@ -148,18 +252,8 @@ func (p *project) order(service types.ServiceConfig, called map[string]string) e
 	if check.Retries != nil && *check.Retries > 0 {
 		retries = *check.Retries
 	}
-	p.Checks[called[service.Name]] = cluster.Check{Command: command, Patience: start + interval*time.Duration(retries)}
+	p.Checks[called[service.Name]] = cluster.Check{Command: command, Patience: start + interval*time.Duration(retries), Timeout: time.Duration(valueOf(check.Timeout))}
 	return nil
-}
-
-// portOf is the first one that the service names; 0 if there is none.
-func portOf(service types.ServiceConfig) (port int) {
-	if len(service.Expose) > 0 {
-		fmt.Sscan(service.Expose[0], &port)
-	} else if len(service.Ports) > 0 {
-		port = int(service.Ports[0].Target)
-	}
-	return port
 }
 
 // service is how the node at a place is run.
@@ -171,12 +265,13 @@ func (f *file) service(at cluster.Place, _ map[string]string) (cluster.Program, 
 	if !ok || len(at.Peers) != len(f.project.nodes) {
 		return program, fmt.Errorf("the target file lists %d nodes; run with --nodes %[1]d", len(f.project.nodes))
 	}
-	_, memory := program.Container.Settings.Tmpfs[at.Data]
-	if memory || f.project.isShared(program.Container.Volumes[at.Data]) {
-		return program, fmt.Errorf("compose: service %s mounts a tmpfs or a shared volume at %s, which is reserved for the node's data directory; use another path", f.project.Names[at.Node], at.Data)
+	if _, memory := program.Container.Settings.Tmpfs[at.Data]; memory {
+		return program, fmt.Errorf("compose: service %s mounts a tmpfs at %s, which is reserved for the node's data directory; use another path", f.project.Names[at.Node], at.Data)
 	}
-	program.Container.Volumes = maps.Clone(program.Container.Volumes)
-	delete(program.Container.Volumes, at.Data)
+	if !f.project.isShared(program.Container.Volumes[at.Data]) { // The node's own volume takes its place.
+		program.Container.Volumes = maps.Clone(program.Container.Volumes)
+		delete(program.Container.Volumes, at.Data)
+	}
 	return program, nil
 }
 

@@ -31,21 +31,21 @@ func TestCompose(t *testing.T) {
 	for _, test := range []struct{ compose, nodes, want string }{
 		{both, "[db1, db2]", ""},
 		{both + "x: 1", "[db1, db2]", "compose: "},
-		{waiting("db2", "service_healthy"), "[db1, db2]", "front waits for n2 to be healthy, but n2 has no healthcheck"},
-		{waiting("db2", "service_completed_successfully"), "[db1, db2]", "front waits for n2 to complete, but n2 is a node"},
+		{strings.Replace(waiting("db1", "service_healthy"), "volumes:", "healthcheck: {disable: true}, volumes:", 1), "[db1, db2]", "front waits for db1 to be healthy, but its healthcheck is disabled"},
+		{waiting("db2", "service_completed_successfully"), "[db1, db2]", "front waits for db2 to complete, but db2 is a node"},
 		{both, "[db1, db2, db3]", `nodes lists "db3", but compose.yaml defines no such service`},
 		{both, "[]", `missing key "nodes"`},
 		{both, "[db1, db2]\nimage: store", "cannot be combined with program, image"},
 		{both, "[db1, db1]", "nodes lists service db1 twice"},
 		{strings.Replace(both, "services:", "services:\n  n1: {image: proxy}", 1), "[db1, db2]", "service n1 must be renamed: its name is taken by the node that runs service db1"},
-		{strings.Replace(both, "80:5432", "80:80", 1), "[db1, db2]", "service db2 must list the client port"},
-		{strings.Replace(both, `image: "store:1"`, "build: .", 1), "[db1, db2]", "service db1 has no image"},
+		{both, "[db1:sql, db2]", `service db1 has no TCP port "sql"`},
+		{strings.Replace(both, `image: "store:1"`, "build: .", 1), "[db1, db2]", "service db1 cannot be built: there is no file "},
 		{"services: 7", "[db1]", "compose: "},
 		{strings.Replace(both, "volumes:", "hostnam: db, volumes:", 1), "[db1, db2]", "services.db1.hostnam is not a valid Compose key"},
 		{strings.Replace(both, "volumes:", "post_start: [{command: init}], volumes:", 1), "[db1, db2]", "service db1 uses post_start, which is not supported: move the hook"},
 		{strings.Replace(both, "volumes:", "secrets: [s], volumes:", 1) + "secrets: {s: {file: ./missing}}", "[db1, db2]", "service db1 cannot mount "},
 		{strings.Replace(both, "volumes:", "network_mode: host, volumes:", 1), "[db1, db2]", "service db1 uses network_mode: host, but every container in a trial needs its own address; remove network_mode"},
-		{strings.Replace(both, "volumes:", "links: ['db2:peer'], volumes:", 1), "[db1, db2]", `service db1 uses the link alias db2:peer, which is not supported: add "networks: {default: {aliases: [peer]}}" to service db2 instead`},
+		{strings.Replace(both, "volumes:", "links: ['db2:db1'], volumes:", 1), "[db1, db2]", "service db1 links db2 as db1, but that name already means db1"},
 		{strings.Replace(both, "entrypoint: [stored], command: [serve]", `entrypoint: ""`, 1), "[db1, db2]", "service db2 has an empty entrypoint and no command"},
 	} {
 		path := write(t, "name: store\ncompose: compose.yaml\nnodes: "+test.nodes+"\nclient: [ask]\n")
@@ -64,8 +64,9 @@ func TestCompose(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := cluster.Services{Names: map[cluster.Node]string{"n1": "db1", "n2": "db2"}, Port: 5432}
-		if diff := cmp.Diff(want, target.Services, cmpopts.EquateEmpty()); diff != "" {
+		want := cluster.Services{Names: map[cluster.Node]string{"n1": "db1", "n2": "db2"}, Port: 5432,
+			Hosts: map[string]cluster.Host{"n2": {Published: []cluster.PublishedPort{{Host: 80, Node: 5432}}}}}
+		if diff := cmp.Diff(want, target.Services, cmpopts.EquateEmpty(), addresses); diff != "" {
 			t.Error(diff)
 		}
 		at := cluster.Place{World: "docker", Node: "n1", Data: "/data", Peers: map[cluster.Node]string{"n1": "", "n2": ""}}
@@ -132,7 +133,7 @@ volumes: {results: {}, own: {}}
 		},
 		After: map[string]map[string]cluster.Stage{"n1": {"setup": cluster.Completed, "front": cluster.Started}, "guard": {"n1": cluster.Healthy}},
 	}
-	if diff := cmp.Diff(want, target.Services, cmpopts.EquateEmpty()); diff != "" {
+	if diff := cmp.Diff(want, target.Services, cmpopts.EquateEmpty(), addresses); diff != "" {
 		t.Error(diff)
 	}
 	at := cluster.Place{World: "docker", Node: "n1", Peers: map[cluster.Node]string{"n1": ""}}
@@ -185,7 +186,7 @@ func TestComposeKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	host := cluster.Host{Name: "db.local", Aliases: []string{"primary", "the-db"}, Knows: []string{"gateway:10.0.0.1"}}
-	if diff := cmp.Diff(host, target.Services.Hosts["n1"]); diff != "" || len(target.Notes) > 0 {
+	if diff := cmp.Diff(host, target.Services.Hosts["n1"], addresses); diff != "" || len(target.Notes) > 0 {
 		t.Error(diff, target.Notes)
 	}
 	want := cluster.Program{
@@ -226,9 +227,10 @@ secrets: {s: {environment: PATH}}
 		"compose: ignored in db1, db2: configs and secrets: files are owned by root and world-readable",
 		"compose: ignored in db1: cpus: this resource limit or priority is not applied",
 		"compose: ignored in db2: deploy.resources.limits: only the memory limit is applied",
-		"compose: ignored in db1, db2: networks.ipv4_address: the address is assigned automatically; refer to the service by name",
 		"compose: ignored in db2: scale: only one container runs; define a separate service for each node",
 		"compose: ignored in db1, db2: volumes: external volumes and volumes with driver_opts start empty",
+		"compose: ignored in db1: the static address 10.0.0.2: its network declares no subnet that contains it",
+		"compose: ignored in db2: the static address 10.0.0.2: its network declares no subnet that contains it",
 	}, target.Notes); diff != "" {
 		t.Error(diff)
 	}
@@ -243,7 +245,7 @@ func TestComposeKeysAreKnown(t *testing.T) {
 	}
 	_, docs, _ = bytes.Cut(docs, []byte("These keys have no effect"))
 	docs, _, _ = bytes.Cut(docs, []byte("\n"))
-	places := map[string]int{"depends_on": 1, "deploy": 1, "healthcheck": 1, "links": 1, "network_mode": 1, "ports": 1, "scale": 1} // which other tests have
+	places := map[string]int{"build": 1, "pull_policy": 1, "restart": 1, "depends_on": 1, "deploy": 1, "healthcheck": 1, "links": 1, "network_mode": 1, "ports": 1, "scale": 1} // which other tests have
 	for _, keys := range missed {
 		for _, key := range keys {
 			places[key]++

@@ -17,6 +17,17 @@ import (
 // maxComposeReferences limits the uses of include and extends.file in one project.
 const maxComposeReferences = 1000
 
+// maxDotEnv limits the size of a .env file, in bytes.
+const maxDotEnv = 256 << 10
+
+// checkDotEnv returns an error if reading the file could block or take too much memory.
+func checkDotEnv(path string) error {
+	if info, err := os.Stat(path); err == nil && !info.IsDir() && (!info.Mode().IsRegular() || info.Size() > maxDotEnv) {
+		return fmt.Errorf("%s must be a regular file of at most %d KiB", path, maxDotEnv>>10)
+	}
+	return nil
+}
+
 // A composeGuard applies the YAML limits to every file of a Compose project. compose-go offers it
 // each path, after interpolation, as a resource loader. It accepts only a path that breaks a
 // limit, and then fails to load it; compose-go reads all other files itself.

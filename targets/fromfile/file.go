@@ -42,14 +42,14 @@ type file struct {
 	Files       map[string]text   `json:"files,omitempty" jsonschema:"files to write into a node's directory before each start, as a map from name to content"`
 	Data        []text            `json:"data,omitempty" jsonschema:"absolute paths of container directories that disk faults affect, in addition to .Data (default: the volumes of the image and the Compose service)"`
 	Port        *int              `json:"port,omitempty" jsonschema:"main port of every node, which the extra ports follow; each node then needs its own IP address, so the default world is netns"`
-	Ports       []string          `json:"ports,omitempty" jsonschema:"names of the extra ports that each node needs"`
+	Ports       []string          `json:"ports,omitempty" jsonschema:"names of the extra ports that each node needs; with compose, NAME:NUMBER or the name of a port in the Compose file"`
 	Image       text              `json:"image,omitempty" jsonschema:"container image for --world docker; without program, the image's default command runs"`
 	Ready       inquiry           `json:"ready,omitempty" jsonschema:"readiness check that each node must pass before a trial starts: read, write, or a step"`
 	Claims      history.Claim     `json:"claims,omitempty" jsonschema:"guarantees that the system claims and anomalies to expect (default: linearizability)"`
 	Options     map[string][]word `json:"options,omitempty" jsonschema:"options and their values, default first; select one with FILE:NAME=VALUE; an option named version enables upgrades"`
 	Settings    map[string][]word `json:"settings,omitempty" jsonschema:"tuning parameters and their values, default first; hunt varies them by seed, and node templates read .Settings.NAME"`
 	Compose     string            `json:"compose,omitempty" jsonschema:"path of a Compose file that defines the nodes; replaces program and image"`
-	Nodes       []string          `json:"nodes,omitempty" jsonschema:"Compose services to use as nodes n1, n2 and so on"`
+	Nodes       []string          `json:"nodes,omitempty" jsonschema:"Compose services to use as nodes n1, n2 and so on, each as SERVICE or SERVICE:CLIENT_PORT"`
 	Roles       []role            `json:"roles,omitempty" jsonschema:"node roles, in start order, for clusters whose nodes are not all alike"`
 	Leader      inquiry           `json:"leader,omitempty" jsonschema:"step that asks a node whether it is the leader (answer ok, ok TERM, or no), or client to ask the client program"`
 	Members     *members          `json:"members,omitempty" jsonschema:"steps that add, remove and list cluster members"`
@@ -134,7 +134,7 @@ func read(path string) (*file, error) {
 		err = f.validate()
 	}
 	if err != nil && isCompose(content) {
-		return nil, fmt.Errorf("%s is a Compose file, not a target file; write a target file with name, nodes, client and \"compose: %s\"", path, filepath.Base(path))
+		return nil, fmt.Errorf("%s is a Compose file, not a target file; run \"rashomon init %[1]s\" to create one for it", path)
 	}
 	if err != nil {
 		return nil, inFile(path, located(content, err))
@@ -186,6 +186,11 @@ func (f *file) validate() error {
 	if err := f.Claims.Validate(); err != nil {
 		return fmt.Errorf("claims: guarantees: %w", err)
 	}
+	if f.Compose != "" { // before the steps, which use the names of ports
+		if err := f.readCompose(); err != nil {
+			return err
+		}
+	}
 	if err := cmp.Or(f.Trial.validate(), f.validateWorld(), f.validateSteps()); err != nil {
 		return err
 	}
@@ -196,7 +201,7 @@ func (f *file) validate() error {
 		return err
 	}
 	if f.Compose != "" {
-		return f.readCompose()
+		return nil
 	}
 	_, err := f.program(f.example(), f.defaults())
 	return err

@@ -82,9 +82,6 @@ func nested(service types.ServiceConfig, of *types.Project) (all []string) {
 	if deploy := service.Deploy; deploy != nil && deploy.Resources.Limits != nil {
 		note(deploy.Resources.Limits.NanoCPUs != 0 || deploy.Resources.Limits.Pids != 0, "deploy.resources.limits: only the memory limit is applied")
 	}
-	for _, network := range service.Networks {
-		note(network != nil && network.Ipv4Address+network.Ipv6Address != "", "networks.ipv4_address: the address is assigned automatically; refer to the service by name")
-	}
 	for _, volume := range service.Volumes {
 		named := of.Volumes[volume.Source]
 		note(bool(named.External) || len(named.DriverOpts) > 0, "volumes: external volumes and volumes with driver_opts start empty")
@@ -127,31 +124,25 @@ func hostOf(service types.ServiceConfig) cluster.Host {
 	return host
 }
 
-// programOf is how a service is run.
-func programOf(service types.ServiceConfig, of *types.Project) (program cluster.Program, err error) {
+// programOf returns how a service is run, and everything that prevents it. Some problems may be nil.
+func programOf(service types.ServiceConfig, of *types.Project) (program cluster.Program, problems []error) {
 	has := keysOf(service)
 	for _, key := range slices.Sorted(maps.Keys(refused)) {
 		if has[key] {
-			return program, fmt.Errorf("uses %s, which is not supported: %s", key, refused[key])
+			problems = append(problems, fmt.Errorf("uses %s, which is not supported: %s", key, refused[key]))
 		}
+	}
+	if service.NetworkMode != "" && service.NetworkMode != "bridge" {
+		problems = append(problems, fmt.Errorf("uses network_mode: %s, but every container in a trial needs its own address; remove network_mode", service.NetworkMode))
 	}
 	command := slices.Concat(service.Entrypoint, service.Command)
 	switch {
-	case service.Image == "":
-		return program, errors.New("has no image; build the image first and set image to its name")
-	case service.NetworkMode != "" && service.NetworkMode != "bridge":
-		return program, fmt.Errorf("uses network_mode: %s, but every container in a trial needs its own address; remove network_mode", service.NetworkMode)
 	case service.Entrypoint == nil:
 		program.Args = service.Command
 	case len(command) == 0:
-		return program, errors.New("has an empty entrypoint and no command")
+		problems = append(problems, errors.New("has an empty entrypoint and no command"))
 	default:
 		program.Path, program.Args = command[0], command[1:]
-	}
-	for _, link := range service.Links {
-		if other, alias, _ := strings.Cut(link, ":"); alias != "" && alias != other {
-			return program, fmt.Errorf("uses the link alias %s, which is not supported: add \"networks: {default: {aliases: [%[3]s]}}\" to service %[2]s instead", link, other, alias)
-		}
 	}
 	for name, value := range service.Environment {
 		if value != nil {
@@ -164,16 +155,15 @@ func programOf(service types.ServiceConfig, of *types.Project) (program cluster.
 	for _, file := range givenTo(service, of) {
 		switch {
 		case bool(file.from.External):
-			return program, fmt.Errorf("uses the external config or secret %s, which is not supported: load it from a file", file.Source)
+			problems = append(problems, fmt.Errorf("uses the external config or secret %s, which is not supported: load it from a file", file.Source))
 		case file.from.File == "":
 			files[file.Target] = []byte(file.from.Content)
-			continue
-		}
-		if err := mount(files, file.from.File, file.Target); err != nil {
-			return program, err
+		default:
+			problems = append(problems, mount(files, file.from.File, file.Target))
 		}
 	}
-	return program, addVolumes(&program, service)
+	problems = append(problems, addVolumes(&program, service)...)
+	return program, problems
 }
 
 func settingsOf(service types.ServiceConfig) cluster.Settings {
@@ -217,7 +207,7 @@ func givenTo(service types.ServiceConfig, of *types.Project) (all []given) {
 }
 
 // addVolumes adds what the service mounts.
-func addVolumes(program *cluster.Program, service types.ServiceConfig) error {
+func addVolumes(program *cluster.Program, service types.ServiceConfig) (problems []error) {
 	container := &program.Container
 	container.Volumes, container.Settings.Tmpfs = map[string]string{}, map[string]string{}
 	for _, memory := range service.Tmpfs {
@@ -227,17 +217,14 @@ func addVolumes(program *cluster.Program, service types.ServiceConfig) error {
 	for i, volume := range service.Volumes {
 		switch volume.Type {
 		case types.VolumeTypeBind:
-			entries, err := os.ReadDir(volume.Source)
-			if err == nil && len(entries) == 0 || errors.Is(err, fs.ErrNotExist) && volume.Bind != nil && bool(volume.Bind.CreateHostPath) {
+			if startsEmpty(volume) {
 				container.Files[volume.Target+"/"] = nil
 				if !volume.ReadOnly { // an empty directory is there for the service's data
 					container.Volumes[volume.Target] = fmt.Sprintf("of-%s-%d", service.Name, i)
 				}
 				continue
 			}
-			if err := mount(container.Files, volume.Source, volume.Target); err != nil {
-				return err
-			}
+			problems = append(problems, mount(container.Files, volume.Source, volume.Target))
 		case types.VolumeTypeTmpfs:
 			container.Settings.Tmpfs[volume.Target] = ""
 			if volume.Tmpfs != nil && volume.Tmpfs.Size > 0 {
@@ -249,10 +236,16 @@ func addVolumes(program *cluster.Program, service types.ServiceConfig) error {
 				container.Volumes[volume.Target] = fmt.Sprintf("of-%s-%d", service.Name, i)
 			}
 		default:
-			return fmt.Errorf("has a volume of the unsupported type %s (want volume, bind or tmpfs)", volume.Type)
+			problems = append(problems, fmt.Errorf("has a volume of the unsupported type %s (want volume, bind or tmpfs)", volume.Type))
 		}
 	}
-	return nil
+	return problems
+}
+
+// startsEmpty reports whether a bind mount is of an empty directory, or of one that Compose would create.
+func startsEmpty(volume types.ServiceVolumeConfig) bool {
+	entries, err := os.ReadDir(volume.Source)
+	return err == nil && len(entries) == 0 || errors.Is(err, fs.ErrNotExist) && volume.Bind != nil && bool(volume.Bind.CreateHostPath)
 }
 
 // mountLimit bounds what one service mounts of this machine, in bytes.

@@ -1,0 +1,146 @@
+package fromfile
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+)
+
+// cutPorts replaces each NAME:PORT in a list with NAME, and returns the ports. A missing one is empty.
+func cutPorts(list []string) []string {
+	ports := make([]string, len(list))
+	for i, entry := range list {
+		list[i], ports[i], _ = strings.Cut(entry, ":")
+	}
+	return ports
+}
+
+// listedPorts returns the container's TCP ports under expose and then under ports. Of a range under
+// expose, it returns the first.
+func listedPorts(service types.ServiceConfig) (ports []int) {
+	for _, text := range service.Expose {
+		text, protocol, _ := strings.Cut(text, "/")
+		text, _, _ = strings.Cut(text, "-")
+		if port, err := strconv.Atoi(text); err == nil && isTCP(protocol) {
+			ports = append(ports, port)
+		}
+	}
+	for _, port := range service.Ports {
+		if isTCP(port.Protocol) {
+			ports = append(ports, int(port.Target))
+		}
+	}
+	return ports
+}
+
+func isTCP(protocol string) bool { return protocol == "" || strings.EqualFold(protocol, "tcp") }
+
+// addPorts sets each node's client port, extra ports and published ports.
+func (p *project) addPorts(f *file, clientPorts []string) {
+	extraPorts := cutPorts(f.Ports)
+	for i, name := range f.Nodes {
+		if p.Names[cluster.Names(i + 1)[i]] == "" { // The entry is wrong, which has been reported.
+			continue
+		}
+		service, ports := p.from.Services[name], map[string]int{}
+		client, serves := 0, f.servesAt(i)
+		switch listed := listedPorts(service); {
+		case clientPorts[i] != "":
+			client = p.port(service, clientPorts[i], "nodes: ["+name)
+		case f.Port != nil:
+			client = *f.Port
+		case len(listed) > 0:
+			client = listed[0]
+		case serves:
+			client = cluster.ExposedPort
+		}
+		if p.Port = cmp.Or(p.Port, max(client, 0)); client != p.Port && client != 0 {
+			ports[""] = client
+		}
+		for j, extra := range f.Ports {
+			if which := cmp.Or(extraPorts[j], extra); serves || portNumber(service, which) != 0 {
+				ports[extra] = p.port(service, which, "ports: ["+extra)
+			}
+		}
+		p.changeHost(name, func(host *cluster.Host) {
+			if host.Published = p.published(service, f.runsClientCode()); len(ports) > 0 {
+				host.Ports = ports
+			}
+		})
+	}
+}
+
+// portNumber returns the port that is a number or has that name in the service; 0 if there is none.
+func portNumber(service types.ServiceConfig, which string) int {
+	if number, err := strconv.ParseUint(which, 10, 16); err == nil {
+		return int(number)
+	}
+	for _, port := range service.Ports {
+		if port.Name == which && isTCP(port.Protocol) {
+			return int(port.Target)
+		}
+	}
+	return 0
+}
+
+// port is portNumber, but reports a missing port. The entry starts an example of the fix.
+func (p *project) port(service types.ServiceConfig, which, entry string) int {
+	number := portNumber(service, which)
+	if number == 0 {
+		p.problem("service %s has no TCP port %q; use a name from its ports, or a number, as in \"%s:8080]\"", service.Name, which, entry)
+	}
+	return number
+}
+
+// servesAt reports whether clients connect to the node at that index of f.Nodes.
+func (f *file) servesAt(index int) bool {
+	rest := len(f.Nodes)
+	for _, r := range f.Roles {
+		rest -= r.Count
+	}
+	for _, r := range f.Roles {
+		if index -= cmp.Or(r.Count, rest); index < 0 && r.Serves {
+			return true
+		} else if index < 0 {
+			break
+		}
+	}
+	return !slices.ContainsFunc(f.Roles, func(r role) bool { return r.Serves })
+}
+
+// runsClientCode reports whether clients are programs, which connect wherever a node sends them.
+func (f *file) runsClientCode() bool {
+	return f.Client.program != nil || slices.ContainsFunc(slices.Collect(maps.Values(f.Client.steps)), func(s *step) bool { return s != nil && len(s.Run) > 0 })
+}
+
+// published returns the fixed host ports of a node. A port is required if clients would otherwise follow
+// an advertised address to whatever else listens there.
+func (p *project) published(service types.ServiceConfig, clientsFollow bool) (all []cluster.PublishedPort) {
+	for _, port := range service.Ports {
+		host, err := strconv.ParseUint(port.Published, 10, 16)
+		switch {
+		case err != nil || host == 0: // Compose would choose the port, so nothing can rely on it.
+		case !isTCP(port.Protocol):
+			p.note("ignored in %s: ports: only TCP ports are published", service.Name)
+		case !slices.ContainsFunc(all, func(other cluster.PublishedPort) bool { return other.Host == int(host) }):
+			advertised := regexp.MustCompile(`(?i)(advertis|announc|broadcast|publi[cs]).*\b` + port.Published + `\b`)
+			all = append(all, cluster.PublishedPort{Host: int(host), Node: int(port.Target), Required: clientsFollow && p.mentions(service.Name, advertised)})
+		}
+	}
+	return all
+}
+
+// mentions reports whether the pattern occurs in a service's command, environment, mounted files,
+// extra hosts or health check.
+func (p *project) mentions(service string, pattern *regexp.Regexp) bool {
+	program, name := p.program(service), p.called[service]
+	texts := slices.Concat([]string{program.Path + " " + strings.Join(program.Args, " ")}, program.Env, p.Hosts[name].Knows, p.Checks[name].Command)
+	return slices.ContainsFunc(texts, pattern.MatchString) || slices.ContainsFunc(slices.Collect(maps.Values(program.Container.Files)), pattern.Match)
+}
