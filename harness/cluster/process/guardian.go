@@ -41,9 +41,10 @@ type guardian struct {
 const shell = "/bin/sh"
 
 // A node begins as this script, and its arguments are the node's command line. One that
-// has a disk of its own mounts it in between.
+// has a disk of its own mounts it in between, and one whose clock is wrong waits until it is traced.
 const (
 	leaderScript = `echo "guard $$" >&3 && `
+	gateScript   = `read -r traced && `
 	nodeScript   = `exec "$0" "$@" 3>&-`
 )
 
@@ -108,14 +109,18 @@ func (g *guardian) startReaper(data string) error {
 }
 
 // start starts a command as the leader of a guarded process group. If it has a disk, that has
-// to be served, or the command does not begin.
-func (g *guardian) start(cmd *exec.Cmd, hasDisk bool) error {
+// to be served, or the command does not begin. If it is gated, it then waits for a line on its stdin.
+func (g *guardian) start(cmd *exec.Cmd, hasDisk, gated bool) error {
 	cmd.SysProcAttr = groupLeader()
-	script := leaderScript + nodeScript
+	script := leaderScript
 	if hasDisk {
-		script = leaderScript + mountScript + nodeScript
+		script += mountScript
 		ownMounts(cmd.SysProcAttr)
 	}
+	if gated {
+		script += gateScript
+	}
+	script += nodeScript
 	if g.reaper != nil {
 		cmd.ExtraFiles = []*os.File{g.pipe} // as 3
 		cmd.Args = append([]string{shell, "-c", script, cmd.Path}, cmd.Args[1:]...)

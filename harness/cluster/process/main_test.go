@@ -33,6 +33,9 @@ func TestMain(m *testing.M) {
 			reply, err := request(os.Args[2], "ping", time.Minute)
 			fmt.Println(reply, err)
 			return
+		case "test-skew":
+			fmt.Println(skew(nil))
+			return
 		case "test-harness":
 			runHarness(os.Args[2], os.Args[3])
 			return
@@ -127,6 +130,8 @@ func answer(name string, peers map[string]string, words []string) string {
 			return err.Error()
 		}
 		return string(value)
+	case "skew":
+		return skew(words[1:])
 	case "disk":
 		return onDisk(words[1:])
 	case "exit":
@@ -266,6 +271,9 @@ func runHarness(directory, token string) {
 		check(err)
 		for range 3 {
 			for _, name := range c.Nodes() {
+				if name != "n1" && lackOfClocks() == nil {
+					check(c.SetClock(ctx, name, cluster.Clock{Offset: time.Hour}))
+				}
 				check(c.Start(ctx, name))
 			}
 			once.Do(func() { // be looked at

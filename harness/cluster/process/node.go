@@ -15,6 +15,7 @@ import (
 	"syscall"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent/vdso"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
@@ -30,6 +31,7 @@ type node struct {
 	doors    []*proxy.Door // through which clients come, if over links
 	disk     *disk         // nil if it cannot be harmed
 	files    *dataFiles
+	clock    vdso.Group
 }
 
 // Life is what lifecycle.Nodes wants.

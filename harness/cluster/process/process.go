@@ -46,6 +46,11 @@
 // with the last of them. So there is never a mount for others to see, or to be left behind.
 // Who is not root gets a user namespace for it, and his nodes believe to be root.
 //
+// # Clocks
+//
+// On linux/amd64, the harness gives a node a wrong clock by patching the vDSO of its process
+// group and their descendants (see package vdso). It traces them only while the clock is wrong.
+//
 // # Ports
 //
 // A node has the same port for life, and while it is down nobody listens there:
@@ -113,7 +118,7 @@ func (world) Supports(_ context.Context, fault cluster.Fault) error {
 	case cluster.LossFault:
 		return proxy.ErrNoLoss
 	case cluster.ClockFault:
-		return errors.New("local processes share the host's clock; use --world docker or --world sim for clock faults")
+		return lackOfClocks()
 	case cluster.DiskFault:
 		return lackOfDisks()
 	}
@@ -316,10 +321,6 @@ func (l *loopback) close() error {
 	return errors.Join(errs...)
 }
 
-func (l *loopback) SetClock(ctx context.Context, _ cluster.Node, _ cluster.Clock) error {
-	return World().Supports(ctx, cluster.ClockFault)
-}
-
 func (l *loopback) HarmDisk(ctx context.Context, name cluster.Node, harm cluster.Harm) error {
 	return l.Act(ctx, "inject a disk fault on", name, func(n *node, ctx context.Context) error { return n.harm(ctx, harm) })
 }
@@ -328,7 +329,12 @@ func (l *loopback) Signal(ctx context.Context, node cluster.Node, process string
 	return fmt.Errorf("%s: cannot signal only %s: %w: %w", node, process, World().Supports(ctx, cluster.SignalFault), errors.ErrUnsupported)
 }
 
-func (l *loopback) Means(cluster.Fault) string { return "" }
+func (l *loopback) Means(fault cluster.Fault) string {
+	if fault == cluster.ClockFault && lackOfClocks() == nil {
+		return "vDSO patch"
+	}
+	return ""
+}
 
 func (l *loopback) Dial(ctx context.Context, address string) (net.Conn, error) {
 	return env.Dial(ctx, address)

@@ -28,6 +28,9 @@ func TestSupports(t *testing.T) {
 	if lackOfDisks() == nil {
 		can = append(can, cluster.DiskFault)
 	}
+	if lackOfClocks() == nil {
+		can = append(can, cluster.ClockFault)
+	}
 	for _, fault := range append(cluster.Faults, "earthquake") {
 		if err := World().Supports(t.Context(), fault); (err == nil) != slices.Contains(can, fault) {
 			t.Errorf("%s: %v", fault, err)

@@ -39,7 +39,8 @@ func (n *node) run(ctx context.Context, cmd *exec.Cmd, output logs.Output) (*run
 	}
 	defer stdin.Close()
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, output.Stdout.File, output.Stderr.File
-	if err := n.guardian.start(cmd, n.disk != nil); err != nil {
+	gated := n.clock.Wrong()
+	if err := n.guardian.start(cmd, n.disk != nil, gated); err != nil {
 		keep.Close()
 		return nil, err
 	}
@@ -49,6 +50,10 @@ func (n *node) run(ctx context.Context, cmd *exec.Cmd, output logs.Output) (*run
 			r.End()
 			return nil, fmt.Errorf("mount its disk: %w: %s", err, output.LastLine())
 		}
+	}
+	if err := r.attachClock(gated); err != nil {
+		r.End()
+		return nil, fmt.Errorf("set its clock: %w", err)
 	}
 	for _, door := range n.doors {
 		door.Open()
@@ -119,7 +124,9 @@ func (r *run) End() lifecycle.Ending {
 	syscall.Kill(-r.pid, syscall.SIGKILL)
 	r.mu.Unlock()
 	r.node.guardian.forget(r.pid)
-	r.cmd.Wait() // its error only repeats the ProcessState
+	r.node.clock.Detach()
+	awaitExit(r.pid) // Wait would mistake a ptrace stop for the end
+	r.cmd.Wait()     // its error only repeats the ProcessState
 	awaitStrays(r.pid)
 	r.stdin.Close()
 	close(r.gone)

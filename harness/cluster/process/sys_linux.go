@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -21,7 +22,17 @@ func groupLeader() *syscall.SysProcAttr {
 
 // awaitExit returns when the child has ended, and leaves it to be reaped.
 func awaitExit(pid int) {
-	for unix.Waitid(unix.P_PID, pid, nil, unix.WEXITED|unix.WNOWAIT, nil) == unix.EINTR {
+	const trapped = 4 // CLD_TRAPPED
+	for {
+		var info unix.Siginfo
+		switch err := unix.Waitid(unix.P_PID, pid, &info, unix.WEXITED|unix.WNOWAIT, nil); {
+		case err == unix.EINTR:
+		case err == nil && info.Code == trapped:
+			// While the clock is wrong, the kernel also reports stops that the tracer is about to handle.
+			time.Sleep(time.Millisecond)
+		default:
+			return
+		}
 	}
 }
 

@@ -44,15 +44,23 @@ func New() *Clocks {
 	if err != nil {
 		return &Clocks{broken: fmt.Errorf("listen on the clock gate socket: %w (is another agent running in this network namespace?)", err)}
 	}
+	c := start(&tracer{image: image, members: nodeThreads, missed: func(err error) { fmt.Fprintln(os.Stderr, err) }})
+	c.listener = listener
+	c.running.Go(c.serveGate)
+	return c
+}
+
+// start runs the tracer until calls is closed.
+func start(t *tracer) *Clocks {
 	changed := make(chan os.Signal, 1)
 	signal.Notify(changed, unix.SIGCHLD)
-	t := &tracer{image: image, threads: make(map[int]*thread), processes: make(map[int]*process), changed: changed}
-	c := &Clocks{listener: listener, calls: make(chan func(*tracer))}
+	t.threads, t.processes, t.changed = make(map[int]*thread), make(map[int]*process), changed
+	calls := make(chan func(*tracer))
+	c := &Clocks{calls: calls}
 	c.running.Go(func() {
 		defer signal.Stop(changed)
-		t.serve(c.calls)
+		t.serve(calls)
 	})
-	c.running.Go(c.serveGate)
 	return c
 }
 

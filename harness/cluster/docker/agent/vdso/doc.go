@@ -80,6 +80,12 @@
 // are. To set the right time puts the vDSO's instructions back. The hook stays in the empty space,
 // unused, because a thread may still be inside it.
 //
+// # Nodes without a PID namespace
+//
+// A Group applies the same patch to a child of the calling program, its process group and
+// their descendants. The tracer is then a thread of the node's parent, which Yama's
+// ptrace_scope=1 allows, and it leaves every child's exit status to os/exec.
+//
 // # What stays right
 //
 // Programs that make the system call themselves, 32-bit programs, file times, CPU

@@ -116,6 +116,8 @@ type process struct {
 	mem *os.File
 }
 
+var errNoVDSO = errors.New("has no vDSO")
+
 func openProcess(pid int) (*process, error) {
 	maps, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "maps"))
 	if err != nil {
@@ -135,7 +137,7 @@ func openProcess(pid int) (*process, error) {
 		}
 		return &process{pid, from, to - from, mem}, nil
 	}
-	return nil, fmt.Errorf("process %d has no vDSO", pid)
+	return nil, fmt.Errorf("process %d %w", pid, errNoVDSO)
 }
 
 // state tells what is in place: the hook, and the jumps to it. A vDSO that is

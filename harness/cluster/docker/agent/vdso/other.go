@@ -33,3 +33,21 @@ func Gate([]string) error { return errors.New(Lacks()) }
 func Lacks() string {
 	return "clock faults need linux/amd64, not " + runtime.GOOS + "/" + runtime.GOARCH
 }
+
+// A Group's clock cannot be set here.
+type Group struct{}
+
+// Set fails unless clock is the right one.
+func (*Group) Set(clock cluster.Clock) error { return New().Set(clock) }
+
+// Wrong reports false.
+func (*Group) Wrong() bool { return false }
+
+// Attach does nothing.
+func (*Group) Attach(int) error { return nil }
+
+// Detach does nothing.
+func (*Group) Detach() {}
+
+// ProbeGroup returns why a Group cannot work here.
+func ProbeGroup() error { return errors.New(Lacks()) }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"runtime"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -14,11 +15,19 @@ import (
 // stopLimit bounds how long a running thread may take to stop.
 const stopLimit = 10 * time.Second
 
-// A tracer traces every process of the node, except PID 1 and its own, while
+// A tracer traces every process of the node while
 // the clock is wrong. All its methods run on one operating-system thread, as
 // ptrace demands.
 type tracer struct {
 	image *image
+	// members returns the process of each thread of the node.
+	members func() (map[int]int, error)
+	// missed receives the reason why a program started with the right clock.
+	missed func(error)
+	// child is the node's first process if this program started it, and otherwise 0.
+	// The tracer never reaps it, and sets childExited instead.
+	child       int
+	childExited bool
 	// wrong is what clocks show; nil while they are right, and then every thread
 	// that stops is let go for good.
 	wrong     *slot
@@ -161,6 +170,9 @@ func (t *tracer) threadInside() (int, error) {
 				if !alive(th.pid) {
 					continue
 				}
+				if !th.stopped && errors.Is(err, errNoVDSO) { // in the middle of exec
+					return tid, nil
+				}
 				return 0, fmt.Errorf("set the clock of %s: %w", name(th.pid), err)
 			}
 			spaces[th.pid] = p
@@ -184,7 +196,7 @@ func (t *tracer) stop() error {
 	defer tick.Stop()
 	asked := make(map[int]bool)
 	for {
-		nodes, err := nodeThreads()
+		nodes, err := t.members()
 		if err != nil {
 			return err
 		}
@@ -203,6 +215,9 @@ func (t *tracer) stop() error {
 			}
 		}
 		running := t.running(tick.C)
+		if t.childExited {
+			return errChildExited
+		}
 		if running == 0 && !strangers {
 			return nil
 		}
@@ -269,24 +284,11 @@ func (t *tracer) seize(tid, pid int) (traced bool, err error) {
 	case strings.Contains("ZX", threadState(tid)):
 		return false, nil
 	}
-	return false, fmt.Errorf("trace thread %d of %s: %w (is a debugger attached, or is the SYS_PTRACE capability missing?)", tid, name(pid), err)
-}
-
-// drain handles all stops and ends of threads that wait to be seen. WNOTHREAD
-// leaves children of this program's other threads to those who started them.
-func (t *tracer) drain() {
-	for {
-		var status unix.WaitStatus
-		switch tid, err := unix.Wait4(-1, &status, unix.WNOHANG|unix.WALL|unix.WNOTHREAD, nil); {
-		case err == unix.EINTR:
-		case err != nil || tid <= 0:
-			return
-		case status.Stopped():
-			t.handleStop(tid, status)
-		default:
-			t.handleEnd(tid)
-		}
+	hint := "is a debugger attached, or is the SYS_PTRACE capability missing?"
+	if t.child != 0 {
+		hint = whyUntraceable(tid)
 	}
+	return false, fmt.Errorf("trace thread %d of %s: %w (%s)", tid, name(pid), err, hint)
 }
 
 func (t *tracer) handleStop(tid int, status unix.WaitStatus) {
@@ -316,7 +318,9 @@ func (t *tracer) handleStop(tid int, status unix.WaitStatus) {
 		if t.wrong != nil {
 			if err := t.patch(tid); err != nil {
 				// Nobody has asked just now. The next Set will try again.
-				fmt.Fprintln(os.Stderr, err)
+				t.missed(err)
+			} else if t.child != 0 && lostPrivileges(tid) {
+				t.missed(fmt.Errorf("%s is setuid or setgid, and runs without its privileges when it starts under a wrong clock", name(tid)))
 			}
 		}
 	}
@@ -377,7 +381,7 @@ func (t *tracer) resume(tid int, th *thread) {
 // knowsAll tells whether every process of the node is traced and patched.
 func (t *tracer) knowsAll() (bool, error) {
 	t.drain()
-	nodes, err := nodeThreads()
+	nodes, err := t.members()
 	if err != nil {
 		return false, err
 	}
@@ -394,6 +398,14 @@ func (t *tracer) knowsAll() (bool, error) {
 // lets go whatever is still traced.
 func (t *tracer) serve(calls <-chan func(*tracer)) {
 	runtime.LockOSThread()
+	if unix.Gettid() == os.Getpid() {
+		// Go never ends the main thread, so keep it occupied and use another.
+		defer runtime.UnlockOSThread()
+		var other sync.WaitGroup
+		other.Go(func() { t.serve(calls) })
+		other.Wait()
+		return
+	}
 	for {
 		t.drain()
 		select {
