@@ -155,7 +155,9 @@ func TestClockLeavesOtherChildrenAlone(t *testing.T) {
 		work.Go(func() {
 			for range 20 {
 				var exit *exec.ExitError
-				if err := exec.Command("sh", "-c", "sleep 0.01; exit 7").Run(); !errors.As(err, &exit) || exit.ExitCode() != 7 {
+				child := exec.Command("sh", "-c", "sleep 0.01; exit 7")
+				child.SysProcAttr = groupLeader() // dies with the thread that starts it
+				if err := child.Run(); !errors.As(err, &exit) || exit.ExitCode() != 7 {
 					t.Errorf("another child ended with %v, want status 7", err)
 				}
 			}
@@ -220,7 +222,7 @@ func TestUnpatchableNodeIsReported(t *testing.T) {
 	must(t, c.Kill(t.Context(), "n1"))
 	must(t, c.SetClock(t.Context(), "n1", ahead))
 	launch()
-	if err := c.SetClock(t.Context(), "n1", cluster.Clock{}); err == nil || !strings.Contains(err.Error(), "32-bit") {
+	if err := c.SetClock(t.Context(), "n1", cluster.Clock{}); !errors.Is(err, errors.ErrUnsupported) || !strings.Contains(err.Error(), "32-bit") {
 		t.Errorf("healing a node that started during the fault: %v", err)
 	}
 }

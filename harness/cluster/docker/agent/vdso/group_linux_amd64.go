@@ -31,9 +31,9 @@ type Group struct {
 
 // Set makes the node's processes show clock, including those that start later.
 //
-// If a running process cannot be patched, the clock is right afterwards and the
-// error wraps [errors.ErrUnsupported]. If a program that started since the last
-// Set could not be patched, Set takes effect and returns the reason.
+// The error wraps [errors.ErrUnsupported] in two cases. If a running process cannot
+// be patched, the clock is right afterwards. If a program that started since the
+// last Set could not be patched, Set takes effect and returns the reason.
 func (g *Group) Set(clock cluster.Clock) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -130,7 +130,7 @@ func (g *Group) apply() error {
 func (g *Group) miss(err error) {
 	g.missMu.Lock()
 	defer g.missMu.Unlock()
-	g.missed = cmp.Or(g.missed, fmt.Errorf("a program started during the clock fault: %w", err))
+	g.missed = cmp.Or(g.missed, fmt.Errorf("a program started during the clock fault: %w: %w", err, errors.ErrUnsupported))
 }
 
 // ProbeGroup returns why a Group cannot work here, or nil. It sets the clock of

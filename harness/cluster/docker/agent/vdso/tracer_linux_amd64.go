@@ -398,8 +398,7 @@ func (t *tracer) knowsAll() (bool, error) {
 // lets go whatever is still traced.
 func (t *tracer) serve(calls <-chan func(*tracer)) {
 	runtime.LockOSThread()
-	if unix.Gettid() == os.Getpid() {
-		// Go never ends the main thread, so keep it occupied and use another.
+	if !expendableThread() { // keep it occupied, so that the next goroutine gets another
 		defer runtime.UnlockOSThread()
 		var other sync.WaitGroup
 		other.Go(func() { t.serve(calls) })

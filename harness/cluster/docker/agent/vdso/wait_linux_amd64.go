@@ -2,6 +2,7 @@ package vdso
 
 import (
 	"errors"
+	"os"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -42,17 +43,22 @@ func (t *tracer) drain() {
 }
 
 // pollTracee returns an event of a thread that the calling thread traces, or
-// the zero childInfo.
-//
-// WNOTHREAD alone would also match children that another goroutine started on
-// this thread before the tracer locked it. WCLONE excludes those, and tracees
-// match regardless of it (since Linux 4.7).
+// the zero childInfo. WNOTHREAD excludes the children of this program's other
+// threads, and this thread has none (see expendableThread).
 func pollTracee(idType, id, options int) childInfo {
 	for {
 		var info childInfo
-		err := unix.Waitid(idType, id, (*unix.Siginfo)(unsafe.Pointer(&info)), options|unix.WNOHANG|unix.WCLONE|unix.WNOTHREAD, nil)
+		err := unix.Waitid(idType, id, (*unix.Siginfo)(unsafe.Pointer(&info)), options|unix.WNOHANG|unix.WALL|unix.WNOTHREAD, nil)
 		if !errors.Is(err, unix.EINTR) {
 			return info
 		}
 	}
+}
+
+// expendableThread reports whether a tracer may use and then end the calling
+// thread. Go never ends the main thread. If another goroutine started children
+// on this one, the tracer would reap them, and its end would trigger their Pdeathsig.
+func expendableThread() bool {
+	err := unix.Waitid(unix.P_ALL, 0, nil, unix.WEXITED|unix.WNOHANG|unix.WNOWAIT|unix.WALL|unix.WNOTHREAD, nil)
+	return err != nil && unix.Gettid() != os.Getpid()
 }
