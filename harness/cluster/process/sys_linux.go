@@ -36,11 +36,12 @@ func awaitExit(pid int) {
 	}
 }
 
-// stopped reports whether every thread of the process is stopped.
+// stopped reports whether every thread of the process is stopped, or will stop before its next
+// instruction. A parent in vfork stays in state D for as long as its child is stopped.
 func stopped(pid int) bool {
 	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid))
 	return len(threads) > 0 && !slices.ContainsFunc(threads, func(path string) bool {
-		return !strings.Contains("T t Z X", readStat(path).state)
+		return !strings.Contains("T t D Z X", readStat(path).state)
 	})
 }
 

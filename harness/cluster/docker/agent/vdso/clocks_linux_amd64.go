@@ -44,14 +44,14 @@ func New() *Clocks {
 	if err != nil {
 		return &Clocks{broken: fmt.Errorf("listen on the clock gate socket: %w (is another agent running in this network namespace?)", err)}
 	}
-	c := start(&tracer{image: image, members: nodeThreads, missed: func(err error) { fmt.Fprintln(os.Stderr, err) }})
+	c := startTracer(&tracer{image: image, members: nodeThreads, missed: func(err error) { fmt.Fprintln(os.Stderr, err) }})
 	c.listener = listener
 	c.running.Go(c.serveGate)
 	return c
 }
 
-// start runs the tracer until calls is closed.
-func start(t *tracer) *Clocks {
+// startTracer runs the tracer until calls is closed.
+func startTracer(t *tracer) *Clocks {
 	changed := make(chan os.Signal, 1)
 	signal.Notify(changed, unix.SIGCHLD)
 	t.threads, t.processes, t.changed = make(map[int]*thread), make(map[int]*process), changed

@@ -112,7 +112,7 @@ func (g *Group) apply() error {
 		}
 		t := &tracer{image: image, child: g.leader, missed: g.miss}
 		t.members = t.groupThreads
-		g.clocks = start(t)
+		g.clocks = startTracer(t)
 	}
 	return g.clocks.run(func(t *tracer) error {
 		if g.wrong == nil {

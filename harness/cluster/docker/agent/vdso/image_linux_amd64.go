@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -117,6 +118,12 @@ type process struct {
 }
 
 var errNoVDSO = errors.New("has no vDSO")
+
+// unmapped reports whether err means that a process's memory is gone, because it
+// has exited or begun an exec. The tracer patches the new program when it stops.
+func unmapped(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
+}
 
 func openProcess(pid int) (*process, error) {
 	maps, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "maps"))

@@ -72,7 +72,7 @@ func (t *tracer) apply() error {
 func (t *tracer) show(s slot) error {
 	var errs []error
 	for pid, p := range t.processes {
-		if err := p.set(t.image, s); err != nil && alive(pid) {
+		if err := p.set(t.image, s); err != nil && !unmapped(err) && alive(pid) {
 			errs = append(errs, err)
 		}
 	}
@@ -91,7 +91,7 @@ func (t *tracer) undo() error {
 	err := t.show(*t.wrong)
 	if t.stop() == nil {
 		for pid, p := range t.processes {
-			if e := p.writeEntries(t.image, t.image.right); e != nil && alive(pid) {
+			if e := p.writeEntries(t.image, t.image.right); e != nil && !unmapped(e) && alive(pid) {
 				err = errors.Join(err, e)
 			}
 		}
@@ -117,7 +117,7 @@ func (t *tracer) patch(pid int) error {
 	}
 	if err != nil {
 		t.forget(pid)
-		if !alive(pid) {
+		if unmapped(err) || !alive(pid) {
 			return nil
 		}
 		return fmt.Errorf("set the clock of %s: %w", name(pid), err)
