@@ -82,3 +82,22 @@ func TestCoverageOfRecordedActivity(t *testing.T) {
 		})
 	}
 }
+
+// A node whose clock could not be set makes the run vacuous, unless only "all" asked for clock faults.
+func TestRefusedClock(t *testing.T) {
+	const all = "partition,kill,pause,latency,loss,flaky,slow,clock,powerloss,slowdisk"
+	for _, kind := range []history.EventType{history.Skip, history.Trouble} {
+		for nemesis, vacuous := range map[string]bool{"partition,clock": true, all: false} {
+			run := script.Parse(t, served()+"p1 n2 read x -> 12 [310,311] ok\n partition n1 from 100 to 200\n recovery at 201\n final at 300\n done at 400\n")
+			run.Manifest.Version, run.Manifest.Nemesis = history.Version, nemesis
+			run.Events = append(run.Events,
+				history.Event{Time: 400 * time.Second, Type: kind, Fault: 9, Family: "clock", Shape: "one", Reason: "n1 is a 32-bit program: unsupported operation"},
+				history.Event{Time: 400 * time.Second, Type: history.Coverage})
+			result := Check(t.Context(), run, Register, Options{})
+			warned := strings.Contains(strings.Join(result.Warnings, ""), "clock faults could not reach")
+			if strings.Contains(result.Vacuous, "n1 is a 32-bit program.") != vacuous || warned == vacuous {
+				t.Errorf("%s, %s: vacuous %q, warnings %q", kind, nemesis, result.Vacuous, result.Warnings)
+			}
+		}
+	}
+}

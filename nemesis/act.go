@@ -21,7 +21,7 @@ func (f fault) inject(ctx context.Context, p *player) (note string, err error) {
 	case history.OnLinks:
 		return "", p.setLinks(ctx, f.hit.Links, 0)
 	case history.OnClocks:
-		return "", p.setClocks(ctx, f.hit.Nodes, 0)
+		return "", p.skewClocks(ctx, f)
 	case history.OnMembers:
 		return p.change(ctx, f)
 	}

@@ -2,6 +2,7 @@ package nemesis
 
 import (
 	"context"
+	"errors"
 	"math"
 	"math/rand/v2"
 	"time"
@@ -55,6 +56,16 @@ func sign(rng *rand.Rand, d time.Duration) time.Duration {
 		return -d
 	}
 	return d
+}
+
+// skewClocks injects a clock fault. If one node refuses it, the fault is skipped,
+// so the other nodes get their previous clocks back.
+func (p *player) skewClocks(ctx context.Context, f fault) error {
+	err := p.setClocks(ctx, f.hit.Nodes, 0)
+	if errors.Is(err, errors.ErrUnsupported) {
+		return join(err, p.setClocks(ctx, f.hit.Nodes, f.number))
+	}
+	return err
 }
 
 // setClocks gives each of the nodes the clock of the last fault in force that

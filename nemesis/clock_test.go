@@ -67,6 +67,31 @@ func TestClockFailures(t *testing.T) {
 	})
 }
 
+// A fault that one node refuses leaves no wrong clock on the others.
+func TestRefusedClockIsUndone(t *testing.T) {
+	var left cluster.Clock
+	run(t, 3, func(f *fake) []fault {
+		f.fails = func(action string) error {
+			if action == "clock n2" && time.Since(f.began) < 2*time.Second {
+				return errors.ErrUnsupported
+			}
+			return nil
+		}
+		f.after = func(e history.Event) {
+			if e.Type == history.Skip {
+				left = f.clocks["n1"]
+			}
+		}
+		left.Offset = -1
+		return []fault{worse(1, &clock, find(t, &clock, "all"), wrong(cluster.Clock{Offset: time.Hour}), 1, 3, "n1", "n2", "n3")}
+	}, func(t *testing.T, f *fake, err error) {
+		wantHealed(t, f, err)
+		if left != (cluster.Clock{}) {
+			t.Errorf("n1's clock is %+v after the skip", left)
+		}
+	})
+}
+
 // What cannot be healed is said.
 func TestClockStaysWrong(t *testing.T) {
 	run(t, 3, func(f *fake) []fault {

@@ -2,6 +2,7 @@ package trial
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -64,6 +65,7 @@ type familyCoverage struct {
 	effects     map[history.Counter]int64 // summed over the faults
 	failure     string                    // why the first fault that was not injected was not
 	unsupported bool                      // the world or the target cannot inject the family
+	refusal     string                    // why a node could not be given a wrong clock
 	// misconfigured means that the faults miss the system because of how it is connected.
 	misconfigured bool
 }
@@ -120,11 +122,19 @@ func (f *familyCoverage) add(e history.Event) {
 	case history.Skip, history.Trouble:
 		f.failure = cmp.Or(f.failure, e.Reason)
 		f.unsupported = f.unsupported || e.Type == history.Skip && e.Fault == 0 && e.Shape == ""
+		if reason, _, refused := strings.Cut(e.Reason, ": "+errors.ErrUnsupported.Error()); refused && e.Of().On == history.OnClocks {
+			f.refusal = cmp.Or(f.refusal, reason)
+		}
 	}
 }
 
 func (f *familyCoverage) conclude() {
-	if f.Faults = len(f.injects); f.Faults == 0 {
+	f.Faults = len(f.injects)
+	if f.refusal != "" {
+		f.unreachable(f.refusal, "Run 64-bit programs that the harness may trace, or remove clock from the nemesis.")
+		return
+	}
+	if f.Faults == 0 {
 		f.Reach, f.Detail = counts.NotInjected, cmp.Or(f.failure, "the trial ended before this fault was due")
 		return
 	}
