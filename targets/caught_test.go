@@ -83,7 +83,7 @@ func TestCaughtByScript(t *testing.T) {
 		{"raft:reads=any", isolatedFollower, anomaly.StaleRead, []string{"sim", "process", "docker"}},
 		{"lww", isolatedFollower, anomaly.StaleRead, []string{"sim", "process", "docker"}},
 		{"async", deposedPrimary, anomaly.LostCommit, []string{"sim", "process", "docker"}},
-		{"raft:reads=lease", leaseHolderInThePast, anomaly.StaleRead, []string{"sim", "docker"}},
+		{"raft:reads=lease", leaseHolderInThePast, anomaly.StaleRead, []string{"sim", "process", "docker"}},
 	} {
 		for _, name := range c.worlds {
 			t.Run(c.target+" "+name, func(t *testing.T) {
@@ -92,6 +92,11 @@ func TestCaughtByScript(t *testing.T) {
 				switch name {
 				case "process":
 					world = processes
+					for _, fault := range c.scenario.script.Needs {
+						if err := world.Supports(t.Context(), fault); err != nil {
+							t.Skip(err)
+						}
+					}
 				case "docker":
 					world = inContainers(t, c.scenario.script.Needs...)
 				}

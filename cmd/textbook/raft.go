@@ -101,8 +101,8 @@ var raftClaims = []Claim{
 			{Text: "With lease reads, a leader whose clock jumps back can serve stale reads.", Seen: only("raft:reads=lease", wrongClocks)},
 		},
 		Setups: []Setup{
-			{Target: "raft", Faults: clockJumpsBack, World: "docker", Duration: 8 * second},
-			{Target: "raft:reads=lease", Faults: clockJumpsBack, World: "docker", Duration: 8 * second},
+			{Target: "raft", Faults: clockJumpsBack, Duration: 8 * second},
+			{Target: "raft:reads=lease", Faults: clockJumpsBack, Duration: 8 * second},
 		},
 	},
 }

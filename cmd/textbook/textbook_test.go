@@ -122,6 +122,9 @@ func TestClaimsArePossible(t *testing.T) {
 			if setup.Faults == nil || setup.World != "" {
 				continue
 			}
+			if slices.Contains(setup.Faults.Needs(), cluster.ClockFault) && process.World().Supports(t.Context(), cluster.ClockFault) != nil {
+				continue
+			}
 			nodes := setup.Nodes
 			if nodes == 0 {
 				nodes = 5
