@@ -40,7 +40,7 @@ func (w World) Supports(needs ...cluster.Fault) Support {
 	return Support{Supported: true, Condition: strings.Join(conditions, "; ")}
 }
 
-const needsPtrace = "amd64, and a kernel that allows ptrace"
+const needsPtrace = "linux/amd64, and a kernel that allows ptrace"
 
 // Worlds are the built-in worlds.
 var Worlds = []World{
@@ -48,8 +48,8 @@ var Worlds = []World{
 		Name:        "process",
 		Description: "local processes, connected through TCP proxies on the loopback interface",
 		Needs:       "Linux or macOS, and the target's programs",
-		lacks:       []cluster.Fault{cluster.LossFault, cluster.SignalFault, cluster.ClockFault},
-		conditions:  map[cluster.Fault]string{cluster.DiskFault: "Linux, /dev/fuse, and root or user namespaces"},
+		lacks:       []cluster.Fault{cluster.LossFault, cluster.SignalFault},
+		conditions:  map[cluster.Fault]string{cluster.ClockFault: needsPtrace, cluster.DiskFault: "Linux, /dev/fuse, and root or user namespaces"},
 	},
 	{
 		Name:        "netns",
