@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"sync"
 	"syscall"
@@ -178,51 +177,53 @@ func TestClockLeavesOtherChildrenAlone(t *testing.T) {
 	}
 }
 
-// write32Bit writes an i386 executable that sleeps forever.
-func write32Bit(t *testing.T) string {
-	t.Helper()
-	const program = "\x7fELF\x01\x01\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00" + // identification
-		"\x02\x00\x03\x00\x01\x00\x00\x00\x54\x80\x04\x08\x34\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00" + // i386, entry point
-		"\x34\x00\x20\x00\x01\x00\x00\x00\x00\x00\x00\x00" + // one segment
-		"\x01\x00\x00\x00\x00\x00\x00\x00\x00\x80\x04\x08\x00\x80\x04\x08" + // loaded at 0x8048000
-		"\x5d\x00\x00\x00\x5d\x00\x00\x00\x05\x00\x00\x00\x00\x10\x00\x00" +
-		"\xb8\x1d\x00\x00\x00\xcd\x80\xeb\xf7" // for { pause() }
-	path := filepath.Join(t.TempDir(), "i386")
-	must(t, os.WriteFile(path, []byte(program), 0o700))
-	probe := exec.Command(path)
-	if err := probe.Start(); errors.Is(err, syscall.ENOEXEC) {
-		t.Skip("this kernel runs no 32-bit programs")
-	} else {
-		must(t, err)
-	}
-	must(t, probe.Process.Kill())
-	_ = probe.Wait() // reports the signal
-	return path
-}
-
-func TestUnpatchableNodeIsReported(t *testing.T) {
+// A 32-bit program, which not every kernel runs, also has an unexpected vDSO.
+func TestUnpatchableNodeIsRefused(t *testing.T) {
 	needClocks(t)
-	path := write32Bit(t)
-	c, _ := build(t, 1, func(cluster.Place) cluster.Program { return cluster.Program{Path: path} })
-	launch := func() {
-		must(t, c.Start(t.Context(), "n1"))
-		eventually.Holds(t, "the program sleeps", func() bool {
-			stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", c.nodes["n1"].life.Run().pid))
-			return strings.Contains(string(stat), "(i386) S")
-		})
+	c, _ := build(t, 1, testProgram)
+	start(t, c)
+	proc := fmt.Sprintf("/proc/%d/", c.nodes["n1"].life.Run().pid)
+	maps, err := os.ReadFile(proc + "maps")
+	must(t, err)
+	var vdso int64
+	for line := range strings.Lines(string(maps)) {
+		if strings.HasSuffix(line, "[vdso]\n") {
+			_, err = fmt.Sscanf(line, "%x-", &vdso)
+			must(t, err)
+		}
 	}
-	ahead := cluster.Clock{Offset: time.Hour}
-	launch()
-	if err := c.SetClock(t.Context(), "n1", ahead); !errors.Is(err, errors.ErrUnsupported) || !strings.Contains(err.Error(), "32-bit") {
-		t.Errorf("setting the clock of a running node: %v", err)
+	memory, err := os.OpenFile(proc+"mem", os.O_WRONLY, 0)
+	must(t, err)
+	_, err = memory.WriteAt([]byte{1}, vdso+15) // padding in the ELF header
+	must(t, errors.Join(err, memory.Close()))
+
+	err = c.SetClock(t.Context(), "n1", cluster.Clock{Offset: time.Hour})
+	if !errors.Is(err, errors.ErrUnsupported) || !strings.Contains(err.Error(), "unexpected vDSO") {
+		t.Errorf("got %v, want a refusal", err)
 	}
+	wantSkew(t, c, "n1", "skew", 0)
 	if traced(t, c, "n1") {
 		t.Error("the node is still traced")
 	}
-	must(t, c.Kill(t.Context(), "n1"))
-	must(t, c.SetClock(t.Context(), "n1", ahead))
-	launch()
-	if err := c.SetClock(t.Context(), "n1", cluster.Clock{}); !errors.Is(err, errors.ErrUnsupported) || !strings.Contains(err.Error(), "32-bit") {
-		t.Errorf("healing a node that started during the fault: %v", err)
+}
+
+func TestSetuidProgramIsReported(t *testing.T) {
+	needClocks(t)
+	if os.Geteuid() == 0 {
+		t.Skip("programs that root traces keep their privileges")
+	}
+	binary, err := os.ReadFile(shell)
+	must(t, err)
+	c, _ := build(t, 1, func(cluster.Place) cluster.Program {
+		return cluster.Program{
+			Path: "sh", Args: []string{"-c", "chmod u+s sh && ./sh -c :"},
+			Files: map[string][]byte{"sh": binary},
+		}
+	})
+	must(t, c.SetClock(t.Context(), "n1", cluster.Clock{Offset: time.Hour}))
+	must(t, c.Start(t.Context(), "n1"))
+	eventually.Holds(t, "n1 exits", func() bool { return c.State("n1") == cluster.Exited })
+	if err := c.SetClock(t.Context(), "n1", cluster.Clock{}); !errors.Is(err, errors.ErrUnsupported) || !strings.Contains(err.Error(), "setuid") {
+		t.Errorf("got %v, want the reason", err)
 	}
 }
