@@ -2,6 +2,7 @@ package textbook
 
 import (
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"time"
