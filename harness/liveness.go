@@ -75,7 +75,7 @@ func (r *run) awaitQuorum(ctx context.Context, quorum []cluster.Node) {
 // awaitProgress returns the kinds of operations that the quorum did not acknowledge in time, or why
 // the wait shows nothing.
 func (r *run) awaitProgress(ctx context.Context, quorum []cluster.Node, healed time.Duration) (missing []string, err error) {
-	defer r.load.calibration.relax(0)
+	defer r.load.calibration.backOff(0)
 	timeout := r.recoveryTimeout()
 	since := healed + min(quorumHold, timeout/2)
 	for announced := false; ; {
@@ -98,7 +98,7 @@ func (r *run) awaitProgress(ctx context.Context, quorum []cluster.Node, healed t
 			announced = true
 			r.tell("waiting up to %v for the quorum %s to serve …", timeout.Round(time.Second), strings.Join(quorum, " "))
 		}
-		r.load.calibration.relax(waited)
+		r.load.calibration.backOff(waited)
 		if !r.load.wait(ctx, pacePoll, 0) {
 			if ctx.Err() != nil {
 				return nil, errors.New("the trial stopped early")

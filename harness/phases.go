@@ -143,7 +143,7 @@ func (r *run) plan() (err error) {
 	for _, seat := range r.load.seats {
 		workers = append(workers, seat.worker)
 	}
-	rate := func() float64 { return r.load.calibration.currentRate() / float64(r.Concurrency) }
+	rate := func() float64 { return r.load.calibration.offeredRate() / float64(r.Concurrency) }
 	for i, generator := range Plan(r.Workload.Generators).generators(workers) {
 		r.load.generators = append(r.load.generators, variableRate(workers[i].Rand, rate, without(r.Target.Lacks, generator)))
 	}

@@ -128,7 +128,7 @@ func (r *run) awaitRecovery(ctx context.Context, healed time.Duration) {
 			starting = nil
 			break
 		}
-		r.load.calibration.relax(now - healed)
+		r.load.calibration.backOff(now - healed)
 		if now >= min(deadline, probed+startingProbe) {
 			probed, starting = now, r.stillStarting(ctx, reached.unserved)
 			if len(starting) > 0 && r.Timeouts.Recovery == 0 {

@@ -24,6 +24,8 @@ const (
 	// While the harness waits for service, a derived timeout doubles every relaxEvery, at most maxRelax times.
 	relaxEvery = 5 * time.Second
 	maxRelax   = 4
+	// backOffRate is the highest rate while the harness waits for service after the last fault.
+	backOffRate = 10
 	// enoughAnswers is the number of answers that show that the timeout suits a kind of operation.
 	enoughAnswers = 3
 	// enoughFailures is the number of unanswered operations that show that a client does not work.
@@ -40,10 +42,11 @@ const (
 // A calibration holds the current timeout and rate, and derives them from the operations of the
 // warm-up. Its methods may be called concurrently.
 type calibration struct {
-	timeout atomic.Int64  // a time.Duration
-	rate    atomic.Uint64 // the bits of a float64
-	relaxed atomic.Int64  // how often the timeout is doubled for now
-	active  atomic.Bool
+	timeout   atomic.Int64  // a time.Duration
+	rate      atomic.Uint64 // the bits of a float64
+	relaxed   atomic.Int64  // how often the timeout is doubled for now
+	active    atomic.Bool
+	backedOff atomic.Bool // whether the rate is limited to backOffRate for now
 
 	automatic automatic
 	mu        sync.Mutex
@@ -75,6 +78,21 @@ func (c *calibration) currentRate() float64 { return math.Float64frombits(c.rate
 // machine that has become busy, and the system would seem never to recover.
 func (c *calibration) relax(unserved time.Duration) {
 	c.relaxed.Store(min(int64(unserved/relaxEvery), maxRelax))
+}
+
+// backOff is like relax, but also lowers the rate. Clients that time out and send again can keep a
+// correct but saturated system from working off the backlog of an outage.
+func (c *calibration) backOff(unserved time.Duration) {
+	c.relax(unserved)
+	c.backedOff.Store(unserved >= relaxEvery)
+}
+
+// offeredRate is the rate at which clients send now.
+func (c *calibration) offeredRate() float64 {
+	if c.backedOff.Load() {
+		return min(c.currentRate(), backOffRate)
+	}
+	return c.currentRate()
 }
 
 // observe takes a completed operation into account. It raises the timeout when more than a tenth of
