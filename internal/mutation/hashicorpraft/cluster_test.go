@@ -115,6 +115,12 @@ func (c *cluster) restart(name string) {
 	c.start(name)
 }
 
+func (c *cluster) setTrailingLogs(name string, count uint64) {
+	config := c.nodes[name].raft.ReloadableConfig()
+	config.TrailingLogs = count
+	c.must(c.nodes[name].raft.ReloadConfig(config))
+}
+
 // route returns the node that receives a request, or nil if the request is lost.
 func (c *cluster) route(from *node, to string, request any) *node {
 	c.mu.Lock()

@@ -52,3 +52,26 @@ var snapshotLoopFix = []mutant.Edit{
 		Replacement: "if index, term := r.getLastSnapshot(); $mutant && a.PrevLogEntry == index { prevLogTerm = term } else $0",
 	},
 }
+
+// staleEntriesFix removes the entries that a snapshot covers unless the log matches its last entry.
+// Without it, uncommitted entries of an earlier leader survive the installation of a snapshot, and
+// the node may later replicate them as committed.
+var staleEntriesFix = []mutant.Edit{
+	{File: "raft.go", Anchor: `r.logger.Info("Installed remote snapshot")`, Replacement: "if $mutant { r.dropStaleEntries() }\n$0"},
+	{File: "api.go", Anchor: `r.logger.Info("initial configuration",`, Replacement: "if $mutant { r.dropStaleEntries() }\n$0"},
+	{File: "raft.go", Anchor: "func (r *Raft) setLatestConfiguration(", Replacement: `// Used if $mutant.
+	func (r *Raft) dropStaleEntries() {
+		index, term := r.getLastSnapshot()
+		first, _ := r.logs.FirstIndex()
+		last, _ := r.logs.LastIndex()
+		var entry Log
+		if first == 0 || first > index || r.logs.GetLog(index, &entry) == nil && entry.Term == term {
+			return
+		}
+		if err := r.logs.DeleteRange(first, min(index, last)); err != nil {
+			r.logger.Error("failed to remove stale entries", "error", err)
+		}
+	}
+
+	$0`},
+}

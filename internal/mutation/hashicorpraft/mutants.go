@@ -12,7 +12,7 @@ var Library = mutant.Library{
 	Name:    "hashicorp",
 	Module:  "github.com/hashicorp/raft",
 	Mutants: slices.Concat(durability, elections, replication, snapshots, membership),
-	Fixes:   slices.Concat(snapshotLoopFix, leaderlessFix),
+	Fixes:   slices.Concat(snapshotLoopFix, staleEntriesFix, leaderlessFix),
 }
 
 // unless disables a condition; skip disables a statement.

@@ -210,3 +210,27 @@ func configLostOnRestart(c *cluster) error {
 	c.restart("c") // c forgets d
 	return c.finish("cd")
 }
+
+// The library keeps uncommitted entries below an installed snapshot, and replicates them once the
+// node leads. The benchmark's baseline fixes that.
+func TestLibraryReplicatesStaleEntries(t *testing.T) {
+	harm := script("abcde", func(c *cluster) error {
+		c.partition()
+		c.write("a", "x", "y", "z")
+		c.elect("b", "cd")
+		c.partition("bcd")
+		c.write("b", "1", "2", "3", "4", "5")
+		c.snapshot("b")
+		c.setTrailingLogs("a", 100)
+		c.partition("abcd") // a installs the snapshot, but keeps x, y and z
+		c.write("b", "6")
+		c.elect("a", "cd")
+		c.partition("acde") // e receives x as committed
+		_, harm := c.observed()
+		return harm
+	})(t)
+	if fixed := !mutant.Active(""); (harm == nil) != fixed {
+		t.Errorf("harm: %v; want harm only without the fix", harm)
+	}
+	t.Log(harm)
+}

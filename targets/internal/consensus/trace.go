@@ -158,7 +158,7 @@ func (s *store) appended(entry *hraft.Log) history.Step {
 // DeleteRange implements hraft.LogStore. Raft removes a tail that conflicts with a leader's,
 // and a beginning that a snapshot has.
 func (s *store) DeleteRange(from, to uint64) error {
-	if last, err := s.LastIndex(); err == nil && to >= last {
+	if last, err := s.LastIndex(); err == nil && to >= last && to > s.snapshot.Load() {
 		if err := s.write(history.Step{Type: history.Truncated, Term: s.term.Load(), Index: from}); err != nil {
 			return err
 		}
