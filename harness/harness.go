@@ -177,7 +177,7 @@ type Target struct {
 	Join, Leave func(context.Context, cluster.Cluster, cluster.Node) error
 	// Members returns who makes up the cluster, as this node believes.
 	Members func(context.Context, cluster.Cluster, cluster.Node) ([]cluster.Node, error)
-	// MembersIn names the only world in which nodes can join and leave; empty if they can in all.
+	// MembersIn names the only worlds in which nodes can join and leave, separated by commas; empty if they can in all.
 	MembersIn string
 	// LogPatterns are of lines that no log may have, besides those of a Go
 	// program that panics, races or faults, which are always looked for: the

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -78,8 +79,8 @@ func (t *Trial) changeable() error {
 		return errors.New("membership changes are not supported on an attached cluster")
 	case t.Target.Join == nil || t.Target.Leave == nil || t.Target.Members == nil:
 		return fmt.Errorf("membership changes are not supported: target %s does not define Join, Leave and Members", t.Target.Name)
-	case t.Target.MembersIn != "" && t.Target.MembersIn != t.World.Name():
-		return fmt.Errorf("membership changes are not supported here: target %s supports them only in the %s world", t.Target.Name, t.Target.MembersIn)
+	case t.Target.MembersIn != "" && !slices.Contains(strings.Split(t.Target.MembersIn, ","), t.World.Name()):
+		return fmt.Errorf("membership changes are not supported here: target %s supports them only in the %s world", t.Target.Name, strings.ReplaceAll(t.Target.MembersIn, ",", " or "))
 	case len(t.Target.Roles) > 0:
 		return fmt.Errorf("membership changes are not supported: the nodes of %s have roles", t.Target.Name)
 	}

@@ -577,7 +577,7 @@ type Bypass struct {
 }
 
 func (b *Bypass) Error() string {
-	return fmt.Sprintf("%s connected to %s directly at %s, bypassing network faults; nodes must advertise only the addresses in Place.Peers or Port.Public", b.Link.From, b.Link.To, b.Address)
+	return fmt.Sprintf("%s connected to %s directly at %s, bypassing network faults; nodes must advertise only the addresses in Place.Peers or Port.Public, or use --world netns", b.Link.From, b.Link.To, b.Address)
 }
 
 // A State is a node's, as its world sees it.

@@ -59,6 +59,9 @@ func (f *file) validateWorld() error {
 	if last := math.MaxUint16 - len(f.Ports); f.Port != nil && (*f.Port < 1 || *f.Port > last) {
 		return fmt.Errorf("port: %d is out of range (want 1 to %d)", *f.Port, last)
 	}
+	if f.Port != nil && f.Compose != "" {
+		return errors.New("port: cannot be combined with compose; write each entry of nodes as SERVICE:PORT")
+	}
 	if f.Trial.World == "" {
 		return nil
 	}

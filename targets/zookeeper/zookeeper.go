@@ -55,6 +55,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
+	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/targets/images"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
@@ -158,7 +159,7 @@ func Target(options Options) harness.Target {
 		Join:        all.join,
 		Leave:       all.leave,
 		Members:     all.members,
-		MembersIn:   docker.World().Name(),
+		MembersIn:   netns.World().Name() + "," + docker.World().Name(),
 
 		ReplicatedLog: harness.ReplicatedLog{Files: []string{logFiles}, Read: readLog, Forgets: true},
 	}

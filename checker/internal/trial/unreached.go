@@ -78,14 +78,14 @@ const (
 
 func peerAdvice(m history.Manifest) string {
 	switch {
-	case cluster.Contained(m.World):
+	case cluster.Contained(m.World), m.World == "netns":
 		return "Make the nodes communicate with each other directly over IPv4, or remove network faults from the nemesis."
 	case m.Virtual:
 		return "Connect the nodes with Env.Network and the addresses in Place.Peers, or remove network faults from the nemesis."
 	case m.File != "":
-		return "Make nodes dial and advertise only {{.Peers.NODE}} or {{.Ports.NAME.Public}}, or use --world docker."
+		return "Make nodes dial and advertise only {{.Peers.NODE}} or {{.Ports.NAME.Public}}, or use --world netns."
 	}
-	return "Make nodes dial and advertise only Place.Peers or Port.Public, or use containers (--world docker, docker.World())."
+	return "Make nodes dial and advertise only Place.Peers or Port.Public, or give each node its own address (--world netns, netns.World())."
 }
 
 func clientAdvice(m history.Manifest) string {

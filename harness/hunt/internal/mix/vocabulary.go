@@ -135,7 +135,7 @@ func (w trialWorld) Supports(ctx context.Context, fault cluster.Fault) error {
 	case fault != cluster.MembersFault:
 		return w.World.Supports(ctx, fault)
 	case attached, target.Join == nil, target.Leave == nil, target.Members == nil, len(target.Roles) > 0,
-		target.MembersIn != "" && target.MembersIn != w.Name():
+		target.MembersIn != "" && !slices.Contains(strings.Split(target.MembersIn, ","), w.Name()):
 		return errors.ErrUnsupported
 	}
 	return nil
