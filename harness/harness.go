@@ -144,6 +144,12 @@ type Target struct {
 	// Upgrade is another version, if the target has one, by which the family upgrade replaces
 	// nodes.
 	Upgrade *Upgrade
+	// Bootstrap, if not nil, forms the cluster. It is called once, when every node listens on one of
+	// its ports and before Ready, within the start timeout. What it writes to log is saved as
+	// logs/prepare.log. It is not called for an attached cluster.
+	Bootstrap func(ctx context.Context, c cluster.Cluster, log io.Writer) error
+	// Faults are custom faults that belong to this system.
+	Faults []Fault
 	// Ready returns nil once the fresh cluster serves. It is called again
 	// until then; see the Start and Ready fields of Timeouts.
 	Ready func(context.Context, cluster.Cluster) error

@@ -22,11 +22,12 @@ func (r *run) start(ctx context.Context) error {
 	if err := r.fits(ctx); err != nil { // as far as Open needs no node
 		return err
 	}
-	for _, stage := range r.layout.stages {
+	for i, stage := range r.layout.stages {
 		if err := r.startNodes(starting, stage.nodes); err != nil {
 			return err
 		}
-		if err := r.awaitReady(starting, stage); err != nil {
+		bootstraps := r.Target.Bootstrap != nil && !r.isShared() && i == len(r.layout.stages)-1
+		if err := r.awaitReady(starting, stage, bootstraps); err != nil {
 			if !logsIn(r.Dir).Empty() {
 				err = fmt.Errorf("%w; see %s", err, filepath.Join(r.Dir, history.LogsDir))
 			}
@@ -96,15 +97,24 @@ func (r *run) startNodes(ctx context.Context, nodes []cluster.Node) error {
 	return fmt.Errorf("start %s: %w (and %d more nodes)", r.Target, first, failed-1)
 }
 
-// awaitReady returns nil when the stage is ready.
-func (r *run) awaitReady(ctx context.Context, stage stage) error {
-	if stage.ready == nil {
+// awaitReady returns nil when the stage is ready, after bootstrapping the cluster if that is due.
+func (r *run) awaitReady(ctx context.Context, stage stage, bootstraps bool) error {
+	if stage.ready == nil && !bootstraps {
 		return nil
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	ready := make(chan error, 1)
-	go func() { ready <- r.pollReady(ctx, stage) }()
+	go func() {
+		var err error
+		if bootstraps {
+			err = r.bootstrap(ctx)
+		}
+		if err == nil && stage.ready != nil {
+			err = r.pollReady(ctx, stage)
+		}
+		ready <- err
+	}()
 	select {
 	case err := <-ready:
 		return err

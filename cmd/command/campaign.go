@@ -77,6 +77,9 @@ func (f *campaignFlags) register(command *cobra.Command) {
 	})
 	each("nemesis", &f.options.Nemeses, "comma-separated `faults` to inject in one trial (see \"list faults\")", func(word string) error {
 		_, err := nemesis.Parse(word, 0, f.of.Families...)
+		if errors.Is(err, nemesis.ErrUnknownFault) {
+			return nil // a target may define it; the runner checks every combination
+		}
 		return err
 	})
 	each("world", &f.options.Worlds, "`name` of the environment that runs the nodes (default: the target's own, or process)", func(word string) error {

@@ -43,7 +43,7 @@ func (r seedRun) cutShort(ended error) bool {
 func (s *search) run(ctx context.Context) (Result, error) {
 	config := s.config
 	config.FirstSeed = cmp.Or(config.Fixed.Seed, spec.RandomSeed())
-	config.Fixed.Seed, config.Families, config.Repeats = 0, s.options.Catalog.Families, s.binary.Repeats
+	config.Fixed.Seed, config.Families, config.Repeats = 0, s.options.Catalog.FamiliesOf(config.Trial.Target), s.binary.Repeats
 	mixer := mix.New(ctx, config)
 
 	running, stop := context.WithCancel(ctx)

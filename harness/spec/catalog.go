@@ -48,6 +48,11 @@ type Catalog struct {
 	Families []nemesis.Family
 }
 
+// FamiliesOf returns the custom faults for a target: the catalog's and the target's own.
+func (c Catalog) FamiliesOf(target harness.Target) []nemesis.Family {
+	return slices.Concat(c.Families, nemesis.FamiliesOf(target))
+}
+
 // RandomSeed returns a seed that is short enough to type.
 func RandomSeed() uint64 { return 1 + rand.Uint64N(999_999) }
 
@@ -240,7 +245,7 @@ func (c Catalog) applySettings(t Trial, trial harness.Trial) (_ harness.Trial, e
 		err = errors.New("--waits applies to the default schedule and cannot be combined with --interval or --replay")
 	case t.Replay != "": // applied last
 	case t.Nemesis != "":
-		trial.Nemesis, err = nemesis.Parse(t.Nemesis, t.Interval, c.Families...)
+		trial.Nemesis, err = nemesis.Parse(t.Nemesis, t.Interval, c.FamiliesOf(trial.Target)...)
 	case t.Interval != 0 && isSchedule:
 		schedule.Interval = t.Interval
 		trial.Nemesis = schedule

@@ -77,10 +77,10 @@ func (c Catalog) rerun(t Trial, trial harness.Trial) (harness.Trial, bool) {
 		return trial, false
 	}
 	if schedule, ok := trial.Nemesis.(nemesis.Schedule); ok || trial.Nemesis == nil {
-		if _, err := nemesis.Parse("none", 0, c.Families...); err != nil { // With would panic
+		if _, err := nemesis.Parse("none", 0, c.FamiliesOf(trial.Target)...); err != nil { // With would panic
 			return trial, false
 		}
-		trial.Nemesis = nemesis.Combine(schedule, nemesis.With(c.Families...))
+		trial.Nemesis = nemesis.Combine(schedule, nemesis.With(c.FamiliesOf(trial.Target)...))
 	}
 	return trial.Rerun(filepath.Dir(t.Replay))
 }
@@ -99,7 +99,7 @@ func (c Catalog) applyReplay(t Trial, trial harness.Trial) (harness.Trial, error
 	if replayer, ok := trial.Nemesis.(harness.Replayer); ok {
 		trial.Nemesis, err = replayer.Replay(events)
 	} else {
-		trial.Nemesis, err = nemesis.Replay(events, c.Families...)
+		trial.Nemesis, err = nemesis.Replay(events, c.FamiliesOf(trial.Target)...)
 	}
 	if err != nil {
 		return trial, err

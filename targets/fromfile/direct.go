@@ -21,8 +21,7 @@ type direct struct {
 	steps steps
 	at    question
 	codec harness.ValueCodec
-	reach func(from question, address string) question // what nodes know by an address
-	life  context.Context                              // which Close ends, and with it a call that hangs
+	life  context.Context // which Close ends, and with it a call that hangs
 	end   context.CancelFunc
 }
 
@@ -43,14 +42,16 @@ func (d *direct) Serves(workload string) error {
 
 // begin returns whom to ask, and a context that ends with the client, too. Its error means that
 // nothing was asked for.
-func (d *direct) begin(ctx context.Context) (context.Context, context.CancelFunc, question, error) {
+func (d *direct) begin(ctx context.Context, op history.Kind, key string, values any) (context.Context, context.CancelFunc, question, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	stop := context.AfterFunc(d.life, cancel)
 	end := func() { stop(); cancel() }
 	if d.life.Err() != nil {
 		return ctx, end, question{}, harness.Definite(net.ErrClosed)
 	}
-	at, err := d.follow(ctx, d.at)
+	at := d.at
+	at.Op, at.Key, at.Values = op, key, values
+	at, err := d.follow(ctx, at)
 	return ctx, end, at, harness.Definite(err)
 }
 
@@ -61,12 +62,11 @@ func (d *direct) Invoke(ctx context.Context, o history.Operation) (history.Value
 	if asked == nil {
 		return none, harness.Definite(fmt.Errorf("the target file has no client step for %s", o.Kind))
 	}
-	ctx, end, at, err := d.begin(ctx)
+	ctx, end, at, err := d.begin(ctx, o.Kind, o.Key, encodeInput(d.codec, o))
 	defer end()
 	if err != nil {
 		return none, err
 	}
-	at.Op, at.Key, at.Values = o.Kind, o.Key, encodeInput(d.codec, o)
 	r := reply{question: at}
 	words, err := d.exchange(ctx, asked, &r)
 	refused := errors.Is(err, harness.ErrPrecondition)
@@ -87,14 +87,19 @@ func (d *direct) follow(ctx context.Context, at question) (question, error) {
 		if where == nil {
 			return at, nil
 		}
-		words, err := d.ask(ctx, where, at)
+		asked := at
+		asked.preliminary = true
+		words, err := d.ask(ctx, where, asked)
 		if err != nil {
 			return at, fmt.Errorf("follow: %v", err) // not wrapped, as a no here is none to the operation
 		}
 		if len(words) == 0 {
 			return at, nil
 		}
-		next := d.reach(at, words[0])
+		next, err := d.system.reach(d.cluster, at, words[0])
+		if err != nil {
+			return at, fmt.Errorf("follow: %w", err)
+		}
 		if next.Node == at.Node && next.Address == at.Address { // the primary names itself
 			return at, nil
 		}

@@ -44,6 +44,7 @@ type file struct {
 	Port        *int              `json:"port,omitempty" jsonschema:"main port of every node, which the extra ports follow; each node then needs its own IP address, so the default world is netns"`
 	Ports       []string          `json:"ports,omitempty" jsonschema:"names of the extra ports that each node needs; with compose, NAME:NUMBER or the name of a port in the Compose file"`
 	Image       text              `json:"image,omitempty" jsonschema:"container image for --world docker; without program, the image's default command runs"`
+	Prepare     actions           `json:"prepare,omitempty" jsonschema:"step or steps that form the cluster; they run once, after the nodes listen and before the readiness check"`
 	Ready       inquiry           `json:"ready,omitempty" jsonschema:"readiness check that each node must pass before a trial starts: read, write, or a step"`
 	Claims      history.Claim     `json:"claims,omitempty" jsonschema:"guarantees that the system claims and anomalies to expect (default: linearizability)"`
 	Options     map[string][]word `json:"options,omitempty" jsonschema:"options and their values, default first; select one with FILE:NAME=VALUE; an option named version enables upgrades"`
@@ -51,8 +52,9 @@ type file struct {
 	Compose     string            `json:"compose,omitempty" jsonschema:"path of a Compose file that defines the nodes; replaces program and image"`
 	Nodes       []string          `json:"nodes,omitempty" jsonschema:"Compose services to use as nodes n1, n2 and so on, each as SERVICE or SERVICE:CLIENT_PORT"`
 	Roles       []role            `json:"roles,omitempty" jsonschema:"node roles, in start order, for clusters whose nodes are not all alike"`
-	Leader      inquiry           `json:"leader,omitempty" jsonschema:"step that asks a node whether it is the leader (answer ok, ok TERM, or no), or client to ask the client program"`
+	Leader      inquiry           `json:"leader,omitempty" jsonschema:"step that asks a node whether it is the leader (answer ok, ok TERM, ok SHARD=TERM for each of its shards, or no), or client to ask the client program"`
 	Members     *members          `json:"members,omitempty" jsonschema:"steps that add, remove and list cluster members"`
+	Faults      map[string]fault  `json:"faults,omitempty" jsonschema:"custom faults for --nemesis, as a map from name to the steps that inject and heal each"`
 	Probe       *probe            `json:"probe,omitempty" jsonschema:"how to read a node's term, applied index and state hash, to check the replicas against each other"`
 	Trial       trialDefaults     `json:"trial,omitempty" jsonschema:"defaults for the flags of run, by flag name"`
 	Logs        logs              `json:"logs,omitempty" jsonschema:"extra log files to read and patterns to look for in the logs"`
@@ -215,14 +217,14 @@ func (f *file) validateSteps() error {
 		ports[port] = address
 	}
 	example := question{Node: "n1", Address: address, Ports: ports, Dir: filepath.Dir(f.path), Options: f.defaults(),
-		Values: []int64{1, 2, 3}, Member: member{Node: "n2", Ports: ports}}
+		Key: "k0.1", place: place{Place: f.example()}, Values: []int64{1, 2, 3}, Member: member{Node: "n2", Ports: ports}}
 	steps := map[string]*step{"leader": f.Leader.step, "ready": f.Ready.step}
 	if f.Database != nil {
 		if err := f.Database.validate(example); err != nil {
 			return err
 		}
 	}
-	if err := f.Probe.addSteps(steps); err != nil {
+	if err := cmp.Or(f.Probe.addSteps(steps), f.addActions(steps)); err != nil {
 		return err
 	}
 	if f.Members != nil {
@@ -239,6 +241,7 @@ func (f *file) validateSteps() error {
 			continue
 		}
 		example.Op, steps[name].database = history.Kind(strings.TrimPrefix(name, "client: ")), f.Database
+		steps[name].redirects = strings.HasPrefix(name, "client: ") || strings.HasPrefix(name, "prepare") // other steps concern one node
 		if err := steps[name].complete(example); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}

@@ -59,7 +59,7 @@ func termOf(said string) (int, error) {
 
 // allAnswer returns nil if every node that clients ask answers the step with ok.
 func (s *system) allAnswer(ctx context.Context, c cluster.Cluster, step *step) error {
-	a := newAsker(c)
+	a := s.newAsker(c)
 	defer a.close()
 	for _, node := range s.serving(c) {
 		_, err := a.ask(ctx, step, s.question(c, node))

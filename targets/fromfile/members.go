@@ -1,7 +1,6 @@
 package fromfile
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,9 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/targets/internal/node"
 )
 
 // members say how nodes join and leave.
@@ -82,7 +79,7 @@ func (s *system) changeAt(ctx context.Context, c cluster.Cluster, at, node clust
 	if err != nil || slices.Contains(known, node) == wanted {
 		return known, err
 	}
-	a := newAsker(c)
+	a := s.newAsker(c)
 	defer a.close()
 	q := s.question(c, at)
 	q.Member = member{node, s.addresses()[node], ids[node]}
@@ -100,7 +97,7 @@ func (s *system) members(ctx context.Context, c cluster.Cluster, node cluster.No
 
 // listed returns the members, and their own IDs where the system has such, as the node believes.
 func (s *system) listed(ctx context.Context, c cluster.Cluster, node cluster.Node) (nodes []cluster.Node, ids map[cluster.Node]string, err error) {
-	a := newAsker(c)
+	a := s.newAsker(c)
 	defer a.close()
 	words, err := a.ask(ctx, &s.Members.List, s.question(c, node))
 	if err != nil {
@@ -113,56 +110,4 @@ func (s *system) listed(ctx context.Context, c cluster.Cluster, node cluster.Nod
 		nodes, ids[node] = append(nodes, node), id
 	}
 	return nodes, ids, nil
-}
-
-// leader is harness.Target.Leader: of those that say that they lead, the one in the highest term.
-func (s *system) leader(ctx context.Context, c cluster.Cluster) (cluster.Node, error) {
-	leaders, err := s.leaders(ctx, c)
-	if err != nil {
-		return "", err
-	}
-	return leaders[0], nil
-}
-
-// leaders is harness.Target.Leaders. The nodes in the highest term come first.
-func (s *system) leaders(ctx context.Context, c cluster.Cluster) ([]cluster.Node, error) {
-	type claim struct {
-		node cluster.Node
-		term int
-		err  error
-	}
-	a := newAsker(c)
-	defer a.close()
-	var claims []claim
-	var last error
-	for _, of := range node.AskAll(c.Nodes(), func(node cluster.Node) claim {
-		if s.Leader.word == byClient {
-			term, err := s.asked.leads(ctx, s.seat(c, node))
-			return claim{node, term, err}
-		}
-		words, err := a.ask(ctx, s.Leader.step, s.question(c, node))
-		of := claim{node: node, err: err}
-		if err == nil && len(words) > 0 {
-			of.term, of.err = termOf(words[0])
-		}
-		return of
-	}) {
-		switch {
-		case errors.Is(of.err, harness.ErrPrecondition):
-			last = cmp.Or(last, fmt.Errorf("%s reports that it is not the leader", of.node))
-		case of.err != nil:
-			last = fmt.Errorf("%s: %w", of.node, of.err)
-		default:
-			claims = append(claims, of)
-		}
-	}
-	if len(claims) == 0 {
-		return nil, fmt.Errorf("no node reports being the leader; %w", last)
-	}
-	slices.SortStableFunc(claims, func(a, b claim) int { return cmp.Compare(b.term, a.term) })
-	leaders := make([]cluster.Node, len(claims))
-	for i, of := range claims {
-		leaders[i] = of.node
-	}
-	return leaders, nil
 }

@@ -46,7 +46,7 @@ func (s *system) probe() harness.Probe {
 }
 
 func (s *system) readState(ctx context.Context, c cluster.Cluster, node cluster.Node) (harness.NodeState, error) {
-	a := newAsker(c)
+	a := s.newAsker(c)
 	defer a.close()
 	var state harness.NodeState
 	givenBy := map[string]int{} // the step that gave each field

@@ -45,6 +45,7 @@ func TestSchema(t *testing.T) {
 		{Type: "array", Items: &jsonschema.Schema{Type: "string"}, Description: "the command that starts the client program"},
 		{Type: "object", AdditionalProperties: question, Description: "a step for each operation, keyed by operation name"},
 	}}
+	known[reflect.TypeFor[actions]()] = &jsonschema.Schema{AnyOf: []*jsonschema.Schema{question.CloneSchemas(), {Type: "array", Items: question.CloneSchemas()}}}
 	inquiryOf := func(words ...any) []*jsonschema.Schema {
 		return []*jsonschema.Schema{{Type: "string", Enum: words}, question.CloneSchemas()}
 	}

@@ -189,7 +189,7 @@ func (a *asker) askSQL(ctx context.Context, s *step, r *reply) (words []string, 
 		}
 		return answered
 	}
-	if r.Op == "" {
+	if r.operation() == "" {
 		err = carryOut(at)
 	} else if client, wrong := a.transactions(s.database, r.question); wrong != nil {
 		err = harness.Definite(wrong)
@@ -198,6 +198,10 @@ func (a *asker) askSQL(ctx context.Context, s *step, r *reply) (words []string, 
 		if err != nil && outlives && !harness.IsDefinite(answered) {
 			err = fmt.Errorf("the step failed and may not have been rolled back: %v", err) // no longer definite
 		}
+	}
+	if r.Error = sqlError(err); r.Error != "" {
+		r.Reply = nil
+		return s.readError(*r, err)
 	}
 	return words, cmp.Or(err, answered)
 }

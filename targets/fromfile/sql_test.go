@@ -10,6 +10,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/go-sql-driver/mysql"
+	"github.com/jackc/pgx/v5/pgconn"
 	_ "modernc.org/sqlite"
 
 	"github.com/rashomon-io/rashomon/harness"
@@ -158,5 +160,43 @@ client:
 	}
 	if _, own := client.withRegisters().(workloads.RegisterClient); own {
 		t.Error("the file's register is not the one that is tried")
+	}
+}
+
+// refusing is a database that fails every query with err.
+type refusing struct{ called }
+
+func (r refusing) Connect(context.Context) (driver.Conn, error) { return r, nil }
+func (r refusing) QueryContext(context.Context, string, []driver.NamedValue) (driver.Rows, error) {
+	return nil, r.err
+}
+
+func (refusing) ExecContext(context.Context, string, []driver.NamedValue) (driver.Result, error) {
+	return driver.ResultNoRows, nil
+}
+
+func TestSQLErrorsInAnswers(t *testing.T) {
+	f, err := read(write(t, `
+name: store
+image: store:1
+database: {url: "postgres://me@{{.Address}}/test"}
+client:
+  acquire: {sql: INSERT INTO locks VALUES (1), answer: '{{if find "23505|23000" .Error}}no{{else if not .Error}}ok{{end}}'}
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for failure, want := range map[error]string{
+		&pgconn.PgError{Code: "23505"}:                                      "no",
+		&mysql.MySQLError{Number: 1062, SQLState: [5]byte([]byte("23000"))}: "no",
+		&pgconn.PgError{Code: "40001"}:                                      "fail",
+		errors.New("read tcp 127.0.0.1:23505: connection reset"):            "fail",
+	} {
+		client := (&system{file: f}).direct(web{address: "n1:1"}, "n1")
+		client.databases["postgres://me@n1:1/test"] = connection{sql.OpenDB(refusing{called{err: failure}}), sqltxn.PostgreSQL}
+		if got := outcomeOf(t, client, history.Acquire, "lock"); got != want {
+			t.Errorf("%v: %s, want %s", failure, got, want)
+		}
+		client.Close()
 	}
 }

@@ -1,29 +1,24 @@
 package fromfile
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
-	"net/http/httptrace"
 	"os/exec"
 	"reflect"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 
 	goredis "github.com/redis/go-redis/v9"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/targets/redis"
 )
 
 // A step is a question to a node, and how its reply is read. It has one of SQL, Redis, HTTP and Run.
@@ -37,8 +32,13 @@ type step struct {
 	Address text            `json:"address,omitempty" jsonschema:"address to connect to, such as {{.Ports.admin}} (default: the node's main port); for Redis, it may include credentials: user:secret@{{.Address}}"`
 	Answer  text            `json:"answer,omitempty" jsonschema:"template that turns the reply into ok, no, fail or unknown, followed by any values; if the result is empty, the protocol's default applies"`
 
-	usual    text // Answer
-	database *database
+	Redirects *bool `json:"redirects,omitempty" jsonschema:"whether to follow redirects to other nodes: HTTP 307 and 308 (default: false), or Redis MOVED and ASK (default: true under client and prepare)"`
+
+	usual      text // Answer
+	database   *database
+	redirects  bool // Redirects, or its default
+	seesErrors bool // Answer uses .Error
+	action     bool // it belongs to prepare or to a fault
 }
 
 // A question is what a step's templates are filled in from.
@@ -54,6 +54,17 @@ type question struct {
 	Values any    // []int64, or []string if the values are payloads
 	Client string // a word that no other client has
 	Member member // that joins or leaves
+
+	place       place
+	preliminary bool // the step is follow, which only precedes the operation Op
+}
+
+// operation returns the client operation that the step performs, if any.
+func (q question) operation() history.Kind {
+	if q.preliminary {
+		return ""
+	}
+	return q.Op
 }
 
 // A member is a node at the addresses by which nodes know each other.
@@ -87,8 +98,9 @@ func (q question) ends() (first, last any, err error) {
 // A reply is what an Answer is filled in from.
 type reply struct {
 	question
-	Status int // of HTTP
-	Reply  any // Redis'; the body as JSON, or else as text; what the program wrote; all values of the last statement's rows
+	Status int    // of HTTP
+	Reply  any    // Redis'; the body as JSON, or else as text; what the program wrote; all values of the last statement's rows
+	Error  string // the error reply of Redis or SQL, or how an action's command failed
 
 	body     string // of HTTP
 	unframed bool   // the body ended with the connection, so it may be incomplete
@@ -122,8 +134,12 @@ func (s *step) complete(example question) error {
 		return errors.New("a step needs exactly one of sql, redis, http or run, such as {redis: [GET, \"{{.Key}}\"]}")
 	case len(s.SQL) > 0 && s.database == nil:
 		return errors.New("an sql step requires the database key, such as database: {url: \"postgres://me@{{.Address}}/test\"}")
+	case s.Redirects != nil && len(s.Redis) == 0 && s.HTTP.isEmpty():
+		return errors.New("redirects applies only to http and redis steps")
 	case !s.HTTP.isEmpty():
 		usual = httpAnswer
+	case len(s.Run) > 0 && s.action:
+		usual = "ok"
 	case len(s.Run) > 0:
 		usual = runAnswer
 	}
@@ -136,6 +152,15 @@ func (s *step) complete(example question) error {
 	s.usual = fixed(usual)
 	if !s.Answer.isEmpty() {
 		s.Answer.template.Funcs(comparisons).Option("missingkey=default") // of a reply, anything may be missing
+	}
+	if s.redirects = s.redirects && len(s.Redis) > 0; s.Redirects != nil {
+		s.redirects = *s.Redirects
+	}
+	s.seesErrors = s.readsErrors()
+	if isOperation := history.Kinds(nil).Of(example.Op).Object != ""; isOperation && len(s.Redis)+len(s.SQL) > 0 {
+		if err := s.checkErrorHandling(example); err != nil {
+			return err
+		}
 	}
 	if s.Address.isEmpty() {
 		s.Address = fixed("{{.Address}}")
@@ -167,16 +192,19 @@ func fill(texts []text, from any) ([]string, error) {
 // An asker carries out steps, over connections that it keeps. All methods may be called
 // concurrently.
 type asker struct {
-	dial func(ctx context.Context, address string) (net.Conn, error)
-	http http.Client
+	system  *system
+	cluster cluster.Cluster
+	dial    func(ctx context.Context, address string) (net.Conn, error)
+	http    http.Client
 
 	mu        sync.Mutex
 	servers   map[string]*goredis.Client // Redis', by address
 	databases map[string]connection      // by URL
 }
 
-func newAsker(c cluster.Cluster) *asker {
-	a := &asker{dial: c.Dial, servers: map[string]*goredis.Client{}, databases: map[string]connection{}}
+func (s *system) newAsker(c cluster.Cluster) *asker {
+	a := &asker{system: s, cluster: c, servers: map[string]*goredis.Client{}, databases: map[string]connection{}}
+	a.dial = func(ctx context.Context, address string) (net.Conn, error) { return s.dial(ctx, c, address) }
 	a.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // the next request may be another one
 	a.http.Transport = &http.Transport{DialContext: func(ctx context.Context, _, address string) (net.Conn, error) { return a.dial(ctx, address) }}
 	return a
@@ -213,14 +241,14 @@ func (a *asker) exchange(ctx context.Context, s *step, r *reply) ([]string, erro
 		r.Address = address
 		return a.askSQL(ctx, s, r)
 	case len(s.Redis) > 0:
-		r.Reply, err = a.askRedis(ctx, address, s.Redis, q)
+		err = a.askRedis(ctx, address, s, r)
 	case len(s.Run) > 0:
 		r.Reply, err = run(ctx, s.Run, q)
 	default:
 		err = a.askHTTP(ctx, address, s, r)
 	}
 	if err != nil {
-		return nil, err
+		return s.readError(*r, err)
 	}
 	return s.read(*r)
 }
@@ -229,11 +257,17 @@ func (a *asker) exchange(ctx context.Context, s *step, r *reply) ([]string, erro
 func (s *step) read(r reply) ([]string, error) {
 	said, err := s.Answer.fill(r)
 	if err == nil && strings.TrimSpace(said) == "" {
+		r.Op = r.operation()
 		said, err = s.usual.fill(r)
 	}
 	if err != nil {
 		return nil, r.templateError(err)
 	}
+	return parseOutcome(said)
+}
+
+// parseOutcome returns the words of an answer after ok or no.
+func parseOutcome(said string) ([]string, error) {
 	said = strings.NewReplacer("<no value>", "", "<nil>", "").Replace(said)
 	words := strings.FieldsFunc(said, func(r rune) bool { return strings.ContainsRune(" \t\r\n[],", r) })
 	if len(words) == 0 {
@@ -248,81 +282,10 @@ func (s *step) read(r reply) ([]string, error) {
 	return words[1:], answer{Outcome: outcome, Error: strings.Join(words[1:], " ")}.err()
 }
 
-func (a *asker) askRedis(ctx context.Context, address string, command []text, q question) (any, error) {
-	words, err := fill(command, q)
-	if err != nil {
-		return nil, harness.Definite(err)
-	}
-	a.mu.Lock()
-	server := a.servers[address]
-	if server == nil {
-		server = redis.Connect(a.dial, address)
-		a.servers[address] = server
-	}
-	a.mu.Unlock()
-	arguments := make([]any, len(words))
-	for i, word := range words {
-		arguments[i] = word
-	}
-	return redis.Outcome(server.Do(ctx, arguments...).Result())
-}
-
 // replyLimit bounds the body of a reply, and what a program writes, in bytes.
 const replyLimit = 16 << 20
 
 var errLarge = fmt.Errorf("the reply is longer than %d bytes", replyLimit)
-
-func (a *asker) askHTTP(ctx context.Context, address string, s *step, r *reply) error {
-	q := r.question
-	filled, err := fill([]text{s.HTTP, s.Body}, q)
-	if err != nil {
-		return harness.Definite(err)
-	}
-	method, path, _ := strings.Cut(filled[0], " ")
-	var sent atomic.Bool // once at least: what has an Idempotency-Key is repeated over a connection that breaks
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }})
-	request, err := http.NewRequestWithContext(ctx, method, "http://"+address+path, strings.NewReader(filled[1]))
-	if err != nil {
-		return harness.Definite(err)
-	}
-	if method == http.MethodGet { // which net/http would repeat, if it could read the body again
-		request.Body, request.GetBody = io.NopCloser(strings.NewReader(filled[1])), nil
-	}
-	for name, value := range s.Headers {
-		said, err := value.fill(q)
-		if err != nil {
-			return harness.Definite(err)
-		}
-		request.Header.Set(name, said)
-		if strings.EqualFold(name, "Host") { // which net/http does not take from Header
-			request.Host = said
-		}
-	}
-	response, err := a.http.Do(request)
-	if dialled, ok := errors.AsType[*net.OpError](err); ok && dialled.Op == "dial" && !sent.Load() {
-		return harness.Definite(err)
-	}
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	content, err := io.ReadAll(io.LimitReader(response.Body, replyLimit+1))
-	if err != nil {
-		return err
-	}
-	if len(content) > replyLimit {
-		return errLarge
-	}
-	values := json.NewDecoder(bytes.NewReader(content))
-	values.UseNumber()
-	r.Status, r.body = response.StatusCode, string(content)
-	r.unframed = response.ContentLength < 0 && len(response.TransferEncoding) == 0 && !response.Uncompressed
-	if values.Decode(&r.Reply) != nil || len(bytes.TrimSpace(content[values.InputOffset():])) > 0 {
-		r.Reply = r.body
-	}
-	r.Reply = withIntegers(r.Reply)
-	return nil
-}
 
 // run returns what a program writes.
 func run(ctx context.Context, command []text, q question) (any, error) {
@@ -334,15 +297,20 @@ func run(ctx context.Context, command []text, q question) (any, error) {
 	}
 	var said bounded
 	var complaint tail
-	program := exec.Command(words[0], words[1:]...)
-	program.Dir, program.WaitDelay, program.Stdout, program.Stderr = q.Dir, endPatience, &said, &complaint
-	switch err := runIn(ctx, program, network); {
+	switch err := runIn(ctx, commandIn(q.Dir, words, &said, &complaint), network); {
 	case said.full:
 		return nil, fmt.Errorf("%s: %w", words[0], errLarge)
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w: %.200s", words[0], err, cmp.Or(complaint.lastLine(), "no output on standard error"))
 	}
 	return said.String(), nil
+}
+
+// commandIn returns a command that runs in dir.
+func commandIn(dir string, words []string, stdout, stderr io.Writer) *exec.Cmd {
+	cmd := exec.Command(words[0], words[1:]...)
+	cmd.Dir, cmd.WaitDelay, cmd.Stdout, cmd.Stderr = dir, endPatience, stdout, stderr
+	return cmd
 }
 
 // A bounded buffer takes no more than replyLimit, and then breaks the pipe of who writes.

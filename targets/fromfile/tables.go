@@ -7,6 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/workloads"
 	"github.com/rashomon-io/rashomon/workloads/sqltxn"
 )
@@ -34,8 +35,8 @@ func (t tableClient) withRegisters() harness.Client {
 }
 
 // reaches returns a client of the database to which the node leads, and a context as begin does.
-func (t tableClient) reaches(ctx context.Context) (context.Context, context.CancelFunc, *sqltxn.Client, error) {
-	ctx, end, at, err := t.begin(ctx)
+func (t tableClient) reaches(ctx context.Context, op history.Kind, key string, values ...int64) (context.Context, context.CancelFunc, *sqltxn.Client, error) {
+	ctx, end, at, err := t.begin(ctx, op, key, values)
 	if err != nil {
 		return ctx, end, nil, err
 	}
@@ -45,7 +46,7 @@ func (t tableClient) reaches(ctx context.Context) (context.Context, context.Canc
 
 // Transact implements workloads.TxnClient.
 func (t tableClient) Transact(ctx context.Context, transaction []workloads.MicroOp) ([][]int64, error) {
-	ctx, end, client, err := t.reaches(ctx)
+	ctx, end, client, err := t.reaches(ctx, history.Transact, "")
 	defer end()
 	if err != nil {
 		return nil, err
@@ -55,7 +56,7 @@ func (t tableClient) Transact(ctx context.Context, transaction []workloads.Micro
 
 // Read implements workloads.RegisterClient.
 func (r registerClient) Read(ctx context.Context, key string) (value int64, found bool, err error) {
-	ctx, end, client, err := r.reaches(ctx)
+	ctx, end, client, err := r.reaches(ctx, history.Read, key)
 	defer end()
 	if err != nil {
 		return 0, false, err
@@ -65,7 +66,7 @@ func (r registerClient) Read(ctx context.Context, key string) (value int64, foun
 
 // Write implements workloads.RegisterClient.
 func (r registerClient) Write(ctx context.Context, key string, value int64) error {
-	ctx, end, client, err := r.reaches(ctx)
+	ctx, end, client, err := r.reaches(ctx, history.Write, key, value)
 	defer end()
 	if err != nil {
 		return err
@@ -75,7 +76,7 @@ func (r registerClient) Write(ctx context.Context, key string, value int64) erro
 
 // CompareAndSet implements workloads.RegisterClient.
 func (r registerClient) CompareAndSet(ctx context.Context, key string, old, new int64) (swapped bool, err error) {
-	ctx, end, client, err := r.reaches(ctx)
+	ctx, end, client, err := r.reaches(ctx, history.CompareAndSet, key, old, new)
 	defer end()
 	if err != nil {
 		return false, err
@@ -118,6 +119,8 @@ func (s *system) makeTables(ctx context.Context, c cluster.Cluster) error {
 
 // leadsTo returns the database to which a node's clients go.
 func (s *system) leadsTo(ctx context.Context, d *direct, from question) (connection, error) {
+	probe := readiness(history.Read)
+	from.Op, from.Key = probe.Kind, probe.Key
 	at, err := d.follow(ctx, from)
 	if err != nil {
 		return connection{}, err

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -31,6 +32,7 @@ type system struct {
 	*file
 	chosen map[string]string // options
 	public atomic.Value      // Place.Public of the present cluster
+	places sync.Map          // the cluster.Place of each node of the present cluster
 	asked  *programs         // of clients, if these are programs
 }
 
@@ -58,6 +60,9 @@ func Target(word string) (harness.Target, error) {
 	target.World, target.WorldReason = f.world()
 	target.Services.Port = valueOf(f.Port)
 	target.Probe, target.Sometimes = s.probe(), f.Logs.sometimes()
+	if target.Faults = s.faults(); len(f.Prepare) > 0 {
+		target.Bootstrap = s.bootstrap
+	}
 	for _, p := range f.Logs.Patterns {
 		target.LogPatterns = append(target.LogPatterns, p.Regexp)
 	}
@@ -118,6 +123,7 @@ func Fits(path, world string) error {
 func (s *system) runs(options map[string]string) func(cluster.Place) cluster.Program {
 	return func(p cluster.Place) cluster.Program {
 		s.public.Store(p.Public)
+		s.places.Store(p.Node, p)
 		run := s.program
 		if s.project != nil {
 			run = s.service
@@ -255,7 +261,8 @@ const opening history.Kind = "open"
 // question is what a step is asked with at the node.
 func (s *system) question(c cluster.Cluster, node cluster.Node) question {
 	seat := s.seat(c, node)
-	return question{Node: node, Address: seat.Address, Ports: seat.Ports, Dir: filepath.Dir(s.path), Options: s.chosen, Client: rand.Text()}
+	at := place{Place: s.placeOf(node)}
+	return question{place: at, Node: node, Address: seat.Address, Ports: seat.Ports, Dir: filepath.Dir(s.path), Options: s.chosen, Client: rand.Text()}
 }
 
 // open is harness.Target.Open for clients that are steps.
@@ -268,18 +275,8 @@ func (s *system) open(_ context.Context, c cluster.Cluster, node cluster.Node) (
 }
 
 func (s *system) direct(c cluster.Cluster, node cluster.Node) *direct {
-	d := &direct{asker: newAsker(c), steps: s.Client.steps, at: s.question(c, node)}
+	d := &direct{asker: s.newAsker(c), steps: s.Client.steps, at: s.question(c, node)}
 	d.life, d.end = context.WithCancel(context.Background())
-	d.reach = func(from question, where string) question {
-		node := s.nodeAt(where)
-		if !slices.Contains(c.Nodes(), node) {
-			from.Address = where
-			return from
-		}
-		there := s.question(c, node)
-		there.Client = from.Client
-		return there
-	}
 	return d
 }
 

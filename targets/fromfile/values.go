@@ -95,6 +95,8 @@ func (r *reply) output(codec harness.ValueCodec, words []string, refused bool) (
 	}
 	conflict := refused && (r.Status == http.StatusConflict || r.Status == http.StatusPreconditionFailed)
 	switch {
+	case r.Error != "":
+		return history.Value{}, fmt.Errorf("%s: %s", r.Error, wrong.Detail)
 	case !r.succeeded() && !conflict:
 		return history.Value{}, fmt.Errorf("HTTP status %d: %s", r.Status, wrong.Detail)
 	case r.unframed && (wrong.Truncated || r.incompleteJSON()):
@@ -119,8 +121,7 @@ func (r *reply) templateError(err error) error {
 	return errors.New(detail)
 }
 
-// succeeded reports whether the reply is a success. Error replies of other protocols than HTTP
-// are returned as errors, and never become a reply.
+// succeeded reports whether the reply is a success. It does not consider r.Error.
 func (r *reply) succeeded() bool {
 	return r.Status == 0 || r.Status >= http.StatusOK && r.Status < http.StatusMultipleChoices && r.Status != http.StatusAccepted
 }

@@ -1,0 +1,104 @@
+package fromfile
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptrace"
+	"strings"
+	"sync/atomic"
+
+	"github.com/rashomon-io/rashomon/harness"
+)
+
+// askHTTP sends the step's request and stores the reply in r.
+//
+// Only 307 and 308 ask the client to repeat a request unchanged, and so imply that it was not
+// applied. Other redirects may follow a request that was.
+func (a *asker) askHTTP(ctx context.Context, address string, s *step, r *reply) error {
+	filled, err := fill([]text{s.HTTP, s.Body}, r.question)
+	if err != nil {
+		return harness.Definite(err)
+	}
+	method, path, _ := strings.Cut(filled[0], " ")
+	credentials, address := cutCredentials(address)
+	for hops := 0; ; hops++ {
+		response, err := a.sendHTTP(ctx, s, r.question, method, "http://"+credentials+address+path, filled[1])
+		if err != nil {
+			return err
+		}
+		err = r.readBody(response)
+		response.Body.Close()
+		repeat := r.Status == http.StatusTemporaryRedirect || r.Status == http.StatusPermanentRedirect
+		next, invalid := response.Location()
+		switch {
+		case err != nil || !s.redirects || !repeat || invalid != nil:
+			return err
+		case hops == maxRedirects:
+			return harness.Definite(fmt.Errorf("gave up after %d redirects", maxRedirects))
+		case next.Scheme != "http":
+			return harness.Definite(fmt.Errorf("redirected to a %.20q URL, but steps support only http", next.Scheme))
+		}
+		if path = next.RequestURI(); next.Host == address {
+			continue
+		}
+		if address, err = a.system.redirect(a.cluster, net.JoinHostPort(next.Hostname(), cmp.Or(next.Port(), "80"))); err != nil {
+			return harness.Definite(err)
+		}
+	}
+}
+
+// sendHTTP sends one request with the step's headers.
+func (a *asker) sendHTTP(ctx context.Context, s *step, q question, method, url, body string) (*http.Response, error) {
+	var sent atomic.Bool // once at least: what has an Idempotency-Key is repeated over a connection that breaks
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }})
+	request, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
+	if err != nil {
+		return nil, harness.Definite(err)
+	}
+	if method == http.MethodGet { // which net/http would repeat, if it could read the body again
+		request.Body, request.GetBody = io.NopCloser(strings.NewReader(body)), nil
+	}
+	for name, value := range s.Headers {
+		said, err := value.fill(q)
+		if err != nil {
+			return nil, harness.Definite(err)
+		}
+		request.Header.Set(name, said)
+		if strings.EqualFold(name, "Host") { // which net/http does not take from Header
+			request.Host = said
+		}
+	}
+	response, err := a.http.Do(request)
+	if dialled, ok := errors.AsType[*net.OpError](err); ok && dialled.Op == "dial" && !sent.Load() {
+		return nil, harness.Definite(err)
+	}
+	return response, err
+}
+
+// readBody stores the response in r.
+func (r *reply) readBody(response *http.Response) error {
+	content, err := io.ReadAll(io.LimitReader(response.Body, replyLimit+1))
+	if err != nil {
+		return err
+	}
+	if len(content) > replyLimit {
+		return errLarge
+	}
+	r.Reply = nil // discard that of a redirect
+	values := json.NewDecoder(bytes.NewReader(content))
+	values.UseNumber()
+	r.Status, r.body = response.StatusCode, string(content)
+	r.unframed = response.ContentLength < 0 && len(response.TransferEncoding) == 0 && !response.Uncompressed
+	if values.Decode(&r.Reply) != nil || len(bytes.TrimSpace(content[values.InputOffset():])) > 0 {
+		r.Reply = r.body
+	}
+	r.Reply = withIntegers(r.Reply)
+	return nil
+}

@@ -1,0 +1,108 @@
+package fromfile
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/targets/internal/node"
+)
+
+// A leadership is a node's claim to lead a shard.
+type leadership struct {
+	node  cluster.Node
+	shard string // empty if the answer names none
+	term  int
+}
+
+// leader is harness.Target.Leader. It chooses a shard at random, so that faults reach all of them,
+// and returns the node that leads it in the highest term.
+func (s *system) leader(ctx context.Context, c cluster.Cluster) (cluster.Node, error) {
+	claims, err := s.leaderships(ctx, c)
+	if err != nil {
+		return "", err
+	}
+	return newest(claims, claims[rand.N(len(claims))].shard).node, nil
+}
+
+// leaders is harness.Target.Leaders. The nodes in the highest term come first. A deposed leader is
+// left out only if it names its shard: otherwise a lower term may be that of another shard.
+func (s *system) leaders(ctx context.Context, c cluster.Cluster) ([]cluster.Node, error) {
+	claims, err := s.leaderships(ctx, c)
+	var leaders []cluster.Node
+	for _, claim := range claims {
+		deposed := claim.shard != "" && claim.term < newest(claims, claim.shard).term
+		if !deposed && !slices.Contains(leaders, claim.node) {
+			leaders = append(leaders, claim.node)
+		}
+	}
+	return leaders, err
+}
+
+// newest returns the first of the claims to a shard, of which there must be one.
+func newest(claims []leadership, shard string) leadership {
+	return claims[slices.IndexFunc(claims, func(claim leadership) bool { return claim.shard == shard })]
+}
+
+// leaderships asks all nodes. It returns at least one claim, highest term first, or an error.
+func (s *system) leaderships(ctx context.Context, c cluster.Cluster) ([]leadership, error) {
+	type response struct {
+		node   cluster.Node
+		claims []leadership
+		err    error
+	}
+	a := s.newAsker(c)
+	defer a.close()
+	var claims []leadership
+	var last error
+	for _, r := range node.AskAll(c.Nodes(), func(node cluster.Node) response {
+		claims, err := s.askLeadership(ctx, a, node)
+		return response{node, claims, err}
+	}) {
+		switch {
+		case errors.Is(r.err, harness.ErrPrecondition):
+			last = cmp.Or(last, fmt.Errorf("%s reports that it is not the leader", r.node))
+		case r.err != nil:
+			last = fmt.Errorf("%s: %w", r.node, r.err)
+		default:
+			claims = append(claims, r.claims...)
+		}
+	}
+	if len(claims) == 0 {
+		return nil, fmt.Errorf("no node reports being the leader; %w", last)
+	}
+	slices.SortStableFunc(claims, func(a, b leadership) int { return cmp.Compare(b.term, a.term) })
+	return claims, nil
+}
+
+// askLeadership reads a node's answer: ok, ok TERM, or ok followed by SHARD=TERM for each shard that it leads.
+func (s *system) askLeadership(ctx context.Context, a *asker, node cluster.Node) ([]leadership, error) {
+	if s.Leader.word == byClient {
+		term, err := s.asked.leads(ctx, s.seat(a.cluster, node))
+		return []leadership{{node: node, term: term}}, err
+	}
+	words, err := a.ask(ctx, s.Leader.step, s.question(a.cluster, node))
+	if err != nil || len(words) == 0 {
+		return []leadership{{node: node}}, err
+	}
+	if !strings.Contains(words[0], "=") {
+		term, err := termOf(words[0])
+		return []leadership{{node: node, term: term}}, err
+	}
+	claims := make([]leadership, len(words))
+	for i, word := range words {
+		shard, number, _ := strings.Cut(word, "=")
+		term, err := termOf(number)
+		if shard == "" || err != nil {
+			return nil, fmt.Errorf("invalid word %.60q in the answer to the leader query (want SHARD=TERM, such as orders=3)", word)
+		}
+		claims[i] = leadership{node, shard, term}
+	}
+	return claims, nil
+}

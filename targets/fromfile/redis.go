@@ -1,0 +1,107 @@
+package fromfile
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"regexp"
+	"strings"
+
+	goredis "github.com/redis/go-redis/v9"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/targets/redis"
+)
+
+// maxRedirects limits the redirects that one step follows.
+const maxRedirects = 5
+
+var (
+	// redisRedirect captures the kind of a redirect, its host and its port.
+	redisRedirect = regexp.MustCompile(`^(MOVED|ASK) \d+ (\S*):(\d+)$`)
+	// clusterRejection matches the other errors that Redis Cluster sends instead of executing a command.
+	clusterRejection = regexp.MustCompile(`^(CLUSTERDOWN|TRYAGAIN|CROSSSLOT) `)
+	// scriptFailure matches the suffix of an error that ended a script, which may have written before.
+	scriptFailure = regexp.MustCompile(` script: \w+, on @`)
+)
+
+// askRedis sends the step's command and stores the reply in r.
+//
+// It does not remember redirects: every command starts at the client's own node. A client of a node
+// that is cut off therefore keeps using the old primary, while the others move to the new one.
+func (a *asker) askRedis(ctx context.Context, address string, s *step, r *reply) error {
+	words, err := fill(s.Redis, r.question)
+	if err != nil {
+		return harness.Definite(err)
+	}
+	command := make([]any, len(words))
+	for i, word := range words {
+		command[i] = word
+	}
+	credentials, address := cutCredentials(address)
+	for hops, asking := 0, false; ; hops++ {
+		r.Reply, err = sendRedis(ctx, a.redisServer(credentials+address), command, asking)
+		refusal, ok := errors.AsType[goredis.Error](err)
+		if !ok {
+			return err
+		}
+		message := refusal.Error()
+		redirect := redisRedirect.FindStringSubmatch(message)
+		if redirect == nil || !s.redirects {
+			r.Error = message
+			if redirect != nil || clusterRejection.MatchString(message) && !scriptFailure.MatchString(message) {
+				return harness.Definite(err)
+			}
+			return err
+		}
+		if hops == maxRedirects {
+			return harness.Definite(fmt.Errorf("gave up after %d redirects: %w", maxRedirects, err))
+		}
+		host := redirect[2]
+		if host == "" { // the host that was asked
+			host = a.hostAt(address)
+		}
+		if address, err = a.system.redirect(a.cluster, net.JoinHostPort(host, redirect[3])); err != nil {
+			return harness.Definite(err)
+		}
+		asking = redirect[1] == "ASK"
+	}
+}
+
+// cutCredentials splits user:secret@host:port after the @.
+func cutCredentials(address string) (credentials, hostPort string) {
+	host := strings.LastIndexByte(address, '@') + 1
+	return address[:host], address[host:]
+}
+
+// hostAt returns the host on which the node behind a client address listens.
+func (a *asker) hostAt(address string) string {
+	if at, ok := a.system.locate(a.cluster, address); ok && a.system.isolated() {
+		address = a.system.placeOf(at.node).Listen
+	}
+	host, _, _ := net.SplitHostPort(address)
+	return host
+}
+
+func (a *asker) redisServer(address string) *goredis.Client {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.servers[address] == nil {
+		a.servers[address] = redis.Connect(a.dial, address)
+	}
+	return a.servers[address]
+}
+
+// sendRedis sends a command once. ASKING applies only to the next command on its connection.
+func sendRedis(ctx context.Context, server *goredis.Client, command []any, asking bool) (any, error) {
+	if !asking {
+		return redis.Outcome(server.Do(ctx, command...).Result())
+	}
+	conn := server.Conn()
+	defer conn.Close()
+	if err := conn.Do(ctx, "ASKING").Err(); err != nil {
+		return nil, harness.Definite(errors.New("ASKING: " + err.Error())) // not a reply to the command
+	}
+	return redis.Outcome(conn.Do(ctx, command...).Result())
+}
