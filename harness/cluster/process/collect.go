@@ -4,13 +4,8 @@ package process
 
 import (
 	"context"
-	"errors"
-	"io/fs"
-	"os"
-	"path/filepath"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/collect"
 )
 
 func (l *loopback) Collect(ctx context.Context, name cluster.Node, dir string, patterns ...string) error {
@@ -18,40 +13,7 @@ func (l *loopback) Collect(ctx context.Context, name cluster.Node, dir string, p
 }
 
 // collect copies the data directory. Killing and pausing wait until it is done.
-func (n *node) collect(ctx context.Context, dir string, patterns []string) (err error) {
+func (n *node) collect(ctx context.Context, dir string, patterns []string) error {
 	defer n.life.Hold()()
-	into, err := collect.Into(dir, cluster.CollectLimit, patterns...)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, into.Close()) }()
-	return filepath.WalkDir(n.place.Data, func(path string, entry fs.DirEntry, err error) error {
-		if err == nil {
-			err = ctx.Err()
-		}
-		if err != nil || entry.IsDir() {
-			return err
-		}
-		name, err := filepath.Rel(n.place.Data, path)
-		if err != nil {
-			return err
-		}
-		if !into.Wants(filepath.ToSlash(name)) {
-			return nil
-		}
-		if !entry.Type().IsRegular() {
-			into.Omit(name)
-			return nil
-		}
-		file, err := os.Open(path)
-		if err != nil {
-			return err
-		}
-		defer file.Close()
-		info, err := file.Stat()
-		if err != nil {
-			return err
-		}
-		return into.Add(filepath.ToSlash(name), info.Size(), file)
-	})
+	return n.dir.Collect(ctx, dir, patterns)
 }

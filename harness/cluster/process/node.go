@@ -9,13 +9,13 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"path"
 	"path/filepath"
 	"slices"
-	"syscall"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent/vdso"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/changed"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
@@ -30,7 +30,8 @@ type node struct {
 	ports    []io.Closer   // reservations
 	doors    []*proxy.Door // through which clients come, if over links
 	disk     *disk         // nil if it cannot be harmed
-	files    *dataFiles
+	dir      *datadir.Dir
+	changed  *changed.Tracker
 	clock    vdso.Group
 }
 
@@ -65,7 +66,7 @@ func (n *node) start(ctx context.Context) error {
 		if err != nil {
 			return nil, err
 		}
-		if err := n.write(program.Files); err != nil {
+		if err := n.dir.Write(program.Files); err != nil {
 			return nil, err
 		}
 		return n.run(ctx, cmd, output)
@@ -75,34 +76,10 @@ func (n *node) start(ctx context.Context) error {
 // program is what is to be run. Files that only a container can have are refused.
 func (n *node) program() (cluster.Program, error) {
 	program, err := n.spec.ProgramAt(n.place)
-	n.files.note(program)
-	for name := range program.Files {
-		if path.IsAbs(name) {
-			return program, fmt.Errorf("file %s: absolute paths work only in containers; use a path relative to the data directory, or --world docker", name)
-		}
-	}
-	return program, err
-}
-
-// write writes files into the data directory.
-func (n *node) write(files map[string][]byte) error {
-	data, err := os.OpenRoot(n.place.Data)
 	if err != nil {
-		return err
+		return program, err
 	}
-	defer data.Close()
-	for name, content := range files {
-		if err := data.MkdirAll(path.Dir(name), 0o777); err != nil {
-			return err
-		}
-		syscall.ForkLock.RLock() // a process begun meanwhile would have it open for writing, and nobody could execute it
-		err := data.WriteFile(name, content, 0o755)
-		syscall.ForkLock.RUnlock()
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return program, n.dir.Note(program)
 }
 
 // command is how the program is run, all but its streams.

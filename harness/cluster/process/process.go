@@ -86,6 +86,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/env"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/changed"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/harness/internal/claimed"
@@ -114,9 +116,9 @@ func (world) Supports(_ context.Context, fault cluster.Fault) error {
 	case cluster.CutFault, cluster.DelayFault, cluster.RateFault, cluster.ClientFault, cluster.KillFault, cluster.PauseFault, cluster.VersionFault:
 		return nil
 	case cluster.SignalFault:
-		return errors.New("the process world can only kill or pause all of a node's processes together; use --world docker to select one by name")
+		return errors.New("the process world can only kill or pause all of a node's processes together; use --world netns or docker to select one by name")
 	case cluster.LossFault:
-		return proxy.ErrNoLoss
+		return fmt.Errorf("%w; use --world netns or docker", proxy.ErrNoLoss)
 	case cluster.ClockFault:
 		return lackOfClocks()
 	case cluster.DiskFault:
@@ -180,7 +182,7 @@ func (l *loopback) build(ctx context.Context, spec cluster.Spec) error {
 		if n.place.Listen, err = n.reserve(); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
-		n.files = newDataFiles(n.place.Data)
+		n.dir, n.changed = datadir.New(n.place.Data), changed.NewTracker(n.place.Data)
 		l.nodes[name] = n
 		n.place.Peers[name] = n.place.Listen
 		if err := os.Mkdir(n.place.Data, 0o700); err != nil {
