@@ -130,6 +130,9 @@ func (p *project) published(service types.ServiceConfig, clientsFollow bool) (al
 		case !isTCP(port.Protocol):
 			p.note("ignored in %s: ports: only TCP ports are published", service.Name)
 		case !slices.ContainsFunc(all, func(other cluster.PublishedPort) bool { return other.Host == int(host) }):
+			if p.mentions(service.Name, regexp.MustCompile(`host\.docker\.internal:`+port.Published+`\b`)) {
+				p.note("partitions do not affect nodes that reach each other through host.docker.internal, and on Linux they cannot connect; use service names")
+			}
 			advertised := regexp.MustCompile(`(?i)(advertis|announc|broadcast|publi[cs]).*\b` + port.Published + `\b`)
 			all = append(all, cluster.PublishedPort{Host: int(host), Node: int(port.Target), Required: clientsFollow && p.mentions(service.Name, advertised)})
 		}

@@ -199,6 +199,7 @@ func TestPropose(t *testing.T) {
   zoo2: {image: zookeeper}
   zoo3: {image: zookeeper}
   kafka-ui: {image: kafka-ui}
+  kafka-viewer: {image: other}
   create-topics: {image: cp-kafka}
   b1: {image: "confluent/cp-kafka:7", ports: ["9092:9092"], volumes: ["./b1:/var/lib/kafka", "./logs1:/var/log/kafka"]}
   b2: {image: "confluent/cp-kafka:7", ports: ["9093:9093"]}`,

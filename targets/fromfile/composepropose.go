@@ -96,7 +96,7 @@ func quotedList(items []string) string {
 	return "[" + strings.Join(quoted, ", ") + "]"
 }
 
-// likelyNodes groups the services by system, or else by image, and returns the group that is most likely
+// likelyNodes groups the services by system and image, and returns the group that is most likely
 // under test.
 func likelyNodes(project *types.Project) []types.ServiceConfig {
 	type key struct {
@@ -109,7 +109,7 @@ func likelyNodes(project *types.Project) []types.ServiceConfig {
 	for _, name := range project.ServiceNames() {
 		service := project.Services[name]
 		k := key{system: systemOf(service), tool: isJob(project, name) || hasWord(name+" "+imageName(service), toolWords...)}
-		if k.system == nil {
+		if k.system == nil || service.Build == nil { // The nodes of one system may each have their own build.
 			k.image = imageName(service)
 		}
 		if groups[k] == nil {
