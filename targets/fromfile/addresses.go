@@ -70,7 +70,7 @@ func (s *system) hostNames(node cluster.Node) []string {
 	names := []string{node}
 	if s.project != nil {
 		service := s.project.Services.Names[node]
-		host := s.project.Services.Hosts[service]
+		host := s.project.Services.Hosts[node]
 		names = append(append(names, service, host.Name), host.Aliases...)
 	}
 	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
@@ -81,7 +81,7 @@ func (s *system) published(node cluster.Node, port string) (addresses []string) 
 	if s.project == nil {
 		return nil
 	}
-	for _, p := range s.project.Services.Hosts[s.project.Services.Names[node]].Published {
+	for _, p := range s.project.Services.Hosts[node].Published {
 		if strconv.Itoa(p.Node) == port {
 			addresses = append(addresses, net.JoinHostPort("127.0.0.1", strconv.Itoa(p.Host)))
 		}

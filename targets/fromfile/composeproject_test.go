@@ -15,6 +15,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/workloads"
 )
 
 var addresses = cmpopts.EquateComparable(netip.Addr{}, netip.Prefix{})
@@ -239,5 +241,28 @@ func TestPropose(t *testing.T) {
 				t.Errorf("%v\n%s", err, text)
 			}
 		})
+	}
+}
+
+func TestRedirectsToComposeAddresses(t *testing.T) {
+	target := mustCompose(t, "nodes: [a, b]\nclient: {read: {redis: [GET, '{{.Key}}']}}", `services:
+  a: {image: redis, expose: [6379]}
+  b: {image: redis, container_name: second, ports: ["7002:6380"]}`)
+	peers := map[cluster.Node]string{"n1": "10.0.0.1:6379", "n2": "10.0.0.2:6380"}
+	for node, address := range peers {
+		target.Program(cluster.Place{World: "docker", Node: node, Listen: address, Peers: peers})
+	}
+	client, err := target.Open(t.Context(), fleet{t: t, addresses: []string{
+		serveRedis(t, func(key string, _ bool) string { return "-MOVED 1 " + key }),
+		serveRedis(t, func(string, bool) string { return ":2" }),
+	}}, "n1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	for address, want := range map[string]string{"b:6380": "ok [2]", "second:6380": "ok [2]", "localhost:7002": "ok [2]", "localhost:7003": "fail"} {
+		if got := outcomeOf(t, client.(workloads.AnyClient), history.Read, address); got != want {
+			t.Errorf("redirect to %s: %s, want %s", address, got, want)
+		}
 	}
 }
