@@ -19,9 +19,6 @@ const (
 	writer      = "writer" // a shape
 )
 
-// ErrUnknownFault is wrapped by the error of [Parse] for a name that no family has.
-var ErrUnknownFault = errors.New("unknown fault")
-
 // Parse returns the schedule that text describes: words of List, joined by
 // commas, where the user's own families have theirs. The interval is a Schedule's.
 func Parse(text string, interval time.Duration, own ...Family) (harness.Nemesis, error) {
@@ -148,7 +145,7 @@ func parseFault(word string, known []*Family) (pick, error) {
 		return f.Name == name || f == &partition && name+":" == roomsPrefix
 	})
 	if i < 0 {
-		return pick{}, fmt.Errorf("%w %q; use a comma-separated list of: %s", ErrUnknownFault, word, vocabulary(known))
+		return pick{}, fmt.Errorf("unknown fault %q; use a comma-separated list of: %s", word, vocabulary(known))
 	}
 	p := everything(known[i])
 	p.word = word

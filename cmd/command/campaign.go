@@ -77,8 +77,11 @@ func (f *campaignFlags) register(command *cobra.Command) {
 	})
 	each("nemesis", &f.options.Nemeses, "comma-separated `faults` to inject in one trial (see \"list faults\")", func(word string) error {
 		_, err := nemesis.Parse(word, 0, f.of.Families...)
-		if errors.Is(err, nemesis.ErrUnknownFault) {
-			return nil // a target may define it; the runner checks every combination
+		if err != nil && len(f.options.Targets) == 0 {
+			return fmt.Errorf("%w; if a target file defines the fault, name that target first", err)
+		}
+		if err != nil && slices.ContainsFunc(f.options.Targets, func(target string) bool { return f.accepts(target, word) }) {
+			return nil
 		}
 		return err
 	})
@@ -170,6 +173,15 @@ func (s *shard) Set(text string) error {
 	}
 	s.Index, s.Of = i, n
 	return nil
+}
+
+// accepts reports whether the faults are valid for the target, which may define its own.
+func (f *campaignFlags) accepts(name, faults string) bool {
+	target, err := f.of.target(name)
+	if err == nil {
+		_, err = nemesis.Parse(faults, 0, f.of.catalog().FamiliesOf(target)...)
+	}
+	return err == nil
 }
 
 // complete validates what depends on whether a flag was given, and fills in the rest of the options.

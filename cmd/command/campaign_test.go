@@ -185,3 +185,17 @@ func TestCampaignAnchors(t *testing.T) {
 		}
 	}
 }
+
+func TestCampaignKnowsFaultsOfTargetFiles(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "store.yaml")
+	const file = "{name: store, program: [stored], client: [ask], faults: {flush: {inject: {run: [flush]}}}}"
+	if err := os.WriteFile(path, []byte(file), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := asked(t, "target: "+path+"\nnemesis: flush"); err != nil {
+		t.Error(err)
+	}
+	if _, err := asked(t, "target: "+path+"\nnemesis: [flush, flsuh]"); err == nil || !strings.Contains(err.Error(), `unknown fault "flsuh"`) {
+		t.Errorf("a misspelled fault: %v", err)
+	}
+}
