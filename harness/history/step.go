@@ -46,6 +46,7 @@ const (
 	// Whatever was there, and after it, is gone.
 	Appended StepType = "append"
 	// Truncated: in Term, the node removed its entry at Index and all after it.
+	// Term must not be later than that of the leader that caused it.
 	Truncated StepType = "truncate"
 	// Committed: in Term, the node learned that all its entries up to Index are committed.
 	Committed StepType = "commit"

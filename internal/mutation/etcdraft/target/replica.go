@@ -18,7 +18,7 @@ import (
 const requestTicks = 100
 
 // A replica is one node's Raft instance, storage and state machine. It has no goroutines and no
-// clock: its owner calls tick, submit and the RawNode's Step, and then process.
+// clock: its owner calls tick, submit and Step, and then process.
 type replica struct {
 	*raft.RawNode
 	id       uint64
@@ -98,6 +98,12 @@ func (r *replica) tick() {
 	for len(r.waiting) > 0 && r.waiting[0].expires <= r.ticks {
 		r.finish(r.waiting[0].id, response{outcome: unknown})
 	}
+}
+
+// Step processes a message from a peer.
+func (r *replica) Step(m pb.Message) error {
+	r.trace.noteMessage(m, r.BasicStatus().Term)
+	return r.RawNode.Step(m)
 }
 
 // reportDelivery passes the result of sending messages to the library.

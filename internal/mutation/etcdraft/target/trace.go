@@ -25,8 +25,9 @@ func readTrace(dir string) ([]history.Step, error) {
 
 // A trace records the changes to a replica's log, after they are stored and before other nodes learn of them.
 type trace struct {
-	file    cluster.File
-	pending []byte
+	file       cluster.File
+	appendTerm uint64 // of the first leader that has sent entries since the last Ready
+	pending    []byte
 }
 
 // openTrace continues the trace with the log that the replica recovered.
@@ -48,8 +49,18 @@ func openTrace(disk cluster.Disk, s *storage) (*trace, error) {
 	return t, t.flush()
 }
 
+// noteMessage records a message that a node in the given term is about to process.
+func (t *trace) noteMessage(m pb.Message, term uint64) {
+	if t.appendTerm == 0 && m.Term >= term && (m.Type == pb.MsgApp || m.Type == pb.MsgSnap) {
+		t.appendTerm = m.Term
+	}
+}
+
 // addReady records a Ready of node id in the given term. The log ended at last before it.
 func (t *trace) addReady(rd raft.Ready, id, term, last uint64) {
+	// The node's term may have advanced since a leader made it truncate.
+	truncatedIn := t.appendTerm
+	t.appendTerm = 0
 	votedAt := last
 	if len(rd.Entries) > 0 || !raft.IsEmptySnap(rd.Snapshot) {
 		votedAt = 0 // A Ready does not say whether the log changed before or after a vote.
@@ -69,13 +80,13 @@ func (t *trace) addReady(rd raft.Ready, id, term, last uint64) {
 	}
 	if snapshot := rd.Snapshot.Metadata; snapshot.Index > 0 {
 		if last > snapshot.Index {
-			t.add(history.Truncated, term, snapshot.Index+1, "")
+			t.add(history.Truncated, truncatedIn, snapshot.Index+1, "")
 		}
 		t.add(history.Compacted, snapshot.Term, snapshot.Index, "")
 		last = snapshot.Index
 	}
 	if len(rd.Entries) > 0 && rd.Entries[0].Index <= last {
-		t.add(history.Truncated, term, rd.Entries[0].Index, "")
+		t.add(history.Truncated, truncatedIn, rd.Entries[0].Index, "")
 	}
 	t.addEntries(rd.Entries)
 	if n := len(rd.CommittedEntries); n > 0 {
