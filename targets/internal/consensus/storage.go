@@ -146,7 +146,10 @@ func (s *storage) DeleteRange(from, to uint64) error {
 func (s *storage) remove(from, to uint64) error {
 	first, _ := s.FirstIndex()
 	last, _ := s.LastIndex()
-	if first > 0 && to >= last && s.GetLog(from-1, new(hraft.Log)) != nil {
+	if first == 0 { // hraft.InmemStore's last index would underflow
+		return nil
+	}
+	if to >= last && s.GetLog(from-1, new(hraft.Log)) != nil {
 		from = first
 	}
 	return s.InmemStore.DeleteRange(from, to)

@@ -194,3 +194,17 @@ func TestKnownTerm(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestCompactingAnEmptyLog(t *testing.T) {
+	s, err := openStorage(env.OfProcess(cluster.Place{Data: t.TempDir()}).Disk)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	if err := s.DeleteRange(0, 97); err != nil {
+		t.Fatal(err)
+	}
+	if last, err := s.LastIndex(); last != 0 || err != nil {
+		t.Errorf("the last index is %d (%v), want 0", last, err)
+	}
+}
