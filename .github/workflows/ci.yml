@@ -24,6 +24,8 @@ jobs:
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq debian-archive-keyring
       # As root: it installs packages, and makes network namespaces. Git does not
       # tell root about a clone that is another user's.
+      # The netns world needs user namespaces, which Ubuntu restricts.
+      - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: sudo env "PATH=$PATH" GOFLAGS=-buildvcs=false .ci/run
 
   macos:
