@@ -91,7 +91,7 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 	}()
 	trial := harness.Trial{Target: target, World: world, Nodes: f.nodes, Timeout: f.timeout, Timeouts: f.timeouts, Dir: dir, Progress: command.ErrOrStderr()}
 	if !command.Flags().Changed("world") {
-		trial = spec.AdaptWorld(command.Context(), trial)
+		trial = spec.Catalog{World: chooseWorld}.AdaptWorld(command.Context(), trial)
 	}
 	found, err := harness.Examine(command.Context(), trial, samplers)
 	if err != nil {

@@ -18,7 +18,7 @@ func TestDependencies(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	heavy := regexp.MustCompile(`(?m)^.*(cobra|docker|moby|testcontainers|k8s\.io|sqlite|prometheus|rashomon/targets).*$`)
+	heavy := regexp.MustCompile(`(?m)^.*(cobra|cluster/docker$|nftables|moby|testcontainers|k8s\.io|sqlite|prometheus|rashomon/targets).*$`)
 	if found := heavy.FindAll(list, 5); found != nil {
 		t.Errorf("package hunt depends on %s", found)
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/env"
-	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/worker"
@@ -105,7 +104,7 @@ func (c *checkCall) inWorker(path string) Result {
 func (c *checkCall) resolve(ctx context.Context, described spec.Trial) (harness.Trial, error) {
 	trial, err := c.options.Catalog.Apply(ctx, described, c.trial)
 	trial.Command, trial.Repeat = c.command(described), nil
-	if program := trial.Target.Program; program != nil && (trial.World.Name() == process.World().Name() || trial.World.Name() == netns.World().Name()) {
+	if program := trial.Target.Program; program != nil && (trial.World.Name() == process.World().Name() || trial.World.Name() == "netns") {
 		trial.Target.Program = func(place cluster.Place) cluster.Program { return c.asTest(program(place), place) }
 	}
 	return trial, err

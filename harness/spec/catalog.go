@@ -12,7 +12,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -40,7 +39,7 @@ type Catalog struct {
 	// Target returns the target that Trial.Target names.
 	Target func(name string) (harness.Target, error)
 	// World returns the world that Trial.World names, or the target's default if that is empty.
-	// If World is nil, the worlds are the target's own, process, netns and sim.
+	// If World is nil, the worlds are the target's own, process and sim.
 	World func(t Trial, target harness.Target) (cluster.World, error)
 	// Workloads returns custom workloads, new ones on every call. It may be nil.
 	Workloads func() []harness.Workload
@@ -114,7 +113,7 @@ func (c Catalog) Resolve(ctx context.Context, t Trial) (harness.Trial, error) {
 		return harness.Trial{}, err
 	}
 	if t.World == "" {
-		trial = AdaptWorld(ctx, trial)
+		trial = c.AdaptWorld(ctx, trial)
 	}
 	if c.Program != "" {
 		trial.Command = t.Command(c.Program)
@@ -160,8 +159,6 @@ func (c Catalog) world(t Trial, target harness.Target) (cluster.World, error) {
 		return target.World, nil
 	case t.World == "" || t.World == process.World().Name():
 		return process.World(), nil
-	case t.World == netns.World().Name():
-		return netns.World(), nil
 	case t.World == sim.World().Name():
 		return sim.World(), nil
 	}

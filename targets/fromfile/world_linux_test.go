@@ -1,6 +1,7 @@
 package fromfile
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"net"
@@ -14,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/netns"
+	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
@@ -80,7 +82,11 @@ func resolveFile(t *testing.T, content string, trial spec.Trial) (harness.Trial,
 	if err := os.WriteFile(trial.Target, []byte(content), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	return spec.Catalog{Target: Target}.Resolve(t.Context(), trial)
+	world := func(trial spec.Trial, target harness.Target) (cluster.World, error) {
+		named := map[string]cluster.World{"process": process.World(), "netns": netns.World()}
+		return cmp.Or(named[trial.World], target.World, process.World()), nil
+	}
+	return spec.Catalog{Target: Target, World: world}.Resolve(t.Context(), trial)
 }
 
 func requireNamespaces(t *testing.T) {
