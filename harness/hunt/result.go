@@ -42,6 +42,8 @@ type Result struct {
 	Vacuous, Undecided, NotRun map[string]int
 	// NotRunDir is the saved run of the first seed that started but could not be completed.
 	NotRunDir string
+	// UndecidedDir is the saved run of the first trial without a verdict.
+	UndecidedDir string
 	// RunTwice counts the seeds that ran a second time. Nondeterminism describes the first
 	// difference between two such runs.
 	RunTwice       int
@@ -124,6 +126,9 @@ func (r Result) Summary() string {
 	}
 	writeReasons(&b, "vacuous", r.Vacuous)
 	writeReasons(&b, "inconclusive", r.Undecided)
+	if r.UndecidedDir != "" {
+		fmt.Fprintf(&b, "the first inconclusive trial is saved in %s\n", r.UndecidedDir)
+	}
 	writeReasons(&b, "could not be run", r.NotRun)
 	if r.NotRunDir != "" {
 		fmt.Fprintf(&b, "the first trial that could not be run is saved in %s\n", r.NotRunDir)

@@ -74,7 +74,10 @@ func (t *tally) add(run seedRun) (news string, err error) {
 		if violated { // it must not pass for lack of a violation to show
 			countReason(t.Undecided, "the claim was broken, but no violation was recorded")
 		}
-		return "", nil
+		if t.UndecidedDir == "" && isUndecided(run.Result) {
+			t.UndecidedDir, err = t.save(run, manifest)
+		}
+		return "", err
 	}
 	return t.addViolations(run, manifest, violations, !violated)
 }
@@ -132,11 +135,19 @@ func (t *tally) addCoverage(result checker.Result) {
 		}
 	}
 	switch {
-	case result.Vacuous != "" && result.Verdict != checker.Unknown:
+	case isVacuous(result):
 		countReason(t.Vacuous, result.Vacuous)
-	case result.AsClaimed != checker.AsClaimed && result.AsClaimed != checker.NotAsClaimed:
+	case isUndecided(result):
 		countReason(t.Undecided, cmp.Or(result.Why(), "the checker reached no verdict"))
 	}
+}
+
+func isVacuous(result checker.Result) bool {
+	return result.Vacuous != "" && result.Verdict != checker.Unknown
+}
+
+func isUndecided(result checker.Result) bool {
+	return !isVacuous(result) && result.AsClaimed != checker.AsClaimed && result.AsClaimed != checker.NotAsClaimed
 }
 
 // difference describes how the two runs of a seed differ. It is empty if they do not.

@@ -114,6 +114,13 @@ func TestConformance(t *testing.T) {
 	}
 }
 
+func TestTheFirstInconclusiveTrialIsSaved(t *testing.T) {
+	result := resultOf(t, recorded(t, 1, "kill", checker.Result{Verdict: checker.Unknown, AsClaimed: checker.Undecided}, nil))
+	if _, err := os.Stat(result.UndecidedDir); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestTheFirstTrialThatCouldNotRunIsSaved(t *testing.T) {
 	result := resultOf(t, recorded(t, 1, "kill", checker.Result{}, &pool.Death{}))
 	if _, err := os.Stat(result.NotRunDir); err != nil {
