@@ -220,6 +220,9 @@ func (m *Mix) draw(random *rand.Rand, learned knowledge) spec.Trial {
 		t.Interval = cmp.Or(t.Interval, s.prefer.interval, interval)
 	}
 	t.Workload = cmp.Or(t.Workload, chooseWorkload(random, m.workloads, s.prefer.workload))
+	if s.prefer.clientsPerNode > 0 && t.SyncTime > 5*ms { // or a store that syncs each write alone would answer almost nothing
+		t.SyncTime = ms
+	}
 	t.SyncTime = cmp.Or(m.fixed.SyncTime, s.prefer.syncTime, t.SyncTime)
 	if t.Workload == s.prefer.workload { // other checkers may be slow with many clients
 		t.Concurrency = cmp.Or(t.Concurrency, s.prefer.clientsPerNode*t.Nodes)
