@@ -1,15 +1,14 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json
-# dqlite, through the key-value demo of go-dqlite. Requires dqlite-demo and dqlite.
+# dqlite, through the key-value demo of go-dqlite. Requires dqlite-demo, dqlite and curl.
 name: dqlite
 claims: {cap: CP}
 trial: {nodes: 3}
-program:
-  - dqlite-demo
-  - --verbose
-  - --dir={{.Data}}
-  - --api={{.Listen}}
-  - --db={{.IP}}:9001
-  - '--join={{if ne .Node "n1"}}{{.IPs.n1}}:9001{{end}}'
+program: # the demo can exit if two nodes join at once, so a new node waits for the one before it
+  - sh
+  - -c
+  - >-
+    until [ -e info.yaml ] || [ {{.Node}} = n1 ] || curl -so /dev/null n$(({{slice .Node 1}} - 1)):{{port .Listen}}/up; do sleep 0.1; done;
+    exec dqlite-demo --verbose --dir="$PWD" --api={{.Listen}} --db={{.IP}}:9001 {{if ne .Node "n1"}}--join={{.IPs.n1}}:9001{{end}}
 client: # the demo reports errors with status 200
   read:
     http: GET /{{.Key}}

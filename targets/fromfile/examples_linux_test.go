@@ -16,7 +16,7 @@ func TestExamplesWithOwnAddresses(t *testing.T) {
 	t.Parallel()
 	for file, programs := range map[string][]string{
 		"redis-cluster.yaml": {"redis-server", "redis-cli"},
-		"dqlite.yaml":        {"dqlite-demo", "dqlite"},
+		"dqlite.yaml":        {"dqlite-demo", "dqlite", "curl"},
 		"serf.yaml":          {"serf"},
 	} {
 		t.Run(file, func(t *testing.T) {
