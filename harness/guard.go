@@ -103,7 +103,7 @@ func (r *run) program(place cluster.Place) (program cluster.Program) {
 	defer r.guard("the target's Program", &err)
 	place.Members, place.Settings = r.members.foundBy(place.Node), maps.Clone(r.Settings)
 	program = r.versions.program(r.Target, place)
-	if program.Run != nil && program.Path == "" && program.Args == nil && program.Container.Image == "" && program.Image == "" { //nolint:staticcheck // The deprecated field still selects an image.
+	if program.IsFunction() && program.Path == "" && program.Args == nil && program.Container.Image == "" && program.Image == "" { //nolint:staticcheck // The deprecated field still selects an image.
 		program.Args = r.Target.runs(place)
 	}
 	if run := program.Run; run != nil && (place.Members != nil || place.Settings != nil) {
@@ -111,6 +111,9 @@ func (r *run) program(place cluster.Place) (program cluster.Program) {
 			e.Place.Members, e.Place.Settings = place.Members, place.Settings
 			return run(ctx, e)
 		}
+	}
+	if main := program.Main; main != nil {
+		program.Main = func(cluster.Place) error { return main(place) } // with Members and Settings
 	}
 	return program
 }

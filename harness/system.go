@@ -109,10 +109,10 @@ func (s System) run(options, text string) error {
 		return err
 	}
 	program := target.Program(place)
-	if program.Run == nil {
-		return errors.New("the target's cluster.Program has no Run function")
+	if !program.IsFunction() {
+		return errors.New("the target's cluster.Program has no Run function and no Main function")
 	}
-	return env.Run(place, program.Run)
+	return env.RunProgram(place, program)
 }
 
 // Serves returns what the target's clients lack that the workload needs; nil if

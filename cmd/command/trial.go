@@ -195,7 +195,7 @@ func chooseWorld(t spec.Trial, target harness.Target) (cluster.World, error) {
 	if err == nil && program.Container.Only && !cluster.Contained(world.Name()) {
 		return nil, fmt.Errorf("--world %s: %s runs only in containers; use --world docker, or omit the flag", name, target)
 	}
-	if programs := target.File != "" || unknown == nil && program.Run == nil; programs && worker.IsVirtual(world) {
+	if programs := target.File != "" || unknown == nil && !program.IsFunction(); programs && worker.IsVirtual(world) {
 		return nil, fmt.Errorf("--world %s: %s runs as separate programs, and the simulation can only run Go functions; use --world process or docker", name, target)
 	}
 	return world, err

@@ -231,7 +231,7 @@ type Place struct {
 	// none of them, it is to join them. Nil means all, which it is unless a trial changes them.
 	Members []Node
 	// Data is the node's own directory. It survives kill and restart, and is
-	// removed with the cluster. Empty where nodes are goroutines, which have Env.Disk.
+	// removed with the cluster. Empty for a simulated Program.Run, which has Env.Disk.
 	Data string
 	// Settings has the value of each setting that the target declares, by name. It is the same for
 	// all nodes of a trial.
@@ -268,6 +268,11 @@ type Program struct {
 	// that it began ended. When it is killed, its network and disk fail for it before ctx
 	// ends.
 	Run func(ctx context.Context, e Env) error
+	// Main is an alternative to Run for a server that uses packages net, os and time directly.
+	// It is like a program's main function: it must block while the node serves, and it is not
+	// told when the node is killed. The simulation intercepts its system calls, which requires
+	// Linux and the patched Go runtime. Other worlds run it as a process, as they do Run.
+	Main func(Place) error
 	// Container is the container that it runs in, in a world of containers.
 	Container Container
 	// Files are written before each start, executable, by slash-separated name: a

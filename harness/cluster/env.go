@@ -23,6 +23,9 @@ type Env struct {
 	Log io.Writer
 }
 
+// IsFunction reports whether the node is given as a Go function, in Run or Main.
+func (p Program) IsFunction() bool { return p.Run != nil || p.Main != nil }
+
 // NodeLabel is the label of package runtime/pprof that goroutines of a simulated node have, and
 // those that they begin. Its value is the node's name.
 const NodeLabel = "node"

@@ -112,7 +112,7 @@ func (c *checkCall) resolve(ctx context.Context, described spec.Trial) (harness.
 
 // asTest makes a node that is only a Go function start as this test, which needs no TestMain.
 func (c *checkCall) asTest(program cluster.Program, place cluster.Place) cluster.Program {
-	if program.Run != nil && program.Path == "" && program.Args == nil {
+	if program.IsFunction() && program.Path == "" && program.Args == nil {
 		encoded, _ := json.Marshal(place) // it has only strings
 		program.Args = append(worker.TestArguments(c.id.Test), nodeArgument, string(encoded))
 	}
@@ -124,7 +124,7 @@ func (c *checkCall) runNode(encodedPlace string) {
 	var place cluster.Place
 	err := json.Unmarshal([]byte(encodedPlace), &place)
 	if err == nil {
-		err = env.Run(place, c.trial.Target.Program(place).Run)
+		err = env.RunProgram(place, c.trial.Target.Program(place))
 	}
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "node %s: %v\n", place.Node, err)

@@ -56,7 +56,7 @@ func (n *node) start(ctx context.Context) error {
 		if err != nil {
 			return nil, err
 		}
-		program.Run = nil // is for worlds of goroutines, and functions are never equal
+		program.Run, program.Main = nil, nil // is for worlds of goroutines, and functions are never equal
 		if !reflect.DeepEqual(program, n.program) {
 			output.Stderr.Mark("runs a different program in a new container; only the data directory is kept")
 			if _, err := n.engine.api.ContainerRemove(ctx, n.target, client.ContainerRemoveOptions{RemoveVolumes: true}); unlessGone(err) != nil {

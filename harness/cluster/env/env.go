@@ -34,6 +34,23 @@ func Run(place cluster.Place, run func(context.Context, cluster.Env) error) erro
 	return run(ctx, OfProcess(place))
 }
 
+// RunProgram is like [Run], for the program's Main function or, if that is nil, its Run function.
+func RunProgram(place cluster.Place, program cluster.Program) error {
+	if program.Main == nil {
+		return Run(place, program.Run)
+	}
+	return Run(place, func(ctx context.Context, _ cluster.Env) error {
+		returned := make(chan error, 1)
+		go func() { returned <- program.Main(place) }()
+		select {
+		case err := <-returned:
+			return err
+		case <-ctx.Done():
+			return nil
+		}
+	})
+}
+
 type network struct{}
 
 func (network) Listen(address string) (net.Listener, error) { return net.Listen("tcp", address) }
