@@ -20,17 +20,26 @@ const (
 // A Tracker compares a directory tree with its state at the first Scan. It is safe for
 // concurrent use.
 type Tracker struct {
-	dir string
+	list func() (files map[string]Version, complete bool)
 
 	mu      sync.Mutex
-	first   map[string]version // nil before the first Scan
+	first   map[string]Version // nil before the first Scan
 	changed map[string]int64   // nil after a limit was exceeded
 }
 
-type version struct{ size, modified int64 }
+// A Version identifies the state of a file. Modified differs after each modification.
+type Version struct{ Size, Modified int64 }
 
 // NewTracker returns a Tracker for the tree at dir.
-func NewTracker(dir string) *Tracker { return &Tracker{dir: dir, changed: map[string]int64{}} }
+func NewTracker(dir string) *Tracker {
+	return NewListTracker(func() (map[string]Version, bool) { return list(dir) })
+}
+
+// NewListTracker returns a Tracker for a tree that is not on the real file system. list returns
+// everything in it except directories, and whether that list is complete.
+func NewListTracker(list func() (files map[string]Version, complete bool)) *Tracker {
+	return &Tracker{list: list, changed: map[string]int64{}}
+}
 
 // Scan returns the files that this or an earlier Scan found created or modified, by
 // slash-separated relative path, with the largest size seen. It returns nil if there are too
@@ -41,13 +50,13 @@ func (t *Tracker) Scan() map[string]int64 {
 	if t.changed == nil {
 		return nil
 	}
-	files, complete := list(t.dir)
+	files, complete := t.list()
 	if t.first == nil {
 		t.first = files
 	}
 	for name, now := range files {
 		if before, existed := t.first[name]; !existed || before != now {
-			t.changed[name] = max(t.changed[name], now.size)
+			t.changed[name] = max(t.changed[name], now.Size)
 		}
 	}
 	nameBytes := 0
@@ -61,8 +70,8 @@ func (t *Tracker) Scan() map[string]int64 {
 }
 
 // list returns everything under dir except directories, and whether the list is complete.
-func list(dir string) (files map[string]version, complete bool) {
-	files, entries := map[string]version{}, 0
+func list(dir string) (files map[string]Version, complete bool) {
+	files, entries := map[string]Version{}, 0
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		var info fs.FileInfo
 		if err == nil {
@@ -77,7 +86,7 @@ func list(dir string) (files map[string]version, complete bool) {
 			return err
 		}
 		name, err := filepath.Rel(dir, path)
-		files[filepath.ToSlash(name)] = version{info.Size(), info.ModTime().UnixNano()}
+		files[filepath.ToSlash(name)] = Version{info.Size(), info.ModTime().UnixNano()}
 		return err
 	})
 	return files, err == nil && entries <= maxEntries

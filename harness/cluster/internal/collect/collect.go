@@ -49,7 +49,13 @@ func (c *Copy) Wants(name string) bool {
 
 // Add writes a file of that size, unless that would exceed the limit. Names are
 // slash-separated and relative; none leads out of the directory.
-func (c *Copy) Add(name string, size int64, content io.Reader) (err error) {
+func (c *Copy) Add(name string, size int64, content io.Reader) error {
+	return c.AddSparse(name, size, 0, content)
+}
+
+// AddSparse is like Add for a file that continues with the given number of zeros. They are not
+// read or written, and do not count towards the limit.
+func (c *Copy) AddSparse(name string, size, zeros int64, content io.Reader) (err error) {
 	if size > c.left {
 		c.tooMuch++
 		c.example = name
@@ -66,6 +72,9 @@ func (c *Copy) Add(name string, size int64, content io.Reader) (err error) {
 	defer func() { err = errors.Join(err, file.Close()) }()
 	written, err := io.Copy(file, io.LimitReader(content, size))
 	c.left -= written
+	if err == nil && zeros > 0 {
+		err = file.Truncate(size + zeros)
+	}
 	return err
 }
 

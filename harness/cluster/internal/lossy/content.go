@@ -9,6 +9,7 @@ package lossy
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"io"
 	"maps"
@@ -17,7 +18,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
-const sector = cluster.Sector
+const (
+	sector = cluster.Sector
+	bulk   = 256 * sector // the most bytes that are read at once
+)
 
 // A Store holds the bytes that processes see, as an *os.File does.
 type Store interface {
@@ -26,17 +30,26 @@ type Store interface {
 	Truncate(size int64) error
 }
 
+// A SparseStore is a Store that saves a Content from reading preallocated space.
+type SparseStore interface {
+	Store
+	// Extent returns an offset from which the store holds only zeros.
+	Extent() int64
+}
+
 // A Content is what a file holds, and what the disk has of it. It must not be used
 // concurrently.
 type Content struct {
 	store   Store
 	meter   *Meter
-	length  int64            // as processes see it
-	synced  int64            // the length on the disk
-	stale   map[int64]*stale // the sectors that the disk has otherwise, by number
-	resized *resize          // the changes of length since the last sync; nil if there are none
+	length  int64           // as processes see it
+	synced  int64           // the length on the disk
+	stale   map[int64]stale // the sectors that the disk has otherwise, by number
+	resized *resize         // the changes of length since the last sync; nil if there are none
 	// namesBefore is how many changes of names preceded the last unsynced change of length.
 	namesBefore int64
+	// buffer and arena are the memory of scratch and retain.
+	buffer, arena []byte
 }
 
 // A resize summarizes calls of Resize.
@@ -54,7 +67,7 @@ type stale struct {
 // NewContent is of a store of that length, all of which the disk has. Writes and lost
 // bytes are counted in meter.
 func NewContent(store Store, length int64, meter *Meter) *Content {
-	return &Content{store: store, meter: meter, length: length, synced: length, stale: map[int64]*stale{}}
+	return &Content{store: store, meter: meter, length: length, synced: length, stale: map[int64]stale{}}
 }
 
 // Len is the length that processes see.
@@ -63,24 +76,74 @@ func (c *Content) Len() int64 { return c.length }
 // Synced reports whether the disk has all of it.
 func (c *Content) Synced() bool { return len(c.stale) == 0 && c.length == c.synced && c.resized == nil }
 
-// touch is called before the bytes between these places are changed, to zeros or otherwise.
+// extent returns an offset from which the file holds only zeros.
+func (c *Content) extent() int64 {
+	if sparse, ok := c.store.(SparseStore); ok {
+		return min(sparse.Extent(), c.length)
+	}
+	return c.length
+}
+
+// touch records the durable contents of a range that is about to change. If it changes to zeros,
+// sectors that already hold zeros are not recorded.
 func (c *Content) touch(from, to int64, zeros bool) error {
+	extent := min(c.extent(), c.synced)
+	if zeros {
+		c.retry(from, to) // the loop below stops early
+		to = min(to, extent)
+	}
+	var ahead []byte // what has been read, starting at sector i
 	for i := from / sector; i*sector < to; i++ {
-		if known := c.stale[i]; known != nil {
-			known.dropped = false
-			continue
-		}
-		was := make([]byte, min(max(min(c.length, c.synced)-i*sector, 0), sector))
-		if len(was) > 0 {
-			if _, err := c.store.ReadAt(was, i*sector); err != nil && !errors.Is(err, io.EOF) {
+		known, changed := c.stale[i]
+		if !changed && len(ahead) == 0 && i*sector < extent {
+			end := min((to+sector-1)/sector*sector, extent, i*sector+bulk)
+			ahead = c.scratch(int(end - i*sector))
+			if _, err := c.store.ReadAt(ahead, i*sector); err != nil && !errors.Is(err, io.EOF) {
 				return err
 			}
 		}
-		if was = bytes.TrimRight(was, "\x00"); len(was) > 0 || !zeros {
-			c.stale[i] = &stale{was: was}
+		was := ahead[:min(len(ahead), sector)]
+		ahead = ahead[len(was):]
+		if changed {
+			c.stale[i] = stale{was: known.was}
+		} else if was = trimZeros(was); len(was) > 0 || !zeros {
+			c.stale[i] = stale{was: c.retain(was)}
 		}
 	}
 	return nil
+}
+
+// retry makes the next sync write the dropped sectors in a range.
+func (c *Content) retry(from, to int64) {
+	for i, s := range c.stale {
+		if s.dropped && i >= from/sector && i*sector < to {
+			c.stale[i] = stale{was: s.was}
+		}
+	}
+}
+
+// scratch returns n zero bytes, which are valid until the next call.
+func (c *Content) scratch(n int) []byte {
+	c.buffer = slices.Grow(c.buffer[:0], n)[:n]
+	clear(c.buffer)
+	return c.buffer
+}
+
+// retain returns a copy of p that is valid until the next complete sync.
+func (c *Content) retain(p []byte) []byte {
+	if len(p) > cap(c.arena)-len(c.arena) {
+		c.arena = make([]byte, 0, min(max(2*cap(c.arena), sector), bulk))
+	}
+	c.arena = append(c.arena, p...)
+	return c.arena[len(c.arena)-len(p):]
+}
+
+// trimZeros returns p without the zeros at its end.
+func trimZeros(p []byte) []byte {
+	for len(p) >= 8 && binary.NativeEndian.Uint64(p[len(p)-8:]) == 0 {
+		p = p[:len(p)-8]
+	}
+	return bytes.TrimRight(p, "\x00")
 }
 
 // Resize cuts the file off, or adds zeros, which is no change to a sector of zeros.
@@ -111,6 +174,7 @@ func (c *Content) commitResize() {
 	}
 	for i, s := range c.stale {
 		s.was = s.was[:min(max(c.resized.intact-i*sector, 0), int64(len(s.was)))]
+		c.stale[i] = s
 	}
 	c.synced, c.resized = c.resized.length, nil
 }
@@ -133,14 +197,21 @@ func (c *Content) WriteAt(p []byte, at int64) (int, error) {
 // Sync tells that the disk has everything, but for what was dropped.
 func (c *Content) Sync() {
 	c.commitResize()
-	maps.DeleteFunc(c.stale, func(_ int64, s *stale) bool { return !s.dropped })
+	large := len(c.stale) > 4*bulk/sector
+	maps.DeleteFunc(c.stale, func(_ int64, s stale) bool { return !s.dropped })
+	if len(c.stale) == 0 {
+		c.arena = c.arena[:0]
+		if large { // maps do not shrink, and each sync iterates over this one
+			c.stale = map[int64]stale{}
+		}
+	}
 	c.synced, c.namesBefore = c.length, 0
 }
 
 // Drop is what becomes of the changes if they cannot be synced.
 func (c *Content) Drop() {
-	for _, s := range c.stale {
-		s.dropped = true
+	for i, s := range c.stale {
+		c.stale[i] = stale{was: s.was, dropped: true}
 	}
 }
 
@@ -175,7 +246,7 @@ func (c *Content) Lose(keep func() bool, keptNames int64) error {
 		if i*sector >= c.synced {
 			break
 		}
-		was := make([]byte, sector)
+		was := c.scratch(sector)
 		copy(was, c.stale[i].was)
 		if _, err := c.store.WriteAt(was, i*sector); err != nil {
 			return err

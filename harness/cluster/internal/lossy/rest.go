@@ -1,7 +1,6 @@
 package lossy
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +14,15 @@ import (
 // disk has it so. Each byte is as likely to be hit, so a file is the more likely the longer it is.
 // That there is nothing to spoil is an error if the harm names a part of the files' paths.
 func Spoil(files []*Content, harm cluster.Harm) error {
+	return spoil(files, harm, rand.New(globalSource{}))
+}
+
+// globalSource is the source of the top-level functions of package rand.
+type globalSource struct{}
+
+func (globalSource) Uint64() uint64 { return rand.Uint64() }
+
+func spoil(files []*Content, harm cluster.Harm, random *rand.Rand) error {
 	ends, total := make([]int64, len(files)), int64(0)
 	for i, c := range files {
 		end, err := c.written()
@@ -31,16 +39,16 @@ func Spoil(files []*Content, harm cluster.Harm) error {
 	case total == 0:
 		return nil
 	}
-	at, i := rand.Int64N(total), 0
+	at, i := random.Int64N(total), 0
 	for ; at >= ends[i]; i++ {
 		at -= ends[i]
 	}
 	defer files[i].Sync()
 	if kind == cluster.Truncated {
-		tail := math.Pow(float64(ends[i]), rand.Float64()) // of any order of magnitude
+		tail := math.Pow(float64(ends[i]), random.Float64()) // of any order of magnitude
 		return files[i].cut(ends[i] - int64(tail))
 	}
-	return files[i].flip(at)
+	return files[i].flip(at, random)
 }
 
 // cut shortens the file as a fault, not as a write by the node.
@@ -51,12 +59,12 @@ func (c *Content) cut(length int64) error {
 }
 
 // flip has a bit of that byte be wrong.
-func (c *Content) flip(at int64) error {
+func (c *Content) flip(at int64, random *rand.Rand) error {
 	one := make([]byte, 1)
 	if _, err := c.store.ReadAt(one, at); err != nil {
 		return err
 	}
-	one[0] ^= 1 << rand.IntN(8)
+	one[0] ^= 1 << random.IntN(8)
 	c.meter.Add(cluster.DiskActivity{BitsFlipped: 1})
 	_, err := c.store.WriteAt(one, at)
 	return err
@@ -64,14 +72,14 @@ func (c *Content) flip(at int64) error {
 
 // written is the length without zeros at the end, which many a log has there in advance.
 func (c *Content) written() (int64, error) {
-	buffer := make([]byte, min(c.length, 1<<20))
-	for end := c.length; end > 0; {
+	buffer := make([]byte, min(c.extent(), bulk))
+	for end := c.extent(); end > 0; {
 		from := max(0, end-int64(len(buffer)))
 		part := buffer[:end-from]
 		if _, err := c.store.ReadAt(part, from); err != nil && !errors.Is(err, io.EOF) {
 			return 0, err
 		}
-		if part = bytes.TrimRight(part, "\x00"); len(part) > 0 {
+		if part = trimZeros(part); len(part) > 0 {
 			return from + int64(len(part)), nil
 		}
 		end = from

@@ -1,13 +1,24 @@
-// Package files implements the file system calls of simulated processes.
 package files
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"io"
+	"maps"
+	"os"
+	"path"
+	"slices"
+	"strings"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/changed"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/collect"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
 )
 
 // A Config describes a node's disk.
@@ -26,36 +37,129 @@ type Config struct {
 }
 
 // A Disk holds the files of one node across restarts.
-type Disk struct{}
+type Disk struct {
+	config   Config
+	backing  int // a real descriptor of config.Backing
+	uid, gid uint32
+	inodes   uint64 // how many have been created
+
+	root, data, temp *inode
+	saved            *inode // the copy of data for cluster.RolledBack
+
+	faults   *lossy.Volume
+	programs *datadir.Dir
+	changed  *changed.Tracker
+}
 
 // NewDisk returns an empty disk.
-func NewDisk(Config) (*Disk, error) { return &Disk{}, nil }
+func NewDisk(config Config) (*Disk, error) {
+	data, temp := path.Clean(config.Data)+"/", path.Clean(config.Temp)+"/"
+	if !path.IsAbs(config.Data) || !path.IsAbs(config.Temp) || strings.HasPrefix(data, temp) || strings.HasPrefix(temp, data) {
+		return nil, fmt.Errorf("the directories %q and %q must be absolute, and neither may contain the other", config.Data, config.Temp)
+	}
+	backing, err := unix.Open(config.Backing, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return nil, &os.PathError{Op: "open", Path: config.Backing, Err: err}
+	}
+	d := &Disk{config: config, backing: backing, uid: uint32(os.Getuid()), gid: uint32(os.Getgid()), programs: datadir.New(config.Data)}
+	d.mountRoot()
+	d.data, d.temp = d.mount(config.Data, dataZone), d.mount(config.Temp, tempZone)
+	d.saved = d.newInode(dataZone, unix.S_IFDIR)
+	d.faults = lossy.NewVolume(dataTree{d})
+	d.faults.Seed(config.Seed)
+	d.changed = changed.NewListTracker(d.versions)
+	return d, nil
+}
 
 // Harm injects a disk fault. If the fault is AtRest, the last Table must have been released.
-func (d *Disk) Harm(cluster.Harm) error { return nil }
+func (d *Disk) Harm(harm cluster.Harm) error { return d.faults.Harm(harm) }
 
 // Usage returns what has happened to the disk.
-func (d *Disk) Usage() cluster.DiskUsage { return cluster.DiskUsage{} }
+func (d *Disk) Usage() cluster.DiskUsage {
+	return d.programs.Usage(d.faults.Activity(), d.changed.Scan())
+}
+
+func (d *Disk) versions() (files map[string]changed.Version, complete bool) {
+	files = map[string]changed.Version{}
+	for name, n := range d.data.leaves() {
+		version := changed.Version{Size: n.size(), Modified: int64(n.number) << 32}
+		if n.backing != nil {
+			version.Modified += n.backing.writes
+		}
+		files[name] = version
+	}
+	return files, true
+}
 
 // Collect implements cluster.Cluster's Collect for this disk.
-func (d *Disk) Collect(ctx context.Context, dir string, patterns []string) error { return nil }
+func (d *Disk) Collect(ctx context.Context, dir string, patterns []string) (err error) {
+	into, err := collect.Into(dir, cluster.CollectLimit, patterns...)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, into.Close()) }()
+	for name, n := range d.data.leaves() {
+		switch {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case !into.Wants(name):
+		case n.backing == nil:
+			into.Omit(name)
+		default:
+			b := n.backing.open()
+			err := into.AddSparse(name, b.extent, b.length-b.extent, io.NewSectionReader(b, 0, b.extent))
+			if err := errors.Join(err, b.Close()); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
 
 // Close releases the disk. The last Table must have been released.
-func (d *Disk) Close() {}
+func (d *Disk) Close() {
+	d.faults.Close()
+	unix.Close(d.backing)
+	d.backing = -1
+}
 
 // Start writes the program's Files and returns the descriptor table of a new process. Writes to
 // descriptors 1 and 2 go to stdout and stderr.
 func (d *Disk) Start(program cluster.Program, stdout, stderr io.Writer) (*Table, error) {
-	return &Table{}, nil
+	if err := d.programs.Note(program); err != nil {
+		return nil, err
+	}
+	d.temp.removeChildren(func(string) bool { return true })
+	for _, name := range slices.Sorted(maps.Keys(program.Files)) {
+		if err := d.install(path.Clean(name), program.Files[name]); err != nil {
+			return nil, fmt.Errorf("file %s: %w", name, err)
+		}
+	}
+	return newTable(d, stdout, stderr), nil
 }
 
-// A Table holds the open files, locks and mappings of one process.
-type Table struct{}
-
-// Do executes a system call. The error is nil, a syscall.Errno, a [syscalls.Escape], or
-// [syscalls.ErrNotHandled] if the call has nothing to do with files or memory mappings.
-func (t *Table) Do(c *syscalls.Call) (uintptr, error) { return 0, syscalls.ErrNotHandled }
-
-// Release closes everything, as the kernel does when a process dies. Goroutines that were sleeping in
-// Do never resume.
-func (t *Table) Release() {}
+// install writes a file to the data directory. It is durable at once, and faults do not apply.
+func (d *Disk) install(name string, content []byte) error {
+	dir, parts := d.data, strings.Split(name, "/")
+	if parts[0] == ".." || name == "." {
+		return errors.New("the path is not within the data directory")
+	}
+	for _, part := range parts[:len(parts)-1] {
+		if dir.child(part) == nil {
+			dir.link(part, d.newInode(dataZone, unix.S_IFDIR|0o755))
+		}
+		if dir = dir.child(part); !dir.isDir() {
+			return unix.ENOTDIR
+		}
+	}
+	at := location{dir: dir, name: parts[len(parts)-1]}
+	if old := dir.child(at.name); old != nil && old.isDir() {
+		return unix.EISDIR
+	}
+	n := d.newInode(dataZone, unix.S_IFREG|0o755)
+	n.evidence = at.isEvidence()
+	dir.link(at.name, n)
+	b := n.backing.open()
+	_, err := b.WriteAt(content, 0)
+	return errors.Join(err, b.Close())
+}

@@ -1,0 +1,164 @@
+package files
+
+import (
+	"io"
+	"strconv"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
+)
+
+// A backing holds the contents of a regular file in a real file that is named after the inode number.
+// The real file is created and opened only when it is needed. A backing implements lossy.Backing and
+// lossy.SparseStore.
+type backing struct {
+	node    *inode
+	fd      int // the real descriptor, or -1
+	created bool
+
+	length int64
+	extent int64 // there are only zeros from here on
+	writes int64 // counts modifications
+
+	users int // calls of open without a Close
+	holds int // unsynced changes of names that a power loss would undo by bringing the file back
+}
+
+// hostFailure turns an error of the real file system into one that ends the trial. The node must not
+// mistake it for an injected fault.
+func (b *backing) hostFailure(err error) error {
+	return syscalls.Escape("could not use " + b.node.path() + " because the host's file system failed: " + err.Error())
+}
+
+func (b *backing) realName() string { return strconv.FormatUint(b.node.number, 10) }
+
+// open registers a user, who must call Close.
+func (b *backing) open() *backing {
+	b.users++
+	return b
+}
+
+func (b *backing) Close() error {
+	if b.users--; b.users == 0 && b.fd >= 0 {
+		unix.Close(b.fd)
+		b.fd = -1
+	}
+	b.reap()
+	return nil
+}
+
+// reap removes the real file if it cannot be reached any more.
+func (b *backing) reap() {
+	if b.created && b.node.links == 0 && b.users == 0 && b.holds == 0 {
+		_ = unix.Unlinkat(b.node.disk.backing, b.realName(), 0) // at worst it stays until Config.Backing is removed
+		b.created = false
+	}
+}
+
+// descriptor returns the real descriptor, which is valid until Close.
+func (b *backing) descriptor() (int, error) {
+	if b.fd >= 0 {
+		return b.fd, nil
+	}
+	fd, err := unix.Openat(b.node.disk.backing, b.realName(), unix.O_RDWR|unix.O_CREAT|unix.O_CLOEXEC, 0o600)
+	if err != nil {
+		return -1, b.hostFailure(err)
+	}
+	if !b.created && b.length > 0 {
+		if err := unix.Ftruncate(fd, b.length); err != nil {
+			unix.Close(fd)
+			return -1, b.hostFailure(err)
+		}
+	}
+	b.fd, b.created = fd, true
+	return fd, nil
+}
+
+func (b *backing) Status() (length int64, linked bool, err error) {
+	return b.length, b.node.links > 0, nil
+}
+
+func (b *backing) Extent() int64 { return b.extent }
+
+func (b *backing) ReadAt(p []byte, at int64) (int, error) {
+	n := int(min(int64(len(p)), max(b.length-at, 0)))
+	stored := int(min(int64(n), max(b.extent-at, 0)))
+	clear(p[stored:n])
+	for done := 0; done < stored; {
+		fd, err := b.descriptor()
+		if err != nil {
+			return done, err
+		}
+		count, err := unix.Pread(fd, p[done:stored], at+int64(done))
+		if err != nil {
+			return done, b.hostFailure(err)
+		} else if count == 0 { // a file of the host has shrunk
+			return done, io.EOF
+		}
+		done += count
+	}
+	if n < len(p) {
+		return n, io.EOF
+	}
+	return n, nil
+}
+
+func (b *backing) WriteAt(p []byte, at int64) (int, error) {
+	for done := 0; done < len(p); {
+		fd, err := b.descriptor()
+		if err != nil {
+			return done, err
+		}
+		count, err := unix.Pwrite(fd, p[done:], at+int64(done))
+		if err != nil {
+			return done, b.hostFailure(err)
+		}
+		done += count
+		b.extent, b.length = max(b.extent, at+int64(done)), max(b.length, at+int64(done))
+	}
+	b.writes++
+	return len(p), nil
+}
+
+func (b *backing) Truncate(length int64) error {
+	if length == b.length {
+		return nil
+	}
+	if b.created {
+		fd, err := b.descriptor()
+		if err != nil {
+			return err
+		}
+		if err := unix.Ftruncate(fd, length); err != nil {
+			return b.hostFailure(err)
+		}
+	}
+	b.length, b.extent = length, min(b.extent, length)
+	b.writes++
+	return nil
+}
+
+// copyFrom fills an empty file.
+func (b *backing) copyFrom(source *backing) error {
+	defer b.open().Close()
+	defer source.open().Close()
+	if _, err := io.Copy(io.NewOffsetWriter(b, 0), io.NewSectionReader(source, 0, source.extent)); err != nil {
+		return err
+	}
+	return b.Truncate(source.length)
+}
+
+// A writable is an open regular file: a *lossy.File, or a plainFile if faults do not apply.
+type writable interface {
+	io.WriterAt
+	Truncate(length int64) error
+	Allocate(length int64) error
+	Close()
+}
+
+type plainFile struct{ *backing }
+
+func (f plainFile) Allocate(length int64) error { return f.Truncate(max(length, f.length)) }
+
+func (f plainFile) Close() { f.backing.Close() }

@@ -1,0 +1,77 @@
+package files
+
+import (
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
+)
+
+// A dataTree implements lossy.Tree for the data directory.
+type dataTree struct{ *Disk }
+
+func (d dataTree) OpenAll(match func(path string) bool) ([]lossy.Backing, error) {
+	var opened []lossy.Backing
+	for name, n := range d.data.leaves() {
+		if n.backing != nil && !n.evidence && match("/"+name) {
+			opened = append(opened, n.backing.open())
+		}
+	}
+	return opened, nil
+}
+
+func (d dataTree) Save() error { return d.replace(d.saved, d.data) }
+
+func (d dataTree) RollBack() error { return d.replace(d.data, d.saved) }
+
+// replace makes the entries of dir copies of those of source. It skips evidence files in both.
+func (d dataTree) replace(dir, source *inode) error {
+	dir.removeChildren(func(name string) bool { return !cluster.IsEvidence(name) })
+	for _, e := range source.entries {
+		if e.node.evidence {
+			continue
+		}
+		n := d.newInode(dataZone, e.node.mode)
+		n.uid, n.gid, n.target = e.node.uid, e.node.gid, e.node.target
+		n.accessed, n.modified = e.node.accessed, e.node.modified
+		dir.link(e.name, n)
+		var err error
+		if n.backing != nil {
+			err = n.backing.copyFrom(e.node.backing)
+		} else {
+			err = d.replace(n, e.node)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// openFaulty opens a regular file to which faults apply.
+func (n *inode) openFaulty() (*lossy.File, error) {
+	return n.disk.faults.Open(n.number, func() (lossy.Backing, error) { return n.backing.open(), nil })
+}
+
+// openRegular opens a regular file of any zone.
+func (n *inode) openRegular() (writable, error) {
+	switch {
+	case n.faulty():
+		return n.openFaulty()
+	case n.real:
+		if err := n.openReal(); err != nil {
+			return nil, err
+		}
+	}
+	return plainFile{n.backing.open()}, nil
+}
+
+// hold keeps the contents of n, which may be nil, until release is called.
+func (n *inode) hold() (release func()) {
+	if n == nil || n.backing == nil {
+		return nil
+	}
+	n.backing.holds++
+	return func() {
+		n.backing.holds--
+		n.backing.reap()
+	}
+}

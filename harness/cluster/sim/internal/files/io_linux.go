@@ -1,0 +1,326 @@
+package files
+
+import (
+	"bytes"
+	"crypto/rand"
+	"encoding/binary"
+	"io"
+	"slices"
+	"time"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
+)
+
+const (
+	// maxLength limits the length of a file.
+	maxLength = 1 << 40
+	// atOffset, as a position, stands for the offset of the open file, which then advances.
+	atOffset = -1
+)
+
+func (f *openFile) canRead() bool {
+	return f.flags&unix.O_PATH == 0 && f.flags&unix.O_ACCMODE != unix.O_WRONLY
+}
+
+func (f *openFile) canWrite() bool { return f.flags&unix.O_ACCMODE != unix.O_RDONLY }
+
+func (f *openFile) isPipe() bool { return f.node.kind() == unix.S_IFIFO }
+
+func (f *openFile) read(p []byte, at int64) (int, error) {
+	n := f.node
+	switch {
+	case !f.canRead():
+		return 0, unix.EBADF
+	case n.isDir():
+		return 0, unix.EISDIR
+	case len(p) == 0:
+		return 0, nil
+	case n.device != noDevice:
+		return f.readDevice(p)
+	}
+	position := at
+	if at == atOffset {
+		position = f.offset
+	}
+	if n.faulty() && position < n.size() {
+		if err := n.disk.faults.CheckRead(); err != nil {
+			return 0, err
+		}
+	}
+	count, err := n.backing.ReadAt(p, position)
+	if at == atOffset {
+		f.offset += int64(count)
+	}
+	if err == io.EOF {
+		err = nil
+	}
+	return count, err
+}
+
+func (f *openFile) readDevice(p []byte) (int, error) {
+	switch f.node.device {
+	case null:
+		return 0, nil
+	case zero:
+		clear(p)
+		return len(p), nil
+	case random:
+		chosen := make([]byte, len(p)) // p may be on the stack, and rand.Reader could retain it
+		rand.Read(chosen)
+		return copy(p, chosen), nil
+	}
+	for f.flags&unix.O_NONBLOCK == 0 { // an open pipe that stays empty
+		time.Sleep(24 * time.Hour)
+	}
+	return 0, unix.EAGAIN
+}
+
+func (t *Table) write(f *openFile, p []byte, at int64) (int, error) {
+	switch {
+	case !f.canWrite():
+		return 0, unix.EBADF
+	case len(p) == 0:
+		return 0, nil
+	case f.node.device != noDevice:
+		t.writeDevice(f.node.device, p)
+		return len(p), nil
+	}
+	position := at
+	if f.flags&unix.O_APPEND != 0 {
+		position = f.node.size()
+	} else if at == atOffset {
+		position = f.offset
+	}
+	if position > maxLength-int64(len(p)) {
+		return 0, unix.EFBIG
+	}
+	count, err := f.contents.WriteAt(p, position)
+	if err != nil {
+		return 0, err
+	}
+	f.node.touch()
+	if at == atOffset {
+		f.offset = position + int64(count)
+	}
+	if f.flags&unix.O_DSYNC != 0 { // O_SYNC includes this bit
+		err = f.node.sync()
+	}
+	return count, err
+}
+
+// writeDevice passes a copy of p, which may be on the stack, to the log. A failure to write the log is
+// no concern of the node.
+func (t *Table) writeDevice(to device, p []byte) {
+	switch to {
+	case stdout:
+		_, _ = t.stdout.Write(bytes.Clone(p))
+	case stderr:
+		_, _ = t.stderr.Write(bytes.Clone(p))
+	}
+}
+
+// vectors returns the buffers of readv, writev and their variants.
+func vectors(c *syscalls.Call) []unix.Iovec {
+	return unsafe.Slice((*unix.Iovec)(c.Pointer(1)), c.Int(2))
+}
+
+func totalLength(buffers []unix.Iovec) (total int) {
+	for _, v := range buffers {
+		total += int(v.Len)
+	}
+	return total
+}
+
+func gather(buffers []unix.Iovec) []byte {
+	p := make([]byte, 0, totalLength(buffers))
+	for _, v := range buffers {
+		p = append(p, unsafe.Slice(v.Base, v.Len)...)
+	}
+	return p
+}
+
+func (f *openFile) readVectors(buffers []unix.Iovec, at int64) (int, error) {
+	p := make([]byte, totalLength(buffers))
+	count, err := f.read(p, at)
+	p = p[:count]
+	for _, v := range buffers {
+		p = p[copy(unsafe.Slice(v.Base, v.Len), p):]
+	}
+	return count, err
+}
+
+// transfer executes the calls that read or write at a position.
+func (t *Table) transfer(f *openFile, c *syscalls.Call) (int, error) {
+	at, extended := c.Int64(3), c.Trap == unix.SYS_PREADV2 || c.Trap == unix.SYS_PWRITEV2
+	switch {
+	case extended && c.Int(5) != 0:
+		return 0, unix.EOPNOTSUPP
+	case extended && at == atOffset:
+	case at < 0:
+		return 0, unix.EINVAL
+	case f.isPipe():
+		return 0, unix.ESPIPE
+	}
+	switch c.Trap {
+	case unix.SYS_PREAD64:
+		return f.read(c.Bytes(1), at)
+	case unix.SYS_PWRITE64:
+		return t.write(f, c.Bytes(1), at)
+	case unix.SYS_PREADV, unix.SYS_PREADV2:
+		return f.readVectors(vectors(c), at)
+	}
+	return t.write(f, gather(vectors(c)), at)
+}
+
+func (f *openFile) seek(offset int64, whence int) (int64, error) {
+	if f.isPipe() {
+		return 0, unix.ESPIPE
+	}
+	switch size := f.node.size(); whence {
+	case unix.SEEK_SET:
+	case unix.SEEK_CUR:
+		offset += f.offset
+	case unix.SEEK_END:
+		offset += size
+	case unix.SEEK_DATA, unix.SEEK_HOLE: // as in a file system without holes
+		if offset < 0 || offset >= size {
+			return 0, unix.ENXIO
+		} else if whence == unix.SEEK_HOLE {
+			offset = size
+		}
+	default:
+		return 0, unix.EINVAL
+	}
+	if offset < 0 {
+		return 0, unix.EINVAL
+	}
+	f.offset = offset
+	return offset, nil
+}
+
+func (f *openFile) resize(length int64) error {
+	switch {
+	case length < 0 || f.contents == nil:
+		return unix.EINVAL
+	case length > maxLength:
+		return unix.EFBIG
+	}
+	err := f.contents.Truncate(length)
+	if err == nil {
+		f.node.touch()
+	}
+	return err
+}
+
+func (n *inode) truncate(length int64) error {
+	f := &openFile{node: n, flags: unix.O_WRONLY}
+	if err := f.prepare(false); err != nil {
+		return err
+	}
+	if f.contents != nil {
+		defer f.contents.Close()
+	}
+	return f.resize(length)
+}
+
+func (f *openFile) allocate(mode int, at, length int64) error {
+	switch {
+	case at < 0 || length <= 0:
+		return unix.EINVAL
+	case mode&^unix.FALLOC_FL_KEEP_SIZE != 0:
+		return unix.EOPNOTSUPP
+	case !f.canWrite():
+		return unix.EBADF
+	case f.contents == nil:
+		return unix.ENODEV
+	case at > maxLength-length:
+		return unix.EFBIG
+	case mode == unix.FALLOC_FL_KEEP_SIZE:
+		return f.contents.Allocate(0)
+	}
+	return f.contents.Allocate(at + length)
+}
+
+// awaitSync sleeps for the duration of a sync.
+func (d *Disk) awaitSync() { time.Sleep(d.config.SyncTime() + d.faults.SyncDelay()) }
+
+// sync implements fsync. The file may be closed, and the process killed, while it sleeps.
+func (n *inode) sync() error {
+	if n.device != noDevice {
+		return unix.EINVAL
+	} else if !n.faulty() {
+		return nil
+	}
+	n.disk.awaitSync()
+	if n.backing == nil {
+		return n.disk.faults.SyncNames()
+	}
+	file, err := n.openFaulty()
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	return file.Sync(nil)
+}
+
+func (d *Disk) syncAll() error {
+	d.awaitSync()
+	return d.faults.SyncAll()
+}
+
+// The offsets of the fields of a record of getdents64.
+const (
+	direntInode  = 0
+	direntNext   = 8
+	direntLength = 16
+	direntType   = 18
+	direntName   = 19
+)
+
+// readDir implements getdents64. The offset of a directory is an index into its listing.
+func (f *openFile) readDir(p []byte) (int, error) {
+	if f.offset == 0 || f.listing == nil {
+		entries, err := f.node.list()
+		if err != nil {
+			return 0, err
+		}
+		f.listing = slices.Concat([]entry{{".", f.node}, {"..", f.node.parent}}, entries)
+	}
+	filled := 0
+	for ; f.offset < int64(len(f.listing)); f.offset++ {
+		e := f.listing[f.offset]
+		length := (direntName + len(e.name) + 1 + 7) &^ 7
+		if length > len(p)-filled {
+			if filled == 0 {
+				return 0, unix.EINVAL
+			}
+			break
+		}
+		record := p[filled : filled+length]
+		clear(record)
+		binary.NativeEndian.PutUint64(record[direntInode:], e.node.number)
+		binary.NativeEndian.PutUint64(record[direntNext:], uint64(f.offset+1))
+		binary.NativeEndian.PutUint16(record[direntLength:], uint16(length))
+		record[direntType] = byte(e.node.kind() >> 12)
+		copy(record[direntName:], e.name)
+		filled += length
+	}
+	return filled, nil
+}
+
+// list returns the entries of a directory. The ancestors of the zones show only simulated entries,
+// because real directories such as /tmp vary between runs.
+func (n *inode) list() ([]entry, error) {
+	switch {
+	case !n.isDir():
+		return nil, unix.ENOTDIR
+	case n.links == 0:
+		return nil, unix.ENOENT
+	case n.real:
+		return n.listReal()
+	}
+	return slices.DeleteFunc(slices.Clone(n.entries), func(e entry) bool { return e.node.real }), nil
+}

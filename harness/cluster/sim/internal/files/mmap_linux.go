@@ -1,0 +1,142 @@
+package files
+
+import (
+	"os"
+	"sync/atomic"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
+)
+
+// Mappings get consecutive addresses in a range that is far from the Go heap, the executable and the
+// kernel's own choices. Package syscall keys a global map by their addresses, and a killed process
+// leaves its entries there, so addresses are not reused before the range is exhausted.
+const (
+	firstAddress = 0x1000_0000_0000
+	addressRange = 0x4000_0000_0000
+	alignment    = 2 << 20
+)
+
+var addressesUsed atomic.Uint64
+
+func nextAddress(length uintptr) uintptr {
+	size := (uint64(length)/alignment + 1) * alignment
+	return uintptr(firstAddress + (addressesUsed.Add(size)-size)%addressRange)
+}
+
+// A mapping is a range of whole pages.
+type mapping struct {
+	start, end uintptr
+	shared     *inode // the file, if the mapping is MAP_SHARED
+}
+
+func pages(start, length uintptr) mapping {
+	mask := uintptr(os.Getpagesize() - 1)
+	return mapping{start: start, end: start + (length+mask)&^mask}
+}
+
+func (m mapping) overlap(other mapping) uintptr {
+	start, end := max(m.start, other.start), min(m.end, other.end)
+	return max(start, end) - start
+}
+
+func writableMapping(n *inode) error {
+	return syscalls.Escape("tried to map " + n.path() + " as shared, writable memory, whose writes the simulated disk cannot see")
+}
+
+// owns reports whether the process has mapped all of the range.
+func (t *Table) owns(area mapping) bool {
+	var covered uintptr
+	for _, m := range t.mappings {
+		covered += m.overlap(area)
+	}
+	return covered == area.end-area.start
+}
+
+// forget removes a range from the list of mappings.
+func (t *Table) forget(area mapping) {
+	var kept []mapping
+	for _, m := range t.mappings {
+		if m.start < area.start {
+			kept = append(kept, mapping{m.start, min(m.end, area.start), m.shared})
+		}
+		if m.end > area.end {
+			kept = append(kept, mapping{max(m.start, area.end), m.end, m.shared})
+		}
+	}
+	t.mappings = kept
+}
+
+func (t *Table) mmap(c *syscalls.Call) (uintptr, error) {
+	address, length, protection := c.Args[0], c.Args[1], c.Int(2)
+	flags := c.Int(3) &^ (unix.MAP_POPULATE | unix.MAP_LOCKED)
+	fd, shared := -1, (*inode)(nil)
+	if flags&unix.MAP_ANONYMOUS == 0 {
+		f, err := t.file(c.Int(4))
+		if err != nil {
+			return 0, err
+		}
+		if flags&unix.MAP_SHARED != 0 { // MAP_SHARED_VALIDATE includes this bit
+			shared = f.node
+		}
+		if fd, err = f.mappable(shared != nil && protection&unix.PROT_WRITE != 0); err != nil {
+			return 0, err
+		}
+	}
+	if flags&(unix.MAP_FIXED|unix.MAP_FIXED_NOREPLACE) == 0 {
+		address = nextAddress(length)
+	} else if flags&unix.MAP_FIXED != 0 && !t.owns(pages(address, length)) {
+		return 0, syscalls.Escape("tried to map memory at a fixed address that it had not reserved")
+	}
+	address, _, errno := unix.Syscall6(unix.SYS_MMAP, address, length, uintptr(protection), uintptr(flags), uintptr(fd), c.Args[5])
+	if errno != 0 {
+		return 0, errno
+	}
+	m := pages(address, length)
+	m.shared = shared
+	if flags&unix.MAP_FIXED != 0 {
+		t.forget(m)
+	}
+	t.mappings = append(t.mappings, m)
+	return address, nil
+}
+
+// mappable returns the real descriptor through which the file can be mapped.
+func (f *openFile) mappable(writeThrough bool) (int, error) {
+	switch {
+	case !f.canRead() || writeThrough && !f.canWrite():
+		return 0, unix.EACCES
+	case f.contents == nil:
+		return 0, unix.ENODEV
+	case writeThrough:
+		return 0, writableMapping(f.node)
+	}
+	return f.node.backing.descriptor()
+}
+
+// changeMapping executes munmap, mprotect or madvise. Memory that the process has not mapped itself
+// belongs to the Go runtime or to other nodes, and stays as it is.
+func (t *Table) changeMapping(c *syscalls.Call) error {
+	area := pages(c.Args[0], c.Args[1])
+	for _, m := range t.mappings {
+		if c.Trap == unix.SYS_MPROTECT && c.Int(2)&unix.PROT_WRITE != 0 && m.shared != nil && m.overlap(area) > 0 {
+			return writableMapping(m.shared)
+		}
+	}
+	if c.Trap == unix.SYS_MPROTECT && !t.owns(area) {
+		return unix.ENOMEM
+	}
+	for _, m := range t.mappings {
+		// Of all advice, only this changes what a process sees.
+		if length := m.overlap(area); length > 0 && (c.Trap != unix.SYS_MADVISE || c.Int(2) == unix.MADV_DONTNEED) {
+			if _, _, errno := unix.Syscall(c.Trap, max(m.start, area.start), length, c.Args[2]); errno != 0 {
+				return errno
+			}
+		}
+	}
+	if c.Trap == unix.SYS_MUNMAP {
+		t.forget(area)
+	}
+	return nil
+}

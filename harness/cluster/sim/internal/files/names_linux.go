@@ -1,0 +1,241 @@
+package files
+
+import (
+	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
+)
+
+// checkFree returns an error unless a file can be created at the location.
+func (l location) checkFree() error {
+	switch {
+	case l.node != nil:
+		return unix.EEXIST
+	case l.dir.links == 0:
+		return unix.ENOENT
+	case l.dir.zone == hostZone:
+		return outside(l.path())
+	}
+	return nil
+}
+
+// add gives n the name of a free location.
+func (l location) add(n *inode) error {
+	add := func() (lossy.Change, error) {
+		l.dir.link(l.name, n)
+		l.dir.touch()
+		return lossy.Change{Undo: func() error { l.dir.remove(l.name); return nil }}, nil
+	}
+	if n.faulty() {
+		return n.disk.faults.AddName(add)
+	}
+	_, err := add()
+	return err
+}
+
+// change calls do, which removes or replaces the name at the location. A power loss calls undo and
+// then restores the name.
+func (l location) change(do, undo func()) error {
+	if l.dir.zone != dataZone || l.isEvidence() {
+		do()
+		l.dir.touch()
+		return nil
+	}
+	return l.dir.disk.faults.ChangeName(func() (lossy.Change, error) {
+		release := l.node.hold()
+		do()
+		l.dir.touch()
+		return lossy.Change{Release: release, Undo: func() error {
+			undo()
+			if l.node != nil {
+				l.dir.link(l.name, l.node)
+			}
+			return nil
+		}}, nil
+	})
+}
+
+// vacancy resolves the path of a new directory or link.
+func (t *Table) vacancy(dirfd int, name string, isDir bool) (location, error) {
+	at, err := t.resolve(dirfd, name, never)
+	if err != nil {
+		return at, err
+	}
+	if at.node == nil && at.slash && !isDir {
+		return at, unix.ENOENT
+	}
+	return at, at.checkFree()
+}
+
+// create makes a directory or a symbolic link.
+func (t *Table) create(dirfd int, name string, mode uint32, target string) error {
+	at, err := t.vacancy(dirfd, name, mode&unix.S_IFMT == unix.S_IFDIR)
+	if err != nil {
+		return err
+	}
+	if at.isEvidence() { // only open creates evidence files
+		return unix.EPERM
+	}
+	n := t.disk.newInode(at.dir.zone, mode)
+	n.target = target
+	return at.add(n)
+}
+
+func (t *Table) mkdir(dirfd int, name string, mode uint32) error {
+	return t.create(dirfd, name, unix.S_IFDIR|mode&0o1777&^t.umask, "")
+}
+
+func (t *Table) symlink(target string, dirfd int, name string) error {
+	if target == "" {
+		return unix.ENOENT
+	}
+	return t.create(dirfd, name, unix.S_IFLNK|0o777, target)
+}
+
+func (t *Table) mknod(dirfd int, name string) error {
+	at, err := t.vacancy(dirfd, name, false)
+	if err != nil {
+		return err
+	}
+	return syscalls.Escape("tried to create the named pipe or device " + at.path())
+}
+
+func (t *Table) link(fromDir int, from string, toDir int, to string, flags int) error {
+	lookup := flags & unix.AT_EMPTY_PATH
+	if flags&unix.AT_SYMLINK_FOLLOW == 0 {
+		lookup |= unix.AT_SYMLINK_NOFOLLOW
+	}
+	n, err := t.find(fromDir, from, lookup)
+	if err != nil {
+		return err
+	}
+	at, err := t.vacancy(toDir, to, false)
+	switch {
+	case err != nil:
+		return err
+	case n.zone != at.dir.zone || n.evidence || at.isEvidence():
+		return unix.EXDEV
+	case n.isDir():
+		return unix.EPERM
+	case n.links == 0:
+		return unix.ENOENT
+	}
+	return at.add(n)
+}
+
+func (t *Table) unlink(dirfd int, name string, flags int) error {
+	at, err := t.resolve(dirfd, name, never)
+	wantDir := flags&unix.AT_REMOVEDIR != 0
+	switch {
+	case err != nil:
+		return err
+	case at.node == nil:
+		return unix.ENOENT
+	case !wantDir && at.node.isDir():
+		return unix.EISDIR
+	case (wantDir || at.slash) && !at.node.isDir():
+		return unix.ENOTDIR
+	case at.name == ".":
+		return unix.EINVAL
+	case at.name == "..":
+		return unix.ENOTEMPTY
+	case at.isMountPoint():
+		return unix.EBUSY
+	case at.dir.zone == hostZone:
+		return outside(at.path())
+	case len(at.node.entries) > 0:
+		return unix.ENOTEMPTY
+	}
+	return at.change(func() { at.dir.unlink(at.name) }, func() {})
+}
+
+func (t *Table) rename(fromDir int, fromName string, toDir int, toName string, flags int) error {
+	if flags&^unix.RENAME_NOREPLACE != 0 {
+		return unix.EINVAL
+	}
+	from, err := t.resolve(fromDir, fromName, never)
+	if err != nil {
+		return err
+	}
+	to, err := t.resolve(toDir, toName, never)
+	if err != nil {
+		return err
+	}
+	if err := checkRename(from, to, flags == 0); err != nil || from.node == to.node {
+		return err
+	}
+	return to.change(func() {
+		from.dir.move(from.name, to.dir, to.name)
+		from.dir.touch()
+	}, func() { to.dir.move(to.name, from.dir, from.name) })
+}
+
+// checkRename returns the error of a renaming, with Linux's order of precedence.
+func checkRename(from, to location, replace bool) error {
+	switch {
+	case from.isDots() || to.isDots() || from.isMountPoint() || to.isMountPoint():
+		return unix.EBUSY
+	case from.node == nil || to.dir.links == 0:
+		return unix.ENOENT
+	case from.dir.zone == hostZone:
+		return outside(from.path())
+	case to.dir.zone == hostZone:
+		return outside(to.path())
+	case from.dir.zone != to.dir.zone || from.isEvidence() || to.isEvidence():
+		return unix.EXDEV
+	case to.node != nil && !replace:
+		return unix.EEXIST
+	case !from.node.isDir() && (from.slash || to.slash):
+		return unix.ENOTDIR
+	case from.node.contains(to.dir):
+		return unix.EINVAL
+	case to.node == nil || to.node == from.node:
+		return nil
+	}
+	return checkReplace(from, to.node)
+}
+
+func checkReplace(from location, old *inode) error {
+	switch {
+	case old.contains(from.dir):
+		return unix.ENOTEMPTY
+	case from.node.isDir() && !old.isDir():
+		return unix.ENOTDIR
+	case !from.node.isDir() && old.isDir():
+		return unix.EISDIR
+	case len(old.entries) > 0:
+		return unix.ENOTEMPTY
+	}
+	return nil
+}
+
+func (t *Table) readlink(dirfd int, name string, buffer []byte) (int, error) {
+	n, err := t.find(dirfd, name, unix.AT_SYMLINK_NOFOLLOW)
+	if err != nil {
+		return 0, err
+	}
+	if n.kind() != unix.S_IFLNK {
+		return 0, unix.EINVAL
+	}
+	return copy(buffer, n.target), nil
+}
+
+func (t *Table) chdir(n *inode) error {
+	if !n.isDir() {
+		return unix.ENOTDIR
+	}
+	t.cwd = n
+	return nil
+}
+
+func (t *Table) getcwd(buffer []byte) (int, error) {
+	name := t.cwd.path() + "\x00"
+	switch {
+	case t.cwd.links == 0:
+		return 0, unix.ENOENT
+	case len(name) > len(buffer):
+		return 0, unix.ERANGE
+	}
+	return copy(buffer, name), nil
+}
