@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy/fusedisk"
 	"github.com/rashomon-io/rashomon/harness/internal/claimed"
 )
 
@@ -23,7 +23,7 @@ import (
 // is in the user namespace that has opened its device, 4, may mount it. The harness takes that
 // over, and says so by a line. Nobody else may have it when the file system is used: who waits
 // for an answer of a harness that is killed is set free when the last one closes the device.
-const mountScript = `exec 4<>/dev/fuse && data=$(pwd) && mount -i -t fuse -o fd=4,` + lossy.MountOptions + ` rashomon "$data" && read -r taken && exec 4>&- && cd "$data" && `
+const mountScript = `exec 4<>/dev/fuse && data=$(pwd) && mount -i -t fuse -o fd=4,` + fusedisk.MountOptions + ` rashomon "$data" && read -r taken && exec 4>&- && cd "$data" && `
 
 // ownMounts gives a process a mount namespace of its own.
 func ownMounts(process *syscall.SysProcAttr) {
@@ -65,9 +65,9 @@ var lackOfDisks = sync.OnceValue(func() error {
 })
 
 // A disk is a node's data directory, as a file system.
-type disk struct{ *lossy.Disk }
+type disk struct{ *fusedisk.Disk }
 
-func newDisk(data string) *disk { return &disk{lossy.New(data)} }
+func newDisk(data string) *disk { return &disk{fusedisk.New(data)} }
 
 // serve waits until the leader of a group has mounted the disk, and serves it from then on.
 func (d *disk) serve(ctx context.Context, leader int, stdin io.Writer) error {

@@ -12,14 +12,14 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/changed"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy/fusedisk"
 )
 
 // A disk is the node's volume, as a file system that the target sees and nobody else. It is
 // gone with the target's mount namespace.
 type disk struct {
 	data     string // the directory
-	disk     *lossy.Disk
+	disk     *fusedisk.Disk
 	files    *changed.Tracker
 	listener net.Listener
 	lack     error                    // why there is none
@@ -28,7 +28,7 @@ type disk struct {
 
 // newDisk also begins to answer onDisk, until close.
 func newDisk(data string) *disk {
-	d := &disk{data: data, disk: lossy.New(data), files: changed.NewTracker(data)}
+	d := &disk{data: data, disk: fusedisk.New(data), files: changed.NewTracker(data)}
 	if _, err := os.Stat(data); err != nil {
 		d.lack = errors.New("disk faults were not enabled when the cluster was built")
 		return d
@@ -115,7 +115,7 @@ func (d *disk) mount(pid int, try bool) error {
 		at = DiskRoot
 	}
 	err = inMounts(pid, try, func() error {
-		return unix.Mount("rashomon", at, "fuse", unix.MS_NOSUID|unix.MS_NODEV, fmt.Sprintf("fd=%d,%s", device, lossy.MountOptions))
+		return unix.Mount("rashomon", at, "fuse", unix.MS_NOSUID|unix.MS_NODEV, fmt.Sprintf("fd=%d,%s", device, fusedisk.MountOptions))
 	})
 	if err != nil || try {
 		unix.Close(device)

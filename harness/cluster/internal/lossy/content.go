@@ -1,10 +1,10 @@
-// Package lossy is a disk that forgets what was not synced, as one does that loses power,
-// and that can fail, be full, and forget.
+// Package lossy models a disk that loses unsynced data when the power fails, and that can return
+// errors, fill up and corrupt files.
 //
-// What processes see is stored as ever. Beside it, in memory, is what it takes to make it
-// what the disk has: of each file, the sectors that were changed since they were synced (a
-// Content, in every world), and of a directory, how to take back each change of names (a
-// Disk, for processes and containers).
+// Files are stored as processes see them. Alongside, in memory, is what it takes to reduce them to
+// what is durable: a [Content] has the old sectors of a file that changed since its last sync, and a
+// [Disk] has a journal of the changes of names. Package fusedisk serves a Disk to real processes, and
+// the sim world serves one to simulated processes.
 package lossy
 
 import (

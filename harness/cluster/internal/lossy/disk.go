@@ -15,13 +15,13 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
-// A Volume applies the crash model and the disk faults to a Tree. A file system reports each operation
+// A Disk applies the crash model and the disk faults to a Tree. A file system reports each operation
 // to it, and it rejects the operation or records how to undo it. It is safe for concurrent use.
 //
 // Names behave as in Linux's journaling file systems, such as ext4 and XFS: changes become durable in
 // order, and any sync makes all earlier changes of names durable. Databases rely on this: ZooKeeper
 // and bbolt never sync the directory of a new file. Modes, owners and times are durable at once.
-type Volume struct {
+type Disk struct {
 	tree  Tree
 	meter Meter
 
@@ -34,7 +34,7 @@ type Volume struct {
 }
 
 // A Tree stores the names and contents that processes see. Its methods skip evidence files (see
-// cluster.IsEvidence). They are called with the Volume locked, so they must not call it.
+// cluster.IsEvidence). They are called with the Disk locked, so they must not call it.
 type Tree interface {
 	// OpenAll opens the regular files whose paths match, in lexical order. Paths start with a slash.
 	// The caller closes the files, even if there is an error.
@@ -61,30 +61,37 @@ type Change struct {
 	Release func()
 }
 
-// NewVolume returns a Volume on which the present contents of tree are durable.
-func NewVolume(tree Tree) *Volume {
-	return &Volume{tree: tree, files: map[uint64]*File{}, random: rand.New(rand.NewPCG(rand.Uint64(), 0))}
+// Discard calls Release if there is one.
+func (c Change) Discard() {
+	if c.Release != nil {
+		c.Release()
+	}
+}
+
+// NewDisk returns a Disk on which the present contents of tree are durable.
+func NewDisk(tree Tree) *Disk {
+	return &Disk{tree: tree, files: map[uint64]*File{}, random: rand.New(rand.NewPCG(rand.Uint64(), 0))}
 }
 
 // Seed seeds the choice of what power losses keep and which bytes are corrupted.
-func (d *Volume) Seed(seed uint64) {
+func (d *Disk) Seed(seed uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.random = rand.New(rand.NewPCG(seed, 0))
 }
 
 // Activity returns what has happened to the disk.
-func (d *Volume) Activity() cluster.DiskActivity { return d.meter.Activity() }
+func (d *Disk) Activity() cluster.DiskActivity { return d.meter.Activity() }
 
 // Close closes all files and leaves the tree as processes last saw it.
-func (d *Volume) Close() {
+func (d *Disk) Close() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.forget()
 }
 
 // Harm injects a fault. If the fault is AtRest, no file may be open.
-func (d *Volume) Harm(harm cluster.Harm) error {
+func (d *Disk) Harm(harm cluster.Harm) error {
 	if harm == cluster.Synced {
 		d.eachContent((*Content).Sync)
 		d.commitNames()
@@ -111,26 +118,26 @@ func (d *Volume) Harm(harm cluster.Harm) error {
 }
 
 // Full reports whether the disk has no free space.
-func (d *Volume) Full() bool {
+func (d *Disk) Full() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.harm == cluster.Full
 }
 
 // CheckRead returns the error with which a read of file data fails, or nil.
-func (d *Volume) CheckRead() error { return d.refuse(cluster.ReadErrors) }
+func (d *Disk) CheckRead() error { return d.refuse(cluster.ReadErrors) }
 
 // CheckWrite returns the error with which a change of a file's attributes fails, or nil.
-func (d *Volume) CheckWrite() error { return d.refuse(cluster.WriteErrors) }
+func (d *Disk) CheckWrite() error { return d.refuse(cluster.WriteErrors) }
 
 // checkSpace returns the error with which an allocation fails, or nil.
-func (d *Volume) checkSpace() error { return d.refuse(cluster.WriteErrors, cluster.Full) }
+func (d *Disk) checkSpace() error { return d.refuse(cluster.WriteErrors, cluster.Full) }
 
 // checkSync returns the error with which a sync fails, or nil.
-func (d *Volume) checkSync() error { return d.refuse(cluster.SyncErrors, cluster.WriteErrors) }
+func (d *Disk) checkSync() error { return d.refuse(cluster.SyncErrors, cluster.WriteErrors) }
 
 // refuse returns a syscall.Errno, and counts a failure, if one of the faults is active.
-func (d *Volume) refuse(by ...cluster.Harm) error {
+func (d *Disk) refuse(by ...cluster.Harm) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !slices.Contains(by, d.harm) {
@@ -143,8 +150,8 @@ func (d *Volume) refuse(by ...cluster.Harm) error {
 	return syscall.EIO
 }
 
-// AddName calls add, which creates a name, unless a fault prevents it. add must not call the Volume.
-func (d *Volume) AddName(add func() (Change, error)) error {
+// AddName calls add, which creates a name, unless a fault prevents it. add must not call the Disk.
+func (d *Disk) AddName(add func() (Change, error)) error {
 	if err := d.checkSpace(); err != nil {
 		return err
 	}
@@ -152,14 +159,14 @@ func (d *Volume) AddName(add func() (Change, error)) error {
 }
 
 // ChangeName is like AddName for a removal or a renaming, which also work on a full disk.
-func (d *Volume) ChangeName(change func() (Change, error)) error {
+func (d *Disk) ChangeName(change func() (Change, error)) error {
 	if err := d.CheckWrite(); err != nil {
 		return err
 	}
 	return d.record(change)
 }
 
-func (d *Volume) record(do func() (Change, error)) error {
+func (d *Disk) record(do func() (Change, error)) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	change, err := do()
@@ -171,7 +178,7 @@ func (d *Volume) record(do func() (Change, error)) error {
 }
 
 // SyncDelay returns how long the caller must wait before its next sync because of a fault.
-func (d *Volume) SyncDelay() time.Duration {
+func (d *Disk) SyncDelay() time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	delay := d.harm.SyncDelay()
@@ -182,7 +189,7 @@ func (d *Volume) SyncDelay() time.Duration {
 }
 
 // SyncNames implements fsync for a directory.
-func (d *Volume) SyncNames() error {
+func (d *Disk) SyncNames() error {
 	if err := d.checkSync(); err != nil {
 		return err
 	}
@@ -191,7 +198,7 @@ func (d *Volume) SyncNames() error {
 }
 
 // SyncAll implements syncfs.
-func (d *Volume) SyncAll() error {
+func (d *Disk) SyncAll() error {
 	if err := d.checkSync(); err != nil {
 		d.eachContent((*Content).Drop)
 		return err
@@ -201,13 +208,13 @@ func (d *Volume) SyncAll() error {
 	return nil
 }
 
-func (d *Volume) finishSync() {
+func (d *Disk) finishSync() {
 	d.meter.Add(cluster.DiskActivity{Syncs: 1})
 	d.commitNames()
 }
 
 // eachContent calls do for each file that is open or not synced.
-func (d *Volume) eachContent(do func(*Content)) {
+func (d *Disk) eachContent(do func(*Content)) {
 	d.mu.Lock()
 	files := d.sortedFiles()
 	for _, f := range files {
@@ -223,25 +230,23 @@ func (d *Volume) eachContent(do func(*Content)) {
 }
 
 // sortedFiles returns the files in the order in which they were opened. IDs may differ between runs.
-func (d *Volume) sortedFiles() []*File {
+func (d *Disk) sortedFiles() []*File {
 	return slices.SortedFunc(maps.Values(d.files), func(a, b *File) int { return cmp.Compare(a.order, b.order) })
 }
 
-func (d *Volume) commitNames() {
+func (d *Disk) commitNames() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.commit()
 }
 
 // commit makes all changes of names durable. d.mu is held, as for the methods below.
-func (d *Volume) commit() {
+func (d *Disk) commit() {
 	if len(d.changes) == 0 {
 		return
 	}
 	for _, c := range d.changes {
-		if c.Release != nil {
-			c.Release()
-		}
+		c.Discard()
 	}
 	d.changes = nil
 	for _, f := range d.files {
@@ -250,7 +255,7 @@ func (d *Volume) commit() {
 }
 
 // forget makes what processes see durable and closes all files.
-func (d *Volume) forget() {
+func (d *Disk) forget() {
 	d.commit()
 	for _, f := range d.files {
 		f.backing.Close()
@@ -260,7 +265,7 @@ func (d *Volume) forget() {
 
 // lose discards what was not synced, except for the sectors that keep selects and the given number
 // of changes of names.
-func (d *Volume) lose(keep func() bool, names int) error {
+func (d *Disk) lose(keep func() bool, names int) error {
 	var errs []error
 	keptNames := d.meter.NameChanges() - int64(len(d.changes)-names)
 	for _, f := range d.sortedFiles() {
@@ -274,7 +279,7 @@ func (d *Volume) lose(keep func() bool, names int) error {
 }
 
 // spoil corrupts one of the files that the fault selects.
-func (d *Volume) spoil(harm cluster.Harm) error {
+func (d *Disk) spoil(harm cluster.Harm) error {
 	_, part := harm.Files()
 	backings, err := d.tree.OpenAll(func(path string) bool { return strings.Contains(path, part) })
 	defer func() {

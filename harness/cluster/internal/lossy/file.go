@@ -6,9 +6,9 @@ import (
 )
 
 // A File is a regular file that is open or not synced. Reads go to its Backing, after
-// [Volume.CheckRead]. The errors of faults are of type syscall.Errno.
+// [Disk.CheckRead]. The errors of faults are of type syscall.Errno.
 type File struct {
-	disk    *Volume
+	disk    *Disk
 	id      uint64
 	order   uint64
 	backing Backing
@@ -19,8 +19,8 @@ type File struct {
 }
 
 // Open returns the file with the given ID, such as an inode number. It calls open, which must not call
-// the Volume, unless the file is already open or not synced. Each Open needs one [File.Close].
-func (d *Volume) Open(id uint64, open func() (Backing, error)) (*File, error) {
+// the Disk, unless the file is already open or not synced. Each Open needs one [File.Close].
+func (d *Disk) Open(id uint64, open func() (Backing, error)) (*File, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if known := d.files[id]; known != nil {
@@ -42,7 +42,7 @@ func (d *Volume) Open(id uint64, open func() (Backing, error)) (*File, error) {
 }
 
 // CloseFiles closes the files that killed processes have left open. Unsynced changes stay unsynced.
-func (d *Volume) CloseFiles() {
+func (d *Disk) CloseFiles() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, f := range d.files {
@@ -52,7 +52,7 @@ func (d *Volume) CloseFiles() {
 }
 
 // leave closes the backing of a file that is not open and has nothing to lose. d.mu is held.
-func (d *Volume) leave(f *File) {
+func (d *Disk) leave(f *File) {
 	if f.handles == 0 && (f.content.Synced() || len(d.changes) == 0 && !f.linked()) {
 		f.backing.Close()
 		delete(d.files, f.id)

@@ -25,7 +25,7 @@ func (globalSource) Uint64() uint64 { return rand.Uint64() }
 func spoil(files []*Content, harm cluster.Harm, random *rand.Rand) error {
 	ends, total := make([]int64, len(files)), int64(0)
 	for i, c := range files {
-		end, err := c.written()
+		end, err := c.Written()
 		if err != nil {
 			return err
 		}
@@ -70,8 +70,8 @@ func (c *Content) flip(at int64, random *rand.Rand) error {
 	return err
 }
 
-// written is the length without zeros at the end, which many a log has there in advance.
-func (c *Content) written() (int64, error) {
+// Written returns the length without the zeros at the end, such as the preallocated part of a log.
+func (c *Content) Written() (int64, error) {
 	buffer := make([]byte, min(c.extent(), bulk))
 	for end := c.extent(); end > 0; {
 		from := max(0, end-int64(len(buffer)))

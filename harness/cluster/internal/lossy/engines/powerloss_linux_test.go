@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy/fusedisk"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy/lossytest"
 )
 
@@ -73,7 +73,7 @@ func serve(args []string) error {
 // during a commit. It returns an error if the engine loses a commit or is corrupt.
 func powerLosses(t *testing.T, name string, sync bool, seed uint64) error {
 	dir := t.TempDir()
-	disk := lossy.New(dir)
+	disk := fusedisk.New(dir)
 	defer disk.Close()
 	disk.Seed(seed)
 	random := rand.New(rand.NewPCG(seed, 1))

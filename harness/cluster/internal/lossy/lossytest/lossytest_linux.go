@@ -1,4 +1,4 @@
-// Package lossytest runs functions of a test binary in child processes that have a lossy.Disk
+// Package lossytest runs functions of a test binary in child processes that have a fusedisk.Disk
 // mounted.
 package lossytest
 
@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy/fusedisk"
 )
 
 const (
@@ -49,7 +49,7 @@ func mount() error {
 	if err != nil {
 		return err
 	}
-	if err := unix.Mount("lossytest", dir, "fuse", 0, fmt.Sprintf("fd=%d,%s", device, lossy.MountOptions)); err != nil {
+	if err := unix.Mount("lossytest", dir, "fuse", 0, fmt.Sprintf("fd=%d,%s", device, fusedisk.MountOptions)); err != nil {
 		return err
 	}
 	if err := unix.Sendmsg(socket, []byte{0}, unix.UnixRights(device), nil, 0); err != nil {
@@ -68,7 +68,7 @@ type Child struct {
 
 // Start runs the named program in a mount namespace of its own, with disk mounted over dir, which
 // is the directory of disk. It skips the test if this machine cannot mount FUSE file systems.
-func Start(t testing.TB, disk *lossy.Disk, dir, program string, args ...string) *Child {
+func Start(t testing.TB, disk *fusedisk.Disk, dir, program string, args ...string) *Child {
 	t.Helper()
 	check := func(err error) {
 		t.Helper()

@@ -46,7 +46,7 @@ type Disk struct {
 	root, data, temp *inode
 	saved            *inode // the copy of data for cluster.RolledBack
 
-	faults   *lossy.Volume
+	faults   *lossy.Disk
 	programs *datadir.Dir
 	changed  *changed.Tracker
 }
@@ -65,7 +65,7 @@ func NewDisk(config Config) (*Disk, error) {
 	d.mountRoot()
 	d.data, d.temp = d.mount(config.Data, dataZone), d.mount(config.Temp, tempZone)
 	d.saved = d.newInode(dataZone, unix.S_IFDIR)
-	d.faults = lossy.NewVolume(dataTree{d})
+	d.faults = lossy.NewDisk(dataTree{d})
 	d.faults.Seed(config.Seed)
 	d.changed = changed.NewListTracker(d.versions)
 	return d, nil

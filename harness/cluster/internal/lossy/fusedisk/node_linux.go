@@ -1,4 +1,4 @@
-package lossy
+package fusedisk
 
 import (
 	"cmp"
@@ -6,12 +6,11 @@ import (
 	"errors"
 	"os"
 	"syscall"
+	"time"
 
 	gofs "github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
-
-	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
 // A node is a file, a directory or the like, as the kernel knows it.
@@ -53,9 +52,6 @@ func (n *node) child(ctx context.Context, name string, out *fuse.EntryOut) (*gof
 func (n *node) addName(name string, call func(path string) error) syscall.Errno {
 	if n.holdsEvidence(name) { // only Create makes evidence files
 		return syscall.EPERM
-	}
-	if errno := n.disk.refuse(cluster.WriteErrors, cluster.Full); errno != 0 {
-		return errno
 	}
 	path := n.path(name)
 	return gofs.ToErrno(n.disk.create(path, func() error { return call(path) }))
@@ -102,8 +98,8 @@ func (n *node) Getattr(_ context.Context, _ gofs.FileHandle, out *fuse.AttrOut) 
 
 func (n *node) Setattr(ctx context.Context, opened gofs.FileHandle, in *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
 	if !n.evidence {
-		if errno := n.disk.refuse(cluster.WriteErrors); errno != 0 {
-			return errno
+		if err := n.disk.faults.CheckWrite(); err != nil {
+			return gofs.ToErrno(err)
 		}
 	}
 	if length, set := in.GetSize(); set {
@@ -126,7 +122,7 @@ func (n *node) resize(ctx context.Context, length int64) syscall.Errno {
 		return errno
 	}
 	defer h.Release(ctx)
-	return h.resize(length)
+	return gofs.ToErrno(h.file.Truncate(length))
 }
 
 // setDetails sets what is durable at once.
@@ -157,12 +153,12 @@ func setDetails(path string, in *fuse.SetAttrIn) error {
 	return errors.Join(append(errs, unix.UtimesNanoAt(unix.AT_FDCWD, path, times, 0))...)
 }
 
-func (n *node) open() (*handle, syscall.Errno) {
-	h := &handle{disk: n.disk}
-	return h, n.use(func(_ int, path string) (err error) {
-		h.file, err = n.disk.open(n.StableAttr().Ino, path)
+func (n *node) open() (h *handle, errno syscall.Errno) {
+	errno = n.use(func(_ int, path string) (err error) {
+		h, err = n.disk.open(n.StableAttr().Ino, path)
 		return err
 	})
+	return h, errno
 }
 
 func (n *node) Open(context.Context, uint32) (gofs.FileHandle, uint32, syscall.Errno) {
@@ -188,15 +184,15 @@ func (n *node) Create(ctx context.Context, name string, _, mode uint32, out *fus
 		store, err := os.OpenFile(n.path(name), flags, 0o600)
 		opened, errno = evidenceHandle{store}, gofs.ToErrno(err)
 	} else {
-		errno = n.addName(name, func(path string) error {
-			store, err := os.OpenFile(path, flags, os.FileMode(mode&0o777))
-			if err != nil {
-				return err
-			}
-			f, err := n.disk.add(store)
-			opened = &handle{file: f, disk: n.disk}
+		var store *os.File
+		errno = n.addName(name, func(path string) (err error) {
+			store, err = os.OpenFile(path, flags, os.FileMode(mode&0o777))
 			return err
 		})
+		if errno == 0 {
+			h, err := n.disk.openNew(store)
+			opened, errno = h, gofs.ToErrno(err)
+		}
 	}
 	if errno != 0 {
 		return nil, nil, 0, errno
@@ -275,9 +271,6 @@ func (n *node) remove(name string, call func(path string) error) syscall.Errno {
 	if n.holdsEvidence(name) {
 		return n.unlinking(name, func() error { return call(path) })
 	}
-	if errno := n.disk.refuse(cluster.WriteErrors); errno != 0 {
-		return errno
-	}
 	return n.unlinking(name, func() error { return n.disk.remove(path, func() error { return call(path) }) })
 }
 
@@ -288,9 +281,6 @@ func (n *node) Rename(_ context.Context, name string, into gofs.InodeEmbedder, a
 	dir := into.(*node)
 	if n.holdsEvidence(name) || dir.holdsEvidence(as) {
 		return syscall.EXDEV
-	}
-	if errno := n.disk.refuse(cluster.WriteErrors); errno != 0 {
-		return errno
 	}
 	n.mount.mu.Lock()
 	defer n.mount.mu.Unlock()
@@ -310,20 +300,13 @@ func (n *node) Fsync(ctx context.Context, opened gofs.FileHandle, flags uint32) 
 	if h, is := opened.(*handle); is {
 		return h.Fsync(ctx, flags)
 	}
-	n.disk.crawl()
-	if errno := n.disk.refuse(cluster.SyncErrors, cluster.WriteErrors); errno != 0 {
-		return errno
-	}
-	n.disk.mu.Lock()
-	defer n.disk.mu.Unlock()
-	n.disk.commit()
-	n.disk.meter.Add(cluster.DiskActivity{Syncs: 1})
-	return 0
+	time.Sleep(n.disk.faults.SyncDelay())
+	return gofs.ToErrno(n.disk.faults.SyncNames())
 }
 
 func (n *node) Statfs(_ context.Context, out *fuse.StatfsOut) syscall.Errno {
 	var stat syscall.Statfs_t
-	err := syscall.Statfs(n.disk.dir, &stat)
+	err := syscall.Statfs(n.disk.tree.dir, &stat)
 	out.FromStatfsT(&stat)
 	return gofs.ToErrno(err)
 }

@@ -1,4 +1,4 @@
-package lossy
+package fusedisk
 
 import (
 	"errors"
@@ -9,63 +9,56 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
 )
 
-// spoil does that harm to a file whose path has the part that it names. What its owner may not write
-// stays.
-func (d *Disk) spoil(harm cluster.Harm) error {
-	d.forget()
-	_, part := harm.Files()
-	var files []*Content
-	var stores []*os.File
-	defer func() {
-		for _, store := range stores {
-			store.Close()
-		}
-	}()
-	err := d.walk(func(path string, entry fs.DirEntry) error {
-		if !entry.Type().IsRegular() || !strings.Contains(strings.TrimPrefix(path, d.dir), part) {
+// A tree implements lossy.Tree for a real directory.
+type tree struct {
+	dir   string
+	saved []lossy.Change // undoing them in order recreates the saved files
+}
+
+// OpenAll skips files that their owner may not write.
+func (d *tree) OpenAll(match func(path string) bool) (opened []lossy.Backing, err error) {
+	err = d.walk(func(path string, entry fs.DirEntry) error {
+		if !entry.Type().IsRegular() || !match(strings.TrimPrefix(path, d.dir)) {
 			return nil
 		}
 		store, err := os.OpenFile(path, os.O_RDWR, 0)
-		if errors.Is(err, fs.ErrPermission) {
-			return nil
-		} else if err != nil {
+		if err == nil {
+			opened = append(opened, backing{store})
+		} else if !errors.Is(err, fs.ErrPermission) {
 			return err
 		}
-		stores = append(stores, store)
-		info, err := store.Stat()
-		if err == nil {
-			files = append(files, NewContent(store, info.Size(), &d.meter))
-		}
-		return err
+		return nil
 	})
-	if err != nil {
-		return err
-	}
-	return Spoil(files, harm)
+	return opened, err
 }
 
-// save keeps a copy of all files, as a power loss that tears nothing could leave them now:
-// while the disk is locked, no write arrives, and so no sync that would tell of one.
-func (d *Disk) save() error {
-	var saved changes
+func (d *tree) Save() error {
+	var saved []lossy.Change
 	err := d.walk(func(path string, _ fs.DirEntry) error {
 		c, err := keep(path, d.copy)
 		saved = append(saved, c)
 		return err
 	})
 	if err != nil {
-		saved.forget()
+		discard(saved)
 		return err
 	}
-	d.saved.forget()
+	discard(d.saved)
 	d.saved = saved
 	return nil
 }
 
-// copy returns a copy of a file that has no name.
-func (d *Disk) copy(path string) (*os.File, error) {
+func discard(changes []lossy.Change) {
+	for _, c := range changes {
+		c.Discard()
+	}
+}
+
+// copy returns an unnamed copy of a file.
+func (d *tree) copy(path string) (*os.File, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -78,22 +71,20 @@ func (d *Disk) copy(path string) (*os.File, error) {
 	return copied, errors.Join(copyInto(copied, file), os.Remove(copied.Name()))
 }
 
-// copyInto fills an empty file. Zeros at the end take neither room nor time.
+// copyInto fills an empty file. It does not copy zeros at the end.
 func copyInto(to, from *os.File) error {
 	info, err := from.Stat()
 	if err != nil {
 		return err
 	}
-	end, err := NewContent(from, info.Size(), new(Meter)).written()
+	end, err := lossy.NewContent(from, info.Size(), new(lossy.Meter)).Written()
 	if err == nil {
 		_, err = io.Copy(to, io.NewSectionReader(from, 0, end))
 	}
 	return errors.Join(err, to.Truncate(info.Size()))
 }
 
-// rollBack replaces all files by those that were saved.
-func (d *Disk) rollBack() error {
-	d.forget()
+func (d *tree) RollBack() error {
 	entries, err := os.ReadDir(d.dir)
 	errs := []error{err}
 	for _, entry := range entries {
@@ -102,13 +93,13 @@ func (d *Disk) rollBack() error {
 		}
 	}
 	for _, c := range d.saved {
-		errs = append(errs, c.undo())
+		errs = append(errs, c.Undo())
 	}
 	return errors.Join(errs...)
 }
 
 // walk calls do for each name in the directory, parents first, except for evidence files.
-func (d *Disk) walk(do func(path string, entry fs.DirEntry) error) error {
+func (d *tree) walk(do func(path string, entry fs.DirEntry) error) error {
 	return filepath.WalkDir(d.dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || path == d.dir {
 			return err

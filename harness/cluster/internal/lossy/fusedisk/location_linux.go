@@ -1,4 +1,4 @@
-package lossy
+package fusedisk
 
 import (
 	"os"
@@ -42,7 +42,7 @@ func (n *node) path(name string) string {
 	case n.parent != nil:
 		return n.parent.path(n.name) + "/" + name
 	}
-	return n.disk.dir + "/" + name
+	return n.disk.tree.dir + "/" + name
 }
 
 // descriptor returns a new O_PATH descriptor of the underlying file. mount.mu is held.

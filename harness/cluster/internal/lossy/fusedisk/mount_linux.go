@@ -1,4 +1,4 @@
-package lossy
+package fusedisk
 
 import (
 	"errors"
@@ -28,7 +28,7 @@ type mount struct {
 	reuse sync.RWMutex
 
 	// mu guards nodes and their locations. It is held while a path into the underlying directory
-	// is in use, and is taken before Disk.mu.
+	// is in use, and is taken before the locks of the lossy.Disk.
 	mu    sync.Mutex
 	nodes map[uint64]*node // that the kernel knows, by inode number; without the root
 }
@@ -62,12 +62,7 @@ func (d *Disk) Serve(device int) error {
 		for _, n := range m.known() {
 			n.OnForget()
 		}
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		for _, f := range d.files { // killed processes do not release their handles
-			f.handles = 0
-			d.leave(f)
-		}
+		d.faults.CloseFiles() // killed processes do not release their handles
 	}()
 	return nil
 }

@@ -1,4 +1,4 @@
-package lossy_test
+package fusedisk_test
 
 import (
 	"errors"

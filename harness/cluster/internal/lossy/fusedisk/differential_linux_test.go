@@ -1,4 +1,4 @@
-package lossy_test
+package fusedisk_test
 
 import (
 	"errors"
@@ -21,7 +21,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy/fusedisk"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy/lossytest"
 )
 
@@ -31,21 +31,21 @@ func TestMain(m *testing.M) {
 	lossytest.Main(m, map[string]lossytest.Program{"compare": compare, "replace": replace, "evidence": appendEvidence, "many": createMany})
 }
 
-func newDisk(t *testing.T) (*lossy.Disk, string) {
+func newDisk(t *testing.T) (*fusedisk.Disk, string) {
 	dir := t.TempDir()
-	disk := lossy.New(dir)
+	disk := fusedisk.New(dir)
 	t.Cleanup(disk.Close)
 	return disk, dir
 }
 
-func run(t *testing.T, disk *lossy.Disk, dir, program string, args ...string) {
+func run(t *testing.T, disk *fusedisk.Disk, dir, program string, args ...string) {
 	t.Helper()
 	if lines, err := lossytest.Start(t, disk, dir, program, args...).Wait(); err != nil {
 		t.Fatalf("%v\n%s", err, strings.Join(lines, "\n"))
 	}
 }
 
-func harm(t *testing.T, disk *lossy.Disk, harm cluster.Harm) {
+func harm(t *testing.T, disk *fusedisk.Disk, harm cluster.Harm) {
 	t.Helper()
 	if err := disk.Harm(harm); err != nil {
 		t.Fatal(err)

@@ -1,0 +1,2 @@
+// Package fusedisk serves a lossy.Disk to real processes as a FUSE file system.
+package fusedisk

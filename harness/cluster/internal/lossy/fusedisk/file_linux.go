@@ -1,0 +1,90 @@
+package fusedisk
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"syscall"
+	"time"
+
+	gofs "github.com/hanwen/go-fuse/v2/fs"
+	"github.com/hanwen/go-fuse/v2/fuse"
+	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
+)
+
+// A backing implements lossy.Backing.
+type backing struct{ *os.File }
+
+func (b backing) Status() (length int64, linked bool, err error) {
+	var stat syscall.Stat_t
+	err = syscall.Fstat(int(b.Fd()), &stat)
+	return stat.Size, stat.Nlink > 0, err
+}
+
+// A handle is a file that a process has open.
+type handle struct {
+	file   *lossy.File
+	faults *lossy.Disk
+}
+
+// open returns a handle for the file with the given inode number, which path leads to.
+func (d *Disk) open(inode uint64, path string) (*handle, error) {
+	file, err := d.faults.Open(inode, func() (lossy.Backing, error) {
+		store, err := os.OpenFile(path, os.O_RDWR, 0)
+		if errors.Is(err, fs.ErrPermission) { // the kernel has checked that the process will only read
+			store, err = os.Open(path)
+		}
+		return backing{store}, err
+	})
+	return &handle{file, d.faults}, err
+}
+
+// openNew returns a handle for a file that has just been created. It takes ownership of store.
+func (d *Disk) openNew(store *os.File) (*handle, error) {
+	var stat syscall.Stat_t
+	if err := syscall.Fstat(int(store.Fd()), &stat); err != nil {
+		return nil, errors.Join(err, store.Close())
+	}
+	file, err := d.faults.Open(stat.Ino, func() (lossy.Backing, error) { return backing{store}, nil })
+	return &handle{file, d.faults}, err
+}
+
+func (h *handle) fd() uintptr { return h.file.Backing().(backing).Fd() }
+
+func (h *handle) Release(context.Context) syscall.Errno {
+	h.file.Close()
+	return 0
+}
+
+func (h *handle) Read(_ context.Context, buffer []byte, at int64) (fuse.ReadResult, syscall.Errno) {
+	if err := h.faults.CheckRead(); err != nil {
+		return nil, gofs.ToErrno(err)
+	}
+	return fuse.ReadResultFd(h.fd(), at, len(buffer)), 0
+}
+
+func (h *handle) Write(_ context.Context, p []byte, at int64) (uint32, syscall.Errno) {
+	n, err := h.file.WriteAt(p, at)
+	return uint32(n), gofs.ToErrno(err)
+}
+
+func (h *handle) Allocate(_ context.Context, at, size uint64, mode uint32) syscall.Errno {
+	switch mode {
+	case 0:
+		return gofs.ToErrno(h.file.Allocate(int64(at + size)))
+	case unix.FALLOC_FL_KEEP_SIZE:
+		return gofs.ToErrno(h.file.Allocate(0))
+	}
+	return syscall.EOPNOTSUPP
+}
+
+// Fsync waits until the machine's disk has the data, but not for its file system's journal, since
+// nothing has to be durable there. That makes up for the overhead of FUSE.
+func (h *handle) Fsync(context.Context, uint32) syscall.Errno {
+	const written = unix.SYNC_FILE_RANGE_WAIT_BEFORE | unix.SYNC_FILE_RANGE_WRITE | unix.SYNC_FILE_RANGE_WAIT_AFTER
+	time.Sleep(h.faults.SyncDelay())
+	return gofs.ToErrno(h.file.Sync(func() error { return unix.SyncFileRange(int(h.fd()), 0, 0, written) }))
+}
