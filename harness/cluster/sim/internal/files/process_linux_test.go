@@ -24,7 +24,7 @@ const (
 
 // A process makes system calls, either to a Table or to the real kernel.
 type process struct {
-	*testing.T
+	testing.TB
 	do func(*syscalls.Call) (uintptr, error)
 
 	disk           *Disk
@@ -34,7 +34,7 @@ type process struct {
 }
 
 func realProcess(t *testing.T) *process {
-	return &process{T: t, do: func(c *syscalls.Call) (uintptr, error) {
+	return &process{TB: t, do: func(c *syscalls.Call) (uintptr, error) {
 		r, _, errno := unix.Syscall6(c.Trap, c.Args[0], c.Args[1], c.Args[2], c.Args[3], c.Args[4], c.Args[5])
 		if errno != 0 {
 			return 0, errno
@@ -44,8 +44,8 @@ func realProcess(t *testing.T) *process {
 }
 
 // newProcess starts a process on a new disk.
-func newProcess(t *testing.T, seed uint64) *process {
-	p := &process{T: t}
+func newProcess(t testing.TB, seed uint64) *process {
+	p := &process{TB: t}
 	p.do = func(c *syscalls.Call) (uintptr, error) { return p.table.Do(c) }
 	var err error
 	p.disk, err = NewDisk(Config{
