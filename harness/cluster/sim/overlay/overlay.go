@@ -112,7 +112,13 @@ func Binary(ctx context.Context, command string, progress func(string)) (string,
 	if err != nil {
 		return "", err
 	}
-	toolchain, err := Prepare(ctx, program.In)
+	selected, err := selectedIn(ctx, program.In)
+	if err != nil {
+		return "", err
+	}
+	// The built-in targets need no processEdits, without which most packages come from the build cache.
+	selected.envOnly = program.Path == rebuild.Command
+	toolchain, err := selected.prepare()
 	if err != nil {
 		return "", err
 	}
@@ -143,20 +149,25 @@ func Flags(ctx context.Context, in string) ([]string, error) {
 // edited returns the files of the toolchain's sources as they should be.
 func edited(goroot string) (map[string]string, error) {
 	files := map[string]string{"runtime/turns.go": turns}
+	return files, apply(files, edits, goroot)
+}
+
+// apply makes the edits in files, to which it adds the toolchain's sources as needed.
+func apply(files map[string]string, edits []edit, goroot string) error {
 	for _, e := range edits {
 		if _, read := files[e.file]; !read {
 			text, err := os.ReadFile(filepath.Join(goroot, "src", e.file))
 			if err != nil {
-				return nil, err
+				return err
 			}
 			files[e.file] = string(text)
 		}
 		if n := strings.Count(files[e.file], e.old); n != 1 {
-			return nil, fmt.Errorf("expected %q once in src/%s, found it %d times", strings.TrimSpace(e.old), e.file, n)
+			return fmt.Errorf("expected %q once in src/%s, found it %d times", strings.TrimSpace(e.old), e.file, n)
 		}
 		files[e.file] = strings.Replace(files[e.file], e.old, e.new, 1)
 	}
-	return files, nil
+	return nil
 }
 
 // write writes the files into the directory, and returns the flags that have them take the

@@ -46,7 +46,11 @@ func (t Toolchain) Command(ctx context.Context, verb string, args ...string) *ex
 }
 
 // goEnv is the part of the output of go env that locates a toolchain.
-type goEnv struct{ GOROOT, GOVERSION, GOMODCACHE string }
+type goEnv struct {
+	GOROOT, GOVERSION, GOMODCACHE string
+
+	envOnly bool // leave out processEdits
+}
 
 func selectedIn(ctx context.Context, dir string) (env goEnv, err error) {
 	ask := exec.CommandContext(ctx, "go", "env", "-json", "GOROOT", "GOVERSION", "GOMODCACHE")
@@ -74,10 +78,19 @@ func (env goEnv) inModuleCache() bool {
 	return err == nil && filepath.IsLocal(relative)
 }
 
+func (env goEnv) cannotPatch(err error) error {
+	return fmt.Errorf("cannot patch the runtime of %s (%s are supported; select one with GOTOOLCHAIN, or upgrade rashomon): %w", env.GOVERSION, supported, err)
+}
+
 func (env goEnv) prepare() (Toolchain, error) {
 	files, err := edited(env.GOROOT)
 	if err != nil {
-		return Toolchain{}, fmt.Errorf("cannot patch the runtime of %s (%s are supported; select one with GOTOOLCHAIN, or upgrade rashomon): %w", env.GOVERSION, supported, err)
+		return Toolchain{}, env.cannotPatch(err)
+	}
+	if !env.envOnly {
+		if files, err = env.withProcesses(files); err != nil {
+			return Toolchain{}, err
+		}
 	}
 	cache, err := rebuild.Cache()
 	if err != nil {

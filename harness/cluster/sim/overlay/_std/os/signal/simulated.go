@@ -1,0 +1,6 @@
+package signal
+
+import _ "unsafe"
+
+//go:linkname simInNode runtime.simInNode
+func simInNode() bool

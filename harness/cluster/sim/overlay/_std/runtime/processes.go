@@ -1,0 +1,256 @@
+package runtime
+
+import "unsafe"
+
+// A simProcess is one start of a simulated node, or all other goroutines of a bubble (the clients).
+// Goroutines and timers inherit it. All code in this file relies on the turns: at most one goroutine
+// of the bubble runs, and the others are blocked or in the line.
+type simProcess struct {
+	handler simHandler
+	node    bool
+	dead    bool
+	// A lock is delayed with a probability of 1/stallOdds, or never if that is 0.
+	stallOdds uint64
+	// socketTrap is the number of the socket system call, the only one that starts interception for clients.
+	socketTrap uintptr
+	semaphores []simSemaphore
+}
+
+// A simHandler is the operating system of a process. It must match hooks.Handler.
+type simHandler interface {
+	Crash(kind string, value any)
+	Escape(what string)
+	Exit(code int)
+	Lookup(host string) string
+	PID() int
+	Poll(op int, fd uintptr, mode int, timeout int64) int
+	Syscall(trap uintptr, args [6]uintptr, stackLow, stackHigh uintptr) (result, errno uintptr)
+	TempDir() string
+	Wall(now int64) int64
+}
+
+// simGoroutine is embedded in g.
+type simGoroutine struct {
+	process *simProcess // nil for clients
+	// unhooked is set while the goroutine runs the simulation's own code, which is not intercepted.
+	unhooked bool
+	locking  bool // between beginLock and endLock
+}
+
+// simBubble is embedded in synctestBubble.
+type simBubble struct {
+	clients *simProcess // nil if the bubble has no simulated processes
+	held    []simLock
+}
+
+// These initialize variables of package hooks and package syscalls, which are nil in other runtimes.
+//
+//go:linkname simNewProcessVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.newProcess
+//go:linkname simEnterVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.enter
+//go:linkname simKillVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.kill
+//go:linkname simRaceVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.race
+//go:linkname simStackTopVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls.stackTop
+var (
+	simNewProcessVar = simNewProcess
+	simEnterVar      = simEnter
+	simKillVar       = simKill
+	simRaceVar       = raceenabled
+	simStackTopVar   = simStackTop
+)
+
+func simNewProcess(handler simHandler, node bool, socketTrap uintptr, stallOdds uint64) *simProcess {
+	return &simProcess{handler: handler, node: node, socketTrap: socketTrap, stallOdds: stallOdds}
+}
+
+// simEnter moves the caller into a node's process, or makes p the process of the bubble's clients.
+func simEnter(p *simProcess) {
+	if gp := getg(); p.dead {
+		goexit1()
+	} else if p.node {
+		gp.process, gp.paniconfault = p, true
+	} else {
+		gp.bubble.clients = p
+	}
+}
+
+//go:nosplit
+func simStackTop(depth uintptr) unsafe.Pointer { return unsafe.Pointer(getg().stack.hi - depth) }
+
+// simCurrent returns the caller's process, or nil if the caller is not intercepted.
+//
+//go:nosplit
+func simCurrent() *simProcess {
+	gp := getg()
+	switch {
+	case gp.bubble == nil || gp.unhooked:
+		return nil
+	case gp.process != nil && gp.process.node:
+		return gp.process
+	}
+	return gp.bubble.clients
+}
+
+// simInNode reports whether the caller is a node's own code.
+//
+//go:linkname simInNode
+func simInNode() bool {
+	p := simCurrent()
+	return p != nil && p.node
+}
+
+// simIdentity returns a value that identifies the caller's process, or nil if it has none.
+//
+//go:linkname simIdentity
+func simIdentity() unsafe.Pointer { return unsafe.Pointer(simCurrent()) }
+
+// simOwner returns the process of the goroutines and timers that gp creates.
+func simOwner(gp *g) *simProcess {
+	if gp.unhooked {
+		return nil
+	}
+	return gp.process
+}
+
+// simInherit initializes a new goroutine. A fault in a node, such as a read beyond the end of a
+// mapped file, becomes a panic, which ends only that node.
+func simInherit(gp, parent *g) {
+	gp.simGoroutine = simGoroutine{process: simOwner(parent)}
+	gp.paniconfault = gp.process != nil && gp.process.node
+}
+
+// simUnhook suspends interception until simRehook, and returns the handler.
+func simUnhook(p *simProcess) simHandler {
+	if p.dead { // simKill could not remove this goroutine
+		goexit1()
+	}
+	getg().unhooked = true
+	return p.handler
+}
+
+func simRehook() {
+	gp := getg()
+	if gp.process != nil && gp.process.dead { // it has killed itself
+		goexit1()
+	}
+	gp.unhooked = false
+}
+
+// Simulated descriptors have these leading bits; see package syscalls.
+const (
+	simFileBits   = 2
+	simSocketBits = 3
+	simKindShift  = 29
+)
+
+// simIntercepts reports whether a system call goes to simSyscall.
+//
+//go:nosplit
+//go:linkname simIntercepts
+func simIntercepts(trap, a1 uintptr) bool {
+	p := simCurrent()
+	return p != nil && (p.node || trap == p.socketTrap || a1>>simKindShift == simSocketBits)
+}
+
+// simSyscall must note where the stack is before it can move, because arguments may point into it.
+//
+//go:nosplit
+//go:linkname simSyscall
+func simSyscall(trap, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2, errno uintptr) {
+	gp := getg()
+	low, high := gp.stack.lo, gp.stack.hi
+	r1, errno = simUnhook(simCurrent()).Syscall(trap, [6]uintptr{a1, a2, a3, a4, a5, a6}, low, high)
+	simRehook()
+	return r1, 0, errno
+}
+
+// The operations of simHandler.Poll; see package hooks.
+const (
+	simPollCheck = iota
+	simPollWait
+	simPollSetDeadline
+	simPollUnblock
+)
+
+// simPolled reports whether pd is really the number of a simulated socket.
+func simPolled(pd *pollDesc) bool { return uintptr(unsafe.Pointer(pd))>>simKindShift == simSocketBits }
+
+// simPollOpen is poll_runtime_pollOpen for a simulated descriptor. Like real files, simulated ones
+// cannot be polled.
+func simPollOpen(fd uintptr) (*pollDesc, int) {
+	if fd>>simKindShift == simFileBits {
+		return nil, 1 // EPERM
+	}
+	return (*pollDesc)(unsafe.Pointer(fd)), 0
+}
+
+func simPoll(op int, pd *pollDesc, mode int, timeout int64) int {
+	p := simCurrent()
+	if p == nil { // the simulation has ended
+		return pollErrClosing
+	}
+	defer simRehook()
+	return simUnhook(p).Poll(op, uintptr(unsafe.Pointer(pd)), mode, timeout)
+}
+
+// simLookup resolves a host name for a simulated process. The address is empty if there is no such host.
+//
+//go:linkname simLookup
+func simLookup(host string) (address string, simulated bool) {
+	p := simCurrent()
+	if p == nil {
+		return "", false
+	}
+	defer simRehook()
+	return simUnhook(p).Lookup(host), true
+}
+
+//go:linkname simTempDir
+func simTempDir() string { return getg().process.handler.TempDir() }
+
+//go:linkname simPID
+func simPID() int { return getg().process.handler.PID() }
+
+// simEscape reports an escape, if the caller is simulated. In a node, it does not return.
+//
+//go:linkname simEscape
+func simEscape(what string) (simulated bool) {
+	p := simCurrent()
+	if p == nil {
+		return false
+	}
+	simUnhook(p).Escape(what)
+	if p.node {
+		goexit1()
+	}
+	simRehook()
+	return true
+}
+
+// simExit ends the caller's node. Its handler must call simKill.
+//
+//go:linkname simExit
+func simExit(code int) {
+	simUnhook(simCurrent()).Exit(code)
+	goexit1()
+}
+
+// simCrash is like simExit, for a panic or a fatal error. It returns if the caller is not a node.
+func simCrash(kind string, value any) {
+	if gp := getg(); simInNode() && gp == gp.m.curg && gp.m.locks == 0 {
+		if kind == "panic" {
+			runningPanicDefers.Add(-1)
+		}
+		simUnhook(gp.process).Crash(kind, value)
+		goexit1()
+	}
+}
+
+// simNow is time.Now in a node. Only the wall clock is skewed.
+func simNow() (sec int64, nsec int32, mono int64) {
+	gp := getg()
+	wall := gp.process.handler.Wall(gp.bubble.now)
+	if sec, nsec = wall/1e9, int32(wall%1e9); nsec < 0 {
+		sec, nsec = sec-1, nsec+1e9
+	}
+	return sec, nsec, gp.bubble.now
+}

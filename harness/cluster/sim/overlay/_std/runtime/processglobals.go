@@ -1,0 +1,61 @@
+package runtime
+
+import "unsafe"
+
+// simInit is the process of package initialization, and of the goroutines and timers that it creates.
+var simInit simProcess
+
+// simBubbles is the number of bubbles that are running.
+var simBubbles int
+
+// simPostpones delays the first timer of a heap by a second, if it belongs to package initialization
+// and a deterministic bubble is running. Such background work would allocate at unpredictable times,
+// and so move the bubble's objects.
+func simPostpones(t *timer, now int64) bool {
+	if t.process != &simInit || simBubbles == 0 || bubbleSeed.Load() == 0 {
+		return false
+	}
+	t.when = now + 1e9
+	t.state |= timerModified
+	t.updateHeap()
+	t.unlock()
+	return true
+}
+
+// simIsSemaphore reports whether a new channel looks like a global semaphore.
+func simIsSemaphore(c *hchan) bool {
+	return getg().process == &simInit && c.dataqsiz > 0 && c.elemsize <= 1
+}
+
+// A simSemaphore is a process's own copy of a global semaphore. With one shared channel, a dead
+// process would never return its tokens, and waiting for a token would stop virtual time.
+type simSemaphore struct{ global, own *hchan }
+
+// simChannel returns the channel that the caller uses in place of c.
+func simChannel(c *hchan) *hchan {
+	if c == nil || !c.semaphore {
+		return c
+	}
+	return simOwnSemaphore(c)
+}
+
+func simOwnSemaphore(c *hchan) *hchan {
+	p := simCurrent()
+	if p == nil {
+		return c
+	}
+	for _, s := range p.semaphores {
+		if s.global == c {
+			return s.own
+		}
+	}
+	own := &hchan{
+		qcount: c.qcount, dataqsiz: c.dataqsiz, sendx: c.sendx, recvx: c.recvx, closed: c.closed,
+		elemsize: c.elemsize, elemtype: c.elemtype, bubble: getg().bubble,
+	}
+	size := uintptr(c.dataqsiz) * uintptr(c.elemsize)
+	own.buf = unsafe.Pointer(&make([]byte, size+1)[0])
+	memmove(own.buf, c.buf, size)
+	p.semaphores = append(p.semaphores, simSemaphore{c, own})
+	return own
+}

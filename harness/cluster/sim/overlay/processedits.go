@@ -1,0 +1,135 @@
+package overlay
+
+import (
+	"embed"
+	"fmt"
+	"io/fs"
+	"maps"
+	"strings"
+)
+
+// processFiles are added to the standard library. They contain the code that processEdits call.
+//
+//go:embed all:_std
+var processFiles embed.FS
+
+// prologue returns an edit that adds code at the start of a function or a struct.
+func prologue(file, declaration, code string) edit {
+	return edit{file, "\n" + declaration + " {", "\n" + declaration + " { " + code + ";"}
+}
+
+// epilogue returns an edit that adds code after a statement or a field.
+func epilogue(file, line, code string) edit { return edit{file, line, line + "; " + code} }
+
+// tracksLock is the prologue of a method that acquires the given lock.
+func tracksLock(lock string) string {
+	return "if simBeginLock() { defer simEndLock(" + lock + ", true) }"
+}
+
+// tracksTry returns the edit of a method that tries to acquire the given lock.
+func tracksTry(file, method, lock string) edit {
+	return edit{file, method + " bool {", method + " (ok bool) { if simBeginLock() { defer func() { simEndLock(" + lock + ", ok) }() };"}
+}
+
+// processEdits let the simulation run servers that use packages net and os (cluster.Program.Main).
+// They apply after edits, and do nothing outside such a simulation. They change types and inlined
+// functions, so every package is compiled again.
+var processEdits = []edit{
+	// Goroutines and timers belong to a process.
+	epilogue("runtime/runtime2.go", "	valgrindStackID uintptr", "simGoroutine"),
+	epilogue("runtime/synctest.go", "	active  int", "simBubble"),
+	epilogue("runtime/time.go", "	isSending atomic.Int32", "process *simProcess"),
+	epilogue("runtime/proc.go", "newg.bubble = callergp.bubble", "simInherit(newg, callergp)"),
+	epilogue("runtime/time.go", "	t := new(timeTimer)", "t.process = simOwner(getg())"),
+	epilogue("runtime/time.go", "		t.init(goroutineReady, gp)", "t.process = gp.process"),
+	prologue("runtime/time.go", "func resetTimer(t *timeTimer, when, period int64) bool", "t.process = simOwner(getg())"),
+	epilogue("runtime/time.go", "getg().valgrindStackID = seq", "getg().process = t.process"),
+
+	// System calls, the poller, name resolution and the clock go to the simulation.
+	prologue("syscall/syscall_linux.go", "func Syscall(trap, a1, a2, a3 uintptr) (r1, r2 uintptr, err Errno)", "if simIntercepts(trap, a1) { return simSyscall(trap, a1, a2, a3, 0, 0, 0) }"),
+	prologue("syscall/syscall_linux.go", "func Syscall6(trap, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2 uintptr, err Errno)", "if simIntercepts(trap, a1) { return simSyscall(trap, a1, a2, a3, a4, a5, a6) }"),
+	prologue("syscall/syscall_linux.go", "func RawSyscall6(trap, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2 uintptr, err Errno)", "if simIntercepts(trap, a1) { return simSyscall(trap, a1, a2, a3, a4, a5, a6) }"),
+	prologue("runtime/netpoll.go", "func poll_runtime_pollOpen(fd uintptr) (*pollDesc, int)", "if fd>>simKindShift >= simFileBits { return simPollOpen(fd) }"),
+	prologue("runtime/netpoll.go", "func poll_runtime_pollClose(pd *pollDesc)", "if simPolled(pd) { return }"),
+	prologue("runtime/netpoll.go", "func poll_runtime_pollReset(pd *pollDesc, mode int) int", "if simPolled(pd) { return simPoll(simPollCheck, pd, mode, 0) }"),
+	prologue("runtime/netpoll.go", "func poll_runtime_pollWait(pd *pollDesc, mode int) int", "if simPolled(pd) { return simPoll(simPollWait, pd, mode, 0) }"),
+	prologue("runtime/netpoll.go", "func poll_runtime_pollSetDeadline(pd *pollDesc, d int64, mode int)", "if simPolled(pd) { simPoll(simPollSetDeadline, pd, mode, d); return }"),
+	prologue("runtime/netpoll.go", "func poll_runtime_pollUnblock(pd *pollDesc)", "if simPolled(pd) { simPoll(simPollUnblock, pd, 0, 0); return }"),
+	prologue("runtime/sema.go", "func poll_runtime_Semacquire(addr *uint32)", "if simCurrent() != nil { semacquire1(addr, false, 0, 0, waitReasonSyncMutexLock); return }"),
+	prologue("net/lookup.go", "func (r *Resolver) LookupHost(ctx context.Context, host string) (addrs []string, err error)", "if err := simResolve(&host); err != nil { return nil, err }"),
+	prologue("net/lookup.go", "func (r *Resolver) lookupIPAddr(ctx context.Context, network, host string) ([]IPAddr, error)", "if err := simResolve(&host); err != nil { return nil, err }"),
+	prologue("runtime/time.go", "func time_runtimeNow() (sec int64, nsec int32, mono int64)", "if simInNode() { return simNow() }"),
+	{"time/time.go", "	mono -= startNano\n", "	if !runtimeIsBubbled() { mono -= startNano }\n"},
+	// Virtual time starts in the year 2000, before the user's certificates were issued.
+	{"crypto/x509/verify.go", "if now.Before(c.NotBefore) {", "if now.Before(c.NotBefore) && simIdentity() == nil {"},
+
+	// A node ends alone, and cannot leave the simulation.
+	prologue("os/proc.go", "func Exit(code int)", "if simInNode() { simExit(code) }"),
+	prologue("runtime/runtime.go", "func syscall_Exit(code int)", "if simInNode() { simExit(code) }"),
+	{"runtime/panic.go", "\n	preprintpanics(&p)\n", "\n	simCrash(\"panic\", p.arg); preprintpanics(&p)\n"},
+	prologue("runtime/panic.go", "func sync_fatal(s string)", `simCrash("fatal error", s)`),
+	prologue("runtime/panic.go", "func internal_sync_fatal(s string)", `simCrash("fatal error", s)`),
+	prologue("runtime/cgocall.go", "func cgocall(fn, arg unsafe.Pointer) int32", `if simCurrent() != nil { simEscape("called C code (cgo)") }`),
+	prologue("syscall/exec_unix.go", "func forkExec(argv0 string, argv []string, attr *ProcAttr) (pid int, err error)", `if simEscape("started the child process " + argv0) { return 0, EPERM }`),
+
+	// A killed node releases its locks.
+	prologue("sync/mutex.go", "func (m *Mutex) Lock()", tracksLock("m")),
+	tracksTry("sync/mutex.go", "func (m *Mutex) TryLock()", "m"),
+	prologue("sync/mutex.go", "func (m *Mutex) Unlock()", "simUnlockMutex(m)"), // RWMutex.Unlock calls it with its own address
+	prologue("sync/rwmutex.go", "func (rw *RWMutex) Lock()", tracksLock("rw")),
+	tracksTry("sync/rwmutex.go", "func (rw *RWMutex) TryLock()", "rw"),
+	prologue("sync/rwmutex.go", "func (rw *RWMutex) RLock()", tracksLock("(*rlocker)(rw)")),
+	tracksTry("sync/rwmutex.go", "func (rw *RWMutex) TryRLock()", "(*rlocker)(rw)"),
+	prologue("sync/rwmutex.go", "func (rw *RWMutex) RUnlock()", "simUnlock(unsafe.Pointer(rw))"),
+
+	// Each process has its own copy of global semaphores and HTTP connection pools.
+	{"runtime/proc.go", "		doInit(m.inittasks)\n", "		getg().process = &simInit; doInit(m.inittasks); getg().process = nil\n"},
+	epilogue("runtime/chan.go", "	elemsize uint16", "semaphore bool"),
+	epilogue("runtime/chan.go", "	c.dataqsiz = uint(size)", "c.semaphore = simIsSemaphore(c)"),
+	prologue("runtime/chan.go", "func chansend(c *hchan, ep unsafe.Pointer, block bool, callerpc uintptr) bool", "c = simChannel(c)"),
+	prologue("runtime/chan.go", "func chanrecv(c *hchan, ep unsafe.Pointer, block bool) (selected, received bool)", "c = simChannel(c)"),
+	prologue("runtime/chan.go", "func closechan(c *hchan)", "c = simChannel(c)"),
+	prologue("runtime/chan.go", "func chanlen(c *hchan) int", "c = simChannel(c)"),
+	epilogue("runtime/select.go", "		cas := &scases[i]", "cas.c = simChannel(cas.c)"),
+	{"net/http/transport.go", "\ntype Transport struct {", "\ntype Transport struct { simTransport"},
+	prologue("net/http/transport.go", "func (t *Transport) roundTrip(req *Request) (_ *Response, err error)", "t = t.simOwn()"),
+	prologue("net/http/transport.go", "func (t *Transport) CloseIdleConnections()", "t = t.simOwn()"),
+
+	// Nothing else that belongs to the real process affects a node.
+	epilogue("runtime/synctest.go", "beginTurns(gp)", "simBubbles++; defer func() { simBubbles-- }()"),
+	{"runtime/time.go", "	t.unlockAndRun(now, bubble)\n	assertLockHeld(&ts.mu)", "	if simPostpones(t, now) { goto Redo }; t.unlockAndRun(now, bubble)\n	assertLockHeld(&ts.mu)"},
+	prologue("runtime/mgc.go", "func GC()", "if simInNode() { return }"),
+	prologue("runtime/mheap.go", "func addfinalizer(p unsafe.Pointer, f *funcval, nret uintptr, fint *_type, ot *ptrtype) bool", "if gp := asker(); gp.bubble != nil && gp.bubble.clients != nil { return true }"),
+	prologue("runtime/mheap.go", "func addCleanup(p unsafe.Pointer, c cleanupFn) uint64", "if simIdentity() != nil { return 0 }"),
+	prologue("os/exec.go", "func Getpid() int", "if simInNode() { return simPID() }"),
+	prologue("os/file_unix.go", "func tempDir() string", "if simInNode() { return simTempDir() }"),
+	prologue("os/signal/signal.go", "func Notify(c chan<- os.Signal, sig ...os.Signal)", "if simInNode() { return }"),
+	prologue("os/signal/signal.go", "func cancel(sigs []os.Signal, action func(int))", "if simInNode() { return }"),
+}
+
+// mismatchFile tells package hooks why the runtime lacks processEdits.
+const mismatchFile = `package runtime
+
+import _ "unsafe"
+
+//go:linkname simMismatch github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.mismatch
+var simMismatch = %q
+`
+
+// withProcesses returns the files with processEdits and processFiles. If an edit does not apply, the
+// result still runs nodes that use cluster.Env, and explains the problem to those that do not.
+func (env goEnv) withProcesses(base map[string]string) (map[string]string, error) {
+	files := maps.Clone(base)
+	if err := apply(files, processEdits, env.GOROOT); err != nil {
+		base["runtime/mismatch.go"] = fmt.Sprintf(mismatchFile, env.cannotPatch(err))
+		return base, nil
+	}
+	return files, fs.WalkDir(processFiles, "_std", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		text, err := processFiles.ReadFile(name)
+		files[strings.TrimPrefix(name, "_std/")] = string(text)
+		return err
+	})
+}
