@@ -20,10 +20,7 @@ func (s *simulation) Activity(context.Context) (cluster.Activity, error) {
 	}
 	for _, name := range s.spec.Nodes {
 		n := s.nodes[name]
-		n.clock.mu.Lock()
-		activity.Clocks[name] = n.clock.usage
-		n.clock.mu.Unlock()
-		activity.Disks[name] = cluster.DiskUsage{DiskActivity: n.disk.Activity()}
+		activity.Clocks[name], activity.Disks[name] = n.clock.usage(), n.storage().Usage()
 	}
 	return activity, nil
 }

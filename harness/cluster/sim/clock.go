@@ -3,42 +3,59 @@ package sim
 import (
 	"errors"
 	"fmt"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
-// A clock is what a node takes for the time of day.
+// A clock is a node's wall clock. It uses no locks, because the runtime reads it.
 type clock struct {
-	mu    sync.Mutex
-	skew  cluster.Clock
-	since time.Time // when the skew was set
-	usage cluster.Usage
+	skew                atomic.Pointer[skew] // nil if the clock is right
+	reads, faultedReads atomic.Int64
 }
 
-func (c *clock) set(skew cluster.Clock) error {
-	if skew.Monotonic {
+type skew struct {
+	cluster.Clock
+	since moment
+}
+
+func (c *clock) set(to cluster.Clock) error {
+	switch {
+	case to.Monotonic:
 		return fmt.Errorf("the simulation cannot skew monotonic clocks, because all nodes' timers share one virtual clock: %w", errors.ErrUnsupported)
+	case to == cluster.Clock{}:
+		c.skew.Store(nil)
+	default:
+		c.skew.Store(&skew{to, now()})
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.skew, c.since = skew, time.Now()
 	return nil
 }
 
-func (c *clock) now() time.Time {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	now := time.Now().Round(0)
-	c.usage.Total++
-	if c.skew == (cluster.Clock{}) {
-		return now
+// shows returns what the clock shows at a virtual time.
+func (c *clock) shows(at moment) moment {
+	s := c.skew.Load()
+	if s == nil {
+		return at
 	}
-	c.usage.Faulted++
-	passed, offset := now.Sub(c.since), c.skew.Offset
-	if c.skew.Strobe > 0 && passed/c.skew.Strobe%2 == 1 {
+	passed, offset := time.Duration(at-s.since), s.Offset
+	if s.Strobe > 0 && passed/s.Strobe%2 == 1 {
 		offset = 0
 	}
-	return now.Add(offset + time.Duration(c.skew.Drift*float64(passed)))
+	return at + int64(offset) + int64(s.Drift*float64(passed))
+}
+
+// read is like shows, and counts as a use of the clock.
+func (c *clock) read(at moment) moment {
+	c.reads.Add(1)
+	if c.skew.Load() != nil {
+		c.faultedReads.Add(1)
+	}
+	return c.shows(at)
+}
+
+func (c *clock) now() time.Time { return time.Unix(0, c.read(now())) }
+
+func (c *clock) usage() cluster.Usage {
+	return cluster.Usage{Total: c.reads.Load(), Faulted: c.faultedReads.Load()}
 }

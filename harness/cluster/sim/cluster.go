@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 )
 
@@ -23,6 +25,7 @@ type simulation struct {
 	spec    cluster.Spec
 	network *network
 	nodes   map[cluster.Node]*node
+	system  *system        // for Program.Main; nil if the nodes use Run
 	lives   sync.WaitGroup // that have not ended, and calls of Spec.Exited
 	closing sync.Once
 	failure error
@@ -36,10 +39,36 @@ const past = "past-links."
 
 func address(node cluster.Node, port int) string { return fmt.Sprint(node, ":", mainPort+port) }
 
-func build(spec cluster.Spec) (*simulation, error) {
+func build(spec cluster.Spec, seed uint64) (*simulation, error) {
 	links := linksOf(spec.Nodes, slices.Contains(spec.Faults, cluster.ClientFault))
 	s := &simulation{spec: spec, network: &network{links: links, listeners: map[string]*listener{}}, nodes: map[cluster.Node]*node{}}
 	s.network.watchForStorms(spec.Nodes, spec.Stormed)
+	for i, place := range placesOf(spec, address) {
+		name := place.Node
+		n := &node{simulation: s, number: i + 1, place: place, disk: newDisk(), state: cluster.Down}
+		if overlay.Repeats() { // Otherwise time stops while a goroutine waits for a mutex that is held during a sync.
+			n.disk.syncTime = spec.SyncTime
+		}
+		if err := os.MkdirAll(filepath.Join(spec.Logs, name), 0o777); err != nil {
+			return nil, err
+		}
+		s.nodes[name] = n
+	}
+	s.seed(seed)
+	for i, name := range spec.Nodes {
+		program, err := s.nodes[name].program()
+		if i == 0 && program.Main != nil && program.Run == nil {
+			err = s.startSystem(seed)
+		}
+		if err != nil {
+			return nil, errors.Join(fmt.Errorf("cannot build the simulated cluster: %s: %w", name, err), s.Close())
+		}
+	}
+	return s, nil
+}
+
+// placesOf returns the place of each node. Port 0 is the main port, and the spec's ports follow.
+func placesOf(spec cluster.Spec, address func(node cluster.Node, port int) string) []cluster.Place {
 	peers, public := map[cluster.Node]string{}, map[cluster.Node]map[string]string{}
 	for _, name := range spec.Nodes {
 		peers[name], public[name] = address(name, 0), map[string]string{}
@@ -47,40 +76,52 @@ func build(spec cluster.Spec) (*simulation, error) {
 			public[name][port] = address(name, i+1)
 		}
 	}
-	for i, name := range spec.Nodes {
+	var places []cluster.Place
+	for _, name := range spec.Nodes {
 		place := cluster.Place{World: world{}.Name(), Node: name, Listen: peers[name], Peers: peers, Ports: map[string]cluster.Port{}, Public: public, Roles: maps.Clone(spec.Roles)}
 		for port, at := range public[name] {
 			place.Ports[port] = cluster.Port{Listen: at, Public: at}
 		}
-		n := &node{simulation: s, number: i + 1, place: place, disk: newDisk(), state: cluster.Down}
-		if overlay.Repeats() { // Otherwise time stops while a goroutine waits for a mutex that is held during a sync.
-			n.disk.syncTime = spec.SyncTime
-		}
-		if _, err := n.program(); err != nil {
-			return nil, fmt.Errorf("cannot build the simulated cluster: %s: %w", name, err)
-		}
-		if err := os.MkdirAll(filepath.Join(spec.Logs, name), 0o777); err != nil {
-			return nil, err
-		}
-		s.nodes[name] = n
+		places = append(places, place)
 	}
-	return s, nil
+	return places
 }
 
 func (s *simulation) Nodes() []cluster.Node         { return slices.Clone(s.spec.Nodes) }
 func (s *simulation) Role(name cluster.Node) string { return s.spec.Roles[name] }
 
-func (s *simulation) Address(name cluster.Node) string { return past + s.ClientAddress(name, "") }
+func (s *simulation) Address(name cluster.Node) string { return s.PortAddress(name, "") }
 
 func (s *simulation) PortAddress(name cluster.Node, port string) string {
+	if s.system != nil {
+		return s.ipAddress(name, s.portIndex(port)+directPorts)
+	}
 	return past + s.ClientAddress(name, port)
 }
 
 func (s *simulation) ClientAddress(name cluster.Node, port string) string {
-	return address(name, slices.Index(s.spec.Ports, port)+1) // the main port is none of them
+	if s.system != nil {
+		return s.ipAddress(name, s.portIndex(port))
+	}
+	return address(name, s.portIndex(port))
+}
+
+// portIndex returns 0 for the main port, whose name is empty, and counts the others from 1.
+func (s *simulation) portIndex(port string) int { return slices.Index(s.spec.Ports, port) + 1 }
+
+// directPorts is added to a port of Program.Main to give the port at which clients bypass the links.
+// The host is the same, so that a node's certificate is valid for both.
+const directPorts = 20000
+
+// ipAddress is like address, for nodes that use package net.
+func (s *simulation) ipAddress(name cluster.Node, port int) string {
+	return netip.AddrPortFrom(sockets.Address(slices.Index(s.spec.Nodes, name)+1), uint16(mainPort+port)).String()
 }
 
 func (s *simulation) Dial(ctx context.Context, address string) (net.Conn, error) {
+	if s.system != nil {
+		return new(net.Dialer).DialContext(ctx, "tcp", address)
+	}
 	if direct, found := strings.CutPrefix(address, past); found {
 		return s.network.dial(ctx, "", direct)
 	}
@@ -143,8 +184,8 @@ func (s *simulation) HarmDisk(_ context.Context, name cluster.Node, harm cluster
 func (s *simulation) Linked() error              { return nil }
 func (s *simulation) Means(cluster.Fault) string { return "" }
 
-func (s *simulation) Collect(_ context.Context, name cluster.Node, dir string, patterns ...string) error {
-	return s.act("copy the data of", name, func(n *node) error { return n.disk.copyTo(dir, patterns) })
+func (s *simulation) Collect(ctx context.Context, name cluster.Node, dir string, patterns ...string) error {
+	return s.act("copy the data of", name, func(n *node) error { return n.storage().Collect(ctx, dir, patterns) })
 }
 
 // Close returns when every node's Run has returned, unless that takes longer than endBudget.
@@ -164,6 +205,9 @@ func (s *simulation) Close() error {
 		case <-ended:
 		case <-bound.C:
 			s.failure = fmt.Errorf("a node's Run function has not returned %v after the node was killed", endBudget)
+		}
+		if s.system != nil {
+			s.failure = errors.Join(s.failure, s.system.close())
 		}
 	})
 	return s.failure

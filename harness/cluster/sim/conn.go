@@ -270,6 +270,8 @@ type side struct {
 	waits bool
 	until moment
 	timer *time.Timer // rings then; nil before the first wait
+	// notify, if set, is called in place of waking a goroutine, with the same time.
+	notify func(moment)
 }
 
 func (s *side) init(mu *sync.Mutex) {
@@ -303,7 +305,9 @@ func (s *side) wait(until moment) {
 }
 
 func (s *side) wakeBy(at moment) {
-	if s.waits && at < s.until {
+	if s.notify != nil {
+		s.notify(at)
+	} else if s.waits && at < s.until {
 		s.until = at
 		s.timer.Reset(time.Duration(at - now())) // at once, if that is past
 	}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"maps"
@@ -46,6 +47,17 @@ func newDisk() *disk {
 
 // Activity returns what has happened to the disk since it was created.
 func (d *disk) Activity() cluster.DiskActivity { return d.meter.Activity() }
+
+// Usage implements storage.
+func (d *disk) Usage() cluster.DiskUsage { return cluster.DiskUsage{DiskActivity: d.Activity()} }
+
+// Harm implements storage.
+func (d *disk) Harm(harm cluster.Harm) error { return d.suffer(harm) }
+
+// Collect implements storage.
+func (d *disk) Collect(_ context.Context, dir string, patterns []string) error {
+	return d.copyTo(dir, patterns)
+}
 
 // mount returns the disk as the node's next life sees it.
 func (d *disk) mount() cluster.Disk {

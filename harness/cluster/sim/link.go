@@ -97,27 +97,36 @@ func (l *link) cross(packet []byte) moment {
 	if c.Cut == cluster.Silent {
 		return never
 	}
-	takes += delay(c, random)
-	if c.BytesPerSecond > 0 {
-		l.free = max(l.free, now) + int64(float64(len(packet))/float64(c.BytesPerSecond)*float64(time.Second))
-		takes += time.Duration(l.free - now)
-	}
+	takes += delay(c, random) + l.queue(len(packet))
 	if c.Repair && len(packet) > 0 && random.Float64() < c.Corrupt {
 		packet[random.IntN(len(packet))] ^= 1 << random.IntN(8)
 	}
 	return now + int64(takes)
 }
 
-// delay draws how much longer than usual a packet takes.
-func delay(c *cluster.Condition, random *rand.Rand) (takes time.Duration) {
+// queue returns how long a packet of that size waits for the link's rate limit. The caller holds mu.
+func (l *link) queue(size int) time.Duration {
+	if l.condition.BytesPerSecond <= 0 {
+		return 0
+	}
+	l.free = max(l.free, now()) + int64(float64(size)/float64(l.condition.BytesPerSecond)*float64(time.Second))
+	return time.Duration(l.free - now())
+}
+
+// latency chooses a packet's share of the condition's Delay and Jitter.
+func latency(c *cluster.Condition, random *rand.Rand) time.Duration {
 	switch {
 	case c.Normal:
-		takes = max(0, c.Delay+time.Duration(random.NormFloat64()*float64(c.Jitter)))
+		return max(0, c.Delay+time.Duration(random.NormFloat64()*float64(c.Jitter)))
 	case c.Jitter > 0:
-		takes = max(0, c.Delay-c.Jitter+below(random, 2*c.Jitter))
-	default:
-		takes = c.Delay
+		return max(0, c.Delay-c.Jitter+below(random, 2*c.Jitter))
 	}
+	return c.Delay
+}
+
+// delay draws how much longer than usual a packet takes.
+func delay(c *cluster.Condition, random *rand.Rand) time.Duration {
+	takes := latency(c, random)
 	lost := c.Loss
 	if !c.Repair { // the receiver drops what is corrupt
 		lost += (1 - lost) * c.Corrupt

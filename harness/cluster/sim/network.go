@@ -44,19 +44,32 @@ func (n *network) way(from, to cluster.Node) *link {
 // dial connects a node, or cluster.Clients, or with an empty name who is past all links, to
 // an address. It takes as long as the first two packets of TCP, or until ctx ends.
 func (n *network) dial(ctx context.Context, from cluster.Node, address string) (net.Conn, error) {
+	near, err := n.handshake(ctx, from, address, func(far *conn) bool {
+		n.mu.Lock()
+		listener := n.listeners[address]
+		n.mu.Unlock()
+		if listener != nil {
+			far.greet()
+			listener.offer(far)
+		}
+		return listener != nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return near, nil
+}
+
+// handshake is dial with a custom listener. When the request arrives, it calls accept, which must
+// greet on the far end or return false.
+func (n *network) handshake(ctx context.Context, from cluster.Node, address string, accept func(far *conn) bool) (*conn, error) {
 	to, _, _ := strings.Cut(address, ":")
 	there, back := n.way(from, to), n.way(to, from)
 	near, far := connect(addr(from), addr(address), there, back)
 	near.greet()
 	err := far.awaitGreeting(ctx)
-	n.mu.Lock()
-	listener := n.listeners[address]
-	n.mu.Unlock()
-	if err != nil || listener == nil || there.refuses() || back.refuses() {
+	if err != nil || there.refuses() || back.refuses() || !accept(far) {
 		far.abort()
-	} else {
-		far.greet()
-		listener.offer(far)
 	}
 	if err == nil {
 		err = near.awaitGreeting(ctx)

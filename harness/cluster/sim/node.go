@@ -22,7 +22,8 @@ type node struct {
 	simulation *simulation
 	number     int // from 1
 	place      cluster.Place
-	disk       *disk
+	disk       *disk    // for Program.Run
+	machine    *machine // for Program.Main; nil if the nodes use Run
 	clock      clock
 
 	mu     sync.Mutex
@@ -33,9 +34,24 @@ type node struct {
 
 // A life is one run of a node's program.
 type life struct {
-	host   *host
-	log    *journal
-	cancel context.CancelFunc
+	// disconnect cuts the node off from its network and disk.
+	disconnect func()
+	log        *journal
+	cancel     context.CancelFunc
+}
+
+// A storage is a node's disk, as faults and reports see it.
+type storage interface {
+	Harm(cluster.Harm) error
+	Usage() cluster.DiskUsage
+	Collect(ctx context.Context, dir string, patterns []string) error
+}
+
+func (n *node) storage() storage {
+	if n.machine != nil {
+		return n.machine.storage()
+	}
+	return n.disk
 }
 
 func (n *node) currentState() cluster.State {
@@ -49,8 +65,12 @@ func (n *node) alive() bool { return n.state == cluster.Running || n.state == cl
 
 func (n *node) program() (cluster.Program, error) {
 	program, err := n.simulation.spec.ProgramAt(n.place)
-	if err == nil && program.Run == nil {
-		err = errors.New("simulation requires a node written as a Go function (Program.Run); choose another world")
+	switch {
+	case err != nil:
+	case !program.IsFunction():
+		err = errors.New("simulation requires a node written as a Go function (Program.Run or Program.Main); choose another world")
+	case n.machine != nil && program.Main == nil, n.machine == nil && program.Run == nil:
+		err = errors.New("either all simulated nodes must use Program.Main, or all Program.Run")
 	}
 	return program, err
 }
@@ -70,11 +90,27 @@ func (n *node) start() error {
 	if err != nil {
 		return err
 	}
-	n.state = cluster.Running
 	ctx, cancel := context.WithCancel(pprof.WithLabels(context.Background(), pprof.Labels(cluster.NodeLabel, n.place.Node)))
-	l := &life{host: n.simulation.network.join(n.place.Node), log: &journal{node: n.place.Node, file: &file}, cancel: cancel}
-	n.life = l
-	e := cluster.Env{Place: n.place, Network: l.host, Disk: n.disk.mount(), Now: n.clock.now, Log: l.log}
+	l := &life{log: &journal{node: n.place.Node, file: &file}, cancel: cancel}
+	if n.machine == nil {
+		n.run(ctx, l, program)
+	} else if err := n.machine.boot(ctx, l, program); err != nil {
+		l.log.end("could not start")
+		cancel()
+		return err
+	}
+	n.life, n.state = l, cluster.Running
+	return nil
+}
+
+// run starts a life of Program.Run. The caller holds mu.
+func (n *node) run(ctx context.Context, l *life, program cluster.Program) {
+	host := n.simulation.network.join(n.place.Node)
+	l.disconnect = func() { // The network goes first, so that no peer hears of a failing disk.
+		host.leave()
+		n.disk.unmount()
+	}
+	e := cluster.Env{Place: n.place, Network: host, Disk: n.disk.mount(), Now: n.clock.now, Log: l.log}
 	belong(n.number)
 	n.simulation.lives.Go(func() {
 		pprof.SetGoroutineLabels(ctx)
@@ -82,10 +118,9 @@ func (n *node) start() error {
 		pprof.SetGoroutineLabels(context.Background())
 		belong(0) // Exited may lock what others need
 		n.exited(l, err)
-		cancel()
+		l.cancel()
 	})
 	belong(0)
-	return nil
 }
 
 // exited ends a life whose Run has returned, if it was not killed before.
@@ -119,11 +154,10 @@ func (n *node) harm(harm cluster.Harm) error {
 	if n.alive() && harm.AtRest() {
 		return errors.New("it is running; kill it first")
 	}
-	return n.disk.suffer(harm)
+	return n.storage().Harm(harm)
 }
 
 // leave has whatever the life still does reach nobody. It returns false if that was so before.
-// The network goes first: nobody is told that the disk has gone.
 func (n *node) leave(l *life, state cluster.State, how string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -133,8 +167,7 @@ func (n *node) leave(l *life, state cluster.State, how string) bool {
 	if n.state == cluster.Paused {
 		hold(n.number, false)
 	}
-	l.host.leave()
-	n.disk.unmount()
+	l.disconnect()
 	l.log.end(how)
 	n.state = state
 	return true

@@ -65,10 +65,9 @@ func (world) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, err
 	if err := spec.Validate(); err != nil {
 		return nil, fmt.Errorf("cannot build the simulated cluster: %w", err)
 	}
-	s, err := build(spec)
+	s, err := build(spec, seedOf(ctx))
 	if err != nil {
 		return nil, err
 	}
-	s.seed(seedOf(ctx))
 	return s, nil
 }

@@ -11,6 +11,7 @@ import (
 const (
 	FirstFile   = 1 << 30
 	FirstSocket = FirstFile + 1<<29
+	LastSocket  = 1<<31 - 1
 )
 
 // ErrNotHandled means that a call is not for the handler that it was passed to.

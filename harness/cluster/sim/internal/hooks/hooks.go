@@ -1,0 +1,98 @@
+// Package hooks is the interface to the simulated processes of the patched Go runtime; see
+// overlay/_std/runtime.
+package hooks
+
+import (
+	"errors"
+	"fmt"
+	"unsafe"
+)
+
+// A Handler is the operating system of a simulated process. Its methods run on the goroutine that
+// caused the call, with interception suspended. The runtime has an interface with the same methods.
+type Handler interface {
+	// Crash is called for an unrecovered panic or a fatal error, and must kill the process.
+	Crash(kind string, value any)
+	// Escape is called before the process uses something that is not simulated. In a node, the
+	// goroutine exits afterwards.
+	Escape(what string)
+	// Exit is called by os.Exit, and must kill the process.
+	Exit(code int)
+	// Lookup returns the address of a host, or "" if there is none.
+	Lookup(host string) string
+	PID() int
+	// Poll does the work of the runtime's network poller for a socket. The mode is 'r', 'w' or their
+	// sum. The timeout is in nanoseconds; 0 means none, and a negative one has expired.
+	Poll(op int, fd uintptr, mode int, timeout int64) int
+	Syscall(trap uintptr, args [6]uintptr, stackLow, stackHigh uintptr) (result, errno uintptr)
+	TempDir() string
+	// Wall converts virtual time to the node's wall clock. It may run on the system stack, so it
+	// must not block, lock or allocate.
+	Wall(now int64) int64
+}
+
+// The operations of Handler.Poll.
+const (
+	PollCheck = iota
+	PollWait
+	PollSetDeadline
+	PollUnblock
+)
+
+// The results of Handler.Poll.
+const (
+	PollOK = iota
+	PollClosing
+	PollTimeout
+)
+
+// The patched runtime sets these.
+//
+//go:linkname newProcess
+//go:linkname enter
+//go:linkname kill
+//go:linkname race
+//go:linkname mismatch
+var (
+	newProcess func(handler Handler, node bool, socketTrap uintptr, stallOdds uint64) unsafe.Pointer
+	enter      func(unsafe.Pointer)
+	kill       func(unsafe.Pointer)
+	race       bool
+	mismatch   string
+)
+
+// ErrUnpatched means that the program was not built with the patched runtime.
+var ErrUnpatched = errors.New("Program.Main can be simulated only with the patched Go runtime; use hunt.Check, or run the test with rashomon test")
+
+// Available returns nil, or why this program cannot simulate processes.
+func Available() error {
+	switch {
+	case mismatch != "":
+		return fmt.Errorf("Program.Main cannot be simulated: %s", mismatch)
+	case newProcess == nil:
+		return ErrUnpatched
+	case race:
+		return errors.New("Program.Main cannot be simulated with the race detector; leave out -race")
+	}
+	return nil
+}
+
+// A Process is a set of goroutines whose system calls go to one Handler.
+type Process struct{ state unsafe.Pointer }
+
+// NewNode returns a process without goroutines. If stallOdds is not zero, one in that many calls of a
+// mutex's Lock method is delayed by up to 16 ms.
+func NewNode(handler Handler, stallOdds uint64) Process {
+	return Process{newProcess(handler, true, 0, stallOdds)}
+}
+
+// InterceptClients passes the sockets of all goroutines in the caller's bubble that belong to no
+// node to handler. The trap is the number of the socket system call.
+func InterceptClients(handler Handler, trap uintptr) { enter(newProcess(handler, false, trap, 0)) }
+
+// Enter moves the calling goroutine into the process. The goroutines that it starts inherit that.
+func (p Process) Enter() { enter(p.state) }
+
+// Kill destroys the process's goroutines other than the caller, without running their deferred
+// calls, and unlocks the mutexes that they hold.
+func (p Process) Kill() { kill(p.state) }

@@ -1,0 +1,134 @@
+// Package kernel is the operating system of simulated processes. It passes their system calls to
+// packages sockets and files, and ends them when they exit, panic or try to leave the simulation.
+package kernel
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/files"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
+)
+
+// A Config describes a process. The clients need only Stack and Escaped.
+type Config struct {
+	Node    cluster.Node
+	PID     int
+	TempDir string
+	Stack   *sockets.Stack
+	Files   *files.Table
+	Stderr  io.Writer
+	// StallOdds is passed to hooks.NewNode.
+	StallOdds uint64
+	// Wall implements hooks.Handler's Wall.
+	Wall func(now int64) int64
+	// Exited is called by the process's last goroutine, and must call Kill.
+	Exited func(status string)
+	// Escaped reports what the process tried to do, and where.
+	Escaped func(what string)
+}
+
+// A Process is one start of a node, or the clients. It implements hooks.Handler.
+type Process struct {
+	config     Config
+	sockets    *sockets.Table
+	goroutines hooks.Process
+}
+
+// InterceptClients connects the goroutines of the bubble that belong to no node to the simulated network.
+func InterceptClients(config Config) *Process {
+	config.Node = cluster.Clients
+	p := &Process{config: config, sockets: config.Stack.NewTable(cluster.Clients)}
+	hooks.InterceptClients(p, unix.SYS_SOCKET)
+	return p
+}
+
+// NewProcess returns a node's process, which Run starts.
+func NewProcess(config Config) *Process {
+	p := &Process{config: config, sockets: config.Stack.NewTable(config.Node)}
+	p.goroutines = hooks.NewNode(p, config.StallOdds)
+	return p
+}
+
+// Run makes the calling goroutine the process's main goroutine. It never returns.
+func (p *Process) Run(main func() error) {
+	p.goroutines.Enter()
+	if err := main(); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+	os.Exit(0)
+}
+
+// Kill ends a node's process at once, and releases its sockets and files.
+func (p *Process) Kill() {
+	p.goroutines.Kill()
+	p.sockets.Release()
+	p.config.Files.Release()
+}
+
+// CloseSockets resets the connections of the clients.
+func (p *Process) CloseSockets() { p.sockets.Release() }
+
+// Syscall implements hooks.Handler.
+func (p *Process) Syscall(trap uintptr, args [6]uintptr, stackLow, stackHigh uintptr) (result, errno uintptr) {
+	c := syscalls.Call{Trap: trap, Args: args}
+	c.Stack.Low, c.Stack.High = stackLow, stackHigh
+	result, err := p.sockets.Do(&c)
+	if err == syscalls.ErrNotHandled {
+		result, err = p.config.Files.Do(&c)
+	}
+	if err == syscalls.ErrNotHandled {
+		result, err = p.system(&c)
+	}
+	if err == nil {
+		return result, 0
+	}
+	number, isErrno := err.(syscall.Errno)
+	if escape, escaped := err.(syscalls.Escape); escaped {
+		p.Escape(string(escape))
+		number = unix.EPERM
+	} else if !isErrno && !errors.As(err, &number) {
+		number = unix.EIO
+	}
+	return ^uintptr(0), uintptr(number)
+}
+
+// Poll implements hooks.Handler.
+func (p *Process) Poll(op int, fd uintptr, mode int, timeout int64) int {
+	return p.sockets.Poll(op, int(fd), mode, timeout)
+}
+
+// Lookup implements hooks.Handler.
+func (p *Process) Lookup(host string) string { return p.config.Stack.Lookup(host) }
+
+// PID implements hooks.Handler.
+func (p *Process) PID() int { return p.config.PID }
+
+// TempDir implements hooks.Handler.
+func (p *Process) TempDir() string { return p.config.TempDir }
+
+// Wall implements hooks.Handler.
+func (p *Process) Wall(now int64) int64 { return p.config.Wall(now) }
+
+// Exit implements hooks.Handler.
+func (p *Process) Exit(code int) { p.config.Exited(fmt.Sprint("exit status ", uint8(code))) }
+
+// Crash implements hooks.Handler.
+func (p *Process) Crash(kind string, value any) {
+	fmt.Fprintf(p.config.Stderr, "%s: %v\n\ngoroutine 1 [running]:\n%s", kind, value, traceback())
+	p.Exit(2)
+}
+
+// Escape implements hooks.Handler.
+func (p *Process) Escape(what string) {
+	p.config.Escaped(what + " in " + culprit())
+}

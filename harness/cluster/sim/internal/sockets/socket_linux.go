@@ -1,0 +1,247 @@
+package sockets
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/netip"
+	"slices"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	// backlog bounds the connections that wait to be accepted.
+	backlog = 4096
+	// connectTimeout is when Linux gives up connecting.
+	connectTimeout = 127 * time.Second
+)
+
+// A socket is a TCP or UDP socket, a netlink socket that lists interfaces, or one end of a pipe.
+type socket struct {
+	owner        *Table
+	family, kind int // such as AF_INET and SOCK_STREAM
+	nonblocking  bool
+	closed       bool
+
+	local, remote netip.AddrPort
+	failure       unix.Errno // the pending error, SO_ERROR
+
+	stream        Stream             // nil until it is connected
+	cancelConnect context.CancelFunc // not nil while it is connecting
+	readsShut     bool
+
+	listening bool
+	incoming  []*socket // connections to accept
+
+	inbox []datagram // in order of arrival
+
+	reader, writer waiter
+	unblocked      bool // package net is closing it
+}
+
+func (s *socket) bind(address netip.AddrPort) error {
+	h := s.owner.host
+	if address.Port() == 0 {
+		address = netip.AddrPortFrom(address.Addr(), h.choosePort(s.kind))
+	}
+	switch {
+	case s.local.IsValid():
+		return unix.EINVAL
+	case !address.Addr().IsUnspecified() && !h.isLocal(address.Addr()):
+		return unix.EADDRNOTAVAIL
+	case address.Port() == 0 || h.find(s.kind, address) != nil:
+		return unix.EADDRINUSE
+	}
+	s.local, h.bound = address, append(h.bound, s)
+	return nil
+}
+
+// bindIfUnbound gives the socket an ephemeral port.
+func (s *socket) bindIfUnbound() error {
+	if s.local.IsValid() {
+		return nil
+	}
+	return s.bind(netip.AddrPortFrom(netip.IPv4Unspecified(), 0))
+}
+
+func (s *socket) listen() error {
+	if s.kind != unix.SOCK_STREAM || s.remote.IsValid() {
+		return unix.EOPNOTSUPP
+	}
+	s.listening = true
+	return s.bindIfUnbound()
+}
+
+func (s *socket) accept() (*socket, error) {
+	switch {
+	case !s.listening:
+		return nil, unix.EINVAL
+	case len(s.incoming) == 0:
+		return nil, unix.EAGAIN
+	}
+	first := s.incoming[0]
+	s.incoming = slices.Delete(s.incoming, 0, 1)
+	return first, nil
+}
+
+// destination returns the address that a socket reaches when it is given to, and the host there.
+func (s *socket) destination(to netip.AddrPort) (target *host, address netip.AddrPort, source netip.Addr) {
+	if to.Addr().IsUnspecified() {
+		to = netip.AddrPortFrom(loopback, to.Port())
+	}
+	target, source = s.owner.stack.route(s.owner.host, to.Addr())
+	return target, to, source
+}
+
+// connect returns EINPROGRESS if a stream socket has begun to connect.
+func (s *socket) connect(to netip.AddrPort) error {
+	target, to, source := s.destination(to)
+	switch {
+	case s.stream != nil || s.listening:
+		return unix.EISCONN
+	case s.cancelConnect != nil:
+		return unix.EALREADY
+	case target == nil:
+		return unix.ENETUNREACH
+	case s.kind == unix.SOCK_DGRAM:
+		if err := s.bindIfUnbound(); err != nil {
+			return err
+		}
+	case !s.local.IsValid():
+		s.local = netip.AddrPortFrom(source, s.owner.host.choosePort(s.kind))
+	}
+	s.local, s.remote = netip.AddrPortFrom(source, s.local.Port()), to
+	if s.kind == unix.SOCK_DGRAM {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), connectTimeout)
+	s.cancelConnect = cancel
+	go s.handshake(ctx, target)
+	return unix.EINPROGRESS
+}
+
+func (s *socket) handshake(ctx context.Context, target *host) {
+	stack, from, to := s.owner.stack, s.owner.host.name, s.remote
+	if port, direct := stack.direct[to.Port()]; direct && !s.owner.node && target != s.owner.host {
+		from, to = "", netip.AddrPortFrom(to.Addr(), port)
+	}
+	stream, err := stack.network.Connect(ctx, from, target.name, func(far Stream) bool {
+		listener := target.find(unix.SOCK_STREAM, to)
+		if listener == nil || !listener.listening || len(listener.incoming) >= backlog {
+			return false
+		}
+		accepted := &socket{owner: listener.owner, family: listener.family, kind: unix.SOCK_STREAM, local: to, remote: s.local}
+		accepted.attach(far)
+		listener.incoming = append(listener.incoming, accepted)
+		listener.reader.wake()
+		return true
+	})
+	s.cancelConnect()
+	s.cancelConnect = nil
+	switch {
+	case err != nil:
+		s.failure, s.remote = errnoOf(err), netip.AddrPort{}
+	case s.closed:
+		stream.Abort()
+	default:
+		s.attach(stream)
+	}
+	s.reader.wake()
+	s.writer.wake()
+}
+
+func (s *socket) attach(stream Stream) {
+	s.stream = stream
+	stream.Notify(s.reader.wakeBy, s.writer.wakeBy)
+}
+
+// errnoOf returns the error number of a failure of the network.
+func errnoOf(err error) unix.Errno {
+	if errno, ok := errors.AsType[unix.Errno](err); ok {
+		return errno
+	}
+	return unix.ECONNRESET
+}
+
+// takeFailure returns the pending error, or otherwise if there is none.
+func (s *socket) takeFailure(otherwise unix.Errno) unix.Errno {
+	if failure := s.failure; failure != 0 {
+		s.failure = 0
+		return failure
+	}
+	return otherwise
+}
+
+// receive reads into p. For a datagram, size is its whole length and from is its sender.
+func (s *socket) receive(p []byte, peek bool) (size int, from netip.AddrPort, err error) {
+	switch {
+	case s.kind != unix.SOCK_STREAM:
+		return s.receiveDatagram(p, peek)
+	case s.cancelConnect != nil:
+		return 0, from, unix.EAGAIN
+	case s.stream == nil:
+		return 0, from, s.takeFailure(unix.ENOTCONN)
+	}
+	size, err = s.stream.TryRead(p, peek)
+	if err == nil || err == io.EOF || err == unix.EAGAIN && s.readsShut {
+		return size, from, nil
+	}
+	return 0, from, errnoOf(err)
+}
+
+// send writes p. The address is for datagrams, and may be invalid.
+func (s *socket) send(p []byte, to netip.AddrPort) (int, error) {
+	switch {
+	case s.family == unix.AF_NETLINK:
+		return len(p), s.listInterfaces(p)
+	case s.kind == unix.SOCK_DGRAM:
+		return len(p), s.sendDatagram(p, to)
+	case s.cancelConnect != nil:
+		return 0, unix.EAGAIN
+	case s.stream == nil:
+		return 0, s.takeFailure(unix.EPIPE)
+	}
+	n, err := s.stream.TryWrite(p)
+	if err != nil {
+		return 0, errnoOf(err)
+	}
+	return n, nil
+}
+
+func (s *socket) shutdown(how int) error {
+	if s.stream == nil {
+		return unix.ENOTCONN
+	}
+	if how != unix.SHUT_WR {
+		s.readsShut = true
+		s.reader.wake()
+	}
+	if how != unix.SHUT_RD {
+		s.stream.CloseWrite()
+	}
+	return nil
+}
+
+// close releases the socket. With reset, the peer gets ECONNRESET instead of the end of the stream.
+func (s *socket) close(reset bool) {
+	s.closed = true
+	if i := slices.Index(s.owner.host.bound, s); i >= 0 {
+		s.owner.host.bound = slices.Delete(s.owner.host.bound, i, i+1)
+	}
+	for _, unaccepted := range s.incoming {
+		unaccepted.close(true)
+	}
+	switch {
+	case s.cancelConnect != nil:
+		s.cancelConnect()
+	case s.stream != nil && reset:
+		s.stream.Abort()
+	case s.stream != nil:
+		_ = s.stream.Close() // it cannot fail
+	}
+	s.stream, s.incoming, s.inbox = nil, nil, nil
+	s.reader.wake()
+	s.writer.wake()
+}

@@ -1,0 +1,157 @@
+// Package sockets implements the socket system calls of simulated processes, over a network of
+// streams and datagrams. It relies on the patched runtime, in which one goroutine runs at a time.
+package sockets
+
+import (
+	"context"
+	"math"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+)
+
+// A Moment is a virtual time, in nanoseconds since 1970.
+type Moment = int64
+
+// Never is later than every other Moment.
+const Never Moment = math.MaxInt64
+
+func now() Moment { return time.Now().UnixNano() }
+
+// A Network connects hosts. The host "" stands for a client that bypasses all links.
+type Network interface {
+	// Connect opens a stream. When the request arrives, it calls accept with the far end; if that
+	// returns false, the error is ECONNREFUSED.
+	Connect(ctx context.Context, from, to cluster.Node, accept func(Stream) bool) (Stream, error)
+	// Pair returns both ends of a stream within one host.
+	Pair(host cluster.Node) (near, far Stream)
+	// Send returns when a datagram arrives: never, once or twice. It may corrupt the payload.
+	Send(from, to cluster.Node, payload []byte) []Moment
+}
+
+// A Stream is one end of a connection. None of its methods block.
+type Stream interface {
+	// TryRead and TryWrite return EAGAIN if they cannot transfer anything yet.
+	TryRead(p []byte, peek bool) (int, error)
+	TryWrite(p []byte) (int, error)
+	// ReadableAt returns when TryRead will stop returning EAGAIN, as far as is known.
+	ReadableAt() Moment
+	Writable() bool
+	// Notify sets the functions that are called with the time at which those answers may change.
+	Notify(read, write func(Moment))
+	CloseWrite()
+	Close() error
+	// Abort resets the connection.
+	Abort()
+}
+
+// Hosts have loopback addresses, so that traffic could not leave the machine even if it escaped.
+var (
+	subnet   = netip.MustParsePrefix("127.77.0.0/24")
+	loopback = netip.MustParseAddr("127.0.0.1")
+)
+
+// clientsNumber is the last byte of the clients' address.
+const clientsNumber = 254
+
+// Address returns the IP address of the node with the given number, starting at 1.
+func Address(number int) netip.Addr {
+	address := subnet.Addr().As4()
+	address[3] = byte(number)
+	return netip.AddrFrom4(address)
+}
+
+// A Stack is the TCP/IP stack of all hosts.
+type Stack struct {
+	network Network
+	hosts   []*host // the nodes, then the clients
+	// direct maps the ports at which clients bypass the links to the ports that they stand for.
+	direct  map[uint16]uint16
+	sockets map[int]*socket // by descriptor; those of dead processes stay, to detect sharing
+	opened  int             // descriptors are never reused
+}
+
+// A host is a node or the clients. It outlives processes.
+type host struct {
+	name      cluster.Node
+	address   netip.Addr
+	bound     []*socket
+	ephemeral int // how many ports it has chosen
+}
+
+// NewStack returns a stack for the nodes and their clients. A client that connects to a port that is
+// a key of direct reaches the corresponding value, regardless of link faults.
+func NewStack(network Network, nodes []cluster.Node, direct map[uint16]uint16) *Stack {
+	s := &Stack{network: network, direct: direct, sockets: map[int]*socket{}}
+	for i, name := range nodes {
+		s.hosts = append(s.hosts, &host{name: name, address: Address(i + 1)})
+	}
+	s.hosts = append(s.hosts, &host{name: cluster.Clients, address: Address(clientsNumber)})
+	return s
+}
+
+// Lookup returns the address of a host name, or "" if it is unknown. An address is returned as it is.
+func (s *Stack) Lookup(name string) string {
+	if _, err := netip.ParseAddr(name); err == nil {
+		return name
+	}
+	name = strings.ToLower(strings.TrimSuffix(name, "."))
+	if name == "localhost" {
+		return loopback.String()
+	}
+	if h := s.named(name); h != nil {
+		return h.address.String()
+	}
+	return ""
+}
+
+func (s *Stack) named(name cluster.Node) *host {
+	if i := slices.IndexFunc(s.hosts, func(h *host) bool { return h.name == name }); i >= 0 {
+		return s.hosts[i]
+	}
+	return nil
+}
+
+// route returns the host that a packet for the address reaches, or nil, and its source address.
+func (s *Stack) route(from *host, to netip.Addr) (*host, netip.Addr) {
+	if from.isLocal(to) && to != from.address {
+		return from, to
+	}
+	if i := slices.IndexFunc(s.hosts, func(h *host) bool { return h.address == to }); i >= 0 {
+		return s.hosts[i], from.address
+	}
+	return nil, netip.Addr{}
+}
+
+func (h *host) isLocal(address netip.Addr) bool {
+	return address == h.address || address.IsLoopback() && !subnet.Contains(address)
+}
+
+// find returns the bound socket of that kind which overlaps with the address, or nil.
+func (h *host) find(kind int, address netip.AddrPort) *socket {
+	for _, s := range h.bound {
+		mine, other := s.local.Addr(), address.Addr()
+		if s.kind == kind && s.local.Port() == address.Port() && (mine == other || mine.IsUnspecified() || other.IsUnspecified()) {
+			return s
+		}
+	}
+	return nil
+}
+
+// The range of ephemeral ports, as in Linux.
+const firstEphemeral, ephemeralPorts = 32768, 28232
+
+// choosePort returns an ephemeral port that is not bound, or 0 if there is none.
+func (h *host) choosePort(kind int) uint16 {
+	for range ephemeralPorts {
+		port := uint16(firstEphemeral + h.ephemeral%ephemeralPorts)
+		h.ephemeral++
+		if h.find(kind, netip.AddrPortFrom(netip.IPv4Unspecified(), port)) == nil {
+			return port
+		}
+	}
+	return 0
+}

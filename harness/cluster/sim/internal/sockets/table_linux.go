@@ -1,0 +1,218 @@
+package sockets
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
+)
+
+// A Table holds the sockets of one process.
+type Table struct {
+	stack *Stack
+	host  *host
+	node  bool
+}
+
+// NewTable returns the table of a new process on a node, or of cluster.Clients.
+func (s *Stack) NewTable(name cluster.Node) *Table {
+	return &Table{stack: s, host: s.named(name), node: name != cluster.Clients}
+}
+
+// Release resets all connections and frees all ports.
+func (t *Table) Release() {
+	for _, fd := range slices.Sorted(maps.Keys(t.stack.sockets)) {
+		if s := t.stack.sockets[fd]; s.owner == t && !s.closed {
+			s.close(true)
+		}
+	}
+}
+
+func (t *Table) add(s *socket, flags int) uintptr {
+	fd := syscalls.FirstSocket + t.stack.opened
+	t.stack.opened++
+	s.owner, s.nonblocking, t.stack.sockets[fd] = t, flags&unix.SOCK_NONBLOCK != 0, s
+	return uintptr(fd)
+}
+
+// Do executes a system call. The error is nil, a syscall.Errno, a [syscalls.Escape], or
+// [syscalls.ErrNotHandled] if the call has nothing to do with sockets.
+func (t *Table) Do(c *syscalls.Call) (uintptr, error) {
+	switch c.Trap {
+	case unix.SYS_SOCKET:
+		return t.socket(c.Int(0), c.Int(1), c.Int(2))
+	case unix.SYS_PIPE2:
+		if c.Int(1)&unix.O_NONBLOCK != 0 { // only splice needs these, and falls back to copying
+			return 0, unix.ENOSYS
+		}
+		t.pipe((*[2]int32)(c.Pointer(0)))
+		return 0, nil
+	}
+	if c.Args[0] < syscalls.FirstSocket || c.Args[0] > syscalls.LastSocket {
+		return 0, syscalls.ErrNotHandled
+	}
+	s := t.stack.sockets[c.Int(0)]
+	if s == nil {
+		return 0, unix.EBADF
+	}
+	if s.owner != t {
+		return 0, syscalls.Escape(fmt.Sprintf("used a socket of another process (%s), probably through a global variable", s.owner.host.name))
+	}
+	for {
+		result, mode, err := t.onSocket(s, c)
+		if err != unix.EAGAIN && err != unix.EINPROGRESS || s.nonblocking || messageFlags(c)&unix.MSG_DONTWAIT != 0 {
+			return result, err
+		}
+		if s.poll(mode, true) != hooks.PollOK {
+			return 0, unix.EBADF
+		}
+		if err == unix.EINPROGRESS {
+			return 0, errorOf(s.takeFailure(0))
+		}
+	}
+}
+
+func errorOf(errno unix.Errno) error {
+	if errno == 0 {
+		return nil
+	}
+	return errno
+}
+
+func (t *Table) socket(family, flags, protocol int) (uintptr, error) {
+	kind := flags &^ (unix.SOCK_NONBLOCK | unix.SOCK_CLOEXEC)
+	switch internet := family == unix.AF_INET || family == unix.AF_INET6; {
+	case internet && protocol == unix.IPPROTO_MPTCP:
+		return 0, unix.EPROTONOSUPPORT // package net falls back to TCP
+	case internet && kind == unix.SOCK_STREAM && (protocol == 0 || protocol == unix.IPPROTO_TCP):
+	case internet && kind == unix.SOCK_DGRAM && (protocol == 0 || protocol == unix.IPPROTO_UDP):
+	case family == unix.AF_NETLINK && protocol == unix.NETLINK_ROUTE:
+	case family == unix.AF_UNIX:
+		return 0, syscalls.Escape("opened a Unix domain socket")
+	default:
+		return 0, syscalls.Escape(fmt.Sprintf("opened a raw socket (family %d, type %d, protocol %d)", family, kind, protocol))
+	}
+	return t.add(&socket{family: family, kind: kind}, flags), nil
+}
+
+// pipe stores the descriptors of two connected sockets, which serve as a pipe.
+func (t *Table) pipe(fds *[2]int32) {
+	near, far := t.stack.network.Pair(t.host.name)
+	for i, stream := range []Stream{near, far} {
+		s := &socket{family: unix.AF_UNIX, kind: unix.SOCK_STREAM}
+		s.attach(stream)
+		fds[i] = int32(t.add(s, 0))
+	}
+}
+
+// onSocket executes a call whose first argument is s. If that would block, mode is what it waits for.
+func (t *Table) onSocket(s *socket, c *syscalls.Call) (result uintptr, mode int, err error) {
+	switch c.Trap {
+	case unix.SYS_READ, unix.SYS_READV, unix.SYS_RECVFROM, unix.SYS_RECVMSG:
+		result, err = s.receiveCall(c)
+		return result, 'r', err
+	case unix.SYS_WRITE, unix.SYS_WRITEV, unix.SYS_SENDTO, unix.SYS_SENDMSG:
+		result, err = s.sendCall(c)
+		return result, 'w', err
+	case unix.SYS_ACCEPT4:
+		accepted, err := s.accept()
+		if err != nil {
+			return 0, 'r', err
+		}
+		encodeAddress(c.Pointer(1), (*uint32)(c.Pointer(2)), accepted.family, accepted.remote)
+		return t.add(accepted, c.Int(3)), 0, nil
+	case unix.SYS_CLOSE:
+		s.close(false)
+		delete(t.stack.sockets, c.Int(0))
+		return 0, 0, nil
+	case unix.SYS_FCNTL:
+		result, err = s.control(c.Int(1), c.Int(2))
+		return result, 0, err
+	}
+	return 0, 'w', s.configure(c)
+}
+
+// configure executes the calls that have no result.
+func (s *socket) configure(c *syscalls.Call) error {
+	switch c.Trap {
+	case unix.SYS_BIND, unix.SYS_CONNECT:
+		if s.family == unix.AF_NETLINK {
+			return nil
+		}
+		address, err := decodeAddress(c.Bytes(1))
+		if err != nil {
+			return err
+		} else if c.Trap == unix.SYS_BIND {
+			return s.bind(address)
+		}
+		return s.connect(address)
+	case unix.SYS_LISTEN:
+		return s.listen()
+	case unix.SYS_SHUTDOWN:
+		return s.shutdown(c.Int(1))
+	case unix.SYS_GETSOCKNAME:
+		encodeAddress(c.Pointer(1), (*uint32)(c.Pointer(2)), s.family, s.local)
+	case unix.SYS_GETPEERNAME:
+		if !s.remote.IsValid() || s.cancelConnect != nil {
+			return unix.ENOTCONN
+		}
+		encodeAddress(c.Pointer(1), (*uint32)(c.Pointer(2)), s.family, s.remote)
+	case unix.SYS_SETSOCKOPT: // options have no effect
+	case unix.SYS_GETSOCKOPT:
+		return s.option(c)
+	case unix.SYS_FSTAT:
+		*(*unix.Stat_t)(c.Pointer(1)) = unix.Stat_t{Mode: unix.S_IFSOCK | 0o777, Nlink: 1}
+	case unix.SYS_SENDFILE, unix.SYS_SPLICE, unix.SYS_COPY_FILE_RANGE, unix.SYS_FSYNC:
+		return unix.EINVAL // Go falls back to read and write
+	case unix.SYS_LSEEK:
+		return unix.ESPIPE
+	case unix.SYS_IOCTL:
+		return unix.ENOTTY
+	default:
+		return syscalls.Unsupported(c.Trap)
+	}
+	return nil
+}
+
+// bufferSize is what getsockopt reports for both buffers.
+const bufferSize = 1 << 20
+
+// option implements getsockopt. Most options are zero.
+func (s *socket) option(c *syscalls.Call) error {
+	size := *(*uint32)(c.Pointer(4))
+	clear(unsafe.Slice((*byte)(c.Pointer(3)), size))
+	if c.Int(1) != unix.SOL_SOCKET || size < 4 {
+		return nil
+	}
+	switch value := (*int32)(c.Pointer(3)); c.Int(2) {
+	case unix.SO_ERROR:
+		*value = int32(s.takeFailure(0))
+	case unix.SO_TYPE:
+		*value = int32(s.kind)
+	case unix.SO_RCVBUF, unix.SO_SNDBUF:
+		*value = bufferSize
+	}
+	return nil
+}
+
+// control implements fcntl.
+func (s *socket) control(command, argument int) (uintptr, error) {
+	switch command {
+	case unix.F_GETFL:
+		if s.nonblocking {
+			return unix.O_RDWR | unix.O_NONBLOCK, nil
+		}
+		return unix.O_RDWR, nil
+	case unix.F_SETFL:
+		s.nonblocking = argument&unix.O_NONBLOCK != 0
+	case unix.F_DUPFD, unix.F_DUPFD_CLOEXEC:
+		return 0, syscalls.Escape("duplicated a socket's descriptor")
+	}
+	return 0, nil
+}

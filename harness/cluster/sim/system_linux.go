@@ -1,0 +1,146 @@
+package sim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"runtime/pprof"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/files"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
+)
+
+// nodeRoot is the parent of the directories that nodes see. Nothing can be created there for real,
+// so code outside a node that uses Place.Data fails and leaves nothing behind.
+const nodeRoot = "/proc/rashomon"
+
+// stallOdds are the choices, one per seed, for how rarely a goroutine is delayed before it locks a mutex.
+var stallOdds = [...]uint64{0, 20_000, 2_000, 200}
+
+// A system is the simulated operating system of nodes that use Program.Main.
+type system struct {
+	simulation *simulation
+	stack      *sockets.Stack
+	clients    *kernel.Process
+	stallOdds  uint64
+	backing    string // the directory of the nodes' real files
+	escaped    bool
+	unreported error // the first escape, if the spec has no Lost function
+}
+
+// A machine runs the processes of one node.
+type machine struct {
+	system *system
+	node   *node
+	disk   *files.Disk
+}
+
+// startSystem gives the nodes machines, IP addresses and data directories, and connects the clients'
+// sockets to them.
+func (s *simulation) startSystem(seed uint64) error {
+	if err := hooks.Available(); err != nil {
+		return err
+	}
+	if !overlay.Repeats() {
+		return hooks.ErrUnpatched
+	}
+	direct := map[uint16]uint16{}
+	for port := range uint16(len(s.spec.Ports) + 1) {
+		direct[mainPort+directPorts+port] = mainPort + port
+	}
+	sys := &system{
+		simulation: s, stack: sockets.NewStack(s.network, s.spec.Nodes, direct), backing: filepath.Clean(s.spec.Logs) + ".disks",
+		stallOdds: stallOdds[streamKey(seed, "stalls")%uint64(len(stallOdds))],
+	}
+	sys.clients = kernel.InterceptClients(kernel.Config{Stack: sys.stack, Escaped: func(what string) { sys.escape(cluster.Clients, what) }})
+	s.system = sys
+	for _, place := range placesOf(s.spec, s.ipAddress) {
+		n, backing := s.nodes[place.Node], filepath.Join(sys.backing, place.Node)
+		place.Data = path.Join(nodeRoot, place.Node, "data")
+		if err := os.MkdirAll(backing, 0o700); err != nil {
+			return err
+		}
+		disk, err := files.NewDisk(files.Config{
+			Backing: backing, Data: place.Data, Temp: tempDir(place.Node), Seed: streamKey(seed, place.Node+" losses"),
+			SyncTime: func() time.Duration { return syncDuration(n.disk.syncs, n.disk.syncTime) },
+			Now:      func() time.Time { return time.Unix(0, n.clock.shows(now())) },
+		})
+		if err != nil {
+			return err
+		}
+		n.place, n.machine = place, &machine{system: sys, node: n, disk: disk}
+	}
+	return nil
+}
+
+func tempDir(node cluster.Node) string { return path.Join(nodeRoot, node, "tmp") }
+
+// escape ends the trial, because its verdict would not cover what the node did.
+func (sys *system) escape(name cluster.Node, what string) {
+	if sys.escaped {
+		return
+	}
+	sys.escaped = true
+	how := what + ", which the simulation cannot control (the process world can run it)"
+	if lost := sys.simulation.spec.Lost; lost != nil {
+		lost(name, how)
+	} else {
+		sys.unreported = fmt.Errorf("%s %s", name, how)
+	}
+}
+
+// close must be called after all nodes have been killed.
+func (sys *system) close() error {
+	sys.escaped = true // Lost must not be called any more
+	sys.clients.CloseSockets()
+	for _, name := range sys.simulation.spec.Nodes {
+		if m := sys.simulation.nodes[name].machine; m != nil {
+			m.disk.Close()
+		}
+	}
+	return errors.Join(sys.unreported, os.RemoveAll(sys.backing))
+}
+
+func (m *machine) storage() storage { return m.disk }
+
+// boot starts a life of Program.Main. The caller holds the node's mu.
+func (m *machine) boot(ctx context.Context, l *life, program cluster.Program) error {
+	n, name := m.node, m.node.place.Node
+	table, err := m.disk.Start(program, l.log, l.log)
+	if err != nil {
+		return err
+	}
+	process := kernel.NewProcess(kernel.Config{
+		Node: name, PID: 1000*n.number + n.starts, TempDir: tempDir(name), Stack: m.system.stack, Files: table, Stderr: l.log,
+		StallOdds: m.system.stallOdds, Wall: n.clock.read,
+		Exited:  func(status string) { m.exited(l, status) },
+		Escaped: func(what string) { m.system.escape(name, what) },
+	})
+	l.disconnect = process.Kill
+	belong(n.number)
+	go func() {
+		pprof.SetGoroutineLabels(ctx)
+		process.Run(func() error { return program.Main(n.place) })
+	}()
+	belong(0)
+	return nil
+}
+
+// exited ends a life whose process has exited or crashed.
+func (m *machine) exited(l *life, status string) {
+	n := m.node
+	pprof.SetGoroutineLabels(context.Background())
+	belong(0)
+	if n.leave(l, cluster.Exited, status) && n.simulation.spec.Exited != nil {
+		n.simulation.lives.Go(func() { n.simulation.spec.Exited(n.place.Node, status) })
+	}
+	l.cancel()
+}

@@ -1,0 +1,23 @@
+//go:build !linux
+
+package sim
+
+import (
+	"context"
+	"errors"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+)
+
+var errNeedsLinux = errors.New("Program.Main can be simulated only on Linux; use the process world, or a Linux container")
+
+// There are no systems and machines here.
+type (
+	system  struct{}
+	machine struct{}
+)
+
+func (*simulation) startSystem(uint64) error                        { return errNeedsLinux }
+func (*system) close() error                                        { return nil }
+func (*machine) storage() storage                                   { return nil }
+func (*machine) boot(context.Context, *life, cluster.Program) error { return errNeedsLinux }

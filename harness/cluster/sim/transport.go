@@ -1,0 +1,155 @@
+package sim
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"syscall"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
+)
+
+// Connect implements sockets.Network.
+func (n *network) Connect(ctx context.Context, from, to cluster.Node, accept func(sockets.Stream) bool) (sockets.Stream, error) {
+	near, err := n.handshake(ctx, from, to, func(far *conn) bool {
+		accepted := accept(&stream{conn: far})
+		if accepted {
+			far.greet() // before the server can write, because only one goroutine runs at a time
+		}
+		return accepted
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &stream{conn: near}, nil
+}
+
+// Pair implements sockets.Network.
+func (n *network) Pair(host cluster.Node) (near, far sockets.Stream) {
+	a, b := connect(addr(host), addr(host), n.way(host, host), n.way(host, host))
+	return &stream{conn: a}, &stream{conn: b}
+}
+
+// Send implements sockets.Network.
+func (n *network) Send(from, to cluster.Node, payload []byte) []moment {
+	l := n.way(from, to)
+	l.count(len(payload))
+	return l.crossDatagram(payload)
+}
+
+// reorderDelay bounds how much later than usual a reordered datagram arrives.
+const reorderDelay = 20 * time.Millisecond
+
+// crossDatagram is like cross for a packet that is not retransmitted. It may arrive never or twice.
+func (l *link) crossDatagram(packet []byte) (arrivals []moment) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	c, random := &l.condition, cmp.Or(l.random, unseeded)
+	if l.exchange.cut() || c.Cut != cluster.Whole || random.Float64() < c.Loss {
+		return nil
+	}
+	if len(packet) > 0 && random.Float64() < c.Corrupt {
+		if !c.Repair {
+			return nil
+		}
+		packet[random.IntN(len(packet))] ^= 1 << random.IntN(8)
+	}
+	copies := 1
+	if random.Float64() < c.Duplicate {
+		copies++
+	}
+	for range copies {
+		takes := leastHop + below(random, mostHop-leastHop) + latency(c, random) + l.queue(len(packet))
+		if random.Float64() < c.Reorder {
+			takes += below(random, reorderDelay)
+		}
+		arrivals = append(arrivals, now()+int64(takes))
+	}
+	return arrivals
+}
+
+// A stream is a conn that never blocks. It implements sockets.Stream.
+type stream struct {
+	*conn
+	writesShut bool
+}
+
+func (s *stream) TryRead(p []byte, peek bool) (n int, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if peek {
+		n = copy(p, s.text.Bytes()[:s.arrived()])
+	}
+	if n == 0 {
+		n, _, err = s.take(p)
+	}
+	if n == 0 && err == nil && len(p) > 0 {
+		err = syscall.EAGAIN
+	}
+	return n, err
+}
+
+// arrived returns the number of bytes that can be read. The caller holds mu.
+func (s *stream) arrived() (n int) {
+	for _, p := range s.packets[s.read:] {
+		if p.due > now() {
+			break
+		}
+		n += p.size
+	}
+	return n
+}
+
+func (s *stream) ReadableAt() moment {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case s.over != nil:
+		return 0
+	case s.read < len(s.packets):
+		return s.packets[s.read].due
+	}
+	return never
+}
+
+func (s *stream) TryWrite(p []byte) (n int, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.writesShut {
+		return 0, syscall.EPIPE
+	}
+	if err := s.refusal(); err != nil {
+		return 0, err
+	}
+	for n < len(p) && s.other.text.Len() < maxUnderWay {
+		size := min(len(p)-n, packetSize)
+		s.send(p[n:n+size], nil)
+		n += size
+	}
+	if n == 0 && len(p) > 0 {
+		return 0, syscall.EAGAIN
+	}
+	return n, nil
+}
+
+func (s *stream) Writable() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.over != nil || s.writesShut || s.other.text.Len() < maxUnderWay
+}
+
+func (s *stream) Notify(read, write func(moment)) { s.reader.notify, s.writer.notify = read, write }
+
+func (s *stream) CloseWrite() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.over == nil && !s.writesShut {
+		s.send(nil, io.EOF)
+	}
+	s.writesShut = true
+	s.writer.wake()
+}
+
+func (s *stream) Abort() { s.abort() }
