@@ -49,6 +49,9 @@ type Options struct {
 	Parallel int
 	// KeepGoing continues the hunt after the first violation that the claim does not allow.
 	KeepGoing bool
+	// RepeatEvery is the number of simulated seeds of which one runs twice, to check that the
+	// system is deterministic. The default is 100.
+	RepeatEvery int
 	// Shrink, if positive, is the time to spend shrinking each unexpected finding.
 	Shrink time.Duration
 	// Dir is where runs are saved. The default is "runs".
@@ -66,6 +69,8 @@ func (o *Options) complete(world cluster.World) error {
 		return fmt.Errorf("hunt: invalid Seeds %d (want 1 to %d)", o.Seeds, MaxSeeds)
 	case o.Parallel < 0 || o.Parallel > MaxParallel:
 		return fmt.Errorf("hunt: invalid Parallel %d (want 1 to %d)", o.Parallel, MaxParallel)
+	case o.RepeatEvery < 0:
+		return fmt.Errorf("hunt: invalid RepeatEvery %d (want a positive number)", o.RepeatEvery)
 	case o.For < 0:
 		return fmt.Errorf("hunt: invalid For %v (want a positive duration)", o.For)
 	}

@@ -17,8 +17,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/worker"
 )
 
-// repeatEvery is the number of simulated seeds of which one runs twice, to check determinism.
-const repeatEvery = 100
+// defaultRepeatEvery is the default of Options.RepeatEvery.
+const defaultRepeatEvery = 100
 
 // A search is one hunt, with everything resolved.
 type search struct {
@@ -121,7 +121,7 @@ func (s *search) start(ctx context.Context, workers *pool.Pool, mixer *mix.Mix, 
 				}
 				run := seedRun{Outcome: worker.Run(workers, trial), trial: trial}
 				mixer.Learn(seed, run.Dir)
-				if virtual && i%repeatEvery == 0 && run.Err == nil {
+				if virtual && i%int64(cmp.Or(s.options.RepeatEvery, defaultRepeatEvery)) == 0 && run.Err == nil {
 					run.second = new(worker.Run(workers, trial))
 				}
 				runs <- run
