@@ -218,10 +218,11 @@ func TestMainMachine(t *testing.T) {
 		fmt.Fprint(w, "piped")
 		w.Close()
 		piped, _ := io.ReadAll(r)
-		fmt.Println(name, os.Getpid(), addresses, err, device.Name, filepath.Dir(temporary.Name()) == tempDir(p.Node), string(piped))
+		_, proc := os.ReadFile("/proc/self/stat")
+		fmt.Println(os.IsNotExist(proc), name, os.Getpid(), addresses, err, device.Name, filepath.Dir(temporary.Name()) == tempDir(p.Node), string(piped))
 		select {}
 	}, func(t *testing.T, c *mainCluster) {
-		if want := "n2 2001 [127.0.0.1/32 127.77.0.2/24] <nil> eth0 true piped\n"; !strings.HasSuffix(c.log(t, "n2"), want) {
+		if want := "true n2 2001 [127.0.0.1/32 127.77.0.2/24] <nil> eth0 true piped\n"; !strings.HasSuffix(c.log(t, "n2"), want) {
 			t.Errorf("got %q, want %q", c.log(t, "n2"), want)
 		}
 	})

@@ -71,10 +71,10 @@ func (n *inode) lookUpReal(name string) (*inode, error) {
 	if child != nil && !child.real {
 		return child, nil
 	}
-	if n == n.disk.root && (name == "proc" || name == "sys") { // their contents vary between runs
+	realPath := path.Join(n.path(), name)
+	if top, _, _ := strings.Cut(realPath[1:], "/"); top == "proc" || top == "sys" { // their contents vary between runs
 		return nil, nil
 	}
-	realPath := path.Join(n.path(), name)
 	var stat unix.Stat_t
 	if err := unix.Lstat(realPath, &stat); err == unix.ENOENT {
 		return nil, nil
