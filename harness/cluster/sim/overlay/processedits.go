@@ -58,8 +58,8 @@ var processEdits = []edit{
 	prologue("runtime/sema.go", "func poll_runtime_Semacquire(addr *uint32)", "if simCurrent() != nil { semacquire1(addr, false, 0, 0, waitReasonSyncMutexLock); return }"),
 	prologue("net/lookup.go", "func (r *Resolver) LookupHost(ctx context.Context, host string) (addrs []string, err error)", "if err := simResolve(&host); err != nil { return nil, err }"),
 	prologue("net/lookup.go", "func (r *Resolver) lookupIPAddr(ctx context.Context, network, host string) ([]IPAddr, error)", "if err := simResolve(&host); err != nil { return nil, err }"),
-	prologue("runtime/time.go", "func time_runtimeNow() (sec int64, nsec int32, mono int64)", "if simInNode() { return simNow() }"),
-	{"time/time.go", "	mono -= startNano\n", "	if !runtimeIsBubbled() { mono -= startNano }\n"},
+	prologue("runtime/time.go", "func time_runtimeNow() (sec int64, nsec int32, mono int64)", "if simInNode() || simInitializing() { return simNow() }"),
+	{"time/time.go", "	mono -= startNano\n", "	if mono < 0 { mono = -mono } else { mono -= startNano }\n"},
 	// Virtual time starts in the year 2000, before the user's certificates were issued.
 	{"crypto/x509/verify.go", "if now.Before(c.NotBefore) {", "if now.Before(c.NotBefore) && simIdentity() == nil {"},
 
@@ -98,6 +98,7 @@ var processEdits = []edit{
 	// Nothing else that belongs to the real process affects a node.
 	epilogue("runtime/synctest.go", "beginTurns(gp)", "simBubbles++; defer func() { simBubbles-- }()"),
 	{"runtime/time.go", "	t.unlockAndRun(now, bubble)\n	assertLockHeld(&ts.mu)", "	if simPostpones(t, now) { goto Redo }; t.unlockAndRun(now, bubble)\n	assertLockHeld(&ts.mu)"},
+	prologue("runtime/turns.go", "func bubbleRead(p []byte) bool", "if simInitializing() { return simReadInit(p) }"),
 	prologue("runtime/mgc.go", "func GC()", "if simInNode() { return }"),
 	prologue("runtime/mheap.go", "func addfinalizer(p unsafe.Pointer, f *funcval, nret uintptr, fint *_type, ot *ptrtype) bool", "if gp := asker(); gp.bubble != nil && gp.bubble.clients != nil { return true }"),
 	prologue("runtime/mheap.go", "func addCleanup(p unsafe.Pointer, c cleanupFn) uint64", "if simIdentity() != nil { return 0 }"),

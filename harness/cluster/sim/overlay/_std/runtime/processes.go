@@ -245,12 +245,19 @@ func simCrash(kind string, value any) {
 	}
 }
 
-// simNow is time.Now in a node. Only the wall clock is skewed.
+// simEpoch is the virtual time at which a bubble starts.
+const simEpoch = 946684800e9
+
+// simNow is time.Now in a node, where only the wall clock is skewed, and in package initialization.
+// The monotonic reading is negated, which tells package time that it is relative to the start of the process.
 func simNow() (sec int64, nsec int32, mono int64) {
 	gp := getg()
+	if gp.bubble == nil {
+		return simEpoch / 1e9, 0, -1
+	}
 	wall := gp.process.handler.Wall(gp.bubble.now)
 	if sec, nsec = wall/1e9, int32(wall%1e9); nsec < 0 {
 		sec, nsec = sec-1, nsec+1e9
 	}
-	return sec, nsec, gp.bubble.now
+	return sec, nsec, simEpoch - gp.bubble.now - 1
 }

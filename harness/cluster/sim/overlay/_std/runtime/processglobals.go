@@ -5,6 +5,25 @@ import "unsafe"
 // simInit is the process of package initialization, and of the goroutines and timers that it creates.
 var simInit simProcess
 
+// simInitializing reports whether the caller initializes a package of a deterministic process. The time
+// and crypto/rand are fixed there, because packages derive seeds and IDs from them.
+func simInitializing() bool {
+	gp := getg()
+	return gp.process == &simInit && gp.goid == 1 && bubbleSeed.Load() != 0
+}
+
+// simInitRandom is the state of simReadInit.
+var simInitRandom uint64
+
+// simReadInit is crypto/rand's source while simInitializing.
+func simReadInit(p []byte) bool {
+	for i := range p {
+		simInitRandom += golden
+		p[i] = byte(splitMix(simInitRandom))
+	}
+	return true
+}
+
 // simBubbles is the number of bubbles that are running.
 var simBubbles int
 
