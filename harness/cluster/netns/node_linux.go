@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/environ"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/harness/cluster/netns/internal/host"
@@ -92,7 +93,7 @@ func (n *node) command(program cluster.Program) (host.Command, error) {
 	if n.injects(cluster.ClockFault) {
 		args = append(role(0, "gate").Args, args...)
 	}
-	env := slices.Concat(os.Environ(), program.Env, []string{"PWD=" + n.place.Data, clusterVariable + "=" + filepath.Dir(n.place.Data)})
+	env := slices.Concat(environ.ForNodes(), program.Env, []string{"PWD=" + n.place.Data, clusterVariable + "=" + filepath.Dir(n.place.Data)})
 	command := host.Command{
 		Path: args[0], Args: args, Dir: n.place.Data,
 		Env:        (&exec.Cmd{Env: env}).Environ(), // keeps the last value of each variable

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent/vdso"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/changed"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/environ"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
@@ -100,7 +101,7 @@ func (n *node) command(program cluster.Program) (*exec.Cmd, error) {
 	}
 	cmd := exec.Command(executable, program.Args...)
 	cmd.Dir = n.place.Data
-	cmd.Env = slices.Concat(os.Environ(), program.Env, []string{clusterVariable + "=" + filepath.Dir(n.place.Data)})
+	cmd.Env = slices.Concat(environ.ForNodes(), program.Env, []string{clusterVariable + "=" + filepath.Dir(n.place.Data)})
 	return cmd, nil
 }
 

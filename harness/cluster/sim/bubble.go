@@ -83,7 +83,7 @@ func live(ctx context.Context, standstill time.Duration, f func(ctx context.Cont
 			}
 			culprits := b.goroutines().filter(goroutine.holdsTime)
 			if idle := len(culprits.filter(goroutine.works)) == 0; len(culprits) > 0 && (still == busy || still > 0 && idle) {
-				return fmt.Errorf("the simulation is stuck because virtual time cannot advance: %s; a node must not block on anything outside the simulation, such as a real socket, or hold a mutex while it waits", culprits)
+				return fmt.Errorf("the simulation is stuck because virtual time cannot advance: %s; a node must not block on anything outside the simulation, such as a real socket, or hold a mutex while it waits (use Program.Main for a node that calls package net)", culprits)
 			}
 		}
 	}

@@ -1,37 +1,37 @@
-// Package sim is the world of nodes that are goroutines, in virtual time: seconds pass as
-// soon as nobody has anything to do, so a trial of twenty takes a fraction of one.
+// Package sim runs a cluster as goroutines in virtual time. The clock jumps to the next timer whenever
+// all goroutines are blocked, so a trial takes a fraction of its duration.
 //
 // # Nodes
 //
-// A node is its cluster.Program's Run, with the little that it needs of a machine in memory:
-// a network, a disk, a clock, a log. It is unmodified Go, hashicorp/raft for one, but it must
-// use those and not packages net and os. While a goroutine waits for anything else, such as a
-// socket, no virtual time passes; nor while it waits for a mutex whose holder sleeps, unless
-// the program was built as package overlay does. If that lasts, the trial ends, with an error
-// that names the functions in the way.
+// A node is its [cluster.Program]'s Main or Run function.
 //
-// # Death
+// Main is ordinary code that uses packages net, os and time. The runtime of package overlay passes its
+// system calls, and the sockets of the clients, to a simulated operating system. A kill destroys the
+// node's goroutines and releases their locks. A node that uses something which is not simulated, such as
+// cgo or a child process, ends the trial with an error.
 //
-// A killed node is cut off at one moment: whatever it still does reaches neither network nor
-// disk nor log. Then its context ends, and its goroutines must; the next life does not wait
-// for them. Which are left after the trial is its error.
+// Run does all its I/O through a [cluster.Env], and works with any runtime. A kill disconnects the Env
+// and then cancels the context. Goroutines that are left after the trial are an error.
+//
+// Virtual time stops while a goroutine waits for anything outside the simulation. Without the patched
+// runtime, it also stops while a goroutine waits for a mutex. If that lasts, the trial ends with an error
+// that names the blocked functions.
 //
 // # Pauses
 //
-// A paused node's goroutines wait in a line of their own: what arrives for them waits, too, and
-// time passes. Only the runtime of package overlay can do that. A goroutine stops where it
-// waits, and never while it is in this package's code, which others may be waiting for.
+// The patched runtime does not schedule a paused node's goroutines. They stop only where they block, and
+// never while they hold one of this package's locks.
 //
 // # Links
 //
-// A connection carries packets each way, which obey their directed link as in TCP: what is
-// lost comes late, a silent cut holds packets back until it is lifted, and a reset cut breaks
-// the connection. When a link changes, what is under way crosses it anew.
+// A connection carries packets in both directions, and each direction obeys its link as TCP would: a lost
+// packet arrives late, a silent cut holds packets back until it heals, and a reset cut breaks the
+// connection. When a link changes, packets in flight cross it again. Datagrams are not retransmitted.
 //
 // # Disks
 //
-// A disk remembers what was synced, in sectors and names of files. A killed node finds all that
-// it has written; one that has lost power finds that, or a torn mix of both.
+// A disk tracks which sectors and names have been synced. A killed node finds everything that it wrote.
+// After a power loss it finds what it synced, or a torn mix of both.
 package sim
 
 import (

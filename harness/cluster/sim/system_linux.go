@@ -57,7 +57,7 @@ func (s *simulation) startSystem(seed uint64) error {
 		direct[mainPort+directPorts+port] = mainPort + port
 	}
 	sys := &system{
-		simulation: s, stack: sockets.NewStack(s.network, s.spec.Nodes, direct), backing: filepath.Clean(s.spec.Logs) + ".disks",
+		simulation: s, stack: sockets.NewStack(s.network, s.spec.Nodes, direct), backing: filepath.Join(s.spec.Logs, ".disks"),
 		stallOdds: stallOdds[streamKey(seed, "stalls")%uint64(len(stallOdds))],
 	}
 	sys.clients = kernel.InterceptClients(kernel.Config{Stack: sys.stack, Escaped: func(what string) { sys.escape(cluster.Clients, what) }})

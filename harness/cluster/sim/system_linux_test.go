@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	cryptorand "crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -40,8 +41,7 @@ func simulateMainSeed(t *testing.T, seed uint64, nodes int, main func(cluster.Pl
 	if err := hooks.Available(); errors.Is(err, hooks.ErrUnpatched) {
 		t.Skip("package overlay runs this: ", err)
 	}
-	logs := filepath.Join(t.TempDir(), "logs")
-	must(t, os.Mkdir(logs, 0o777))
+	logs := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		c := new(mainCluster)
 		var err error
@@ -63,7 +63,7 @@ func simulateMainSeed(t *testing.T, seed uint64, nodes int, main func(cluster.Pl
 			t.Errorf("unexpected exits %q and escapes %q; n1 logged:\n%s", c.exits, c.escapes, c.log(t, "n1"))
 		}
 	})
-	if left, _ := filepath.Glob(logs + "?*"); len(left) > 0 {
+	if left, _ := filepath.Glob(filepath.Join(logs, ".*")); len(left) > 0 {
 		t.Errorf("left behind: %q", left)
 	}
 }
@@ -204,6 +204,28 @@ func TestMainClock(t *testing.T) {
 			t.Errorf("clock usage %v", activity.Clocks)
 		}
 	})
+}
+
+// Packages seed their generators from these, which must therefore not vary between runs.
+var initTime, initRandom = time.Now(), cryptorand.Text()
+
+func TestMainInitialization(t *testing.T) {
+	var uptime time.Duration
+	simulateMain(t, 1, func(cluster.Place) error { uptime = time.Since(initTime); select {} }, func(t *testing.T, _ *mainCluster) {
+		if initTime.UTC().Format(time.RFC3339Nano) != "2000-01-01T00:00:00Z" || uptime != 0 {
+			t.Errorf("initialized at %v, %v before the node started", initTime, uptime)
+		}
+	})
+	const variable = "SIM_TEST_INIT_RANDOM"
+	if want := os.Getenv(variable); want == "" {
+		again := exec.Command(os.Args[0], "-test.run=^TestMainInitialization$")
+		again.Env = append(os.Environ(), variable+"="+initRandom)
+		if output, err := again.CombinedOutput(); err != nil {
+			t.Errorf("%v: %s", err, output)
+		}
+	} else if initRandom != want {
+		t.Errorf("crypto/rand gave %s, and %s in another process", initRandom, want)
+	}
 }
 
 // A node sees a machine of its own.

@@ -11,6 +11,9 @@
 // keep virtual time from passing. The goroutines of a node that is paused stand still, while
 // time passes. What lies outside of the bubble, such as sockets and the real time, is not
 // repeated; nor does a goroutine that spins without yielding let others run.
+//
+// A second set of edits adds simulated processes to the runtime and the standard library, so that
+// package sim can run servers that use packages net and os. See processedits.go.
 package overlay
 
 import (
@@ -31,20 +34,18 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/environ"
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 )
 
 //go:embed _runtime/turns.go
 var turns string
 
-// setting is that of GODEBUG which only such a runtime knows.
-const setting = "bubbleseed="
-
 // Environment is what a process needs, beside such a runtime, to repeat: objects are at the same
 // addresses, by which maps of pointers are ordered, if garbage is collected only when virtual
 // time says so. A load without bound makes more of it than machines have room for, and then it is
 // collected earlier. One process repeats one trial, the first.
-var Environment = []string{"GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=2GiB", "GODEBUG=" + setting + "1"}
+var Environment = slices.Clone(environ.Deterministic)
 
 // applied is set by _runtime/turns.go.
 //
@@ -56,13 +57,13 @@ var applied bool
 func Applied() bool { return applied }
 
 // Repeats returns whether this process was started to repeat.
-func Repeats() bool { return strings.Contains(os.Getenv("GODEBUG"), setting) }
+func Repeats() bool { return environ.IsDeterministic() }
 
 // Seed decides what is random in bubbles that begin from now on, if this process Repeats.
 func Seed(seed uint64) {
 	if Repeats() {
 		startThreads()
-		os.Setenv("GODEBUG", fmt.Sprint(setting, 1+seed%(1<<30)))
+		os.Setenv("GODEBUG", fmt.Sprint(environ.SeedSetting, 1+seed%(1<<30)))
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -59,20 +60,23 @@ func checkRepeats(t *testing.T) string {
 	return binary
 }
 
-// Nodes are paused where the runtime can: the tests of that are package sim's. They are compiled
-// here, as one after the other takes half as long as two packages at once that find nothing in
-// the toolchain's cache.
+// The tests of package sim that need the patched runtime run from here.
 func TestPauses(t *testing.T) {
 	testtier.Full(t, "builds the tests of package sim with the overlay")
+	checkSimTests(t)
+}
+
+func checkSimTests(t *testing.T) {
 	toolchain, err := Prepare(t.Context(), ".")
 	if err != nil {
 		t.Fatal(err)
 	}
-	test := toolchain.Command(t.Context(), "test", "-vet=off", "-run=Pause|NodeStreams", "-count=1", "-v", "-exec=env "+strings.Join(Environment, " "), rebuild.Module+"/harness/cluster/sim")
+	test := toolchain.Command(t.Context(), "test", "-vet=off", "-run=Pause|NodeStreams|TestMain", "-count=1", "-v", "-exec=env "+strings.Join(Environment, " "), rebuild.Module+"/harness/cluster/sim")
 	test.Env = append(test.Env, "CGO_ENABLED=0")
-	said, err := test.CombinedOutput()
-	if err != nil || strings.Contains(string(said), "--- SKIP") || !strings.Contains(string(said), "--- PASS: TestPause") {
-		t.Errorf("%v:\n%s", err, said)
+	output, err := test.CombinedOutput()
+	if text := string(output); err != nil || strings.Contains(text, "--- SKIP") || !strings.Contains(text, "--- PASS: TestPause") ||
+		runtime.GOOS == "linux" && !strings.Contains(text, "--- PASS: TestMainKill") {
+		t.Errorf("%v:\n%s", err, text)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"debug/buildinfo"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -29,6 +30,7 @@ func TestRepeatsWithNewerToolchain(t *testing.T) {
 	if info.GoVersion != newerToolchain {
 		t.Errorf("built with %s, want %s", info.GoVersion, newerToolchain)
 	}
+	checkSimTests(t)
 }
 
 // The toolchain line of the user's go.mod decides, and not the toolchain that built this test.
@@ -64,7 +66,10 @@ func copyEditedFiles(t *testing.T, dir string) string {
 	env, err := selectedIn(t.Context(), ".")
 	must(t, err)
 	goroot := filepath.Join(dir, "toolchain")
-	for _, e := range edits {
+	for _, e := range slices.Concat(edits, processEdits) {
+		if e.file == "runtime/turns.go" {
+			continue
+		}
 		text, err := os.ReadFile(filepath.Join(env.GOROOT, "src", e.file))
 		must(t, err)
 		path := filepath.Join(goroot, "src", e.file)
@@ -100,6 +105,24 @@ func TestEditThatDoesNotApply(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got error %v, want %q in it", err, want)
 		}
+	}
+}
+
+// If only an edit for Program.Main does not apply, other nodes still get their runtime.
+func TestProcessEditThatDoesNotApply(t *testing.T) {
+	env := goEnv{GOROOT: copyEditedFiles(t, t.TempDir()), GOVERSION: "go1.99.0"}
+	must(t, os.WriteFile(filepath.Join(env.GOROOT, "src", "net", "lookup.go"), []byte("package net\n"), 0o644))
+	base, err := edited(env.GOROOT)
+	must(t, err)
+	files, err := env.withProcesses(base)
+	must(t, err)
+	for _, want := range []string{"cannot patch the runtime of go1.99.0", supported, "src/net/lookup.go, found it 0 times"} {
+		if !strings.Contains(files["runtime/mismatch.go"], want) {
+			t.Errorf("the runtime would report %q, want %q in it", files["runtime/mismatch.go"], want)
+		}
+	}
+	if files["runtime/turns.go"] != turns || files["sync/mutex.go"] != "" {
+		t.Error("some process edits were applied")
 	}
 }
 

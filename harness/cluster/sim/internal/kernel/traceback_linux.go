@@ -47,7 +47,7 @@ func culprit() string {
 		switch first {
 		case "syscall", "os", "net", "internal", "io", "bufio", "fmt":
 		default:
-			if !strings.HasPrefix(frame.Function, "golang.org/x/sys/") {
+			if !strings.HasPrefix(frame.Function, "golang.org/x/sys/") && !strings.Contains(frame.Function, "._Cfunc_") {
 				return fmt.Sprintf("%s (%s:%d)", path.Base(frame.Function), path.Base(frame.File), frame.Line)
 			}
 		}

@@ -1,0 +1,28 @@
+// Package environ provides the environment that child processes inherit.
+package environ
+
+import (
+	"os"
+	"slices"
+	"strings"
+)
+
+// SeedSetting is the GODEBUG setting that makes the patched Go runtime deterministic.
+const SeedSetting = "bubbleseed="
+
+// Deterministic are the variables with which a process that has the patched runtime repeats.
+var Deterministic = []string{"GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=2GiB", "GODEBUG=" + SeedSetting + "1"}
+
+// IsDeterministic reports whether this process was started with Deterministic.
+func IsDeterministic() bool { return strings.Contains(os.Getenv("GODEBUG"), SeedSetting) }
+
+// ForNodes returns os.Environ without Deterministic. A copy of this binary that runs as a real node
+// would otherwise choose the same random numbers as its peers.
+func ForNodes() []string {
+	if !IsDeterministic() {
+		return os.Environ()
+	}
+	return slices.DeleteFunc(os.Environ(), func(variable string) bool {
+		return slices.Contains(Deterministic, variable) || strings.HasPrefix(variable, "GODEBUG=")
+	})
+}

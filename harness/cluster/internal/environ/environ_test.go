@@ -1,0 +1,18 @@
+package environ
+
+import (
+	"slices"
+	"testing"
+)
+
+func TestForNodes(t *testing.T) {
+	t.Setenv("GOMAXPROCS", "1")
+	t.Setenv("OTHER", "kept")
+	for godebug, inherited := range map[string]bool{"http2client=0": true, SeedSetting + "7,tracebacklabels=1": false} {
+		t.Setenv("GODEBUG", godebug)
+		got := ForNodes()
+		if slices.Contains(got, "GODEBUG="+godebug) != inherited || slices.Contains(got, "GOMAXPROCS=1") != inherited || !slices.Contains(got, "OTHER=kept") {
+			t.Errorf("GODEBUG=%s: got %q", godebug, got)
+		}
+	}
+}
