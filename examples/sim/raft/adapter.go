@@ -24,7 +24,7 @@ func Target(localReads bool) harness.Target {
 		})
 	}
 	return harness.Target{
-		Name: "raft", Ports: []string{"raft"}, Elected: regexp.MustCompile(`entering leader state`),
+		Name: "raft", Ports: []string{"raft"}, Elected: regexp.MustCompile(`election won: term=(\d+)`),
 		Program: func(cluster.Place) cluster.Program { return cluster.Program{Main: serve} },
 		Open: func(_ context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
 			return client{"http://" + c.Address(node), &http.Client{Transport: &http.Transport{}}}, nil
