@@ -167,8 +167,8 @@ type Target struct {
 	// this Cluster gives; those that Ready, Prepare and Leader are given lead past them.
 	Open func(context.Context, cluster.Cluster, cluster.Node) (Client, error)
 	// Leader returns the node that leads now, asking the nodes themselves, within
-	// the leader timeout; nil if the system has no leader. Faults at the leader then hit
-	// a random node, and say so.
+	// the leader timeout. If it is nil, faults at the leader hit the node that last logged
+	// Elected. Without either, they hit a random node, and say so.
 	Leader func(context.Context, cluster.Cluster) (cluster.Node, error)
 	// Leaders, if not nil, returns every node that claims to lead. A system with several shards needs
 	// it besides Leader, so that the leader of another shard is not taken for a new one. It may be

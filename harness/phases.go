@@ -159,8 +159,12 @@ func (r *run) play(trial, clean context.Context) (heal func() error) {
 		Spares: slices.Clone(r.members.spares), Versions: r.versions, Pace: r.pacer.pace, Liveness: r.liveness(clean),
 		Record: func(event history.Event) { r.monitor.record(ctx, event) },
 	}
+	closeLogs := func() {}
 	if r.leaders != nil {
 		stage.Leader, stage.LeaderTimeout = r.leaders.leader, r.leaders.slow
+	} else if r.Target.Elected != nil && !r.isShared() {
+		logged := &loggedLeader{elected: r.Target.Elected, nodes: r.cluster.Nodes, logs: logsIn(r.files).NewReader()}
+		stage.Leader, closeLogs = logged.leader, logged.close
 	}
 	stage.Join = func(ctx context.Context) (cluster.Node, error) {
 		ctx, cancel := during(trial, ctx)
@@ -186,6 +190,7 @@ func (r *run) play(trial, clean context.Context) (heal func() error) {
 	go func() {
 		var err error
 		defer func() { played <- err }()
+		defer closeLogs()
 		defer r.guard("the nemesis", &err)
 		err = r.Nemesis.Play(ctx, stage)
 	}()

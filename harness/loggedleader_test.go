@@ -1,0 +1,48 @@
+package harness
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+func TestLoggedLeader(t *testing.T) {
+	type step struct{ node, output, want string }
+	for pattern, steps := range map[string][]step{
+		`leads term (\d+)`: {
+			{"n1", "starting\n", ""},
+			{"n2", strings.Repeat("a long log\n", 20_000) + "leads term 2\n", "n2"},
+			{"n3", "leads term 1\n", "n2"},
+			{"n1", "leads term 1", "n2"},
+			{"n1", "0\n", "n1"},
+		},
+		`leads`: {
+			{"n3", "leads\n", "n3"},
+			{"n1", "leads\n", "n1"},
+			{"n3", "follows\n", "n1"},
+		},
+	} {
+		dir := t.TempDir()
+		logged := loggedLeader{elected: regexp.MustCompile(pattern), nodes: func() []cluster.Node { return cluster.Names(3) }, logs: logsIn(dir).NewReader()}
+		t.Cleanup(logged.close)
+		written := map[string]string{}
+		for i, s := range steps {
+			written[s.node] += s.output
+			path := filepath.Join(dir, history.LogsDir, s.node, "stderr.log")
+			if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+				t.Fatal(err)
+			}
+			if err := os.WriteFile(path, []byte(written[s.node]), 0o644); err != nil {
+				t.Fatal(err)
+			}
+			if got, err := logged.leader(t.Context()); got != s.want || (err != nil) != (s.want == "") {
+				t.Errorf("%s, step %d: got %q, %v; want %q", pattern, i, got, err, s.want)
+			}
+		}
+	}
+}
