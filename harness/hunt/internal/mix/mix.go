@@ -51,7 +51,9 @@ type Mix struct {
 	nodes     []option[int]
 	workloads []option[string]
 	faults    vocabulary
-	learner   *learner // nil if no seed uses triggers
+	scenarios []option[scenario]
+	tempos    []option[tempo] // empty if no seed is stretched
+	learner   *learner        // nil if no seed uses triggers
 }
 
 var (
@@ -124,7 +126,10 @@ func New(ctx context.Context, c Config) *Mix {
 	}
 	if m.fixed.Nemesis == "" {
 		m.faults = newVocabulary(ctx, c, size)
-		m.learner = newLearner()
+		m.learner, m.scenarios = newLearner(), scenarios
+		if m.virtual && m.fixed.Interval == 0 && len(m.fixed.Waits) == 0 && isUnmodified(m.target) {
+			m.scenarios, m.tempos = slices.Concat(scenarios, unmodifiedScenarios), tempos
+		}
 	}
 	return m
 }
@@ -193,7 +198,11 @@ func (m *Mix) Learn(seed uint64, runDir string) {
 
 // Longest returns the largest sum of warm-up, faults phase and recovery that Draw can return.
 func (m *Mix) Longest() time.Duration {
-	return cmp.Or(m.fixed.Warmup, warmup) + cmp.Or(m.fixed.Duration, longestDuration) + cmp.Or(m.fixed.Recovery, m.recovery())
+	longest := longestDuration
+	if len(m.tempos) > 0 {
+		longest = longestStretched
+	}
+	return cmp.Or(m.fixed.Warmup, warmup) + cmp.Or(m.fixed.Duration, longest) + cmp.Or(m.fixed.Recovery, m.recovery())
 }
 
 func (m *Mix) draw(random *rand.Rand, learned knowledge) spec.Trial {
@@ -206,7 +215,7 @@ func (m *Mix) draw(random *rand.Rand, learned knowledge) spec.Trial {
 	t.Duration, t.Rate = chosen.duration, chosen.rate
 	t = m.fixed.Or(t)
 
-	s := schedule{vocabulary: m.faults, triggers: triggerSource{m.target.Moments, m.target.Elected, learned.triggers}, random: random, nodes: t.Nodes, duration: t.Duration}
+	s := schedule{vocabulary: m.faults, scenarios: m.scenarios, triggers: triggerSource{m.target.Moments, m.target.Elected, learned.triggers}, random: random, nodes: t.Nodes, duration: t.Duration}
 	if percent(random, 85) { // the rest keep trying, because another workload may use the clock or the disk
 		s.degraders = slices.DeleteFunc(slices.Clone(s.degraders), func(w option[word]) bool { return learned.unreachable[w.value.family()] })
 	}
@@ -224,12 +233,16 @@ func (m *Mix) draw(random *rand.Rand, learned knowledge) spec.Trial {
 		t.SyncTime = ms
 	}
 	t.SyncTime = cmp.Or(m.fixed.SyncTime, s.prefer.syncTime, t.SyncTime)
+	t.Timeout = cmp.Or(m.fixed.Timeout, s.prefer.timeout, t.Timeout)
 	if t.Workload == s.prefer.workload { // other checkers may be slow with many clients
 		t.Concurrency = cmp.Or(t.Concurrency, s.prefer.clientsPerNode*t.Nodes)
 	}
 	if m.fixed.Rate == 0 && t.Rate < s.prefer.leastRate {
 		t.Rate = s.prefer.leastRate
 		t.Duration = cmp.Or(m.fixed.Duration, min(t.Duration, max(4*time.Second, time.Duration(mostOperations/t.Rate)*time.Second)))
+	}
+	if len(m.tempos) > 0 {
+		t = choose(random, m.tempos).stretch(t, s.words, m.fixed)
 	}
 	return t
 }

@@ -25,6 +25,12 @@ var scenarios = []option[scenario]{
 	{(*schedule).interruptedSteps, 5},
 }
 
+// unmodifiedScenarios are added for targets with Program.Main. Adding one to scenarios would change
+// what the recorded seeds of all other targets choose.
+var unmodifiedScenarios = []option[scenario]{
+	{(*schedule).backloggedLeaders, 12},
+}
+
 // A preference is what a scenario asks of the rest of the trial. Zero fields ask nothing.
 type preference struct {
 	workload       string
@@ -33,6 +39,7 @@ type preference struct {
 	fewestNodes    bool // only for scenarios whose faults suit any size
 	syncTime       time.Duration
 	interval       time.Duration
+	timeout        time.Duration
 }
 
 // unsyncedWrites cuts the power while syncs are slower than the network, so that an acknowledgment
@@ -98,6 +105,19 @@ func (s *schedule) staleLeaders() {
 	if percent(s.random, 65) {
 		s.addLatency(span{3 * ms, 40 * ms})
 	}
+}
+
+// backloggedLeaders lets the delay of the messages to the leader grow in small steps, until it exceeds
+// an election timeout. The leader then still hears from its followers after they have replaced it.
+func (s *schedule) backloggedLeaders() {
+	mute := s.oneOf("partition:leader-mute")
+	if !s.canLatency || mute == "" {
+		return
+	}
+	s.prefer = preference{workload: "register", leastRate: 400, clientsPerNode: 16, fewestNodes: true, timeout: time.Second}
+	step := span{30 * ms, 80 * ms}.choose(s.random)
+	s.repeat(fmt.Sprintf("latency:leader-in:delay=%v", step), span{1000 * ms, 2000 * ms}, span{3 * step / 2, 3 * step})
+	s.repeat(mute+":silent", span{500 * ms, 1000 * ms}, span{1000 * ms, 1600 * ms})
 }
 
 // laggingFollowers lets a node fall behind, and then disturbs the transfer that brings it up to date.

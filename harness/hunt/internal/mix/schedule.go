@@ -11,10 +11,11 @@ import (
 // A schedule builds the nemesis expression of one seed.
 type schedule struct {
 	vocabulary
-	triggers triggerSource
-	random   *rand.Rand
-	nodes    int // zero if unknown
-	duration time.Duration
+	scenarios []option[scenario]
+	triggers  triggerSource
+	random    *rand.Rand
+	nodes     int // zero if unknown
+	duration  time.Duration
 
 	words        []string
 	usesInterval bool // some words share the trial's interval
@@ -45,7 +46,7 @@ func (s *schedule) draw(virtual, onlyInterval bool) string {
 	case free && len(s.triggers.moments) > 0 && percent(s.random, momentShare):
 		s.interruptedSteps()
 	case free && percent(s.random, scenarioShare):
-		choose(s.random, scenarios)(s)
+		choose(s.random, s.scenarios)(s)
 	}
 	if len(s.words) == 0 {
 		s.prefer = preference{}
