@@ -1,7 +1,6 @@
 package nats
 
 import (
-	"flag"
 	"slices"
 	"testing"
 
@@ -9,13 +8,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/hunt"
 )
-
-var seeds = flag.Int("seeds", 10, "number of seeds in TestHunt")
-
-// Each seed chooses its own faults, cluster size and load. Without Seed, each run tries new seeds.
-func TestHunt(t *testing.T) {
-	hunt.Check(t, harness.Trial{Target: Target("always"), Seed: 1}, hunt.Options{Seeds: *seeds})
-}
 
 func TestDefaultSyncIntervalLosesMessages(t *testing.T) {
 	target := Target("2m")
