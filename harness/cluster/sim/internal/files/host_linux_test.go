@@ -33,8 +33,8 @@ func TestHostFilesAreReadOnly(t *testing.T) {
 	p.escapes(file+advice, unix.SYS_OPENAT, cwd, file, unix.O_WRONLY)
 	p.escapes(file, unix.SYS_OPENAT, cwd, file, unix.O_RDONLY|unix.O_TRUNC)
 	p.escapes(file, unix.SYS_OPENAT, cwd, "out/link", unix.O_RDWR)
-	p.escapes(fresh, unix.SYS_OPENAT, cwd, "../../.."+fresh, unix.O_CREAT, 0o600)
-	p.escapes("/simulated/n1/new", unix.SYS_MKDIRAT, cwd, "../new", 0o700)
+	p.escapes(fresh, unix.SYS_OPENAT, cwd, "../../../.."+fresh, unix.O_CREAT, 0o600)
+	p.escapes("/proc/simulated/n1/new", unix.SYS_MKDIRAT, cwd, "../new", 0o700)
 	p.escapes(fresh, unix.SYS_MKDIRAT, p.open(dir, 0), "new", 0o700)
 	p.escapes(fresh, unix.SYS_SYMLINKAT, "own", cwd, fresh)
 	p.escapes(fresh, unix.SYS_LINKAT, cwd, "own", cwd, fresh, 0)
@@ -73,7 +73,7 @@ func TestSpecialPaths(t *testing.T) {
 	p := newProcess(t, 1)
 	dir := hostDir(p)
 	p.check(os.Symlink("/proc/self/stat", dir+"/stat"))
-	for _, name := range []string{"/proc/self/stat", "/sys", "/dev/../proc", dir + "/stat"} {
+	for _, name := range []string{"/proc/self/stat", "/sys", "/dev/../proc/self", dir + "/stat"} {
 		p.fails(unix.ENOENT, unix.SYS_OPENAT, cwd, name, unix.O_RDONLY)
 	}
 	p.append("/dev/null", "discarded")
@@ -88,7 +88,7 @@ func TestSpecialPaths(t *testing.T) {
 	if bytes.Equal(first, second) {
 		t.Errorf("the random bytes %x came twice", first)
 	}
-	if names := p.list(cwd, "/"); !slices.Equal(names, []string{"dev", "simulated"}) {
+	if names := p.list(cwd, "/"); !slices.Equal(names, []string{"dev", "proc", "simulated"}) {
 		t.Errorf("the root lists %v, want only simulated entries", names)
 	}
 }

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	dataPath = "/simulated/n1/data"
+	dataPath = "/proc/simulated/n1/data"
 	tempPath = "/simulated/n1/tmp"
 	cwd      = unix.AT_FDCWD
 )
