@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -241,10 +242,10 @@ func TestMainMachine(t *testing.T) {
 		w.Close()
 		piped, _ := io.ReadAll(r)
 		_, proc := os.ReadFile("/proc/self/stat")
-		fmt.Println(os.IsNotExist(proc), name, os.Getpid(), addresses, err, device.Name, filepath.Dir(temporary.Name()) == tempDir(p.Node), string(piped))
+		fmt.Println(os.IsNotExist(proc), runtime.NumCPU(), name, os.Getpid(), addresses, err, device.Name, filepath.Dir(temporary.Name()) == tempDir(p.Node), string(piped))
 		select {}
 	}, func(t *testing.T, c *mainCluster) {
-		if want := "true n2 2001 [127.0.0.1/32 127.77.0.2/24] <nil> eth0 true piped\n"; !strings.HasSuffix(c.log(t, "n2"), want) {
+		if want := "true 4 n2 2001 [127.0.0.1/32 127.77.0.2/24] <nil> eth0 true piped\n"; !strings.HasSuffix(c.log(t, "n2"), want) {
 			t.Errorf("got %q, want %q", c.log(t, "n2"), want)
 		}
 	})

@@ -7,6 +7,7 @@ import (
 	"net"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 	"weak"
@@ -150,6 +151,24 @@ func TestMainKillResetsConnections(t *testing.T) {
 		}
 		must(t, echo(c.Address("n1")))
 	})
+}
+
+func TestMainSpins(t *testing.T) {
+	var spun time.Duration
+	simulateMain(t, 1, func(cluster.Place) error {
+		runtime.GOMAXPROCS(4)
+		var done atomic.Bool
+		began := time.Now()
+		time.AfterFunc(100*time.Millisecond, func() { done.Store(true) })
+		for !done.Load() {
+			runtime.Gosched()
+		}
+		spun = time.Since(began)
+		select {}
+	}, func(*testing.T, *mainCluster) {})
+	if spun.Round(10*time.Millisecond) != 100*time.Millisecond || runtime.GOMAXPROCS(0) != 1 {
+		t.Errorf("spun for %v, and GOMAXPROCS is %d", spun, runtime.GOMAXPROCS(0))
+	}
 }
 
 // Some seeds delay goroutines before they lock, so that timers can fire in the middle of a computation.

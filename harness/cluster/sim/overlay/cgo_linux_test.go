@@ -14,7 +14,7 @@ func TestCgoIsAnEscape(t *testing.T) {
 	run := toolchain.Command(t.Context(), "run", "-exec=env "+strings.Join(Environment, " "), "./testdata/cgo", t.TempDir())
 	run.Env = append(run.Env, "CGO_ENABLED=1")
 	output, err := run.CombinedOutput()
-	if text := string(output); err != nil || !strings.HasPrefix(text, "n1 called C code (cgo) in main.serve (main.go:") || strings.Contains(text, "C code ran") {
+	if text := string(output); err != nil || !strings.HasPrefix(text, "n1 called C code (cgo") || !strings.Contains(text, " in main.serve (main.go:") || strings.Contains(text, "C code ran") {
 		t.Errorf("%v:\n%s", err, text)
 	}
 }

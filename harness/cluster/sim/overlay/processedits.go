@@ -60,6 +60,7 @@ var processEdits = []edit{
 	prologue("net/lookup.go", "func (r *Resolver) lookupIPAddr(ctx context.Context, network, host string) ([]IPAddr, error)", "if err := simResolve(&host); err != nil { return nil, err }"),
 	prologue("runtime/time.go", "func time_runtimeNow() (sec int64, nsec int32, mono int64)", "if simInNode() || simInitializing() { return simNow() }"),
 	{"time/time.go", "	mono -= startNano\n", "	if mono < 0 { mono = -mono } else { mono -= startNano }\n"},
+	prologue("runtime/proc.go", "func Gosched()", "if simCurrent() != nil { simSpinVar() }"),
 	// Virtual time starts in the year 2000, before the user's certificates were issued.
 	{"crypto/x509/verify.go", "if now.Before(c.NotBefore) {", "if now.Before(c.NotBefore) && simIdentity() == nil {"},
 
@@ -69,7 +70,7 @@ var processEdits = []edit{
 	{"runtime/panic.go", "\n	preprintpanics(&p)\n", "\n	simCrash(\"panic\", p.arg); preprintpanics(&p)\n"},
 	prologue("runtime/panic.go", "func sync_fatal(s string)", `simCrash("fatal error", s)`),
 	prologue("runtime/panic.go", "func internal_sync_fatal(s string)", `simCrash("fatal error", s)`),
-	prologue("runtime/cgocall.go", "func cgocall(fn, arg unsafe.Pointer) int32", `if simCurrent() != nil { simEscape("called C code (cgo)") }`),
+	prologue("runtime/cgocall.go", "func cgocall(fn, arg unsafe.Pointer) int32", `if simCurrent() != nil { simEscape("called C code (cgo; CGO_ENABLED=0 may avoid that)") }`),
 	prologue("syscall/exec_unix.go", "func forkExec(argv0 string, argv []string, attr *ProcAttr) (pid int, err error)", `if simEscape("started the child process " + argv0) { return 0, EPERM }`),
 
 	// A killed node releases its locks.
@@ -99,6 +100,8 @@ var processEdits = []edit{
 	epilogue("runtime/synctest.go", "beginTurns(gp)", "simBubbles++; defer func() { simBubbles-- }()"),
 	{"runtime/time.go", "	t.unlockAndRun(now, bubble)\n	assertLockHeld(&ts.mu)", "	if simPostpones(t, now) { goto Redo }; t.unlockAndRun(now, bubble)\n	assertLockHeld(&ts.mu)"},
 	prologue("runtime/turns.go", "func bubbleRead(p []byte) bool", "if simInitializing() { return simReadInit(p) }"),
+	prologue("runtime/debug.go", "func GOMAXPROCS(n int) int", "if simCurrent() != nil { return 1 }"),
+	prologue("runtime/debug.go", "func NumCPU() int", "if simInNode() || simInitializing() { return 4 }"),
 	prologue("runtime/mgc.go", "func GC()", "if simInNode() { return }"),
 	prologue("runtime/mheap.go", "func addfinalizer(p unsafe.Pointer, f *funcval, nret uintptr, fint *_type, ot *ptrtype) bool", "if gp := asker(); gp.bubble != nil && gp.bubble.clients != nil { return true }"),
 	prologue("runtime/mheap.go", "func addCleanup(p unsafe.Pointer, c cleanupFn) uint64", "if simIdentity() != nil { return 0 }"),

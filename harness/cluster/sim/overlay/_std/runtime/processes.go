@@ -14,6 +14,9 @@ type simProcess struct {
 	// socketTrap is the number of the socket system call, the only one that starts interception for clients.
 	socketTrap uintptr
 	semaphores []simSemaphore
+	// spins counts the calls of Gosched at the virtual time spunAt.
+	spins  int
+	spunAt int64
 }
 
 // A simHandler is the operating system of a process. It must match hooks.Handler.
@@ -242,6 +245,24 @@ func simCrash(kind string, value any) {
 		}
 		simUnhook(gp.process).Crash(kind, value)
 		goexit1()
+	}
+}
+
+// simSpinVar hides simSpin from the compiler, which forbids write barriers in what exitsyscall calls.
+// That calls Gosched only when it has a P, so they are safe.
+var simSpinVar func()
+
+func init() { simSpinVar = simSpin }
+
+// simSpin lets virtual time pass if the caller's process keeps calling Gosched. It is probably waiting
+// for a goroutine that sleeps or syncs.
+func simSpin() {
+	p, now := simCurrent(), getg().bubble.now
+	if p.spunAt != now {
+		p.spins, p.spunAt = 0, now
+	}
+	if p.spins++; p.spins > 200 {
+		timeSleep(200e3)
 	}
 }
 
