@@ -71,8 +71,10 @@ func (f *File) Backing() Backing { return f.backing }
 func (f *File) Close() {
 	f.disk.mu.Lock()
 	defer f.disk.mu.Unlock()
-	f.handles--
-	f.disk.leave(f)
+	if f.handles > 0 { // otherwise CloseFiles came first
+		f.handles--
+		f.disk.leave(f)
+	}
 }
 
 // WriteAt implements io.WriterAt. On a full disk it can still overwrite the file's sectors.
