@@ -29,18 +29,28 @@ func value(n int) []byte {
 	return bytes.Repeat([]byte(strconv.Itoa(n)+","), 1+rand.New(rand.NewPCG(uint64(n), 0)).IntN(1500))
 }
 
-// serve opens an engine, checks that its content is the result of some number of commits, and
-// prints that number. It then makes more commits, prints the number of each, and waits to be killed.
+// serve runs commit in the working directory, prints each number, and waits to be killed.
 // The arguments are the engine, whether it syncs, and how many commits to make.
 func serve(args []string) error {
 	commits, err := strconv.Atoi(args[2])
 	if err != nil {
 		return err
 	}
-	s, err := engines[args[0]].open(args[1] == "true")
+	s, err := engines[args[0]].open(".", args[1] == "true")
 	if err != nil {
 		return err
 	}
+	if err := commit(s, commits, func(n int) { fmt.Println(n) }); err != nil {
+		return err
+	}
+	for {
+		syscall.Pause()
+	}
+}
+
+// commit checks that the content of a store is the result of some number of commits, and reports that
+// number. It then makes more commits and reports the number of each.
+func commit(s store, commits int, report func(n int)) error {
 	pairs, err := s.load()
 	if err != nil {
 		return err
@@ -57,16 +67,14 @@ func serve(args []string) error {
 	if !maps.EqualFunc(pairs, want, bytes.Equal) {
 		return fmt.Errorf("the keys %v or their values are not those after commit %d", slices.Sorted(maps.Keys(pairs)), last)
 	}
-	fmt.Println(last)
+	report(last)
 	for n := last + 1; n <= last+commits; n++ {
 		if err := s.commit(strconv.Itoa(n), value(n), strconv.Itoa(n-window)); err != nil {
 			return err
 		}
-		fmt.Println(n)
+		report(n)
 	}
-	for {
-		syscall.Pause()
-	}
+	return nil
 }
 
 // powerLosses runs an engine through a series of power losses, some while it is idle and some

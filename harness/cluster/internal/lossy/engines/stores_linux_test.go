@@ -4,6 +4,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -11,7 +12,7 @@ import (
 	_ "modernc.org/sqlite"
 )
 
-// A store is a database in the working directory.
+// A store is a database.
 type store interface {
 	// commit atomically sets one key and deletes another.
 	commit(key string, value []byte, deleted string) error
@@ -19,9 +20,9 @@ type store interface {
 	load() (map[string][]byte, error)
 }
 
-// An engine opens a store, with syncing on or off.
+// An engine opens a store in a directory, with syncing on or off.
 type engine struct {
-	open func(sync bool) (store, error)
+	open func(dir string, sync bool) (store, error)
 	// mayLose is how many of the last commits the engine does not promise to keep.
 	mayLose int
 }
@@ -42,13 +43,13 @@ type sqliteStore struct {
 	commits int
 }
 
-func sqlite(journal, synchronous string) func(bool) (store, error) {
-	return func(sync bool) (store, error) {
+func sqlite(journal, synchronous string) func(string, bool) (store, error) {
+	return func(dir string, sync bool) (store, error) {
 		level := "off"
 		if sync {
 			level = synchronous
 		}
-		db, err := sql.Open("sqlite", "db")
+		db, err := sql.Open("sqlite", filepath.Join(dir, "db"))
 		if err != nil {
 			return nil, err
 		}
@@ -101,8 +102,8 @@ type boltStore struct{ db *bbolt.DB }
 
 var bucket = []byte("pairs")
 
-func openBolt(sync bool) (store, error) {
-	db, err := bbolt.Open("db", 0o600, &bbolt.Options{NoSync: !sync, NoGrowSync: !sync})
+func openBolt(dir string, sync bool) (store, error) {
+	db, err := bbolt.Open(filepath.Join(dir, "db"), 0o600, &bbolt.Options{NoSync: !sync, NoGrowSync: !sync})
 	return boltStore{db}, err
 }
 
@@ -142,9 +143,9 @@ type quietLogger struct{ pebble.Logger }
 
 func (quietLogger) Infof(string, ...any) {}
 
-func openPebble(sync bool) (store, error) {
+func openPebble(dir string, sync bool) (store, error) {
 	// A small memtable makes flushes, compactions and recycled logs frequent.
-	db, err := pebble.Open(".", &pebble.Options{MemTableSize: 32 << 10, Logger: quietLogger{pebble.DefaultLogger}})
+	db, err := pebble.Open(dir, &pebble.Options{MemTableSize: 32 << 10, Logger: quietLogger{pebble.DefaultLogger}})
 	return pebbleStore{db, &pebble.WriteOptions{Sync: sync}}, err
 }
 
