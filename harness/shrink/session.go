@@ -149,6 +149,9 @@ func (s *session) replay(dir string) pool.Outcome { return s.pool.Send(spec.Tria
 
 // violates implements Search.Violates.
 func (s *session) violates(_ context.Context, candidate *history.Run) bool {
+	if s.finding.Violation.Anomaly == anomaly.NoRecovery && !outlastsRecovery(candidate, s.finding.Run) {
+		return false
+	}
 	dir, err := s.pool.TempDir()
 	if err == nil {
 		defer os.RemoveAll(dir)
