@@ -2,6 +2,7 @@
 package nats
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -68,8 +69,8 @@ func (c client) Add(ctx context.Context, element int64) error {
 
 func (c client) Elements(ctx context.Context) (elements []int64, err error) {
 	info, err := c.js().StreamInfo("set", &nats.StreamInfoRequest{SubjectsFilter: ">"}, nats.Context(ctx))
-	if err != nil {
-		return nil, err
+	if err != nil || info.Cluster.Leader == "" { // a restarted server may answer before it has a leader
+		return nil, cmp.Or(err, nats.ErrNoResponders)
 	}
 	for subject := range info.State.Subjects {
 		element, _ := harness.ValueCodec{}.Decode(subject[len("set."):]) // garbage becomes 0, which no client adds
