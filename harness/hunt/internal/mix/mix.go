@@ -242,7 +242,7 @@ func (m *Mix) draw(random *rand.Rand, learned knowledge) spec.Trial {
 		t.Duration = cmp.Or(m.fixed.Duration, min(t.Duration, max(4*time.Second, time.Duration(mostOperations/t.Rate)*time.Second)))
 	}
 	if len(m.tempos) > 0 {
-		t = choose(random, m.tempos).stretch(t, s.words, m.fixed)
+		t = cmp.Or(s.prefer.tempo, choose(random, m.tempos)).stretch(t, s.words, m.fixed)
 	}
 	return t
 }

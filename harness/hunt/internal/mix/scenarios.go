@@ -29,6 +29,7 @@ var scenarios = []option[scenario]{
 // what the recorded seeds of all other targets choose.
 var unmodifiedScenarios = []option[scenario]{
 	{(*schedule).backloggedLeaders, 12},
+	{(*schedule).crashesUnderLoad, 12},
 }
 
 // A preference is what a scenario asks of the rest of the trial. Zero fields ask nothing.
@@ -40,6 +41,7 @@ type preference struct {
 	syncTime       time.Duration
 	interval       time.Duration
 	timeout        time.Duration
+	tempo          tempo
 }
 
 // unsyncedWrites cuts the power while syncs are slower than the network, so that an acknowledgment
@@ -50,6 +52,13 @@ func (s *schedule) unsyncedWrites() {
 	if percent(s.random, 40) {
 		s.repeat(s.oneOf("slowdisk", "partition:follower", "powerloss:one"), outage, span{500 * ms, 1500 * ms})
 	}
+}
+
+// crashesUnderLoad restarts followers while they apply many writes, so that a kill can fall between
+// two steps that must be durable together. The leader stays, so the system's timeouts do not matter.
+func (s *schedule) crashesUnderLoad() {
+	s.prefer = preference{workload: "set", leastRate: 1000, fewestNodes: true, syncTime: 200 * time.Microsecond, tempo: 1}
+	s.repeat(s.oneOf("kill:follower"), span{ms, 10 * ms}, span{200 * ms, 400 * ms})
 }
 
 // contestedElections makes several nodes campaign at once while one voter restarts again and again.
