@@ -18,10 +18,14 @@ var (
 
 // Each seed chooses its own faults, cluster size and load.
 func TestHunt(t *testing.T) {
-	options := hunt.Options{Seeds: *seeds, For: *length, KeepGoing: *keepGoing, RepeatEvery: *repeatEvery}
-	options.Parallel = flag.Lookup("test.parallel").Value.(flag.Getter).Get().(int)
-	if options.Seeds == 0 && options.For == 0 {
-		options.Seeds = 10
+	hunt.Check(t, harness.Trial{Target: Target(""), Seed: *seed}, options())
+}
+
+func options() hunt.Options {
+	o := hunt.Options{Seeds: *seeds, For: *length, KeepGoing: *keepGoing, RepeatEvery: *repeatEvery}
+	o.Parallel = flag.Lookup("test.parallel").Value.(flag.Getter).Get().(int)
+	if o.Seeds == 0 && o.For == 0 {
+		o.Seeds = 10
 	}
-	hunt.Check(t, harness.Trial{Target: Target(""), Seed: *seed}, options)
+	return o
 }

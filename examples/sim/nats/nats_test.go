@@ -1,7 +1,6 @@
 package nats
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -13,7 +12,12 @@ func TestDefaultSyncIntervalLosesMessages(t *testing.T) {
 	target := Target("2m")
 	target.Claim.Expect = anomaly.OfLostLog()
 	result := hunt.Check(t, harness.Trial{Target: target, Seed: 1}, hunt.Options{Seeds: 10})
-	if !slices.ContainsFunc(result.Findings, func(f hunt.Finding) bool { return f.Violation.Anomaly == anomaly.LostCommit }) {
-		t.Errorf("found no %s", anomaly.LostCommit)
+	for _, finding := range result.Findings {
+		for _, example := range append(finding.Others, finding.Example) {
+			if example.Violation.Anomaly == anomaly.LostCommit {
+				return
+			}
+		}
 	}
+	t.Errorf("found no %s", anomaly.LostCommit)
 }

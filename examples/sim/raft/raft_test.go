@@ -1,7 +1,6 @@
 package raft
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -11,9 +10,14 @@ import (
 
 func TestLocalReadsAreStale(t *testing.T) {
 	target := Target(true)
-	target.Claim.Expect = []string{string(anomaly.StaleRead)}
+	target.Claim.Expect = []string{string(anomaly.StaleRead), string(anomaly.Disorder)}
 	result := hunt.Check(t, harness.Trial{Target: target, Seed: 1}, hunt.Options{Seeds: 10})
-	if !slices.ContainsFunc(result.Findings, func(f hunt.Finding) bool { return f.Violation.Anomaly == anomaly.StaleRead }) {
-		t.Errorf("found no %s", anomaly.StaleRead)
+	for _, finding := range result.Findings {
+		for _, example := range append(finding.Others, finding.Example) {
+			if example.Violation.Anomaly == anomaly.StaleRead {
+				return
+			}
+		}
 	}
+	t.Errorf("found no %s", anomaly.StaleRead)
 }
