@@ -22,6 +22,7 @@ var edits = []edit{
 	{"runtime/proc.go", "	casgstatus(gp, _Grunning, _Gdead)\n", "	casgstatus(gp, _Grunning, _Gdead); endTurn(gp)\n"},
 	{"runtime/proc.go", "	if preempted && sched.gcwaiting.Load() {\n", "	if !preempted && yieldsTurn(gp) { schedule() }; if preempted && sched.gcwaiting.Load() {\n"},
 	{"runtime/proc.go", "	runqput(pp, gp, false)\n	schedule()\n", "	if !yieldsTurn(gp) { runqput(pp, gp, false) }\n	schedule()\n"},
+	{"runtime/proc.go", "		gogo(&gp.sched) // never return\n	}\n	goschedImpl(gp, false)\n", "		gogo(&gp.sched)\n	}\n	goschedImpl(gp, true)\n"}, // a preemption during a large allocation
 	{"runtime/coro.go", "		bubble.incActive()\n", "		bubble.incActive(); liftTurn(gp)\n"},
 	{"runtime/coro.go", "		bubble.decActive()\n", "		turns.holder.set(gnext); bubble.decActive()\n"},
 

@@ -49,6 +49,11 @@ func beginTurns(root *g) {
 	turns.holder.set(root)
 }
 
+// firstSettled is the address from which the first bubble allocates.
+//
+//go:linkname firstSettled runtime.firstSettled
+var firstSettled uintptr
+
 // settleHeap has what is allocated from now on lie at the same addresses, whatever the process
 // did before, as long as garbage is collected at the same moments: maps of pointers are ordered
 // by them. It uses up all room below a round address, of pages and then of objects of each size.
@@ -60,6 +65,11 @@ func settleHeap() {
 	}
 	const round = 16 << 20
 	from := alignUp(mheap_.curArena.base, round)
+	if firstSettled == 0 {
+		firstSettled = from
+	} else if from-firstSettled > 256<<20 {
+		return // Only the first bubble must repeat. At the memory limit, the loops below would never end.
+	}
 	for uintptr(mallocgc(pageSize, nil, false)) < from {
 	}
 	var pointer any = unsafe.Pointer(nil)
