@@ -156,12 +156,8 @@ func edited(goroot string) (map[string]string, error) {
 // apply makes the edits in files, to which it adds the toolchain's sources as needed.
 func apply(files map[string]string, edits []edit, goroot string) error {
 	for _, e := range edits {
-		if _, read := files[e.file]; !read {
-			text, err := os.ReadFile(filepath.Join(goroot, "src", e.file))
-			if err != nil {
-				return err
-			}
-			files[e.file] = string(text)
+		if err := load(files, e.file, goroot); err != nil {
+			return err
 		}
 		if n := strings.Count(files[e.file], e.old); n != 1 {
 			return fmt.Errorf("expected %q once in src/%s, found it %d times", strings.TrimSpace(e.old), e.file, n)
@@ -169,6 +165,16 @@ func apply(files map[string]string, edits []edit, goroot string) error {
 		files[e.file] = strings.Replace(files[e.file], e.old, e.new, 1)
 	}
 	return nil
+}
+
+// load adds one of the toolchain's sources to files, unless it is there.
+func load(files map[string]string, name, goroot string) error {
+	if _, loaded := files[name]; loaded {
+		return nil
+	}
+	text, err := os.ReadFile(filepath.Join(goroot, "src", name))
+	files[name] = string(text)
+	return err
 }
 
 // write writes the files into the directory, and returns the flags that have them take the

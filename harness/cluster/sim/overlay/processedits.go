@@ -3,8 +3,10 @@ package overlay
 import (
 	"embed"
 	"fmt"
+	"go/version"
 	"io/fs"
 	"maps"
+	"slices"
 	"strings"
 )
 
@@ -85,8 +87,8 @@ var processEdits = []edit{
 
 	// Each process has its own copy of global semaphores and HTTP connection pools.
 	{"runtime/proc.go", "		doInit(m.inittasks)\n", "		getg().process = &simInit; doInit(m.inittasks); getg().process = nil\n"},
-	epilogue("runtime/chan.go", "	elemsize uint16", "semaphore bool"),
-	epilogue("runtime/chan.go", "	c.dataqsiz = uint(size)", "c.semaphore = simIsSemaphore(c)"),
+	epilogue("runtime/chan.go", "	elemsize uint16", "semaphore bool; serial uintptr"),
+	epilogue("runtime/chan.go", "	c.dataqsiz = uint(size)", "c.semaphore, c.serial = simIsSemaphore(c), simChannelSerial()"),
 	prologue("runtime/chan.go", "func chansend(c *hchan, ep unsafe.Pointer, block bool, callerpc uintptr) bool", "c = simChannel(c)"),
 	prologue("runtime/chan.go", "func chanrecv(c *hchan, ep unsafe.Pointer, block bool) (selected, received bool)", "c = simChannel(c)"),
 	prologue("runtime/chan.go", "func closechan(c *hchan)", "c = simChannel(c)"),
@@ -100,15 +102,47 @@ var processEdits = []edit{
 	epilogue("runtime/synctest.go", "beginTurns(gp)", "simBubbles++; defer func() { simBubbles-- }()"),
 	{"runtime/time.go", "	t.unlockAndRun(now, bubble)\n	assertLockHeld(&ts.mu)", "	if simPostpones(t, now) { goto Redo }; t.unlockAndRun(now, bubble)\n	assertLockHeld(&ts.mu)"},
 	prologue("runtime/turns.go", "func bubbleRead(p []byte) bool", "if simInitializing() { return simReadInit(p) }"),
+	prologue("runtime/select.go", "func (c *hchan) sortkey() uintptr", "if c.serial != 0 { return c.serial }"),
 	prologue("runtime/debug.go", "func GOMAXPROCS(n int) int", "if simCurrent() != nil { return 1 }"),
 	prologue("runtime/debug.go", "func NumCPU() int", "if simInNode() || simInitializing() { return 4 }"),
-	prologue("runtime/mgc.go", "func GC()", "if simInNode() { return }"),
+	prologue("runtime/mgc.go", "func GC()", "if simInNode() { return }; defer simForgetSerials()"),
 	prologue("runtime/mheap.go", "func addfinalizer(p unsafe.Pointer, f *funcval, nret uintptr, fint *_type, ot *ptrtype) bool", "if gp := asker(); gp.bubble != nil && gp.bubble.clients != nil { return true }"),
 	prologue("runtime/mheap.go", "func addCleanup(p unsafe.Pointer, c cleanupFn) uint64", "if simIdentity() != nil { return 0 }"),
 	prologue("os/exec.go", "func Getpid() int", "if simInNode() { return simPID() }"),
 	prologue("os/file_unix.go", "func tempDir() string", "if simInNode() { return simTempDir() }"),
 	prologue("os/signal/signal.go", "func Notify(c chan<- os.Signal, sig ...os.Signal)", "if simInNode() { return }"),
 	prologue("os/signal/signal.go", "func cancel(sigs []os.Signal, action func(int))", "if simInNode() { return }"),
+}
+
+// hashEdits make maps hash pointers by serial number; see _std/runtime/stablehash.go. Unlike other
+// edits, each replaces any number of occurrences.
+var hashEdits = []edit{
+	{"internal/runtime/maps/map.go", "typ.Hasher(", "hashKey(typ, "},
+	{"internal/runtime/maps/table.go", "typ.Hasher(", "hashKey(typ, "},
+	{"internal/runtime/maps/runtime.go", "typ.Hasher(", "hashKey(typ, "},
+	{"internal/runtime/maps/runtime_fast64.go", "typ.Hasher(", "hashKey(typ, "}, // Go 1.26
+	{"internal/runtime/maps/runtime_fast64.go", "if memHashAESImplemented && UseAeshash {", // Go 1.27
+		"if usesStableHash(typ) { k := key; hash = hashKey(typ, abi.NoEscape(unsafe.Pointer(&k)), m.seed) } else if memHashAESImplemented && UseAeshash {"},
+	{"internal/sync/hashtriemap.go", "= mapType.Hasher", "= simHasher(mapType)"},
+	{"runtime/proc.go", "	doInit(runtime_inittasks)", "	simUseStableHash(); doInit(runtime_inittasks)"},
+}
+
+// hashedVersions are the releases for which hashEdits cover every place that hashes a key. Missing one
+// would corrupt maps, so other releases keep hashing addresses.
+var hashedVersions = []string{"go1.26", "go1.27"}
+
+func (env goEnv) applyHashEdits(files map[string]string) error {
+	release, _, _ := strings.Cut(env.GOVERSION, " ") // experiments may follow
+	if !slices.Contains(hashedVersions, version.Lang(release)) {
+		return nil
+	}
+	for _, e := range hashEdits {
+		if err := load(files, e.file, env.GOROOT); err != nil {
+			return err
+		}
+		files[e.file] = strings.ReplaceAll(files[e.file], e.old, e.new)
+	}
+	return nil
 }
 
 // mismatchFile tells package hooks why the runtime lacks processEdits.
@@ -127,6 +161,9 @@ func (env goEnv) withProcesses(base map[string]string) (map[string]string, error
 	if err := apply(files, processEdits, env.GOROOT); err != nil {
 		base["runtime/mismatch.go"] = fmt.Sprintf(mismatchFile, env.cannotPatch(err))
 		return base, nil
+	}
+	if err := env.applyHashEdits(files); err != nil {
+		return nil, err
 	}
 	return files, fs.WalkDir(processFiles, "_std", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {

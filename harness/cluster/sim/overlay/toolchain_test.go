@@ -66,7 +66,7 @@ func copyEditedFiles(t *testing.T, dir string) string {
 	env, err := selectedIn(t.Context(), ".")
 	must(t, err)
 	goroot := filepath.Join(dir, "toolchain")
-	for _, e := range slices.Concat(edits, processEdits) {
+	for _, e := range slices.Concat(edits, processEdits, hashEdits) {
 		if e.file == "runtime/turns.go" {
 			continue
 		}

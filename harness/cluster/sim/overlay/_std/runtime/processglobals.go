@@ -70,7 +70,7 @@ func simOwnSemaphore(c *hchan) *hchan {
 	}
 	own := &hchan{
 		qcount: c.qcount, dataqsiz: c.dataqsiz, sendx: c.sendx, recvx: c.recvx, closed: c.closed,
-		elemsize: c.elemsize, elemtype: c.elemtype, bubble: getg().bubble,
+		elemsize: c.elemsize, elemtype: c.elemtype, bubble: getg().bubble, serial: simChannelSerial(),
 	}
 	size := uintptr(c.dataqsiz) * uintptr(c.elemsize)
 	own.buf = unsafe.Pointer(&make([]byte, size+1)[0])

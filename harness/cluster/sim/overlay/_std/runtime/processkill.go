@@ -131,7 +131,7 @@ func simDestroy(gp *g) {
 type simLock struct {
 	lock    simUnlocker
 	process *simProcess
-	locker  *g
+	locker  uint64 // the goroutine's ID; its g may have been reused
 }
 
 type simUnlocker interface{ Unlock() }
@@ -157,7 +157,7 @@ func simBeginLock() bool {
 // never makes a kill land in a critical section.
 func simStall(gp *g) {
 	for _, held := range gp.bubble.held {
-		if held.locker == gp {
+		if held.locker == gp.goid {
 			return
 		}
 	}
@@ -179,7 +179,7 @@ func simEndLock(lock simUnlocker, acquired bool) {
 	}
 	gp.unhooked, gp.locking = false, false
 	if acquired {
-		gp.bubble.held = append(gp.bubble.held, simLock{lock, simCurrent(), gp})
+		gp.bubble.held = append(gp.bubble.held, simLock{lock, simCurrent(), gp.goid})
 	}
 }
 
