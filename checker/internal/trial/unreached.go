@@ -72,7 +72,7 @@ func requestedFamilies(nemesis string) map[string]bool {
 }
 
 const (
-	clockAdvice = "Read the time of day from Env.Now instead of time.Now, or remove clock from the nemesis."
+	clockAdvice = "In Program.Run, read the time of day from Env.Now instead of time.Now, or remove clock from the nemesis."
 	syncAdvice  = "Configure the system to sync, or use powerloss to see what it loses."
 )
 

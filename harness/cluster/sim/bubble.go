@@ -25,7 +25,12 @@ const (
 	// collected is after how many beats a process that repeats collects garbage. It may not
 	// whenever it wants to: what is allocated next would lie elsewhere in each run.
 	collected = 120
+	// startsPerCollection is after how many starts it also does, because real servers allocate large buffers then.
+	startsPerCollection = 6
 )
+
+// starts counts the starts of Program.Main in this process.
+var starts atomic.Int64
 
 // A bubble is one of package synctest: goroutines in virtual time.
 type bubble struct {
@@ -123,10 +128,12 @@ func (b *bubble) aside(job func()) {
 func (b *bubble) beat(ctx, inner context.Context, cancel context.CancelCauseFunc) {
 	ticker := time.NewTicker(beat)
 	defer ticker.Stop()
+	collectedAt := starts.Load()
 	for {
 		select {
 		case <-ticker.C:
-			if b.beats.Add(1)%collected == 0 && overlay.Repeats() {
+			if b.beats.Add(1)%collected == 0 && overlay.Repeats() || starts.Load() >= collectedAt+startsPerCollection {
+				collectedAt = starts.Load()
 				b.aside(runtime.GC)
 			}
 			if ctx.Err() != nil {

@@ -76,6 +76,9 @@ func (n *node) program() (cluster.Program, error) {
 }
 
 func (n *node) start() error {
+	if n.machine != nil {
+		n.machine.prepare()
+	}
 	program, err := n.program()
 	if err != nil {
 		return err

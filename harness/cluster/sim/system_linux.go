@@ -111,9 +111,15 @@ func (sys *system) close() error {
 
 func (m *machine) storage() storage { return m.disk }
 
+// prepare gives the data directory a new path for the next start. Pebble, for one, keeps the paths that
+// it has locked in a global variable, which survives a kill.
+func (m *machine) prepare() {
+	m.node.place.Data = m.disk.Alias(fmt.Sprint(m.node.place.Node, ".", starts.Add(1)))
+}
+
 // boot starts a life of Program.Main. The caller holds the node's mu.
 func (m *machine) boot(ctx context.Context, l *life, program cluster.Program) error {
-	n, name := m.node, m.node.place.Node
+	n, name, place := m.node, m.node.place.Node, m.node.place
 	table, err := m.disk.Start(program, l.log, l.log)
 	if err != nil {
 		return err
@@ -128,7 +134,7 @@ func (m *machine) boot(ctx context.Context, l *life, program cluster.Program) er
 	belong(n.number)
 	go func() {
 		pprof.SetGoroutineLabels(ctx)
-		process.Run(func() error { return program.Main(n.place) })
+		process.Run(func() error { return program.Main(place) })
 	}()
 	belong(0)
 	return nil

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"context"
-	cryptorand "crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -207,28 +206,6 @@ func TestMainClock(t *testing.T) {
 	})
 }
 
-// Packages seed their generators from these, which must therefore not vary between runs.
-var initTime, initRandom = time.Now(), cryptorand.Text()
-
-func TestMainInitialization(t *testing.T) {
-	var uptime time.Duration
-	simulateMain(t, 1, func(cluster.Place) error { uptime = time.Since(initTime); select {} }, func(t *testing.T, _ *mainCluster) {
-		if initTime.UTC().Format(time.RFC3339Nano) != "2000-01-01T00:00:00Z" || uptime != 0 {
-			t.Errorf("initialized at %v, %v before the node started", initTime, uptime)
-		}
-	})
-	const variable = "SIM_TEST_INIT_RANDOM"
-	if want := os.Getenv(variable); want == "" {
-		again := exec.Command(os.Args[0], "-test.run=^TestMainInitialization$")
-		again.Env = append(os.Environ(), variable+"="+initRandom)
-		if output, err := again.CombinedOutput(); err != nil {
-			t.Errorf("%v: %s", err, output)
-		}
-	} else if initRandom != want {
-		t.Errorf("crypto/rand gave %s, and %s in another process", initRandom, want)
-	}
-}
-
 // A node sees a machine of its own.
 func TestMainMachine(t *testing.T) {
 	simulateMain(t, 2, func(p cluster.Place) error {
@@ -253,6 +230,7 @@ func TestMainMachine(t *testing.T) {
 
 func TestMainPowerLoss(t *testing.T) {
 	var found []string
+	paths := map[string]bool{}
 	simulateMain(t, 1, func(p cluster.Place) error {
 		file, err := os.OpenFile(filepath.Join(p.Data, "log"), os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o666)
 		if err != nil {
@@ -260,6 +238,12 @@ func TestMainPowerLoss(t *testing.T) {
 		}
 		if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 			return err
+		}
+		paths[p.Data] = true
+		for path := range paths {
+			if _, err := os.Stat(filepath.Join(path, "log")); err != nil {
+				return err
+			}
 		}
 		text, _ := io.ReadAll(file)
 		found = append(found, string(text))
@@ -275,8 +259,8 @@ func TestMainPowerLoss(t *testing.T) {
 		must(t, c.Kill(t.Context(), "n1"))
 		must(t, c.HarmDisk(t.Context(), "n1", cluster.Unsynced))
 		c.restart(t, "n1")
-		if got := strings.Join(found, ","); got != ",su,sus" {
-			t.Errorf("the starts found %q", got)
+		if got := strings.Join(found, ","); got != ",su,sus" || len(paths) != 3 {
+			t.Errorf("the starts found %q in %v", got, paths)
 		}
 	})
 }

@@ -19,5 +19,6 @@ type (
 
 func (*simulation) startSystem(uint64) error                        { return errNeedsLinux }
 func (*system) close() error                                        { return nil }
+func (*machine) prepare()                                           {}
 func (*machine) storage() storage                                   { return nil }
 func (*machine) boot(context.Context, *life, cluster.Program) error { return errNeedsLinux }

@@ -25,9 +25,8 @@ func TestWithPatchedRuntime(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// With GOGC=off, each simulation in a process takes more memory than the one before.
 	test := toolchain.Command(t.Context(), "test", "-vet=off", "-run=^TestSimulated", "-count=1", "-v",
-		"-exec=env "+strings.Join(overlay.Environment, " ")+" GOGC=100", ".", "-seeds", strconv.Itoa(*seeds))
+		"-exec=env "+strings.Join(overlay.Environment, " "), ".", "-seeds", strconv.Itoa(*seeds))
 	test.Env = append(test.Env, "CGO_ENABLED=0")
 	output, err := test.CombinedOutput()
 	if err != nil || strings.Contains(string(output), "--- SKIP") || !strings.Contains(string(output), "--- PASS: TestSimulated") {
@@ -36,9 +35,6 @@ func TestWithPatchedRuntime(t *testing.T) {
 }
 
 const node = "n1"
-
-// lives counts the starts of engines in all simulations.
-var lives int
 
 // simulate calls drive with a simulated cluster of one node, which has not been started. It returns
 // the error of drive, or else how the node ended if it was not killed.
@@ -81,14 +77,7 @@ var errLost = errors.New("commits were lost")
 func simulatedCrashes(t *testing.T, name string, sync bool, seed uint64, faults ...cluster.Harm) error {
 	var reports []int // of the current life
 	main := func(place cluster.Place) error {
-		// Pebble records the paths that it has locked in a global variable, which survives a kill.
-		// So each life uses another path to the same directory.
-		lives++
-		alias := filepath.Join(os.TempDir(), strconv.Itoa(lives))
-		if err := os.Symlink(place.Data, alias); err != nil {
-			return err
-		}
-		s, err := engines[name].open(alias, sync)
+		s, err := engines[name].open(place.Data, sync)
 		if err != nil {
 			return err
 		}

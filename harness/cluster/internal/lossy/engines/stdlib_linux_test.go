@@ -24,7 +24,11 @@ func TestSimulatedStandardLibrary(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			result := errors.New("the node did not finish")
 			main := func(place cluster.Place) error {
-				result = use(place.Data)
+				data, err := filepath.EvalSymlinks(place.Data)
+				if err != nil {
+					return err
+				}
+				result = use(data)
 				select {}
 			}
 			err := simulate(t, 1, main, func(ctx context.Context, c cluster.Cluster) error {

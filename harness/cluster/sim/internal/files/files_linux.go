@@ -71,6 +71,15 @@ func NewDisk(config Config) (*Disk, error) {
 	return d, nil
 }
 
+// Alias returns another path to the data directory. It leads through a new symbolic link with the given
+// name, which is beside the directory's parent.
+func (d *Disk) Alias(name string) string {
+	parent, symlink := d.data.parent, d.newInode(hostZone, unix.S_IFLNK|0o777)
+	symlink.target = parent.name
+	parent.parent.link(name, symlink)
+	return path.Join(symlink.path(), d.data.name)
+}
+
 // Harm injects a disk fault. If the fault is AtRest, the last Table must have been released.
 func (d *Disk) Harm(harm cluster.Harm) error { return d.faults.Harm(harm) }
 

@@ -29,6 +29,7 @@ func nextAddress(length uintptr) uintptr {
 type mapping struct {
 	start, end uintptr
 	shared     *inode // the file, if the mapping is MAP_SHARED
+	anonymous  bool
 }
 
 func pages(start, length uintptr) mapping {
@@ -59,10 +60,10 @@ func (t *Table) forget(area mapping) {
 	var kept []mapping
 	for _, m := range t.mappings {
 		if m.start < area.start {
-			kept = append(kept, mapping{m.start, min(m.end, area.start), m.shared})
+			kept = append(kept, mapping{m.start, min(m.end, area.start), m.shared, m.anonymous})
 		}
 		if m.end > area.end {
-			kept = append(kept, mapping{max(m.start, area.end), m.end, m.shared})
+			kept = append(kept, mapping{max(m.start, area.end), m.end, m.shared, m.anonymous})
 		}
 	}
 	t.mappings = kept
@@ -94,7 +95,7 @@ func (t *Table) mmap(c *syscalls.Call) (uintptr, error) {
 		return 0, errno
 	}
 	m := pages(address, length)
-	m.shared = shared
+	m.shared, m.anonymous = shared, fd < 0
 	if flags&unix.MAP_FIXED != 0 {
 		t.forget(m)
 	}

@@ -62,8 +62,8 @@ func TestMappingsHaveConsecutiveAddresses(t *testing.T) {
 		t.Error("a process has unmapped the memory of another")
 	}
 	p.restart()
-	if isMapped(second) || isMapped(second+2*page) {
-		t.Error("a mapping has outlived its process")
+	if !isMapped(second) || !isMapped(second+2*page) {
+		t.Error("anonymous memory, which globals may refer to, was unmapped with its process")
 	}
 }
 

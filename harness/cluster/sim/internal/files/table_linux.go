@@ -48,7 +48,9 @@ func newTable(d *Disk, stdout, stderr io.Writer) *Table {
 // Do never resume.
 func (t *Table) Release() {
 	for _, m := range t.mappings {
-		_, _, _ = unix.Syscall(unix.SYS_MUNMAP, m.start, m.end-m.start, 0) // cannot fail for a whole mapping
+		if !m.anonymous { // a global allocator may still hand that out
+			_, _, _ = unix.Syscall(unix.SYS_MUNMAP, m.start, m.end-m.start, 0) // cannot fail for a whole mapping
+		}
 	}
 	for _, f := range slices.Concat(t.standard[:], t.files) {
 		t.drop(f)
