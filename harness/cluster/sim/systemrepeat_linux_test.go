@@ -41,7 +41,7 @@ func TestMainLargeAllocationDoesNotYield(t *testing.T) {
 }
 
 // Packages seed their generators from these, which must therefore not vary between runs.
-var initTime, initRandom = time.Now(), cryptorand.Text()
+var initTime, initRandom = time.Now(), fmt.Sprint(cryptorand.Text(), os.Getpid())
 
 func TestMainInitialization(t *testing.T) {
 	var uptime time.Duration
@@ -58,7 +58,7 @@ func TestMainInitialization(t *testing.T) {
 			t.Errorf("%v: %s", err, output)
 		}
 	} else if initRandom != want {
-		t.Errorf("crypto/rand gave %s, and %s in another process", initRandom, want)
+		t.Errorf("crypto/rand and the PID gave %s, and %s in another process", initRandom, want)
 	}
 }
 

@@ -108,7 +108,7 @@ var processEdits = []edit{
 	prologue("runtime/mgc.go", "func GC()", "if simInNode() { return }; defer simForgetSerials()"),
 	prologue("runtime/mheap.go", "func addfinalizer(p unsafe.Pointer, f *funcval, nret uintptr, fint *_type, ot *ptrtype) bool", "if gp := asker(); gp.bubble != nil && gp.bubble.clients != nil { return true }"),
 	prologue("runtime/mheap.go", "func addCleanup(p unsafe.Pointer, c cleanupFn) uint64", "if simIdentity() != nil { return 0 }"),
-	prologue("os/exec.go", "func Getpid() int", "if simInNode() { return simPID() }"),
+	prologue("os/exec.go", "func Getpid() int", "if pid := simPID(); pid != 0 { return pid }"),
 	prologue("os/file_unix.go", "func tempDir() string", "if simInNode() { return simTempDir() }"),
 	prologue("os/signal/signal.go", "func Notify(c chan<- os.Signal, sig ...os.Signal)", "if simInNode() { return }"),
 	prologue("os/signal/signal.go", "func cancel(sigs []os.Signal, action func(int))", "if simInNode() { return }"),

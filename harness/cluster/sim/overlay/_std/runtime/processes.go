@@ -210,8 +210,18 @@ func simLookup(host string) (address string, simulated bool) {
 //go:linkname simTempDir
 func simTempDir() string { return getg().process.handler.TempDir() }
 
+// simPID returns the caller's process ID, or 0 if that is the real one.
+//
 //go:linkname simPID
-func simPID() int { return getg().process.handler.PID() }
+func simPID() int {
+	switch {
+	case simInNode():
+		return getg().process.handler.PID()
+	case simInitializing():
+		return 1<<22 + 1 // no real process has it
+	}
+	return 0
+}
 
 // simEscape reports an escape, if the caller is simulated. In a node, it does not return.
 //

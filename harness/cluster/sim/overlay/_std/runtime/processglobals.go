@@ -5,8 +5,8 @@ import "unsafe"
 // simInit is the process of package initialization, and of the goroutines and timers that it creates.
 var simInit simProcess
 
-// simInitializing reports whether the caller initializes a package of a deterministic process. The time
-// and crypto/rand are fixed there, because packages derive seeds and IDs from them.
+// simInitializing reports whether the caller initializes a package of a deterministic process. The time,
+// the PID and crypto/rand are fixed there, because packages derive seeds and IDs from them.
 func simInitializing() bool {
 	gp := getg()
 	return gp.process == &simInit && gp.goid == 1 && bubbleSeed.Load() != 0
