@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 )
 
@@ -112,6 +113,8 @@ func (b *bubble) run(ctx context.Context, f func(ctx context.Context, aside func
 		}
 		cancel(nil)
 		beating.Wait()
+		hooks.KillClients()
+		time.Sleep(time.Nanosecond) // those that waited for a lock exit by themselves
 	})
 	return nil
 }

@@ -30,6 +30,12 @@ type mainCluster struct {
 	exits, escapes []string
 }
 
+func wantProcesses(t *testing.T) {
+	if err := hooks.Available(); errors.Is(err, hooks.ErrUnpatched) {
+		t.Skip("package overlay runs this: ", err)
+	}
+}
+
 // simulateMain runs a test on a cluster whose nodes have run main for a second.
 func simulateMain(t *testing.T, nodes int, main func(cluster.Place) error, test func(t *testing.T, c *mainCluster)) {
 	t.Helper()
@@ -38,9 +44,7 @@ func simulateMain(t *testing.T, nodes int, main func(cluster.Place) error, test 
 
 func simulateMainSeed(t *testing.T, seed uint64, nodes int, main func(cluster.Place) error, test func(t *testing.T, c *mainCluster)) {
 	t.Helper()
-	if err := hooks.Available(); errors.Is(err, hooks.ErrUnpatched) {
-		t.Skip("package overlay runs this: ", err)
-	}
+	wantProcesses(t)
 	logs := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		c := new(mainCluster)

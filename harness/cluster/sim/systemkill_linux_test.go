@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"context"
 	"io"
 	"iter"
 	"math/rand/v2"
@@ -151,6 +152,31 @@ func TestMainKillResetsConnections(t *testing.T) {
 		}
 		must(t, echo(c.Address("n1")))
 	})
+}
+
+func TestMainLeftoverClients(t *testing.T) {
+	wantProcesses(t)
+	must(t, World().Live(t.Context(), 1, t.TempDir(), func(ctx context.Context, dir string, _ func(func())) {
+		c, err := World().Build(ctx, cluster.Spec{Nodes: cluster.Names(1), Logs: dir, Program: func(cluster.Place) cluster.Program {
+			return cluster.Program{Main: serveEcho}
+		}})
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		defer c.Close()
+		for range 2 {
+			go func() {
+				sharedMutex.Lock()
+				for range time.Tick(time.Second) {
+				}
+			}()
+		}
+	}))
+	if !sharedMutex.TryLock() {
+		t.Fatal("the mutex is still locked")
+	}
+	sharedMutex.Unlock()
 }
 
 func TestMainSpins(t *testing.T) {

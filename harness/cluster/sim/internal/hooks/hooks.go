@@ -51,14 +51,16 @@ const (
 //go:linkname newProcess
 //go:linkname enter
 //go:linkname kill
+//go:linkname killClients
 //go:linkname race
 //go:linkname mismatch
 var (
-	newProcess func(handler Handler, node bool, socketTrap uintptr, stallOdds uint64) unsafe.Pointer
-	enter      func(unsafe.Pointer)
-	kill       func(unsafe.Pointer)
-	race       bool
-	mismatch   string
+	newProcess  func(handler Handler, node bool, socketTrap uintptr, stallOdds uint64) unsafe.Pointer
+	enter       func(unsafe.Pointer)
+	kill        func(unsafe.Pointer)
+	killClients func()
+	race        bool
+	mismatch    string
 )
 
 // ErrUnpatched means that the program was not built with the patched runtime.
@@ -96,3 +98,11 @@ func (p Process) Enter() { enter(p.state) }
 // Kill destroys the process's goroutines other than the caller, without running their deferred
 // calls, and unlocks the mutexes that they hold.
 func (p Process) Kill() { kill(p.state) }
+
+// KillClients destroys all other goroutines of the caller's bubble, if InterceptClients was called in it.
+// Unmodified client libraries often have background goroutines that never end.
+func KillClients() {
+	if killClients != nil {
+		killClients()
+	}
+}

@@ -51,14 +51,16 @@ type simBubble struct {
 //go:linkname simNewProcessVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.newProcess
 //go:linkname simEnterVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.enter
 //go:linkname simKillVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.kill
+//go:linkname simKillClientsVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.killClients
 //go:linkname simRaceVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.race
 //go:linkname simStackTopVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls.stackTop
 var (
-	simNewProcessVar = simNewProcess
-	simEnterVar      = simEnter
-	simKillVar       = simKill
-	simRaceVar       = raceenabled
-	simStackTopVar   = simStackTop
+	simNewProcessVar  = simNewProcess
+	simEnterVar       = simEnter
+	simKillVar        = simKill
+	simKillClientsVar = simKillClients
+	simRaceVar        = raceenabled
+	simStackTopVar    = simStackTop
 )
 
 func simNewProcess(handler simHandler, node bool, socketTrap uintptr, stallOdds uint64) *simProcess {

@@ -47,6 +47,24 @@ func simKill(p *simProcess) {
 	simReleaseLocks(p)
 }
 
+// simKillClients destroys the goroutines that are left in a bubble with simulated processes, other than
+// the caller and the bubble's own.
+func simKillClients() {
+	self := getg()
+	bubble := self.bubble
+	p := bubble.clients
+	if p == nil {
+		return
+	}
+	bubble.clients = nil
+	forEachGRace(func(gp *g) {
+		if gp.bubble == bubble && gp != self && gp != bubble.root && gp != bubble.main {
+			gp.process = p
+		}
+	})
+	simKill(p)
+}
+
 // simCanAbandon reports whether a goroutine that waits for this reason holds none of the runtime's
 // own resources. Others exit at their next intercepted call.
 func simCanAbandon(reason waitReason) bool {
