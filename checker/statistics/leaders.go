@@ -16,7 +16,8 @@ import (
 // acknowledged that was invoked since, through a node other than the
 // leader's that then reached a majority of nodes. Updates that completed while the
 // system still named its old leaders do not count: they went to another shard, or
-// to the leader that was cut off.
+// to the leader that was cut off. Releases up to 0.1.0 did not always ask for the new leader,
+// so in their runs the acknowledged update alone counts.
 type LeaderChange struct {
 	Fault int           `json:"fault"`
 	At    time.Duration `json:"at_ns"`
@@ -39,6 +40,7 @@ type leaderChange struct {
 
 func newLeaderChanges(run *history.Run) leaderChanges {
 	var all leaderChanges
+	watched := watchedFailovers(run)
 	heals, failovers := map[int]history.Event{}, map[int]history.Event{} // by fault
 	for _, e := range slices.Backward(run.Events) {
 		switch leader := e.TakesLeader(); {
@@ -54,12 +56,24 @@ func newLeaderChanges(run *history.Run) leaderChanges {
 			if failover, known := failovers[e.Fault]; known {
 				c.replaced, c.unchanged = true, failover.Time-failover.Took
 			}
-			c.first = c.healed
+			c.replaced, c.first = c.replaced || !watched, c.healed
 			all = append(all, c)
 		}
 	}
 	slices.Reverse(all)
 	return all
+}
+
+// watchedFailovers reports whether a failover would be among the run's events if there had been
+// one. That is false for trials of releases up to 0.1.0. They have the same format version as later
+// ones, so they are recognized by lacking everything that later releases record.
+func watchedFailovers(run *history.Run) bool {
+	if m := run.Manifest; !run.IsTrial() || m.Derived != (history.Derived{}) || m.Request != nil {
+		return true
+	}
+	return slices.ContainsFunc(run.Events, func(e history.Event) bool {
+		return e.Type == history.Coverage || e.Type == history.Failover || e.Type == history.Waited || e.Activity != nil
+	})
 }
 
 // add looks at an operation; operations may be told in any order.

@@ -11,10 +11,9 @@ import (
 	"path/filepath"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
-
-	"github.com/google/go-cmp/cmp"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/cmd/command"
@@ -32,56 +31,59 @@ import (
 // Do not edit or regenerate them.
 const releases = "testdata/releases"
 
-func TestReleasedRunsKeepTheirVerdictsAndCounts(t *testing.T) {
-	manifests, _ := fs.Glob(os.DirFS(releases), "*/*/"+history.TrialFile)
-	if len(manifests) < 8 {
-		t.Fatalf("found only %q", manifests)
+func TestReleasedRunsKeepTheirVerdictsAndMetrics(t *testing.T) {
+	var results []string
+	for _, depth := range []string{"*/*/", "*/*/*/", "*/*/*/*/"} { // comparisons and campaigns contain runs
+		found, _ := fs.Glob(os.DirFS(releases), depth+history.ResultFile)
+		results = append(results, found...)
 	}
-	for _, manifest := range manifests {
-		t.Run(filepath.Dir(manifest), func(t *testing.T) {
-			dir := copyOf(t, filepath.Dir(manifest))
+	if len(results) < 21 {
+		t.Fatalf("found only %q", results)
+	}
+	for _, result := range results {
+		t.Run(filepath.Dir(result), func(t *testing.T) {
+			dir := copyOf(t, filepath.Dir(result))
 			if err := runreport.Write(dir); err != nil {
 				t.Errorf("report of the stored result: %v", err)
 			}
-			stored := counts(t, dir)
+			stored := metrics(t, dir)
 			if err := os.Remove(filepath.Join(dir, history.ResultFile)); err != nil {
 				t.Fatal(err)
 			}
-			if code, _, stderr := command.Execute("check", dir); code != 0 {
+			if code, _, stderr := command.Execute("check", dir); code > 1 {
 				t.Fatalf("check: exit code %d: %s", code, stderr)
 			}
-			checked := counts(t, dir)
-			if stored["parts"] == nil { // bef4e7d had none
-				checked["parts"] = nil
-			}
-			if diff := cmp.Diff(stored, checked); diff != "" {
-				t.Errorf("-stored +checked again:\n%s", diff)
-			}
+			requireSubset(t, "result", stored, metrics(t, dir))
 		})
 	}
 }
 
-// counts returns the verdict and the counts of a run's result.json.
-func counts(t *testing.T, dir string) map[string]any {
-	r, err := reports.ReadResult(strings.NewReader(read(t, filepath.Join(dir, history.ResultFile))))
-	if err != nil {
+// metrics returns a run's result.json without what may change between releases: the time that the
+// check took, its choice of engines and witnesses, and its wording.
+func metrics(t *testing.T, dir string) map[string]any {
+	var result map[string]any
+	if err := json.Unmarshal([]byte(read(t, filepath.Join(dir, history.ResultFile))), &result); err != nil {
 		t.Fatal(err)
 	}
-	s := r.Statistics
-	all := map[string]any{
-		"verdict": r.Verdict, "as claimed": r.AsClaimed, "keys": []int{r.Keys, r.KeysInvalid, r.KeysUnknown},
-		"stale reads": r.StaleReads, "lost commits": r.LostCommits, "violations": len(r.Violations),
-		"operations": []int{s.Operations, s.OK, s.Failed, s.Unknown}, "faults": s.Faults,
-		"set": r.Set, "lock": r.Lock, "bank": r.Bank, "transactions": r.Transactions, "commits": r.AtomicCommit, "parts": nil,
-	}
-	if len(r.Parts) > 0 {
-		parts := map[string]checker.Verdict{}
-		for _, part := range r.Parts {
-			parts[part.Name] = part.Verdict
+	delete(result, "took_ns")
+	remove(result, "decisions", "witness", "sentence", "reason", "warnings", "detail", "advice")
+	return result
+}
+
+// remove deletes the keys from all objects in a JSON value.
+func remove(value any, keys ...string) {
+	switch value := value.(type) {
+	case map[string]any:
+		for key, field := range value {
+			if remove(field, keys...); slices.Contains(keys, key) {
+				delete(value, key)
+			}
 		}
-		all["parts"] = parts
+	case []any:
+		for _, element := range value {
+			remove(element, keys...)
+		}
 	}
-	return all
 }
 
 // No command reads these files, but programs decode them into the exported types.
@@ -89,6 +91,7 @@ func TestReleasedSummariesDecodeWithoutLoss(t *testing.T) {
 	for file, into := range map[string]any{
 		"bef4e7d/compare/comparison.json": &reports.Comparison{},
 		"c37197a/compare/comparison.json": &reports.Comparison{},
+		"a701c15/compare/comparison.json": &reports.Comparison{},
 		"c37197a/textbook/textbook.json":  &textbook.Textbook{},
 	} {
 		text := []byte(read(t, filepath.Join(releases, file)))
@@ -135,6 +138,35 @@ func TestReleasedCampaignDatabaseOpens(t *testing.T) {
 		if got := strings.Count(stdout, "\n") - 1; code != 0 || got != want {
 			t.Errorf("runs %s: exit code %d and %d runs, want 0 and %d\n%s%s", filter, code, got, want, stdout, stderr)
 		}
+	}
+}
+
+func TestReleasedCampaignWithRunDirectoriesMerges(t *testing.T) {
+	merged := filepath.Join(t.TempDir(), "merged")
+	if code, _, stderr := command.Execute("campaign", "merge", copyOf(t, "a701c15/campaign"), "--dir", merged); code != 0 {
+		t.Fatalf("merge: exit code %d: %s", code, stderr)
+	}
+	if _, stdout, _ := command.Execute("runs", "--dir", merged, "--verdict=invalid"); strings.Count(stdout, "stale read") != 2 {
+		t.Errorf("want two runs with stale reads:\n%s", stdout)
+	}
+}
+
+func TestProbesFileHasAVersion(t *testing.T) {
+	t.Chdir(copyOf(t, "a701c15"))
+	unversioned, err := history.ReadRun("sim")
+	if err != nil || unversioned.Probes == nil {
+		t.Fatalf("no probes: %v", err)
+	}
+	if err := history.WriteProbes("sim", unversioned.Probes); err != nil {
+		t.Fatal(err)
+	}
+	if again, err := history.ReadRun("sim"); err != nil || !reflect.DeepEqual(again.Probes, unversioned.Probes) {
+		t.Errorf("the probes changed when they were written again: %v", err)
+	}
+	edit(t, "sim/probes.json", `"version":1`, `"version":99,"samples":{}`)
+	requireRefused(t, "probes.json: the file has format version 99", "check sim", "shrink sim", "export --edn sim")
+	if err := history.WriteProbes("sim", unversioned.Probes); err == nil {
+		t.Error("WriteProbes replaced a newer file")
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/fileversion"
 )
 
 // ProbesFile is the file of a run directory that holds [Probes].
@@ -123,21 +125,32 @@ type Assertion struct {
 	Details string `json:"details,omitempty"`
 }
 
-// WriteProbes writes the ProbesFile of a run directory.
+// WriteProbes writes the ProbesFile of a run directory. It does not replace one that a newer
+// version wrote.
 func WriteProbes(dir string, probes *Probes) error {
-	text, err := json.Marshal(probes)
+	path := filepath.Join(dir, ProbesFile)
+	if err := fileversion.CheckFile(path); err != nil {
+		return err
+	}
+	text, err := json.Marshal(struct {
+		Version int `json:"version"`
+		*Probes
+	}{fileversion.Probes, probes})
 	if err != nil {
 		return err
 	}
-	path := filepath.Join(dir, ProbesFile)
 	if err := os.WriteFile(path+".tmp", append(text, '\n'), 0o666); err != nil { //nolint:gosec // Like the other files of a run.
 		return err
 	}
 	return os.Rename(path+".tmp", path)
 }
 
-// readProbes reads the ProbesFile of a run directory, if there is one.
+// readProbes reads the ProbesFile of a run directory, if there is one. A file without a version
+// has version 1.
 func readProbes(dir string) (probes *Probes, err error) {
+	if err := fileversion.CheckFile(filepath.Join(dir, ProbesFile)); err != nil {
+		return nil, err
+	}
 	err = readFile(dir, ProbesFile, func(f *os.File) error { return describeJSONError(json.NewDecoder(f).Decode(&probes)) })
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil

@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -16,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/fileversion"
 	"github.com/rashomon-io/rashomon/internal/plural"
 	"github.com/rashomon-io/rashomon/internal/worker"
 )
@@ -23,6 +25,12 @@ import (
 // A saved failure is a directory with seedFile, the spec.Trial that found it, and with the files of
 // the shrunk run if there is one.
 const seedFile = "seed.json"
+
+// A savedSeed is the content of seedFile. A file without a version has version 1.
+type savedSeed struct {
+	Version int `json:"version,omitempty"`
+	spec.Trial
+}
 
 // otherSeeds is the number of further seeds with which a simulated shrunk run is replayed.
 const otherSeeds = 7
@@ -69,7 +77,7 @@ func (c *checkCall) save(finding Finding) (string, error) {
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return "", err
 	}
-	if err := os.WriteFile(filepath.Join(dir, seedFile), append(encoded, '\n'), 0o666); err != nil {
+	if err := history.WriteJSON(filepath.Join(dir, seedFile), savedSeed{fileversion.Seed, finding.Trial}); err != nil {
 		return "", err
 	}
 	if finding.shrunk != nil {
@@ -94,9 +102,12 @@ func savedTrials(dir string, virtual bool) (trials []spec.Trial, err error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return trials, nil
 	}
-	var original spec.Trial
+	var original savedSeed
 	if err == nil {
-		err = json.Unmarshal(encoded, &original)
+		err = fileversion.Check(encoded, fileversion.Seed)
+	}
+	if err == nil {
+		err = json.Unmarshal(bytes.TrimPrefix(encoded, []byte("\ufeff")), &original)
 	}
 	if err == nil && original.Seed == 0 {
 		err = errors.New("it has no seed")
@@ -104,7 +115,7 @@ func savedTrials(dir string, virtual bool) (trials []spec.Trial, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", seedFile, err)
 	}
-	return append(trials, original), nil
+	return append(trials, original.Trial), nil
 }
 
 // replaySaved replays every saved failure. If any still fails, it fails the test and returns that result.
@@ -120,6 +131,9 @@ func (c *checkCall) replaySaved(ctx context.Context, s *search) (last Result, fa
 		}
 		dir := filepath.Join(c.savedDir(), entry.Name())
 		trials, err := savedTrials(dir, worker.IsVirtual(c.trial.World))
+		if errors.Is(err, fileversion.ErrNewer) {
+			return last, false, fmt.Errorf("cannot replay the saved failure %s: %w", relative(dir), err)
+		}
 		if err != nil {
 			return last, false, fmt.Errorf("the saved failure %s is damaged; restore or delete it: %w", relative(dir), err)
 		}

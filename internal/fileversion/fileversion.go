@@ -20,10 +20,15 @@ const (
 	Result     = 1
 	Comparison = 1
 	Textbook   = 1
+	Probes     = 1
+	Seed       = 1 // the seed.json of a failure that hunt.Check saved
 )
 
 // newest maps the name of each versioned JSON file to its current version.
-var newest = map[string]int{"trial.json": Run, "result.json": Result, "comparison.json": Comparison, "textbook.json": Textbook}
+var newest = map[string]int{
+	"trial.json": Run, "result.json": Result, "comparison.json": Comparison, "textbook.json": Textbook,
+	"probes.json": Probes, "seed.json": Seed,
+}
 
 // maxRead limits how many bytes of a file are searched for its version.
 const maxRead = 64 << 20
