@@ -174,6 +174,16 @@ type Target struct {
 	// it besides Leader, so that the leader of another shard is not taken for a new one. It may be
 	// called concurrently with Leader.
 	Leaders func(context.Context, cluster.Cluster) ([]cluster.Node, error)
+	// Leaderships, if not nil, returns every node's claim to lead a shard, and replaces Leader and
+	// Leaders. Set it if a node may lead several shards, as in a system with many Raft groups.
+	Leaderships func(context.Context, cluster.Cluster) ([]Leadership, error)
+	// NoFailover declares that no node takes over from another: the system has no leader, or a fixed
+	// one. The schedule then never waits for a failover.
+	NoFailover bool
+	// LeaderOnly declares that only the leader serves clients, and that other nodes refuse requests.
+	// The harness then moves clients from node to node until they find the leader. Open must still
+	// return a client that stays on the given node.
+	LeaderOnly bool
 	// Join has a node join that has never run: it tells the others, and starts it with the
 	// Cluster's Start, in the order that the system wants. Start does nothing if the node runs.
 	// Leave has a node leave, which may be down, and which is killed afterwards. The Cluster's

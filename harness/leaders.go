@@ -19,6 +19,16 @@ const (
 	firstLeaderTimeout = 10 * time.Second
 )
 
+// A Leadership is a node's claim to lead a shard.
+type Leadership struct {
+	Node cluster.Node
+	// Shard names the part of the system that the node leads, such as a Raft group. It is empty if
+	// the system has one leader.
+	Shard string
+	// Term decides between claims to the same shard: the highest one wins. It is zero if unknown.
+	Term uint64
+}
+
 // A leaderQuery asks the target for its leaders, one call at a time.
 type leaderQuery struct {
 	run *run

@@ -63,7 +63,7 @@ func (t *Trial) applyDefaults() error {
 	t.automatic.duration = t.automatic.duration || t.Duration == 0
 
 	t.Timeouts = withDefaults(t.Timeouts, d.Timeouts)
-	if o := t.Timeouts; min(o.Start, o.Ready, o.Leader, o.Failover, o.Recovery, o.Membership) < 0 {
+	if o := t.Timeouts; min(o.Start, o.Ready, o.Leader, o.Failover, o.Recovery, o.Membership, o.Settle) < 0 {
 		return errors.New("trial: Timeouts must not be negative")
 	}
 	for _, wait := range t.Waits {
@@ -78,6 +78,7 @@ func withDefaults(t, defaults Timeouts) Timeouts {
 	return Timeouts{
 		Start: cmp.Or(t.Start, defaults.Start), Ready: cmp.Or(t.Ready, defaults.Ready), Leader: cmp.Or(t.Leader, defaults.Leader),
 		Failover: cmp.Or(t.Failover, defaults.Failover), Recovery: cmp.Or(t.Recovery, defaults.Recovery), Membership: cmp.Or(t.Membership, defaults.Membership),
+		Settle: cmp.Or(t.Settle, defaults.Settle),
 	}
 }
 

@@ -223,6 +223,7 @@ type call struct {
 	round     *round
 	operation history.Operation
 	timeout   time.Duration
+	server    atomicString // as reported to ServedBy
 
 	mu    sync.Mutex
 	taken bool // it is over, and belongs to who took it
@@ -245,7 +246,7 @@ func (c *call) carryOut() bool {
 	s.hung.Add(1)
 	defer s.hung.Done()
 	// Not the round's child: the end of a phase lets the open calls come home.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.round.ctx), c.timeout)
+	ctx, cancel := context.WithTimeout(context.WithValue(context.WithoutCancel(c.round.ctx), serverKey{}, &c.server), c.timeout)
 	defer cancel()
 	c.operation = c.round.operation
 	c.operation.Process, c.operation.Node = s.process, s.worker.Node
@@ -260,6 +261,7 @@ func (c *call) carryOut() bool {
 		return false
 	}
 	conclude(&c.operation, output, err)
+	c.operation.ServedBy = c.servedBy()
 	s.complete(&c.operation)
 	return true
 }
@@ -321,7 +323,7 @@ func (c *call) abandon() {
 		return
 	}
 	s, operation := c.seat, c.operation
-	operation.Outcome = history.Info
+	operation.Outcome, operation.ServedBy = history.Info, c.servedBy()
 	operation.Error = fmt.Sprintf("abandoned: the client did not return within %v", c.timeout+grace)
 	s.complete(&operation)
 	s.run(c.round, &operation)

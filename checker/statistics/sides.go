@@ -144,7 +144,7 @@ type Sides struct{ places []placement }
 func SidesOf(run *history.Run) Sides { return Sides{placements(run)} }
 
 // Of is where an operation was invoked.
-func (s Sides) Of(o *history.Operation) Side { return at(o.Invoke, s.places).side(o.Node) }
+func (s Sides) Of(o *history.Operation) Side { return at(o.Invoke, s.places).side(o.Server()) }
 
 func (p placement) side(node string) Side {
 	if !p.parted {

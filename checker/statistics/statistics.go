@@ -32,7 +32,7 @@ type Statistics struct {
 	During Service `json:"during"`
 	After  Service `json:"after"`
 	// Majority and Minority are of the operations invoked while a partition
-	// was in force, by the side of the client's node: a node is on the
+	// was in force, by the side of the operation's Server: a node is on the
 	// majority side if it has whole links both ways with enough nodes to be,
 	// with itself, more than half. Nodes that were then killed or paused do
 	// not count.
@@ -185,7 +185,7 @@ func (m *measuring) add(o *history.Operation, s *Statistics) {
 		s.Unknown++
 	}
 	place := at(o.Invoke, m.places)
-	g := group{kind: o.Kind, node: o.Node, side: place.side(o.Node), slice: max(0, int(o.Invoke/m.step))}
+	g := group{kind: o.Kind, node: o.Node, side: place.side(o.Server()), slice: max(0, int(o.Invoke/m.step))}
 	for i, phase := range m.phases {
 		if phase.begin <= o.Invoke && o.Invoke < phase.end {
 			g.phases |= 1 << i

@@ -16,6 +16,7 @@ func timeoutFlags(t *harness.Timeouts) map[string]*time.Duration {
 	return map[string]*time.Duration{
 		"start-timeout": &t.Start, "ready-timeout": &t.Ready, "leader-timeout": &t.Leader,
 		"failover-timeout": &t.Failover, "recovery-timeout": &t.Recovery, "membership-timeout": &t.Membership,
+		"settle-timeout": &t.Settle,
 	}
 }
 
@@ -26,6 +27,7 @@ var timeoutUsage = map[string]string{
 	"failover-timeout":   "longest wait for a failover, or for the cluster to serve between faults (default: 45s)",
 	"recovery-timeout":   "timeout for all nodes to serve again after the faults (default: 1m once they listen)",
 	"membership-timeout": "timeout for a node to join or leave (default: 20s, more if the cluster starts slowly)",
+	"settle-timeout":     "how long to repeat the final reads without progress before missing updates count as lost (default: 10s)",
 }
 
 // timeoutFlagNames returns the names of the flags that set harness.Timeouts.

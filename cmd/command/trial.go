@@ -118,7 +118,7 @@ func (f *trialFlags) spec(command *cobra.Command, target string) (t spec.Trial, 
 		Nodes: f.nodes, Concurrency: f.concurrency, Rate: f.rate, Operations: f.operations, ValueSize: int(f.valueSize),
 		Warmup: f.quiet, Duration: f.duration, Recovery: f.recovery, Timeout: f.timeout,
 		CheckTime: f.check.time, CheckMemoryMiB: f.check.memoryMB, SyncTime: f.syncTime,
-		FailoverTimeout: f.timeouts.Failover, LeaderTimeout: f.timeouts.Leader, MembershipTimeout: f.timeouts.Membership,
+		FailoverTimeout: f.timeouts.Failover, LeaderTimeout: f.timeouts.Leader, MembershipTimeout: f.timeouts.Membership, SettleTimeout: f.timeouts.Settle,
 		ReadyTimeout: f.timeouts.Ready, RecoveryTimeout: f.timeouts.Recovery, StartTimeout: f.timeouts.Start,
 		FailFast: f.failFast, Allow: f.exceptions.allow, Forbid: f.exceptions.forbid, Seed: f.seed,
 	}

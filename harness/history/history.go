@@ -29,7 +29,7 @@
 // Every event has time (nanoseconds since the run began, never less than on the
 // line before), process (an integer), type and op (a Kind). A field left out is
 // an empty one, and none stands twice: key, value (any JSON: the input of an invocation, the output of
-// a completion), node (invocations only) and error (completions only). A completion repeats the op and key of the invocation
+// a completion), node (invocations only), and served_by and error (completions only). A completion repeats the op and key of the invocation
 // that it belongs to: the open one of its process. A process has at most one
 // open operation, and none after an info. Lines are at most 64 MiB long; blank
 // ones are skipped.
@@ -159,6 +159,17 @@ type Operation struct {
 	// Error is the client's, for people. A Fail without one is a precondition
 	// that did not hold: the system answered, and the answer was no.
 	Error string `json:"error,omitempty"`
+	// ServedBy is the node that the client reached in the end, if it followed a redirect away
+	// from Node and reported it.
+	ServedBy string `json:"served_by,omitempty"`
+}
+
+// Server returns the node that handled the operation: ServedBy if it is set, and otherwise Node.
+func (o *Operation) Server() string {
+	if o.ServedBy != "" {
+		return o.ServedBy
+	}
+	return o.Node
 }
 
 // A History is everything that the clients of one run told.

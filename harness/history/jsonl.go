@@ -203,6 +203,7 @@ type record struct {
 	Value   Value         `json:"value"`
 	Node    string        `json:"node"`
 	Error   string        `json:"error"`
+	Served  string        `json:"served_by"`
 }
 
 // absent stands for a number that a line does not have.
@@ -240,10 +241,13 @@ func (p *pairing) add(r *record) error {
 	if p.version == 1 && !r.Value.IsInts() {
 		return fmt.Errorf("value %.40s is not allowed in format version 1 (want integers)", r.Value)
 	}
-	op := Operation{Process: r.Process, Node: r.Node, Kind: r.Kind, Key: r.Key, Error: r.Error}
+	op := Operation{Process: r.Process, Node: r.Node, Kind: r.Kind, Key: r.Key, Error: r.Error, ServedBy: r.Served}
 	if r.Type == "invoke" {
 		if r.Error != "" {
 			return errors.New("an invocation must not have an error")
+		}
+		if r.Served != "" {
+			return errors.New("an invocation must not have served_by; put it on the completion")
 		}
 		op.Invoke, op.Input = r.Time, r.Value
 		return p.invoke(op)
@@ -278,7 +282,7 @@ func (p *pairing) invoke(op Operation) error {
 	if p.current == nil {
 		p.current = map[int]int{}
 	}
-	op.Complete, op.Outcome, op.Output, op.Error = 0, Info, Value{}, ""
+	op.Complete, op.Outcome, op.Output, op.Error, op.ServedBy = 0, Info, Value{}, "", ""
 	p.current[op.Process] = p.place(op)
 	p.events++
 	if err := p.advance(op.Invoke); err != nil || p.packed == nil {
@@ -319,7 +323,7 @@ func (p *pairing) complete(op Operation) error {
 	if open.Kind != op.Kind || open.Key != op.Key {
 		return fmt.Errorf("process %d completes %.40q of key %.40q, but invoked %.40q of key %.40q", op.Process, op.Kind, op.Key, open.Kind, open.Key)
 	}
-	open.Complete, open.Outcome, open.Output, open.Error = op.Complete, op.Outcome, op.Output, op.Error
+	open.Complete, open.Outcome, open.Output, open.Error, open.ServedBy = op.Complete, op.Outcome, op.Output, op.Error, op.ServedBy
 	delete(p.current, op.Process)
 	if op.Outcome == Info {
 		p.current[op.Process] = retired
@@ -367,6 +371,7 @@ func appendInvoke(to []byte, op *Operation) []byte {
 func appendComplete(to []byte, op *Operation, failure string) []byte {
 	to = appendHead(to, op.Complete, op, op.Outcome.String())
 	to = appendValue(to, op.Output)
+	to = appendText(to, `,"served_by":`, op.ServedBy)
 	to = appendText(to, `,"error":`, failure)
 	return append(to, "}\n"...)
 }

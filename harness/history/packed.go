@@ -26,6 +26,7 @@ type Packed struct {
 	keys       []*packedKey // ordered by name, once all is read
 	byName     map[string]*packedKey
 	nodes      dictionary
+	servers    dictionary // the values of ServedBy
 	errors     dictionary
 	operations int
 	open       int           // operations without a completion
@@ -82,6 +83,7 @@ const (
 	kindBit    = 1 // two bits
 	hasOutput  = 1 << 3
 	hasError   = 1 << 4
+	hasServer  = 1 << 5
 )
 
 // longestEvent is a byte and six varints.
@@ -128,6 +130,9 @@ func (p *Packed) complete(op *Operation) error {
 	if op.Error != "" {
 		sort |= hasError
 	}
+	if op.ServedBy != "" {
+		sort |= hasServer
+	}
 	p.open--
 	p.latest = op.Complete
 	key := p.byName[op.Key]
@@ -137,6 +142,9 @@ func (p *Packed) complete(op *Operation) error {
 	}
 	if op.Error != "" {
 		event = binary.AppendUvarint(event, p.errors.number(op.Error))
+	}
+	if op.ServedBy != "" {
+		event = binary.AppendUvarint(event, p.servers.number(op.ServedBy))
 	}
 	key.put(event)
 	return nil
@@ -225,6 +233,9 @@ func (u *unpacker) complete(sort byte, process int) {
 	}
 	if sort&hasError != 0 {
 		o.Error = u.of.errors.texts[u.number()]
+	}
+	if sort&hasServer != 0 {
+		o.ServedBy = u.of.servers.texts[u.number()]
 	}
 }
 

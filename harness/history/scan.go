@@ -51,6 +51,9 @@ func (s *scanner) scan(line []byte, r *record) bool {
 	if s.skip(`,"node":`) {
 		r.Node = s.text()
 	}
+	if s.skip(`,"served_by":`) {
+		r.Served = s.text()
+	}
 	if s.skip(`,"error":`) {
 		r.Error = s.text()
 	}

@@ -52,6 +52,9 @@ type Timeouts struct {
 	// Membership limits the time for the cluster to agree that a node joins or leaves. The
 	// default is 20 s, or twice the start time if that is longer.
 	Membership time.Duration `json:"membership_ns,omitempty"`
+	// Settle limits how long the final reads are repeated without any progress, while acknowledged
+	// updates are missing or nodes disagree. What is still missing then is lost. The default is 10 s.
+	Settle time.Duration `json:"settle_ns,omitempty"`
 }
 
 // Derived lists the settings of a [Manifest] that the harness chose by observing the system.

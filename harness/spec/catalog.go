@@ -271,6 +271,7 @@ func (c Catalog) applySettings(t Trial, trial harness.Trial) (_ harness.Trial, e
 	override(&trial.Timeouts.Failover, t.FailoverTimeout)
 	override(&trial.Timeouts.Leader, t.LeaderTimeout)
 	override(&trial.Timeouts.Membership, t.MembershipTimeout)
+	override(&trial.Timeouts.Settle, t.SettleTimeout)
 	override(&trial.Timeouts.Ready, t.ReadyTimeout)
 	override(&trial.Timeouts.Recovery, t.RecoveryTimeout)
 	override(&trial.Timeouts.Start, t.StartTimeout)

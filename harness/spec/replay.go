@@ -41,7 +41,7 @@ func (t Trial) WithReplayed() (Trial, error) {
 		Target: m.Asked(), Workload: cmp.Or(m.WorkloadFile, m.Workload), World: m.World, Nodes: len(m.Nodes), Concurrency: m.Concurrency,
 		Rate: cmp.Or(m.RatePerSecond, -1), Operations: m.Operations, Seed: m.Seed, ValueSize: m.ValueSize,
 		Warmup: m.Quiet, Duration: m.Faults, Recovery: m.Recovery, Timeout: m.Timeout, Settings: m.Settings, SyncTime: m.SyncTime,
-		FailoverTimeout: m.Timeouts.Failover, LeaderTimeout: m.Timeouts.Leader, MembershipTimeout: m.Timeouts.Membership,
+		FailoverTimeout: m.Timeouts.Failover, LeaderTimeout: m.Timeouts.Leader, MembershipTimeout: m.Timeouts.Membership, SettleTimeout: m.Timeouts.Settle,
 		ReadyTimeout: m.Timeouts.Ready, RecoveryTimeout: m.Timeouts.Recovery, StartTimeout: m.Timeouts.Start,
 	}
 	if name, _, _ := strings.Cut(t.Target, ":"); name != "" && name != m.Target && (m.File == "" || !yamlfile.HasExtension(name)) {

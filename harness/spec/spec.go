@@ -55,6 +55,7 @@ type Trial struct {
 	FailoverTimeout   time.Duration `json:"failover_timeout_ns,omitempty" flag:"failover-timeout"`
 	LeaderTimeout     time.Duration `json:"leader_timeout_ns,omitempty" flag:"leader-timeout"`
 	MembershipTimeout time.Duration `json:"membership_timeout_ns,omitempty" flag:"membership-timeout"`
+	SettleTimeout     time.Duration `json:"settle_timeout_ns,omitempty" flag:"settle-timeout"`
 	ReadyTimeout      time.Duration `json:"ready_timeout_ns,omitempty" flag:"ready-timeout"`
 	RecoveryTimeout   time.Duration `json:"recovery_timeout_ns,omitempty" flag:"recovery-timeout"`
 	StartTimeout      time.Duration `json:"start_timeout_ns,omitempty" flag:"start-timeout"`

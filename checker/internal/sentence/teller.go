@@ -263,6 +263,9 @@ func Through(o *history.Operation) string {
 	if o.Node == "" || o.Kind == history.Use { // which is not of the system
 		return ""
 	}
+	if o.ServedBy != "" {
+		return " via " + o.Node + " (redirected to " + o.ServedBy + ")"
+	}
 	return " via " + o.Node
 }
 

@@ -1,0 +1,33 @@
+package harness
+
+import (
+	"context"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+)
+
+// serverKey is the context key of a call's server field.
+type serverKey struct{}
+
+// ServedBy reports which node is handling the current operation. A client that follows redirects
+// should call it with the operation's context before it sends the request to another node. The last
+// call wins. The harness uses the node to tell a new leader's acknowledgements from a deposed one's,
+// and to place the operation on one side of a partition.
+//
+// ServedBy does nothing if ctx does not belong to an operation, or if node is not a member of the
+// cluster.
+func ServedBy(ctx context.Context, node cluster.Node) {
+	if server, ok := ctx.Value(serverKey{}).(*atomicString); ok {
+		server.Store(node)
+	}
+}
+
+// servedBy returns the value of the operation's ServedBy field.
+func (c *call) servedBy() cluster.Node {
+	node := c.server.Load()
+	if node == "" || node == c.operation.Node || !slices.Contains(c.seat.trial.cluster.Nodes(), node) {
+		return ""
+	}
+	return node
+}
