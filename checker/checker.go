@@ -110,6 +110,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	result.conform(run.Manifest.Claim)
 	if run.IsTrial() {
 		result.judgeCoverage(run)
+		result.Caveats = trial.Caveats(run)
 	}
 	result.Took = time.Since(began)
 	return result

@@ -118,6 +118,9 @@ type Result struct {
 	AsClaimed Conformance `json:"as_claimed"`
 	// Guarantees are those that the claim names, in its order, with what was found of each.
 	Guarantees []guarantees.Result `json:"guarantees,omitempty"`
+	// Caveats are what the trial was asked to test and did not, such as a fault family that was
+	// skipped. They change no verdict.
+	Caveats counts.Caveats `json:"caveats,omitempty"`
 	// Warnings are sentences on what makes the run worth less than it seems, but
 	// changes no verdict: a fault that was too short to matter, a node that did not
 	// serve again.

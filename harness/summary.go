@@ -84,7 +84,10 @@ func heading(manifest history.Manifest, result checker.Result) string {
 	if why := result.Why(); why != "" {
 		line += ": " + why
 	}
-	return line
+	if names := result.Unexpected(manifest.Claim); len(names) > 1 { // the summary explains only the first few
+		line += "; unexpected: " + strings.Join(names, ", ")
+	}
+	return result.Caveats.Qualify(line)
 }
 
 // landed is "faults: kill 3, partition 4", ordered by name.

@@ -28,6 +28,7 @@ var resultFields = map[string]string{
 	"coverage":           "Evidence that each fault family affected the system.",
 	"as_claimed":         "The verdict compared with the target's claim: as claimed (pass), not as claimed (fail) or undecided (inconclusive).",
 	"guarantees":         "The result for each guarantee that the target claims.",
+	"caveats":            "What the trial was asked to test and did not, such as skipped fault families.",
 	"warnings":           "Problems that weaken the run but do not change the verdict.",
 	"model":              "The model that the history was checked against, such as register or set.",
 	"took_ns":            "Duration of the check.",

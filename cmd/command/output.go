@@ -94,10 +94,10 @@ func (o *output) finish(stdout, stderr io.Writer, code int, failure error) error
 	}
 	reason := o.reason
 	if failure != nil && (reason != "" || o.verdict && code == exitUndecided) {
-		reason = oneLine(failure)
+		reason = reports.Clean(oneLine(failure), maxWhy)
 	}
 	if reason != "" {
-		fmt.Fprintf(text, "\n%s: %s\n", verdictWord(code), reports.Clean(reason, 500))
+		fmt.Fprintf(text, "\n%s: %s\n", verdictWord(code), reports.Clean(reason, maxReason))
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/reports"
 )
@@ -14,8 +15,22 @@ import (
 // This file words the reason in the last line of the output. Each function explains the same
 // outcome that its command derives the exit code from.
 
-// runsReason explains the worst outcome among the runs.
+// The limits, in characters, of the last line and of the reason for an inconclusive run within it.
+const (
+	maxReason = 4000
+	maxWhy    = 500
+)
+
+// runsReason explains the worst outcome among the runs, and adds the caveats of all.
 func runsReason(runs []reports.Entry) string {
+	var caveats counts.Caveats
+	for _, run := range runs {
+		caveats = append(caveats, run.Result.Caveats...)
+	}
+	return caveats.Qualify(runsOutcome(runs))
+}
+
+func runsOutcome(runs []reports.Entry) string {
 	var failed, undecided []reports.Entry
 	var violators, anomalies []string
 	for _, run := range runs {
@@ -33,14 +48,14 @@ func runsReason(runs []reports.Entry) string {
 	case len(runs) == 0:
 		return "nothing was checked"
 	case len(failed) > 0:
-		var found []string
+		var found unexpected
 		for _, run := range failed {
-			found = append(found, unexpected(run.Run.Manifest.System(), firstViolation(run)))
+			found.add(run.Run.Manifest.System(), run.Result.Unexpected(run.Run.Manifest.Claim)...)
 		}
-		return ofSeveral(len(failed), len(runs), "runs failed") + enumerate(found)
+		return ofSeveral(len(failed), len(runs), "runs failed") + found.String()
 	case len(undecided) > 0:
 		first := undecided[0]
-		why := cmp.Or(first.Result.Why(), "the checker reached no verdict")
+		why := cmp.Or(reports.Clean(first.Result.Why(), maxWhy), "the checker reached no verdict")
 		if len(runs) > 1 {
 			why = first.Run.Manifest.System() + ": " + why
 		}
@@ -55,27 +70,26 @@ func runsReason(runs []reports.Entry) string {
 	return "no violations found in " + reports.Counted(len(runs), "run")
 }
 
-// firstViolation names the most important violation of a run that is not as claimed.
-func firstViolation(run reports.Entry) string {
-	for _, g := range run.Result.Guarantees {
-		if g.Violation != nil {
-			return fmt.Sprintf("the guarantee %q is broken", g.Guarantee)
-		}
+// campaignReason explains the worst outcome of a campaign's trials, and adds the caveats of all cells.
+func campaignReason(tallies []campaign.Tally, missing int) string {
+	var caveats counts.Caveats
+	for _, t := range tallies {
+		caveats = append(caveats, t.Caveats...)
 	}
-	if all := run.Result.Foremost(run.Run.Manifest.Claim); len(all) > 0 {
-		return all[0].Title()
-	}
-	return run.Result.Judgement()
+	return caveats.Qualify(campaignOutcome(tallies, missing))
 }
 
-// campaignReason explains the worst outcome of a campaign's trials.
-func campaignReason(tallies []campaign.Tally, missing int) string {
+func campaignOutcome(tallies []campaign.Tally, missing int) string {
 	var trials, broken, undecided int
-	var found, violators, anomalies []string
+	var found unexpected
+	var violators, anomalies []string
 	for _, t := range tallies {
 		trials, broken, undecided = trials+t.Trials, broken+t.Broken, undecided+t.Undecided
-		if t.Broken > 0 && len(t.Worst.Anomalies) > 0 {
-			found = append(found, unexpected(t.Cell.Target, t.Worst.Anomalies[0]))
+		if t.Broken > 0 {
+			if len(t.Unexpected) == 0 { // an earlier release recorded the runs, with the worst anomaly first
+				t.Unexpected = t.Worst.Anomalies[:min(len(t.Worst.Anomalies), 1)]
+			}
+			found.add(t.Cell.Target, t.Unexpected...)
 		}
 		for _, count := range t.Anomalies {
 			violators, anomalies = append(violators, t.Cell.Target), append(anomalies, count.Anomaly)
@@ -83,7 +97,7 @@ func campaignReason(tallies []campaign.Tally, missing int) string {
 	}
 	switch {
 	case broken > 0:
-		return fmt.Sprintf("%d of %s failed: %s", broken, reports.Counted(trials, "trial"), enumerate(found))
+		return fmt.Sprintf("%d of %s failed: %s", broken, reports.Counted(trials, "trial"), found)
 	case undecided > 0:
 		return fmt.Sprintf("%d of %s could not be decided", undecided, reports.Counted(trials, "trial"))
 	case missing > 0:
@@ -97,19 +111,22 @@ func campaignReason(tallies []campaign.Tally, missing int) string {
 }
 
 // reason explains the outcome that conclude returns.
-func (f findings) reason() string {
-	var found, expected []string
+func (f findings) reason() string { return f.Caveats.Qualify(f.outcome()) }
+
+func (f findings) outcome() string {
+	var found unexpected
+	var expected []string
 	for _, finding := range f.Findings {
 		if finding.Expected {
 			expected = append(expected, finding.Title())
 		} else {
-			found = append(found, finding.Title())
+			found.add(f.Target, f.Unexpected...)
 		}
 	}
 	trials := reports.Counted(f.Trials, "trial")
 	switch {
-	case len(found) > 0:
-		return unexpected(f.Target, enumerate(found))
+	case len(found.systems) > 0:
+		return found.String()
 	case f.Interrupted:
 		return "interrupted after " + trials + " without an unexpected violation"
 	case f.Trials == 0:
@@ -124,8 +141,34 @@ func (f findings) reason() string {
 	return "no violations found in " + trials
 }
 
-func unexpected(system, violation string) string {
-	return fmt.Sprintf("%s has an unexpected violation (%s)", system, violation)
+// unexpected collects what contradicts the claim of each system.
+type unexpected struct {
+	systems []string
+	names   map[string][]string // by system
+}
+
+func (u *unexpected) add(system string, names ...string) {
+	if u.names == nil {
+		u.names = map[string][]string{}
+	}
+	u.systems = distinct(append(u.systems, system))
+	u.names[system] = distinct(append(u.names[system], names...))
+}
+
+// String names every system and every kind of violation.
+func (u unexpected) String() string {
+	var clauses []string
+	for _, system := range u.systems {
+		switch names := u.names[system]; len(names) {
+		case 0:
+			clauses = append(clauses, system+" contradicts its claim")
+		case 1:
+			clauses = append(clauses, fmt.Sprintf("%s has an unexpected violation (%s)", system, names[0]))
+		default:
+			clauses = append(clauses, fmt.Sprintf("%s has unexpected violations (%s)", system, strings.Join(names, ", ")))
+		}
+	}
+	return and(clauses)
 }
 
 // onlyExpected explains why "INVALID, as claimed" is a pass.
@@ -149,17 +192,27 @@ func ofSeveral(n, all int, what string) string {
 // enumerate joins the first few distinct items and counts the others.
 func enumerate(items []string) string {
 	const limit = 3
-	var distinct []string
+	items = distinct(items)
+	if more := len(items) - limit; more > 0 {
+		items = append(items[:limit], fmt.Sprintf("%d more", more))
+	}
+	return and(items)
+}
+
+// distinct returns the first occurrence of each item.
+func distinct(items []string) (first []string) {
 	for _, item := range items {
-		if !slices.Contains(distinct, item) {
-			distinct = append(distinct, item)
+		if !slices.Contains(first, item) {
+			first = append(first, item)
 		}
 	}
-	if more := len(distinct) - limit; more > 0 {
-		distinct = append(distinct[:limit], fmt.Sprintf("%d more", more))
+	return first
+}
+
+// and joins items as in "a, b and c".
+func and(items []string) string {
+	if last := len(items) - 1; last > 0 {
+		return strings.Join(items[:last], ", ") + " and " + items[last]
 	}
-	if last := len(distinct) - 1; last > 0 {
-		return strings.Join(distinct[:last], ", ") + " and " + distinct[last]
-	}
-	return strings.Join(distinct, "")
+	return strings.Join(items, "")
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
@@ -50,6 +51,9 @@ type Run struct {
 	Verdict   checker.Verdict
 	AsClaimed checker.Conformance
 	Anomalies []string // each once, the worst first
+	// Unexpected and Caveats are those of the checker.Result. Runs in a database of version 1 have neither.
+	Unexpected []string
+	Caveats    counts.Caveats
 	// First is when the first violation came, on the run's own clock; 0 if there is none, or no
 	// moment is known.
 	First    time.Duration
@@ -63,6 +67,7 @@ type Run struct {
 // NewRun is what a result says of a trial.
 func NewRun(result checker.Result, manifest history.Manifest) Run {
 	r := Run{Seed: manifest.Seed, Verdict: result.Verdict, AsClaimed: result.AsClaimed, First: result.FirstViolation, Why: result.Why(), Command: manifest.Command}
+	r.Unexpected, r.Caveats = result.Unexpected(manifest.Claim), result.Caveats
 	seen := map[string]bool{}
 	for _, v := range result.Foremost(manifest.Claim) {
 		if name := string(v.Anomaly); !seen[name] {

@@ -2,6 +2,7 @@ package campaign
 
 import (
 	"database/sql"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -20,7 +21,7 @@ import (
 const File = "campaigns.db"
 
 // form is the version of the schema, kept as SQLite's user_version.
-const form = 1
+const form = 2
 
 // Times are in nanoseconds, those of day since 1970. Seeds are stored as signed numbers.
 const schema = `
@@ -62,6 +63,12 @@ CREATE TABLE run (
 ) STRICT;
 CREATE INDEX run_started ON run (started);
 `
+
+// migrations lead from each version of the schema to the next. The columns of version 2 contain JSON.
+var migrations = [form]string{schema, `
+ALTER TABLE run ADD COLUMN unexpected TEXT NOT NULL DEFAULT 'null';
+ALTER TABLE run ADD COLUMN caveats TEXT NOT NULL DEFAULT 'null';
+`}
 
 // A Database is a file of SQLite. Its methods may be called concurrently, and by several processes.
 type Database struct {
@@ -132,16 +139,24 @@ func (d *Database) version(from interface{ QueryRow(string, ...any) *sql.Row }) 
 	return version, err
 }
 
-// prepare makes the tables of a new database.
+// prepare makes the tables of a new database. An older one stays as it is until a run is recorded.
 func (d *Database) prepare() error {
 	return d.change(func(tx *sql.Tx) error {
-		version, err := d.version(tx)
-		if err != nil || version == form {
+		if version, err := d.version(tx); err != nil || version > 0 {
 			return err
 		}
-		_, err = tx.Exec(schema + fmt.Sprintf("PRAGMA user_version = %d", form))
-		return err
+		return d.migrate(tx)
 	})
+}
+
+// migrate brings the tables up to date.
+func (d *Database) migrate(tx *sql.Tx) error {
+	version, err := d.version(tx)
+	if err != nil || version == form {
+		return err
+	}
+	_, err = tx.Exec(strings.Join(migrations[max(version, 0):], "") + fmt.Sprintf("PRAGMA user_version = %d", form))
+	return err
 }
 
 // change has all of f's changes made, or none.
@@ -168,6 +183,9 @@ func (d *Database) Save(c Campaign) error {
 // stays, unless that could not be carried out; if it was made small since, that is added.
 func (d *Database) Record(runs ...Run) error {
 	return d.change(func(tx *sql.Tx) error {
+		if err := d.migrate(tx); err != nil {
+			return err
+		}
 		for _, r := range runs {
 			var cell int64
 			if err := tx.QueryRow(`INSERT INTO cell (target, workload, nemesis, world, flags) VALUES (?, ?, ?, ?, ?)
@@ -178,10 +196,12 @@ func (d *Database) Record(runs ...Run) error {
 			if _, err := tx.Exec(`DELETE FROM run WHERE campaign = ? AND cell = ? AND seed = ? AND verdict = ''`, r.Campaign, cell, int64(r.Seed)); err != nil {
 				return err
 			}
-			if _, err := tx.Exec(`INSERT INTO run VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
+			unexpected, _ := json.Marshal(r.Unexpected) // both have only strings
+			caveats, _ := json.Marshal(r.Caveats)
+			if _, err := tx.Exec(`INSERT INTO run VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
 				ON CONFLICT DO UPDATE SET smaller = excluded.smaller WHERE smaller = '' AND dir = excluded.dir`,
 				r.Campaign, cell, int64(r.Seed), r.Started.UnixNano(), r.Took, r.Verdict, r.AsClaimed, strings.Join(r.Anomalies, listed),
-				r.First, r.Sentence, r.Why, r.Dir, r.Smaller, r.Command); err != nil {
+				r.First, r.Sentence, r.Why, r.Dir, r.Smaller, r.Command, string(unexpected), string(caveats)); err != nil {
 				return err
 			}
 		}
@@ -249,7 +269,15 @@ func (d *Database) Runs(f Filter) (all []Run, err error) {
 	if f.Most > 0 {
 		most = f.Most
 	}
-	rows, err := d.db.Query(`SELECT campaign, target, workload, nemesis, world, flags, seed, started, took, verdict, as_claimed, anomalies, first, sentence, why, dir, smaller, command
+	version, err := d.version(d.db)
+	if err != nil {
+		return nil, err
+	}
+	added := "unexpected, caveats"
+	if version == 1 { // reading does not migrate it
+		added = "'null', 'null'"
+	}
+	rows, err := d.db.Query(`SELECT campaign, target, workload, nemesis, world, flags, seed, started, took, verdict, as_claimed, anomalies, first, sentence, why, dir, smaller, command, `+added+`
 		FROM run JOIN cell ON cell.id = run.cell
 		WHERE ?1 IN ('', campaign) AND (?2 IN ('', target) OR substr(target, 1, length(?2) + 1) = ?2 || ':')
 		AND ?3 IN ('', workload) AND ?4 IN ('', nemesis) AND ?5 IN ('', world) AND ?6 IN ('', verdict)
@@ -264,9 +292,13 @@ func (d *Database) Runs(f Filter) (all []Run, err error) {
 		var r Run
 		var seed, started int64
 		var anomalies string
+		var unexpected, caveats []byte
 		if err := rows.Scan(&r.Campaign, &r.Cell.Target, &r.Cell.Workload, &r.Cell.Nemesis, &r.Cell.World, &r.Cell.Flags, &seed, &started,
-			&r.Took, &r.Verdict, &r.AsClaimed, &anomalies, &r.First, &r.Sentence, &r.Why, &r.Dir, &r.Smaller, &r.Command); err != nil {
+			&r.Took, &r.Verdict, &r.AsClaimed, &anomalies, &r.First, &r.Sentence, &r.Why, &r.Dir, &r.Smaller, &r.Command, &unexpected, &caveats); err != nil {
 			return nil, err
+		}
+		if err := errors.Join(json.Unmarshal(unexpected, &r.Unexpected), json.Unmarshal(caveats, &r.Caveats)); err != nil {
+			return nil, fmt.Errorf("seed %d of campaign %s is damaged: %w", uint64(seed), r.Campaign, err)
 		}
 		r.Seed, r.Started = uint64(seed), time.Unix(0, started)
 		if anomalies != "" {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/counts"
 )
 
 // A Tally is what the trials of one cell have shown.
@@ -19,6 +20,10 @@ type Tally struct {
 	Undecided int
 	// Anomalies are ordered by how many runs showed them.
 	Anomalies []Count
+	// Unexpected names, in alphabetical order, what contradicted the claim in any run.
+	Unexpected []string
+	// Caveats are those that all trials have.
+	Caveats counts.Caveats
 	// First is the median time to the first violation, on the runs' own clocks, of those that have
 	// one; 0 if none has.
 	First time.Duration
@@ -74,13 +79,17 @@ func sum(cell Cell, runs []Run, known map[string]bool) Tally {
 			t.Failures++
 			continue
 		}
-		t.Trials++
+		if t.Trials++; t.Trials == 1 {
+			t.Caveats = slices.Clone(run.Caveats)
+		}
+		t.Caveats = slices.DeleteFunc(t.Caveats, func(c counts.Caveat) bool { return !slices.Contains(run.Caveats, c) })
 		if run.Verdict == checker.Invalid {
 			t.Invalid++
 		}
 		switch run.AsClaimed {
 		case checker.NotAsClaimed:
 			t.Broken++
+			t.Unexpected = append(t.Unexpected, run.Unexpected...)
 		case checker.Undecided:
 			t.Undecided++
 		}
@@ -91,6 +100,8 @@ func sum(cell Cell, runs []Run, known map[string]bool) Tally {
 			firsts = append(firsts, run.First)
 		}
 	}
+	slices.Sort(t.Unexpected)
+	t.Unexpected = slices.Compact(t.Unexpected)
 	for anomaly, runs := range shown {
 		t.Anomalies = append(t.Anomalies, Count{anomaly, runs, known != nil && !known[anomaly]})
 	}

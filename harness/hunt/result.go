@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/plural"
@@ -25,6 +26,10 @@ type Result struct {
 	FirstSeed uint64
 	// Findings are ordered by the number of seeds, unexpected ones first.
 	Findings []Finding
+	// Unexpected names what contradicted the claim in any seed, as [checker.Result.Unexpected] does.
+	Unexpected []string
+	// Caveats are what the hunt was asked to test and no seed did.
+	Caveats counts.Caveats
 
 	// Trials counts the seeds that ran to a verdict or crashed a node.
 	Trials int
@@ -115,6 +120,12 @@ func (r Result) Summary() string {
 		fmt.Fprintf(&b, "; terms with a leader: %d", r.Terms)
 	}
 	b.WriteString("\n")
+	if len(r.Unexpected) > 1 {
+		fmt.Fprintf(&b, "unexpected: %s\n", strings.Join(r.Unexpected, ", "))
+	}
+	if len(r.Caveats) > 0 {
+		fmt.Fprintf(&b, "not tested: %s\n", r.Caveats)
+	}
 	if len(r.NeverHappened) > 0 {
 		fmt.Fprintf(&b, "sometimes assertions that never held: %s\n", strings.Join(r.NeverHappened, ", "))
 	}

@@ -29,6 +29,7 @@ type tally struct {
 	Result
 	groups    []*group
 	sometimes map[string]bool // whether each sometimes assertion has held
+	caveats   caveatTally
 }
 
 func newTally(target string, firstSeed uint64, options Options) *tally {
@@ -65,10 +66,17 @@ func (t *tally) add(run seedRun) (news string, err error) {
 	}
 	t.Trials++
 	violations := run.Result.Foremost(manifest.Claim)
+	unexpected := run.Result.Unexpected(manifest.Claim)
 	if crash != nil {
-		violations = append(violations, *crash)
+		violations, unexpected = append(violations, *crash), append(unexpected, crash.Title())
 	} else {
 		t.addCoverage(run.Result)
+		t.caveats.add(run.Result)
+	}
+	for _, name := range unexpected {
+		if !slices.Contains(t.Unexpected, name) {
+			t.Unexpected = append(t.Unexpected, name)
+		}
 	}
 	if len(violations) == 0 {
 		if violated { // it must not pass for lack of a violation to show
@@ -191,6 +199,9 @@ func (t *tally) progress() string {
 func (t *tally) result() Result {
 	result := t.Result
 	result.Elapsed, result.Findings = time.Since(t.began), mergeGroups(t.groups)
+	if !t.violated() { // otherwise the hunt may have stopped after any number of seeds
+		result.Caveats = t.caveats.standing()
+	}
 	for _, name := range slices.Sorted(maps.Keys(t.sometimes)) {
 		if !t.sometimes[name] {
 			result.NeverHappened = append(result.NeverHappened, name)

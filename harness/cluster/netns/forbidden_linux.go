@@ -46,5 +46,5 @@ func causeOf(err error, read func(path string) string) string {
 	case read("/proc/sys/kernel/apparmor_restrict_unprivileged_userns") == "1":
 		return "AppArmor restricts user namespaces; set the sysctl kernel.apparmor_restrict_unprivileged_userns to 0"
 	}
-	return "a security policy, container or chroot forbids user namespaces or mounting /proc in them; run outside it"
+	return "a security policy, container or chroot forbids user namespaces or mounting /proc in them; run outside it, or on Ubuntu set the sysctl kernel.apparmor_restrict_unprivileged_userns to 0"
 }

@@ -58,7 +58,8 @@ var lackOfDisks = sync.OnceValue(func() error {
 		probe.Wait()
 	}
 	if err != nil {
-		return fmt.Errorf("cannot mount a file system for disk faults: %w %s; this requires /dev/fuse and either root or user namespaces (in a container, use --privileged)",
+		return fmt.Errorf("cannot mount a file system for disk faults, which needs /dev/fuse and root or user namespaces "+
+			"(on Ubuntu, set the sysctl kernel.apparmor_restrict_unprivileged_userns to 0; in a container, use --privileged): %w %s",
 			err, strings.Join(strings.Fields(said.String()), " "))
 	}
 	return nil

@@ -16,6 +16,12 @@ type conclusion struct {
 }
 
 func conclude(e Cleaned) conclusion {
+	c := verdictOf(e)
+	c.Reason = e.Result.Caveats.Qualify(c.Reason)
+	return c
+}
+
+func verdictOf(e Cleaned) conclusion {
 	r := e.Result
 	switch {
 	case r.AsClaimed == checker.NotAsClaimed:
@@ -34,23 +40,24 @@ func conclude(e Cleaned) conclusion {
 
 // failure explains why a run is not as claimed.
 func failure(e Cleaned) string {
-	var broken []string
+	var broken, clauses []string
 	for _, g := range e.Result.Guarantees {
 		if g.Verdict == guarantees.Broken {
 			broken = append(broken, g.Guarantee)
 		}
 	}
 	if len(broken) > 0 {
-		return "the run breaks " + Counted(len(broken), "claimed guarantee") + " (" + Foremost(broken, ", ") + ")"
+		clauses = append(clauses, "breaks "+Counted(len(broken), "claimed guarantee")+" ("+strings.Join(broken, ", ")+")")
 	}
-	first, listed := e.Violations(1) // unexpected anomalies are listed first
-	switch claim := e.Run.Manifest.Claim; {
-	case len(first) == 0:
-		return "the run contradicts the target's claim"
-	case len(claim.Expect)+len(claim.Guarantees) == 0 && listed > 1:
-		return "the run has unexpected violations (" + anomalyNames(e) + ")"
+	result := e.Unclean.Result
+	result.Guarantees = nil
+	switch names := result.Unexpected(e.Unclean.Run.Manifest.Claim); {
+	case len(names) == 1:
+		clauses = append(clauses, "has an unexpected violation ("+Clean(names[0], 200)+")")
+	case len(names) > 1:
+		clauses = append(clauses, "has unexpected violations ("+Clean(strings.Join(names, ", "), 1000)+")")
 	}
-	return "the run has an unexpected violation (" + first[0].Title() + ")"
+	return "the run " + cmp.Or(strings.Join(clauses, " and "), "contradicts the target's claim")
 }
 
 // anomalyNames lists the anomalies of a run, or the first few if there are many.

@@ -117,7 +117,7 @@ func TestGoScaffoldPassesWithProductionVersions(t *testing.T) {
 
 	in, commands, upload := workflowSteps(t, contents(t, root)[".github/workflows/rashomon-faulttest.yml"])
 	for line := range strings.Lines(commands) {
-		if words := strings.Fields(line); len(words) > 0 {
+		if words := strings.Fields(line); len(words) > 0 && words[0] == "go" { // the other step changes a sysctl
 			goIn(t, filepath.Join(root, in), words[1:]...)
 		}
 	}

@@ -1,0 +1,55 @@
+package trial
+
+import (
+	"slices"
+
+	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// Caveats returns what the trial was asked to test and did not. Every line that states a verdict
+// includes them.
+func Caveats(run *history.Run) counts.Caveats {
+	return slices.Concat(uninjectedFamilies(run), unreachableFamilies(run))
+}
+
+// uninjectedFamilies names the requested families of which no fault was injected.
+func uninjectedFamilies(run *history.Run) counts.Caveats {
+	var attempted []string
+	injected, stopped := map[string]bool{}, run.PhaseBegins(history.Done) == history.Never
+	for _, e := range run.Events {
+		switch e.Type {
+		case history.Inject:
+			injected[e.Family] = true
+		case history.Skip, history.Trouble:
+			if e.Family != "" && !slices.Contains(attempted, e.Family) {
+				attempted = append(attempted, e.Family)
+			}
+		case history.Stop:
+			stopped = true
+		}
+	}
+	var caveats counts.Caveats
+	for _, family := range attempted {
+		if !injected[family] {
+			caveats = append(caveats, counts.Skipped(family))
+		}
+	}
+	requested := requestedFamilies(run.Manifest.Nemesis)
+	for _, family := range history.Families {
+		if _, found := requested[family.Name]; found && !stopped && !injected[family.Name] && !slices.Contains(attempted, family.Name) {
+			caveats = append(caveats, counts.Caveat{Text: "the run ended before some fault families were due", Family: family.Name})
+		}
+	}
+	return caveats
+}
+
+// unreachableFamilies names the families whose faults were injected, but could not have an effect.
+func unreachableFamilies(run *history.Run) (caveats counts.Caveats) {
+	for _, family := range coverFamilies(run) {
+		if family.Faults > 0 && family.Reach == counts.Unreachable {
+			caveats = append(caveats, counts.Caveat{Text: "some fault families could not reach the system", Family: family.Name})
+		}
+	}
+	return caveats
+}
