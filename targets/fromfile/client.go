@@ -155,6 +155,17 @@ func (c *client) open(ctx context.Context) (err error) {
 	return nil
 }
 
+// moveTo makes the next request start with an open request for the seat. A program cannot change
+// its network, so one that runs in another network than the seat's is given back.
+func (c *client) moveTo(seat request) {
+	network, address, ports := inside(seat.Address, seat.Ports)
+	if c.program != nil && c.program.network != network {
+		c.drop()
+	}
+	seat.Address, seat.Ports = address, ports
+	c.network, c.seat, c.opened = network, seat, false
+}
+
 // drop gives the program back.
 func (c *client) drop() {
 	c.programs.give(c.program)
@@ -167,7 +178,7 @@ func (c *client) reaches(ctx context.Context, seat request, kind history.Kind, t
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	c.mu.Lock()
-	c.seat, c.opened = seat, false
+	c.moveTo(seat)
 	err := c.open(ctx)
 	c.mu.Unlock()
 	if err != nil || kind == "" {

@@ -46,9 +46,9 @@ func (p *programs) open(seat request) *client {
 	defer p.mu.Unlock()
 	p.clients++
 	life, end := context.WithCancel(context.Background())
-	network, address, ports := inside(seat.Address, seat.Ports)
-	seat.Address, seat.Ports = address, ports
-	return &client{programs: p, network: network, life: life, end: end, seat: seat}
+	c := &client{programs: p, life: life, end: end}
+	c.moveTo(seat)
+	return c
 }
 
 // take returns a program that nobody uses, and that runs in the network.
