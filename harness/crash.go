@@ -42,7 +42,17 @@ func (r *run) exited(node cluster.Node, status string) {
 		r.lost(node, "exited and reported a full disk, but no disk fault was injected")
 		return
 	}
-	r.watch.exited(node, status)
+	if !r.restartEarly(node, status) {
+		r.watch.exited(node, status)
+	}
+}
+
+// excuse keeps the last lines of a node that was allowed to exit from counting as forbidden.
+func (w *watch) excuse(node cluster.Node) {
+	lines := w.logs.LastLines(node)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.quoted[node] = append(w.quoted[node], lines...)
 }
 
 // exited is told that a member ended by itself.

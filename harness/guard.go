@@ -36,7 +36,7 @@ func (r *run) guard(what string, err *error) {
 }
 
 func (r *run) panicked(what string, value any, err *error) {
-	*err = &panicked{what, value, stack()}
+	*err = &panicked{r.Target.describeCall(what), value, stack()}
 	r.fail(*err)
 }
 
@@ -86,6 +86,7 @@ func within[T any](ctx context.Context, r *run, what string, call func(context.C
 		return a.value, a.err
 	case <-timer.C:
 	}
+	what = r.Target.describeCall(what)
 	r.tell("%s ignored context cancellation; abandoning the call", what)
 	var none T
 	return none, fmt.Errorf("%s ignored context cancellation and has not returned: %w", what, context.Cause(ctx))

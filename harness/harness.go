@@ -148,6 +148,9 @@ type Target struct {
 	// its ports and before Ready, within the start timeout. What it writes to log is saved as
 	// logs/prepare.log. It is not called for an attached cluster.
 	Bootstrap func(ctx context.Context, c cluster.Cluster, log io.Writer) error
+	// StartRestarts is how many times each node may exit and be restarted before the cluster is first
+	// ready, at most MaxStartRestarts. By default, such an exit ends the trial.
+	StartRestarts int
 	// Faults are custom faults that belong to this system.
 	Faults []Fault
 	// Ready returns nil once the fresh cluster serves. It is called again

@@ -30,7 +30,7 @@ func (r *run) phases(ctx, clean context.Context) error {
 	r.load.start(ctx)
 	defer r.load.stop()
 	unanswered := r.warmUp(clean)
-	if err := cmp.Or(r.failure(ctx), unanswered, r.updateManifest()); err != nil {
+	if err := cmp.Or(r.failure(ctx), r.crashes.endWarmUp(), unanswered, r.updateManifest()); err != nil {
 		return err
 	}
 

@@ -22,16 +22,21 @@ func (r *run) start(ctx context.Context) error {
 	if err := r.fits(ctx); err != nil { // as far as Open needs no node
 		return err
 	}
+	if n := r.Target.StartRestarts; n < 0 || n > MaxStartRestarts {
+		return fmt.Errorf("start %s: invalid StartRestarts %d (want 0 to %d)", r.Target, n, MaxStartRestarts)
+	}
+	r.restarts.allow(starting)
+	defer func() {
+		cancel()
+		r.restarts.stop()
+	}()
 	for i, stage := range r.layout.stages {
 		if err := r.startNodes(starting, stage.nodes); err != nil {
 			return err
 		}
 		bootstraps := r.Target.Bootstrap != nil && !r.isShared() && i == len(r.layout.stages)-1
 		if err := r.awaitReady(starting, stage, bootstraps); err != nil {
-			if !logsIn(r.Dir).Empty() {
-				err = fmt.Errorf("%w; see %s", err, filepath.Join(r.Dir, history.LogsDir))
-			}
-			return fmt.Errorf("start %s: %w", r.Target, err)
+			return r.startError(err)
 		}
 	}
 	if accompanied, ok := r.members.Cluster.(cluster.Accompanied); ok {
@@ -39,16 +44,27 @@ func (r *run) start(ctx context.Context) error {
 			return fmt.Errorf("start the auxiliary services of %s: %w", r.Target, err)
 		}
 	}
+	// The Prepare of a target file completes its readiness check, so nodes may restart during it.
+	preparesFirst := r.Target.File != "" && r.Target.StartRestarts > 0
+	if preparesFirst {
+		if err := r.unlessExited(starting, r.prepare); err != nil {
+			return r.startError(err)
+		}
+	}
+	for !r.restarts.settled() {
+		if err := r.awaitReady(starting, r.layout.stages[len(r.layout.stages)-1], false); err != nil {
+			return r.startError(err)
+		}
+	}
 	if err := r.watch.begin(); err != nil {
 		return fmt.Errorf("start %s: %w", r.Target, err)
 	}
 	r.startup = time.Since(began)
 	r.tell("ready after %.1f s", r.startup.Seconds())
-	if r.Target.Prepare != nil {
-		_, err := within(starting, r, "the target's Prepare", func(ctx context.Context) (struct{}, error) {
-			return struct{}{}, r.Target.Prepare(ctx, r.cluster)
-		})
-		if err != nil {
+	if !preparesFirst {
+		if err := r.prepare(starting); err != nil && r.Target.File != "" {
+			return r.startError(err) // In a file, "prepare" names another step.
+		} else if err != nil {
 			return fmt.Errorf("prepare %s: %w", r.Target, err)
 		}
 	}
@@ -56,6 +72,26 @@ func (r *run) start(ctx context.Context) error {
 		return err
 	}
 	return r.fits(ctx)
+}
+
+// startError returns the error of a cluster that has not become ready.
+func (r *run) startError(err error) error {
+	logs := filepath.Join(r.Dir, history.LogsDir)
+	if clientLogs, _ := filepath.Glob(filepath.Join(logs, "client-*.log")); len(clientLogs) > 0 || !logsIn(r.Dir).Empty() {
+		err = fmt.Errorf("%w; see %s", err, logs)
+	}
+	return fmt.Errorf("start %s: %w", r.Target, err)
+}
+
+// prepare calls Target.Prepare, if there is one.
+func (r *run) prepare(ctx context.Context) error {
+	if r.Target.Prepare == nil {
+		return nil
+	}
+	_, err := within(ctx, r, "the target's Prepare", func(ctx context.Context) (struct{}, error) {
+		return struct{}{}, r.Target.Prepare(ctx, r.cluster)
+	})
+	return err
 }
 
 // settle makes durable what the nodes have written. Many a system writes its first files
@@ -102,19 +138,23 @@ func (r *run) awaitReady(ctx context.Context, stage stage, bootstraps bool) erro
 	if stage.ready == nil && !bootstraps {
 		return nil
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	ready := make(chan error, 1)
-	go func() {
-		var err error
+	return r.unlessExited(ctx, func(ctx context.Context) (err error) {
 		if bootstraps {
 			err = r.bootstrap(ctx)
 		}
 		if err == nil && stage.ready != nil {
 			err = r.pollReady(ctx, stage)
 		}
-		ready <- err
-	}()
+		return err
+	})
+}
+
+// unlessExited calls await, and interrupts it with an error if a node exits and is not restarted.
+func (r *run) unlessExited(ctx context.Context, await func(context.Context) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	ready := make(chan error, 1)
+	go func() { ready <- await(ctx) }()
 	select {
 	case err := <-ready:
 		return err

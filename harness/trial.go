@@ -24,6 +24,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/runenv"
 )
 
 const (
@@ -234,6 +235,9 @@ type run struct {
 	recorder *history.Recorder
 	load     *load
 	unparsed unparsedAnswers
+	crashes  clientCrashes
+	restarts startRestarts
+	env      *runenv.Env
 	logbook  *logbook  // of the nodes' own logs
 	versions *Versions // that nodes run; nil if the target has but one
 
@@ -321,11 +325,15 @@ func (r *run) onCluster(ctx context.Context, do func(context.Context) error) (le
 	ctx, r.fail = context.WithCancelCause(ctx)
 	defer r.fail(nil)
 	defer r.trimLogs()()
+	r.env = &runenv.Env{Settings: r.Settings, Logs: filepath.Join(r.files, history.LogsDir)}
 	if err := r.build(ctx); err != nil {
 		return nil, whyNot(ctx, err)
 	}
 	defer func() {
 		r.watch.end()
+		if err := r.env.Close(); err != nil {
+			r.tell("%v", err)
+		}
 		left = r.cluster.Close()
 	}()
 	err = r.start(ctx)
@@ -450,6 +458,7 @@ func (r *run) record(ctx context.Context) (err error) {
 			}
 		}})
 	}
+	r.crashes.watching.Store(true)
 	r.load = newLoad(r, sessions)
 	stopSampling := r.startSampling(ctx)
 	err = r.phases(ctx, clean)

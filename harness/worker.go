@@ -407,5 +407,5 @@ func (r *run) openSession(ctx context.Context, node cluster.Node) (*session, err
 		_ = r.shut(client)
 		return nil, err
 	}
-	return &session{client, invoke}, nil
+	return &session{client, r.crashes.watch(invoke, r.fail)}, nil
 }

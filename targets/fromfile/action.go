@@ -134,7 +134,7 @@ func wait(ctx context.Context, pause time.Duration) bool {
 }
 
 // act runs one action and writes its output or reply to output.
-func (a *asker) act(ctx context.Context, s *step, q question, output io.Writer) error {
+func (a *asker) act(ctx context.Context, s *step, q question, output io.Writer) (err error) {
 	r := reply{question: q}
 	if len(s.Run) == 0 {
 		_, err := a.exchange(ctx, s, &r)
@@ -143,8 +143,7 @@ func (a *asker) act(ctx context.Context, s *step, q question, output io.Writer) 
 		}
 		return err
 	}
-	network, address, ports := inside(q.Address, q.Ports)
-	r.Address, r.Ports = address, ports
+	r.Address, r.Ports = inside(q.network, q.Address, q.Ports)
 	executor, contained := cluster.As[cluster.Executor](a.cluster)
 	if contained {
 		r.Address, r.Ports = q.place.Listen, map[string]string{}
@@ -158,10 +157,17 @@ func (a *asker) act(ctx context.Context, s *step, q question, output io.Writer) 
 	if err != nil {
 		return err
 	}
+	began := time.Now()
+	r.sent = strings.Join(words, " ")
+	sink := &stderrSink{log: a.session.logs.stderr, source: s.key + " on " + q.Node}
+	defer func() {
+		sink.flush()
+		a.log(s, &r, began, err)
+	}()
 	var stdout bounded
-	if both := io.MultiWriter(&stdout, output); contained {
-		err = executor.Execute(ctx, q.Node, words, both, output)
-	} else if err = runIn(ctx, commandIn(q.Dir, words, both, output), network); errors.Is(err, exec.ErrWaitDelay) {
+	if both, stderr := io.MultiWriter(&stdout, output), io.MultiWriter(sink, output); contained {
+		err = executor.Execute(ctx, q.Node, words, both, stderr)
+	} else if err = runIn(ctx, commandIn(q.Dir, words, both, stderr), q.network); errors.Is(err, exec.ErrWaitDelay) {
 		err = nil // it has succeeded, and left a process in the background
 	}
 	if r.Reply = stdout.String(); err != nil {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -75,6 +76,7 @@ type client struct {
 	program *program // nil before the first operation, and after the program's end
 	opened  bool     // the program has said that it is, at this seat
 	closed  bool
+	timeout time.Duration // that requests state, if not that of their context
 }
 
 // Serves implements workloads.AnyClient.
@@ -99,15 +101,21 @@ func (c *client) Invoke(ctx context.Context, o history.Operation) (history.Value
 		return history.Value{}, harness.Definite(err)
 	}
 	payloads, _ := encodeInput(c.codec, o).([]string)
-	a, err := c.program.ask(ctx, request{Op: o.Kind, Key: o.Key, Value: o.Input, payloads: payloads})
+	a, err := c.ask(ctx, request{Op: o.Kind, Key: o.Key, Value: o.Input, payloads: payloads})
 	if err != nil {
 		return history.Value{}, err
 	}
-	if a.Outcome != "ok" && a.Outcome != "no" {
+	if !a.isResult() {
 		return history.Value{}, a.err()
 	}
 	output, err := a.output(c.codec, o.Kind)
 	return output, cmp.Or(err, a.err())
+}
+
+// ask sends a request to the client's program.
+func (c *client) ask(ctx context.Context, r request) (answer, error) {
+	r.Timeout = c.timeout.Seconds()
+	return c.program.ask(ctx, r)
 }
 
 // Connect implements harness.Connector. It starts the program and waits for its first answer.
@@ -123,7 +131,7 @@ func (c *client) Connect(ctx context.Context) error {
 // for by one operation after the other.
 func (c *client) open(ctx context.Context) (err error) {
 	if c.closed {
-		return errors.New("the client is closed")
+		return errClosed
 	}
 	if c.program != nil && c.program.owes && c.program.answered { // an operation's answer, which is none to what comes now
 		c.drop()
@@ -140,17 +148,20 @@ func (c *client) open(ctx context.Context) (err error) {
 	if c.program.owes {
 		a, err = c.program.await(ctx)
 	} else {
-		a, err = c.program.ask(ctx, c.seat)
+		a, err = c.ask(ctx, c.seat)
 	}
 	if c.program.isStarting(err) {
-		return errors.New("the client program has not replied yet: it is still starting, or it does not flush its output after each line")
+		return fmt.Errorf("the client program did not answer open: it is still starting, or it does not flush its output after each line%s", c.program.recentStderr())
+	}
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		err = fmt.Errorf("the client program did not answer open in time%s", c.program.recentStderr())
 	}
 	if err != nil {
 		c.drop()
 		return err
 	}
 	if c.opened = a.Outcome == "ok"; !c.opened {
-		return fmt.Errorf("the client program rejected the open request: %v", a.err()) // which says nothing of the operation
+		return fmt.Errorf("the client program rejected the open request: %v%s", a.err(), c.program.recentStderr()) // which says nothing of the operation
 	}
 	return nil
 }
@@ -158,11 +169,11 @@ func (c *client) open(ctx context.Context) (err error) {
 // moveTo makes the next request start with an open request for the seat. A program cannot change
 // its network, so one that runs in another network than the seat's is given back.
 func (c *client) moveTo(seat request) {
-	network, address, ports := inside(seat.Address, seat.Ports)
+	network := netns.NetworkOf(seat.Address)
 	if c.program != nil && c.program.network != network {
 		c.drop()
 	}
-	seat.Address, seat.Ports = address, ports
+	seat.Address, seat.Ports = inside(network, seat.Address, seat.Ports)
 	c.network, c.seat, c.opened = network, seat, false
 }
 
@@ -184,8 +195,20 @@ func (c *client) reaches(ctx context.Context, seat request, kind history.Kind, t
 	if err != nil || kind == "" {
 		return err
 	}
-	_, err = c.Invoke(ctx, readiness(kind))
-	return err
+	if _, err = c.Invoke(ctx, readiness(kind)); err != nil {
+		return fmt.Errorf("the %s that ready asks for failed: %w", kind, err)
+	}
+	return nil
+}
+
+// kill kills the client's program, if it has one.
+func (c *client) kill() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.program != nil {
+		c.program.owes = true
+		c.drop()
+	}
 }
 
 // Close implements harness.Client.
@@ -199,6 +222,9 @@ func (c *client) Close() error {
 	}
 	return nil
 }
+
+// isResult reports whether the system has answered the request.
+func (a answer) isResult() bool { return a.Outcome == "ok" || a.Outcome == "no" }
 
 // err is what the outcome means to the harness.
 func (a answer) err() error {

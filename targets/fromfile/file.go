@@ -22,6 +22,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 
+	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/yamlfile"
@@ -32,32 +33,36 @@ type file struct {
 	path    string   // absolute
 	project *project // of the compose file; nil if there is none
 
-	Name        string            `json:"name" jsonschema:"name of the system, as shown in reports"`
-	Program     []text            `json:"program,omitempty" jsonschema:"command that runs one node, as a list; the executable's path may be relative to this file"`
-	Client      clients           `json:"client,omitempty" jsonschema:"a step for each operation, or the command of a client program that reads and writes JSON lines"`
-	Database    *database         `json:"database,omitempty" jsonschema:"connection settings for a PostgreSQL- or MySQL-compatible database; makes client optional"`
-	Workloads   []string          `json:"workloads,omitempty" jsonschema:"workloads that the client program supports (default: all)"`
-	Lacks       []history.Kind    `json:"lacks,omitempty" jsonschema:"operations that the client program does not support; only cas is allowed"`
-	Environment map[string]text   `json:"environment,omitempty" jsonschema:"environment variables of each node"`
-	Files       map[string]text   `json:"files,omitempty" jsonschema:"files to write into a node's directory before each start, as a map from name to content"`
-	Data        []text            `json:"data,omitempty" jsonschema:"absolute paths of container directories that disk faults affect, in addition to .Data (default: the volumes of the image and the Compose service)"`
-	Port        *int              `json:"port,omitempty" jsonschema:"main port of every node, which the extra ports follow; each node then needs its own IP address, so the default world is netns"`
-	Ports       []string          `json:"ports,omitempty" jsonschema:"names of the extra ports that each node needs; with compose, NAME:NUMBER or the name of a port in the Compose file"`
-	Image       text              `json:"image,omitempty" jsonschema:"container image for --world docker; without program, the image's default command runs"`
-	Prepare     actions           `json:"prepare,omitempty" jsonschema:"step or steps that form the cluster; they run once, after the nodes listen and before the readiness check"`
-	Ready       inquiry           `json:"ready,omitempty" jsonschema:"readiness check that each node must pass before a trial starts: read, write, or a step"`
-	Claims      history.Claim     `json:"claims,omitempty" jsonschema:"guarantees that the system claims and anomalies to expect (default: linearizability)"`
-	Options     map[string][]word `json:"options,omitempty" jsonschema:"options and their values, default first; select one with FILE:NAME=VALUE; an option named version enables upgrades"`
-	Settings    map[string][]word `json:"settings,omitempty" jsonschema:"tuning parameters and their values, default first; hunt varies them by seed, and node templates read .Settings.NAME"`
-	Compose     string            `json:"compose,omitempty" jsonschema:"path of a Compose file that defines the nodes; replaces program and image"`
-	Nodes       []string          `json:"nodes,omitempty" jsonschema:"Compose services to use as nodes n1, n2 and so on, each as SERVICE or SERVICE:CLIENT_PORT"`
-	Roles       []role            `json:"roles,omitempty" jsonschema:"node roles, in start order, for clusters whose nodes are not all alike"`
-	Leader      inquiry           `json:"leader,omitempty" jsonschema:"step that asks a node whether it is the leader (answer ok, ok TERM, ok SHARD=TERM for each of its shards, or no), or client to ask the client program"`
-	Members     *members          `json:"members,omitempty" jsonschema:"steps that add, remove and list cluster members"`
-	Faults      map[string]fault  `json:"faults,omitempty" jsonschema:"custom faults for --nemesis, as a map from name to the steps that inject and heal each"`
-	Probe       *probe            `json:"probe,omitempty" jsonschema:"how to read a node's term, applied index and state hash, to check the replicas against each other"`
-	Trial       trialDefaults     `json:"trial,omitempty" jsonschema:"defaults for the flags of run, by flag name"`
-	Logs        logs              `json:"logs,omitempty" jsonschema:"extra log files to read and patterns to look for in the logs"`
+	chosen    map[string]string // the value of each option
+	canonical string            // the options that differ from their default, as a command line has them
+
+	Name          string            `json:"name" jsonschema:"name of the system, as shown in reports"`
+	Program       []text            `json:"program,omitempty" jsonschema:"command that runs one node, as a list; the executable's path may be relative to this file"`
+	Client        clients           `json:"client,omitempty" jsonschema:"a step for each operation, or the command of a client program that reads and writes JSON lines"`
+	Database      *database         `json:"database,omitempty" jsonschema:"connection settings for a PostgreSQL- or MySQL-compatible database; makes client optional"`
+	Workloads     []string          `json:"workloads,omitempty" jsonschema:"workloads that the client program supports (default: all)"`
+	Lacks         []history.Kind    `json:"lacks,omitempty" jsonschema:"operations that the client program does not support; only cas is allowed"`
+	Environment   map[string]text   `json:"environment,omitempty" jsonschema:"environment variables of each node"`
+	Files         map[string]text   `json:"files,omitempty" jsonschema:"files to write into a node's directory before each start, as a map from name to content"`
+	Data          []text            `json:"data,omitempty" jsonschema:"absolute paths of container directories that disk faults affect, in addition to .Data (default: the volumes of the image and the Compose service)"`
+	Port          *int              `json:"port,omitempty" jsonschema:"main port of every node, which the extra ports follow; each node then needs its own IP address, so the default world is netns"`
+	Ports         []string          `json:"ports,omitempty" jsonschema:"names of the extra ports that each node needs; with compose, NAME:NUMBER or the name of a port in the Compose file"`
+	Image         text              `json:"image,omitempty" jsonschema:"container image for --world docker; without program, the image's default command runs"`
+	StartRestarts int               `json:"start-restarts,omitempty" jsonschema:"how many times each node may exit and be restarted before the cluster is first ready (default: 0)"`
+	Prepare       actions           `json:"prepare,omitempty" jsonschema:"step or steps that form the cluster; they run once, after the nodes listen and before the readiness check"`
+	Ready         inquiry           `json:"ready,omitempty" jsonschema:"readiness check that each node must pass before a trial starts: read, write, or a step"`
+	Claims        history.Claim     `json:"claims,omitempty" jsonschema:"guarantees that the system claims and anomalies to expect (default: linearizability)"`
+	Options       map[string][]word `json:"options,omitempty" jsonschema:"options and their values, default first; select one with FILE:NAME=VALUE; an option named version enables upgrades"`
+	Settings      map[string][]word `json:"settings,omitempty" jsonschema:"tuning parameters and their values, default first; hunt varies them by seed, and templates read .Settings.NAME"`
+	Compose       string            `json:"compose,omitempty" jsonschema:"path of a Compose file that defines the nodes; replaces program and image"`
+	Nodes         []string          `json:"nodes,omitempty" jsonschema:"Compose services to use as nodes n1, n2 and so on, each as SERVICE or SERVICE:CLIENT_PORT"`
+	Roles         []role            `json:"roles,omitempty" jsonschema:"node roles, in start order, for clusters whose nodes are not all alike"`
+	Leader        inquiry           `json:"leader,omitempty" jsonschema:"step that asks a node whether it is the leader (answer ok, ok TERM, ok SHARD=TERM for each of its shards, or no), or client to ask the client program"`
+	Members       *members          `json:"members,omitempty" jsonschema:"steps that add, remove and list cluster members"`
+	Faults        map[string]fault  `json:"faults,omitempty" jsonschema:"custom faults for --nemesis, as a map from name to the steps that inject and heal each"`
+	Probe         *probe            `json:"probe,omitempty" jsonschema:"how to read a node's term, applied index and state hash, to check the replicas against each other"`
+	Trial         trialDefaults     `json:"trial,omitempty" jsonschema:"defaults for the flags of run, by flag name"`
+	Logs          logs              `json:"logs,omitempty" jsonschema:"extra log files to read and patterns to look for in the logs"`
 }
 
 // Fields are the names of what stands in a file, and what each of them says.
@@ -111,8 +116,12 @@ func (c *clients) UnmarshalYAML(node ast.Node) error {
 	return yaml.NodeToValue(node, &c.steps, yaml.Strict())
 }
 
-// read returns what the file says. Its errors name line and column.
-func read(path string) (*file, error) {
+// read is readChosen for the default options.
+func read(path string) (*file, error) { return readChosen(path, "") }
+
+// readChosen returns what the file says, given the options of a command line. Errors in the file name
+// line and column.
+func readChosen(path, options string) (*file, error) {
 	content, err := yamlfile.Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w; check the path, or run \"rashomon init\" to create a target file", err)
@@ -131,6 +140,15 @@ func read(path string) (*file, error) {
 	}
 	if err == nil {
 		f.path, err = filepath.Abs(path)
+	}
+	if err == nil {
+		err = f.validateOptions()
+	}
+	if err == nil {
+		if f.chosen, f.canonical, err = f.choose(options); err != nil {
+			return nil, fmt.Errorf("%s: %w", path, err)
+		}
+		err = f.expand(f.chosen)
 	}
 	if err == nil {
 		err = f.validate()
@@ -179,11 +197,8 @@ func (f *file) validate() error {
 		return fmt.Errorf("ready: invalid value %q (want read, write, or a step)", f.Ready.word)
 	case f.Leader.word != "" && (f.Leader.word != byClient || f.Client.program == nil):
 		return fmt.Errorf("leader: invalid value %q (want a step, or \"client\" if the client is a program)", f.Leader.word)
-	}
-	for name, values := range f.Options {
-		if len(values) < 2 {
-			return fmt.Errorf("options: %s: list at least two values, with the default first", name)
-		}
+	case f.StartRestarts < 0 || f.StartRestarts > harness.MaxStartRestarts:
+		return fmt.Errorf("start-restarts: %d is out of range (want 0 to %d)", f.StartRestarts, harness.MaxStartRestarts)
 	}
 	if err := f.Claims.Validate(); err != nil {
 		return fmt.Errorf("claims: guarantees: %w", err)
@@ -193,10 +208,13 @@ func (f *file) validate() error {
 			return err
 		}
 	}
+	if _, err := f.withSettings(cluster.Place{}); err != nil {
+		return err
+	}
 	if err := cmp.Or(f.Trial.validate(), f.validateWorld(), f.validateSteps()); err != nil {
 		return err
 	}
-	if _, err := f.withSettings(cluster.Place{}); err != nil {
+	if _, err := f.clientCommand(f.chosen, f.example().Settings); err != nil {
 		return err
 	}
 	if _, err := f.dataDirs(f.example(), f.defaults()); err != nil {
@@ -216,7 +234,7 @@ func (f *file) validateSteps() error {
 	for _, port := range f.Ports {
 		ports[port] = address
 	}
-	example := question{Node: "n1", Address: address, Ports: ports, Dir: filepath.Dir(f.path), Options: f.defaults(),
+	example := question{Node: "n1", Address: address, Ports: ports, Dir: filepath.Dir(f.path), Options: f.defaults(), Settings: f.example().Settings,
 		Key: "k0.1", place: place{Place: f.example()}, Values: []int64{1, 2, 3}, Member: member{Node: "n2", Ports: ports}}
 	steps := map[string]*step{"leader": f.Leader.step, "ready": f.Ready.step}
 	if f.Database != nil {
@@ -241,6 +259,7 @@ func (f *file) validateSteps() error {
 			continue
 		}
 		example.Op, steps[name].database = history.Kind(strings.TrimPrefix(name, "client: ")), f.Database
+		steps[name].key = name
 		steps[name].redirects = strings.HasPrefix(name, "client: ") || strings.HasPrefix(name, "prepare") // other steps concern one node
 		if err := steps[name].complete(example); err != nil {
 			return fmt.Errorf("%s: %w", name, err)

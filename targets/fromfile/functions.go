@@ -22,6 +22,7 @@ var functions = template.FuncMap{
 		return string(plain), err
 	},
 	"find": find,
+	"raw":  asText, // An HTTP step does not escape its result.
 
 	// The value comes last, so that these work in pipelines.
 	"contains":   func(part, value any) bool { return strings.Contains(asText(value), asText(part)) },

@@ -22,14 +22,18 @@ import (
 // Only 307 and 308 ask the client to repeat a request unchanged, and so imply that it was not
 // applied. Other redirects may follow a request that was.
 func (a *asker) askHTTP(ctx context.Context, address string, s *step, r *reply) error {
-	filled, err := fill([]text{s.HTTP, s.Body}, r.question)
+	method, path, err := s.line.fill(r.question)
 	if err != nil {
 		return harness.Definite(err)
 	}
-	method, path, _ := strings.Cut(filled[0], " ")
+	body, err := s.Body.fill(r.question)
+	if err != nil {
+		return harness.Definite(err)
+	}
+	r.sent = strings.TrimSpace(method + " " + path + " " + excerpt(body))
 	credentials, address := cutCredentials(address)
 	for hops := 0; ; hops++ {
-		response, err := a.sendHTTP(ctx, s, r.question, method, "http://"+credentials+address+path, filled[1])
+		response, err := a.sendHTTP(ctx, s, r.question, method, "http://"+credentials+address+path, body)
 		if err != nil {
 			return err
 		}

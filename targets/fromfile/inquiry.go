@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
@@ -36,17 +35,6 @@ const (
 	leading  history.Kind = "leader"
 )
 
-// leads returns the term in which the node says that it leads, to a client that is a program.
-func (p *programs) leads(ctx context.Context, seat request) (term int, err error) {
-	client := p.open(seat)
-	defer client.Close()
-	said, err := client.Invoke(ctx, history.Operation{Kind: leading})
-	if err != nil || said.IsNone() {
-		return 0, err
-	}
-	return termOf(strings.Trim(said.String(), "[]"))
-}
-
 // termOf reads the term in which a node says that it leads. The name of a leader is none: then all nodes
 // would seem to lead.
 func termOf(said string) (int, error) {
@@ -62,12 +50,13 @@ func (s *system) allAnswer(ctx context.Context, c cluster.Cluster, step *step) e
 	a := s.newAsker(c)
 	defer a.close()
 	for _, node := range s.serving(c) {
-		_, err := a.ask(ctx, step, s.question(c, node))
+		r := reply{question: s.question(c, node)}
+		_, err := a.exchange(ctx, step, &r)
 		if errors.Is(err, harness.ErrPrecondition) {
-			return fmt.Errorf("%s reports that it is not ready", node)
+			return fmt.Errorf("ready: %s reports that it is not ready: %s", node, r.summary())
 		}
 		if err != nil {
-			return fmt.Errorf("%s: %w", node, err)
+			return fmt.Errorf("ready: %s: %w", node, err)
 		}
 	}
 	return nil

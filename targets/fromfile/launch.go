@@ -28,22 +28,21 @@ func runIn(ctx context.Context, cmd *exec.Cmd, network *netns.Network) error {
 	}
 	kill, wait, err := launch(cmd, network)
 	if err != nil {
-		return err
+		return broken(err)
 	}
 	defer context.AfterFunc(ctx, kill)()
 	return wait()
 }
 
-// inside returns the network in which a program for the node at address runs, and the node's addresses
-// as that program must use them. Outside the netns world, the network is nil and nothing changes.
-func inside(address string, ports map[string]string) (*netns.Network, string, map[string]string) {
-	network := netns.NetworkOf(address)
+// inside returns a node's addresses as a program in the network must use them. Outside the netns
+// world, the network is nil and nothing changes.
+func inside(network *netns.Network, address string, ports map[string]string) (string, map[string]string) {
 	if network == nil {
-		return nil, address, ports
+		return address, ports
 	}
 	translated := make(map[string]string, len(ports))
 	for name, port := range ports {
 		translated[name] = network.Address(port)
 	}
-	return network, network.Address(address), translated
+	return network.Address(address), translated
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/runenv"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
 )
 
@@ -59,6 +60,9 @@ func (s *system) leaderships(ctx context.Context, c cluster.Cluster) ([]leadersh
 	}
 	a := s.newAsker(c)
 	defer a.close()
+	if runenv.Of(c) == nil { // No run ends this session.
+		defer a.session.leaders.close()
+	}
 	var claims []leadership
 	var last error
 	for _, r := range node.AskAll(c.Nodes(), func(node cluster.Node) response {
@@ -83,11 +87,13 @@ func (s *system) leaderships(ctx context.Context, c cluster.Cluster) ([]leadersh
 
 // askLeadership reads a node's answer: ok, ok TERM, or ok followed by SHARD=TERM for each shard that it leads.
 func (s *system) askLeadership(ctx context.Context, a *asker, node cluster.Node) ([]leadership, error) {
+	var words []string
+	var err error
 	if s.Leader.word == byClient {
-		term, err := s.asked.leads(ctx, s.seat(a.cluster, node))
-		return []leadership{{node: node, term: term}}, err
+		words, err = a.session.leaders.ask(ctx, s.seat(a.cluster, node))
+	} else {
+		words, err = a.ask(ctx, s.Leader.step, s.question(a.cluster, node))
 	}
-	words, err := a.ask(ctx, s.Leader.step, s.question(a.cluster, node))
 	if err != nil || len(words) == 0 {
 		return []leadership{{node: node}}, err
 	}
@@ -97,8 +103,9 @@ func (s *system) askLeadership(ctx context.Context, a *asker, node cluster.Node)
 	}
 	claims := make([]leadership, len(words))
 	for i, word := range words {
-		shard, number, _ := strings.Cut(word, "=")
-		term, err := termOf(number)
+		last := strings.LastIndexByte(word, '=')
+		shard := word[:max(last, 0)]
+		term, err := termOf(word[last+1:])
 		if shard == "" || err != nil {
 			return nil, fmt.Errorf("invalid word %.60q in the answer to the leader query (want SHARD=TERM, such as orders=3)", word)
 		}

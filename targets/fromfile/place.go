@@ -133,16 +133,22 @@ func (f *file) dataDirs(at cluster.Place, options map[string]string) ([]string, 
 // A text is a template over a place.
 type text struct {
 	template *template.Template
+	source   string
 	at       *token.Token
 }
 
 // UnmarshalYAML implements yaml.NodeUnmarshaler.
 func (t *text) UnmarshalYAML(node ast.Node) error {
-	t.at = node.GetToken()
 	return parse(node, func(source string) (err error) {
-		t.template, err = template.New("text").Option("missingkey=error").Funcs(functions).Parse(source)
-		return explainTemplate(err)
+		*t, err = newText(source)
+		t.at = node.GetToken()
+		return err
 	})
+}
+
+func newText(source string) (text, error) {
+	parsed, err := template.New("text").Option("missingkey=error").Funcs(functions).Parse(source)
+	return text{template: parsed, source: source}, explainTemplate(err)
 }
 
 // fixed is a text that stands in no file.

@@ -2,6 +2,7 @@ package fromfile
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -10,11 +11,11 @@ import (
 	"os/exec"
 	"runtime"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/netns"
+	"github.com/rashomon-io/rashomon/internal/runenv"
 )
 
 const (
@@ -32,12 +33,24 @@ const (
 // client. All methods may be called concurrently.
 type programs struct {
 	command   []string
+	invalid   error // why there is no command
+	logs      clientLogs
 	dir       string
 	workloads []string // that they know; all, if there are none
 
 	mu      sync.Mutex
 	clients int
 	idle    []*program
+	retired bool
+}
+
+var errClosed = errors.New("the client is closed")
+
+// retire keeps further programs from starting. Their cluster is about to be removed.
+func (p *programs) retire() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.retired = true
 }
 
 // open returns a client, whose program is started when it is needed.
@@ -61,8 +74,15 @@ func (p *programs) take(network *netns.Network) (*program, error) {
 			return idle, nil
 		}
 	}
+	retired := p.retired
 	p.mu.Unlock()
-	return start(p.command, p.dir, network)
+	switch {
+	case retired:
+		return nil, errClosed
+	case p.invalid != nil:
+		return nil, broken(p.invalid)
+	}
+	return start(p.command, p.dir, network, p.logs)
 }
 
 // give takes a program back, and ends it if it owes an answer.
@@ -97,25 +117,30 @@ func (p *programs) close(had *program) {
 
 // A program carries out operations for one client at a time.
 type program struct {
-	command  *exec.Cmd
-	network  *netns.Network
-	kill     func() // also what a script has started
-	wait     func() error
-	exit     error // of wait
-	in, out  *os.File
-	lines    *bufio.Reader // of out
-	said     tail
-	started  time.Time
-	answered bool   // once, at least
-	id       int    // of the last request
-	owes     bool   // the answer to it
-	end      func() // which may be called again
-	ended    chan struct{}
+	command    *exec.Cmd
+	network    *netns.Network
+	kill       func() // also what a script has started
+	wait       func() error
+	exit       error // of wait
+	in, out    *os.File
+	lines      *bufio.Reader // of out
+	name       string        // in the logs
+	requests   *boundedLog
+	stderr     stderrSink
+	heard      int    // stderr.written() when the last request was sent
+	unfinished []byte // the start of a line, read before a timeout
+	started    time.Time
+	answered   bool   // once, at least
+	id         int    // of the last request
+	owes       bool   // the answer to it
+	end        func() // which may be called again
+	ended      chan struct{}
 }
 
-func start(command []string, dir string, network *netns.Network) (*program, error) {
-	p := &program{command: exec.Command(command[0], command[1:]...), network: network, started: time.Now(), ended: make(chan struct{})}
-	p.command.Dir, p.command.Stderr, p.command.WaitDelay = dir, &p.said, endPatience
+func start(command []string, dir string, network *netns.Network, logs clientLogs) (*program, error) {
+	p := &program{name: logs.nextProgram(), requests: logs.requests, command: exec.Command(command[0], command[1:]...), network: network, started: time.Now(), ended: make(chan struct{})}
+	p.stderr.log, p.stderr.source = logs.stderr, p.name
+	p.command.Dir, p.command.Stderr, p.command.WaitDelay = dir, &p.stderr, endPatience
 	stdin, in, err := os.Pipe()
 	if err != nil {
 		return nil, err
@@ -132,7 +157,7 @@ func start(command []string, dir string, network *netns.Network) (*program, erro
 	if err := p.fork(); err != nil {
 		in.Close()
 		out.Close()
-		return nil, hopeless{fmt.Errorf("cannot start the client program: %w", err)}
+		return nil, broken(fmt.Errorf("cannot start the client program: %w", err))
 	}
 	return p, nil
 }
@@ -169,6 +194,7 @@ func (p *program) finish() {
 	late := time.AfterFunc(endPatience, p.kill)
 	p.exit = p.wait()
 	late.Stop()
+	p.stderr.flush()
 	close(p.ended)
 	p.out.Close()
 }
@@ -179,17 +205,26 @@ func (p *program) ask(ctx context.Context, r request) (answer, error) {
 	r.ID = p.id
 	var until time.Time
 	if deadline, bounded := ctx.Deadline(); bounded {
-		r.Timeout, until = time.Until(deadline).Seconds(), deadline
+		r.Timeout, until = cmp.Or(r.Timeout, time.Until(deadline).Seconds()), deadline
 	}
-	p.owes = true
+	p.owes, p.heard = true, p.stderr.written()
 	p.in.SetWriteDeadline(until)
-	if n, err := p.in.Write(r.line()); errors.Is(err, os.ErrDeadlineExceeded) {
+	line := r.line()
+	p.logLine("< ", line)
+	if n, err := p.in.Write(line); errors.Is(err, os.ErrDeadlineExceeded) {
 		p.owes = n > 0 // else it was too late to ask
 		return answer{}, fmt.Errorf("the client program is not reading its standard input: %w", err)
 	} else if err != nil {
 		return answer{}, p.died()
 	}
 	return p.await(ctx)
+}
+
+// logLine logs a request or a reply.
+func (p *program) logLine(direction string, line []byte) {
+	if p.requests != nil {
+		p.requests.add(p.name, direction+string(bytes.TrimSpace(line[:min(len(line), 4*logLineLimit)])))
+	}
 }
 
 // await returns the answer to the last request.
@@ -205,24 +240,28 @@ func (p *program) await(ctx context.Context) (a answer, err error) {
 		}
 	})()
 	line, err := p.line()
+	if len(line) > 0 {
+		p.logLine("> ", line)
+	}
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return a, fmt.Errorf("the client program did not reply in time: %w", err)
+		p.requests.add(p.name, "no reply in time")
+		return a, fmt.Errorf("the client program did not reply in time: %w%s", os.ErrDeadlineExceeded, p.recentStderr())
 	case errors.Is(err, errLong):
 		return a, err
 	case err != nil:
 		return a, p.died()
 	}
 	if a, err = parseAnswer(line); err != nil {
-		return answer{}, hopeless{fmt.Errorf("the client program wrote %.60q, which is not a valid reply: %s", line, explainReply(err))}
+		return answer{}, broken(fmt.Errorf("the client program wrote %.60q, which is not a valid reply: %s", line, explainReply(err)))
 	}
 	switch a.Outcome {
 	case "ok", "no", "fail", "unknown":
 	default:
-		return answer{}, hopeless{fmt.Errorf("the client program replied with the invalid outcome %.20q (want ok, no, fail or unknown)", a.Outcome)}
+		return answer{}, broken(fmt.Errorf("the client program replied with the invalid outcome %.20q (want ok, no, fail or unknown)", a.Outcome))
 	}
 	if a.ID != p.id {
-		return answer{}, hopeless{fmt.Errorf("the client program replied with id %d to request %d; each reply must repeat the id of its request", a.ID, p.id)}
+		return answer{}, broken(fmt.Errorf("the client program replied with id %d to request %d; each reply must repeat the id of its request", a.ID, p.id))
 	}
 	p.answered = true
 	p.owes = false
@@ -231,11 +270,16 @@ func (p *program) await(ctx context.Context) (a answer, err error) {
 
 var errLong = fmt.Errorf("the client program's reply is longer than %d bytes", lineLimit)
 
+// line returns the next line. After a timeout, the next call continues the same line.
 func (p *program) line() (whole []byte, err error) {
+	whole, p.unfinished = p.unfinished, nil
 	for {
 		part, err := p.lines.ReadSlice('\n')
 		whole = append(whole, part...)
 		switch {
+		case errors.Is(err, os.ErrDeadlineExceeded):
+			p.unfinished = whole
+			return whole, err
 		case !errors.Is(err, bufio.ErrBufferFull):
 			return whole, err
 		case len(whole) > lineLimit:
@@ -249,8 +293,17 @@ func (p *program) isStarting(err error) bool {
 	return errors.Is(err, os.ErrDeadlineExceeded) && !p.answered && time.Since(p.started) < startPatience
 }
 
-// A hopeless error is of a client that will not do better if it is asked again.
-type hopeless struct{ error }
+// recentStderr quotes the end of the standard error for an error message, if the program has written
+// to it since the last request, or has yet to answer its first.
+func (p *program) recentStderr() string {
+	if quoted := p.stderr.quote(); quoted != "" && (!p.answered || p.stderr.written() > p.heard) {
+		return "; its standard error ends with: " + quoted
+	}
+	return ""
+}
+
+// broken marks the error of a client that will not do better if it is asked again.
+func broken(err error) error { return runenv.BrokenClient{Err: err} }
 
 // died tells how a program ended that should not have.
 func (p *program) died() error {
@@ -259,19 +312,6 @@ func (p *program) died() error {
 	if p.exit != nil && !errors.Is(p.exit, exec.ErrWaitDelay) {
 		how = p.exit.Error()
 	}
-	return hopeless{fmt.Errorf("the client program exited unexpectedly (%s): %s", how, cmp.Or(p.said.lastLine(), "no output on standard error"))}
-}
-
-// A tail keeps the last saidLimit bytes. The process that writes has ended when it is read.
-type tail struct{ kept []byte }
-
-func (t *tail) Write(text []byte) (int, error) {
-	t.kept = append(t.kept, text...)
-	t.kept = t.kept[max(0, len(t.kept)-saidLimit):]
-	return len(text), nil
-}
-
-func (t *tail) lastLine() string {
-	said := strings.TrimSpace(string(t.kept))
-	return said[strings.LastIndexByte(said, '\n')+1:]
+	p.requests.add(p.name, "exited: "+how)
+	return broken(fmt.Errorf("the client program exited unexpectedly (%s): %s", how, cmp.Or(p.stderr.quote(), "no output on standard error")))
 }

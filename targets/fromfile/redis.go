@@ -35,6 +35,7 @@ func (a *asker) askRedis(ctx context.Context, address string, s *step, r *reply)
 	if err != nil {
 		return harness.Definite(err)
 	}
+	r.sent = strings.Join(words, " ")
 	command := make([]any, len(words))
 	for i, word := range words {
 		command[i] = word

@@ -75,35 +75,15 @@ func (s *statements) UnmarshalYAML(node ast.Node) error {
 			return &yaml.SyntaxError{Message: "want an SQL statement", Token: node.GetToken()}
 		}
 		for _, t := range statement.template.Templates() {
-			bind(t.Root)
+			eachOutput(t.Root, bind)
 		}
 	}
 	return nil
 }
 
-// bind has all that a template prints go through bound.Bind.
-func bind(list *syntax.ListNode) {
-	if list == nil {
-		return
-	}
-	for _, node := range list.Nodes {
-		var branch syntax.BranchNode
-		switch node := node.(type) {
-		case *syntax.ActionNode:
-			if len(node.Pipe.Decl) == 0 {
-				last := &syntax.VariableNode{NodeType: syntax.NodeVariable, Pos: node.Pos, Ident: []string{"$", "Bind"}}
-				node.Pipe.Cmds = append(node.Pipe.Cmds, &syntax.CommandNode{NodeType: syntax.NodeCommand, Pos: node.Pos, Args: []syntax.Node{last}})
-			}
-		case *syntax.IfNode:
-			branch = node.BranchNode
-		case *syntax.RangeNode:
-			branch = node.BranchNode
-		case *syntax.WithNode:
-			branch = node.BranchNode
-		}
-		bind(branch.List)
-		bind(branch.ElseList)
-	}
+// bind has what an action prints go through bound.Bind.
+func bind(action *syntax.ActionNode) {
+	appendCommand(action, &syntax.VariableNode{NodeType: syntax.NodeVariable, Pos: action.Pos, Ident: []string{"$", "Bind"}})
 }
 
 // bound is what a statement is filled in from. Values are no part of its text, but parameters.
@@ -120,6 +100,13 @@ func (b *bound) Bind(value any) string {
 		return fmt.Sprintf("$%d", len(b.parameters))
 	}
 	return "?"
+}
+
+// describe returns the statements and their parameters, for the log of requests.
+func (s statements) describe(q question) string {
+	from := bound{question: q}
+	filled, _ := fill(s, &from) // carryOut reports the error.
+	return fmt.Sprint(strings.Join(filled, "; "), " ", from.parameters)
 }
 
 // A connection is one to a node's database.
@@ -174,6 +161,7 @@ func (a *asker) askSQL(ctx context.Context, s *step, r *reply) (words []string, 
 	var answered error
 	outlives := false
 	carryOut := func(by querier) (err error) {
+		r.sent = s.SQL.describe(r.question)
 		var values []any
 		if values, outlives, err = s.SQL.carryOut(ctx, by, at.dialect, r.question); err != nil {
 			return err

@@ -13,11 +13,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	goredis "github.com/redis/go-redis/v9"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
@@ -34,7 +36,9 @@ type step struct {
 
 	Redirects *bool `json:"redirects,omitempty" jsonschema:"whether to follow redirects to other nodes: HTTP 307 and 308 (default: false), or Redis MOVED and ASK (default: true under client and prepare)"`
 
-	usual      text // Answer
+	key        string      // where it is in the file, such as "client: read"
+	line       requestLine // HTTP
+	usual      text        // Answer
 	database   *database
 	redirects  bool // Redirects, or its default
 	seesErrors bool // Answer uses .Error
@@ -43,11 +47,12 @@ type step struct {
 
 // A question is what a step's templates are filled in from.
 type question struct {
-	Node    cluster.Node
-	Address string            // at which clients reach the node
-	Ports   map[string]string // the same of further ports
-	Dir     string            // of the file
-	Options map[string]string
+	Node     cluster.Node
+	Address  string            // at which clients reach the node
+	Ports    map[string]string // the same of further ports
+	Dir      string            // of the file
+	Options  map[string]string
+	Settings map[string]string
 
 	Op     history.Kind
 	Key    string
@@ -56,7 +61,8 @@ type question struct {
 	Member member // that joins or leaves
 
 	place       place
-	preliminary bool // the step is follow, which only precedes the operation Op
+	network     *netns.Network // in which commands run; nil for the machine's
+	preliminary bool           // the step is follow, which only precedes the operation Op
 }
 
 // operation returns the client operation that the step performs, if any.
@@ -102,6 +108,7 @@ type reply struct {
 	Reply  any    // Redis'; the body as JSON, or else as text; what the program wrote; all values of the last statement's rows
 	Error  string // the error reply of Redis or SQL, or how an action's command failed
 
+	sent     string // the request, for the log
 	body     string // of HTTP
 	unframed bool   // the body ended with the connection, so it may be incomplete
 }
@@ -137,6 +144,10 @@ func (s *step) complete(example question) error {
 	case s.Redirects != nil && len(s.Redis) == 0 && s.HTTP.isEmpty():
 		return errors.New("redirects applies only to http and redis steps")
 	case !s.HTTP.isEmpty():
+		var err error
+		if s.line, err = newRequestLine(s.HTTP); err != nil {
+			return err
+		}
 		usual = httpAnswer
 	case len(s.Run) > 0 && s.action:
 		usual = "ok"
@@ -193,6 +204,7 @@ func fill(texts []text, from any) ([]string, error) {
 // concurrently.
 type asker struct {
 	system  *system
+	session *session
 	cluster cluster.Cluster
 	dial    func(ctx context.Context, address string) (net.Conn, error)
 	http    http.Client
@@ -203,7 +215,7 @@ type asker struct {
 }
 
 func (s *system) newAsker(c cluster.Cluster) *asker {
-	a := &asker{system: s, cluster: c, servers: map[string]*goredis.Client{}, databases: map[string]connection{}}
+	a := &asker{system: s, session: s.sessionOf(c), cluster: c, servers: map[string]*goredis.Client{}, databases: map[string]connection{}}
 	a.dial = func(ctx context.Context, address string) (net.Conn, error) { return s.dial(ctx, c, address) }
 	a.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // the next request may be another one
 	a.http.Transport = &http.Transport{DialContext: func(ctx context.Context, _, address string) (net.Conn, error) { return a.dial(ctx, address) }}
@@ -230,7 +242,9 @@ func (a *asker) ask(ctx context.Context, s *step, q question) ([]string, error) 
 }
 
 // exchange is ask for the question of r. It stores the reply in r.
-func (a *asker) exchange(ctx context.Context, s *step, r *reply) ([]string, error) {
+func (a *asker) exchange(ctx context.Context, s *step, r *reply) (words []string, err error) {
+	began := time.Now()
+	defer func() { a.log(s, r, began, err) }()
 	q := r.question
 	address, err := s.Address.fill(q)
 	if err != nil {
@@ -243,7 +257,7 @@ func (a *asker) exchange(ctx context.Context, s *step, r *reply) ([]string, erro
 	case len(s.Redis) > 0:
 		err = a.askRedis(ctx, address, s, r)
 	case len(s.Run) > 0:
-		r.Reply, err = run(ctx, s.Run, q)
+		err = run(ctx, s.Run, r, &stderrSink{log: a.session.logs.stderr, source: s.key + " on " + q.Node})
 	default:
 		err = a.askHTTP(ctx, address, s, r)
 	}
@@ -251,6 +265,40 @@ func (a *asker) exchange(ctx context.Context, s *step, r *reply) ([]string, erro
 		return s.readError(*r, err)
 	}
 	return s.read(*r)
+}
+
+// log records a step's request, reply and outcome.
+func (a *asker) log(s *step, r *reply, began time.Time, err error) {
+	log := a.session.logs.requests
+	if log == nil {
+		return
+	}
+	outcome := "ok"
+	switch {
+	case errors.Is(err, harness.ErrPrecondition):
+		outcome = "no"
+	case harness.IsDefinite(err):
+		outcome = "fail: " + excerpt(err.Error())
+	case err != nil:
+		outcome = "unknown: " + excerpt(err.Error())
+	}
+	log.add(s.key+" on "+r.Node, fmt.Sprintf("%.400s => %s => %s (%v)", r.sent, r.summary(), outcome, time.Since(began).Round(time.Microsecond)))
+}
+
+// summary returns the HTTP status, if there is one, and the start of the reply.
+func (r *reply) summary() string {
+	switch {
+	case r.Status != 0:
+		return strings.TrimSuffix(fmt.Sprintf("HTTP status %d: %s", r.Status, excerpt(r.body)), ": ")
+	case r.Error != "":
+		return excerpt(r.Error)
+	case r.Reply == nil:
+		return "no reply"
+	}
+	if list, ok := r.Reply.([]any); ok { // Formatting a large set would slow the client down.
+		return excerpt(fmt.Sprint(list[:min(len(list), quoteLimit)]))
+	}
+	return excerpt(r.text())
 }
 
 // read returns the words of the reply's answer after ok or no.
@@ -263,7 +311,17 @@ func (s *step) read(r reply) ([]string, error) {
 	if err != nil {
 		return nil, r.templateError(err)
 	}
-	return parseOutcome(said)
+	words, err := parseOutcome(said)
+	if err == nil || r.Status == 0 || errors.Is(err, harness.ErrPrecondition) {
+		return words, err
+	}
+	switch body := excerpt(r.body); { // Quote the body, unless the answer does.
+	case strings.HasSuffix(strings.TrimSpace(said), fmt.Sprint("HTTP status ", r.Status)) && body != "":
+		err = fmt.Errorf("%w: %s", err, body)
+	case len(words) == 0 || !r.succeeded() && !strings.Contains(said, asText(r.Reply)) && !strings.Contains(said, body):
+		err = fmt.Errorf("%w (%s)", err, r.summary())
+	}
+	return words, err
 }
 
 // parseOutcome returns the words of an answer after ok or no.
@@ -287,23 +345,25 @@ const replyLimit = 16 << 20
 
 var errLarge = fmt.Errorf("the reply is longer than %d bytes", replyLimit)
 
-// run returns what a program writes.
-func run(ctx context.Context, command []text, q question) (any, error) {
-	network, address, ports := inside(q.Address, q.Ports)
-	q.Address, q.Ports = address, ports
+// run stores what a program writes in r.
+func run(ctx context.Context, command []text, r *reply, stderr *stderrSink) error {
+	q := r.question
+	q.Address, q.Ports = inside(q.network, q.Address, q.Ports)
 	words, err := fill(command, q)
 	if err != nil {
-		return nil, harness.Definite(err)
+		return harness.Definite(err)
 	}
+	r.sent = strings.Join(words, " ")
 	var said bounded
-	var complaint tail
-	switch err := runIn(ctx, commandIn(q.Dir, words, &said, &complaint), network); {
+	defer stderr.flush()
+	switch err := runIn(ctx, commandIn(q.Dir, words, &said, stderr), q.network); {
 	case said.full:
-		return nil, fmt.Errorf("%s: %w", words[0], errLarge)
+		return fmt.Errorf("%s: %w", words[0], errLarge)
 	case err != nil:
-		return nil, fmt.Errorf("%s: %w: %.200s", words[0], err, cmp.Or(complaint.lastLine(), "no output on standard error"))
+		return fmt.Errorf("%s: %w: %s", words[0], err, cmp.Or(stderr.quote(), "no output on standard error"))
 	}
-	return said.String(), nil
+	r.Reply = said.String()
+	return nil
 }
 
 // commandIn returns a command that runs in dir.

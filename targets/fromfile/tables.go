@@ -94,7 +94,7 @@ func (s *system) answers(ctx context.Context, c cluster.Cluster) error {
 			err = at.PingContext(ctx)
 		}
 		if err != nil {
-			return fmt.Errorf("%s: %w", node, err)
+			return fmt.Errorf("database: %s: %w", node, err)
 		}
 	}
 	return nil
@@ -107,14 +107,17 @@ func (s *system) makeTables(ctx context.Context, c cluster.Cluster) error {
 	defer d.Close()
 	at, err := s.leadsTo(ctx, d, d.at)
 	if err != nil {
-		return fmt.Errorf("%s: %w", node, err)
+		return fmt.Errorf("database: %s: %w", node, err)
 	}
 	own, err := fill(s.Database.Prepare, d.at)
 	if err != nil {
 		return err
 	}
 	at.dialect.Create = slices.Concat(at.dialect.Create, own)
-	return at.dialect.Prepare(ctx, at.DB)
+	if err := at.dialect.Prepare(ctx, at.DB); err != nil {
+		return fmt.Errorf("database: create the tables and run prepare: %w", err)
+	}
+	return nil
 }
 
 // leadsTo returns the database to which a node's clients go.

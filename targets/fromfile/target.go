@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -16,7 +15,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runenv"
 	"github.com/rashomon-io/rashomon/targets/options"
 )
 
@@ -30,10 +31,8 @@ func Names(word string) bool { return named.MatchString(word) }
 // A system is what a target's functions share.
 type system struct {
 	*file
-	chosen map[string]string // options
-	public atomic.Value      // Place.Public of the present cluster
-	places sync.Map          // the cluster.Place of each node of the present cluster
-	asked  *programs         // of clients, if these are programs
+	public atomic.Value // Place.Public of the present cluster
+	places sync.Map     // the cluster.Place of each node of the present cluster
 }
 
 // Target returns the target that FILE or FILE:OPTIONS means.
@@ -42,23 +41,17 @@ func Target(word string) (harness.Target, error) {
 	if parts == nil {
 		return harness.Target{}, fmt.Errorf("%s: the name of a target file must end in .yaml or .yml", word)
 	}
-	path, said := parts[1], parts[2]
-	f, err := read(path)
+	f, err := readChosen(parts[1], parts[2])
 	if err != nil {
 		return harness.Target{}, err
 	}
-	chosen, canonical, err := f.choose(said)
-	if err != nil {
-		return harness.Target{}, fmt.Errorf("%s: %w", path, err)
-	}
-	programs := &programs{command: f.Client.program, dir: filepath.Dir(f.path), workloads: f.Workloads}
-	s := &system{file: f, chosen: chosen, asked: programs}
+	s, chosen := &system{file: f}, f.chosen
 	target := harness.Target{
-		Name: f.Name, Options: canonical, File: f.path, Claim: f.Claims, Lacks: f.Lacks, Ports: f.Ports, LogFiles: f.Logs.Files, Elected: f.Logs.Elected.Regexp,
+		Name: f.Name, Options: f.canonical, File: f.path, Claim: f.Claims, Lacks: f.Lacks, Ports: f.Ports, LogFiles: f.Logs.Files, Elected: f.Logs.Elected.Regexp,
 		Program: s.runs(chosen), Settings: f.settings(), Defaults: f.Trial.defaults(filepath.Dir(f.path)),
 	}
 	target.World, target.WorldReason = f.world()
-	target.Services.Port = valueOf(f.Port)
+	target.Services.Port, target.StartRestarts = valueOf(f.Port), f.StartRestarts
 	target.Probe, target.Sometimes = s.probe(), f.Logs.sometimes()
 	if target.Faults = s.faults(); len(f.Prepare) > 0 {
 		target.Bootstrap = s.bootstrap
@@ -101,9 +94,9 @@ func Target(word string) (harness.Target, error) {
 	if f.Ready.step != nil {
 		target.Ready = s.ready
 	}
-	target.Prepare = func(ctx context.Context, c cluster.Cluster) error { return f.prepare(ctx, c, programs) }
+	target.Prepare = s.startPrograms
 	target.Open = func(_ context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
-		return programs.open(f.seat(c, node)), nil
+		return s.sessionOf(c).programs.open(f.seat(c, node)), nil
 	}
 	return target, nil
 }
@@ -216,14 +209,36 @@ func (f *file) accept(ctx context.Context, c cluster.Cluster) error {
 	return nil
 }
 
+// startPrograms is harness.Target.Prepare for a client program.
+func (s *system) startPrograms(ctx context.Context, c cluster.Cluster) error {
+	session := s.sessionOf(c)
+	if err := s.prepare(ctx, c, session.programs); err != nil {
+		return err
+	}
+	if s.Leader.word == byClient && runenv.Of(c) != nil {
+		var seats []request
+		for _, node := range s.serving(c) { // Other nodes may never answer open.
+			seats = append(seats, s.seat(c, node))
+		}
+		ctx, cancel := context.WithTimeout(ctx, maxAttempt)
+		defer cancel()
+		session.leaders.start(ctx, seats)
+	}
+	return nil
+}
+
 // prepare returns nil once a client has been opened at every node, and has carried out there
 // what the file calls ready.
 func (f *file) prepare(ctx context.Context, c cluster.Cluster, clients *programs) error {
 	asker := clients.open(request{})
-	defer asker.Close()
-	again := time.NewTicker(50 * time.Millisecond)
-	defer again.Stop()
+	defer func() {
+		if ctx.Err() != nil { // The harness does not wait for a program to end by itself.
+			asker.kill()
+		}
+		asker.Close()
+	}()
 	for _, node := range f.serving(c) {
+		var last error
 		for timeout := attempt; ; {
 			began := time.Now()
 			err := asker.reaches(ctx, f.seat(c, node), f.Ready.word, timeout)
@@ -233,13 +248,14 @@ func (f *file) prepare(ctx context.Context, c cluster.Cluster, clients *programs
 			if err == nil {
 				break
 			}
-			if errors.As(err, new(hopeless)) {
-				return err
+			if isBroken(err) && (f.StartRestarts == 0 || f.accept(ctx, c) == nil) { // A node that restarts may be the cause.
+				return fmt.Errorf("client: %s: %w", node, err)
 			}
-			select {
-			case <-again.C:
-			case <-ctx.Done():
-				return fmt.Errorf("the client program cannot use %s: %w; last error: %w", node, context.Cause(ctx), err)
+			if last == nil || ctx.Err() == nil { // An interrupted attempt says less than the one before.
+				last = err
+			}
+			if !wait(ctx, minRetry) {
+				return fmt.Errorf("%w; last error: client: %s: %w", context.Cause(ctx), node, last)
 			}
 		}
 	}
@@ -262,7 +278,7 @@ const opening history.Kind = "open"
 func (s *system) question(c cluster.Cluster, node cluster.Node) question {
 	seat := s.seat(c, node)
 	at := place{Place: s.placeOf(node)}
-	return question{place: at, Node: node, Address: seat.Address, Ports: seat.Ports, Dir: filepath.Dir(s.path), Options: s.chosen, Client: rand.Text()}
+	return question{network: netns.NetworkOf(seat.Address), Settings: s.sessionOf(c).settings, place: at, Node: node, Address: seat.Address, Ports: seat.Ports, Dir: filepath.Dir(s.path), Options: s.chosen, Client: rand.Text()}
 }
 
 // open is harness.Target.Open for clients that are steps.
@@ -294,7 +310,7 @@ func (s *system) ready(ctx context.Context, c cluster.Cluster) error {
 		_, err := client.Invoke(ctx, readiness(kind))
 		client.Close()
 		if err != nil {
-			return fmt.Errorf("%s: %w", node, err)
+			return fmt.Errorf("client: %s: %s: %w", kind, node, err)
 		}
 	}
 	return nil

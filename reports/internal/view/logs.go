@@ -53,7 +53,7 @@ func logged(run *history.Run, moments []time.Duration) ([]logLine, []leader) {
 			return nil
 		}
 		name, err := filepath.Rel(root, path)
-		if err != nil {
+		if err != nil || filepath.Dir(name) == "." && strings.HasPrefix(name, "client-") { // the clients' logs are not a node's
 			return nil
 		}
 		node, _, _ := strings.Cut(filepath.ToSlash(name), "/")

@@ -1,0 +1,86 @@
+package harness
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+)
+
+// MaxStartRestarts is the limit of Target.StartRestarts.
+const MaxStartRestarts = 100
+
+// restartPause returns the pause before a node's nth restart. It doubles from 0.1 to 3.2 seconds.
+func restartPause(n int) time.Duration { return 100 * time.Millisecond << min(n-1, 5) }
+
+// startRestarts is the state of Target.StartRestarts. Nothing is restarted in its zero value.
+type startRestarts struct {
+	mu         sync.Mutex
+	starting   context.Context // nil unless nodes may be restarted
+	counts     map[cluster.Node]int
+	unverified bool          // a node has exited since the last call of settled
+	pending    int           // restarts that have not been carried out yet
+	done       chan struct{} // closed when pending drops to zero
+}
+
+// allow lets nodes be restarted until ctx ends or settled returns true.
+func (s *startRestarts) allow(ctx context.Context) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.starting, s.counts = ctx, map[cluster.Node]int{}
+}
+
+// restartEarly restarts a node that has exited, and reports whether that is still allowed.
+func (r *run) restartEarly(node cluster.Node, status string) bool {
+	s := &r.restarts
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ctx := s.starting
+	if ctx == nil || ctx.Err() != nil || s.counts[node] >= r.Target.StartRestarts {
+		return false
+	}
+	s.counts[node]++
+	n := s.counts[node]
+	if s.pending++; s.pending == 1 {
+		s.done = make(chan struct{})
+	}
+	s.unverified = true
+	r.watch.excuse(node)
+	r.tell("%s exited during startup (%s); restart %d of at most %d", node, status, n, r.Target.StartRestarts)
+	go func() { // Start waits until the call that reports the exit has returned.
+		if rest(ctx, restartPause(n)) {
+			if err := r.cluster.Start(ctx, node); err != nil && ctx.Err() == nil {
+				r.watch.exited(node, fmt.Sprintf("%s, and could not be restarted: %v", status, err))
+			}
+		}
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.pending--; s.pending == 0 {
+			close(s.done)
+		}
+	}()
+	return true
+}
+
+// settled waits for pending restarts. It reports whether no node has exited since the previous call,
+// and in that case allows no more restarts.
+func (s *startRestarts) settled() bool {
+	s.mu.Lock()
+	settled, done := !s.unverified, s.done
+	if s.unverified = false; settled {
+		s.starting = nil
+	}
+	s.mu.Unlock()
+	if done != nil {
+		<-done
+	}
+	return settled
+}
+
+// stop allows no more restarts, and waits for pending ones.
+func (s *startRestarts) stop() {
+	for !s.settled() {
+	}
+}

@@ -1,0 +1,66 @@
+// Package runenv connects a target that was read from a file to the run that uses it. A
+// harness.Target outlives its clusters, but client programs and their logs belong to one.
+package runenv
+
+import (
+	"errors"
+	"io"
+	"sync"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+)
+
+// An Env describes one cluster of a run. Its methods may be called concurrently.
+type Env struct {
+	Settings map[string]string // the trial's settings
+	Logs     string            // the directory of the run's logs
+
+	mu     sync.Mutex
+	kept   map[any]io.Closer
+	closed bool
+}
+
+// Of returns the Env of a cluster that the harness has passed to a target, or nil for any other.
+func Of(c cluster.Cluster) *Env {
+	if owner, ok := cluster.As[interface{ RunEnv() *Env }](c); ok {
+		return owner.RunEnv()
+	}
+	return nil
+}
+
+// Keep returns the value stored under key, which it creates on the first call. The value is closed
+// with the Env.
+func Keep[T io.Closer](e *Env, key any, create func() T) T {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if value, ok := e.kept[key].(T); ok {
+		return value
+	}
+	if e.kept == nil {
+		e.kept = map[any]io.Closer{}
+	}
+	value := create()
+	if e.kept[key] = value; e.closed {
+		_ = value.Close() // It has not been used.
+	}
+	return value
+}
+
+// Close closes the kept values. The harness calls it before it removes the cluster.
+func (e *Env) Close() (err error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.closed = true
+	for _, value := range e.kept {
+		err = errors.Join(err, value.Close())
+	}
+	return err
+}
+
+// A BrokenClient is the error of a client program that has crashed, could not be started, or has
+// violated the protocol. Repeating the request is unlikely to help.
+type BrokenClient struct{ Err error }
+
+func (b BrokenClient) Error() string { return b.Err.Error() }
+
+func (b BrokenClient) Unwrap() error { return b.Err }

@@ -1,0 +1,48 @@
+package fromfile
+
+import (
+	"fmt"
+	"path/filepath"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/runenv"
+)
+
+// A session is what the clients and steps of one cluster share.
+type session struct {
+	settings map[string]string
+	logs     clientLogs
+	programs *programs       // of the workload's clients
+	leaders  *leaderPrograms // of the leader queries
+}
+
+// sessionOf returns the cluster's session. Outside a run, each call returns a new one without logs.
+func (s *system) sessionOf(c cluster.Cluster) *session {
+	env := runenv.Of(c)
+	if env == nil {
+		return s.newSession(s.placeOf("n1").Settings, clientLogs{})
+	}
+	return runenv.Keep(env, s, func() *session { return s.newSession(env.Settings, newClientLogs(env.Logs)) })
+}
+
+func (s *system) newSession(settings map[string]string, logs clientLogs) *session {
+	at, _ := s.withSettings(cluster.Place{Settings: settings}) // The harness has validated them.
+	command, err := s.clientCommand(s.chosen, at.Settings)
+	if err != nil {
+		err = inFile(s.path, err)
+	}
+	pool := func() *programs {
+		return &programs{command: command, invalid: err, dir: filepath.Dir(s.path), workloads: s.Workloads, logs: logs}
+	}
+	return &session{settings: at.Settings, logs: logs, programs: pool(), leaders: &leaderPrograms{pool: pool()}}
+}
+
+// Close ends the programs of the leader queries and completes the logs.
+func (s *session) Close() error {
+	s.programs.retire()
+	s.leaders.close()
+	if err := s.logs.close(); err != nil {
+		return fmt.Errorf("save the clients' logs: %w", err)
+	}
+	return nil
+}
