@@ -89,7 +89,7 @@ client:
 		{history.CompareAndSet, `200/{}`, no, history.Value{}},
 		{history.CompareAndSet, "412/", no, history.Value{}},
 		{history.CompareAndSet, "500/", unknown, history.Value{}},
-		{history.ReadLog, "200/1%202%0A3", "", history.Ints(1, 2, 3)},
+		{history.ReadLog, "200/1 2\n3", "", history.Ints(1, 2, 3)},
 		{history.ReadAll, "echo ok 1 2", "", history.Ints(1, 2)},
 		{history.ReadAll, "echo perhaps", unknown, history.Value{}},
 		{history.ReadAll, "exit 3", unknown, history.Value{}},
