@@ -111,6 +111,7 @@ type examiner struct {
 	began   time.Time
 	last    time.Duration // moment that was stamped, as no two are the same
 	clients int           // so far
+	values  sampledValues
 }
 
 func (e *examiner) stamp() time.Duration {
@@ -140,7 +141,7 @@ func (e *examiner) examine(ctx context.Context, workloads []Sampler) error {
 			e.readBack(ctx, look, restarted)
 			look.Result = workload.Check(ctx, &history.Run{
 				Manifest: history.Manifest{Claim: e.Target.Claim, Nodes: e.cluster.Nodes(), Workload: workload.Name()},
-				History:  history.History{Operations: look.Operations},
+				History:  history.History{Operations: e.values.toCheck(look)},
 			}, checker.Options{})
 		}
 	}
@@ -170,9 +171,9 @@ func (e *examiner) restart(ctx context.Context) error {
 // sample has a client at each node carry out the workload's Samples.
 func (e *examiner) sample(ctx context.Context, workload Sampler, look *Look) {
 	patience := map[history.Kind]time.Duration{}
-	for i, node := range e.Serving {
+	for _, node := range e.Serving {
 		v := &visit{examiner: e, node: node}
-		for _, operation := range workload.Samples(i + 1) {
+		for _, operation := range e.values.next(workload) {
 			if slices.Contains(e.Target.Lacks, operation.Kind) {
 				continue
 			}
@@ -213,7 +214,7 @@ func (e *examiner) readBack(ctx context.Context, look *Look, restarted time.Time
 			}
 			done := v.carryOut(ctx, operation, e.recoveryTimeout()-time.Since(restarted))
 			look.Operations = append(look.Operations, done)
-			if node == e.Killed && e.Return == 0 && done.Answered() {
+			if e.Return == 0 && done.Answered() && (done.Server() == e.Killed || e.Target.LeaderOnly && e.returns(ctx, restarted)) {
 				e.Return = time.Since(restarted)
 			}
 			turn = Turn{Now: time.Since(began), Previous: &done}
@@ -222,11 +223,19 @@ func (e *examiner) readBack(ctx context.Context, look *Look, restarted time.Time
 	}
 }
 
+// returns waits until the killed node listens again. If only the leader serves, no operation shows that.
+func (e *examiner) returns(ctx context.Context, restarted time.Time) bool {
+	ctx, cancel := context.WithDeadline(ctx, restarted.Add(e.recoveryTimeout()))
+	defer cancel()
+	return ctx.Err() == nil && e.awaitListening(ctx, e.Killed) == nil
+}
+
 // A visit is a client's at one node, or another's after an operation of unknown outcome.
 type visit struct {
 	*examiner
 	node    cluster.Node
 	process int
+	server  cluster.Node // where the client is open, if it has moved on from node
 	session *session // nil if no client is open
 }
 
@@ -236,11 +245,26 @@ func (v *visit) carryOut(ctx context.Context, o history.Operation, patience time
 	meaning := v.kinds().Of(o.Kind)
 	for pause := breather; ; pause *= 2 {
 		done := v.try(ctx, o)
-		harmless := done.Outcome == history.Fail || meaning.Reads && !meaning.Updates && !meaning.Grants
-		if done.Answered() || !harmless || time.Now().Add(pause).After(until) || !rest(ctx, pause) {
+		harmless := func() bool {
+			return done.Outcome == history.Fail || meaning.Reads && !meaning.Updates && !meaning.Grants
+		}
+		for tried := 1; v.Target.LeaderOnly && !done.Answered(); tried++ {
+			v.moveOn()
+			if tried == len(v.Serving) || !harmless() {
+				break
+			}
+			done = v.try(ctx, o)
+		}
+		if done.Answered() || !harmless() || time.Now().Add(pause).After(until) || !rest(ctx, pause) {
 			return done
 		}
 	}
+}
+
+// moveOn makes the client try the next node.
+func (v *visit) moveOn() {
+	v.leave()
+	v.server = v.Serving[(slices.Index(v.Serving, cmp.Or(v.server, v.node))+1)%len(v.Serving)]
 }
 
 func (v *visit) try(ctx context.Context, o history.Operation) history.Operation {
@@ -249,12 +273,15 @@ func (v *visit) try(ctx context.Context, o history.Operation) history.Operation 
 	var err error
 	if v.session == nil {
 		v.session, err = within(ctx, v.run, "the target's Open", func(ctx context.Context) (*session, error) {
-			return v.openSession(ctx, v.node)
+			return v.openSession(ctx, cmp.Or(v.server, v.node))
 		})
 		v.clients++
 		v.process, err = v.clients, Definite(err)
 	}
 	o.Node, o.Process, o.Invoke = v.node, v.process, v.stamp()
+	if v.server != v.node {
+		o.ServedBy = v.server
+	}
 	var output history.Value
 	if err == nil {
 		output, err = within(ctx, v.run, "a client call", func(ctx context.Context) (history.Value, error) {

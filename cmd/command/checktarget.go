@@ -111,7 +111,7 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 	if keep = !p.conclude(); keep {
 		document.Logs = filepath.Join(dir, history.LogsDir)
 		result.reason = fmt.Sprintf("found %s with %s", reports.Counted(len(document.Problems), "problem"), target)
-		fmt.Fprintf(out, "\nnode logs      %s\n", document.Logs)
+		fmt.Fprintf(out, "\nlogs           %s\n", document.Logs)
 		return ErrNotAsClaimed
 	}
 	try := []string{f.of.Name, "run", name, "--nodes", strconv.Itoa(f.nodes), "--workload", p.working()[0]}
@@ -232,6 +232,9 @@ func (p page) problems() (all []string) {
 			all = append(all, failures(look)...)
 		}
 	}
+	if node := p.onlyServer(); node != "" && len(all) > 0 {
+		all = append(all, fmt.Sprintf(`only %s acknowledged updates; if only the leader serves clients, add "leader-only: true" to the target file, or set Target.LeaderOnly`, node))
+	}
 	if p.LeaderErr != nil {
 		all = append(all, fmt.Sprintf("cannot determine the leader: %v", p.LeaderErr))
 	}
@@ -245,6 +248,22 @@ func (p page) problems() (all []string) {
 		all = append(all, fmt.Sprintf("network faults would not affect the nodes: %v", p.Linked))
 	}
 	return all
+}
+
+// onlyServer returns the node that acknowledged all updates, if there are other nodes.
+func (p page) onlyServer() (server cluster.Node) {
+	for _, look := range p.Looks {
+		for _, o := range look.Operations[:look.Restart] {
+			if o.Outcome != history.OK || !history.Kinds(nil).Of(o.Kind).Updates {
+				continue
+			}
+			if len(p.Serving) == 1 || server != "" && server != o.Node {
+				return ""
+			}
+			server = o.Node
+		}
+	}
+	return server
 }
 
 // failures tells of each kind of operation that some nodes did not carry out, and of what they

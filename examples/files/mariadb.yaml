@@ -2,6 +2,7 @@
 # A single MariaDB server, with a counter in a custom table:
 # rashomon run ./mariadb.yaml --world docker --nodes 1 --workload counter --nemesis kill
 name: mariadb
+failover: false
 image: mariadb:10.11
 
 program: [sh, "{{.Data}}/start"]

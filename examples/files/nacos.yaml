@@ -1,32 +1,69 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json
+# Nacos 3 with embedded storage. Requires java. Put nacos-server.jar from the release's target directory beside this file.
+# These requests were run against Nacos 3.0.3. The project's tests do not run this file; they only check that it is valid.
 #
-# UNTESTED: this file has never been run. It is based on the documentation of the Nacos 2 HTTP API
-# and image (https://nacos.io/en-us/docs/open-api.html). Requires --world docker.
-#
-# Each register is a configuration entry, which Nacos replicates with Raft. The set is a service's
-# instance list. Persistent instances use Raft (CP); ephemeral instances use Distro (AP, selected with
-# nacos.yaml:mode=ap). Ephemeral instances expire after 30 s without a heartbeat, so keep trials short.
+# Each register is a configuration entry, which Nacos replicates with Raft. The set is a service's instance list.
+# Persistent instances use Raft (CP); ephemeral ones use Distro (AP, selected with nacos.yaml:mode=ap).
 name: nacos
-claims: {cap: CP, expect: [stale read]} # nodes serve reads from their local copy
 options: {mode: [cp, ap]}
-image: nacos/nacos-server:v2.3.2
-environment:
-  MODE: cluster
-  EMBEDDED_STORAGE: embedded
-  NACOS_SERVERS: '{{join " " "%[2]s" .Peers}}'
-  NACOS_SERVER_IP: "{{host .Listen}}"
-  NACOS_APPLICATION_PORT: "{{port .Listen}}"
-  JVM_XMS: 256m
-  JVM_XMX: 256m
-  JVM_XMN: 128m # the default is larger than this heap
+claims:
+  cap: '{{if eq .Options.mode "ap"}}AP{{else}}CP{{end}}'
+  expect:
+    - stale read # nodes serve reads from a cache
+    - '{{if eq .Options.mode "ap"}}lost commit{{end}}' # Distro's nodes need not converge after a partition
+port: 8848
+trial:
+  nodes: 3
+  workload: '{{if eq .Options.mode "ap"}}set{{else}}register{{end}}' # the mode affects only the set
+start-restarts: 3 # a new node sometimes loses a race and exits
+files:
+  conf/cluster.conf: '{{join "\n" "%[2]s:8848" .IPs}}' # without it, Nacos looks for an address server
+  conf/application.properties: |
+    db.pool.config.connectionTimeout=60000
+    nacos.config.namespace.compatible.mode=false
+    nacos.core.auth.admin.enabled=false
+    nacos.core.auth.console.enabled=false
+    nacos.core.auth.server.identity.key=test
+    nacos.core.auth.server.identity.value=test
+program:
+  - java
+  - -Xmx512m
+  - -XX:+UseSerialGC
+  - -XX:TieredStopAtLevel=1
+  - --add-opens=java.base/java.lang=ALL-UNNAMED
+  - --add-opens=java.base/java.lang.reflect=ALL-UNNAMED
+  - --add-opens=java.base/java.util=ALL-UNNAMED
+  - -DembeddedStorage=true
+  - -Dnacos.deployment.type=server
+  - -Dnacos.home={{.Data}}
+  - -Dnacos.server.ip={{.IP}}
+  - -jar
+  - "{{.Dir}}/nacos-server.jar"
+  - --spring.config.additional-location=file:{{.Data}}/conf/
+ready:
+  http: GET /nacos/v3/admin/core/state/readiness
+  answer: '{{if and (eq .Status 200) (eq .Reply.code 0)}}ok{{else}}fail: {{.Reply}}{{end}}'
+leader: # each Raft group is a shard
+  http: GET /nacos/v3/admin/core/cluster/node/self
+  answer: >-
+    {{$self := printf "%s:7848" .IP}}{{$led := ""}}
+    {{- range $group, $raft := .Reply.data.extendInfo.raftMetaData.metaDataMap}}
+    {{- if eq (print $raft.leader) $self}}{{$led = printf "%s %s=%v" $led $group $raft.term}}{{end}}
+    {{- end}}{{if $led}}ok{{$led}}{{else}}no{{end}}
 
 client:
-  read: {http: "GET /nacos/v1/cs/configs?group=rashomon&dataId={{.Key}}"}
+  read:
+    http: GET /nacos/v3/client/cs/config?groupName=rashomon&dataId={{.Key}}
+    answer: >-
+      {{if ne .Status 200}}fail: {{.Reply}}{{else if eq .Reply.code 0}}ok {{.Reply.data.content}}
+      {{- else if eq .Reply.code 20004}}ok{{else}}fail: {{.Reply.message}}{{end}}
   write:
-    http: POST /nacos/v1/cs/configs?group=rashomon&dataId={{.Key}}&content={{.Value}}
-    answer: '{{if eq (print .Reply) "true"}}ok{{else if eq .Status 200}}unknown: {{.Reply}}{{end}}'
-  add: # Nacos probes the address of a persistent instance, so it must be loopback
-    http: 'POST /nacos/v1/ns/instance?serviceName=rashomon&ip=127.0.0.1&port={{.Value}}&ephemeral={{eq .Options.mode "ap"}}'
+    http: POST /nacos/v3/admin/cs/config?groupName=rashomon&dataId={{.Key}}&content={{.Value}}
+    answer: '{{if and (eq .Status 200) (eq .Reply.code 0) .Reply.data}}ok{{else}}unknown: {{.Reply}}{{end}}'
+  add: # Nacos probes a persistent instance, so it is on loopback. The metadata keeps an ephemeral one from expiring.
+    http: >-
+      POST /nacos/v3/client/ns/instance?serviceName=rashomon&ip=127.0.0.1&port={{.Value}}&ephemeral={{eq .Options.mode "ap"}}&metadata=preserved.heart.beat.timeout=3600000,preserved.ip.delete.timeout=3600000
+    answer: '{{if and (eq .Status 200) (eq .Reply.code 0)}}ok{{else}}unknown: {{.Reply}}{{end}}'
   read-all:
-    http: GET /nacos/v1/ns/instance/list?serviceName=rashomon
-    answer: '{{if eq .Status 200}}ok {{range .Reply.hosts}}{{.port}} {{end}}{{end}}'
+    http: GET /nacos/v3/client/ns/instance/list?serviceName=rashomon
+    answer: '{{if and (eq .Status 200) (eq .Reply.code 0)}}ok {{range .Reply.data}}{{.port}} {{end}}{{else}}fail: {{.Reply}}{{end}}'

@@ -2,6 +2,7 @@
 # PostgreSQL with synchronous replication. At least one standby must apply each commit:
 # rashomon run ./postgres.yaml --world docker --nodes 3 --workload list-append --nemesis kill --timeout 1s
 name: postgres
+failover: false # no standby is ever promoted
 claims: {cap: CP, guarantees: [linearizable, strong snapshot isolation]}
 options: {isolation: [serializable, repeatable-read]}
 image: postgres:15

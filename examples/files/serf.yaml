@@ -2,7 +2,8 @@
 # A set whose elements spread as Serf events, which are gossiped over UDP. Requires serf.
 name: serf
 claims: {cap: AP, expect: [stale read, lost commit]} # events are delivered late, or not at all
-trial: {workload: set, nemesis: partition, rate: 20, interval: 5s} # there is no failover to wait for
+failover: false
+trial: {workload: set, nemesis: partition, rate: 20}
 program:
   - serf
   - agent

@@ -28,7 +28,7 @@ var system = harness.System{
 // target is the store on trial: reads go to the primary or, with reads=own, to the
 // client's own node, which may lag behind. With compaction=hasty it has a bug.
 func target(options string) (harness.Target, error) {
-	t := harness.Target{Name: "lists", Options: options, World: process.World(), Ready: ready}
+	t := harness.Target{Name: "lists", Options: options, World: process.World(), Ready: ready, NoFailover: true}
 	var reads cluster.Node = primary
 	var more []string
 	switch options {

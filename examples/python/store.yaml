@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json
 # The target file for server.py. See docs/target-file.md for all keys.
 name: python-store
+failover: false # n1 is always the primary
 options:
   bug: [none, stale-reads, lost-writes, double-retry] # select one with store.yaml:bug=stale-reads
 program: [python3, "{{.Dir}}/server.py", "{{.Node}}", "{{.Listen}}", "{{.Peers.n1}}", "{{.Options.bug}}"]

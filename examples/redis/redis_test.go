@@ -36,6 +36,8 @@ func TestKilledRedisLosesCommits(t *testing.T) {
 			Name:  "redis",
 			Claim: history.Claim{CAP: "CP", Expect: []string{"lost commit", "stale read"}},
 			World: process.World(),
+
+			NoFailover: true,
 			Program: func(p cluster.Place) cluster.Program {
 				host, port, _ := net.SplitHostPort(p.Listen)
 				return cluster.Program{Path: "redis-server", Args: []string{"--bind", host, "--port", port, "--dir", p.Data}}

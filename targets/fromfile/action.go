@@ -175,7 +175,7 @@ func (a *asker) act(ctx context.Context, s *step, q question, output io.Writer) 
 		_, err = s.readError(r, fmt.Errorf("%s: %w", words[0], err))
 		return err
 	}
-	_, err = s.read(r)
+	_, err = s.read(&r)
 	return err
 }
 

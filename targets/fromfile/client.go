@@ -57,10 +57,11 @@ func (r request) line() []byte {
 
 // An answer is the line that it writes then.
 type answer struct {
-	ID      int             `json:"id"`
-	Outcome string          `json:"outcome"`
-	Value   json.RawMessage `json:"value"`
-	Error   string          `json:"error"`
+	ID       int             `json:"id"`
+	Outcome  string          `json:"outcome"`
+	Value    json.RawMessage `json:"value"`
+	Error    string          `json:"error"`
+	ServedBy string          `json:"served_by"`
 }
 
 // A client implements workloads.AnyClient by a program that others have written.
@@ -70,6 +71,7 @@ type client struct {
 	codec    harness.ValueCodec
 	life     context.Context // which Close ends, and with it a call that hangs
 	end      context.CancelFunc
+	servedBy func(ctx context.Context, server string) // reports the served_by of a reply; may be nil
 
 	mu      sync.Mutex // held by a call
 	seat    request
@@ -104,6 +106,9 @@ func (c *client) Invoke(ctx context.Context, o history.Operation) (history.Value
 	a, err := c.ask(ctx, request{Op: o.Kind, Key: o.Key, Value: o.Input, payloads: payloads})
 	if err != nil {
 		return history.Value{}, err
+	}
+	if a.ServedBy != "" && c.servedBy != nil {
+		c.servedBy(ctx, a.ServedBy)
 	}
 	if !a.isResult() {
 		return history.Value{}, a.err()

@@ -32,6 +32,7 @@ type trialDefaults struct {
 	LeaderTimeout     duration `json:"leader-timeout,omitempty" jsonschema:"timeout for one leader query"`
 	FailoverTimeout   duration `json:"failover-timeout,omitempty" jsonschema:"longest wait for a failover or for service between faults"`
 	RecoveryTimeout   duration `json:"recovery-timeout,omitempty" jsonschema:"timeout for all nodes to serve requests again after the faults"`
+	SettleTimeout     duration `json:"settle-timeout,omitempty" jsonschema:"how long to repeat the final reads without progress before missing updates count as lost"`
 	MembershipTimeout duration `json:"membership-timeout,omitempty" jsonschema:"timeout for a node to join or leave"`
 }
 
@@ -62,6 +63,7 @@ func (d *trialDefaults) defaults(dir string) harness.Defaults {
 		Timeouts: harness.Timeouts{
 			Start: time.Duration(d.StartTimeout), Ready: time.Duration(d.ReadyTimeout), Leader: time.Duration(d.LeaderTimeout),
 			Failover: time.Duration(d.FailoverTimeout), Recovery: time.Duration(d.RecoveryTimeout), Membership: time.Duration(d.MembershipTimeout),
+			Settle: time.Duration(d.SettleTimeout),
 		},
 	}
 }

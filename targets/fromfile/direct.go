@@ -52,6 +52,9 @@ func (d *direct) begin(ctx context.Context, op history.Kind, key string, values 
 	at := d.at
 	at.Op, at.Key, at.Values = op, key, values
 	at, err := d.follow(ctx, at)
+	if err == nil && d.steps[follow] != nil {
+		d.system.servedBy(ctx, d.cluster, at.Address)
+	}
 	return ctx, end, at, harness.Definite(err)
 }
 

@@ -33,6 +33,7 @@ func (s *step) readError(r reply, failure error) ([]string, error) {
 	if err != nil || strings.TrimSpace(said) == "" { // the template may have gone on to the missing .Reply
 		return nil, failure
 	}
+	said, _ = cutServedBy(said)
 	return parseOutcome(said)
 }
 

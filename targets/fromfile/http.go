@@ -55,6 +55,7 @@ func (a *asker) askHTTP(ctx context.Context, address string, s *step, r *reply) 
 		if address, err = a.system.redirect(a.cluster, net.JoinHostPort(next.Hostname(), cmp.Or(next.Port(), "80"))); err != nil {
 			return harness.Definite(err)
 		}
+		a.system.servedBy(ctx, a.cluster, address)
 	}
 }
 

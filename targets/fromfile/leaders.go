@@ -15,13 +15,6 @@ import (
 	"github.com/rashomon-io/rashomon/targets/internal/node"
 )
 
-// A leadership is a node's claim to lead a shard.
-type leadership struct {
-	node  cluster.Node
-	shard string // empty if the answer names none
-	term  int
-}
-
 // leader is harness.Target.Leader. It chooses a shard at random, so that faults reach all of them,
 // and returns the node that leads it in the highest term.
 func (s *system) leader(ctx context.Context, c cluster.Cluster) (cluster.Node, error) {
@@ -29,7 +22,7 @@ func (s *system) leader(ctx context.Context, c cluster.Cluster) (cluster.Node, e
 	if err != nil {
 		return "", err
 	}
-	return newest(claims, claims[rand.N(len(claims))].shard).node, nil
+	return newest(claims, claims[rand.N(len(claims))].Shard).Node, nil
 }
 
 // leaders is harness.Target.Leaders. The nodes in the highest term come first. A deposed leader is
@@ -38,24 +31,24 @@ func (s *system) leaders(ctx context.Context, c cluster.Cluster) ([]cluster.Node
 	claims, err := s.leaderships(ctx, c)
 	var leaders []cluster.Node
 	for _, claim := range claims {
-		deposed := claim.shard != "" && claim.term < newest(claims, claim.shard).term
-		if !deposed && !slices.Contains(leaders, claim.node) {
-			leaders = append(leaders, claim.node)
+		deposed := claim.Shard != "" && claim.Term < newest(claims, claim.Shard).Term
+		if !deposed && !slices.Contains(leaders, claim.Node) {
+			leaders = append(leaders, claim.Node)
 		}
 	}
 	return leaders, err
 }
 
 // newest returns the first of the claims to a shard, of which there must be one.
-func newest(claims []leadership, shard string) leadership {
-	return claims[slices.IndexFunc(claims, func(claim leadership) bool { return claim.shard == shard })]
+func newest(claims []harness.Leadership, shard string) harness.Leadership {
+	return claims[slices.IndexFunc(claims, func(claim harness.Leadership) bool { return claim.Shard == shard })]
 }
 
-// leaderships asks all nodes. It returns at least one claim, highest term first, or an error.
-func (s *system) leaderships(ctx context.Context, c cluster.Cluster) ([]leadership, error) {
+// leaderships is harness.Target.Leaderships. It returns at least one claim, highest term first, or an error.
+func (s *system) leaderships(ctx context.Context, c cluster.Cluster) ([]harness.Leadership, error) {
 	type response struct {
 		node   cluster.Node
-		claims []leadership
+		claims []harness.Leadership
 		err    error
 	}
 	a := s.newAsker(c)
@@ -63,7 +56,7 @@ func (s *system) leaderships(ctx context.Context, c cluster.Cluster) ([]leadersh
 	if runenv.Of(c) == nil { // No run ends this session.
 		defer a.session.leaders.close()
 	}
-	var claims []leadership
+	var claims []harness.Leadership
 	var last error
 	for _, r := range node.AskAll(c.Nodes(), func(node cluster.Node) response {
 		claims, err := s.askLeadership(ctx, a, node)
@@ -81,12 +74,12 @@ func (s *system) leaderships(ctx context.Context, c cluster.Cluster) ([]leadersh
 	if len(claims) == 0 {
 		return nil, fmt.Errorf("no node reports being the leader; %w", last)
 	}
-	slices.SortStableFunc(claims, func(a, b leadership) int { return cmp.Compare(b.term, a.term) })
+	slices.SortStableFunc(claims, func(a, b harness.Leadership) int { return cmp.Compare(b.Term, a.Term) })
 	return claims, nil
 }
 
 // askLeadership reads a node's answer: ok, ok TERM, or ok followed by SHARD=TERM for each shard that it leads.
-func (s *system) askLeadership(ctx context.Context, a *asker, node cluster.Node) ([]leadership, error) {
+func (s *system) askLeadership(ctx context.Context, a *asker, node cluster.Node) ([]harness.Leadership, error) {
 	var words []string
 	var err error
 	if s.Leader.word == byClient {
@@ -95,13 +88,13 @@ func (s *system) askLeadership(ctx context.Context, a *asker, node cluster.Node)
 		words, err = a.ask(ctx, s.Leader.step, s.question(a.cluster, node))
 	}
 	if err != nil || len(words) == 0 {
-		return []leadership{{node: node}}, err
+		return []harness.Leadership{{Node: node}}, err
 	}
 	if !strings.Contains(words[0], "=") {
 		term, err := termOf(words[0])
-		return []leadership{{node: node, term: term}}, err
+		return []harness.Leadership{{Node: node, Term: uint64(term)}}, err
 	}
-	claims := make([]leadership, len(words))
+	claims := make([]harness.Leadership, len(words))
 	for i, word := range words {
 		last := strings.LastIndexByte(word, '=')
 		shard := word[:max(last, 0)]
@@ -109,7 +102,7 @@ func (s *system) askLeadership(ctx context.Context, a *asker, node cluster.Node)
 		if shard == "" || err != nil {
 			return nil, fmt.Errorf("invalid word %.60q in the answer to the leader query (want SHARD=TERM, such as orders=3)", word)
 		}
-		claims[i] = leadership{node, shard, term}
+		claims[i] = harness.Leadership{Node: node, Shard: shard, Term: uint64(term)}
 	}
 	return claims, nil
 }

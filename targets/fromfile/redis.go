@@ -66,6 +66,7 @@ func (a *asker) askRedis(ctx context.Context, address string, s *step, r *reply)
 		if address, err = a.system.redirect(a.cluster, net.JoinHostPort(host, redirect[3])); err != nil {
 			return harness.Definite(err)
 		}
+		a.system.servedBy(ctx, a.cluster, address)
 		asking = redirect[1] == "ASK"
 	}
 }

@@ -167,7 +167,7 @@ func (a *asker) askSQL(ctx context.Context, s *step, r *reply) (words []string, 
 			return err
 		}
 		r.Reply = values
-		words, answered = s.read(*r)
+		words, answered = s.read(r)
 		switch {
 		case !errors.Is(answered, harness.ErrPrecondition):
 		case values == nil:

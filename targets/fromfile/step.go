@@ -109,6 +109,7 @@ type reply struct {
 	Error  string // the error reply of Redis or SQL, or how an action's command failed
 
 	sent     string // the request, for the log
+	server   string // what the answer gives as served_by
 	body     string // of HTTP
 	unframed bool   // the body ended with the connection, so it may be incomplete
 }
@@ -244,11 +245,17 @@ func (a *asker) ask(ctx context.Context, s *step, q question) ([]string, error) 
 // exchange is ask for the question of r. It stores the reply in r.
 func (a *asker) exchange(ctx context.Context, s *step, r *reply) (words []string, err error) {
 	began := time.Now()
-	defer func() { a.log(s, r, began, err) }()
+	defer func() {
+		a.system.servedBy(ctx, a.cluster, r.server)
+		a.log(s, r, began, err)
+	}()
 	q := r.question
 	address, err := s.Address.fill(q)
 	if err != nil {
 		return nil, harness.Definite(err)
+	}
+	if s.Address.source != "" && q.operation() != "" && len(s.Run) == 0 { // The step may name another node.
+		a.system.servedBy(ctx, a.cluster, address)
 	}
 	switch {
 	case len(s.SQL) > 0:
@@ -264,7 +271,7 @@ func (a *asker) exchange(ctx context.Context, s *step, r *reply) (words []string
 	if err != nil {
 		return s.readError(*r, err)
 	}
-	return s.read(*r)
+	return s.read(r)
 }
 
 // log records a step's request, reply and outcome.
@@ -302,7 +309,8 @@ func (r *reply) summary() string {
 }
 
 // read returns the words of the reply's answer after ok or no.
-func (s *step) read(r reply) ([]string, error) {
+func (s *step) read(received *reply) ([]string, error) {
+	r := *received
 	said, err := s.Answer.fill(r)
 	if err == nil && strings.TrimSpace(said) == "" {
 		r.Op = r.operation()
@@ -311,6 +319,7 @@ func (s *step) read(r reply) ([]string, error) {
 	if err != nil {
 		return nil, r.templateError(err)
 	}
+	said, received.server = cutServedBy(said)
 	words, err := parseOutcome(said)
 	if err == nil || r.Status == 0 || errors.Is(err, harness.ErrPrecondition) {
 		return words, err

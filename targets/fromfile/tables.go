@@ -102,7 +102,13 @@ func (s *system) answers(ctx context.Context, c cluster.Cluster) error {
 
 // makeTables is harness.Target.Prepare.
 func (s *system) makeTables(ctx context.Context, c cluster.Cluster) error {
-	node := s.serving(c)[0]
+	if s.LeaderOnly {
+		return s.anyServes(c, func(node cluster.Node) error { return s.makeTablesAt(ctx, c, node) })
+	}
+	return s.makeTablesAt(ctx, c, s.serving(c)[0])
+}
+
+func (s *system) makeTablesAt(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
 	d := s.direct(c, node)
 	defer d.Close()
 	at, err := s.leadsTo(ctx, d, d.at)

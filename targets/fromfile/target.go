@@ -1,7 +1,6 @@
 package fromfile
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -11,13 +10,11 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/runenv"
 	"github.com/rashomon-io/rashomon/targets/options"
 )
 
@@ -52,6 +49,7 @@ func Target(word string) (harness.Target, error) {
 	}
 	target.World, target.WorldReason = f.world()
 	target.Services.Port, target.StartRestarts = valueOf(f.Port), f.StartRestarts
+	target.NoFailover, target.LeaderOnly = f.Failover != nil && !*f.Failover, f.LeaderOnly
 	target.Probe, target.Sometimes = s.probe(), f.Logs.sometimes()
 	if target.Faults = s.faults(); len(f.Prepare) > 0 {
 		target.Bootstrap = s.bootstrap
@@ -75,7 +73,7 @@ func Target(word string) (harness.Target, error) {
 		target.Services, target.Notes = f.project.Services, f.project.notes
 	}
 	if f.Leader != (inquiry{}) {
-		target.Leader, target.Leaders = s.leader, s.leaders
+		target.Leader, target.Leaders, target.Leaderships = s.leader, s.leaders, s.leaderships
 	}
 	if f.Members != nil {
 		target.Join, target.Leave, target.Members = s.join, s.leave, s.members
@@ -96,7 +94,9 @@ func Target(word string) (harness.Target, error) {
 	}
 	target.Prepare = s.startPrograms
 	target.Open = func(_ context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
-		return s.sessionOf(c).programs.open(f.seat(c, node)), nil
+		client := s.sessionOf(c).programs.open(f.seat(c, node))
+		client.servedBy = func(ctx context.Context, server string) { s.servedBy(ctx, c, server) }
+		return client, nil
 	}
 	return target, nil
 }
@@ -197,71 +197,6 @@ func (f *file) serving(c cluster.Cluster) []cluster.Node {
 	})
 }
 
-// accept returns nil once every node that clients ask accepts connections.
-func (f *file) accept(ctx context.Context, c cluster.Cluster) error {
-	for _, node := range f.serving(c) {
-		conn, err := c.Dial(ctx, c.Address(node))
-		if err != nil {
-			return err
-		}
-		conn.Close()
-	}
-	return nil
-}
-
-// startPrograms is harness.Target.Prepare for a client program.
-func (s *system) startPrograms(ctx context.Context, c cluster.Cluster) error {
-	session := s.sessionOf(c)
-	if err := s.prepare(ctx, c, session.programs); err != nil {
-		return err
-	}
-	if s.Leader.word == byClient && runenv.Of(c) != nil {
-		var seats []request
-		for _, node := range s.serving(c) { // Other nodes may never answer open.
-			seats = append(seats, s.seat(c, node))
-		}
-		ctx, cancel := context.WithTimeout(ctx, maxAttempt)
-		defer cancel()
-		session.leaders.start(ctx, seats)
-	}
-	return nil
-}
-
-// prepare returns nil once a client has been opened at every node, and has carried out there
-// what the file calls ready.
-func (f *file) prepare(ctx context.Context, c cluster.Cluster, clients *programs) error {
-	asker := clients.open(request{})
-	defer func() {
-		if ctx.Err() != nil { // The harness does not wait for a program to end by itself.
-			asker.kill()
-		}
-		asker.Close()
-	}()
-	for _, node := range f.serving(c) {
-		var last error
-		for timeout := attempt; ; {
-			began := time.Now()
-			err := asker.reaches(ctx, f.seat(c, node), f.Ready.word, timeout)
-			if time.Since(began) >= timeout*4/5 { // the node or the program may just be slow
-				timeout = min(2*timeout, maxAttempt)
-			}
-			if err == nil {
-				break
-			}
-			if isBroken(err) && (f.StartRestarts == 0 || f.accept(ctx, c) == nil) { // A node that restarts may be the cause.
-				return fmt.Errorf("client: %s: %w", node, err)
-			}
-			if last == nil || ctx.Err() == nil { // An interrupted attempt says less than the one before.
-				last = err
-			}
-			if !wait(ctx, minRetry) {
-				return fmt.Errorf("%w; last error: client: %s: %w", context.Cause(ctx), node, last)
-			}
-		}
-	}
-	return nil
-}
-
 // seat is what a client of the node is told first.
 func (f *file) seat(c cluster.Cluster, node cluster.Node) request {
 	ports := map[string]string{}
@@ -294,33 +229,4 @@ func (s *system) direct(c cluster.Cluster, node cluster.Node) *direct {
 	d := &direct{asker: s.newAsker(c), steps: s.Client.steps, at: s.question(c, node)}
 	d.life, d.end = context.WithCancel(context.Background())
 	return d
-}
-
-// ready is harness.Target.Ready for clients that are steps, and for a step that asks.
-func (s *system) ready(ctx context.Context, c cluster.Cluster) error {
-	if s.Ready.step != nil {
-		return s.allAnswer(ctx, c, s.Ready.step)
-	}
-	kind := cmp.Or(s.Ready.word, history.Read)
-	if s.Client.steps[kind] == nil {
-		return s.accept(ctx, c)
-	}
-	for _, node := range s.serving(c) {
-		client := s.direct(c, node)
-		_, err := client.Invoke(ctx, readiness(kind))
-		client.Close()
-		if err != nil {
-			return fmt.Errorf("client: %s: %s: %w", kind, node, err)
-		}
-	}
-	return nil
-}
-
-// readiness is an operation that each node must carry out before a trial begins.
-func readiness(kind history.Kind) history.Operation {
-	o := history.Operation{Kind: kind, Key: "ready"}
-	if kind == history.Write {
-		o.Input = history.Ints(0)
-	}
-	return o
 }

@@ -165,7 +165,11 @@ func connect(c cluster.Cluster, addresses ...string) *sql.DB {
 		parameters.Set("target_session_attrs", "read-write")
 		parameters.Set("connect_timeout", "2") // seconds for each
 	}
-	db, _, err := sqlclient.Open("postgres://postgres@/postgres?"+parameters.Encode(), c.Dial)
+	nodes := map[string]cluster.Node{}
+	for _, node := range c.Nodes() {
+		nodes[c.ClientAddress(node, "")] = node
+	}
+	db, _, err := sqlclient.Open("postgres://postgres@/postgres?"+parameters.Encode(), sqlclient.At(c.Dial, nodes))
 	if err != nil { // what the user's environment says of PostgreSQL is wrong
 		panic(err)
 	}

@@ -284,6 +284,7 @@ func (c *client) primary(ctx context.Context) (*goredis.Client, error) {
 			return nil, harness.Definite(fmt.Errorf("query %s for the primary: %w", node, err))
 		}
 		if told.isPrimary {
+			harness.ServedBy(ctx, node)
 			return server, nil
 		}
 		if !told.linked {

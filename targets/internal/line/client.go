@@ -162,6 +162,7 @@ func (c *Client) call(ctx context.Context, request ...string) ([]string, error) 
 			return nil, harness.Definite(fmt.Errorf("%s: %s", node, strings.Join(reply, " ")))
 		case reply[0] == "moved" && len(reply) == 2:
 			node = reply[1]
+			harness.ServedBy(ctx, node)
 		default:
 			return reply, nil
 		}

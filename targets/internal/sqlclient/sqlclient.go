@@ -14,6 +14,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/stdlib"
 
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/workloads/sqltxn"
 )
 
@@ -60,8 +62,37 @@ func openPostgreSQL(at *url.URL, dial Dial) (*sql.DB, error) {
 	}
 	config.DialFunc = func(ctx context.Context, _, address string) (net.Conn, error) { return dial(ctx, address) }
 	config.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
+	config.Tracer = serverTracer{}
 	return stdlib.OpenDB(*config), nil
 }
+
+// At returns a Dial whose connections to PostgreSQL report the node that they lead to with
+// harness.ServedBy. The map has the nodes by address.
+func At(dial Dial, nodes map[string]cluster.Node) Dial {
+	return func(ctx context.Context, address string) (net.Conn, error) {
+		conn, err := dial(ctx, address)
+		if err != nil {
+			return nil, err
+		}
+		return nodeConn{conn, nodes[address]}, nil
+	}
+}
+
+type nodeConn struct {
+	net.Conn
+	node cluster.Node
+}
+
+type serverTracer struct{}
+
+func (serverTracer) TraceQueryStart(ctx context.Context, conn *pgx.Conn, _ pgx.TraceQueryStartData) context.Context {
+	if to, ok := conn.PgConn().Conn().(nodeConn); ok {
+		harness.ServedBy(ctx, to.node)
+	}
+	return ctx
+}
+
+func (serverTracer) TraceQueryEnd(context.Context, *pgx.Conn, pgx.TraceQueryEndData) {}
 
 func openMySQL(at *url.URL, dial Dial) (*sql.DB, error) {
 	config, err := mysql.ParseDSN("tcp(" + at.Host + ")/" + strings.TrimPrefix(at.Path, "/") + "?" + at.RawQuery)
