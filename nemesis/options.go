@@ -92,18 +92,18 @@ func endAfter(begin, length, duration time.Duration, rng *rand.Rand) time.Durati
 // plan returns the faults of the whole schedule, numbered from 1, and an event for each shape that
 // these nodes do not allow.
 func (s Schedule) plan(nodes []cluster.Node, roles map[cluster.Node]string, duration time.Duration, rng *rand.Rand) ([]fault, []history.Event, error) {
+	if err := s.CheckDuration(duration); err != nil {
+		return nil, nil, err
+	}
 	shared := s
 	shared.picks = slices.DeleteFunc(slices.Clone(s.picks), pick.independent)
-	faults, skipped, err := shared.planSlots(nodes, roles, duration, rng)
-	if err != nil || len(shared.picks) == len(s.picks) {
-		return faults, skipped, err
+	faults, skipped := shared.planSlots(nodes, roles, duration, rng)
+	if len(shared.picks) == len(s.picks) {
+		return faults, skipped, nil
 	}
 	for _, p := range s.picks {
 		if !p.independent() {
 			continue
-		}
-		if p.every != 0 && len(faults)+int(duration/p.every) >= maxFaults {
-			return nil, nil, fmt.Errorf("nemesis: %s for %v exceeds the limit of %d faults; use a longer every=", p.word, duration, maxFaults)
 		}
 		decks, impossible := Schedule{picks: []pick{p}}.decks(nodes, roles)
 		skipped = append(skipped, impossible...)

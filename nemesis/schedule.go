@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -10,27 +11,42 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// maxFaults bounds a plan.
-const maxFaults = 10_000
+// maxFaults bounds a plan, which is kept in memory. At DefaultInterval, it lasts for four days.
+const maxFaults = 250_000
+
+// CheckDuration returns an error if the schedule cannot be planned for a faults phase of this
+// length, because it would have too many faults. A trial calls it before it starts the cluster.
+func (s Schedule) CheckDuration(duration time.Duration) error {
+	interval := cmp.Or(s.Interval, DefaultInterval)
+	if interval < 0 {
+		return fmt.Errorf("nemesis: the fault interval must be positive, got %v", interval)
+	}
+	var faults int64
+	if slices.ContainsFunc(s.picks, func(p pick) bool { return !p.independent() }) {
+		if faults = int64(duration / interval); faults >= maxFaults {
+			return fmt.Errorf("nemesis: one fault every %v for %v exceeds the limit of %d faults; use a longer interval or a shorter duration", interval, duration, maxFaults)
+		}
+	}
+	for _, p := range s.picks {
+		if p.every == 0 {
+			continue
+		}
+		if faults += min(int64(duration/p.every), maxFaults); faults >= maxFaults {
+			return fmt.Errorf("nemesis: %s for %v exceeds the limit of %d faults; use a longer every= or a shorter duration", p.word, duration, maxFaults)
+		}
+	}
+	return nil
+}
 
 // planSlots plans the words that share the interval. The duration is divided into one slot a fault,
 // of random lengths; each fault begins with its slot and leaves a gap at the
 // slot's end, or may reach into the next slots if faults overlap. Shapes that
 // these nodes do not allow are left out, and reported as skipped.
-func (s Schedule) planSlots(nodes []cluster.Node, roles map[cluster.Node]string, duration time.Duration, rng *rand.Rand) (faults []fault, skipped []history.Event, err error) {
-	interval := s.Interval
-	if interval == 0 {
-		interval = DefaultInterval
-	}
-	if interval < 0 {
-		return nil, nil, fmt.Errorf("nemesis: the fault interval must be positive, got %v", interval)
-	}
-	if duration/interval >= maxFaults {
-		return nil, nil, fmt.Errorf("nemesis: one fault every %v for %v exceeds the limit of %d faults; use a longer interval", interval, duration, maxFaults)
-	}
+func (s Schedule) planSlots(nodes []cluster.Node, roles map[cluster.Node]string, duration time.Duration, rng *rand.Rand) (faults []fault, skipped []history.Event) {
+	interval := cmp.Or(s.Interval, DefaultInterval)
 	decks, skipped := s.decks(nodes, roles)
 	if len(decks) == 0 || duration <= 0 {
-		return nil, skipped, nil
+		return nil, skipped
 	}
 
 	shares := make([]float64, max(1, int(duration.Round(interval)/interval)))
@@ -72,7 +88,7 @@ func (s Schedule) planSlots(nodes []cluster.Node, roles map[cluster.Node]string,
 		begin += shares[i]
 	}
 	waitFromTheBeginning(faults)
-	return faults, skipped, nil
+	return faults, skipped
 }
 
 // waitFromTheBeginning moves those faults that wait for the same moment so far ahead that
