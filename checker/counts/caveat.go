@@ -49,3 +49,8 @@ func (c Caveats) Qualify(reason string) string {
 
 // Skipped returns the caveat for a family of which faults were requested, but none could be injected.
 func Skipped(family string) Caveat { return Caveat{"some fault families were skipped", family} }
+
+// Unreached returns the caveat for a family whose faults were injected, but could not have an effect.
+func Unreached(family string) Caveat {
+	return Caveat{"some fault families could not reach the system", family}
+}

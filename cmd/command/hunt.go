@@ -38,7 +38,9 @@ Targets that run as separate programs are tested in real time, one trial at a ti
 unless --parallel is given.
 
 Each seed picks its own workload, faults, timing, request rate, cluster size and
-target settings at random. Setting one of those flags fixes the value for all seeds.
+target settings at random. Setting one of those flags fixes the value for all seeds,
+except that --nemesis only limits the faults to choose from, unless you also set
+their timing.
 
 The hunt stops at the first violation that the target's claim does not allow, unless
 --keep-going is given. Anomalies that appear together are reported as one finding.

@@ -24,17 +24,12 @@ func (c *caveatTally) add(result checker.Result) {
 		c.trials[family]++
 	}
 	for _, caveat := range result.Caveats {
-		c.note(caveat)
+		if !slices.Contains(c.seen, caveat) {
+			c.seen = append(c.seen, caveat)
+		}
 		if caveat.Family == "" || result.Statistics.Faults[caveat.Family] > 0 {
 			c.affected[caveat]++
 		}
-	}
-}
-
-// note adds a caveat that stands unless some seed makes up for it.
-func (c *caveatTally) note(caveat counts.Caveat) {
-	if !slices.Contains(c.seen, caveat) {
-		c.seen = append(c.seen, caveat)
 	}
 }
 
@@ -46,4 +41,26 @@ func (c *caveatTally) standing() (caveats counts.Caveats) {
 		}
 	}
 	return caveats
+}
+
+// accountFor checks that the seeds together tested the families that the user listed, of which each
+// seed injected only some. The arguments are those of [mix.Mix.Requested].
+func (r *Result) accountFor(families, skipped, required []string) {
+	if r.Conformance() == checker.NotAsClaimed {
+		return
+	}
+	for _, family := range families {
+		switch {
+		case slices.Contains(skipped, family):
+			r.Caveats = append(r.Caveats, counts.Skipped(family))
+		case r.Faults[family] == 0 && !slices.ContainsFunc(r.Caveats, func(c counts.Caveat) bool { return c.Family == family }):
+			r.Caveats = append(r.Caveats, counts.Caveat{Text: "no seed injected some fault families", Family: family})
+		case slices.Contains(required, family) && slices.Contains(r.Caveats, counts.Unreached(family)):
+			// As in a single run, the other families do not make up for it.
+			for reason, seeds := range r.Vacuous {
+				r.Undecided[reason] += seeds
+			}
+			clear(r.Vacuous)
+		}
+	}
 }

@@ -26,3 +26,20 @@ func TestCaveatsStandUnlessASeedMakesUpForThem(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestListedFamiliesAreAccountedFor(t *testing.T) {
+	for _, required := range [][]string{nil, {"clock"}} {
+		result := Result{
+			Trials: 5, Faults: map[string]int{"kill": 9, "clock": 2}, Caveats: counts.Caveats{counts.Unreached("clock")},
+			Vacuous: map[string]int{"no node read its clock": 1}, Undecided: map[string]int{},
+		}
+		result.accountFor([]string{"kill", "pause", "clock", "powerloss"}, []string{"powerloss"}, required)
+		const want = "some fault families could not reach the system (clock); no seed injected some fault families (pause); some fault families were skipped (powerloss)"
+		if got := result.Caveats.String(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		if passed := result.Conformance() == checker.AsClaimed; passed != (required == nil) {
+			t.Errorf("with the required families %q, the hunt is %s", required, result.Conformance())
+		}
+	}
+}

@@ -71,6 +71,7 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	}
 	hideProgress()
 	result := totals.result()
+	result.accountFor(mixer.Requested())
 	if err == nil && s.options.Shrink > 0 {
 		s.shrink(ctx, result.Findings)
 	}

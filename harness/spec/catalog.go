@@ -241,6 +241,8 @@ func (c Catalog) applySettings(t Trial, trial harness.Trial) (_ harness.Trial, e
 	case len(t.Waits) > 0 && (t.Interval != 0 || t.Replay != ""):
 		err = errors.New("--waits applies to the default schedule and cannot be combined with --interval or --replay")
 	case t.Replay != "": // applied last
+	case t.Nemesis != "" && isSchedule:
+		trial.Nemesis, err = c.reschedule(schedule, t, trial.Target)
 	case t.Nemesis != "":
 		trial.Nemesis, err = nemesis.Parse(t.Nemesis, t.Interval, c.FamiliesOf(trial.Target)...)
 	case t.Interval != 0 && isSchedule:
@@ -286,3 +288,13 @@ func (c Catalog) applySettings(t Trial, trial harness.Trial) (_ harness.Trial, e
 
 // override stores value in field unless it is zero.
 func override[T comparable](field *T, value T) { *field = cmp.Or(value, *field) }
+
+// reschedule parses t.Nemesis, which may also name the custom families of the schedule that it replaces.
+func (c Catalog) reschedule(schedule nemesis.Schedule, t Trial, target harness.Target) (harness.Nemesis, error) {
+	families := c.FamiliesOf(target)
+	faults, err := nemesis.Parse(t.Nemesis, t.Interval, families...)
+	if _, invalid := nemesis.Parse("none", 0, families...); err == nil || invalid != nil { // With would panic
+		return faults, err
+	}
+	return nemesis.Combine(schedule, nemesis.With(families...)).Reschedule(t.Nemesis, t.Interval)
+}

@@ -48,7 +48,7 @@ func uninjectedFamilies(run *history.Run) counts.Caveats {
 func unreachableFamilies(run *history.Run) (caveats counts.Caveats) {
 	for _, family := range coverFamilies(run) {
 		if family.Faults > 0 && family.Reach == counts.Unreachable {
-			caveats = append(caveats, counts.Caveat{Text: "some fault families could not reach the system", Family: family.Name})
+			caveats = append(caveats, counts.Unreached(family.Name))
 		}
 	}
 	return caveats

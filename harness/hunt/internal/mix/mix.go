@@ -27,7 +27,8 @@ const ms = time.Millisecond
 type Config struct {
 	// Trial has the target and the world.
 	Trial harness.Trial
-	// Fixed has the fields that every seed keeps. The target's Defaults are kept too.
+	// Fixed has the fields that every seed keeps. The target's Defaults are kept too. A Nemesis
+	// without explicit timing only limits the faults that seeds choose from.
 	Fixed spec.Trial
 	// KeepTrial also keeps the non-zero fields of Trial. Draw leaves them unset.
 	KeepTrial bool
@@ -50,6 +51,7 @@ type Mix struct {
 	firstSeed uint64
 	nodes     []option[int]
 	workloads []option[string]
+	request   request
 	faults    vocabulary
 	scenarios []option[scenario]
 	tempos    []option[tempo] // empty if no seed is stretched
@@ -126,6 +128,10 @@ func New(ctx context.Context, c Config) *Mix {
 	}
 	if m.fixed.Nemesis == "" {
 		m.faults = newVocabulary(ctx, c, size)
+	} else if m.request = requestedFaults(c, m.fixed); len(m.request.words) > 0 {
+		m.faults = m.request.restrict(ctx, c, size)
+	}
+	if m.fixed.Nemesis == "" || len(m.request.words) > 0 {
 		m.learner, m.scenarios = newLearner(), scenarios
 		if m.virtual && m.fixed.Interval == 0 && len(m.fixed.Waits) == 0 && isUnmodified(m.target) {
 			m.scenarios, m.tempos = slices.Concat(scenarios, unmodifiedScenarios), tempos
@@ -219,13 +225,20 @@ func (m *Mix) draw(random *rand.Rand, learned knowledge) spec.Trial {
 	if percent(random, 85) { // the rest keep trying, because another workload may use the clock or the disk
 		s.degraders = slices.DeleteFunc(slices.Clone(s.degraders), func(w option[word]) bool { return learned.unreachable[w.value.family()] })
 	}
-	if t.Nemesis == "" {
+	switch {
+	case t.Nemesis == "":
 		t.Nemesis = s.draw(m.virtual, t.Interval != 0 || len(t.Waits) > 0)
+	case m.request.mixed:
+		t.Nemesis = s.drawMixed(m.request, m.virtual)
+	case len(m.request.words) > 0:
+		t.Nemesis = s.drawRequested(m.request)
+	default:
+		s.usesInterval = true
 	}
 	if s.prefer.fewestNodes && len(m.nodes) > 0 {
 		t.Nodes = m.nodes[0].value
 	}
-	if len(t.Waits) == 0 && (m.fixed.Nemesis != "" || s.usesInterval) {
+	if len(t.Waits) == 0 && s.usesInterval {
 		t.Interval = cmp.Or(t.Interval, s.prefer.interval, interval)
 	}
 	t.Workload = cmp.Or(t.Workload, chooseWorkload(random, m.workloads, s.prefer.workload))

@@ -144,7 +144,7 @@ func TestConstraints(t *testing.T) {
 		"fail fast": {func(c *Config) { c.Fixed.FailFast = true }, []string{"register"}, []string{"--workload set"}},
 		"replay":    {func(c *Config) { c.Fixed.Replay = "runs/latest" }, nil, []string{"--nodes", "--nemesis", "--duration"}},
 		"go trial": {func(c *Config) {
-			c.KeepTrial, c.Trial.Nemesis, c.Trial.Workload, c.Trial.Nodes = true, nemesis.Kills(), workloads.Register{}, 3
+			c.KeepTrial, c.Trial.Nemesis, c.Trial.Workload, c.Trial.Nodes = true, nemesis.Kills("leader:for=1s"), workloads.Register{}, 3
 		}, []string{"--rate", "--interval"}, []string{"--nodes", "--nemesis", "--workload"}},
 		"real time": {
 			func(c *Config) { c.Trial.World, c.Repeats = killingWorld{}, false },

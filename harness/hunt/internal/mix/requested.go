@@ -1,0 +1,134 @@
+package mix
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/nemesis"
+)
+
+// A request is a nemesis without explicit timing that the user or the target has set. It limits the
+// faults that seeds inject, and leaves their timing to the seeds.
+//
+// If it lists whole families of the default mix, seeds draw from that mix without the other families.
+// Otherwise it may rely on its faults not overlapping, as kill:minority does, so seeds keep its words
+// and vary only when they are injected.
+type request struct {
+	words     []string // faults; empty if there is no request
+	modifiers []string // overlap and liveness
+	mixed     bool     // seeds draw from the restricted mix
+	skipped   []string // families that are left out because the world or the target lacks them
+	required  []string // families without which the hunt cannot pass
+}
+
+var (
+	explicitTiming = regexp.MustCompile(`:(for|every|after|delay)=|[@:]log:`)
+	nodeInList     = regexp.MustCompile(`^n[0-9]`)
+)
+
+// requestedFaults returns the request that the trial's nemesis amounts to, if any.
+func requestedFaults(c Config, fixed spec.Trial) (r request) {
+	faults := c.Trial.Nemesis
+	if c.Fixed.Nemesis != "" || !c.KeepTrial || faults == nil {
+		faults, _ = nemesis.Parse(fixed.Nemesis, 0, c.Families...) // a trial reports the error
+	}
+	schedule, ok := faults.(nemesis.Schedule)
+	if !ok || fixed.Interval != 0 || len(fixed.Waits) > 0 || explicitTiming.MatchString(schedule.Name()) {
+		return r
+	}
+	for part := range strings.SplitSeq(schedule.Name(), ",") {
+		switch {
+		case part == "none":
+		case part == "overlap" || part == "liveness":
+			r.modifiers = append(r.modifiers, part)
+		case nodeInList.MatchString(part) && len(r.words) > 0 && strings.Contains(r.words[len(r.words)-1], ":"):
+			r.words[len(r.words)-1] += "," + part
+		default:
+			r.words = append(r.words, part)
+		}
+	}
+	return r
+}
+
+// restrict returns the part of the default mix that the request allows. It returns nothing, and
+// leaves r.mixed false, if seeds must keep the request's words.
+func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
+	all := newVocabulary(ctx, c, size)
+	known := slices.Concat(all.outages, all.degraders, all.members)
+	optional := r.optionalFamilies()
+	var skipped, required []string
+	for _, family := range r.words {
+		supported := slices.ContainsFunc(known, func(w option[word]) bool { return w.value.family() == family })
+		switch {
+		case !supported && !slices.Contains(optional, family):
+			return vocabulary{} // if it cannot be injected, each trial says why
+		case !supported:
+			skipped = append(skipped, family)
+		case !r.isAll():
+			required = append(required, family)
+		}
+	}
+	if len(skipped) == len(r.words) {
+		return vocabulary{}
+	}
+	r.mixed, r.skipped, r.required = true, skipped, required
+	for _, words := range []*[]option[word]{&all.outages, &all.degraders, &all.members, &all.triggered} {
+		*words = slices.DeleteFunc(*words, func(w option[word]) bool { return !slices.Contains(r.words, w.value.family()) })
+	}
+	all.canLatency = all.canLatency && slices.Contains(r.words, "latency")
+	return all
+}
+
+// allFamilies returns the built-in families that "all" stands for.
+func allFamilies() []string {
+	all, _ := nemesis.Parse("all", 0) // which is valid
+	return strings.Split(all.Name(), ",")
+}
+
+// isAll reports whether the request includes "all".
+func (r request) isAll() bool {
+	return !slices.ContainsFunc(allFamilies(), func(family string) bool { return !slices.Contains(r.words, family) })
+}
+
+// optionalFamilies returns those that a trial may skip and still pass.
+func (r request) optionalFamilies() []string {
+	if r.isAll() {
+		return allFamilies()
+	}
+	return strings.Split(spec.DefaultNemesis, ",")
+}
+
+// drawRequested returns the expression of a seed that keeps the request's words. Some seeds inject
+// only one of them, after a log line.
+func (s *schedule) drawRequested(r request) string {
+	s.words, s.usesInterval = slices.Clone(r.words), true
+	if s.triggers.available() && percent(s.random, s.triggers.share()/2) {
+		s.words = []string{r.words[s.random.IntN(len(r.words))] + s.triggers.choose(s.random)}
+	}
+	s.words = append(s.words, r.modifiers...)
+	return strings.Join(s.words, ",")
+}
+
+// drawMixed returns the expression of a seed that draws from the restricted mix.
+func (s *schedule) drawMixed(r request, virtual bool) string {
+	if s.draw(virtual, false); len(s.words) == 0 { // the request may have no outages
+		s.words, s.usesInterval = slices.DeleteFunc(slices.Clone(r.words), func(family string) bool { return slices.Contains(r.skipped, family) }), true
+	}
+	for _, modifier := range r.modifiers {
+		s.add(modifier)
+	}
+	return strings.Join(s.words, ",")
+}
+
+// Requested returns the families that the user or the target listed, if each seed injects only some
+// of them. Skipped are those that cannot be injected, and required those that were named and must reach
+// the system.
+func (m *Mix) Requested() (all, skipped, required []string) {
+	if !m.request.mixed {
+		return nil, nil, nil
+	}
+	return m.request.words, m.request.skipped, m.request.required
+}

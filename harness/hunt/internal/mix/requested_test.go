@@ -1,0 +1,56 @@
+package mix
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/nemesis"
+)
+
+func TestANemesisRestrictsTheMixAndKeepsTheRest(t *testing.T) {
+	const stretched, trigger = "--duration 48s", "@log:"
+	others := []string{"powerloss", "latency", "members", "clock", "none"}
+	for name, test := range map[string]struct {
+		edit            func(*Config)
+		present, absent []string
+	}{
+		"families":  {func(c *Config) { c.Fixed.Nemesis = "partition,kill,pause" }, []string{stretched, trigger, "partition:writer", "kill:all", "pause", "every="}, others},
+		"go trial":  {func(c *Config) { c.KeepTrial, c.Trial.Nemesis = true, nemesis.Kills() }, []string{stretched, trigger, "every="}, append(others, "partition")},
+		"default":   {func(c *Config) { c.Trial.Target.Defaults.Nemesis = "pause" }, []string{stretched, trigger}, append(others, "kill")},
+		"no outage": {func(c *Config) { c.Fixed.Nemesis = "clock" }, []string{stretched, "clock"}, []string{"none", "kill"}},
+		"variants": {
+			func(c *Config) { c.Fixed.Nemesis = "kill:minority,pause:n1,n2" },
+			[]string{stretched, "--nemesis kill:minority,pause:n1,n2 ", "pause:n1,n2" + trigger, "--interval 14.4s"},
+			append(others, "overlap", "every=", "kill:all"),
+		},
+		"length":   {func(c *Config) { c.Fixed.Nemesis = "kill:for=10ms" }, []string{"--nemesis kill:for=10ms "}, []string{stretched, trigger, "for=40ms"}},
+		"interval": {func(c *Config) { c.Fixed.Nemesis, c.Fixed.Interval = "kill", time.Second }, []string{"--nemesis kill --interval 1s "}, []string{stretched, "kill:", "--interval 4s"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := raftConfig()
+			c.Trial.Target.Program = func(cluster.Place) cluster.Program {
+				return cluster.Program{Main: func(cluster.Place) error { select {} }}
+			}
+			test.edit(&c)
+			trials := drawAll(t, c, 500, 1, nil)
+			wantDrawn(t, trials, test.present, test.absent)
+			for _, trial := range trials {
+				if _, err := nemesis.Parse(trial.Nemesis, trial.Interval); err != nil && trial.Nemesis != "" {
+					t.Errorf("%v: %v", trial.Flags(), err)
+				}
+			}
+		})
+	}
+}
+
+func TestUnsupportedFamiliesAreNotDroppedSilently(t *testing.T) {
+	c := raftConfig()
+	c.Trial.World, c.Repeats, c.Fixed.Nemesis = killingWorld{}, false, "all"
+	if _, skipped, _ := New(t.Context(), c).Requested(); !slices.Contains(skipped, "powerloss") || slices.Contains(skipped, "kill") {
+		t.Errorf("all: skipped %q", skipped)
+	}
+	c.Fixed.Nemesis = "kill,powerloss" // of which a trial reports that it cannot be injected
+	wantDrawn(t, drawAll(t, c, 20, 1, nil), []string{"--nemesis kill,powerloss "}, []string{"kill:"})
+}
