@@ -8,11 +8,13 @@ import (
 	"net"
 	"path"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/internal/origin"
+	"github.com/rashomon-io/rashomon/internal/testflags"
 )
 
 // A panicked is the error of a trial in which code that is not the harness's own
@@ -106,6 +108,9 @@ func (r *run) program(place cluster.Place) (program cluster.Program) {
 	program = r.versions.program(r.Target, place)
 	if program.IsFunction() && program.Path == "" && program.Args == nil && program.Container.Image == "" && program.Image == "" { //nolint:staticcheck // The deprecated field still selects an image.
 		program.Args = r.Target.runs(place)
+		if _, virtual := r.World.(cluster.Virtual); !virtual { // the node is another process of this binary
+			program.Env = slices.Concat(program.Env, testflags.Environ())
+		}
 	}
 	if run := program.Run; run != nil && (place.Members != nil || place.Settings != nil) {
 		program.Run = func(ctx context.Context, e cluster.Env) error {

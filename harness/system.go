@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/env"
+	"github.com/rashomon-io/rashomon/internal/testflags"
 )
 
 // A System is a target as a command line names it, before its options are chosen.
@@ -75,7 +76,9 @@ func NodeMain(systems []System) {
 	}
 	name, options, _ := strings.Cut(os.Args[2], ":")
 	system, err := systemByName(systems, name)
-	switch {
+	switch badFlags := testflags.Adopt(); {
+	case badFlags != nil:
+		err = badFlags
 	case err != nil: // in a container, this may be another binary than the trial's
 		err = fmt.Errorf("%w; if this is a custom target, build its command with CGO_ENABLED=0", err)
 	case system.Node == nil && len(os.Args) == 4:

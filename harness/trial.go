@@ -25,6 +25,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/runenv"
+	"github.com/rashomon-io/rashomon/internal/testflags"
 )
 
 const (
@@ -164,6 +165,11 @@ func (t *Trial) complete(ctx context.Context) error {
 func (t *Trial) canInject(ctx context.Context, progress *live.Display) error {
 	if t.Nemesis == nil {
 		return nil
+	}
+	if limited, ok := t.Nemesis.(interface{ CheckDuration(time.Duration) error }); ok {
+		if err := limited.CheckDuration(t.Duration); err != nil {
+			return err
+		}
 	}
 	defer progress.Time(t.Target.String()+": checking which faults can be injected", "%.0f s so far …")()
 	if err := t.Nemesis.Possible(ctx, changeable{t.World, t}, cluster.Names(t.Nodes), t.layout.roles); err != nil {
@@ -359,6 +365,9 @@ func (r *run) writeManifest(virtual bool) error {
 		Quiet: r.Quiet, Faults: r.Duration, Recovery: r.Recovery, Timeout: r.Timeout,
 		Derived: history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}, Timeouts: r.Timeouts,
 		Seed: r.Seed, ValueSize: r.ValueSize, Settings: r.Settings, SyncTime: r.SyncTime, Replayed: replayed, Test: r.test, Command: r.Command, KeyPrefix: r.keyPrefix, Started: time.Now(),
+	}
+	if r.test != "" {
+		r.manifest.TestFlags = testflags.Own()
 	}
 	r.manifest.Request, r.manifest.RecordedAnomaly = r.request(), r.replayedAnomaly()
 	return errors.Join(history.WriteManifest(r.Dir, r.manifest), r.writePlan())

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/internal/shellwords"
+	"github.com/rashomon-io/rashomon/internal/testflags"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/reports"
 )
@@ -114,7 +115,7 @@ func (s *shrinkFlags) shrink(command *cobra.Command, dir, parent string) (findin
 	if err == nil {
 		result, err = finding.Shrink(command.Context(), binary, shrink.Options{
 			For: s.limit, Parent: parent, Progress: command.ErrOrStderr(),
-			Command: func(dir string) string { return s.replayCommand(m.Test, dir) },
+			Command: func(dir string) string { return s.replayCommand(m, dir) },
 		})
 	}
 	if err != nil && !errors.Is(err, shrink.ErrNotReproduced) {
@@ -137,16 +138,16 @@ func (s *shrinkFlags) refuseHuntCheckRun(dir string) error {
 	return nil
 }
 
-// replayCommand returns the command that replays a run of this program, or of the named test.
-func (s *shrinkFlags) replayCommand(test, dir string) string {
-	if test == "" {
+// replayCommand returns the command that replays a run of this program, or of the manifest's test.
+func (s *shrinkFlags) replayCommand(m history.Manifest, dir string) string {
+	if m.Test == "" {
 		return shellwords.Join([]string{s.of.Name, "run", "--replay", dir})
 	}
 	if absolute, err := filepath.Abs(dir); err == nil {
 		dir = absolute
 	}
-	top, _, _ := strings.Cut(test, "/")
-	return harness.ReplayVariable + "=" + shellwords.Join([]string{dir, "go", "test", "-run", "^" + top + "$"})
+	top, _, _ := strings.Cut(m.Test, "/")
+	return harness.ReplayVariable + "=" + shellwords.Join(append([]string{dir, "go", "test", "-run", "^" + top + "$"}, testflags.GoTest(m.TestFlags)...))
 }
 
 // replayingBinary returns the program that can replay the run: this one, or the test that ran it,
@@ -154,7 +155,7 @@ func (s *shrinkFlags) replayCommand(test, dir string) string {
 func replayingBinary(command *cobra.Command, run *history.Run) (binary pool.Binary, remove func(), err error) {
 	ctx, m := command.Context(), run.Manifest
 	if m.Test != "" {
-		return worker.Test(ctx, worker.TestOptions{Dir: testedPackage(run), Name: m.Test, Virtual: m.Virtual, Progress: command.ErrOrStderr()})
+		return worker.Test(ctx, worker.TestOptions{Dir: testedPackage(run), Name: m.Test, Flags: m.TestFlags, Virtual: m.Virtual, Progress: command.ErrOrStderr()})
 	}
 	world, err := worldByName(m.World)
 	if err == nil {

@@ -64,6 +64,8 @@ type Manifest struct {
 	Request *Request `json:"request,omitempty"`
 	// Test is the name of the Go test whose harness.Check it was; empty for a command's run.
 	Test string `json:"test,omitempty"`
+	// TestFlags are the test's own flags and arguments, which a replay needs too.
+	TestFlags []string `json:"test_flags,omitempty"`
 	// Command repeats the run.
 	Command string `json:"command,omitempty"`
 	// KeyPrefix begins the keys that clients used, and not those of the history; empty

@@ -61,6 +61,7 @@ var errTestTimeout = errors.New("go test is about to reach its -timeout")
 // Each trial runs in a new process of the test binary, which runs the test function again up to this
 // call. The code before it must therefore build the same trial every time, and should be quick. There,
 // an earlier call of Check just returns its result. In the process world, nodes start the same way.
+// These processes get the test's environment, its own flags and arguments, and -short.
 //
 // For the simulation, the Go toolchain builds the test binary again with a deterministic runtime, with
 // the same -tags and -ldflags but without -race and -cover. The first build can take a minute. If

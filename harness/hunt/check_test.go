@@ -84,3 +84,12 @@ func TestCheckRunsProcessesWithoutTestMain(t *testing.T) {
 	run("STORE_BUG=forget go test -run TestProcesses", false, "store violated its claim", "world process")
 	run("rm -r testdata && go test -run TestProcesses -timeout 2s", false, "inconclusive", "-timeout")
 }
+
+func TestCheckPassesTheTestsFlagsToWorkersAndNodes(t *testing.T) {
+	_, run := userModule(t)
+	output := run("go test -run TestProcesses -args -bug forget operand", false, "store violated its claim", "world process")
+	reproduce := regexp.MustCompile(`(?m)^ +reproduce +(.*)$`).FindStringSubmatch(output)[1]
+	if !strings.HasSuffix(reproduce, " -args -bug=forget operand") {
+		t.Errorf("the reproduce command lacks the test's arguments: %s", reproduce)
+	}
+}

@@ -15,13 +15,14 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/env"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/testflags"
 	"github.com/rashomon-io/rashomon/internal/worker"
 )
 
 // workerVariable is set in the workers of [Check], to the path of their assignment.
 const workerVariable = "RASHOMON_HUNT_WORKER"
 
-// nodeArgument and a cluster.Place in JSON follow the flags of a test binary that runs as a node.
+// nodeArgument and a cluster.Place in JSON end the arguments of a test binary that runs as a node.
 const nodeArgument = "hunt-node"
 
 // A checkID identifies a call of Check in every process of a test binary.
@@ -90,8 +91,8 @@ func (c *checkCall) inWorker(path string) Result {
 		c.t.Fatalf("%s: %v", workerVariable, err)
 	case assigned.Check != c.id:
 		return assigned.Results[c.id.String()]
-	case flag.NArg() == 2 && flag.Arg(0) == nodeArgument:
-		c.runNode(flag.Arg(1))
+	case flag.Arg(flag.NArg()-2) == nodeArgument:
+		c.runNode(flag.Arg(flag.NArg() - 1))
 	}
 	if err := worker.Serve(c.t.Context(), c.resolve, nil); err != nil {
 		c.t.Fatal(err)
@@ -114,7 +115,7 @@ func (c *checkCall) resolve(ctx context.Context, described spec.Trial) (harness.
 func (c *checkCall) asTest(program cluster.Program, place cluster.Place) cluster.Program {
 	if program.IsFunction() && program.Path == "" && program.Args == nil {
 		encoded, _ := json.Marshal(place) // it has only strings
-		program.Args = append(worker.TestArguments(c.id.Test), nodeArgument, string(encoded))
+		program.Args = append(worker.TestArguments(c.id.Test, testflags.Own()), nodeArgument, string(encoded))
 	}
 	return program
 }

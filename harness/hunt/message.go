@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/internal/plural"
 	"github.com/rashomon-io/rashomon/internal/shellwords"
+	"github.com/rashomon-io/rashomon/internal/testflags"
 	"github.com/rashomon-io/rashomon/internal/worker"
 )
 
@@ -63,9 +64,12 @@ func (c *checkCall) requestedTrial() (trial spec.Trial, shrink time.Duration, ok
 // command returns the go test command that runs only the trial, or the whole test if the trial is zero.
 func (c *checkCall) command(trial spec.Trial) string {
 	words := []string{"go", "test", worker.TestPackage(), "-run", worker.TestPattern(c.id.Test)}
-	if tags := worker.BuildSetting("-tags"); tags != "" {
-		words = append(words, "-tags", tags)
+	for _, setting := range []string{"-tags", "-ldflags"} {
+		if value := worker.BuildSetting(setting); value != "" {
+			words = append(words, setting, value)
+		}
 	}
+	words = append(words, testflags.GoTest(testflags.Own())...)
 	if trial.Seed == 0 && trial.Replay == "" {
 		return shellwords.Join(words)
 	}

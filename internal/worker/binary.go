@@ -22,6 +22,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/internal/testflags"
 )
 
 // NotDeterministic starts the warning that one seed may give different histories.
@@ -88,9 +89,10 @@ func TestPattern(name string) string {
 	return "^" + strings.ReplaceAll(regexp.QuoteMeta(name), "/", "$/^") + "$"
 }
 
-// TestArguments make a test binary run only the named test, without a timeout.
-func TestArguments(name string) []string {
-	return []string{"-test.run", TestPattern(name), "-test.timeout", "0"}
+// TestArguments make a test binary run only the named test, without a timeout. Flags are the test's
+// own, as [testflags.Own] returns them.
+func TestArguments(name string, flags []string) []string {
+	return append([]string{"-test.run", TestPattern(name), "-test.timeout", "0"}, flags...)
 }
 
 // StartDir is the working directory in which this process started. For a test, that is the
@@ -101,7 +103,7 @@ var StartDir, _ = os.Getwd()
 // world it is built again with the patched runtime. If that fails, unpatched is the reason, and
 // the running binary is used.
 func ThisTest(ctx context.Context, name string, world cluster.World, progress io.Writer) (binary pool.Binary, unpatched, err error) {
-	binary, err = running(world, TestArguments(name))
+	binary, err = running(world, TestArguments(name, testflags.Own()))
 	binary.Dir = StartDir
 	if err != nil || !IsVirtual(world) {
 		return binary, nil, err
@@ -162,6 +164,7 @@ func rebuildTest(ctx context.Context) (string, error) {
 type TestOptions struct {
 	Dir      string // directory of its package
 	Name     string
+	Flags    []string  // its own arguments
 	Virtual  bool      // whether its trial runs in virtual time
 	Progress io.Writer // receives warnings
 }
@@ -174,7 +177,7 @@ func Test(ctx context.Context, test TestOptions) (binary pool.Binary, remove fun
 		return binary, func() {}, err
 	}
 	remove = func() { os.RemoveAll(dir) }
-	binary = pool.Binary{Path: filepath.Join(dir, "test"), Arguments: TestArguments(test.Name), Dir: test.Dir, Env: []string{harness.ServeVariable + "=yes"}}
+	binary = pool.Binary{Path: filepath.Join(dir, "test"), Arguments: TestArguments(test.Name, test.Flags), Dir: test.Dir, Env: []string{harness.ServeVariable + "=yes"}}
 	build := exec.CommandContext(ctx, "go", "test", "-c", "-o", binary.Path)
 	build.Dir, build.Env = test.Dir, append(os.Environ(), "GOTMPDIR="+dir)
 	build.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that compilers end with it

@@ -1,11 +1,12 @@
 // Package store is a user's test of a one-node register store. The tests of package hunt run it.
-// STORE_BUG selects a planted bug.
+// STORE_BUG or -bug selects a planted bug.
 package store
 
 import (
 	"bufio"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"net"
@@ -22,6 +23,8 @@ import (
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
+var bug = flag.String("bug", os.Getenv("STORE_BUG"), "the planted bug")
+
 func TestStore(t *testing.T) {
 	fmt.Println("output before the hunt must not disturb the workers")
 	t.Run("one node (default)", func(t *testing.T) {
@@ -29,13 +32,13 @@ func TestStore(t *testing.T) {
 		if first.Trials != 2 {
 			t.Fatalf("the first hunt ran %d trials", first.Trials)
 		}
-		hunt.Check(t, harness.Trial{Target: target(os.Getenv("STORE_BUG")), Nodes: 1, Seed: 1}, hunt.Options{Seeds: 20, Shrink: 2 * time.Second})
+		hunt.Check(t, harness.Trial{Target: target(*bug), Nodes: 1, Seed: 1}, hunt.Options{Seeds: 20, Shrink: 2 * time.Second})
 	})
 }
 
 func TestProcesses(t *testing.T) {
 	hunt.Check(t, harness.Trial{
-		Target: target(os.Getenv("STORE_BUG")), World: process.World(), Nodes: 1, Seed: 1, Nemesis: nemesis.Kills(), Duration: 3 * time.Second,
+		Target: target(*bug), World: process.World(), Nodes: 1, Seed: 1, Nemesis: nemesis.Kills(), Duration: 3 * time.Second,
 	}, hunt.Options{Seeds: 1})
 }
 
