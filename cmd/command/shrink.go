@@ -39,7 +39,8 @@ func (c Command) shrinkCommand() *cobra.Command {
 		Long: `Searches for the smallest run that still shows the same anomaly. It replays the run
 many times with fewer, shorter and milder faults, and with fewer operations, clients
 and nodes. It uses the whole time limit unless it gets down to one fault and two
-operations.
+operations. The limit includes up to ten final replays, which show how reliably the
+result fails.
 
 The result is a new run directory with a report; replay it with
 "NAME run --replay DIR". Ctrl-C stops the search and keeps the smallest run so far.
@@ -55,7 +56,7 @@ The exit code is 0 if the violation was reproduced and 2 if it was not.`,
 	command.Long = c.example(command.Long)
 	flags := command.Flags()
 	flags.StringVar((*string)(&s.anomaly), "anomaly", "", "`name` of the anomaly to keep, such as \"stale read\" (default: the first unexpected one, or else the first)")
-	flags.DurationVar(&s.limit, "for", 0, "how long to search (default: 1m in the simulation, otherwise 20 times the run's length)")
+	flags.DurationVar(&s.limit, "for", 0, "time limit of the search and the final replays (default: 1m in the simulation, otherwise 20 times the run's length)")
 	flags.BoolVar(&s.test, "test", false, "also write a Go test that fails while the violation occurs")
 	printsVerdict(command, "the shrunk run")
 	return command
@@ -79,7 +80,7 @@ func (s *shrinkFlags) run(command *cobra.Command, dir string) error {
 	}
 	out := command.OutOrStdout()
 	reports.Text(out, result.Run, result.Check)
-	fmt.Fprintf(out, "\nshrunk from    %s\nto             %s, in %s\nreproduced     in %d of %d replays\n", result.From, result.To, attempts, result.Reproduced, result.Replays)
+	fmt.Fprintf(out, "\nshrunk from    %s\nto             %s, in %s\nreproduced     %s\n", result.From, result.To, attempts, result.Recurrence())
 	fmt.Fprint(out, shrinkAdvice(result))
 	document.To, document.Replays, document.Reproduced = &result.To, result.Replays, result.Reproduced
 	document.Dir, document.Command, document.Result = result.Run.Dir, result.Run.Manifest.Command, &result.Check

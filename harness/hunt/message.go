@@ -114,7 +114,7 @@ func (c *checkCall) failureMessage(s *search, result Result, what string) string
 			row("also seen as", other.Title()+", in "+relative(other.Dir))
 		}
 		if shrunk := finding.shrunk; shrunk != nil {
-			row("shrunk", fmt.Sprintf("from %v to %v; recurred in %d of %d replays", shrunk.From, shrunk.To, shrunk.Reproduced, shrunk.Replays))
+			row("shrunk", fmt.Sprintf("from %v to %v; recurred %s", shrunk.From, shrunk.To, shrunk.Recurrence()))
 		}
 		row("faults", listFaults(dir))
 		row("run", relative(dir))

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -18,15 +19,16 @@ import (
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/plural"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
 const (
-	defaultLimit   = time.Minute     // of a search; in real time, its minimum
+	defaultLimit   = time.Minute     // of shrinking; in real time, its minimum
 	defaultLengths = 20              // the default limit in real time, in lengths of the run
 	attemptSlack   = 5 * time.Minute // how much longer than the run an attempt may take
 	seedsPerPass   = 8               // Search.Seeds where trials repeat
-	confirmations  = 10              // replays of the smallest run
+	confirmations  = 10              // the most replays of the smallest run
 )
 
 // ErrNotReproduced is returned if the violation did not recur in any attempt.
@@ -34,10 +36,10 @@ var ErrNotReproduced = errors.New("the violation did not recur")
 
 // Options configure [Finding.Shrink]. All are optional.
 type Options struct {
-	// For limits the search, which uses all of this time unless it reaches a minimum; see
-	// [Search.Run]. The default is one minute in a simulation, and otherwise 20 times the run's
-	// length or one minute, whichever is longer. The first replay of a run that repeats and the
-	// final confirmations do not count.
+	// For limits the search and the final replays together. The search uses all of its share unless
+	// it reaches a minimum; see [Search.Run]. The default is one minute in a simulation, and otherwise
+	// 20 times the run's length or one minute, whichever is longer. A trial that is running at the
+	// limit is stopped, except for the first replay of a run that repeats.
 	For time.Duration
 	// Parent is the directory in which the new run directory is created. The default is "runs".
 	Parent string
@@ -57,13 +59,22 @@ type Result struct {
 	From, To  Size
 	// Attempts is the number of trials that the search ran.
 	Attempts int
-	// Limit is the time limit of the search, and TimedOut reports whether it was reached.
+	// Limit is the time limit, and TimedOut reports whether the search used all of its share.
 	Limit    time.Duration
 	TimedOut bool
-	// The violation recurred in Reproduced of Replays further replays of Run.
+	// The violation recurred in Reproduced of Replays further replays of Run: ten, or as many as
+	// the time limit allowed.
 	Reproduced, Replays int
 
 	plan *history.Run
+}
+
+// Recurrence says how reliably the smallest run fails, as in "in 9 of 10 replays".
+func (r Result) Recurrence() string {
+	if r.Replays == 0 {
+		return "during the search; no time was left for further replays"
+	}
+	return fmt.Sprintf("in %d of %s", r.Reproduced, plural.Count(r.Replays, "replay"))
 }
 
 // WritePlan writes the files that are needed to replay the smallest run, without its logs and
@@ -79,7 +90,7 @@ func (f *Finding) Shrink(ctx context.Context, binary pool.Binary, options Option
 	m := f.Run.Manifest
 	length, limit := m.Quiet+m.Faults+m.Recovery, defaultLimit
 	s := &session{finding: f, outcomes: map[*history.Run]*pool.Outcome{}}
-	search := Search{Better: s.better, Tries: 3, Enough: 2, Seeds: 1, Parallel: 1}
+	search := Search{Tries: 3, Enough: 2, Seeds: 1, Parallel: 1}
 	if m.Virtual {
 		search.Tries, search.Parallel = 2, runtime.GOMAXPROCS(0)
 	} else {
@@ -92,15 +103,18 @@ func (f *Finding) Shrink(ctx context.Context, binary pool.Binary, options Option
 		return Result{}, fmt.Errorf("shrink: the time limit must not be negative, got %v", options.For)
 	}
 	result := Result{From: SizeOf(f.Run), Limit: cmp.Or(options.For, limit)}
+	s.budget = newBudget(result.Limit, m.Virtual)
+	searching, stop := context.WithCancel(ctx)
+	defer stop()
 	var err error
-	if s.pool, err = pool.New(ctx, binary, search.Parallel, length+attemptSlack); err != nil {
+	if s.pool, err = pool.New(searching, binary, search.Parallel, length+attemptSlack); err != nil {
 		return result, err
 	}
 	defer s.pool.Close()
 
 	progress := live.To(cmp.Or(options.Progress, io.Discard))
 	hide := progress.Show(func() string { return s.status(result.Limit) })
-	result.TimedOut = s.search(ctx, search, binary.Repeats, result.Limit)
+	result.TimedOut = s.search(searching, stop, search, binary.Repeats)
 	hide()
 	result.Attempts = s.attempts
 	if err := s.failure(ctx); err != nil {
@@ -109,14 +123,15 @@ func (f *Finding) Shrink(ctx context.Context, binary pool.Binary, options Option
 	if err := s.save(&result, options); err != nil {
 		return result, err
 	}
-	fmt.Fprintf(progress, "shrunk to %s; replaying it %d times …\n", result.To, confirmations)
-	return result, s.confirm(ctx, &result)
+	return result, s.confirm(ctx, binary, progress, &result)
 }
 
 // A session runs the candidates of one search in worker processes.
 type session struct {
 	finding *Finding
 	pool    *pool.Pool
+	budget  budget
+	took    atomic.Int64 // the duration of the latest replay that showed the violation
 
 	mu       sync.Mutex
 	attempts int
@@ -126,13 +141,25 @@ type session struct {
 	firstErr error                          // of the first attempt without a verdict
 }
 
-// search looks for the best candidate and reports whether it ran out of time.
-func (s *session) search(ctx context.Context, search Search, repeats bool, limit time.Duration) bool {
+// search looks for the best candidate and reports whether it ran out of time. Stop ends ctx and the
+// pool's trials.
+func (s *session) search(ctx context.Context, stop func(), search Search, repeats bool) bool {
 	run := s.finding.Run
-	if repeats && s.record(run, s.replay(run.Dir)) {
-		s.better(run)
+	var timedOut atomic.Bool
+	repeated := repeats && s.record(run, s.replay(s.pool, run.Dir))
+	timer := time.AfterFunc(time.Until(s.budget.end), func() {
+		timedOut.Store(true)
+		stop()
+	})
+	defer timer.Stop()
+	search.Better = func(candidate *history.Run) {
+		s.better(candidate)
+		timer.Reset(time.Until(s.budget.searchEnd(s.replayTime())))
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	if repeated {
+		search.Better(run)
+	}
+	ctx, cancel := context.WithDeadline(ctx, s.budget.end) // with which the search persists
 	defer cancel()
 	search.Violates = func(ctx context.Context, candidate *history.Run) bool {
 		violates := s.violates(ctx, candidate)
@@ -142,13 +169,23 @@ func (s *session) search(ctx context.Context, search Search, repeats bool, limit
 		return violates
 	}
 	search.Run(ctx, run, s.finding.similar)
-	return errors.Is(ctx.Err(), context.DeadlineExceeded)
+	return timedOut.Load() || errors.Is(ctx.Err(), context.DeadlineExceeded)
 }
 
-func (s *session) replay(dir string) pool.Outcome { return s.pool.Send(spec.Trial{Replay: dir}) }
+func (s *session) replay(workers *pool.Pool, dir string) pool.Outcome {
+	began := time.Now()
+	outcome := workers.Send(spec.Trial{Replay: dir})
+	if _, violates := s.finding.in(outcome.Result); violates {
+		s.took.Store(int64(time.Since(began)))
+	}
+	return outcome
+}
+
+// replayTime estimates how long a replay of the best candidate takes.
+func (s *session) replayTime() time.Duration { return time.Duration(s.took.Load()) }
 
 // violates implements Search.Violates.
-func (s *session) violates(_ context.Context, candidate *history.Run) bool {
+func (s *session) violates(ctx context.Context, candidate *history.Run) bool {
 	if s.finding.Violation.Anomaly == anomaly.NoRecovery && !outlastsRecovery(candidate, s.finding.Run) {
 		return false
 	}
@@ -160,7 +197,12 @@ func (s *session) violates(_ context.Context, candidate *history.Run) bool {
 	if err != nil {
 		return s.record(candidate, pool.Outcome{Err: err})
 	}
-	return s.record(candidate, s.replay(dir))
+	outcome := s.replay(s.pool, dir)
+	if ctx.Err() != nil { // it may have been cut short
+		outcome.Discard()
+		return false
+	}
+	return s.record(candidate, outcome)
 }
 
 // record counts an attempt and reports whether it shows the violation. It keeps the outcome only
@@ -252,14 +294,22 @@ func (s *session) save(result *Result, options Options) error {
 	return errors.Join(err, history.WriteManifest(dir, run.Manifest), runreport.WriteRun(run, outcome.Result))
 }
 
-// confirm replays the saved run and counts how often the violation recurs.
-func (s *session) confirm(ctx context.Context, result *Result) error {
+// confirm replays the saved run while there is time, and counts how often the violation recurs.
+func (s *session) confirm(ctx context.Context, binary pool.Binary, progress *live.Display, result *Result) error {
 	dir, err := filepath.Abs(result.Run.Dir)
+	if err != nil || time.Until(s.budget.end) < s.replayTime() {
+		return err
+	}
+	ctx, cancel := context.WithDeadline(ctx, s.budget.end)
+	defer cancel()
+	workers, err := pool.New(ctx, binary, 1, result.Limit+attemptSlack)
 	if err != nil {
 		return err
 	}
-	for result.Replays < confirmations {
-		outcome := s.replay(dir)
+	defer workers.Close()
+	fmt.Fprintf(progress, "shrunk to %s; replaying it up to %d times …\n", result.To, confirmations)
+	for result.Replays < confirmations && time.Until(s.budget.end) >= s.replayTime() {
+		outcome := s.replay(workers, dir)
 		outcome.Discard()
 		if ctx.Err() != nil {
 			break
@@ -267,6 +317,9 @@ func (s *session) confirm(ctx context.Context, result *Result) error {
 		result.Replays++
 		if _, recurred := s.finding.in(outcome.Result); recurred {
 			result.Reproduced++
+		}
+		if s.replayTime() >= time.Second || !result.Run.Manifest.Virtual {
+			fmt.Fprintf(progress, "replay %d: the violation has recurred in %d\n", result.Replays, result.Reproduced)
 		}
 	}
 	return nil

@@ -15,13 +15,28 @@ const (
 	// safeMargin is how far from the start and end of every fault an operation must be to stay on
 	// the same side of it in a replay.
 	safeMargin = 200 * time.Millisecond
+	// idleLimit is the longest pause after the only fault of a first candidate.
+	idleLimit = time.Second
 )
 
 // begin finds a first candidate that violates.
 func (s *search) begin(run *history.Run, violations []anomaly.Violation) bool {
 	candidates := firstCandidates(run, violations)
 	if s.Enough > 1 {
-		return s.beginByChance(candidates)
+		short := shortCandidates(run, violations)
+		if len(short) == 0 {
+			return s.beginByChance(candidates)
+		}
+		// The whole run is still among the first three, so that few attempts give some result.
+		if !s.beginByChance(slices.Concat(short[:1], candidates[1:], candidates[:1])) {
+			return false
+		}
+		for _, candidate := range slices.Concat(short[1:], candidates[:1]) {
+			if best := extentOf(s.best); extentOf(candidate).faults <= best.faults && len(candidate.History.Operations) < best.operations {
+				s.takeOne(candidate)
+			}
+		}
+		return true
 	}
 	s.effort = effort{variants: s.Seeds * s.Seeds}
 	for s.take(len(candidates), func(i int) *history.Run { return candidates[i] }) < 0 {
@@ -68,8 +83,7 @@ func firstCandidates(run *history.Run, violations []anomaly.Violation) []*histor
 	if len(violations) == 0 {
 		return []*history.Run{run}
 	}
-	violations = slices.Clone(violations)
-	slices.SortStableFunc(violations, func(a, b anomaly.Violation) int { return cmp.Compare(margin(run, b), margin(run, a)) })
+	violations = byMargin(run, violations)
 	var witnesses []*history.Run
 	for _, v := range violations[:min(len(violations), maxWitnesses)] {
 		witnesses = append(witnesses, until(v.At(), withOperations(run, witness(run, v))))
@@ -79,6 +93,70 @@ func firstCandidates(run *history.Run, violations []anomaly.Violation) []*histor
 		whole = append(whole, withoutTriggers(run))
 	}
 	return slices.Insert(witnesses, 1, whole...)
+}
+
+// byMargin returns the violations in the order of how likely a replay is to repeat them.
+func byMargin(run *history.Run, violations []anomaly.Violation) []anomaly.Violation {
+	return slices.SortedStableFunc(slices.Values(violations), func(a, b anomaly.Violation) int { return cmp.Compare(margin(run, b), margin(run, a)) })
+}
+
+// shortCandidates returns candidates that take a fraction of the run's time, for a search that can
+// afford few attempts. They have the most promising witness, with the first fault that can have
+// affected it, and then with all such faults. There are none if they would leave out no fault.
+func shortCandidates(run *history.Run, violations []anomaly.Violation) (candidates []*history.Run) {
+	if len(violations) == 0 {
+		return nil
+	}
+	v := byMargin(run, violations)[0]
+	run = until(v.At(), withOperations(run, witness(run, v)))
+	all, from := faults(run), history.Never
+	if len(all) < 2 {
+		return nil
+	}
+	if operations := run.History.Operations; len(operations) > 0 {
+		from = operations[0].Invoke
+	}
+	relevant := slices.DeleteFunc(slices.Clone(all), func(number int) bool { return healing(run, number) < from })
+	if len(relevant) == 0 {
+		relevant = all[len(all)-1:]
+	}
+	if len(relevant) > 1 {
+		candidates = append(candidates, hastened(withFaults(run, relevant[:1]), idleLimit))
+	}
+	if len(relevant) < len(all) {
+		candidates = append(candidates, hastened(withFaults(run, relevant), history.Never))
+	}
+	return candidates
+}
+
+// healing returns when a fault is healed, or history.Never.
+func healing(run *history.Run, number int) time.Duration {
+	for _, e := range run.Events {
+		if e.Type == history.Heal && e.Fault == number {
+			return e.Time
+		}
+	}
+	return history.Never
+}
+
+// hastened removes most of the time before the first operation or fault, and shortens each pause
+// after the last fault to the limit. The run must have a fault.
+func hastened(run *history.Run, limit time.Duration) *history.Run {
+	numbers := faults(run)
+	first, last := injection(run, numbers[0]).Time, healing(run, numbers[len(numbers)-1])
+	if operations := run.History.Operations; len(operations) > 0 {
+		first = min(first, operations[0].Invoke)
+	}
+	kept := pauses(run)
+	for i, p := range kept {
+		switch {
+		case p.begin < first:
+			kept[i].length = min(p.length, grace)
+		case p.begin >= last:
+			kept[i].length = min(p.length, limit)
+		}
+	}
+	return squeezed(run, kept)
 }
 
 // withoutTriggers makes faults start at their recorded times instead of waiting for log lines.

@@ -1,6 +1,7 @@
 package shrink
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"testing"
@@ -107,6 +108,29 @@ func TestOddVariantsMoveFaultsAndKeepTheOrder(t *testing.T) {
 		}
 		if !slices.IsSortedFunc(variant.Events, func(a, b history.Event) int { return int(a.Time - b.Time) }) {
 			t.Errorf("variant %d has its events out of order", n)
+		}
+	}
+}
+
+// A search in real time may have time for a few attempts only.
+func TestTheFirstSlowAttemptIsShortAndHasOneFault(t *testing.T) {
+	var first *history.Run
+	s := trying(func(run *history.Run) bool {
+		first = cmp.Or(first, run)
+		return true
+	})
+	s.Tries, s.Enough, s.Parallel = 3, 2, 1
+	s.Run(t.Context(), recorded(), []anomaly.Violation{{Witness: []history.Operation{recorded().History.Operations[100], recorded().History.Operations[299]}}})
+	if e := extentOf(first); !slices.Equal(faults(first), []int{4}) || !has(first, 100, 299) || e.length > 4*time.Second {
+		t.Errorf("the first candidate has the faults %v and the extent %+v", faults(first), e)
+	}
+}
+
+func TestTheSearchLeavesTimeForTheFinalReplays(t *testing.T) {
+	b := newBudget(90*time.Second, false)
+	for replay, want := range map[time.Duration]time.Duration{100 * time.Millisecond: 3 * time.Second, 20 * time.Second: 30 * time.Second, 40 * time.Second: 0} {
+		if left := b.end.Sub(b.searchEnd(replay)); left != want {
+			t.Errorf("replays of %v get %v, want %v", replay, left, want)
 		}
 	}
 }
