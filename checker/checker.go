@@ -283,6 +283,9 @@ func (r *Result) judgeTrial(run *history.Run) {
 		r.Verdict = Invalid
 		r.Violations = append(r.Violations, found...)
 	}
+	if trial.Unrecovered(run) {
+		r.Statistics.Recovery = -1
+	}
 	gaps, uncovered := trial.Gaps(run)
 	r.Uncovered = uncovered
 	r.leave(gaps...)

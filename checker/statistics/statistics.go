@@ -40,7 +40,8 @@ type Statistics struct {
 	Minority Service `json:"minority"`
 	// Recovery is from the healing of the last fault until an operation
 	// invoked after it had succeeded through every node; negative if that was
-	// not seen.
+	// not seen. A checker.Result also has a negative value if all reads or all
+	// updates kept failing.
 	Recovery      time.Duration  `json:"recovery_ns"`
 	LeaderChanges []LeaderChange `json:"leader_changes,omitempty"`
 	MemberChanges []MemberChange `json:"member_changes,omitempty"`

@@ -1,7 +1,6 @@
 package trial
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -33,6 +32,10 @@ func noRecovery(run *history.Run) []anomaly.Violation {
 		}
 	}
 	var what string
+	failing := updates // of which an error is quoted
+	if reads.none() && (!updates.none() || reads.at > updates.at) {
+		failing = reads
+	}
 	switch {
 	case reads.none() && updates.none():
 		what = fmt.Sprintf("no read or update was acknowledged (%d attempted)", reads.tried+updates.tried)
@@ -49,13 +52,20 @@ func noRecovery(run *history.Run) []anomaly.Violation {
 		text = fmt.Sprintf("The cluster stopped serving requests: no fault was injected, all nodes were running and all links were up, but for %s starting at %s %s",
 			sentence.Seconds(e.Took), sentence.Seconds(healed), what)
 	}
-	if example := cmp.Or(reads.example, updates.example); example != "" {
-		text += "; example error: " + sentence.OneLine(example)
+	if failing.example != "" {
+		text += "; example error: " + sentence.OneLine(failing.example)
 	}
 	if len(e.Nodes) > 0 {
 		text += fmt.Sprintf("; %s served no requests", sentence.And(e.Nodes))
 	}
 	return []anomaly.Violation{{Anomaly: anomaly.NoRecovery, Time: e.Time, Sentence: text + ". If the system needs longer, raise --recovery-timeout."}}
+}
+
+// Unrecovered reports whether reads or updates still failed on every node when the harness stopped
+// waiting. The time until each node answered something is then no recovery time.
+func Unrecovered(run *history.Run) bool {
+	e, _ := lastUnserved(run)
+	return e.Detail != "" || len(noRecovery(run)) > 0
 }
 
 // A tally counts operations of one sort.
