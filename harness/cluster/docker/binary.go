@@ -27,12 +27,6 @@ var command = rebuild.Command
 // own is the package of the running binary.
 func own(ctx context.Context) (rebuild.Program, error) { return rebuild.Own(ctx, command) }
 
-// sidecar is what runs beside nodes.
-func sidecar(ctx context.Context) (rebuild.Program, error) {
-	root, err := rebuild.Sources(ctx)
-	return rebuild.Program{Path: rebuild.Module + "/harness/cluster/docker/sidecar", In: root}, err
-}
-
 const imageLabel = "io.rashomon.binary"
 
 // dockerfile makes the image of holder, agent and built-in nodes.

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/yaml"
 	"k8s.io/client-go/dynamic"
+	_ "k8s.io/client-go/plugin/pkg/client/auth" // auth-provider: oidc, and advice for the providers that were removed
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 )

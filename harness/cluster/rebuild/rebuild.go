@@ -37,7 +37,7 @@ var StartedIn = "."
 
 // A Program is a package that the Go toolchain can build.
 type Program struct {
-	Path string // as it is imported
+	Path string // as it is imported, or the absolute path of its only source file
 	In   string // a directory of the module that has it, or requires it
 	Test bool   // the binary is that of its tests
 }
