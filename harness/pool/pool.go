@@ -24,6 +24,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/claimed"
+	"github.com/rashomon-io/rashomon/internal/sparse"
 )
 
 // Word is the argument that has the binary Serve.
@@ -52,7 +53,7 @@ type Outcome struct {
 
 // Keep copies the run directory to where there is none yet, or an empty one.
 func (o *Outcome) Keep(dir string) error {
-	if err := os.CopyFS(dir, os.DirFS(o.Dir)); err != nil {
+	if err := sparse.CopyDir(dir, o.Dir); err != nil {
 		return fmt.Errorf("save the run directory: %w", err)
 	}
 	o.Dir = dir

@@ -19,6 +19,8 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"github.com/rashomon-io/rashomon/internal/sparse"
 )
 
 const (
@@ -174,8 +176,7 @@ func write(root *os.Root, name string, content io.Reader) error {
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(file, content)
-	return errors.Join(err, file.Close())
+	return errors.Join(sparse.Copy(file, content), file.Close())
 }
 
 // Names are those of the directories that are kept.

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/fileversion"
+	"github.com/rashomon-io/rashomon/internal/sparse"
 )
 
 var (
@@ -177,7 +178,7 @@ func copyRun(to, from string) error {
 	if err := os.RemoveAll(partial); err != nil {
 		return err
 	}
-	if err := os.CopyFS(partial, os.DirFS(from)); err != nil {
+	if err := sparse.CopyDir(partial, from); err != nil {
 		return err
 	}
 	if err := os.RemoveAll(to); err != nil {

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io/fs"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
+	"github.com/rashomon-io/rashomon/internal/sparse"
 )
 
 // A disk is a directory of files in memory.
@@ -92,7 +94,11 @@ func (d *disk) copyTo(dir string, patterns []string) error {
 		if !wanted {
 			continue
 		}
-		if err := os.WriteFile(filepath.Join(dir, name), file.memory.data, 0o666); err != nil {
+		copied, err := os.Create(filepath.Join(dir, name))
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(sparse.Copy(copied, bytes.NewReader(file.memory.data)), copied.Close()); err != nil {
 			return err
 		}
 	}

@@ -11,9 +11,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/rashomon-io/rashomon/internal/sparse"
 )
 
 // A Copy is a directory that receives a node's files, whole and up to a limit.
+// Blocks of zeros become holes, and do not count towards it.
 // What cannot be had is left out, and told by Close.
 type Copy struct {
 	root     *os.Root
@@ -56,7 +59,7 @@ func (c *Copy) Add(name string, size int64, content io.Reader) error {
 // AddSparse is like Add for a file that continues with the given number of zeros. They are not
 // read or written, and do not count towards the limit.
 func (c *Copy) AddSparse(name string, size, zeros int64, content io.Reader) (err error) {
-	if size > c.left {
+	if size > c.left && c.tooMuch > 0 { // only one file is copied in vain
 		c.tooMuch++
 		c.example = name
 		return nil
@@ -70,8 +73,13 @@ func (c *Copy) AddSparse(name string, size, zeros int64, content io.Reader) (err
 		return err
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
-	written, err := io.Copy(file, io.LimitReader(content, size))
-	c.left -= written
+	stored, err := sparse.CopyLimited(file, content, size, c.left)
+	if errors.Is(err, sparse.ErrLimit) {
+		c.tooMuch++
+		c.example = name
+		return c.root.Remove(name)
+	}
+	c.left -= stored
 	if err == nil && zeros > 0 {
 		err = file.Truncate(size + zeros)
 	}
@@ -91,7 +99,7 @@ func (c *Copy) Unpack(packed io.Reader, directory string) error {
 		name := strings.TrimPrefix(header.Name, directory+"/")
 		switch {
 		case header.Typeflag == tar.TypeDir || !c.Wants(name):
-		case header.Typeflag == tar.TypeReg:
+		case header.Typeflag == tar.TypeReg || header.Typeflag == tar.TypeGNUSparse:
 			if err := c.Add(name, header.Size, files); err != nil {
 				return err
 			}

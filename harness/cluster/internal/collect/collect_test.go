@@ -1,6 +1,7 @@
 package collect
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -35,5 +36,20 @@ func TestCopy(t *testing.T) {
 	}
 	if _, err := os.Stat(filepath.Join(dir, "wal", "c")); err == nil {
 		t.Error("a file was copied in part")
+	}
+}
+
+func TestPreallocatedSpaceDoesNotCount(t *testing.T) {
+	dir := t.TempDir()
+	c, err := Into(dir, 8<<10)
+	if err != nil {
+		t.Fatal(err)
+	}
+	content := "header" + strings.Repeat("\x00", 1<<20)
+	if err := errors.Join(c.Add("wal", int64(len(content)), strings.NewReader(content)), c.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := os.ReadFile(filepath.Join(dir, "wal")); string(got) != content {
+		t.Errorf("the copy has %d bytes, %v", len(got), err)
 	}
 }
