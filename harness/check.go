@@ -7,6 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/internal/gotest"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 )
 
 // Check runs the trial and fails the test unless the target kept what it
@@ -39,20 +40,20 @@ func Check(t testing.TB, trial Trial) checker.Result {
 	if dir := os.Getenv(ReplayVariable); dir != "" {
 		var err error
 		if trial, err = trial.Replay(dir); err != nil {
-			t.Fatal(err)
+			t.Fatal(oneline.Lines(err.Error()))
 		}
 	}
 	if trial.Progress == nil {
 		trial.Progress = t.Output()
 	}
 	if err := trial.complete(t.Context()); err != nil {
-		t.Fatal(err)
+		t.Fatal(oneline.Lines(err.Error()))
 	}
 	ours := trial.Dir == ""
 	if ours {
 		dir, err := createCheckDir(t, trial)
 		if err != nil {
-			t.Fatal(err)
+			t.Fatal(oneline.Lines(err.Error()))
 		}
 		trial.Dir = dir
 	}
@@ -60,11 +61,11 @@ func Check(t testing.TB, trial Trial) checker.Result {
 	switch {
 	case err != nil && result.Verdict == "" && ours && !gotest.Artifacts() && trial.leftNothing():
 		gotest.RemoveRun(t, trial.Dir)
-		t.Fatal(err)
+		t.Fatal(oneline.Lines(err.Error()))
 	case err != nil && result.Verdict == "":
-		t.Fatalf("%v\nrun directory: %s", err, trial.Dir)
+		t.Fatalf("%s\nrun directory: %s", oneline.Lines(err.Error()), trial.Dir)
 	case err != nil:
-		t.Error(err)
+		t.Error(oneline.Lines(err.Error()))
 	}
 	summary := Summary(run, result)
 	switch {

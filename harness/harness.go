@@ -32,6 +32,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 )
 
 // A Trial is one run of one target × workload × nemesis × seed. Its zero
@@ -225,9 +226,9 @@ type Target struct {
 // String is the target's name and options: "raft reads=local".
 func (t Target) String() string {
 	if t.Options == "" {
-		return t.Name
+		return oneline.Line(t.Name)
 	}
-	return t.Name + " " + t.Options
+	return oneline.Line(t.Name + " " + t.Options)
 }
 
 // A Client is used by one process at a time. It implements the interfaces of

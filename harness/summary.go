@@ -29,16 +29,16 @@ const (
 // violations.
 func Summary(run *history.Run, result checker.Result) string {
 	var b strings.Builder
-	b.WriteString(heading(run.Manifest, result))
+	b.WriteString(strings.Map(printable, heading(run.Manifest, result)))
 	s := result.Statistics
 	fmt.Fprintf(&b, "\n%d operations: %d answered, %d failed, %d unknown; ", s.Operations, s.OK, s.Failed, s.Unknown)
 	if tellsWrong(result) {
 		fmt.Fprintf(&b, "%s stale reads, %s lost commits; ", result.StaleReads, result.LostCommits)
 	}
-	fmt.Fprintf(&b, "%s; seed %d", landed(s.Faults), run.Manifest.Seed)
+	fmt.Fprintf(&b, "%s; seed %d", strings.Map(printable, landed(s.Faults)), run.Manifest.Seed)
 
 	if timing := run.Timing(); timing != "" {
-		b.WriteString("\ntiming: " + timing)
+		b.WriteString("\ntiming: " + strings.Map(printable, timing))
 	}
 
 	var errors []string
@@ -60,7 +60,7 @@ func Summary(run *history.Run, result checker.Result) string {
 	list(&b, troubles, summaryTroubles)
 	list(&b, warnings, summaryWarnings)
 	list(&b, violations, summaryViolations)
-	return strings.Map(printable, b.String())
+	return b.String()
 }
 
 // tellsWrong: what is only possible says nothing in a run that one order explains. Not
@@ -123,13 +123,13 @@ func list(b *strings.Builder, lines []string, most int) {
 		lines = append(lines[:most-1:most-1], fmt.Sprintf("… and %d more", more+1))
 	}
 	for _, line := range lines {
-		b.WriteString("\n" + line)
+		b.WriteString("\n" + strings.Map(printable, line))
 	}
 }
 
 // printable leaves nothing for a terminal to obey: servers word the errors.
 func printable(r rune) rune {
-	if r == '\n' || unicode.IsPrint(r) {
+	if unicode.IsPrint(r) {
 		return r
 	}
 	return '?'

@@ -24,6 +24,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/internal/runenv"
 	"github.com/rashomon-io/rashomon/internal/testflags"
 )
@@ -223,7 +224,7 @@ func (t *Trial) kinds() history.Kinds {
 }
 
 func (t *Trial) tell(format string, arguments ...any) {
-	fmt.Fprintf(t.Progress, "%s: %s\n", t.Target, fmt.Sprintf(format, arguments...))
+	oneline.Fprintf(t.Progress, "%s: %s\n", t.Target, fmt.Sprintf(format, arguments...))
 }
 
 // A run is a trial while it is carried out. What it is made of is there once the step

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
@@ -109,15 +110,15 @@ func campaignRow(t campaign.Tally) []string {
 // worstRun tells of a run that is no pass.
 func worstRun(dir string, r campaign.Run) string {
 	judged := checker.Result{Verdict: r.Verdict, AsClaimed: r.AsClaimed}.Judgement()
-	text := fmt.Sprintf("\n%s %s %s seed %d: %s\n", r.Cell.Target, r.Cell.Workload, r.Cell.Nemesis, r.Seed, judged)
-	for _, line := range [][2]string{{"", cmp.Or(r.Sentence, r.Why)}, {"run directory  ", r.Dir}, {"shrunk run     ", r.Smaller}, {"reproduce      ", r.Command}} {
+	text := "\n" + oneline.Line(fmt.Sprintf("%s %s %s seed %d: %s", r.Cell.Target, r.Cell.Workload, r.Cell.Nemesis, r.Seed, judged)) + "\n"
+	for _, line := range [][2]string{{"", Clean(cmp.Or(r.Sentence, r.Why), 2000)}, {"run directory  ", r.Dir}, {"shrunk run     ", r.Smaller}, {"reproduce      ", r.Command}} {
 		if line[1] == "" {
 			continue
 		}
 		if line[1] == r.Dir || line[1] == r.Smaller {
 			line[1] = filepath.Join(dir, line[1])
 		}
-		text += "    " + line[0] + Clean(line[1], 2000) + "\n"
+		text += "    " + line[0] + oneline.Line(line[1]) + "\n"
 	}
 	return strings.TrimSuffix(text, "\n")
 }

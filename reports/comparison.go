@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/fileversion"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
@@ -150,7 +151,7 @@ func NewComparison(command string, all []Tried) Comparison {
 			runs[i] = append(runs[i], enter(e))
 		}
 	}
-	c := Comparison{Version: comparisonVersion, Command: Clean(command, 1000), Schedules: schedules(runs)}
+	c := Comparison{Version: comparisonVersion, Command: oneline.Line(command), Schedules: schedules(runs)}
 	order := make([]int, len(all))
 	for i, tried := range all {
 		c.Systems = append(c.Systems, newSystemOf(tried, runs[i]))

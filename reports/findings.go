@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
@@ -65,7 +66,7 @@ func (g Group) system(path string) (view.System, error) {
 		s.Notes = append(s.Notes, Clean(note, 500))
 	}
 	for _, command := range g.Commands {
-		s.Command += Clean(command, 2000) + "\n"
+		s.Command += oneline.Line(command) + "\n"
 	}
 	drawn, sentence, name := g.Dir, g.Sentence, "full report"
 	if hasResult(g.Smaller) {

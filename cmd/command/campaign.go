@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/campaign/bucket"
 	"github.com/rashomon-io/rashomon/harness/campaign/runner"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -265,7 +266,7 @@ func (f *campaignFlags) conclude(command *cobra.Command, result *runner.Result) 
 	err := concludeCampaign(command, result, f.metrics)
 	switch shard := f.options.Shard; {
 	case result.Interrupted:
-		fmt.Fprintf(command.ErrOrStderr(), "interrupted; run the same command again to resume %s\n", result.Campaign.ID)
+		oneline.Fprintf(command.ErrOrStderr(), "interrupted; run the same command again to resume %s\n", result.Campaign.ID)
 	case shard.Of > 1 && !errors.As(err, new(failureError)):
 		outputOf(command).reason = ""
 		fmt.Fprintf(command.OutOrStdout(), "\nShard %d/%d has recorded its trials. For the verdict, run \"%s campaign merge\" on all shards.\n", shard.Index, shard.Of, f.of.Name)

@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -111,14 +112,14 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 	if keep = !p.conclude(); keep {
 		document.Logs = filepath.Join(dir, history.LogsDir)
 		result.reason = fmt.Sprintf("found %s with %s", reports.Counted(len(document.Problems), "problem"), target)
-		fmt.Fprintf(out, "\nlogs           %s\n", document.Logs)
+		oneline.Fprintf(out, "\nlogs           %s\n", document.Logs)
 		return ErrNotAsClaimed
 	}
 	try := []string{f.of.Name, "run", name, "--nodes", strconv.Itoa(f.nodes), "--workload", p.working()[0]}
 	if command.Flags().Changed("world") {
 		try = append(try, "--world", f.world)
 	}
-	fmt.Fprintf(out, "\nnext step      %s\n", shell(try))
+	oneline.Fprintf(out, "\nnext step      %s\n", shell(try))
 	return nil
 }
 
@@ -195,7 +196,7 @@ func (p page) conclude() bool {
 		fmt.Fprintf(p.out, "unsupported    %s\n", strings.Join(unsupported, ", "))
 	}
 	if p.Leader != "" {
-		fmt.Fprintf(p.out, "leader         %s\n", p.Leader)
+		oneline.Fprintf(p.out, "leader         %s\n", p.Leader)
 	}
 	if p.Return > 0 {
 		fmt.Fprintf(p.out, "restart        %s responded %.1f s after being killed and restarted\n", p.Killed, p.Return.Seconds())

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/compare"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/internal/shellwords"
 	"github.com/rashomon-io/rashomon/reports"
 )
@@ -95,10 +96,10 @@ func (f *trialFlags) compare(command *cobra.Command, described spec.Trial, names
 	output.document, output.report = result.Comparison, result.Report
 	if verbose {
 		result.Comparison.Text(out)
-		fmt.Fprintf(out, "\ndata           %s", filepath.Join(result.Dir, reports.ComparisonFile))
+		oneline.Fprintf(out, "\ndata           %s", filepath.Join(result.Dir, reports.ComparisonFile))
 	} else {
 		reports.ComparisonSummary(out, result.Comparison)
 	}
-	fmt.Fprintf(out, "\nreproduce      %s\nreport         %s\n", again, result.Report)
+	oneline.Fprintf(out, "\nreproduce      %s\nreport         %s\n", again, result.Report)
 	return f.ci.conclude(command, err, result.Runs...)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/hunt"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -46,10 +47,10 @@ func (f findings) text() string {
 	var b strings.Builder
 	b.WriteString(f.Summary())
 	for _, finding := range f.Findings {
-		fmt.Fprintf(&b, "\n%s, first found after %.1f s\n    %s\n", f.headline(finding), finding.FoundAfter.Seconds(), finding.Violation.Sentence)
+		oneline.Fprintf(&b, "\n%s, first found after %.1f s\n    %s\n", f.headline(finding), finding.FoundAfter.Seconds(), finding.Violation.Sentence)
 		row := func(label, value string) {
 			if value != "" {
-				fmt.Fprintf(&b, "    %-13s  %s\n", label, value)
+				oneline.Fprintf(&b, "    %-13s  %s\n", label, value)
 			}
 		}
 		row("last fault", lastFaults(finding))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/hunt"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/reports"
 )
@@ -121,7 +122,7 @@ func (f *huntFlags) hunt(command *cobra.Command, args []string) error {
 		return failureError{err}
 	}
 	if path != "" {
-		fmt.Fprintf(command.OutOrStdout(), "\nreport         %s\n", path)
+		oneline.Fprintf(command.OutOrStdout(), "\nreport         %s\n", path)
 	}
 	err = found.conclude()
 	out := outputOf(command)

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/campaign/kubernetes"
 	"github.com/rashomon-io/rashomon/harness/campaign/runner"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 )
 
 // deletes is how long a job may take to be deleted, once the command has been interrupted.
@@ -97,7 +98,7 @@ func (f *campaignFlags) shardArguments(command *cobra.Command) []string {
 // follow tells how far the job is, until it is done or the command is interrupted.
 func (f *campaignFlags) follow(command *cobra.Command, cluster *kubernetes.Cluster) error {
 	name, before := f.kubernetes.job.Name, ""
-	fmt.Fprintf(command.ErrOrStderr(), "job %s in namespace %s\n", name, cluster.Namespace)
+	oneline.Fprintf(command.ErrOrStderr(), "job %s in namespace %s\n", name, cluster.Namespace)
 	err := cluster.Follow(command.Context(), name, func(job kubernetes.Status) {
 		now := fmt.Sprintf("%d of %d shards done, %d running", job.Done, f.kubernetes.job.Shards, job.Running)
 		if now != before {
@@ -129,6 +130,6 @@ func (f *campaignFlags) follow(command *cobra.Command, cluster *kubernetes.Clust
 	}
 	document.Finished, document.MergeCommand = true, f.of.Name+" campaign merge "+which
 	result.document = document
-	fmt.Fprintf(command.OutOrStdout(), "All shards have recorded their trials. For the verdict, run this %s:\n    %s\n", where, document.MergeCommand)
+	oneline.Fprintf(command.OutOrStdout(), "All shards have recorded their trials. For the verdict, run this %s:\n    %s\n", where, document.MergeCommand)
 	return nil
 }

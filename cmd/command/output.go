@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -89,7 +90,7 @@ func (o *output) finish(stdout, stderr io.Writer, code int, failure error) error
 			return fmt.Errorf("cannot write the JSON output: %w", err)
 		}
 		if o.report != "" {
-			fmt.Fprintf(stderr, "report         %s\n", o.report)
+			oneline.Fprintf(stderr, "report         %s\n", o.report)
 		}
 	}
 	reason := o.reason

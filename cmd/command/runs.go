@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/campaign/runner"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -108,7 +109,7 @@ func concludeCampaign(command *cobra.Command, result *runner.Result, metrics str
 		}
 	}
 	if result.Report != "" {
-		fmt.Fprintf(stdout, "\nreport         %s\n", result.Report)
+		oneline.Fprintf(stdout, "\nreport         %s\n", result.Report)
 	}
 	if result.Missing > 0 {
 		fmt.Fprintf(stdout, "\n%d of %d trials are missing.\n", result.Missing, result.Campaign.Trials)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/reports/site"
 )
 
@@ -33,7 +34,7 @@ listens only on 127.0.0.1, writes nothing, and serves no files other than report
 			if err != nil {
 				return failureError{fmt.Errorf("cannot start the server: %w; choose another --port", err)}
 			}
-			fmt.Fprintf(command.OutOrStdout(), "http://%s/ is serving %s; press Ctrl-C to stop\n", listener.Addr(), dir)
+			oneline.Fprintf(command.OutOrStdout(), "http://%s/ is serving %s; press Ctrl-C to stop\n", listener.Addr(), dir)
 			if err := pages.Serve(command.Context(), listener); err != nil {
 				return failureError{err}
 			}

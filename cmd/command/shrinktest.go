@@ -22,6 +22,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/shrink"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -94,7 +95,7 @@ func writeTest(out io.Writer, from *history.Run, result shrink.Result) error {
 	if test.Test != "" {
 		where = "copy its contents into the package of " + test.Test
 	}
-	fmt.Fprintf(out, "test           %s (%s)\n", dir, where)
+	oneline.Fprintf(out, "test           %s (%s)\n", dir, where)
 	return nil
 }
 

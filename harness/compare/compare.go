@@ -158,7 +158,7 @@ func (c *comparison) runAll(ctx context.Context) error {
 				return err
 			}
 			c.failed++
-			fmt.Fprintf(c.Progress, "%s could not be run: %s\n", label, oneline.Error(err))
+			oneline.Fprintf(c.Progress, "%s could not be run: %s\n", label, oneline.Error(err))
 		}
 	}
 	return nil
@@ -191,5 +191,5 @@ func (c *comparison) announce(label string, seed uint64) {
 		estimate = fmt.Sprintf(", about %v left", left.Round(time.Second))
 	}
 	c.begun++
-	fmt.Fprintf(c.Progress, "trial %d of %d: %s, seed %d%s\n", c.begun, c.planned(), label, seed, estimate)
+	oneline.Fprintf(c.Progress, "trial %d of %d: %s, seed %d%s\n", c.begun, c.planned(), label, seed, estimate)
 }

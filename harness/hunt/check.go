@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/hunt/internal/mix"
 	"github.com/rashomon-io/rashomon/harness/internal/gotest"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/internal/plural"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/reports/runreport"
@@ -81,7 +82,7 @@ func Check(t testing.TB, trial harness.Trial, options Options) Result {
 	defer cancel()
 	result, err := c.run(ctx)
 	if err != nil {
-		t.Fatal(err)
+		t.Fatal(oneline.Lines(err.Error()))
 	}
 	rememberResult(c.id, result)
 	return result

@@ -25,6 +25,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/hunt/internal/mix"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -108,7 +109,7 @@ func Run(ctx context.Context, trial spec.Trial, options Options) (Result, error)
 		return Result{}, err
 	}
 	if reason := base.Target.WorldReason; trial.World == "" && reason != "" {
-		fmt.Fprintf(options.Progress, "%s: using the %s world, because %s\n", base.Target, base.World.Name(), reason)
+		oneline.Fprintf(options.Progress, "%s: using the %s world, because %s\n", base.Target, base.World.Name(), reason)
 	}
 	probe := base
 	probe.Progress = options.Progress

@@ -94,7 +94,7 @@ func (c *checkCall) failureMessage(s *search, result Result, what string) string
 	var b strings.Builder
 	row := func(label, value string) {
 		if value != "" {
-			fmt.Fprintf(&b, "  %-12s %s\n", label, value)
+			oneline.Fprintf(&b, "  %-12s %s\n", label, value)
 		}
 	}
 	for _, finding := range result.Findings {
@@ -105,8 +105,8 @@ func (c *checkCall) failureMessage(s *search, result Result, what string) string
 		if finding.shrunk != nil {
 			violation, dir = finding.shrunk.Violation, finding.ShrunkDir
 		}
-		fmt.Fprintf(&b, "%s %s: %s\n\n  %s\n\n", result.Target, what, violation.Title(), oneline.Text(violation.Sentence))
-		b.WriteString(panicStack(finding.Dir))
+		oneline.Fprintf(&b, "%s %s: %s\n\n  %s\n\n", result.Target, what, violation.Title(), oneline.Text(violation.Sentence))
+		b.WriteString(oneline.Lines(panicStack(finding.Dir)))
 		if finding.Trial.Replay == "" {
 			row("found by", fmt.Sprintf("%s (%d of %s)", shellwords.Join(finding.Trial.Flags()), finding.Seeds, plural.Count(result.Trials, "seed")))
 		}

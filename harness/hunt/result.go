@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/internal/plural"
 	"github.com/rashomon-io/rashomon/internal/worker"
 )
@@ -114,35 +115,35 @@ func (r Result) Summary() string {
 		violations += finding.Seeds
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %s\n", r.Target, strings.TrimSpace(progressLine(r.Elapsed, r.TestTime, r.Trials, violations)))
-	fmt.Fprintf(&b, "faults injected: %s; leader changes after a fault: %d", cmp.Or(listCounts(r.Faults), "none"), r.LeaderChanges)
+	oneline.Fprintf(&b, "%s: %s\n", r.Target, strings.TrimSpace(progressLine(r.Elapsed, r.TestTime, r.Trials, violations)))
+	oneline.Fprintf(&b, "faults injected: %s; leader changes after a fault: %d", cmp.Or(listCounts(r.Faults), "none"), r.LeaderChanges)
 	if r.Terms > 0 {
-		fmt.Fprintf(&b, "; terms with a leader: %d", r.Terms)
+		oneline.Fprintf(&b, "; terms with a leader: %d", r.Terms)
 	}
 	b.WriteString("\n")
 	if len(r.Unexpected) > 1 {
-		fmt.Fprintf(&b, "unexpected: %s\n", strings.Join(r.Unexpected, ", "))
+		oneline.Fprintf(&b, "unexpected: %s\n", strings.Join(r.Unexpected, ", "))
 	}
 	if len(r.Caveats) > 0 {
-		fmt.Fprintf(&b, "not tested: %s\n", r.Caveats)
+		oneline.Fprintf(&b, "not tested: %s\n", r.Caveats)
 	}
 	if len(r.NeverHappened) > 0 {
-		fmt.Fprintf(&b, "sometimes assertions that never held: %s\n", strings.Join(r.NeverHappened, ", "))
+		oneline.Fprintf(&b, "sometimes assertions that never held: %s\n", strings.Join(r.NeverHappened, ", "))
 	}
 	switch {
 	case r.Nondeterminism != "":
-		fmt.Fprintf(&b, "%s: %s\n", worker.NotDeterministic, r.Nondeterminism)
+		oneline.Fprintf(&b, "%s: %s\n", worker.NotDeterministic, r.Nondeterminism)
 	case r.RunTwice > 0:
-		fmt.Fprintf(&b, "determinism check: %s run twice, with identical histories\n", plural.Count(r.RunTwice, "seed"))
+		oneline.Fprintf(&b, "determinism check: %s run twice, with identical histories\n", plural.Count(r.RunTwice, "seed"))
 	}
 	writeReasons(&b, "vacuous", r.Vacuous)
 	writeReasons(&b, "inconclusive", r.Undecided)
 	if r.UndecidedDir != "" {
-		fmt.Fprintf(&b, "the first inconclusive trial is saved in %s\n", r.UndecidedDir)
+		oneline.Fprintf(&b, "the first inconclusive trial is saved in %s\n", r.UndecidedDir)
 	}
 	writeReasons(&b, "could not be run", r.NotRun)
 	if r.NotRunDir != "" {
-		fmt.Fprintf(&b, "the first trial that could not be run is saved in %s\n", r.NotRunDir)
+		oneline.Fprintf(&b, "the first trial that could not be run is saved in %s\n", r.NotRunDir)
 	}
 	return b.String()
 }
@@ -172,11 +173,11 @@ func writeReasons(b *strings.Builder, kind string, reasons map[string]int) {
 		return cmp.Or(cmp.Compare(reasons[y], reasons[x]), cmp.Compare(x, y))
 	})
 	for _, reason := range byFrequency[:min(len(byFrequency), maxReasons)] {
-		fmt.Fprintf(b, "%s (%s): %s\n", kind, plural.Count(reasons[reason], "trial"), reason)
+		oneline.Fprintf(b, "%s (%s): %s\n", kind, plural.Count(reasons[reason], "trial"), reason)
 		rest -= reasons[reason]
 	}
 	if rest > 0 {
-		fmt.Fprintf(b, "%s: %d more for other reasons\n", kind, rest)
+		oneline.Fprintf(b, "%s: %d more for other reasons\n", kind, rest)
 	}
 }
 

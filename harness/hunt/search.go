@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/internal/worker"
 )
 
@@ -62,7 +62,7 @@ func (s *search) run(ctx context.Context) (Result, error) {
 		}
 		news, addErr := totals.add(run)
 		if news != "" {
-			fmt.Fprintln(s.options.Progress, news)
+			oneline.Fprintf(s.options.Progress, "%s\n", news)
 		}
 		err = cmp.Or(err, addErr)
 		if err != nil || totals.Trials == 0 || totals.violated() && !s.options.KeepGoing {

@@ -22,7 +22,7 @@ func (s *search) shrink(ctx context.Context, findings []Finding) {
 			err = fmt.Errorf("the violation did not recur within %v", s.options.Shrink)
 		}
 		if err != nil {
-			fmt.Fprintf(s.options.Progress, "could not shrink %s: %s\n", finding.Dir, oneline.Error(err))
+			oneline.Fprintf(s.options.Progress, "could not shrink %s: %s\n", finding.Dir, oneline.Error(err))
 			continue
 		}
 		finding.ShrunkDir, finding.shrunk = shrunk.Run.Dir, &shrunk

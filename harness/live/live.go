@@ -14,6 +14,8 @@ import (
 
 	"github.com/mattn/go-runewidth"
 	"github.com/vbauerster/cupwriter"
+
+	"github.com/rashomon-io/rashomon/internal/oneline"
 )
 
 const (
@@ -64,14 +66,16 @@ func To(out io.Writer) *Display {
 	return &Display{out: out}
 }
 
-// Write writes whole lines.
+// Write writes whole lines. It escapes what cannot be printed, except line breaks and tabs.
 func (d *Display) Write(lines []byte) (int, error) {
+	text := oneline.Lines(string(lines))
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.terminal == nil {
-		return d.out.Write(lines)
+		_, err := io.WriteString(d.out, text)
+		return len(lines), err
 	}
-	d.terminal.Write(lines)
+	d.terminal.Write([]byte(text))
 	return len(lines), d.draw()
 }
 
@@ -117,14 +121,15 @@ func (d *Display) add(n *Notice) *Notice {
 	return n
 }
 
-// Set changes the text. An empty text is not shown.
+// Set changes the text. An empty text is not shown, and what cannot be printed is escaped.
 func (n *Notice) Set(text string) {
+	text = oneline.Line(strings.ReplaceAll(text, "\n", " ")) // draw counts one line per notice
 	d := n.display
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch {
 	case d.terminal != nil:
-		n.text = strings.ReplaceAll(text, "\n", " ") // draw counts one line per notice
+		n.text = text
 		_ = d.draw()
 	case text != "" && text != n.text && (n.text == "" || n.updates):
 		n.text = text

@@ -4,6 +4,7 @@ package oneline
 
 import (
 	"fmt"
+	"io"
 	"strconv"
 	"strings"
 	"unicode"
@@ -15,6 +16,41 @@ func Error(err error) string { return Text(err.Error()) }
 
 // Text returns the text as one line of at most 2,000 printable characters.
 func Text(text string) string { return Escape(strings.Join(strings.Fields(text), " "), 2000) }
+
+// MaxLine is the limit, in runes, for text that is useless if it is cut, such as a command. It is
+// the longest argument that Linux passes to a shell.
+const MaxLine = 128 << 10
+
+// Line returns the text with what cannot be printed escaped, including line breaks.
+func Line(text string) string { return Escape(text, MaxLine) }
+
+// Lines is like [Line], but keeps line breaks and tabs.
+func Lines(text string) string {
+	var b strings.Builder
+	for text != "" {
+		end := strings.IndexAny(text, "\n\t")
+		if end < 0 {
+			return b.String() + Line(text)
+		}
+		b.WriteString(Line(text[:end]) + text[end:end+1])
+		text = text[end+1:]
+	}
+	return b.String()
+}
+
+// Fprintf is like [fmt.Fprintf], but passes each string, error and [fmt.Stringer] among the arguments
+// through [Line]. Only the format can then start a line or control the terminal. Write errors are ignored.
+func Fprintf(w io.Writer, format string, arguments ...any) {
+	escaped := make([]any, len(arguments))
+	for i, argument := range arguments {
+		switch argument.(type) {
+		case string, error, fmt.Stringer:
+			argument = Line(fmt.Sprint(argument))
+		}
+		escaped[i] = argument
+	}
+	fmt.Fprintf(w, format, escaped...)
+}
 
 // Escape cuts the text after limit runes, and escapes what cannot be printed as Go would.
 func Escape(text string, limit int) string {

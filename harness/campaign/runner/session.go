@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 )
 
 // A session is the state of one call of [Runner.Run]. A resumed campaign has several.
@@ -85,7 +86,7 @@ func (o Options) selectCampaign(stored []campaign.Campaign, now time.Time) (camp
 			return campaign.Campaign{}, fmt.Errorf("the campaign %s already exists with different settings (%s --seed %d); choose a different --id", o.ID, last.Plan, last.Seed)
 		}
 		if same && (o.ID != "" || !last.Ended) {
-			fmt.Fprintf(o.Progress, "resuming %s\n", last.ID)
+			oneline.Fprintf(o.Progress, "resuming %s\n", last.ID)
 			return last, nil
 		}
 	}

@@ -3,7 +3,6 @@ package runner
 import (
 	"context"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"slices"
 
@@ -30,7 +29,7 @@ func (s *session) shrinkNew(ctx context.Context) error {
 			continue
 		}
 		if err := s.shrinkRun(ctx, tally.Worst); err != nil {
-			fmt.Fprintf(s.options.Progress, "could not shrink %s: %s\n", filepath.Join(s.options.Dir, tally.Worst.Dir), oneline.Error(err))
+			oneline.Fprintf(s.options.Progress, "could not shrink %s: %s\n", filepath.Join(s.options.Dir, tally.Worst.Dir), oneline.Error(err))
 		}
 	}
 	return nil

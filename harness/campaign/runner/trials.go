@@ -3,7 +3,6 @@ package runner
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -141,7 +140,7 @@ func (s *session) admit(c *cell, run campaign.Run, hasDir bool) campaign.Run {
 		run.Dir = filepath.Join(s.campaign.ID, runname.Seeded(c.number, c.key.Target+"-"+c.key.Workload, run.Seed))
 	}
 	if len(run.Anomalies) > 0 && saved == 0 {
-		fmt.Fprintf(s.options.Progress, "%s %s %s seed %d: %s\n", c.key.Target, c.key.Workload, c.key.Nemesis, run.Seed, run.Anomalies[0])
+		oneline.Fprintf(s.options.Progress, "%s %s %s seed %d: %s\n", c.key.Target, c.key.Workload, c.key.Nemesis, run.Seed, run.Anomalies[0])
 	}
 	s.count(run)
 	return run
