@@ -2,6 +2,7 @@ package statistics
 
 import (
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -35,6 +36,7 @@ type leaderChange struct {
 	leader        string
 	replaced      bool          // whether the system named a new leader
 	unchanged     time.Duration // until when it did not
+	latestHeal    time.Duration // of this fault and the earlier ones
 	first         time.Duration // completion of what another leader served
 }
 
@@ -61,6 +63,9 @@ func newLeaderChanges(run *history.Run) leaderChanges {
 		}
 	}
 	slices.Reverse(all)
+	for i := range all {
+		all[i].latestHeal = max(all[i].healed, all[max(i-1, 0)].latestHeal)
+	}
 	return all
 }
 
@@ -78,9 +83,10 @@ func watchedFailovers(run *history.Run) bool {
 
 // add looks at an operation; operations may be told in any order.
 func (l leaderChanges) add(o *history.Operation, kinds history.Kinds, place placement) {
-	for i := range l {
+	// A long run has thousands of faults, of which few were in force when the operation began.
+	for i := sort.Search(len(l), func(i int) bool { return l[i].latestHeal > o.Invoke }); i < len(l) && l[i].since <= o.Invoke; i++ {
 		c := &l[i]
-		if !c.replaced || o.Invoke < c.since || o.Complete < c.unchanged || o.Complete >= c.first || o.Invoke >= c.first || o.Node == c.leader || place.sides[o.Node] != OnMajority {
+		if !c.replaced || o.Complete < c.unchanged || o.Complete >= c.first || o.Invoke >= c.first || o.Node == c.leader || place.sides[o.Node] != OnMajority {
 			continue
 		}
 		if m := kinds.OfOperation(o); m.Changed(o) || m.Granted(o) {
