@@ -44,8 +44,7 @@ func (r *run) start(ctx context.Context) error {
 			return fmt.Errorf("start the auxiliary services of %s: %w", r.Target, err)
 		}
 	}
-	// The Prepare of a target file completes its readiness check, so nodes may restart during it.
-	preparesFirst := r.Target.File != "" && r.Target.StartRestarts > 0
+	preparesFirst := r.Target.File != "" // Its Prepare completes the readiness check.
 	if preparesFirst {
 		if err := r.unlessExited(starting, r.prepare); err != nil {
 			return r.startError(err)
@@ -62,9 +61,7 @@ func (r *run) start(ctx context.Context) error {
 	r.startup = time.Since(began)
 	r.tell("ready after %.1f s", r.startup.Seconds())
 	if !preparesFirst {
-		if err := r.prepare(starting); err != nil && r.Target.File != "" {
-			return r.startError(err) // In a file, "prepare" names another step.
-		} else if err != nil {
+		if err := r.prepare(starting); err != nil {
 			return fmt.Errorf("prepare %s: %w", r.Target, err)
 		}
 	}

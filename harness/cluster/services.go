@@ -90,6 +90,10 @@ type Check struct {
 	Command  []string      // empty means the image's HEALTHCHECK, with its timing
 	Patience time.Duration // until it must have succeeded, if another service waits for it
 	Timeout  time.Duration // of one attempt; at least 30 seconds are allowed
+	// StartPeriod, Interval and Retries apply if Command is empty. Those that are not zero override the
+	// timing of the image's HEALTHCHECK, as Timeout does. The result replaces Patience in the world.
+	StartPeriod, Interval time.Duration
+	Retries               int
 }
 
 // An Accompanied is a Cluster that may have companions.

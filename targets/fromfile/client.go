@@ -150,7 +150,8 @@ func (c *client) open(ctx context.Context) (err error) {
 		}
 	}
 	var a answer
-	if c.program.owes {
+	late := c.program.owes
+	if late {
 		a, err = c.program.await(ctx)
 	} else {
 		a, err = c.ask(ctx, c.seat)
@@ -165,7 +166,9 @@ func (c *client) open(ctx context.Context) (err error) {
 		c.drop()
 		return err
 	}
-	if c.opened = a.Outcome == "ok"; !c.opened {
+	if c.opened = a.Outcome == "ok"; !c.opened && late {
+		return fmt.Errorf("the client program did not answer open in time, and then rejected it: %v%s", a.err(), c.program.recentStderr())
+	} else if !c.opened {
 		return fmt.Errorf("the client program rejected the open request: %v%s", a.err(), c.program.recentStderr()) // which says nothing of the operation
 	}
 	return nil

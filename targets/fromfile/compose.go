@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -58,11 +59,20 @@ func (f *file) readCompose() error {
 // loadCompose reads a Compose file as "docker compose -f" does. Variables come from the environment,
 // or else from the .env file beside it.
 func loadCompose(path string) (*types.Project, error) {
+	project, err := loadProject(path, "")
+	if err != nil && strings.Contains(err.Error(), "project name") { // The directory's name is not a valid one.
+		return loadProject(path, "rashomon")
+	}
+	return project, err
+}
+
+// loadProject is loadCompose with a project name, or with Compose's default if that is empty.
+func loadProject(path, name string) (*types.Project, error) {
 	guard := newComposeGuard()
 	if err := cmp.Or(guard.check(path), checkDotEnv(filepath.Join(filepath.Dir(path), ".env"))); err != nil {
 		return nil, err
 	}
-	options, err := cli.NewProjectOptions([]string{path}, cli.WithName("rashomon"), cli.WithOsEnv, cli.WithEnvFiles(), cli.WithDotEnv,
+	options, err := cli.NewProjectOptions([]string{path}, cli.WithName(name), cli.WithOsEnv, cli.WithEnvFiles(), cli.WithDotEnv,
 		cli.WithDefaultProfiles(), cli.WithResourceLoader(guard), cli.WithLoadOptions(guard.watchInterpolation))
 	if err != nil {
 		return nil, err
@@ -109,6 +119,7 @@ func newProject(from *types.Project, f *file) *project {
 		p.addService(from.Services[name])
 	}
 	p.addLinks()
+	p.addQualifiedNames()
 	p.checkOrder()
 	p.addPorts(f, clientPorts)
 	p.addAddresses()
@@ -171,12 +182,15 @@ func (p *project) addService(service types.ServiceConfig) {
 			p.problem("service %s %v", service.Name, err)
 		}
 	}
-	p.changeHost(service.Name, func(host *cluster.Host) { *host = hostOf(service) })
+	p.changeHost(service.Name, func(host *cluster.Host) { *host = hostOf(service, p.from) })
 	limit := maxAuxiliaryRestarts
 	if p.isNode(service.Name) {
 		p.nodes[name], limit = program, maxNodeRestarts
 	} else {
 		p.Companions[name] = program
+		if slices.ContainsFunc(service.Ports, func(port types.ServicePortConfig) bool { return port.Published != "" }) {
+			p.note("ignored in %s: ports: only the ports of nodes are published", service.Name)
+		}
 	}
 	if restarts := restartsOf(service, limit); restarts > 0 {
 		p.Restarts[name] = restarts
@@ -234,12 +248,8 @@ func (p *project) order(service types.ServiceConfig, called map[string]string) e
 		p.After[called[service.Name]] = after
 	}
 	check := service.HealthCheck
-	if check == nil || check.Disable || len(check.Test) == 0 || check.Test[0] == "NONE" {
+	if check == nil || check.Disable || len(check.Test) > 0 && check.Test[0] == "NONE" {
 		return nil
-	}
-	command := check.Test[1:]
-	if check.Test[0] == "CMD-SHELL" {
-		command = slices.Concat([]string{"/bin/sh", "-c"}, command)
 	}
 	// Compose's own defaults, for 0 too.
 	interval, start, retries := 30*time.Second, time.Duration(0), uint64(3)
@@ -252,7 +262,16 @@ func (p *project) order(service types.ServiceConfig, called map[string]string) e
 	if check.Retries != nil && *check.Retries > 0 {
 		retries = *check.Retries
 	}
-	p.Checks[called[service.Name]] = cluster.Check{Command: command, Patience: start + interval*time.Duration(retries), Timeout: time.Duration(valueOf(check.Timeout))}
+	result := cluster.Check{Patience: start + interval*time.Duration(retries), Timeout: time.Duration(valueOf(check.Timeout))}
+	switch {
+	case len(check.Test) == 0: // The image has the command, and any timing that the service leaves out.
+		result.StartPeriod, result.Interval, result.Retries = start, time.Duration(valueOf(check.Interval)), int(min(valueOf(check.Retries), math.MaxInt32))
+	case check.Test[0] == "CMD-SHELL":
+		result.Command = slices.Concat([]string{"/bin/sh", "-c"}, check.Test[1:])
+	default:
+		result.Command = check.Test[1:]
+	}
+	p.Checks[called[service.Name]] = result
 	return nil
 }
 

@@ -1,15 +1,12 @@
 package fromfile
 
 import (
-	"bytes"
 	"os"
 	"path/filepath"
-	"reflect"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/compose-spec/compose-go/v2/types"
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
@@ -66,7 +63,7 @@ func TestCompose(t *testing.T) {
 		}
 		want := cluster.Services{Names: map[cluster.Node]string{"n1": "db1", "n2": "db2"}, Port: 5432,
 			Hosts: map[string]cluster.Host{"n2": {Published: []cluster.PublishedPort{{Host: 80, Node: 5432}}}}}
-		if diff := cmp.Diff(want, target.Services, cmpopts.EquateEmpty(), addresses); diff != "" {
+		if diff := cmp.Diff(want, withoutDefaultNames(target.Services), cmpopts.EquateEmpty(), addresses); diff != "" {
 			t.Error(diff)
 		}
 		at := cluster.Place{World: "docker", Node: "n1", Data: "/data", Peers: map[cluster.Node]string{"n1": "", "n2": ""}}
@@ -133,7 +130,7 @@ volumes: {results: {}, own: {}}
 		},
 		After: map[string]map[string]cluster.Stage{"n1": {"setup": cluster.Completed, "front": cluster.Started}, "guard": {"n1": cluster.Healthy}},
 	}
-	if diff := cmp.Diff(want, target.Services, cmpopts.EquateEmpty(), addresses); diff != "" {
+	if diff := cmp.Diff(want, withoutDefaultNames(target.Services), cmpopts.EquateEmpty(), addresses); diff != "" {
 		t.Error(diff)
 	}
 	at := cluster.Place{World: "docker", Node: "n1", Peers: map[cluster.Node]string{"n1": ""}}
@@ -234,41 +231,4 @@ secrets: {s: {environment: PATH}}
 	}, target.Notes); diff != "" {
 		t.Error(diff)
 	}
-}
-
-// Of each key that Compose knows, a trial takes it over, refuses it, tells what is so instead, or the
-// docs say that it means nothing.
-func TestComposeKeysAreKnown(t *testing.T) {
-	docs, err := os.ReadFile("../../docs/target-file.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, docs, _ = bytes.Cut(docs, []byte("These keys have no effect"))
-	docs, _, _ = bytes.Cut(docs, []byte("\n"))
-	places := map[string]int{"build": 1, "pull_policy": 1, "restart": 1, "depends_on": 1, "deploy": 1, "healthcheck": 1, "links": 1, "network_mode": 1, "ports": 1, "scale": 1} // which other tests have
-	for _, keys := range missed {
-		for _, key := range keys {
-			places[key]++
-		}
-	}
-	var count func(reflect.Type)
-	count = func(of reflect.Type) {
-		for field := range of.Fields() {
-			key, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
-			switch {
-			case field.Anonymous:
-				count(field.Type)
-				continue
-			case key == "" || key == "-" || key == "name" || strings.HasPrefix(key, "#"): // is none
-				continue
-			case refused[key] != "":
-				places[key]++
-			}
-			places[key] += strings.Count(whole, "\n    "+key+": ") + bytes.Count(docs, []byte("`"+key+"`"))
-			if places[key] != 1 {
-				t.Errorf("%s stands in %d places", key, places[key])
-			}
-		}
-	}
-	count(reflect.TypeFor[types.ServiceConfig]())
 }

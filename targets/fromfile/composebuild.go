@@ -35,7 +35,12 @@ func (p *project) addBuild(service types.ServiceConfig, container *cluster.Conta
 		}
 	}
 	if service.Image == "" {
-		container.Image = "rashomon-" + service.Name // the name that other services know it by under Compose
+		container.Image = "rashomon-" + service.Name
+		for _, other := range p.from.Services { // Others may use the image by the name that Compose gives it.
+			if strings.TrimSuffix(other.Image, ":latest") == p.from.Name+"-"+service.Name {
+				p.Builds[other.Image] = build
+			}
+		}
 	}
 	p.Builds[container.Image] = build
 	return nil

@@ -34,6 +34,28 @@ func (p *project) addLinks() {
 	}
 }
 
+// addQualifiedNames adds the names of the form NAME.NETWORK, which Docker also resolves, for each
+// network that some service mentions in that way.
+func (p *project) addQualifiedNames() {
+	services := p.from.ServiceNames()
+	for _, key := range slices.Sorted(maps.Keys(p.from.Networks)) {
+		suffix := "." + p.from.Networks[key].Name
+		pattern := regexp.MustCompile(regexp.QuoteMeta(suffix) + `\b`)
+		if suffix == "." || !slices.ContainsFunc(services, func(name string) bool { return p.mentions(name, pattern) }) {
+			continue
+		}
+		for _, name := range services {
+			if _, joined := p.from.Services[name].Networks[key]; joined {
+				p.changeHost(name, func(host *cluster.Host) {
+					for _, alias := range append(hostOf(p.from.Services[name], p.from).Aliases, name) {
+						host.Aliases = append(host.Aliases, alias+suffix)
+					}
+				})
+			}
+		}
+	}
+}
+
 // A staticAddress is the ipv4_address or ipv6_address of a service in one of its networks.
 type staticAddress struct {
 	service string

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -53,6 +54,21 @@ func mustCompose(t *testing.T, keys, compose string, files ...string) harness.Ta
 		t.Fatal(err)
 	}
 	return target
+}
+
+// withoutDefaultNames removes the names such as 001-db-1, which depend on the test's directory.
+func withoutDefaultNames(services cluster.Services) cluster.Services {
+	hosts := map[string]cluster.Host{}
+	for name, host := range services.Hosts {
+		if host.Aliases = slices.DeleteFunc(slices.Clone(host.Aliases), func(alias string) bool { return strings.HasSuffix(alias, "-1") }); len(host.Aliases) == 0 {
+			host.Aliases = nil
+		}
+		if !reflect.ValueOf(host).IsZero() {
+			hosts[name] = host
+		}
+	}
+	services.Hosts = hosts
+	return services
 }
 
 func nodeProgram(target harness.Target, node cluster.Node) cluster.Program {
@@ -125,14 +141,14 @@ func TestComposePorts(t *testing.T) {
 		"n2": {Ports: map[string]int{"admin": 81, "metrics": 9100}, Published: []cluster.PublishedPort{{Host: 19092, Node: 9092, Required: true}}},
 		"n3": {Ports: map[string]int{"": 9093, "admin": 82, "metrics": 9100}, Published: []cluster.PublishedPort{{Host: 8082, Node: 82}}},
 		"n4": {Ports: map[string]int{"": 9094, "admin": 83, "metrics": 9100}},
-	}, target.Services.Hosts)
+	}, withoutDefaultNames(target.Services).Hosts)
 
 	// Steps do not connect to advertised addresses, so they work even if the port is taken.
 	target = mustCompose(t, keys+`client: {read: {http: GET /, address: "{{.Ports.metrics}}"}}`, compose)
-	checkEqual(t, []cluster.PublishedPort{{Host: 19092, Node: 9092}}, target.Services.Hosts["n2"].Published)
+	checkEqual(t, []cluster.PublishedPort{{Host: 19092, Node: 9092}}, withoutDefaultNames(target.Services).Hosts["n2"].Published)
 
 	target = mustCompose(t, "nodes: [meta]", compose)
-	checkEqual(t, map[string]int{"": cluster.ExposedPort}, target.Services.Hosts["n1"].Ports)
+	checkEqual(t, map[string]int{"": cluster.ExposedPort}, withoutDefaultNames(target.Services).Hosts["n1"].Ports)
 }
 
 func TestComposeStaticAddresses(t *testing.T) {
@@ -149,7 +165,7 @@ networks:
 
 	target = mustCompose(t, "nodes: [a, b]", compose("10.2.0.2:1"))
 	checkEqual(t, cluster.Subnet{Prefix: netip.MustParsePrefix("10.2.0.0/24"), Required: true}, target.Services.Subnet)
-	checkEqual(t, map[string]cluster.Host{"n2": {Address: netip.MustParseAddr("10.2.0.2")}}, target.Services.Hosts)
+	checkEqual(t, map[string]cluster.Host{"n2": {Address: netip.MustParseAddr("10.2.0.2")}}, withoutDefaultNames(target.Services).Hosts)
 
 	if _, err := composeTarget(t, "nodes: [a, b]", compose("10.1.0.2,10.2.0.2")); err == nil || !strings.Contains(err.Error(), "b cannot have the address 10.2.0.2") {
 		t.Errorf("addresses in two subnets: %v", err)
@@ -165,7 +181,7 @@ func TestComposeRestartsAndChecks(t *testing.T) {
   never: {image: tool, restart: "no"}`)
 	checkEqual(t, map[string]int{"n1": 10, "init": 60, "few": 3, "swarm": 60}, target.Services.Restarts)
 	checkEqual(t, map[string]cluster.Check{"n1": {}, "few": {Command: []string{"slow"}, Patience: 90 * time.Second, Timeout: 2 * time.Minute}}, target.Services.Checks)
-	checkEqual(t, []string{"primary"}, target.Services.Hosts["n1"].Aliases)
+	checkEqual(t, []string{"primary"}, withoutDefaultNames(target.Services).Hosts["n1"].Aliases)
 }
 
 func TestComposeSharesDirectories(t *testing.T) {

@@ -2,11 +2,9 @@ package fromfile
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -19,101 +17,14 @@ import (
 	"github.com/rashomon-io/rashomon/targets/images"
 )
 
-// refused are keys of a service that a trial cannot take over, and without which the system would
-// hardly work, with what to do.
-var refused = map[string]string{
-	"external_links": "a trial cannot reach outside containers; define the dependency as a service",
-	"models":         "define the model server as a service",
-	"net":            "use networks instead",
-	"post_start":     "move the hook into the service's command",
-	"pre_start":      "move the hook into a one-off service and add that to depends_on",
-	"provider":       "use image instead",
-	"use_api_socket": "containers in a trial have no access to the Docker API",
-	"volumes_from":   "list the shared volumes in both services",
-}
-
-// missed are other keys that are not taken over, by what is so instead.
-var missed = map[string][]string{
-	"this resource limit or priority is not applied": {"blkio_config", "cpu_period", "cpu_quota", "cpu_rt_period", "cpu_rt_runtime", "cpu_shares", "cpus", "cpuset",
-		"mem_reservation", "mem_swappiness", "memswap_limit", "oom_kill_disable", "oom_score_adj", "pids_limit", "storage_opt"},
-	"the container default is used":                   {"cgroup", "cgroup_parent", "ipc", "pid", "runtime", "security_opt", "sysctls", "umask", "userns_mode", "uts"},
-	"no devices are attached":                         {"device_cgroup_rules", "devices", "gpus"},
-	"the container runs unprivileged":                 {"privileged"},
-	"the root file system is writable":                {"read_only"},
-	"the default DNS settings are used":               {"dns", "dns_opt", "dns_search", "domainname"},
-	"the address is assigned automatically":           {"mac_address"},
-	"the image for Docker's default platform is used": {"platform"},
-	"local volumes are used":                          {"volume_driver"},
-}
-
-// notes tell which keys are not taken over that somebody may miss, and what is so instead.
-func notes(of *types.Project) (all []string) {
-	services := map[string][]string{} // by note
-	for _, name := range slices.Sorted(maps.Keys(of.Services)) {
-		service := of.Services[name]
-		has := keysOf(service)
-		for instead, keys := range missed {
-			for _, key := range keys {
-				if has[key] {
-					services[key+": "+instead] = append(services[key+": "+instead], name)
-				}
-			}
-		}
-		for _, note := range nested(service, of) {
-			if !slices.Contains(services[note], name) {
-				services[note] = append(services[note], name)
-			}
-		}
-	}
-	for _, note := range slices.Sorted(maps.Keys(services)) {
-		all = append(all, fmt.Sprintf("compose: ignored in %s: %s", strings.Join(services[note], ", "), note))
-	}
-	return all
-}
-
-// nested are the notes on what stands within keys that are taken over.
-func nested(service types.ServiceConfig, of *types.Project) (all []string) {
-	note := func(applies bool, what string) {
-		if applies {
-			all = append(all, what)
-		}
-	}
-	note(service.GetScale() != 1, "scale: only one container runs; define a separate service for each node")
-	if deploy := service.Deploy; deploy != nil && deploy.Resources.Limits != nil {
-		note(deploy.Resources.Limits.NanoCPUs != 0 || deploy.Resources.Limits.Pids != 0, "deploy.resources.limits: only the memory limit is applied")
-	}
-	for _, volume := range service.Volumes {
-		named := of.Volumes[volume.Source]
-		note(bool(named.External) || len(named.DriverOpts) > 0, "volumes: external volumes and volumes with driver_opts start empty")
-	}
-	for _, file := range givenTo(service, of) {
-		note(file.UID+file.GID != "" || file.Mode != nil, "configs and secrets: files are owned by root and world-readable")
-	}
-	return all
-}
-
-// keysOf are the keys that the service has.
-func keysOf(service types.ServiceConfig) map[string]bool {
-	var values map[string]json.RawMessage
-	text, err := json.Marshal(service)
-	if err == nil {
-		err = json.Unmarshal(text, &values)
-	}
-	if err != nil {
-		panic(err) // of the library: it has read the same
-	}
-	keys := map[string]bool{}
-	for key := range values {
-		keys[key] = true
-	}
-	return keys
-}
+// maxHostName is the limit of a name in DNS.
+const maxHostName = 253
 
 // hostOf is how the others find the service.
-func hostOf(service types.ServiceConfig) cluster.Host {
+func hostOf(service types.ServiceConfig, of *types.Project) cluster.Host {
 	host := cluster.Host{Name: service.Hostname, Knows: slices.Sorted(slices.Values(service.ExtraHosts.AsList(":")))}
-	if service.ContainerName != "" {
-		host.Aliases = append(host.Aliases, service.ContainerName)
+	if name := cmp.Or(service.ContainerName, of.Name+"-"+service.Name+"-1"); len(name) <= maxHostName {
+		host.Aliases = append(host.Aliases, name)
 	}
 	for _, network := range service.Networks {
 		if network != nil {
@@ -126,9 +37,8 @@ func hostOf(service types.ServiceConfig) cluster.Host {
 
 // programOf returns how a service is run, and everything that prevents it. Some problems may be nil.
 func programOf(service types.ServiceConfig, of *types.Project) (program cluster.Program, problems []error) {
-	has := keysOf(service)
-	for _, key := range slices.Sorted(maps.Keys(refused)) {
-		if has[key] {
+	for _, key := range keysOf(service, "") {
+		if refused[key] != "" {
 			problems = append(problems, fmt.Errorf("uses %s, which is not supported: %s", key, refused[key]))
 		}
 	}
@@ -162,7 +72,7 @@ func programOf(service types.ServiceConfig, of *types.Project) (program cluster.
 			problems = append(problems, mount(files, file.from.File, file.Target))
 		}
 	}
-	problems = append(problems, addVolumes(&program, service)...)
+	problems = append(problems, addVolumes(&program, service, of)...)
 	return program, problems
 }
 
@@ -172,7 +82,7 @@ func settingsOf(service types.ServiceConfig) cluster.Settings {
 		CapAdd: service.CapAdd, CapDrop: service.CapDrop, Memory: int64(service.MemLimit), ShmSize: int64(service.ShmSize),
 	}
 	if deploy := service.Deploy; deploy != nil && deploy.Resources.Limits != nil {
-		s.Memory = int64(deploy.Resources.Limits.MemoryBytes)
+		s.Memory = cmp.Or(int64(deploy.Resources.Limits.MemoryBytes), s.Memory)
 	}
 	for name, limit := range service.Ulimits {
 		if s.Ulimits == nil {
@@ -207,7 +117,7 @@ func givenTo(service types.ServiceConfig, of *types.Project) (all []given) {
 }
 
 // addVolumes adds what the service mounts.
-func addVolumes(program *cluster.Program, service types.ServiceConfig) (problems []error) {
+func addVolumes(program *cluster.Program, service types.ServiceConfig, of *types.Project) (problems []error) {
 	container := &program.Container
 	container.Volumes, container.Settings.Tmpfs = map[string]string{}, map[string]string{}
 	for _, memory := range service.Tmpfs {
@@ -226,20 +136,33 @@ func addVolumes(program *cluster.Program, service types.ServiceConfig) (problems
 			}
 			problems = append(problems, mount(container.Files, volume.Source, volume.Target))
 		case types.VolumeTypeTmpfs:
-			container.Settings.Tmpfs[volume.Target] = ""
-			if volume.Tmpfs != nil && volume.Tmpfs.Size > 0 {
-				container.Settings.Tmpfs[volume.Target] = fmt.Sprintf("size=%d", volume.Tmpfs.Size)
-			}
+			container.Settings.Tmpfs[volume.Target] = tmpfsOptions(volume)
 		case types.VolumeTypeVolume:
-			container.Volumes[volume.Target] = volume.Source
 			if volume.Source == "" {
 				container.Volumes[volume.Target] = fmt.Sprintf("of-%s-%d", service.Name, i)
+				continue
 			}
+			problems = append(problems, mountNamed(container.Volumes, volume, of))
 		default:
 			problems = append(problems, fmt.Errorf("has a volume of the unsupported type %s (want volume, bind or tmpfs)", volume.Type))
 		}
 	}
 	return problems
+}
+
+func tmpfsOptions(volume types.ServiceVolumeConfig) string {
+	var options []string
+	if volume.ReadOnly {
+		options = append(options, "ro")
+	}
+	tmpfs := valueOf(volume.Tmpfs)
+	if tmpfs.Size > 0 {
+		options = append(options, fmt.Sprintf("size=%d", tmpfs.Size))
+	}
+	if tmpfs.Mode != 0 {
+		options = append(options, fmt.Sprintf("mode=%o", tmpfs.Mode))
+	}
+	return strings.Join(options, ",")
 }
 
 // startsEmpty reports whether a bind mount is of an empty directory, or of one that Compose would create.

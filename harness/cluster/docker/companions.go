@@ -239,7 +239,7 @@ func (c *company) awaitAll(ctx context.Context) error {
 	for _, name := range slices.Sorted(maps.Keys(c.spec.Services.Companions)) {
 		stage := cluster.Started
 		if _, is := c.spec.Services.Checks[name]; is {
-			stage = cluster.Healthy
+			stage = checked
 		}
 		if err := c.awaitOne(ctx, milestone{name, stage}); err != nil {
 			return err
@@ -250,7 +250,7 @@ func (c *company) awaitAll(ctx context.Context) error {
 
 func (c *company) awaitOne(ctx context.Context, m milestone) error {
 	var completed chan struct{} // A job that has completed cannot become healthy, and need not.
-	if m.stage == cluster.Healthy {
+	if m.stage == cluster.Healthy || m.stage == checked {
 		completed = c.at(milestone{m.name, cluster.Completed})
 	}
 	select {
@@ -261,6 +261,9 @@ func (c *company) awaitOne(ctx context.Context, m milestone) error {
 	case <-c.life.Done():
 		return context.Cause(c.life)
 	case <-ctx.Done():
+		if m.stage == checked {
+			m.stage = cluster.Healthy
+		}
 		return fmt.Errorf("%s is not %s yet: %w%s", m.name, m.stage, context.Cause(ctx), c.lastFailure(m.name))
 	}
 }

@@ -25,12 +25,22 @@ const (
 	checkRetries  = 3
 )
 
+// checked is the stage of a service that is healthy, or has turned out to have no health check.
+const checked cluster.Stage = "checked"
+
+var errNoCheck = errors.New("neither the service nor its image has a health check; add one, or use the condition service_started")
+
 // check repeats a health check until it succeeds. As under Compose, a service that stays unhealthy fails
 // only if another waits for it. An attempt that outlasts the Patience is still awaited.
 func (c *company) check(name string, id func() string, check cluster.Check) {
 	if len(check.Command) == 0 {
 		var err error
-		if check, err = c.engine.imageCheck(c.life, id()); err != nil {
+		check, err = c.engine.imageCheck(c.life, id(), check)
+		if errors.Is(err, errNoCheck) && !c.awaitedHealthy(name) {
+			c.reach(milestone{name, checked})
+			return
+		}
+		if err != nil {
 			c.lose(name, "cannot become healthy: "+err.Error())
 			return
 		}
@@ -46,6 +56,7 @@ func (c *company) check(name string, id func() string, check cluster.Check) {
 		switch overdue := time.Since(began) >= check.Patience; {
 		case err == nil:
 			c.reach(milestone{name, cluster.Healthy})
+			c.reach(milestone{name, checked})
 			return
 		case overdue && awaited:
 			c.lose(name, fmt.Sprintf("is not healthy after %v: %v", check.Patience, err))
@@ -69,20 +80,21 @@ func (c *company) awaitedHealthy(name string) bool {
 	return false
 }
 
-// imageCheck returns the HEALTHCHECK that a container has from its image.
-func (e *engine) imageCheck(ctx context.Context, id string) (cluster.Check, error) {
+// imageCheck returns the HEALTHCHECK that a container has from its image, with the timing of overrides.
+func (e *engine) imageCheck(ctx context.Context, id string, overrides cluster.Check) (cluster.Check, error) {
 	inspected, err := e.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
 	if err != nil {
 		return cluster.Check{}, err
 	}
 	config := inspected.Container.Config
 	if config == nil || config.Healthcheck == nil || len(config.Healthcheck.Test) < 2 {
-		return cluster.Check{}, errors.New("neither the service nor its image has a health check; add one, or use the condition service_started")
+		return cluster.Check{}, errNoCheck
 	}
 	health := config.Healthcheck
+	interval, retries := cmp.Or(overrides.Interval, health.Interval, checkInterval), cmp.Or(overrides.Retries, health.Retries, checkRetries)
 	check := cluster.Check{
-		Command: health.Test[1:], Timeout: health.Timeout,
-		Patience: health.StartPeriod + cmp.Or(health.Interval, checkInterval)*time.Duration(cmp.Or(health.Retries, checkRetries)),
+		Command: health.Test[1:], Timeout: cmp.Or(overrides.Timeout, health.Timeout),
+		Patience: cmp.Or(overrides.StartPeriod, health.StartPeriod) + interval*time.Duration(retries),
 	}
 	if health.Test[0] == "CMD-SHELL" {
 		check.Command = slices.Concat([]string{"/bin/sh", "-c"}, check.Command)
