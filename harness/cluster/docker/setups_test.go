@@ -28,7 +28,7 @@ func serveEngine(t *testing.T, socket string, pull http.HandlerFunc) string {
 	listener, err := net.Listen("unix", socket)
 	must(t, err)
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasSuffix(r.URL.Path, "/images/create") {
+		if strings.HasSuffix(r.URL.Path, "/images/create") || strings.Contains(r.URL.Path, "/containers/") && r.Method == http.MethodGet && !strings.HasSuffix(r.URL.Path, "/containers/json") {
 			pull(w, r)
 			return
 		}
