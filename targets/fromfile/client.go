@@ -193,12 +193,19 @@ func (c *client) drop() {
 
 // reaches returns nil if the client can be opened at the seat, and carries out one operation of
 // this kind there, if that is one.
-func (c *client) reaches(ctx context.Context, seat request, kind history.Kind, timeout time.Duration) error {
+func (c *client) reaches(ctx context.Context, seat request, kind history.Kind, timeout time.Duration) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+	defer func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if err != nil && !isBroken(err) && c.program != nil && !strings.Contains(err.Error(), stderrEnding) {
+			err = fmt.Errorf("%w%s", err, c.program.stderrEnd())
+		}
+	}()
 	c.mu.Lock()
 	c.moveTo(seat)
-	err := c.open(ctx)
+	err = c.open(ctx)
 	c.mu.Unlock()
 	if err != nil || kind == "" {
 		return err

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/goccy/go-yaml"
 
@@ -171,5 +172,28 @@ func TestClaimsDependOnOptions(t *testing.T) {
 			t.Fatal(err)
 		}
 		checkEqual(t, want, target.Claim)
+	}
+}
+
+func TestIgnoredPartsOfStepsAreNoted(t *testing.T) {
+	target, err := Target(write(t, `{name: s, program: [s], client: {read: {run: [a], address: b, body: c, answer: "ok {{.Options.d}}"}}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkEqual(t, []string{
+		"client: read: ignored headers and body, which apply only to an http step",
+		"client: read: ignored address, which does not apply to a run step",
+		"client: read: answer: .Options.d is not defined, so it has no value",
+	}, target.Notes)
+}
+
+func TestLeaderKeysReachTheTarget(t *testing.T) {
+	for keys, want := range map[string]bool{"": false, "failover: true": false, "failover: false\nleader-only: true\nleader: client\ntrial: {settle-timeout: 3s}": true} {
+		target, err := Target(write(t, "name: s\nprogram: [s]\nclient: [ask]\n"+keys))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := []bool{target.NoFailover, target.LeaderOnly, target.Leaderships != nil, target.Defaults.Timeouts.Settle == 3*time.Second}
+		checkEqual(t, []bool{want, want, want, want}, got)
 	}
 }

@@ -33,6 +33,7 @@ type file struct {
 	path    string   // absolute
 	project *project // of the compose file; nil if there is none
 
+	notes     []string          // on keys that have no effect
 	chosen    map[string]string // the value of each option
 	canonical string            // the options that differ from their default, as a command line has them
 
@@ -262,6 +263,7 @@ func (f *file) validateSteps() error {
 		}
 		example.Op, steps[name].database = history.Kind(strings.TrimPrefix(name, "client: ")), f.Database
 		steps[name].key = name
+		f.notes = append(f.notes, steps[name].ignored(example)...)
 		steps[name].redirects = strings.HasPrefix(name, "client: ") || strings.HasPrefix(name, "prepare") // other steps concern one node
 		if err := steps[name].complete(example); err != nil {
 			return fmt.Errorf("%s: %w", name, err)

@@ -293,13 +293,23 @@ func (p *program) isStarting(err error) bool {
 	return errors.Is(err, os.ErrDeadlineExceeded) && !p.answered && time.Since(p.started) < startPatience
 }
 
-// recentStderr quotes the end of the standard error for an error message, if the program has written
-// to it since the last request, or has yet to answer its first.
-func (p *program) recentStderr() string {
-	if quoted := p.stderr.quote(); quoted != "" && (!p.answered || p.stderr.written() > p.heard) {
-		return "; its standard error ends with: " + quoted
+const stderrEnding = "; its standard error ends with: "
+
+// stderrEnd quotes the end of the standard error for an error message, or returns "".
+func (p *program) stderrEnd() string {
+	if quoted := p.stderr.quote(); quoted != "" {
+		return stderrEnding + quoted
 	}
 	return ""
+}
+
+// recentStderr is stderrEnd if the program has written there since the last request, or has yet to
+// answer its first.
+func (p *program) recentStderr() string {
+	if p.answered && p.stderr.written() == p.heard {
+		return ""
+	}
+	return p.stderrEnd()
 }
 
 // broken marks the error of a client that will not do better if it is asked again.

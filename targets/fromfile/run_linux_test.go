@@ -146,9 +146,10 @@ ready: {run: [sh, -c, "echo step {{.Settings.batch}} >&2; echo ok"]}`,
 func TestStepsReportTheServingNode(t *testing.T) {
 	t.Parallel()
 	for name, client := range map[string]string{
-		"name":    `{read: {run: [echo, ok, served_by=n2]}, write: {run: [echo, "ok served_by=n2"]}}`,
-		"address": `{read: {run: [echo, "ok served_by=http://{{.Peers.n2}}/"]}, write: {http: PUT /k, answer: "ok served_by={{.Peers.n2}}"}}`,
-		"follow":  `{follow: {run: [echo, ok, n2]}, read: {http: GET /k, answer: ok}, write: {http: PUT /k}}`,
+		"name":     `{read: {run: [echo, ok, served_by=n2]}, write: {run: [echo, "ok served_by=n2"]}}`,
+		"address":  `{read: {run: [echo, "ok served_by=http://{{.Peers.n2}}/"]}, write: {http: PUT /k, answer: "ok served_by={{.Peers.n2}}"}}`,
+		"redirect": `{read: &moved {http: "GET /redirect?to={{.Peers.n2}}", redirects: true, answer: ok}, write: *moved}`,
+		"follow":   `{follow: {run: [echo, ok, n2]}, read: {http: GET /k, answer: ok}, write: {http: PUT /k}}`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

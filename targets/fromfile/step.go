@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os/exec"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -186,6 +187,29 @@ func (s *step) complete(example question) error {
 	}
 	_, err := fill(texts, example)
 	return err
+}
+
+// optionReference captures the map and the name in .Options.NAME and .Settings.NAME.
+var optionReference = regexp.MustCompile(`[^\w)]\.(Options|Settings)\.(\w+)`)
+
+// ignored returns notes on the parts of the step that have no effect.
+func (s *step) ignored(example question) (notes []string) {
+	if s.HTTP.isEmpty() && (len(s.Headers) > 0 || !s.Body.isEmpty()) {
+		notes = append(notes, s.key+": ignored headers and body, which apply only to an http step")
+	}
+	if len(s.Run) > 0 && s.Address.source != "" {
+		notes = append(notes, s.key+": ignored address, which does not apply to a run step")
+	}
+	for _, reference := range optionReference.FindAllStringSubmatch(s.Answer.source, -1) {
+		values := example.Options
+		if reference[1] == "Settings" {
+			values = example.Settings
+		}
+		if _, defined := values[reference[2]]; !defined {
+			notes = append(notes, fmt.Sprintf("%s: answer: .%s.%s is not defined, so it has no value", s.key, reference[1], reference[2]))
+		}
+	}
+	return notes
 }
 
 // fill fills in the templates.

@@ -57,6 +57,9 @@ func advertise(listen, seed string, follow bool) error {
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("/address", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, listen) })
+	mux.HandleFunc("/redirect", func(w http.ResponseWriter, r *http.Request) {
+		http.Redirect(w, r, "http://"+r.FormValue("to")+"/address", http.StatusTemporaryRedirect)
+	})
 	mux.HandleFunc("PUT /k", func(http.ResponseWriter, *http.Request) {})
 	return http.Serve(listener, mux)
 }
