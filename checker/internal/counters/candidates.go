@@ -198,6 +198,9 @@ func (c *Counter) gone(lost loss) model.Candidate {
 			})
 		}
 	}
+	if final := lost.last.Operation; !slices.ContainsFunc(fell.Witness, func(o history.Operation) bool { return o.Invoke >= min(c.final, final.Invoke) }) { // without it, the fall is only a stale read
+		fell.Witness = append(slices.Clip(fell.Witness), *final)
+	}
 	how := fell.Text
 	fell.Anomaly = anomaly.LostCommit
 	fell.Text = func(t sentence.Teller) string {

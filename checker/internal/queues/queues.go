@@ -63,13 +63,13 @@ import (
 // not: of these, what goes in must come out.
 func Decide(ctx context.Context, run *history.Run, budget court.Budget, ordered bool) (*model.Answer, *counts.Queue) {
 	answer, queue := model.NewAnswer(), &counts.Queue{}
-	why := "elements are enqueued once"
+	why, final := "elements are enqueued once", run.PhaseBegins(history.Final)
 	if !ordered {
 		why = "elements are enqueued once, and no order is promised"
 	}
 	answer.EachKey(ctx, run, budget, "queue", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
 		answer.Decided(model.Polynomial, why, key)
-		candidates, err := Candidates(key, ordered, operations, queue)
+		candidates, err := candidatesOf(key, ordered, final, operations, queue)
 		if err != nil {
 			return model.Confirmed{}, err
 		}
@@ -82,6 +82,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, ordered 
 // A fifo is the history of one queue.
 type fifo struct {
 	key     string
+	final   time.Duration        // when the final phase began
 	total   bool                 // a TotalQueue, which keeps no order
 	end     *history.Operation   // of a TotalQueue: what stands for its being empty in the end
 	items   []*item              // by invocation of the enqueue, then those never enqueued
@@ -183,6 +184,11 @@ func (q *fifo) unsureUpTo(t time.Duration) int    { return countUpTo(q.called, t
 // Candidates adds a queue, by its operations ordered by Invoke, to the counts and returns,
 // of each sort, the first few; or says why it cannot be judged.
 func Candidates(key string, ordered bool, operations []*history.Operation, counts *counts.Queue) ([]model.Candidate, error) {
+	return candidatesOf(key, ordered, history.Never, operations, counts)
+}
+
+// candidatesOf is like Candidates, for a history whose final phase began at final.
+func candidatesOf(key string, ordered bool, final time.Duration, operations []*history.Operation, counts *counts.Queue) ([]model.Candidate, error) {
 	index := newFIFO
 	if !ordered {
 		index = newTotalQueue
@@ -191,6 +197,7 @@ func Candidates(key string, ordered bool, operations []*history.Operation, count
 	if err != nil {
 		return nil, err
 	}
+	q.final = final
 	phantoms, twice := q.single(counts)
 	var overtaken []overtaking
 	var skipped []*item
@@ -346,6 +353,9 @@ func (q *fifo) gone(empties []*history.Operation) model.Candidate {
 	e := slices.MaxFunc(empties, func(a, b *history.Operation) int {
 		return cmp.Compare(q.orphansBefore(a.Invoke), q.orphansBefore(b.Invoke))
 	})
+	if last := slices.MaxFunc(empties, history.ByInvocation); e.Invoke < q.final && last.Invoke >= q.final && q.orphansBefore(e.Invoke) > len(q.unsure) {
+		e = last // only a final one shows that the elements did not come late
+	}
 	g := gone{found: e, inside: q.orphans[:q.orphansBefore(e.Invoke)], taken: q.unsureUpTo(e.Complete), unsure: len(q.unsure), end: e == q.end}
 	name := anomaly.OutOfOrder
 	if g.lost() > 0 {

@@ -157,12 +157,22 @@ func (h *object) complete(steps []int32) int64 {
 	return at
 }
 
-// atEnd is 1 for a lost commit that a final read shows, else 0.
+// atEnd is 2 for a lost commit that a final read shows, 1 for one that a swap shows, else 0.
 func (h *object) atEnd(s candidate) int {
-	if s.anomaly == anomaly.LostCommit && h.steps[s.told[0]].Call >= int64(h.final) {
+	switch {
+	case s.anomaly != anomaly.LostCommit:
+	case h.steps[s.told[0]].Call >= int64(h.final):
+		return 2
+	case h.steps[s.told[0]].Writes():
 		return 1
 	}
 	return 0
+}
+
+// onlySuggestsLoss reports whether c is a lost commit whose witness would be a stale read by itself,
+// because its observer is neither a final read nor an acknowledged swap.
+func (h *object) onlySuggestsLoss(c confirmed) bool {
+	return c.anomaly == anomaly.LostCommit && c.told[0].Invoke < h.final && !ledger.Updates(c.told[0])
 }
 
 // phantoms returns the acknowledged observations of values that nobody can have

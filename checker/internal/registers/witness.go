@@ -65,6 +65,9 @@ func (h *object) confirm(ctx context.Context, memory *court.Memory, v *verdict) 
 		if len(v.found) >= model.PerKey && shown[c.anomaly] || slices.ContainsFunc(c.told, isTold) {
 			continue
 		}
+		if c.anomaly == anomaly.LostCommit && h.atEnd(c.candidate) == 0 && shown[c.anomaly] {
+			continue
+		}
 		if tried++; tried > mostTried {
 			return
 		}
@@ -76,6 +79,10 @@ func (h *object) confirm(ctx context.Context, memory *court.Memory, v *verdict) 
 		if slices.ContainsFunc(found.told, func(o *history.Operation) bool {
 			return o != nil && told[telling{found.anomaly, o}]
 		}) {
+			continue
+		}
+		if h.onlySuggestsLoss(found) && shown[anomaly.LostCommit] { // those that prove it come first
+			v.first = min(v.first, found.at())
 			continue
 		}
 		v.found = append(v.found, found)
