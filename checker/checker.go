@@ -110,7 +110,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	result.conform(run.Manifest.Claim)
 	if run.IsTrial() {
 		result.judgeCoverage(run)
-		result.Caveats = trial.Caveats(run)
+		result.Caveats = trial.Caveats(run, result.Statistics)
 	}
 	result.Took = time.Since(began)
 	return result
@@ -121,6 +121,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 func (r *Result) judgeCoverage(run *history.Run) {
 	r.Coverage = append(trial.Coverage(run, r.Statistics), sometimesCoverage(r.Assertions)...)
 	vacuous, warnings := trial.Unreached(run)
+	vacuous = cmp.Or(vacuous, trial.UntestedFailover(run, r.Statistics))
 	switch {
 	case vacuous == "":
 	case r.AsClaimed == NotAsClaimed || r.Vacuous != "":

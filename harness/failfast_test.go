@@ -141,7 +141,7 @@ func TestFailFast(t *testing.T) {
 				stop = &recorded.Events[i]
 			}
 		}
-		want := []string{"phase quiet", "phase faults", "inject", "stop", "error", "heal", "phase recovery", "phase final", "coverage", "phase done"}
+		want := []string{"phase quiet", "phase faults", "inject", "stop", "error", "heal", "phase recovery", "phase settling", "phase final", "coverage", "phase done"}
 		if !slices.Equal(story, want) {
 			t.Fatalf("events %q, want %q", story, want)
 		}

@@ -172,14 +172,16 @@ type Target struct {
 	Open func(context.Context, cluster.Cluster, cluster.Node) (Client, error)
 	// Leader returns the node that leads now, asking the nodes themselves, within
 	// the leader timeout. If it is nil, faults at the leader hit the node that last logged
-	// Elected. Without either, they hit a random node, and say so.
+	// Elected, or the one whose Probe says that it leads. Without any of these, they hit a random
+	// node, and say so.
 	Leader func(context.Context, cluster.Cluster) (cluster.Node, error)
 	// Leaders, if not nil, returns every node that claims to lead. A system with several shards needs
 	// it besides Leader, so that the leader of another shard is not taken for a new one. It may be
 	// called concurrently with Leader.
 	Leaders func(context.Context, cluster.Cluster) ([]cluster.Node, error)
-	// Leaderships, if not nil, returns every node's claim to lead a shard, and replaces Leader and
-	// Leaders. Set it if a node may lead several shards, as in a system with many Raft groups.
+	// Leaderships, if not nil, returns every node's claim to lead a shard, and replaces Leaders.
+	// Set it if a node may lead several shards, as in a system with many Raft groups. If Leader is
+	// nil, faults aim at the leader of a random shard.
 	Leaderships func(context.Context, cluster.Cluster) ([]Leadership, error)
 	// NoFailover declares that no node takes over from another: the system has no leader, or a fixed
 	// one. The schedule then never waits for a failover.

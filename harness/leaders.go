@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/pacing"
 )
 
 const (
@@ -29,134 +31,131 @@ type Leadership struct {
 	Term uint64
 }
 
-// A leaderQuery asks the target for its leaders, one call at a time.
+// A leaderSource finds out who leads. If aim is set, a fault may be aimed at the result. The source
+// must call done when it no longer uses the system, which may be after it has returned.
+type leaderSource func(ctx context.Context, aim bool, done func()) (leaderAnswer, error)
+
+type leaderAnswer struct {
+	claims    []pacing.Leadership
+	preferred cluster.Node // to aim at; empty if any leader will do
+}
+
+// A leaderQuery is the trial's one way to find out who leads, whatever the source. It makes one call
+// at a time.
 type leaderQuery struct {
-	run *run
+	source leaderSource
+	// timeout is the user's limit for a query, or zero, and describe names a limit in messages.
+	timeout  time.Duration
+	describe func(time.Duration) string
 	// slow is how long a query may need. It is zero if quickLeaderTimeout is enough.
 	slow time.Duration
-	// calling returns a channel that holds a value during a call. The channel is made on first use,
-	// because waiting on one made outside the simulation would stop virtual time.
-	calling func() chan struct{}
+	// healthy is the answer before any fault, if the system was asked then.
+	healthy []pacing.Leadership
+	// answered receives the result of each query, and how long that took. It is set before the faults.
+	answered func(took time.Duration, claims []pacing.Leadership)
 
-	mu       sync.Mutex
-	last     []cluster.Node // the result of the last query
-	shards   int            // the number of leaders in the first result
-	complete []cluster.Node // the last result with at least that many
+	calling chan struct{} // holds a value during a call
+	mu      sync.Mutex
+	rand    *rand.Rand  // chooses among shards
+	fetched *prefetched // nil once it has been used
 }
 
-// newLeaderQuery returns nil if the system has no leader.
-func newLeaderQuery(r *run) *leaderQuery {
-	if r.Target.Leader == nil {
-		return nil
+// prefetched is the result of a query that was made for the next call of leader.
+type prefetched struct {
+	leader cluster.Node
+	err    error
+	at     time.Time
+}
+
+// newLeaderQuery must be called in the trial's own time, because waiting on a channel that was made
+// outside a simulation would stop virtual time.
+func newLeaderQuery(t *Trial, source leaderSource) *leaderQuery {
+	return &leaderQuery{
+		source: source, timeout: t.Timeouts.Leader, slow: t.Timeouts.Leader,
+		describe: func(limit time.Duration) string { return t.describeTimeout("Leader", limit) },
+		answered: func(time.Duration, []pacing.Leadership) {},
+		calling:  make(chan struct{}, 1), rand: random(t.Seed, MaxConcurrency+1),
 	}
-	calling := sync.OnceValue(func() chan struct{} { return make(chan struct{}, 1) })
-	return &leaderQuery{run: r, slow: r.Timeouts.Leader, calling: calling}
 }
 
-// measure derives the timeout from how long a query takes on the healthy cluster. A slow first
-// query is repeated, because it may have started a program or opened connections.
+// measure derives the timeout from how long a query takes on the healthy cluster, unless the user has
+// set one. A slow first query is repeated, because it may have started a program or opened connections.
 func (q *leaderQuery) measure(ctx context.Context) {
 	const factor = 3
 	var took time.Duration
 	for range 2 {
 		began := time.Now()
-		if _, err := q.ask(ctx, firstLeaderTimeout, q.withPreferred); err != nil {
+		answer, err := q.ask(ctx, cmp.Or(q.timeout, firstLeaderTimeout), true)
+		if err != nil {
 			return
 		}
-		if took = time.Since(began); factor*took <= quickLeaderTimeout {
+		if q.healthy, took = answer.claims, time.Since(began); factor*took <= quickLeaderTimeout || q.timeout > 0 {
 			return
 		}
 	}
 	q.slow = factor * took
 }
 
-// leader implements Stage.Leader.
+// leader implements Stage.Leader. Unless the source prefers a node, it chooses a shard at random, so
+// that faults reach all of them.
 func (q *leaderQuery) leader(ctx context.Context) (cluster.Node, error) {
-	timeout := cmp.Or(q.run.Timeouts.Leader, max(q.slow, minLeaderTimeout))
+	q.mu.Lock()
+	fetched := q.fetched
+	q.fetched = nil
+	q.mu.Unlock()
+	if fetched != nil && time.Since(fetched.at) < pacing.Poll {
+		return fetched.leader, fetched.err
+	}
+	timeout := cmp.Or(q.timeout, max(q.slow, minLeaderTimeout))
 	began := time.Now()
-	leaders, err := q.ask(ctx, timeout, q.withPreferred)
-	if err == nil {
-		return leaders[0], nil
+	answer, err := q.ask(ctx, timeout, true)
+	if err != nil {
+		if time.Since(began) >= timeout {
+			err = fmt.Errorf("%w; the query exceeded %s", err, q.describe(timeout))
+		}
+		return "", err
 	}
-	if time.Since(began) >= timeout {
-		err = fmt.Errorf("%w; the query exceeded %s", err, q.run.describeTimeout("Leader", timeout))
+	if answer.preferred != "" {
+		return answer.preferred, nil
 	}
-	return "", err
+	claims := answer.claims
+	q.mu.Lock()
+	shard := claims[q.rand.IntN(len(claims))].Shard
+	q.mu.Unlock()
+	return claims[slices.IndexFunc(claims, func(claim pacing.Leadership) bool { return claim.Shard == shard })].Node, nil
 }
 
-// poll returns the current leaders, or nil if the system does not name any promptly.
-func (q *leaderQuery) poll(ctx context.Context) []cluster.Node {
-	leaders, _ := q.ask(ctx, cmp.Or(q.slow, quickLeaderTimeout), q.all) // errors are normal during a fault
-	return leaders
-}
-
-// latest returns the result of the last query.
-func (q *leaderQuery) latest() []cluster.Node {
+// prefetch makes a prompt query whose result also answers a call of leader that follows at once.
+func (q *leaderQuery) prefetch(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, max(q.slow, quickLeaderTimeout))
+	defer cancel()
+	leader, err := q.leader(ctx)
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.last
+	q.fetched = &prefetched{leader, err, time.Now()}
 }
 
-// incumbents is like latest, but in a sharded system it includes the leaders that have not answered
-// lately. Such a node may be restarting, and is not a new leader when it is back.
-func (q *leaderQuery) incumbents() []cluster.Node {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if q.shards > 1 {
-		return slices.Concat(q.last, q.complete)
-	}
-	return q.last
+// poll makes a query that only counts if the system answers promptly.
+func (q *leaderQuery) poll(ctx context.Context) {
+	_, _ = q.ask(ctx, cmp.Or(q.slow, quickLeaderTimeout), false) // errors are normal during a fault
 }
 
-// all returns the nodes that claim to lead.
-func (q *leaderQuery) all(ctx context.Context) ([]cluster.Node, error) {
-	if q.run.Target.Leaders != nil {
-		return q.run.Target.Leaders(ctx, q.run.cluster)
-	}
-	leader, err := q.run.Target.Leader(ctx, q.run.cluster)
-	return []cluster.Node{leader}, err
-}
-
-// withPreferred is like all, with the result of Target.Leader first.
-func (q *leaderQuery) withPreferred(ctx context.Context) ([]cluster.Node, error) {
-	var others []cluster.Node
-	var asking sync.WaitGroup
-	if q.run.Target.Leaders != nil {
-		asking.Go(func() {
-			var err error
-			defer q.run.guard("the target's Leaders", &err)
-			others, err = q.all(ctx)
-		})
-	}
-	leader, err := q.run.Target.Leader(ctx, q.run.cluster)
-	asking.Wait()
-	return append([]cluster.Node{leader}, slices.DeleteFunc(slices.Clone(others), func(node cluster.Node) bool { return node == leader })...), err
-}
-
-// ask returns at least one leader, or an error.
-func (q *leaderQuery) ask(ctx context.Context, timeout time.Duration, query func(context.Context) ([]cluster.Node, error)) ([]cluster.Node, error) {
+// ask returns at least one current claim, or an error.
+func (q *leaderQuery) ask(ctx context.Context, timeout time.Duration, aim bool) (leaderAnswer, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	select {
-	case q.calling() <- struct{}{}:
+	case q.calling <- struct{}{}:
 	case <-ctx.Done():
-		return nil, errors.New("the previous call to the target's Leader has not returned")
+		return leaderAnswer{}, errors.New("the previous call to the target's Leader has not returned")
 	}
-	leaders, err := within(ctx, q.run, "the target's Leader", func(ctx context.Context) ([]cluster.Node, error) {
-		defer func() { <-q.calling() }()
-		return query(ctx)
-	})
-	if err == nil && len(leaders) == 0 {
+	began := time.Now()
+	answer, err := q.source(ctx, aim, func() { <-q.calling })
+	if answer.claims = pacing.Current(answer.claims); err != nil {
+		answer = leaderAnswer{}
+	} else if len(answer.claims) == 0 {
 		err = errors.New("no node is the leader")
 	}
-	if err != nil {
-		leaders = nil
-	}
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.last, q.shards = leaders, cmp.Or(q.shards, len(leaders))
-	if len(leaders) >= q.shards {
-		q.complete = leaders
-	}
-	return leaders, err
+	q.answered(time.Since(began), answer.claims)
+	return answer, err
 }

@@ -18,10 +18,11 @@ func TestConcurrentLeaderQueriesInVirtualTime(t *testing.T) {
 		return "n1", nil
 	}}})
 	synctest.Test(t, func(t *testing.T) {
+		query := r.queriedLeaders()
 		var queries sync.WaitGroup
 		for range 2 {
 			queries.Go(func() {
-				if leaders, err := r.leaders.ask(t.Context(), time.Minute, r.leaders.all); err != nil || leaders[0] != "n1" {
+				if leaders, err := query.ask(t.Context(), time.Minute, true); err != nil || leaders.preferred != "n1" {
 					t.Errorf("got %v, %v; want n1", leaders, err)
 				}
 			})

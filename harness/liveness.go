@@ -14,6 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/pacing"
 )
 
 // quorumHold is how long the remaining faults act on a healed quorum before its answers count. A
@@ -75,7 +76,7 @@ func (r *run) awaitQuorum(ctx context.Context, quorum []cluster.Node) {
 // awaitProgress returns the kinds of operations that the quorum did not acknowledge in time, or why
 // the wait shows nothing.
 func (r *run) awaitProgress(ctx context.Context, quorum []cluster.Node, healed time.Duration) (missing []string, err error) {
-	defer r.load.calibration.backOff(0)
+	defer r.load.calibration.BackOff(0)
 	timeout := r.recoveryTimeout()
 	since := healed + min(quorumHold, timeout/2)
 	for announced := false; ; {
@@ -98,8 +99,8 @@ func (r *run) awaitProgress(ctx context.Context, quorum []cluster.Node, healed t
 			announced = true
 			r.tell("waiting up to %v for the quorum %s to serve …", timeout.Round(time.Second), strings.Join(quorum, " "))
 		}
-		r.load.calibration.backOff(waited)
-		if !r.load.wait(ctx, pacePoll, 0) {
+		r.load.calibration.BackOff(waited)
+		if !r.load.wait(ctx, pacing.Poll, 0) {
 			if ctx.Err() != nil {
 				return nil, errors.New("the trial stopped early")
 			}
@@ -112,10 +113,10 @@ func (r *run) awaitProgress(ctx context.Context, quorum []cluster.Node, healed t
 // has acknowledged if it was invoked after since. For other workloads, any answer counts.
 func (r *run) unacknowledged(quorum []cluster.Node, since time.Duration) (missing []string) {
 	state := func(of func(*services) *service) (issued, acknowledged bool) {
-		for worker, seat := range r.load.seats {
+		for _, seat := range r.load.seats {
 			s := of(&seat.lately)
 			issued = issued || s.askedSince(0)
-			acknowledged = acknowledged || s.answeredSince(since) && slices.Contains(quorum, r.members.home(worker))
+			acknowledged = acknowledged || s.answeredSince(since) && slices.Contains(quorum, s.node.Load())
 		}
 		return issued, acknowledged
 	}

@@ -3,9 +3,15 @@ package harness
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/internal/pacing"
 )
 
 // A load is all the workers of a trial.
@@ -14,7 +20,9 @@ type load struct {
 	generators  []Generator // of the seats; they outlive a stop, so that no value is written twice
 	counts      counts
 	situation   situation
-	calibration *calibration
+	calibration *pacing.Calibration
+	settling    *settle.Tracker
+	withheld    atomic.Uint64 // the bits of the share of the rate that is not offered for now
 	hung        sync.WaitGroup
 	phased      [][]*barrier // behind each of the phases of the plans that have some
 
@@ -23,12 +31,15 @@ type load struct {
 }
 
 func newLoad(r *run, sessions []*session) *load {
-	load := &load{calibration: newCalibration(r.Trial)}
+	load := &load{
+		calibration: pacing.NewCalibration(r.Timeout, r.Rate, history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}),
+		settling:    settle.NewTracker(r.kinds()),
+	}
 	for i := range r.Concurrency {
 		load.seats = append(load.seats, &seat{
 			trial: r, lane: r.recorder.Lane(), home: r.members.home(i), process: i, session: sessions[i],
 			worker: Worker{Index: i, Of: r.Concurrency, Node: r.members.home(i), Rand: random(r.Seed, uint64(i)+1), load: load},
-			counts: &load.counts, hung: &load.hung,
+			counts: &load.counts, hung: &load.hung, search: leaderSearch{habit: habit(i) % habits},
 		})
 	}
 	return load
@@ -79,20 +90,36 @@ func (l *load) busy() bool {
 	return slices.ContainsFunc(l.seats, func(s *seat) bool { return s.lately.open.Load() })
 }
 
-// lastUpdate returns when the last acknowledged update was invoked.
-func (l *load) lastUpdate() (last time.Duration) {
-	for _, s := range l.seats {
-		last = max(last, time.Duration(s.lately.updates.answered.Load()))
+// minThrottledRate is the rate below which throttle does not lower the load.
+const minThrottledRate = 20
+
+// nominalRate is the trial's rate, or the default one if that is unlimited.
+func (l *load) nominalRate() float64 {
+	if rate := l.calibration.Rate(); rate > 0 {
+		return rate
 	}
-	return last
+	return defaultRate
 }
 
-// updatedSince reports whether an update that was invoked after the given time has been
-// acknowledged. Any answer counts if the workload has issued no updates.
-func (l *load) updatedSince(moment time.Duration) bool {
-	updates := slices.ContainsFunc(l.seats, func(s *seat) bool { return s.lately.updates.askedSince(0) })
-	return slices.ContainsFunc(l.seats, func(s *seat) bool {
-		return s.lately.updates.answeredSince(moment) || !updates && s.lately.all.answeredSince(moment)
+// throttle makes the workers offer only the given share of the rate.
+func (l *load) throttle(share float64) {
+	l.withheld.Store(math.Float64bits(1 - min(max(share, minThrottledRate/l.nominalRate()), 1)))
+}
+
+// throttled makes a worker sit out some of its turns while the load is throttled. It does not draw
+// longer pauses instead, because the worker must resume at once when the throttle is lifted.
+func (l *load) throttled(generator Generator) Generator {
+	credit := 0.0
+	return GeneratorFunc(func(turn *Turn) (history.Operation, bool) {
+		for {
+			if credit += 1 - math.Float64frombits(l.withheld.Load()); credit >= 1 {
+				credit--
+				return generator.Next(turn)
+			}
+			if !turn.reach(turn.Now + time.Duration(float64(len(l.seats))/l.nominalRate()*float64(time.Second))) {
+				return history.Operation{}, false
+			}
+		}
 	})
 }
 

@@ -3,338 +3,158 @@ package harness
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/pacing"
 )
 
-const (
-	pacePoll = 20 * time.Millisecond
-	// After a failover, a fault stays active for a quarter of the time that the failover took, within
-	// these bounds, so that the new leader acknowledges updates before the old one returns.
-	minLinger = 300 * time.Millisecond
-	maxLinger = 3 * time.Second
-	// minHold is the lowest limit of a hold once the system's failover time is known.
-	minHold = 5 * time.Second
-	// After a wait for service, the system serves for a quarter of the time that it was unavailable,
-	// within these bounds, before the next fault.
-	minService = 250 * time.Millisecond
-	maxService = 3 * time.Second
-	// minDelay is the least delay of a step that postpones the later ones.
-	minDelay = 250 * time.Millisecond
-	// Every hurriedFault-th fault does not wait for service, so that some faults hit a recovering system.
-	hurriedFault = 3
-)
+// This file connects a run to package pacing, which makes the decisions.
 
-// A holdReason is why a failover is expected under a fault.
-type holdReason int
+// minLeaderPoll is the shortest pause between two queries for a new leader.
+const minLeaderPoll = 50 * time.Millisecond
 
-const (
-	leaderHit holdReason = iota // the fault hit a leader
-	outage                      // operations through the other nodes keep failing
-	unseenCut                   // the system names no leader, and a partition may have hit one
-)
-
-// A holdClass groups the holds that are likely to end alike. A fault with several victims often leaves
-// a system no way to fail over where a fault with one victim does.
-type holdClass struct {
-	reason  holdReason
-	several bool
-}
-
-// futileHolds returns how many holds of the class may reach the failover timeout before the pacer
-// concludes that the system does not fail over under them.
-func (c holdClass) futileHolds() int {
-	if c.reason == leaderHit && !c.several {
-		return 2
+// warmUp runs the quiet phase and then fixes the timeout and the rate. It returns an error if no
+// answer arrives, because faults would then show nothing.
+func (r *run) warmUp(ctx context.Context) error {
+	r.load.wait(ctx, r.Quiet, r.Operations)
+	counts, calibration := &r.load.counts, r.load.calibration
+	planned := r.recorder.Now()
+	state := func(now time.Duration) pacing.WarmUp {
+		return pacing.WarmUp{Now: now, Planned: planned, Completed: counts.all(), Answered: counts.answered.Load(), Busy: r.load.busy()}
 	}
-	return 1
+	if w := state(planned); w.Silent() && ctx.Err() == nil {
+		r.tell("none of the first %d operations got an answer, for example %s; extending the warm-up …", w.Completed, counts.example.Load())
+	}
+	for now := planned; ctx.Err() == nil && calibration.Extends(state(now)); now = r.recorder.Now() {
+		if !r.load.wait(ctx, 10*time.Millisecond, r.Operations) && counts.answered.Load() > 0 || r.load.finished() {
+			break
+		}
+		r.Quiet = max(r.Quiet, r.recorder.Now().Round(time.Millisecond))
+	}
+	if state(r.recorder.Now()).Silent() && ctx.Err() == nil {
+		return fmt.Errorf("none of the %d operations in the warm-up got an answer: %d failed and %d have an unknown outcome, for example %s; check the client, the target's Ready and Prepare, and the timeout of %v",
+			counts.all(), counts.failed.Load(), counts.unknown.Load(), counts.example.Load(), calibration.Timeout())
+	}
+	if only := r.onlyServer(); only != "" {
+		r.tell("only %s answers requests; if only the leader serves, set leader-only: true (Target.LeaderOnly)", only)
+	}
+	calibration.Finish(r.Concurrency)
+	timeout, rate := calibration.Timeout(), calibration.Rate()
+	if timeout != r.Timeout || rate != r.Rate {
+		r.tell("the system responds slowly; using a timeout of %v and a rate of %g operations/s", timeout, rate)
+	}
+	r.Timeout, r.Rate = timeout, rate
+	return nil
 }
 
-// A faultClass groups the faults under which a failover takes about equally long. A killed process
-// resets its connections, for example, while a partition is noticed only by a timeout.
-type faultClass struct {
-	family     string
-	hitsLeader bool
-	oneWay     bool
-}
-
-// isOneWay reports whether the fault cuts a link in one direction only. A leader may still replicate
-// under it, so it does not stand for a full partition.
-func isOneWay(fault history.Event) bool {
-	links := fault.Directed()
-	return slices.ContainsFunc(links, func(link history.Link) bool {
-		return !slices.Contains(links, history.Link{From: link.To, To: link.From})
+// startPacing creates the pacer at the beginning of the faults phase.
+func (r *run) startPacing(began time.Duration) {
+	pacer := pacing.New(pacing.Config{
+		Began: began, Extends: r.automatic.duration, Allowance: r.Duration - DefaultDuration,
+		Limit: r.failoverTimeout(), LimitText: r.describeTimeout("Failover", r.failoverTimeout()),
+		Timeout: r.Timeout, Waits: r.Waits, Kinds: r.kinds(),
+		HasLeader: r.leaders != nil, NoFailover: r.Target.NoFailover,
+		Cuts: slices.Contains(r.needs(), cluster.CutFault), Observe: !r.manifest.Virtual,
 	})
-}
-
-// A pacer implements Stage.Pace. It postpones the steps of a fault schedule, either by the trial's
-// Waits or by what the system does.
-type pacer struct {
-	run   *run
-	began time.Duration // of the faults phase
-
-	// These belong to the goroutine that calls pace.
-	slowest       map[faultClass]time.Duration // failover
-	futile        map[holdClass]int
-	cutFailedOver bool // under a partition in both directions
-	lastHeld      int  // number of the last fault that was considered for a hold
-	unserving     bool // a wait for service reached its limit
-
-	mu       sync.Mutex
-	adapting bool
-	waits    []history.Wait
-	waited   time.Duration // in finished waits
-	waiting  time.Duration // when the current wait began; zero if there is none
-}
-
-func newPacer(r *run) *pacer {
-	return &pacer{run: r, began: r.recorder.Now(), slowest: map[faultClass]time.Duration{}, futile: map[holdClass]int{}}
-}
-
-// adapts reports whether the schedule is being paced by what the system does.
-func (p *pacer) adapts() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.adapting
-}
-
-// total returns how long the schedule has been postponed so far.
-func (p *pacer) total() time.Duration {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.waiting > 0 {
-		return p.waited + p.run.recorder.Now() - p.waiting
+	if r.leaders != nil {
+		pacer.Leaders(0, 0, r.leaders.healthy)
+		r.leaders.answered = func(took time.Duration, claims []pacing.Leadership) {
+			now := r.recorder.Now()
+			r.recordAll(pacer.Leaders(now-took, now, claims))
+		}
 	}
-	return p.waited
+	r.pacer.Store(pacer)
 }
 
-// extension returns by how much the faults phase has grown. An explicit Duration does not grow.
-func (p *pacer) extension() time.Duration {
-	if p.run.automatic.duration {
-		return p.total()
+// observe passes a completed operation to the calibration and the pacer.
+func (r *run) observe(o *history.Operation) {
+	r.load.calibration.Observe(o)
+	if pacer := r.pacer.Load(); pacer != nil {
+		r.recordAll(pacer.Completed(o))
 	}
-	return 0
 }
 
-// allowance returns the limit of all waits together. An explicit Duration always keeps
-// DefaultDuration for the planned faults, so a shorter one is not paced.
-func (p *pacer) allowance() time.Duration {
-	if p.run.automatic.duration {
-		return waitsPerRun * p.run.failoverTimeout()
+// recordStall passes a stall to the pacer, and records it unless there have been too many.
+func (r *run) recordStall(count int, took time.Duration) {
+	if pacer := r.pacer.Load(); pacer != nil {
+		pacer.Stalled(r.recorder.Now())
 	}
-	return p.run.Duration - DefaultDuration
+	if count <= maxStalls {
+		r.recorder.Event(history.Event{Type: history.Stall, Took: took})
+	}
 }
 
-// left returns what remains of the allowance. Until a partition has caused a failover, part of it is
-// reserved for one: a leader that is cut off but keeps running is the most likely to do harm.
-func (p *pacer) left(useReserve bool) time.Duration {
-	left := p.allowance() - p.total()
-	if useReserve || p.cutFailedOver || !slices.Contains(p.run.needs(), cluster.CutFault) {
-		return left
+func (r *run) recordAll(events []history.Event) {
+	for _, event := range events {
+		r.recorder.Event(event)
 	}
-	return left - min(p.run.failoverTimeout(), p.allowance()/2)
 }
 
 // pace implements Stage.Pace.
-func (p *pacer) pace(ctx context.Context, next history.Event) time.Duration {
-	before := p.total()
-	switch {
-	case p.run.Waits != nil:
-		p.waitAsPrescribed(ctx, next)
-	case p.allowance() > 0:
-		p.mu.Lock()
-		p.adapting = true
-		p.mu.Unlock()
-		p.run.monitor.enable()
-		p.absorbDelay(next)
-		p.awaitFailover(ctx, next)
-		if next.Type == history.Inject {
-			p.awaitService(ctx, next)
-			if p.run.leaders != nil && disrupts(next) {
-				p.run.leaders.poll(ctx) // so that the monitor knows whether the fault hits a leader
-			}
+func (r *run) pace(ctx context.Context, next history.Event) time.Duration {
+	pacer := r.pacer.Load()
+	before := pacer.Postponed(r.recorder.Now())
+	defer r.load.throttle(1)
+	defer r.load.calibration.Relax(0)
+	if _, adapted := pacer.Waits(); adapted && r.leaders != nil && next.Type == history.Heal && pacer.AwaitsLeader(next.Fault) {
+		r.leaders.prefetch(ctx) // the nemesis asks too, but then it is too late to hold the fault
+	}
+	for {
+		recovered := next.Type == history.Inject && !r.recovery(r.load.situation.lastHealed()).waits
+		decision := pacer.Decide(r.recorder.Now(), next, recovered)
+		r.recordAll(decision.Events)
+		r.load.throttle(decision.Load)
+		r.load.calibration.Relax(decision.Unserved)
+		if decision.Notice != "" {
+			r.tell("%s", decision.Notice)
+		}
+		if decision.Sleep == 0 {
+			break
+		}
+		if !sleep(ctx, decision.Sleep) {
+			r.recordAll(pacer.Abandon(r.recorder.Now(), next))
+			break
 		}
 	}
-	return p.total() - before
-}
-
-// delay returns how late the step is.
-func (p *pacer) delay(next history.Event) time.Duration {
-	return max(0, p.run.recorder.Now()-p.began-next.Planned).Round(time.Millisecond)
-}
-
-// absorbDelay postpones the schedule if the previous step was slow, as a restart of containers can
-// be. Otherwise the following faults would be too short, or would not take place.
-func (p *pacer) absorbDelay(next history.Event) {
-	if delay := min(p.delay(next), p.left(false)); delay >= minDelay {
-		p.add(waitBefore(next, delay))
+	if _, adapted := pacer.Waits(); adapted && r.leaders != nil && next.Type == history.Inject && pacing.Disrupts(next) {
+		r.leaders.poll(ctx) // so that the pacer knows whether the fault hits a leader
 	}
+	return pacer.Postponed(r.recorder.Now()) - before
 }
 
-func (p *pacer) waitAsPrescribed(ctx context.Context, next history.Event) {
-	i := slices.IndexFunc(p.run.Waits, func(w history.Wait) bool { return w == waitBefore(next, w.Length) })
-	if i < 0 {
-		return
+// recordFault implements Stage.Record. Goroutines that look for a new leader are added to polling.
+func (r *run) recordFault(ctx context.Context, event history.Event, polling *sync.WaitGroup) {
+	pacer := r.pacer.Load()
+	if event.Type == history.Heal {
+		event.Leader = pacer.Healed(r.recorder.Now(), event)
 	}
-	length := p.run.Waits[i].Length
-	passed := min(p.delay(next), length)
-	p.add(waitBefore(next, passed))
-	if passed < length {
-		p.wait(ctx, next, "", waitLimit{length: length - passed}, func() bool { return false })
+	r.note(event)
+	if event.Type == history.Inject && pacer.Injected(r.recorder.Now(), event, len(r.cluster.Nodes())) && r.leaders != nil {
+		polling.Go(func() { pollLeaders(ctx, r.leaders, func() bool { return pacer.AwaitsLeader(event.Fault) }) })
 	}
 }
 
-func waitBefore(step history.Event, length time.Duration) history.Wait {
-	return history.Wait{Fault: step.Fault, Heal: step.Type == history.Heal, Length: length}
-}
-
-// awaitFailover keeps the active fault in place until the system has failed over, if that is to be
-// expected. It holds one fault of each family, and further ones while waits take up at most half of
-// the phase; the others stay short.
-func (p *pacer) awaitFailover(ctx context.Context, next history.Event) {
-	state, ok := p.run.monitor.only()
-	if !ok || state.fault.Fault == p.lastHeld {
-		return
-	}
-	p.lastHeld = state.fault.Fault
-	reason, expected := expectsFailover(state)
-	class, hold := faultClass{state.fault.Family, state.hitsLeader, isOneWay(state.fault)}, holdClass{reason, len(state.fault.Nodes) > 1}
-	fullCut := state.fault.Of().Cuts && !class.oneWay
-	slowest, known := p.slowest[class]
-	wanted := state.failedOver > 0 || p.futile[hold] < hold.futileHolds()
-	if known {
-		wanted = 2*p.total() <= p.run.recorder.Now()-p.began
-	}
-	if expected && wanted {
-		limit := p.limit(history.ForFailover, fullCut && !hold.several)
-		reference := slowest
-		if !known && (hold.several || class.oneWay) && len(p.slowest) > 0 {
-			reference = slices.Max(slices.Collect(maps.Values(p.slowest)))
-		}
-		if bound := max(reference*3/2, minHold); reference > 0 && bound < limit.length {
-			limit = waitLimit{bound, "no failover within 1.5 times the slowest failover so far"}
-		}
-		done := p.wait(ctx, next, history.ForFailover, limit, func() bool {
-			state, _ = p.run.monitor.only()
-			if state.failedOver == 0 {
-				return reason == outage && !state.outage
-			}
-			linger := min(max((state.failedOver-state.injected)/4, minLinger), maxLinger)
-			return p.run.recorder.Now() >= state.failedOver+linger
-		})
-		if !done && !known && limit.length > 0 {
-			p.futile[hold]++
-		}
-	}
-	if state.failedOver > 0 {
-		p.slowest[class] = max(slowest, state.failedOver-state.injected)
-		p.cutFailedOver = p.cutFailedOver || fullCut && (state.hitsLeader || p.run.leaders == nil)
+// pollLeaders queries the leaders while that is wanted. The pause grows with the time spent and with
+// the cost of a query.
+func pollLeaders(ctx context.Context, leaders *leaderQuery, wanted func() bool) {
+	began := time.Now()
+	for pause := minLeaderPoll; sleep(ctx, pause) && wanted(); {
+		asked := time.Now()
+		leaders.poll(ctx)
+		pause = max(minLeaderPoll, time.Since(asked), time.Since(began)/20)
 	}
 }
 
-func expectsFailover(state response) (reason holdReason, expected bool) {
-	switch {
-	case state.hitsLeader:
-		return leaderHit, true
-	case state.outage || state.failedOver > 0:
-		return outage, true
+// extension returns by how much the faults phase has grown. An explicit Duration does not grow.
+func (r *run) extension() time.Duration {
+	if pacer := r.pacer.Load(); pacer != nil && r.automatic.duration {
+		return pacer.Postponed(r.recorder.Now())
 	}
-	return unseenCut, state.fault.NoLeader && state.fault.Of().Cuts
-}
-
-// awaitService waits until the system has acknowledged an update since the last fault. Before a fault
-// that may be held, it waits until every node serves, because a failover needs them.
-func (p *pacer) awaitService(ctx context.Context, next history.Event) {
-	healed := p.run.load.situation.lastHealed()
-	if healed == 0 || p.unserving || !p.run.monitor.idle() {
-		return
-	}
-	_, known := p.slowest[faultClass{family: next.Family, hitsLeader: p.run.leaders != nil}]
-	everyNode := disrupts(next) && len(p.slowest) > 0 && !known
-	if !everyNode && next.Fault%hurriedFault == 0 {
-		return
-	}
-	serves := func() bool {
-		if everyNode {
-			return !p.run.recovery(healed).waits
-		}
-		return p.run.load.updatedSince(healed)
-	}
-	if serves() {
-		return
-	}
-	stopped := p.run.load.lastUpdate()
-	defer p.run.load.calibration.relax(0)
-	var resumed time.Duration
-	p.unserving = !p.wait(ctx, next, history.ForService, p.limit(history.ForService, false), func() bool {
-		p.run.load.calibration.relax(p.run.recorder.Now() - healed)
-		if resumed == 0 && serves() {
-			resumed = p.run.recorder.Now()
-		}
-		return resumed > 0 && p.run.recorder.Now() >= resumed+min(max((resumed-stopped)/4, minService), maxService)
-	})
-}
-
-// A waitLimit is how long a wait may take, and what to report if it takes that long.
-type waitLimit struct {
-	length time.Duration
-	reason string
-}
-
-// limit returns the failover timeout, or what is left of the allowance if that is less.
-func (p *pacer) limit(cause string, useReserve bool) waitLimit {
-	timeout := p.run.failoverTimeout()
-	if left := p.left(useReserve); left < timeout {
-		return waitLimit{left, fmt.Sprintf("no %s in the remaining wait time; use a longer --duration", cause)}
-	}
-	return waitLimit{timeout, fmt.Sprintf("no %s within %s", cause, p.run.describeTimeout("Failover", timeout))}
-}
-
-// wait postpones the next step until done returns true, the limit is reached, or ctx ends. It records
-// the wait and reports whether done returned true.
-func (p *pacer) wait(ctx context.Context, next history.Event, cause string, bound waitLimit, done func() bool) bool {
-	limit := bound.length
-	if finished := done(); finished || limit < pacePoll && cause != "" {
-		return finished
-	}
-	began := p.run.recorder.Now()
-	p.mu.Lock()
-	p.waiting = began
-	p.mu.Unlock()
-	finished, announced := false, cause == ""
-	for took := time.Duration(0); !finished && took < limit && sleep(ctx, min(pacePoll, limit-took)); {
-		finished, took = done(), p.run.recorder.Now()-began
-		if !announced && took > progressEvery {
-			announced = true
-			p.run.tell("waiting up to %v for %s …", limit.Round(time.Second), cause)
-		}
-	}
-	took := min(p.run.recorder.Now()-began, limit).Round(time.Millisecond)
-	p.add(waitBefore(next, took))
-	event := history.Event{Type: history.Waited, Fault: next.Fault, Mode: string(next.Type), Detail: cause, Took: took}
-	if !finished {
-		event.Reason = bound.reason
-	}
-	p.run.recorder.Event(event)
-	return finished
-}
-
-// add ends the current wait.
-func (p *pacer) add(wait history.Wait) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.waiting = 0
-	p.waited += wait.Length
-	if last := len(p.waits) - 1; last >= 0 && p.waits[last].Fault == wait.Fault && p.waits[last].Heal == wait.Heal {
-		p.waits[last].Length += wait.Length
-	} else if wait.Length > 0 {
-		p.waits = append(p.waits, wait)
-	}
+	return 0
 }
 
 // sleep reports whether it slept for d before ctx ended.
@@ -373,8 +193,10 @@ func (r *run) timing() Timing {
 	if r.Quiet != r.plannedQuiet {
 		timing.Quiet = r.Quiet
 	}
-	if r.pacer != nil && r.pacer.adapts() {
-		timing.Paced, timing.Waits = true, r.pacer.waits
+	if pacer := r.pacer.Load(); pacer != nil {
+		if waits, adapted := pacer.Waits(); adapted {
+			timing.Paced, timing.Waits = true, waits
+		}
 	}
 	return timing
 }

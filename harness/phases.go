@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -23,8 +24,7 @@ func (r *run) phases(ctx, clean context.Context) error {
 		return err
 	}
 	if !r.manifest.Virtual {
-		defer r.stalls.start(r.recorder.Now, r.recorder.Event)()
-		r.monitor.enable()
+		defer detectStalls(r.recorder.Now, r.recordStall)()
 	}
 	r.begin(history.Quiet)
 	r.load.start(ctx)
@@ -36,14 +36,21 @@ func (r *run) phases(ctx, clean context.Context) error {
 
 	heal := func() error { return nil }
 	if clean.Err() == nil {
+		if r.leaders == nil {
+			var release func()
+			r.leaders, release = r.observedLeaders(ctx)
+			defer release()
+		}
 		r.begin(history.Faults)
-		r.pacer = newPacer(r)
+		began := r.recorder.Now()
+		r.startPacing(began)
 		if r.Nemesis != nil {
 			heal = r.play(ctx, clean)
 		}
 		for left := r.Duration; left > 0 && r.load.wait(clean, max(left, time.Millisecond), r.Operations); {
-			left = r.pacer.began + r.Duration + r.pacer.extension() - r.recorder.Now()
+			left = began + r.Duration + r.extension() - r.recorder.Now()
 		}
+		r.loadEnded = r.load.finished() || r.Operations > 0 && r.load.counts.all() >= int64(r.Operations)
 	}
 	if errors.Is(context.Cause(clean), errOutOfTime) && ctx.Err() == nil {
 		r.tell("stopping the workload early at %.1f s: %v", r.recorder.Now().Seconds(), errOutOfTime)
@@ -72,7 +79,6 @@ func (r *run) phases(ctx, clean context.Context) error {
 		return err
 	}
 	r.tellUnbegun()
-	r.begin(history.Final)
 	r.final(ctx)
 	return r.failure(ctx)
 }
@@ -125,17 +131,6 @@ func (r *run) failure(ctx context.Context) error {
 	return fmt.Errorf("%s at %.1f s: %w; the partial run is in %s", how, r.recorder.Now().Seconds(), context.Cause(ctx), r.Dir)
 }
 
-// final has the final operations carried out.
-func (r *run) final(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, r.atMost(r.finalTimeout(), closeReserve+checkReserve))
-	defer cancel()
-	known := func(worker Worker) Generator { return without(r.Target.Lacks, r.Workload.Final(worker)) }
-	r.load.run(ctx, known, finalTries, max(finalPatience, 2*r.Timeout))
-	if errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
-		r.tell("the final operations timed out and were stopped")
-	}
-}
-
 // plan gives the load's workers what the workload wants of them, at the trial's rate.
 func (r *run) plan() (err error) {
 	defer r.guard("the workload's Generators", &err)
@@ -143,9 +138,9 @@ func (r *run) plan() (err error) {
 	for _, seat := range r.load.seats {
 		workers = append(workers, seat.worker)
 	}
-	rate := func() float64 { return r.load.calibration.offeredRate() / float64(r.Concurrency) }
+	rate := func() float64 { return r.load.calibration.OfferedRate() / float64(r.Concurrency) }
 	for i, generator := range Plan(r.Workload.Generators).generators(workers) {
-		r.load.generators = append(r.load.generators, variableRate(workers[i].Rand, rate, without(r.Target.Lacks, generator)))
+		r.load.generators = append(r.load.generators, r.load.throttled(variableRate(workers[i].Rand, rate, without(r.Target.Lacks, generator))))
 	}
 	return nil
 }
@@ -154,17 +149,14 @@ func (r *run) plan() (err error) {
 // healed. A liveness check ends with clean.
 func (r *run) play(trial, clean context.Context) (heal func() error) {
 	ctx, cancel := context.WithCancel(trial)
+	var polling sync.WaitGroup
 	stage := Stage{
 		Cluster: gated{ungated{r.cluster}, r.gate}, World: changeable{r.World, r.Trial}, Duration: r.Duration, Rand: random(r.Seed, 0), Lines: r.follow,
-		Spares: slices.Clone(r.members.spares), Versions: r.versions, Pace: r.pacer.pace, Liveness: r.liveness(clean),
-		Record: func(event history.Event) { r.monitor.record(ctx, event) },
+		Spares: slices.Clone(r.members.spares), Versions: r.versions, Pace: r.pace, Liveness: r.liveness(clean),
+		Record: func(event history.Event) { r.recordFault(ctx, event, &polling) },
 	}
-	closeLogs := func() {}
 	if r.leaders != nil {
 		stage.Leader, stage.LeaderTimeout = r.leaders.leader, r.leaders.slow
-	} else if r.Target.Elected != nil && !r.isShared() {
-		logged := &loggedLeader{elected: r.Target.Elected, nodes: r.cluster.Nodes, logs: logsIn(r.files).NewReader()}
-		stage.Leader, closeLogs = logged.leader, logged.close
 	}
 	stage.Join = func(ctx context.Context) (cluster.Node, error) {
 		ctx, cancel := during(trial, ctx)
@@ -190,13 +182,12 @@ func (r *run) play(trial, clean context.Context) (heal func() error) {
 	go func() {
 		var err error
 		defer func() { played <- err }()
-		defer closeLogs()
 		defer r.guard("the nemesis", &err)
 		err = r.Nemesis.Play(ctx, stage)
 	}()
 	return func() error {
 		cancel()
-		defer r.monitor.polling.Wait()
+		defer polling.Wait()
 		return <-played
 	}
 }

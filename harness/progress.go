@@ -59,6 +59,13 @@ func (s *situation) lastHealed() time.Duration {
 	return s.healed
 }
 
+// faulty reports whether a fault is active.
+func (s *situation) faulty() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.faults) > 0
+}
+
 func (s *situation) wasRestarted(node string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -15,11 +15,17 @@ import (
 // A service is what operations of some sort got lately: when, since the run began,
 // the last one that has completed was invoked, and the last one that was answered.
 // Zero means none.
-type service struct{ asked, answered atomic.Int64 }
+type service struct {
+	asked, answered atomic.Int64
+	node            atomicString // through which the last answer came
+}
 
 func (s *service) note(operation *history.Operation, answered bool) {
 	s.asked.Store(int64(operation.Invoke))
 	if answered {
+		if s.node.Load() != operation.Node {
+			s.node.Store(operation.Node)
+		}
 		s.answered.Store(int64(operation.Invoke))
 	}
 }
@@ -78,7 +84,7 @@ func (r *run) recovery(since time.Duration) (now recovery) {
 		case state != cluster.Running:
 			now.down = append(now.down, fmt.Sprintf("%s is %s", node, state))
 			now.unserved = append(now.unserved, node)
-		case seated && !served:
+		case seated && !served && !r.Target.LeaderOnly:
 			now.waits = true
 			if asked {
 				now.unserved = append(now.unserved, node)
@@ -128,7 +134,7 @@ func (r *run) awaitRecovery(ctx context.Context, healed time.Duration) {
 			starting = nil
 			break
 		}
-		r.load.calibration.backOff(now - healed)
+		r.load.calibration.BackOff(now - healed)
 		if now >= min(deadline, probed+startingProbe) {
 			probed, starting = now, r.stillStarting(ctx, reached.unserved)
 			if len(starting) > 0 && r.Timeouts.Recovery == 0 {

@@ -3,10 +3,7 @@ package harness
 import (
 	"context"
 	"sync"
-	"sync/atomic"
 	"time"
-
-	"github.com/rashomon-io/rashomon/harness/history"
 )
 
 const (
@@ -17,14 +14,9 @@ const (
 	maxStalls = 1000
 )
 
-// A stallDetector notices when the harness does not get to run, for example on an overloaded
-// machine. Its zero value is ready to use.
-type stallDetector struct {
-	last atomic.Int64 // when the last stall ended
-}
-
-// start records a [history.Stall] event for each stall until stop is called.
-func (s *stallDetector) start(now func() time.Duration, record func(history.Event)) (stop func()) {
+// detectStalls calls report whenever the harness did not get to run, for example on an overloaded
+// machine, until stop is called. The count includes the reported stall.
+func detectStalls(now func() time.Duration, report func(count int, took time.Duration)) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	before := now()
@@ -32,10 +24,8 @@ func (s *stallDetector) start(now func() time.Duration, record func(history.Even
 		for count := 0; sleep(ctx, stallTick); {
 			after := now()
 			if late := after - before - stallTick; late >= minStall {
-				s.last.Store(int64(after))
-				if count++; count <= maxStalls {
-					record(history.Event{Type: history.Stall, Took: late})
-				}
+				count++
+				report(count, late)
 			}
 			before = after
 		}
@@ -45,6 +35,3 @@ func (s *stallDetector) start(now func() time.Duration, record func(history.Even
 		running.Wait()
 	}
 }
-
-// since reports whether a stall ended after the given time.
-func (s *stallDetector) since(moment time.Duration) bool { return s.last.Load() > int64(moment) }

@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
+	"github.com/rashomon-io/rashomon/internal/pacing"
 )
 
 // Timeouts limit how long the harness waits for the system.
@@ -33,6 +34,9 @@ type Defaults struct {
 const DefaultDuration = 20 * time.Second
 
 const (
+	defaultTimeout = pacing.MinTimeout
+	defaultRate    = 600 // also the highest derived rate
+
 	defaultStartTimeout      = 3 * time.Minute
 	firstReadyTimeout        = 500 * time.Millisecond // for the whole cluster
 	maxReadyTimeout          = 10 * time.Second       // per node
@@ -42,8 +46,6 @@ const (
 	defaultMembershipTimeout = 20 * time.Second
 	maxFinalTimeout          = 10 * time.Minute
 
-	// waitsPerRun is the sum of a paced schedule's waits, in failover timeouts.
-	waitsPerRun = 3
 	// startupFactor scales the measured start time to a limit for recovery or a membership change.
 	startupFactor = 2
 )
@@ -87,8 +89,8 @@ func withDefaults(t, defaults Timeouts) Timeouts {
 func (t Trial) Longest() time.Duration {
 	_ = t.applyDefaults() // Run reports invalid settings
 	start := t.startTimeout()
-	longest := 2*start + maxWarmUp + t.Quiet + cmp.Or(t.Duration, DefaultDuration) + t.Recovery + maxFinalTimeout
-	longest += waitsPerRun*t.failoverTimeout() + cmp.Or(t.Timeouts.Recovery, startupFactor*start) + t.Timeouts.Membership
+	longest := 2*start + pacing.MaxWarmUp + t.Quiet + cmp.Or(t.Duration, DefaultDuration) + t.Recovery + maxFinalTimeout
+	longest += pacing.MaxWaits*t.failoverTimeout() + maxSettleTimeouts*t.settleTimeout() + cmp.Or(t.Timeouts.Recovery, startupFactor*start) + t.Timeouts.Membership
 	if t.Target.Probe.Read != nil || t.Target.ReplicatedLog.Read != nil {
 		longest += probing.MaxTimeouts * cmp.Or(t.Timeouts.Recovery, defaultRecoveryTimeout)
 	}

@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -25,6 +26,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/oneline"
+	"github.com/rashomon-io/rashomon/internal/pacing"
 	"github.com/rashomon-io/rashomon/internal/runenv"
 	"github.com/rashomon-io/rashomon/internal/testflags"
 )
@@ -251,19 +253,17 @@ type run struct {
 	manifest     history.Manifest // as it was last written
 	phase        history.Phase    // the last one that began
 	plannedQuiet time.Duration
-	connects     bool         // whether the clients are Connectors
-	leaders      *leaderQuery // nil if the system has no leader
-	monitor      failoverMonitor
-	pacer        *pacer // nil before the faults phase
-	stalls       stallDetector
-	sampler      *probing.Sampler     // nil if the target has no probe
-	healed       time.Duration        // when the last fault was healed
-	memberViews  *history.MemberViews // the first lasting disagreement about the members
+	loadEnded    bool                         // whether the workload or Operations ended the faults phase
+	connects     bool                         // whether the clients are Connectors
+	leaders      *leaderQuery                 // nil if the system has no leader
+	pacer        atomic.Pointer[pacing.Pacer] // nil before the faults phase
+	sampler      *probing.Sampler             // nil if the target has no probe
+	healed       time.Duration                // when the last fault was healed
+	memberViews  *history.MemberViews         // the first lasting disagreement about the members
 }
 
 func newRun(trial *Trial) *run {
 	r := &run{Trial: trial, files: trial.Dir, logbook: newLogbook(), plannedQuiet: trial.Quiet}
-	r.leaders, r.monitor.run = newLeaderQuery(r), r
 	if trial.Target.Upgrade != nil {
 		r.versions = &Versions{upgrade: *trial.Target.Upgrade}
 	}
@@ -362,6 +362,7 @@ func (r *run) writeManifest(virtual bool) error {
 	r.manifest = history.Manifest{
 		Version: history.Version, Target: r.Target.Name, Options: r.Target.Options, File: r.Target.File, WorkloadFile: r.WorkloadFile,
 		Workload: r.Workload.Name(), Nemesis: r.nemesisName(), World: r.World.Name(), Virtual: virtual, Claim: r.Target.Claim, Kinds: r.kinds(), Elected: elected,
+		NoFailover: r.Target.NoFailover, LeaderOnly: r.Target.LeaderOnly,
 		Nodes: cluster.Names(r.Nodes), Roles: r.layout.roles, Concurrency: r.Concurrency, RatePerSecond: max(r.Rate, 0), Operations: r.Operations,
 		Quiet: r.Quiet, Faults: r.Duration, Recovery: r.Recovery, Timeout: r.Timeout,
 		Derived: history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}, Timeouts: r.Timeouts,
@@ -378,9 +379,7 @@ func (r *run) writeManifest(virtual bool) error {
 func (r *run) updateManifest() (err error) {
 	m := r.manifest
 	m.Timeout, m.RatePerSecond, m.Quiet = r.Timeout, max(r.Rate, 0), r.Quiet
-	if r.pacer != nil {
-		m.Faults = r.Duration + r.pacer.extension()
-	}
+	m.Faults, m.Derived.Faults = r.Duration+r.extension(), r.timing().Paced && r.automatic.duration && !r.loadEnded
 	if r.Repeat != nil && !m.Virtual { // in a simulation, the seed determines the timing
 		m.Command = r.Repeat(r.timing())
 	}
@@ -420,7 +419,7 @@ func (r *run) build(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("build a %d-node cluster of %s: %w", r.Nodes, r.Target, err)
 	}
-	r.members.Cluster, r.cluster = all, r.members
+	r.members.Cluster, r.cluster, r.leaders = all, r.members, r.queriedLeaders()
 	r.gate = newGate(logSaver{r.cluster, r})
 	if r.Target.ReplicatedLog.Forgets {
 		r.gate = newGate(rereader{logSaver{r.cluster, r}, r})
@@ -434,7 +433,7 @@ func (r *run) build(ctx context.Context) (err error) {
 // record has the history and the events of the trial written, up to their end.
 func (r *run) record(ctx context.Context) (err error) {
 	sessions := r.connectClients(ctx)
-	if r.leaders != nil && len(r.needs()) > 0 && r.Timeouts.Leader == 0 && !r.manifest.Virtual {
+	if r.leaders != nil && len(r.needs()) > 0 && !r.manifest.Virtual {
 		r.leaders.measure(ctx)
 	}
 	meter := r.startMeter(ctx)

@@ -40,6 +40,7 @@ type seat struct {
 	process  int          // the number of the process in the seat
 	session  *session     // its client; nil if none is open
 	previous *history.Operation
+	search   leaderSearch // used if only the leader serves
 
 	counts *counts
 	lately services
@@ -112,7 +113,7 @@ func (s *seat) run(r *round, last *history.Operation) {
 		}
 	}
 	for s.next(r, last, wait) {
-		c := &call{seat: s, round: r, timeout: s.timeout(r)}
+		c := &call{seat: s, round: r, timeout: s.worker.load.calibration.CallTimeout(r.try)}
 		if !c.carryOut() {
 			return // another goroutine sits here
 		}
@@ -121,23 +122,13 @@ func (s *seat) run(r *round, last *history.Operation) {
 	r.ended()
 }
 
-// timeout returns the timeout of the round's next call. A derived timeout doubles with each retry of
-// a final operation, which may read far more than any operation of the warm-up did.
-func (s *seat) timeout(r *round) time.Duration {
-	calibration := s.worker.load.calibration
-	timeout := calibration.currentTimeout()
-	if s.trial.automatic.timeout {
-		return min(timeout<<(r.try-1)<<calibration.relaxed.Load(), maxTimeout)
-	}
-	return timeout
-}
-
 // next has the round's operation be the one that is due, after the last one: that
 // again, or a new one. It returns false if there is none.
 func (s *seat) next(r *round, last *history.Operation, wait func(time.Duration) bool) bool {
 	if last != nil {
 		s.previous = last
 		r.end(last)
+		s.seekLeader(last)
 		inVain := !last.Answered() && (last.Outcome == history.Fail || r.tries > 1)
 		if inVain && !wait(breather<<min(r.try-1, 4)) {
 			return false
@@ -175,7 +166,7 @@ func (s *seat) next(r *round, last *history.Operation, wait func(time.Duration) 
 
 // forsaken returns whether the round has no more patience with the seat's node.
 func (s *seat) forsaken(r *round) bool {
-	if r.patience <= 0 {
+	if r.patience <= 0 || s.trial.Target.LeaderOnly {
 		return false
 	}
 	since := max(r.arrived, time.Duration(s.lately.all.answered.Load()))
@@ -363,8 +354,8 @@ func (s *seat) complete(operation *history.Operation) {
 	if err := s.trial.unparsed.add(operation); err != nil {
 		s.trial.fail(err)
 	}
-	s.worker.load.calibration.observe(operation)
-	s.trial.monitor.observe(operation)
+	s.trial.observe(operation)
+	s.worker.load.settling.Observe(s.worker.Index, operation)
 	switch {
 	case operation.Answered(): // also by a precondition that did not hold
 		s.counts.answered.Add(1)

@@ -181,28 +181,6 @@ func (p *player) next(ctx context.Context, check *livenessCheck) bool {
 	return true
 }
 
-// pace lets the stage postpone the step, and reports whether to carry it out. The stage does not see
-// faults whose functions are still running, so it is not consulted while there are any.
-func (p *player) pace(ctx context.Context, s *step) bool {
-	if !p.paced {
-		return true
-	}
-	if len(p.busy) == 0 {
-		next := history.Event{Type: history.Inject, Fault: s.fault.number, Family: s.fault.family.Name, Own: s.fault.family.own(), Planned: s.at + p.postponed}
-		if s.heal {
-			next.Type = history.Heal
-		}
-		p.postponed += p.stage.Pace(ctx, next)
-	}
-	s.fault.begin += p.postponed
-	s.fault.end += p.postponed
-	if f, active := p.inForce[s.fault.number]; active {
-		f.end = s.fault.end
-		p.inForce[f.number] = f
-	}
-	return ctx.Err() == nil
-}
-
 func (p *player) inject(ctx context.Context, f fault) {
 	if err := p.aim(ctx, &f); err != nil {
 		if ctx.Err() == nil {

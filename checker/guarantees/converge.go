@@ -23,6 +23,9 @@ type object struct {
 // were healed. The final phase begins when all faults are healed and the load has ended.
 func (j *judge) converges(i int, within time.Duration) {
 	final, healed := j.Run.PhaseBegins(history.Final), j.Run.Healed()
+	if within > 0 { // a bound must hold from the first round of final reads on
+		final = min(final, j.Run.PhaseBegins(history.Settling))
+	}
 	since := final - within
 	if within == 0 {
 		since = healed

@@ -34,10 +34,16 @@ type leaderChange struct {
 	fault         int
 	since, healed time.Duration
 	leader        string
+	elected       bool          // like replaced, but never assumed
 	replaced      bool          // whether the system named a new leader
 	unchanged     time.Duration // until when it did not
 	latestHeal    time.Duration // of this fault and the earlier ones
 	first         time.Duration // completion of what another leader served
+
+	// These describe the updates that were invoked after the new leader was seen, if it was.
+	seen      time.Duration
+	firstSure time.Duration // the first completion of an acknowledged one
+	refused   time.Duration // the last invocation of a failed one
 }
 
 func newLeaderChanges(run *history.Run) leaderChanges {
@@ -57,7 +63,9 @@ func newLeaderChanges(run *history.Run) leaderChanges {
 			}
 			if failover, known := failovers[e.Fault]; known {
 				c.replaced, c.unchanged = true, failover.Time-failover.Took
+				c.seen, c.firstSure = failover.Time, c.healed
 			}
+			c.elected = c.replaced
 			c.replaced, c.first = c.replaced || !watched, c.healed
 			all = append(all, c)
 		}
@@ -73,7 +81,7 @@ func newLeaderChanges(run *history.Run) leaderChanges {
 // one. That is false for trials of releases up to 0.1.0. They have the same format version as later
 // ones, so they are recognized by lacking everything that later releases record.
 func watchedFailovers(run *history.Run) bool {
-	if m := run.Manifest; !run.IsTrial() || m.Derived != (history.Derived{}) || m.Request != nil {
+	if m := run.Manifest; !run.IsTrial() || m.Started.IsZero() || m.Derived != (history.Derived{}) || m.Request != nil {
 		return true
 	}
 	return slices.ContainsFunc(run.Events, func(e history.Event) bool {
@@ -86,23 +94,54 @@ func (l leaderChanges) add(o *history.Operation, kinds history.Kinds, place plac
 	// A long run has thousands of faults, of which few were in force when the operation began.
 	for i := sort.Search(len(l), func(i int) bool { return l[i].latestHeal > o.Invoke }); i < len(l) && l[i].since <= o.Invoke; i++ {
 		c := &l[i]
-		if !c.replaced || o.Complete < c.unchanged || o.Complete >= c.first || o.Invoke >= c.first || o.Node == c.leader || place.sides[o.Node] != OnMajority {
+		if !c.replaced || o.Invoke >= c.healed || o.Complete < c.unchanged || o.Server() == c.leader || place.sides[o.Server()] != OnMajority {
 			continue
 		}
-		if m := kinds.OfOperation(o); m.Changed(o) || m.Granted(o) {
-			c.first = o.Complete
+		m := kinds.OfOperation(o)
+		acknowledged := m.Changed(o) || m.Granted(o)
+		if acknowledged {
+			c.first = min(c.first, o.Complete)
+		}
+		switch {
+		case c.seen == 0 || o.Invoke < c.seen:
+		case acknowledged:
+			c.firstSure = min(c.firstSure, o.Complete)
+		case m.Updates && !o.Answered():
+			c.refused = max(c.refused, o.Invoke)
 		}
 	}
+}
+
+// minRefusal is how long a new leader must refuse updates to show that it did not acknowledge those
+// just before it was seen.
+const minRefusal = time.Second
+
+// served returns when the new leader first acknowledged an update, or healed if it did not.
+func (c leaderChange) served() time.Duration {
+	if c.seen > 0 && min(c.refused, c.firstSure) >= c.seen+minRefusal {
+		return c.firstSure
+	}
+	return c.first
 }
 
 func (l leaderChanges) changes() []LeaderChange {
 	var all []LeaderChange
 	for _, c := range l {
 		change := LeaderChange{Fault: c.fault, At: c.since, Took: -1}
-		if c.first < c.healed {
-			change.Took = c.first - c.since
+		if c.served() < c.healed {
+			change.Took = c.served() - c.since
 		}
 		all = append(all, change)
 	}
 	return all
+}
+
+// idle counts the new leaders that acknowledged no update before their fault was healed.
+func (l leaderChanges) idle() (count int) {
+	for _, c := range l {
+		if c.elected && c.served() >= c.healed {
+			count++
+		}
+	}
+	return count
 }

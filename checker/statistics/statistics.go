@@ -42,8 +42,14 @@ type Statistics struct {
 	// invoked after it had succeeded through every node; negative if that was
 	// not seen. A checker.Result also has a negative value if all reads or all
 	// updates kept failing.
-	Recovery      time.Duration  `json:"recovery_ns"`
+	Recovery time.Duration `json:"recovery_ns"`
+	// Settling is from the end of the load until the final reads showed every acknowledged update
+	// and the nodes agreed. It is zero if the first reads did, and negative if none did.
+	Settling      time.Duration  `json:"settling_ns,omitempty"`
 	LeaderChanges []LeaderChange `json:"leader_changes,omitempty"`
+	// IdleLeaders counts those LeaderChanges with a negative Took in which the system did name a
+	// new leader, but that acknowledged no update before the fault was healed.
+	IdleLeaders   int            `json:"idle_leaders,omitempty"`
 	MemberChanges []MemberChange `json:"member_changes,omitempty"`
 	// Faults counts those that landed, by family, or as history.Unrecognized what
 	// may be one; Skipped those that did not, by reason.
@@ -129,8 +135,22 @@ func Measure(run *history.Run) Statistics {
 		s.Series = m.series(int(last / s.SeriesStep))
 	}
 	s.Recovery, s.LeaderChanges, s.MemberChanges = m.recovery.took(run), m.leaders.changes(), m.members
+	s.Settling, s.IdleLeaders = settling(run), m.leaders.idle()
 	s.Troubles, s.Errors = troubles(run.Events), m.errors.foremost()
 	return s
+}
+
+func settling(run *history.Run) time.Duration {
+	for _, e := range run.Events {
+		if e.Type != history.PhaseBegins || e.Phase != history.Settling {
+			continue
+		}
+		if final := run.PhaseBegins(history.Final); e.Detail == "" && final != history.Never {
+			return final - e.Time
+		}
+		return -1
+	}
+	return 0
 }
 
 func (s *Statistics) countEvent(e history.Event) {
@@ -325,7 +345,7 @@ func (r *recovery) took(run *history.Run) time.Duration {
 	latest := r.healed
 	for _, node := range run.Members(history.Never) {
 		first, ok := r.served[node]
-		if !ok && r.asked[node] {
+		if !ok && r.asked[node] && !run.Manifest.LeaderOnly {
 			return -1
 		}
 		latest = max(latest, first)

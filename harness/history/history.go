@@ -198,8 +198,12 @@ const (
 	Quiet    Phase = "quiet"    // clients, no faults
 	Faults   Phase = "faults"   // clients and faults
 	Recovery Phase = "recovery" // everything is healed, clients go on
-	Final    Phase = "final"    // each client's last reads
-	Done     Phase = "done"     // the end of the final phase
+	// Settling holds the rounds of final reads that were repeated, because updates were missing or
+	// nodes disagreed. Its event's Detail is what was still amiss in the last round, if anything. Its
+	// Reason is set if the harness had to stop repeating early, and then no final phase follows.
+	Settling Phase = "settling"
+	Final    Phase = "final" // each client's last reads
+	Done     Phase = "done"  // the end of the final phase
 
 	Load Phase = "load" // what people are told in place of Faults, in a trial without any
 )

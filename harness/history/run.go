@@ -30,6 +30,10 @@ type Manifest struct {
 	// Elected is a regular expression of the line by which a node logs that it leads from then
 	// on; its group, if it has one, is the term. Empty if no line says so.
 	Elected string `json:"elected,omitempty"`
+	// NoFailover and LeaderOnly are the target's declarations that no node takes over from another,
+	// and that only the leader serves clients.
+	NoFailover bool `json:"no_failover,omitempty"`
+	LeaderOnly bool `json:"leader_only,omitempty"`
 
 	Nodes []string `json:"nodes"`
 	// Roles are those of the nodes; none if all are alike.

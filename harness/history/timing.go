@@ -43,7 +43,7 @@ type Timeouts struct {
 	// on the healthy cluster, and at least 500 ms.
 	Leader time.Duration `json:"leader_ns,omitempty"`
 	// Failover limits how long a paced schedule waits at a time, for a failover or for
-	// service. All waits together take at most three times as long. The default is 45 s.
+	// service. The default is 45 s.
 	Failover time.Duration `json:"failover_ns,omitempty"`
 	// Recovery limits the time from healing the last fault until every node serves again. The
 	// default is 1 minute, or twice the start time if that is longer; a restarted node
@@ -61,6 +61,8 @@ type Timeouts struct {
 type Derived struct {
 	Timeout bool `json:"timeout,omitempty"`
 	Rate    bool `json:"rate,omitempty"`
+	// Faults means that the lengths of the faults, and of their phase, followed the system.
+	Faults bool `json:"faults,omitempty"`
 }
 
 // A Wait postpones one step of a fault schedule and all later steps.
@@ -106,9 +108,24 @@ func ParseWaits(text string) ([]Wait, error) {
 	return waits, nil
 }
 
-// Timing describes the timing that the harness chose for the run. It is empty if the
-// harness chose nothing.
-func (r *Run) Timing() string {
+// Timing describes the timing that the harness chose for the run, and how long the system took
+// to settle. It is empty if the harness chose nothing and did not have to wait.
+func (r *Run) Timing() string { return strings.TrimSpace(r.chosenTiming() + " " + r.settling()) }
+
+func (r *Run) settling() string {
+	i := slices.IndexFunc(r.Events, func(e Event) bool { return e.Type == PhaseBegins && e.Phase == Settling })
+	final := r.PhaseBegins(Final)
+	if i < 0 || final == Never {
+		return ""
+	}
+	e := r.Events[i]
+	if e.Detail == "" {
+		return fmt.Sprintf("The system settled within %.1f s after the load stopped.", (final - e.Time).Seconds())
+	}
+	return fmt.Sprintf("The system did not settle: %.1f s after the load stopped, %s (--settle-timeout waits longer).", (final - e.Time).Seconds(), e.Detail)
+}
+
+func (r *Run) chosenTiming() string {
 	var sentences, chosen []string
 	if m := r.Manifest; m.Derived.Timeout {
 		chosen = append(chosen, fmt.Sprintf("a timeout of %v", m.Timeout))

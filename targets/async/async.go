@@ -65,9 +65,10 @@ func Target() harness.Target {
 		Program: func(place cluster.Place) cluster.Program {
 			return node.Program(name, "", place, run)
 		},
-		Ready:  ready,
-		Open:   line.OpenCoordination,
-		Leader: leader,
+		Ready:    ready,
+		Open:     line.OpenCoordination,
+		Leader:   leader,
+		Defaults: harness.Defaults{Timeouts: harness.Timeouts{Settle: 5 * streamTimeout}},
 	}
 }
 

@@ -35,7 +35,6 @@ package lww
 import (
 	"context"
 	"net"
-	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
@@ -61,8 +60,8 @@ func Target() harness.Target {
 			// newer ones alone.
 			history.MonotonicReads, history.ReadYourWrites, history.Converges + " within 2s",
 		}},
-		// The system never fails over, so a long wait for that would show nothing.
-		Defaults: harness.Defaults{Timeouts: harness.Timeouts{Failover: 3 * time.Second}},
+		NoFailover: true,
+		Defaults:   harness.Defaults{Timeouts: harness.Timeouts{Settle: 10 * repairEvery}},
 		Program: func(place cluster.Place) cluster.Program {
 			return node.Program(name, "", place, run)
 		},

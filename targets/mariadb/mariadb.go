@@ -119,6 +119,7 @@ func Target(options Options) harness.Target {
 		target.Ports = []string{groupPort, missedPort}
 	} else {
 		target.Leader = func(context.Context, cluster.Cluster) (cluster.Node, error) { return primary, nil }
+		target.NoFailover = true
 	}
 	return target
 }

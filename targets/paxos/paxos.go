@@ -121,9 +121,10 @@ func Target(options Options) harness.Target {
 		Program: func(place cluster.Place) cluster.Program {
 			return node.Program(name, options.String(), place, run)
 		},
-		Ready:   ready,
-		Open:    line.Open,
-		Moments: []*regexp.Regexp{regexp.MustCompile(`prepared`)},
+		Ready:      ready,
+		NoFailover: !options.Leader,
+		Open:       line.Open,
+		Moments:    []*regexp.Regexp{regexp.MustCompile(`prepared`)},
 	}
 	if options.Proposers == 0 && options.Backoff != None { // otherwise a quorum may lack a proposer, or they duel
 		target.Claim.Available = history.WithMajority

@@ -137,6 +137,7 @@ func Target(options Options) harness.Target {
 		Prepare:     options.prepare,
 		Open:        options.open,
 		Leader:      options.leader,
+		NoFailover:  !options.Patroni,
 		LogPatterns: []*regexp.Regexp{corruption},
 	}
 	if options.Patroni {

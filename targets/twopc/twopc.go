@@ -52,7 +52,6 @@ import (
 	"context"
 	"net"
 	"regexp"
-	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -119,11 +118,10 @@ func (o *Options) list() options.List {
 // Target returns the system. It brings no world, and has no leader.
 func Target(options Options) harness.Target {
 	return harness.Target{
-		Name:    name,
-		Options: options.String(),
-		Claim:   history.Claim{CAP: "CP"},
-		// The system never fails over, so a long wait for that would show nothing.
-		Defaults: harness.Defaults{Timeouts: harness.Timeouts{Failover: 3 * time.Second}},
+		Name:       name,
+		Options:    options.String(),
+		Claim:      history.Claim{CAP: "CP"},
+		NoFailover: true,
 		Program: func(place cluster.Place) cluster.Program {
 			return node.Program(name, options.String(), place, run)
 		},

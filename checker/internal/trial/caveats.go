@@ -4,13 +4,14 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
 // Caveats returns what the trial was asked to test and did not. Every line that states a verdict
 // includes them.
-func Caveats(run *history.Run) counts.Caveats {
-	return slices.Concat(uninjectedFamilies(run), unreachableFamilies(run))
+func Caveats(run *history.Run, s statistics.Statistics) counts.Caveats {
+	return slices.Concat(uninjectedFamilies(run), unreachableFamilies(run), failoverCaveats(run, s))
 }
 
 // uninjectedFamilies names the requested families of which no fault was injected.

@@ -23,13 +23,13 @@ func Coverage(run *history.Run, s statistics.Statistics) (rows []counts.Coverage
 		rows = append(rows, family.Coverage)
 	}
 	if len(s.LeaderChanges) > 0 {
-		rows = append(rows, leaderRow(s.LeaderChanges))
+		rows = append(rows, leaderRow(s.LeaderChanges, s.IdleLeaders))
 	}
 	return rows
 }
 
-func leaderRow(changes []statistics.LeaderChange) counts.Coverage {
-	var seen int64
+func leaderRow(changes []statistics.LeaderChange, idle int) counts.Coverage {
+	seen := int64(idle)
 	for _, change := range changes {
 		if change.Took >= 0 {
 			seen++

@@ -176,6 +176,9 @@ func crashed(run *history.Run) map[string]bool {
 // the final operations.
 func askedInVain(run *history.Run) (gaps []string) {
 	const again = 3
+	if run.Manifest.LeaderOnly {
+		return nil
+	}
 	healed, tried, settled := run.Healed(), map[string]int{}, crashed(run)
 	for o := range run.History.Each() {
 		if o.Invoke >= healed && o.Kind != history.Use {

@@ -4,9 +4,11 @@
 package trial
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
@@ -27,6 +29,11 @@ func Gaps(run *history.Run) (gaps []string, uncoveredUpdates int) {
 	if len(messageStorms(run)) > 0 {
 		return []string{"A message storm ended the trial early, so lost writes could go undetected."}, 0
 	}
+	for _, e := range run.Events {
+		if e.Type == history.PhaseBegins && e.Phase == history.Settling && e.Reason != "" {
+			return []string{fmt.Sprintf("When the final reads had to stop, %s, so updates may be late or lost: %s.", sentence.OneLine(e.Detail), sentence.OneLine(e.Reason))}, 0
+		}
+	}
 	if run.Manifest.Replayed || len(noRecovery(run)) > 0 { // which says that nothing could be read
 		return nil, 0
 	}
@@ -34,10 +41,15 @@ func Gaps(run *history.Run) (gaps []string, uncoveredUpdates int) {
 	if gap != "" {
 		gaps = append(gaps, gap)
 	}
-	return append(gaps, unserved(run)...), count
+	if gaps = append(gaps, unserved(run)...); len(gaps) > 0 {
+		if advice := leaderOnlyAdvice(run); advice != "" {
+			gaps = slices.Insert(gaps, 0, advice)
+		}
+	}
+	return gaps, count
 }
 
 // Warnings say what makes a trial worth less than it seems, but change no verdict.
 func Warnings(run *history.Run, s statistics.Statistics) []string {
-	return slices.Concat(shortFaults(run, s.LeaderChanges), fewAnswers(s), stalls(run), bypassed(run, s), neverCame(run, s), livenessWarnings(run))
+	return slices.Concat(shortFaults(run, s), unservedFaults(run), fewAnswers(s), stalls(run), bypassed(run, s), neverCame(run, s), livenessWarnings(run))
 }

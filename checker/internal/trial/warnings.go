@@ -4,9 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
@@ -25,42 +23,6 @@ func neverCame(run *history.Run, s statistics.Statistics) (all []string) {
 		}
 	}
 	return all
-}
-
-// shortFaults warns if faults aimed at the leader, and none lasted until another
-// node led: then the schedule was too fast for the system's elections.
-func shortFaults(run *history.Run, changes []statistics.LeaderChange) []string {
-	if len(changes) == 0 {
-		return nil
-	}
-	begun := map[int]history.Event{}
-	for _, e := range run.Events {
-		if e.TakesLeader() != "" {
-			begun[e.Fault] = e
-		}
-	}
-	longest := time.Duration(0)
-	for _, e := range run.Events {
-		inject, aimed := begun[e.Fault]
-		if e.Type != history.Heal || !aimed {
-			continue
-		}
-		if e.Leader != "" && e.Leader != inject.TakesLeader() {
-			return nil
-		}
-		longest = max(longest, e.Time-inject.Time)
-	}
-	if longest == 0 || slices.ContainsFunc(changes, func(c statistics.LeaderChange) bool { return c.Took >= 0 }) {
-		return nil
-	}
-	for _, e := range run.Events {
-		if e.Type == history.Waited && e.Detail == history.ForFailover && e.Reason != "" {
-			return []string{fmt.Sprintf("During %s on the leader, no other node became leader, so failover was not tested: %s.", sentence.Several(len(changes), "fault"), e.Reason)}
-		}
-	}
-	interval := max(4*longest, 6*time.Second).Round(time.Second)
-	return []string{fmt.Sprintf("During %s on the leader (longest: %s), no other node became leader. If this system elects leaders, the faults were too short: leave --interval and --duration unset so that faults last until a failover, or run a longer trial with an interval of %v (--interval, Schedule.Interval).",
-		sentence.Several(len(changes), "fault"), sentence.Seconds(longest), interval)}
 }
 
 // fewAnswers warns if hardly anything was answered during the faults: what is not

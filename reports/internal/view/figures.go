@@ -56,7 +56,7 @@ var figures = []figure{
 	{"availability, minority side", func(e Cleaned) string { return availability(e.Result.Statistics.Minority) }},
 	{"anomalies, majority side", func(e Cleaned) string { return sideFigure(e.Result, e.Result.Statistics.Majority, e.Result.Majority) }},
 	{"anomalies, minority side", func(e Cleaned) string { return sideFigure(e.Result, e.Result.Statistics.Minority, e.Result.Minority) }},
-	{"time to new leader", func(e Cleaned) string { return newLeader(e.Result.Statistics.LeaderChanges) }},
+	{"time to new leader", func(e Cleaned) string { return newLeader(e.Result.Statistics.LeaderChanges, e.Result.Statistics.IdleLeaders) }},
 	{"recovery time", func(e Cleaned) string {
 		switch s := e.Result.Statistics; {
 		case len(s.Faults) == 0:
@@ -86,7 +86,7 @@ var figures = []figure{
 }
 
 // newLeader names all times, or sums them up if they are many.
-func newLeader(changes []statistics.LeaderChange) string {
+func newLeader(changes []statistics.LeaderChange, idle int) string {
 	if len(changes) == 0 {
 		return Unmeasured
 	}
@@ -98,7 +98,10 @@ func newLeader(changes []statistics.LeaderChange) string {
 	if n := len(times); n > 8 {
 		parts = []string{fmt.Sprintf("%s: median %s, max %s", Counted(n, "change"), Duration(times[n/2]), Duration(times[n-1]))}
 	}
-	if unseen := len(changes) - len(times); unseen > 0 {
+	if idle > 0 {
+		parts = append(parts, "a new leader but no update during "+Counted(idle, "fault"))
+	}
+	if unseen := len(changes) - len(times) - idle; unseen > 0 {
 		parts = append(parts, "no new leader after "+Counted(unseen, "fault"))
 	}
 	return strings.Join(parts, ", ")

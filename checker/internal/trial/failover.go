@@ -1,0 +1,158 @@
+package trial
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/checker/statistics"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// A removal describes the faults of one family that removed the leader and left enough nodes to
+// replace it.
+type removal struct {
+	family     string
+	faults     int
+	longest    time.Duration
+	failedOver bool   // during some fault of the family
+	limit      string // why a wait for a failover gave up, if one did
+	alone      bool   // one of the faults was active by itself, so the schedule could have waited
+}
+
+// withoutFailover returns the families that removed the leader, but never until a failover.
+func withoutFailover(run *history.Run, changes []statistics.LeaderChange) []*removal {
+	if run.Manifest.NoFailover {
+		return nil
+	}
+	var all []*removal
+	family := map[int]*removal{}      // by fault
+	active := map[int]history.Event{} // faults that take nodes away or cut links
+	removed, members := map[int]bool{}, len(run.Members(0))
+	for _, e := range run.Events {
+		if (e.Type == history.Inject || e.Type == history.Heal) && len(active) == 1 {
+			for fault := range active {
+				family[fault].alone = family[fault].alone || removed[fault]
+			}
+		}
+		inject, isActive := active[e.Fault]
+		switch f, of := family[e.Fault], e.Of(); {
+		case e.Type == history.Inject && (of.Away || of.Cuts && !e.OnlyClients()):
+			i := slices.IndexFunc(all, func(r *removal) bool { return r.family == e.Family })
+			if i < 0 {
+				i, all = len(all), append(all, &removal{family: e.Family})
+			}
+			family[e.Fault], active[e.Fault] = all[i], e
+			if removed[e.Fault] = e.TakesLeader() != "" && 2*len(e.Nodes) <= members; removed[e.Fault] {
+				all[i].faults++
+			}
+		case e.Type == history.Members:
+			members = len(e.Nodes)
+		case e.Type == history.Failover && f != nil && e.Leader != "":
+			f.failedOver = true
+		case e.Type == history.Waited && e.Detail == history.ForFailover && e.Reason != "":
+			for fault := range active {
+				if removed[fault] {
+					family[fault].limit = e.Reason
+				}
+			}
+		case e.Type == history.Heal && isActive:
+			delete(active, e.Fault)
+			if removed[e.Fault] {
+				f.longest = max(f.longest, e.Time-inject.Time)
+				f.failedOver = f.failedOver || e.Leader != "" && e.Leader != inject.Leader
+			}
+		}
+	}
+	for _, change := range changes {
+		if f := family[change.Fault]; f != nil && change.Took >= 0 {
+			f.failedOver = true
+		}
+	}
+	return slices.DeleteFunc(all, func(r *removal) bool { return r.failedOver || r.longest == 0 })
+}
+
+func (r *removal) String() string {
+	noun := strings.TrimSpace(r.family + " fault")
+	return fmt.Sprintf("During %s on the leader (longest: %s), no other node became leader", sentence.Several(r.faults, noun), sentence.Seconds(r.longest))
+}
+
+const declareNoFailover = "If the system has no failover, set failover: false (Target.NoFailover)."
+
+// UntestedFailover returns why a run is inconclusive if the harness chose its timing, and no fault of
+// a family lasted until a failover or until the wait for one reached its limit. Otherwise it returns "".
+func UntestedFailover(run *history.Run, s statistics.Statistics) string {
+	for _, r := range withoutFailover(run, s.LeaderChanges) {
+		if r.decisive(run) {
+			return fmt.Sprintf("%s, and the schedule did not wait for one, so failover was not tested. Run it again, with fewer kinds of faults. %s", r, declareNoFailover)
+		}
+	}
+	return ""
+}
+
+func (r *removal) decisive(run *history.Run) bool {
+	return run.Manifest.Derived.Faults && r.alone && r.limit == ""
+}
+
+// failoverCaveats names the families under which the system never failed over.
+func failoverCaveats(run *history.Run, s statistics.Statistics) (caveats counts.Caveats) {
+	for _, r := range withoutFailover(run, s.LeaderChanges) {
+		switch {
+		case r.decisive(run):
+		case run.Manifest.Derived.Faults:
+			caveats = append(caveats, counts.Caveat{Text: "some fault families removed the leader without causing a failover", Family: r.family})
+		default:
+			caveats = append(caveats, counts.Caveat{Text: "with the fixed timing, no fault on the leader lasted until a failover", Family: r.family})
+		}
+	}
+	return caveats
+}
+
+// shortFaults explains the caveats of failoverCaveats. Families that need the same advice share a warning.
+func shortFaults(run *history.Run, s statistics.Statistics) (warnings []string) {
+	var merged []*removal
+	for _, r := range withoutFailover(run, s.LeaderChanges) {
+		if r.decisive(run) {
+			continue
+		}
+		if i := slices.IndexFunc(merged, func(m *removal) bool { return m.limit == r.limit }); i >= 0 {
+			m := merged[i]
+			m.family, m.faults, m.longest = m.family+" or "+r.family, m.faults+r.faults, max(m.longest, r.longest)
+		} else {
+			merged = append(merged, r)
+		}
+	}
+	for _, r := range merged {
+		if r.faults >= len(s.LeaderChanges) { // these are all faults on the leader
+			r.family = ""
+		}
+		if r.limit != "" {
+			warnings = append(warnings, fmt.Sprintf("%s, so failover was not tested: %s. %s", r, r.limit, declareNoFailover))
+			continue
+		}
+		warnings = append(warnings, fmt.Sprintf("%s. If this system elects leaders, the faults were too short: leave --interval and --duration unset so that faults last until a failover, or run a longer trial with an interval of %v (--interval, Schedule.Interval).",
+			r, max(4*r.longest, 6*time.Second).Round(time.Second)))
+	}
+	return warnings
+}
+
+// unservedFaults warns of faults that were injected although the wait for service before them had not
+// succeeded. A system that is down already shows little.
+func unservedFaults(run *history.Run) []string {
+	faults, unserved, reason := 0, 0, ""
+	for _, e := range run.Events {
+		switch {
+		case e.Type == history.Inject:
+			faults++
+		case e.Type == history.Waited && e.Detail == history.ForService && e.Reason != "":
+			unserved, reason = unserved+1, e.Reason
+		}
+	}
+	if unserved == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("Before %d of %s, the system had not recovered from the previous one: %s.", unserved, sentence.Several(max(faults, unserved), "fault"), reason)}
+}

@@ -1,0 +1,32 @@
+package trial
+
+import (
+	"fmt"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// leaderOnlyAdvice returns a sentence that suggests declaring that only the leader serves, if just one
+// of several nodes answered before the faults. Otherwise it returns "".
+func leaderOnlyAdvice(run *history.Run) string {
+	if run.Manifest.LeaderOnly {
+		return ""
+	}
+	faults := run.PhaseBegins(history.Faults)
+	asked, only := map[string]bool{}, ""
+	for o := range run.History.Each() {
+		if o.Complete >= faults || o.Kind == history.Use {
+			continue
+		}
+		if asked[o.Node] = true; o.Answered() {
+			if only != "" && only != o.Node {
+				return ""
+			}
+			only = o.Node
+		}
+	}
+	if only == "" || len(asked) < 2 {
+		return ""
+	}
+	return fmt.Sprintf("Only %s answered even before the faults; if only the leader serves, set leader-only: true (Target.LeaderOnly).", only)
+}

@@ -1,0 +1,89 @@
+package harness
+
+import (
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// roamEvery is how long a roaming client stays on a leader during a fault.
+const roamEvery = 500 * time.Millisecond
+
+// A habit is how a client of a system in which only the leader serves chooses its node. All clients
+// leave a node that has not served them. They differ in when they leave a leader.
+type habit int
+
+const (
+	// A following client leaves at the first failure, as an application would.
+	following habit = iota
+	// A staying client remains on a deposed leader until that refuses a read, because only then can
+	// it no longer return stale values.
+	staying
+	// A roaming client also tries the other nodes during a fault. It finds a new leader while the old
+	// one still serves.
+	roaming
+	habits
+)
+
+// A leaderSearch decides when one client moves to the next node.
+type leaderSearch struct {
+	habit   habit
+	arrived time.Duration // when the node first served the client; zero if it has not
+	led     bool          // whether the node has acknowledged one of its updates
+}
+
+// leaves takes note of an operation, and reports whether the client should move.
+func (s *leaderSearch) leaves(o *history.Operation, meaning history.Meaning, timeout time.Duration, faulty bool) (leaves bool) {
+	switch refused := o.Complete-o.Invoke < timeout*4/5; {
+	case o.Kind == history.Use: // which goes to no node
+	case o.Answered():
+		if s.led = s.led || meaning.Updates; s.arrived == 0 {
+			s.arrived = o.Complete
+		}
+		leaves = s.habit == roaming && faulty && o.Complete-s.arrived >= roamEvery
+	case s.habit == staying && s.led && faulty:
+		leaves = refused && meaning.Observes()
+	default:
+		leaves = true
+	}
+	if leaves {
+		*s = leaderSearch{habit: s.habit}
+	}
+	return leaves
+}
+
+// seekLeader moves the seat to the next node if its last operation calls for that.
+func (s *seat) seekLeader(last *history.Operation) {
+	r := s.trial
+	if !r.Target.LeaderOnly || !s.search.leaves(last, r.kinds().OfOperation(last), r.load.calibration.Timeout(), r.load.situation.faulty()) {
+		return
+	}
+	nodes := r.serving()
+	if next := nodes[(slices.Index(nodes, s.worker.Node)+1)%len(nodes)]; next != s.worker.Node {
+		s.sit(next)
+	}
+}
+
+// onlyServer returns the one node that has answered so far, if clients of other nodes have only
+// failed and the target does not declare that. Otherwise it returns "".
+func (r *run) onlyServer() (only cluster.Node) {
+	asked := map[cluster.Node]bool{}
+	for worker, seat := range r.load.seats {
+		home := r.members.home(worker)
+		if seat.lately.all.askedSince(0) {
+			asked[home] = true
+		}
+		if seat.lately.all.answeredSince(0) {
+			if only != "" && only != home {
+				return ""
+			}
+			only = home
+		}
+	}
+	if len(asked) < 2 || r.Target.LeaderOnly {
+		return ""
+	}
+	return only
+}

@@ -1,0 +1,105 @@
+package harness
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/pacing"
+)
+
+// queriedLeaders returns the query that asks the target's own functions, or nil if it has none.
+func (r *run) queriedLeaders() *leaderQuery {
+	if r.Target.Leader == nil && r.Target.Leaderships == nil {
+		return nil
+	}
+	return newLeaderQuery(r.Trial, func(ctx context.Context, aim bool, done func()) (leaderAnswer, error) {
+		return within(ctx, r, "the target's Leader", func(ctx context.Context) (leaderAnswer, error) {
+			defer done()
+			return r.askTarget(ctx, aim)
+		})
+	})
+}
+
+// askTarget asks the target for all claims and, if aim is set or it cannot list them, for its Leader.
+func (r *run) askTarget(ctx context.Context, aim bool) (answer leaderAnswer, err error) {
+	lists := r.Target.Leaderships != nil || r.Target.Leaders != nil
+	if lists && (!aim || r.Target.Leader == nil) {
+		answer.claims, err = r.listClaims(ctx)
+		return answer, err
+	}
+	var listing sync.WaitGroup
+	if lists {
+		listing.Go(func() { answer.claims, _ = r.listClaims(ctx) }) // Leader's error is the one to report
+	}
+	answer.preferred, err = r.Target.Leader(ctx, r.cluster)
+	listing.Wait()
+	if !slices.ContainsFunc(answer.claims, func(claim pacing.Leadership) bool { return claim.Node == answer.preferred }) {
+		answer.claims = append(answer.claims, pacing.Leadership{Node: answer.preferred})
+	}
+	return answer, err
+}
+
+func (r *run) listClaims(ctx context.Context) (claims []pacing.Leadership, err error) {
+	defer r.guard("the target's Leaders", &err)
+	if r.Target.Leaderships != nil {
+		all, err := r.Target.Leaderships(ctx, r.cluster)
+		for _, claim := range all {
+			claims = append(claims, pacing.Leadership(claim))
+		}
+		return claims, err
+	}
+	nodes, err := r.Target.Leaders(ctx, r.cluster)
+	for _, node := range nodes {
+		claims = append(claims, pacing.Leadership{Node: node})
+	}
+	return claims, err
+}
+
+// observedLeaders returns a query that reads the nodes' logs or, failing that, their probes. It returns
+// nil if neither names leaders. The caller must call release when the faults are over.
+func (r *run) observedLeaders(ctx context.Context) (query *leaderQuery, release func()) {
+	if r.Target.Elected != nil && !r.isShared() {
+		logged := &loggedLeader{elected: r.Target.Elected, nodes: r.cluster.Nodes, logs: logsIn(r.files).NewReader()}
+		return newLeaderQuery(r.Trial, func(ctx context.Context, _ bool, done func()) (leaderAnswer, error) {
+			defer done()
+			leader, err := logged.leader(ctx)
+			return leaderAnswer{claims: []pacing.Leadership{{Node: leader}}}, err
+		}), logged.close
+	}
+	if r.sampler == nil || len(r.needs()) == 0 {
+		return nil, func() {}
+	}
+	query = newLeaderQuery(r.Trial, probedLeaders(r.cluster, r.sampler.Read))
+	if query.measure(ctx); len(query.healthy) == 0 { // the probe has no leader field
+		return nil, func() {}
+	}
+	return query, func() {}
+}
+
+// probedLeaders returns a source that probes every running node. It stops waiting for answers a little
+// before the deadline, because a node that hangs must not hide the others.
+func probedLeaders(c cluster.Cluster, probe func(context.Context, cluster.Node) (NodeState, error)) leaderSource {
+	return func(ctx context.Context, _ bool, done func()) (leaderAnswer, error) {
+		defer done()
+		if deadline, ok := ctx.Deadline(); ok {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)*9/10)
+			defer cancel()
+		}
+		nodes := slices.DeleteFunc(c.Nodes(), func(node cluster.Node) bool { return c.State(node) != cluster.Running })
+		claims := make([]pacing.Leadership, len(nodes))
+		var probing sync.WaitGroup
+		for i, node := range nodes {
+			probing.Go(func() {
+				if state, err := probe(ctx, node); err == nil && state.Leader {
+					claims[i] = pacing.Leadership{Node: node, Shard: state.Group, Term: state.Term}
+				}
+			})
+		}
+		probing.Wait()
+		return leaderAnswer{claims: claims}, nil
+	}
+}

@@ -1,0 +1,55 @@
+package pacing
+
+import (
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+const (
+	// After a wait for service, the system serves for a quarter of the time that it was unavailable,
+	// within these bounds, before the next fault.
+	minService = 250 * time.Millisecond
+	maxService = 3 * time.Second
+	// Every hurriedFault-th fault does not wait for service, so that some faults hit a recovering system.
+	hurriedFault = 3
+	// A family is expected to hit a leader within its first earlyFaults faults, if it ever does.
+	earlyFaults = 2
+)
+
+// awaitService returns the wait for the system to acknowledge an update since the last fault, or nil
+// if there is no need. Before a fault that may be held, every node must serve, because a failover
+// needs them.
+func (p *Pacer) awaitService(now time.Duration, next history.Event, recovered bool) *wait {
+	if p.healed == 0 || len(p.active) > 0 {
+		return nil
+	}
+	_, known := p.slowest[faultClass{family: next.Family, hitsLeader: p.config.HasLeader}]
+	mayFailOver := len(p.slowest) > 0 || p.config.HasLeader && !p.tested[next.Family] && p.injected[next.Family] < earlyFaults
+	everyNode := Disrupts(next) && mayFailOver && !known && !p.config.NoFailover && !p.degraded
+	if !everyNode && next.Fault%hurriedFault == 0 {
+		return nil
+	}
+	serves := func(recovered bool) bool { return everyNode && recovered || !everyNode && p.served > p.healed }
+	if serves(recovered) {
+		return nil
+	}
+	w := p.newWait(now, forService, false, false)
+	if p.served < p.unserved { // nothing has been served since the last wait gave up
+		w.limit, w.reason = 0, p.unservedReason
+	}
+	stopped, resumed := p.served, time.Duration(0)
+	w.done = func(now time.Duration, recovered bool) bool {
+		if resumed == 0 && serves(recovered) {
+			resumed = now
+		}
+		return resumed > 0 && now >= resumed+min(max((resumed-stopped)/4, minService), maxService)
+	}
+	w.quiet = func() bool { return resumed == 0 }
+	w.met = func() bool { return resumed > 0 }
+	w.expired = func() {
+		p.degraded = p.degraded || everyNode
+		p.unserved, p.unservedReason = p.healed, w.reason
+	}
+	return w
+}

@@ -1,0 +1,64 @@
+package nemesis
+
+import (
+	"context"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/pacing"
+)
+
+// pace lets the stage postpone the step, and reports whether to carry it out. The stage does not see
+// faults whose functions are still running, so it is not consulted while there are any.
+func (p *player) pace(ctx context.Context, s *step) bool {
+	if !p.paced {
+		return true
+	}
+	if len(p.busy) == 0 {
+		next := history.Event{Type: history.Inject, Fault: s.fault.number, Family: s.fault.family.Name, Own: s.fault.family.own(), Planned: s.at + p.postponed}
+		if s.heal {
+			next.Type = history.Heal
+		}
+		if p.anotherCutFollows(*s) {
+			next.Detail = pacing.AnotherCutFollows
+		}
+		p.postponed += p.stage.Pace(ctx, next)
+	}
+	s.fault.begin += p.postponed
+	s.fault.end += p.postponed
+	if f, active := p.inForce[s.fault.number]; active {
+		f.end = s.fault.end
+		p.inForce[f.number] = f
+	}
+	return ctx.Err() == nil
+}
+
+// anotherCutFollows reports whether, in a system that names no leader, a later fault by itself cuts off
+// a stand-in for the leader in both directions. The stage holds only one such partition on a guess,
+// and saves that for the last, in case an earlier fault gives it a better reason to wait.
+func (p *player) anotherCutFollows(current step) bool {
+	if p.stage.Leader != nil {
+		return false
+	}
+	members, active := len(p.stage.Cluster.Nodes()), map[int]bool{current.fault.number: true}
+	for number := range p.inForce {
+		active[number] = true
+	}
+	if current.heal {
+		delete(active, current.fault.number)
+	}
+	for _, s := range p.steps {
+		if s.heal {
+			delete(active, s.fault.number)
+			continue
+		}
+		active[s.fault.number] = true
+		f, order := s.fault, p.present(s.fault.order)
+		if len(active) == 1 && f.family.Cuts && f.shape.Leader && len(order) >= max(1, f.shape.AtLeast) {
+			f.hit = f.shape.Choose(order)
+			if cut := f.event(history.Inject); pacing.Survivable(cut, members) && !pacing.IsOneWay(cut) {
+				return true
+			}
+		}
+	}
+	return false
+}
