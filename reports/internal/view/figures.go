@@ -56,7 +56,7 @@ var figures = []figure{
 	{"availability, minority side", func(e Cleaned) string { return availability(e.Result.Statistics.Minority) }},
 	{"anomalies, majority side", func(e Cleaned) string { return sideFigure(e.Result, e.Result.Statistics.Majority, e.Result.Majority) }},
 	{"anomalies, minority side", func(e Cleaned) string { return sideFigure(e.Result, e.Result.Statistics.Minority, e.Result.Minority) }},
-	{"time to new leader", func(e Cleaned) string { return newLeader(e.Result.Statistics.LeaderChanges, e.Result.Statistics.IdleLeaders) }},
+	{"time to new leader", func(e Cleaned) string { return leaderChanges(e.Result.Statistics) }},
 	{"recovery time", func(e Cleaned) string {
 		switch s := e.Result.Statistics; {
 		case len(s.Faults) == 0:
@@ -85,8 +85,28 @@ var figures = []figure{
 	}},
 }
 
+// leaderChanges is like newLeader, but lists separately the new leaders that acknowledged no update.
+func leaderChanges(s statistics.Statistics) string {
+	if s.IdleLeaders == 0 {
+		return newLeader(s.LeaderChanges)
+	}
+	left := s.IdleLeaders
+	others := slices.DeleteFunc(slices.Clone(s.LeaderChanges), func(change statistics.LeaderChange) bool {
+		if change.Took >= 0 || left == 0 {
+			return false
+		}
+		left--
+		return true
+	})
+	idle := "a new leader but no update during " + Counted(s.IdleLeaders, "fault")
+	if len(others) == 0 {
+		return idle
+	}
+	return newLeader(others) + ", " + idle
+}
+
 // newLeader names all times, or sums them up if they are many.
-func newLeader(changes []statistics.LeaderChange, idle int) string {
+func newLeader(changes []statistics.LeaderChange) string {
 	if len(changes) == 0 {
 		return Unmeasured
 	}
@@ -98,10 +118,7 @@ func newLeader(changes []statistics.LeaderChange, idle int) string {
 	if n := len(times); n > 8 {
 		parts = []string{fmt.Sprintf("%s: median %s, max %s", Counted(n, "change"), Duration(times[n/2]), Duration(times[n-1]))}
 	}
-	if idle > 0 {
-		parts = append(parts, "a new leader but no update during "+Counted(idle, "fault"))
-	}
-	if unseen := len(changes) - len(times) - idle; unseen > 0 {
+	if unseen := len(changes) - len(times); unseen > 0 {
 		parts = append(parts, "no new leader after "+Counted(unseen, "fault"))
 	}
 	return strings.Join(parts, ", ")
