@@ -17,12 +17,25 @@ func Error(err error) string { return Text(err.Error()) }
 // Text returns the text as one line of at most 2,000 printable characters.
 func Text(text string) string { return Escape(strings.Join(strings.Fields(text), " "), 2000) }
 
-// MaxLine is the limit, in runes, for text that is useless if it is cut, such as a command. It is
-// the longest argument that Linux passes to a shell.
-const MaxLine = 128 << 10
+// The runes that [Line] keeps from the start and from the end of a longer text.
+const (
+	lineHead = 31 << 10
+	lineTail = 1 << 10
+)
 
-// Line returns the text with what cannot be printed escaped, including line breaks.
-func Line(text string) string { return Escape(text, MaxLine) }
+// Line returns the text with what cannot be printed escaped, including line breaks. Of an extremely
+// long text it leaves out the middle, because a reproduce command ends with its seed.
+func Line(text string) string {
+	if utf8.RuneCountInString(text) <= lineHead+lineTail {
+		return Escape(text, len(text))
+	}
+	tail := len(text)
+	for range lineTail {
+		_, size := utf8.DecodeLastRuneInString(text[:tail])
+		tail -= size
+	}
+	return Escape(text, lineHead) + Escape(text[tail:], lineTail)
+}
 
 // Lines is like [Line], but keeps line breaks and tabs.
 func Lines(text string) string {

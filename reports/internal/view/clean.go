@@ -43,7 +43,9 @@ func Enter(e Entry) Cleaned {
 			run.Events[i].Phase = history.Load
 		}
 	}
-	return Cleaned{CleanAll(Entry{&run, result}), e}
+	clean := CleanAll(Entry{&run, result})
+	clean.Run.Manifest.Command = oneline.Line(run.Manifest.Command) // which is useless without its end
+	return Cleaned{clean, e}
 }
 
 // isFaultless reports whether there were to be no faults.
@@ -99,7 +101,7 @@ func (t told) neighbours() (nearest []history.Operation, total int) {
 
 // limits are in runes, by where a text stands; elsewhere it is textLimit.
 var limits = map[string]int{
-	"Run.Dir": 1000, "Manifest.Command": oneline.MaxLine, "Manifest.Options": 60, "Manifest.Nemesis": 80,
+	"Run.Dir": 1000, "Manifest.Options": 60, "Manifest.Nemesis": 80,
 	"Result.Reason": 900, "Result.Vacuous": 450, "Result.Torn": 300, "Result.Warnings": 350,
 	"Coverage.Detail": 200, "Coverage.Advice": 200, "Caveat.Text": 200,
 	"Violation.Sentence": 1000, "Operation.Error": 120, "Decision.Why": 120,
