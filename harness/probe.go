@@ -69,9 +69,19 @@ func (r *run) newSampler() *probing.Sampler {
 		return nil
 	}
 	timeout := r.probeTimeout()
+	calling := map[cluster.Node]chan struct{}{} // holds a value during a call; leader queries probe too
+	for _, node := range slices.Concat(r.cluster.Nodes(), r.members.spares) {
+		calling[node] = make(chan struct{}, 1)
+	}
 	read := func(ctx context.Context, node cluster.Node) (NodeState, error) {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
+		select {
+		case calling[node] <- struct{}{}:
+			defer func() { <-calling[node] }()
+		case <-ctx.Done():
+			return NodeState{}, ctx.Err()
+		}
 		state, err := within(ctx, r, "the target's Probe", func(ctx context.Context) (NodeState, error) {
 			return r.Target.Probe.Read(ctx, r.cluster, node)
 		})

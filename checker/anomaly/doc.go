@@ -54,9 +54,11 @@
 //   - By a swap: an acknowledged compare-and-set that was invoked after
 //     w.Complete saw older than w.
 //
-// A history without a final phase knows only the second. A value that was duly
+// In a trial, the final phase is the last round of final reads, after the system has
+// had time to settle. A history without a final phase knows only the second. A value that was duly
 // overwritten is not lost. A read that misses a lost commit is told as that of it if
 // nobody who completed later had seen it again, and as a stale read if somebody had.
+// The witness of a lost commit shows the final read or the swap that proves it.
 //
 // # Dirty reads
 //

@@ -67,6 +67,16 @@ var figures = []figure{
 			return Duration(s.Recovery)
 		}
 	}},
+	{"time to settle", func(e Cleaned) string {
+		switch took := e.Result.Statistics.Settling; {
+		case took == 0:
+			return Unmeasured
+		case took < 0:
+			return "did not settle"
+		default:
+			return Duration(took)
+		}
+	}},
 	{"latency p50 / p99 before faults", func(e Cleaned) string { return latency(e.Result.Statistics.Before) }},
 	{"latency p50 / p99 during faults", func(e Cleaned) string { return latency(e.Result.Statistics.During) }},
 	{"operations", func(e Cleaned) string { return Count(e.Result.Statistics.Operations) }},
