@@ -17,16 +17,18 @@ func Error(err error) string { return Text(err.Error()) }
 // Text returns the text as one line of at most 2,000 printable characters.
 func Text(text string) string { return Escape(strings.Join(strings.Fields(text), " "), 2000) }
 
-// The runes that [Line] keeps from the start and from the end of a longer text.
+// [Line] keeps a text of up to maxLine runes whole. A longer one cannot be pasted anyway, so it keeps
+// only lineHead runes from its start and lineTail from its end.
 const (
-	lineHead = 31 << 10
-	lineTail = 1 << 10
+	maxLine  = 32 << 10
+	lineHead = 800
+	lineTail = 200
 )
 
 // Line returns the text with what cannot be printed escaped, including line breaks. Of an extremely
 // long text it leaves out the middle, because a reproduce command ends with its seed.
 func Line(text string) string {
-	if utf8.RuneCountInString(text) <= lineHead+lineTail {
+	if utf8.RuneCountInString(text) <= maxLine {
 		return Escape(text, len(text))
 	}
 	tail := len(text)

@@ -8,7 +8,7 @@ import (
 
 func TestLineKeepsTheEndOfALongText(t *testing.T) {
 	line := Line("run " + strings.Repeat("é", 100_000) + " --seed 7")
-	if !strings.HasPrefix(line, "run é") || !strings.Contains(line, "é…é") || !strings.HasSuffix(line, "é --seed 7") || len(line) > 70_000 {
+	if !strings.HasPrefix(line, "run é") || !strings.Contains(line, "é…é") || !strings.HasSuffix(line, "é --seed 7") || len(line) > 2100 {
 		t.Errorf("got %d bytes that end with %q", len(line), line[len(line)-20:])
 	}
 }
