@@ -73,7 +73,7 @@ func (r *run) final(ctx context.Context) {
 func unsettled(round settle.Result) string {
 	switch {
 	case round.Missing:
-		return "acknowledged updates were missing"
+		return "some reads lacked acknowledged updates"
 	case round.Disagree:
 		return "nodes disagreed"
 	}

@@ -112,7 +112,7 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 	if keep = !p.conclude(); keep {
 		document.Logs = filepath.Join(dir, history.LogsDir)
 		result.reason = fmt.Sprintf("found %s with %s", reports.Counted(len(document.Problems), "problem"), target)
-		oneline.Fprintf(out, "\nlogs           %s\n", document.Logs)
+		oneline.Fprintf(out, "\nnode logs      %s\n", document.Logs)
 		return ErrNotAsClaimed
 	}
 	try := []string{f.of.Name, "run", name, "--nodes", strconv.Itoa(f.nodes), "--workload", p.working()[0]}
