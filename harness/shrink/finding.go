@@ -120,8 +120,9 @@ type Size struct {
 	Nodes      int `json:"nodes"`
 }
 
-// SizeOf returns the size of a run. Retries of a final operation are not counted.
+// SizeOf returns the size of a run. Retries and repetitions of a final operation are not counted.
 func SizeOf(run *history.Run) Size {
+	run, _ = withoutSettling(run, nil)
 	size := Size{Faults: len(faults(run)), Nodes: len(run.Manifest.Nodes)}
 	for _, issued := range run.Issued() {
 		size.Operations += len(issued)

@@ -53,6 +53,7 @@ type Search struct {
 // Without a deadline, it returns when no candidate succeeds under Seeds variants.
 func (s Search) Run(ctx context.Context, run *history.Run, violations []anomaly.Violation) *history.Run {
 	s.Seeds = max(s.Seeds, 1)
+	run, violations = withoutSettling(run, violations)
 	search := &search{Search: s, ctx: ctx, failed: map[[sha256.Size]byte]bool{}}
 	_, search.persistent = ctx.Deadline()
 	if !search.begin(planned(run), violations) {
