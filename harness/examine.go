@@ -236,7 +236,7 @@ type visit struct {
 	node    cluster.Node
 	process int
 	server  cluster.Node // where the client is open, if it has moved on from node
-	session *session // nil if no client is open
+	session *session     // nil if no client is open
 }
 
 // carryOut carries out the operation, and again within its patience if that can do no harm.

@@ -8,8 +8,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// roamEvery is how long a roaming client stays on a leader during a fault.
-const roamEvery = 500 * time.Millisecond
+const (
+	// roamEvery is how long a roaming client stays on a leader during a fault.
+	roamEvery = 500 * time.Millisecond
+	// firstPatience is how many operations in a row may time out unsent before a client moves on.
+	firstPatience = 4
+)
 
 // A habit is how a client of a system in which only the leader serves chooses its node. All clients
 // leave a node that has not served them. They differ in when they leave a leader.
@@ -32,24 +36,32 @@ type leaderSearch struct {
 	habit   habit
 	arrived time.Duration // when the node first served the client; zero if it has not
 	led     bool          // whether the node has acknowledged one of its updates
+	// unsent counts the consecutive operations that timed out before anything was sent. The client may
+	// still be starting, and a move would start it again, so each such move doubles the patience.
+	unsent int
 }
 
 // leaves takes note of an operation, and reports whether the client should move.
 func (s *leaderSearch) leaves(o *history.Operation, meaning history.Meaning, timeout time.Duration, faulty bool) (leaves bool) {
-	switch refused := o.Complete-o.Invoke < timeout*4/5; {
+	refused, unsent := o.Complete-o.Invoke < timeout*4/5, s.unsent
+	s.unsent = 0
+	switch {
 	case o.Kind == history.Use: // which goes to no node
 	case o.Answered():
 		if s.led = s.led || meaning.Updates; s.arrived == 0 {
 			s.arrived = o.Complete
 		}
-		leaves = s.habit == roaming && faulty && o.Complete-s.arrived >= roamEvery
+		leaves = s.habit == roaming && faulty && o.Complete-s.arrived >= roamEvery && o.Kind != history.Acquire // it must release the lock first
 	case s.habit == staying && s.led && faulty:
 		leaves = refused && meaning.Observes()
+	case o.Outcome == history.Fail && !refused:
+		s.unsent = unsent + 1
+		leaves = s.unsent >= firstPatience && s.unsent&(s.unsent-1) == 0
 	default:
 		leaves = true
 	}
 	if leaves {
-		*s = leaderSearch{habit: s.habit}
+		*s = leaderSearch{habit: s.habit, unsent: s.unsent}
 	}
 	return leaves
 }
@@ -57,12 +69,23 @@ func (s *leaderSearch) leaves(o *history.Operation, meaning history.Meaning, tim
 // seekLeader moves the seat to the next node if its last operation calls for that.
 func (s *seat) seekLeader(last *history.Operation) {
 	r := s.trial
+	s.closeFormer()
 	if !r.Target.LeaderOnly || !s.search.leaves(last, r.kinds().OfOperation(last), r.load.calibration.Timeout(), r.load.situation.faulty()) {
 		return
 	}
 	nodes := r.serving()
 	if next := nodes[(slices.Index(nodes, s.worker.Node)+1)%len(nodes)]; next != s.worker.Node {
+		s.former, s.session = s.session, nil
 		s.sit(next)
+	}
+}
+
+// closeFormer closes the client of the node that the seat has left. That is put off until the next
+// operation is over, because clients may share connections or processes that end with the last one.
+func (s *seat) closeFormer() {
+	if former := s.former; former != nil {
+		s.former = nil
+		s.hung.Go(func() { _ = s.trial.shut(former.client) })
 	}
 }
 

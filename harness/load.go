@@ -154,6 +154,7 @@ func (l *load) wait(ctx context.Context, length time.Duration, operations int) b
 func (l *load) close() error {
 	for _, seat := range l.seats {
 		seat.leave()
+		seat.closeFormer()
 	}
 	home := make(chan struct{})
 	go func() { l.hung.Wait(); close(home) }()

@@ -41,6 +41,7 @@ type seat struct {
 	session  *session     // its client; nil if none is open
 	previous *history.Operation
 	search   leaderSearch // used if only the leader serves
+	former   *session     // at the node that the search has just left
 
 	counts *counts
 	lately services
