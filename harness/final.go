@@ -15,6 +15,8 @@ const (
 	defaultSettleTimeout = 10 * time.Second
 	// maxSettleTimeouts limits the whole wait for a system that keeps making progress, in settle timeouts.
 	maxSettleTimeouts = 30
+	// maxFailedRounds is how many rounds may be incomplete once the settle timeout has passed.
+	maxFailedRounds = 3
 	// minSettlePause is the shortest pause between two rounds of final reads.
 	minSettlePause = 100 * time.Millisecond
 )
@@ -22,51 +24,70 @@ const (
 func (t *Trial) settleTimeout() time.Duration { return cmp.Or(t.Timeouts.Settle, defaultSettleTimeout) }
 
 // final issues the final operations, and repeats them while acknowledged updates are missing or nodes
-// disagree. The last complete round is the final phase, and earlier ones form the settling phase. Both
+// disagree. The last round is the final phase, and what came before it is the settling phase. Both
 // phases are therefore recorded afterwards. A trial that must stop before the system has settled or
 // stopped making progress has no final phase, so that nothing is taken for lost.
 func (r *run) final(ctx context.Context) {
 	stopped := r.recorder.Now()
 	r.load.situation.note(history.Event{Type: history.PhaseBegins, Phase: history.Final}, stopped)
-	last, timedOut := r.finalRound(ctx)
+	first, timedOut := r.finalRound(ctx, true)
+	final := history.Event{Type: history.PhaseBegins, Phase: history.Final, Time: stopped}
 	settling := history.Event{Type: history.PhaseBegins, Phase: history.Settling, Time: stopped}
-	final, began, progressed := stopped, stopped, stopped
-	timeout := r.settleTimeout()
-	for announced := false; unsettled(last) != "" && last.Repeatable && !timedOut && began-progressed < timeout && ctx.Err() == nil; {
-		now := r.recorder.Now()
-		// The pause grows with the wait, and the last round begins when the timeout has passed.
-		pause := min(max(now-progressed, (now-stopped)/8, minSettlePause), timeout/4, progressed+timeout-now)
-		if settling.Reason = r.cannotSettle(now-stopped, pause); settling.Reason != "" {
-			break
-		}
-		if !announced && now+pause-stopped > progressEvery {
-			announced = true
-			r.tell("%s; repeating the final reads until that has not improved for %v …", unsettled(last), timeout)
-		}
-		r.load.situation.note(settling, now)
-		if !sleep(ctx, max(pause, time.Millisecond)) {
-			break
-		}
-		began = r.recorder.Now()
-		var round settle.Result
-		if round, timedOut = r.finalRound(ctx); round.Improved {
-			progressed = r.recorder.Now()
-		}
-		if round.Complete && !timedOut {
-			last, final = round, began
-		} else if timedOut {
-			settling.Reason = "the final reads timed out"
-		}
+	repeats := unsettled(first) != "" && first.Repeatable && !timedOut
+	if repeats {
+		r.load.situation.note(settling, stopped)
+		final.Time, settling.Detail, settling.Reason = r.repeatFinalReads(ctx, stopped, first)
 	}
 	if ctx.Err() != nil {
 		return
 	}
-	if settling.Detail = unsettled(last); final > stopped || settling.Reason != "" {
+	if repeats {
 		r.note(settling)
 	}
 	if r.phase = history.Final; settling.Reason == "" {
-		r.note(history.Event{Type: history.PhaseBegins, Phase: history.Final, Time: final})
+		r.note(final)
 	}
+}
+
+// repeatFinalReads returns when the last round began and what it found amiss, or why it had to stop
+// early. Rounds that only watch for progress stay out of the history, where they would count the same
+// stale reads many times. Those that drain queues cannot.
+func (r *run) repeatFinalReads(ctx context.Context, stopped time.Duration, last settle.Result) (final time.Duration, amiss, cut string) {
+	timeout, progressed, amiss := r.settleTimeout(), stopped, unsettled(last)
+	for announced, failures := false, 0; failures < maxFailedRounds; {
+		now := r.recorder.Now()
+		// The pause grows with the wait, and a round begins when the timeout has passed.
+		pause := min(max(now-progressed, (now-stopped)/8, minSettlePause), timeout/4, progressed+timeout-now)
+		if unsettled(last) == "" && last.Complete { // the next round only has to confirm it
+			pause = 0
+		}
+		if cut := r.cannotSettle(now-stopped, pause); cut != "" {
+			return 0, amiss, cut
+		}
+		if !announced && now+pause-stopped > progressEvery {
+			announced = true
+			r.tell("%s; repeating the final reads until that has not improved for %v …", amiss, timeout)
+		}
+		if !sleep(ctx, max(pause, time.Millisecond)) {
+			break
+		}
+		began := r.recorder.Now()
+		due := began >= progressed+timeout
+		recorded := due || unsettled(last) == "" || last.Drains
+		round, timedOut := r.finalRound(ctx, recorded)
+		if round.Improved {
+			progressed = r.recorder.Now()
+		}
+		switch last, amiss = round, cmp.Or(unsettled(round), amiss); {
+		case timedOut:
+			failures = maxFailedRounds
+		case !round.Complete && due:
+			failures++
+		case round.Complete && recorded && (unsettled(round) == "" || due && !round.Improved):
+			return began, unsettled(round), ""
+		}
+	}
+	return 0, amiss, "the repeated reads failed"
 }
 
 // unsettled describes what a round found amiss. It is empty if the system has settled.
@@ -94,11 +115,12 @@ func (r *run) cannotSettle(waited, pause time.Duration) string {
 	return ""
 }
 
-// finalRound issues every worker's final operations once.
-func (r *run) finalRound(ctx context.Context) (round settle.Result, timedOut bool) {
+// finalRound issues every worker's final operations once, and adds them to the history if recorded is set.
+func (r *run) finalRound(ctx context.Context, recorded bool) (round settle.Result, timedOut bool) {
 	ctx, cancel := context.WithTimeout(ctx, r.atMost(r.finalTimeout(), closeReserve+checkReserve))
 	defer cancel()
 	r.load.settling.Begin()
+	r.load.unrecorded.Store(!recorded)
 	known := func(worker Worker) Generator { return without(r.Target.Lacks, r.Workload.Final(worker)) }
 	r.load.run(ctx, known, r.finalTries(), max(finalPatience, 2*r.Timeout))
 	if timedOut = errors.Is(context.Cause(ctx), context.DeadlineExceeded); timedOut {

@@ -302,3 +302,36 @@ type finalAdd struct{ workloads.Set }
 func (finalAdd) Final(worker harness.Worker) harness.Generator {
 	return harness.Each([]history.Operation{{Kind: history.Add, Input: history.Ints(int64(-1 - worker.Index))}, {Kind: history.ReadAll}})
 }
+
+// Reads that only watch for progress would multiply the count of stale reads.
+func TestOnlyTheFirstAndTheLastRoundAreRecorded(t *testing.T) {
+	recorded, _ := runLate(t, workloads.Set{}, dropsTheLastSecond, nil)
+	reads := slices.DeleteFunc(recorded.History.Operations, func(o history.Operation) bool { return o.Invoke <= recorded.PhaseBegins(history.Settling) })
+	if want := 2 * recorded.Manifest.Concurrency; len(reads) != want {
+		t.Errorf("%d final reads are in the history, want %d", len(reads), want)
+	}
+}
+
+// A failingLater client stops answering reads one second after the load.
+type failingLater struct{ lateClient }
+
+func (c failingLater) Elements(ctx context.Context) ([]int64, error) {
+	if time.Since(c.began) > lateLoad+time.Second {
+		return nil, errReset
+	}
+	return c.lateClient.Elements(ctx)
+}
+
+func TestFailedRoundsProveNoLoss(t *testing.T) {
+	recorded, result := runLate(t, workloads.Set{}, delayed(5*time.Second), func(trial *harness.Trial) {
+		open := trial.Target.Open
+		trial.Target.Claim.Expect = []string{"stale read"}
+		trial.Target.Open = func(ctx context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
+			client, err := open(ctx, c, node)
+			return failingLater{client.(lateClient)}, err
+		}
+	})
+	if hasLoss(result) || result.AsClaimed != checker.Undecided || !strings.Contains(result.Why(), "the repeated reads failed") {
+		t.Error(harness.Summary(recorded, result))
+	}
+}

@@ -22,6 +22,7 @@ type load struct {
 	situation   situation
 	calibration *pacing.Calibration
 	settling    *settle.Tracker
+	unrecorded  atomic.Bool   // whether operations stay out of the history; it changes only between rounds
 	withheld    atomic.Uint64 // the bits of the share of the rate that is not offered for now
 	hung        sync.WaitGroup
 	phased      [][]*barrier // behind each of the phases of the plans that have some

@@ -242,7 +242,11 @@ func (c *call) carryOut() bool {
 	defer cancel()
 	c.operation = c.round.operation
 	c.operation.Process, c.operation.Node = s.process, s.worker.Node
-	s.lane.Invoke(&c.operation)
+	if s.worker.load.unrecorded.Load() {
+		c.operation.Invoke = s.trial.recorder.Now()
+	} else {
+		s.lane.Invoke(&c.operation)
+	}
 	s.lately.open.Store(true)
 	session, asked := s.session, c.operation // which may soon be another goroutine's
 	asked.Key = s.trial.keyPrefix + asked.Key
@@ -349,7 +353,11 @@ func outcome(err error) history.Outcome {
 // complete records the end of an operation. An info retires the process: its
 // last operation stays open for ever, so it can never call again.
 func (s *seat) complete(operation *history.Operation) {
-	s.lane.Complete(operation)
+	if s.worker.load.unrecorded.Load() {
+		operation.Complete = s.trial.recorder.Now()
+	} else {
+		s.lane.Complete(operation)
+	}
 	s.lately.open.Store(false)
 	s.lately.note(operation, s.trial.kinds())
 	if err := s.trial.unparsed.add(operation); err != nil {

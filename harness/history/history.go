@@ -198,7 +198,7 @@ const (
 	Quiet    Phase = "quiet"    // clients, no faults
 	Faults   Phase = "faults"   // clients and faults
 	Recovery Phase = "recovery" // everything is healed, clients go on
-	// Settling holds the rounds of final reads that were repeated, because updates were missing or
+	// Settling begins with a first round of final reads in which updates were missing or
 	// nodes disagreed. Its event's Detail is what was still amiss in the last round, if anything. Its
 	// Reason is set if the harness had to stop repeating early, and then no final phase follows.
 	Settling Phase = "settling"

@@ -18,6 +18,8 @@ type Result struct {
 	Complete bool
 	// Repeatable means that the round only read, or drained queues.
 	Repeatable bool
+	// Drains means that it took elements from queues, or tried to.
+	Drains bool
 }
 
 // A question is a read to which all nodes should give the same answer.
@@ -50,6 +52,7 @@ type progress struct {
 type round struct {
 	answers map[reader]*answer
 	drained map[string]bool // queues
+	drains  bool            // it has dequeues, whatever their outcome
 	once    bool            // it must not be repeated
 }
 
@@ -114,7 +117,7 @@ func (t *Tracker) End() Result {
 	defer t.mu.Unlock()
 	r := t.round
 	t.round = nil
-	result := Result{Repeatable: !r.once, Complete: true}
+	result := Result{Repeatable: !r.once, Complete: true, Drains: r.drains}
 	different := map[question]map[uint64]bool{}
 	for who, a := range r.answers {
 		if different[who.question] == nil {

@@ -38,8 +38,8 @@ func (t *Tracker) Observe(worker int, o *history.Operation) {
 	_, custom := t.kinds[o.Kind]
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.round != nil && !repeatable(o.Kind, meaning) {
-		t.round.once = true
+	if r := t.round; r != nil {
+		r.once, r.drains = r.once || !repeatable(o.Kind, meaning), r.drains || o.Kind == history.Dequeue
 	}
 	switch {
 	case o.Outcome == history.Fail:
