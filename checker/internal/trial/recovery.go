@@ -33,7 +33,7 @@ func noRecovery(run *history.Run) []anomaly.Violation {
 	}
 	var what string
 	failing := updates // of which an error is quoted
-	if reads.none() && (!updates.none() || reads.at > updates.at) {
+	if reads.none() && (!updates.none() || reads.example != "") {
 		failing = reads
 	}
 	switch {
