@@ -209,7 +209,8 @@ type Target struct {
 	// a fault may find the nodes of two minds: "prepared". Hunts have faults wait for them.
 	Moments []*regexp.Regexp
 	// Elected is of the line by which a node logs that it leads from then on, if there is one;
-	// its group, if it has one, is the term, as Go writes numbers. Reports show who led when.
+	// its group, if it has one, is the term, as Go writes numbers. Reports show who led when. In a system
+	// with several shards, a further group named "shard" captures the one that the node leads.
 	Elected *regexp.Regexp
 	// LogFiles are further logs, as patterns of path.Match within Place.Data, such as
 	// "log/*.txt"; what a node writes to stdout and stderr is always read.

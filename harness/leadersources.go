@@ -63,10 +63,10 @@ func (r *run) listClaims(ctx context.Context) (claims []pacing.Leadership, err e
 func (r *run) observedLeaders(ctx context.Context) (query *leaderQuery, release func()) {
 	if r.Target.Elected != nil && !r.isShared() {
 		logged := &loggedLeader{elected: r.Target.Elected, nodes: r.cluster.Nodes, logs: logsIn(r.files).NewReader()}
-		return newLeaderQuery(r.Trial, func(ctx context.Context, _ bool, done func()) (leaderAnswer, error) {
+		return newLeaderQuery(r.Trial, func(_ context.Context, _ bool, done func()) (leaderAnswer, error) {
 			defer done()
-			leader, err := logged.leader(ctx)
-			return leaderAnswer{claims: []pacing.Leadership{{Node: leader}}}, err
+			claims, err := logged.leaders()
+			return leaderAnswer{claims: claims}, err
 		}), logged.close
 	}
 	if r.sampler == nil || len(r.needs()) == 0 {

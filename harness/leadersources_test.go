@@ -148,3 +148,17 @@ func TestServedByIsRecorded(t *testing.T) {
 		t.Errorf("%d operations on the minority side and %d on the majority side", s.Minority.Operations, s.Majority.Operations)
 	}
 }
+
+// However the faults overlap, a correct system with a slow failover gets a verdict.
+func TestOverlappingFaultsReachAFailover(t *testing.T) {
+	for seed := range uint64(25) {
+		recorded, result := runPrimary(t, &primarySystem{detection: 6 * time.Second}, func(trial *harness.Trial) {
+			schedule := nemesis.Combine(nemesis.Kills(), nemesis.Partitions())
+			schedule.Overlap = true
+			trial.Nodes, trial.Nemesis, trial.Seed = 5, schedule, seed+1
+		})
+		if result.AsClaimed != checker.AsClaimed {
+			t.Errorf("seed %d: %s", seed+1, harness.Summary(recorded, result))
+		}
+	}
+}

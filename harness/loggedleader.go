@@ -1,39 +1,46 @@
 package harness
 
 import (
-	"context"
 	"errors"
 	"regexp"
+	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/internal/logwatch"
+	"github.com/rashomon-io/rashomon/internal/pacing"
 )
+
+// shardGroup is the name of the group in Target.Elected that captures the shard.
+const shardGroup = "shard"
 
 // A loggedLeader finds the leader of a target that has Elected but no Leader.
 type loggedLeader struct {
 	elected *regexp.Regexp
 	nodes   func() []cluster.Node
 
-	mu     sync.Mutex
-	logs   *logwatch.Reader
-	winner cluster.Node
-	term   uint64 // zero if the lines have no term
+	mu      sync.Mutex
+	logs    *logwatch.Reader
+	winners []pacing.Leadership // one for each shard
 }
 
-// leader implements Stage.Leader. It returns the node that has logged the highest term. Without
-// terms, it returns a node that has logged an election since the last call, or else the same node.
-func (l *loggedLeader) leader(context.Context) (cluster.Node, error) {
+// maxLoggedShards limits the shards whose leaders are remembered.
+const maxLoggedShards = 1000
+
+// leaders returns the node that has logged the highest term of each shard. Without terms, that is a
+// node that has logged an election since the last call, or else the same node.
+func (l *loggedLeader) leaders() ([]pacing.Leadership, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, node := range l.nodes() {
 		l.logs.Read(node, l.observe)
 	}
-	if l.winner == "" {
-		return "", errors.New("no node has logged a line that matches the target's Elected")
+	if len(l.winners) == 0 {
+		return nil, errors.New("no node has logged a line that matches the target's Elected")
 	}
-	return l.winner, nil
+	return slices.Clone(l.winners), nil
 }
 
 func (l *loggedLeader) observe(node cluster.Node, line string) {
@@ -41,12 +48,19 @@ func (l *loggedLeader) observe(node cluster.Node, line string) {
 	if found == nil {
 		return
 	}
-	var term uint64
-	if len(found) > 1 {
-		term, _ = strconv.ParseUint(found[1], 0, 64) // a group that is no number counts as no term
+	claim, shard := pacing.Leadership{Node: node}, l.elected.SubexpIndex(shardGroup)
+	if shard > 0 {
+		claim.Shard = strings.Clone(found[shard])
+		found = slices.Delete(found, shard, shard+1)
 	}
-	if term >= l.term {
-		l.winner, l.term = node, term
+	if len(found) > 1 {
+		claim.Term, _ = strconv.ParseUint(found[1], 0, 64) // a group that is no number counts as no term
+	}
+	i := slices.IndexFunc(l.winners, func(winner pacing.Leadership) bool { return winner.Shard == claim.Shard })
+	if i < 0 && len(l.winners) < maxLoggedShards {
+		l.winners = append(l.winners, claim)
+	} else if i >= 0 && claim.Term >= l.winners[i].Term {
+		l.winners[i] = claim
 	}
 }
 

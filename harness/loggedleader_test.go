@@ -21,6 +21,10 @@ func TestLoggedLeader(t *testing.T) {
 			{"n1", "leads term 1", "n2"},
 			{"n1", "0\n", "n1"},
 		},
+		`leads (?P<shard>\w+) in term (\d+)`: {
+			{"n1", "leads a in term 7\nleads b in term 1\n", "n1a n1b"},
+			{"n2", "leads b in term 2\nleads a in term 6\n", "n1a n2b"},
+		},
 		`leads`: {
 			{"n3", "leads\n", "n3"},
 			{"n1", "leads\n", "n1"},
@@ -40,7 +44,12 @@ func TestLoggedLeader(t *testing.T) {
 			if err := os.WriteFile(path, []byte(written[s.node]), 0o644); err != nil {
 				t.Fatal(err)
 			}
-			if got, err := logged.leader(t.Context()); got != s.want || (err != nil) != (s.want == "") {
+			claims, err := logged.leaders()
+			var nodes []string
+			for _, claim := range claims {
+				nodes = append(nodes, claim.Node+claim.Shard)
+			}
+			if got := strings.Join(nodes, " "); got != s.want || (err != nil) != (s.want == "") {
 				t.Errorf("%s, step %d: got %q, %v; want %q", pattern, i, got, err, s.want)
 			}
 		}

@@ -49,6 +49,9 @@ func (r *run) phases(ctx, clean context.Context) error {
 		}
 		for left := r.Duration; left > 0 && r.load.wait(clean, max(left, time.Millisecond), r.Operations); {
 			left = began + r.Duration + r.extension() - r.recorder.Now()
+			if r.pacer.Load().Unfinished() { // its heal may be planned for the very end
+				left = min(left+time.Second, time.Second/10)
+			}
 		}
 		r.loadEnded = r.load.finished() || r.Operations > 0 && r.load.counts.all() >= int64(r.Operations)
 	}

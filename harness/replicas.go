@@ -69,7 +69,7 @@ func (r *run) readLog(ctx context.Context, node cluster.Node) (steps []history.S
 
 // won returns the terms that the node has won, as far as only its output tells.
 func (r *run) won(node cluster.Node, told []history.Step) (steps []history.Step, err error) {
-	if r.Target.Elected == nil || slices.ContainsFunc(told, func(s history.Step) bool { return s.Type == history.Led }) {
+	if r.Target.Elected == nil || r.Target.Elected.SubexpIndex(shardGroup) > 0 || slices.ContainsFunc(told, func(s history.Step) bool { return s.Type == history.Led }) {
 		return nil, nil
 	}
 	err = logsIn(r.files).Scan(node, func(line []byte) {

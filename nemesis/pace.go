@@ -8,12 +8,13 @@ import (
 )
 
 // pace lets the stage postpone the step, and reports whether to carry it out. The stage does not see
-// faults whose functions are still running, so it is not consulted while there are any.
+// faults whose functions are still running, so it is not consulted while there are any, except that
+// it may hold a fault during a change of members.
 func (p *player) pace(ctx context.Context, s *step) bool {
 	if !p.paced {
 		return true
 	}
-	if len(p.busy) == 0 {
+	if len(p.busy) == 0 || s.heal && len(p.busy) == 1 && p.changing {
 		next := history.Event{Type: history.Inject, Fault: s.fault.number, Family: s.fault.family.Name, Own: s.fault.family.own(), Planned: s.at + p.postponed}
 		if s.heal {
 			next.Type = history.Heal
@@ -55,7 +56,7 @@ func (p *player) anotherCutFollows(current step) bool {
 		f, order := s.fault, p.present(s.fault.order)
 		if len(active) == 1 && f.family.Cuts && f.shape.Leader && len(order) >= max(1, f.shape.AtLeast) {
 			f.hit = f.shape.Choose(order)
-			if cut := f.event(history.Inject); pacing.Survivable(cut, members) && !pacing.IsOneWay(cut) {
+			if cut := f.event(history.Inject); pacing.Survivable(members, cut) && !pacing.IsOneWay(cut) {
 				return true
 			}
 		}

@@ -22,8 +22,10 @@ const (
 
 // A disruption is an active fault that takes nodes away or cuts them off.
 type disruption struct {
-	fault    history.Event
-	injected time.Duration
+	fault      history.Event
+	injected   time.Duration
+	members    int  // of the cluster
+	considered bool // for a hold
 	// survivable means that at least half of the nodes are unaffected, so a failover is possible.
 	survivable bool
 	leaders    []Leadership // before the fault
@@ -35,7 +37,7 @@ type disruption struct {
 	elected   time.Duration // when it was first seen
 	tried     time.Duration // when an update through an unaffected node last failed
 
-	// These follow any other fault.
+	// These follow any other fault, and the keys of a system with several shards.
 	streaks map[streakKey]*streak
 	resumed time.Duration // when the last outage ended; zero if another one has continued since
 
@@ -73,9 +75,18 @@ func IsOneWay(fault history.Event) bool {
 	return slices.ContainsFunc(links, func(link history.Link) bool { return !slices.Contains(links, link.Opposite()) })
 }
 
-// Survivable reports whether a fault leaves at least half of the members unaffected.
-func Survivable(fault history.Event, members int) bool {
-	return len(fault.Nodes) > 0 && 2*len(fault.Nodes) <= members
+// Survivable reports whether the faults together leave at least half of the members unaffected.
+func Survivable(members int, faults ...history.Event) bool {
+	victims := map[cluster.Node]bool{}
+	for _, fault := range faults {
+		if len(fault.Nodes) == 0 { // a partition without a smaller side
+			return false
+		}
+		for _, node := range fault.Nodes {
+			victims[node] = true
+		}
+	}
+	return 2*len(victims) <= members
 }
 
 // Injected takes note of a fault in a cluster of the given size. It reports whether the harness
@@ -86,7 +97,7 @@ func (p *Pacer) Injected(now time.Duration, fault history.Event, members int) (q
 	if !Disrupts(fault) {
 		return false
 	}
-	d := &disruption{fault: fault, injected: now, unchanged: now, streaks: map[streakKey]*streak{}, survivable: Survivable(fault, members)}
+	d := &disruption{fault: fault, injected: now, unchanged: now, streaks: map[streakKey]*streak{}, members: members, survivable: Survivable(members, fault)}
 	p.active = append(p.active, d)
 	p.injected[fault.Family]++
 	if !d.survivable {
@@ -178,19 +189,28 @@ func (p *Pacer) Completed(o *history.Operation) (failovers []history.Event) {
 			continue
 		}
 		deposed := slices.Contains(d.fault.Nodes, o.ServedBy)
+		if d.hitsLeader && len(d.leaders) > 1 && updates {
+			d.extend(streakKey{key: o.Key, updates: true}, o, deposed || !o.Answered())
+		}
 		switch {
 		case !d.hitsLeader:
 			if p.endsOutage(d, o, updates, deposed) {
 				d.failedOver = o.Complete
 				failovers = append(failovers, history.Event{Type: history.Failover, Fault: d.fault.Fault, Took: o.Complete - d.resumed})
 			}
-		case counts && !deposed && d.successor != "" && o.Invoke >= d.elected:
+		case counts && !deposed && d.successor != "" && o.Invoke >= d.elected && !p.shardFails(o.Complete, d):
 			d.failedOver = o.Complete
 		case deposed || o.Outcome != history.OK && (updates || !p.updates):
 			d.tried = o.Complete
 		}
 	}
 	return failovers
+}
+
+// shardFails reports whether the updates of some key still fail soon after an election, so that an
+// acknowledgement may come from another shard than the new leader's.
+func (p *Pacer) shardFails(now time.Duration, d *disruption) bool {
+	return now < d.elected+max(minHold, d.elected-d.injected) && p.failing(now, d)
 }
 
 // endsOutage adds an operation to the streaks, and reports whether an outage is now over for good.
@@ -236,11 +256,15 @@ func (d *disruption) extend(key streakKey, o *history.Operation, failed bool) {
 
 // inOutage reports whether operations through the unaffected nodes keep failing, or did until just now.
 func (p *Pacer) inOutage(now time.Duration, d *disruption) bool {
-	recent := now - max(time.Second, 2*p.config.Timeout)
+	return d.resumed > 0 || p.failing(now, d)
+}
+
+func (p *Pacer) failing(now time.Duration, d *disruption) bool {
+	recent := now - time.Duration(float64(max(time.Second, 2*p.config.Timeout))/p.load) // failures are rarer at a lower load
 	for _, s := range d.streaks {
 		if s.isOutage(now) && s.last > recent {
 			return true
 		}
 	}
-	return d.resumed > 0
+	return false
 }

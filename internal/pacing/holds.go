@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
 )
 
 const (
@@ -69,14 +71,33 @@ func (p *Pacer) learn(d *disruption) {
 	p.cutFailedOver = p.cutFailedOver || d.fault.Of().Cuts && !class.oneWay && (d.hitsLeader || !p.config.HasLeader)
 }
 
+// untested reports whether a fault has removed a leader, and no fault of its family has lasted until a
+// failover or the limit.
+func (p *Pacer) untested(d *disruption) bool { return d.hitsLeader && !p.tested[d.fault.Family] }
+
+// holdable returns the fault to consider for a hold, or nil. Where faults overlap, that is only one of
+// an untested family, and only if they together leave enough nodes for a failover.
+func (p *Pacer) holdable() *disruption {
+	var faults []history.Event
+	for _, d := range p.active {
+		faults = append(faults, d.fault)
+	}
+	for _, d := range p.active {
+		if !d.considered && (len(p.active) == 1 || p.untested(d)) && Survivable(d.members, faults...) {
+			return d
+		}
+	}
+	return nil
+}
+
 // hold returns the wait that keeps the active fault in place until the system has failed over, or nil
-// if the fault should stay short. Only a fault that is active alone is held, and only once.
+// if the fault should stay short. No fault is held twice.
 func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
-	if p.config.NoFailover || len(p.active) != 1 || !p.active[0].survivable || p.active[0].fault.Fault == p.lastHeld {
+	d := p.holdable()
+	if p.config.NoFailover || d == nil {
 		return nil
 	}
-	d := p.active[0]
-	p.lastHeld = d.fault.Fault
+	d.considered = true
 	class, outage := d.class(), p.inOutage(now, d)
 	blind := d.fault.NoLeader && d.fault.Of().Cuts // it may have hit a leader that goes on serving
 	reference, known := p.slowest[class]

@@ -29,12 +29,19 @@ func Current(claims []Leadership) []Leadership {
 // leaders is what the system has said about who leads.
 type leaders struct {
 	last     []Leadership // the last answer
+	named    []Leadership // the last answer that named shards
 	unnamed  int          // the number of claims without a shard in the first answer
 	complete []Leadership // the last answer with at least that many
 }
 
 func (l *leaders) update(claims []Leadership) {
 	l.last = Current(claims)
+	switch {
+	case slices.ContainsFunc(l.last, func(claim Leadership) bool { return claim.Shard != "" }):
+		l.named = l.last
+	case len(l.last) == 1 && slices.ContainsFunc(l.named, func(claim Leadership) bool { return claim.Node == l.last[0].Node }):
+		l.last = l.named // the system named a leader, but the query for its shards failed
+	}
 	unnamed := 0
 	for _, claim := range l.last {
 		if claim.Shard == "" {

@@ -70,12 +70,12 @@ type Pacer struct {
 	stalled time.Duration // when the harness last stood still
 
 	experience
-	lastHeld       int           // number of the last fault that was considered for a hold
 	degraded       bool          // a wait for all nodes to serve has reached its limit
 	unserved       time.Duration // the heal after which a wait for service last reached its limit
 	unservedReason string
 
 	adapting bool
+	load     float64 // of the last decision
 	stage    stage
 	current  *wait // nil if the schedule is not waiting
 	waits    []history.Wait
@@ -108,7 +108,7 @@ type wait struct {
 // New returns a pacer for one faults phase.
 func New(config Config) *Pacer {
 	return &Pacer{
-		config: config, waited: map[string]time.Duration{},
+		config: config, load: 1, waited: map[string]time.Duration{},
 		experience: experience{injected: map[string]int{}, slowest: map[faultClass]time.Duration{}, tested: map[string]bool{}, fruitless: map[holdClass]bool{}},
 	}
 }
@@ -137,6 +137,7 @@ func (p *Pacer) Decide(now time.Duration, next history.Event, recovered bool) De
 			done := w.done(now, recovered)
 			if left := w.began + w.limit - now; !done && left > 0 {
 				p.keepWaiting(now, w, left, &decision)
+				p.load = decision.Load
 				return decision
 			}
 			decision.Events = append(decision.Events, p.finish(now, next, done)...)
@@ -149,7 +150,7 @@ func (p *Pacer) Decide(now time.Duration, next history.Event, recovered bool) De
 		case p.stage == awaitingService && p.adapting && next.Type == history.Inject:
 			p.current = p.awaitService(now, next, recovered)
 		case p.stage == proceeding:
-			p.stage = arriving
+			p.stage, p.load = arriving, 1
 			return decision
 		}
 		p.stage++
@@ -265,6 +266,14 @@ func (p *Pacer) add(next history.Event, cause string, length time.Duration) {
 	} else if length > 0 {
 		p.waits = append(p.waits, wait)
 	}
+}
+
+// Unfinished reports whether an active fault has removed a leader and its family has yet to be held.
+// The faults phase should then leave the schedule a moment to ask for that.
+func (p *Pacer) Unfinished() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.adapting && p.config.Extends && !p.config.NoFailover && slices.ContainsFunc(p.active, p.untested)
 }
 
 // Postponed returns by how much the schedule has been postponed so far.

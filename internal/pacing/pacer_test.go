@@ -263,3 +263,31 @@ func TestSuccessor(t *testing.T) {
 		}
 	}
 }
+
+// In a sharded system, the other shards go on acknowledging updates while the new leader cannot.
+func TestHoldWaitsForTheShardThatLostItsLeader(t *testing.T) {
+	const elects, commits = 2 * time.Second, 6 * time.Second
+	p := New(Config{Extends: true, Limit: time.Minute, Timeout: MinTimeout, HasLeader: true})
+	leaders := []Leadership{{"n1", "a", 1}, {"n2", "b", 1}}
+	fault := history.Event{Type: history.Inject, Fault: 1, Family: "kill", Nodes: []string{"n1"}}
+	p.Decide(0, fault, true)
+	p.Leaders(0, 0, leaders)
+	p.Injected(0, fault, 3)
+	now := Poll
+	for fault.Type = history.Heal; p.Decide(now, fault, false).Sleep > 0; now += Poll {
+		if now >= elects {
+			leaders[0] = Leadership{"n2", "a", 2}
+		}
+		p.Leaders(now, now, leaders)
+		for _, key := range []string{"a", "b"} {
+			o := history.Operation{Kind: history.Write, Key: key, Node: "n2", Invoke: now, Complete: now, Outcome: history.OK}
+			if key == "a" && now < commits {
+				o.Outcome = history.Info
+			}
+			p.Completed(&o)
+		}
+	}
+	if now < commits || now > commits+maxLinger {
+		t.Errorf("the fault was healed after %v, want soon after %v", now, commits)
+	}
+}

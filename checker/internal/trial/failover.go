@@ -20,7 +20,7 @@ type removal struct {
 	longest    time.Duration
 	failedOver bool   // during some fault of the family
 	limit      string // why a wait for a failover gave up, if one did
-	alone      bool   // one of the faults was active by itself, so the schedule could have waited
+	possible   bool   // at some step, the active faults left enough nodes for a failover
 }
 
 // withoutFailover returns the families that removed the leader, but never until a failover.
@@ -33,9 +33,9 @@ func withoutFailover(run *history.Run, changes []statistics.LeaderChange) []*rem
 	active := map[int]history.Event{} // faults that take nodes away or cut links
 	removed, members := map[int]bool{}, len(run.Members(0))
 	for _, e := range run.Events {
-		if (e.Type == history.Inject || e.Type == history.Heal) && len(active) == 1 {
+		if (e.Type == history.Inject || e.Type == history.Heal) && survivable(active, members) {
 			for fault := range active {
-				family[fault].alone = family[fault].alone || removed[fault]
+				family[fault].possible = family[fault].possible || removed[fault]
 			}
 		}
 		inject, isActive := active[e.Fault]
@@ -55,9 +55,7 @@ func withoutFailover(run *history.Run, changes []statistics.LeaderChange) []*rem
 			f.failedOver = true
 		case e.Type == history.Waited && e.Detail == history.ForFailover && e.Reason != "":
 			for fault := range active {
-				if removed[fault] {
-					family[fault].limit = e.Reason
-				}
+				family[fault].limit = e.Reason
 			}
 		case e.Type == history.Heal && isActive:
 			delete(active, e.Fault)
@@ -73,6 +71,19 @@ func withoutFailover(run *history.Run, changes []statistics.LeaderChange) []*rem
 		}
 	}
 	return slices.DeleteFunc(all, func(r *removal) bool { return r.failedOver || r.longest == 0 })
+}
+
+// survivable reports whether the faults together leave at least half of the members unaffected.
+func survivable(faults map[int]history.Event, members int) bool {
+	var victims []string
+	for _, fault := range faults {
+		if len(fault.Nodes) == 0 {
+			return false
+		}
+		victims = append(victims, fault.Nodes...)
+	}
+	slices.Sort(victims)
+	return 2*len(slices.Compact(victims)) <= members
 }
 
 func (r *removal) String() string {
@@ -94,7 +105,7 @@ func UntestedFailover(run *history.Run, s statistics.Statistics) string {
 }
 
 func (r *removal) decisive(run *history.Run) bool {
-	return run.Manifest.Derived.Faults && r.alone && r.limit == ""
+	return run.Manifest.Derived.Faults && r.possible && r.limit == ""
 }
 
 // failoverCaveats names the families under which the system never failed over.
