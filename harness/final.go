@@ -12,16 +12,20 @@ import (
 )
 
 const (
-	defaultSettleTimeout = 10 * time.Second
 	// maxSettleTimeouts limits the whole wait for a system that keeps making progress, in settle timeouts.
 	maxSettleTimeouts = 30
+	// cleanRounds is how many rounds in a row must find nothing amiss once one has. Where each read goes
+	// to a random replica, a single round may miss the one that lacks an update.
+	cleanRounds = 4
 	// maxFailedRounds is how many rounds may be incomplete once the settle timeout has passed.
 	maxFailedRounds = 3
 	// minSettlePause is the shortest pause between two rounds of final reads.
 	minSettlePause = 100 * time.Millisecond
 )
 
-func (t *Trial) settleTimeout() time.Duration { return cmp.Or(t.Timeouts.Settle, defaultSettleTimeout) }
+func (t *Trial) settleTimeout() time.Duration {
+	return cmp.Or(t.Timeouts.Settle, settle.DefaultTimeout)
+}
 
 // final issues the final operations, and repeats them while acknowledged updates are missing or nodes
 // disagree. The last round is the final phase, and what came before it is the settling phase. Both
@@ -33,8 +37,10 @@ func (r *run) final(ctx context.Context) {
 	first, timedOut := r.finalRound(ctx, true)
 	final := history.Event{Type: history.PhaseBegins, Phase: history.Final, Time: stopped}
 	settling := history.Event{Type: history.PhaseBegins, Phase: history.Settling, Time: stopped}
-	repeats := unsettled(first) != "" && first.Repeatable && !timedOut
-	if repeats {
+	repeats := unsettled(first) != "" && first.Repeatable
+	if repeats && timedOut {
+		settling.Detail, settling.Reason = unsettled(first), "the first reads timed out"
+	} else if repeats {
 		r.load.situation.note(settling, stopped)
 		final.Time, settling.Detail, settling.Reason = r.repeatFinalReads(ctx, stopped, first)
 	}
@@ -54,14 +60,14 @@ func (r *run) final(ctx context.Context) {
 // stale reads many times. Those that drain queues cannot.
 func (r *run) repeatFinalReads(ctx context.Context, stopped time.Duration, last settle.Result) (final time.Duration, amiss, cut string) {
 	timeout, progressed, amiss := r.settleTimeout(), stopped, unsettled(last)
-	for announced, failures := false, 0; failures < maxFailedRounds; {
+	for announced, failures, clean := false, 0, 0; failures < maxFailedRounds; {
 		now := r.recorder.Now()
 		// The pause grows with the wait, and a round begins when the timeout has passed.
 		pause := min(max(now-progressed, (now-stopped)/8, minSettlePause), timeout/4, progressed+timeout-now)
-		if unsettled(last) == "" && last.Complete { // the next round only has to confirm it
+		if clean > 0 { // the next round only has to confirm it
 			pause = 0
 		}
-		if cut := r.cannotSettle(now-stopped, pause); cut != "" {
+		if cut := r.cannotSettle(progressed-stopped, pause); cut != "" {
 			return 0, amiss, cut
 		}
 		if !announced && now+pause-stopped > progressEvery {
@@ -73,17 +79,20 @@ func (r *run) repeatFinalReads(ctx context.Context, stopped time.Duration, last 
 		}
 		began := r.recorder.Now()
 		due := began >= progressed+timeout
-		recorded := due || unsettled(last) == "" || last.Drains
+		recorded := due && clean == 0 || clean+1 >= cleanRounds || last.Drains
 		round, timedOut := r.finalRound(ctx, recorded)
 		if round.Improved {
 			progressed = r.recorder.Now()
+		}
+		if clean++; unsettled(round) != "" || !round.Complete {
+			clean = 0
 		}
 		switch last, amiss = round, cmp.Or(unsettled(round), amiss); {
 		case timedOut:
 			failures = maxFailedRounds
 		case !round.Complete && due:
 			failures++
-		case round.Complete && recorded && (unsettled(round) == "" || due && !round.Improved):
+		case clean >= cleanRounds, round.Complete && recorded && clean == 0 && due && !round.Improved:
 			return began, unsettled(round), ""
 		}
 	}
@@ -101,9 +110,10 @@ func unsettled(round settle.Result) string {
 	return ""
 }
 
-// cannotSettle returns why there is no time for a pause and another round, or "".
-func (r *run) cannotSettle(waited, pause time.Duration) string {
-	if waited >= maxSettleTimeouts*r.settleTimeout() {
+// cannotSettle returns why there is no time for a pause and another round, or "". The system was
+// last seen to make progress when it had been given the time catchingUp.
+func (r *run) cannotSettle(catchingUp, pause time.Duration) string {
+	if catchingUp >= maxSettleTimeouts*r.settleTimeout() {
 		return fmt.Sprintf("the system was still catching up after %d times %s", maxSettleTimeouts, r.describeTimeout("Settle", r.settleTimeout()))
 	}
 	if r.manifest.Virtual {
@@ -121,6 +131,11 @@ func (r *run) finalRound(ctx context.Context, recorded bool) (round settle.Resul
 	defer cancel()
 	r.load.settling.Begin()
 	r.load.unrecorded.Store(!recorded)
+	for _, seat := range r.load.seats {
+		if seat.worker.Node != seat.home && !r.Target.LeaderOnly { // its node did not answer in the last round
+			seat.sit(seat.home)
+		}
+	}
 	known := func(worker Worker) Generator { return without(r.Target.Lacks, r.Workload.Final(worker)) }
 	r.load.run(ctx, known, r.finalTries(), max(finalPatience, 2*r.Timeout))
 	if timedOut = errors.Is(context.Cause(ctx), context.DeadlineExceeded); timedOut {

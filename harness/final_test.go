@@ -306,7 +306,7 @@ func (finalAdd) Final(worker harness.Worker) harness.Generator {
 // Reads that only watch for progress would multiply the count of stale reads.
 func TestOnlyTheFirstAndTheLastRoundAreRecorded(t *testing.T) {
 	recorded, _ := runLate(t, workloads.Set{}, dropsTheLastSecond, nil)
-	reads := slices.DeleteFunc(recorded.History.Operations, func(o history.Operation) bool { return o.Invoke <= recorded.PhaseBegins(history.Settling) })
+	reads := slices.DeleteFunc(recorded.History.Operations, func(o history.Operation) bool { return o.Invoke < recorded.PhaseBegins(history.Settling) })
 	if want := 2 * recorded.Manifest.Concurrency; len(reads) != want {
 		t.Errorf("%d final reads are in the history, want %d", len(reads), want)
 	}
@@ -333,5 +333,37 @@ func TestFailedRoundsProveNoLoss(t *testing.T) {
 	})
 	if hasLoss(result) || result.AsClaimed != checker.Undecided || !strings.Contains(result.Why(), "the repeated reads failed") {
 		t.Error(harness.Summary(recorded, result))
+	}
+}
+
+// A replica that has lost updates must not pass because one round of reads happened to miss it.
+func TestOneCleanRoundIsNotEnough(t *testing.T) {
+	var began time.Time
+	recorded, result := runLate(t, workloads.Set{}, func(node cluster.Node, written time.Duration) time.Duration {
+		since := time.Since(began) - lateLoad
+		if lucky := since > time.Second/20 && since < time.Second/8; node != "n1" || lucky && (since/time.Millisecond)%100 < 5 {
+			return written
+		}
+		return dropsTheLastSecond(node, written)
+	}, func(trial *harness.Trial) { began = time.Now() })
+	if result.Statistics.Settling >= 0 {
+		t.Error(harness.Summary(recorded, result))
+	}
+}
+
+func TestShortSettleTimeoutStillFindsALoss(t *testing.T) {
+	recorded, result := runLate(t, workloads.Set{}, dropsTheLastSecond, func(trial *harness.Trial) { trial.Timeouts.Settle = time.Microsecond })
+	if !hasLoss(result) {
+		t.Error(harness.Summary(recorded, result))
+	}
+}
+
+func TestReplayOfARunThatSettled(t *testing.T) {
+	for _, workload := range []harness.Workload{workloads.Set{}, workloads.Queue{}} {
+		first, _ := runLate(t, workload, dropsTheLastSecond, nil)
+		recorded, result := runLate(t, harness.Again(workload, first), dropsTheLastSecond, func(trial *harness.Trial) { trial.Rate = -1 })
+		if took := recorded.PhaseBegins(history.Done); !hasLoss(result) || took > lateLoad+11*time.Second {
+			t.Errorf("the replay took %v:\n%s", took, harness.Summary(recorded, result))
+		}
 	}
 }

@@ -34,7 +34,7 @@ type load struct {
 func newLoad(r *run, sessions []*session) *load {
 	load := &load{
 		calibration: pacing.NewCalibration(r.Timeout, r.Rate, history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}),
-		settling:    settle.NewTracker(r.kinds()),
+		settling:    settle.NewTracker(r.kinds(), !r.Target.LeaderOnly),
 	}
 	for i := range r.Concurrency {
 		load.seats = append(load.seats, &seat{

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/harness/pool"
 )
 
@@ -22,6 +23,7 @@ import (
 // the final ones, since the final phase did. What is answered decides nothing. The trial
 // must have as many clients and nodes as the run had, and no Rate.
 func Again(workload Workload, run *history.Run) Workload {
+	run, _ = settle.OneRound(run, nil)
 	return again{workload, run, run.Issued()}
 }
 

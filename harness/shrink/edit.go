@@ -21,9 +21,6 @@ func planned(run *history.Run) *history.Run {
 		if e.Type == history.Trouble && !injected[e.Fault] { // a failed injection may have had an effect
 			e.Type, e.Reason = history.Inject, ""
 		}
-		if e.Phase == history.Settling && run.PhaseBegins(history.Final) == history.Never { // it was cut short
-			e = history.Event{Type: history.PhaseBegins, Phase: history.Final, Time: e.Time}
-		}
 		injected[e.Fault] = injected[e.Fault] || e.Type == history.Inject
 		if e.Type == history.PhaseBegins || e.Type == history.Unserved || e.Type == history.Quorum || e.Fault > 0 && (e.Type == history.Inject || e.Type == history.Heal) {
 			e.Time, e.Took = e.Time-e.Took, 0

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/fileversion"
 	"github.com/rashomon-io/rashomon/internal/plural"
 )
@@ -122,7 +123,7 @@ type Size struct {
 
 // SizeOf returns the size of a run. Retries and repetitions of a final operation are not counted.
 func SizeOf(run *history.Run) Size {
-	run, _ = withoutSettling(run, nil)
+	run, _ = settle.OneRound(run, nil)
 	size := Size{Faults: len(faults(run)), Nodes: len(run.Manifest.Nodes)}
 	for _, issued := range run.Issued() {
 		size.Operations += len(issued)

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
@@ -186,18 +187,27 @@ func (s *session) replayTime() time.Duration { return time.Duration(s.took.Load(
 
 // violates implements Search.Violates.
 func (s *session) violates(ctx context.Context, candidate *history.Run) bool {
-	if s.finding.Violation.Anomaly == anomaly.NoRecovery && !outlastsRecovery(candidate, s.finding.Run) {
-		return false
+	if s.finding.Violation.Anomaly == anomaly.NoRecovery {
+		if original, _ := settle.OneRound(s.finding.Run, nil); !outlastsRecovery(candidate, original) {
+			return false
+		}
+	}
+	attempt := *candidate
+	if !candidate.Manifest.Virtual { // only the final replays can afford the whole wait
+		attempt.Manifest.Timeouts.Settle = settle.ShortTimeout(s.finding.Run)
 	}
 	dir, err := s.pool.TempDir()
 	if err == nil {
 		defer os.RemoveAll(dir)
-		err = history.WriteRun(dir, candidate)
+		err = history.WriteRun(dir, &attempt)
 	}
 	if err != nil {
 		return s.record(candidate, pool.Outcome{Err: err})
 	}
 	outcome := s.replay(s.pool, dir)
+	if _, violates := s.finding.in(outcome.Result); violates && outcome.Result.Statistics.Settling < 0 && !candidate.Manifest.Virtual {
+		s.took.Add(int64(cmp.Or(candidate.Manifest.Timeouts.Settle, settle.DefaultTimeout) - attempt.Manifest.Timeouts.Settle))
+	}
 	if ctx.Err() != nil { // it may have been cut short
 		outcome.Discard()
 		return false

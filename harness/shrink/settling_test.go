@@ -7,6 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/settle"
 )
 
 func TestRepeatedFinalReadsAreOneRound(t *testing.T) {
@@ -27,7 +28,7 @@ func TestRepeatedFinalReadsAreOneRound(t *testing.T) {
 		t.Errorf("the size is %v, want 3 operations", size)
 	}
 	for _, read := range []history.Operation{operations[3], operations[5]} { // of the second and the last round
-		changed, violations := withoutSettling(run, []anomaly.Violation{{Witness: []history.Operation{operations[0], read}}})
+		changed, violations := settle.OneRound(run, []anomaly.Violation{{Witness: []history.Operation{operations[0], read}}})
 		plan := planned(changed)
 		got := witness(plan, violations[0])
 		if plan.Manifest.Recovery != s || len(got) != 2 || got[1].Key != "a" || got[1].Invoke != 3*s+time.Millisecond {

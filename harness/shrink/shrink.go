@@ -23,6 +23,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/settle"
 )
 
 // A Search is how candidates are tried.
@@ -53,7 +54,7 @@ type Search struct {
 // Without a deadline, it returns when no candidate succeeds under Seeds variants.
 func (s Search) Run(ctx context.Context, run *history.Run, violations []anomaly.Violation) *history.Run {
 	s.Seeds = max(s.Seeds, 1)
-	run, violations = withoutSettling(run, violations)
+	run, violations = settle.OneRound(run, violations)
 	search := &search{Search: s, ctx: ctx, failed: map[[sha256.Size]byte]bool{}}
 	_, search.persistent = ctx.Deadline()
 	if !search.begin(planned(run), violations) {

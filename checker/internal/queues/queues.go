@@ -64,6 +64,8 @@ import (
 func Decide(ctx context.Context, run *history.Run, budget court.Budget, ordered bool) (*model.Answer, *counts.Queue) {
 	answer, queue := model.NewAnswer(), &counts.Queue{}
 	why, final := "elements are enqueued once", run.PhaseBegins(history.Final)
+	// If the trial stopped while elements were still arriving, the missing ones may only be late.
+	unsettled := final == history.Never && run.PhaseBegins(history.Settling) != history.Never
 	if !ordered {
 		why = "elements are enqueued once, and no order is promised"
 	}
@@ -73,8 +75,14 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, ordered 
 		if err != nil {
 			return model.Confirmed{}, err
 		}
+		if unsettled {
+			candidates = slices.DeleteFunc(candidates, func(c model.Candidate) bool { return c.Anomaly == anomaly.LostCommit })
+		}
 		return model.Confirm(ctx, memory, candidates)
 	})
+	if unsettled {
+		queue.Lost.Certain = 0
+	}
 	answer.LostCommits = queue.Lost
 	return answer, queue
 }

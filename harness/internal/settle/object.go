@@ -38,13 +38,14 @@ type object struct {
 type value struct {
 	number int64
 	known  bool
+	absent bool // the update removed the key's value
 }
 
 func lastOf(values []int64) value {
 	if len(values) == 0 {
 		return value{}
 	}
-	return value{values[len(values)-1], true}
+	return value{number: values[len(values)-1], known: true}
 }
 
 type write struct {
@@ -57,11 +58,13 @@ func (b *object) apply(o *history.Operation) {
 	input := leaves(o.Input)
 	last, acknowledged := lastOf(input), o.Outcome == history.OK
 	switch o.Kind {
-	case history.Write, history.Delete:
+	case history.Write:
 		b.overwrite(o, last)
+	case history.Delete:
+		b.overwrite(o, value{absent: true})
 	case history.CompareAndSet:
 		if acknowledged && len(input) == 2 && !b.repeats {
-			b.writes = slices.DeleteFunc(b.writes, func(w write) bool { return w.value == value{input[0], true} })
+			b.writes = slices.DeleteFunc(b.writes, func(w write) bool { return w.value == lastOf(input[:1]) })
 		}
 		b.overwrite(o, last)
 	case history.Add, history.Append:
@@ -102,6 +105,15 @@ func (b *object) overwrite(o *history.Operation, v value) {
 	b.writes = slices.DeleteFunc(append(b.writes, write{v, o.Complete}), func(w write) bool { return w.complete < b.latest })
 }
 
+// saw takes note of a read. A write of unknown outcome that it returned had taken effect by then.
+func (b *object) saw(v value, at time.Duration) {
+	for i, w := range b.writes {
+		if v.known && w.value == v && !b.repeats {
+			b.writes[i].complete = min(w.complete, at)
+		}
+	}
+}
+
 func (b *object) dequeue(o *history.Operation) {
 	if o.Outcome != history.OK {
 		b.unsure++
@@ -130,7 +142,12 @@ func (b *object) undelivered() int64 {
 
 // showsWrite reports whether the values of a read include a write that may be the last one.
 func (b *object) showsWrite(values []int64) bool {
-	return !b.acknowledged || slices.ContainsFunc(b.writes, func(w write) bool { return !w.known || slices.Contains(values, w.number) })
+	return !b.acknowledged || slices.ContainsFunc(b.writes, func(w write) bool {
+		if w.absent {
+			return len(values) == 0
+		}
+		return !w.known || slices.Contains(values, w.number)
+	})
 }
 
 // maxCustomValues limits the values that a customValues remembers.

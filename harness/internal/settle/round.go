@@ -14,7 +14,8 @@ type Result struct {
 	Missing, Disagree bool
 	// Improved means that some answer came closer to the expected one than in any earlier round.
 	Improved bool
-	// Complete means that the round read every key that the last complete round did.
+	// Complete means that the round read every key that the last complete round did, and that the
+	// nodes that lacked an update then have answered again.
 	Complete bool
 	// Repeatable means that the round only read, or drained queues.
 	Repeatable bool
@@ -37,6 +38,7 @@ type reader struct {
 
 // An answer is what a reader got in one round. That of a log is the sum of several reads.
 type answer struct {
+	node   string
 	digest uint64
 	shown  big.Int // a bit for each of the object's elements
 	found  int     // the number of those bits
@@ -80,7 +82,7 @@ func (t *Tracker) read(worker int, o *history.Operation, values []int64, custom 
 	}
 	a := t.round.answers[who]
 	if a == nil || !paged {
-		a = &answer{}
+		a = &answer{node: o.Node}
 		t.round.answers[who] = a
 	}
 	ordered := !who.custom && (o.Kind != history.ReadAll || len(b.elements) == 0) // balances are; a set is not
@@ -132,10 +134,11 @@ func (t *Tracker) End() Result {
 		}
 		result.Disagree = result.Disagree || len(digests) > 1
 	}
-	keys := map[string]bool{}
+	keys, nodes := map[string]bool{}, map[string]bool{} // whether each node that answered lags
 	for who, a := range r.answers {
-		keys[who.key] = true
-		t.compare(who, t.lag(who, a), a.digest, len(different[who.question]) > 1, &result)
+		lag := t.lag(who, a)
+		keys[who.key], nodes[a.node] = true, nodes[a.node] || lag > 0
+		t.compare(who, lag, a.digest, len(different[who.question]) > 1, &result)
 	}
 	for key := range r.drained {
 		keys[key] = true
@@ -144,8 +147,12 @@ func (t *Tracker) End() Result {
 	for key := range t.covered {
 		result.Complete = result.Complete && keys[key]
 	}
+	for node, lagged := range t.lagging {
+		_, answered := nodes[node]
+		result.Complete = result.Complete && (answered || !lagged || !t.pinned)
+	}
 	if result.Complete {
-		t.covered = keys
+		t.covered, t.lagging = keys, nodes
 	}
 	return result
 }

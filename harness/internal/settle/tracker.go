@@ -8,14 +8,19 @@ package settle
 import (
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
+// DefaultTimeout is how long the final reads are repeated without progress, unless the trial sets that.
+const DefaultTimeout = 10 * time.Second
+
 // A Tracker follows the operations of a trial. It keeps 8 bytes for each element of a set, log or
 // list, and a few values for each other key. Its methods may be called concurrently.
 type Tracker struct {
-	kinds history.Kinds
+	kinds  history.Kinds
+	pinned bool
 
 	mu      sync.Mutex
 	objects map[string]*object
@@ -23,13 +28,15 @@ type Tracker struct {
 
 	round    *round          // nil between rounds
 	covered  map[string]bool // the keys that the last complete round read
+	lagging  map[string]bool // the nodes that lacked an update in that round
 	progress map[reader]*progress
 	answers  map[question]int // the fewest different answers in any round
 }
 
-// NewTracker returns a tracker for a workload whose own kinds of operations are those given.
-func NewTracker(kinds history.Kinds) *Tracker {
-	return &Tracker{kinds: kinds, objects: map[string]*object{}, progress: map[reader]*progress{}, answers: map[question]int{}}
+// NewTracker returns a tracker for a workload whose own kinds of operations are those given. If
+// pinned is set, every round goes through the same nodes, unless one of them does not answer.
+func NewTracker(kinds history.Kinds, pinned bool) *Tracker {
+	return &Tracker{kinds: kinds, pinned: pinned, objects: map[string]*object{}, progress: map[reader]*progress{}, answers: map[question]int{}}
 }
 
 // Observe takes note of a completed operation of a worker.
@@ -54,10 +61,12 @@ func (t *Tracker) Observe(worker int, o *history.Operation) {
 		}
 	case meaning.Updates && !meaning.Grants:
 		t.object(o.Key).apply(o)
-	case meaning.Reads && o.Outcome == history.OK && (custom || t.round != nil):
+	case meaning.Reads && o.Outcome == history.OK && (custom || t.round != nil || o.Kind == history.Read):
 		values := leaves(o.Output)
 		if custom {
 			t.custom.read(values)
+		} else if b := t.objects[o.Key]; b != nil && o.Kind == history.Read {
+			b.saw(lastOf(values), o.Complete)
 		}
 		t.read(worker, o, values, custom)
 	}
@@ -91,7 +100,7 @@ func (t *Tracker) transact(worker int, o *history.Operation) {
 		overwritten := slices.ContainsFunc(all[i+1:], func(later step) bool { return later.does == "w" && later.key == s.key })
 		switch {
 		case s.does == "r" && o.Outcome == history.OK:
-			t.read(worker, &history.Operation{Kind: history.Transact, Key: s.key}, s.values, false)
+			t.read(worker, &history.Operation{Kind: history.Transact, Key: s.key, Node: o.Node}, s.values, false)
 		case s.does == "append" && o.Outcome == history.OK:
 			t.object(s.key).elements = append(t.object(s.key).elements, s.values...)
 		case s.does == "w" && !overwritten:
