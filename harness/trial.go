@@ -12,7 +12,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -28,7 +27,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/internal/pacing"
 	"github.com/rashomon-io/rashomon/internal/runenv"
-	"github.com/rashomon-io/rashomon/internal/testflags"
 )
 
 const (
@@ -351,45 +349,6 @@ func (r *run) onCluster(ctx context.Context, do func(context.Context) error) (le
 		return nil, err
 	}
 	return nil, do(ctx)
-}
-
-func (r *run) writeManifest(virtual bool) error {
-	_, replayed := r.Workload.(again)
-	elected := ""
-	if r.Target.Elected != nil {
-		elected = r.Target.Elected.String()
-	}
-	r.manifest = history.Manifest{
-		Version: history.Version, Target: r.Target.Name, Options: r.Target.Options, File: r.Target.File, WorkloadFile: r.WorkloadFile,
-		Workload: r.Workload.Name(), Nemesis: r.nemesisName(), World: r.World.Name(), Virtual: virtual, Claim: r.Target.Claim, Kinds: r.kinds(), Elected: elected,
-		NoFailover: r.Target.NoFailover, LeaderOnly: r.Target.LeaderOnly,
-		Nodes: cluster.Names(r.Nodes), Roles: r.layout.roles, Concurrency: r.Concurrency, RatePerSecond: max(r.Rate, 0), Operations: r.Operations,
-		Quiet: r.Quiet, Faults: r.Duration, Recovery: r.Recovery, Timeout: r.Timeout,
-		Derived: history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}, Timeouts: r.Timeouts,
-		Seed: r.Seed, ValueSize: r.ValueSize, Settings: r.Settings, SyncTime: r.SyncTime, Replayed: replayed, Test: r.test, Command: r.Command, KeyPrefix: r.keyPrefix, Started: time.Now(),
-	}
-	if r.test != "" {
-		r.manifest.TestFlags = testflags.Own()
-	}
-	r.manifest.Request, r.manifest.RecordedAnomaly = r.request(), r.replayedAnomaly()
-	return errors.Join(history.WriteManifest(r.Dir, r.manifest), r.writePlan())
-}
-
-// updateManifest records the timing that has been chosen so far.
-func (r *run) updateManifest() (err error) {
-	m := r.manifest
-	m.Timeout, m.RatePerSecond, m.Quiet = r.Timeout, max(r.Rate, 0), r.Quiet
-	m.Faults, m.Derived.Faults = r.Duration+r.extension(), r.timing().Paced && r.automatic.duration && !r.loadEnded
-	if r.Repeat != nil && !m.Virtual { // in a simulation, the seed determines the timing
-		m.Command = r.Repeat(r.timing())
-	}
-	if r.deterministic() { // see finishManifest
-		r.manifest = m
-	} else if !reflect.DeepEqual(m, r.manifest) {
-		r.manifest = m
-		r.aside(func(context.Context) { err = history.WriteManifest(r.Dir, m) })
-	}
-	return err
 }
 
 // build has the world lay out the cluster.
