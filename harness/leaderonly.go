@@ -28,8 +28,13 @@ const (
 	// A roaming client also tries the other nodes during a fault. It finds a new leader while the old
 	// one still serves.
 	roaming
-	habits
 )
+
+// habitOf returns the habit of the worker with the given index.
+func habitOf(worker int) habit {
+	habits := []habit{following, staying, roaming}
+	return habits[worker%len(habits)]
+}
 
 // A leaderSearch decides when one client moves to the next node.
 type leaderSearch struct {

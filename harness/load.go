@@ -40,7 +40,7 @@ func newLoad(r *run, sessions []*session) *load {
 		load.seats = append(load.seats, &seat{
 			trial: r, lane: r.recorder.Lane(), home: r.members.home(i), process: i, session: sessions[i],
 			worker: Worker{Index: i, Of: r.Concurrency, Node: r.members.home(i), Rand: random(r.Seed, uint64(i)+1), load: load},
-			counts: &load.counts, hung: &load.hung, search: leaderSearch{habit: habit(i) % habits},
+			counts: &load.counts, hung: &load.hung, search: leaderSearch{habit: habitOf(i)},
 		})
 	}
 	return load
