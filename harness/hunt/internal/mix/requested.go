@@ -117,6 +117,11 @@ func (s *schedule) drawMixed(r request, virtual bool) string {
 	if s.draw(virtual, false); len(s.words) == 0 { // the request may have no outages
 		s.words, s.usesInterval = slices.DeleteFunc(slices.Clone(r.words), func(family string) bool { return slices.Contains(r.skipped, family) }), true
 	}
+	// In real time, the default mix rarely changes members because that is slow. This user asked for it.
+	changes := func(text string) bool { return strings.HasPrefix(text, "members") }
+	if !virtual && slices.ContainsFunc(r.required, changes) && !slices.ContainsFunc(s.words, changes) {
+		s.add("members")
+	}
 	for _, modifier := range r.modifiers {
 		s.add(modifier)
 	}

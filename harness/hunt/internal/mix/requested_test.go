@@ -2,6 +2,7 @@ package mix
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -53,4 +54,14 @@ func TestUnsupportedFamiliesAreNotDroppedSilently(t *testing.T) {
 	}
 	c.Fixed.Nemesis = "kill,powerloss" // of which a trial reports that it cannot be injected
 	wantDrawn(t, drawAll(t, c, 20, 1, nil), []string{"--nemesis kill,powerloss "}, []string{"kill:"})
+}
+
+func TestRequestedMembershipChangesHappenInRealTime(t *testing.T) {
+	c := raftConfig()
+	c.Trial.World, c.Repeats, c.Fixed.Nemesis, c.Fixed.Duration = killingWorld{}, false, "members,kill", 10*time.Second
+	for _, trial := range drawAll(t, c, 10, 1, nil) {
+		if !strings.Contains(trial.Nemesis, "members") {
+			t.Errorf("%v changes no members", trial.Flags())
+		}
+	}
 }
