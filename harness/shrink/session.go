@@ -80,7 +80,12 @@ func (r Result) Recurrence() string {
 
 // WritePlan writes the files that are needed to replay the smallest run, without its logs and
 // report, to a directory such as one under testdata.
-func (r Result) WritePlan(dir string) error { return history.WriteRun(dir, r.plan) }
+// It leaves out the test's own flags, which may hold credentials.
+func (r Result) WritePlan(dir string) error {
+	plan := *r.plan
+	plan.Manifest.TestFlags = nil
+	return history.WriteRun(dir, &plan)
+}
 
 // Shrink searches for the smallest run that still shows the violation, and saves it. The binary must
 // know the run's target. If it repeats, the search starts from an exact replay, so the result is at
@@ -299,7 +304,7 @@ func (s *session) save(result *Result, options Options) error {
 	result.Run, result.Check, result.To, result.plan = run, outcome.Result, SizeOf(run), &plan
 	result.Violation, _ = s.finding.in(outcome.Result)
 	if plan.Manifest.Replayed {
-		err = result.WritePlan(filepath.Join(dir, history.PlanDir))
+		err = history.WriteRun(filepath.Join(dir, history.PlanDir), &plan)
 	}
 	return errors.Join(err, history.WriteManifest(dir, run.Manifest), runreport.WriteRun(run, outcome.Result))
 }
