@@ -12,16 +12,19 @@ import (
 // How a printed value is escaped depends on whether it lands in the method, the path or the query.
 // The template of an HTTP step therefore only marks what it prints, as
 //
-//	separator, class, hexadecimal text, separator
+//	separator, class and text in hexadecimal, separator
 //
 // and requestLine.fill escapes the marked parts afterwards.
 const separator = "\x00"
 
-// The classes of printed values.
+// A class says how a printed value is escaped. A value that is computed from several others has the
+// greatest of their classes.
+type class byte
+
 const (
-	classData     = "d" // such as a key; it is always escaped
-	classOption   = "o" // an option or a setting, which may be a part of a URL
-	classFragment = "f" // a part of a URL that the template has put together or escaped itself
+	classData     class = iota // such as a key; it is fully escaped
+	classFragment              // a part of a URL, such as an option; a key or value within it is still data
+	classVerbatim              // a part of a URL that the template has written out or escaped itself
 )
 
 // A requestLine is the template of an HTTP step's method, path and query.
@@ -33,15 +36,14 @@ func newRequestLine(from text) (requestLine, error) {
 		return requestLine{}, err
 	}
 	marked.at = from.at
-	marked.template.Funcs(template.FuncMap{"markForURL": func(class string, value any) string {
-		return separator + class + hex.EncodeToString([]byte(asText(value))) + separator
+	marked.template.Funcs(template.FuncMap{"markForURL": func(of int, value any) string {
+		return separator + hex.EncodeToString(append([]byte{byte(of)}, asText(value)...)) + separator
 	}})
-	for _, t := range marked.template.Templates() {
-		eachOutput(t.Root, func(action *syntax.ActionNode) {
-			class := classOf(action.Pipe)
-			appendCommand(action, syntax.NewIdentifier("markForURL").SetPos(action.Pos),
-				&syntax.StringNode{NodeType: syntax.NodeString, Pos: action.Pos, Quoted: `"` + class + `"`, Text: class})
-		})
+	c := classifier{marked.template, map[*syntax.ActionNode]class{}, map[string]class{}}
+	c.call(marked.template.Name(), classData)
+	for action, of := range c.outputs {
+		appendCommand(action, syntax.NewIdentifier("markForURL").SetPos(action.Pos),
+			&syntax.NumberNode{NodeType: syntax.NodeNumber, Pos: action.Pos, IsInt: true, Int64: int64(of), Text: fmt.Sprint(of)})
 	}
 	return requestLine{marked}, nil
 }
@@ -75,27 +77,102 @@ func appendCommand(action *syntax.ActionNode, words ...syntax.Node) {
 	action.Pipe.Cmds = append(action.Pipe.Cmds, &syntax.CommandNode{NodeType: syntax.NodeCommand, Pos: action.Pos, Args: words})
 }
 
-func classOf(pipe *syntax.PipeNode) string {
-	for _, command := range pipe.Cmds {
-		function, _ := command.Args[0].(*syntax.IdentifierNode)
-		joins := function == nil || slices.Contains([]string{"print", "printf", "join", "replace"}, function.Ident)
-		if function != nil && (function.Ident == "urlquery" || function.Ident == "raw") {
+// A classifier follows options and settings through a template, to the actions that print them.
+type classifier struct {
+	template *template.Template
+	outputs  map[*syntax.ActionNode]class
+	called   map[string]class // the argument of each named template
+}
+
+// call visits a named template, unless it has been visited with such an argument.
+func (c classifier) call(name string, dot class) {
+	called := c.template.Lookup(name)
+	if before, seen := c.called[name]; called != nil && called.Tree != nil && (!seen || dot > before) {
+		c.called[name] = dot
+		c.visit(called.Root, dot, map[string]class{"$": dot})
+	}
+}
+
+// visit records the class of each output below the node, and returns that of the node's own value.
+func (c classifier) visit(node syntax.Node, dot class, variables map[string]class) (of class) {
+	field := func(base class, names []string) class {
+		if slices.Contains(names, "Options") || slices.Contains(names, "Settings") {
 			return classFragment
 		}
-		for _, argument := range command.Args {
-			if literal, ok := argument.(*syntax.StringNode); ok && joins && strings.ContainsAny(literal.Text, "/?&") {
-				return classFragment
-			}
-			if nested, ok := argument.(*syntax.PipeNode); ok && joins && classOf(nested) == classFragment {
-				return classFragment
-			}
+		return base
+	}
+	branch := func(b syntax.BranchNode, setsDot bool) {
+		inner := c.visit(b.Pipe, dot, variables)
+		if !setsDot {
+			inner = dot
+		}
+		c.visit(b.List, inner, variables)
+		if b.ElseList != nil {
+			c.visit(b.ElseList, dot, variables)
 		}
 	}
-	fields := fieldsIn(pipe)
-	if len(fields) > 0 && !slices.ContainsFunc(fields, func(name string) bool { return name != "Options" && name != "Settings" }) {
-		return classOption
+	switch node := node.(type) {
+	case *syntax.DotNode:
+		return dot
+	case *syntax.FieldNode:
+		return field(dot, node.Ident)
+	case *syntax.VariableNode:
+		return field(variables[node.Ident[0]], node.Ident)
+	case *syntax.ChainNode:
+		return field(c.visit(node.Node, dot, variables), node.Field)
+	case *syntax.PipeNode:
+		for _, command := range node.Cmds {
+			for _, argument := range command.Args {
+				of = max(of, c.visit(argument, dot, variables))
+			}
+			of = resultOf(command, of)
+		}
+		for _, variable := range node.Decl {
+			variables[variable.Ident[0]] = max(of, variables[variable.Ident[0]])
+		}
+	case *syntax.ActionNode:
+		if value := c.visit(node.Pipe, dot, variables); len(node.Pipe.Decl) == 0 {
+			c.outputs[node] = value
+		}
+	case *syntax.ListNode:
+		for _, child := range node.Nodes {
+			c.visit(child, dot, variables)
+		}
+	case *syntax.IfNode:
+		branch(node.BranchNode, false)
+	case *syntax.RangeNode:
+		branch(node.BranchNode, true)
+	case *syntax.WithNode:
+		branch(node.BranchNode, true)
+	case *syntax.TemplateNode:
+		argument := classData
+		if node.Pipe != nil {
+			argument = c.visit(node.Pipe, dot, variables)
+		}
+		c.call(node.Name, argument)
 	}
-	return classData
+	return of
+}
+
+// resultOf returns the class of a command's result, given that of its arguments.
+func resultOf(command *syntax.CommandNode, arguments class) class {
+	if function, ok := command.Args[0].(*syntax.IdentifierNode); ok {
+		switch function.Ident {
+		case "raw", "urlquery":
+			return classVerbatim
+		case "base64":
+			return classData
+		case "print", "printf", "join", "replace", "or", "and", "default": // These may print a literal argument.
+		default:
+			return arguments
+		}
+	}
+	for _, argument := range command.Args {
+		if literal, ok := argument.(*syntax.StringNode); ok && strings.ContainsAny(literal.Text, "/?&") {
+			return max(arguments, classFragment)
+		}
+	}
+	return arguments
 }
 
 // fill returns the method, and the escaped path and query.
@@ -106,13 +183,13 @@ func (l requestLine) fill(q question) (method, target string, err error) {
 	}
 	inMethod := true
 	for i, part := range strings.Split(strings.TrimSpace(filled), separator) {
-		class := classFragment
+		of := classVerbatim
 		if i%2 == 1 {
-			plain, err := hex.DecodeString(part[min(1, len(part)):])
+			plain, err := hex.DecodeString(part)
 			if err != nil || part == "" {
 				return "", "", l.marked.wrong(fmt.Errorf("the request %q contains a NUL character", l.marked.source))
 			}
-			class, part = part[:1], string(plain)
+			of, part = class(plain[0]), string(plain[1:])
 		}
 		if inMethod {
 			word, rest, found := strings.Cut(part, " ")
@@ -121,13 +198,40 @@ func (l requestLine) fill(q question) (method, target string, err error) {
 		if target == "" {
 			part = strings.TrimLeft(part, " ")
 		}
-		target += escapeAfter(target, part, class)
+		if of == classFragment {
+			target = appendFragment(target, part, q.data())
+		} else {
+			target += escapeAfter(target, part, of)
+		}
 	}
 	return method, target, nil
 }
 
+// data returns the key and those values that are text.
+func (q question) data() []string {
+	payloads, _ := q.Values.([]string)
+	return append([]string{q.Key}, payloads...)
+}
+
+// appendFragment appends a part of a URL to the target, and fully escapes the data that it contains.
+func appendFragment(target, part string, data []string) string {
+	if len(data) == 0 {
+		return target + escapeAfter(target, part, classFragment)
+	}
+	if percentEncode(data[0], "", false) == data[0] { // It is empty, or needs no escaping.
+		return appendFragment(target, part, data[1:])
+	}
+	for i, between := range strings.Split(part, data[0]) {
+		if i > 0 {
+			target += escapeAfter(target, data[0], classData)
+		}
+		target = appendFragment(target, between, data[1:])
+	}
+	return target
+}
+
 // escapeAfter escapes a part of a URL that follows the text before.
-func escapeAfter(before, part, class string) string {
+func escapeAfter(before, part string, of class) string {
 	const (
 		inFragment   = "!$&'()*+,/:;=?@[]\"<>\\^`{|}"
 		inSegment    = "$&+,:=@"
@@ -135,14 +239,11 @@ func escapeAfter(before, part, class string) string {
 	)
 	_, query, inQuery := strings.Cut(before, "?")
 	inValue := strings.Contains(query[strings.LastIndexByte(query, '&')+1:], "=")
-	startsFragment := class == classOption && (!inQuery && strings.IndexAny(part, "/?") == 0 || inQuery && !strings.HasSuffix(query, "=") && strings.HasPrefix(part, "&"))
 	switch {
-	case class == classFragment || startsFragment || before == "" || inQuery && !inValue:
+	case of != classData || before == "" || inQuery && !inValue: // Data may stand for a whole path or whole parameters.
 		return percentEncode(part, inFragment, true)
 	case inQuery:
 		return percentEncode(part, inQueryValue, false)
-	case class == classOption:
-		return percentEncode(part, inSegment+"/", false)
 	}
 	return percentEncode(part, inSegment, false)
 }

@@ -18,7 +18,7 @@ func TestRequestLinesAreEscaped(t *testing.T) {
 		"GET /k/{{.Key}}?k={{.Key}}&n=1":                 "GET /k/" + inPath + "?k=" + inQuery + "&n=1",
 		"GET /k?{{range .Values}}v={{.}}&{{end}}":        "GET /k?v=1&v=2&",
 		"GET /k/{{with .Key}}{{.}}{{end}}":               "GET /k/" + inPath,
-		"GET /{{.Options.odd}}/k?o={{.Options.odd}}":     "GET /x%23y%20z%3F&/k?o=x%23y%20z%3F%26",
+		"GET /{{.Options.odd}}/k?o={{.Options.odd}}":     "GET /x%23y%20z?&/k?o=x%23y%20z?&",
 		"GET {{.Options.prefix}}/k?{{.Options.query}}":   "GET /v1/kv/k?stale=1&wait=2",
 		"{{.Options.method}} /k{{.Options.suffix}}\n":    "PUT /k?stale",
 		"{{.Options.request}}":                           "GET /a%20b",
@@ -37,6 +37,36 @@ func TestRequestLinesAreEscaped(t *testing.T) {
 		}
 		if method, target, err := line.fill(q); err != nil || method+" "+target != want {
 			t.Errorf("%s:\n got %s %s, %v\nwant %s", source, method, target, err, want)
+		}
+	}
+}
+
+func TestOptionsArePartsOfTheURL(t *testing.T) {
+	values := map[string]string{"q": "?consistent=true", "level": "none&freshness=1s", "verb": "get?stale=1", "coded": "a%2Fb"}
+	q := question{Key: "a/b?", Values: []string{"x&y"}, Options: values, Settings: values}
+	const key, consistent = "/a%2Fb%3F", "/a%2Fb%3F?consistent=true"
+	for source, want := range map[string]string{
+		"/{{.Key}}{{with .Options.q}}{{.}}{{end}}":                          consistent,
+		"/{{.Key}}{{with .Settings}}{{.q}}{{end}}":                          consistent,
+		"{{$q := .Options.q}}/{{.Key}}{{$q}}":                               consistent,
+		`{{$q := ""}}{{if .Key}}{{$q = $.Options.q}}{{end}}/{{.Key}}{{$q}}`: consistent,
+		`/{{.Key}}{{index .Options "q" | lower}}`:                           consistent,
+		`/{{print .Key .Options.q}}`:                                        consistent,
+		`{{define "q"}}{{.}}{{end}}/{{.Key}}{{template "q" .Options.q}}`:    consistent,
+		`/{{with .Options.q}}{{$.Key}}{{.}}{{end}}`:                         consistent,
+		"/?level={{.Options.level}}":                                        "/?level=none&freshness=1s",
+		`/?{{range split "&" .Settings.level}}{{.}};{{end}}`:                "/?none;freshness=1s;",
+		"/{{.Key}}/{{.Options.verb}}":                                       key + "/get?stale=1",
+		"/{{.Options.coded}}":                                               "/a%2Fb",
+		`{{printf "/%s?v=%s" .Key .Value}}`:                                 key + "?v=x%26y",
+		"/{{$k := upper .Key}}{{$k}}?v={{.Value}}":                          "/A%2FB%3F?v=x%26y",
+	} {
+		line, err := newRequestLine(text{source: "GET " + source})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, target, err := line.fill(q); err != nil || target != want {
+			t.Errorf("%s: got %s, %v; want %s", source, target, err, want)
 		}
 	}
 }
