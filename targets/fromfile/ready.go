@@ -26,12 +26,30 @@ func (f *file) accept(ctx context.Context, c cluster.Cluster) error {
 	return nil
 }
 
+// programsReady is harness.Target.Ready for a client program. The program's own check first runs in
+// startPrograms, where one that is broken ends the trial at once. After that, the harness asks again
+// only if a node has restarted, which calls for the whole check.
+func (s *system) programsReady(ctx context.Context, c cluster.Cluster) error {
+	check := s.accept
+	if s.Ready.step != nil {
+		check = s.ready
+	}
+	if err := check(ctx, c); err != nil {
+		return err
+	}
+	if session := s.sessionOf(c); session.checked.Load() {
+		return s.prepare(ctx, c, session.programs)
+	}
+	return nil
+}
+
 // startPrograms is harness.Target.Prepare for a client program.
 func (s *system) startPrograms(ctx context.Context, c cluster.Cluster) error {
 	session := s.sessionOf(c)
 	if err := s.prepare(ctx, c, session.programs); err != nil {
 		return err
 	}
+	session.checked.Store(true)
 	if s.Leader.word == byClient && runenv.Of(c) != nil {
 		var seats []request
 		for _, node := range s.serving(c) { // Other nodes may never answer open.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -198,6 +199,26 @@ client: {read: {http: GET /k, answer: ok}, write: {http: PUT /k}}
 		} else if err != nil || result.AsClaimed == checker.NotAsClaimed {
 			t.Errorf("with %d restarts: %v, %v", restarts, err, result.Violations)
 		}
+	}
+}
+
+// The node n1 exits while n2 is being checked, after it has passed its own check.
+func TestClientProgramChecksRestartedNode(t *testing.T) {
+	t.Parallel()
+	trial, dir := briefTrial(t, `start-restarts: 1
+program: [sh, -c, 'SELF test-advertiser $0 $0 stay & if [ $2 = n1 ] && [ ! -e $1/exited ]; then
+  until [ -e $1/exit ]; do sleep 0.01; done; kill $!; wait; touch $1/exited; exit 1; fi; touch $1/up-$2; wait', "{{.Listen}}", "{{.Dir}}", "{{.Node}}"]
+client: [sh, client.sh]
+ready: read`, shellClient(`*'"node":"n1"'*) node=n1;; *'"node":"n2"'*) node=n2;;
+*'"key":"ready"'*) if [ $node = n2 ]; then touch exit; [ -e up-n1 ] || reply='"outcome":"fail"'; elif [ -e up-n1 ]; then touch checked; fi;;`))
+	trial.Target.Claim.Expect = []string{"stale read", "lost commit"} // The node stores nothing.
+	prepare, calls := trial.Target.Prepare, 0
+	trial.Target.Prepare = func(ctx context.Context, c cluster.Cluster) error { calls++; return prepare(ctx, c) }
+	if _, _, err := harness.Run(t.Context(), trial); err != nil || calls != 1 {
+		t.Fatalf("%d calls of Prepare, %v", calls, err)
+	}
+	if _, err := os.Stat(filepath.Join(dir, "checked")); err != nil {
+		t.Errorf("n1 was not checked after its restart: %v", err)
 	}
 }
 

@@ -3,6 +3,7 @@ package fromfile
 import (
 	"fmt"
 	"path/filepath"
+	"sync/atomic"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/runenv"
@@ -14,6 +15,7 @@ type session struct {
 	logs     clientLogs
 	programs *programs       // of the workload's clients
 	leaders  *leaderPrograms // of the leader queries
+	checked  atomic.Bool     // the client program has passed its readiness check once
 }
 
 // sessionOf returns the cluster's session. Outside a run, each call returns a new one without logs.

@@ -89,11 +89,7 @@ func Target(word string) (harness.Target, error) {
 		}
 		return target, nil
 	}
-	target.Ready = f.accept
-	if f.Ready.step != nil {
-		target.Ready = s.ready
-	}
-	target.Prepare = s.startPrograms
+	target.Ready, target.Prepare = s.programsReady, s.startPrograms
 	target.Open = func(_ context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
 		client := s.sessionOf(c).programs.open(f.seat(c, node))
 		client.servedBy = func(ctx context.Context, server string) { s.servedBy(ctx, c, server) }
