@@ -19,6 +19,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/targets/images"
 )
 
 // These limit how often "restart" restarts a service that fails.
@@ -44,7 +45,12 @@ func (f *file) readCompose() error {
 	if err != nil {
 		return fmt.Errorf("compose: %w", err)
 	}
+	written, err := f.expandServices(from)
+	if err != nil {
+		return fmt.Errorf("compose: %w", err)
+	}
 	f.project = newProject(from, f)
+	f.project.written = written
 	f.project.notes = append(f.project.notes, overrideNote(path)...)
 	switch all := f.project.problems; len(all) {
 	case 0:
@@ -104,8 +110,9 @@ type project struct {
 	notes    []string
 	problems []string // why it cannot run
 
-	from   *types.Project
-	called map[string]string // by service: a node's name, or its own
+	from    *types.Project
+	written types.Services    // before their templates were filled in
+	called  map[string]string // by service: a node's name, or its own
 }
 
 func newProject(from *types.Project, f *file) *project {
@@ -276,13 +283,20 @@ func (p *project) order(service types.ServiceConfig, called map[string]string) e
 }
 
 // service is how the node at a place is run.
-func (f *file) service(at cluster.Place, _ map[string]string) (cluster.Program, error) {
+func (f *file) service(at cluster.Place, options map[string]string) (cluster.Program, error) {
 	if err := f.fits(at.World); err != nil {
 		return cluster.Program{}, err
 	}
 	program, ok := f.project.nodes[at.Node]
 	if !ok || len(at.Peers) != len(f.project.nodes) {
 		return program, fmt.Errorf("the target file lists %d nodes; run with --nodes %[1]d", len(f.project.nodes))
+	}
+	service, err := choices{options, at.Settings}.fillService(f.project.written[f.project.Names[at.Node]])
+	if err != nil {
+		return program, fmt.Errorf("compose: service %s: %w", service.Name, err)
+	}
+	if setCommand(&program, service); service.Build == nil {
+		program.Container.Image, program.Container.Equivalent = service.Image, images.Equivalent(service.Image)
 	}
 	if _, memory := program.Container.Settings.Tmpfs[at.Data]; memory {
 		return program, fmt.Errorf("compose: service %s mounts a tmpfs at %s, which is reserved for the node's data directory; use another path", f.project.Names[at.Node], at.Data)

@@ -45,21 +45,10 @@ func programOf(service types.ServiceConfig, of *types.Project) (program cluster.
 	if service.NetworkMode != "" && service.NetworkMode != "bridge" {
 		problems = append(problems, fmt.Errorf("uses network_mode: %s, but every container in a trial needs its own address; remove network_mode", service.NetworkMode))
 	}
-	command := slices.Concat(service.Entrypoint, service.Command)
-	switch {
-	case service.Entrypoint == nil:
-		program.Args = service.Command
-	case len(command) == 0:
+	if service.Entrypoint != nil && len(service.Entrypoint)+len(service.Command) == 0 {
 		problems = append(problems, errors.New("has an empty entrypoint and no command"))
-	default:
-		program.Path, program.Args = command[0], command[1:]
 	}
-	for name, value := range service.Environment {
-		if value != nil {
-			program.Env = append(program.Env, name+"="+*value)
-		}
-	}
-	slices.Sort(program.Env)
+	setCommand(&program, service)
 	files := map[string][]byte{}
 	program.Container = cluster.Container{Files: files, Image: service.Image, Equivalent: images.Equivalent(service.Image), Only: true, Settings: settingsOf(service)}
 	for _, file := range givenTo(service, of) {
@@ -74,6 +63,20 @@ func programOf(service types.ServiceConfig, of *types.Project) (program cluster.
 	}
 	problems = append(problems, addVolumes(&program, service, of)...)
 	return program, problems
+}
+
+// setCommand gives the program the service's command and environment.
+func setCommand(program *cluster.Program, service types.ServiceConfig) {
+	program.Path, program.Args, program.Env = "", service.Command, nil
+	if command := slices.Concat(service.Entrypoint, service.Command); service.Entrypoint != nil && len(command) > 0 {
+		program.Path, program.Args = command[0], command[1:]
+	}
+	for name, value := range service.Environment {
+		if value != nil {
+			program.Env = append(program.Env, name+"="+*value)
+		}
+	}
+	slices.Sort(program.Env)
 }
 
 func settingsOf(service types.ServiceConfig) cluster.Settings {
