@@ -121,6 +121,9 @@ func (f *file) refuseTemplates(service types.ServiceConfig, of *types.Project) e
 	}
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		all := fmt.Sprint(keys[key])
+		if err := f.refuseDotless(all); err != nil {
+			return fmt.Errorf("%s: %w", key, err)
+		}
 		if action := choiceAction.FindString(all); action != "" && !slices.Contains([]string{"command", "entrypoint", "environment", "image"}, key) {
 			return fmt.Errorf("%s: cannot expand %.60s; options and settings work only in command, entrypoint, image and the values of environment", key, action)
 		}

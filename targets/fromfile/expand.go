@@ -1,6 +1,7 @@
 package fromfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -26,6 +27,42 @@ func isTemplate(source string) bool {
 	return err == nil || fieldReference.MatchString(source)
 }
 
+var (
+	// dotlessField captures the map and the name in an action such as {{Options.a}} or {{if options.a}}.
+	dotlessField = regexp.MustCompile(`\{\{(?:[^{}]*[\s(|-])?((?i:options|settings))\.(\w+(?:-\w+)*)[^{}]*\}\}`)
+	// bareName captures the name in an action such as {{a}}.
+	bareName = regexp.MustCompile(`\{\{-?\s*(\w+(?:-\w+)*)\s*-?\}\}`)
+)
+
+// refuseDotless returns an error if source refers to an option or a setting without the leading dot.
+// That is not a template, so it would be passed on as it is.
+func (f *file) refuseDotless(source string) error {
+	if !strings.Contains(source, "{{") {
+		return nil
+	}
+	if _, err := newText(source); err == nil {
+		return nil
+	}
+	for _, match := range slices.Concat(dotlessField.FindAllStringSubmatch(source, -1), bareName.FindAllStringSubmatch(source, -1)) {
+		field, name := "", match[len(match)-1]
+		switch {
+		case f.Options[name] != nil:
+			field = "Options"
+		case f.Settings[name] != nil:
+			field = "Settings"
+		case len(match) == 3 && (match[1] == "Options" || match[1] == "Settings"):
+			field = match[1]
+		default:
+			continue
+		}
+		if strings.Contains(name, "-") {
+			return fmt.Errorf("invalid template %.60s; write {{index .%s %q}}", match[0], field, name)
+		}
+		return fmt.Errorf("invalid template %.60s; write {{.%s.%s}}, with the leading dot", match[0], field, name)
+	}
+	return nil
+}
+
 // expandString fills in source if it is a template. The fields that it may use are named in errors.
 func expandString(source string, from any, fields string) (string, error) {
 	if !isTemplate(source) {
@@ -49,7 +86,7 @@ func (f *file) clientCommand(options, settings map[string]string) (command []str
 	}{filepath.Dir(f.path), options, settings}
 	for _, source := range f.Client.program {
 		word, err := expandString(source, from, ".Options, .Settings and .Dir (the open request names the node)")
-		if err != nil {
+		if err = cmp.Or(f.refuseDotless(source), err); err != nil {
 			return nil, fmt.Errorf("client: %w", err)
 		}
 		command = append(command, word)
@@ -72,16 +109,21 @@ func (f *file) validateOptions() error {
 
 // expand fills in the templates that are the same for a whole trial, given the chosen options.
 func (f *file) expand(options map[string]string) error {
-	return expander{Dir: filepath.Dir(f.path), Options: options}.walk(reflect.ValueOf(f).Elem())
+	return expander{Dir: filepath.Dir(f.path), Options: options, file: f}.walk(reflect.ValueOf(f).Elem())
 }
 
 // An expander is what those templates are filled in from.
 type expander struct {
 	Dir     string
 	Options map[string]string
+
+	file *file
 }
 
 func (e expander) fill(source string) (string, error) {
+	if err := e.file.refuseDotless(source); err != nil {
+		return "", err
+	}
 	return expandString(source, e, ".Options and .Dir")
 }
 
@@ -124,8 +166,11 @@ func (e expander) walk(v reflect.Value) error {
 
 // walkPattern removes a pattern that expands to nothing, which would match every line.
 func (e expander) walkPattern(p *pattern) error {
-	if p.Regexp == nil || !isTemplate(p.String()) {
+	if p.Regexp == nil {
 		return nil
+	}
+	if !isTemplate(p.String()) {
+		return e.file.refuseDotless(p.String())
 	}
 	source, err := e.fill(p.String())
 	if p.Regexp = nil; err == nil && source != "" {

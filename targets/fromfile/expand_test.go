@@ -197,3 +197,28 @@ func TestLeaderKeysReachTheTarget(t *testing.T) {
 		checkEqual(t, []bool{want, want, want, want}, got)
 	}
 }
+
+func TestTemplatesWithoutTheDotAreRefused(t *testing.T) {
+	const choices = "options: {acks: [all, one], read-mode: [a, b]}\nsettings: {batch: [1]}\n"
+	for source, want := range map[string]string{
+		"{{Options.acks}}":   "write {{.Options.acks}}",
+		"{{ options.acks }}": "write {{.Options.acks}}",
+		"--acks={{acks}}":    "write {{.Options.acks}}",
+		"{{ batch }}":        "write {{.Settings.batch}}",
+		"{{Settings.other}}": "write {{.Settings.other}}",
+		"{{read-mode}}":      `write {{index .Options "read-mode"}}`,
+		"{{other}}":          "<nil>",
+		"{{options.other}}":  "<nil>",
+	} {
+		for _, keys := range []string{"client: [ask, %q]", "client: [ask]\nlogs: {patterns: [%q]}", "client: [ask]\nlogs: {files: [%q]}"} {
+			_, err := read(write(t, "name: s\nprogram: [s]\n"+choices+fmt.Sprintf(keys, source)))
+			checkError(t, err, want)
+		}
+		for _, keys := range []string{"environment: {A: %q}", "command: %q", "labels: {a: %q}"} {
+			_, err := composeTarget(t, choices+"nodes: ['db:1']", "services: {db: {image: store, "+fmt.Sprintf(keys, source)+"}}")
+			checkError(t, err, want)
+		}
+	}
+	_, err := read(write(t, "name: s\nprogram: [s, '{{acks}}']\nclient: [ask]\n"+choices))
+	checkError(t, err, "{{.Options.NAME}}")
+}

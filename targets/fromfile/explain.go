@@ -81,6 +81,9 @@ func explainTemplate(err error) error {
 	}
 	expression, reason := parts[1], parts[2]
 	if expression == "" {
+		if strings.HasPrefix(reason, "function ") && strings.HasSuffix(reason, " not defined") {
+			reason += "; a field starts with a dot, as in {{.Node}}, {{.Options.NAME}} or {{.Settings.NAME}}"
+		}
 		return errors.New("invalid template: " + reason)
 	}
 	if name := unknownField.FindStringSubmatch(reason); name != nil {

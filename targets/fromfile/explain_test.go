@@ -18,7 +18,7 @@ func TestErrorsDoNotNameGoTypes(t *testing.T) {
 		"ports: {peer: 1}":                                wantList,
 		`environment: {A: '{{host .Peers}}'}`:             "in {{.Peers}}: this argument is missing or has the wrong type",
 		`environment: {A: '{{join "," "%s%s" "peers"}}'}`: `in {{"peers"}}: this argument is missing or has the wrong type`,
-		`environment: {A: '{{shout .Node}}'}`:             `invalid template: function "shout" not defined`,
+		`environment: {A: '{{shout .Node}}'}`:             `invalid template: function "shout" not defined; a field starts with a dot, as in {{.Node}}, {{.Options.NAME}} or {{.Settings.NAME}}`,
 	} {
 		if _, err := Target(write(t, minimal+line)); err == nil || !strings.Contains(err.Error(), "store.yaml:4:") || !strings.HasSuffix(err.Error(), ": "+want) {
 			t.Errorf("%s: got %v, want %q", line, err, want)
