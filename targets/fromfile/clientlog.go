@@ -68,13 +68,14 @@ type boundedLog struct {
 	err          error
 }
 
-// add logs a line with the time, its source and a message, in which it escapes control characters.
+// add logs a line with the time, its source and a message, in which it masks secrets and escapes
+// control characters.
 func (l *boundedLog) add(source, message string) {
 	if l == nil {
 		return
 	}
 	line := time.Now().UTC().AppendFormat(nil, "2006-01-02T15:04:05.000000Z ")
-	line = append(line, oneline.Escape(source, logLineLimit)+": "+oneline.Escape(message, logLineLimit)+"\n"...)
+	line = append(line, oneline.Escape(source, logLineLimit)+": "+oneline.Escape(maskSecrets(message), logLineLimit)+"\n"...)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
@@ -175,7 +176,7 @@ func (s *stderrSink) quote() string {
 	}
 	quoted := ""
 	for _, line := range slices.Backward(lines) {
-		if line = strings.TrimSpace(line); quoted == "" {
+		if line = maskSecrets(strings.TrimSpace(line)); quoted == "" {
 			quoted = line
 		} else if len(line)+len(quoted) < quoteLimit {
 			quoted = line + " | " + quoted
@@ -195,8 +196,8 @@ func (t *tail) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// excerpt returns the start of a reply as one line.
+// excerpt returns the start of a reply as one line, with secrets masked.
 func excerpt(reply string) string {
 	start := reply[:min(len(reply), 8*quoteLimit)]
-	return oneline.Escape(strings.Join(strings.Fields(start), " "), quoteLimit)
+	return oneline.Escape(maskSecrets(strings.Join(strings.Fields(start), " ")), quoteLimit)
 }
