@@ -44,7 +44,8 @@ func (f *file) refuseDotless(source string) error {
 		return nil
 	}
 	for _, match := range slices.Concat(dotlessField.FindAllStringSubmatch(source, -1), bareName.FindAllStringSubmatch(source, -1)) {
-		field, name := "", match[len(match)-1]
+		var field string
+		name := match[len(match)-1]
 		switch {
 		case f.Options[name] != nil:
 			field = "Options"
