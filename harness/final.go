@@ -90,6 +90,8 @@ func (r *run) repeatFinalReads(ctx context.Context, stopped time.Duration, last 
 		switch last, amiss = round, cmp.Or(unsettled(round), amiss); {
 		case timedOut:
 			failures = maxFailedRounds
+		case recorded && due && round.Missing && !round.Improved: // reads that failed do not excuse this
+			return began, unsettled(round), ""
 		case !round.Complete && due:
 			failures++
 		case clean >= cleanRounds, round.Complete && recorded && clean == 0 && due && !round.Improved:

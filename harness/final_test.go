@@ -367,3 +367,26 @@ func TestReplayOfARunThatSettled(t *testing.T) {
 		}
 	}
 }
+
+// A stuckClient stops answering reads of one key soon after the load.
+type stuckClient struct{ lateClient }
+
+func (c stuckClient) Read(ctx context.Context, key string) (int64, bool, error) {
+	if key == "k1.0" && time.Since(c.began) > lateLoad+time.Second {
+		return 0, false, errReset
+	}
+	return c.lateClient.Read(ctx, key)
+}
+
+func TestOneFailingKeyDoesNotHideTheLossOfOthers(t *testing.T) {
+	recorded, result := runLate(t, workloads.Register{}, dropsTheLastSecond, func(trial *harness.Trial) {
+		open := trial.Target.Open
+		trial.Target.Open = func(ctx context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
+			client, err := open(ctx, c, node)
+			return stuckClient{client.(lateClient)}, err
+		}
+	})
+	if !hasLoss(result) {
+		t.Error(harness.Summary(recorded, result))
+	}
+}

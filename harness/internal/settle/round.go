@@ -1,6 +1,7 @@
 package settle
 
 import (
+	"maps"
 	"math/big"
 	"slices"
 
@@ -14,8 +15,8 @@ type Result struct {
 	Missing, Disagree bool
 	// Improved means that some answer came closer to the expected one than in any earlier round.
 	Improved bool
-	// Complete means that the round read every key that the last complete round did, and that the
-	// nodes that lacked an update then have answered again.
+	// Complete means that the round read every key that was amiss in the last complete round, and that
+	// the nodes that lacked an update then have answered again.
 	Complete bool
 	// Repeatable means that the round only read, or drained queues.
 	Repeatable bool
@@ -38,11 +39,12 @@ type reader struct {
 
 // An answer is what a reader got in one round. That of a log is the sum of several reads.
 type answer struct {
-	node   string
-	digest uint64
-	shown  big.Int // a bit for each of the object's elements
-	found  int     // the number of those bits
-	behind int64   // how far a register or a counter is from what it should show
+	node    string
+	digest  uint64
+	shown   big.Int // a bit for each of the object's elements
+	found   int     // the number of those bits
+	partial bool    // the reads have not reached the end of the log
+	behind  int64   // how far a register or a counter is from what it should show
 }
 
 // progress is what a reader got in earlier rounds.
@@ -98,6 +100,7 @@ func (t *Tracker) read(worker int, o *history.Operation, values []int64, custom 
 			a.found++
 		}
 	}
+	a.partial = paged && o.Input.Len() == 2 && int64(len(values)/2) >= o.Input.At(1)
 	last := lastOf(values).number
 	switch {
 	case who.input != "": // it may be about a part of the object
@@ -120,6 +123,7 @@ func (t *Tracker) End() Result {
 	r := t.round
 	t.round = nil
 	result := Result{Repeatable: !r.once, Complete: true, Drains: r.drains}
+	maps.DeleteFunc(r.answers, func(_ reader, a *answer) bool { return a.partial })
 	different := map[question]map[uint64]bool{}
 	for who, a := range r.answers {
 		if different[who.question] == nil {
@@ -134,18 +138,19 @@ func (t *Tracker) End() Result {
 		}
 		result.Disagree = result.Disagree || len(digests) > 1
 	}
-	keys, nodes := map[string]bool{}, map[string]bool{} // whether each node that answered lags
+	keys, nodes := map[string]bool{}, map[string]bool{} // whether each that answered is amiss
 	for who, a := range r.answers {
-		lag := t.lag(who, a)
-		keys[who.key], nodes[a.node] = true, nodes[a.node] || lag > 0
-		t.compare(who, lag, a.digest, len(different[who.question]) > 1, &result)
+		lag, disputed := t.lag(who, a), len(different[who.question]) > 1
+		keys[who.key], nodes[a.node] = keys[who.key] || lag > 0 || disputed, nodes[a.node] || lag > 0
+		t.compare(who, lag, a.digest, disputed, &result)
 	}
 	for key := range r.drained {
-		keys[key] = true
+		keys[key] = t.objects[key].undelivered() > 0
 		t.compare(reader{question: question{kind: history.Dequeue, key: key}}, t.objects[key].undelivered(), 0, false, &result)
 	}
-	for key := range t.covered {
-		result.Complete = result.Complete && keys[key]
+	for key, amiss := range t.covered {
+		_, answered := keys[key]
+		result.Complete = result.Complete && (answered || !amiss)
 	}
 	for node, lagged := range t.lagging {
 		_, answered := nodes[node]

@@ -27,8 +27,8 @@ type Tracker struct {
 	custom  customValues
 
 	round    *round          // nil between rounds
-	covered  map[string]bool // the keys that the last complete round read
-	lagging  map[string]bool // the nodes that lacked an update in that round
+	covered  map[string]bool // the keys that the last complete round read, and whether each was amiss
+	lagging  map[string]bool // likewise its nodes
 	progress map[reader]*progress
 	answers  map[question]int // the fewest different answers in any round
 }
