@@ -88,10 +88,10 @@ func within[T any](ctx context.Context, r *run, what string, call func(context.C
 		return a.value, a.err
 	case <-timer.C:
 	}
-	what = r.Target.describeCall(what)
-	r.tell("%s ignored context cancellation; abandoning the call", what)
+	described := r.Target.describeCall(what)
+	r.tell("%s ignored context cancellation; abandoning the call", described)
 	var none T
-	return none, fmt.Errorf("%s ignored context cancellation and has not returned: %w", what, context.Cause(ctx))
+	return none, fmt.Errorf("%s ignored context cancellation and has not returned: %w", described, context.Cause(ctx))
 }
 
 // program is the target's. One that panics gets a path at which there is nothing, as
