@@ -101,7 +101,7 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 	class, outage := d.class(), p.inOutage(now, d)
 	blind := d.fault.NoLeader && d.fault.Of().Cuts // it may have hit a leader that goes on serving
 	reference, known := p.slowest[class]
-	essential := false
+	essential, fruitless := false, p.fruitless[holdClass{class, d.plain()}]
 	switch {
 	case d.elected > 0 || d.failedOver > 0: // the failover is under way
 		essential = !known
@@ -118,14 +118,18 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 		essential = true
 	case !p.tested[class.family]:
 		essential = true
-	case p.fruitless[holdClass{class, d.plain()}] || p.fixed && len(p.slowest) == 0:
-		return nil
-	case d.plain():
+	case d.plain() && !fruitless && (len(p.slowest) > 0 || !p.fixed):
 		essential = true
-	case len(p.slowest) > 0:
-		reference = slices.Max(slices.Collect(maps.Values(p.slowest)))
-	default:
+	case len(p.slowest) == 0:
 		return nil
+	default:
+		// The system can fail over, so an earlier hold may have failed only because no replica was ready.
+		// Shorter ones follow until the family has caused a failover.
+		_, proven := p.slowest[faultClass{family: class.family, hitsLeader: true}]
+		if fruitless && (proven || class.oneWay) {
+			return nil
+		}
+		reference, essential = slices.Max(slices.Collect(maps.Values(p.slowest))), !proven
 	}
 	if essential = essential && p.essential < maxEssential; essential {
 		p.essential++

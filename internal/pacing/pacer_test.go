@@ -153,6 +153,24 @@ func TestScripts(t *testing.T) {
 				3: pause lasted 46 s
 				4: pause lasted 1 s`,
 		},
+		"a family is tried again if the system can fail over": {
+			leaders: one,
+			script: []step{
+				{family: "kill", victim: "n1", elects: 10 * s, commits: 10 * s},
+				{family: "partition", victim: "n2"}, {family: "partition", victim: "n2"},
+				{family: "partition", victim: "n2", elects: 12 * s, commits: 12 * s},
+			},
+			want: `1: failover after 10 s n2
+				1: waited 12 s for failover
+				1: kill lasted 13 s
+				2: waited 45 s for failover no failover within the limit
+				2: partition lasted 46 s
+				3: waited 15 s for failover no failover within 1.5 times the slowest failover so far
+				3: partition lasted 16 s
+				4: failover after 12 s n3
+				4: waited 14 s for failover
+				4: partition lasted 15 s`,
+		},
 		"a declaration avoids all waits": {
 			config: Config{NoFailover: true}, leaders: one,
 			script: []step{{family: "kill", victim: "n1"}},
