@@ -48,6 +48,7 @@ type holdClass struct {
 // experience is what the faults so far have shown about the system.
 type experience struct {
 	slowest   map[faultClass]time.Duration // failover
+	rests     map[string]int               // waits for replicas, by family
 	injected  map[string]int               // faults, by family
 	tested    map[string]bool              // families that removed a leader until a failover or the limit
 	fruitless map[holdClass]bool           // holds at a leader that reached their limit

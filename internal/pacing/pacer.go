@@ -109,7 +109,10 @@ type wait struct {
 func New(config Config) *Pacer {
 	return &Pacer{
 		config: config, load: 1, waited: map[string]time.Duration{},
-		experience: experience{injected: map[string]int{}, slowest: map[faultClass]time.Duration{}, tested: map[string]bool{}, fruitless: map[holdClass]bool{}},
+		experience: experience{
+			injected: map[string]int{}, rests: map[string]int{}, tested: map[string]bool{},
+			slowest: map[faultClass]time.Duration{}, fruitless: map[holdClass]bool{},
+		},
 	}
 }
 

@@ -163,10 +163,13 @@ func TestScripts(t *testing.T) {
 			want: `1: failover after 10 s n2
 				1: waited 12 s for failover
 				1: kill lasted 13 s
+				2: waited 4 s for service
 				2: waited 45 s for failover no failover within the limit
 				2: partition lasted 46 s
+				3: waited 4 s for service
 				3: waited 15 s for failover no failover within 1.5 times the slowest failover so far
 				3: partition lasted 16 s
+				4: waited 4 s for service
 				4: failover after 12 s n3
 				4: waited 14 s for failover
 				4: partition lasted 15 s`,

@@ -1,6 +1,8 @@
 package pacing
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -15,6 +17,8 @@ const (
 	hurriedFault = 3
 	// A family is expected to hit a leader within its first earlyFaults faults, if it ever does.
 	earlyFaults = 2
+	// maxRests is before how many of a family's faults the system is given time to restore its replicas.
+	maxRests = 4
 )
 
 // awaitService returns the wait for the system to acknowledge an update since the last fault, or nil
@@ -31,7 +35,15 @@ func (p *Pacer) awaitService(now time.Duration, next history.Event, recovered bo
 		return nil
 	}
 	serves := func(recovered bool) bool { return everyNode && recovered || !everyNode && p.served > p.healed }
-	if serves(recovered) {
+	// A system that is slow to fail over is likely to be slow to make a replica ready for that, and
+	// serves in the meantime.
+	rested := p.healed
+	if everyNode && len(p.slowest) > 0 && p.config.HasLeader && p.rests[next.Family] < maxRests {
+		rested += slices.Max(slices.Collect(maps.Values(p.slowest))) / 2
+	}
+	if now < rested {
+		p.rests[next.Family]++
+	} else if serves(recovered) {
 		return nil
 	}
 	w := p.newWait(now, forService, false, false)
@@ -43,7 +55,7 @@ func (p *Pacer) awaitService(now time.Duration, next history.Event, recovered bo
 		if resumed == 0 && serves(recovered) {
 			resumed = now
 		}
-		return resumed > 0 && now >= resumed+min(max((resumed-stopped)/4, minService), maxService)
+		return resumed > 0 && now >= rested && now >= resumed+min(max((resumed-stopped)/4, minService), maxService)
 	}
 	w.quiet = func() bool { return resumed == 0 }
 	w.met = func() bool { return resumed > 0 }
