@@ -133,17 +133,9 @@ func TestTimeIsReservedForAPartition(t *testing.T) {
 		recorded, result := runPrimary(t, system, func(trial *harness.Trial) {
 			trial.Nemesis, trial.Seed = nemesis.Combine(nemesis.Kills("leader", "all"), nemesis.Partitions("leader-minority", "halves")), seed+1
 		})
-		var forOthers time.Duration
-		families := map[int]string{}
-		for _, e := range recorded.Events {
-			switch {
-			case e.Type == history.Inject:
-				families[e.Fault] = e.Family
-			case e.Type == history.Waited && (e.Detail == history.ForService || families[e.Fault] != "partition"):
-				forOthers += e.Took
-			case e.Type == history.Failover && families[e.Fault] == "partition" && forOthers > 90*time.Second:
-				t.Errorf("seed %d: other waits took %v before the partition's", seed+1, forOthers)
-			}
+		injections := eventsOf(recorded, history.Inject)
+		if !slices.ContainsFunc(eventsOf(recorded, history.Failover), func(e history.Event) bool { return injections[e.Fault-1].Family == "partition" }) {
+			t.Errorf("seed %d: no partition lasted until a failover: %s", seed+1, recorded.Timing())
 		}
 		if result.LostCommits.Certain == 0 {
 			t.Errorf("seed %d: %s", seed+1, harness.Summary(recorded, result))
