@@ -15,9 +15,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/sparse"
 )
 
-// maxApparent limits the size of a copy with its holes, which archivers and uploads read as zeros.
-const maxApparent = 8 << 30
-
 // A Copy is a directory that receives a node's files, whole and up to a limit.
 // Blocks of zeros become holes, and do not count towards it.
 // What cannot be had is left out, and told by Close.
@@ -26,7 +23,6 @@ type Copy struct {
 	patterns []string // of path.Match; none means every file
 	limit    int64
 	left     int64 // bytes
-	apparent int64 // the size of the files with their holes
 	tooMuch  int
 	strange  int
 	example  string // of those left out
@@ -63,8 +59,7 @@ func (c *Copy) Add(name string, size int64, content io.Reader) error {
 // AddSparse is like Add for a file that continues with the given number of zeros. They are not
 // read or written, and do not count towards the limit.
 func (c *Copy) AddSparse(name string, size, zeros int64, content io.Reader) (err error) {
-	// Only one file is copied in vain.
-	if size > c.left && c.tooMuch > 0 || c.apparent+size+zeros > max(c.limit, maxApparent) {
+	if size > c.left && c.tooMuch > 0 { // only one file is copied in vain
 		c.tooMuch++
 		c.example = name
 		return nil
@@ -84,7 +79,7 @@ func (c *Copy) AddSparse(name string, size, zeros int64, content io.Reader) (err
 		c.example = name
 		return c.root.Remove(name)
 	}
-	c.left, c.apparent = c.left-stored, c.apparent+size+zeros
+	c.left -= stored
 	if err == nil && zeros > 0 {
 		err = file.Truncate(size + zeros)
 	}

@@ -53,17 +53,3 @@ func TestPreallocatedSpaceDoesNotCount(t *testing.T) {
 		t.Errorf("the copy has %d bytes, %v", len(got), err)
 	}
 }
-
-func TestHugeHolesAreLeftOut(t *testing.T) {
-	dir := t.TempDir()
-	c, err := Into(dir, 8<<10)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := c.AddSparse("map.db", 6, 200<<30, strings.NewReader("header")); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := os.Stat(filepath.Join(dir, "map.db")); err == nil || c.Close() == nil {
-		t.Error("a file of 200 GiB was saved, or left out without an error")
-	}
-}
