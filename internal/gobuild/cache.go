@@ -47,12 +47,21 @@ type cache struct {
 var opened atomic.Pointer[cache]
 
 // Environment returns the variables with which a worker process uses the binaries of this process.
-// It is empty if nothing has been built.
+// It is empty if nothing has been built and [Share] has not been called.
 func Environment() []string {
 	if c := opened.Load(); c != nil {
 		return []string{invocationVariable + "=" + c.invocation}
 	}
 	return nil
+}
+
+// Share makes the workers of this process build each package once between them. It is for a process
+// that does not know their packages, and so cannot build them first.
+func Share() error {
+	built.Lock()
+	defer built.Unlock()
+	_, err := openCache()
+	return err
 }
 
 // openCache joins the invocation of the parent process, or starts one. The caller holds built's lock.

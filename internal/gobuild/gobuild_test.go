@@ -82,6 +82,23 @@ func TestEditsReachOnlyNewInvocations(t *testing.T) {
 	}
 }
 
+func TestWorkersShareWhatOneOfThemBuilt(t *testing.T) {
+	isolate(t)
+	if err := Share(); err != nil {
+		t.Fatal(err)
+	}
+	name, value, _ := strings.Cut(Environment()[0], "=")
+	t.Setenv(name, value)
+	dir := write(t, t.TempDir(), map[string]string{"go.mod": "module example.com/store\n"})
+	for _, text := range []string{"old", "new"} {
+		write(t, dir, map[string]string{"main.go": printing(text)})
+		newInvocation()
+		if got := output(t, cluster.Program{Package: dir}); got != "old" {
+			t.Errorf("the worker that started with the %s source prints %q", text, got)
+		}
+	}
+}
+
 func TestImportPathAndFlags(t *testing.T) {
 	isolate(t)
 	dir := write(t, t.TempDir(), map[string]string{

@@ -22,6 +22,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/internal/gobuild"
 	"github.com/rashomon-io/rashomon/internal/testflags"
 )
 
@@ -210,6 +211,7 @@ func Test(ctx context.Context, test TestOptions) (binary pool.Binary, remove fun
 		return binary, func() {}, err
 	}
 	remove = func() { os.RemoveAll(dir) }
+	_ = gobuild.Share() // A worker that needs the cache reports why it cannot be opened.
 	binary = pool.Binary{Path: filepath.Join(dir, "test"), Arguments: TestArguments(test.Name, test.Flags), Dir: test.Dir, Env: []string{harness.ServeVariable + "=yes"}}
 	build := exec.CommandContext(ctx, "go", "test", "-c", "-o", binary.Path)
 	build.Dir, build.Env = test.Dir, append(os.Environ(), "GOTMPDIR="+dir)
