@@ -35,8 +35,9 @@ func (c Command) huntCommand() *cobra.Command {
 		Short: "Run a target with many seeds until it violates its claim",
 		Long: `Runs many trials of one target with consecutive seeds. In the simulation (--world sim,
 the default), a trial takes a fraction of a second and several run in parallel.
-Targets that run as separate programs are tested in real time, one trial at a time
-unless --parallel is given.
+That includes a YAML target file whose nodes are a Go main package ("go: ./cmd/store"),
+which is built and runs unmodified. Targets that run other programs are tested in real
+time, one trial at a time unless --parallel is given.
 
 Each seed picks its own workload, faults, timing, request rate, cluster size and
 target settings at random. Setting one of those flags fixes the value for all seeds,
@@ -48,6 +49,7 @@ The hunt stops at the first violation that the target's claim does not allow, un
 For each anomaly, the run with the earliest violation is saved, with its report and
 the command that reproduces it. The other runs are discarded.`,
 		Example: c.example(`  NAME hunt TARGET
+  NAME hunt ./store.yaml
   NAME hunt CHOICE --seeds 10000 --keep-going
   NAME hunt TARGET --for 10m --workload set --nemesis kill
   NAME hunt TARGET --world process --for 8h --parallel 2`),

@@ -26,7 +26,9 @@ workflow at the repository root that runs the test and uploads its report. No ex
 file is changed.
 
 The test is a YAML target file or, with --go, a nested Go module that uses the same
-dependency versions as the module around it.
+dependency versions as the module around it. In a Go module with a main package, the
+YAML test also gets server.yaml, a proposed target that runs that package in the
+deterministic simulation.
 
 Given a Compose file (.yaml or .yml), it only creates faulttest.yaml beside it, with a
 guess at the nodes, their client ports, their data directories and the client.`,

@@ -56,6 +56,8 @@ type scaffold struct {
 	Production *production
 	// Unpinned lists the modules that Rashomon needs in a newer version than production's.
 	Unpinned []string
+	// Server is the main package that a YAML scaffold proposes as a target.
+	Server server
 
 	created []string // files and directories, in order of creation
 }
@@ -90,7 +92,9 @@ func Write(ctx context.Context, options Options) (_ Result, err error) {
 	if s.Go {
 		err = s.writeModule(ctx)
 	} else {
-		err = s.render(TargetFile, "store.py")
+		if err = s.render(TargetFile, "store.py"); err == nil {
+			err = s.proposeServer()
+		}
 		if s.Rashomon.Version == "" {
 			s.note("This is a development build, so the workflow installs the latest published Rashomon instead.")
 		}
