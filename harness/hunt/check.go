@@ -71,7 +71,7 @@ var errTestTimeout = errors.New("go test is about to reach its -timeout")
 // Check stops before go test's -timeout, and fails if the hunt is not done by then. A pass is not cached.
 func Check(t testing.TB, trial harness.Trial, options Options) Result {
 	t.Helper()
-	c := &checkCall{t: t, id: nextCheckID(t), trial: trial, options: options}
+	c := &checkCall{t: t, id: nextCheckID(t), trial: trial, options: options, buildFlags: ownBuildFlags()}
 	c.trial.World = cmp.Or[cluster.World](trial.World, trial.Target.World, sim.World())
 	c.options.Catalog = spec.Catalog{Workloads: options.Catalog.Workloads, Families: options.Catalog.Families}
 	if path := os.Getenv(workerVariable); path != "" {
@@ -94,6 +94,8 @@ type checkCall struct {
 	id      checkID
 	trial   harness.Trial
 	options Options
+	// buildFlags are those of the user's test binary. A rebuilt worker has others of its own.
+	buildFlags []string
 }
 
 // beforeTimeout returns a context that ends shortly before go test would panic.

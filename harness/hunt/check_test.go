@@ -64,6 +64,9 @@ func TestCheckSavesAFailureAndReplaysItUntilTheBugIsFixed(t *testing.T) {
 		t.Fatalf("no failure was saved:\n%s", output)
 	}
 	reproduce := regexp.MustCompile(`(?m)^ +reproduce +(.*)$`).FindStringSubmatch(output)[1]
+	if strings.Contains(reproduce, "-ldflags") {
+		t.Errorf("the reproduce command has the linker flags of the rebuilt worker: %s", reproduce)
+	}
 	run("STORE_BUG=nosync "+reproduce, false, "store violated its claim", "(1 of 1 seed)")
 	run("STORE_BUG=nosync "+strings.Replace(reproduce, "{", `{"shrink":"1ms",`, 1), false, "(1 of 1 seed)", "shrunk ", "saved in")
 	run("STORE_BUG=nosync "+strings.Replace(reproduce, "{", `{"shrink":"soon",`, 1), false, "must be a duration")

@@ -35,8 +35,9 @@ func (id checkID) String() string { return fmt.Sprintf("%s#%d", id.Test, id.Call
 
 // An assignment tells a worker which call of Check to serve, and what the calls before it returned.
 type assignment struct {
-	Check   checkID
-	Results map[string]Result // by checkID
+	Check      checkID
+	Results    map[string]Result // by checkID
+	BuildFlags []string
 }
 
 // calls records this process's calls of Check.
@@ -69,7 +70,7 @@ func rememberResult(id checkID, result Result) {
 // writeAssignment writes the assignment for this call's workers and returns its path.
 func (c *checkCall) writeAssignment() (string, error) {
 	calls.Lock()
-	encoded, err := json.Marshal(assignment{Check: c.id, Results: calls.results})
+	encoded, err := json.Marshal(assignment{Check: c.id, Results: calls.results, BuildFlags: c.buildFlags})
 	calls.Unlock()
 	if err != nil {
 		return "", err
@@ -94,6 +95,7 @@ func (c *checkCall) inWorker(path string) Result {
 	case flag.Arg(flag.NArg()-2) == nodeArgument:
 		c.runNode(flag.Arg(flag.NArg() - 1))
 	}
+	c.buildFlags = assigned.BuildFlags
 	if err := worker.Serve(c.t.Context(), c.resolve, nil); err != nil {
 		c.t.Fatal(err)
 	}

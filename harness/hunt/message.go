@@ -61,14 +61,20 @@ func (c *checkCall) requestedTrial() (trial spec.Trial, shrink time.Duration, ok
 	return request.Trial, shrink, cmp.Or(request.Check, 1) == c.id.Call, nil
 }
 
+// ownBuildFlags returns the flags of go test that built this binary and can change its behaviour.
+func ownBuildFlags() (flags []string) {
+	for _, setting := range []string{"-tags", "-ldflags"} {
+		if value := worker.BuildSetting(setting); value != "" {
+			flags = append(flags, setting, value)
+		}
+	}
+	return flags
+}
+
 // command returns the go test command that runs only the trial, or the whole test if the trial is zero.
 func (c *checkCall) command(trial spec.Trial) string {
 	words := []string{"go", "test", worker.TestPackage(), "-run", worker.TestPattern(c.id.Test)}
-	for _, setting := range []string{"-tags", "-ldflags"} {
-		if value := worker.BuildSetting(setting); value != "" {
-			words = append(words, setting, value)
-		}
-	}
+	words = append(words, c.buildFlags...)
 	words = append(words, testflags.GoTest(testflags.Own())...)
 	if trial.Seed == 0 && trial.Replay == "" {
 		return shellwords.Join(words)
