@@ -36,6 +36,34 @@ func TestArchive(t *testing.T) {
 	}
 	// Without a go command, the binary cannot build anything from the sources on this machine.
 	checkInstalled(t, filepath.Join(out, name, "rashomon"), version, []string{"PATH=" + t.TempDir()})
+	if runtime.GOOS == "linux" && runtime.GOARCH == "amd64" {
+		t.Run("go target file", func(t *testing.T) { checkGoTargetFile(t, filepath.Join(out, name, "rashomon")) })
+	}
+}
+
+// checkGoTargetFile simulates a target file whose nodes are a Go package. It uses the archive's binary,
+// because no other test builds the command with the whole overlay.
+func checkGoTargetFile(t *testing.T, binary string) {
+	file, err := filepath.Abs("../../examples/files/gostore.yaml")
+	must(t, err)
+	dir := t.TempDir()
+	trial := []string{"--nemesis=powerloss:all", "--interval=1s", "--nodes=3", "--rate=50", "--duration=5s", "--seed=1"}
+	run(t, dir, nil, binary, append([]string{"run", file, "--dir=correct"}, trial...)...)
+	for _, args := range [][]string{
+		append([]string{"run", file + ":sync=false", "--dir=broken"}, trial...),
+		{"run", "--replay=broken", "--dir=replayed"},
+	} {
+		command := exec.CommandContext(t.Context(), binary, args...)
+		command.Dir = dir
+		if output, err := command.CombinedOutput(); command.ProcessState.ExitCode() != 1 {
+			t.Fatalf("%s: %v, want a violation\n%s", command, err, output)
+		}
+	}
+	for _, name := range []string{"history.jsonl", "nemesis.jsonl"} {
+		if read(t, dir, "broken", name) != read(t, dir, "replayed", name) {
+			t.Errorf("the replay has another %s", name)
+		}
+	}
 }
 
 func TestGoInstall(t *testing.T) {
