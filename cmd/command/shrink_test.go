@@ -23,6 +23,8 @@ func TestGeneratedTestsCompile(t *testing.T) {
 		{BuiltIn: true, World: "sim"},
 		{BuiltIn: true, World: "process", Admitted: true},
 		{Main: "example.com/mystore/trials"},
+		{File: true},
+		{File: true, InModule: true},
 		{Test: "TestMyStore", Package: "replay_test"},
 	} {
 		test.Name, test.Data, test.Title, test.Sentence, test.Target, test.Workload = "StaleRead"+strconv.Itoa(i), "stale-read", "raft: stale read", "p1 read.", "raft:reads=local", "register"
@@ -41,6 +43,19 @@ func TestGeneratedTestsCompile(t *testing.T) {
 	}
 	if told, err := exec.CommandContext(t.Context(), "go", vet...).CombinedOutput(); err != nil {
 		t.Errorf("%v: %s", err, told)
+	}
+}
+
+func TestGeneratedTestFindsTheTargetFileInItsModule(t *testing.T) {
+	root := t.TempDir()
+	if err := os.WriteFile(filepath.Join(root, "go.mod"), nil, 0o666); err != nil {
+		t.Fatal(err)
+	}
+	test := replayTest{Name: "StaleRead", BuiltIn: true}
+	test.useFile(history.Manifest{File: filepath.Join(root, "faults/store.yaml"), Options: "sync=false"})
+	source, err := test.source()
+	if text := string(source); err != nil || !strings.Contains(text, `root + "/faults/store.yaml:sync=false"`) || strings.Contains(text, "rashomon-io") {
+		t.Errorf("%v\n%s", err, text)
 	}
 }
 

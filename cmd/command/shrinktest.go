@@ -38,6 +38,20 @@ type replayTest struct {
 	Target, Workload, World, Main string
 	BuiltIn, Admitted             bool
 	Package, Test                 string // of the user's own test that ran the run, if one did
+	File                          bool   // the installed command replays a target file
+	InModule                      bool   // Target is relative to the root of that file's module
+}
+
+// useFile makes the test replay the manifest's target file with the installed command. That builds
+// the simulation's runtime if needed, and keeps Rashomon out of the user's go.mod.
+func (r *replayTest) useFile(m history.Manifest) {
+	r.File, r.BuiltIn = true, false
+	for dir := filepath.Dir(m.File); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			r.Target, r.InModule = strings.TrimPrefix(m.Asked(), dir+"/"), true
+			return
+		}
+	}
 }
 
 // source is the test's own.
@@ -57,7 +71,7 @@ func writeTest(out io.Writer, from *history.Run, result shrink.Result) error {
 	run, v, target := result.Run, result.Violation, from.Manifest.Asked()
 	words := strings.FieldsFunc(string(v.Anomaly), func(r rune) bool { return !unicode.IsLetter(r) })
 	test := replayTest{
-		Data: strings.Join(words, "-"), Title: fmt.Sprintf("%s: %s, with %s", target, v.Anomaly, result.To), Sentence: reports.Clean(v.Sentence, 1000),
+		Data: strings.Join(words, "-"), Sentence: reports.Clean(v.Sentence, 1000),
 		Target: target, Workload: run.Manifest.Workload, World: run.Manifest.World, Admitted: result.Check.AsClaimed != checker.NotAsClaimed,
 	}
 	for _, word := range words {
@@ -73,12 +87,16 @@ func writeTest(out io.Writer, from *history.Run, result shrink.Result) error {
 		}
 		test.BuiltIn = false
 	}
+	if test.BuiltIn && from.Manifest.File != "" {
+		test.useFile(from.Manifest)
+	}
 	if test.Test == "" && (test.Main == "" || test.Main == "command-line-arguments") {
 		return errors.New("cannot write a test: it needs this program's import path, but the program was built from a list of files; build it as a package")
 	}
 	if test.Admitted && !test.BuiltIn {
 		return fmt.Errorf("cannot write a test: the claim of %s allows this anomaly (%s), so the test would never fail", target, v.Anomaly)
 	}
+	test.Title = fmt.Sprintf("%s: %s, with %s", test.Target, v.Anomaly, result.To)
 	source, err := test.source()
 	if err != nil {
 		return failureError{fmt.Errorf("cannot generate the test: %w", err)}
