@@ -22,6 +22,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	_ "unsafe" // for linkname
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
@@ -149,7 +150,7 @@ func (b build) compile(ctx context.Context, work, output string) error {
 		if flags, err = simulationFlags(string(goflags), flags); err != nil {
 			return err
 		}
-		toolchain, err := overlay.PrepareProgram(ctx, g.dir)
+		toolchain, err := prepareProgram(ctx, g.dir)
 		if err != nil {
 			return err
 		}
@@ -165,6 +166,11 @@ func (b build) compile(ctx context.Context, work, output string) error {
 	}
 	return nil
 }
+
+// prepareProgram returns the toolchain that builds a simulated program in dir.
+//
+//go:linkname prepareProgram github.com/rashomon-io/rashomon/harness/cluster/sim/overlay.prepareProgram
+func prepareProgram(ctx context.Context, dir string) (overlay.Toolchain, error)
 
 // userEnvironment returns the environment without the variables that make this process
 // deterministic. They would limit the compiler to one thread and disable its garbage collector.

@@ -16,7 +16,7 @@
 // package sim can run servers that use packages net and os. See processedits.go.
 //
 // A third set turns a user's main package into one node of the simulation: a process with one thread,
-// which takes turns with the harness. See [PrepareProgram] and programedits.go.
+// which takes turns with the harness. See programedits.go.
 package overlay
 
 import (

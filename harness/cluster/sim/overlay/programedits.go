@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	_ "unsafe" // for linkname
 
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/protocol"
 )
@@ -18,9 +19,12 @@ import (
 //go:embed all:_program
 var programFiles embed.FS
 
-// PrepareProgram is like [Prepare], but its overlay turns a main package into a node of the simulation,
+// prepareProgram is like [Prepare], but its overlay turns a main package into a node of the simulation,
 // as for cluster.Program.Package. The result runs only under the harness. It requires linux/amd64.
-func PrepareProgram(ctx context.Context, dir string) (Toolchain, error) {
+// Only package gobuild calls it, through a linkname, so that it is no part of this package's API.
+//
+//go:linkname prepareProgram
+func prepareProgram(ctx context.Context, dir string) (Toolchain, error) {
 	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
 		return Toolchain{}, fmt.Errorf("programs can be simulated only on linux/amd64, not %s/%s; use the process world", runtime.GOOS, runtime.GOARCH)
 	}
