@@ -52,6 +52,17 @@ func (t *Table) Room(fd int) int {
 	return roomSize
 }
 
+// Offset returns the offset of a regular file, if only calls on fd can change it and each write advances it
+// by its length.
+func (t *Table) Offset(fd int) (offset int64, ok bool) {
+	slot := t.slot(fd)
+	if slot == nil || *slot == nil {
+		return 0, false
+	}
+	f := *slot
+	return f.offset, f.contents != nil && f.descriptors == 1 && f.flags&unix.O_APPEND == 0
+}
+
 // readStdin reads through a buffer, because p may be on the stack and the reader could retain it.
 func (f *openFile) readStdin(p []byte) (int, error) {
 	buffer := make([]byte, min(len(p), 1<<16))

@@ -44,6 +44,7 @@ func (p *Process) executeRequests(alive bool) {
 		switch requests = c.decode(requests); {
 		case c.request.Kind == protocol.Posted:
 			p.execute(c)
+			p.checkPosted(c)
 			p.recycle(c)
 		case !alive:
 		case c.request.Kind == protocol.Immediate:
@@ -58,6 +59,16 @@ func (p *Process) executeRequests(alive bool) {
 				p.alarm.RingBy(0)
 			})
 		}
+	}
+}
+
+// checkPosted reports a write that did not do what the program was promised. That would be a defect of the
+// simulation, for which the program must not be blamed.
+func (p *Process) checkPosted(c *call) {
+	r := &c.request
+	isFile := r.Args[0] >= syscalls.FirstFile && r.Args[0] < syscalls.FirstSocket
+	if isFile && (r.Trap == unix.SYS_WRITE || r.Trap == unix.SYS_PWRITE64) && c.reply.Errno != protocol.Escaped && c.reply.Result != r.Args[2] {
+		p.config.Kernel.Escaped(fmt.Sprintf("wrote %d bytes to a file, which the simulation accepted and then could not store (%v)", r.Args[2], unix.Errno(c.reply.Errno)))
 	}
 }
 

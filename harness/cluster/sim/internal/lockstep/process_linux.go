@@ -137,13 +137,14 @@ func (p *Process) beginTurn() {
 			s.Room = int32(p.kernel.Sockets().Room(int(s.FD)))
 		} else if s.FD != protocol.Free {
 			s.Room = int32(p.config.Kernel.Files.Room(int(s.FD)))
+			s.Offset, s.HasOffset = p.config.Kernel.Files.Offset(int(s.FD))
 		}
 	}
 }
 
 // wakeLatency is how long a sleeping program takes to notice an event, as under a real scheduler. It is
-// less than a typical packet's latency. Whatever else happens meanwhile is delivered in the same turn.
-const wakeLatency = 100 * time.Microsecond
+// about a packet's latency. Whatever else happens meanwhile is delivered in the same turn.
+const wakeLatency = 200 * time.Microsecond
 
 // awaitEvent returns when the program has something to do.
 func (p *Process) awaitEvent() {

@@ -82,6 +82,9 @@ type Slot struct {
 	// The program sets a bit of Wants when it waits for the socket, or has emptied the buffer. When the
 	// socket is ready, the harness moves the bit to Ready, and fills the buffer if it can.
 	Wants, Ready uint8
+	// Offset is what lseek would return for a file, if HasOffset is set. Posted writes advance it.
+	HasOffset bool
+	Offset    int64
 }
 
 // Free is the FD of an unused slot.
@@ -115,6 +118,10 @@ type Request struct {
 	Args   [6]uintptr
 	Sizes  [6]uint32 // of the memory that each argument points to
 }
+
+// UnreadArg is the index of an additional argument of close: the number of bytes that were delivered to the
+// descriptor's slot and never read.
+const UnreadArg = 1
 
 // A Reply is the result of a request. It is followed by the new contents of the arguments' memory,
 // padded in the same way.

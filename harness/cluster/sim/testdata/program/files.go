@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"syscall"
 	"time"
@@ -49,5 +50,25 @@ func full() {
 			last = fmt.Sprint(err)
 			fmt.Println("result", last)
 		}
+	}
+}
+
+// offsets prints a file's offset after each way of changing it.
+func offsets() {
+	file := must(os.Create("log"))
+	show := func() { fmt.Print(must(file.Seek(0, io.SeekCurrent)), " ") }
+	for range 3 {
+		must(file.WriteString("ab"))
+		show()
+	}
+	must(file.WriteAt([]byte("c"), 9))
+	show()
+	must(file.Seek(1, io.SeekStart))
+	must(file.Read(make([]byte, 2)))
+	show()
+	twin := must(syscall.Dup(int(file.Fd())))
+	for range 2 {
+		must(syscall.Write(twin, []byte("d")))
+		show()
 	}
 }

@@ -89,6 +89,8 @@ func (c *simCall) do() int {
 		return c.read()
 	case simWrite, simPwrite:
 		return c.write()
+	case simLseek:
+		return c.seek()
 	case simClose, simSetsockopt, simFcntl, simDup2, simDup3:
 		return c.changeDescriptor()
 	case simMmap, simMunmap, simMprotect, simMadvise, simMremap:

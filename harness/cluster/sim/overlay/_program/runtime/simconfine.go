@@ -17,6 +17,7 @@ const (
 	simOpen         = 2
 	simClose        = 3
 	simStat         = 4
+	simLseek        = 8
 	simMmap         = 9
 	simMprotect     = 10
 	simMunmap       = 11

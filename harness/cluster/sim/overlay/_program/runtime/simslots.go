@@ -5,6 +5,7 @@ import "internal/runtime/protocol"
 // simSlots has what the program alone knows about each protocol.Slot.
 var simSlots [protocol.MaxSlots]struct {
 	poll     *pollDesc // nil unless the descriptor is a socket that the poller knows
+	isSocket bool      // the poller knows it, or did
 	blocking bool
 }
 
@@ -41,7 +42,8 @@ func simAddSlot(fd int32) int {
 
 func simFreeSlot(i int) {
 	h := simHeader()
-	h.Slots[i], simSlots[i].poll, simSlots[i].blocking = protocol.Slot{FD: protocol.Free}, nil, false
+	h.Slots[i] = protocol.Slot{FD: protocol.Free}
+	simSlots[i].poll, simSlots[i].isSocket, simSlots[i].blocking = nil, false, false
 	for h.UsedSlots > 0 && h.Slots[h.UsedSlots-1].FD == protocol.Free {
 		h.UsedSlots--
 	}
@@ -65,7 +67,9 @@ func (c *simCall) read() int {
 	s := &simHeader().Slots[i]
 	if s.Start == s.End && s.Wants&protocol.Read != 0 {
 		return -_EAGAIN
-	} else if s.Start == s.End || c.trap == simAccept4 {
+	} else if c.trap == simAccept4 {
+		return c.accept()
+	} else if s.Start == s.End {
 		return c.forward()
 	}
 	n := min(c.args[2], uintptr(s.End-s.Start))
@@ -81,6 +85,24 @@ func (c *simCall) read() int {
 	return int(n)
 }
 
+// accept executes accept4. Servers accept until that fails, so the harness is asked to say when it would not.
+func (c *simCall) accept() int {
+	result := c.forward()
+	if i := c.slot(); result >= 0 && i >= 0 && simSlots[i].poll != nil && !simSlots[i].blocking {
+		simHeader().Slots[i].Wants |= protocol.Read
+	}
+	return result
+}
+
+// seek executes lseek. Write-ahead logs ask for their offset after each record.
+func (c *simCall) seek() int {
+	const current = 1 // SEEK_CUR
+	if i := c.slot(); i >= 0 && simHeader().Slots[i].HasOffset && c.args[1] == 0 && c.args[2] == current {
+		return int(simHeader().Slots[i].Offset)
+	}
+	return c.forward()
+}
+
 // write executes write or pwrite.
 func (c *simCall) write() int {
 	const maxOffset = 1 << 39 // see Room in package files of the harness
@@ -91,7 +113,9 @@ func (c *simCall) write() int {
 	result := int(c.args[2])
 	if slots := &simHeader().Slots; i >= 0 && c.args[2] <= uintptr(slots[i].Room) && result > 0 &&
 		(c.trap == simWrite || c.args[3] < maxOffset && c.args[0] > 2 && c.args[0] < simFirstSocket) {
-		slots[i].Room -= int32(result)
+		if slots[i].Room -= int32(result); c.trap == simWrite {
+			slots[i].Offset += int64(result)
+		}
 		c.post()
 	} else {
 		result = c.forward()
@@ -107,11 +131,16 @@ func (c *simCall) changeDescriptor() int {
 	if c.trap == simDup2 || c.trap == simDup3 {
 		i = simFindSlot(int32(c.args[1]))
 	}
+	if c.trap == simClose { // see protocol.UnreadArg
+		if c.args[protocol.UnreadArg] = 0; i >= 0 {
+			c.args[protocol.UnreadArg] = uintptr(simHeader().Slots[i].End - simHeader().Slots[i].Start)
+		}
+	}
 	switch {
 	case i < 0:
 	case c.trap == simDup2 || c.trap == simDup3:
 		simFreeSlot(i)
-	case c.trap == simClose && (simSlots[i].poll != nil || simHeader().Slots[i].Room > 0): // it is open
+	case c.trap == simClose && (simSlots[i].isSocket || simHeader().Slots[i].Room > 0): // it is open
 		simFreeSlot(i)
 		c.post()
 		return 0
@@ -138,7 +167,7 @@ func simPollOpen(fd uintptr, pd *pollDesc) (errno uintptr) {
 	if i < 0 {
 		return tooManyFiles
 	}
-	simSlots[i].poll = pd
+	simSlots[i].poll, simSlots[i].isSocket = pd, true
 	return 0
 }
 
