@@ -224,6 +224,18 @@ func TestProgramEscapes(t *testing.T) {
 	}
 }
 
+// The delays before locks let virtual time advance, which must not hide a spin that logs.
+func TestProgramSpinsDespiteDelays(t *testing.T) {
+	seed := uint64(1)
+	for streamKey(seed, "stalls")%uint64(len(stallOdds)) != uint64(len(stallOdds)-1) {
+		seed++
+	}
+	run := programTest{pkg: goProgram, behavior: "logspin", seed: seed}.run(t)
+	if len(run.escapes) != 1 || !strings.Contains(run.escapes[0], "main.logSpin") {
+		t.Errorf("escapes %q", run.escapes)
+	}
+}
+
 func TestProgramRepeats(t *testing.T) {
 	marks := regexp.MustCompile(`(?m)^---.*$`)
 	for _, test := range []programTest{

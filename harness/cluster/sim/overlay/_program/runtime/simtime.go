@@ -72,9 +72,29 @@ func simLock() {
 	gp := getg()
 	gp.valgrindStackID++
 	if odds := simHeader().StallOdds; odds != 0 && gp.valgrindStackID == 1 && simOrderRandom()%odds == 0 && simCanPark() {
+		simStall()
+	}
+}
+
+// simMaxStalls bounds the delays that follow each other without a wait in between. They would otherwise let
+// virtual time advance during a spin, which would then not be reported.
+const simMaxStalls = 16
+
+var simStalls struct {
+	endedAt int64
+	inARow  int
+}
+
+func simStall() {
+	if simState.now != simStalls.endedAt {
+		simStalls.inARow = 0
+	}
+	if simStalls.inARow < simMaxStalls {
+		simStalls.inARow++
 		random := simOrderRandom()
 		least := int64(1) << (13 + random%11)
 		timeSleep(least + int64(random>>32)%least)
+		simStalls.endedAt = simState.now
 	}
 }
 
