@@ -162,14 +162,17 @@ func totals(first, last *cluster.Activity) map[history.Counter]int64 {
 
 // describeFiles sets the fields of activity that say whether the disks held the system's data.
 func describeFiles(activity *history.Activity, disks map[cluster.Node]cluster.DiskUsage, logFiles []string) {
-	mayHaveData := false
+	mayHaveData, hasLogs := false, false
 	others, outside := map[string]bool{}, map[string]bool{}
 	for _, disk := range disks {
 		mayHaveData = mayHaveData || disk.Changed == nil
 		for name, size := range disk.Changed {
-			if size == 0 || path.Ext(name) == ".pid" || strings.HasSuffix(name, cluster.EvidenceSuffix) || matchesAny(logFiles, name) {
+			switch {
+			case path.Ext(name) == ".pid" || strings.HasSuffix(name, cluster.EvidenceSuffix) || matchesAny(logFiles, name):
+				others[name], hasLogs = true, true
+			case size == 0:
 				others[name] = true
-			} else {
+			default:
 				mayHaveData = true
 			}
 		}
@@ -177,8 +180,8 @@ func describeFiles(activity *history.Activity, disks map[cluster.Node]cluster.Di
 			outside[dir] = true
 		}
 	}
-	// A power loss may have removed a file before any reading found it.
-	mayHaveData = mayHaveData || len(others) == 0 && activity.Counts[history.BytesDropped] > 0
+	// A power loss may have removed or emptied a file before any reading found its data.
+	mayHaveData = mayHaveData || !hasLogs && activity.Counts[history.BytesDropped] > 0
 	if activity.Counts[history.DiskWrites] > 0 && !mayHaveData {
 		activity.NoData, activity.OtherFiles = true, firstPaths(others)
 	}

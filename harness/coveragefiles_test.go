@@ -20,6 +20,9 @@ func TestLogsAreNotData(t *testing.T) {
 		{"a write-ahead log", files{"log/a.txt": 900, "000001.log": 70}, 0, false},
 		{"files are not tracked", nil, 0, false},
 		{"lost before any reading", files{}, 512, false},
+		{"emptied before any reading", files{"journal": 0}, 512, false},
+		{"a log that was emptied", files{"log/a.txt": 0}, 512, true},
+		{"only a marker", files{"up": 0}, 0, true},
 	} {
 		activity := &history.Activity{Counts: map[history.Counter]int64{history.DiskWrites: 9, history.BytesDropped: test.dropped}}
 		describeFiles(activity, map[cluster.Node]cluster.DiskUsage{"n1": {Changed: test.changed}, "n2": {Changed: files{}}}, []string{"log/*.txt"})
