@@ -27,6 +27,7 @@ func TestUnreachableFaultsAndViolations(t *testing.T) {
 func TestCoverageOfRecordedActivity(t *testing.T) {
 	type tally = map[history.Counter]int64
 	busy := tally{history.Packets: 900, history.DiskWrites: 50, history.DiskSyncs: 50}
+	simulatedFile := history.Manifest{File: "a.yaml", World: "sim", Virtual: true}
 	const all = "partition,kill,pause,latency,loss,flaky,slow,clock,powerloss,slowdisk"
 	for _, test := range []struct {
 		name, family string
@@ -44,6 +45,14 @@ func TestCoverageOfRecordedActivity(t *testing.T) {
 		{"a bypass without network faults", "powerloss", history.Manifest{}, &history.Activity{Counts: busy, Bypass: "n2>n1"}, counts.Reached, ""},
 		{"data elsewhere", "powerloss", history.Manifest{File: "a.yaml", World: "process"},
 			&history.Activity{Counts: tally{history.DiskWrites: 0}}, counts.Unreachable, "saw no writes. Make the program store its data in {{.Data}}"},
+		{"a simulated file's data elsewhere", "powerloss", simulatedFile,
+			&history.Activity{Counts: tally{history.DiskWrites: 0}}, counts.Unreachable, "Make the program store its data in {{.Data}}"},
+		{"a simulated file's unused links", "partition", simulatedFile,
+			&history.Activity{Counts: tally{history.Packets: 0}}, counts.Unreachable, "at {{.Peers.NODE}}, or remove network faults"},
+		{"a simulated file's unused clocks", "clock", simulatedFile,
+			&history.Activity{Counts: tally{history.ClockReads: 0}}, counts.Unreachable, "its clock. Remove clock"},
+		{"a simulated Go target's data elsewhere", "powerloss", history.Manifest{World: "sim", Virtual: true},
+			&history.Activity{Counts: tally{history.DiskWrites: 0}}, counts.Unreachable, "Store data in Place.Data"},
 		{"only logs", "powerloss", history.Manifest{File: "a.yaml", World: "docker"},
 			&history.Activity{Counts: busy, NoData: true, OtherFiles: []string{"a.log"}}, counts.Unreachable, "except to a.log. Name the data directory in the target file, as in data:"},
 		{"a directory out of reach", "powerloss", history.Manifest{World: "process"},

@@ -208,7 +208,7 @@ func (f *familyCoverage) coverLinks(family history.Family) {
 func (f *familyCoverage) coverClocks() {
 	f.measured("clock read", "during clock faults", history.ClockReads)
 	if f.unused(history.ClockReads) {
-		f.unreachable("no node read its clock", clockAdvice)
+		f.unreachable("no node read its clock", clockAdvice(f.run.Manifest))
 	}
 }
 

@@ -71,17 +71,23 @@ func requestedFamilies(nemesis string) map[string]bool {
 	return named
 }
 
-const (
-	clockAdvice = "In Program.Run, read the time of day from Env.Now instead of time.Now, or remove clock from the nemesis."
-	syncAdvice  = "Configure the system to sync, or use powerloss to see what it loses."
-)
+const syncAdvice = "Configure the system to sync, or use powerloss to see what it loses."
+
+func clockAdvice(m history.Manifest) string {
+	if m.File != "" {
+		return "Remove clock from the nemesis."
+	}
+	return "In Program.Run, read the time of day from Env.Now instead of time.Now, or remove clock from the nemesis."
+}
 
 func peerAdvice(m history.Manifest) string {
 	switch {
 	case cluster.Contained(m.World), m.World == "netns":
 		return "Make the nodes communicate with each other directly over IPv4, or remove network faults from the nemesis."
+	case m.Virtual && m.File != "":
+		return "Make the nodes communicate with each other at {{.Peers.NODE}}, or remove network faults from the nemesis."
 	case m.Virtual:
-		return "Connect the nodes with Env.Network and the addresses in Place.Peers, or remove network faults from the nemesis."
+		return "Connect the nodes at the addresses in Place.Peers (in Program.Run, with Env.Network), or remove network faults from the nemesis."
 	case m.File != "":
 		return "Make nodes dial and advertise only {{.Peers.NODE}} or {{.Ports.NAME.Public}}, or use --world netns."
 	}
@@ -98,8 +104,8 @@ func clientAdvice(m history.Manifest) string {
 func diskAdvice(m history.Manifest) string {
 	const inMemory = "; for an in-memory system, use kill."
 	switch {
-	case m.Virtual:
-		return "Store data through Env.Disk instead of package os" + inMemory
+	case m.Virtual && m.File == "":
+		return "Store data in Place.Data (in Program.Run, through Env.Disk instead of package os)" + inMemory
 	case cluster.Contained(m.World) && m.File != "":
 		return "Name the data directory in the target file, as in data: [/var/lib/mysql], or store data in {{.Data}}" + inMemory
 	case cluster.Contained(m.World):
