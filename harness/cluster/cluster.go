@@ -160,6 +160,7 @@ const (
 const (
 	Unsynced   Harm = "unsynced"    // what was not synced is lost, names of files too
 	Torn       Harm = "torn"        // of that, each Sector is kept or not, at random
+	POSIX      Harm = "posix"       // like Unsynced or Torn, and a name is durable only after its own directory is synced
 	Flipped    Harm = "flipped"     // one bit of one file is wrong
 	Truncated  Harm = "truncated"   // the tail of one file is gone
 	RolledBack Harm = "rolled-back" // all is as when it was Saved last, or gone if it never was
@@ -168,7 +169,7 @@ const (
 // AtRest reports whether it is done to a node that is down.
 func (h Harm) AtRest() bool {
 	harm, _ := h.Files()
-	return slices.Contains([]Harm{Unsynced, Torn, Flipped, Truncated, RolledBack}, harm)
+	return slices.Contains([]Harm{Unsynced, Torn, POSIX, Flipped, Truncated, RolledBack}, harm)
 }
 
 // In returns the harm, Flipped or Truncated, done to none but a file whose path in the node's data has

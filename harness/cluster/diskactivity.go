@@ -18,6 +18,9 @@ type DiskActivity struct {
 	Delayed int64 `json:"delayed,omitempty"`
 	// BitsFlipped counts the bits that Flipped changed.
 	BitsFlipped int64 `json:"bits_flipped,omitempty"`
+	// CommittedNamesLost counts the creations, removals and renamings that power losses undid although
+	// ext4 would have kept them, because the sync of a file had committed its journal.
+	CommittedNamesLost int64 `json:"committed_names_lost,omitempty"`
 }
 
 // Add returns the sum of a and b.
@@ -34,5 +37,6 @@ func (a DiskActivity) addScaled(b DiskActivity, factor int64) DiskActivity {
 	a.Failed += factor * b.Failed
 	a.Delayed += factor * b.Delayed
 	a.BitsFlipped += factor * b.BitsFlipped
+	a.CommittedNamesLost += factor * b.CommittedNamesLost
 	return a
 }

@@ -153,7 +153,7 @@ func TestPowerLossOfNames(t *testing.T) {
 	restart(t, c, cluster.Unsynced)
 	does("directory other replaced truncated", "list", ".")
 	does("renamed", "read", "replaced")
-	does("truncated", "read", "truncated") // its length was not synced
+	does("", "read", "truncated") // the same commit of the journal holds its truncation
 }
 
 // Each harm has the kernel's own errors, until it is over.
@@ -185,7 +185,6 @@ func TestFailingDisk(t *testing.T) {
 		t.Errorf("a slow sync took %v", took)
 	}
 	must(t, c.HarmDisk(t.Context(), "n1", cluster.Unharmed))
-	does("new", "read", "f")
 	does("done", "sync", "f") // what has been dropped stays so
 	restart(t, c, cluster.Unsynced)
 	does("old", "read", "f")

@@ -35,8 +35,11 @@ type disk struct {
 	saved  map[string]*content // that there were when the disk was saved
 	life   int                 // of the node that may use it
 	harm   cluster.Harm        // that lasts
+	fault  *lossy.Fault        // the choices of that harm
 
 	syncedNames int64 // how many of the meter's NameChanges are durable
+	// committedNames is how many of them would be durable in ext4, where syncing a file can commit them.
+	committedNames int64
 
 	// evidence holds the evidence files, and is never harmed; see cluster.EvidenceSuffix. It is
 	// nil in that disk itself.
@@ -44,7 +47,8 @@ type disk struct {
 }
 
 func newDisk() *disk {
-	return &disk{files: map[string]*content{}, synced: map[string]*content{}, syncs: unseeded, losses: unseeded, evidence: &disk{files: map[string]*content{}}}
+	evidence := &disk{files: map[string]*content{}, fault: new(lossy.Fault)}
+	return &disk{files: map[string]*content{}, synced: map[string]*content{}, syncs: unseeded, losses: unseeded, fault: new(lossy.Fault), evidence: evidence}
 }
 
 // Activity returns what has happened to the disk since it was created.
@@ -117,6 +121,9 @@ func (d *disk) suffer(harm cluster.Harm) error {
 		d.lose(func() bool { return false })
 	case cluster.Torn:
 		d.lose(func() bool { return d.losses.IntN(2) == 0 })
+	case cluster.POSIX: // this disk always follows that rule
+		torn := d.losses.IntN(2) == 0
+		d.lose(func() bool { return torn && d.losses.IntN(2) == 0 })
 	case cluster.Flipped, cluster.Truncated:
 		d.sync()
 		return d.spoil(harm)
@@ -128,9 +135,18 @@ func (d *disk) suffer(harm cluster.Harm) error {
 		d.files = d.copied(d.saved)
 		d.sync()
 	default:
-		d.harm = harm
+		return d.replaceFault(harm)
 	}
 	return nil
+}
+
+// replaceFault ends the lasting fault that is active, and starts another.
+func (d *disk) replaceFault(harm cluster.Harm) (err error) {
+	for _, name := range slices.Sorted(maps.Keys(d.files)) {
+		err = errors.Join(err, d.fault.End(d.files[name].Content))
+	}
+	d.harm, d.fault = harm, lossy.NewFault(harm, d.losses)
+	return err
 }
 
 // lose takes away what was not synced, but for what is kept.
@@ -138,6 +154,7 @@ func (d *disk) lose(keep func() bool) {
 	if keep() {
 		d.syncNames()
 	}
+	d.meter.Add(cluster.DiskActivity{CommittedNamesLost: max(d.committedNames-d.syncedNames, 0)})
 	d.files = maps.Clone(d.synced)
 	for _, name := range slices.Sorted(maps.Keys(d.files)) {
 		d.files[name].Lose(keep, d.syncedNames)
@@ -181,7 +198,7 @@ func (d *disk) refuse(call, name string, by ...cluster.Harm) error {
 	return &fs.PathError{Op: call, Path: name, Err: why}
 }
 
-// crawl returns when a sync may begin.
+// crawl sleeps for the duration of a sync.
 func (d *disk) crawl() {
 	d.mu.Lock()
 	delay := d.harm.SyncDelay()
@@ -230,8 +247,11 @@ func (m *mounted) Open(name string, flags int) (cluster.File, error) {
 	case found == nil && flags&os.O_CREATE == 0:
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 	case found == nil:
-		if err := m.disk.refuse("create", name, cluster.WriteErrors, cluster.Full); err != nil {
+		if err := m.disk.refuse("create", name, cluster.WriteErrors); err != nil {
 			return nil, err
+		}
+		if !m.disk.fault.FitsName(false) {
+			return nil, m.disk.refuse("create", name, cluster.Full)
 		}
 		found = m.disk.newContent(nil)
 		m.disk.meter.ChangedName()
@@ -240,7 +260,7 @@ func (m *mounted) Open(name string, flags int) (cluster.File, error) {
 		if err := m.disk.refuse("truncate", name, cluster.WriteErrors); err != nil {
 			return nil, err
 		}
-		found.Resize(0)
+		m.disk.fault.Truncate(found.Content, 0)
 	}
 	return &file{mounted: m, name: name, content: found, appends: flags&os.O_APPEND != 0}, nil
 }
@@ -275,7 +295,11 @@ func (m *mounted) Remove(name string) error {
 	return m.holder(name).change("remove", name, func(*content) {})
 }
 
+// Sync makes the names durable that existed when it began.
 func (m *mounted) Sync() error {
+	m.disk.mu.Lock()
+	files, names := maps.Clone(m.disk.files), m.disk.meter.NameChanges()
+	m.disk.mu.Unlock()
 	m.disk.crawl()
 	if err := m.hold(); err != nil {
 		return err
@@ -284,7 +308,9 @@ func (m *mounted) Sync() error {
 	if err := m.disk.refuse("sync", ".", cluster.SyncErrors, cluster.WriteErrors); err != nil {
 		return err
 	}
-	m.disk.syncNames()
+	if names > m.disk.syncedNames {
+		m.disk.synced, m.disk.syncedNames = files, names
+	}
 	m.disk.meter.Add(cluster.DiskActivity{Syncs: 1})
 	return nil
 }

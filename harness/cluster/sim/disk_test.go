@@ -129,7 +129,7 @@ func TestFailingDisk(t *testing.T) {
 	}{
 		{cluster.ReadErrors, syscall.EIO, func() error { _, err := file.Read(make([]byte, 1)); return err }},
 		{cluster.WriteErrors, syscall.EIO, func() error { _, err := file.Write([]byte{1}); return err }},
-		{cluster.Full, syscall.ENOSPC, func() error { _, err := file.Write(make([]byte, 2*sector)); return err }},
+		{cluster.Full, syscall.ENOSPC, func() error { _, err := file.Write(make([]byte, 4096)); return err }},
 		{cluster.SyncErrors, syscall.EIO, file.Sync},
 	} {
 		d.suffer(test.harm)

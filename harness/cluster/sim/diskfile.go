@@ -2,6 +2,7 @@ package sim
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"io/fs"
@@ -77,7 +78,7 @@ func (f *file) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Write writes what fits into the file's last sector if the disk is full.
+// Write writes what fits if the disk is full.
 func (f *file) Write(p []byte) (int, error) {
 	if err := f.hold(); err != nil {
 		return 0, err
@@ -90,9 +91,9 @@ func (f *file) Write(p []byte) (int, error) {
 		f.offset = f.content.Len()
 	}
 	var full error
-	if room := (f.content.Len()+sector-1)/sector*sector - f.offset; int64(len(p)) > room {
-		if full = f.disk.refuse("write", f.name, cluster.Full); full != nil {
-			p = p[:max(room, 0)]
+	if fits := f.disk.fault.Fit(f.content.Content, f.offset, len(p)); fits < len(p) {
+		if p, full = p[:fits], f.disk.refuse("write", f.name, cluster.Full); fits == 0 {
+			return 0, full
 		}
 	}
 	n, err := f.content.WriteAt(p, f.offset)
@@ -126,21 +127,27 @@ func (f *file) Truncate(size int64) error {
 	if err := f.disk.refuse("truncate", f.name, cluster.WriteErrors); err != nil {
 		return err
 	}
-	return f.content.Resize(size)
+	return f.disk.fault.Truncate(f.content.Content, size)
 }
 
-// Sync makes the data durable, and not the file's name.
+// Sync makes the data durable that were written before it began, and not the file's name.
 func (f *file) Sync() error {
+	var flush *lossy.Flush
+	var names int64
+	if f.hold() == nil { // otherwise it fails below
+		flush, names = f.content.BeginFlush(0, lossy.End), f.disk.meter.NameChanges()
+		f.disk.mu.Unlock()
+	}
 	f.disk.crawl()
 	if err := f.hold(); err != nil {
 		return err
 	}
 	defer f.disk.mu.Unlock()
 	if err := f.disk.refuse("sync", f.name, cluster.SyncErrors, cluster.WriteErrors); err != nil {
-		f.content.Drop()
-		return err
+		return cmp.Or(f.disk.fault.Fail(flush), err)
 	}
-	f.content.Sync()
+	flush.Finish()
+	f.disk.committedNames = max(f.disk.committedNames, names)
 	f.disk.meter.Add(cluster.DiskActivity{Syncs: 1})
 	return nil
 }

@@ -13,7 +13,6 @@ import (
 	"errors"
 	"io"
 	"maps"
-	"math"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -46,7 +45,12 @@ type Content struct {
 	length  int64           // as processes see it
 	synced  int64           // the length on the disk
 	stale   map[int64]stale // the sectors that the disk has otherwise, by number
-	resized *resize         // the changes of length since the last sync; nil if there are none
+	resizes []resize        // the changes of length since the last sync, one for each epoch
+	layout  layout
+	// epoch is the number of flushes that have begun. It orders changes relative to them.
+	epoch      int64
+	flushes    []*Flush // those that are running
+	hasDropped bool     // some stale sectors may be dropped
 	// namesBefore is how many changes of names preceded the last unsynced change of length.
 	namesBefore int64
 	// buffer and arena are the memory of scratch and retain.
@@ -57,25 +61,31 @@ type Content struct {
 type resize struct {
 	length int64 // set by the last call
 	intact int64 // none of the calls affected the bytes before this offset
+	epoch  int64
 }
 
 type stale struct {
 	was []byte // what the disk has there, without zeros at the end
 	// dropped: a sync has failed, and as with Linux, the next one does not try again.
 	dropped bool
+	pinned  bool  // it is dropped, and will not be evicted
+	fresh   bool  // its block has never been written to the disk
+	epoch   int64 // of the last change
 }
 
 // NewContent is of a store of that length, all of which the disk has. Writes and lost
 // bytes are counted in meter.
 func NewContent(store Store, length int64, meter *Meter) *Content {
-	return &Content{store: store, meter: meter, length: length, synced: length, stale: map[int64]stale{}}
+	return &Content{store: store, meter: meter, length: length, synced: length, stale: map[int64]stale{}, layout: denseLayout(length)}
 }
 
 // Len is the length that processes see.
 func (c *Content) Len() int64 { return c.length }
 
 // Synced reports whether the disk has all of it.
-func (c *Content) Synced() bool { return len(c.stale) == 0 && c.length == c.synced && c.resized == nil }
+func (c *Content) Synced() bool {
+	return len(c.stale) == 0 && c.length == c.synced && len(c.resizes) == 0
+}
 
 // extent returns an offset from which the file holds only zeros.
 func (c *Content) extent() int64 {
@@ -88,9 +98,12 @@ func (c *Content) extent() int64 {
 // touch records the durable contents of a range that is about to change. If it changes to zeros,
 // sectors that already hold zeros are not recorded.
 func (c *Content) touch(from, to int64, zeros bool) error {
+	c.retry(from, to)
+	if err := c.preserve(from, to); err != nil {
+		return err
+	}
 	extent := min(c.extent(), c.synced)
 	if zeros {
-		c.retry(from, to) // the loop below stops early
 		to = min(to, extent)
 	}
 	var ahead []byte // what has been read, starting at sector i
@@ -105,20 +118,27 @@ func (c *Content) touch(from, to int64, zeros bool) error {
 		}
 		was := ahead[:min(len(ahead), sector)]
 		ahead = ahead[len(was):]
+		fresh := !zeros && !c.layout.written.has(i*sector/block)
 		if changed {
-			c.stale[i] = stale{was: known.was}
+			c.stale[i] = stale{was: known.was, fresh: fresh || known.fresh, epoch: c.epoch}
 		} else if was = trimZeros(was); len(was) > 0 || !zeros {
-			c.stale[i] = stale{was: c.retain(was)}
+			c.stale[i] = stale{was: c.retain(was), fresh: fresh, epoch: c.epoch}
 		}
+	}
+	if !zeros && from < to {
+		c.layout.write(spanOf(from, to))
 	}
 	return nil
 }
 
-// retry makes the next sync write the dropped sectors in a range.
+// retry makes the next sync write the dropped sectors of the pages that a range touches.
 func (c *Content) retry(from, to int64) {
-	for i, s := range c.stale {
-		if s.dropped && i >= from/sector && i*sector < to {
-			c.stale[i] = stale{was: s.was}
+	if !c.hasDropped || from >= to {
+		return
+	}
+	for i, s := range c.staleIn(from/block*block, blocksIn(to)*block) {
+		if s.dropped {
+			c.stale[i] = stale{was: s.was, fresh: s.fresh, epoch: c.epoch}
 		}
 	}
 }
@@ -149,6 +169,9 @@ func trimZeros(p []byte) []byte {
 
 // Resize cuts the file off, or adds zeros, which is no change to a sector of zeros.
 func (c *Content) Resize(length int64) error {
+	if length <= c.length { // this also frees what was reserved beyond the end
+		c.layout.free(spanOf(blocksIn(length)*block, End))
+	}
 	if length == c.length {
 		return nil
 	}
@@ -159,25 +182,13 @@ func (c *Content) Resize(length int64) error {
 		return err
 	}
 	intact := min(length, c.length)
-	if c.resized != nil {
-		intact = min(intact, c.resized.intact)
+	if last := len(c.resizes) - 1; last >= 0 && c.resizes[last].epoch == c.epoch {
+		intact, c.resizes = min(intact, c.resizes[last].intact), c.resizes[:last]
 	}
-	c.resized, c.length = &resize{length: length, intact: intact}, length
+	c.resizes, c.length = append(c.resizes, resize{length: length, intact: intact, epoch: c.epoch}), length
 	c.namesBefore = c.meter.NameChanges()
 	c.meter.Wrote(0)
 	return nil
-}
-
-// commitResize makes the pending changes of length durable: what they cut off cannot come back.
-func (c *Content) commitResize() {
-	if c.resized == nil {
-		return
-	}
-	for i, s := range c.stale {
-		s.was = s.was[:min(max(c.resized.intact-i*sector, 0), int64(len(s.was)))]
-		c.stale[i] = s
-	}
-	c.synced, c.resized = c.resized.length, nil
 }
 
 // WriteAt writes as that of an *os.File does.
@@ -196,42 +207,7 @@ func (c *Content) WriteAt(p []byte, at int64) (int, error) {
 }
 
 // Sync tells that the disk has everything, but for what was dropped.
-func (c *Content) Sync() {
-	c.commitResize()
-	large := len(c.stale) > 4*bulk/sector
-	maps.DeleteFunc(c.stale, func(_ int64, s stale) bool { return !s.dropped })
-	if len(c.stale) == 0 {
-		c.arena = c.arena[:0]
-		if large { // maps do not shrink, and each sync iterates over this one
-			c.stale = map[int64]stale{}
-		}
-	}
-	c.synced, c.namesBefore = c.length, 0
-}
-
-// syncRange is like Sync for the sectors in a range, and for the length as far as it takes to read them.
-func (c *Content) syncRange(from, to int64) {
-	if from <= 0 && to >= c.length {
-		c.Sync()
-		return
-	}
-	c.commitResize()
-	maps.DeleteFunc(c.stale, func(i int64, s stale) bool { return !s.dropped && i >= from/sector && i*sector < to })
-	if from < c.length {
-		c.synced = max(c.synced, min((to+sector-1)/sector*sector, c.length))
-	}
-}
-
-// Drop is what becomes of the changes if they cannot be synced.
-func (c *Content) Drop() { c.dropRange(0, math.MaxInt64) }
-
-func (c *Content) dropRange(from, to int64) {
-	for i, s := range c.stale {
-		if i >= from/sector && i*sector < to {
-			c.stale[i] = stale{was: s.was, dropped: true}
-		}
-	}
-}
+func (c *Content) Sync() { c.BeginFlush(0, End).Finish() }
 
 // Lose reduces the file to what the disk has after a power loss. It calls keep once to decide
 // whether the pending changes of length are kept, and once for each changed sector that can be.
@@ -246,11 +222,10 @@ func (c *Content) Lose(keep func() bool, keptNames int64) error {
 	if !lengthMayChange {
 		keepable = c.synced / sector
 	}
-	if c.resized != nil && lengthMayChange && keep() {
-		c.commitResize()
-	} else if c.resized != nil {
-		keepable = min(keepable, c.resized.intact/sector)
+	if len(c.resizes) > 0 && lengthMayChange && keep() {
+		c.commitResizes(c.epoch)
 	}
+	keepable = min(keepable, c.intact()/sector)
 	lost := slices.DeleteFunc(slices.Sorted(maps.Keys(c.stale)), func(i int64) bool {
 		kept := i < keepable && keep()
 		if kept {
@@ -265,12 +240,17 @@ func (c *Content) Lose(keep func() bool, keptNames int64) error {
 			break
 		}
 		was := c.scratch(sector)
-		copy(was, c.stale[i].was)
+		if copy(was, c.stale[i].was) > 0 {
+			c.layout.write(spanOf(i*sector, (i+1)*sector))
+		}
 		if _, err := c.store.WriteAt(was, i*sector); err != nil {
 			return err
 		}
 	}
-	c.length, c.resized, c.namesBefore = c.synced, nil, 0
+	if c.synced < c.length {
+		c.layout.free(spanOf(blocksIn(c.synced)*block, End))
+	}
+	c.length, c.resizes, c.namesBefore, c.flushes, c.hasDropped = c.synced, nil, 0, nil, false
 	clear(c.stale)
 	return c.store.Truncate(c.synced)
 }

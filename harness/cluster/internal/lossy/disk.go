@@ -18,19 +18,25 @@ import (
 // A Disk applies the crash model and the disk faults to a Tree. A file system reports each operation
 // to it, and it rejects the operation or records how to undo it. It is safe for concurrent use.
 //
-// Names behave as in Linux's journaling file systems, such as ext4 and XFS: changes become durable in
-// order, and any sync makes all earlier changes of names durable. Databases rely on this: ZooKeeper
-// and bbolt never sync the directory of a new file. Modes, owners and times are durable at once.
+// Names behave as in ext4; see journal. Modes, owners and times are durable at once.
 type Disk struct {
 	tree  Tree
 	meter Meter
 
 	mu      sync.Mutex
 	random  *rand.Rand       // decides what faults destroy
-	harm    cluster.Harm     // the lasting fault that is active
+	fault   *Fault           // the lasting fault that is active
 	files   map[uint64]*File // the files that are open or not synced, by ID
 	opened  uint64           // how many Files have been created
-	changes []Change         // the changes of names that are not synced
+	journal journal
+	// layouts has the layouts of the other files, unless they are dense.
+	layouts map[uint64]closedLayout
+}
+
+// A closedLayout is the layout of a file that is not open. It is void if the length has changed.
+type closedLayout struct {
+	layout
+	length int64
 }
 
 // A Tree stores the names and contents that processes see. Its methods skip evidence files (see
@@ -53,27 +59,17 @@ type Backing interface {
 	Status() (length int64, linked bool, err error)
 }
 
-// A Change is the creation, removal or renaming of a name.
-type Change struct {
-	// Undo reverts the change. All later changes have been reverted before.
-	Undo func() error
-	// Release, if not nil, frees what Undo needs. It is called once, whether or not Undo was.
-	Release func()
-}
-
-// Discard calls Release if there is one.
-func (c Change) Discard() {
-	if c.Release != nil {
-		c.Release()
-	}
-}
-
 // NewDisk returns a Disk on which the present contents of tree are durable.
 func NewDisk(tree Tree) *Disk {
-	return &Disk{tree: tree, files: map[uint64]*File{}, random: rand.New(rand.NewPCG(rand.Uint64(), 0))}
+	d := &Disk{
+		tree: tree, files: map[uint64]*File{}, layouts: map[uint64]closedLayout{}, fault: new(Fault),
+		random: rand.New(rand.NewPCG(rand.Uint64(), 0)),
+	}
+	d.journal = journal{inodes: map[uint64]inodeChanges{}, restorable: map[uint64]int{}, released: d.leaveID}
+	return d
 }
 
-// Seed seeds the choice of what power losses keep and which bytes are corrupted.
+// Seed seeds every choice that a fault makes.
 func (d *Disk) Seed(seed uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -93,17 +89,24 @@ func (d *Disk) Close() {
 // Harm injects a fault. If the fault is AtRest, no file may be open.
 func (d *Disk) Harm(harm cluster.Harm) error {
 	if harm == cluster.Synced {
-		d.eachContent((*Content).Sync)
-		d.commitNames()
+		d.BeginSyncAll().complete()
 		return nil
+	} else if !harm.AtRest() && harm != cluster.Saved {
+		return d.replaceFault(harm)
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch kind, _ := harm.Files(); kind {
 	case cluster.Unsynced:
-		return d.lose(func() bool { return false }, 0)
+		return d.lose(false, d.journal.committed)
 	case cluster.Torn:
-		return d.lose(func() bool { return d.random.IntN(2) == 0 }, d.random.IntN(len(d.changes)+1))
+		return d.lose(true, d.journal.randomPrefix(d.random, d.journal.committed))
+	case cluster.POSIX:
+		names := int64(0)
+		if d.random.IntN(2) == 0 {
+			names = d.journal.randomPrefix(d.random, 0)
+		}
+		return d.lose(d.random.IntN(2) == 0, names)
 	case cluster.Flipped, cluster.Truncated:
 		d.forget()
 		return d.spoil(harm)
@@ -111,56 +114,96 @@ func (d *Disk) Harm(harm cluster.Harm) error {
 		return d.tree.Save()
 	case cluster.RolledBack:
 		d.forget()
+		clear(d.layouts)
 		return d.tree.RollBack()
 	}
-	d.harm = harm
 	return nil
 }
 
-// Full reports whether the disk has no free space.
-func (d *Disk) Full() bool {
+// replaceFault ends the lasting fault that is active, and starts another.
+func (d *Disk) replaceFault(harm cluster.Harm) error {
 	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.harm == cluster.Full
+	ended := d.fault
+	d.fault = NewFault(harm, d.random)
+	d.mu.Unlock()
+	var errs []error
+	for _, f := range d.holdFiles() {
+		f.mu.Lock()
+		errs = append(errs, ended.End(f.content))
+		f.mu.Unlock()
+		f.Close()
+	}
+	return errors.Join(errs...)
 }
 
-// Writable reports whether no active fault can make a write fail. It counts no failure.
-func (d *Disk) Writable() bool {
+func (d *Disk) activeFault() *Fault {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.harm != cluster.Full && d.harm != cluster.WriteErrors
+	return d.fault
+}
+
+// FreeBlocks returns the free space in blocks of 4,096 bytes, if a fault limits it.
+func (d *Disk) FreeBlocks() (blocks int64, limited bool) { return d.activeFault().freeBlocks() }
+
+// Writable reports whether no active fault can make a write fail or be short. It counts no failure.
+func (d *Disk) Writable() bool {
+	harm := d.activeFault().harm
+	return harm != cluster.Full && harm != cluster.WriteErrors
+}
+
+// FailsSyncs reports whether an active fault makes syncs fail. It counts no failure.
+func (d *Disk) FailsSyncs() bool {
+	harm := d.activeFault().harm
+	return harm == cluster.SyncErrors || harm == cluster.WriteErrors
 }
 
 // CheckRead returns the error with which a read of file data fails, or nil.
 func (d *Disk) CheckRead() error { return d.refuse(cluster.ReadErrors) }
 
-// CheckWrite returns the error with which a change of a file's attributes fails, or nil.
+// CheckWrite returns the error with which a change of a file fails, or nil.
 func (d *Disk) CheckWrite() error { return d.refuse(cluster.WriteErrors) }
 
-// checkSpace returns the error with which an allocation fails, or nil.
-func (d *Disk) checkSpace() error { return d.refuse(cluster.WriteErrors, cluster.Full) }
+// ChangeAttributes is called before a file's mode, owner or times change. It returns the error with
+// which that fails, or nil.
+func (d *Disk) ChangeAttributes(id uint64) error {
+	err := d.CheckWrite()
+	if err == nil {
+		d.changedInode(id, attributes)
+	}
+	return err
+}
+
+func (d *Disk) changedInode(id uint64, kind metadata) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.journal.changedInode(id, kind)
+}
+
+// noSpace counts a failure and returns its error.
+func (d *Disk) noSpace() error {
+	d.meter.Add(cluster.DiskActivity{Failed: 1})
+	return syscall.ENOSPC
+}
 
 // checkSync returns the error with which a sync fails, or nil.
 func (d *Disk) checkSync() error { return d.refuse(cluster.SyncErrors, cluster.WriteErrors) }
 
-// refuse returns a syscall.Errno, and counts a failure, if one of the faults is active.
+// refuse returns EIO, and counts a failure, if one of the faults is active.
 func (d *Disk) refuse(by ...cluster.Harm) error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if !slices.Contains(by, d.harm) {
+	if !slices.Contains(by, d.activeFault().harm) {
 		return nil
 	}
 	d.meter.Add(cluster.DiskActivity{Failed: 1})
-	if d.harm == cluster.Full {
-		return syscall.ENOSPC
-	}
 	return syscall.EIO
 }
 
 // AddName calls add, which creates a name, unless a fault prevents it. add must not call the Disk.
-func (d *Disk) AddName(add func() (Change, error)) error {
-	if err := d.checkSpace(); err != nil {
+func (d *Disk) AddName(isDir bool, add func() (Change, error)) error {
+	if err := d.CheckWrite(); err != nil {
 		return err
+	}
+	if !d.activeFault().FitsName(isDir) {
+		return d.noSpace()
 	}
 	return d.record(add)
 }
@@ -177,63 +220,52 @@ func (d *Disk) record(do func() (Change, error)) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	change, err := do()
-	if err == nil {
-		d.meter.ChangedName()
-		d.changes = append(d.changes, change)
+	if err != nil {
+		return err
 	}
-	return err
+	d.meter.ChangedName()
+	d.journal.add(change, d.meter.NameChanges())
+	if change.Creates {
+		delete(d.layouts, change.File) // the host has reused the ID
+	}
+	if change.Freed > 0 {
+		d.fault.release(d.blocksOfRemoved(change))
+	}
+	return nil
+}
+
+// blocksOfRemoved returns how many blocks the removal of a file's last name frees at once.
+func (d *Disk) blocksOfRemoved(change Change) int64 {
+	if f := d.files[change.Removed]; f != nil && f.handles > 0 {
+		return 0
+	} else if f != nil {
+		return f.content.layout.allocated.count()
+	} else if closed, known := d.layouts[change.Removed]; known {
+		return closed.allocated.count()
+	}
+	return blocksIn(change.Freed)
 }
 
 // SyncDelay returns how long the caller must wait before its next sync because of a fault.
 func (d *Disk) SyncDelay() time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	delay := d.harm.SyncDelay()
+	delay := d.fault.harm.SyncDelay()
 	if delay > 0 {
 		d.meter.Add(cluster.DiskActivity{Delayed: 1})
 	}
 	return delay
 }
 
-// SyncNames implements fsync for a directory.
-func (d *Disk) SyncNames() error {
-	if err := d.checkSync(); err != nil {
-		return err
-	}
-	d.finishSync()
-	return nil
-}
-
-// SyncAll implements syncfs.
-func (d *Disk) SyncAll() error {
-	if err := d.checkSync(); err != nil {
-		d.eachContent((*Content).Drop)
-		return err
-	}
-	d.eachContent((*Content).Sync)
-	d.finishSync()
-	return nil
-}
-
-func (d *Disk) finishSync() {
-	d.meter.Add(cluster.DiskActivity{Syncs: 1})
-	d.commitNames()
-}
-
-// eachContent calls do for each file that is open or not synced.
-func (d *Disk) eachContent(do func(*Content)) {
+// holdFiles adds a handle to each file that is open or not synced. The caller closes them.
+func (d *Disk) holdFiles() []*File {
 	d.mu.Lock()
+	defer d.mu.Unlock()
 	files := d.sortedFiles()
 	for _, f := range files {
 		f.handles++
 	}
-	d.mu.Unlock()
-	for _, f := range files {
-		f.mu.Lock()
-		do(f.content)
-		f.mu.Unlock()
-		f.Close()
-	}
+	return files
 }
 
 // sortedFiles returns the files in the order in which they were opened. IDs may differ between runs.
@@ -241,48 +273,25 @@ func (d *Disk) sortedFiles() []*File {
 	return slices.SortedFunc(maps.Values(d.files), func(a, b *File) int { return cmp.Compare(a.order, b.order) })
 }
 
-func (d *Disk) commitNames() {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.commit()
-}
-
-// commit makes all changes of names durable. d.mu is held, as for the methods below.
-func (d *Disk) commit() {
-	if len(d.changes) == 0 {
-		return
-	}
-	for _, c := range d.changes {
-		c.Discard()
-	}
-	d.changes = nil
-	for _, f := range d.files {
-		d.leave(f)
-	}
-}
-
-// forget makes what processes see durable and closes all files.
+// forget makes what processes see durable and closes all files. d.mu is held, as for the methods below.
 func (d *Disk) forget() {
-	d.commit()
+	d.journal.reset(d.meter.NameChanges())
 	for _, f := range d.files {
-		f.backing.Close()
+		d.close(f)
 	}
-	clear(d.files)
 }
 
-// lose discards what was not synced, except for the sectors that keep selects and the given number
-// of changes of names.
-func (d *Disk) lose(keep func() bool, names int) error {
+// lose discards what was not synced. It keeps the changes of names up to the given number, and random
+// sectors if torn is set.
+func (d *Disk) lose(torn bool, names int64) error {
 	var errs []error
-	keptNames := d.meter.NameChanges() - int64(len(d.changes)-names)
 	for _, f := range d.sortedFiles() {
-		errs = append(errs, f.content.Lose(keep, keptNames))
+		errs = append(errs, f.content.Lose(func() bool { return torn && d.random.IntN(2) == 0 }, names))
 	}
-	for _, c := range slices.Backward(d.changes[names:]) {
-		errs = append(errs, c.Undo())
-	}
+	committed, err := d.journal.undoAfter(names)
+	d.meter.Add(cluster.DiskActivity{CommittedNamesLost: committed})
 	d.forget()
-	return errors.Join(errs...)
+	return errors.Join(append(errs, err)...)
 }
 
 // spoil corrupts one of the files that the fault selects.

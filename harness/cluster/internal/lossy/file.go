@@ -14,7 +14,7 @@ type File struct {
 	backing Backing
 	handles int // guarded by disk.mu
 
-	mu      sync.Mutex // guards content, also during a sync: a write waits, as in the kernel
+	mu      sync.Mutex // guards content; it is taken before disk.mu
 	content *Content
 }
 
@@ -37,6 +37,10 @@ func (d *Disk) Open(id uint64, open func() (Backing, error)) (*File, error) {
 	}
 	d.opened++
 	f := &File{disk: d, id: id, order: d.opened, backing: backing, handles: 1, content: NewContent(backing, length, &d.meter)}
+	if closed, known := d.layouts[id]; known && closed.length == length {
+		f.content.layout = closed.layout
+	}
+	delete(d.layouts, id)
 	d.files[id] = f
 	return f, nil
 }
@@ -46,17 +50,35 @@ func (d *Disk) CloseFiles() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, f := range d.files {
-		f.handles = 0
+		f.handles, f.content.flushes = 0, nil
 		d.leave(f)
 	}
 }
 
 // leave closes the backing of a file that is not open and has nothing to lose. d.mu is held.
 func (d *Disk) leave(f *File) {
-	if f.handles == 0 && (f.content.Synced() || len(d.changes) == 0 && !f.linked()) {
-		f.backing.Close()
-		delete(d.files, f.id)
+	if f.handles == 0 && (f.content.Synced() || d.journal.restorable[f.id] == 0 && !f.linked()) {
+		d.close(f)
 	}
+}
+
+// leaveID is called when no power loss can restore a name of a file any more. d.mu is held.
+func (d *Disk) leaveID(id uint64, wasLast bool) {
+	if f := d.files[id]; f != nil {
+		d.leave(f)
+	} else if wasLast {
+		delete(d.layouts, id)
+	}
+}
+
+// close stops tracking a file. d.mu is held.
+func (d *Disk) close(f *File) {
+	if c := f.content; !c.layout.isDense(c.length) && f.linked() {
+		d.layouts[f.id] = closedLayout{c.layout, c.length}
+	}
+	f.handles = 0
+	f.backing.Close()
+	delete(d.files, f.id)
 }
 
 func (f *File) linked() bool {
@@ -77,18 +99,27 @@ func (f *File) Close() {
 	}
 }
 
-// WriteAt implements io.WriterAt. On a full disk it can still overwrite the file's sectors.
-func (f *File) WriteAt(p []byte, at int64) (int, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	check := f.disk.CheckWrite
-	if sectors := (f.content.Len() + sector - 1) / sector; at+int64(len(p)) > sectors*sector {
-		check = f.disk.checkSpace
-	}
-	if err := check(); err != nil {
+// Write implements pwrite. On a full disk it writes as much as fits, and fails only if nothing does.
+func (f *File) Write(p []byte, at int64) (int, error) {
+	if err := f.disk.CheckWrite(); err != nil {
 		return 0, err
 	}
-	return f.content.WriteAt(p, at)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	c := f.content
+	if fits := f.disk.activeFault().Fit(c, at, len(p)); fits < len(p) {
+		if err := f.disk.noSpace(); fits == 0 {
+			return 0, err
+		}
+		p = p[:fits]
+	}
+	// ext4 logs a new length at once if the block exists, and otherwise when it writes the block back.
+	kind := attributes
+	if at+int64(len(p)) > c.length && c.layout.written.has(max(at, c.length)/block) {
+		kind = extents
+	}
+	defer f.disk.changedInode(f.id, kind)
+	return c.WriteAt(p, at)
 }
 
 // Truncate sets the length of the file.
@@ -98,49 +129,8 @@ func (f *File) Truncate(length int64) error {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.content.Resize(length)
-}
-
-// Allocate implements fallocate: it extends the file to the given length if it is shorter.
-func (f *File) Allocate(length int64) error {
-	if err := f.disk.checkSpace(); err != nil {
-		return err
-	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.content.Resize(max(length, f.content.Len()))
-}
-
-// Sync implements fsync. Unless a fault prevents the sync, it first calls flush, if that is not nil.
-func (f *File) Sync(flush func() error) error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if err := f.disk.checkSync(); err != nil {
-		f.content.Drop()
-		return err
-	}
-	if flush != nil {
-		if err := flush(); err != nil {
-			return err
-		}
-	}
-	f.content.Sync()
-	f.disk.finishSync()
-	return nil
-}
-
-// SyncRange implements msync. It makes the sectors in a range durable, and the changes of names and of
-// the length, but no other data.
-func (f *File) SyncRange(from, to int64) error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if err := f.disk.checkSync(); err != nil {
-		f.content.dropRange(from, to)
-		return err
-	}
-	f.content.syncRange(from, to)
-	f.disk.finishSync()
-	return nil
+	defer f.disk.changedInode(f.id, extents)
+	return f.disk.activeFault().Truncate(f.content, length)
 }
 
 // Changing records a write within the file that the caller is about to apply to the Backing itself. It
@@ -149,6 +139,7 @@ func (f *File) Changing(from, to int64) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.disk.meter.Wrote(int(to - from))
+	f.disk.changedInode(f.id, attributes)
 	return f.content.touch(from, to, false)
 }
 

@@ -54,7 +54,8 @@ func spoil(files []*Content, harm cluster.Harm, random *rand.Rand) error {
 // cut shortens the file as a fault, not as a write by the node.
 func (c *Content) cut(length int64) error {
 	c.meter.Add(cluster.DiskActivity{BytesDropped: c.length - length})
-	c.length = length
+	c.length, c.synced = length, min(c.synced, length)
+	c.layout.free(spanOf(blocksIn(length)*block, End))
 	return c.store.Truncate(length)
 }
 

@@ -66,7 +66,8 @@ func (d *Disk) Harm(harm cluster.Harm) error {
 			return err
 		}
 	}
-	if err := d.faults.Harm(harm); err != nil || harm != cluster.ReadErrors {
+	mayEvict := d.faults.FailsSyncs() && !harm.AtRest()
+	if err := d.faults.Harm(harm); err != nil || harm != cluster.ReadErrors && !mayEvict {
 		return err
 	}
 	d.mu.Lock()

@@ -6,11 +6,9 @@ import (
 	"io/fs"
 	"os"
 	"syscall"
-	"time"
 
 	gofs "github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
-	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
 )
@@ -67,24 +65,14 @@ func (h *handle) Read(_ context.Context, buffer []byte, at int64) (fuse.ReadResu
 }
 
 func (h *handle) Write(_ context.Context, p []byte, at int64) (uint32, syscall.Errno) {
-	n, err := h.file.WriteAt(p, at)
+	n, err := h.file.Write(p, at)
 	return uint32(n), gofs.ToErrno(err)
 }
 
 func (h *handle) Allocate(_ context.Context, at, size uint64, mode uint32) syscall.Errno {
-	switch mode {
-	case 0:
-		return gofs.ToErrno(h.file.Allocate(int64(at + size)))
-	case unix.FALLOC_FL_KEEP_SIZE:
-		return gofs.ToErrno(h.file.Allocate(0))
+	allocation, err := lossy.ParseAllocation(int(mode), int64(at), int64(size))
+	if err == nil {
+		err = h.file.Allocate(allocation)
 	}
-	return syscall.EOPNOTSUPP
-}
-
-// Fsync waits until the machine's disk has the data, but not for its file system's journal, since
-// nothing has to be durable there. That makes up for the overhead of FUSE.
-func (h *handle) Fsync(context.Context, uint32) syscall.Errno {
-	const written = unix.SYNC_FILE_RANGE_WAIT_BEFORE | unix.SYNC_FILE_RANGE_WRITE | unix.SYNC_FILE_RANGE_WAIT_AFTER
-	time.Sleep(h.faults.SyncDelay())
-	return gofs.ToErrno(h.file.Sync(func() error { return unix.SyncFileRange(int(h.fd()), 0, 0, written) }))
+	return gofs.ToErrno(err)
 }

@@ -31,6 +31,8 @@ type mount struct {
 	// is in use, and is taken before the locks of the lossy.Disk.
 	mu    sync.Mutex
 	nodes map[uint64]*node // that the kernel knows, by inode number; without the root
+
+	syncedWrites syncedWrites
 }
 
 // Serve answers requests from device, an open /dev/fuse that has been mounted, until no process

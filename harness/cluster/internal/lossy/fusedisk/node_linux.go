@@ -6,7 +6,6 @@ import (
 	"errors"
 	"os"
 	"syscall"
-	"time"
 
 	gofs "github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
@@ -48,20 +47,21 @@ func (n *node) child(ctx context.Context, name string, out *fuse.EntryOut) (*gof
 	return &child.Inode, 0
 }
 
-// addName makes a name by a call. mount.mu is held.
-func (n *node) addName(name string, call func(path string) error) syscall.Errno {
+// addName makes a name by a call. The mode has the type of the new file, or is 0 for a hard link.
+// mount.mu is held.
+func (n *node) addName(name string, mode uint32, call func(path string) error) syscall.Errno {
 	if n.holdsEvidence(name) { // only Create makes evidence files
 		return syscall.EPERM
 	}
 	path := n.path(name)
-	return gofs.ToErrno(n.disk.create(path, func() error { return call(path) }))
+	return gofs.ToErrno(n.disk.create(n.entry(name), mode, func() error { return call(path) }))
 }
 
 // create makes a new file of any type by a call.
 func (n *node) create(ctx context.Context, name string, mode uint32, out *fuse.EntryOut, call func(path string) error) (*gofs.Inode, syscall.Errno) {
 	n.mount.mu.Lock()
 	defer n.mount.mu.Unlock()
-	if errno := n.addName(name, call); errno != 0 {
+	if errno := n.addName(name, mode, call); errno != 0 {
 		return nil, errno
 	}
 	return n.adopt(ctx, name, mode, out)
@@ -98,7 +98,7 @@ func (n *node) Getattr(_ context.Context, _ gofs.FileHandle, out *fuse.AttrOut) 
 
 func (n *node) Setattr(ctx context.Context, opened gofs.FileHandle, in *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
 	if !n.evidence {
-		if err := n.disk.faults.CheckWrite(); err != nil {
+		if err := n.disk.faults.ChangeAttributes(n.StableAttr().Ino); err != nil {
 			return gofs.ToErrno(err)
 		}
 	}
@@ -185,7 +185,7 @@ func (n *node) Create(ctx context.Context, name string, _, mode uint32, out *fus
 		opened, errno = evidenceHandle{store}, gofs.ToErrno(err)
 	} else {
 		var store *os.File
-		errno = n.addName(name, func(path string) (err error) {
+		errno = n.addName(name, syscall.S_IFREG, func(path string) (err error) {
 			store, err = os.OpenFile(path, flags, os.FileMode(mode&0o777))
 			return err
 		})
@@ -206,7 +206,7 @@ func (n *node) Create(ctx context.Context, name string, _, mode uint32, out *fus
 }
 
 func (n *node) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.EntryOut) (*gofs.Inode, syscall.Errno) {
-	return n.create(ctx, name, mode, out, func(path string) error { return syscall.Mkdir(path, mode) })
+	return n.create(ctx, name, mode|syscall.S_IFDIR, out, func(path string) error { return syscall.Mkdir(path, mode) })
 }
 
 func (n *node) Mknod(ctx context.Context, name string, mode, device uint32, out *fuse.EntryOut) (*gofs.Inode, syscall.Errno) {
@@ -214,7 +214,7 @@ func (n *node) Mknod(ctx context.Context, name string, mode, device uint32, out 
 }
 
 func (n *node) Symlink(ctx context.Context, target, name string, out *fuse.EntryOut) (*gofs.Inode, syscall.Errno) {
-	return n.create(ctx, name, 0o777, out, func(path string) error { return syscall.Symlink(target, path) })
+	return n.create(ctx, name, syscall.S_IFLNK|0o777, out, func(path string) error { return syscall.Symlink(target, path) })
 }
 
 func (n *node) Link(ctx context.Context, target gofs.InodeEmbedder, name string, out *fuse.EntryOut) (*gofs.Inode, syscall.Errno) {
@@ -227,7 +227,7 @@ func (n *node) Link(ctx context.Context, target gofs.InodeEmbedder, name string,
 	failed := linked.use(func(_ int, source string) error {
 		n.mount.mu.Lock()
 		defer n.mount.mu.Unlock()
-		if errno = n.addName(name, func(path string) error { return link(source, path) }); errno == 0 {
+		if errno = n.addName(name, 0, func(path string) error { return link(source, path) }); errno == 0 {
 			inode, errno = n.child(ctx, name, out)
 		}
 		return nil
@@ -271,11 +271,11 @@ func (n *node) remove(name string, call func(path string) error) syscall.Errno {
 	if n.holdsEvidence(name) {
 		return n.unlinking(name, func() error { return call(path) })
 	}
-	return n.unlinking(name, func() error { return n.disk.remove(path, func() error { return call(path) }) })
+	return n.unlinking(name, func() error { return n.disk.remove(n.entry(name), func() error { return call(path) }) })
 }
 
 func (n *node) Rename(_ context.Context, name string, into gofs.InodeEmbedder, as string, flags uint32) syscall.Errno {
-	if flags&^unix.RENAME_NOREPLACE != 0 {
+	if flags&^unix.RENAME_NOREPLACE != 0 && flags != unix.RENAME_EXCHANGE {
 		return syscall.EINVAL
 	}
 	dir := into.(*node)
@@ -284,29 +284,39 @@ func (n *node) Rename(_ context.Context, name string, into gofs.InodeEmbedder, a
 	}
 	n.mount.mu.Lock()
 	defer n.mount.mu.Unlock()
+	if flags == unix.RENAME_EXCHANGE {
+		return n.exchange(name, dir, as)
+	}
 	moved := n.located(name)
-	errno := dir.unlinking(as, func() error { return n.disk.rename(n.path(name), dir.path(as), uint(flags)) })
+	errno := dir.unlinking(as, func() error { return n.disk.rename(n.entry(name), dir.entry(as), uint(flags)) })
 	if errno == 0 && moved != nil {
 		moved.moveTo(location{parent: dir, name: as})
 	}
 	return errno
 }
 
-// Fsync is of directories; files have handles.
-func (n *node) Fsync(ctx context.Context, opened gofs.FileHandle, flags uint32) syscall.Errno {
-	if n.evidence {
-		return 0
+// exchange swaps two names. mount.mu is held.
+func (n *node) exchange(name string, dir *node, other string) syscall.Errno {
+	first, second := n.located(name), dir.located(other)
+	if err := n.disk.exchange(n.entry(name), dir.entry(other)); err != nil {
+		return gofs.ToErrno(err)
 	}
-	if h, is := opened.(*handle); is {
-		return h.Fsync(ctx, flags)
+	if first != nil {
+		first.moveTo(location{parent: dir, name: other})
 	}
-	time.Sleep(n.disk.faults.SyncDelay())
-	return gofs.ToErrno(n.disk.faults.SyncNames())
+	if second != nil {
+		second.moveTo(location{parent: n, name: name})
+	}
+	return 0
 }
 
 func (n *node) Statfs(_ context.Context, out *fuse.StatfsOut) syscall.Errno {
 	var stat syscall.Statfs_t
 	err := syscall.Statfs(n.disk.tree.dir, &stat)
+	if free, limited := n.disk.faults.FreeBlocks(); limited && stat.Bsize > 0 {
+		stat.Bfree = uint64(free) * 4096 / uint64(stat.Bsize)
+		stat.Bavail = stat.Bfree
+	}
 	out.FromStatfsT(&stat)
 	return gofs.ToErrno(err)
 }

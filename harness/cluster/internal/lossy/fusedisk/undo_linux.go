@@ -12,17 +12,53 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
 )
 
-// create runs a call that creates the name path.
-func (d *Disk) create(path string, call func() error) error {
-	return d.faults.AddName(func() (lossy.Change, error) {
-		return lossy.Change{Undo: func() error { return os.RemoveAll(path) }}, call()
+// An entry is a name in a directory, and its underlying path.
+type entry struct {
+	name lossy.Name
+	path string
+}
+
+// entry returns the entry for a name in the directory n. mount.mu is held.
+func (n *node) entry(name string) entry {
+	return entry{lossy.Name{Dir: n.StableAttr().Ino, Name: name}, n.path(name)}
+}
+
+// stat describes the file that has the name. The result is zero if there is none.
+func (e entry) stat() (stat syscall.Stat_t) {
+	if syscall.Lstat(e.path, &stat) != nil {
+		return syscall.Stat_t{}
+	}
+	return stat
+}
+
+func isDir(mode uint32) bool { return mode&syscall.S_IFMT == syscall.S_IFDIR }
+
+// removal returns a Change that describes and undoes the removal of a name.
+func (e entry) removal() (lossy.Change, error) {
+	c, err := keep(e.path, os.Open)
+	stat := e.stat()
+	c.Names, c.Removed, c.MovesDir = []lossy.Name{e.name}, stat.Ino, isDir(stat.Mode)
+	if stat.Mode&syscall.S_IFMT == syscall.S_IFREG && stat.Nlink == 1 {
+		c.Freed = stat.Size
+	}
+	return c, err
+}
+
+// create runs a call that creates a name. The mode has the type of the new file, or is 0 for a hard link.
+func (d *Disk) create(at entry, mode uint32, call func() error) error {
+	return d.faults.AddName(isDir(mode), func() (lossy.Change, error) {
+		err := call()
+		return lossy.Change{
+			Names: []lossy.Name{at.name}, File: at.stat().Ino, Creates: mode != 0,
+			Undo: func() error { return os.RemoveAll(at.path) },
+		}, err
 	})
 }
 
-// remove runs a call that removes the name path.
-func (d *Disk) remove(path string, call func() error) error {
+// remove runs a call that removes a name.
+func (d *Disk) remove(at entry, call func() error) error {
 	return d.faults.ChangeName(func() (lossy.Change, error) {
-		removed, err := keep(path, os.Open)
+		removed, err := at.removal()
 		if err == nil {
 			err = call()
 		}
@@ -33,25 +69,39 @@ func (d *Disk) remove(path string, call func() error) error {
 	})
 }
 
-// rename implements renameat2.
-func (d *Disk) rename(from, to string, flags uint) error {
+// rename implements renameat2 without RENAME_EXCHANGE.
+func (d *Disk) rename(from, to entry, flags uint) error {
 	return d.faults.ChangeName(func() (lossy.Change, error) {
-		replaced, err := keep(to, os.Open)
-		if errors.Is(err, fs.ErrNotExist) {
-			replaced, err = noChange, nil
-		}
-		if err == nil {
-			err = unix.Renameat2(unix.AT_FDCWD, from, unix.AT_FDCWD, to, flags)
+		c, err := to.removal()
+		if err == nil || errors.Is(err, fs.ErrNotExist) {
+			err = unix.Renameat2(unix.AT_FDCWD, from.path, unix.AT_FDCWD, to.path, flags)
 		}
 		if err != nil {
-			replaced.Discard()
+			c.Discard()
 		}
-		return lossy.Change{Release: replaced.Release, Undo: func() error {
-			if err := os.Rename(to, from); err != nil {
+		moved, restoreReplaced := to.stat(), c.Undo
+		c.Names, c.File, c.MovesDir = append(c.Names, from.name), moved.Ino, isDir(moved.Mode)
+		c.Undo = func() error {
+			if err := os.Rename(to.path, from.path); err != nil {
 				return err
 			}
-			return replaced.Undo()
-		}}, err
+			return restoreReplaced()
+		}
+		return c, err
+	})
+}
+
+// exchange implements RENAME_EXCHANGE.
+func (d *Disk) exchange(a, b entry) error {
+	swap := func() error {
+		return unix.Renameat2(unix.AT_FDCWD, a.path, unix.AT_FDCWD, b.path, unix.RENAME_EXCHANGE)
+	}
+	return d.faults.ChangeName(func() (lossy.Change, error) {
+		first, second := a.stat(), b.stat()
+		return lossy.Change{
+			Names: []lossy.Name{a.name, b.name}, File: first.Ino, Removed: second.Ino,
+			MovesDir: isDir(first.Mode) || isDir(second.Mode), Undo: swap,
+		}, swap()
 	})
 }
 

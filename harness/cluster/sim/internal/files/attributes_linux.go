@@ -35,8 +35,8 @@ func (n *inode) statfs(out *unix.Statfs_t) error {
 		Type: unix.EXT4_SUPER_MAGIC, Bsize: blockSize, Frsize: blockSize, Namelen: unix.NAME_MAX,
 		Blocks: diskBlocks, Bfree: diskBlocks, Bavail: diskBlocks, Files: diskInodes, Ffree: diskInodes,
 	}
-	if n.zone == dataZone && n.disk.faults.Full() {
-		out.Bfree, out.Bavail = 0, 0
+	if free, limited := n.disk.faults.FreeBlocks(); limited && n.zone == dataZone {
+		out.Bfree, out.Bavail = uint64(free), uint64(free)
 	}
 	return nil
 }
@@ -60,7 +60,7 @@ func (n *inode) beginChange() error {
 		return outside(n.path())
 	}
 	if n.faulty() {
-		if err := n.disk.faults.CheckWrite(); err != nil {
+		if err := n.disk.faults.ChangeAttributes(n.number); err != nil {
 			return err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
 )
 
@@ -176,14 +177,26 @@ func (b *backing) copyFrom(source *backing) error {
 
 // A writable is an open regular file: a *lossy.File, or a plainFile if faults do not apply.
 type writable interface {
-	io.WriterAt
+	Write(p []byte, at int64) (int, error)
 	Truncate(length int64) error
-	Allocate(length int64) error
+	Allocate(lossy.Allocation) error
 	Close()
 }
 
 type plainFile struct{ *backing }
 
-func (f plainFile) Allocate(length int64) error { return f.Truncate(max(length, f.length)) }
+func (f plainFile) Write(p []byte, at int64) (int, error) { return f.WriteAt(p, at) }
+
+func (f plainFile) Allocate(a lossy.Allocation) error {
+	for at, end := a.From, min(a.To, f.extent); a.Zero && at < end; at += blockSize {
+		if _, err := f.WriteAt(zeroBlock[:min(end-at, blockSize)], at); err != nil {
+			return err
+		}
+	}
+	if a.KeepSize {
+		return nil
+	}
+	return f.Truncate(max(a.To, f.length))
+}
 
 func (f plainFile) Close() { f.backing.Close() }

@@ -3,6 +3,7 @@ package files
 import (
 	"golang.org/x/sys/unix"
 
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
 )
 
@@ -107,7 +108,7 @@ func (t *Table) callFile(f *openFile, c *syscalls.Call) (uintptr, error) {
 	case unix.SYS_GETDENTS64:
 		return result(f.readDir(c.Bytes(1)))
 	case unix.SYS_FSYNC, unix.SYS_FDATASYNC:
-		return 0, f.node.sync()
+		return 0, f.node.sync(0, lossy.End, c.Trap == unix.SYS_FDATASYNC)
 	case unix.SYS_SYNCFS:
 		if f.node.zone != dataZone {
 			return 0, nil

@@ -35,7 +35,7 @@ func TestPowerLossKeepsOnlyWhatWasSynced(t *testing.T) {
 		"temporary file":  {func(p *process, _ int) { p.must(unix.SYS_FSYNC, p.append(tempPath+"/file", "x")) }, files{"old": "old"}},
 		"kill, then sync": {func(p *process, _ int) { p.restart(); p.must(unix.SYS_FSYNC, p.open("new", 0)) }, durable},
 		"O_DSYNC": {func(p *process, _ int) {
-			p.must(unix.SYS_WRITE, p.open("new", unix.O_WRONLY|unix.O_DSYNC|unix.O_DIRECT), []byte("n"))
+			p.must(unix.SYS_WRITE, p.open("new", unix.O_WRONLY|unix.O_DSYNC), []byte("n"))
 		}, files{"old": "old", "new": "next"}},
 		"replace": {func(p *process, fd int) {
 			p.must(unix.SYS_FSYNC, fd)
@@ -102,7 +102,7 @@ func TestLastingFaults(t *testing.T) {
 		}
 		try("read", unix.SYS_PREAD64, fd, make([]byte, 4), 0)
 		try("overwrite", unix.SYS_PWRITE64, fd, []byte("n"), 0)
-		try("extend", unix.SYS_PWRITE64, fd, []byte("n"), cluster.Sector)
+		try("extend", unix.SYS_PWRITE64, fd, []byte("n"), blockSize)
 		try("fallocate", unix.SYS_FALLOCATE, fd, 0, 0, 1<<20)
 		try("truncate", unix.SYS_TRUNCATE, "file", 2)
 		try("chmod", unix.SYS_FCHMOD, fd, 0o600)
@@ -137,7 +137,6 @@ func TestFailedSyncIsNotRepeated(t *testing.T) {
 	p.check(p.disk.Harm(cluster.Unharmed))
 	p.must(unix.SYS_FSYNC, fd)
 	p.must(unix.SYS_PWRITE64, fd, []byte("later"), cluster.Sector)
-	p.wantTree(map[string]string{"file": "new" + strings.Repeat("\x00", cluster.Sector-3) + "later"})
 	p.restart(cluster.Unsynced)
 	p.wantTree(map[string]string{"file": "old"})
 }

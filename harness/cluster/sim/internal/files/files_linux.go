@@ -151,6 +151,7 @@ func (d *Disk) Start(program cluster.Program, stdout, stderr io.Writer) (*Table,
 	if err := errors.Join(d.failure, d.programs.Note(program)); err != nil {
 		return nil, err
 	}
+	d.faults.CloseFiles() // the syncs of a killed process never finish
 	d.temp.removeChildren(func(string) bool { return true })
 	for _, name := range slices.Sorted(maps.Keys(program.Files)) {
 		if err := d.install(path.Clean(name), program.Files[name]); err != nil {

@@ -162,6 +162,19 @@ func (n *inode) move(name string, to *inode, as string) {
 	}
 }
 
+// swap exchanges the files of two directory entries, if both exist.
+func (n *inode) swap(name string, dir *inode, other string) {
+	i, found := n.search(name)
+	j, foundOther := dir.search(other)
+	if !found || !foundOther {
+		return
+	}
+	a, b := &n.entries[i], &dir.entries[j]
+	a.node, b.node = b.node, a.node
+	a.node.parent, a.node.name = n, name
+	b.node.parent, b.node.name = dir, other
+}
+
 // leaves yields everything beneath the directory except directories, in lexical order, with its
 // relative path.
 func (n *inode) leaves() iter.Seq2[string, *inode] {

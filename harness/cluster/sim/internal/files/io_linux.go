@@ -11,6 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
 )
 
@@ -29,6 +31,13 @@ func (f *openFile) canWrite() bool { return f.flags&unix.O_ACCMODE != unix.O_RDO
 
 func (f *openFile) isPipe() bool { return f.node.kind() == unix.S_IFIFO }
 
+// misaligned reports whether O_DIRECT rejects a transfer. The offset and the length must be multiples of
+// the device's sector (open(2)). The address is not checked, which ext4 in Linux 6.18 does not require
+// either, because addresses must not affect a run.
+func (f *openFile) misaligned(at int64, length int) bool {
+	return f.flags&unix.O_DIRECT != 0 && (at%cluster.Sector != 0 || length%cluster.Sector != 0)
+}
+
 func (f *openFile) read(p []byte, at int64) (int, error) {
 	n := f.node
 	switch {
@@ -44,6 +53,9 @@ func (f *openFile) read(p []byte, at int64) (int, error) {
 	position := at
 	if at == atOffset {
 		position = f.offset
+	}
+	if position < n.size() && f.misaligned(position, len(p)) {
+		return 0, unix.EINVAL
 	}
 	if n.faulty() && position < n.size() {
 		if err := n.disk.faults.CheckRead(); err != nil {
@@ -83,6 +95,11 @@ func (f *openFile) readDevice(p []byte) (int, error) {
 }
 
 func (t *Table) write(f *openFile, p []byte, at int64) (int, error) {
+	return t.writeAs(f, f.flags, p, at)
+}
+
+// writeAs writes as if the file had been opened with the given O_APPEND, O_DSYNC and O_SYNC.
+func (t *Table) writeAs(f *openFile, flags int, p []byte, at int64) (int, error) {
 	switch {
 	case !f.canWrite():
 		return 0, unix.EBADF
@@ -93,15 +110,17 @@ func (t *Table) write(f *openFile, p []byte, at int64) (int, error) {
 		return len(p), nil
 	}
 	position := at
-	if f.flags&unix.O_APPEND != 0 {
+	if flags&unix.O_APPEND != 0 {
 		position = f.node.size()
 	} else if at == atOffset {
 		position = f.offset
 	}
 	if position > maxLength-int64(len(p)) {
 		return 0, unix.EFBIG
+	} else if f.misaligned(position, len(p)) {
+		return 0, unix.EINVAL
 	}
-	count, err := f.contents.WriteAt(p, position)
+	count, err := f.contents.Write(p, position)
 	if err != nil {
 		return 0, err
 	}
@@ -109,8 +128,8 @@ func (t *Table) write(f *openFile, p []byte, at int64) (int, error) {
 	if at == atOffset {
 		f.offset = position + int64(count)
 	}
-	if f.flags&unix.O_DSYNC != 0 { // O_SYNC includes this bit
-		err = f.node.sync()
+	if flags&unix.O_DSYNC != 0 { // O_SYNC includes this bit
+		err = f.node.sync(position, position+int64(count), flags&unix.O_SYNC != unix.O_SYNC)
 	}
 	return count, err
 }
@@ -160,8 +179,6 @@ func (f *openFile) readVectors(buffers []unix.Iovec, at int64) (int, error) {
 func (t *Table) transfer(f *openFile, c *syscalls.Call) (int, error) {
 	at, extended := c.Int64(3), c.Trap == unix.SYS_PREADV2 || c.Trap == unix.SYS_PWRITEV2
 	switch {
-	case extended && c.Int(5) != 0:
-		return 0, unix.EOPNOTSUPP
 	case extended && at == atOffset:
 	case at < 0:
 		return 0, unix.EINVAL
@@ -169,14 +186,56 @@ func (t *Table) transfer(f *openFile, c *syscalls.Call) (int, error) {
 		return 0, unix.ESPIPE
 	}
 	switch c.Trap {
+	case unix.SYS_PREADV2, unix.SYS_PWRITEV2:
+		return t.transferWithFlags(f, c)
 	case unix.SYS_PREAD64:
 		return f.read(c.Bytes(1), at)
 	case unix.SYS_PWRITE64:
 		return t.write(f, c.Bytes(1), at)
-	case unix.SYS_PREADV, unix.SYS_PREADV2:
+	case unix.SYS_PREADV:
 		return f.readVectors(vectors(c), at)
 	}
 	return t.write(f, gather(vectors(c)), at)
+}
+
+// transferWithFlags executes preadv2 or pwritev2. The flags are those of readv(2).
+func (t *Table) transferWithFlags(f *openFile, c *syscalls.Call) (int, error) {
+	const (
+		appending = unix.RWF_APPEND | unix.RWF_NOAPPEND
+		known     = unix.RWF_HIPRI | unix.RWF_DSYNC | unix.RWF_SYNC | unix.RWF_NOWAIT | appending
+	)
+	buffers, at, given, reads := vectors, c.Int64(3), c.Int(5), c.Trap == unix.SYS_PREADV2
+	if t.remote { // the process has joined its buffers
+		buffers = func(c *syscalls.Call) []unix.Iovec {
+			joined := unix.Iovec{Base: (*byte)(c.Pointer(1))}
+			joined.SetLen(c.Int(2))
+			return []unix.Iovec{joined}
+		}
+	}
+	switch {
+	case reads && !f.canRead() || !reads && !f.canWrite():
+		return 0, unix.EBADF
+	case totalLength(buffers(c)) == 0:
+		return 0, nil
+	case given&^known != 0:
+		return 0, unix.EOPNOTSUPP
+	case given&appending == appending:
+		return 0, unix.EINVAL
+	case reads: // everything is cached, so RWF_NOWAIT never fails
+		return f.readVectors(buffers(c), at)
+	case given&unix.RWF_NOWAIT != 0 && f.flags&unix.O_DIRECT == 0: // as in ext4
+		return 0, unix.EOPNOTSUPP
+	}
+	flags := f.flags
+	for _, pair := range [][2]int{{unix.RWF_DSYNC, unix.O_DSYNC}, {unix.RWF_SYNC, unix.O_SYNC}, {unix.RWF_APPEND, unix.O_APPEND}} {
+		if given&pair[0] != 0 {
+			flags |= pair[1]
+		}
+	}
+	if given&unix.RWF_NOAPPEND != 0 {
+		flags &^= unix.O_APPEND
+	}
+	return t.writeAs(f, flags, gather(buffers(c)), at)
 }
 
 func (f *openFile) seek(offset int64, whence int) (int64, error) {
@@ -231,54 +290,28 @@ func (n *inode) truncate(length int64) error {
 }
 
 func (f *openFile) allocate(mode int, at, length int64) error {
+	allocation, err := lossy.ParseAllocation(mode, at, length)
 	switch {
 	case at < 0 || length <= 0:
 		return unix.EINVAL
-	case mode&^unix.FALLOC_FL_KEEP_SIZE != 0:
-		return unix.EOPNOTSUPP
+	case err != nil:
+		return err
 	case !f.canWrite():
 		return unix.EBADF
 	case f.contents == nil:
 		return unix.ENODEV
 	case at > maxLength-length:
 		return unix.EFBIG
-	case mode == unix.FALLOC_FL_KEEP_SIZE:
-		return f.contents.Allocate(0)
+	case !allocation.Zero:
+		return f.contents.Allocate(allocation)
 	}
-	return f.contents.Allocate(at + length)
-}
-
-// awaitSync sleeps for the duration of a sync.
-func (d *Disk) awaitSync() { time.Sleep(d.config.SyncTime() + d.faults.SyncDelay()) }
-
-// sync implements fsync. The file may be closed, and the process killed, while it sleeps.
-func (n *inode) sync() error {
-	if n.device != noDevice {
-		return unix.EINVAL
-	} else if !n.faulty() {
-		return nil
-	}
-	n.disk.awaitSync()
-	if n.backing == nil {
-		return n.disk.faults.SyncNames()
-	}
-	if err := n.absorb(0, maxLength); err != nil {
+	if err := f.node.absorb(0, maxLength); err != nil {
 		return err
 	}
-	file, err := n.openFaulty()
-	if err != nil {
-		return err
+	if err = f.contents.Allocate(allocation); err == nil {
+		f.node.touch()
 	}
-	defer file.Close()
-	return file.Sync(nil)
-}
-
-func (d *Disk) syncAll() error {
-	d.awaitSync()
-	if err := d.absorbAll(); err != nil {
-		return err
-	}
-	return d.faults.SyncAll()
+	return err
 }
 
 // The offsets of the fields of a record of getdents64.

@@ -93,20 +93,3 @@ func (d *Disk) absorbAll() error {
 	}
 	return d.failure
 }
-
-// syncRange implements msync. The file may be unmapped, and the process killed, while it sleeps.
-func (n *inode) syncRange(from, to int64) error {
-	if !n.faulty() {
-		return nil
-	}
-	n.disk.awaitSync()
-	if err := n.absorb(from, to); err != nil {
-		return err
-	}
-	file, err := n.openFaulty()
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	return file.SyncRange(from, to)
-}

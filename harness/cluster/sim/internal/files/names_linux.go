@@ -20,40 +20,83 @@ func (l location) checkFree() error {
 	return nil
 }
 
+func (l location) entry() lossy.Name { return lossy.Name{Dir: l.dir.number, Name: l.name} }
+
 // add gives n the name of a free location.
 func (l location) add(n *inode) error {
 	add := func() (lossy.Change, error) {
 		l.dir.link(l.name, n)
 		l.dir.touch()
-		return lossy.Change{Undo: func() error { l.dir.remove(l.name); return nil }}, nil
+		return lossy.Change{
+			Names: []lossy.Name{l.entry()}, File: n.number, Creates: n.links == 1,
+			Undo: func() error { l.dir.remove(l.name); return nil },
+		}, nil
 	}
 	if n.faulty() {
-		return n.disk.faults.AddName(add)
+		return n.disk.faults.AddName(n.isDir(), add)
 	}
 	_, err := add()
 	return err
 }
 
-// change calls do, which removes or replaces the name at the location. A power loss calls undo and
-// then restores the name.
-func (l location) change(do, undo func()) error {
-	if l.dir.zone != dataZone || l.isEvidence() {
-		do()
-		l.dir.touch()
-		return nil
-	}
-	return l.dir.disk.faults.ChangeName(func() (lossy.Change, error) {
-		release := l.node.hold()
-		do()
-		l.dir.touch()
-		return lossy.Change{Release: release, Undo: func() error {
-			undo()
+// replace removes the name at the location. If from is not nil, its file takes the name.
+func (l location) replace(from *location) error {
+	return l.change(func() lossy.Change {
+		c := lossy.Change{Names: []lossy.Name{l.entry()}, Release: l.node.hold()}
+		if l.node != nil {
+			c.Removed, c.MovesDir = l.node.number, l.node.isDir()
+			if l.node.backing != nil && l.node.links == 1 {
+				c.Freed = l.node.size()
+			}
+		}
+		if from == nil {
+			l.dir.unlink(l.name)
+		} else {
+			c.Names, c.File, c.MovesDir = append(c.Names, from.entry()), from.node.number, from.node.isDir()
+			from.dir.move(from.name, l.dir, l.name)
+			from.dir.touch()
+		}
+		c.Undo = func() error {
+			if from != nil {
+				l.dir.move(l.name, from.dir, from.name)
+			}
 			if l.node != nil {
 				l.dir.link(l.name, l.node)
 			}
 			return nil
-		}}, nil
+		}
+		return c
 	})
+}
+
+// exchange swaps the files at two locations, as RENAME_EXCHANGE in rename(2).
+func (l location) exchange(other location) error {
+	swap := func() error {
+		l.dir.swap(l.name, other.dir, other.name)
+		return nil
+	}
+	return l.change(func() lossy.Change {
+		l.dir.swap(l.name, other.dir, other.name)
+		other.dir.touch()
+		return lossy.Change{
+			Names: []lossy.Name{l.entry(), other.entry()}, File: l.node.number, Removed: other.node.number,
+			MovesDir: l.node.isDir() || other.node.isDir(), Undo: swap,
+		}
+	})
+}
+
+// change calls do, which removes or replaces the name at the location, unless a fault prevents it.
+func (l location) change(do func() lossy.Change) error {
+	change := func() (lossy.Change, error) {
+		defer l.dir.touch()
+		return do(), nil
+	}
+	if l.dir.zone == dataZone && !l.isEvidence() {
+		return l.dir.disk.faults.ChangeName(change)
+	}
+	c, err := change()
+	c.Discard()
+	return err
 }
 
 // vacancy resolves the path of a new directory or link.
@@ -147,11 +190,11 @@ func (t *Table) unlink(dirfd int, name string, flags int) error {
 	case len(at.node.entries) > 0:
 		return unix.ENOTEMPTY
 	}
-	return at.change(func() { at.dir.unlink(at.name) }, func() {})
+	return at.replace(nil)
 }
 
 func (t *Table) rename(fromDir int, fromName string, toDir int, toName string, flags int) error {
-	if flags&^unix.RENAME_NOREPLACE != 0 {
+	if flags&^unix.RENAME_NOREPLACE != 0 && flags != unix.RENAME_EXCHANGE {
 		return unix.EINVAL
 	}
 	from, err := t.resolve(fromDir, fromName, never)
@@ -162,17 +205,17 @@ func (t *Table) rename(fromDir int, fromName string, toDir int, toName string, f
 	if err != nil {
 		return err
 	}
-	if err := checkRename(from, to, flags == 0); err != nil || from.node == to.node {
+	if err := checkRename(from, to, flags); err != nil || from.node == to.node {
 		return err
 	}
-	return to.change(func() {
-		from.dir.move(from.name, to.dir, to.name)
-		from.dir.touch()
-	}, func() { to.dir.move(to.name, from.dir, from.name) })
+	if flags == unix.RENAME_EXCHANGE {
+		return to.exchange(from)
+	}
+	return to.replace(&from)
 }
 
 // checkRename returns the error of a renaming, with Linux's order of precedence.
-func checkRename(from, to location, replace bool) error {
+func checkRename(from, to location, flags int) error {
 	switch {
 	case from.isDots() || to.isDots() || from.isMountPoint() || to.isMountPoint():
 		return unix.EBUSY
@@ -184,8 +227,10 @@ func checkRename(from, to location, replace bool) error {
 		return outside(to.path())
 	case from.dir.zone != to.dir.zone || from.isEvidence() || to.isEvidence():
 		return unix.EXDEV
-	case to.node != nil && !replace:
+	case to.node != nil && flags == unix.RENAME_NOREPLACE:
 		return unix.EEXIST
+	case flags == unix.RENAME_EXCHANGE:
+		return checkExchange(from, to)
 	case !from.node.isDir() && (from.slash || to.slash):
 		return unix.ENOTDIR
 	case from.node.contains(to.dir):
@@ -194,6 +239,18 @@ func checkRename(from, to location, replace bool) error {
 		return nil
 	}
 	return checkReplace(from, to.node)
+}
+
+func checkExchange(a, b location) error {
+	switch {
+	case b.node == nil:
+		return unix.ENOENT
+	case a.slash && !a.node.isDir() || b.slash && !b.node.isDir():
+		return unix.ENOTDIR
+	case a.node.contains(b.dir) || b.node.contains(a.dir):
+		return unix.EINVAL
+	}
+	return nil
 }
 
 func checkReplace(from location, old *inode) error {

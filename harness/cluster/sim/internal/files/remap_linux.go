@@ -60,7 +60,7 @@ func (t *Table) msync(area mapping, flags int) error {
 		if flags&unix.MS_SYNC == 0 || !m.shared || m.readOnly {
 			continue
 		}
-		if err := m.file.node.syncRange(m.offset, m.offset+int64(m.end-m.start)); err != nil {
+		if err := m.file.node.sync(m.offset, m.offset+int64(m.end-m.start), true); err != nil {
 			return err
 		}
 	}

@@ -32,8 +32,8 @@ func (t *Table) Chdir(path string) error {
 	return t.chdir(n)
 }
 
-// Room returns how many bytes write, or pwrite at an offset below 1<<39, can write to fd without failing
-// or blocking. Such a call may be deferred within a virtual instant, because its effect shows only in
+// Room returns how many bytes write, or pwrite at an offset below 1<<39, can write to fd without failing,
+// blocking or being short. Such a call may be deferred within a virtual instant, because its effect shows only in
 // later system calls. Room has no side effects.
 func (t *Table) Room(fd int) int {
 	slot := t.slot(fd)
@@ -42,7 +42,7 @@ func (t *Table) Room(fd int) int {
 	}
 	switch f, n := *slot, (*slot).node; {
 	case n.device == stdout || n.device == stderr || n.device == null:
-	case f.contents == nil || f.flags&unix.O_DSYNC != 0 || n.mapped != nil:
+	case f.contents == nil || f.flags&(unix.O_DSYNC|unix.O_DIRECT) != 0 || n.mapped != nil:
 		return 0
 	case f.offset >= roomOffset || n.size() >= roomOffset: // O_APPEND writes at the end
 		return 0
