@@ -69,6 +69,8 @@ type Mode struct {
 	Doc  string // a line for lists; or empty
 	// Draw says what it does to each link or clock; nil for faults of nodes.
 	Draw func(*rand.Rand) Effect
+
+	byName bool // it is used only if it is named
 }
 
 // An Effect is what a fault does to each of its links, or to the clock of each of its

@@ -87,7 +87,10 @@ func (f *Family) listModes() (list []Entry) {
 	}
 	var names []string
 	for _, m := range f.Modes {
-		if names = append(names, m.Name); m.Doc != "" {
+		if !m.byName {
+			names = append(names, m.Name)
+		}
+		if m.Doc != "" {
 			list = append(list, Entry{f.Name + ":" + m.Name, m.Doc})
 		}
 	}

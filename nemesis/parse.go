@@ -64,9 +64,10 @@ func Parse(text string, interval time.Duration, own ...Family) (harness.Nemesis,
 	return s, nil
 }
 
-// everything picks from all modes of a family, and all shapes that need not be named.
+// everything picks from all modes and shapes of a family that need not be named.
 func everything(f *Family) pick {
-	p := pick{injection: injection{family: f}, word: f.Name, modes: f.Modes}
+	p := pick{injection: injection{family: f}, word: f.Name}
+	p.modes = slices.DeleteFunc(slices.Clone(f.Modes), func(m Mode) bool { return m.byName })
 	p.take(func(s Shape) bool { return !s.clients && !s.byName })
 	if len(p.shapes) == 0 {
 		p.take(func(Shape) bool { return true })

@@ -18,6 +18,7 @@ var powerLoss = Family{
 	Modes: []Mode{
 		{Name: string(cluster.Unsynced), Doc: "cut the power and lose all unsynced writes"},
 		{Name: string(cluster.Torn), Doc: "cut the power and keep random 512-byte sectors of the unsynced writes"},
+		{Name: string(cluster.POSIX), Doc: "cut the power and also lose names whose own directory was not synced (only if named)", byName: true},
 	},
 	Inject: func(ctx context.Context, hit Hit) (string, error) {
 		return "", harmDead(ctx, hit, cluster.Harm(hit.Mode))
