@@ -18,6 +18,7 @@ import (
 // Limits of a quotation from a log.
 const (
 	quotedLines = 10
+	beforeTrace = 3 // lines that are quoted before a long stack trace
 	quotedBytes = 2 << 10
 	windowBytes = 64 << 10 // the part of the log from which the lines are chosen
 )
@@ -25,25 +26,47 @@ const (
 // goPanic matches the first line that a panicking Go program prints.
 var goPanic = regexp.MustCompile(`^(panic|fatal error): `)
 
+// A stack frame is two lines in Go, of which goFrame matches the second, and one line on the JVM.
+var (
+	goFrame  = regexp.MustCompile(`^\t.+:\d+( \+0x[0-9a-f]+)?$`)
+	jvmFrame = regexp.MustCompile(`^\s+(at \S+\(|\.\.\. \d+ )`)
+)
+
 // LastLines returns up to ten non-blank lines that explain why a node exited: the start of a Go
-// panic if there is one, and otherwise the last lines since the node's latest start. They come
-// from its standard error or, if that is empty, from its standard output.
+// panic, the message before a final stack trace, or else the last lines since the node's latest
+// start. They come from its standard error or, if that is empty, from its standard output.
 func (d Dir) LastLines(node cluster.Node) []string {
 	lines := d.window(node, readEnd)
-	first := slices.IndexFunc(lines, goPanic.MatchString)
-	if first < 0 {
-		first = max(0, len(lines)-quotedLines)
-	}
+	first, _ := findCause(lines)
 	return lines[first:min(len(lines), first+quotedLines)]
 }
 
+// findCause returns the index of the first line to quote, and whether the lines have a Go panic or
+// end with a stack trace.
+func findCause(lines []string) (first int, traced bool) {
+	if first = slices.IndexFunc(lines, goPanic.MatchString); first >= 0 {
+		return first, true
+	}
+	trace := len(lines)
+	for trace > 0 {
+		if last := lines[trace-1]; jvmFrame.MatchString(last) {
+			trace--
+		} else if goFrame.MatchString(last) {
+			trace -= 2
+		} else {
+			break
+		}
+	}
+	return max(0, min(len(lines)-quotedLines, trace-beforeTrace)), trace < len(lines)
+}
+
 // Excerpt returns one line of text for an error message about a node that failed. Unless the node
-// panicked, it quotes both the first and the last lines, because a program that cannot start often
-// prints the cause followed by a long usage text.
+// printed a stack trace, it quotes both the first and the last lines, because a program that cannot
+// start often prints the cause followed by a long usage text.
 func (d Dir) Excerpt(node cluster.Node) string {
 	first, last := d.window(node, readStart), d.window(node, readEnd)
 	var lines []string
-	if len(first) <= quotedLines || len(last) <= quotedLines || slices.ContainsFunc(last, goPanic.MatchString) {
+	if _, traced := findCause(last); traced || len(first) <= quotedLines || len(last) <= quotedLines {
 		lines = Shorten(d.LastLines(node))
 	} else {
 		const half = quotedLines / 2
