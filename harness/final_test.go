@@ -390,3 +390,38 @@ func TestOneFailingKeyDoesNotHideTheLossOfOthers(t *testing.T) {
 		t.Error(harness.Summary(recorded, result))
 	}
 }
+
+// An unreadableClient fails to read four in five registers, through any node.
+type unreadableClient struct{ lateClient }
+
+func (c unreadableClient) Read(ctx context.Context, key string) (int64, bool, error) {
+	if !strings.HasSuffix(key, ".0") {
+		return 0, false, errReset
+	}
+	return c.lateClient.Read(ctx, key)
+}
+
+func TestFinalReadsContinueAfterAKeyThatNoNodeServes(t *testing.T) {
+	recorded, _ := runLate(t, workloads.Register{KeyLife: 100 * time.Millisecond}, delayed(0), func(trial *harness.Trial) {
+		open := trial.Target.Open
+		trial.Target.Open = func(ctx context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
+			client, err := open(ctx, c, node)
+			return unreadableClient{client.(lateClient)}, err
+		}
+	})
+	unread := map[string]bool{}
+	for _, o := range recorded.History.Operations {
+		if o.Kind == history.Write && strings.HasSuffix(o.Key, ".0") {
+			unread[o.Key] = true
+		}
+	}
+	written := len(unread)
+	for _, o := range recorded.History.Operations {
+		if o.Kind == history.Read && o.Outcome == history.OK && o.Invoke >= lateLoad {
+			delete(unread, o.Key)
+		}
+	}
+	if written == 0 || len(unread) > 0 {
+		t.Errorf("%d of %d readable keys had no final read: %v", len(unread), written, unread)
+	}
+}

@@ -60,7 +60,8 @@ func (c *counts) all() int64 { return c.answered.Load() + c.failed.Load() + c.un
 // A round is what a seat does from when the load begins until it ends: the
 // generator's operations, each tried until it succeeds, at most tries times. If
 // patience is positive, it goes on through another node when the seat's answers nothing
-// for so long, or is down.
+// for so long, or is down. If no node answers, only one key may be at fault, so the
+// remaining operations are tried once each, until their failures have taken that long too.
 type round struct {
 	ctx       context.Context
 	stop      context.CancelFunc // ends all seats' rounds
@@ -74,6 +75,8 @@ type round struct {
 	try       int                        // of it, from 1
 	arrived   time.Duration              // at the seat's node; 0 before the first operation
 	moves     int                        // from node to node
+	stranded  bool                       // no other node is left to move to
+	wasted    time.Duration              // on unanswered operations since then
 	over      []func(*history.Operation) // called when the operation is over
 }
 
@@ -134,11 +137,21 @@ func (s *seat) next(r *round, last *history.Operation, wait func(time.Duration) 
 		if inVain && !wait(breather<<min(r.try-1, 4)) {
 			return false
 		}
-		if !last.Answered() && s.forsaken(r) {
+		switch {
+		case r.stranded:
+			if !last.Answered() {
+				r.wasted += s.trial.recorder.Now() - last.Invoke
+			}
+			if r.wasted > r.patience {
+				return false
+			}
+		case !last.Answered() && s.forsaken(r):
 			r.try = 1
-			return s.move(r)
-		}
-		if last.Outcome != history.OK && r.try < r.tries && r.ctx.Err() == nil {
+			if s.move(r) {
+				return true
+			}
+			r.stranded = true
+		case last.Outcome != history.OK && r.try < r.tries && r.ctx.Err() == nil:
 			r.try++
 			return true
 		}
