@@ -3,6 +3,8 @@ package harness_test
 import (
 	"context"
 	"errors"
+	"io"
+	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -142,4 +144,24 @@ func TestRolesThatDoNotFit(t *testing.T) {
 			t.Errorf("error %v, want %s", err, want)
 		}
 	}
+}
+
+func TestStartTimeoutQuotesTheLastCompleteReadinessCheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		target := (&store{}).target()
+		target.Ready = func(ctx context.Context, _ cluster.Cluster) error {
+			conn, _ := net.Pipe()
+			deadline, _ := ctx.Deadline()
+			_ = conn.SetDeadline(deadline)
+			defer time.AfterFunc(70*time.Millisecond, func() { _ = conn.Close() }).Stop()
+			if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, io.ErrClosedPipe) {
+				return err
+			}
+			return errors.New("not the leader")
+		}
+		_, _, err := harness.Run(t.Context(), harness.Trial{Target: target, World: diaryWorld{diary: &diary{}}, Workload: workloads.Register{}, Dir: t.TempDir()})
+		if err == nil || !strings.Contains(err.Error(), "last error: not the leader") {
+			t.Errorf("got error %v", err)
+		}
+	})
 }

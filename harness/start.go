@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"sync/atomic"
 	"time"
@@ -184,7 +185,8 @@ func (r *run) pollReady(ctx context.Context, stage stage) error {
 		switch {
 		case err == nil:
 			return nil
-		case ctx.Err() != nil && last != nil && errors.Is(err, ctx.Err()): // the interrupted attempt says less than the one before
+		case last != nil && interrupted(ctx, err): // it says less than the attempt before
+			<-ctx.Done()
 			return fmt.Errorf("%w; last error: %w", context.Cause(ctx), last)
 		case ctx.Err() != nil:
 			return fmt.Errorf("%w; last error: %w", context.Cause(ctx), err)
@@ -203,6 +205,15 @@ func (r *run) pollReady(ctx context.Context, stage stage) error {
 			return fmt.Errorf("%w; last error: %w", context.Cause(ctx), last)
 		}
 	}
+}
+
+// interrupted reports whether the end of ctx cut short the call that returned err. A socket that has the same
+// deadline has an error of its own, and may time out just before ctx does.
+func interrupted(ctx context.Context, err error) bool {
+	if deadline, ok := ctx.Deadline(); ok && !time.Now().Before(deadline) && errors.Is(err, os.ErrDeadlineExceeded) {
+		return true
+	}
+	return ctx.Err() != nil && errors.Is(err, ctx.Err())
 }
 
 // fits returns an error if the workload needs what the target's clients cannot do:
