@@ -14,6 +14,7 @@ type clock struct {
 	ahead               int64                // of virtual time, when it is right
 	skew                atomic.Pointer[skew] // nil if the clock is right
 	reads, faultedReads atomic.Int64
+	shown, returned     atomic.Int64 // at the last call of readDistinct
 }
 
 // programsAhead moves the wall clocks of programs from 2000, when virtual time starts, to the start of 2026.
@@ -53,6 +54,17 @@ func (c *clock) shows(at moment) moment {
 // read is like shows, and counts as a use of the clock.
 func (c *clock) read(at moment) moment {
 	return c.showAfter(at, 1)
+}
+
+// readDistinct is like read, but as on a real machine, each result is later than the one before, unless the
+// clock was set back.
+func (c *clock) readDistinct(at moment) moment {
+	wall := c.read(at)
+	if c.shown.Swap(wall) <= wall {
+		wall = max(wall, c.returned.Load()+1)
+	}
+	c.returned.Store(wall)
+	return wall
 }
 
 // showAfter is like shows, and counts that many uses of the clock.

@@ -148,6 +148,9 @@ func TestProgramBehaviors(t *testing.T) {
 		{programTest{pkg: goProgram, behavior: "durable", act: restart(cluster.Unharmed, cluster.Unsynced)}, []string{`found ""`, `found "su"`, `found "sus"`}},
 		{programTest{pkg: cProgram, behavior: "durable", act: restart(cluster.Unharmed, cluster.Unsynced)}, []string{`found ""`, `found "su"`, `found "sus"`}},
 		{programTest{pkg: goProgram, behavior: "mapped", act: restart(cluster.Unharmed, cluster.Unsynced)}, []string{"found 0 0", "found 1 1", "found 2 0", "done"}},
+		{programTest{pkg: goProgram, behavior: "stamps", act: func(ctx context.Context, s *simulation) error {
+			return s.SetClock(ctx, "n1", cluster.Clock{Offset: -time.Hour})
+		}}, []string{"0 0 1 done"}},
 		{programTest{pkg: goProgram, behavior: "offsets"}, []string{"2 4 6 6 3 4 5 done"}},
 		{programTest{pkg: cProgram, behavior: "compute"}, []string{"results [0 3 6 9]"}},
 		{programTest{pkg: cProgram, behavior: "observe"}, []string{"clocks 1767225600 1767225600 1767225600 1767225600", "done"}},

@@ -151,7 +151,7 @@ func (m *machine) boot(ctx context.Context, l *life, program cluster.Program) er
 	}
 	config := kernel.Config{
 		Node: name, PID: 1000*n.number + n.starts, TempDir: tempDir(name), Stack: m.system.stack, Files: table, Stderr: log,
-		StallOdds: m.system.stallOdds, Wall: n.clock.read,
+		StallOdds: m.system.stallOdds, Wall: n.clock.readDistinct,
 		Exited:  func(status string) { m.exited(l, recent.explain(status)) },
 		Escaped: func(what string) { m.system.escape(name, what) },
 	}

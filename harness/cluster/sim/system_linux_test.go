@@ -178,6 +178,22 @@ func TestMainClientEscapes(t *testing.T) {
 	})
 }
 
+func TestMainTimestampsDiffer(t *testing.T) {
+	var stamps []int64
+	simulateMain(t, 1, func(cluster.Place) error {
+		for {
+			stamps = append(stamps, time.Now().UnixNano(), time.Now().UnixNano())
+			time.Sleep(time.Hour)
+		}
+	}, func(t *testing.T, c *mainCluster) {
+		must(t, c.SetClock(t.Context(), "n1", cluster.Clock{Offset: -2 * time.Hour}))
+		time.Sleep(time.Hour)
+		if len(stamps) != 4 || stamps[1] != stamps[0]+1 || stamps[2] != stamps[0]-int64(time.Hour) || stamps[3] != stamps[2]+1 {
+			t.Errorf("the node read %v", stamps)
+		}
+	})
+}
+
 func TestMainClock(t *testing.T) {
 	type reading struct {
 		wall           time.Time

@@ -100,3 +100,20 @@ func child() { _ = exec.Command("/bin/true").Run() }
 func epoll() { _, _ = syscall.EpollCreate1(0) }
 
 func outside() { _ = os.WriteFile("/etc/rashomon-test", nil, 0o600) }
+
+// stamps counts the readings of the wall clock that are not later than the one before, in each of three seconds.
+func stamps() {
+	var last int64
+	for range 3 {
+		repeated := 0
+		for range 100 {
+			now := time.Now().UnixNano()
+			if now <= last {
+				repeated++
+			}
+			last = now
+		}
+		fmt.Print(repeated, " ")
+		time.Sleep(time.Second)
+	}
+}

@@ -38,15 +38,29 @@ var simGosched func()
 
 func init() { simGosched = func() { simPoll(simGoschedCost) } }
 
-// simReadClock is called by time.Now.
+// simWall holds what the harness had set the wall clock to at the last time.Now, and what that returned.
+var simWall struct{ set, returned int64 }
+
+// simReadClock is called by time.Now. As on a real machine, each reading is later than the one before, unless
+// the clock was set back. Servers rely on that to order writes and to generate IDs.
 func simReadClock() {
 	simPoll(simClockCost)
-	simHeader().WallReads++
+	h := simHeader()
+	h.WallReads++
+	if h.Wall < simWall.set {
+		simWall.returned = h.Wall
+	} else {
+		simWall.returned = max(h.Wall, simWall.returned+1)
+	}
+	simWall.set = h.Wall
 }
 
 //go:nosplit
 func simNow() (sec int64, nsec int32, mono int64) {
 	wall := simHeader().Wall
+	if wall == simWall.set {
+		wall = simWall.returned
+	}
 	if sec, nsec = wall/1e9, int32(wall%1e9); nsec < 0 {
 		sec, nsec = sec-1, nsec+1e9
 	}
