@@ -86,7 +86,7 @@ func TestPowerLoss(t *testing.T) {
 		got := contents(t, d.mount(), "f")
 		part := func(of []byte, from int) []byte { return resized(of[min(from, len(of)):], sector) }
 		for from := 0; from < len(got); from += sector {
-			if sector := part(got, from); !bytes.Equal(sector, part(now, from)) && !bytes.Equal(sector, part(synced, from)) && !bytes.Equal(sector, part(truncated, from)) {
+			if sector := part(got, from); !bytes.Equal(sector, part(now[:min(len(now), len(got))], from)) && !bytes.Equal(sector, part(synced, from)) && !bytes.Equal(sector, part(truncated, from)) {
 				t.Fatalf("the sector at %d is neither the old one nor the new one", from)
 			}
 		}

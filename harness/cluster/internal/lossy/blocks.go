@@ -33,7 +33,7 @@ func (s blockSet) has(number int64) bool {
 
 // within returns the parts of the set that are in a span.
 func (s blockSet) within(x span) (parts blockSet) {
-	for i := s.search(x.start); i < len(s) && s[i].start < x.end; i++ {
+	for i := s.search(x.start); x.start < x.end && i < len(s) && s[i].start < x.end; i++ {
 		parts = append(parts, span{max(s[i].start, x.start), min(s[i].end, x.end)})
 	}
 	return parts
@@ -71,7 +71,7 @@ func (s *blockSet) add(x span) {
 
 func (s *blockSet) remove(x span) {
 	parts := s.within(x)
-	if x.start >= x.end || len(parts) == 0 {
+	if len(parts) == 0 {
 		return
 	}
 	first := s.search(x.start)
@@ -104,9 +104,6 @@ func (l *layout) write(x span) {
 
 // free turns a span into a hole, and returns the number of blocks that this frees.
 func (l *layout) free(x span) int64 {
-	if x.start >= x.end {
-		return 0
-	}
 	freed := l.allocated.within(x).count()
 	l.allocated.remove(x)
 	l.written.remove(x)

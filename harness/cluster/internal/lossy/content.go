@@ -46,7 +46,10 @@ type Content struct {
 	synced  int64           // the length on the disk
 	stale   map[int64]stale // the sectors that the disk has otherwise, by number
 	resizes []resize        // the changes of length since the last sync, one for each epoch
+	growths []growth
 	layout  layout
+	// generation counts the calls of Resize, and syncedGeneration those that are durable.
+	generation, syncedGeneration int64
 	// epoch is the number of flushes that have begun. It orders changes relative to them.
 	epoch      int64
 	flushes    []*Flush // those that are running
@@ -62,6 +65,8 @@ type resize struct {
 	length int64 // set by the last call
 	intact int64 // none of the calls affected the bytes before this offset
 	epoch  int64
+	// generation is that of the Content after the last call.
+	generation int64
 }
 
 type stale struct {
@@ -185,7 +190,8 @@ func (c *Content) Resize(length int64) error {
 	if last := len(c.resizes) - 1; last >= 0 && c.resizes[last].epoch == c.epoch {
 		intact, c.resizes = min(intact, c.resizes[last].intact), c.resizes[:last]
 	}
-	c.resizes, c.length = append(c.resizes, resize{length: length, intact: intact, epoch: c.epoch}), length
+	c.generation++
+	c.resizes, c.length = append(c.resizes, resize{length: length, intact: intact, epoch: c.epoch, generation: c.generation}), length
 	c.namesBefore = c.meter.NameChanges()
 	c.meter.Wrote(0)
 	return nil
@@ -199,6 +205,7 @@ func (c *Content) WriteAt(p []byte, at int64) (int, error) {
 	n, err := c.store.WriteAt(p, at)
 	if end := at + int64(n); end > c.length {
 		c.length, c.namesBefore = end, c.meter.NameChanges()
+		c.grew()
 	}
 	if n > 0 {
 		c.meter.Wrote(n)
@@ -209,8 +216,8 @@ func (c *Content) WriteAt(p []byte, at int64) (int, error) {
 // Sync tells that the disk has everything, but for what was dropped.
 func (c *Content) Sync() { c.BeginFlush(0, End).Finish() }
 
-// Lose reduces the file to what the disk has after a power loss. It calls keep once to decide
-// whether the pending changes of length are kept, and once for each changed sector that can be.
+// Lose reduces the file to what the disk has after a power loss. It calls keep to decide
+// which pending changes of length are kept, and once for each changed sector that can be.
 // keptNames is how many of the Meter's NameChanges the disk keeps.
 //
 // As in a file system with a journal, a change of length is atomic, comes after earlier changes of
@@ -226,10 +233,14 @@ func (c *Content) Lose(keep func() bool, keptNames int64) error {
 		c.commitResizes(c.epoch)
 	}
 	keepable = min(keepable, c.intact()/sector)
+	longest := c.length
+	if length, chosen := c.chooseGrowth(keep, keptNames); chosen {
+		c.synced, longest, keepable = length, length, (length+sector-1)/sector
+	}
 	lost := slices.DeleteFunc(slices.Sorted(maps.Keys(c.stale)), func(i int64) bool {
 		kept := i < keepable && keep()
 		if kept {
-			c.synced = max(c.synced, min((i+1)*sector, c.length))
+			c.synced = max(c.synced, min((i+1)*sector, longest))
 		} else {
 			c.meter.Add(cluster.DiskActivity{BytesDropped: min(max(c.length-i*sector, 0), sector)})
 		}
@@ -251,6 +262,7 @@ func (c *Content) Lose(keep func() bool, keptNames int64) error {
 		c.layout.free(spanOf(blocksIn(c.synced)*block, End))
 	}
 	c.length, c.resizes, c.namesBefore, c.flushes, c.hasDropped = c.synced, nil, 0, nil, false
+	c.growths, c.syncedGeneration = nil, c.generation
 	clear(c.stale)
 	return c.store.Truncate(c.synced)
 }

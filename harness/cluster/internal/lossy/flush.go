@@ -85,6 +85,7 @@ func (f *Flush) Finish() {
 	if f.from < min(f.to, f.length) {
 		c.synced = max(c.synced, min(f.to, f.length))
 	}
+	c.forgetDurableGrowths()
 	if c.synced == c.length && len(c.resizes) == 0 {
 		c.namesBefore = 0
 	}
@@ -178,7 +179,7 @@ func (c *Content) commitResizes(epoch int64) {
 				f.saved[i] = cut(i, data)
 			}
 		}
-		c.synced = r.length
+		c.synced, c.syncedGeneration = r.length, r.generation
 	}
 }
 
