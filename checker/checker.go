@@ -98,6 +98,9 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 		result.leave("The history is truncated, and the missing part may contain a violation.")
 	}
 	result.Violations = foremost(result.Violations)
+	for i, v := range result.Violations {
+		result.Violations[i].Sentence += trial.NameRule(run, v.At())
+	}
 	result.Lost = foremostLosses(result.Lost)
 	if options.Drawing != "" && ctx.Err() == nil { // else that of an older check is worth more
 		if err := model.draw(run, result.Foremost(run.Manifest.Claim), options.Drawing); err != nil {

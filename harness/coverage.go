@@ -100,6 +100,9 @@ func affected(inject history.Event, before, after *cluster.Activity) map[history
 		}
 		if usage, observed := after.Disks[node]; observed && family.DiskEffect() != "" {
 			counts[family.DiskEffect()] += diskCounts(usage.Sub(before.Disks[node].DiskActivity))[family.DiskEffect()]
+			if lost := usage.CommittedNamesLost - before.Disks[node].CommittedNamesLost; lost > 0 && family.Name == history.FamilyPowerLoss.Name {
+				counts[history.CommittedNamesLost] += lost
+			}
 		}
 	}
 	return counts

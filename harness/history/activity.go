@@ -14,6 +14,9 @@ const (
 	BitsFlipped   Counter = "bits_flipped"
 	FailedCalls   Counter = "failed_calls" // to a disk
 	DelayedSyncs  Counter = "delayed_syncs"
+	// CommittedNamesLost counts the changes of names that a power loss undid although ext4 would have
+	// kept them. It is recorded only if there were any.
+	CommittedNamesLost Counter = "committed_names_lost"
 )
 
 // Activity is what the world observed of the system's use of links, clocks and disks. In a

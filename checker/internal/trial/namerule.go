@@ -1,0 +1,42 @@
+package trial
+
+import (
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+const (
+	needsPOSIX = " This may need the POSIX rule for file names: an earlier power loss undid a change that ext4 would have kept," +
+		" because its directory was not synced."
+	ext4Suffices = " ext4's rule for file names suffices for this: no earlier power loss undid a change that ext4 would have kept."
+)
+
+// NameRule returns a sentence, with a leading space, that says which rule for the durability of names a
+// violation at the given time needs. It is empty if no earlier power loss applied the POSIX rule.
+func NameRule(run *history.Run, at time.Duration) string {
+	var sentence string
+	unmeasured := map[int]bool{} // the power losses so far by number, and whether they have the mode posix
+	for _, e := range run.Events {
+		if e.Type == history.Inject && e.Family == history.FamilyPowerLoss.Name && e.Time <= at {
+			unmeasured[e.Fault] = e.Mode == string(cluster.POSIX)
+		}
+		posix, found := unmeasured[e.Fault]
+		if !found || e.Type != history.Heal || e.Activity == nil || len(e.Activity.Counts) == 0 {
+			continue
+		}
+		if e.Activity.Counts[history.CommittedNamesLost] > 0 {
+			return needsPOSIX
+		} else if posix {
+			sentence = ext4Suffices
+		}
+		delete(unmeasured, e.Fault)
+	}
+	for _, posix := range unmeasured {
+		if posix {
+			return needsPOSIX
+		}
+	}
+	return sentence
+}
