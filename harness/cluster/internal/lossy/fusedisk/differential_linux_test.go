@@ -28,7 +28,7 @@ import (
 var seeds = flag.Int("seeds", 2, "number of seeds for the comparison with the real file system")
 
 func TestMain(m *testing.M) {
-	lossytest.Main(m, map[string]lossytest.Program{"compare": compare, "replace": replace, "evidence": appendEvidence, "many": createMany})
+	lossytest.Main(m, map[string]lossytest.Program{"compare": compare, "replace": replace, "evidence": appendEvidence, "many": createMany, "steps": runSteps})
 }
 
 func newDisk(t *testing.T) (*fusedisk.Disk, string) {
@@ -202,6 +202,10 @@ func (w *worker) call() string {
 		{"lstat", func() error { return unix.Fstatat(w.dir, name, &stat, unix.AT_SYMLINK_NOFOLLOW) }},
 		{"rename", func() error { return unix.Renameat(w.dir, name, w.dir, other) }},
 		{"rename without replacing", func() error { return unix.Renameat2(w.dir, name, w.dir, other, unix.RENAME_NOREPLACE) }},
+		{"exchange", func() error { return unix.Renameat2(w.dir, name, w.dir, other, unix.RENAME_EXCHANGE) }},
+		{"punch a hole", func() error {
+			return unix.Fallocate(*fd, unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, offset, 1+offset%900)
+		}},
 		{"link", func() error { return unix.Linkat(w.dir, name, w.dir, other, 0) }},
 		{"symlink", func() error { return unix.Symlinkat(other, w.dir, name) }},
 		{"readlink", func() error {

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 
@@ -25,12 +26,13 @@ type fuzzer struct {
 	random *rand.Rand
 	dir    descriptor
 	files  [4]descriptor
+	syncs  bool // it may make synchronous writes
 }
 
 type descriptor int
 
 func newFuzzer(p *process, dir string, seed uint64) *fuzzer {
-	return &fuzzer{p, rand.New(rand.NewPCG(seed, 0)), descriptor(p.open(dir, unix.O_DIRECTORY)), [4]descriptor{-1, -1, -1, -1}}
+	return &fuzzer{p, rand.New(rand.NewPCG(seed, 0)), descriptor(p.open(dir, unix.O_DIRECTORY)), [4]descriptor{-1, -1, -1, -1}, false}
 }
 
 func (f *fuzzer) close() {
@@ -66,12 +68,23 @@ func (f *fuzzer) step() string {
 		trap uintptr
 		args []any
 	}
+	vector := &unix.Iovec{Base: unsafe.SliceData(filled)}
+	vector.SetLen(len(filled))
+	into := &unix.Iovec{Base: unsafe.SliceData(data)}
+	into.SetLen(len(data))
+	position := pick(f, offset, offset, atOffset)
+	transfer := pick(f, 0, unix.RWF_APPEND, unix.RWF_DSYNC, unix.RWF_SYNC|unix.RWF_APPEND, unix.RWF_HIPRI, 1<<20)
+	const keepSize, zero, punch = unix.FALLOC_FL_KEEP_SIZE, unix.FALLOC_FL_ZERO_RANGE, unix.FALLOC_FL_PUNCH_HOLE
+	if !f.syncs {
+		transfer &^= unix.RWF_DSYNC | unix.RWF_SYNC
+	}
 	open := call{"open", unix.SYS_OPENAT, []any{f.dir, f.path(), flags, 0o600}}
 	c := pick(f, open, open, open, open,
 		call{"mkdir", unix.SYS_MKDIRAT, []any{f.dir, f.path(), 0o700}},
 		call{"unlink", unix.SYS_UNLINKAT, []any{f.dir, f.path(), 0}},
 		call{"unlink", unix.SYS_UNLINKAT, []any{f.dir, f.path(), pick(f, 0, unix.AT_REMOVEDIR)}},
 		call{"rename", unix.SYS_RENAMEAT, []any{f.dir, f.path(), f.dir, f.path()}},
+		call{"renameat2", unix.SYS_RENAMEAT2, []any{f.dir, f.path(), f.dir, f.path(), pick(f, unix.RENAME_EXCHANGE, unix.RENAME_EXCHANGE, unix.RENAME_NOREPLACE, 3)}},
 		call{"link", unix.SYS_LINKAT, []any{f.dir, f.path(), f.dir, f.path(), 0}},
 		call{"symlink", unix.SYS_SYMLINKAT, []any{f.path(), f.dir, f.path()}},
 		call{"readlink", unix.SYS_READLINKAT, []any{f.dir, f.path(), make([]byte, 3)}},
@@ -81,6 +94,9 @@ func (f *fuzzer) step() string {
 		call{"pread", unix.SYS_PREAD64, []any{*slot, data, offset}},
 		call{"write", unix.SYS_WRITE, []any{*slot, filled}},
 		call{"pwrite", unix.SYS_PWRITE64, []any{*slot, filled, offset}},
+		call{"preadv2", unix.SYS_PREADV2, []any{*slot, into, 1, position, 0, transfer}},
+		call{"pwritev2", unix.SYS_PWRITEV2, []any{*slot, vector, 1, position, 0, transfer}},
+		call{"fallocate", unix.SYS_FALLOCATE, []any{*slot, pick(f, zero, zero|keepSize, punch|keepSize, punch), offset, 4 * len(data)}},
 		call{"lseek", unix.SYS_LSEEK, []any{*slot, offset - 500, pick(f, unix.SEEK_SET, unix.SEEK_CUR)}},
 		call{"ftruncate", unix.SYS_FTRUNCATE, []any{*slot, offset}},
 		call{"fallocate", unix.SYS_FALLOCATE, []any{*slot, pick(f, 0, unix.FALLOC_FL_KEEP_SIZE), offset, len(data)}},
@@ -97,7 +113,10 @@ func (f *fuzzer) step() string {
 	if stat.Mode&unix.S_IFMT == unix.S_IFDIR { // these vary between file systems
 		stat.Size, stat.Nlink = 0, 0
 	}
-	args := slices.DeleteFunc(c.args, func(arg any) bool { _, is := arg.(descriptor); return is || arg == any(&stat) })
+	args := slices.DeleteFunc(c.args, func(arg any) bool {
+		_, is := arg.(descriptor)
+		return is || arg == any(&stat) || arg == any(vector) || arg == any(into)
+	})
 	return fmt.Sprintf("%s%s = %d, %v; mode %o, size %d, links %d, data %x", c.name, describe(args), r, err, stat.Mode, stat.Size, stat.Nlink, slices.Compact(data))
 }
 
@@ -109,6 +128,7 @@ func TestMatchesRealFileSystem(t *testing.T) {
 			p := newProcess(t, seed)
 			reference, simulated := newFuzzer(realProcess(t), t.TempDir(), seed), newFuzzer(p, ".", seed)
 			defer reference.close()
+			reference.syncs, simulated.syncs = true, true
 			for i := range 1000 {
 				if want, got := reference.step(), simulated.step(); got != want {
 					t.Fatalf("call %d:\n got %s\nwant %s\nin %q", i, got, want, slices.Sorted(maps.Keys(p.tree(cwd))))
@@ -141,4 +161,12 @@ func (p *process) wantTree(want map[string]string) {
 	if got := p.tree(cwd); !maps.Equal(got, want) {
 		p.Fatalf("got files %.20q, want %.20q", got, want)
 	}
+}
+
+// pwritev2 writes one buffer.
+func (p *process) pwritev2(fd int, data []byte, at, flags int) {
+	p.Helper()
+	vector := &unix.Iovec{Base: &data[0]}
+	vector.SetLen(len(data))
+	p.must(unix.SYS_PWRITEV2, fd, vector, 1, at, 0, flags)
 }

@@ -217,7 +217,7 @@ func (t *Table) transferWithFlags(f *openFile, c *syscalls.Call) (int, error) {
 		return 0, unix.EBADF
 	case totalLength(buffers(c)) == 0:
 		return 0, nil
-	case given&^known != 0:
+	case given&^known != 0 || f.node.isDir() && given&^unix.RWF_HIPRI != 0:
 		return 0, unix.EOPNOTSUPP
 	case given&appending == appending:
 		return 0, unix.EINVAL

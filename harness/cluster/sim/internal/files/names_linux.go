@@ -217,6 +217,8 @@ func (t *Table) rename(fromDir int, fromName string, toDir int, toName string, f
 // checkRename returns the error of a renaming, with Linux's order of precedence.
 func checkRename(from, to location, flags int) error {
 	switch {
+	case !from.isDots() && to.isDots() && flags == unix.RENAME_NOREPLACE:
+		return unix.EEXIST
 	case from.isDots() || to.isDots() || from.isMountPoint() || to.isMountPoint():
 		return unix.EBUSY
 	case from.node == nil || to.dir.links == 0:

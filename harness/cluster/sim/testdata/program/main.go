@@ -8,7 +8,7 @@ import (
 )
 
 var behaviors = map[string]func(){
-	"process": process, "signals": signals, "finalizer": finalizer, "mapped": mapped, "durable": durable, "full": full, "offsets": offsets,
+	"process": process, "signals": signals, "finalizer": finalizer, "mapped": mapped, "durable": durable, "full": full, "offsets": offsets, "filecalls": fileCalls,
 	"unix": unixSockets, "bulk": bulk, "gossip": gossip, "echo": echo, "client": client, "clock": clock, "stamps": stamps,
 	"poll": poll, "yield": yield, "spin": spin, "logspin": logSpin, "callspin": callSpin,
 	"panic": func() { panic("planted") }, "exit": func() { os.Exit(3) }, "child": child, "epoll": epoll, "outside": outside,
