@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -32,6 +33,9 @@ type simulation struct {
 	lives   sync.WaitGroup // that have not ended, and calls of Spec.Exited
 	closing sync.Once
 	failure error
+
+	seedOfStarts uint64
+	lastStart    atomic.Int64 // when a function last started
 }
 
 // mainPort is the number of each node's main port; the further ones follow.
@@ -43,8 +47,7 @@ const past = "past-links."
 func address(node cluster.Node, port int) string { return fmt.Sprint(node, ":", mainPort+port) }
 
 func build(spec cluster.Spec, seed uint64) (*simulation, error) {
-	links := linksOf(spec.Nodes, slices.Contains(spec.Faults, cluster.ClientFault))
-	s := &simulation{spec: spec, network: &network{links: links, listeners: map[string]*listener{}}, nodes: map[cluster.Node]*node{}}
+	s := &simulation{spec: spec, network: newNetwork(spec.Nodes, slices.Contains(spec.Faults, cluster.ClientFault)), nodes: map[cluster.Node]*node{}}
 	s.network.watchForStorms(spec.Nodes, spec.Stormed)
 	for i, place := range placesOf(spec, address) {
 		name := place.Node

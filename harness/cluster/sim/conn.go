@@ -34,13 +34,23 @@ type conn struct {
 	late    bool  // something was sent after the other end had said that it is closed
 	reader  side
 	writer  side
+
+	tcpState
+	unborn bool // the SYN that creates this end has not been accepted
+	aborts bool // Close resets the connection
 }
 
 // A packet is some bytes of a conn's text, or the last word of the other end.
 type packet struct {
 	size int
+	left moment // when it leaves the sender's machine
 	due  moment
 	last error // what readers are told from then on; nil if more follows
+}
+
+// follow keeps the packet behind the one that was sent before it.
+func (p *packet) follow(before packet) {
+	p.left, p.due = max(p.left, before.left), max(p.due, before.due)
 }
 
 // connect returns the two ends of a connection over two links.
@@ -52,8 +62,10 @@ func connect(from, to addr, there, back *link) (near, far *conn) {
 	for _, c := range []*conn{near, far} {
 		c.reader.init(mu)
 		c.writer.init(mu)
+		c.tcpState = newTCPState()
 		c.out.add(c)
 	}
+	near.predict()
 	return near, far
 }
 
@@ -79,6 +91,7 @@ func (c *conn) Read(p []byte) (int, error) {
 
 // take returns what has arrived; if that is nothing, when more will have.
 func (c *conn) take(p []byte) (n int, next moment, err error) {
+	c.settle()
 	now := now()
 	switch {
 	case c.over != nil:
@@ -104,6 +117,9 @@ func (c *conn) take(p []byte) (n int, next moment, err error) {
 			break
 		}
 	}
+	if n == 0 && c.read == len(c.packets) {
+		err = c.failure
+	}
 	if c.read > len(c.packets)/2 {
 		c.packets = slices.Delete(c.packets, 0, c.read)
 		c.read = 0
@@ -111,7 +127,7 @@ func (c *conn) take(p []byte) (n int, next moment, err error) {
 	if n > 0 {
 		c.other.writer.wake()
 	}
-	return n, next, err
+	return n, min(next, c.nextEvent()), err
 }
 
 func (c *conn) Write(p []byte) (n int, err error) {
@@ -123,8 +139,8 @@ func (c *conn) Write(p []byte) (n int, err error) {
 		if err := c.refusal(); err != nil {
 			return n, &net.OpError{Op: "write", Net: "tcp", Source: c.local, Addr: c.remote, Err: err}
 		}
-		if c.other.text.Len() >= maxUnderWay {
-			c.writer.wait(never)
+		if c.underWay() >= maxUnderWay {
+			c.writer.wait(c.nextEvent())
 			continue
 		}
 		size := min(len(p)-n, packetSize)
@@ -134,79 +150,99 @@ func (c *conn) Write(p []byte) (n int, err error) {
 	return n, nil
 }
 
+// underWay returns how many bytes this end has sent and the other not read.
+func (c *conn) underWay() int { return c.other.text.Len() + c.discarded }
+
+// arrived returns the number of bytes that can be read, and whether the end of the stream follows them.
+func (c *conn) arrived() (n int, ended bool) {
+	at := now()
+	for _, p := range c.packets[c.read:] {
+		if p.due > at {
+			break
+		}
+		n, ended = n+p.size, p.last != nil
+	}
+	return n, ended
+}
+
 // refusal returns why nothing can be sent. As in TCP, that is not known at once: what is sent
 // first after the other end was closed is lost.
 func (c *conn) refusal() error {
-	switch now := now(); {
+	switch c.settle(); {
 	case c.over != nil:
 		return c.over
-	case c.writer.deadline <= now:
+	case c.writer.deadline <= now():
 		return os.ErrDeadlineExceeded
-	case c.other.over != nil:
-		last := c.packets[len(c.packets)-1]
-		if last.due > now {
-			return nil
-		}
-		if c.late || last.last != io.EOF {
-			return syscall.EPIPE
-		}
-		c.late = true
+	case c.failure == nil && (c.other.over == nil || c.other.forgotten()):
+		return nil
 	}
-	return nil
+	_, ended := c.arrived()
+	if c.late || ended && c.failure == syscall.ECONNRESET { // tcp_reset in net/ipv4/tcp_input.c
+		return syscall.EPIPE
+	}
+	c.late = ended && c.failure == nil && !c.silent
+	return c.failure
 }
 
 // send puts a packet on its way, unless nobody reads it.
 func (c *conn) send(text []byte, last error) {
 	to := c.other
-	if to.over != nil {
+	if c.silent {
+		c.unacked = min(c.unacked, now())
+		defer c.predict()
+	}
+	if to.over != nil || to.forgotten() {
+		if c.silent {
+			c.discarded += len(text)
+		}
 		return
 	}
 	c.out.count(len(text))
 	sent := to.text.Len()
 	to.text.Write(text)
-	due := c.out.cross(to.text.Bytes()[sent:])
+	p := packet{size: len(text), last: last}
+	p.left, p.due = c.transmit(to.text.Bytes()[sent:])
 	if before := len(to.packets) - 1; before >= to.read {
-		due = max(due, to.packets[before].due)
+		p.follow(to.packets[before])
 	}
-	to.packets = append(to.packets, packet{len(text), due, last})
-	to.reader.wakeBy(due)
+	to.packets = append(to.packets, p)
+	if to.hear(p.due); !c.silent {
+		c.hear(p.due)
+	}
+	to.reader.wakeBy(p.due)
 }
 
-// resend has what has not arrived yet cross the link anew, whose condition has changed.
-func (c *conn) resend() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	to, now := c.other, now()
-	text, before := to.text.Bytes(), moment(0)
-	for i := to.read; i < len(to.packets); i++ {
-		p := &to.packets[i]
-		if p.due > now {
-			again := c.out.cross(text[:p.size])
-			if again == never || again < p.due {
-				p.due = again
-			}
-			p.due = max(p.due, before)
-		}
-		text, before = text[p.size:], p.due
-	}
-	to.reader.wake()
-}
-
-// Close lets what was sent arrive, and then the end.
+// Close lets what was sent arrive, and then the end. If data is unread, it resets the connection
+// instead (RFC 2525, section 2.17).
 func (c *conn) Close() error {
-	c.close(io.EOF)
+	c.close(false)
 	return nil
 }
 
-// abort lets what was sent arrive, and then a reset.
-func (c *conn) abort() { c.close(syscall.ECONNRESET) }
-
-func (c *conn) close(last error) {
+// SetLinger is like that of net.TCPConn: with 0, Close resets the connection.
+func (c *conn) SetLinger(seconds int) error {
 	c.mu.Lock()
-	if c.over == nil {
-		c.send(nil, last)
+	defer c.mu.Unlock()
+	c.aborts = seconds == 0
+	return nil
+}
+
+// abort lets what has left the machine arrive, and then a reset. A reset is sent only once.
+func (c *conn) abort() { c.close(true) }
+
+func (c *conn) close(abort bool) {
+	c.mu.Lock()
+	c.settle()
+	switch unread, _ := c.arrived(); {
+	case c.over != nil || c.forgotten():
+	case abort || c.aborts || unread > 0:
+		c.sendReset()
+	default:
+		c.send(nil, io.EOF)
 	}
 	c.end(net.ErrClosed)
+	c.timeouts.Idle = 0
+	c.predict()
 	gone := c.other.over != nil
 	c.mu.Unlock()
 	if c.owner != nil {
@@ -215,6 +251,19 @@ func (c *conn) close(last error) {
 	if gone {
 		c.leaveLinks()
 	}
+}
+
+func (c *conn) sendReset() {
+	to, at := c.other, now()
+	if c.forget(at, at+1); to.over != nil {
+		return
+	}
+	c.out.count(0)
+	due := c.out.cross(nil)
+	if last := len(to.packets) - 1; last >= to.read {
+		due = max(due, to.packets[last].due)
+	}
+	to.resetAt = min(to.resetAt, due)
 }
 
 // reset breaks the connection, and what is under way is lost.

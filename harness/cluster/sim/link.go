@@ -43,6 +43,7 @@ type link struct {
 	free      moment  // when what was sent at a bounded rate has left
 	senders   []*conn // whose bytes cross it
 	usage     cluster.Usage
+	unpowered bool // the receiving machine is off
 }
 
 func (l *link) add(c *conn) {
@@ -66,14 +67,51 @@ func (l *link) refuses() bool {
 	return l.condition.Cut == cluster.Reset
 }
 
+// passes reports whether packets arrive.
+func (l *link) passes() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.condition.Cut != cluster.Silent && !l.unpowered
+}
+
+// meanTransit and maxTransit are the usual and the longest time that a packet spends between the machines.
+func (l *link) meanTransit() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return (leastHop+mostHop)/2 + l.condition.Delay
+}
+
+func (l *link) maxTransit() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return mostHop + l.condition.Delay + l.condition.Jitter
+}
+
+// ends returns the ends of connections that send over the link.
+func (l *link) ends() []*conn {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Clone(l.senders)
+}
+
 // set changes the condition, also for what is under way.
 func (l *link) set(condition cluster.Condition) {
+	l.change(func() { l.condition, l.free = condition, 0 })
+}
+
+// change calls apply while it holds mu, and makes the result affect the connections.
+func (l *link) change(apply func()) {
+	for _, c := range l.ends() {
+		c.mu.Lock()
+		c.settle()
+		c.mu.Unlock()
+	}
 	l.mu.Lock()
-	l.condition, l.free = condition, 0
-	senders := slices.Clone(l.senders)
+	apply()
 	l.mu.Unlock()
-	for _, c := range senders {
-		if condition.Cut == cluster.Reset {
+	resets := l.refuses()
+	for _, c := range l.ends() {
+		if resets {
 			l.count(0)
 			c.reset()
 		} else {
@@ -86,7 +124,7 @@ func (l *link) set(condition cluster.Condition) {
 func (l *link) cross(packet []byte) moment {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.exchange.cut() {
+	if l.exchange.cut() || l.unpowered {
 		return never
 	}
 	c, now, random := &l.condition, now(), cmp.Or(l.random, unseeded)

@@ -1,9 +1,10 @@
 package sim
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"slices"
 	"strings"
@@ -20,25 +21,40 @@ const backlog = 1024
 // A network is links, and who listens.
 type network struct {
 	links map[cluster.Link]*link
-	// random has the random numbers of each direction, also of those that have no link.
-	random map[cluster.Link]*rand.Rand
-	storms stormDetector
+	// healthy has the links that link faults cannot change: from a host to itself, and those of clients that
+	// bypass the others.
+	healthy map[cluster.Link]*link
+	hosts   []cluster.Node // the nodes, cluster.Clients, and "" for the clients that bypass the links
+	storms  stormDetector
 
 	mu        sync.Mutex
 	listeners map[string]*listener // by address
 }
 
-// way returns the link. Who reaches itself, or is past all links, crosses one that nobody else
-// does.
+func newNetwork(nodes []cluster.Node, clientLinks bool) *network {
+	n := &network{
+		links: linksOf(nodes, clientLinks), healthy: map[cluster.Link]*link{},
+		hosts: append([]cluster.Node{"", cluster.Clients}, nodes...), listeners: map[string]*listener{},
+	}
+	for _, from := range n.hosts {
+		for _, to := range n.hosts {
+			if way := (cluster.Link{From: from, To: to}); n.links[way] == nil {
+				if n.healthy[way] = new(link); from != to {
+					n.meterClients(n.healthy[way])
+				}
+			}
+		}
+	}
+	return n
+}
+
+// way returns the link between two hosts. An unknown host gets one that nobody else crosses.
 func (n *network) way(from, to cluster.Node) *link {
-	if l := n.links[cluster.Link{From: from, To: to}]; l != nil {
+	way := cluster.Link{From: from, To: to}
+	if l := cmp.Or(n.links[way], n.healthy[way]); l != nil {
 		return l
 	}
-	l := &link{random: n.random[cluster.Link{From: from, To: to}]}
-	if from != to {
-		n.meterClients(l)
-	}
-	return l
+	return new(link)
 }
 
 // dial connects a node, or cluster.Clients, or with an empty name who is past all links, to
@@ -49,6 +65,7 @@ func (n *network) dial(ctx context.Context, from cluster.Node, address string) (
 		listener := n.listeners[address]
 		n.mu.Unlock()
 		if listener != nil {
+			far.setTimeouts(goTimeouts)
 			far.greet()
 			listener.offer(far)
 		}
@@ -57,6 +74,7 @@ func (n *network) dial(ctx context.Context, from cluster.Node, address string) (
 	if err != nil {
 		return nil, err
 	}
+	near.setTimeouts(goTimeouts)
 	return near, nil
 }
 
@@ -66,6 +84,9 @@ func (n *network) handshake(ctx context.Context, from cluster.Node, address stri
 	to, _, _ := strings.Cut(address, ":")
 	there, back := n.way(from, to), n.way(to, from)
 	near, far := connect(addr(from), addr(address), there, back)
+	near.setOpening(true)
+	ctx, cancel := context.WithTimeout(ctx, openingLimit)
+	defer cancel()
 	near.greet()
 	err := far.awaitGreeting(ctx)
 	if err != nil || there.refuses() || back.refuses() || !accept(far) {
@@ -75,17 +96,39 @@ func (n *network) handshake(ctx context.Context, from cluster.Node, address stri
 		err = near.awaitGreeting(ctx)
 	}
 	if err == nil {
+		near.setOpening(false)
 		return near, nil
 	}
 	near.abort()
-	if err = syscall.ECONNREFUSED; ctx.Err() != nil {
+	switch {
+	case ctx.Err() != nil:
 		err = fmt.Errorf("%w: %w", syscall.ETIMEDOUT, context.Cause(ctx))
+	case errors.Is(err, syscall.ETIMEDOUT):
+		err = syscall.ETIMEDOUT
+	default:
+		err = syscall.ECONNREFUSED
 	}
 	return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: addr(address), Err: err}
 }
 
 // greet sends what the other end awaits first. If it cannot, that one sees why.
-func (c *conn) greet() { _, _ = c.Write([]byte{0}) }
+func (c *conn) greet() {
+	c.mu.Lock()
+	c.unborn = false
+	c.mu.Unlock()
+	_, _ = c.Write([]byte{0})
+}
+
+// setOpening marks the beginning and the end of the handshake that this end has begun.
+func (c *conn) setOpening(opening bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.opening, c.other.opening, c.other.unborn = opening, opening, opening
+	if !opening { // each has answered the other
+		c.unacked, c.other.unacked = never, never
+		c.predict()
+	}
+}
 
 func (c *conn) awaitGreeting(ctx context.Context) error {
 	stop := context.AfterFunc(ctx, func() { c.SetReadDeadline(time.Unix(1, 0)) })
@@ -154,7 +197,7 @@ func (h *host) Dial(ctx context.Context, address string) (net.Conn, error) {
 	return c, nil
 }
 
-// own has the connection reset when the host leaves. False means that it has left, and that
+// own has the connection closed when the host leaves. False means that it has left, and that
 // the connection is reset.
 func (h *host) own(c *conn) bool {
 	h.mu.Lock()
@@ -176,7 +219,7 @@ func (h *host) disown(c *conn) {
 	}
 }
 
-// leave resets every connection, and has new ones refused.
+// leave closes every connection, as the kernel does for a process that ends, and has new ones refused.
 func (h *host) leave() {
 	h.mu.Lock()
 	h.gone = true
@@ -187,7 +230,7 @@ func (h *host) leave() {
 		l.Close()
 	}
 	for _, c := range conns {
-		c.abort()
+		c.Close()
 	}
 }
 

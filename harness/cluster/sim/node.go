@@ -84,7 +84,22 @@ func (n *node) program() (cluster.Program, error) {
 	return program, err
 }
 
+// maxStagger bounds how long a function waits to start after another one.
+const maxStagger = 20 * time.Microsecond
+
+// stagger returns at an instant at which no other function has started. Servers use their start time as an
+// ID and as a seed.
+func (n *node) stagger() {
+	s := n.simulation
+	for s.lastStart.Swap(now()) == now() {
+		time.Sleep(1 + time.Duration(streamKey(s.seedOfStarts, fmt.Sprint(n.place.Node, now()))%uint64(maxStagger)))
+	}
+}
+
 func (n *node) start() error {
+	if n.inProcess {
+		n.stagger()
+	}
 	prepare := n.program
 	if n.machine != nil {
 		prepare = n.machine.prepare
@@ -106,6 +121,7 @@ func (n *node) start() error {
 	if err != nil {
 		return err
 	}
+	n.simulation.network.setPower(n.place.Node, true)
 	ctx, cancel := context.WithCancel(pprof.WithLabels(context.Background(), pprof.Labels(cluster.NodeLabel, n.place.Node)))
 	l := &life{log: &journal{node: n.place.Node, file: &file}, cancel: cancel}
 	if n.machine == nil {
@@ -200,7 +216,11 @@ func (n *node) harm(harm cluster.Harm) error {
 	if n.alive() && harm.AtRest() {
 		return errors.New("it is running; kill it first")
 	}
-	return n.storage().Harm(harm)
+	err := n.storage().Harm(harm)
+	if err == nil && isPowerLoss(harm) {
+		n.simulation.network.cutPower(n.place.Node)
+	}
+	return err
 }
 
 // leave has whatever the life still does reach nobody. It returns false if that was so before.

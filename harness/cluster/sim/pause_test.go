@@ -3,6 +3,7 @@ package sim
 import (
 	"context"
 	"errors"
+	"io"
 	"os"
 	"sync"
 	"syscall"
@@ -153,7 +154,7 @@ func TestPauseAndKill(t *testing.T) {
 			t.Error("a paused node was started, or its disk was torn")
 		}
 		must(t, c.Kill(t.Context(), "n1"))
-		if _, err := ask(conn); !errors.Is(err, syscall.ECONNRESET) || c.State("n1") != cluster.Down {
+		if _, err := ask(conn); err != io.EOF || c.State("n1") != cluster.Down {
 			t.Errorf("it is %s, and its client is told %v", c.State("n1"), err)
 		}
 		if c.Pause(t.Context(), "n1") == nil || c.Resume(t.Context(), "n1") == nil {

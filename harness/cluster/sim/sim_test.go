@@ -150,7 +150,7 @@ func TestSetLinksRefusesWholly(t *testing.T) {
 	})
 }
 
-// A killed node is reset, after what it sent; whatever it goes on to do reaches nobody.
+// A killed node's connections end, after what it sent; whatever it goes on to do reaches nobody.
 func TestKill(t *testing.T) {
 	stubborn := func(ctx context.Context, e cluster.Env) error {
 		file, err := e.Disk.Open("lives", os.O_RDWR|os.O_CREATE|os.O_APPEND)
@@ -180,7 +180,7 @@ func TestKill(t *testing.T) {
 			must(t, c.Kill(t.Context(), "n1"))
 			must(t, c.Kill(t.Context(), "n1")) // does nothing
 			answer := make([]byte, 3)
-			if n, err := io.ReadFull(conn, answer); string(answer[:n]) != "n1" || !errors.Is(err, syscall.ECONNRESET) {
+			if n, err := io.ReadFull(conn, answer); string(answer[:n]) != "n1" || err != io.ErrUnexpectedEOF {
 				t.Errorf("its last words are %q, %v", answer[:n], err)
 			}
 			if err := greet(c.Dial, c.Address("n1")); c.State("n1") != cluster.Down || !errors.Is(err, syscall.ECONNREFUSED) {

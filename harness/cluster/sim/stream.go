@@ -24,21 +24,16 @@ func seedOf(ctx context.Context) uint64 {
 // seed gives each link and each disk its own random numbers, so that a change to one part of a trial
 // does not change the choices in the others. The nodes' own numbers come from package overlay.
 func (s *simulation) seed(seed uint64) {
-	s.network.random = map[cluster.Link]*rand.Rand{}
-	for _, to := range s.spec.Nodes {
-		for _, from := range append([]cluster.Node{"", cluster.Clients}, s.spec.Nodes...) {
-			for _, way := range []cluster.Link{{From: from, To: to}, {From: to, To: from}} {
-				if s.network.random[way] == nil {
-					s.network.random[way] = rand.New(&instantSource{key: streamKey(seed, way.String())})
-				}
-			}
+	s.seedOfStarts = streamKey(seed, "starts")
+	for _, links := range []map[cluster.Link]*link{s.network.links, s.network.healthy} {
+		for way, l := range links {
+			l.random = rand.New(&instantSource{key: streamKey(seed, way.String())})
 		}
+	}
+	for _, to := range s.spec.Nodes {
 		disk := s.nodes[to].disk
 		disk.syncs = rand.New(&instantSource{key: streamKey(seed, to+" syncs")})
 		disk.losses = rand.New(rand.NewPCG(seed, streamKey(seed, to+" losses")))
-	}
-	for way, l := range s.network.links {
-		l.random = s.network.random[way]
 	}
 }
 

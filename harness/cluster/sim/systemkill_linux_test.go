@@ -141,14 +141,14 @@ func TestMainKillWithSharedLocks(t *testing.T) {
 	}
 }
 
-func TestMainKillResetsConnections(t *testing.T) {
+func TestMainKillClosesConnections(t *testing.T) {
 	simulateMain(t, 1, serveEcho, func(t *testing.T, c *mainCluster) {
 		conn, err := net.Dial("tcp", c.Address("n1"))
 		must(t, err)
 		defer conn.Close()
 		c.restart(t, "n1") // it can bind its port again
-		if _, err := conn.Read(make([]byte, 1)); err == nil || err == io.EOF {
-			t.Errorf("got %v, want a reset", err)
+		if _, err := conn.Read(make([]byte, 1)); err != io.EOF {
+			t.Errorf("got %v, want the end of the stream", err)
 		}
 		must(t, echo(c.Address("n1")))
 	})

@@ -47,7 +47,7 @@ func (l *link) crossDatagram(packet []byte) (arrivals []moment) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	c, random := &l.condition, cmp.Or(l.random, unseeded)
-	if l.exchange.cut() || c.Cut != cluster.Whole || random.Float64() < c.Loss {
+	if l.exchange.cut() || l.unpowered || c.Cut != cluster.Whole || random.Float64() < c.Loss {
 		return nil
 	}
 	if len(packet) > 0 && random.Float64() < c.Corrupt {
@@ -79,8 +79,9 @@ type stream struct {
 func (s *stream) TryRead(p []byte, peek bool) (n int, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if peek {
-		n = copy(p, s.text.Bytes()[:s.arrived()])
+	if s.settle(); peek {
+		arrived, _ := s.arrived()
+		n = copy(p, s.text.Bytes()[:arrived])
 	}
 	if n == 0 {
 		n, _, err = s.take(p)
@@ -91,39 +92,28 @@ func (s *stream) TryRead(p []byte, peek bool) (n int, err error) {
 	return n, err
 }
 
-// arrived returns the number of bytes that can be read. The caller holds mu.
-func (s *stream) arrived() (n int) {
-	for _, p := range s.packets[s.read:] {
-		if p.due > now() {
-			break
-		}
-		n += p.size
-	}
-	return n
-}
-
 func (s *stream) ReadableAt() moment {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch {
-	case s.over != nil:
+	switch s.settle(); {
+	case s.over != nil || s.failure != nil:
 		return 0
 	case s.read < len(s.packets):
-		return s.packets[s.read].due
+		return min(s.packets[s.read].due, s.nextEvent())
 	}
-	return never
+	return s.nextEvent()
 }
 
 func (s *stream) TryWrite(p []byte) (n int, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.writesShut {
+	if s.settle(); s.writesShut && s.failure == nil {
 		return 0, syscall.EPIPE
 	}
 	if err := s.refusal(); err != nil {
 		return 0, err
 	}
-	for n < len(p) && s.other.text.Len() < maxUnderWay {
+	for n < len(p) && s.underWay() < maxUnderWay {
 		size := min(len(p)-n, packetSize)
 		s.send(p[n:n+size], nil)
 		n += size
@@ -134,20 +124,23 @@ func (s *stream) TryWrite(p []byte) (n int, err error) {
 	return n, nil
 }
 
-func (s *stream) Writable() bool {
+func (s *stream) WritableAt() moment {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.over != nil || s.writesShut || s.other.text.Len() < maxUnderWay
+	if s.settle(); s.over != nil || s.failure != nil || s.writesShut || s.underWay() < maxUnderWay {
+		return 0
+	}
+	return s.nextEvent()
 }
 
 // Room returns how many bytes TryWrite is sure to take. It leaves a margin for duplicated descriptors.
 func (s *stream) Room() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.over != nil || s.writesShut || s.other.over != nil {
+	if s.settle(); s.over != nil || s.failure != nil || s.writesShut || s.other.over != nil {
 		return 0
 	}
-	return max(maxUnderWay-s.other.text.Len(), 0) / 4
+	return max(maxUnderWay-s.underWay(), 0) / 4
 }
 
 func (s *stream) Notify(read, write func(moment)) { s.reader.notify, s.writer.notify = read, write }
@@ -155,7 +148,7 @@ func (s *stream) Notify(read, write func(moment)) { s.reader.notify, s.writer.no
 func (s *stream) CloseWrite() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.over == nil && !s.writesShut {
+	if s.settle(); s.over == nil && s.failure == nil && !s.writesShut {
 		s.send(nil, io.EOF)
 	}
 	s.writesShut = true
@@ -163,3 +156,5 @@ func (s *stream) CloseWrite() {
 }
 
 func (s *stream) Abort() { s.abort() }
+
+func (s *stream) SetTimeouts(timeouts sockets.Timeouts) { s.setTimeouts(timeouts) }

@@ -78,7 +78,7 @@ func (p *Process) Kill() {
 	p.config.Files.Release()
 }
 
-// CloseSockets resets the connections of the clients.
+// CloseSockets closes the connections of the clients.
 func (p *Process) CloseSockets() { p.sockets.Release() }
 
 // Syscall implements hooks.Handler.

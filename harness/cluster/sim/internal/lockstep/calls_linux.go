@@ -140,6 +140,9 @@ func (p *Process) execute(c *call) {
 		escape = syscalls.Unsupported(system.Trap)
 	case system.Trap == protocol.Lookup:
 		c.reply.Result = uintptr(copy(system.Bytes(1), p.kernel.Lookup(system.String(0))))
+	case system.Trap == unix.SYS_CLOSE && system.Args[protocol.UnreadArg] != 0:
+		p.kernel.Sockets().LeaveUnread(system.Int(0))
+		fallthrough
 	default:
 		result, errno, refused := p.kernel.Execute(&system)
 		c.reply.Result, c.reply.Errno, escape = result, uint32(errno), refused

@@ -92,6 +92,13 @@ func Start(config Config) (*Process, error) {
 
 // Kill ends the program at once, and releases its sockets and files.
 func (p *Process) Kill() {
+	if h := p.child.header; h != nil {
+		for _, s := range h.Slots[:h.UsedSlots] {
+			if s.Start < s.End {
+				p.kernel.Sockets().LeaveUnread(int(s.FD))
+			}
+		}
+	}
 	p.child.release()
 	p.kernel.Kill()
 }

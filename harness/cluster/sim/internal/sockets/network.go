@@ -6,6 +6,7 @@ import (
 	"context"
 	"math"
 	"net/netip"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 )
@@ -34,13 +35,26 @@ type Stream interface {
 	TryWrite(p []byte) (int, error)
 	// ReadableAt returns when TryRead will stop returning EAGAIN, as far as is known.
 	ReadableAt() Moment
-	Writable() bool
+	// WritableAt is the same for TryWrite.
+	WritableAt() Moment
 	// Notify sets the functions that are called with the time at which those answers may change.
 	Notify(read, write func(Moment))
 	CloseWrite()
+	// Close resets the connection if data is unread.
 	Close() error
 	// Abort resets the connection.
 	Abort()
+	SetTimeouts(Timeouts)
+}
+
+// Timeouts say when a stream gives up on a peer that does not answer; see tcp(7).
+type Timeouts struct {
+	// After Idle without a packet from the peer, it sends Probes keepalive probes, Interval apart. It sends
+	// none if Idle is 0.
+	Idle, Interval time.Duration
+	Probes         int
+	// User is TCP_USER_TIMEOUT, or 0 for the default.
+	User time.Duration
 }
 
 // Hosts have loopback addresses, so that traffic could not leave the machine even if it escaped.

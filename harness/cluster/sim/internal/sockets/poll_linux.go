@@ -57,15 +57,13 @@ func (s *socket) readyAt(mode int) Moment {
 	case s.cancelConnect != nil, s.listening && len(s.incoming) == 0:
 		return Never
 	case mode == 'w':
-		if s.stream != nil && !s.stream.Writable() {
-			return Never
+		if s.stream != nil {
+			return s.stream.WritableAt()
 		}
 	case s.stream != nil && !s.readsShut:
 		return s.stream.ReadableAt()
-	case len(s.inbox) > 0:
-		return s.inbox[0].due
 	case s.kind != unix.SOCK_STREAM:
-		return Never
+		return s.datagramAt()
 	}
 	return 0
 }

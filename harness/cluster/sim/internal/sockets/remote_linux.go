@@ -37,6 +37,14 @@ func (t *Table) ReadAhead(fd int, p []byte) int {
 	return n
 }
 
+// LeaveUnread records that the process will never use some of what ReadAhead has returned. Closing the
+// socket then resets the connection.
+func (t *Table) LeaveUnread(fd int) {
+	if s := t.own(fd); s != nil {
+		s.unread = true
+	}
+}
+
 // Room returns how many bytes can be written to a socket at this instant without blocking or failing.
 func (t *Table) Room(fd int) int {
 	if s := t.own(fd); s != nil {

@@ -6,17 +6,12 @@ import (
 	"io"
 	"net/netip"
 	"slices"
-	"time"
 
 	"golang.org/x/sys/unix"
 )
 
-const (
-	// backlog bounds the connections that wait to be accepted.
-	backlog = 4096
-	// connectTimeout is when Linux gives up connecting.
-	connectTimeout = 127 * time.Second
-)
+// backlog bounds the connections that wait to be accepted.
+const backlog = 4096
 
 // A socket is a descriptor of an endpoint. Package net polls each descriptor separately.
 type socket struct {
@@ -33,6 +28,7 @@ type endpoint struct {
 	owner        *Table
 	family, kind int // such as AF_INET and SOCK_STREAM
 	nonblocking  bool
+	options      options
 	descriptors  []*socket // those that are open
 
 	unixState
@@ -42,15 +38,19 @@ type endpoint struct {
 	stream        Stream             // nil until it is connected
 	cancelConnect context.CancelFunc // not nil while it is connecting
 	readsShut     bool
+	broken        bool // the stream has failed, and a call has returned that error
+	unread        bool // the process has read ahead, and not used all of it
 
 	listening bool
 	incoming  []*socket // connections to accept
 
 	inbox []datagram // in order of arrival
+	// The first of them have been admitted to the receive buffer, where they take buffered bytes.
+	admitted, buffered int
 }
 
 func (t *Table) newSocket(family, kind int) *socket {
-	return (&endpoint{owner: t, family: family, kind: kind}).open()
+	return (&endpoint{owner: t, family: family, kind: kind, options: defaultOptions}).open()
 }
 
 // open returns a new descriptor, which has no number yet.
@@ -72,30 +72,9 @@ func (e *endpoint) wakeWriters(at Moment) {
 	}
 }
 
-func (s *socket) bind(address netip.AddrPort) error {
-	h := s.owner.host
-	if address.Port() == 0 {
-		address = netip.AddrPortFrom(address.Addr(), h.choosePort(s.kind))
-	}
-	switch {
-	case s.local.IsValid():
-		return unix.EINVAL
-	case !address.Addr().IsUnspecified() && !h.isLocal(address.Addr()):
-		return unix.EADDRNOTAVAIL
-	case address.Port() == 0 || h.find(s.kind, address) != nil:
-		return unix.EADDRINUSE
-	}
-	s.local, h.bound = address, append(h.bound, s)
-	return nil
-}
+func (e *endpoint) isInternet() bool { return e.family == unix.AF_INET || e.family == unix.AF_INET6 }
 
-// bindIfUnbound gives the socket an ephemeral port.
-func (s *socket) bindIfUnbound() error {
-	if s.local.IsValid() {
-		return nil
-	}
-	return s.bind(netip.AddrPortFrom(netip.IPv4Unspecified(), 0))
-}
+func (e *endpoint) isTCP() bool { return e.isInternet() && e.kind == unix.SOCK_STREAM }
 
 func (s *socket) listen() error {
 	if s.kind != unix.SOCK_STREAM || s.remote.IsValid() {
@@ -107,6 +86,9 @@ func (s *socket) listen() error {
 		}
 		s.listening = true
 		return nil
+	}
+	if s.local.IsValid() && s.conflicts(s.local, true) {
+		return unix.EADDRINUSE
 	}
 	s.listening = true
 	return s.bindIfUnbound()
@@ -126,8 +108,11 @@ func (s *socket) accept() (*socket, error) {
 
 // destination returns the address that a socket reaches when it is given to, and the host there.
 func (s *socket) destination(to netip.AddrPort) (target *host, address netip.AddrPort, source netip.Addr) {
-	if to.Addr().IsUnspecified() {
+	switch to.Addr() {
+	case netip.IPv4Unspecified():
 		to = netip.AddrPortFrom(loopback, to.Port())
+	case netip.IPv6Unspecified():
+		to = netip.AddrPortFrom(netip.IPv6Loopback(), to.Port())
 	}
 	target, source = s.owner.stack.route(s.owner.host, to.Addr())
 	return target, to, source
@@ -157,7 +142,7 @@ func (s *socket) connect(to netip.AddrPort) error {
 	if s.kind == unix.SOCK_DGRAM {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), connectTimeout)
+	ctx, cancel := context.WithCancel(context.Background())
 	s.cancelConnect = cancel
 	go s.handshake(ctx, target)
 	return unix.EINPROGRESS
@@ -169,12 +154,12 @@ func (s *socket) handshake(ctx context.Context, target *host) {
 		from, to = "", netip.AddrPortFrom(to.Addr(), port)
 	}
 	stream, err := stack.network.Connect(ctx, from, target.name, func(far Stream) bool {
-		listener := target.find(unix.SOCK_STREAM, to)
-		if listener == nil || !listener.listening || len(listener.incoming) >= backlog {
+		listener := target.receiver(unix.SOCK_STREAM, s.local, to)
+		if listener == nil || len(listener.incoming) >= backlog {
 			return false
 		}
 		accepted := listener.owner.newSocket(listener.family, unix.SOCK_STREAM)
-		accepted.local, accepted.remote = to, s.local
+		accepted.local, accepted.remote, accepted.options = to, s.local, listener.options
 		accepted.attach(far)
 		listener.incoming = append(listener.incoming, accepted)
 		listener.wakeReaders(0)
@@ -197,6 +182,7 @@ func (s *socket) handshake(ctx context.Context, target *host) {
 func (s *socket) attach(stream Stream) {
 	s.stream = stream
 	stream.Notify(s.wakeReaders, s.wakeWriters)
+	stream.SetTimeouts(s.options.timeouts())
 }
 
 // errnoOf returns the error number of a failure of the network.
@@ -230,7 +216,19 @@ func (s *socket) receive(p []byte, peek bool) (size int, from address, err error
 	if err == nil || err == io.EOF || err == unix.EAGAIN && s.readsShut {
 		return size, from, nil
 	}
-	return 0, from, errnoOf(err)
+	return 0, from, s.report(errnoOf(err), nil)
+}
+
+// report returns the error of a call on the stream. A socket reports the failure of its connection only once
+// (sock_error in include/net/sock.h), and later calls return afterwards.
+func (s *socket) report(errno unix.Errno, afterwards error) error {
+	if errno != unix.ECONNRESET && errno != unix.ETIMEDOUT {
+		return errno
+	} else if s.broken {
+		return afterwards
+	}
+	s.broken = true
+	return errno
 }
 
 // send writes p. The address is for datagrams, and may be invalid.
@@ -248,10 +246,13 @@ func (s *socket) send(p []byte, to address) (int, error) {
 		return 0, s.takeFailure(unix.EPIPE)
 	}
 	n, err := s.stream.TryWrite(p)
-	if err != nil {
-		return 0, errnoOf(err)
+	switch {
+	case err == nil:
+		return n, nil
+	case s.family == unix.AF_UNIX && err != unix.EAGAIN:
+		return 0, unix.EPIPE
 	}
-	return n, nil
+	return 0, s.report(errnoOf(err), unix.EPIPE)
 }
 
 func (s *socket) shutdown(how int) error {
@@ -292,10 +293,10 @@ func (e *endpoint) release(reset bool) {
 	switch {
 	case e.cancelConnect != nil:
 		e.cancelConnect()
-	case e.stream != nil && reset:
+	case e.stream != nil && (reset || e.unread || e.isTCP() && e.options.resetsOnClose()):
 		e.stream.Abort()
 	case e.stream != nil:
 		_ = e.stream.Close() // it cannot fail
 	}
-	e.stream, e.incoming, e.inbox = nil, nil, nil
+	e.stream, e.incoming, e.inbox, e.admitted = nil, nil, nil, 0
 }

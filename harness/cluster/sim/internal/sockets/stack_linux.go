@@ -82,29 +82,3 @@ func (s *Stack) route(from *host, to netip.Addr) (*host, netip.Addr) {
 func (h *host) isLocal(address netip.Addr) bool {
 	return address == h.address || address.IsLoopback() && !subnet.Contains(address)
 }
-
-// find returns the bound socket of that kind which overlaps with the address, or nil.
-func (h *host) find(kind int, address netip.AddrPort) *socket {
-	for _, s := range h.bound {
-		mine, other := s.local.Addr(), address.Addr()
-		if s.kind == kind && s.local.Port() == address.Port() && (mine == other || mine.IsUnspecified() || other.IsUnspecified()) {
-			return s
-		}
-	}
-	return nil
-}
-
-// The range of ephemeral ports, as in Linux.
-const firstEphemeral, ephemeralPorts = 32768, 28232
-
-// choosePort returns an ephemeral port that is not bound, or 0 if there is none.
-func (h *host) choosePort(kind int) uint16 {
-	for range ephemeralPorts {
-		port := uint16(firstEphemeral + h.ephemeral%ephemeralPorts)
-		h.ephemeral++
-		if h.find(kind, netip.AddrPortFrom(netip.IPv4Unspecified(), port)) == nil {
-			return port
-		}
-	}
-	return 0
-}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 
@@ -28,11 +27,11 @@ func (s *Stack) NewTable(name cluster.Node) *Table {
 	return &Table{stack: s, host: s.named(name), node: name != cluster.Clients}
 }
 
-// Release resets all connections and frees all ports.
+// Release closes all sockets, as the kernel does for a process that ends.
 func (t *Table) Release() {
 	for _, fd := range slices.Sorted(maps.Keys(t.stack.sockets)) {
 		if s := t.stack.sockets[fd]; s.owner == t && !s.closed {
-			s.close(true)
+			s.close(false)
 		}
 	}
 }
@@ -181,7 +180,8 @@ func (s *socket) configure(c *syscalls.Call) error {
 			return unix.ENOTCONN
 		}
 		encodeAddress(c.Pointer(1), (*uint32)(c.Pointer(2)), s.family, address{s.remote, s.peerName})
-	case unix.SYS_SETSOCKOPT: // options have no effect
+	case unix.SYS_SETSOCKOPT:
+		return s.setOption(c.Int(1), c.Int(2), c.Bytes(3))
 	case unix.SYS_GETSOCKOPT:
 		return s.option(c)
 	case unix.SYS_FSTAT:
@@ -194,37 +194,6 @@ func (s *socket) configure(c *syscalls.Call) error {
 		return unix.ENOTTY
 	default:
 		return syscalls.Unsupported(c.Trap)
-	}
-	return nil
-}
-
-// bufferSize is what getsockopt reports for both buffers.
-const bufferSize = 1 << 20
-
-// option implements getsockopt. Most options are zero.
-func (s *socket) option(c *syscalls.Call) error {
-	size := *(*uint32)(c.Pointer(4))
-	clear(unsafe.Slice((*byte)(c.Pointer(3)), size))
-	if c.Int(1) != unix.SOL_SOCKET || size < 4 {
-		return nil
-	}
-	switch value := (*int32)(c.Pointer(3)); c.Int(2) {
-	case unix.SO_ERROR:
-		*value = int32(s.takeFailure(0))
-	case unix.SO_TYPE:
-		*value = int32(s.kind)
-	case unix.SO_DOMAIN:
-		*value = int32(s.family)
-	case unix.SO_ACCEPTCONN:
-		if s.listening {
-			*value = 1
-		}
-	case unix.SO_PEERCRED:
-		if s.peer != nil && size >= unix.SizeofUcred {
-			*(*unix.Ucred)(c.Pointer(3)) = s.peer.owner.credentials
-		}
-	case unix.SO_RCVBUF, unix.SO_SNDBUF:
-		*value = bufferSize
 	}
 	return nil
 }

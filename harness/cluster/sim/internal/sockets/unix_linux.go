@@ -162,7 +162,7 @@ func (s *socket) sendUnix(p []byte, name string) (err error) {
 		return err
 	case receiver == nil:
 		return unix.ENOTCONN
-	case len(p) > bufferSize:
+	case len(p) > streamBuffer:
 		return unix.EMSGSIZE
 	case len(receiver.descriptors) == 0:
 		return unix.ECONNREFUSED
@@ -171,6 +171,6 @@ func (s *socket) sendUnix(p []byte, name string) (err error) {
 	case len(receiver.inbox) >= maxInbox:
 		return syscalls.Escape(fmt.Sprintf("sent to a Unix domain socket that has %d unread datagrams", maxInbox))
 	}
-	receiver.enqueue(datagram{address{name: s.name}, bytes.Clone(p), now()})
+	receiver.enqueue(datagram{from: address{name: s.name}, payload: bytes.Clone(p), due: now()})
 	return nil
 }

@@ -1,0 +1,135 @@
+package sockets
+
+import (
+	"encoding/binary"
+	"time"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
+)
+
+const (
+	// streamBuffer is what getsockopt reports for both buffers of a stream, and the largest Unix datagram.
+	streamBuffer = 1 << 20
+	// defaultBuffer is the default of net.core.rmem_default and rmem_max, and minBuffer is SOCK_MIN_RCVBUF.
+	defaultBuffer, minBuffer = 212992, 2304
+)
+
+// options are the socket options that have an effect; see socket(7), tcp(7) and ipv6(7). An accepted socket
+// inherits them. Others are accepted and ignored.
+type options struct {
+	reuseAddress, reusePort, v6Only, keepAlive int32 // 0 or 1
+	keepIdle, keepInterval                     int32 // seconds
+	keepCount                                  int32
+	userTimeout                                int32 // milliseconds
+	receiveBuffer                              int32 // of a datagram socket, in bytes
+	linger                                     unix.Linger
+}
+
+var defaultOptions = options{keepIdle: 7200, keepInterval: 75, keepCount: 9, receiveBuffer: defaultBuffer}
+
+// find returns an integer option and its valid range, or nil. The range is empty for a Boolean.
+func (o *options) find(level, name int) (value *int32, least, most int32) {
+	const maxKeepTime, maxKeepCount = 32767, 127 // include/net/tcp.h
+	switch [2]int{level, name} {
+	case [2]int{unix.SOL_SOCKET, unix.SO_REUSEADDR}:
+		return &o.reuseAddress, 0, 0
+	case [2]int{unix.SOL_SOCKET, unix.SO_REUSEPORT}:
+		return &o.reusePort, 0, 0
+	case [2]int{unix.SOL_SOCKET, unix.SO_KEEPALIVE}:
+		return &o.keepAlive, 0, 0
+	case [2]int{unix.IPPROTO_IPV6, unix.IPV6_V6ONLY}:
+		return &o.v6Only, 0, 0
+	case [2]int{unix.IPPROTO_TCP, unix.TCP_KEEPIDLE}:
+		return &o.keepIdle, 1, maxKeepTime
+	case [2]int{unix.IPPROTO_TCP, unix.TCP_KEEPINTVL}:
+		return &o.keepInterval, 1, maxKeepTime
+	case [2]int{unix.IPPROTO_TCP, unix.TCP_KEEPCNT}:
+		return &o.keepCount, 1, maxKeepCount
+	case [2]int{unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT}:
+		return &o.userTimeout, 0, 1<<31 - 1
+	}
+	return nil, 0, 0
+}
+
+func (o *options) timeouts() Timeouts {
+	return Timeouts{
+		Idle: time.Duration(o.keepAlive*o.keepIdle) * time.Second, Interval: time.Duration(o.keepInterval) * time.Second,
+		Probes: int(o.keepCount), User: time.Duration(o.userTimeout) * time.Millisecond,
+	}
+}
+
+// resetsOnClose reports whether SO_LINGER is on with a time of zero.
+func (o *options) resetsOnClose() bool { return o.linger.Onoff != 0 && o.linger.Linger == 0 }
+
+// setOption implements setsockopt.
+func (s *socket) setOption(level, name int, raw []byte) error {
+	field, least, most := s.options.find(level, name)
+	isLinger, isBuffer := level == unix.SOL_SOCKET && name == unix.SO_LINGER, level == unix.SOL_SOCKET && name == unix.SO_RCVBUF
+	if field == nil && !isLinger && !isBuffer {
+		return nil
+	}
+	if len(raw) < 4 || isLinger && len(raw) < unix.SizeofLinger {
+		return unix.EINVAL
+	}
+	before := s.options.timeouts()
+	switch value := int32(binary.NativeEndian.Uint32(raw)); {
+	case isLinger:
+		s.options.linger = unix.Linger{Onoff: value, Linger: int32(binary.NativeEndian.Uint32(raw[4:]))}
+	case isBuffer: // the kernel doubles it
+		s.options.receiveBuffer = max(2*int32(min(uint32(value), defaultBuffer)), minBuffer)
+	case most == 0:
+		*field = int32(min(uint32(value), 1))
+	case value < least || value > most:
+		return unix.EINVAL
+	default:
+		*field = value
+	}
+	if after := s.options.timeouts(); after != before && s.isTCP() && s.stream != nil {
+		s.stream.SetTimeouts(after)
+	}
+	return nil
+}
+
+// option implements getsockopt. Most options are zero.
+func (s *socket) option(c *syscalls.Call) error {
+	size := *(*uint32)(c.Pointer(4))
+	clear(unsafe.Slice((*byte)(c.Pointer(3)), size))
+	if size < 4 {
+		return nil
+	}
+	if field, _, _ := s.options.find(c.Int(1), c.Int(2)); field != nil {
+		*(*int32)(c.Pointer(3)) = *field
+	}
+	if c.Int(1) != unix.SOL_SOCKET {
+		return nil
+	}
+	switch value := (*int32)(c.Pointer(3)); c.Int(2) {
+	case unix.SO_ERROR:
+		s.admitDatagrams()
+		*value = int32(s.takeFailure(0))
+	case unix.SO_TYPE:
+		*value = int32(s.kind)
+	case unix.SO_DOMAIN:
+		*value = int32(s.family)
+	case unix.SO_ACCEPTCONN:
+		if s.listening {
+			*value = 1
+		}
+	case unix.SO_LINGER:
+		if size >= unix.SizeofLinger {
+			*(*unix.Linger)(c.Pointer(3)) = s.options.linger
+		}
+	case unix.SO_PEERCRED:
+		if s.peer != nil && size >= unix.SizeofUcred {
+			*(*unix.Ucred)(c.Pointer(3)) = s.peer.owner.credentials
+		}
+	case unix.SO_RCVBUF, unix.SO_SNDBUF:
+		if *value = streamBuffer; s.kind == unix.SOCK_DGRAM && c.Int(2) == unix.SO_RCVBUF {
+			*value = s.options.receiveBuffer
+		}
+	}
+	return nil
+}
