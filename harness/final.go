@@ -60,6 +60,9 @@ func (r *run) final(ctx context.Context) {
 // stale reads many times. Those that drain queues cannot.
 func (r *run) repeatFinalReads(ctx context.Context, stopped time.Duration, last settle.Result) (final time.Duration, amiss, cut string) {
 	timeout, progressed, amiss := r.settleTimeout(), stopped, unsettled(last)
+	if resumed, _ := r.load.situation.tcpResumed(); r.Timeouts.Settle == 0 { // an update may wait in an old connection
+		progressed = max(stopped, resumed)
+	}
 	for announced, failures, clean := false, 0, 0; failures < maxFailedRounds; {
 		now := r.recorder.Now()
 		// The pause grows with the wait, and a round begins when the timeout has passed.
@@ -82,7 +85,7 @@ func (r *run) repeatFinalReads(ctx context.Context, stopped time.Duration, last 
 		recorded := due && clean == 0 || clean+1 >= cleanRounds || last.Drains
 		round, timedOut := r.finalRound(ctx, recorded)
 		if round.Improved {
-			progressed = r.recorder.Now()
+			progressed = max(progressed, r.recorder.Now())
 		}
 		if clean++; unsettled(round) != "" || !round.Complete {
 			clean = 0

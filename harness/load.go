@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/backoff"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/pacing"
 )
@@ -35,6 +36,9 @@ func newLoad(r *run, sessions []*session) *load {
 	load := &load{
 		calibration: pacing.NewCalibration(r.Timeout, r.Rate, history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}),
 		settling:    settle.NewTracker(r.kinds(), !r.Target.LeaderOnly),
+	}
+	if r.World.Name() != "process" { // whose proxies resume at once
+		load.situation.backoff = backoff.NewTracker(r.members.Cluster.Nodes())
 	}
 	for i := range r.Concurrency {
 		load.seats = append(load.seats, &seat{

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/backoff"
 	"github.com/rashomon-io/rashomon/harness/live"
 )
 
@@ -32,12 +33,13 @@ type situation struct {
 
 	healed    time.Duration // when the last fault was healed
 	restarted []string      // nodes that a fault has restarted
+	backoff   *backoff.Tracker
 }
 
 func (s *situation) note(event history.Event, now time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if event.Type == history.Heal {
+	if s.backoff.Note(event, now); event.Type == history.Heal {
 		s.healed = now
 	}
 	if family := event.Of(); event.Type == history.Inject && (family.Ends || family.Exits || family.Instant) || event.Type == history.Heal && event.Fault == 0 {
@@ -57,6 +59,14 @@ func (s *situation) lastHealed() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.healed
+}
+
+// tcpResumed returns when the connections that faults have interrupted are sure to have resumed, and how long
+// after the last healing that is.
+func (s *situation) tcpResumed() (at, afterHealing time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.backoff.Resumed(), max(s.backoff.Resumed()-s.healed, 0)
 }
 
 // faulty reports whether a fault is active.

@@ -108,8 +108,13 @@ func (t *Trial) failoverTimeout() time.Duration {
 	return cmp.Or(t.Timeouts.Failover, defaultFailoverTimeout)
 }
 
+// recoveryTimeout limits how long the system may take to serve. The default allows for TCP's backoff.
 func (r *run) recoveryTimeout() time.Duration {
-	return cmp.Or(r.Timeouts.Recovery, max(defaultRecoveryTimeout, startupFactor*r.startup))
+	var backoff time.Duration
+	if r.load != nil {
+		_, backoff = r.load.situation.tcpResumed()
+	}
+	return cmp.Or(r.Timeouts.Recovery, max(defaultRecoveryTimeout, startupFactor*r.startup)+backoff)
 }
 
 // finalTimeout limits the final operations. It grows with a client timeout above one second.
