@@ -22,6 +22,13 @@ func prologue(file, declaration, code string) edit {
 // epilogue returns an edit that adds code after a statement or a field.
 func epilogue(file, line, code string) edit { return edit{file, line, line + "; " + code} }
 
+// divert returns an edit that makes an assembly function of package syscall jump to a replacement, and gives
+// its code another name.
+func divert(name, frame, replacement, original string) edit {
+	text := func(name string) string { return "TEXT ·" + name + "(SB),NOSPLIT," + frame }
+	return edit{"syscall/asm_linux_amd64.s", text(name), text(name) + "; JMP ·" + replacement + "(SB); " + text(original)}
+}
+
 // tracksLock is the prologue of a method that acquires the given lock.
 func tracksLock(lock string) string {
 	return "if simBeginLock() { defer simEndLock(" + lock + ", true) }"
@@ -73,6 +80,16 @@ var processEdits = slices.Concat(systemEdits, []edit{
 	{"time/time.go", "	mono -= startNano\n", "	if mono < 0 { mono = -mono } else { mono -= startNano }\n"},
 	prologue("runtime/proc.go", "func Gosched()", "if simCurrent() != nil { simSpinVar() }"),
 
+	// So do the other ways into the kernel; see TestMainCoversEveryWayIntoTheKernel in package sim.
+	divert("rawSyscallNoError", "$0-48", "simNoError", "simHostNoError"),
+	divert("gettimeofday", "$0-16", "simGettimeofday", "simHostGettimeofday"),
+	prologue("runtime/os_linux.go", "func syscall_runtime_doAllThreadsSyscall(trap, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2, err uintptr)", "if simInNode() { return simSyscall(trap, a1, a2, a3, a4, a5, a6) }"),
+	prologue("runtime/vgetrandom_linux.go", "func vgetrandom(p []byte, flags uint32) (ret int, supported bool)", "if simInNode() { return -1, false }"),
+	prologue("syscall/exec_unix.go", "func Exec(argv0 string, argv []string, envv []string) (err error)", `if simEscape("replaced itself by " + argv0) { return EPERM }`),
+	{"runtime/time_nofake.go", "//go:linkname nanotime\n", "//go:linkname nanotime runtime.simHostNanotime\n"},
+	{"runtime/timeasm.go", "//go:linkname time_now time.now", "//go:linkname time_now runtime.simHostNow"},
+	{"runtime/time_linux_amd64.s", "TEXT time·now<ABIInternal>(SB)", "TEXT runtime·simHostNow<ABIInternal>(SB)"},
+
 	// A node ends alone, and cannot leave the simulation.
 	prologue("os/proc.go", "func Exit(code int)", "if simInNode() { simExit(code) }"),
 	prologue("runtime/runtime.go", "func syscall_Exit(code int)", "if simInNode() { simExit(code) }"),
@@ -116,35 +133,41 @@ var processEdits = slices.Concat(systemEdits, []edit{
 	prologue("runtime/mheap.go", "func addCleanup(p unsafe.Pointer, c cleanupFn) uint64", "if simIdentity() != nil { return 0 }"),
 	prologue("os/exec.go", "func Getpid() int", "if pid := simPID(); pid != 0 { return pid }"),
 	prologue("os/file_unix.go", "func tempDir() string", "if simInNode() { return simTempDir() }"),
-	prologue("os/signal/signal.go", "func Notify(c chan<- os.Signal, sig ...os.Signal)", "if simInNode() { return }"),
-	prologue("os/signal/signal.go", "func cancel(sigs []os.Signal, action func(int))", "if simInNode() { return }"),
+	prologue("os/signal/signal.go", "func Notify(c chan<- os.Signal, sig ...os.Signal)", "if simInNode() { simNotify(c, sig); return }"),
+	prologue("os/signal/signal.go", "func Ignore(sig ...os.Signal)", "if simInNode() { simReset(sig); simNotify(nil, sig); return }"),
+	prologue("os/signal/signal.go", "func Reset(sig ...os.Signal)", "if simInNode() { simReset(sig); return }"),
+	prologue("os/signal/signal.go", "func Stop(c chan<- os.Signal)", "if simInNode() { simStop(c); return }"),
 })
 
 // hashEdits make maps hash pointers by serial number; see _std/runtime/stablehash.go. Unlike other
-// edits, each replaces any number of occurrences.
+// edits, each may replace several occurrences.
 var hashEdits = []edit{
 	{"internal/runtime/maps/map.go", "typ.Hasher(", "hashKey(typ, "},
 	{"internal/runtime/maps/table.go", "typ.Hasher(", "hashKey(typ, "},
 	{"internal/runtime/maps/runtime.go", "typ.Hasher(", "hashKey(typ, "},
-	{"internal/runtime/maps/runtime_fast64.go", "typ.Hasher(", "hashKey(typ, "}, // Go 1.26
-	{"internal/runtime/maps/runtime_fast64.go", "if memHashAESImplemented && UseAeshash {", // Go 1.27
+	{"internal/runtime/maps/runtime_fast64.go", "typ.Hasher(", "hashKey(typ, "},
+	{"internal/runtime/maps/runtime_fast64.go", "if memHashAESImplemented && UseAeshash {",
 		"if usesStableHash(typ) { k := key; hash = hashKey(typ, abi.NoEscape(unsafe.Pointer(&k)), m.seed) } else if memHashAESImplemented && UseAeshash {"},
 	{"internal/sync/hashtriemap.go", "= mapType.Hasher", "= simHasher(mapType)"},
 	{"runtime/proc.go", "	doInit(runtime_inittasks)", "	simUseStableHash(); doInit(runtime_inittasks)"},
 }
 
-// hashedVersions are the releases for which hashEdits cover every place that hashes a key. Missing one
-// would corrupt maps, so other releases keep hashing addresses.
-var hashedVersions = []string{"go1.26", "go1.27"}
+// hashMatches has the number of occurrences of each of hashEdits, for the releases in which they cover every
+// place that hashes a key. Missing one would corrupt maps, so other releases keep hashing addresses.
+var hashMatches = map[string][]int{
+	"go1.26": {5, 4, 3, 4, 0, 1, 1},
+	"go1.27": {5, 4, 2, 0, 3, 1, 1},
+}
 
 func (env goEnv) applyHashEdits(files map[string]string) error {
 	release, _, _ := strings.Cut(env.GOVERSION, " ") // experiments may follow
-	if !slices.Contains(hashedVersions, version.Lang(release)) {
-		return nil
-	}
-	for _, e := range hashEdits {
+	for i, want := range hashMatches[version.Lang(release)] {
+		e := hashEdits[i]
 		if err := load(files, e.file, env.GOROOT); err != nil {
 			return err
+		}
+		if n := strings.Count(files[e.file], e.old); n != want {
+			return fmt.Errorf("expected %q %d times in src/%s, found it %d times", strings.TrimSpace(e.old), want, e.file, n)
 		}
 		files[e.file] = strings.ReplaceAll(files[e.file], e.old, e.new)
 	}
@@ -164,12 +187,13 @@ var simMismatch = %q
 // result still runs nodes that use cluster.Env, and explains the problem to those that do not.
 func (env goEnv) withProcesses(base map[string]string) (map[string]string, error) {
 	files := maps.Clone(base)
-	if err := apply(files, processEdits, env.GOROOT); err != nil {
+	err := apply(files, processEdits, env.GOROOT)
+	if err == nil {
+		err = env.applyHashEdits(files)
+	}
+	if err != nil {
 		base["runtime/mismatch.go"] = fmt.Sprintf(mismatchFile, env.cannotPatch(err))
 		return base, nil
-	}
-	if err := env.applyHashEdits(files); err != nil {
-		return nil, err
 	}
 	return files, addFiles(files, processFiles, "_std")
 }

@@ -5,6 +5,8 @@ package hooks
 import (
 	"errors"
 	"fmt"
+	"sync"
+	"syscall"
 	"unsafe"
 )
 
@@ -53,6 +55,8 @@ const (
 //go:linkname adopt
 //go:linkname kill
 //go:linkname killClients
+//go:linkname deliver
+//go:linkname redirect
 //go:linkname race
 //go:linkname mismatch
 var (
@@ -61,6 +65,8 @@ var (
 	adopt       func(unsafe.Pointer)
 	kill        func(unsafe.Pointer)
 	killClients func()
+	deliver     func(unsafe.Pointer, syscall.Signal) bool // nil if the program does not import os/signal
+	redirect    func() bool
 	race        bool
 	mismatch    string
 )
@@ -77,9 +83,14 @@ func Available() error {
 		return ErrUnpatched
 	case race:
 		return errors.New("Program.Main cannot be simulated with the race detector; leave out -race")
+	case !redirected():
+		return errors.New("the simulation cannot intercept golang.org/x/sys/unix, because this machine forbids changing a program's code")
 	}
 	return nil
 }
+
+// redirected intercepts the system calls of golang.org/x/sys/unix that bypass package syscall.
+var redirected = sync.OnceValue(func() bool { return redirect == nil || redirect() })
 
 // A Process is a set of goroutines whose system calls go to one Handler.
 type Process struct{ state unsafe.Pointer }
@@ -104,6 +115,11 @@ func (p Process) Go(f func()) {
 		adopt(p.state)
 		f()
 	}()
+}
+
+// Deliver passes a signal to package os/signal, and reports whether the process handles or ignores it.
+func (p Process) Deliver(signal syscall.Signal) bool {
+	return deliver != nil && deliver(p.state, signal)
 }
 
 // Kill destroys the process's goroutines other than the caller, without running their deferred

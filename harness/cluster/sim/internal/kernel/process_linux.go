@@ -32,7 +32,8 @@ type Config struct {
 	Wall func(now int64) int64
 	// Exited is called by the process's last goroutine, and must call Kill.
 	Exited func(status string)
-	// Signal, if not nil, delivers a signal that the process sends to itself. Otherwise that ends it.
+	// Signal, if not nil, delivers a signal that the process sends to itself. Otherwise the patched
+	// runtime does.
 	Signal func(syscall.Signal)
 	// Escaped reports what the process tried to do, and where.
 	Escaped func(what string)

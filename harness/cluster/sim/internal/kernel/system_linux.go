@@ -3,6 +3,7 @@ package kernel
 import (
 	"crypto/rand"
 	"fmt"
+	"slices"
 	"time"
 	"unsafe"
 
@@ -154,6 +155,11 @@ func prctl(option int) error {
 	return syscalls.Escape(fmt.Sprint("made the system call prctl with option ", option))
 }
 
+// fatalSignals end a Go program that does not handle them; see package os/signal.
+var fatalSignals = []unix.Signal{
+	unix.SIGHUP, unix.SIGINT, unix.SIGTERM, unix.SIGQUIT, unix.SIGILL, unix.SIGTRAP, unix.SIGABRT, unix.SIGSYS, unix.SIGBUS, unix.SIGFPE, unix.SIGSEGV,
+}
+
 // signal implements kill. A node can signal only itself.
 func (p *Process) signal(pid int, signal unix.Signal) error {
 	switch {
@@ -163,7 +169,7 @@ func (p *Process) signal(pid int, signal unix.Signal) error {
 		return unix.EINVAL
 	case signal != 0 && p.config.Signal != nil:
 		p.config.Signal(signal)
-	case signal != 0:
+	case signal == unix.SIGKILL, signal != 0 && !p.goroutines.Deliver(signal) && slices.Contains(fatalSignals, signal):
 		p.config.Exited("signal: " + signal.String())
 	}
 	return nil

@@ -305,3 +305,17 @@ func simNow() (sec int64, nsec int32, mono int64) {
 	}
 	return sec, nsec, simEpoch - gp.bubble.now - 1
 }
+
+// simNanotime takes the place of nanotime for packages that link to it.
+//
+//go:linkname simNanotime runtime.nanotime
+func simNanotime() int64 {
+	const uptime = 3600e9
+	switch {
+	case simCurrent() != nil:
+		return uptime + getg().bubble.now - simEpoch
+	case simInitializing():
+		return uptime
+	}
+	return nanotime()
+}
