@@ -103,7 +103,9 @@ func live(ctx context.Context, standstill time.Duration, f func(ctx context.Cont
 				continue
 			}
 			culprits := b.goroutines().filter(goroutine.holdsTime)
-			if idle := len(culprits.filter(goroutine.works)) == 0; len(culprits) > 0 && (still == busy || still > 0 && idle) {
+			if working := culprits.filter(goroutine.works); len(working) > 0 && still == busy {
+				return fmt.Errorf("the simulation is stuck because virtual time cannot advance: %s; computation takes no virtual time, so a loop must sleep or block", working)
+			} else if len(working) == 0 && len(culprits) > 0 && still > 0 {
 				return fmt.Errorf("the simulation is stuck because virtual time cannot advance: %s; a node must not block on anything outside the simulation, such as a real socket, or hold a mutex while it waits (use Program.Main for a node that calls package net)", culprits)
 			}
 		}

@@ -17,6 +17,12 @@ type simProcess struct {
 	// spins counts the calls of Gosched at the virtual time spunAt.
 	spins  int
 	spunAt int64
+	// clockReads counts the calls of time.Now at the virtual time readAt, since the last system call.
+	clockReads int
+	readAt     int64
+	// stalls counts the delays of locks that followed each other, the last of which ended at stalledUntil.
+	stalls       int
+	stalledUntil int64
 }
 
 // A simHandler is the operating system of a process. It must match hooks.Handler.
@@ -136,7 +142,7 @@ func simUnhook(p *simProcess) simHandler {
 	if p.dead { // simKill could not remove this goroutine
 		goexit1()
 	}
-	getg().unhooked = true
+	getg().unhooked, p.clockReads = true, 0
 	return p.handler
 }
 
@@ -289,6 +295,17 @@ func simSpin() {
 	}
 }
 
+// simPollClock lets virtual time pass if a node keeps reading the clock and does nothing else.
+func simPollClock(gp *g) {
+	p := gp.process
+	if p.readAt != gp.bubble.now {
+		p.clockReads, p.readAt = 0, gp.bubble.now
+	}
+	if p.clockReads++; p.clockReads > 20_000 && gp == gp.m.curg && gp.m.locks == 0 {
+		timeSleep(1e6) // about as long as those calls take
+	}
+}
+
 // simEpoch is the virtual time at which a bubble starts.
 const simEpoch = 946684800e9
 
@@ -299,6 +316,7 @@ func simNow() (sec int64, nsec int32, mono int64) {
 	if gp.bubble == nil {
 		return simEpoch / 1e9, 0, -1
 	}
+	simPollClock(gp)
 	wall := gp.process.handler.Wall(gp.bubble.now)
 	if sec, nsec = wall/1e9, int32(wall%1e9); nsec < 0 {
 		sec, nsec = sec-1, nsec+1e9

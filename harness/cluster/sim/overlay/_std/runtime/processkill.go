@@ -164,7 +164,7 @@ func simBeginLock() bool {
 	}
 	gp := getg()
 	if p.stallOdds != 0 && instantRandom(gp, false)%p.stallOdds == 0 {
-		simStall(gp)
+		simStall(p, gp)
 	}
 	gp.unhooked, gp.locking = true, true
 	return true
@@ -172,8 +172,15 @@ func simBeginLock() bool {
 
 // simStall delays a goroutine by 8 µs to 16 ms, as a busy machine might. Otherwise no timer could
 // fire between two steps of a computation. Goroutines that hold a lock are spared, so that a stall
-// never makes a kill land in a critical section.
-func simStall(gp *g) {
+// never makes a kill land in a critical section. Only a few delays follow each other without a wait in
+// between, or a spin would let virtual time advance and never be reported.
+func simStall(p *simProcess, gp *g) {
+	const maxInARow = 16
+	if gp.bubble.now != p.stalledUntil {
+		p.stalls = 0
+	} else if p.stalls >= maxInARow {
+		return
+	}
 	for _, held := range gp.bubble.held {
 		if held.locker == gp.goid {
 			return
@@ -181,7 +188,9 @@ func simStall(gp *g) {
 	}
 	random := instantRandom(gp, false)
 	least := int64(1) << (13 + random%11)
+	p.stalls++
 	timeSleep(least + int64(random>>32)%least)
+	p.stalledUntil = gp.bubble.now
 }
 
 // simEndLock records a lock. A mutex counts its waiters, so simKill leaves those alone, and they exit here.
