@@ -544,7 +544,7 @@ type Injector interface {
 	Resume(context.Context, Node) error
 	// SetLinks gives each of the links that condition. It returns when every
 	// byte read from now on obeys it. Bytes that a Silent cut holds back are
-	// delivered when it is lifted, as a retransmission would. The links of Clients are
+	// delivered after it is lifted, at TCP's next retransmission. The links of Clients are
 	// there if the Spec has ClientFault, and do not lose packets.
 	SetLinks(ctx context.Context, links []Link, condition Condition) error
 	// SetClock gives the node's processes that clock, also those that it starts

@@ -39,6 +39,5 @@ func (c *conn) losePower() {
 
 // isPowerLoss reports whether a harm means that the node's machine has lost power.
 func isPowerLoss(harm cluster.Harm) bool {
-	kind, _ := harm.Files()
-	return kind == cluster.Unsynced || kind == cluster.Torn
+	return harm == cluster.Unsynced || harm == cluster.Torn || harm == cluster.POSIX
 }

@@ -189,7 +189,9 @@ func (c *conn) resend() {
 	to, at := c.other, now()
 	stalled := c.departs > at
 	if stalled && c.out.passes() {
-		c.unacked = min(c.unacked, at)
+		if c.unacked = min(c.unacked, at); c.departs == never && c.recoversQuickly(at) {
+			c.unacked = at
+		}
 		c.departs = c.nextRetransmission(at)
 	}
 	to.heard = min(to.heard, at)
@@ -207,6 +209,13 @@ func (c *conn) resend() {
 	}
 	c.predict()
 	to.reader.wake()
+}
+
+// recoversQuickly decides whether what a short cut has held up arrives at once. The network may have queued
+// it (unres_qlen in arp(7)). And until its first retransmission timeout, TCP repeats data as soon as a later
+// segment or probe gets through (RFC 8985).
+func (c *conn) recoversQuickly(at moment) bool {
+	return at-c.unacked < int64(2*firstTimeout) && cmp.Or(c.out.random, unseeded).IntN(2) == 0
 }
 
 func (s *tcpState) hear(at moment) {

@@ -38,7 +38,7 @@ func wantTime(t *testing.T, want time.Duration, f func()) {
 // On Linux, a byte that was written at the start of 8 s of silence arrives 5.3 s after their end.
 func TestLostDataWaitsForTheNextRetransmission(t *testing.T) {
 	for silence, late := range map[time.Duration]time.Duration{
-		100 * time.Millisecond: 108 * time.Millisecond, 8 * time.Second: 5312 * time.Millisecond, 400 * time.Second: 52992 * time.Millisecond,
+		500 * time.Millisecond: 332 * time.Millisecond, 8 * time.Second: 5312 * time.Millisecond, 400 * time.Second: 52992 * time.Millisecond,
 	} {
 		paired(t, func(p pair) {
 			p.cut(cluster.Silent)
@@ -50,6 +50,25 @@ func TestLostDataWaitsForTheNextRetransmission(t *testing.T) {
 			wantTime(t, late, func() { p.expect(p.far, "old new") })
 			wantTime(t, 0, func() { p.takes(p.near, "prompt") })
 		})
+	}
+}
+
+func TestShortCutMayEndAtOnce(t *testing.T) {
+	seen := map[time.Duration]bool{}
+	for seed := range uint64(20) {
+		paired(t, func(p pair) {
+			p.there.random = rand.New(rand.NewPCG(seed, 0))
+			p.cut(cluster.Silent)
+			p.write(p.near, "x")
+			time.Sleep(100 * time.Millisecond)
+			p.cut(cluster.Whole)
+			healed := time.Now()
+			p.expect(p.far, "x")
+			seen[time.Since(healed).Truncate(time.Millisecond)] = true
+		})
+	}
+	if len(seen) != 2 || !seen[0] || !seen[108*time.Millisecond] {
+		t.Errorf("delays after the healing: %v", seen)
 	}
 }
 
