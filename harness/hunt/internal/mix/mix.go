@@ -188,7 +188,7 @@ func (m *Mix) Draw(ctx context.Context, seed uint64) (spec.Trial, error) {
 	}
 	t := m.fixed
 	if t.Replay == "" {
-		t = m.withoutKept(m.draw(rand.New(rand.NewPCG(seed, 0)), learned))
+		t = m.withoutKept(m.draw(seed, learned))
 	}
 	t.Seed = seed
 	return t, nil
@@ -211,7 +211,8 @@ func (m *Mix) Longest() time.Duration {
 	return cmp.Or(m.fixed.Warmup, warmup) + cmp.Or(m.fixed.Duration, longest) + cmp.Or(m.fixed.Recovery, m.recovery())
 }
 
-func (m *Mix) draw(random *rand.Rand, learned knowledge) spec.Trial {
+func (m *Mix) draw(seed uint64, learned knowledge) spec.Trial {
+	random := rand.New(rand.NewPCG(seed, 0))
 	t := spec.Trial{Nodes: choose(random, m.nodes), Settings: m.drawSettings(random), Warmup: warmup, Recovery: m.recovery()}
 	chosen, interval := choose(random, realLoads), choose(random, realIntervals)
 	if m.virtual {
@@ -225,9 +226,13 @@ func (m *Mix) draw(random *rand.Rand, learned knowledge) spec.Trial {
 	if percent(random, 85) { // the rest keep trying, because another workload may use the clock or the disk
 		s.degraders = slices.DeleteFunc(slices.Clone(s.degraders), func(w option[word]) bool { return learned.unreachable[w.value.family()] })
 	}
+	onlyInterval := t.Interval != 0 || len(t.Waits) > 0
 	switch {
+	// This choice has its own random numbers, so that it changes nothing in the other seeds.
+	case t.Nemesis == "" && s.hasDiskErrors(rand.New(rand.NewPCG(seed, 1)), learned):
+		t.Nemesis = s.drawDiskErrors(cluster.Names(cmp.Or(t.Nodes, len(m.target.Services.Names))), m.virtual && !onlyInterval)
 	case t.Nemesis == "":
-		t.Nemesis = s.draw(m.virtual, t.Interval != 0 || len(t.Waits) > 0)
+		t.Nemesis = s.draw(m.virtual, onlyInterval)
 	case m.request.mixed:
 		t.Nemesis = s.drawMixed(m.request, m.virtual)
 	case len(m.request.words) > 0:
