@@ -32,6 +32,7 @@ type node struct {
 	ports    []io.Closer   // reservations
 	doors    []*proxy.Door // through which clients come, if over links
 	disk     *disk         // nil if it cannot be harmed
+	power    *proxy.Power
 	dir      *datadir.Dir
 	changed  *changed.Tracker
 	clock    vdso.Group
@@ -74,6 +75,7 @@ func (n *node) start(ctx context.Context) error {
 		if err := n.dir.Write(program.Files); err != nil {
 			return nil, err
 		}
+		n.restorePower()
 		return n.run(ctx, cmd, output)
 	})
 }
@@ -130,6 +132,9 @@ func (n *node) harm(_ context.Context, harm cluster.Harm) error {
 }
 
 func (n *node) closeDoors() {
+	if n.power.IsCut() {
+		return // a node without power refuses nothing
+	}
 	for _, door := range n.doors {
 		door.Close()
 	}

@@ -20,6 +20,7 @@ type link struct {
 	current atomic.Pointer[condition]
 	packets atomic.Int64 // see Network.Usage
 	faulted atomic.Int64
+	sender  *Power
 }
 
 type condition struct {
@@ -31,7 +32,7 @@ type condition struct {
 }
 
 func newLink() *link {
-	l := new(link)
+	l := &link{sender: newPower()}
 	l.current.Store(&condition{changed: make(chan struct{})})
 	return l
 }

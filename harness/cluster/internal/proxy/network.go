@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 )
@@ -22,6 +23,8 @@ var ErrNoLoss = errors.New("a TCP proxy cannot drop packets; it can only cut, de
 type Network struct {
 	links   map[cluster.Link]*link
 	proxies []*proxy
+
+	supplies sync.Map // the *Power of each node
 }
 
 // NewNetwork returns one without links.
@@ -42,7 +45,7 @@ func (n *Network) ConnectBy(caller func(source *net.TCPConn) (way cluster.Link, 
 		way, known := caller(source)
 		there, back := n.links[way], n.links[way.Opposite()]
 		if there == nil || back == nil {
-			there, back = newLink(), newLink()
+			there, back = n.linkFrom(way.From), n.linkFrom(way.To)
 		}
 		return there, back, known
 	})
@@ -78,9 +81,16 @@ func (n *Network) open(destination string, route route) (address string, err err
 // link returns the link, which it makes if there is none.
 func (n *Network) link(way cluster.Link) *link {
 	if n.links[way] == nil {
-		n.links[way] = newLink()
+		n.links[way] = n.linkFrom(way.From)
 	}
 	return n.links[way]
+}
+
+// linkFrom returns a new link that depends on the sender's power.
+func (n *Network) linkFrom(sender cluster.Node) *link {
+	l := newLink()
+	l.sender = n.Power(sender)
+	return l
 }
 
 // Has returns whether there is such a link.

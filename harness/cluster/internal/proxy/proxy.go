@@ -152,8 +152,8 @@ func (p *proxy) carry(source *net.TCPConn) {
 	ctx, cancel := context.WithCancel(p.ctx)
 	c := &connection{
 		ctx: ctx, cancel: cancel, sockets: []*net.TCPConn{source},
-		there: direction{there, newQueue()},
-		back:  direction{back, newQueue()},
+		there: direction{link: there, queue: newQueue(), boot: there.sender.current.Load()},
+		back:  direction{link: back, queue: newQueue()},
 	}
 	c.count()
 	defer c.shut(true)
@@ -176,7 +176,7 @@ func (p *proxy) carry(source *net.TCPConn) {
 		defer close(over)
 		c.there.receive(source)
 	})
-	destination, ok := p.dial(c, over)
+	destination, ok := p.reach(c, over)
 	if !ok {
 		c.shut(true)
 		return
@@ -186,9 +186,26 @@ func (p *proxy) carry(source *net.TCPConn) {
 	group.Go(func() { c.deliver(c.back, source, c.there) })
 }
 
+// reach dials the destination once it has power, and sets the boot of c.back.
+func (p *proxy) reach(c *connection, over <-chan struct{}) (*net.TCPConn, bool) {
+	for {
+		b, ok := c.awaitPower(over)
+		if !ok {
+			return nil, false
+		}
+		if destination, ok := p.dial(c, over, b); ok || !b.lost.Load() {
+			c.back.boot = b
+			return destination, ok
+		}
+		if c.isReset() {
+			return nil, false
+		}
+	}
+}
+
 // dial connects to the destination once both directions are whole, unless one
-// is cut by reset or the connection is over before.
-func (p *proxy) dial(c *connection, over <-chan struct{}) (*net.TCPConn, bool) {
+// is cut by reset or the connection is over before. It fails if boot b has ended.
+func (p *proxy) dial(c *connection, over <-chan struct{}, b *boot) (*net.TCPConn, bool) {
 	for {
 		there, back := c.there.link.current.Load(), c.back.link.current.Load()
 		if there.Cut == cluster.Reset || back.Cut == cluster.Reset {
@@ -210,6 +227,9 @@ func (p *proxy) dial(c *connection, over <-chan struct{}) (*net.TCPConn, bool) {
 			return nil, false
 		default:
 		}
+	}
+	if b.lost.Load() {
+		return nil, false
 	}
 	socket, err := p.connect(c.ctx, p.destination)
 	if err != nil {
@@ -235,6 +255,7 @@ type connection struct {
 type direction struct {
 	link  *link
 	queue *queue
+	boot  *boot // the sender's
 }
 
 // add makes the connection close the socket when it is shut, or at once if it
@@ -303,7 +324,12 @@ func (c *connection) deliver(d direction, to *net.TCPConn, opposite direction) {
 		if !ok {
 			return
 		}
-		if err := c.pass(d.link, next, to); err != nil {
+		err := c.pass(d.link, next, to)
+		if err != nil && c.isHalfOpen() {
+			c.halfOpen(d, next, opposite)
+			return
+		}
+		if err != nil {
 			opposite.end(reset)
 			return
 		}
@@ -311,13 +337,16 @@ func (c *connection) deliver(d direction, to *net.TCPConn, opposite direction) {
 }
 
 // pass brings one chunk to a socket, when the link lets it. Its error is the
-// socket's.
+// socket's, or errHalfOpen.
 func (c *connection) pass(l *link, next chunk, to *net.TCPConn) error {
 	for {
 		n, ok := l.admit(c.ctx, next.due, len(next.data))
 		if !ok {
 			c.shut(true)
 			return nil
+		}
+		if c.isHalfOpen() {
+			return errHalfOpen
 		}
 		switch next.end {
 		case reset:
