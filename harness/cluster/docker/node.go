@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/power"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
 )
 
@@ -40,6 +41,7 @@ type node struct {
 	dataDirs   []string       // on the node's disk; nil if that is Place.Data itself
 
 	given sync.Map // the stored paths of Program.Files
+	power power.Switch
 
 	// Guarded by life's Hold.
 	target  string          // the container's ID
@@ -74,6 +76,9 @@ func (n *node) start(ctx context.Context) error {
 		}
 		if err := n.writeFiles(ctx, program.Files); err != nil {
 			return nil, err
+		}
+		if err := n.power.Restore(ctx, n.switchPower); err != nil {
+			return nil, fmt.Errorf("restore the power: %w", err)
 		}
 		return n.engine.run(ctx, n.target, output, n)
 	})

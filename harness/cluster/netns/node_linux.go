@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/environ"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/power"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/harness/cluster/netns/internal/host"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
@@ -31,6 +32,7 @@ type node struct {
 	place cluster.Place
 	dir   *datadir.Dir
 	doors []*proxy.Door
+	power power.Switch
 }
 
 // Life implements lifecycle.Nodes' constraint.
@@ -61,6 +63,9 @@ func (n *node) start(ctx context.Context) error {
 		}
 		command, err := n.command(program)
 		if err != nil {
+			return nil, err
+		}
+		if err := n.restorePower(ctx); err != nil {
 			return nil, err
 		}
 		stdin, keep, err := os.Pipe()
@@ -127,6 +132,9 @@ func executable(path string) (string, error) {
 }
 
 func (n *node) closeDoors() {
+	if n.power.Silent() {
+		return // a node without power refuses nothing
+	}
 	for _, door := range n.doors {
 		door.Close()
 	}

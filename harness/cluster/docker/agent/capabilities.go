@@ -18,7 +18,8 @@ func Capabilities(faults []cluster.Fault) []string {
 		// To write a process's memory, also another user's.
 		cluster.ClockFault: {"SYS_PTRACE", "DAC_OVERRIDE"},
 		// To mount the disk in the target's mount namespace, and to serve any user's files.
-		cluster.DiskFault: {"SYS_ADMIN", "SYS_CHROOT", "SYS_PTRACE", "MKNOD", "DAC_OVERRIDE", "CHOWN", "FOWNER"},
+		// NET_ADMIN silences a node that has lost power.
+		cluster.DiskFault: {"SYS_ADMIN", "SYS_CHROOT", "SYS_PTRACE", "MKNOD", "DAC_OVERRIDE", "CHOWN", "FOWNER", "NET_ADMIN"},
 	}
 	granted := map[string]bool{"KILL": true} // to signal another user's process
 	for _, fault := range faults {

@@ -33,6 +33,7 @@ type links struct {
 	mu      sync.Mutex
 	nft     firewall
 	undone  bool
+	off     bool   // the node has no power
 	touched bool   // there is a table
 	next    uint16 // number of a queue
 	peers   map[netip.Addr]*link
@@ -130,6 +131,13 @@ func (l *links) openQueue(c cluster.Condition) (*queue, error) {
 func (l *links) install(peers map[netip.Addr]*link) error {
 	l.touched = true
 	l.updateCounters()
+	if l.off {
+		return nil // setPower installs the rules when the power returns
+	}
+	return l.nft.install(tableName, l.rules(peers))
+}
+
+func (l *links) rules(peers map[netip.Addr]*link) []rule {
 	var rules []rule
 	for peer, link := range peers {
 		var queue rule
@@ -138,7 +146,7 @@ func (l *links) install(peers map[netip.Addr]*link) error {
 		}
 		rules = append(rules, rulesFor(peer, link.condition, queue)...)
 	}
-	return l.nft.install(tableName, rules)
+	return rules
 }
 
 // undo makes all links healthy, for good, and removes the table.

@@ -37,7 +37,7 @@ func Run(data string) error {
 		links:  links.set,
 		clock:  clocks.set,
 		signal: signal,
-		disk:   disk.harm,
+		disk:   links.withPower(disk.harm),
 		bind:   disk.bind,
 		activity: func(request ActivityRequest) NodeActivity {
 			return NodeActivity{Packets: links.usage(request.Peers), Disk: disk.usage()}

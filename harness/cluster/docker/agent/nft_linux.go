@@ -31,19 +31,24 @@ type firewall struct {
 // the old rules or the new ones.
 func (f *firewall) install(table string, rules []rule) error {
 	return f.transact(func(conn *nftables.Conn) {
-		t := conn.AddTable(ours(table))
-		chain := conn.AddChain(&nftables.Chain{
-			Name:     "input",
-			Table:    t,
-			Type:     nftables.ChainTypeFilter,
-			Hooknum:  nftables.ChainHookInput,
-			Priority: nftables.ChainPriorityFilter,
-		})
-		conn.FlushChain(chain)
-		for _, r := range rules {
-			conn.AddRule(&nftables.Rule{Table: t, Chain: chain, Exprs: r})
-		}
+		replaceChain(conn, table, "input", nftables.ChainHookInput, rules)
 	})
+}
+
+// replaceChain sets the rules of a filter chain, which it creates if necessary.
+func replaceChain(conn *nftables.Conn, table, name string, hook *nftables.ChainHook, rules []rule) {
+	t := conn.AddTable(ours(table))
+	chain := conn.AddChain(&nftables.Chain{
+		Name:     name,
+		Table:    t,
+		Type:     nftables.ChainTypeFilter,
+		Hooknum:  hook,
+		Priority: nftables.ChainPriorityFilter,
+	})
+	conn.FlushChain(chain)
+	for _, r := range rules {
+		conn.AddRule(&nftables.Rule{Table: t, Chain: chain, Exprs: r})
+	}
 }
 
 // remove deletes the table, if there is one. The kernel then drops what any
@@ -147,11 +152,14 @@ func isReset() rule {
 	})
 }
 
-func fromOutside() rule {
+func fromOutside() rule { return notLoopback(expr.MetaKeyIIFNAME) }
+
+// notLoopback matches packets whose input or output interface is not lo.
+func notLoopback(device expr.MetaKey) rule {
 	lo := make([]byte, unix.IFNAMSIZ)
 	copy(lo, "lo")
 	return rule{
-		&expr.Meta{Key: expr.MetaKeyIIFNAME, Register: 1},
+		&expr.Meta{Key: device, Register: 1},
 		&expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: lo},
 	}
 }

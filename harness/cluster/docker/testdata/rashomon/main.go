@@ -18,6 +18,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/power/powertest"
 	"github.com/rashomon-io/rashomon/targets/lww"
 )
 
@@ -26,6 +27,7 @@ var began = time.Now()
 
 func main() {
 	docker.Main()
+	powertest.Main()
 	harness.NodeMain([]harness.System{{Name: "lww", Node: lww.Node}})
 	if len(os.Args) > 2 && os.Args[1] == "echo" {
 		serve(os.Args[2], os.Args[3], os.Args[4])
