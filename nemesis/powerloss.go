@@ -20,10 +20,28 @@ var powerLoss = Family{
 		{Name: string(cluster.Torn), Doc: "cut the power and keep random 512-byte sectors of the unsynced writes"},
 		{Name: string(cluster.POSIX), Doc: "cut the power and also lose names whose own directory was not synced (only if named)", byName: true},
 	},
-	Inject: func(ctx context.Context, hit Hit) (string, error) {
-		return "", harmDead(ctx, hit, cluster.Harm(hit.Mode))
+	Inject: func(ctx context.Context, hit Hit) (note string, err error) {
+		if err := cutPower(ctx, hit); err != nil {
+			note = "not silent: " + oneLine(err)
+		}
+		return note, harmDead(ctx, hit, cluster.Harm(hit.Mode))
 	},
 	Heal: restart,
+}
+
+// A powerCutter is a cluster that can kill a node without its peers noticing. The node's network stays
+// silent until its next Start. The simulation does that in HarmDisk instead.
+type powerCutter interface {
+	CutPower(context.Context, cluster.Node) error
+}
+
+// cutPower silences the victims, if the cluster can. An error means that peers may notice the kill.
+func cutPower(ctx context.Context, hit Hit) error {
+	cutter, ok := cluster.As[powerCutter](hit.Cluster)
+	if !ok {
+		return nil
+	}
+	return each(ctx, hit.Nodes, cutter.CutPower)
 }
 
 // harmDead kills the victims, and does that harm to their disks.
