@@ -117,7 +117,7 @@ func (t *Table) writeAs(f *openFile, flags int, p []byte, at int64) (int, error)
 	}
 	if position > maxLength-int64(len(p)) {
 		return 0, unix.EFBIG
-	} else if f.misaligned(position, len(p)) {
+	} else if f.misaligned(position, len(p)) && !f.hasRoom {
 		return 0, unix.EINVAL
 	}
 	count, err := f.contents.Write(p, position)

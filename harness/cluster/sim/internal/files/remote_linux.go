@@ -34,13 +34,19 @@ func (t *Table) Chdir(path string) error {
 
 // Room returns how many bytes write, or pwrite at an offset below 1<<39, can write to fd without failing,
 // blocking or being short. Such a call may be deferred within a virtual instant, because its effect shows only in
-// later system calls. Room has no side effects.
+// later system calls. The guarantee holds until the next call of Room, even if fcntl sets O_DIRECT.
 func (t *Table) Room(fd int) int {
 	slot := t.slot(fd)
 	if slot == nil || *slot == nil || !(*slot).canWrite() {
 		return 0
 	}
-	switch f, n := *slot, (*slot).node; {
+	room := (*slot).room()
+	(*slot).hasRoom = room > 0
+	return room
+}
+
+func (f *openFile) room() int {
+	switch n := f.node; {
 	case n.device == stdout || n.device == stderr || n.device == null:
 	case f.contents == nil || f.flags&(unix.O_DSYNC|unix.O_DIRECT) != 0 || n.mapped != nil:
 		return 0

@@ -66,3 +66,25 @@ func TestStdinAndChdir(t *testing.T) {
 		t.Errorf("Chdir to a file returned %v", err)
 	}
 }
+
+func TestRoomHoldsUntilItIsAskedAgain(t *testing.T) {
+	p := newProcess(t, 1)
+	fd := p.append("file", "")
+	p.table.Room(fd)
+	p.must(unix.SYS_FCNTL, fd, unix.F_SETFL, unix.O_DIRECT)
+	p.must(unix.SYS_WRITE, fd, []byte("deferred"))
+	if room := p.table.Room(fd); room != 0 {
+		t.Errorf("got room for %d bytes with O_DIRECT", room)
+	}
+	p.fails(unix.EINVAL, unix.SYS_WRITE, fd, []byte("later"))
+}
+
+func TestRemoteProcessJoinsTheBuffersOfPwritev2(t *testing.T) {
+	p := newProcess(t, 1)
+	p.table.SetRemote()
+	fd, read := p.append("file", "old "), make([]byte, 7)
+	p.must(unix.SYS_PWRITEV2, fd, []byte("new"), 0, 0, unix.RWF_DSYNC)
+	if p.must(unix.SYS_PREADV2, fd, read, 0, 0, 0); string(read) != "old new" {
+		t.Errorf("read %q", read)
+	}
+}

@@ -31,6 +31,7 @@ type openFile struct {
 	flags       int
 	descriptors int
 	offset      int64
+	hasRoom     bool      // the last call of Room has guaranteed that writes succeed
 	contents    writable  // of a regular file, unless it was opened with O_PATH
 	source      io.Reader // the process's standard input, which only that device reads
 	listing     []entry   // of a directory, as of the first read
