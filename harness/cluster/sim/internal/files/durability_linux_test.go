@@ -73,7 +73,7 @@ func TestDirectorySyncCoversOnlyWhatPrecededIt(t *testing.T) {
 			got := outcomes(t, func(p *process) string {
 				p.append("early", "")
 				p.syncTime = time.Second
-				go p.must(unix.SYS_FSYNC, p.open(".", 0))
+				go p.call(unix.SYS_FSYNC, p.open(".", 0))
 				synctest.Wait()
 				p.append("late", "")
 				time.Sleep(2 * time.Second)
