@@ -34,7 +34,7 @@ func (s *step) readError(r reply, failure error) ([]string, error) {
 		return nil, failure
 	}
 	said, _ = cutServedBy(said)
-	return parseOutcome(said)
+	return parseOutcome(said, r.Error)
 }
 
 // checkErrorHandling rejects an answer that takes an error it has never heard of for a result.

@@ -45,6 +45,7 @@ func (a *asker) askRedis(ctx context.Context, address string, s *step, r *reply)
 		r.Reply, err = sendRedis(ctx, a.redisServer(credentials+address), command, asking)
 		refusal, ok := errors.AsType[goredis.Error](err)
 		if !ok {
+			r.null = err == nil && r.Reply == nil
 			return err
 		}
 		message := refusal.Error()

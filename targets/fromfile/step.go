@@ -116,6 +116,7 @@ type reply struct {
 	sent     string // the request, for the log
 	server   string // what the answer gives as served_by
 	body     string // of HTTP
+	null     bool   // Redis has replied with nil
 	unframed bool   // the body ended with the connection, so it may be incomplete
 }
 
@@ -329,6 +330,8 @@ func (r *reply) summary() string {
 		return strings.TrimSuffix(fmt.Sprintf("HTTP status %d: %s", r.Status, excerpt(r.body)), ": ")
 	case r.Error != "":
 		return excerpt(r.Error)
+	case r.null:
+		return "null"
 	case r.Reply == nil:
 		return "no reply"
 	}
@@ -350,7 +353,7 @@ func (s *step) read(received *reply) ([]string, error) {
 		return nil, r.templateError(err)
 	}
 	said, received.server = cutServedBy(said)
-	words, err := parseOutcome(said)
+	words, err := parseOutcome(said, "")
 	if err == nil || r.Status == 0 || errors.Is(err, harness.ErrPrecondition) {
 		return words, err
 	}
@@ -363,8 +366,9 @@ func (s *step) read(received *reply) ([]string, error) {
 	return words, err
 }
 
-// parseOutcome returns the words of an answer after ok or no.
-func parseOutcome(said string) ([]string, error) {
+// parseOutcome returns the words of an answer after ok or no. A bare fail or unknown takes errorReply
+// as its message.
+func parseOutcome(said, errorReply string) ([]string, error) {
 	said = strings.NewReplacer("<no value>", "", "<nil>", "").Replace(said)
 	words := strings.FieldsFunc(said, func(r rune) bool { return strings.ContainsRune(" \t\r\n[],", r) })
 	if len(words) == 0 {
@@ -376,7 +380,7 @@ func parseOutcome(said string) ([]string, error) {
 	default:
 		return nil, fmt.Errorf("invalid answer %.60q (want ok, no, fail or unknown, followed by any values)", said)
 	}
-	return words[1:], answer{Outcome: outcome, Error: strings.Join(words[1:], " ")}.err()
+	return words[1:], answer{Outcome: outcome, Error: cmp.Or(strings.Join(words[1:], " "), errorReply)}.err()
 }
 
 // replyLimit bounds the body of a reply, and what a program writes, in bytes.
