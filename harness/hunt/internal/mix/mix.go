@@ -229,8 +229,8 @@ func (m *Mix) draw(seed uint64, learned knowledge) spec.Trial {
 	onlyInterval := t.Interval != 0 || len(t.Waits) > 0
 	switch {
 	// This choice has its own random numbers, so that it changes nothing in the other seeds.
-	case t.Nemesis == "" && s.hasDiskErrors(rand.New(rand.NewPCG(seed, 1)), learned):
-		t.Nemesis = s.drawDiskErrors(cluster.Names(cmp.Or(t.Nodes, len(m.target.Services.Names))), m.virtual && !onlyInterval)
+	case t.Nemesis == "" && s.testsDisks(rand.New(rand.NewPCG(seed, 1)), learned):
+		t.Nemesis = s.drawDiskFaults(cluster.Names(cmp.Or(t.Nodes, len(m.target.Services.Names))), m.virtual && !onlyInterval)
 	case t.Nemesis == "":
 		t.Nemesis = s.draw(m.virtual, onlyInterval)
 	case m.request.mixed:
@@ -260,7 +260,10 @@ func (m *Mix) draw(seed uint64, learned knowledge) spec.Trial {
 		t.Duration = cmp.Or(m.fixed.Duration, min(t.Duration, max(4*time.Second, time.Duration(mostOperations/t.Rate)*time.Second)))
 	}
 	if len(m.tempos) > 0 {
-		t = cmp.Or(s.prefer.tempo, choose(random, m.tempos)).stretch(t, s.words, m.fixed)
+		factor := cmp.Or(s.prefer.tempo, choose(random, m.tempos))
+		if t = factor.stretch(t, s.words, m.fixed); s.prefer.longSyncs { // so that as many requests overlap a sync
+			t.SyncTime = cmp.Or(m.fixed.SyncTime, min(t.SyncTime*time.Duration(factor), longestSync))
+		}
 	}
 	return t
 }

@@ -39,6 +39,7 @@ type preference struct {
 	clientsPerNode int
 	fewestNodes    bool // only for scenarios whose faults suit any size
 	syncTime       time.Duration
+	longSyncs      bool // the tempo stretches them too
 	interval       time.Duration
 	timeout        time.Duration
 	tempo          tempo

@@ -15,7 +15,7 @@ import (
 type vocabulary struct {
 	outages     []option[word] // take nodes or links out of service
 	degraders   []option[word] // slow the system down or mislead it
-	diskErrors  []option[word] // make a disk fail, and restart its node afterwards
+	disks       []option[word] // for the seeds that test storage code
 	members     []option[word]
 	triggered   []option[word] // outages for log triggers
 	canLatency  bool
@@ -59,8 +59,8 @@ var (
 		{"latency", 5}, {"latency:all", 2}, {"latency:one", 3}, {"loss", 4}, {"loss:all", 3}, {"flaky", 3}, {"slow", 2},
 		{"slowdisk", 4}, {"slowdisk:all", 1}, {"clock", 4}, {"partition:clients", 1}, {"latency:clients", 1},
 	}
-	diskErrorWords = []option[string]{{"eio:one:sync-errors", 8}, {"eio:one", 3}, {"enospc:one", 8}}
-	memberWords    = []option[string]{
+	diskWords   = []option[string]{{"eio:one:sync-errors", 8}, {"eio:one", 3}, {"enospc:one", 8}, {"powerloss:one", 12}}
+	memberWords = []option[string]{
 		{"members", 6}, {"members:leader", 5}, {"members:grow", 1}, {"members:shrink", 1}, {"members:replace", 1}, {"members:renew", 1},
 	}
 	// A real system may start a joining node with the list of members, which a concurrent change outdates.
@@ -113,7 +113,7 @@ func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
 	}
 	return vocabulary{
 		outages: supported(outages, ""), degraders: supported(degraderWords, ""), members: supported(members, ""),
-		diskErrors:  supported(diskErrorWords, ""),
+		disks:       supported(diskWords, ""),
 		triggered:   supported(triggered, triggers.Suffix(".")),
 		canLiveness: c.Trial.Target.Claim.Available != "" && len(c.Trial.Target.Roles) == 0,
 		canLatency:  len(supported([]option[string]{{"latency:all", 1}}, "")) > 0,

@@ -1,0 +1,52 @@
+package mix
+
+import (
+	"math/rand/v2"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+)
+
+// diskShare is the percentage of the seeds that test storage code, with disks that fail, fill up or lose
+// power under load. A node may exit on a disk error, which would hide a crash that another fault has caused, so
+// the other seeds have no disk errors.
+const diskShare = 25
+
+// testsDisks decides whether the seed is one of them. Few are if disk faults have not reached the system.
+func (s *schedule) testsDisks(random *rand.Rand, learned knowledge) bool {
+	share := diskShare
+	if learned.unreachable["eio"] || learned.unreachable["enospc"] || learned.unreachable["powerloss"] {
+		share /= 8
+	}
+	return len(s.disks) > 0 && percent(random, share)
+}
+
+// drawDiskFaults returns the expression of such a seed. Some add an outage, so that the nodes' logs differ
+// when their disks fail. Without ownTiming, the faults take turns at the trial's interval.
+func (s *schedule) drawDiskFaults(nodes []cluster.Node, ownTiming bool) string {
+	fault, _ := s.choose(s.disks)
+	outage, hasOutage := s.choose(s.outages)
+	hasOutage = hasOutage && percent(s.random, 35)
+	// In a set, no later write hides a lost one. A register has more reads, which may see what is not durable.
+	s.prefer = preference{workload: choose(s.random, []option[string]{{"set", 2}, {"register", 1}}), leastRate: 150}
+	gap := span{900 * ms, 1600 * ms}
+	if fault.restarts() { // Long syncs leave much in progress when the power fails.
+		s.prefer.syncTime, s.prefer.longSyncs, gap = span{5 * ms, 40 * ms}.choose(s.random), true, span{400 * ms, 1000 * ms}
+	}
+	// Replication hides what one node has lost. None of these faults loses what was synced, so a correct system
+	// also survives them on all nodes.
+	if len(nodes) > 0 && percent(s.random, 70) {
+		fault.text = strings.Replace(fault.text, ":one", ":"+strings.Join(nodes, ","), 1)
+	}
+	if s.usesInterval = !ownTiming; ownTiming {
+		s.repeat(fault.text, span{gap.low / 9, gap.low / 2}, gap)
+	} else {
+		s.add(fault.text)
+	}
+	if hasOutage && ownTiming {
+		s.repeat(outage.text, span{100 * ms, 600 * ms}, span{1200 * ms, 2400 * ms})
+	} else if hasOutage {
+		s.add(outage.text)
+	}
+	return strings.Join(s.words, ",")
+}
