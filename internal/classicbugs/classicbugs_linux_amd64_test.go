@@ -1,0 +1,79 @@
+package classicbugs
+
+import (
+	"flag"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
+	"github.com/rashomon-io/rashomon/internal/testtier"
+)
+
+var (
+	firstSeed    = flag.Int("seed", 1, "first seed")
+	correctSeeds = flag.Int("seeds", 8, "number of seeds for each correct server")
+	withRare     = flag.Bool("rare", false, "also hunt the bugs that take most of their 100 seeds")
+)
+
+func TestDefaultHunt(t *testing.T) {
+	testtier.Full(t, "builds the command and a server for the simulation")
+	binary := buildCommand(t)
+	bugs := []string{
+		"bug=group-commit", "bug=fsync-error-ignored", "bug=short-write", "bug=dsync-covers-file", "bug=torn-tail-kept",
+		"engine=files,bug=directory-not-synced", "engine=files,bug=rename-without-sync", "engine=files,bug=overwrite-in-place",
+		"bug=eof-ends-message", "bug=late-message", "bug=reused-after-timeout", "bug=reset-means-failed",
+	}
+	if *withRare {
+		bugs = append(bugs, "bug=read-before-sync", "backup=true,bug=no-read-timeout")
+	}
+	for _, options := range bugs {
+		t.Run(options, func(t *testing.T) {
+			output, verdict := hunt(t, binary, options, 100)
+			if !strings.HasPrefix(verdict, "FAIL") || strings.Contains(verdict, "crashed") {
+				t.Fatal(output)
+			}
+			t.Log(regexp.MustCompile(`(?m)^seed \d+: .*`).FindString(output))
+		})
+	}
+	for _, options := range []string{"engine=log", "engine=files", "backup=true"} {
+		t.Run("correct,"+options, func(t *testing.T) {
+			if output, verdict := hunt(t, binary, options, *correctSeeds); !strings.HasPrefix(verdict, fmt.Sprintf("PASS: no violations found in %d trials", *correctSeeds)) {
+				t.Error(output)
+			}
+		})
+	}
+}
+
+// buildCommand builds the command with the patched runtime.
+func buildCommand(t *testing.T) string {
+	toolchain, err := overlay.Prepare(t.Context(), ".")
+	if err != nil {
+		t.Fatal(err)
+	}
+	binary := filepath.Join(t.TempDir(), "rashomon")
+	if output, err := toolchain.Command(t.Context(), "build", "-ldflags=-s -w", "-o", binary, rebuild.Command).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, output)
+	}
+	return binary
+}
+
+// hunt returns the output of a hunt with default flags, and its last line.
+func hunt(t *testing.T, binary, options string, seeds int) (output, verdict string) {
+	file, err := filepath.Abs("store.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	command := exec.CommandContext(t.Context(), binary, "hunt", file+":"+options, fmt.Sprint("--seed=", *firstSeed), fmt.Sprint("--seeds=", seeds), "--parallel=1")
+	command.Dir = t.TempDir()
+	text, err := command.CombinedOutput()
+	if command.ProcessState == nil {
+		t.Fatal(err)
+	}
+	output = strings.TrimSpace(string(text))
+	return output, output[strings.LastIndexByte(output, '\n')+1:]
+}
