@@ -216,5 +216,5 @@ func TestMainWithoutDiskBugPasses(t *testing.T) {
 }
 
 func TestProgramMakesLinuxFileCalls(t *testing.T) {
-	programTest{pkg: goProgram, behavior: "filecalls"}.run(t).want(t, `exchanged "b" "0\x00\x003\x005"`, "direct 512 invalid argument", "done")
+	programTest{pkg: goProgram, behavior: "filecalls"}.run(t).want(t, `exchanged "b" "0\x00\x003\x005"`, "vectors 5 67", "direct 512 invalid argument", "done")
 }

@@ -35,6 +35,7 @@ var signatures = map[uintptr]arguments{
 
 	unix.SYS_READ: {value, out}, unix.SYS_PREAD64: {value, out}, unix.SYS_GETDENTS64: {value, out},
 	unix.SYS_WRITE: {value, in}, unix.SYS_PWRITE64: {value, in},
+	unix.SYS_PREADV2: {value, out}, unix.SYS_PWRITEV2: {value, in},
 	unix.SYS_LSEEK: {}, unix.SYS_CLOSE: {}, unix.SYS_DUP: {}, unix.SYS_DUP3: {}, unix.SYS_IOCTL: {}, unix.SYS_FLOCK: {},
 	unix.SYS_FSYNC: {}, unix.SYS_FDATASYNC: {}, unix.SYS_SYNC: {}, unix.SYS_SYNCFS: {}, unix.SYS_SYNC_FILE_RANGE: {},
 	unix.SYS_FADVISE64: {}, unix.SYS_READAHEAD: {}, unix.SYS_FALLOCATE: {}, unix.SYS_FTRUNCATE: {},

@@ -18,6 +18,11 @@ func fileCalls() {
 	check(unix.Renameat2(unix.AT_FDCWD, "a", unix.AT_FDCWD, "b", unix.RENAME_EXCHANGE))
 	fmt.Printf("exchanged %q %q\n", must(os.ReadFile("a")), must(os.ReadFile("b")))
 
+	must(unix.Pwritev2(fd, [][]byte{[]byte("6"), []byte("7")}, 0, unix.RWF_APPEND|unix.RWF_DSYNC))
+	first, second := make([]byte, 1), make([]byte, 2)
+	must(unix.Preadv2(fd, [][]byte{first, second}, 5, 0))
+	fmt.Printf("vectors %s %s\n", first, second)
+
 	must(unix.FcntlInt(file.Fd(), unix.F_SETFL, unix.O_DIRECT))
 	n := must(unix.Pwrite(fd, make([]byte, 512), 0))
 	_, err := unix.Pwrite(fd, []byte("abc"), 0)

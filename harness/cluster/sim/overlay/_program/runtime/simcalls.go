@@ -83,6 +83,9 @@ func (c *simCall) do() int {
 		return c.withVectors(simPread, c.args[1], c.args[2])
 	case simPwritev:
 		return c.withVectors(simPwrite, c.args[1], c.args[2])
+	case simPreadv2, simPwritev2: // the harness needs their flags, so they keep their numbers
+		c.joinVectors(c.args[1], c.args[2])
+		return c.forward()
 	case simSendmsg, simRecvmsg:
 		return c.message()
 	case simRead, simRecvfrom, simAccept4:
@@ -106,11 +109,16 @@ func (c *simCall) do() int {
 
 // withVectors executes the call as one with a single buffer.
 func (c *simCall) withVectors(trap, vectors, count uintptr) int {
-	c.trap, c.vectors, c.count, c.args[1], c.args[2] = trap, vectors, count, vectors, 0
+	c.trap = trap
+	c.joinVectors(vectors, count)
+	return c.do()
+}
+
+func (c *simCall) joinVectors(vectors, count uintptr) {
+	c.vectors, c.count, c.args[1], c.args[2] = vectors, count, vectors, 0
 	for i := range count {
 		c.args[2] += c.vector(i).length
 	}
-	return c.do()
 }
 
 func (c *simCall) vector(i uintptr) *simVector {

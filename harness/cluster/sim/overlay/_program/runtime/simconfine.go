@@ -56,6 +56,8 @@ const (
 	simPreadv       = 295
 	simPwritev      = 296
 	simGetrandom    = 318
+	simPreadv2      = 327
+	simPwritev2     = 328
 )
 
 // simDieWithHarness has the kernel kill the program when the harness's end of the lifeline is closed.
