@@ -53,6 +53,8 @@ func prepareProgram(ctx context.Context, dir string) (Toolchain, error) {
 	return toolchain, err
 }
 
+var _ = prepareProgram // linters do not see the linkname
+
 // addFiles adds the files under root to files.
 func addFiles(files map[string]string, from embed.FS, root string) error {
 	return fs.WalkDir(from, root, func(name string, entry fs.DirEntry, err error) error {

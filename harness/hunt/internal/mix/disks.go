@@ -29,9 +29,14 @@ func (s *schedule) drawDiskFaults(nodes []cluster.Node, ownTiming bool) string {
 	hasOutage = hasOutage && percent(s.random, 35)
 	// In a set, no later write hides a lost one. A register has more reads, which may see what is not durable.
 	s.prefer = preference{workload: choose(s.random, []option[string]{{"set", 2}, {"register", 1}}), leastRate: 150}
-	gap := span{900 * ms, 1600 * ms}
-	if fault.restarts() { // Long syncs leave much in progress when the power fails.
-		s.prefer.syncTime, s.prefer.longSyncs, gap = span{5 * ms, 40 * ms}.choose(s.random), true, span{400 * ms, 1000 * ms}
+	length, gap := span{100 * ms, 450 * ms}, span{900 * ms, 1600 * ms}
+	switch fault.family() {
+	case "powerloss": // Long syncs leave much in progress when the power fails.
+		length, gap = span{40 * ms, 200 * ms}, span{400 * ms, 1000 * ms}
+		s.prefer.syncTime, s.prefer.longSyncs = span{5 * ms, 40 * ms}.choose(s.random), true
+	case "enospc": // Nothing fails before a file has filled its last block.
+		length, gap = span{1000 * ms, 2000 * ms}, span{2000 * ms, 2500 * ms}
+		s.prefer.leastRate = 400
 	}
 	// Replication hides what one node has lost. None of these faults loses what was synced, so a correct system
 	// also survives them on all nodes.
@@ -39,7 +44,7 @@ func (s *schedule) drawDiskFaults(nodes []cluster.Node, ownTiming bool) string {
 		fault.text = strings.Replace(fault.text, ":one", ":"+strings.Join(nodes, ","), 1)
 	}
 	if s.usesInterval = !ownTiming; ownTiming {
-		s.repeat(fault.text, span{gap.low / 9, gap.low / 2}, gap)
+		s.repeat(fault.text, length, gap)
 	} else {
 		s.add(fault.text)
 	}
