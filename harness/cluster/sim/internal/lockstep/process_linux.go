@@ -121,12 +121,13 @@ func (p *Process) run() {
 	}
 	for p.child.await() {
 		if p.executeRequests(true); p.child.header.Idle {
-			p.awaitEvent()
-			if p.signals&(1<<(unix.SIGKILL-1)) != 0 {
+			for p.awaitEvent(); !p.deliverEvents(); {
+				p.awaitEvent()
+			}
+			if p.child.header.Signals&(1<<(unix.SIGKILL-1)) != 0 {
 				p.config.Exited(Exit{Signal: unix.SIGKILL})
 				return
 			}
-			p.deliverEvents()
 		}
 		p.beginTurn()
 		p.child.wake()
@@ -149,15 +150,15 @@ func (p *Process) beginTurn() {
 	}
 }
 
-// wakeLatency is how long a sleeping program takes to notice an event, as under a real scheduler. It is
-// about a packet's latency. Whatever else happens meanwhile is delivered in the same turn.
-const wakeLatency = 200 * time.Microsecond
+// wakeLatency is how long a sleeping program takes to notice an event, as on a busy machine. Whatever else
+// happens meanwhile is delivered in the same turn.
+const wakeLatency = 400 * time.Microsecond
 
-// awaitEvent returns when the program has something to do.
+// awaitEvent returns when the program may have something to do.
 func (p *Process) awaitEvent() {
 	began := now()
 	runtime.Gosched() // the calls that do not block finish first
-	for due := p.nextEvent(); due > now(); due = p.nextEvent() {
+	if due := p.nextEvent(); due > now() {
 		p.alarm.Wait(due)
 	}
 	if now() > began {
@@ -195,16 +196,18 @@ func (p *Process) readyAt(s *protocol.Slot, direction uint8) sockets.Moment {
 	return p.kernel.Sockets().Watch(int(s.FD), 'r', &p.alarm)
 }
 
-// deliverEvents passes the replies, ready sockets and signals to the program.
-func (p *Process) deliverEvents() {
+// deliverEvents passes the replies, ready sockets and signals to the program. It reports whether there were
+// any, or a timer is due.
+func (p *Process) deliverEvents() (found bool) {
 	h, at := p.child.header, now()
+	found = len(p.replies) > 0 || p.signals != 0 || h.Deadline != 0 && h.Deadline <= at-p.origin
 	h.Signals, p.signals = p.signals, 0
 	p.deliverReplies()
 	for i := range h.Slots[:h.UsedSlots] {
 		s := &h.Slots[i]
 		for _, direction := range [...]uint8{protocol.Read, protocol.Write} {
 			if p.readyAt(s, direction) <= at {
-				s.Wants, s.Ready = s.Wants&^direction, s.Ready|direction
+				s.Wants, s.Ready, found = s.Wants&^direction, s.Ready|direction, true
 			}
 		}
 		if s.Ready&protocol.Read != 0 && s.Start == s.End {
@@ -212,6 +215,7 @@ func (p *Process) deliverEvents() {
 			s.Start, s.End = 0, int32(p.kernel.Sockets().ReadAhead(int(s.FD), buffer))
 		}
 	}
+	return found
 }
 
 // diagnose returns how the program ended, and reports an escape if that was the reason.
