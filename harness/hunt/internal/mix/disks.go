@@ -26,7 +26,9 @@ func (s *schedule) testsDisks(random *rand.Rand, learned knowledge) bool {
 func (s *schedule) drawDiskFaults(nodes []cluster.Node, ownTiming bool) string {
 	fault, _ := s.choose(s.disks)
 	outage, hasOutage := s.choose(s.outages)
-	hasOutage = hasOutage && percent(s.random, 35)
+	// After a failed sync, a restarted server may read pages that are not on the disk, and that a power loss then
+	// takes away. Only O_DIRECT or rewriting all recovered data avoids that, so the default does not demand it.
+	hasOutage = hasOutage && percent(s.random, 35) && (fault.family() != "eio" || outage.family() != "powerloss")
 	// In a set, no later write hides a lost one. A register has more reads, which may see what is not durable.
 	s.prefer = preference{workload: choose(s.random, []option[string]{{"set", 2}, {"register", 1}}), leastRate: 150}
 	length, gap := span{100 * ms, 450 * ms}, span{900 * ms, 1600 * ms}
