@@ -27,8 +27,9 @@ const (
 	maxRelax   = 4
 	// maxDoublings takes MinTimeout to MaxTimeout.
 	maxDoublings = 6
-	// backOffRate is the highest rate while the harness waits for service after the last fault.
-	backOffRate = 10
+	// backOffRate is the highest rate while the harness waits for service after the last fault. Once the
+	// timeout has stopped growing, it is lastRate.
+	backOffRate, lastRate = 10, 2
 	// enoughAnswers is the number of answers that show that the timeout suits a kind of operation.
 	enoughAnswers = 3
 	// enoughFailures is the number of unanswered operations that show that a client does not work.
@@ -103,7 +104,9 @@ func (c *Calibration) BackOff(unserved time.Duration) {
 
 // OfferedRate is the rate at which clients send now.
 func (c *Calibration) OfferedRate() float64 {
-	if c.backedOff.Load() {
+	if c.backedOff.Load() && c.relaxed.Load() == maxRelax {
+		return min(c.Rate(), lastRate)
+	} else if c.backedOff.Load() {
 		return min(c.Rate(), backOffRate)
 	}
 	return c.Rate()

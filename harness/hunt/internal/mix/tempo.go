@@ -23,7 +23,7 @@ var tempos = []option[tempo]{{1, 3}, {4, 5}, {12, 2}}
 
 const (
 	longestStretched   = time.Minute
-	longestSync        = 100 * ms
+	longestSync        = 40 * ms // or a store that syncs each write alone could not work off its backlog
 	leastStretchedRate = 20
 	usualTimeout       = 250 * ms // what a trial derives for a fast system
 )
