@@ -99,6 +99,9 @@ func (f *file) clientCommand(options, settings map[string]string) (command []str
 
 // validateOptions refuses options that cannot be chosen from.
 func (f *file) validateOptions() error {
+	if f.Downgrade != nil && f.Options[version] == nil {
+		return fmt.Errorf("downgrade: it applies only to a target with an option named %s", version)
+	}
 	for name, values := range f.Options {
 		switch {
 		case len(values) < 2:

@@ -59,6 +59,18 @@ options: {version: [1.0.0, 1.1.0]}`)
 	}
 }
 
+func TestDowngrade(t *testing.T) {
+	const versioned = "go: example.com/store@v{{.Options.version}}\noptions: {version: [1.0.0, 1.1.0]}\n"
+	for text, final := range map[string]bool{versioned: false, versioned + "downgrade: true": false, versioned + "downgrade: false": true} {
+		if target, err := Target(writeGoFile(t, text) + ":upgrade=1.1.0"); err != nil || target.Upgrade.Final != final {
+			t.Errorf("%q: got %+v, %v", text, target.Upgrade, err)
+		}
+	}
+	if _, err := Target(writeGoFile(t, "go: .\ndowngrade: false")); err == nil || !strings.Contains(err.Error(), "option named version") {
+		t.Errorf("without versions: %v", err)
+	}
+}
+
 func TestGoClientCommand(t *testing.T) {
 	f, err := read(writeGoFile(t, `
 go: .

@@ -68,7 +68,7 @@ func Target(word string) (harness.Target, error) {
 	if to := chosen[upgrade]; to != "" {
 		other := maps.Clone(chosen)
 		other[version] = to
-		target.Upgrade = &harness.Upgrade{From: chosen[version], To: to, Program: s.runs(other)}
+		target.Upgrade = &harness.Upgrade{From: chosen[version], To: to, Program: s.runs(other), Final: f.Downgrade != nil && !*f.Downgrade}
 	}
 	if f.project != nil {
 		target.Services, target.Notes = f.project.Services, f.project.notes

@@ -5,6 +5,7 @@
 name: etcd
 go: go.etcd.io/etcd/server/v3@{{.Options.version}}
 options: {version: [v3.7.4, v3.6.17]}
+downgrade: false # once all members run a higher minor version
 claims: {cap: CP}
 ports: [peer]
 args:

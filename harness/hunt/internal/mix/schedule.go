@@ -52,6 +52,11 @@ func (s *schedule) draw(virtual, onlyInterval bool) string {
 		s.prefer = preference{}
 		s.drawUnrelated(virtual, onlyInterval)
 	}
+	if len(s.upgrades) > 0 && s.usesInterval {
+		s.add("upgrade")
+	} else if len(s.upgrades) > 0 {
+		s.add(fmt.Sprintf("upgrade:every=%v", s.limited(span{600 * ms, 1500 * ms}.choose(s.random))))
+	}
 	if len(s.words) == 0 {
 		return "none"
 	}

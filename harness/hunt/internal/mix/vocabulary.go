@@ -17,6 +17,7 @@ type vocabulary struct {
 	degraders   []option[word] // slow the system down or mislead it
 	disks       []option[word] // for the seeds that test storage code
 	members     []option[word]
+	upgrades    []option[word] // empty unless the target has another version
 	triggered   []option[word] // outages for log triggers
 	canLatency  bool
 	canLiveness bool // the target claims to be available with a quorum
@@ -114,6 +115,7 @@ func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
 	return vocabulary{
 		outages: supported(outages, ""), degraders: supported(degraderWords, ""), members: supported(members, ""),
 		disks:       supported(diskWords, ""),
+		upgrades:    supported([]option[string]{{"upgrade", 1}}, ""),
 		triggered:   supported(triggered, triggers.Suffix(".")),
 		canLiveness: c.Trial.Target.Claim.Available != "" && len(c.Trial.Target.Roles) == 0,
 		canLatency:  len(supported([]option[string]{{"latency:all", 1}}, "")) > 0,
