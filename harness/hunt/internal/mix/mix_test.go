@@ -95,10 +95,10 @@ func TestEverythingSupportedIsDrawn(t *testing.T) {
 		}
 	}
 	present := []string{"flush:writer", `@log:"votes, \x22yes\x22$"`, "--nodes 4", "--duration 30s", "--rate 1000", "--sync-time", "--set ", "--workload queue", "liveness", "kill:n2:for="}
-	for _, w := range slices.Concat(outageWords, degraderWords, memberWords, simulatedMemberWords, triggeredWords, diskWords) {
+	for _, w := range slices.Concat(outageWords, degraderWords, memberWords, simulatedMemberWords, triggeredWords) {
 		present = append(present, w.value)
 	}
-	wantDrawn(t, trials, present, []string{"wipe", "atomic-commit", "bitflip", "upgrade"})
+	wantDrawn(t, trials, present, []string{"wipe", "atomic-commit", "bitflip", "eio", "upgrade"})
 }
 
 func TestFixedFieldsStay(t *testing.T) {
