@@ -131,6 +131,9 @@ func New(ctx context.Context, c Config) *Mix {
 	} else if m.request = requestedFaults(c, m.fixed); len(m.request.words) > 0 {
 		m.faults = m.request.restrict(ctx, c, size)
 	}
+	if m.virtual && !isUnmodified(m.target) { // like unmodifiedScenarios, they would change the recorded seeds
+		m.faults.disks = nil
+	}
 	if m.fixed.Nemesis == "" || len(m.request.words) > 0 {
 		m.learner, m.scenarios = newLearner(), scenarios
 		if m.virtual && m.fixed.Interval == 0 && len(m.fixed.Waits) == 0 && isUnmodified(m.target) {
