@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"runtime"
 	"strings"
 	"testing"
@@ -256,4 +257,25 @@ func TestMainSocketsBehaveLikeLinux(t *testing.T) {
 			}
 		})
 	}
+}
+
+// On Linux, a loopback datagram is in the receiver's buffer when the call returns, so reading soon does not help.
+func TestMainLoopbackBurstOverflows(t *testing.T) {
+	received := 0
+	simulateMain(t, 1, func(cluster.Place) error {
+		receiver := orPanic(net.ListenPacket("udp4", "127.0.0.1:0"))
+		sender, buffer := orPanic(net.Dial("udp4", receiver.LocalAddr().String())), make([]byte, 1400)
+		for range 500 {
+			orPanic(sender.Write(buffer))
+		}
+		for ; ; received++ {
+			if _, _, err := receiver.ReadFrom(buffer); err != nil {
+				return err
+			}
+		}
+	}, func(t *testing.T, _ *mainCluster) {
+		if received < 80 || received > 100 {
+			t.Errorf("received %d of 500 datagrams, want as many as 208 KiB hold", received)
+		}
+	})
 }

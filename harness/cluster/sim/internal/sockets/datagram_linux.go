@@ -56,6 +56,9 @@ func (s *socket) sendDatagram(p []byte, to netip.AddrPort) error {
 	network, own := s.owner.stack.network, s.owner.host.name
 	from, payload := netip.AddrPortFrom(source, s.local.Port()), bytes.Clone(p)
 	receiver := target.receiver(unix.SOCK_DGRAM, from, to)
+	if receiver != nil && target == s.owner.host && receiver.overflows() { // loopback delivers within the call
+		return nil
+	}
 	for _, due := range network.Send(own, target.name, payload) {
 		if receiver != nil {
 			receiver.enqueue(datagram{from: address{AddrPort: from}, payload: payload, due: due})
@@ -66,6 +69,15 @@ func (s *socket) sendDatagram(p []byte, to netip.AddrPort) error {
 		}
 	}
 	return nil
+}
+
+// overflows reports whether the receive buffer would be full if all datagrams had arrived.
+func (e *endpoint) overflows() bool {
+	total := e.buffered
+	for _, d := range e.inbox[e.admitted:] {
+		total += d.cost()
+	}
+	return total > int(e.options.receiveBuffer)
 }
 
 func (e *endpoint) enqueue(d datagram) {
