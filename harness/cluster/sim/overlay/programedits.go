@@ -101,6 +101,10 @@ var programEdits = slices.Concat(systemEdits, []edit{
 	{"runtime/malloc.go", "randomizeHeapBase = goexperiment.", "randomizeHeapBase = false && goexperiment."},
 	epilogue("runtime/mheap.go", `	sysMap(unsafe.Pointer(v), nBase-v, &gcController.heapReleased, "heap")`, "sysHugePage(unsafe.Pointer(v), nBase-v)"),
 
+	// Goroutines start with the largest pooled stack, because a server's handlers would otherwise grow theirs several times.
+	{"runtime/stack.go", "var startingStackSize uint32 = fixedStack", "var startingStackSize uint32 = fixedStack << (_NumStackOrders - 1)"},
+	instead("runtime/stack.go", "func gcComputeStartingStackSize()", "return"),
+
 	// The seed decides the order of goroutines, select cases and map entries, and all random numbers.
 	{"runtime/proc.go", "	if randomizeScheduler && next && randn(2) == 0 {", "	if next && simOrderRandom()&1 == 0 {"},
 	{"runtime/select.go", "		j := cheaprandn(uint32(norder + 1))\n", "		j := uint32(simOrderRandom()>>32) % uint32(norder+1)\n"},
@@ -131,6 +135,7 @@ var programEdits = slices.Concat(systemEdits, []edit{
 	instead("runtime/netpoll_epoll.go", "func netpollIsPollDescriptor(fd uintptr) bool", "return false"),
 	instead("runtime/netpoll_epoll.go", "func netpollopen(fd uintptr, pd *pollDesc) uintptr", "return simPollOpen(fd, pd)"),
 	instead("runtime/netpoll_epoll.go", "func netpollclose(fd uintptr) uintptr", "return simPollClose(fd)"),
+	{"os/file_unix.go", "	clearNonBlock := false\n", fmt.Sprintf("	clearNonBlock := false; pollable = pollable && fd >= %d\n", protocol.FirstSocket)},
 	prologue("runtime/netpoll.go", "func poll_runtime_pollWait(pd *pollDesc, mode int) int", "simPollWait(pd, mode)"),
 	prologue("runtime/time_nofake.go", "func write(fd uintptr, p unsafe.Pointer, n int32) int32", "if simState.attached { simPrint(fd, p, n); return n }"),
 	instead("runtime/os_linux.go", "func syscall_runtime_doAllThreadsSyscall(trap, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2, err uintptr)", "return simSyscall(trap, a1, a2, a3, a4, a5, a6)"),

@@ -171,29 +171,29 @@ func (p *Process) nextEvent() sockets.Moment {
 	if len(p.replies) > 0 || p.signals != 0 {
 		return 0
 	}
-	h, due := p.child.header, sockets.Never
+	h, at, due := p.child.header, now(), sockets.Never
 	if h.Deadline != 0 && h.Deadline < sockets.Never-p.origin {
 		due = h.Deadline + p.origin
 	}
 	for i := range h.Slots[:h.UsedSlots] {
 		if s := &h.Slots[i]; s.Wants != 0 {
-			due = min(due, p.readyAt(s, protocol.Read), p.readyAt(s, protocol.Write))
+			due = min(due, p.readyAt(s, protocol.Read, at), p.readyAt(s, protocol.Write, at))
 		}
 	}
 	return due
 }
 
 // readyAt returns when the program stops waiting for a slot in one direction.
-func (p *Process) readyAt(s *protocol.Slot, direction uint8) sockets.Moment {
+func (p *Process) readyAt(s *protocol.Slot, direction uint8, at sockets.Moment) sockets.Moment {
 	switch {
 	case s.Wants&direction == 0:
 		return sockets.Never
 	case direction == protocol.Write:
-		return p.kernel.Sockets().Watch(int(s.FD), 'w', &p.alarm)
+		return p.kernel.Sockets().Watch(int(s.FD), 'w', at, &p.alarm)
 	case s.Start < s.End:
 		return 0
 	}
-	return p.kernel.Sockets().Watch(int(s.FD), 'r', &p.alarm)
+	return p.kernel.Sockets().Watch(int(s.FD), 'r', at, &p.alarm)
 }
 
 // deliverEvents passes the replies, ready sockets and signals to the program. It reports whether there were
@@ -206,7 +206,7 @@ func (p *Process) deliverEvents() (found bool) {
 	for i := range h.Slots[:h.UsedSlots] {
 		s := &h.Slots[i]
 		for _, direction := range [...]uint8{protocol.Read, protocol.Write} {
-			if p.readyAt(s, direction) <= at {
+			if p.readyAt(s, direction, at) <= at {
 				s.Wants, s.Ready, found = s.Wants&^direction, s.Ready|direction, true
 			}
 		}

@@ -16,6 +16,9 @@ const (
 	LifelineFD = 6 // a pipe without data; the kernel kills the program when the harness's end is closed
 )
 
+// FirstSocket is the lowest descriptor of a socket. Only sockets can be polled.
+const FirstSocket = 3 << 29
+
 // Limits of a program.
 const (
 	MaxSlots    = 1 << 14   // descriptors that are polled or written to

@@ -15,6 +15,8 @@ type waiter struct {
 	until    Moment
 	timer    *time.Timer
 	alarm    *Alarm // rings at the same times, unless it is nil
+	// watchedUntil is the last answer of Watch. It holds until that time, or until the alarm rings.
+	watchedUntil Moment
 }
 
 // wait sleeps until the given time, or an earlier one that is passed to wakeBy.
@@ -32,6 +34,7 @@ func (w *waiter) wait(until Moment) {
 func (w *waiter) wakeBy(at Moment) {
 	if w.alarm != nil {
 		w.alarm.RingBy(at)
+		w.watchedUntil = 0
 	}
 	if w.waiting && at < w.until {
 		w.until = at

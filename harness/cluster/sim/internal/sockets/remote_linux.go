@@ -9,21 +9,23 @@ func (a *Alarm) Wait(until Moment) { a.waiter.wait(until) }
 // RingBy makes a pending Wait return at the given time, if that is earlier.
 func (a *Alarm) RingBy(at Moment) { a.waiter.wakeBy(at) }
 
-// Watch returns when a call on a socket will not return EAGAIN, as far as is known. The mode is 'r' or 'w'.
-// Until that time has come, the alarm rings whenever the answer may change.
-func (t *Table) Watch(fd, mode int, alarm *Alarm) Moment {
+// Watch returns when a call on a socket will not return EAGAIN, as far as is known at the time at. The mode
+// is 'r' or 'w'. Until the returned time has come, the alarm rings whenever the answer may change.
+func (t *Table) Watch(fd, mode int, at Moment, alarm *Alarm) Moment {
 	s := t.own(fd)
 	if s == nil {
 		return 0
 	}
-	w, at := &s.reader, s.readyAt(mode)
+	w := &s.reader
 	if mode == 'w' {
 		w = &s.writer
 	}
-	if w.alarm = alarm; at <= now() {
-		w.alarm = nil
+	if w.watchedUntil <= at {
+		if w.watchedUntil, w.alarm = s.readyAt(mode), alarm; w.watchedUntil <= at {
+			w.alarm = nil
+		}
 	}
-	return at
+	return w.watchedUntil
 }
 
 // ReadAhead moves what has arrived on a connection to p, and returns its length. The end of the stream

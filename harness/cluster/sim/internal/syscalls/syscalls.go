@@ -4,13 +4,15 @@ package syscalls
 import (
 	"errors"
 	"unsafe"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/protocol"
 )
 
 // Simulated descriptors are far above any real one, so that the kernel rejects a descriptor that
 // leaves the simulation. Files have the numbers from FirstFile up to FirstSocket, and sockets the rest.
 const (
 	FirstFile   = 1 << 30
-	FirstSocket = FirstFile + 1<<29
+	FirstSocket = protocol.FirstSocket
 	LastSocket  = 1<<31 - 1
 )
 

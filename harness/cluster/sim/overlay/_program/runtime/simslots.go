@@ -3,14 +3,14 @@ package runtime
 import "internal/runtime/protocol"
 
 // simSlots has what the program alone knows about each protocol.Slot.
-var simSlots [protocol.MaxSlots]struct {
+var simSlots [protocol.MaxSlots]simSlot
+
+type simSlot struct {
 	poll     *pollDesc // nil unless the descriptor is a socket that the poller knows
 	isSocket bool      // the poller knows it, or did
 	blocking bool
+	unused   bool // the poller knows it, and it has not been read from
 }
-
-// simFirstSocket is the lowest descriptor of a socket; see package syscalls of the harness.
-const simFirstSocket = 3 << 29
 
 // simFindSlot returns the index of a descriptor's slot, or -1.
 func simFindSlot(fd int32) int {
@@ -43,7 +43,7 @@ func simAddSlot(fd int32) int {
 func simFreeSlot(i int) {
 	h := simHeader()
 	h.Slots[i] = protocol.Slot{FD: protocol.Free}
-	simSlots[i].poll, simSlots[i].isSocket, simSlots[i].blocking = nil, false, false
+	simSlots[i] = simSlot{}
 	for h.UsedSlots > 0 && h.Slots[h.UsedSlots-1].FD == protocol.Free {
 		h.UsedSlots--
 	}
@@ -65,6 +65,10 @@ func (c *simCall) read() int {
 		return c.forward()
 	}
 	s := &simHeader().Slots[i]
+	if own := &simSlots[i]; own.unused && own.poll != nil && !own.blocking {
+		// A new connection seldom has data yet. If it has, the harness delivers it without delay.
+		own.unused, s.Wants = false, s.Wants|protocol.Read
+	}
 	if s.Start == s.End && s.Wants&protocol.Read != 0 {
 		return -_EAGAIN
 	} else if c.trap == simAccept4 {
@@ -112,7 +116,7 @@ func (c *simCall) write() int {
 	}
 	result := int(c.args[2])
 	if slots := &simHeader().Slots; i >= 0 && c.args[2] <= uintptr(slots[i].Room) && result > 0 &&
-		(c.trap == simWrite || c.args[3] < maxOffset && c.args[0] > 2 && c.args[0] < simFirstSocket) {
+		(c.trap == simWrite || c.args[3] < maxOffset && c.args[0] > 2 && c.args[0] < protocol.FirstSocket) {
 		if slots[i].Room -= int32(result); c.trap == simWrite {
 			slots[i].Offset += int64(result)
 		}
@@ -160,14 +164,14 @@ func (c *simCall) changeDescriptor() int {
 // simPollOpen implements netpollopen. Like real files, simulated ones cannot be polled.
 func simPollOpen(fd uintptr, pd *pollDesc) (errno uintptr) {
 	const notPermitted, tooManyFiles = 1, 24
-	if fd < simFirstSocket {
+	if fd < protocol.FirstSocket {
 		return notPermitted
 	}
 	i := simAddSlot(int32(fd))
 	if i < 0 {
 		return tooManyFiles
 	}
-	simSlots[i].poll, simSlots[i].isSocket = pd, true
+	simSlots[i].poll, simSlots[i].isSocket, simSlots[i].unused = pd, true, true
 	return 0
 }
 
