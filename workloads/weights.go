@@ -46,6 +46,12 @@ func Weighed(path string) (harness.Workload, *history.Claim, error) {
 	if err == nil && !errors.Is(documents.Decode(new(any)), io.EOF) {
 		err = errors.New("want a single YAML document; remove everything after ---")
 	}
+	if err == nil {
+		err = yamlfile.RefuseEmptyEntries(content)
+	}
+	if err == nil && f.Workload == "" {
+		err = errors.New("the key workload is missing or empty; name a workload, such as workload: register")
+	}
 	if err != nil {
 		if wrong, ok := errors.AsType[yaml.Error](err); ok && wrong.GetToken() != nil {
 			at, message := wrong.GetToken().Position, wrong.GetMessage()

@@ -58,8 +58,11 @@ func readFlags(path string, flags *pflag.FlagSet) error {
 			return at(entry.Key.GetToken(), "%q and %q are the same setting; remove one of them", other, name)
 		}
 		keys[flag.Name] = name
-		if given[flag.Name] {
+		if given[flag.Name] || entry.Value.Type() == ast.NullType { // An empty value selects the default.
 			continue
+		}
+		if empty := ast.Filter(ast.NullType, entry.Value); len(empty) > 0 {
+			return at(entry.Key.GetToken(), "%s: an entry or option is empty; give it a value or remove it", name)
 		}
 		values := expander.values(entry.Value)
 		if expander.exhausted() {

@@ -87,7 +87,7 @@ func loadProject(path, name string) (*types.Project, error) {
 	if err != nil {
 		return nil, errors.New(strings.Replace(err.Error(), " false schema", " is not a valid Compose key", 1))
 	}
-	return project, nil
+	return project, guard.checkEnvFiles(project)
 }
 
 // overrideNote returns a note if a plain "docker compose" would merge another file into this one.

@@ -1,6 +1,7 @@
 package fromfile
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"os"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/loader"
 	"github.com/compose-spec/compose-go/v2/template"
+	"github.com/compose-spec/compose-go/v2/types"
 	"github.com/goccy/go-yaml"
 
 	"github.com/rashomon-io/rashomon/internal/yamlfile"
@@ -20,10 +22,45 @@ const maxComposeReferences = 1000
 // maxDotEnv limits the size of a .env file, in bytes.
 const maxDotEnv = 256 << 10
 
-// checkDotEnv returns an error if reading the file could block or take too much memory.
+// checkDotEnv returns an error if reading the file could block or take too much memory, or if
+// Compose would misread it.
 func checkDotEnv(path string) error {
 	if info, err := os.Stat(path); err == nil && !info.IsDir() && (!info.Mode().IsRegular() || info.Size() > maxDotEnv) {
 		return fmt.Errorf("%s must be a regular file of at most %d KiB", path, maxDotEnv>>10)
+	}
+	return checkEnvText(path)
+}
+
+// checkEnvText returns an error if Compose would not see the lines of a file of variables.
+func checkEnvText(path string) error {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > maxDotEnv {
+		return nil //nolint:nilerr // compose-go reports a missing file
+	}
+	content, _ := os.ReadFile(path) // and an unreadable one
+	switch {
+	case bytes.IndexByte(content, 0) >= 0:
+		return fmt.Errorf("%s is not UTF-8 text, which Compose requires; save it as UTF-8", path)
+	case bytes.Count(bytes.TrimRight(content, "\r\n"), []byte("\r")) > bytes.Count(bytes.TrimRight(content, "\r\n"), []byte("\r\n")):
+		return fmt.Errorf("%s has lines that end with a carriage return alone, which Compose reads as one line; convert them to LF or CRLF", path)
+	}
+	return nil
+}
+
+// checkEnvFiles applies checkEnvText to the services' env_file and to the .env of included projects.
+func (g *composeGuard) checkEnvFiles(project *types.Project) error {
+	var paths []string
+	for _, dir := range g.dirs {
+		paths = append(paths, filepath.Join(dir, ".env"))
+	}
+	for _, name := range project.ServiceNames() {
+		for _, file := range project.Services[name].EnvFiles {
+			paths = append(paths, file.Path)
+		}
+	}
+	for _, path := range paths {
+		if err := checkEnvText(path); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -152,6 +152,9 @@ func readChosen(path, options string) (*file, error) {
 		err = errors.New("a target file must contain a single YAML document; remove everything from the separating --- onward")
 	}
 	if err == nil {
+		err = cmp.Or(yamlfile.RefuseEmptyEntries(content), f.Logs.refuseEmpty())
+	}
+	if err == nil {
 		f.path, err = filepath.Abs(path)
 	}
 	if err == nil {
