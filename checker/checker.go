@@ -293,7 +293,7 @@ func (r *Result) judgeTrial(run *history.Run) {
 	gaps, uncovered := trial.Gaps(run)
 	r.Uncovered = uncovered
 	r.leave(gaps...)
-	r.Warnings = trial.Warnings(run, r.Statistics)
+	r.Warnings = append(r.Warnings, trial.Warnings(run, r.Statistics)...)
 	r.checkProbes(run)
 }
 

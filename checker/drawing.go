@@ -17,6 +17,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/logs"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -49,7 +50,7 @@ func (m Model) draw(run *history.Run, violations []anomaly.Violation, path strin
 			if left <= 0 {
 				return nil
 			}
-			drawn := harmless(form.Model)
+			drawn := harmless(markAbridged(form, v))
 			verdict, info := porcupine.CheckOperationsVerbose(drawn, seated(form.Operations), left)
 			if verdict != porcupine.Illegal { // the violation is of something else, such as a guarantee
 				continue
@@ -65,6 +66,31 @@ func (m Model) draw(run *history.Run, violations []anomaly.Violation, path strin
 	return nil
 }
 
+// markAbridged returns the form's model, which labels the operations that the witness abridges.
+func markAbridged(form model.Form, v anomaly.Violation) porcupine.Model {
+	describe := form.Model.DescribeOperation
+	if len(v.Omissions) == 0 || describe == nil {
+		return form.Model
+	}
+	abridged := map[string]bool{} // by description, since Porcupine passes only input and output
+	for _, drawn := range form.Operations {
+		o, ok := drawn.Metadata.(*history.Operation)
+		if ok && slices.ContainsFunc(v.Omissions, func(gap anomaly.Omission) bool {
+			return v.Witness[gap.Operation].Process == o.Process && v.Witness[gap.Operation].Invoke == o.Invoke
+		}) {
+			abridged[describe(drawn.Input, drawn.Output)] = true
+		}
+	}
+	form.Model.DescribeOperation = func(input, output any) string {
+		text := describe(input, output)
+		if abridged[text] {
+			text += " (abridged)"
+		}
+		return text
+	}
+	return form.Model
+}
+
 // forms are what Porcupine may be asked about a violation's witness. The first that it refuses
 // is drawn.
 func (m Model) forms(v anomaly.Violation) []model.Form {
@@ -75,6 +101,9 @@ func (m Model) forms(v anomaly.Violation) []model.Form {
 	}
 	if m.ask != nil {
 		return m.ask(v.Witness)
+	}
+	if m.name == Log.name && m.kinds != nil {
+		return logs.Forms(v.Witness, v.Omissions)
 	}
 	asked := m.users
 	if asked.Init == nil {

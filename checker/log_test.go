@@ -62,7 +62,7 @@ func TestCheckLog(t *testing.T) {
 			verdict: Invalid,
 			log:     counts.Log{Acknowledged: 3, Lost: 1},
 			anomaly: anomaly.LostCommit,
-			witness: []string{"append 11 -> 2", "append 12 -> 3", "read-log 0 1 -> 3 12"},
+			witness: []string{"append 11 -> 2", "append 12 -> 3", "read-log 0 2 -> 3 12"},
 			says:    "11 at offset 2 had been acknowledged to p1 via n1 at 3.000 s, yet p2 read log l without 11 via n2 at 6.000 s: the entry is lost.",
 		},
 		{

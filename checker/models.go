@@ -80,6 +80,7 @@ var Set = Model{
 		answer, set := sets.Decide(ctx, run, options.Budget.court())
 		result.take(answer)
 		result.Set = set
+		result.Warnings = append(result.Warnings, sets.Repeats(run)...)
 	},
 }
 
@@ -286,7 +287,6 @@ var Log = Model{
 	name:    "log",
 	kinds:   []history.Kind{history.Append, history.ReadLog},
 	engines: []Engine{Polynomial},
-	ask:     logs.Forms,
 	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
 		answer, log := logs.Decide(ctx, run, options.Budget.court())
 		result.take(answer)

@@ -186,11 +186,12 @@ type Violation struct {
 	Time time.Duration `json:"time_ns,omitempty"`
 	// Witness are operations that no order explains, as few as were found, ordered by
 	// Invoke. Porcupine agrees, on these alone, or two independent searches do, unless they are a user's own function's.
-	// The outputs of a set's and a log's reads are restricted to the elements that matter, and a
-	// log's read that was full is one of so many. Of a counter's or a bank's updates, a thousand
+	// They are the history's operations, except for the Omissions. Of a counter's or a bank's updates, a thousand
 	// are shown at most, and the sentence tells their sum; of a bank's balances, what the
 	// sentence names is what matters.
 	Witness []history.Operation `json:"witness"`
+	// Omissions mark what the Witness leaves out of long outputs and of transactions.
+	Omissions []Omission `json:"omissions,omitempty"`
 	// NotShortest means that the time did not suffice to make the witness as small as
 	// it can be made.
 	NotShortest bool `json:"not_shortest,omitempty"`

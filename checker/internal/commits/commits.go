@@ -48,6 +48,7 @@ type answer struct {
 	*history.Operation // whose output is of this transaction alone
 	decision           int64
 	own                bool
+	recorded           *history.Operation // if Operation is an abridged copy
 }
 
 // Decide judges a history of transactions.
@@ -143,9 +144,9 @@ func (b *batch) ask(o *history.Operation) error {
 	}
 	switch o.Outcome {
 	case history.OK:
-		t.answers = append(t.answers, answer{o, history.DecidedCommit, false})
+		t.answers = append(t.answers, answer{o, history.DecidedCommit, false, nil})
 	case history.Fail:
-		t.answers = append(t.answers, answer{o, history.DecidedAbort, false})
+		t.answers = append(t.answers, answer{o, history.DecidedAbort, false, nil})
 	}
 	return nil
 }
@@ -163,7 +164,7 @@ func (b *batch) of(number int64) *transaction {
 func about(o *history.Operation, told []int64) answer {
 	one := *o
 	one.Output = history.Ints(told...)
-	return answer{&one, told[1], true}
+	return answer{&one, told[1], true, o}
 }
 
 // judge returns what is wrong with one transaction.
@@ -187,7 +188,7 @@ func (b *batch) judge(t *transaction) []model.Candidate {
 		} else if o := b.last[node]; o != nil && committed != nil && committed.Complete <= o.Invoke {
 			nothing := *o
 			nothing.Output = history.Value{}
-			last := &answer{&nothing, history.NotDecided, true}
+			last := &answer{&nothing, history.NotDecided, true, o}
 			all = append(all, t.candidate(anomaly.ForcedCommit, unvoted(t, last, committed), false, last, committed))
 		}
 	}
@@ -284,20 +285,23 @@ func calm(run *history.Run, at time.Duration) (since time.Duration, calm bool) {
 func (t *transaction) candidate(name anomaly.Name, text func(sentence.Teller) string, together bool, answers ...*answer) model.Candidate {
 	var told []*history.Operation
 	var steps []*step
+	recorded := map[*history.Operation]*history.Operation{}
 	for _, a := range answers {
 		if a != nil {
-			told = append(told, a.Operation)
+			told, recorded[a.Operation] = append(told, a.Operation), a.recorded
 			steps = append(steps, &step{a, together || len(steps) > 0})
 		}
 	}
 	concerned := append(slices.Clone(told), t.asked) // of whom faults are told
-	return model.Candidate{
-		Anomaly: name, Told: told, Witness: model.Witness(told), During: sentence.SpanOf(concerned...), Nodes: sentence.Nodes(concerned...),
+	c := model.Candidate{
+		Anomaly: name, Told: told, During: sentence.SpanOf(concerned...), Nodes: sentence.Nodes(concerned...),
 		Text: text, First: told[0].Complete,
 		Explained: func(ctx context.Context, memory *court.Memory) (bool, error) {
 			return court.Linearizable[int64](ctx, memory, steps)
 		},
 	}
+	c.WitnessTold(recorded)
+	return c
 }
 
 // A step tells a decision; the state is what is decided.

@@ -12,7 +12,7 @@ func Forms(witness []history.Operation) []model.Form {
 	for _, together := range []bool{true, false} {
 		var steps []*step
 		for i := range witness {
-			a := answer{&witness[i], history.NotDecided, witness[i].Kind == history.Decisions}
+			a := answer{&witness[i], history.NotDecided, witness[i].Kind == history.Decisions, nil}
 			switch {
 			case a.own && a.Output.Len() > 1:
 				a.decision = a.Output.At(1)

@@ -154,12 +154,12 @@ func (e *element) count(total *counts.Set, reads []*history.Operation, missedBy 
 	switch {
 	case e.shown != nil && (e.add == nil || e.shown.Complete < e.add.Invoke):
 		note(&total.Unexpected, &total.UnexpectedElements)
-		found.Add(anomaly.PhantomRead, []int64{e.number}, func(t sentence.Teller) string { return t.Phantom(e.shown, e.add) }, e.only(e.shown), e.add)
+		found.Add(anomaly.PhantomRead, []int64{e.number}, func(t sentence.Teller) string { return t.Phantom(e.shown, e.add) }, e.only(found, e.shown), e.add)
 	case missedBy != nil:
 		note(&total.Lost, &total.LostElements)
 		found.Add(anomaly.LostCommit, []int64{e.number}, func(t sentence.Teller) string {
 			return fmt.Sprintf("%s%s, yet %s%s, in its last read: the element is lost", t.Had(e.known), t.At(e.known.Complete), t.Did(missedBy), t.When(missedBy, missedBy.Invoke))
-		}, e.only(missedBy), e.only(e.known))
+		}, e.only(found, missedBy), e.only(found, e.known))
 	case e.shown != nil:
 		if later := len(reads) - sort.Search(len(reads), func(i int) bool { return reads[i].Invoke > e.known.Complete }); e.present < later {
 			note(&total.Stale, &total.StaleElements)
@@ -177,11 +177,12 @@ func (e *element) count(total *counts.Set, reads []*history.Operation, missedBy 
 }
 
 // only returns a copy of an operation without the other elements in its output.
-func (e *element) only(o *history.Operation) *history.Operation {
-	restricted := *o
-	restricted.Output = history.Value{}
-	if o.Kind == history.ReadAll && slices.Contains(o.Output.Ints(), e.number) {
-		restricted.Output = history.Ints(e.number)
+func (e *element) only(found *model.Evident, o *history.Operation) *history.Operation {
+	switch {
+	case o.Kind != history.ReadAll:
+		return o
+	case slices.Contains(o.Output.Ints(), e.number):
+		return found.Abridged(o, history.Ints(e.number))
 	}
-	return &restricted
+	return found.Abridged(o, history.Value{})
 }

@@ -37,24 +37,39 @@ func (l *log) candidate(name anomaly.Name, told []*history.Operation, text func(
 	for _, o := range operations {
 		if o != nil && !slices.Contains(witnessed, o) {
 			witnessed = append(witnessed, o)
-			c.Witness = append(c.Witness, restricted(*o, about))
 		}
 	}
-	return model.ByWitness[contents](c, func(witness []history.Operation) (steps []step) {
-		for i := range witness {
-			steps = append(steps, step{&witness[i], about})
-		}
-		return steps
-	})
+	slices.SortStableFunc(witnessed, func(a, b *history.Operation) int { return cmp.Compare(a.Invoke, b.Invoke) })
+	for _, o := range witnessed {
+		c.Abridge(o, restricted(*o, about))
+	}
+	return model.ByWitness[contents](c, func(witness []history.Operation) []step { return stepsOf(witness, c.Omissions, about) })
 }
 
-// restricted is an operation as if the log had no other entries than these. A read that did
-// not come to the end was one of so many.
+// stepsOf returns the steps of a witness that is about some entries. A read that returned as many
+// entries as it asked for says nothing about those after its last.
+func stepsOf(witness []history.Operation, omissions []anomaly.Omission, about []*entry) (steps []step) {
+	omitted := map[int]int{}
+	for _, gap := range omissions {
+		omitted[gap.Operation] += gap.Count
+	}
+	for i := range witness {
+		s := step{Operation: &witness[i], about: about}
+		if s.Kind == history.ReadLog {
+			if s.limit = s.Input.At(1); int64((s.Output.Len()+omitted[i])/2) >= s.limit {
+				s.limit = int64(s.Output.Len() / 2)
+			}
+		}
+		steps = append(steps, s)
+	}
+	return steps
+}
+
+// restricted is an operation whose output has no other entries than these.
 func restricted(o history.Operation, to []*entry) history.Operation {
 	if o.Kind != history.ReadLog {
 		return o
 	}
-	ended := int64(o.Output.Len()/2) < o.Input.At(1)
 	var shown []int64
 	for pair := range slices.Chunk(o.Output.Ints(), 2) {
 		if slices.ContainsFunc(to, func(e *entry) bool { return pair[0] == e.offset && pair[1] == e.value }) {
@@ -62,9 +77,6 @@ func restricted(o history.Operation, to []*entry) history.Operation {
 		}
 	}
 	o.Output = history.Ints(shown...)
-	if !ended {
-		o.Input = history.Ints(o.Input.At(0), int64(len(shown)/2))
-	}
 	return o
 }
 
@@ -75,6 +87,7 @@ type contents [2]bool
 type step struct {
 	*history.Operation
 	about []*entry
+	limit int64 // how many of those a read returns at most
 }
 
 // Interval implements court.Transition.
@@ -87,7 +100,7 @@ func (s step) Apply(held contents) (contents, bool) {
 	}
 	var want []int64
 	for i, e := range s.about {
-		if held[i] && e.offset >= s.Input.At(0) && int64(len(want)/2) < s.Input.At(1) {
+		if held[i] && e.offset >= s.Input.At(0) && int64(len(want)/2) < s.limit {
 			want = append(want, e.offset, e.value)
 		}
 	}

@@ -1,21 +1,19 @@
 package logs
 
 import (
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
 // Forms are what Porcupine may be asked about a witness, which is about two entries at most:
 // whether an order explains it, and whether entries that a read shows are neighbours.
-func Forms(witness []history.Operation) []model.Form {
+func Forms(witness []history.Operation, omissions []anomaly.Omission) []model.Form {
 	l, err := newLog("", model.Pointers(witness))
 	if err != nil || len(l.entries) > len(contents{}) {
 		return nil
 	}
-	var steps []step
-	for i := range witness {
-		steps = append(steps, step{&witness[i], l.entries})
-	}
+	steps := stepsOf(witness, omissions, l.entries)
 	forms := []model.Form{model.FormOf[contents](steps, func(s step) (*history.Operation, string) {
 		return s.Operation, model.Words(s.Operation)
 	})}

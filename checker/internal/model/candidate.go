@@ -19,8 +19,9 @@ type Candidate struct {
 	Key     string
 	// Told are the operations that the sentence is about, in roles that the model
 	// gives them; nil where there is none. The first is the one at fault.
-	Told    []*history.Operation
-	Witness []history.Operation // ordered by invocation
+	Told      []*history.Operation
+	Witness   []history.Operation // ordered by invocation
+	Omissions []anomaly.Omission  // see Abridge
 	// Elements are those that matter of a set, or a log.
 	Elements []int64
 	Edges    []anomaly.Edge // of transactions
@@ -40,7 +41,7 @@ type Candidate struct {
 func (c Candidate) Violation(run *history.Run) anomaly.Violation {
 	teller := sentence.Teller{Run: run, Key: c.Key, Elements: c.Elements}
 	return anomaly.Violation{
-		Anomaly: c.Anomaly, Key: c.Key, Witness: c.Witness, Elements: c.Elements, Edges: c.Edges,
+		Anomaly: c.Anomaly, Key: c.Key, Witness: c.Witness, Omissions: c.Omissions, Elements: c.Elements, Edges: c.Edges,
 		Sentence: c.Text(teller) + sentence.Faults(run, c.During, c.Nodes...) + ".",
 	}
 }
@@ -174,13 +175,15 @@ func Returns(o *history.Operation) time.Duration {
 // Evident collects violations whose witnesses contradict a model's definition directly, so that
 // there is no order to search for. It keeps the first PerKey of each anomaly.
 type Evident struct {
-	Key   string
-	found []Candidate
-	shown map[anomaly.Name]int
+	Key      string
+	found    []Candidate
+	shown    map[anomaly.Name]int
+	recorded map[*history.Operation]*history.Operation // see Abridged
 }
 
 // Add notes a violation. The first of the operations is the one at fault; others may be nil.
 func (e *Evident) Add(name anomaly.Name, elements []int64, text func(sentence.Teller) string, operations ...*history.Operation) {
+	defer clear(e.recorded)
 	if e.shown == nil {
 		e.shown = map[anomaly.Name]int{}
 	}
@@ -193,11 +196,10 @@ func (e *Evident) Add(name anomaly.Name, elements []int64, text func(sentence.Te
 			told = append(told, o)
 		}
 	}
-	witness := Witness(told)
-	e.found = append(e.found, Candidate{
-		Anomaly: name, Key: e.Key, Told: told, Witness: witness, Elements: elements, Text: text,
-		During: sentence.SpanOf(told...), First: anomaly.Violation{Witness: witness}.At(),
-	})
+	c := Candidate{Anomaly: name, Key: e.Key, Told: told, Elements: elements, Text: text, During: sentence.SpanOf(told...)}
+	c.WitnessTold(e.recorded)
+	c.First = anomaly.Violation{Witness: c.Witness}.At()
+	e.found = append(e.found, c)
 }
 
 // Confirmed returns the violations that were kept.

@@ -482,23 +482,21 @@ func (c candidate) witnessed(key string) model.Candidate {
 		made.Nodes = sentence.Nodes(c.told...)
 	}
 	var steps []*step
-	for _, o := range c.told {
-		if o == nil {
-			continue
-		}
+	told := slices.DeleteFunc(slices.Clone(c.told), func(o *history.Operation) bool { return o == nil })
+	slices.SortStableFunc(told, func(a, b *history.Operation) int { return cmp.Compare(a.Invoke, b.Invoke) })
+	for _, o := range told {
 		part := *o
-		part.Output = history.Value{}
+		if o.Kind == history.ReadAll {
+			part.Output = only(o.Output, c.elements)
+		}
 		s := &step{call: o.Invoke, ret: model.Returns(o), adds: o.Kind == history.Add}
 		for i, number := range c.elements {
 			if o.Kind == history.Add && o.Input.At(0) == number || o.Kind == history.ReadAll && slices.Contains(o.Output.Ints(), number) {
 				s.has[i] = true
-				if o.Kind == history.ReadAll {
-					part.Output = history.Ints(append(part.Output.Ints(), number)...)
-				}
 			}
 		}
 		steps = append(steps, s)
-		made.Witness = append(made.Witness, part)
+		made.Abridge(o, part)
 	}
 	return model.ByWitness[contents](made, func([]history.Operation) []*step { return steps })
 }

@@ -54,9 +54,11 @@ func (h *observation) candidate(key string, f finding) model.Candidate {
 		c.Told = append(c.Told, h.operations[t])
 	}
 	c.During = sentence.SpanOf(c.Told...)
-	c.Witness = h.witness(f)
-	c = model.ByWitness[situation](c, func(operations []history.Operation) []*retold { return retell(operations, f.scope) })
 	members := h.members(f)
+	for i, shown := range h.witness(f) {
+		c.Abridge(h.operations[members[i]], shown)
+	}
+	c = model.ByWitness[situation](c, func(operations []history.Operation) []*retold { return retell(operations, f.scope) })
 	place := func(t int32) int {
 		i, _ := slices.BinarySearch(members, t)
 		return i

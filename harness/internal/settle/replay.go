@@ -53,6 +53,7 @@ func OneRound(run *history.Run, violations []anomaly.Violation) (*history.Run, [
 			}
 			if k := slices.IndexFunc(run.History.Operations, same); k >= 0 {
 				witness[j] = run.History.Operations[k]
+				violations[i].Omissions = slices.DeleteFunc(slices.Clone(violations[i].Omissions), func(gap anomaly.Omission) bool { return gap.Operation == j })
 			}
 		}
 		violations[i].Witness, violations[i].Time = move(witness), moved(violations[i].Time)

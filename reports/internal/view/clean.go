@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/initial"
 	"github.com/rashomon-io/rashomon/internal/oneline"
 )
 
@@ -56,7 +57,7 @@ func (e Cleaned) Violations(limit int) (foremost []told, all int) {
 	unclean := e.Unclean.Result.Foremost(e.Unclean.Run.Manifest.Claim)
 	for _, v := range unclean[:min(len(unclean), limit)] {
 		shown := v
-		if shown.Witness = lastOf(v.Witness); len(shown.Witness) < len(v.Witness) {
+		if shown.Witness = lastOf(marked(v)); len(shown.Witness) < len(v.Witness) {
 			shown.Edges = nil
 		}
 		foremost = append(foremost, told{CleanAll(shown), shown, len(v.Witness) - len(shown.Witness), e.Unclean.Run.History.Operations})
@@ -87,10 +88,17 @@ type told struct {
 
 // More says what of the witness is not shown; empty if all is.
 func (t told) More() string {
-	if t.omitted == 0 {
-		return ""
+	var notes []string
+	if t.omitted > 0 {
+		notes = append(notes, fmt.Sprintf("The witness has %s, not shown here; see result.json.", Counted(t.omitted, "earlier operation")))
 	}
-	return fmt.Sprintf("The witness has %s, not shown here; see result.json.", Counted(t.omitted, "earlier operation"))
+	if len(t.Omissions) > 0 && !slices.ContainsFunc(t.Witness, func(o history.Operation) bool { return o.Kind == history.ReadAll }) {
+		notes = append(notes, ellipsis+" marks what is left out because the violation does not depend on it.")
+	}
+	if i := slices.IndexFunc(t.Witness, func(o history.Operation) bool { return o.Kind == history.Write && o.Complete == 0 }); i >= 0 && len(initial.Writes(history.History{Operations: t.operations})) > 0 {
+		notes = append(notes, fmt.Sprintf("The write of p%d stands for the initial value; no client made it.", t.Witness[i].Process))
+	}
+	return strings.Join(notes, " ")
 }
 
 // neighbours are the operations around it, and how many there were.

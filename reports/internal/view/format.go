@@ -126,13 +126,13 @@ func transaction(o history.Operation) string {
 	if !told {
 		value = o.Input
 	}
-	var steps [][3]json.RawMessage
+	var steps []json.RawMessage
 	if value.Decode(&steps) != nil {
 		return string(o.Kind) + "(" + elements(value) + ")"
 	}
 	const limit = 300 // bytes, after which no other one begins
 	var b strings.Builder
-	for i, step := range steps {
+	for i, raw := range steps {
 		if b.Len() >= limit {
 			fmt.Fprintf(&b, ", … %s more", Count(len(steps)-i))
 			break
@@ -140,7 +140,15 @@ func transaction(o history.Operation) string {
 		if i > 0 {
 			b.WriteString(", ")
 		}
-		does, key, with := Clean(strings.Trim(string(step[0]), `"`), 40), Clean(strings.Trim(string(step[1]), `"`), 40), Clean(string(step[2]), 40)
+		var step [3]json.RawMessage
+		if unquoted(string(raw)) == ellipsis {
+			b.WriteString(ellipsis)
+			continue
+		}
+		if json.Unmarshal(raw, &step) != nil {
+			return string(o.Kind) + "(" + elements(value) + ")"
+		}
+		does, key, with := Clean(strings.Trim(string(step[0]), `"`), 40), Clean(strings.Trim(string(step[1]), `"`), 40), Clean(unquoted(string(step[2])), 40)
 		switch {
 		case does != "r":
 			b.WriteString(does + "(" + key + ", " + with + ")")
@@ -175,6 +183,8 @@ func answer(o history.Operation, about []int64) (text string) {
 		}
 	case o.Kind == history.ReadAll && o.Outcome == history.OK:
 		text += " = {" + elements(o.Output) + "}"
+	case (o.Kind == history.ReadLog || o.Kind == history.Decisions) && !o.Output.IsInts():
+		text += " = " + markedIntegers(o.Output)
 	case !o.Output.IsNone() && o.Outcome == history.Fail:
 		text += " saw " + elements(o.Output)
 	case !o.Output.IsNone():
