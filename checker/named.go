@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/queues"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/checker/internal/sets"
 	"github.com/rashomon-io/rashomon/checker/internal/topics"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
@@ -95,6 +96,7 @@ var EventualSet = Model{
 		answer, set := eventual.Sets(ctx, run, options.Budget.court())
 		result.take(answer)
 		result.Set = set
+		result.Warnings = append(result.Warnings, sets.Repeats(run)...)
 	},
 }
 
@@ -128,9 +130,10 @@ var EventualCounter = Model{
 //   - offset reused: one offset has two messages.
 //   - offset went back: a producer's later message has a smaller offset.
 //   - poll skipped, poll went back: a consumer's next message is not the next in the log. Its
-//     position is forgotten at an assign without the key, a subscribe, a reconnect and an
-//     unsuccessful poll, and between any two batches while it is subscribed. After any other
-//     assign, it may also return to the first message.
+//     position is forgotten at an assign without the key, a subscribe, a reconnect, a rebalance
+//     of the key, a poll with unknown outcome and a failed one that returned messages, and
+//     between operations while it is subscribed. If any client subscribes, a consumer may also
+//     return to the first message after an assign.
 //
 // The verdict is Unknown if other acknowledged messages are never polled, or if a poll with
 // unknown outcome may have consumed the missing ones.

@@ -49,6 +49,7 @@ or --forbid is given. A truncated history is checked as far as it goes.`,
   NAME check history.edn --model set
   NAME check history.edn --independent no                   # values are not [key value] tuples
   NAME check history.edn --initial 0                        # registers or accounts start at 0
+  NAME check history.jsonl --field key=path --field time=ts # fields with other names
   NAME check history.edn --initial '{0 100, 1 0}'           # the initial balance of each account
   NAME check history.edn --total 100 --negative-balances    # only the sum is known; allow overdrafts
   NAME check history.edn --model total-queue                # an unordered queue
@@ -131,6 +132,9 @@ func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jeps
 	if loaded.Format == load.Plume {
 		fmt.Fprintf(command.OutOrStdout(), "%s: %s in Plume's format, which has no real-time order\nwhere pN is session N, pN.K is its Kth committed transaction, and nothing is the initial value 0\n\n",
 			reports.Clean(name, 1000), reports.Counted(len(run.History.Operations), "transaction"))
+	}
+	if made != nil && foreign.Initial == "" && result.Verdict == checker.Invalid {
+		made.Notes = append(made.Notes, suggestInitial(made)...)
 	}
 	err = tellChecked(command.OutOrStdout(), name, run, made, result, !claim.given())
 	run.History = history.History{} // which may be large
@@ -226,11 +230,34 @@ var engines = []string{string(checker.Zones), string(checker.Search), string(che
 // foreignFlags are those that only histories from elsewhere need.
 func foreignFlags(command *cobra.Command, foreign *jepsen.Options) {
 	command.Flags().StringVar((*string)(&foreign.Independent), "independent", string(jepsen.Auto), "whether values are [key value] tuples; the `mode` is yes, no, or auto to detect it")
-	command.Flags().StringVar(&foreign.Initial, "initial", "", "initial EDN `value` of every register, transaction key or bank account, or a map from keys or accounts to values (default: nil; a bank needs this or --total)")
-	group(command.Flags(), jepsenFlags, "independent", "initial")
+	command.Flags().StringVar(&foreign.Initial, "initial", "", "initial EDN `value` of every register, counter, transaction key or bank account, or a map from keys or accounts to values (default: nil; a bank needs this or --total)")
+	command.Flags().Var(commaList{&foreign.Fields}, "field", "read a field of the history as process, type, f, value, key, time, index, node or error, or ignore it, as in key=register or ignore=shard; the `mapping` may be repeated")
+	command.Flags().StringVar(&foreign.Arguments, "arguments", "", "`event` that holds an update's argument if the two disagree: invocation or completion (default: refuse such a history)")
+	group(command.Flags(), jepsenFlags, "independent", "initial", "field", "arguments")
+}
+
+// A commaList is a flag that joins its values with commas.
+type commaList struct{ joined *string }
+
+func (l commaList) String() string { return *l.joined }
+
+func (l commaList) Type() string { return "stringArray" }
+
+func (l commaList) Set(value string) error {
+	if value == "" {
+		return errors.New("must not be empty")
+	}
+	*l.joined = strings.TrimPrefix(*l.joined+","+value, ",")
+	return nil
 }
 
 func checkForeign(foreign jepsen.Options) error {
+	if !slices.Contains([]string{"", "invocation", "completion"}, foreign.Arguments) {
+		return badFlag("arguments", strconv.Quote(foreign.Arguments), "must be invocation or completion")
+	}
+	if _, err := jepsen.Read(strings.NewReader(""), jepsen.Options{Fields: foreign.Fields}); !errors.Is(err, jepsen.ErrNoOperations) {
+		return fmt.Errorf("--field: %w", err) // Read checks its options first.
+	}
 	switch foreign.Independent {
 	case jepsen.Auto, jepsen.Yes, jepsen.No:
 		return nil

@@ -11,6 +11,7 @@ const Delete Kind = "delete"
 
 // The operations of Kafka-style logs. They have no Key, because one call may involve several. A
 // message is [key, offset, value]: a string or an integer, an integer or null, and an integer.
+// In a batch, [key, null, null] means that the key was rebalanced during the operation.
 // An unsuccessful operation may have the part of its Output that the client had received.
 const (
 	Send      Kind = "send"      // Input a list of messages without offsets; Output the same with offsets

@@ -28,7 +28,7 @@ type record struct {
 // A step is two records that one client sent, or polled, one directly after the other.
 type step struct {
 	from, to   record
-	reassigned bool // in between, so the consumer may have returned to the beginning
+	reassigned bool // in between, in a consumer group, so it may have returned to the beginning
 }
 
 // A partition is the history of one key.
@@ -39,10 +39,11 @@ type partition struct {
 
 // A client is what one process has done so far.
 type client struct {
-	// subscribed means that the system may move the consumer between any two polls.
+	// subscribed means that the system may move the consumer between any two operations.
 	subscribed bool
 	polled     map[string]record  // the last of each key
 	assigned   *history.Operation // the last assign
+	grouped    bool               // some client subscribes, so there is a consumer group
 }
 
 // A split is a history by key.
@@ -95,7 +96,7 @@ func (s *split) read(ctx context.Context, run *history.Run) error {
 	for _, o := range operations {
 		c := clients[o.Process]
 		if c == nil {
-			c = &client{subscribed: subscribes, polled: map[string]record{}}
+			c = &client{subscribed: subscribes, grouped: subscribes, polled: map[string]record{}}
 			clients[o.Process] = c
 		}
 		var err error
@@ -108,7 +109,7 @@ func (s *split) read(ctx context.Context, run *history.Run) error {
 			err = s.sendPoll(c, o)
 		case o.Kind == history.Assign && o.Outcome == history.OK && !c.subscribed:
 			err = c.assign(o)
-		case o.Kind == history.Describe:
+		case o.Kind == history.Describe, o.Kind == history.Assign && o.Outcome == history.Fail:
 		case o.Kind == history.Reconnect || o.Outcome != history.OK:
 			clear(c.polled)
 			c.subscribed = c.subscribed || o.Kind == history.Subscribe
@@ -205,9 +206,6 @@ func (s *split) send(o *history.Operation, output history.Value) error {
 // poll also takes the messages of unsuccessful operations, because a consumer must return the
 // log's contents even if its transaction aborts later.
 func (s *split) poll(c *client, o *history.Operation, output history.Value) error {
-	if o.Outcome != history.OK {
-		defer clear(c.polled) // the consumer may have advanced, or have been rewound
-	}
 	if o.Outcome == history.Info && s.unsure == nil {
 		s.unsure = o
 	}
@@ -215,11 +213,20 @@ func (s *split) poll(c *client, o *history.Operation, output history.Value) erro
 	if !output.IsNone() && output.Decode(&batches) != nil {
 		return fmt.Errorf("has output %.60s; want a list of batches of [key, offset, value]", output)
 	}
+	if o.Outcome == history.Info || o.Outcome == history.Fail && len(batches) > 0 {
+		defer clear(c.polled) // the consumer may have advanced, or have been rewound
+	}
+	if c.subscribed {
+		clear(c.polled)
+	}
+	rebalanced := map[string]bool{}
 	for _, batch := range batches {
-		if c.subscribed {
-			clear(c.polled)
-		}
 		for _, m := range batch {
+			if string(m[1]) == "null" && string(m[2]) == "null" {
+				rebalanced[keyOf(m[0])] = true
+				delete(c.polled, keyOf(m[0]))
+				continue
+			}
 			key, r, err := m.parse(o)
 			if err != nil || !r.placed {
 				return cmp.Or(err, fmt.Errorf("returned the message %.60s without an offset", m))
@@ -227,8 +234,8 @@ func (s *split) poll(c *client, o *history.Operation, output history.Value) erro
 			r.polled = true
 			p := s.of(key)
 			p.polled = append(p.polled, r)
-			if before, ok := c.polled[key]; ok {
-				p.pollSteps = append(p.pollSteps, step{before, r, c.assigned != nil && history.ByInvocation(before.by, c.assigned) < 0})
+			if before, ok := c.polled[key]; ok && !rebalanced[key] {
+				p.pollSteps = append(p.pollSteps, step{before, r, c.grouped && c.assigned != nil && history.ByInvocation(before.by, c.assigned) < 0})
 			}
 			c.polled[key] = r
 		}

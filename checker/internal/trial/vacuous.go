@@ -8,6 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/initial"
 )
 
 // Fewer operations than enough, or a smaller share of them than enoughShare,
@@ -31,7 +32,7 @@ func Vacuous(run *history.Run, s statistics.Statistics) string {
 	case s.OK == 0:
 		return fmt.Sprintf("None of %d operations succeeded. Check the client errors.", s.Operations)
 	case !run.IsTrial():
-		return ""
+		return oneSided(run)
 	case run.Manifest.Replayed: // clients did as little as they should
 	case s.OK < enough:
 		return fmt.Sprintf("Only %d of %d operations succeeded; a meaningful trial needs at least %d. Run longer, or check the client errors.", s.OK, s.Operations, enough)
@@ -45,6 +46,40 @@ func Vacuous(run *history.Run, s statistics.Statistics) string {
 	}
 	if wanted != "" && wanted != "none" && !landed {
 		return fmt.Sprintf("No fault was injected, although the nemesis is %q. Check for skipped faults, or run longer.", wanted)
+	}
+	return ""
+}
+
+// oneSided says why a history proves nothing if it has updates and none succeeded, or reads and
+// none succeeded.
+func oneSided(run *history.Run) string {
+	var updates, reads int
+	var updated, read bool
+	hasInitial := len(initial.Writes(run.History)) > 0
+	for o := range run.History.Each() {
+		if hasInitial && o.Invoke == 0 { // no client made this write
+			continue
+		}
+		meaning := run.Manifest.Kinds.OfOperation(o)
+		if meaning.Updates {
+			updates++
+		}
+		if meaning.Reads {
+			reads++
+		}
+		if o.Outcome == history.OK {
+			unclear := meaning == history.Meaning{}
+			updated, read = updated || unclear || meaning.Updates, read || unclear || meaning.Reads
+		}
+		if updated && read {
+			return ""
+		}
+	}
+	switch {
+	case updates > 0 && !updated:
+		return fmt.Sprintf("No update succeeded (%d failed or timed out), so there was nothing to lose. Check the client errors.", updates)
+	case reads > 0 && !read:
+		return fmt.Sprintf("No read succeeded (%d failed or timed out), so nothing was observed. Check the client errors.", reads)
 	}
 	return ""
 }

@@ -144,20 +144,41 @@ func (a accounts) transfer(_ *numbers, d datum) (history.Value, error) {
 	return history.Ints(value...), nil
 }
 
-// read is a balance for each account, history.NoBalance where none was shown.
+// read is a balance for each account. As in Jepsen, a read with the right total may omit accounts,
+// which then hold 0. Any other missing balance is history.NoBalance.
 func (a accounts) read(_ *numbers, d datum) (history.Value, error) {
 	if d = d.untagged(); d.kind != mapping && d.kind != vector && d.kind != list && d.kind > null {
 		return history.Value{}, fmt.Errorf("has :value %.40s; want account balances", d)
 	}
 	value := slices.Repeat([]int64{history.NoBalance}, len(a.numbers))
+	sum, sound := int64(0), true
 	for account, balance := range shown(d) {
-		switch {
+		switch sum += balance.number; {
 		case balance.kind == null || account.kind <= null:
+			sound = false
 		case balance.kind != integer:
 			return history.Value{}, fmt.Errorf("has balance %.40s; want an integer", balance)
 		default:
 			value[a.numbers[account.String()]] = balance.number
 		}
 	}
+	if sound && a.known != nil && sum == a.total() {
+		for i := range value {
+			if value[i] == history.NoBalance && (a.known.Balances == nil || a.known.Balances[i] != history.NoBalance) {
+				value[i] = 0
+			}
+		}
+	}
 	return history.Ints(value...), nil
+}
+
+// total is the sum that every read must show.
+func (a accounts) total() int64 {
+	sum := a.known.Total
+	for _, balance := range a.known.Balances {
+		if balance != history.NoBalance {
+			sum += balance
+		}
+	}
+	return sum
 }

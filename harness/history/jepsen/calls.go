@@ -19,6 +19,7 @@ type call struct {
 	input, output    datum // what it took and returned
 	invoked          datum // :value of the invocation
 	saw              datum
+	rebalances       datum // :rebalance-log of the completion
 	invoke, complete time.Duration
 	outcome          history.Outcome
 	failure          string
@@ -43,6 +44,8 @@ type calls struct {
 	samples     []int32 // a record of each shape
 	largest     int64   // integer in any value
 	nextProcess int     // the first number that no process has
+	extras      []*extra
+	isLog       bool // the file is a text log, which has no named fields
 	memory      memory
 }
 
@@ -66,7 +69,7 @@ func (d *callReader) read(c *call, r *record) error {
 	d.fields(out, r.completion)
 	*c = call{
 		line: r.line, completed: r.completed, process: r.process, f: r.f, invoke: r.invoke, complete: r.complete, outcome: r.outcome,
-		key: in[keyField], input: in[valueField], output: out[valueField], saw: out[sawField], failure: reason(r, out),
+		key: in[keyField], input: in[valueField], output: out[valueField], saw: out[sawField], rebalances: out[rebalanceField], failure: reason(r, out),
 	}
 	if r.uninvoked {
 		in, c.input = out, withoutReads(c.output)

@@ -20,7 +20,8 @@ type format struct {
 	// cut returns a position after which an event probably begins. A wrong guess only costs time.
 	cut func(text []byte) int
 	// parse fills a batch from its text, which it assumes to begin between two events.
-	parse func(*batch)
+	parse   func(*batch)
+	mapping fieldMap
 }
 
 // A batch is a chunk of the file and the events in it. Its line numbers count from 1.
@@ -36,6 +37,8 @@ type batch struct {
 	lines   int    // line breaks in those bytes
 	err     error  // found after the entries
 
+	mapping fieldMap
+	mapped  map[string]bool   // the fields of the mapping that were found
 	words   map[string]string // interned names of functions, fields and processes
 	decoder decoder
 }
@@ -43,6 +46,10 @@ type batch struct {
 func (b *batch) run(f format) {
 	b.scanner = scanner{in: b.text, line: 1, more: !b.last, out: b.out[:0]}
 	b.entries, b.used, b.lines, b.err = b.entries[:0], 0, 0, nil
+	if b.mapping = f.mapping; b.mapped == nil {
+		b.mapped = map[string]bool{}
+	}
+	clear(b.mapped)
 	f.parse(b)
 	b.encoded = string(b.out)
 	var values fields

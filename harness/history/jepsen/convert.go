@@ -28,7 +28,7 @@ func (made *Import) convert(all *calls, o Options) error {
 	if made.Independent, err = isIndependent(samples, o.Independent); err != nil {
 		return err
 	}
-	c := conversion{calls: all, independent: made.Independent}
+	c := conversion{calls: all, independent: made.Independent, arguments: o.Arguments}
 	if err := c.prepareAll(samples); err != nil {
 		return err
 	}
@@ -42,6 +42,13 @@ func (made *Import) convert(all *calls, o Options) error {
 		return err
 	}
 	made.Model, c.functions = m.name, m.functions
+	keyed := slices.ContainsFunc(samples, func(c call) bool { return c.key.kind > null })
+	if err := c.refuseHiddenKey(all.extras, m.name, keyed); err != nil {
+		return err
+	}
+	if err := made.adapt(&c, samples, &o); err != nil {
+		return err
+	}
 	initial, err := initially(samples, m, o.Initial)
 	if err != nil {
 		return err
@@ -70,10 +77,6 @@ func (made *Import) convert(all *calls, o Options) error {
 	if err != nil {
 		return err
 	}
-	if i := slices.IndexFunc(samples, lacksPollResult); i >= 0 {
-		made.MissingPolls = true
-		made.note(fmt.Sprintf("Successful polls without a result, as on line %d, count as empty. If Maelstrom wrote this file, check its directory or history.txt instead.", samples[i].completed))
-	}
 	final, note := all.finalPhase()
 	if made.note(note); final != history.Never && initial.kind != absent {
 		final++ // see initialized
@@ -86,6 +89,32 @@ func (made *Import) convert(all *calls, o Options) error {
 	}
 	if made.History.Operations, err = c.operations(m.name == "transactions"); err == nil && initial.kind != absent {
 		made.History.Operations, err = c.initialized(made.History.Operations, initial)
+	}
+	return err
+}
+
+// adapt fits the functions of counters, locks and Kafka-style logs to the history. It clears
+// o.Initial if it has applied it, and notes what the conversion changes or lacks.
+func (made *Import) adapt(c *conversion, samples []call, o *Options) (err error) {
+	switch {
+	case isCounter(made.Model) && o.Initial != "":
+		err, o.Initial = made.openCounter(c, o.Initial), ""
+	case c.functions["acquire"].kind != "":
+		err = made.chooseTokens(c)
+	}
+	if i := slices.IndexFunc(samples, lacksPollResult); i >= 0 {
+		made.MissingPolls = true
+		made.note(fmt.Sprintf("Successful polls without a result, as on line %d, count as empty. If Maelstrom wrote this file, check its directory or history.txt instead.", samples[i].completed))
+	}
+	has := func(f string) bool { return slices.ContainsFunc(samples, func(c call) bool { return c.f == f }) }
+	if has("drain") {
+		made.note("A :drain is shown as a dequeue of each element and one that finds the queue empty, each with a new process number.")
+	}
+	if has("append") && made.Model == "register" {
+		made.note("An :append is shown as the cas or write that has the same effect.")
+	}
+	if c.calls.isLog && has("subscribe") {
+		made.note("A text log omits :rebalance-log, so a rebalance during a transaction looks like a skip or a rewind; check history.edn if you have it.")
 	}
 	return err
 }
@@ -127,6 +156,7 @@ type conversion struct {
 	calls       *calls
 	decoded     []call // all calls, for the models that look at them together
 	independent bool
+	arguments   string // see Options
 	nilIsValue  bool
 	functions   map[string]function
 	numbers     numbers
@@ -149,7 +179,9 @@ func (c *conversion) prepare(call *call) error {
 	if (call.f == "txn" || call.f == "send" || call.f == "poll") && isKafka(call.input) {
 		call.f = kafkaFunction(call.input)
 	}
-	call.settle()
+	if err := call.settle(c.arguments); err != nil {
+		return err
+	}
 	if call.input.kind == absent && (call.f == "write" || call.f == "put") {
 		return at(call.line, fmt.Errorf("p%d's :%s has no :value; check the spelling of that field, or add :value nil if it wrote nil", call.process, call.f))
 	}
@@ -178,15 +210,6 @@ func (c *conversion) decodeAll() (err error) {
 // observing are the functions whose completion tells what they found; those of all
 // others repeat what they did.
 var observing = []string{"read", "get", "dequeue", "drain", "acquire", "release", "use", "generate", "txn", "send", "poll"}
-
-// settle takes what a call did from its completion, if that tells: an invocation
-// cannot know everything.
-func (c *call) settle() {
-	c.invoked = c.input
-	if c.outcome == history.OK && c.output.kind > null && !slices.Contains(observing, c.f) {
-		c.input = c.output
-	}
-}
 
 // errStop ends each early.
 var errStop = errors.New("stopped")
@@ -367,6 +390,9 @@ func (c *conversion) operation(to []history.Operation, call *call) ([]history.Op
 	case call.outcome == history.Fail:
 		o.Output, err = optional(&c.numbers, call.saw)
 	}
+	if err == nil && len(call.rebalances.items) > 0 {
+		o.Output, err = withRebalances(&o, call.rebalances)
+	}
 	if err != nil {
 		return nil, fault(call.completed, err)
 	}
@@ -380,7 +406,11 @@ func (c *conversion) drain(call *call) ([]history.Operation, error) {
 		return nil, errors.New("has an unknown outcome, so the elements it removed are unknown and the history cannot be checked")
 	}
 	if call.outcome == history.Fail {
-		return nil, nil
+		key, err := c.key(call.key)
+		return []history.Operation{{
+			Process: call.process, Node: c.intern(call.node), Kind: history.Dequeue, Key: key,
+			Invoke: call.invoke, Complete: call.complete, Outcome: history.Fail, Error: c.intern(call.failure),
+		}}, err
 	}
 	if call.output.kind == keyword && call.output.text == "exhausted" {
 		call.output = datum{} // its dequeues stand before it, each by itself

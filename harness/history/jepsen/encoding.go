@@ -98,6 +98,7 @@ const (
 	errorField
 	nodeField
 	familyField
+	rebalanceField
 	// The parser interprets the rest, and does not keep them encoded.
 	typeField
 	functionField

@@ -30,6 +30,8 @@ type pairing struct {
 	numbers   map[string]int // of those
 	shapes    map[uint64]bool
 	pending   int
+	mapped    map[string]bool // the fields of Options.Fields that were found
+	hasExtras bool            // some client's event has an unknown field
 
 	index     int64 // the last :index
 	unindexed bool  // some event has no :index, or not a greater one than the event before
@@ -51,12 +53,13 @@ type processState struct {
 }
 
 func newPairing(limit int64) *pairing {
-	return &pairing{calls: calls{memory: memory{limit: limit}}, processes: map[int]*processState{}, numbers: map[string]int{}, shapes: map[uint64]bool{}, index: -1}
+	return &pairing{calls: calls{memory: memory{limit: limit}}, processes: map[int]*processState{}, numbers: map[string]int{}, shapes: map[uint64]bool{}, mapped: map[string]bool{}, index: -1}
 }
 
 // take adds the entries of a batch.
 func (p *pairing) take(b *batch, linesBefore int) error {
 	p.largest = max(p.largest, b.largest)
+	maps.Copy(p.mapped, b.mapped)
 	for i := range b.entries {
 		e := &b.entries[i]
 		e.line += linesBefore
@@ -94,11 +97,11 @@ func (p *pairing) add(e *entry, encoded string) error {
 		p.torn = fmt.Sprintf("line %d has no line break and may be truncated (add one if it is complete)", e.line)
 		return nil
 	case e.role == noRole && !e.isTransaction():
-		return errors.New("the operation has no :process")
+		return errors.New("the operation has no :process" + e.mappingAdvice("process"))
 	case e.role == noRole && e.what == invocation && p.anonymousPending():
 		return errors.New("the operation has no :process, and another without one is pending, so their completions are ambiguous")
 	case e.f == "":
-		return errors.New("the operation has no :f")
+		return errors.New("the operation has no :f" + e.mappingAdvice("f"))
 	case p.records.len == math.MaxInt32 || len(p.faults) == math.MaxInt32:
 		return fmt.Errorf("the history has more than %d operations", math.MaxInt32)
 	}
@@ -109,13 +112,22 @@ func (p *pairing) add(e *entry, encoded string) error {
 		return nil
 	}
 	if !e.valued && e.unknown != "" && (e.what == success && needsValue(e.f) || e.what == invocation && e.f == "txn") {
-		return fmt.Errorf("the :%s has no :value, but a field :%s; rename that field, or add :value nil if there is no value", clip(e.f), clip(e.unknown))
+		return fmt.Errorf("the :%s has no :value, but a field :%s; rename that field or map it with --field value=FIELD, or add :value nil if there is no value", clip(e.f), clip(e.unknown))
 	}
+	p.hasExtras = p.hasExtras || e.unknown != ""
 	state := p.stateOf(e)
 	if e.what == invocation {
 		return p.invoke(e, state, encoded)
 	}
 	return p.complete(e, state, encoded)
+}
+
+// mappingAdvice completes an error about a missing field if the event has an unknown one.
+func (e *entry) mappingAdvice(meaning string) string {
+	if e.unknown == "" {
+		return ""
+	}
+	return "; if another field has that meaning, name it with --field " + meaning + "=FIELD"
 }
 
 func (e *entry) isTransaction() bool { return e.f == "txn" || e.shape == transactionShape }

@@ -16,7 +16,7 @@ func initially(calls []call, m model, asked string) (datum, error) {
 			return d, fmt.Errorf("invalid initial value %.40q: want a single EDN value", asked)
 		}
 		if !slices.Contains([]string{"register", "versioned-register", "transactions"}, m.name) {
-			return d, fmt.Errorf("invalid initial value %.40q: the %s model has none; only registers, banks and transactions do", asked, m.name)
+			return d, fmt.Errorf("invalid initial value %.40q: the %s model has none; only registers, counters, banks and transactions do", asked, m.name)
 		}
 		return d, nil
 	}

@@ -9,7 +9,8 @@
 //	{:index 4, :time 12003, :type :invoke, :process 0, :f :write, :value 3}
 //	{:index 5, :time 14710, :type :ok, :process 0, :f :write, :value 3}
 //
-// Fields that are not named here are skipped. A history without :time is ordered
+// Import.Notes lists the fields that were ignored. One that looks like a key or a time is an
+// error until Options.Fields gives its meaning. A history without :time is ordered
 // by its lines. The logs of Porcupine's key-value tests are of the same form,
 // with a :key and the functions :get, :put and :append.
 //
@@ -29,8 +30,8 @@
 // taken before an event gets its place in the history. Logs that were joined client by
 // client are ordered by :time, and other contradictions are refused unless :index confirms
 // the order of lines. A transaction needs no invocation. An operation without a
-// completion is info. What an acknowledged update did its completion tells, unless
-// that is nil; else the invocation does. A read of nil found nothing, and nil is an
+// completion is info. The completion of an update may fill in what its invocation left
+// nil; for other differences, see Options.Arguments. A read of nil found nothing, and nil is an
 // empty collection. Values that are no integers are numbered, see Import.Names; a
 // tagged value is another than the one behind the tag, and strings differ if their
 // bytes do. Strings that are appended to: see resolveAppends. A queue is one that
@@ -75,8 +76,17 @@ type Options struct {
 	// first, as EDN; or a map from the accounts of a bank to that, which lacks
 	// those that do not exist. Empty means nothing of registers; of banks, that it
 	// is not known. For read-write register transactions it is the value of every
-	// key, or a map from keys to values.
+	// key, or a map from keys to values. For counters it is an integer.
 	Initial string
+	// Fields gives meanings to the fields of a history, as comma-separated pairs such as
+	// "key=register,time=timestamp,ignore=shard". The meanings are process, type, f, value, key,
+	// time, index, node, error and ignore. In a text log, the only such field is "column5", which
+	// follows the value after a tab. It is an error to map a field that no operation has.
+	Fields string
+	// Arguments says which event holds the argument of an update whose two events disagree:
+	// "invocation" or "completion". If it is empty, such an update is an error. For locks,
+	// "completion" means that acquires return fencing tokens and "invocation" that they do not.
+	Arguments string
 	// Total is what all accounts of a bank hold together, an integer, where nobody
 	// knows what each holds. Empty means that it is not known.
 	Total string
@@ -202,6 +212,13 @@ var ErrNoOperations = errors.New("contains no client operations")
 func Read(r io.Reader, o Options) (Import, error) { return read(r, o, chunkSize) }
 
 func read(r io.Reader, o Options, chunkSize int) (Import, error) {
+	mapping, err := parseFieldMap(o.Fields)
+	if err != nil {
+		return Import{}, err
+	}
+	if o.Arguments != "" && o.Arguments != fromInvocation && o.Arguments != fromCompletion {
+		return Import{}, fmt.Errorf("invalid value %.40q for arguments: want invocation or completion", o.Arguments)
+	}
 	in := bufio.NewReaderSize(r, 64<<10)
 	begin, err := in.Peek(64 << 10)
 	if err != nil && err != io.EOF {
@@ -214,13 +231,14 @@ func read(r io.Reader, o Options, chunkSize int) (Import, error) {
 		_, _ = in.Discard(len(byteOrderMark)) // which are there
 		begin = begin[len(byteOrderMark):]
 	}
-	syntax := logFormat
-	if objects.Match(begin) || isEDN(begin) {
+	syntax, isLog := logFormat, !objects.Match(begin) && !isEDN(begin)
+	if !isLog {
 		syntax = mapFormat(objects.Match(begin))
 	} else if !bytes.Contains(begin, []byte("\n")) && bytes.Count(begin, []byte("\r")) > 1 && hasOperation(begin) {
 		return Import{}, errors.New("its lines end with a carriage return alone; convert them to LF or CRLF")
 	}
 	p := newPairing(o.MemoryLimit)
+	syntax.mapping, p.isLog = mapping, isLog
 	if err := readChunks(in, syntax, chunkSize, p.take); err != nil {
 		return Import{}, err
 	}
@@ -235,14 +253,34 @@ func read(r io.Reader, o Options, chunkSize int) (Import, error) {
 		p.torn = fmt.Sprintf("%s; read the %d operations before that point", p.torn, p.records.len)
 	}
 	made := Import{Names: map[int64]string{}, Notes: p.finish(), History: history.History{Torn: p.torn}}
-	byTime, note, err := p.chooseOrder()
-	if err != nil {
+	if err := mapping.checkUsed(p.mapped); err != nil {
 		return Import{}, err
 	}
-	made.note(note)
-	made.Events, made.History.Untimed = p.schedule(byTime)
+	if err := made.order(p); err != nil {
+		return Import{}, err
+	}
 	err = made.convert(&p.calls, o)
 	return made, err
+}
+
+// order accounts for unknown fields, and gives the calls and faults their times.
+func (made *Import) order(p *pairing) (err error) {
+	if p.hasExtras {
+		if p.extras, err = p.surveyExtras(); err != nil {
+			return err
+		}
+	}
+	if err := p.refuseHiddenTime(p.extras); err != nil {
+		return err
+	}
+	byTime, note, err := p.chooseOrder()
+	if err != nil {
+		return err
+	}
+	made.note(ignoredNote(p.extras))
+	made.note(note)
+	made.Events, made.History.Untimed = p.schedule(byTime)
+	return nil
 }
 
 func (made *Import) note(sentence string) {

@@ -143,6 +143,72 @@ func partialOutput(n *numbers, f function, c *call) (history.Value, error) {
 	return f.output(n, c.output)
 }
 
+// withRebalances returns the output of an operation with a first batch that has [key, null, null]
+// for each key in its :rebalance-log. See history.Poll.
+func withRebalances(o *history.Operation, log datum) (history.Value, error) {
+	if o.Output.IsNone() || o.Kind != history.Poll && o.Kind != history.SendPoll {
+		return o.Output, nil
+	}
+	var marks []any
+	for _, event := range log.untagged().items {
+		for _, item := range event.untagged().field("keys").untagged().items {
+			key, err := transactionKey(item)
+			if err != nil {
+				return o.Output, err
+			}
+			marks = append(marks, []any{key, nil, nil})
+		}
+	}
+	if len(marks) == 0 {
+		return o.Output, nil
+	}
+	var batches []history.Value
+	if o.Kind == history.Poll {
+		err := o.Output.Decode(&batches)
+		return history.JSON(slices.Insert(batches, 0, history.JSON(marks))), err
+	}
+	var parts struct {
+		Sent   history.Value
+		Polled []history.Value
+	}
+	err := o.Output.Decode(&parts)
+	return history.JSON(map[string]any{"sent": parts.Sent, "polled": slices.Insert(parts.Polled, 0, history.JSON(marks))}), err
+}
+
+// rebalanceLog is the :rebalance-log that Write gives to a completion, or the zero datum.
+func rebalanceLog(o *history.Operation) datum {
+	if o.Kind != history.Poll && o.Kind != history.SendPoll || o.Output.IsNone() {
+		return datum{}
+	}
+	batches, keys := jsonDatum(o.Output), datum{kind: vector}
+	if o.Kind == history.SendPoll {
+		batches = batches.field("polled")
+	}
+	for _, batch := range batches.items {
+		for _, m := range batch.items {
+			if isRebalance(m) {
+				keys.items = append(keys.items, keyDatum(m.items[0]))
+			}
+		}
+	}
+	if len(keys.items) == 0 {
+		return datum{}
+	}
+	return datum{kind: vector, items: []datum{{kind: mapping, items: []datum{{kind: keyword, text: "keys"}, keys}}}}
+}
+
+func isRebalance(message datum) bool {
+	return len(message.items) == 3 && message.items[1].kind <= null && message.items[2].kind <= null
+}
+
+// keyDatum is what transactionKey reads.
+func keyDatum(d datum) datum {
+	if d.kind == text && looksLikeEDN(d.text) {
+		d.kind = literal
+	}
+	return d
+}
+
 func lacksPollResult(c call) bool {
 	return c.outcome == history.OK && slices.ContainsFunc(c.output.untagged().items, func(step datum) bool {
 		return microName(step) == "poll" && len(step.untagged().items) == 1
@@ -196,14 +262,9 @@ func carriesMessages(o *history.Operation) bool {
 // Kafka-style operation.
 func kafkaDatums(o *history.Operation) (input, output datum) {
 	of := func(items ...datum) datum { return datum{kind: vector, items: items} }
-	key := func(d datum) datum {
-		if d.kind == text && looksLikeEDN(d.text) {
-			d.kind = literal
-		}
-		return d
-	}
+	key := keyDatum
 	messages := func(d datum) []datum {
-		return slices.DeleteFunc(d.items, func(m datum) bool { return len(m.items) != 3 })
+		return slices.DeleteFunc(d.items, func(m datum) bool { return len(m.items) != 3 || isRebalance(m) })
 	}
 	input, output = of(), of()
 	switch name := (datum{kind: keyword, text: string(o.Kind)}); o.Kind {
@@ -232,7 +293,9 @@ func kafkaDatums(o *history.Operation) (input, output datum) {
 				}
 				byKey.items[at[k]].items = append(byKey.items[at[k]].items, of(m.items[1:]...))
 			}
-			output.items = append(output.items, of(name, byKey))
+			if len(byKey.items) > 0 || len(batch.items) == 0 {
+				output.items = append(output.items, of(name, byKey))
+			}
 		}
 		if len(output.items) == 0 {
 			output = of(of(name, datum{kind: mapping}))

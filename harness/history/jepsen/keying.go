@@ -16,10 +16,20 @@ func isIndependent(calls []call, asked Independent) (bool, error) {
 	default:
 		return false, fmt.Errorf("invalid value %.40q for independent: want auto, yes or no", asked)
 	}
+	if slices.ContainsFunc(calls, func(c call) bool { return c.f == "txn" && c.key.kind == absent && isKeyedTransaction(c.input) }) {
+		return true, nil
+	}
 	if slices.ContainsFunc(calls, func(c call) bool { return c.f == "txn" || isTransaction(c.input) || isKafka(c.input) }) {
 		return false, nil
 	}
 	return looksIndependent(calls)
+}
+
+// isKeyedTransaction reports whether a value is [key micro-operations].
+func isKeyedTransaction(d datum) bool {
+	key, value, ok := tuple(d)
+	empty := value.kind == vector && len(value.items) == 0 && key.kind < vector
+	return ok && key.kind > null && !isTransaction(d) && (empty || isTransaction(value.untagged()))
 }
 
 // looksIndependent reports whether the value of every invocation is a [key value] tuple, and

@@ -135,6 +135,9 @@ func (b *batch) logLine(e *entry, line []byte) error {
 	}
 	after, err := b.logField(valueField, rest)
 	if e.valued = err == nil; !mustParse {
+		if b.mapping.meaning != nil && e.role != nemesisRole && len(bytes.TrimSpace(after)) > 0 && after[0] == '\t' && e.valued {
+			return b.logColumn(e, after)
+		}
 		b.logProse(e, rest, after)
 		return nil
 	}
@@ -146,9 +149,28 @@ func (b *batch) logLine(e *entry, line []byte) error {
 	case after[0] != '\t' || hasOperation(after):
 		return fmt.Errorf("the value %.40q is more than one EDN value; quote it, or put a tab before an error message", rest)
 	default:
-		b.logError(after)
+		return b.logColumn(e, after)
 	}
 	return nil
+}
+
+// extraColumn is the name of the field that follows the value on a line of a log.
+const extraColumn = "column5"
+
+// logColumn reads what follows the value. Jepsen writes only errors there, and none on an
+// invocation, so it is an unknown field if it does not belong to a :fail or an :info.
+func (b *batch) logColumn(e *entry, column []byte) error {
+	start, name := len(b.out), b.meaningOf([]byte(extraColumn))
+	if name != keyField && name != timeField && name != unknownField && name != ignoredField && name != nodeField && name != errorField {
+		return fmt.Errorf("%s of a text log can only be a key, a time, a node or an error", extraColumn)
+	}
+	if b.logError(column); name == unknownField && e.what > success {
+		return nil
+	}
+	if b.out[start] = byte(name); name == unknownField {
+		e.unknown = extraColumn
+	}
+	return b.endField(e, name, extraColumn, start)
 }
 
 func hasOperation(text []byte) bool {

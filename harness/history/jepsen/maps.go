@@ -2,6 +2,7 @@ package jepsen
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -101,11 +102,14 @@ func (b *batch) operation(e *entry, c byte) (err error) {
 		if err != nil {
 			return err
 		}
-		name := fieldNamed(spelled)
+		name, unknown := b.meaningOf(spelled), ""
 		switch {
-		case name == unknownField && e.unknown == "":
-			e.unknown = b.intern(spelled)
-		case seen[name] && name != unknownField && name != ignoredField:
+		case name == unknownField:
+			unknown = b.intern(spelled)
+			e.unknown = cmp.Or(e.unknown, unknown)
+		case seen[name] && name != ignoredField && b.mapping.replaced[name]:
+			problem = fmt.Errorf("the operation has :%s and another field that --field gives the same meaning", clip(string(spelled)))
+		case seen[name] && name != ignoredField:
 			problem = fmt.Errorf("the operation has :%s twice", clip(string(spelled)))
 		}
 		seen[name], b.out = true, b.out[:start]
@@ -123,22 +127,30 @@ func (b *batch) operation(e *entry, c byte) (err error) {
 		if name != valueField && name != sawField {
 			b.largest = largest
 		}
-		if name == unknownField || name >= typeField {
-			if err := b.interpret(e, name, start+1); err != nil {
-				problem = err
-			}
-			b.out = b.out[:start]
-		}
+		problem = cmp.Or(b.endField(e, name, unknown, start), problem)
 	}
 	b.at++
 	e.to, e.valued = len(b.out), seen[valueField]
 	switch {
 	case problem != nil:
 		return problem
+	case !seen[typeField] && e.unknown != "":
+		return fmt.Errorf("%w%s", unknownType(""), e.mappingAdvice("type"))
 	case !seen[typeField]:
 		return unknownType("")
 	}
 	return nil
+}
+
+// endField keeps or interprets the field that is encoded from start on.
+func (b *batch) endField(e *entry, name fieldName, spelled string, start int) (err error) {
+	switch {
+	case name == unknownField:
+		b.keepExtra(spelled, start)
+	case name >= typeField:
+		err, b.out = b.interpret(e, name, start+1), b.out[:start]
+	}
+	return err
 }
 
 func (b *batch) decoded(from int) datum { return new(decoder).decode(string(b.out[from:])) }
@@ -183,7 +195,9 @@ func fieldNamed(name []byte) fieldName {
 		return indexField
 	case "final?", "final":
 		return finalField
-	case "exception", "debug":
+	case "rebalance-log":
+		return rebalanceField
+	case "exception", "debug", "latency", "child-process", "seek-to-beginning?", "poll-ms": // Jepsen's own
 		return ignoredField
 	}
 	if plain := plainWord(name); len(plain) != len(name) || !bytes.Equal(plain, name) {
@@ -239,7 +253,12 @@ func (b *batch) interpret(e *entry, name fieldName, from int) (err error) {
 	case timeField:
 		switch {
 		case !isInteger:
-			e.time = inexactTime(string(word))
+			if kind(value[0]) == tagged { // #inst
+				word = []byte(b.decoded(from).untagged().text)
+			}
+			if e.time = inexactTime(string(word)); e.time.unit == noTime && kind(value[0]) != null && b.mapping.replaced[timeField] {
+				return fmt.Errorf("the time %.40s is neither a number nor an RFC 3339 date", b.decoded(from))
+			}
 		case number < -1 || number > latest:
 			return fmt.Errorf(":time %d is out of range", number)
 		case number != -1: // which is how Jepsen says that there is none
@@ -258,7 +277,11 @@ func (b *batch) interpret(e *entry, name fieldName, from int) (err error) {
 func inexactTime(word string) stamp {
 	number, err := strconv.ParseFloat(strings.TrimSuffix(word, "M"), 64)
 	if err != nil {
-		date, err := time.Parse(time.RFC3339Nano, strings.Replace(word, " ", "T", 1))
+		word = strings.Replace(word, " ", "T", 1)
+		date, err := time.Parse(time.RFC3339Nano, word)
+		if err != nil {
+			date, err = time.Parse(time.RFC3339Nano, word+"Z")
+		}
 		if err != nil {
 			return stamp{}
 		}

@@ -80,10 +80,7 @@ var setFunctions = map[string]function{
 	"read": {history.ReadAll, nothing, elements},
 }
 
-var counterFunctions = map[string]function{
-	"add":  {history.Increment, exact, nothing},
-	"read": {history.Read, nothing, exact},
-}
+var counterFunctions = counterFrom(0)
 
 var lockFunctions = map[string]function{
 	"acquire": {history.Acquire, nothing, token},

@@ -131,6 +131,9 @@ func clientLines(operations []history.Operation, kinds history.Kinds) ([]line, e
 		if o.Outcome == history.Fail && (o.Error == "" || !isKafka && !o.Output.IsNone()) {
 			completion.extra = append(completion.extra, field{"saw", outputDatum(o, false)})
 		}
+		if log := rebalanceLog(o); isKafka && log.kind != absent {
+			completion.extra = append(completion.extra, field{"rebalance-log", log})
+		}
 		if o.Error != "" {
 			completion.extra = append(completion.extra, field{"error", datum{kind: text, text: o.Error}})
 		}

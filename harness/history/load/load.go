@@ -72,7 +72,7 @@ func Path(path string, o Options) (Result, error) {
 		return Result{}, err
 	}
 	defer file.Close()
-	if own := (history.ReadOptions{MemoryBytes: o.MemoryBytes, Pack: o.Pack}); info.Mode().IsRegular() && own.Packs(info.Size()) {
+	if own := (history.ReadOptions{MemoryBytes: o.MemoryBytes, Pack: o.Pack}); info.Mode().IsRegular() && own.Packs(info.Size()) && o.onlyJepsen() == nil {
 		// Packing may have to read the file twice, so it cannot go through a decoder.
 		start := make([]byte, 4<<10)
 		if n, _ := file.ReadAt(start, 0); isRashomon(start[:n]) {
@@ -144,6 +144,9 @@ func parse(text io.Reader, o Options) (Result, error) {
 		return Result{}, err
 	}
 	run := &history.Run{}
+	if err := o.onlyJepsen(); err != nil && (isRashomon(start) || plume.IsHistory(start)) {
+		return Result{}, err
+	}
 	switch {
 	case isRashomon(start):
 		run.History, err = history.ReadOptions{MemoryBytes: o.MemoryBytes}.ReadHistory(in)
@@ -170,6 +173,14 @@ func parse(text io.Reader, o Options) (Result, error) {
 		run.Manifest.Claim.Guarantees = []string{history.SnapshotIsolation} // the weakest level that forbids long forks
 	}
 	return Result{Run: run, Format: Jepsen, Import: &made}, err
+}
+
+// onlyJepsen returns an error if the options make sense only for Jepsen's formats.
+func (o Options) onlyJepsen() error {
+	if o.Jepsen.Fields == "" && o.Jepsen.Arguments == "" {
+		return nil
+	}
+	return errors.New("--field and --arguments apply only to Jepsen's formats, and this history has fixed fields; omit them")
 }
 
 // isRashomon reports whether the first line is the header of a history.jsonl, even a damaged one.
@@ -216,6 +227,9 @@ func directory(dir string, o Options) (Result, error) {
 		if _, err := os.Stat(filepath.Join(dir, "test.jepsen")); err == nil {
 			return Result{}, fmt.Errorf("%s contains only Jepsen's binary test.jepsen, which is not supported; export the history from Jepsen as history.edn", dir)
 		}
+	}
+	if err := o.onlyJepsen(); err != nil {
+		return Result{}, history.InFile(dir, err)
 	}
 	run, err := history.ReadOptions{MemoryBytes: o.MemoryBytes, Pack: o.Pack}.ReadRun(dir)
 	if err != nil {
