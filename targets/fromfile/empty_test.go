@@ -11,10 +11,9 @@ import (
 func TestEmptyValues(t *testing.T) {
 	const start = "name: a\nclient: [sh]\n"
 	for text, want := range map[string]string{
-		"program: [sh, null]\n":                     "t.yaml:3:15: this list entry is empty",
-		"program:\n- sh\n-\n":                       "this list entry is empty",
-		"program: [sh]\nlogs: {sometimes: {a: }}\n": "sometimes: a: the value is empty",
-		"program: [sh, 'null']\nimage:\nclaims:\n":  "<nil>",
+		"program: [sh, null]\n":                    "t.yaml:3:15: this list entry is empty",
+		"program:\n- sh\n-\n":                      "this list entry is empty",
+		"program: [sh, 'null']\nimage:\nclaims:\n": "<nil>",
 	} {
 		path := filepath.Join(t.TempDir(), "t.yaml")
 		if err := os.WriteFile(path, []byte(start+text), 0o666); err != nil {

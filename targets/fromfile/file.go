@@ -152,7 +152,7 @@ func readChosen(path, options string) (*file, error) {
 		err = errors.New("a target file must contain a single YAML document; remove everything from the separating --- onward")
 	}
 	if err == nil {
-		err = cmp.Or(yamlfile.RefuseEmptyEntries(content), f.Logs.refuseEmpty())
+		err = yamlfile.RefuseEmptyEntries(content)
 	}
 	if err == nil {
 		f.path, err = filepath.Abs(path)

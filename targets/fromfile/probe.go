@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -99,16 +97,6 @@ func setField(state *harness.NodeState, word string) (name string, err error) {
 		return name, fmt.Errorf("invalid word %.60q in the answer (want %s)", word, probeFields)
 	}
 	return name, nil
-}
-
-// refuseEmpty returns an error if a situation under sometimes has no pattern.
-func (l logs) refuseEmpty() error {
-	for _, name := range slices.Sorted(maps.Keys(l.Sometimes)) {
-		if l.Sometimes[name].Regexp == nil {
-			return fmt.Errorf("logs: sometimes: %s: the value is empty; give a regular expression", name)
-		}
-	}
-	return nil
 }
 
 // sometimes returns harness.Target.Sometimes.
