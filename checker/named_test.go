@@ -107,8 +107,8 @@ func TestGuaranteesOfNamedModels(t *testing.T) {
 		{EventualSet, stale + "p1 n1 read-all s -> 1 [4,5] ok", history.Converges, guarantees.Holds},
 		{EventualSet, stale, history.Converges, guarantees.Broken},
 		{Register, deleted, history.ReadYourWrites, guarantees.Holds},
-		{Register, deleted + "p1 n2 read x -> 1 [6,7] ok", history.ReadYourWrites, guarantees.Unknown},
-		{Register, deleted + "p1 n2 read x -> 1 [6,7] ok", history.LinearizableWrites, guarantees.Unknown},
+		{Register, deleted + "p1 n2 read x -> 1 [6,7] ok", history.ReadYourWrites, guarantees.Holds},
+		{Register, deleted + "p1 n2 read x -> 1 [6,7] ok", history.LinearizableWrites, guarantees.Holds},
 		{Register, "p0 n1 write x 1 [0,1] ok; p0 n1 delete x [2,3] info; recovery at 4; final 5; p1 n1 read x [6,7] ok; p2 n2 read x -> 1 [6,7] ok", history.Converges, guarantees.Holds},
 	} {
 		run := bare(t, test.history)

@@ -1,9 +1,11 @@
 package guarantees
 
 import (
+	"context"
 	"slices"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/register"
 	"github.com/rashomon-io/rashomon/checker/internal/sequential"
 	"github.com/rashomon-io/rashomon/checker/internal/stale"
@@ -69,45 +71,72 @@ func (s windowedStep) Apply(held stale.Window) (stale.Window, bool) {
 	return after, true
 }
 
-// The most operations, and registers, of a witness of more than one key.
+// The most operations, and registers, of a witness of package sequential.
 const (
-	mostOperations = 64
-	mostRegisters  = 8
+	mostOperations = 512
+	mostRegisters  = 32
 )
+
+// A bitset is a set of operations of a witness.
+type bitset [mostOperations / 64]uint64
+
+func (b *bitset) add(i int32) { b[i/64] |= 1 << (i % 64) }
+
+func (b *bitset) includes(other *bitset) bool {
+	for i := range b {
+		if other[i]&^b[i] != 0 {
+			return false
+		}
+	}
+	return true
+}
 
 // Progress is how far sessions have come: which operations of a witness are done, and what
 // its registers hold.
 type progress struct {
-	done uint64
+	done bitset
 	held [mostRegisters]register.Value
 }
 
-// A sessionStep is an operation as Porcupine takes it, at any time after those of its
-// session.
+// A sessionStep is an operation as Porcupine takes it, at any time after its predecessors.
 type sessionStep struct {
 	register.Step
-	bit, before uint64 // of those done
-	register    int
+	index    int32
+	before   bitset
+	register int
+}
+
+// confirmed reports whether Porcupine also finds no order for the witness of an answer.
+func (j *judge) confirmed(ctx context.Context, answer sequential.Answer) bool {
+	ctx, cancel := context.WithTimeout(ctx, confirmTime)
+	defer cancel()
+	steps, fits := inSessions(answer.Operations, answer.Precedence)
+	if !fits {
+		return false
+	}
+	explained, err := court.Linearizable[progress](ctx, court.NewMemory(j.MemoryBytes), steps)
+	return err == nil && !explained
 }
 
 // inSessions returns false if the witness is too large.
-func inSessions(h sequential.History, witness []int32) ([]sessionStep, bool) {
-	if len(witness) > mostOperations {
+func inSessions(operations []sequential.Operation, precedence sequential.Precedence) ([]*sessionStep, bool) {
+	if len(operations) > mostOperations {
 		return nil, false
 	}
-	var all []sessionStep
+	var all []*sessionStep
 	var registers []int32
-	for n, i := range witness {
-		o := h.Operations[i]
+	for i, o := range operations {
 		at := slices.Index(registers, o.Register)
 		if at < 0 {
 			at = len(registers)
 			registers = append(registers, o.Register)
 		}
-		s := sessionStep{Step: o.Step, bit: 1 << n, register: at}
-		for m, k := range witness[:n] {
-			if h.Operations[k].Session == o.Session {
-				s.before |= 1 << m
+		s := &sessionStep{Step: o.Step, index: int32(i), register: at}
+		for open := slices.Clone(precedence[i]); len(open) > 0; open = open[1:] {
+			if p := open[0]; int(p) < len(operations) {
+				s.before.add(p)
+			} else { // auxiliary nodes form chains, so none is reached twice from one predecessor
+				open = append(open, precedence[p]...)
 			}
 		}
 		all = append(all, s)
@@ -116,15 +145,15 @@ func inSessions(h sequential.History, witness []int32) ([]sessionStep, bool) {
 }
 
 // Interval implements court.Transition: all are concurrent.
-func (s sessionStep) Interval() (call, ret time.Duration) { return 0, 1 }
+func (s *sessionStep) Interval() (call, ret time.Duration) { return 0, 1 }
 
 // Apply implements court.Transition.
-func (s sessionStep) Apply(p progress) (progress, bool) {
-	if p.done&s.before != s.before {
+func (s *sessionStep) Apply(p progress) (progress, bool) {
+	if !p.done.includes(&s.before) {
 		return p, false
 	}
 	after, possible := applied(s.Step, p.held[s.register])
 	p.held[s.register] = after
-	p.done |= s.bit
+	p.done.add(s.index)
 	return p, possible
 }

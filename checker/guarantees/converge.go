@@ -99,6 +99,9 @@ func (j *judge) objects(since, final time.Duration) map[string]*object {
 			if j.Model == "versioned-register" && len(told) > 0 {
 				told = told[1:]
 			}
+			if of.Counter && len(told) == 0 { // a counter that does not exist yet
+				told = []int64{0}
+			}
 			node := o.Node
 			if node == "" { // an imported history may name only processes
 				node = fmt.Sprintf("p%d", o.Process)

@@ -127,6 +127,12 @@ func (j *judge) broken(i int, key string, operations []int32, sentence string) {
 	for _, o := range operations {
 		v.Witness = append(v.Witness, j.Run.History.Operations[o])
 	}
+	for _, k := range j.keys {
+		if k.initial != nil && slices.ContainsFunc(operations, k.observesInitial) {
+			v.Witness = append(v.Witness, *k.initial)
+			v.Sentence += fmt.Sprintf("; the initial value of %s is %d", k.title(j.Run), k.initial.Input.At(0))
+		}
+	}
 	slices.SortStableFunc(v.Witness, func(a, b history.Operation) int { return int(a.Invoke - b.Invoke) })
 	r := &j.results[i]
 	if r.Verdict != Broken || v.At() < r.Violation.At() {

@@ -6,14 +6,21 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/internal/register"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/internal/sessions"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/initial"
 )
 
 // A key is what the operations on one register say, by invocation.
 type key struct {
-	name     string
+	name string
+	// initial is the write of the initial value, or nil. It is no step: its value is numbered
+	// register.Nothing, which precedes every write in every order.
+	initial  *history.Operation
 	numbers  map[int64]register.Value
+	last     register.Value // the greatest number in use
+	missing  register.Value // see absent
 	steps    []register.Step
 	of       []int32 // the operation of each step, by index in the run
 	versions []int64 // that each step told, or sessions.NoVersion
@@ -21,15 +28,34 @@ type key struct {
 }
 
 // values are one more than the greatest.
-func (k *key) values() int { return len(k.numbers) + 1 }
+func (k *key) values() int { return int(k.last) + 1 }
 
 func (k *key) number(v int64) register.Value {
 	n, known := k.numbers[v]
 	if !known {
-		n = register.Value(len(k.numbers) + 1)
-		k.numbers[v] = n
+		k.last++
+		n, k.numbers[v] = k.last, k.last
 	}
 	return n
+}
+
+// absent returns the value that a delete writes and a read of a missing key returns.
+func (k *key) absent() register.Value {
+	if k.initial != nil && k.missing == register.Nothing {
+		k.last++
+		k.missing = k.last
+	}
+	return k.missing
+}
+
+// observesInitial reports whether an operation of the run observed the key's first value.
+func (k *key) observesInitial(operation int32) bool {
+	s := slices.Index(k.of, operation)
+	return s >= 0 && k.steps[s].From == register.Nothing
+}
+
+func (k *key) title(run *history.Run) string {
+	return sentence.Teller{Run: run, Key: k.name}.Name(history.Read)
 }
 
 // A place is where something stands: in which key, and at which step of it.
@@ -57,7 +83,7 @@ func (j *judge) split() {
 		x, y := &operations[a], &operations[b]
 		return cmp.Or(cmp.Compare(x.Invoke, y.Invoke), cmp.Compare(x.Complete, y.Complete))
 	})
-	known := map[string]int32{}
+	known, initials := map[string]int32{}, initial.Writes(j.Run.History)
 	for _, i := range byInvoke {
 		o := &operations[i]
 		at, found := known[o.Key]
@@ -67,6 +93,10 @@ func (j *judge) split() {
 			j.keys = append(j.keys, &key{name: o.Key, numbers: map[int64]register.Value{}})
 		}
 		k := j.keys[at]
+		if _, ok := initials[o.Key]; ok && o.Invoke == 0 {
+			k.initial, k.numbers[o.Input.At(0)] = o, register.Nothing
+			continue
+		}
 		s, version, says := k.step(o, j.Model == "versioned-register")
 		if !says {
 			continue
@@ -94,14 +124,18 @@ func (k *key) step(o *history.Operation, versioned bool) (s register.Step, versi
 	}
 	saw := func() register.Value {
 		if len(told) == 0 {
-			return register.Nothing
+			return k.absent()
 		}
 		return k.number(told[0])
 	}
 	switch {
+	case versioned && o.Outcome == history.Fail:
+		return s, version, false
+	case o.Kind == history.Delete && o.Outcome != history.Fail:
+		s.To = k.absent()
 	case o.Kind == history.Write && o.Outcome != history.Fail:
 		s.To = k.number(o.Input.At(0))
-	case o.Kind == history.CompareAndSet && o.Outcome != history.Fail && o.Input.At(0) == o.Input.At(1):
+	case o.Kind == history.CompareAndSet && o.Outcome != history.Fail && o.Input.At(0) == o.Input.At(1) && !versioned:
 		s.From = k.number(o.Input.At(0))
 		return s, version, o.Outcome == history.OK
 	case o.Kind == history.CompareAndSet && o.Outcome != history.Fail:

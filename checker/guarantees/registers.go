@@ -20,24 +20,16 @@ var sessionGuarantees = map[string]sessions.Guarantee{
 	history.MonotonicWrites: sessions.MonotonicWrites, history.WritesFollowReads: sessions.WritesFollowReads,
 }
 
-// noDeletes is why a guarantee is unknown unless linearizability implies it.
-const noDeletes = "the history has deletes, so reads of a missing key cannot be matched to writes; run without deletes"
-
 // registers judges what is claimed of registers.
 func (j *judge) registers(ctx context.Context) {
 	j.split()
 	noSessions := j.noSessions()
-	deletes := slices.ContainsFunc(j.Run.History.Operations, func(o history.Operation) bool { return o.Kind == history.Delete && o.Outcome != history.Fail })
 	var asked sessions.Guarantee
 	for i, g := range j.claimed {
 		session := sessionGuarantees[g.Name]
 		switch {
 		case (session > 0 || g.Name == history.Sequential) && noSessions != "":
 			j.unknown(i, noSessions)
-		case deletes && (session > 0 || g.Name == history.Sequential):
-			if j.Linearizable != Holds || !j.apart {
-				j.unknown(i, noDeletes)
-			}
 		case session > 0:
 			asked |= session
 		case g.Name == history.Sequential:
@@ -45,10 +37,6 @@ func (j *judge) registers(ctx context.Context) {
 		case g.Name == history.StaleByTime && j.Run.History.Untimed:
 			j.unknown(i, "the history has no timestamps")
 		case g.Name == history.StaleByTime, g.Name == history.StaleByVersions, g.Name == history.LinearizableWrites:
-			if deletes && j.Linearizable != Holds {
-				j.unknown(i, noDeletes)
-				continue
-			}
 			j.stale(ctx, i, g)
 		}
 	}
@@ -76,20 +64,20 @@ func (j *judge) sessions(ctx context.Context, asked sessions.Guarantee) {
 			break
 		}
 		h, of := j.sessionsOf(k, order)
-		answer := sessions.Decide(h, asked)
+		answer := j.decideSessions(ctx, h, asked)
 		if answer.Disordered && order == sessions.RealTime { // so writes are not linearizable, which is another verdict
 			h.Order = sessions.Any
-			answer = sessions.Decide(h, asked)
+			answer = j.decideSessions(ctx, h, asked)
 		}
 		switch {
-		case answer.Repeated:
-			reason = fmt.Sprintf("key %q: a value is written twice, so reads cannot be matched to writes; write unique values", k.name)
+		case answer.Err != nil:
+			reason = fmt.Sprintf("key %q: %v; write unique values, or spread the operations over more keys", k.name, answer.Err)
 		case answer.Disordered:
 			reason = fmt.Sprintf("key %q: the versions contradict each other, so they do not define a write order", k.name)
 		}
 		tested |= answer.Tested
 		for _, c := range answer.Broken {
-			j.contradiction(k, h, of, c)
+			j.contradiction(ctx, k, h, of, c)
 		}
 	}
 	for i, g := range j.claimed {
@@ -104,16 +92,33 @@ func (j *judge) sessions(ctx context.Context, asked sessions.Guarantee) {
 	}
 }
 
+// decideSessions uses the fastest method that is exact for one key.
+func (j *judge) decideSessions(ctx context.Context, h sessions.History, asked sessions.Guarantee) sessions.Answer {
+	if j.Linearizable == Holds && j.apart {
+		return sessions.Answer{Tested: sessions.Tested(h)}
+	}
+	if answer := sessions.Decide(h, asked); !answer.Repeated {
+		return answer
+	}
+	return sessions.Search(ctx, h, asked)
+}
+
 // contradiction notes one for each guarantee that is part of it.
-func (j *judge) contradiction(k *key, h sessions.History, of []int32, c sessions.Contradiction) {
+func (j *judge) contradiction(ctx context.Context, k *key, h sessions.History, of []int32, c sessions.Contradiction) {
 	part := sessions.History{Values: h.Values, Order: h.Order}
 	var witness []int32
 	for _, o := range c.Operations {
 		part.Operations = append(part.Operations, h.Operations[o])
 		witness = append(witness, of[o])
 	}
-	explained := sessions.Explained(part, c.Together)
+	var explained bool
 	var names, steps []string
+	if c.Cycle != nil {
+		explained = sessions.Explained(part, c.Together)
+	} else {
+		explained = !j.confirmed(ctx, c.Proof)
+		steps = []string{j.told(func(int32) string { return k.name }, witness)}
+	}
 	for i, g := range j.claimed {
 		if c.Together&sessionGuarantees[g.Name] != 0 {
 			names = append(names, j.results[i].Guarantee)
@@ -173,6 +178,9 @@ func (j *judge) stale(ctx context.Context, i int, g history.Guarantee) {
 		} else {
 			answer = stale.ByTime(share, steps, k.values(), int64(g.Time), j.MemoryBytes)
 		}
+		if j.Model == "versioned-register" && answer.Verdict != stale.Invalid {
+			j.staleByVersion(share, i, g, k)
+		}
 		cancel()
 		switch answer.Verdict {
 		case stale.Unknown:
@@ -230,6 +238,9 @@ func (j *judge) sequential(ctx context.Context, i int) {
 	}
 	h := sequential.History{Values: make([]int, len(j.keys))}
 	var of []int32
+	if j.Model == "versioned-register" {
+		h.Precedence = j.inSessionsAndVersions
+	}
 	for n, k := range j.keys {
 		h.Values[n] = k.values()
 	}
@@ -243,34 +254,32 @@ func (j *judge) sequential(ctx context.Context, i int) {
 	}
 	answer := sequential.Decide(ctx, h)
 	switch answer.Verdict {
-	case sequential.Repeated:
-		j.unknown(i, "a value is written twice to one key, so reads cannot be matched to writes; write unique values")
 	case sequential.Unknown:
-		j.unknown(i, fmt.Sprintf("%v; raise the budget, or run fewer operations", answer.Err))
+		j.unknown(i, fmt.Sprintf("%v; write unique values, or run fewer operations", answer.Err))
 	case sequential.Invalid:
-		j.disordered(ctx, i, h, of, answer.Witness)
+		j.disordered(ctx, i, of, answer)
 	}
 }
 
+// inSessionsAndVersions is the precedence among operations of versioned registers, by their indices in j.order.
+func (j *judge) inSessionsAndVersions(indices []int32, operations []sequential.Operation) sequential.Precedence {
+	precedence := sequential.InSessions(operations)
+	precedence.AddVersions(operations, func(i int32) int64 {
+		p := j.order[indices[i]]
+		return j.keys[p.key].versions[p.step]
+	})
+	return precedence
+}
+
 // disordered puts a witness before Porcupine, and notes it.
-func (j *judge) disordered(ctx context.Context, i int, h sequential.History, of, witness []int32) {
-	ctx, cancel := context.WithTimeout(ctx, confirmTime)
-	defer cancel()
-	var operations []int32
-	for _, o := range witness {
-		operations = append(operations, of[o])
-	}
-	steps, fits := inSessions(h, witness)
-	explained := true
-	if fits {
-		var err error
-		if explained, err = court.Linearizable[progress](ctx, court.NewMemory(j.MemoryBytes), steps); err != nil {
-			explained = true
-		}
-	}
-	if explained {
+func (j *judge) disordered(ctx context.Context, i int, of []int32, answer sequential.Answer) {
+	if !j.confirmed(ctx, answer) {
 		j.unknown(i, unconfirmed)
 		return
+	}
+	var operations []int32
+	for _, o := range answer.Witness {
+		operations = append(operations, of[o])
 	}
 	keys := map[string]bool{}
 	for _, o := range operations {

@@ -2,74 +2,152 @@ package sequential
 
 import (
 	"context"
+	"math"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/internal/pieces"
+	"github.com/rashomon-io/rashomon/checker/internal/register"
 )
 
-// witnessEffort bounds the search at each try to leave something out.
-const witnessEffort = 20_000
-
-// witness returns as few operations as were found that no order explains, by indices in
-// the history. It leaves out ever smaller pieces, each with all that observes what it
-// wrote, and all that observes what those wrote. What remains is of the same form: who
-// observes a value is there with its writer alone, so an order of the whole would leave one
-// of the rest. That does not hold of an operation that says what was not there: as long as
-// there is one, all writes of its register stay.
-func (p *problem) witness(ctx context.Context) []int32 {
-	smallest := p
-	if kept := p.without(func(i int32) bool { return p.operations[i].Not }); kept.refuted(ctx) {
-		smallest = kept
-	}
-	pieces.Leave(ctx, len(smallest.operations), func(from, to int) int {
-		kept := smallest.without(func(i int32) bool { return int(i) >= from && int(i) < to })
-		if kept.refuted(ctx) {
-			smallest = kept
-		}
-		return len(smallest.operations)
-	})
-	return slices.Sorted(slices.Values(smallest.of))
+// A part is a closed part of a history, as the package comment defines it.
+type part struct {
+	history    History
+	operations []Operation
+	of         []int32 // the index of each operation in the history
 }
 
-func (p *problem) refuted(ctx context.Context) bool { return p.decide(ctx, witnessEffort) == Invalid }
+// A content is a value in one register.
+type content struct {
+	register int32
+	value    register.Value
+}
 
-// without returns the problem without some operations, and what depends on them.
-func (p *problem) without(some func(i int32) bool) *problem {
-	fixed := make([]bool, len(p.registers))
+func wholeOf(h History) part {
+	p := part{history: h, operations: h.Operations, of: make([]int32, len(h.Operations))}
+	for i := range p.of {
+		p.of[i] = int32(i)
+	}
+	return p
+}
+
+func (p part) precedence() Precedence {
+	if p.history.Precedence == nil {
+		return InSessions(p.operations)
+	}
+	return p.history.Precedence(p.of, p.operations)
+}
+
+func (p part) equal(other part) bool { return slices.Equal(p.operations, other.operations) }
+
+func (p *part) add(o Operation, index int32) {
+	p.operations, p.of = append(p.operations, o), append(p.of, index)
+}
+
+// byRegister returns the part of each register, if there are several.
+func (p part) byRegister() []part {
+	if len(p.history.Values) < 2 {
+		return nil
+	}
+	parts := make([]part, len(p.history.Values))
 	for i, o := range p.operations {
-		if o.Not && !some(int32(i)) {
-			fixed[o.Register] = true
+		parts[o.Register].history = p.history
+		parts[o.Register].add(o, p.of[i])
+	}
+	return parts
+}
+
+// observingRare returns the part that observes only values with at most the given number of
+// sources. The initial state counts as one.
+func (p part) observingRare(most int) part {
+	if most == math.MaxInt {
+		return p
+	}
+	writes := map[content]int{}
+	for _, o := range p.operations {
+		writes[content{o.Register, o.To}]++
+	}
+	return p.filter(func(int) bool { return true }, func(o Operation) bool {
+		sources := writes[content{o.Register, o.From}]
+		if o.From == register.Nothing {
+			sources++
+		}
+		return !o.Not && sources <= most
+	})
+}
+
+// filter returns the operations to keep. Those that may not observe become plain writes, or are
+// dropped if they write nothing.
+func (p part) filter(keep func(i int) bool, observes func(Operation) bool) part {
+	rest := part{history: p.history}
+	for i, o := range p.operations {
+		if o.From != register.None && !observes(o) {
+			o.From, o.Not = register.None, false
+		}
+		if keep(i) && (o.Writes() || o.From != register.None) {
+			rest.add(o, p.of[i])
 		}
 	}
-	out := make([]bool, len(p.operations))
-	var queue []int32
-	leave := func(i int32) {
-		if !out[i] {
-			out[i] = true
-			queue = append(queue, i)
+	return rest
+}
+
+// only returns the largest closed part that has none but the given operations.
+func (p part) only(keep func(i int) bool) part {
+	lacking := map[content]bool{} // with register.None for any value
+	for i, o := range p.operations {
+		if o.Writes() && !keep(i) {
+			lacking[content{o.Register, o.To}], lacking[content{o.Register, register.None}] = true, true
 		}
 	}
-	for i := range p.operations {
-		if o := &p.operations[i]; some(int32(i)) && !(o.Writes() && fixed[o.Register]) {
-			leave(int32(i))
+	return p.filter(keep, func(o Operation) bool { return !lacking[o.needs()] })
+}
+
+// needs returns the content whose writes the operation may have observed. A failed
+// compare-and-set needs those of any value.
+func (o Operation) needs() content {
+	if o.Not {
+		return content{o.Register, register.None}
+	}
+	return content{o.Register, o.From}
+}
+
+// around returns the core of a proof with the writes that its operations may have observed.
+func (p part) around(core []int32) part {
+	inCore, needed := map[int]bool{}, map[content]bool{}
+	for _, i := range core {
+		if inCore[int(i)] = true; p.operations[i].From != register.None {
+			needed[p.operations[i].needs()] = true
 		}
 	}
-	for len(queue) > 0 {
-		o := &p.operations[queue[len(queue)-1]]
-		queue = queue[:len(queue)-1]
-		if !o.Writes() {
-			continue
+	return p.only(func(i int) bool {
+		o := p.operations[i]
+		return inCore[i] || o.Writes() && (needed[content{o.Register, o.To}] || needed[content{o.Register, register.None}])
+	})
+}
+
+// witnessTries bounds the searches for a smaller witness.
+const witnessTries = 2000
+
+// witness shrinks a part that has no order.
+func (p part) witness(ctx context.Context, core []int32) part {
+	tries := witnessTries
+	try := func(smaller part) {
+		if tries--; tries < 0 {
+			return
 		}
-		x := p.registers[o.Register]
-		for _, i := range slices.Concat(x.readers[o.To], x.swaps[o.To]) {
-			leave(i)
+		if verdict, _ := smaller.search(ctx, 0); verdict == Invalid {
+			p = smaller
 		}
 	}
-	var kept []int32
-	for i, left := range out {
-		if !left {
-			kept = append(kept, p.of[i])
-		}
+	try(p.around(core))
+	try(p.filter(func(int) bool { return true }, func(o Operation) bool { return !o.Not }))
+	for before := math.MaxInt; len(p.of) < before; {
+		before = len(p.of)
+		pieces.Leave(ctx, len(p.of), func(from, to int) int {
+			if tries > 0 {
+				try(p.only(func(i int) bool { return i < from || i >= to }))
+			}
+			return len(p.of)
+		})
 	}
-	return newPart(p.history, kept)
+	return p
 }

@@ -21,7 +21,7 @@ func Explained(h History, guarantees Guarantee) bool {
 	for i := range h.Operations {
 		for j := range h.Operations {
 			a, b := &h.Operations[i], &h.Operations[j]
-			if a.Value != b.Value && (h.precedes(i, j, guarantees, writers) || h.admissible(a, b, writers)) {
+			if a.Value != b.Value && (h.precedes(i, j, guarantees, writers) || h.admissible(i, j, writers)) {
 				older[b.Value][a.Value] = true
 			}
 		}
@@ -48,7 +48,7 @@ func Explained(h History, guarantees Guarantee) bool {
 // precedes: a guarantee asks that the value of operation i be older than that of j.
 func (h *History) precedes(i, j int, guarantees Guarantee, writers []int32) bool {
 	a, b := &h.Operations[i], &h.Operations[j]
-	if a.Session != b.Session || i >= j || h.phantom(a, writers) || h.phantom(b, writers) {
+	if a.Session != b.Session || i >= j || h.phantom(i, writers) || h.phantom(j, writers) {
 		return false
 	}
 	switch {
@@ -64,14 +64,15 @@ func (h *History) precedes(i, j int, guarantees Guarantee, writers []int32) bool
 	return guarantees&MonotonicWrites != 0
 }
 
-// admissible: every admissible order has the value of a before that of b.
-func (h *History) admissible(a, b *Operation, writers []int32) bool {
+// admissible: every admissible order has the value of operation i before that of j.
+func (h *History) admissible(i, j int, writers []int32) bool {
+	a, b := &h.Operations[i], &h.Operations[j]
 	switch h.Order {
 	case Versions:
 		told := a.Version != NoVersion && b.Version != NoVersion && a.Value != register.Nothing && b.Value != register.Nothing
 		return told && a.Version <= b.Version
 	case RealTime:
-		shown := a.Write || a.Value != register.Nothing && !h.phantom(a, writers)
+		shown := a.Write || a.Value != register.Nothing && !h.phantom(i, writers)
 		return shown && b.Write && a.Ret < b.Call
 	}
 	return false

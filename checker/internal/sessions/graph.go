@@ -75,7 +75,7 @@ func (g *graph) realTime() {
 			if o.Replaced > register.Nothing {
 				g.add(o.Replaced, o.Value, 0, int32(i), -1)
 			}
-		case g.phantom(o, g.writers):
+		case g.phantom(i, g.writers):
 		case o.Ret < ends[o.Value].at:
 			ends[o.Value].at, ends[o.Value].shown = o.Ret, int32(i)
 		}
@@ -127,7 +127,7 @@ func (g *graph) with(guarantees Guarantee) *graph {
 	sessions := map[int32]*session{}
 	for i := range g.Operations {
 		o := &g.Operations[i]
-		if g.phantom(o, g.writers) {
+		if g.phantom(i, g.writers) {
 			continue
 		}
 		s := sessions[o.Session]

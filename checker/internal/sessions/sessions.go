@@ -1,6 +1,7 @@
 // Package sessions decides the session guarantees (Terry, Demers, Petersen,
 // Spreitzer, Theimer & Welch, "Session Guarantees for Weakly Consistent Replicated
-// Data", PDIS 1994) of one register to which no value is written twice.
+// Data", PDIS 1994) of one register. Decide needs values that are written once; Search
+// takes any.
 //
 // # Definition
 //
@@ -45,9 +46,8 @@
 package sessions
 
 import (
-	"math"
-
 	"github.com/rashomon-io/rashomon/checker/internal/register"
+	"github.com/rashomon-io/rashomon/checker/internal/sequential"
 )
 
 // A Guarantee is a set of session guarantees.
@@ -73,7 +73,7 @@ const (
 )
 
 // NoVersion is the version of an operation that did not tell one.
-const NoVersion = math.MinInt64
+const NoVersion = sequential.NoVersion
 
 // An Operation is a read that returned, or a write that did not fail.
 type Operation struct {
@@ -112,14 +112,22 @@ func (h *History) writers() ([]int32, bool) {
 	return writers, true
 }
 
-// phantom: the read returned what nobody had written, or not yet. No order explains it,
-// whatever is claimed, and it says nothing of the order.
-func (h *History) phantom(o *Operation, writers []int32) bool {
+// phantom reports whether operation i is a read that cannot have seen the write of its value. No
+// order explains it, whatever is claimed, and it says nothing of the order.
+func (h *History) phantom(i int, writers []int32) bool {
+	o := &h.Operations[i]
 	if o.Write || o.Value == register.Nothing {
 		return false
 	}
 	w := writers[o.Value]
-	return w < 0 || h.Operations[w].Call > o.Ret
+	return w < 0 || !h.visible(w, int32(i))
+}
+
+// visible reports whether a read may have seen a write. A write that another session called after
+// the read returned is visible unless the order respects real time.
+func (h *History) visible(write, read int32) bool {
+	w, r := &h.Operations[write], &h.Operations[read]
+	return (w.Session != r.Session || write < read) && (h.Order != RealTime || w.Call <= r.Ret)
 }
 
 // An Answer is what was decided of a register.
@@ -132,6 +140,8 @@ type Answer struct {
 	Broken []Contradiction
 	// Tested are the guarantees that ask anything of the history.
 	Tested Guarantee
+	// Err says why a Search left guarantees undecided.
+	Err error
 }
 
 // A Contradiction is a set of operations for which there is no admissible order.
@@ -144,6 +154,8 @@ type Contradiction struct {
 	// Cycle says of each value why it is no newer than the next, and of the last why
 	// it is no newer than the first.
 	Cycle []Step
+	// Proof is what a Search found instead of a Cycle.
+	Proof sequential.Answer
 }
 
 // A Step of a cycle: why Older is no newer than Newer, by which guarantee (0 if all

@@ -93,7 +93,10 @@ func (h History) holds(order []register.Value, guarantees Guarantee) bool {
 	}
 	real := func(o Operation) bool { // no phantom
 		call, written := called[o.Value]
-		return o.Write || o.Value == register.Nothing || written && call <= o.Ret
+		own := slices.ContainsFunc(h.Operations[slices.Index(h.Operations, o):], func(w Operation) bool {
+			return w.Write && w.Value == o.Value && w.Session == o.Session
+		})
+		return o.Write || o.Value == register.Nothing || written && !own && (h.Order != RealTime || call <= o.Ret)
 	}
 	for _, o := range h.Operations {
 		if !o.Write && o.Value != register.Nothing && real(o) {

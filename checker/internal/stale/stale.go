@@ -71,15 +71,29 @@ const (
 // are less than values. A search takes so many bytes at most.
 func ByTime(ctx context.Context, steps []register.Step, values int, time int64, bytes uint64) Answer {
 	moved := earlier(steps, time)
-	switch zones.Decide(moved, values).Verdict {
+	answer := Answer{}
+	if !slices.ContainsFunc(moved, namesFirst) {
+		answer = byZones(ctx, moved, values)
+	}
+	if answer.Verdict != Unknown {
+		return answer
+	}
+	return withRepeats(moved, values,
+		func(unique []register.Step, values int) Answer { return byZones(ctx, unique, values) },
+		func() Answer { return bySearch(ctx, moved, bytes, newRegister) })
+}
+
+// byZones decides steps that write no value twice.
+func byZones(ctx context.Context, steps []register.Step, values int) Answer {
+	switch zones.Decide(steps, values).Verdict {
 	case zones.Valid:
 		return Answer{Verdict: Valid}
 	case zones.Invalid:
-		return Answer{Verdict: Invalid, Witness: witness(ctx, moved, func(some []register.Step) bool {
+		return Answer{Verdict: Invalid, Witness: witness(ctx, steps, func(some []register.Step) bool {
 			return zones.Decide(some, values).Verdict == zones.Invalid
 		})}
 	}
-	return bySearch(ctx, moved, bytes, search.NewRegister)
+	return Answer{}
 }
 
 // earlier returns the steps with those that write nothing called by so much earlier.
@@ -95,23 +109,25 @@ func earlier(steps []register.Step, by int64) []register.Step {
 
 // bySearch decides by a search of steps that are ordered by call.
 func bySearch(ctx context.Context, steps []register.Step, bytes uint64, begin func([]register.Step, *search.Memory) *search.Search) Answer {
-	decide := func(some []register.Step, bytes uint64, effort int) search.Answer {
-		sorted := slices.Clone(some)
-		slices.SortStableFunc(sorted, func(a, b register.Step) int { return cmp.Compare(a.Call, b.Call) })
-		s := begin(sorted, search.NewMemory(bytes))
-		s.Run(ctx, effort)
-		return s.Answer()
-	}
-	answer := decide(steps, bytes, effort)
+	answer := decide(ctx, steps, bytes, effort, begin)
 	switch answer.Verdict {
 	case search.Valid:
 		return Answer{Verdict: Valid}
 	case search.Invalid:
 		return Answer{Verdict: Invalid, Witness: witness(ctx, steps, func(some []register.Step) bool {
-			return decide(some, witnessBytes, witnessEffort).Verdict == search.Invalid
+			return decide(ctx, some, witnessBytes, witnessEffort, begin).Verdict == search.Invalid
 		})}
 	}
 	return Answer{Err: cmp.Or(answer.Err, ctx.Err(), ErrBudget)}
+}
+
+// decide runs one search.
+func decide(ctx context.Context, steps []register.Step, bytes uint64, effort int, begin func([]register.Step, *search.Memory) *search.Search) search.Answer {
+	sorted := slices.Clone(steps)
+	slices.SortStableFunc(sorted, func(a, b register.Step) int { return cmp.Compare(a.Call, b.Call) })
+	s := begin(sorted, search.NewMemory(bytes))
+	s.Run(ctx, effort)
+	return s.Answer()
 }
 
 // witness leaves out steps as long as the rest is refuted: with a write whatever observes

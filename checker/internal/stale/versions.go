@@ -60,8 +60,10 @@ func needed(steps []register.Step, values int) []int32 {
 	}
 	refused, twice := false, false
 	written := make([]bool, values)
+	written[register.Nothing] = true
 	for i, s := range steps {
 		refused = refused || s.Not
+		twice = twice || s.Not && s.From == register.Nothing // the first window has no other value
 		if kept[i] && s.Writes() {
 			twice = twice || written[s.To]
 			written[s.To] = true
@@ -84,16 +86,38 @@ func byVersions(ctx context.Context, steps []register.Step, values, n int, bytes
 		}
 		return search.NewGeneric(search.Comparable(Window{}, func(w Window, i int) (Window, bool) { return w.After(steps[i], n) }), operations, memory)
 	}
-	if l, unique := newLine(steps, values, n); unique {
-		if witness := l.tooStale(); witness != nil {
-			slices.SortFunc(witness, func(i, j int32) int { return cmp.Or(cmp.Compare(steps[i].Call, steps[j].Call), cmp.Compare(i, j)) })
-			return Answer{Verdict: Invalid, Witness: slices.Compact(witness)}
-		}
-		if l.fits() {
-			return Answer{Verdict: Valid}
-		}
+	if answer, unique := byLine(steps, values, n); answer.Verdict != Unknown {
+		return answer
+	} else if unique {
+		return bySearch(ctx, steps, bytes, begin)
 	}
-	return bySearch(ctx, steps, bytes, begin)
+	return withRepeats(steps, values,
+		func(unique []register.Step, values int) Answer {
+			answer, _ := byLine(unique, values, n)
+			return answer
+		},
+		func() Answer {
+			if decide(ctx, steps, bytes, effort/10, newRegister).Verdict == search.Valid { // not stale at all
+				return Answer{Verdict: Valid}
+			}
+			return bySearch(ctx, steps, bytes, begin)
+		})
+}
+
+// byLine applies the two methods for unique values. It reports false if the steps need a search.
+func byLine(steps []register.Step, values, n int) (answer Answer, unique bool) {
+	l, unique := newLine(steps, values, n)
+	if !unique {
+		return Answer{}, false
+	}
+	if witness := l.tooStale(); witness != nil {
+		slices.SortFunc(witness, func(i, j int32) int { return cmp.Or(cmp.Compare(steps[i].Call, steps[j].Call), cmp.Compare(i, j)) })
+		return Answer{Verdict: Invalid, Witness: slices.Compact(witness)}, true
+	}
+	if l.fits() {
+		return Answer{Verdict: Valid}, true
+	}
+	return Answer{}, true
 }
 
 // A Window holds the last values that were written, the latest first.
@@ -125,7 +149,7 @@ type line struct {
 	shown  []int32 // of each value, the step that shows that it was over
 }
 
-// newLine returns false if a value is written twice.
+// newLine returns false if a value is written twice, or a step says what was not there.
 func newLine(steps []register.Step, values, n int) (*line, bool) {
 	l := &line{steps: steps, n: n, rank: make([]int32, values), over: make([]int64, values), shown: make([]int32, values)}
 	writer := make([]int32, values)
@@ -134,6 +158,9 @@ func newLine(steps []register.Step, values, n int) (*line, bool) {
 	}
 	for i := range steps {
 		s := &steps[i]
+		if s.Not {
+			return nil, false
+		}
 		for _, v := range []register.Value{s.From, s.To} {
 			if v != register.None && s.Ret < l.over[v] {
 				l.over[v], l.shown[v] = s.Ret, int32(i)

@@ -49,6 +49,18 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) *model.A
 	return answer
 }
 
+// Refute returns operations of one key that no order explains, or nil if there is an order.
+func Refute(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) ([]*history.Operation, error) {
+	if _, candidates := Candidates(key, operations); len(candidates) > 0 {
+		return candidates[0].Told, nil
+	}
+	v := newVersions(key, operations)
+	if explained, err := court.Linearizable[state](ctx, memory, v.steps); err != nil || explained {
+		return nil, err
+	}
+	return v.disorder(ctx, memory).Told, nil
+}
+
 // versions are the history of one key.
 type versions struct {
 	key     string

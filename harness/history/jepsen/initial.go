@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	initialvalue "github.com/rashomon-io/rashomon/internal/initial"
 )
 
 // initially returns what registers hold at first; absent means nothing. Where
@@ -63,22 +64,24 @@ func orNilValue(d datum) datum {
 }
 
 // initialized puts a write of the initial value before the operations of each
-// key, which then are a nanosecond later.
-func (c *conversion) initialized(operations []history.Operation, initial datum) ([]history.Operation, error) {
-	number, err := c.numbers.of(initial)
+// key, which then are a nanosecond later. An exported history has such writes already, and keeps them.
+func (c *conversion) initialized(operations []history.Operation, value datum) ([]history.Operation, error) {
+	number, err := c.numbers.of(value)
 	if err != nil {
 		return nil, err
 	}
 	var first []history.Operation
-	seen := map[string]bool{}
+	recorded, seen := initialvalue.Writes(history.History{Operations: operations}), map[string]bool{}
 	for i := range operations {
 		o := &operations[i]
+		if _, has := recorded[o.Key]; has && o.Invoke == 0 {
+			seen[o.Key] = true
+			continue
+		}
 		o.Invoke, o.Complete = o.Invoke+1, o.Complete+1
 		if !seen[o.Key] {
 			seen[o.Key] = true
-			first = append(first, history.Operation{
-				Process: c.processes + len(first), Kind: history.Write, Key: o.Key, Input: history.Ints(number), Outcome: history.OK,
-			})
+			first = append(first, initialvalue.Write(c.processes+len(first), o.Key, number))
 		}
 	}
 	return append(first, operations...), nil

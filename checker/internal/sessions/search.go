@@ -1,0 +1,194 @@
+package sessions
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/checker/internal/register"
+	"github.com/rashomon-io/rashomon/checker/internal/sequential"
+)
+
+// Search is like Decide for a history in which values repeat, so that a read may have seen any
+// write of its value. The guarantees hold if they do for some choice of these writes.
+//
+// Put each read directly after the write that it saw. Then every guarantee says that one
+// operation precedes another, and the question is the one that package sequential answers.
+// The contradictions have a Proof and no Cycle.
+func Search(ctx context.Context, h History, claimed Guarantee) Answer {
+	r := newReduction(h)
+	answer := Answer{Tested: r.tested() & claimed}
+	refute := func(guarantees Guarantee) (Contradiction, bool) {
+		found := sequential.Decide(ctx, r.history(guarantees))
+		answer.Err = cmp.Or(answer.Err, found.Err)
+		c := Contradiction{Together: guarantees, Proof: found}
+		for _, i := range found.Witness {
+			c.Operations = append(c.Operations, r.of[i])
+		}
+		c.Operations = slices.Compact(c.Operations)
+		return c, found.Verdict == sequential.Invalid
+	}
+	if _, broken := refute(answer.Tested); !broken {
+		return answer
+	}
+	if _, answer.Disordered = refute(0); answer.Disordered {
+		return Answer{Disordered: true}
+	}
+	kept := answer.Tested
+	for _, g := range All {
+		if kept&g == 0 {
+			continue
+		}
+		if c, broken := refute(g); broken {
+			answer.Broken, kept = append(answer.Broken, c), kept&^g
+		}
+	}
+	for kept&(kept-1) != 0 { // two or more
+		c, broken := refute(kept)
+		if !broken {
+			break
+		}
+		for _, g := range All {
+			if fewer := c.Together &^ g; fewer != c.Together && fewer&(fewer-1) != 0 {
+				if smaller, broken := refute(fewer); broken {
+					c = smaller
+				}
+			}
+		}
+		answer.Broken, kept = append(answer.Broken, c), kept&^c.Together
+	}
+	return answer
+}
+
+// Tested returns the guarantees that ask anything of the history.
+func Tested(h History) Guarantee { return newReduction(h).tested() }
+
+// A reduction is a history in the terms of package sequential, without phantom reads.
+type reduction struct {
+	History
+	steps []sequential.Operation
+	of    []int32 // the operation of each step
+}
+
+func newReduction(h History) *reduction {
+	r := &reduction{History: h}
+	writers := make([][]int32, h.Values)
+	for i, o := range h.Operations {
+		if o.Write {
+			writers[o.Value] = append(writers[o.Value], int32(i))
+		}
+	}
+	for i, o := range h.Operations {
+		add := func(from, to register.Value) {
+			step := register.Step{Call: o.Call, Ret: o.Ret, From: from, To: to}
+			r.steps, r.of = append(r.steps, sequential.Operation{Step: step, Session: o.Session}), append(r.of, int32(i))
+		}
+		switch {
+		case o.Write:
+			if h.Order == RealTime && o.Replaced > register.Nothing && len(writers[o.Replaced]) > 0 {
+				add(o.Replaced, register.None) // a read that only has to precede the write
+			}
+			add(register.None, o.Value)
+		case o.Value == register.Nothing || slices.ContainsFunc(writers[o.Value], func(w int32) bool { return h.visible(w, int32(i)) }):
+			add(o.Value, register.None)
+		}
+	}
+	return r
+}
+
+// isCheck reports whether a step is the comparison of a compare-and-set.
+func (r *reduction) isCheck(step int32) bool {
+	return r.Operations[r.of[step]].Write && !r.steps[step].Writes()
+}
+
+func (r *reduction) history(guarantees Guarantee) sequential.History {
+	return sequential.History{Operations: r.steps, Values: []int{r.Values}, Precedence: func(steps []int32, operations []sequential.Operation) sequential.Precedence {
+		p, _ := r.inSessions(steps, guarantees)
+		switch r.Order {
+		case RealTime:
+			r.addRealTime(&p, steps)
+		case Versions:
+			p.AddVersions(operations, func(i int32) int64 { return r.Operations[r.of[steps[i]]].Version })
+		case Any:
+		}
+		return p
+	}}
+}
+
+func (r *reduction) tested() Guarantee {
+	steps := make([]int32, len(r.steps))
+	for i := range steps {
+		steps[i] = int32(i)
+	}
+	_, asked := r.inSessions(steps, MonotonicReads|ReadYourWrites|MonotonicWrites|WritesFollowReads)
+	return asked
+}
+
+// inSessions returns the precedence that guarantees require among some steps, and the guarantees
+// that required any.
+func (r *reduction) inSessions(steps []int32, guarantees Guarantee) (p sequential.Precedence, asked Guarantee) {
+	p = make(sequential.Precedence, len(steps))
+	type session struct{ reads, writes int32 } // nodes for all of them so far
+	sessions := map[int32]session{}
+	for k, step := range steps {
+		if r.isCheck(step) {
+			continue
+		}
+		i, o := int32(k), &r.steps[step]
+		s, ok := sessions[o.Session]
+		if !ok {
+			s = session{sequential.NoNode, sequential.NoNode}
+		}
+		require := func(g Guarantee, earlier int32) {
+			if guarantees&g != 0 && earlier != sequential.NoNode {
+				p.Add(earlier, i)
+				asked |= g
+			}
+		}
+		if o.Writes() {
+			require(MonotonicWrites, s.writes)
+			require(WritesFollowReads, s.reads)
+			if o.Ret != register.Never && guarantees&(MonotonicWrites|ReadYourWrites) != 0 {
+				s.writes = p.Join(s.writes, i)
+			}
+		} else {
+			require(MonotonicReads, s.reads)
+			require(ReadYourWrites, s.writes)
+			if guarantees&(MonotonicReads|WritesFollowReads) != 0 {
+				s.reads = p.Join(s.reads, i)
+			}
+		}
+		sessions[o.Session] = s
+	}
+	return p, asked
+}
+
+// addRealTime puts each write after the steps that returned before its call, and after its own comparison.
+func (r *reduction) addRealTime(p *sequential.Precedence, steps []int32) {
+	var writes, returned []int32
+	for k, step := range steps {
+		i := int32(k)
+		switch s := &r.steps[step]; {
+		case r.isCheck(step):
+			if k+1 < len(steps) && steps[k+1] == step+1 {
+				p.Add(i, i+1)
+			}
+		case s.Writes() && s.Ret == register.Never:
+			writes = append(writes, i)
+		case s.Writes():
+			writes, returned = append(writes, i), append(returned, i)
+		default:
+			returned = append(returned, i)
+		}
+	}
+	at := func(i int32) *sequential.Operation { return &r.steps[steps[i]] }
+	slices.SortStableFunc(writes, func(i, j int32) int { return cmp.Compare(at(i).Call, at(j).Call) })
+	slices.SortStableFunc(returned, func(i, j int32) int { return cmp.Compare(at(i).Ret, at(j).Ret) })
+	past := int32(sequential.NoNode)
+	for _, w := range writes {
+		for ; len(returned) > 0 && at(returned[0]).Ret < at(w).Call; returned = returned[1:] {
+			past = p.Join(past, returned[0])
+		}
+		p.Add(past, w)
+	}
+}
