@@ -88,6 +88,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	result.Statistics = measured
 	model.judgeGuarantees(bounded, run, options.Budget, &result)
 	model.limitGuarantees(run.Manifest.Claim, &result)
+	model.markRealTime(run, &result)
 	if run.History.SessionsOnly {
 		result.withdrawRealTime()
 	}
@@ -217,11 +218,16 @@ func foremost(violations []anomaly.Violation) []anomaly.Violation {
 		rank int
 		anomaly.Violation
 	}
-	seen := map[anomaly.Name]int{}
+	type kind struct {
+		name     anomaly.Name
+		realTime bool
+	}
+	seen := map[kind]int{}
 	all := make([]ranked, len(violations))
 	for i, v := range violations {
-		all[i] = ranked{seen[v.Anomaly], v}
-		seen[v.Anomaly]++
+		k := kind{v.Anomaly, v.NeedsRealTime}
+		all[i] = ranked{seen[k], v}
+		seen[k]++
 	}
 	slices.SortStableFunc(all, func(a, b ranked) int { return cmp.Compare(a.rank, b.rank) })
 	kept := make([]anomaly.Violation, MaxViolations)

@@ -6,30 +6,10 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
+	"github.com/rashomon-io/rashomon/checker/internal/claims"
 	"github.com/rashomon-io/rashomon/checker/internal/transactions"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
-
-// broader maps an anomaly to the one that it is a special case of.
-var broader = map[anomaly.Name]anomaly.Name{
-	anomaly.DirtyRead:     anomaly.StaleRead,
-	anomaly.LostUpdate:    anomaly.GSingle,
-	anomaly.FracturedRead: anomaly.GSingle,
-}
-
-// exception reports whether Claim.Allow or Claim.Forbid covers the anomaly, and whether it is
-// allowed. Its own name takes precedence over a broader one, and Forbid over Allow.
-func exception(claim history.Claim, name anomaly.Name) (allowed, covered bool) {
-	for ; name != ""; name = broader[name] {
-		if slices.Contains(claim.Forbid, string(name)) {
-			return false, true
-		}
-		if slices.Contains(claim.Allow, string(name)) {
-			return true, true
-		}
-	}
-	return false, false
-}
 
 // conform sets r.AsClaimed, taking Claim.Allow and Claim.Forbid into account.
 func (r *Result) conform(claim history.Claim) {
@@ -60,7 +40,7 @@ func (r *Result) brokenOnlyByAllowed(claim history.Claim, guarantee string) bool
 	found := false
 	for _, v := range r.Violations {
 		if g.Name == history.Linearizable || v.Anomaly == anomaly.CorruptRead || slices.Contains(history.Isolation, g.Name) && transactions.Refutes(v.Anomaly, g.Name) {
-			if allowed, _ := exception(claim, v.Anomaly); !allowed {
+			if allowed, _ := claims.Exception(claim, v.Anomaly); !allowed {
 				return false
 			}
 			found = found || v.Anomaly != anomaly.CorruptRead || g.Name == history.Linearizable

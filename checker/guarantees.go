@@ -7,6 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
+	"github.com/rashomon-io/rashomon/checker/internal/claims"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/internal/transactions"
@@ -97,29 +98,26 @@ func (r *Result) isolation(level string) (guarantees.Verdict, string) {
 	return guarantees.Unknown, cmp.Or(r.Reason, "the check found neither a cycle that refutes it nor a write order that proves it")
 }
 
-// ofOrder are the anomalies that a guarantee weaker than linearizability may allow: they
-// are about which value was seen when, and not about one that nobody wrote.
-var ofOrder = []anomaly.Name{anomaly.StaleRead, anomaly.DirtyRead, anomaly.LostCommit, anomaly.DoubleSwap, anomaly.Resurrected, anomaly.Disorder}
-
 // admits: the claim allows the anomaly. If it names guarantees and no anomalies, it allows
 // what these allow, and whether they were kept is judged by itself.
 //
 // A level of isolation allows every anomaly of transactions that does not refute it. That what
 // they committed may be lost is no matter of isolation, and must be expected by its name.
 func admits(claim history.Claim, v anomaly.Violation) bool {
-	if allowed, covered := exception(claim, v.Anomaly); covered {
+	if allowed, covered := claims.Exception(claim, v.Anomaly); covered {
 		return allowed
 	}
 	levels := levelsOf(claim)
 	switch {
 	case len(claim.Expect) > 0:
-		return claim.Admits(string(v.Anomaly)) || v.Anomaly == anomaly.DirtyRead && claim.Admits(string(anomaly.StaleRead))
+	case v.NeedsRealTime && claims.IgnoresRealTime(claim):
+		return true
 	case v.Anomaly == anomaly.LostCommit && slices.ContainsFunc(v.Witness, func(o history.Operation) bool { return o.Kind == history.Transact }):
 		return false
 	case len(levels) > 0 && transactions.Refutes(v.Anomaly, history.StrictSerializable):
 		return !slices.ContainsFunc(levels, func(level string) bool { return transactions.Refutes(v.Anomaly, level) })
 	}
-	return !claim.Linearizable() && slices.Contains(ofOrder, v.Anomaly)
+	return claims.Admits(claim, v.Anomaly)
 }
 
 // levelsOf is what a claim says of transactions.

@@ -331,14 +331,13 @@ func TestCheckRegister(t *testing.T) {
 			says:    "no ordering explains these operations: p1 swapped x from 1 to 2 via n1 (invoked at 0.000 s, returned at 9.000 s), p2 swapped x from 2 to 1 via n2 (invoked at 0.000 s, returned at 9.000 s).",
 		},
 		{
-			name: "refused although the value was there",
+			name: "refused after an unknown write, which a later read missed",
 			history: `p1 n1 write x 1 [0,1] ok
 			          p4 n1 write x 7 [0,1] info
 			          p2 n2 cas x 1 2 [4,5] fail
 			          p3 n3 read x -> 1 [6,7] ok`,
-			verdict: Invalid, anomaly: anomaly.Disorder,
+			verdict: Invalid, anomaly: anomaly.StaleRead, stale: 1,
 			witness: []string{"write 1", "cas 1 2", "read -> 1"},
-			says:    "p2's compare-and-set via n2 found that x was not 1 at 5.000 s, after p1 wrote x = 1 via n1 at 1.000 s, and after that p3 read x = 1 via n3 at 7.000 s: the expected value was present.",
 		},
 		{
 			name: "refused although nothing had replaced the value",

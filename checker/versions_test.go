@@ -80,9 +80,9 @@ func TestCheckVersionedRegister(t *testing.T) {
 			          p3 n1 write x 4 -> 3 [4,5] ok
 			          p3 n1 read x -> 3 4 [6,7] ok`,
 			verdict: Invalid,
-			anomaly: anomaly.Disorder,
+			anomaly: anomaly.PhantomRead,
 			witness: []string{"cas 4 5 -> 2", "write 4 -> 3"},
-			says:    "no ordering of 2 operations explains the versions and values returned until 5.000 s.",
+			says:    "p1 swapped x from 4 to 5 (version 2) via n1 at 3.000 s, but p3's write of 4 was invoked only later.",
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {

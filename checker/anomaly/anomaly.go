@@ -195,6 +195,11 @@ type Violation struct {
 	// NotShortest means that the time did not suffice to make the witness as small as
 	// it can be made.
 	NotShortest bool `json:"not_shortest,omitempty"`
+	// NeedsRealTime means that the violation disappears if only the order within each process
+	// counts, as when a read returned a value that another process wrote later. It is set only
+	// under a claim that ignores real time, which admits it, and only for anomalies that such a claim
+	// does not admit by their name.
+	NeedsRealTime bool `json:"needs_real_time,omitempty"`
 	// Elements are those of a set or log that matter, and what its reads did not see of
 	// these is as telling as what they saw; empty if it is neither.
 	Elements []int64 `json:"elements,omitempty"`

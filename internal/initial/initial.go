@@ -22,6 +22,9 @@ func Writes(h history.History) map[string]history.Operation {
 	writes, processes := map[string]history.Operation{}, map[int]bool{}
 	lastClient, firstOwn := math.MinInt, math.MaxInt
 	for o := range h.Each() {
+		if o.Invoke > 0 && len(writes) == 0 { // they stand first
+			return nil
+		}
 		if o.Invoke > 0 {
 			lastClient = max(lastClient, o.Process)
 			continue

@@ -31,7 +31,8 @@ type candidate struct {
 
 // A confirmed candidate is one that Porcupine has confirmed.
 type confirmed struct {
-	anomaly anomaly.Name
+	anomaly anomaly.Name         // the form of the witness, which decides the sentence
+	name    anomaly.Name         // what the whole history shows; see review
 	told    []*history.Operation // as in candidate; nil where there is none
 	witness []*history.Operation // ordered by invocation
 	// atOdds is set if the writes and swaps of the witness can be ordered without its

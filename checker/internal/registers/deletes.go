@@ -10,12 +10,13 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/initial"
 )
 
 // A rewrite is a history in which absence is an ordinary value for the keys that are deleted: it
 // is written before all operations, a delete writes it again, and a read of nothing returns it.
 // The two histories have the same linearizations. The value repeats, so zones leaves these keys
-// to the search, which is exact for them.
+// to the search, which is exact for them. A key with an initial value is absent only after a delete.
 type rewrite struct {
 	run     history.Run
 	absent  int64
@@ -28,9 +29,31 @@ const whyDeleted = "a delete makes the initial state recur"
 
 func deletes(o history.Operation) bool { return o.Kind == history.Delete && o.Outcome != history.Fail }
 
-// decideWithDeletes is Decide for an unpacked history that has deletes.
+func findsNothing(o *history.Operation) bool {
+	return o.Kind == history.Read && o.Outcome == history.OK && o.Output.Len() == 0
+}
+
+// missesInitial reports whether a read found nothing in a key that has an initial value.
+func missesInitial(h history.History) bool {
+	initials := initial.Writes(h)
+	if len(initials) == 0 {
+		return false
+	}
+	for o := range h.Each() {
+		if _, ok := initials[o.Key]; ok && findsNothing(o) {
+			return true
+		}
+	}
+	return false
+}
+
+// decideWithDeletes is Decide for a history that needs a rewrite.
 func decideWithDeletes(ctx context.Context, run *history.Run, memory *court.Memory, budget court.Budget, engine string) *model.Answer {
-	if engine == model.Zones {
+	if run.History.Packed != nil {
+		whole := *run
+		whole.History, run = run.History.Unpacked(), &whole
+	}
+	if engine == model.Zones && slices.ContainsFunc(run.History.Operations, deletes) {
 		answer := model.NewAnswer()
 		answer.Left(court.Reason("the zones engine cannot check deletes; leave the engine unset"), "the history", 0, budget)
 		return answer
@@ -60,7 +83,8 @@ func newRewrite(run *history.Run) *rewrite {
 	r := &rewrite{run: *run, absent: math.MinInt64, original: map[*history.Operation]*history.Operation{}}
 	used, deleted := map[int64]bool{}, map[string]bool{}
 	r.deleted = deleted
-	var initial []history.Operation
+	initials := initial.Writes(run.History)
+	var first []history.Operation
 	for _, o := range recorded {
 		for _, v := range slices.Concat(o.Input.Ints(), o.Output.Ints()) {
 			if v < math.MinInt64+3*int64(len(recorded)) { // no greater value can be the first unused one
@@ -69,27 +93,29 @@ func newRewrite(run *history.Run) *rewrite {
 		}
 		if deletes(o) && !deleted[o.Key] {
 			deleted[o.Key] = true
-			initial = append(initial, history.Operation{Kind: history.Delete, Key: o.Key, Invoke: -1, Complete: -1, Outcome: history.OK})
+			if _, ok := initials[o.Key]; !ok {
+				first = append(first, history.Operation{Kind: history.Delete, Key: o.Key, Invoke: -1, Complete: -1, Outcome: history.OK})
+			}
 		}
 	}
 	for used[r.absent] {
 		r.absent++
 	}
 	absent := history.Ints(r.absent)
-	r.run.History.Operations = slices.Concat(initial, recorded)
+	r.run.History.Operations = slices.Concat(first, recorded)
 	for i := range r.run.History.Operations {
 		o := &r.run.History.Operations[i]
 		switch {
 		case o.Kind == history.Delete:
 			o.Kind, o.Input = history.Write, absent
-		case o.Kind == history.Read && o.Outcome == history.OK && o.Output.Len() == 0 && deleted[o.Key]:
+		case findsNothing(o) && (deleted[o.Key] || initials[o.Key].Kind != ""):
 			o.Output = absent
 		default:
 			continue
 		}
 		r.original[o] = nil
-		if i >= len(initial) {
-			r.original[o] = &recorded[i-len(initial)]
+		if i >= len(first) {
+			r.original[o] = &recorded[i-len(first)]
 		}
 	}
 	return r
@@ -114,8 +140,7 @@ func (r *rewrite) restore(c confirmed) confirmed {
 	switch {
 	case c.anomaly == anomaly.Disorder:
 		c.told = slices.DeleteFunc(c.told, isNil)
-	case c.told[0] == nil, c.anomaly != anomaly.PhantomRead && c.told[1] == nil,
-		c.anomaly == anomaly.PhantomRead && c.told[0].Kind == history.Read && c.told[0].Output.Len() == 0:
+	case c.told[0] == nil, c.anomaly != anomaly.PhantomRead && c.told[1] == nil:
 		c.anomaly, c.told = anomaly.Disorder, c.witness // the narrower explanation needs the initial write
 	}
 	if v := c.reversal; v != nil {

@@ -6,24 +6,20 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/harness/history"
 )
 
 // candidate is told by the nodes of the operations; a lost commit by any, for any may
 // have held it. Of a stale read and a lost commit, the time of the older write is not.
 func (c confirmed) candidate(key string) model.Candidate {
-	made := model.Candidate{Anomaly: c.anomaly, Key: key, Told: c.told, Witness: model.Copies(c.witness...), Text: c.text}
+	made := model.Candidate{Anomaly: c.name, Key: key, Told: c.told, Witness: model.Copies(c.witness...), Text: c.text}
 	switch {
 	case c.reversal != nil && c.reversal.rolledBack:
-		made.Anomaly, made.Text = anomaly.DirtyRead, c.reversal.text
+		made.Text = c.reversal.text
 	case c.reversal != nil && !c.reversal.seenAgain:
-		made.Anomaly = anomaly.StaleRead
 		made.Text = func(t sentence.Teller) string {
 			return c.text(t) + fmt.Sprintf(" (or %s, never acknowledged, was rolled back after a dirty read)", t.Intent(c.reversal.write))
 		}
-	case c.atOdds:
-		made.Anomaly = anomaly.StaleRead
-	case c.anomaly == refused:
-		made.Anomaly = anomaly.Disorder
 	}
 	told := c.told
 	if c.anomaly == anomaly.StaleRead || c.anomaly == anomaly.LostCommit {
@@ -44,6 +40,9 @@ func (c confirmed) text(t sentence.Teller) string {
 	case anomaly.LostCommit:
 		return t.Lost(o, c.told[1], "a commit")
 	case anomaly.PhantomRead:
+		if o.Kind == history.Read && o.Output.Len() == 0 {
+			return t.Dated(o) + ", but it had an initial value and no delete had been invoked"
+		}
 		return t.Phantom(o, c.told[1])
 	case anomaly.DoubleSwap:
 		return fmt.Sprintf("%s and %s: both replaced the same write of %d", t.Dated(o), t.Dated(c.told[1]), o.Input.At(0))

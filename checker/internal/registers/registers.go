@@ -33,7 +33,7 @@ import (
 // searches.
 func Decide(ctx context.Context, run *history.Run, budget court.Budget, engine string) *model.Answer {
 	memory := court.NewMemory(budget.MemoryBytes)
-	if slices.ContainsFunc(run.History.Operations, deletes) {
+	if slices.ContainsFunc(run.History.Operations, deletes) || missesInitial(run.History) {
 		return decideWithDeletes(ctx, run, memory, budget, engine)
 	}
 	if run.History.Packed == nil {
@@ -171,9 +171,6 @@ func findings(run *history.Run, objects []*object, verdicts []verdict, restore f
 			f.majority.LostCommits, f.minority.LostCommits = sides.Count(maps.Keys(c.CertainlyLost))
 		}
 		for _, c := range v.found {
-			if c.atOdds {
-				c.reversal = objects[i].reversalIn(c.witness)
-			}
 			if restore != nil {
 				c = restore(c)
 			}
@@ -250,7 +247,7 @@ func (h *object) byZones(ctx context.Context, memory *court.Memory, answer zones
 		if h.confirm(ctx, memory, &v); len(v.found) == 0 {
 			return verdict{undecided: whyUnconfirmed}
 		}
-		v.countAtOdds()
+		h.review(ctx, memory, &v)
 		return v
 	}
 	if asked == model.Zones {
@@ -259,7 +256,7 @@ func (h *object) byZones(ctx context.Context, memory *court.Memory, answer zones
 	v := verdict{engine: model.Porcupine, why: whyPlain, counts: h.measure()}
 	h.order()
 	if h.confirm(ctx, memory, &v); len(v.found) > 0 {
-		v.countAtOdds()
+		h.review(ctx, memory, &v)
 		return v
 	}
 	v.tried, v.undecided = true, whyRepeated
@@ -322,7 +319,7 @@ func (h *object) bySearch(ctx context.Context, memory *court.Memory, answer sear
 	default:
 		h.prove(ctx, memory, answer.Step, &v)
 	}
-	v.countAtOdds()
+	h.review(ctx, memory, &v)
 	return v
 }
 
@@ -381,6 +378,6 @@ func (h *object) byPorcupine(ctx context.Context, memory *court.Memory) verdict 
 			v.found, v.first = []confirmed{c}, c.at()
 		}
 	}
-	v.countAtOdds()
+	h.review(ctx, memory, &v)
 	return v
 }

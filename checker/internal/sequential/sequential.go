@@ -17,8 +17,9 @@
 // A part of a history is closed if it has, with each operation, every write that the operation
 // may have observed. An order of the whole history is also one of each closed part, so a closed
 // part without an order refutes the history. A compare-and-set that lacks such a write stays in
-// the part as a plain write. If the whole history is too hard, Decide tries each register alone,
-// and the parts whose reads return rarely written values.
+// the part as a plain write, and a read can stay as a write of the value that it returned. If the
+// whole history is too hard, Decide tries each register alone, and the parts that observe only
+// rarely written values.
 //
 // # Unknown outcomes
 //
@@ -66,7 +67,7 @@ type Answer struct {
 	// Witness are operations that no order explains, in the order of the history, as few as
 	// were found. It is a closed part.
 	Witness []int32
-	// Operations are those of the Witness, with the compare-and-sets that count as plain writes changed.
+	// Operations are those of the Witness, changed where they count as plain writes.
 	Operations []Operation
 	Precedence Precedence // among Operations
 	// Err says why the verdict is Unknown: ErrBudget or the context's error.
@@ -83,9 +84,8 @@ const (
 	fullEffort         = 1 << 28
 )
 
-// rare is how many writes a value may have for its reads to stay in a part. Values that are
-// written once come first, because the search is fastest for them.
-var rare = []int{1, 8}
+// fewSources is how many writes a rare value has at most.
+const fewSources = 8
 
 // Decide looks for an order, within ctx.
 func Decide(ctx context.Context, h History) Answer {
@@ -95,7 +95,7 @@ func Decide(ctx context.Context, h History) Answer {
 		return answer
 	}
 	for _, some := range append(whole.byRegister(), whole) {
-		for _, most := range append(rare, math.MaxInt) {
+		for _, most := range []int{1, fewSources, math.MaxInt} {
 			relaxed := some.observingRare(most)
 			if relaxed.equal(whole) || most != math.MaxInt && relaxed.equal(some) || ctx.Err() != nil {
 				continue

@@ -12,6 +12,7 @@ import (
 // A part is a closed part of a history, as the package comment defines it.
 type part struct {
 	history    History
+	sources    map[content]int // how many writes each value has in the history, the initial state included
 	operations []Operation
 	of         []int32 // the index of each operation in the history
 }
@@ -24,8 +25,13 @@ type content struct {
 
 func wholeOf(h History) part {
 	p := part{history: h, operations: h.Operations, of: make([]int32, len(h.Operations))}
-	for i := range p.of {
+	p.sources = map[content]int{}
+	for x := range h.Values {
+		p.sources[content{int32(x), register.Nothing}]++
+	}
+	for i, o := range h.Operations {
 		p.of[i] = int32(i)
+		p.sources[content{o.Register, o.To}]++
 	}
 	return p
 }
@@ -34,7 +40,11 @@ func (p part) precedence() Precedence {
 	if p.history.Precedence == nil {
 		return InSessions(p.operations)
 	}
-	return p.history.Precedence(p.of, p.operations)
+	recorded := make([]Operation, len(p.of))
+	for k, i := range p.of {
+		recorded[k] = p.history.Operations[i]
+	}
+	return p.history.Precedence(p.of, recorded)
 }
 
 func (p part) equal(other part) bool { return slices.Equal(p.operations, other.operations) }
@@ -50,7 +60,7 @@ func (p part) byRegister() []part {
 	}
 	parts := make([]part, len(p.history.Values))
 	for i, o := range p.operations {
-		parts[o.Register].history = p.history
+		parts[o.Register].history, parts[o.Register].sources = p.history, p.sources
 		parts[o.Register].add(o, p.of[i])
 	}
 	return parts
@@ -62,25 +72,21 @@ func (p part) observingRare(most int) part {
 	if most == math.MaxInt {
 		return p
 	}
-	writes := map[content]int{}
-	for _, o := range p.operations {
-		writes[content{o.Register, o.To}]++
-	}
-	return p.filter(func(int) bool { return true }, func(o Operation) bool {
-		sources := writes[content{o.Register, o.From}]
-		if o.From == register.Nothing {
-			sources++
-		}
-		return !o.Not && sources <= most
-	})
+	return p.filter(func(int) bool { return true }, func(o Operation) bool { return !o.Not && p.sources[o.needs()] <= most })
 }
 
-// filter returns the operations to keep. Those that may not observe become plain writes, or are
-// dropped if they write nothing.
+// common reports whether the operation observed a value with too many sources to show them all.
+func (p part) common(o Operation) bool { return o.Observes() && p.sources[o.needs()] > fewSources }
+
+// filter returns the operations to keep. Of those that may not observe, a compare-and-set becomes
+// a plain write. A read of a common value becomes a write of that value, and any other is dropped.
 func (p part) filter(keep func(i int) bool, observes func(Operation) bool) part {
-	rest := part{history: p.history}
+	rest := part{history: p.history, sources: p.sources}
 	for i, o := range p.operations {
 		if o.From != register.None && !observes(o) {
+			if !o.Writes() && p.common(o) {
+				o.To = o.From
+			}
 			o.From, o.Not = register.None, false
 		}
 		if keep(i) && (o.Writes() || o.From != register.None) {
@@ -139,6 +145,7 @@ func (p part) witness(ctx context.Context, core []int32) part {
 		}
 	}
 	try(p.around(core))
+	try(p.observingRare(fewSources))
 	try(p.filter(func(int) bool { return true }, func(o Operation) bool { return !o.Not }))
 	for before := math.MaxInt; len(p.of) < before; {
 		before = len(p.of)

@@ -3,6 +3,7 @@
 package versions
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/initial"
 )
 
 // Decide judges a history of registers that tell the version of what they hold.
@@ -30,21 +32,22 @@ import (
 //
 // Whatever is left Porcupine decides, and versions hardly leave it a choice.
 func Decide(ctx context.Context, run *history.Run, budget court.Budget) *model.Answer {
-	answer := model.NewAnswer()
+	answer, initials := model.NewAnswer(), initial.Writes(run.History)
 	answer.EachKey(ctx, run, budget, "register", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
-		stale, candidates := Candidates(key, operations)
+		v := newVersions(key, operations)
+		_, v.initialized = initials[key]
+		stale, candidates := v.candidates()
 		answer.StaleReads.Add(counts.Bounds{Certain: stale, Possible: stale})
 		if len(candidates) > 0 {
 			answer.Decided(model.Porcupine, "versions contradict each other", key)
-			return model.Confirm(ctx, memory, candidates)
+		} else {
+			answer.Decided(model.Porcupine, "versions and values must fit one order", key)
 		}
-		v := newVersions(key, operations)
-		answer.Decided(model.Porcupine, "versions and values must fit one order", key)
-		explained, err := court.Linearizable[state](ctx, memory, v.steps)
-		if err != nil || explained {
-			return model.Confirmed{}, err
+		confirmed, err := model.Confirm(ctx, memory, candidates)
+		if err != nil {
+			return confirmed, err
 		}
-		return model.One(v.disorder(ctx, memory)), nil
+		return v.complete(ctx, memory, run.Manifest.Claim, confirmed)
 	})
 	return answer
 }
@@ -64,8 +67,10 @@ func Refute(ctx context.Context, memory *court.Memory, key string, operations []
 // versions are the history of one key.
 type versions struct {
 	key     string
-	steps   []*step        // that say anything, by invocation
-	written map[int64]bool // values, by updates that did not fail
+	steps   []*step         // that say anything, by invocation
+	written map[int64]*step // the first update of each value that did not fail
+	// initialized means that the first step writes the initial value.
+	initialized bool
 }
 
 // A step is a read, or an update that did not fail.
@@ -74,12 +79,16 @@ type step struct {
 	version int64 // history.NoVersion if it was not told
 	value   int64 // read or written; 0 if nothing was found
 	some    bool  // a value was read or written
+	// earlier is how long before its invocation a read may have taken effect.
+	earlier time.Duration
+	// blind means that a compare-and-set counts as a write.
+	blind bool
 }
 
 // newVersions takes operations by invocation. An update of unknown outcome that
 // nobody observed explains nothing, and is left out.
 func newVersions(key string, operations []*history.Operation) *versions {
-	v := &versions{key: key, written: map[int64]bool{}}
+	v := &versions{key: key, written: map[int64]*step{}}
 	observed := map[int64]bool{}
 	for _, o := range operations {
 		s := &step{Operation: o, version: history.NoVersion}
@@ -91,7 +100,7 @@ func newVersions(key string, operations []*history.Operation) *versions {
 			observed[s.value] = true
 		case o.Kind != history.Read:
 			s.value, s.some = o.Input.At(o.Input.Len()-1), true
-			v.written[s.value] = true
+			v.written[s.value] = cmp.Or(v.written[s.value], s)
 		}
 		if o.Kind == history.CompareAndSet {
 			observed[o.Input.At(0)] = true
@@ -108,8 +117,11 @@ func newVersions(key string, operations []*history.Operation) *versions {
 // Candidates are the contradictions that a step or two make, and how many reads are
 // stale.
 func Candidates(key string, operations []*history.Operation) (stale int, candidates []model.Candidate) {
-	v := newVersions(key, operations)
-	byReturn := slices.DeleteFunc(slices.Clone(v.steps), func(s *step) bool { return s.version == history.NoVersion })
+	return newVersions(key, operations).candidates()
+}
+
+func (v *versions) candidates() (stale int, candidates []model.Candidate) {
+	byReturn := slices.DeleteFunc(slices.Clone(v.steps), func(s *step) bool { return s.version == history.NoVersion || v.phantom(s) && !s.updates() })
 	slices.SortStableFunc(byReturn, func(a, b *step) int { return model.ByCompletion(a.Operation, b.Operation) })
 	var newest *step // of those that had returned
 	returned := 0
@@ -120,17 +132,16 @@ func Candidates(key string, operations []*history.Operation) (stale int, candida
 				newest = r
 			}
 		}
+		if v.phantom(s) {
+			candidates = append(candidates, v.phantomRead(s))
+		}
 		switch {
-		case s.Kind == history.Read && s.some && !v.written[s.value]:
-			candidates = append(candidates, v.candidate(anomaly.PhantomRead, s, nil))
-			continue
-		case s.version == history.NoVersion:
+		case s.version == history.NoVersion, v.phantom(s) && !s.updates():
 			continue
 		case newest == nil:
 		case s.Kind == history.Read && s.version < newest.version:
 			stale++
 			candidates = append(candidates, v.candidate(anomaly.StaleRead, s, newest))
-			continue
 		case s.Kind != history.Read && s.version <= newest.version:
 			candidates = append(candidates, v.candidate(anomaly.Disorder, s, newest))
 			continue
@@ -147,27 +158,16 @@ func Candidates(key string, operations []*history.Operation) (stale int, candida
 	return stale, candidates
 }
 
-// candidate tells of a step that is at odds with another, or by itself.
+// candidate tells of a step that is at odds with another.
 func (v *versions) candidate(name anomaly.Name, s, other *step) model.Candidate {
-	told := []*history.Operation{s.Operation}
-	if other != nil {
-		told = append(told, other.Operation)
-	}
+	told := []*history.Operation{s.Operation, other.Operation}
 	text := func(t sentence.Teller) string {
-		switch {
-		case other == nil:
-			return fmt.Sprintf("%s, but no client ever wrote %d", s.did(t), s.value)
-		case s.version == other.version:
+		if s.version == other.version {
 			return fmt.Sprintf("%s and %s: they cannot share a version", s.did(t), other.did(t))
 		}
 		return s.did(t) + ", after " + other.did(t)
 	}
 	made := model.Candidate{Anomaly: name, Key: v.key, Told: told, Text: text, During: sentence.SpanOf(told...), Witness: model.Copies(told...)}
-	if other == nil {
-		return model.ByWitness(made, func(operations []history.Operation) []*step {
-			return newVersions(v.key, model.Pointers(operations)).steps
-		})
-	}
 	return model.ByWitness(made, func(operations []history.Operation) []*ordered {
 		var steps []*ordered
 		for _, s := range newVersions(v.key, model.Pointers(operations)).steps {
@@ -227,7 +227,7 @@ func (s *step) did(t sentence.Teller) string {
 }
 
 func (s *step) Interval() (call, ret time.Duration) {
-	return s.Invoke, model.Returns(s.Operation)
+	return s.Invoke - s.earlier, model.Returns(s.Operation)
 }
 
 // A state is what a register holds, and the least version that the next
@@ -251,7 +251,7 @@ func (s *step) Apply(held state) (state, bool) {
 		}
 		return held, true
 	}
-	if s.Kind == history.CompareAndSet && (!held.some || held.value != s.Input.At(0)) {
+	if s.Kind == history.CompareAndSet && !s.blind && (!held.some || held.value != s.Input.At(0)) {
 		return held, s.Outcome == history.Info
 	}
 	if told && s.version < held.next {
