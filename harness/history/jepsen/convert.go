@@ -37,6 +37,8 @@ func (made *Import) convert(all *calls, o Options) error {
 		m, err = modelByName(o.Model)
 	} else if m, made.Why, err = guess(samples); err == nil && m.name == "register" && o.Initial == "" {
 		err = confirmRegister(samples)
+	} else if m.name == "set" && o.Initial != "" && !slices.ContainsFunc(samples, func(c call) bool { return c.isRead() && c.output.untagged().kind >= vector }) {
+		m, err = modelByName("counter") // Only nil was read, and a set has no initial value.
 	}
 	if err != nil {
 		return err

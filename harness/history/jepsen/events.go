@@ -106,7 +106,9 @@ func (p *pairing) add(e *entry, encoded string) error {
 		return fmt.Errorf("the history has more than %d operations", math.MaxInt32)
 	}
 	p.unindexed = p.unindexed || !e.indexed || e.index <= p.index
-	p.index = e.index
+	if p.index = e.index; e.time.unit == noTime && e.indexed {
+		e.time.value = e.index + 1 // see refuseShuffledIndex
+	}
 	if e.role == nemesisRole || e.role == namedRole && e.what == unknownOutcome && !p.completes(e) && !e.isTransaction() {
 		p.fault(e, encoded)
 		return nil

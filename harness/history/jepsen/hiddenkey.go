@@ -15,6 +15,8 @@ var (
 	contextWords = strings.Fields(`node host hostname server replica peer leader primary coordinator endpoint port region zone dc site
 		client thread worker process pid session conn connection request req trace span idempotency attempt attempts retry retries
 		phase consistency isolation level mode timeout latency duration time timestamp term epoch version revision status code error debug log`)
+	// labelWords name what differs for each operation.
+	labelWords = strings.Fields("id uuid op n seq sequence number index line note comment msg message description")
 )
 
 // fewCalls is the number of calls up to which a pattern in a field's values may be chance.
@@ -28,7 +30,7 @@ func (c *conversion) refuseHiddenKey(extras []*extra, model string, keyed bool) 
 	for _, x := range extras {
 		named := x.isNamed(keyWords)
 		switch {
-		case model == "kafka", x.changes > 0, 2*max(x.invocations, x.completions) < total:
+		case model == "kafka", x.changes > 0, x.invocations == 0 && 2*x.completions < total:
 			continue
 		case x.isNamed(contextWords) && !(named && x.isNamed([]string{"key", "path"}) && !x.isNamed([]string{"idempotency", "session", "trace", "log"})):
 			continue
@@ -39,7 +41,8 @@ func (c *conversion) refuseHiddenKey(extras []*extra, model string, keyed bool) 
 		if err != nil {
 			return err
 		}
-		if !s.isKey(named, total, strings.HasSuffix(model, "register")) {
+		label := !named && s.values == total && x.isNamed(labelWords) && (x.name != "id" || !x.notTime) // a textual id may name an object
+		if label || !s.isKey(named, total, strings.HasSuffix(model, "register")) {
 			continue
 		}
 		fix := "pass --field key=" + clip(x.name) + " to check each key separately"
@@ -69,7 +72,7 @@ func (s split) isKey(named bool, calls int, register bool) bool {
 		return false
 	case named:
 		return true
-	case s.values == calls && calls > 2, calls > fewCalls && (s.byFunction || 4*s.values > 3*calls):
+	case calls > fewCalls && (s.byFunction || 4*s.values > 3*calls):
 		return false
 	case !register:
 		return !s.byProcess || calls <= fewCalls

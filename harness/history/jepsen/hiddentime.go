@@ -1,6 +1,7 @@
 package jepsen
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,8 +27,11 @@ func stampOf(d datum) stamp {
 // refuseHiddenTime returns an error if the history has no times, and an unknown field, taken as
 // the time, would change the order of events or contradict it.
 func (p *pairing) refuseHiddenTime(extras []*extra) error {
-	if len(extras) == 0 || p.isTimed() {
+	if len(extras) == 0 && !p.unindexed || p.isTimed() {
 		return nil
+	}
+	if err := p.refuseShuffledIndex(); err != nil {
+		return err
 	}
 	named := func(x *extra) bool { return !x.notTime && x.isNamed(timeWords) && !x.isNamed(storeWords) }
 	for _, x := range extras {
@@ -49,11 +53,50 @@ func (p *pairing) refuseHiddenTime(extras []*extra) error {
 		switch {
 		case end != x:
 			fix += ",time=" + clip(end.name)
-		case x.pairs == 0 && !bare:
-			fix = "give every event that field and " + fix
+		case x.changes == 0 && !bare:
+			fix = "give each invocation and completion its own time in that field and " + fix
 		}
 		return at(x.line, fmt.Errorf("the field %q looks like a time, and it disagrees with the order of lines; %s to order the events by it, or pass --field ignore=%s if the lines are in order",
 			clip(x.name), fix, clip(x.name)))
+	}
+	return nil
+}
+
+// refuseShuffledIndex returns an error if each event has its own :index instead of a time, and the
+// indexes order the events differently from the lines. Such a moment's time is its index plus one.
+func (p *pairing) refuseShuffledIndex() error {
+	trial, seen := pairing{calls: p.calls, unindexed: true}, map[int64]bool{}
+	for i := range p.moments.len {
+		m := *p.moments.at(i)
+		if m.nemesis {
+			continue
+		}
+		if m.unit != noTime || m.time <= 0 || seen[m.time] {
+			return nil
+		}
+		seen[m.time], m.unit = true, nanoseconds
+		trial.moments.add(m)
+	}
+	if byTime, _, err := trial.chooseOrder(); !byTime && err == nil {
+		return nil
+	}
+	return at(trial.disorder().line, errors.New("the index disagrees with the order of lines; map that field as the time (--field time=index) to order the events by it, or pass --field ignore=index if the lines are in order"))
+}
+
+// refusePartialTime returns an error if times go back and some events have none, so that they cannot be sorted.
+func (p *pairing) refusePartialTime() error {
+	for i := range p.moments.len {
+		if m := p.moments.at(i); !m.nemesis && m.unit == noTime {
+			if !p.goesBack() {
+				return nil
+			}
+			r := p.records.at(int(m.of))
+			line := r.line
+			if m.completes {
+				line = r.completed
+			}
+			return at(line, errors.New("the event lacks the field that --field maps as the time, and the lines are not in the order of that field; give every event a time"))
+		}
 	}
 	return nil
 }

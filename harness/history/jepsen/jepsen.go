@@ -253,10 +253,7 @@ func read(r io.Reader, o Options, chunkSize int) (Import, error) {
 		p.torn = fmt.Sprintf("%s; read the %d operations before that point", p.torn, p.records.len)
 	}
 	made := Import{Names: map[int64]string{}, Notes: p.finish(), History: history.History{Torn: p.torn}}
-	if err := mapping.checkUsed(p.mapped); err != nil {
-		return Import{}, err
-	}
-	if err := made.order(p); err != nil {
+	if err := made.order(p, mapping); err != nil {
 		return Import{}, err
 	}
 	err = made.convert(&p.calls, o)
@@ -264,7 +261,15 @@ func read(r io.Reader, o Options, chunkSize int) (Import, error) {
 }
 
 // order accounts for unknown fields, and gives the calls and faults their times.
-func (made *Import) order(p *pairing) (err error) {
+func (made *Import) order(p *pairing, mapping fieldMap) (err error) {
+	if err := mapping.checkUsed(p.mapped); err != nil {
+		return err
+	}
+	if mapping.replaced[timeField] {
+		if err := p.refusePartialTime(); err != nil {
+			return err
+		}
+	}
 	if p.hasExtras {
 		if p.extras, err = p.surveyExtras(); err != nil {
 			return err

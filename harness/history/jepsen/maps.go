@@ -282,6 +282,9 @@ func inexactTime(word string) stamp {
 		if err != nil {
 			date, err = time.Parse(time.RFC3339Nano, word+"Z")
 		}
+		if err != nil { // a time of day
+			date, err = time.Parse(time.RFC3339Nano, "2000-01-01T"+word+"Z")
+		}
 		if err != nil {
 			return stamp{}
 		}

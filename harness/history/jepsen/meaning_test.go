@@ -46,6 +46,7 @@ func TestWhatJepsenAccepts(t *testing.T) {
 		"nil balance":       {readOf(0, "{0 100, 1 nil}") + transfer, total, "INVALID", ""},
 		"counter reads nil": {readOf(0, "nil") + acked(0, "add", "2") + readOf(1, "2"), none, "valid", ""},
 		"nil after an add":  {acked(0, "add", "2") + readOf(0, "nil") + readOf(1, "2"), jepsen.Options{Initial: "0"}, "INVALID", ""},
+		"only nil was read": {readOf(0, "nil") + acked(0, "add", "2") + readOf(0, "nil"), jepsen.Options{Initial: "0"}, "INVALID", ""},
 		"counter from 10":   {acked(0, "add", "2") + readOf(1, "12"), jepsen.Options{Initial: "10"}, "valid", "minus the initial value 10"},
 		"counter from text": {acked(0, "add", "2") + readOf(1, "12"), jepsen.Options{Initial: ":a"}, "error", "starts at an integer"},
 		"keyed txn":         {keyed("7"), none, "valid", ""},
