@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/internal/court"
+	"github.com/rashomon-io/rashomon/checker/internal/register"
 	"github.com/rashomon-io/rashomon/checker/internal/sessions"
 	"github.com/rashomon-io/rashomon/checker/internal/versions"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -33,7 +34,9 @@ func (j *judge) staleByVersion(ctx context.Context, i int, g history.Guarantee, 
 		}
 	}
 	if witness == nil && g.Name != history.LinearizableWrites {
-		witness = k.outdated(g)
+		if witness = k.outdated(g); witness == nil {
+			witness = k.outdatedSource()
+		}
 	}
 	switch {
 	case witness != nil:
@@ -44,8 +47,8 @@ func (j *judge) staleByVersion(ctx context.Context, i int, g history.Guarantee, 
 	}
 }
 
-// outdated returns an operation whose version is too old for the staleness bound, and the
-// operations that had reported newer ones. It returns nil if there is none.
+// outdated returns an operation whose version is too old for the staleness bound, one that had
+// reported a newer version, and some with versions in between. It returns nil if there is none.
 func (k *key) outdated(g history.Guarantee) []int32 {
 	var byCall []int32
 	for s, version := range k.versions {
@@ -62,24 +65,62 @@ func (k *key) outdated(g history.Guarantee) []int32 {
 	}
 	slices.SortStableFunc(byCall, func(a, b int32) int { return cmp.Compare(call(a), call(b)) })
 	slices.SortStableFunc(byReturn, func(a, b int32) int { return cmp.Compare(k.steps[a].Ret, k.steps[b].Ret) })
-	var newest []int32 // a step for each of the greatest versions so far, in descending order
+	compare := func(a, b int32) int { return cmp.Compare(k.versions[a], k.versions[b]) }
+	distinct := slices.CompactFunc(slices.SortedStableFunc(slices.Values(byCall), compare), func(a, b int32) bool { return compare(a, b) == 0 })
+	newest := int32(-1) // of those that had returned
 	for _, s := range byCall {
 		for ; k.steps[byReturn[0]].Ret < call(s); byReturn = byReturn[1:] {
-			at, known := slices.BinarySearchFunc(newest, byReturn[0], func(a, b int32) int { return cmp.Compare(k.versions[b], k.versions[a]) })
-			if !known {
-				newest = slices.Insert(newest, at, byReturn[0])
-				newest = newest[:min(len(newest), g.Versions+1)]
+			if newest < 0 || compare(byReturn[0], newest) > 0 {
+				newest = byReturn[0]
 			}
 		}
-		switch writes := k.steps[s].Writes(); {
-		case writes && len(newest) > 0 && k.versions[newest[0]] >= k.versions[s]:
-			return []int32{k.of[s], k.of[newest[0]]}
-		case !writes && len(newest) > g.Versions && k.versions[newest[g.Versions]] > k.versions[s]:
-			witness := []int32{k.of[s]}
-			for _, newer := range newest {
-				witness = append(witness, k.of[newer])
+		if newest < 0 {
+			continue
+		}
+		own, _ := slices.BinarySearchFunc(distinct, s, compare)
+		known, _ := slices.BinarySearchFunc(distinct, newest, compare)
+		if k.steps[s].Writes() && known >= own {
+			return []int32{k.of[s], k.of[newest]}
+		}
+		if known-own > g.Versions {
+			witness := []int32{k.of[s], k.of[newest]}
+			for _, between := range distinct[own+1 : own+1+g.Versions] {
+				witness = append(witness, k.of[between])
 			}
 			return witness
+		}
+	}
+	return nil
+}
+
+// outdatedSource returns a read whose version no write reported, the first write that it may have
+// seen, and an operation that had reported a version at least as new before that write began. It
+// returns nil if there is none.
+func (k *key) outdatedSource() []int32 {
+	reported, first := map[int64]bool{}, map[register.Value]int{}
+	var newest []int // by return, each with a greater version than all before
+	for s, step := range k.steps {
+		if k.versions[s] != sessions.NoVersion {
+			reported[k.versions[s]], newest = reported[k.versions[s]] || step.Writes(), append(newest, s)
+		} else if _, ok := first[step.To]; !ok && step.Writes() {
+			first[step.To] = s
+		}
+	}
+	slices.SortStableFunc(newest, func(a, b int) int { return cmp.Compare(k.steps[a].Ret, k.steps[b].Ret) })
+	greatest := int64(sessions.NoVersion)
+	newest = slices.DeleteFunc(newest, func(s int) bool {
+		older := k.versions[s] <= greatest
+		greatest = max(greatest, k.versions[s])
+		return older
+	})
+	for s, step := range k.steps {
+		write, ok := first[step.From]
+		if !ok || step.Writes() || step.From == register.Nothing || k.versions[s] == sessions.NoVersion || reported[k.versions[s]] {
+			continue
+		}
+		at, _ := slices.BinarySearchFunc(newest, k.versions[s], func(n int, version int64) int { return cmp.Compare(k.versions[n], version) })
+		if at < len(newest) && k.steps[newest[at]].Ret < k.steps[write].Call {
+			return []int32{k.of[s], k.of[write], k.of[newest[at]]}
 		}
 	}
 	return nil

@@ -72,7 +72,11 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, engine s
 		if err != nil {
 			return model.Confirmed{}, err
 		}
-		return c.decide(ctx, memory, engine, answer, totals)
+		found, err := c.decide(ctx, memory, engine, answer, totals)
+		if err != nil {
+			return found, err
+		}
+		return c.review(ctx, memory, run.Manifest.Claim, found, operations)
 	})
 	return answer, totals
 }

@@ -58,6 +58,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/checker/internal/claims"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
@@ -81,7 +82,8 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, reentran
 			}
 			last[o.Process] = o
 		}
-		return model.Confirm(ctx, memory, Candidates(key, reentrant, operations, counts))
+		blameTokens := claims.Admits(run.Manifest.Claim, anomaly.TokenWentBack) && !claims.Admits(run.Manifest.Claim, anomaly.HeldTwice)
+		return model.Confirm(ctx, memory, candidatesOf(key, reentrant, blameTokens, operations, counts))
 	})
 	return answer, counts
 }
@@ -185,11 +187,25 @@ type clash[T any] struct{ earlier, later T }
 // Candidates adds the lock, by its operations ordered by Invoke, to the counts and
 // returns, of each sort, the first few.
 func Candidates(key string, reentrant bool, operations []*history.Operation, counts *counts.Lock) []model.Candidate {
+	return candidatesOf(key, reentrant, false, operations, counts)
+}
+
+// candidatesOf is like Candidates. Two holds that overlap only if their tokens give their order
+// show either anomaly; blameTokens makes it a token that went back.
+func candidatesOf(key string, reentrant, blameTokens bool, operations []*history.Operation, counts *counts.Lock) []model.Candidate {
 	l := newLock(key, reentrant, operations)
 	twice, back, broken := l.heldTwice(), l.wentBack(), l.broken()
+	var either []clash[*hold]
+	twice = slices.DeleteFunc(twice, func(c clash[*hold]) bool {
+		byTokens := blameTokens && c.later.twice == nil && c.later.s() <= c.earlier.f()
+		if byTokens {
+			either = append(either, c)
+		}
+		return byTokens
+	})
 	counts.Holds += len(l.holds)
 	counts.HeldTwice += len(twice)
-	counts.TokenWentBack += len(back)
+	counts.TokenWentBack += len(back) + len(either)
 	counts.Uses += len(l.uses)
 	counts.Refused += l.refused
 	counts.Corrupted += len(broken) + l.corrupted()
@@ -213,13 +229,16 @@ func Candidates(key string, reentrant bool, operations []*history.Operation, cou
 			During: sentence.SpanOf(told...), Nodes: sentence.Nodes(told...),
 		}, func(operations []history.Operation) []*step { return newSteps(l.reentrant, operations) }))
 	}
-	for _, c := range model.Few(twice) {
+	for i, c := range slices.Concat(model.Few(twice), model.Few(either)) {
 		x, y := c.earlier, c.later
 		var more []*history.Operation
 		if x.acquire.Process == y.acquire.Process && x.end != y.acquire || !before(x, y) && x.f() == y.f() { // nothing but y's end tells that it is not the first
 			more = append(more, y.end)
 		}
 		add(anomaly.HeldTwice, []*history.Operation{y.acquire, x.acquire, x.end}, more)
+		if i >= len(model.Few(twice)) {
+			candidates[i].Anomaly = anomaly.TokenWentBack
+		}
 	}
 	for _, c := range model.Few(back) {
 		var more []*history.Operation

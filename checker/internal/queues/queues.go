@@ -53,6 +53,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/checker/internal/claims"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
@@ -66,12 +67,13 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, ordered 
 	why, final := "elements are enqueued once", run.PhaseBegins(history.Final)
 	// If the trial stopped while elements were still arriving, the missing ones may only be late.
 	unsettled := final == history.Never && run.PhaseBegins(history.Settling) != history.Never
+	blameLoss := !unsettled && claims.Admits(run.Manifest.Claim, anomaly.LostCommit) && !claims.Admits(run.Manifest.Claim, anomaly.OutOfOrder)
 	if !ordered {
 		why = "elements are enqueued once, and no order is promised"
 	}
 	answer.EachKey(ctx, run, budget, "queue", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
 		answer.Decided(model.Polynomial, why, key)
-		candidates, err := candidatesOf(key, ordered, final, operations, queue)
+		candidates, err := candidatesOf(key, ordered, blameLoss, final, operations, queue)
 		if err != nil {
 			return model.Confirmed{}, err
 		}
@@ -192,11 +194,12 @@ func (q *fifo) unsureUpTo(t time.Duration) int    { return countUpTo(q.called, t
 // Candidates adds a queue, by its operations ordered by Invoke, to the counts and returns,
 // of each sort, the first few; or says why it cannot be judged.
 func Candidates(key string, ordered bool, operations []*history.Operation, counts *counts.Queue) ([]model.Candidate, error) {
-	return candidatesOf(key, ordered, history.Never, operations, counts)
+	return candidatesOf(key, ordered, false, history.Never, operations, counts)
 }
 
-// candidatesOf is like Candidates, for a history whose final phase began at final.
-func candidatesOf(key string, ordered bool, final time.Duration, operations []*history.Operation, counts *counts.Queue) ([]model.Candidate, error) {
+// candidatesOf is like Candidates, for a history whose final phase began at final. An element
+// that was passed over and never seen again may be lost or merely late; blameLoss makes it lost.
+func candidatesOf(key string, ordered, blameLoss bool, final time.Duration, operations []*history.Operation, counts *counts.Queue) ([]model.Candidate, error) {
 	index := newFIFO
 	if !ordered {
 		index = newTotalQueue
@@ -237,6 +240,7 @@ func candidatesOf(key string, ordered bool, final time.Duration, operations []*h
 	for _, p := range model.Few(overtaken) {
 		all = append(all, q.overtook(p.later, p.earlier.enqueue, p.earlier.dequeue(), nil))
 	}
+	ofOrphans := len(all)
 	if len(lost) > 0 {
 		gone := q.gone(lost)
 		for _, e := range lost {
@@ -249,8 +253,20 @@ func candidatesOf(key string, ordered bool, final time.Duration, operations []*h
 			all = append(all, q.overtook(b, a.enqueue, nil, q.outnumber(a, q.unsureUpTo(b.dequeue().Complete))))
 		}
 	}
-	for _, e := range model.Few(empty) {
-		all = append(all, q.cover(e))
+	// Without the orphans, only what no loss explains remains.
+	kept := *q
+	kept.orphans, kept.acknowledged = nil, nil
+	despiteLoss, _ := kept.notEmpty()
+	if left <= len(q.unsure) && len(despiteLoss) == 0 {
+		for _, e := range model.Few(empty) {
+			all = append(all, q.cover(e))
+		}
+	}
+	for i := ofOrphans; i < len(all) && blameLoss; i++ {
+		all[i].Anomaly = anomaly.LostCommit
+	}
+	for _, e := range model.Few(despiteLoss) {
+		all = append(all, kept.cover(e))
 	}
 	model.SmallFirst(all)
 	return all, nil

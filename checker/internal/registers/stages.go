@@ -66,6 +66,47 @@ func (r *review) withAnyStaleness(refusals bool) *object {
 	})
 }
 
+// unexplained is like refute, but leaves out violations that an allowed anomaly explains as well as
+// their own name does. A read can look stale because of a double swap among repeated values, or
+// because a swap failed without reason.
+func (r *review) unexplained(ctx context.Context, h *object) (found []confirmed, decided bool) {
+	if found, decided = r.refute(ctx, h); len(found) == 0 || !r.decisive() {
+		return found, decided
+	}
+	if r.admits(anomaly.Disorder) && !r.admits(anomaly.StaleRead) && slices.ContainsFunc(h.steps, func(s register.Step) bool { return s.Not }) {
+		var kept []int32
+		for i, s := range h.steps {
+			if !s.Not {
+				kept = append(kept, int32(i))
+			}
+		}
+		h = h.only(kept)
+		h.order()
+		refusals := found
+		if found, decided = r.refute(ctx, h); len(found) == 0 && decided {
+			r.add(refusals, anomaly.Disorder, refused)
+		}
+	}
+	if len(found) > 0 && r.admits(anomaly.DoubleSwap) && h.sharingExplains(ctx) {
+		r.add(found, anomaly.DoubleSwap, anomaly.DoubleSwap)
+		return nil, true
+	}
+	return found, decided
+}
+
+// sharingExplains reports whether a bounded search finds an order with double swaps.
+func (h *object) sharingExplains(ctx context.Context) bool {
+	h = h.withoutUnneeded()
+	operations := make([]search.Operation, len(h.steps))
+	for i, s := range h.steps {
+		operations[i] = search.Operation{Call: s.Call, Ret: s.Ret}
+	}
+	model := search.Comparable(sharing{replaced: register.None}, func(state sharing, i int) (sharing, bool) { return sharingStep(h.steps[i]).Apply(state) })
+	model.ReadOnly = func(i int) bool { return !h.steps[i].Writes() }
+	s := search.NewGeneric(model, operations, search.NewMemory(searchBytes))
+	return s.Run(ctx, searchEffort) && s.Answer().Verdict == search.Valid
+}
+
 // refute returns violations of a variant of the history, or none if it is linearizable.
 func (r *review) refute(ctx context.Context, h *object) (found []confirmed, decided bool) {
 	if zones.Decide(h.steps, h.values).Verdict == zones.Valid {
@@ -122,7 +163,7 @@ func (r *review) checkUpdates(ctx context.Context) bool {
 			}
 			return true
 		}
-		found, decided := r.refute(ctx, r.withAnyStaleness(false))
+		found, decided := r.unexplained(ctx, r.withAnyStaleness(false))
 		if len(found) == 0 {
 			return decided
 		}
@@ -170,12 +211,15 @@ func (r *review) nameOfUpdates(ctx context.Context, c confirmed) anomaly.Name {
 // sharing is the state of a register in which several swaps can replace the same write.
 type sharing struct{ held, replaced register.Value }
 
-// A sharingStep is an update of such a register.
+// A sharingStep is a step of such a register.
 type sharingStep register.Step
 
 func (s sharingStep) Interval() (call, ret time.Duration) { return step(s).Interval() }
 
 func (s sharingStep) Apply(state sharing) (sharing, bool) {
+	if s.To == register.None {
+		return state, (s.From == state.held) != s.Not
+	}
 	if s.From != register.None && s.From != state.held && s.From != state.replaced {
 		return state, s.Ret == register.Never
 	}
@@ -187,7 +231,7 @@ func (r *review) checkRefusals(ctx context.Context) bool {
 	if !slices.ContainsFunc(r.steps, func(s register.Step) bool { return s.Not }) {
 		return true
 	}
-	found, decided := r.refute(ctx, r.withAnyStaleness(true))
+	found, decided := r.unexplained(ctx, r.withAnyStaleness(true))
 	r.add(found, anomaly.Disorder, refused)
 	for i, s := range r.steps {
 		if s.Not && len(found) > 0 {
@@ -218,11 +262,11 @@ func (r *review) checkReads(ctx context.Context, doubtful []confirmed) bool {
 		return true
 	}
 	found, decided := doubtful, true
-	if len(r.excused) > 0 || len(doubtful) == 0 {
-		found, decided = r.refute(ctx, r.rest(func(int32, *register.Step) bool { return true }))
+	if len(r.excused) > 0 || len(doubtful) == 0 || !r.admits(anomaly.StaleRead) && r.decisive() || r.shows(anomaly.DoubleSwap) {
+		found, decided = r.unexplained(ctx, r.rest(func(int32, *register.Step) bool { return true }))
 	}
 	if decided && len(found) == 0 && len(r.lost) > 0 {
-		found, decided = r.refute(ctx, r.withoutLost())
+		found, decided = r.unexplained(ctx, r.withoutLost())
 	}
 	r.add(found, anomaly.StaleRead, anomaly.StaleRead, anomaly.Resurrected)
 	return decided

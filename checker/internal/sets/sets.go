@@ -22,6 +22,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/checker/internal/claims"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
@@ -53,9 +54,13 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 		stale, lost := s.wrong()
 		staleReads, lostCommits = append(staleReads, stale...), append(lostCommits, lost...)
 		candidates := s.candidates()
+		if len(candidates) > 0 && !claims.Admits(run.Manifest.Claim, anomaly.StaleRead) &&
+			!slices.ContainsFunc(candidates, func(c candidate) bool { return !claims.Admits(run.Manifest.Claim, c.anomaly) }) {
+			candidates = append(candidates, s.sound().disorder()...) // which the allowed anomalies would hide
+		}
 		confirmed, err := model.Confirm(ctx, memory, witnessed(key, candidates))
 		confirmed.First = min(confirmed.First, s.first())
-		if len(confirmed.Candidates) > 0 && candidates[0].disorder {
+		if len(confirmed.Candidates) > 0 && candidates[len(candidates)-1].disorder {
 			atOdds++
 		}
 		return confirmed, err
@@ -418,6 +423,16 @@ func (c candidate) severalText(t sentence.Teller) string {
 		return fmt.Sprintf("%s, and no later read returned them: they are lost; %s%s", missed, t.Had(known), t.At(known.Complete)) + t.Dirty(c.told[2])
 	}
 	return fmt.Sprintf("%s; it was invoked%s%s", missed, strings.TrimPrefix(t.After(read.Invoke-known.Complete), ","), t.Had(known))
+}
+
+// sound returns the set without its lost and unexpected elements.
+func (s *growingSet) sound() *growingSet {
+	ill := func(e *element) bool { return e.fate == lost || e.fate == unexpected }
+	rest := &growingSet{elements: slices.DeleteFunc(slices.Clone(s.elements), ill)}
+	for _, r := range s.reads {
+		rest.reads = append(rest.reads, &read{operation: r.operation, shows: slices.DeleteFunc(slices.Clone(r.shows), ill)})
+	}
+	return rest
 }
 
 // disorder returns what is wrong between elements, if nothing is with each.

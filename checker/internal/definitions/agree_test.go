@@ -1,0 +1,265 @@
+package definitions
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/guarantees"
+	"github.com/rashomon-io/rashomon/checker/internal/script"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// forSeeds calls compare with each seed, until a few have shown a disagreement.
+func forSeeds(t *testing.T, compare func(seed uint64) (disagreement string)) {
+	t.Helper()
+	t.Parallel()
+	for seed, failures := uint64(0), 0; seed < uint64(script.Histories(t)) && failures < 3; seed++ {
+		if disagreement := compare(seed); disagreement != "" {
+			t.Errorf("seed %d: %s", seed, disagreement)
+			failures++
+		}
+	}
+}
+
+func (s sample) model() checker.Model {
+	if s.versioned {
+		return checker.VersionedRegister
+	}
+	return checker.Register
+}
+
+func describe(s sample, claim history.Claim, result checker.Result) string {
+	text := fmt.Sprintf("\n%+v: %s %s\n%s", claim, result.AsClaimed, result.Why(), s)
+	for _, v := range result.Foremost(claim) {
+		text += fmt.Sprintf("  %s: %s\n", v.Anomaly, v.Sentence)
+	}
+	return text
+}
+
+func verdictOf(holds bool) guarantees.Verdict {
+	if holds {
+		return guarantees.Holds
+	}
+	return guarantees.Broken
+}
+
+// drawForGuarantees generates a history of registers. Versions are always reported truthfully,
+// because the definitions do not say what a version that belongs to no write means.
+func drawForGuarantees(seed uint64) sample {
+	versioned, defects := seed%4 == 3, registerDefects
+	if versioned {
+		defects = []anomaly.Name{anomaly.StaleRead, anomaly.Resurrected, anomaly.LostCommit, diverges}
+	}
+	s := drawRegisters(anyDefects(seed, defects...), 7, versioned)
+	if seed%5 == 0 {
+		return s.joined()
+	}
+	return s
+}
+
+// hasPhantom reports whether the history has a phantom read that a claim of guarantees does not admit.
+func (s sample) hasPhantom(realTime bool) bool {
+	return !s.everyKey(func(s sample) bool {
+		return !s.some(func(o operation) bool { return s.isPhantom(o) && (realTime || s.isUnwritten(o)) })
+	})
+}
+
+func TestGuaranteesAgreeWithDefinitions(t *testing.T) {
+	for guarantee, holds := range map[string]func(sample) bool{
+		history.Linearizable:          sample.linearizable,
+		history.Sequential:            sample.sequential,
+		history.LinearizableWrites:    sample.linearizableWrites,
+		"stale by at most 2ns":        func(s sample) bool { return s.staleBy(2, 0) },
+		"stale by at most 7ns":        func(s sample) bool { return s.staleBy(7, 0) },
+		"stale by at most 1 version":  func(s sample) bool { return s.staleBy(0, 1) },
+		"stale by at most 2 versions": func(s sample) bool { return s.staleBy(0, 2) },
+	} {
+		t.Run(guarantee, func(t *testing.T) {
+			forSeeds(t, func(seed uint64) string {
+				s, claim := drawForGuarantees(seed), history.Claim{Guarantees: []string{guarantee}}
+				result, want := checker.Check(t.Context(), s.run(claim), s.model(), checker.Options{}), holds(s)
+				fails := !want || guarantee == history.LinearizableWrites && s.hasPhantom(true)
+				if result.Guarantees[0].Verdict != verdictOf(want) || fails != (result.AsClaimed == checker.NotAsClaimed) {
+					return fmt.Sprintf("%s, want %s%s", result.Guarantees[0].Verdict, verdictOf(want), describe(s, claim, result))
+				}
+				return ""
+			})
+		})
+	}
+}
+
+func TestSessionGuaranteesAgreeWithDefinitions(t *testing.T) {
+	all := []string{history.MonotonicReads, history.ReadYourWrites, history.MonotonicWrites, history.WritesFollowReads, history.LinearizableWrites}
+	for name, draw := range map[string]func(seed uint64) uint64{
+		"alone":    func(seed uint64) uint64 { return 1<<(seed/20%4) | seed/80%2<<4 },
+		"together": func(seed uint64) uint64 { return 1 + seed/20%15 | seed/300%2<<4 },
+	} {
+		t.Run(name, func(t *testing.T) {
+			forSeeds(t, func(seed uint64) string {
+				var claim history.Claim
+				for i, guarantee := range all {
+					if draw(seed)>>i&1 != 0 {
+						claim.Guarantees = append(claim.Guarantees, guarantee)
+					}
+				}
+				s := drawForGuarantees(seed)
+				result := checker.Check(t.Context(), s.run(claim), s.model(), checker.Options{})
+				if problem := compareSessions(s, claim.Guarantees, result); problem != "" {
+					return problem + describe(s, claim, result)
+				}
+				return ""
+			})
+		})
+	}
+}
+
+func compareSessions(s sample, claimed []string, result checker.Result) string {
+	writes := slices.Contains(claimed, history.LinearizableWrites)
+	realTime := writes && !s.versioned
+	if writes && (!s.linearizableWrites() || !s.sessions(nil, realTime)) {
+		// No order of the writes is admissible, so the session guarantees have no definite verdict.
+		if !s.linearizableWrites() && result.AsClaimed != checker.NotAsClaimed {
+			return "the writes are not linearizable"
+		}
+		return ""
+	}
+	together := s.sessions(claimed, realTime)
+	if fails := !together || s.hasPhantom(writes); fails != (result.AsClaimed == checker.NotAsClaimed) {
+		return fmt.Sprint("want failure: ", fails)
+	}
+	for _, g := range result.Guarantees {
+		want := guarantees.Holds
+		switch {
+		case g.Guarantee == history.LinearizableWrites:
+		case !s.exercises(g.Guarantee, realTime):
+			want = guarantees.Unknown
+		case !s.sessions([]string{g.Guarantee}, realTime), !together && g.Verdict == guarantees.Broken:
+			want = guarantees.Broken
+		}
+		if g.Verdict != want {
+			return fmt.Sprintf("%s is %s, want %s", g.Guarantee, g.Verdict, want)
+		}
+	}
+	return ""
+}
+
+func TestConvergenceAgreesWithDefinition(t *testing.T) {
+	forSeeds(t, func(seed uint64) string {
+		random := anyDefects(seed, diverges)
+		s := drawRegisters(random, 7, seed%8 == 4)
+		model, agree := s.model(), s.registersAgree
+		switch random.final = false; seed % 4 {
+		case 1:
+			s, model, agree = drawSet(random, 7), checker.Set, setsAgree
+		case 2:
+			s, model, agree = drawCounter(random, 7), checker.Counter, countersAgree
+		}
+		claim := history.Claim{Guarantees: []string{history.Converges, "converges within 2ns"}}
+		result := checker.Check(t.Context(), s.run(claim), model, checker.Options{})
+		compared := s.somePair(func(a, b operation) bool { return a.Invoke >= s.final && b.Invoke >= s.final && a.Key == b.Key })
+		for i, bound := range []time.Duration{recovery, 2} {
+			want := verdictOf(s.converges(bound, agree))
+			if !compared {
+				want = guarantees.Unknown
+			}
+			if g := result.Guarantees[i]; g.Verdict != want {
+				return fmt.Sprintf("%s is %s, want %s%s", g.Guarantee, g.Verdict, want, describe(s, claim, result))
+			}
+		}
+		return ""
+	})
+}
+
+// admitted reports whether an anomaly is among the allowed ones. Stale reads include dirty reads.
+func admitted(claim history.Claim, name anomaly.Name) bool {
+	allowed := slices.Concat(claim.Allow, claim.Expect)
+	return !slices.Contains(claim.Forbid, string(name)) &&
+		(slices.Contains(allowed, string(name)) || name == anomaly.DirtyRead && admitted(claim, anomaly.StaleRead))
+}
+
+// compareNames checks one history under one claim against the definitions.
+func compareNames(t *testing.T, model checker.Model, s sample, f findings, claim history.Claim) string {
+	t.Helper()
+	result := checker.Check(t.Context(), s.run(claim), model, checker.Options{})
+	for _, v := range result.Violations {
+		if !slices.Contains(f.may, v.Anomaly) && (!slices.Contains(f.alternatives, v.Anomaly) || !admitted(claim, v.Anomaly)) {
+			return fmt.Sprintf("the history has no %s%s", v.Anomaly, describe(s, claim, result))
+		}
+	}
+	for _, oneOf := range f.must {
+		if !slices.ContainsFunc(oneOf, func(name anomaly.Name) bool { return admitted(claim, name) }) && result.AsClaimed != checker.NotAsClaimed {
+			return fmt.Sprintf("%v is hidden%s", oneOf, describe(s, claim, result))
+		}
+	}
+	if result.Verdict == checker.Unknown || result.KeysUnknown > 0 {
+		return "undecided" + describe(s, claim, result)
+	}
+	return ""
+}
+
+// allBut returns the claims that allow all anomalies of a system but one, in each way to say that.
+func allBut(names []anomaly.Name, forbidden anomaly.Name, form uint64) history.Claim {
+	var allowed []string
+	for _, name := range names {
+		if name != forbidden {
+			allowed = append(allowed, string(name))
+		}
+	}
+	if form%2 == 0 && forbidden != anomaly.DirtyRead {
+		return history.Claim{Expect: allowed}
+	}
+	return history.Claim{Allow: allowed, Forbid: []string{string(forbidden)}}
+}
+
+func TestAnomaliesAgreeWithDefinitions(t *testing.T) {
+	for _, system := range systems {
+		t.Run(system.name, func(t *testing.T) {
+			forSeeds(t, func(seed uint64) string {
+				random := anyDefects(seed, system.defects...)
+				s := system.draw(random, 8)
+				f := system.findings(s)
+				claims := []history.Claim{{}}
+				for _, name := range system.names {
+					if len(f.may) > 0 {
+						claims = append(claims, allBut(system.names, name, seed), history.Claim{Allow: []string{string(name)}})
+					}
+				}
+				for _, claim := range claims {
+					if problem := compareNames(t, system.model, s, f, claim); problem != "" {
+						return problem
+					}
+				}
+				return ""
+			})
+		})
+	}
+}
+
+// A system that has only one defect passes if that is allowed. It fails if the defect shows and is
+// not allowed, and if a second defect shows.
+func TestDefectiveSystemsAgreeWithAllowances(t *testing.T) {
+	for _, system := range systems {
+		t.Run(system.name, func(t *testing.T) {
+			forSeeds(t, func(seed uint64) string {
+				random := anyDefects(seed, system.pure...)
+				defect := random.defects[0]
+				random.defects = random.defects[:1]
+				s, claim := system.draw(random, 60), history.Claim{Allow: []string{string(defect)}}
+				result := checker.Check(t.Context(), s.run(claim), system.model, checker.Options{})
+				if result.AsClaimed == checker.NotAsClaimed || result.KeysUnknown > 0 {
+					return fmt.Sprintf("the system has only the defect %q%s", defect, describe(s, claim, result))
+				}
+				if strict := checker.Check(t.Context(), s.run(history.Claim{}), system.model, checker.Options{}); (strict.AsClaimed == checker.NotAsClaimed) != (result.Verdict == checker.Invalid) {
+					return "the allowance changes the verdict" + describe(s, history.Claim{}, strict)
+				}
+				random.defects, random.final = append(random.defects, pick(random, system.defects...)), false
+				s = system.draw(random, 10)
+				return compareNames(t, system.model, s, system.findings(s), claim)
+			})
+		})
+	}
+}
