@@ -14,12 +14,14 @@ func (b bitset) unset(slot int32)    { b[slot>>6] &^= 1 << (slot & 63) }
 
 // A layout says where in the words of a register's configuration everything is:
 // first the value that it holds, then the slots that are done, then those that
-// are spent, then a counter for each class with unknown operations.
-type layout struct{ words, size int }
+// are spent, then a counter for each class with unknown operations. Small classes share the
+// first words of those, the tallies.
+type layout struct{ words, size, tallies int }
 
 func (l layout) done(c []uint64) bitset       { return bitset(c[1 : 1+l.words]) }
 func (l layout) spent(c []uint64) bitset      { return bitset(c[1+l.words : 1+2*l.words]) }
-func (l layout) counters(c []uint64) []uint64 { return c[1+2*l.words:] }
+func (l layout) counters(c []uint64) []uint64 { return c[1+2*l.words+l.tallies:] }
+func (l layout) tallied(c []uint64) []uint64  { return c[1+2*l.words:][:l.tallies] }
 
 // forget frees a slot.
 func (l layout) forget(c []uint64, slot int32) {
@@ -34,7 +36,13 @@ func (l layout) better(a, b []uint64) bool {
 			return false
 		}
 	}
-	others := l.counters(b)
+	others := l.tallied(b)
+	for i, spent := range l.tallied(a) {
+		if spent&^others[i] != 0 {
+			return false
+		}
+	}
+	others = l.counters(b)
 	for i, n := range l.counters(a) {
 		if n > others[i] {
 			return false
@@ -46,7 +54,7 @@ func (l layout) better(a, b []uint64) bool {
 // distance is how far a and b are from each other.
 func (l layout) distance(a, b []uint64) int {
 	d := 0
-	for w := 1; w < 1+2*l.words; w++ {
+	for w := 1; w < 1+2*l.words+l.tallies; w++ {
 		d += bits.OnesCount64(a[w] ^ b[w])
 	}
 	others := l.counters(b)
@@ -61,6 +69,9 @@ func (l layout) join(a, b []uint64) {
 	for w := range l.words {
 		a[1+w] |= b[1+w]
 		a[1+l.words+w] &= b[1+l.words+w]
+	}
+	for i, spent := range l.tallied(b) {
+		l.tallied(a)[i] &= spent
 	}
 	others := l.counters(b)
 	for i, n := range l.counters(a) {

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"math/bits"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/internal/register"
@@ -38,6 +39,30 @@ type class struct {
 	// counter is the word of a configuration that counts the unknown operations
 	// of the class that are spent, or 0 if there are none.
 	counter int
+	// tally is 0 if the counter has the word to itself. Otherwise it has these bits, one for each
+	// operation, and sets them from the lowest on.
+	tally uint64
+}
+
+// maxTally is the most unknown operations for which a class shares its counter's word.
+const maxTally = 32
+
+// spent returns the number of unknown operations of the class that a configuration has spent.
+func (c *class) spent(configuration []uint64) uint64 {
+	if c.tally == 0 {
+		return configuration[c.counter]
+	}
+	return uint64(bits.OnesCount64(configuration[c.counter] & c.tally))
+}
+
+// spend counts one more.
+func (c *class) spend(configuration []uint64) {
+	if c.tally == 0 {
+		configuration[c.counter]++
+		return
+	}
+	unspent := c.tally &^ configuration[c.counter]
+	configuration[c.counter] |= unspent & -unspent
 }
 
 // A registerHistory is all that is known of a register before the search.
@@ -114,7 +139,7 @@ func newRegisterHistory(steps []register.Step) *registerHistory {
 			o.class = h.classOf(o.from, o.to)
 			h.arrivals[o.to] = append(h.arrivals[o.to], o.call)
 			if o.unknown {
-				h.classes[o.class].counter = 1
+				h.classes[o.class].counter++ // until placeCounters
 			}
 		}
 		h.operations = append(h.operations, o)
@@ -127,13 +152,30 @@ func newRegisterHistory(steps []register.Step) *registerHistory {
 	h.findLastNeeds()
 	h.layout.words = (count + 63) / 64
 	h.layout.size = 1 + 2*h.layout.words
+	h.placeCounters()
+	return h
+}
+
+// placeCounters adds the counters to the layout. Before, each class's counter is its number of unknown operations.
+func (h *registerHistory) placeCounters() {
+	var large []*class
+	free := 0 // bits in the last word
 	for i := range h.classes {
-		if c := &h.classes[i]; c.counter > 0 {
-			c.counter = h.layout.size
-			h.layout.size++
+		switch c, n := &h.classes[i], h.classes[i].counter; {
+		case n > maxTally:
+			large = append(large, c)
+		case n > 0:
+			if n > free {
+				h.layout.size, h.layout.tallies, free = h.layout.size+1, h.layout.tallies+1, 64
+			}
+			free -= n
+			c.counter, c.tally = h.layout.size-1, (1<<n-1)<<free
 		}
 	}
-	return h
+	for _, c := range large {
+		c.counter = h.layout.size
+		h.layout.size++
+	}
 }
 
 // observedValues returns which values have to be told from others, and whether

@@ -90,6 +90,7 @@ type registerPass struct {
 	returning    *operation
 	next, trying configurations
 	todo         []ticket
+	useful       usefulValues
 
 	// level is how closely the search looks until it has passed the event goal;
 	// stuck is where it was stuck last. Going back never brings goal back, or
@@ -338,6 +339,7 @@ func (r *registerPass) beginReturn(o *operation) {
 		r.endReturn()
 		return
 	}
+	r.useful.find(r.window)
 	for c := range r.now.all() {
 		if r.layout.done(c).has(o.slot) {
 			r.settle(c)
@@ -376,6 +378,9 @@ func (r *registerPass) settle(c []uint64) {
 func (r *registerPass) try(c []uint64) {
 	copy(r.before, c)
 	for _, k := range r.available {
+		if o := r.returning; !r.useful.contains(r.classes[k].to) && (o.kind != write || o.class != k) {
+			continue
+		}
 		if slot, ok := r.writeOf(r.before, k); ok {
 			r.happen(k, slot)
 		}
@@ -383,7 +388,9 @@ func (r *registerPass) try(c []uint64) {
 	for _, k := range r.swapsFrom[r.before[0]] {
 		slots, n := r.swapsOf(r.before, k)
 		for _, slot := range slots[:n] {
-			r.happen(k, slot)
+			if slot >= 0 || r.useful.contains(r.classes[k].to) {
+				r.happen(k, slot)
+			}
 		}
 	}
 }
@@ -486,7 +493,7 @@ func (r *registerPass) happen(k int32, slot int32) {
 	case slot < 0 && r.rough() && r.now.join:
 		r.now.outgrown = true
 	case slot < 0:
-		r.after[class.counter]++
+		class.spend(r.after)
 	default:
 		done.set(slot)
 		spent.set(slot)

@@ -163,7 +163,7 @@ func (w *window) left(c []uint64, class int32) int {
 	if w.unknown[class] == 0 {
 		return 0
 	}
-	return int(w.unknown[class] - c[w.classes[class].counter])
+	return int(w.unknown[class] - w.classes[class].spent(c))
 }
 
 // hopeless: operations must see v, and the register cannot get to hold it often
