@@ -40,6 +40,8 @@ type observation struct {
 	firstWindow int32         // of the search
 	accessed    *accesses     // see accesses
 	completions []int32       // see byAcknowledgement
+	estimate    []int32       // see estimatedOrder
+	estimated   bool
 
 	keys     keyTable
 	byValue  []valued            // writes, by key and value

@@ -52,7 +52,7 @@ func (s *search) round(ctx context.Context, refute bool) (more bool) {
 		if s.h.claimed.has(t.level()) {
 			work *= 4
 		}
-		switch v.run(ctx, work) {
+		switch v.runWhileAdvancing(ctx, work) {
 		case ordered:
 			s.known.prove(t.level())
 		case impossible:

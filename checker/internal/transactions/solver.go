@@ -57,6 +57,9 @@ func (h *observation) solver(g *graph, t target) *solver {
 			roots = append(roots, n)
 		}
 	}
+	if t.scope < realTimes && h.estimatedOrder(g) != nil {
+		copy(roots, h.estimate)
+	}
 	for i, n := range roots {
 		roots[i] = t.commit(n)
 	}
@@ -86,6 +89,17 @@ func (h *observation) byAcknowledgement() []int32 {
 // turn is the work that a solver gets at a time. It is enough for most histories, and it does
 // not depend on the clock, so results are reproducible.
 func (s *solver) turn() int { return 1<<22 + 128*len(s.at) }
+
+// fewTurns is the most turns in a row that a solver may need at its current pace.
+const fewTurns = 16
+
+// runWhileAdvancing takes turns of this much work for as long as they advance quickly.
+func (s *solver) runWhileAdvancing(ctx context.Context, work int) outcome {
+	for before := s.furthest; s.run(ctx, work) == undecided && int(s.furthest-before) > len(s.order)/fewTurns; {
+		before = s.furthest
+	}
+	return s.outcome
+}
 
 // run continues the search for about this much work.
 func (s *solver) run(ctx context.Context, work int) outcome {
@@ -149,6 +163,15 @@ func (s *solver) side(first, second int32) func(yield func(from, to int32) bool)
 	}
 }
 
+// displacement returns how far an event must move in the schedule for one write to precede another.
+func (s *solver) displacement(first, second int32) (most int32) {
+	for from, to := range s.side(first, second) {
+		s.work++
+		most = max(most, s.at[from]-s.at[to])
+	}
+	return most
+}
+
 // precede adds an arc, or returns false if it would close a cycle.
 func (s *solver) precede(from, to int32, cause literal) bool {
 	if s.work++; s.at[from] > s.at[to] {
@@ -196,6 +219,9 @@ func (s *solver) advance() {
 			return
 		}
 		s.furthest = max(s.furthest, s.executed)
+		if s.displacement(second, first) < s.displacement(first, second) {
+			first, second = second, first
+		}
 		l := s.guess(first, second)
 		s.decisions = append(s.decisions, decision{len(s.trail), len(s.arcs)})
 		s.assign(l, none)
