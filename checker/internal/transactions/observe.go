@@ -32,7 +32,8 @@ type observation struct {
 	reads     []read
 	findings  []finding
 	refuted   map[anomaly.Name]bool
-	mostLooks int // at edges, when a cycle of one class is searched
+	repeats   bool // see errRepeats
+	mostLooks int  // at edges, when a cycle of one class is searched
 
 	claimed     set           // the levels that get the whole time budget
 	needed      set           // the levels that are checked at all
@@ -123,17 +124,18 @@ func observe(operations []*history.Operation) (*observation, error) {
 			return nil, court.Reason(fmt.Sprintf("p%d's transaction at %s %s", o.Process, sentence.Seconds(o.Invoke), err))
 		}
 	}
-	if err := h.index(); err != nil {
-		return nil, err
-	}
-	if err := h.order(); err != nil || !h.refuted[anomaly.PhantomRead] {
+	h.index()
+	if err := h.order(); err != nil {
 		return h, err
 	}
 	for _, o := range operations {
-		if o.Outcome == history.Info && o.Input.IsNone() {
+		if o.Outcome == history.Info && o.Input.IsNone() && h.refuted[anomaly.PhantomRead] {
 			return nil, court.Reason(fmt.Sprintf("a read returned a value with no known writer, and p%d's transaction at %s has an unknown outcome and no recorded input; record the micro-operations of every invocation",
 				o.Process, sentence.Seconds(o.Invoke)))
 		}
+	}
+	if h.repeats {
+		return nil, errRepeats
 	}
 	return h, nil
 }
@@ -191,7 +193,9 @@ func (h *observation) write(t, key int32, s step) error {
 	x := &h.objects[key]
 	x.list, x.register = x.list || s.does == appends, x.register || s.does == writes
 	value, err := strconv.ParseInt(s.value, 10, 64)
-	if err != nil {
+	if s.does == writes && s.value == nothing {
+		h.repeats = true
+	} else if err != nil {
 		return fmt.Errorf("writes %.40s to %s; want an integer", s.value, name(x.name))
 	}
 	id := int32(len(h.writes))
@@ -216,7 +220,7 @@ func (h *observation) write(t, key int32, s step) error {
 
 // index sorts the writes by their values. Each value must tell who wrote it (Kingsbury & Alvaro
 // 2020: recoverability); only one that failed may be written again.
-func (h *observation) index() error {
+func (h *observation) index() {
 	h.byValue, h.byKey = make([]valued, len(h.writes)), make([]int32, len(h.objects)+1)
 	for i := range h.writes {
 		h.byKey[h.writes[i].key+1]++
@@ -250,13 +254,10 @@ func (h *observation) index() error {
 			case h.failed(h.writes[before].transaction):
 				h.failures[version] = append(h.failures[version], before)
 			default:
-				one, other := h.operations[h.writes[id].transaction], h.operations[h.writes[before].transaction]
-				return court.Reason(fmt.Sprintf("p%d's transaction at %s writes %d to %s, and so does p%d's at %s; values must be unique per key",
-					one.Process, sentence.Seconds(one.Invoke), version.value, name(h.objects[key].name), other.Process, sentence.Seconds(other.Invoke)))
+				h.repeats = true
 			}
 		}
 	}
-	return nil
 }
 
 // writeOf returns the write of a value; of several, the one that did not fail.

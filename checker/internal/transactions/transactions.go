@@ -26,6 +26,11 @@
 // visible. For more, an order of all transactions is looked for that explains every read; see
 // solver. The same search decides snapshot isolation where the order of appends is not known.
 //
+// # Repeated values
+//
+// If a value is written twice to a key, or a key is deleted, a search also has to find the write that each
+// read saw; see repeating.
+//
 // # Claims
 //
 // The search for a claimed level may take the whole time budget. Other levels get a fixed amount
@@ -67,13 +72,18 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 	judged := 0
 	answer.EachKey(ctx, run, budget, "transactions", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
 		judged++
-		answer.Decided(model.Polynomial, "reads reveal the order of transactions", key)
 		for _, o := range operations {
 			figures.Add(o.Outcome)
 		}
 		part := &levels{}
 		defer func() { known.add(*part) }()
 		h, err := observe(operations)
+		if err == errRepeats {
+			answer.Decided(model.Search, err.Error(), key)
+			r := &repeating{parsed: parse(operations), key: key, claimed: claimed, memory: budget.MemoryBytes, known: part}
+			return r.confirmed(ctx, memory)
+		}
+		answer.Decided(model.Polynomial, "reads reveal the order of transactions", key)
 		if err != nil {
 			part.leave(history.ReadUncommitted)
 			return model.Confirmed{First: history.Never}, err

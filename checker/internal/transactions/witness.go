@@ -198,7 +198,7 @@ func retell(operations []history.Operation, s scope) []*retold {
 			all = append(all, &retold{Operation: o, scope: s, place: i, after: last[o.Process]})
 		}
 		if o.Outcome == history.OK {
-			last[o.Process] = append(slices.Clip(last[o.Process]), i)
+			last[o.Process] = append(last[o.Process], i)
 		}
 	}
 	for _, r := range all {
@@ -241,7 +241,7 @@ func (r *retold) Apply(s situation) (situation, bool) {
 		case step.does == appends:
 			*held = extend(*held, step.value)
 		case step.does == writes:
-			*held = []byte(step.value)
+			*held = []byte(strings.TrimPrefix(step.value, nothing))
 		case tells && strings.Trim(strings.TrimPrefix(step.value, nothing), "[]") != string(*held):
 			return s, false
 		}
