@@ -87,6 +87,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	measuring.Wait()
 	result.Statistics = measured
 	model.judgeGuarantees(bounded, run, options.Budget, &result)
+	result.checkSums(bounded, run, options.Budget)
 	model.limitGuarantees(run.Manifest.Claim, &result)
 	model.markRealTime(run, &result)
 	if run.History.SessionsOnly {

@@ -48,7 +48,8 @@
 //	                                           search       exponential at worst
 //	Set       add, read all                    polynomial   reads × elements
 //	Counter   increment, read                  polynomial   n log n, equal increments
-//	                                           porcupine    exponential at worst
+//	                                           search,      exponential at worst
+//	                                           porcupine
 //	Queue     enqueue, dequeue; FIFO           polynomial   n log n
 //	TotalQueue  the same, in no order          polynomial   n log n
 //	AtLeastOnceQueue  the same, redelivered    polynomial   n
@@ -60,7 +61,8 @@
 //	EventualCounter  as Counter, likewise      polynomial   sums of unknown increments
 //	Kafka     send, poll, assign, subscribe    polynomial   n log n
 //	Bank(Of)  transfer, read all               polynomial   n log n, of the bank property
-//	                                           porcupine    exponential at worst, of an order
+//	                                           search,      exponential at worst, of an order
+//	                                           porcupine
 //	IDs       generate                         polynomial   n log n
 //	Log       append, read log                 polynomial   entries that were read or missed
 //	AtomicCommit  commit, decisions            polynomial   transactions × participants
@@ -71,7 +73,7 @@
 // To decide is NP-complete in general (Gibbons & Korach, "Testing shared memories",
 // SIAM J. Comput. 26(4), 1997). What is not exponential here needs an assumption on the
 // history: that no value is written, added or enqueued twice, or that all increments are
-// equal. Where it does not hold, registers are searched, counters put before Porcupine,
+// equal. Where it does not hold, registers, counters and transactions are searched,
 // and sets and queues left unknown. The theory and the proofs stand beside the code, in
 // the packages of checker/internal: zones after Gibbons & Korach, search after Lowe, court
 // around Porcupine, one a model.

@@ -114,6 +114,8 @@ func admits(claim history.Claim, v anomaly.Violation) bool {
 		return true
 	case v.Anomaly == anomaly.LostCommit && slices.ContainsFunc(v.Witness, func(o history.Operation) bool { return o.Kind == history.Transact }):
 		return false
+	case len(levels) > 0 && v.Anomaly == anomaly.WrongCount && slices.ContainsFunc(v.Witness, func(o history.Operation) bool { return o.Kind == history.ReadAll }):
+		return !claim.Linearizable() && !slices.ContainsFunc(levels, keepsTotals)
 	case len(levels) > 0 && transactions.Refutes(v.Anomaly, history.StrictSerializable):
 		return !slices.ContainsFunc(levels, func(level string) bool { return transactions.Refutes(v.Anomaly, level) })
 	}

@@ -87,7 +87,7 @@ var Set = Model{
 // Counter is the model of counters: increment and read, each key by itself. A
 // counter starts at 0; a read without output saw 0. If all increments are equal, the
 // verdict takes n log n steps. If not, deciding is NP-hard, since a read asks for a
-// subset with its sum: what bounds and divisors do not find goes to Porcupine.
+// subset with its sum: what bounds and divisors do not find is left to a search.
 //
 // A value is a wrong count if no subset of the increments that had been invoked
 // gives it, as far as sums of all and divisors can tell. Any other read outside its
@@ -207,7 +207,7 @@ func lockModel(reentrant bool) Model {
 // keep their bounds (see Counter), so that snapshots that are too old are found if
 // a balance tells. All of these follow from strict serializability, so invalid
 // means that no order explains the history. Valid means that the bank property
-// holds; whether there is an order is decided too if a search finds out in a tenth
+// holds; whether there is an order is decided too if a search finds out in a third
 // of the budget. Result.Bank.Ordered tells, and so does the Decision.
 //
 // A wrong sum, a negative balance and none at all are wrong counts, as is a balance that no
@@ -247,6 +247,7 @@ func BankOf(rules BankRules) Model {
 			answer, bank := banks.Decide(ctx, run, options.Budget.court(), string(options.Engine), banks.Rules(rules))
 			result.take(answer)
 			result.Bank = bank
+			result.markBankRealTime(ctx, run, options.Budget, rules)
 		},
 	}
 }

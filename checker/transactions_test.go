@@ -465,16 +465,16 @@ func TestCheckTransactionsWithoutTime(t *testing.T) {
 
 func TestCheckTransactionsRefuses(t *testing.T) {
 	for text, want := range map[string]string{
-		`p1 1 2 ok [["append","x",1],["append","x",1]]`: "values must be unique per key",
-		`p1 1 2 ok [["append","x","a"]]`:                `writes "a" to x; want an integer`,
-		`p1 1 2 ok [["append","x",1],["w","x",2]]`:      "both as a list and as a register",
-		`p1 1 2 ok [["r","x",[[1]]]]`:                   "is malformed",
-		`p1 1 2 ok [["swap","x",1]]`:                    "is malformed",
-		`p1 1 2 ok [["r","x"]]`:                         "is malformed",
-		`p1 1 2 ok [1,2]`:                               "is malformed",
-		`p1 1 2 ok [["r","x",["a"]],["append","x",1]]`:  "non-integer element",
-		`p1 1 2 ok [["r","x",["a"]],["r","x",[1,2,3]]]`: "want integers",
-		`p1 1 2 ok [["r","x",{"a":1}]]`:                 "want integers",
+		`p1 1 2 ok [["append","x",1],["append","x",null]]`: "want an integer",
+		`p1 1 2 ok [["append","x","a"]]`:                   `writes "a" to x; want an integer`,
+		`p1 1 2 ok [["append","x",1],["w","x",2]]`:         "both as a list and as a register",
+		`p1 1 2 ok [["r","x",[[1]]]]`:                      "is malformed",
+		`p1 1 2 ok [["swap","x",1]]`:                       "is malformed",
+		`p1 1 2 ok [["r","x"]]`:                            "is malformed",
+		`p1 1 2 ok [1,2]`:                                  "is malformed",
+		`p1 1 2 ok [["r","x",["a"]],["append","x",1]]`:     "non-integer element",
+		`p1 1 2 ok [["r","x",["a"]],["r","x",[1,2,3]]]`:    "want integers",
+		`p1 1 2 ok [["r","x",{"a":1}]]`:                    "want integers",
 		`p1 1 2 info []
 		 p2 3 4 ok [["r","x",1]]`: "has an unknown outcome and no recorded input",
 	} {

@@ -51,6 +51,7 @@ const (
 	StaleByTime        = "stale by at most a time"
 	StaleByVersions    = "stale by at most some versions"
 	Converges          = "converges"
+	CounterBounds      = "counter bounds"
 )
 
 // The levels of isolation of transactions, which are guarantees, too. docs/transactions.md
@@ -94,7 +95,7 @@ const (
 // guaranteeForms are what ParseGuarantee reads, for people.
 var guaranteeForms = append([]string{
 	Linearizable, Sequential, LinearizableWrites, MonotonicReads, ReadYourWrites, MonotonicWrites, WritesFollowReads,
-	staleBy + "500ms", staleBy + "2 versions", Converges, within + "2s",
+	staleBy + "500ms", staleBy + "2 versions", Converges, within + "2s", CounterBounds,
 }, Isolation...)
 
 // levelAliases are other names that Elle has for isolation levels, in the form that spelled compares.
@@ -122,7 +123,7 @@ func spelled(text string) string {
 // ParseGuarantee reads a guarantee as a claim names it: "linearizable", "sequential",
 // "linearizable writes", "monotonic reads", "read your writes", "monotonic writes",
 // "writes follow reads", "stale by at most 500ms", "stale by at most 2 versions",
-// "converges", "converges within 2s", or a level of Isolation. A name without a bound may also be
+// "converges", "converges within 2s", "counter bounds", or a level of Isolation. A name without a bound may also be
 // spelled as in Elle, such as "snapshot-isolation" or ":PL-2".
 func ParseGuarantee(text string) (Guarantee, error) {
 	text = spelled(text)

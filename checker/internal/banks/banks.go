@@ -147,6 +147,10 @@ func (b *bank) decide(ctx context.Context, memory *court.Memory, engine string, 
 	}
 	part := ctx
 	if engine != model.Porcupine {
+		if len(b.steps) > fewSteps && b.findsOrder(ctx) {
+			answer.Decided(model.Search, "an ordering explains all transfers and reads", b.key)
+			return model.Confirmed{}, nil
+		}
 		var cancel context.CancelFunc
 		part, cancel = court.Share(ctx, 10)
 		defer cancel()

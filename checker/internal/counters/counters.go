@@ -45,7 +45,7 @@
 // With unequal increments to decide is NP-hard, since a read asks for a subset with
 // its sum. The bounds, and whether the greatest common divisor of all increments
 // divides each value read, find what is wrong in O(n log n); what they do not find goes to
-// Porcupine.
+// package sums, which finds most orders quickly, and then to Porcupine.
 package counters
 
 import (
@@ -66,18 +66,23 @@ import (
 // or none.
 func Decide(ctx context.Context, run *history.Run, budget court.Budget, engine string) (*model.Answer, *counts.Counter) {
 	answer, totals := model.NewAnswer(), &counts.Counter{}
-	final := model.FinalBegins(run)
+	final, offer := model.FinalBegins(run), ""
 	answer.EachKey(ctx, run, budget, "counter", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
 		c, err := newCounter(key, final, operations)
 		if err != nil {
 			return model.Confirmed{}, err
 		}
+		c.boundsOnly = claimsOnlyBounds(run.Manifest.Claim)
 		found, err := c.decide(ctx, memory, engine, answer, totals)
-		if err != nil {
+		if c.undecided && answer.Reason == "" {
+			offer = offerBounds
+		}
+		if err != nil || c.boundsOnly {
 			return found, err
 		}
 		return c.review(ctx, memory, run.Manifest.Claim, found, operations)
 	})
+	answer.Reason += offer
 	return answer, totals
 }
 
@@ -89,6 +94,9 @@ type Counter struct {
 	update string // what an increment is called
 	start  int64  // what it holds at first, taken off all values
 	final  time.Duration
+
+	boundsOnly bool // see claimsOnlyBounds
+	undecided  bool // by the searches, although the bounds hold
 
 	sign      int64 // 1, or -1 if upside down
 	additions []*addition
@@ -239,9 +247,11 @@ func (c *Counter) decide(ctx context.Context, memory *court.Memory, engine strin
 		return model.Confirmed{}, ctx.Err()
 	case engine == model.Polynomial:
 		return model.Confirmed{}, court.Reason("increments are unequal and no read is out of bounds, so only the porcupine engine can check this; leave the engine unset")
+	case c.boundsOnly:
+		answer.Decided(model.Polynomial, "bounds hold, as claimed; orderings were not searched", c.key)
+		return model.Confirmed{}, ctx.Err()
 	}
-	answer.Decided(model.Porcupine, "increments are unequal", c.key)
-	return c.search(ctx, memory)
+	return c.order(ctx, memory, answer)
 }
 
 // bound gives each read its bounds.

@@ -73,7 +73,7 @@ func listed(s step) (elements []string, isList bool) {
 }
 
 // sources returns the writes that a read of a register may have seen, the likeliest first. In the scope of
-// real time, it leaves out those that came too late or were overwritten, unless that leaves none.
+// real time, it leaves out those that came too late or were overwritten, except for one if that leaves none.
 func (p *parsed) sources(read site, within scope) []site {
 	s, reader := p.at(read), p.operations[read.transaction]
 	for i, own := range slices.Backward(p.steps[read.transaction][:read.step]) {
@@ -110,8 +110,8 @@ func (p *parsed) sources(read site, within scope) []site {
 		y, _ := interval(b)
 		return cmp.Or(unlikely(a)-unlikely(b), cmp.Compare((reader.Invoke-x).Abs(), (reader.Invoke-y).Abs()))
 	})
-	if first := slices.IndexFunc(all, func(w site) bool { return unlikely(w) > 0 }); within == realTimes && first > 0 {
-		return all[:first]
+	if first := slices.IndexFunc(all, func(w site) bool { return unlikely(w) > 0 }); within == realTimes && first >= 0 {
+		return all[:max(first, 1)]
 	}
 	return all
 }

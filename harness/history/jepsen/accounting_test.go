@@ -128,7 +128,8 @@ func TestInitialValuesOfTransactions(t *testing.T) {
 		{reading("1", "nil"), "0", "invalid|"},
 		{reading("1", "7"), "{:x 0, :y 7}", "valid|"},
 		{reading("1", "0"), `{"x" 0}`, `line 1: p0's :txn has key :x, but the initial values name "x"`},
-		{reading("1", "1"), "1", "line 1: p0's :txn has the micro-operation [:w :x 1], which writes the initial value"},
+		{reading("1", "0") + done(0, "txn", "[[:w :x 0] [:w :y nil]]", "[[:w :x 0] [:w :y nil]]") + done(1, "txn", "[[:r :x nil] [:r :y nil]]", "[[:r :x 0] [:r :y nil]]"), "0", "valid|"},
+		{reading("1", "0") + done(0, "txn", "[[:w :x 0] [:w :y nil]]", "[[:w :x 0] [:w :y nil]]") + done(1, "txn", "[[:r :x nil] [:r :y nil]]", "[[:r :x 0] [:r :y 0]]"), "0", "invalid|"},
 		{op(0, "invoke", "txn", "[[:append 1 1]]"), "0", "line 1: p0's :txn has the micro-operation [:append 1 1], but its key starts as 0"},
 		{reading("1", "0"), "0 1", "invalid initial value"},
 	} {

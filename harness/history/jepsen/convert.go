@@ -60,7 +60,7 @@ func (made *Import) convert(all *calls, o Options) error {
 	switch {
 	case m.name == "transactions" && initial.kind != absent:
 		c.functions, initial = transactionsFrom(initial), datum{}
-		made.note("Reads of a key's initial value are shown as nil.")
+		made.note("A key's initial value is shown as nil.")
 	case initial.kind == null:
 		initial, c.nilIsValue, c.functions = nilValue, true, deleting(c.functions, nilValue)
 	case initial.kind == text && o.Initial == "":

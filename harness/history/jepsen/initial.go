@@ -88,8 +88,8 @@ func (c *conversion) initialized(operations []history.Operation, value datum) ([
 }
 
 // transactionsFrom returns the function of transactions whose keys start with a value, or with
-// those in a map. The checker knows the initial state as nil, so a read of the initial
-// value becomes nil, and a read of nil becomes a value that was never written.
+// those in a map. The checker knows the initial state as nil, so the initial
+// value becomes nil, and nil becomes a value of its own.
 func transactionsFrom(initial datum) map[string]function {
 	byKey := map[string]datum{}
 	for i := 0; initial.kind == mapping && i < len(initial.items); i += 2 {
@@ -119,11 +119,9 @@ func transactionsFrom(initial datum) map[string]function {
 				case first.kind <= null, (first.kind == vector || first.kind == list) && len(first.items) == 0:
 				case does == "append", first.kind >= vector:
 					return history.Value{}, fmt.Errorf("has the micro-operation %.40s, but its key starts as %.40s; lists must start empty, and registers with a single value", step, first)
-				case does == "w" && equal(value, &first):
-					return history.Value{}, fmt.Errorf("has the micro-operation %.40s, which writes the initial value, so reads of that value are ambiguous; write other values", step)
-				case does == "r" && equal(value, &first):
+				case equal(value, &first):
 					*value = datum{kind: null}
-				case does == "r" && value.kind == null && completion:
+				case value.kind == null && (completion || does == "w"):
 					*value = nilValue
 				}
 			}

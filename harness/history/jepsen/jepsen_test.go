@@ -234,7 +234,7 @@ func TestReadRefuses(t *testing.T) {
 		{"{:type :invoke, :process 0}", "line 1: the operation has no :f"},
 		{"[1 2]", "line 1: \"1\" is not an operation"},
 		{op(0, "invoke", "txn", "[[:r 1 nil] [:cas 2 3]]"), "line 1: p0's :txn has the micro-operation [:cas 2 3]"},
-		{op(0, "invoke", "txn", "[[:w 1 nil]]"), "line 1: p0's :txn has the micro-operation [:w 1 nil], which writes nil"},
+		{op(0, "invoke", "txn", "[[:append 1 nil]]"), "line 1: p0's :txn has the micro-operation [:append 1 nil], which needs a value"},
 		{op(0, "invoke", "txn", "[[:append 1 2 3]]"), "line 1: p0's :txn has the micro-operation [:append 1 2 3]"},
 		{op(0, "invoke", "txn", "[[:w [1] 2]]"), "line 1: p0's :txn has key [1]; want an integer"},
 		{op(0, "invoke", "fly", "1"), "cannot infer a model from the operations :fly; specify one with --model"},

@@ -102,8 +102,8 @@ func appendStep(to []byte, n *numbers, step *datum) (_ []byte, err error) {
 		return nil, err
 	}
 	if len(step.items) == 2 || step.items[2].kind <= null {
-		if does != "r" {
-			return nil, fmt.Errorf("has the micro-operation %.40s, which writes nil; nil is indistinguishable from an unwritten key", *step)
+		if does == "append" || does == "w" && len(step.items) == 2 { // a write of nil deletes the key
+			return nil, fmt.Errorf("has the micro-operation %.40s, which needs a value", *step)
 		}
 		return append(to, ",null]"...), nil
 	}
