@@ -94,7 +94,7 @@ func inScope(n anomaly.Name, s scope) anomaly.Name {
 // cycles finds which levels the order of transactions refutes, exactly, and the shortest
 // cycle of each class. What is left open was not searched to the end.
 func (h *observation) cycles(ctx context.Context, core *graph) (open []string) {
-	f := &finder{graph: core, writes: h.writes, most: h.mostLooks}
+	f := &finder{graph: core, writes: h.writes, most: h.mostLooks, exact: h.exceptions}
 	cyclic := func(r relation, s scope) bool {
 		_, cyclic := core.components(r.within(s))
 		return cyclic
@@ -204,6 +204,9 @@ type finder struct {
 	round  int32
 	looked int // at edges
 	most   int // edges that the search for one class looks at
+	// exact makes the search for a class pass over cycles that get another name, so that an allowed
+	// anomaly does not hide a longer cycle that is not allowed.
+	exact bool
 }
 
 // An arrival is how a place was reached in a round: over which edge, from which place.
@@ -231,7 +234,7 @@ func (f *finder) shortest(ctx context.Context, c class, s scope) (cycle []link, 
 		if f.looked > f.most || ctx.Err() != nil {
 			return cycle, false
 		}
-		if found := f.from(int32(first), c, r, least); found != nil && isSimple(found) && !(c.rest && f.isLostUpdate(found)) {
+		if found := f.from(int32(first), c, r, least); found != nil && isSimple(found) && !f.hasOtherName(found, c, s) {
 			if cycle, least = found, len(found); least == 2 {
 				break
 			}
@@ -251,6 +254,17 @@ func (r relation) any() (all [then]int8) {
 		}
 	}
 	return all
+}
+
+// hasOtherName reports whether a cycle that was found for a class in a scope is left to another search.
+func (f *finder) hasOtherName(cycle []link, c class, s scope) bool {
+	if c.rest && f.isLostUpdate(cycle) {
+		return true
+	} else if !f.exact || c.oneKey || c.name == "" {
+		return false
+	}
+	_, needs := classify(cycle)
+	return needs != s || c.name == anomaly.GSingle && len(cycle) == 2 && cycle[1].kind == wr // a fractured read
 }
 
 // isLostUpdate: two transactions wrote to a key, and one at least over what the other had read there.

@@ -37,6 +37,7 @@ type observation struct {
 
 	claimed     set           // the levels that get the whole time budget
 	needed      set           // the levels that are checked at all
+	exceptions  bool          // the claim allows some anomalies by name
 	memory      *court.Memory // for the search
 	firstWindow int32         // of the search
 	accessed    *accesses     // see accesses

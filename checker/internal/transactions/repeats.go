@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/claims"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/pieces"
@@ -21,6 +22,8 @@ import (
 var errRepeats = errors.New("a value is written twice to a key, or a key is deleted")
 
 const errRepeatsOpen = court.Reason("values repeat, and the search for the writes that the reads saw did not finish; raise --check-time, or write each value to a key only once")
+
+const errRepeatsHide = court.Reason("values repeat, so the check finds one anomaly for each level, and an allowed one may hide others; claim a weaker level instead, or write each value to a key only once")
 
 // spareEffort is the effort of an attribution for a level that is not claimed.
 const spareEffort = 1 << 14
@@ -36,7 +39,7 @@ type repeating struct {
 }
 
 // confirmed checks the history, and returns the violations that Porcupine confirms.
-func (r *repeating) confirmed(ctx context.Context, memory *court.Memory) (model.Confirmed, error) {
+func (r *repeating) confirmed(ctx context.Context, memory *court.Memory, claim history.Claim) (model.Confirmed, error) {
 	searching, cancel := beforeConfirming(ctx)
 	defer cancel()
 	r.decide(searching)
@@ -45,6 +48,12 @@ func (r *repeating) confirmed(ctx context.Context, memory *court.Memory) (model.
 		return confirmed, cmp.Or(err, error(errRepeatsOpen))
 	} else if err == court.ErrDisagree {
 		return confirmed, err
+	}
+	if slices.ContainsFunc(confirmed.Candidates, func(c model.Candidate) bool {
+		allowed, _ := claims.Exception(claim, c.Anomaly)
+		return allowed || claim.Admits(string(c.Anomaly))
+	}) {
+		return confirmed, errRepeatsHide
 	}
 	return confirmed, nil
 }

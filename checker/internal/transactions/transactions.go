@@ -81,7 +81,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 		if err == errRepeats {
 			answer.Decided(model.Search, err.Error(), key)
 			r := &repeating{parsed: parse(operations), key: key, claimed: claimed, memory: budget.MemoryBytes, known: part}
-			return r.confirmed(ctx, memory)
+			return r.confirmed(ctx, memory, run.Manifest.Claim)
 		}
 		answer.Decided(model.Polynomial, "reads reveal the order of transactions", key)
 		if err != nil {
@@ -89,6 +89,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 			return model.Confirmed{First: history.Never}, err
 		}
 		h.claimed, h.needed, h.memory = claimed, needed, memory
+		h.exceptions = len(run.Manifest.Claim.Allow)+len(run.Manifest.Claim.Expect) > 0
 		h.lost(model.FinalBegins(run))
 		searching, cancel := beforeConfirming(ctx)
 		err = h.judge(searching, part)
