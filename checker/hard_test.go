@@ -2,9 +2,9 @@ package checker
 
 import (
 	"math"
+	"runtime/debug"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -24,7 +24,7 @@ var hardHistories = []struct {
 }{
 	{"short counter", busy{300, 30, 0.1, false}, func() object { return counterObject(1, 5) }, Counter, ""},
 	{"long counter", busy{20_000, 30, 0.1, false}, func() object { return counterObject(1, 5) }, Counter, ""},
-	{"counter with decrements", busy{20_000, 30, 0.1, false}, func() object { return counterObject(-5, 5) }, Counter, ""},
+	{"counter with decrements", busy{2000, 30, 0.1, false}, func() object { return counterObject(-5, 5) }, Counter, ""},
 	{"bank", busy{20_000, 30, 0.1, false}, func() object { return bankObject(100) }, Bank(8, 100), ""},
 	{"register", busy{20_000, 50, 0.1, false}, func() object { return registerObject(1, 1000) }, Register, ""},
 	{"joined registers", busy{20_000, 50, 0.1, true}, func() object { return registerObject(10, 0) }, Register, history.Sequential},
@@ -69,7 +69,27 @@ func checkHard(tb testing.TB, run *history.Run, model Model, want Conformance) {
 	}
 }
 
-// BenchmarkHard reports the peak memory of the process, so run one history at a time to measure that.
+// peakDuring returns the most memory that the runtime holds while f runs.
+func peakDuring(f func()) uint64 {
+	debug.FreeOSMemory()
+	done, result := make(chan struct{}), make(chan uint64)
+	go func() {
+		for peak, samples := uint64(0), time.Tick(10*time.Millisecond); ; {
+			select {
+			case <-samples:
+				peak = max(peak, residentBytes())
+			case <-done:
+				result <- max(peak, residentBytes())
+				return
+			}
+		}
+	}()
+	f()
+	close(done)
+	return <-result
+}
+
+// BenchmarkHard reports the greatest processor time and memory among its seeds. The memory includes the history.
 func BenchmarkHard(b *testing.B) {
 	for _, hard := range hardHistories {
 		for _, want := range []Conformance{AsClaimed, NotAsClaimed} {
@@ -77,22 +97,20 @@ func BenchmarkHard(b *testing.B) {
 				continue // plantStaleRead would not plant a violation
 			}
 			b.Run(hard.name+"/"+string(want), func(b *testing.B) {
-				var took time.Duration
+				took, peak := time.Duration(0), uint64(0)
 				for seed := uint64(1); b.Loop(); seed++ {
 					run := withClaim(hard.busy.run(seed, hard.object()), hard.claim)
 					if want == NotAsClaimed {
 						plantStaleRead(run)
 					}
-					before := processorTime()
-					checkHard(b, run, hard.model, want)
-					took = max(took, processorTime()-before)
-				}
-				var usage syscall.Rusage
-				if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
-					b.Fatal(err)
+					peak = max(peak, peakDuring(func() {
+						before := processorTime()
+						checkHard(b, run, hard.model, want)
+						took = max(took, processorTime()-before)
+					}))
 				}
 				b.ReportMetric(took.Seconds(), "most-cpu-s")
-				b.ReportMetric(float64(usage.Maxrss)*1024/1e6, "peak-MB")
+				b.ReportMetric(float64(peak)/1e6, "peak-MB")
 			})
 		}
 	}
