@@ -58,17 +58,19 @@ func (j *judge) sessions(ctx context.Context, asked sessions.Guarantee) {
 	}
 	var tested sessions.Guarantee
 	reason := ""
-	for _, k := range j.keys {
+	for n, k := range j.keys {
 		if ctx.Err() != nil {
 			reason = "the time budget ran out before all keys were checked; raise --check-time"
 			break
 		}
 		h, of := j.sessionsOf(k, order)
-		answer := j.decideSessions(ctx, h, asked)
+		share, cancel := court.Share(ctx, min(len(j.keys)-n, 4)) // so that a hard key leaves time for the others
+		answer := j.decideSessions(share, h, asked)
 		if answer.Disordered && order == sessions.RealTime { // so writes are not linearizable, which is another verdict
 			h.Order = sessions.Any
-			answer = j.decideSessions(ctx, h, asked)
+			answer = j.decideSessions(share, h, asked)
 		}
+		cancel()
 		switch {
 		case answer.Err != nil:
 			reason = fmt.Sprintf("key %q: %v; write unique values, or spread the operations over more keys", k.name, answer.Err)

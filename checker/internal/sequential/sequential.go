@@ -10,7 +10,8 @@
 // Unlike linearizability it does not hold of several registers if it holds of each, and it
 // is NP-complete even where it is known which write each read saw (Gibbons & Korach,
 // "Testing shared memories", SIAM J. Comput. 26(4), 1997, theorem 4.9). The method is therefore
-// an exact search (search.go) with a budget.
+// an exact search (search.go) with a budget. Where that is too slow, a beam search (beam.go) may
+// still find an order.
 //
 // # Parts
 //
@@ -94,6 +95,9 @@ func Decide(ctx context.Context, h History) Answer {
 	if answer.Verdict != Unknown {
 		return answer
 	}
+	if whole.guess(ctx, narrowBeams) {
+		return Answer{Verdict: Valid}
+	}
 	for _, some := range append(whole.byRegister(), whole) {
 		for _, most := range []int{1, fewSources, math.MaxInt} {
 			relaxed := some.observingRare(most)
@@ -105,7 +109,32 @@ func Decide(ctx context.Context, h History) Answer {
 			}
 		}
 	}
+	if whole.guess(ctx, wideBeams) {
+		return Answer{Verdict: Valid}
+	}
 	return whole.decide(ctx, fullEffort)
+}
+
+// A shape is the width and scale of a beam.
+type shape struct{ width, scale int }
+
+var (
+	narrowBeams = []shape{{64, 8}}
+	wideBeams   = []shape{{256, 16}, {256, 64}, {1024, 8}, {2048, 24}}
+)
+
+// guess reports whether one of the beams finds an order, with fullEffort for all of them.
+func (p part) guess(ctx context.Context, shapes []shape) bool {
+	g, effort := newGraph(p.operations, p.precedence()), fullEffort
+	guesses := [][]int32{g.byTime(), g.byHeight()}
+	for _, s := range shapes {
+		for _, guess := range guesses {
+			if effort > 0 && newBeam(g, guess, s.width, s.scale).run(ctx, &effort) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // decide searches with an effort in proportion to the size of the part, plus some extra.
