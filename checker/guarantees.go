@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
@@ -110,7 +111,7 @@ func admits(claim history.Claim, v anomaly.Violation) bool {
 	levels := levelsOf(claim)
 	switch {
 	case len(claim.Expect) > 0:
-	case v.NeedsRealTime && claims.IgnoresRealTime(claim):
+	case (v.NeedsRealTime || strings.HasSuffix(string(v.Anomaly), string(anomaly.Name("").InRealTime()))) && claims.IgnoresRealTime(claim):
 		return true
 	case v.Anomaly == anomaly.LostCommit && slices.ContainsFunc(v.Witness, func(o history.Operation) bool { return o.Kind == history.Transact }):
 		return false

@@ -75,6 +75,25 @@ func TestClaimsDependOnTheWholeHistory(t *testing.T) {
 	}
 }
 
+func TestRetriedTransactionNeedsRealTime(t *testing.T) {
+	imported, err := jepsen.Read(strings.NewReader(`
+		{:process 0, :type :invoke, :f :txn, :value [[:w 1 1]]} {:process 0, :type :fail, :f :txn, :value [[:w 1 1]]}
+		{:process 1, :type :invoke, :f :txn, :value [[:r 1 nil]]} {:process 1, :type :ok, :f :txn, :value [[:r 1 1]]}
+		{:process 2, :type :invoke, :f :txn, :value [[:w 1 1]]} {:process 2, :type :ok, :f :txn, :value [[:w 1 1]]}`), jepsen.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for guarantee, want := range map[string]Conformance{
+		history.Serializable: AsClaimed, history.StrictSerializable: NotAsClaimed, history.Sequential: Undecided,
+	} {
+		run := &history.Run{History: imported.History}
+		run.Manifest.Claim.Guarantees = []string{guarantee}
+		if result := Check(t.Context(), run, Transactions, Options{}); result.AsClaimed != want {
+			t.Errorf("%s: %s, want %s: %s", guarantee, result.AsClaimed, want, explanation(result))
+		}
+	}
+}
+
 func TestInitialValueSurvivesExport(t *testing.T) {
 	const edn = `{:process 0, :type :invoke, :f :write, :value [:a 1]} {:process 0, :type :ok, :f :write, :value [:a 1]}
 		{:process 0, :type :invoke, :f :write, :value [:b 4]} {:process 0, :type :ok, :f :write, :value [:b 4]}

@@ -38,8 +38,8 @@
 // invoked, and were invoked after what it saw was over; at least one.
 //
 // Several reads may be at odds although none is stale by itself: one saw the
-// newer of two concurrent writes, a later one the older. If the writes and
-// compare-and-sets of a witness can be ordered without its reads, then one of
+// newer of two concurrent writes, a later one the older. If the key's whole history
+// can be ordered once its reads may be arbitrarily stale, then one of
 // the reads was stale, whichever the order was; the violation is a stale read,
 // and if none of them is stale by itself it counts as one. Of those that share
 // a read, one is counted.
@@ -85,6 +85,24 @@
 // A value is resurrected if it was seen, or written, then another, then the
 // first again, and that cannot be told as one stale read, lost commit or double
 // swap: the writes and compare-and-sets alone are at odds already.
+//
+// # Naming
+//
+// A name is true of the key's whole history, because a witness may omit the write that
+// explains one of its operations. Phantom reads, double swaps and lost commits follow from
+// their definitions. The observers at fault are then excused: such a compare-and-set counts
+// as a write, and such a read is ignored, as is a read that missed a lost commit. What is left
+// is checked in three stages, each of which excuses what it finds:
+//
+//   - The updates, with reads that may be arbitrarily stale or dirty. A violation is a
+//     resurrected value or a disorder. Where values repeat, it can also be a double swap or a
+//     lost commit of which it is open which operations it involves.
+//   - The same with the compare-and-sets that failed without reporting a value. A violation is
+//     a disorder.
+//   - Everything. A violation is a stale read or a dirty read.
+//
+// If a claim allows a disorder or a double swap, and that explains a violation of a later
+// stage as well, the violation gets the allowed name.
 //
 // # Counts of other models
 //

@@ -256,6 +256,10 @@ func (j *judge) sequential(ctx context.Context, i int) {
 	}
 	answer := sequential.Decide(ctx, h)
 	switch answer.Verdict {
+	case sequential.Valid:
+		if h.Precedence != nil && !j.explainsVersions(answer.Order) {
+			j.unknown(i, "an order explains the values, but reads returned versions that could not be matched to writes; write unique values")
+		}
 	case sequential.Unknown:
 		j.unknown(i, fmt.Sprintf("%v; write unique values, or run fewer operations", answer.Err))
 	case sequential.Invalid:

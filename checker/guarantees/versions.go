@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/internal/court"
-	"github.com/rashomon-io/rashomon/checker/internal/register"
 	"github.com/rashomon-io/rashomon/checker/internal/sessions"
 	"github.com/rashomon-io/rashomon/checker/internal/versions"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -35,7 +34,9 @@ func (j *judge) staleByVersion(ctx context.Context, i int, g history.Guarantee, 
 	}
 	if witness == nil && g.Name != history.LinearizableWrites {
 		if witness = k.outdated(g); witness == nil {
-			witness = k.outdatedSource()
+			var searchErr error
+			witness, searchErr = k.searchVersions(ctx, g, j.MemoryBytes)
+			err = cmp.Or(err, searchErr)
 		}
 	}
 	switch {
@@ -57,12 +58,7 @@ func (k *key) outdated(g history.Guarantee) []int32 {
 		}
 	}
 	byReturn := slices.Clone(byCall)
-	call := func(s int32) int64 {
-		if k.steps[s].Writes() {
-			return k.steps[s].Call
-		}
-		return k.steps[s].Call - int64(g.Time)
-	}
+	call := func(s int32) int64 { return k.callOf(s, g) }
 	slices.SortStableFunc(byCall, func(a, b int32) int { return cmp.Compare(call(a), call(b)) })
 	slices.SortStableFunc(byReturn, func(a, b int32) int { return cmp.Compare(k.steps[a].Ret, k.steps[b].Ret) })
 	compare := func(a, b int32) int { return cmp.Compare(k.versions[a], k.versions[b]) }
@@ -88,39 +84,6 @@ func (k *key) outdated(g history.Guarantee) []int32 {
 				witness = append(witness, k.of[between])
 			}
 			return witness
-		}
-	}
-	return nil
-}
-
-// outdatedSource returns a read whose version no write reported, the first write that it may have
-// seen, and an operation that had reported a version at least as new before that write began. It
-// returns nil if there is none.
-func (k *key) outdatedSource() []int32 {
-	reported, first := map[int64]bool{}, map[register.Value]int{}
-	var newest []int // by return, each with a greater version than all before
-	for s, step := range k.steps {
-		if k.versions[s] != sessions.NoVersion {
-			reported[k.versions[s]], newest = reported[k.versions[s]] || step.Writes(), append(newest, s)
-		} else if _, ok := first[step.To]; !ok && step.Writes() {
-			first[step.To] = s
-		}
-	}
-	slices.SortStableFunc(newest, func(a, b int) int { return cmp.Compare(k.steps[a].Ret, k.steps[b].Ret) })
-	greatest := int64(sessions.NoVersion)
-	newest = slices.DeleteFunc(newest, func(s int) bool {
-		older := k.versions[s] <= greatest
-		greatest = max(greatest, k.versions[s])
-		return older
-	})
-	for s, step := range k.steps {
-		write, ok := first[step.From]
-		if !ok || step.Writes() || step.From == register.Nothing || k.versions[s] == sessions.NoVersion || reported[k.versions[s]] {
-			continue
-		}
-		at, _ := slices.BinarySearchFunc(newest, k.versions[s], func(n int, version int64) int { return cmp.Compare(k.versions[n], version) })
-		if at < len(newest) && k.steps[newest[at]].Ret < k.steps[write].Call {
-			return []int32{k.of[s], k.of[write], k.of[newest[at]]}
 		}
 	}
 	return nil

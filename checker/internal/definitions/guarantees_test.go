@@ -233,7 +233,7 @@ func (s sample) satisfies(guarantees []string, realTime bool, source []int, rank
 			if !inSession && !byVersion && (!realTime || !s.isUpdate(b) || !before(a, b)) {
 				continue
 			}
-			if older, newer := rank[source[i]], rank[source[j]]; older > newer || older == newer && s.isUpdate(b) {
+			if older, newer := rank[source[i]], rank[source[j]]; older > newer || older == newer && (s.isUpdate(b) || byVersion && x < y) {
 				return false
 			}
 		}

@@ -221,7 +221,7 @@ func (s sample) dirtyRead(certain bool) bool {
 		}
 		expected, swaps := s.sees(w[0])
 		earlier := writers(older)
-		isOlder := swaps && older == expected || older == s.initial && len(earlier) == 0 || older != s.initial && len(earlier) == 1 && before(earlier[0], w[0])
+		isOlder := older == s.initial && len(earlier) == 0 || older != s.initial && len(earlier) == 1 && (swaps && older == expected || before(earlier[0], w[0]))
 		return isOlder && (!certain || s.isUpdate(later) && !s.isPhantom(later))
 	})
 }

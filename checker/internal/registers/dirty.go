@@ -66,11 +66,8 @@ func (h *object) sawOlder(step, write int32) bool {
 		return false
 	}
 	value, w := h.steps[step].From, &h.steps[write]
-	if value == register.Nothing || value == w.From {
-		return true
-	}
 	writers := h.index.Writers(value)
-	return len(writers) == 1 && h.steps[writers[0]].Ret < w.Call
+	return value == register.Nothing || len(writers) == 1 && (value == w.From || h.steps[writers[0]].Ret < w.Call)
 }
 
 // classify returns the reversal of three steps. See "Dirty reads" in package anomaly.

@@ -6,6 +6,9 @@
 // is none. These are searched (internal/search, after Lowe), and all keys take turns, so
 // that one which is hard starves no other.
 //
+// A witness proves that there is no order, but not why. Its name is reviewed against the whole
+// key (review.go), as "Naming" in package anomaly describes.
+//
 // # Witnesses
 //
 // Every violation shows operations that Porcupine has found not linearizable on

@@ -1,5 +1,7 @@
 package sequential
 
+import "slices"
+
 // A prefix is the beginning of an order. Nodes are added at its end and removed from there.
 type prefix struct {
 	*graph
@@ -34,6 +36,11 @@ func newPrefix(g *graph) prefix {
 }
 
 func (p *prefix) has(i int32) bool { return p.position[i] != none }
+
+// order returns the operations of the prefix, without the auxiliary nodes.
+func (p *prefix) order() []int32 {
+	return slices.DeleteFunc(slices.Clone(p.placed), func(i int32) bool { return int(i) >= p.operations })
+}
 
 // held returns the value of a register at the end of the prefix.
 func (p *prefix) held(x int32) int32 {

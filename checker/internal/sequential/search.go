@@ -280,11 +280,8 @@ func (s *search) learn(knot []int32) {
 	}
 }
 
-// core returns the operations that the proof mentions, if there is one.
+// core returns the operations that the proof mentions.
 func (s *search) core() (operations []int32) {
-	if s.proof == nil {
-		return nil
-	}
 	seen := map[*conflict]bool{s.proof: true}
 	for open := []*conflict{s.proof}; len(open) > 0; open = open[1:] {
 		operations = append(operations, open[0].knot...)

@@ -65,6 +65,8 @@ const (
 // An Answer is what Decide found.
 type Answer struct {
 	Verdict Verdict
+	// Order is the order that was found, if the verdict is Valid.
+	Order []int32
 	// Witness are operations that no order explains, in the order of the history, as few as
 	// were found. It is a closed part.
 	Witness []int32
@@ -95,8 +97,8 @@ func Decide(ctx context.Context, h History) Answer {
 	if answer.Verdict != Unknown {
 		return answer
 	}
-	if whole.guess(ctx, narrowBeams) {
-		return Answer{Verdict: Valid}
+	if order, ok := whole.guess(ctx, narrowBeams); ok {
+		return Answer{Verdict: Valid, Order: order}
 	}
 	for _, some := range append(whole.byRegister(), whole) {
 		for _, most := range []int{1, fewSources, math.MaxInt} {
@@ -109,8 +111,8 @@ func Decide(ctx context.Context, h History) Answer {
 			}
 		}
 	}
-	if whole.guess(ctx, wideBeams) {
-		return Answer{Verdict: Valid}
+	if order, ok := whole.guess(ctx, wideBeams); ok {
+		return Answer{Verdict: Valid, Order: order}
 	}
 	return whole.decide(ctx, fullEffort)
 }
@@ -123,42 +125,46 @@ var (
 	wideBeams   = []shape{{256, 16}, {256, 64}, {1024, 8}, {2048, 24}}
 )
 
-// guess reports whether one of the beams finds an order, with fullEffort for all of them.
-func (p part) guess(ctx context.Context, shapes []shape) bool {
+// guess returns the order that one of the beams finds, with fullEffort for all of them.
+func (p part) guess(ctx context.Context, shapes []shape) (order []int32, ok bool) {
 	g, effort := newGraph(p.operations, p.precedence()), fullEffort
 	guesses := [][]int32{g.byTime(), g.byHeight()}
 	for _, s := range shapes {
 		for _, guess := range guesses {
-			if effort > 0 && newBeam(g, guess, s.width, s.scale).run(ctx, &effort) {
-				return true
+			if b := newBeam(g, guess, s.width, s.scale); b.run(ctx, &effort) {
+				return b.order(), true
 			}
 		}
 	}
-	return false
+	return nil, false
 }
 
 // decide searches with an effort in proportion to the size of the part, plus some extra.
 func (p part) decide(ctx context.Context, extra int) Answer {
-	verdict, core := p.search(ctx, extra)
+	verdict, operations := p.search(ctx, extra)
 	switch verdict {
 	case Valid:
-		return Answer{Verdict: Valid}
+		return Answer{Verdict: Valid, Order: operations}
 	case Invalid:
-		witness := p.witness(ctx, core)
+		witness := p.witness(ctx, operations)
 		return Answer{Verdict: Invalid, Witness: witness.of, Operations: witness.operations, Precedence: witness.precedence()}
 	}
 	return Answer{Err: cmp.Or(ctx.Err(), ErrBudget)}
 }
 
-// search tries each guess at the order with half of the effort. If there is no order, it also
-// returns the operations that the proof mentions.
+// search tries each guess at the order with half of the effort. It also returns the order, or
+// the operations that the proof mentions if there is none.
 func (p part) search(ctx context.Context, extra int) (Verdict, []int32) {
 	g := newGraph(p.operations, p.precedence())
 	effort := leastEffort + effortPerOperation*len(g.nodes) + extra
 	for _, guess := range []func() []int32{g.byHeight, g.byTime} {
 		s := newSearch(g, guess())
-		if verdict := s.run(ctx, effort/2); verdict != Unknown {
-			return verdict, s.core()
+		switch s.run(ctx, effort/2) {
+		case Valid:
+			return Valid, s.order()
+		case Invalid:
+			return Invalid, s.core()
+		case Unknown:
 		}
 	}
 	return Unknown, nil

@@ -61,9 +61,15 @@ func needed(steps []register.Step, values int) []int32 {
 	refused, twice := false, false
 	written := make([]bool, values)
 	written[register.Nothing] = true
+	firstWritten := register.Never
+	for _, s := range steps {
+		if s.Writes() {
+			firstWritten = min(firstWritten, s.Ret)
+		}
+	}
 	for i, s := range steps {
 		refused = refused || s.Not
-		twice = twice || s.Not && s.From == register.Nothing // the first window has no other value
+		twice = twice || s.Not && s.From == register.Nothing && s.Ret < firstWritten // the first window has no other value
 		if kept[i] && s.Writes() {
 			twice = twice || written[s.To]
 			written[s.To] = true

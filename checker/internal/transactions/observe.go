@@ -49,6 +49,7 @@ type observation struct {
 	byValue  []valued            // writes, by key and value
 	byKey    []int32             // where those of each key begin
 	failures map[element][]int32 // writes of what another transaction wrote, too
+	timed    bool                // see observeBy
 }
 
 // A valued is a write and its value.
@@ -103,10 +104,15 @@ type object struct {
 
 // observe takes a history in, and finds what is wrong whatever the order of transactions.
 func observe(operations []*history.Operation) (*observation, error) {
+	return observeBy(operations, true)
+}
+
+// observeBy is like observe. Without real time, a read can have seen a write that was retried later.
+func observeBy(operations []*history.Operation, realTime bool) (*observation, error) {
 	h := &observation{
 		operations: operations, committed: make([]bool, len(operations)), refuted: map[anomaly.Name]bool{}, mostLooks: manyLooks,
 		claimed: implying(history.StrictSerializable), needed: everyLevel, memory: court.NewMemory(math.MaxInt64), firstWindow: smallestWindow,
-		failures: map[element][]int32{},
+		failures: map[element][]int32{}, timed: realTime,
 	}
 	writeSteps, readSteps := 0, 0 // estimates, so that the slices need not be copied as they grow
 	for _, o := range operations {

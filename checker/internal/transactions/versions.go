@@ -88,7 +88,7 @@ func (h *observation) writer(reader int32, version element) int32 {
 		return none
 	}
 	failures := h.failures[version]
-	if len(failures) > 0 && h.operations[reader].Complete < h.operations[h.writes[id].transaction].Invoke {
+	if len(failures) > 0 && h.timed && h.operations[reader].Complete < h.operations[h.writes[id].transaction].Invoke {
 		return failures[0]
 	}
 	return id
