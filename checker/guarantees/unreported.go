@@ -150,11 +150,13 @@ func (k *key) callOf(s int32, g history.Guarantee) int64 {
 func (j *judge) explainsVersions(order []int32) bool {
 	windows := slices.Repeat([]versionWindow{newVersionWindow()}, len(j.keys))
 	for _, i := range order {
-		p, ok := j.order[i], false
+		p := j.order[i]
 		k := j.keys[p.key]
-		if windows[p.key], ok = windows[p.key].after(k.steps[p.step], k.versions[p.step], 0); !ok {
+		next, ok := windows[p.key].after(k.steps[p.step], k.versions[p.step], 0)
+		if !ok {
 			return false
 		}
+		windows[p.key] = next
 	}
 	return true
 }

@@ -154,7 +154,7 @@ func (f *facts) findTwins() {
 		if s := &f.steps[i]; !s.Observes() || !s.Writes() || !f.effective[i] || f.phantom[i] {
 			continue
 		}
-		source := int32(-1)
+		var source int32
 		if sources := f.sourcesOf(i); len(sources) == 1 {
 			source = sources[0]
 		} else if source = origins.onlySource(i); source < 0 {
