@@ -85,11 +85,12 @@ const mostTold = 5
 func Judge(run *history.Run) (Report, []anomaly.Violation) {
 	j := newJudge(run)
 	for _, node := range run.Nodes() { // also of who has left, which may be the last to have something
-		log := &log{node: node}
-		for _, step := range run.Steps[node] {
+		log, empty := &log{node: node}, true
+		for step := range run.StepsOf(node) {
 			j.step(log, step)
+			empty = false
 		}
-		if len(run.Steps[node]) > 0 {
+		if !empty {
 			j.logs = append(j.logs, log)
 		}
 	}

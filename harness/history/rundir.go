@@ -170,7 +170,11 @@ func (o ReadOptions) ReadRun(dir string) (*Run, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	if run.Steps, err = readSteps(dir); err != nil {
+	steps := readSteps
+	if run.History.Packed != nil {
+		steps = listSteps
+	}
+	if run.Steps, err = steps(dir); err != nil {
 		return nil, err
 	}
 	if run.Probes, err = readProbes(dir); err != nil {

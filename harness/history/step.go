@@ -5,9 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -144,7 +145,7 @@ func WriteSteps(dir, node string, steps []Step) error {
 	if err := os.MkdirAll(filepath.Join(dir, StepsDir), 0o777); err != nil {
 		return err
 	}
-	path := filepath.Join(dir, StepsDir, node+".log")
+	path := stepsPath(dir, node)
 	file, err := os.Create(path + ".tmp")
 	if err != nil {
 		return err
@@ -162,18 +163,16 @@ func WriteSteps(dir, node string, steps []Step) error {
 
 // readSteps reads what a run directory has of the nodes' steps; nil if it has none.
 func readSteps(dir string) (map[string][]Step, error) {
-	files, err := fs.Glob(os.DirFS(dir), StepsDir+"/*.log") // whatever dir is called
-	if err != nil || len(files) == 0 {
+	all, err := listSteps(dir)
+	if err != nil {
 		return nil, err
 	}
-	all := map[string][]Step{}
-	for _, name := range files {
-		path := filepath.Join(dir, name)
+	for _, node := range slices.Sorted(maps.Keys(all)) {
+		path := stepsPath(dir, node)
 		text, err := os.ReadFile(path)
 		if err != nil {
 			return nil, err
 		}
-		node := strings.TrimSuffix(filepath.Base(path), ".log")
 		if all[node], err = ParseSteps(string(text)); err != nil {
 			return nil, InFile(path, err)
 		}
