@@ -17,7 +17,7 @@ import (
 // Write reads a run directory, including its result.json, and writes report.html there.
 // An existing report is replaced atomically.
 func Write(dir string) error {
-	run, err := history.ReadRun(dir)
+	run, err := history.ReadPackedRun(dir)
 	if err != nil {
 		return err
 	}

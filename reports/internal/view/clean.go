@@ -35,7 +35,7 @@ func Enter(e Entry) Cleaned {
 		slices.SortFunc(shown.History.Operations, func(a, b history.Operation) int { return cmp.Compare(a.Invoke, b.Invoke) })
 		e.Run, run.History.Packed = &shown, nil
 	}
-	run.History.Operations, result.Violations = nil, nil
+	run.History.Operations, run.Steps, result.Violations = nil, nil, nil
 	run.Events = slices.Clone(run.Events)
 	for i := range run.Events {
 		lines := strings.FieldsFunc(run.Events[i].Reason, func(r rune) bool { return r == '\n' })

@@ -97,6 +97,7 @@ func newWholeRun(run *history.Run, e Cleaned) (*wholeRun, error) {
 	notable := moments(e)
 	packing := packing{packed: newPackedRun(e, notable[0]), lanes: map[int]int{}, sides: statistics.SidesOf(run)}
 	until, total := drawnUntil(&run.History)
+	packing.operations = make([]packedOperation, 0, min(total, maxDrawn))
 	for o := range run.History.Each() {
 		if o.Invoke <= until {
 			packing.add(o)
