@@ -3,8 +3,6 @@ package consensus
 import (
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"sync/atomic"
@@ -22,23 +20,10 @@ import (
 const traceFile = "raft" + cluster.EvidenceSuffix
 
 // ReplicatedLog is how members' traces are read.
-var ReplicatedLog = harness.ReplicatedLog{
-	Files: []string{traceFile},
-	Read: func(dir string) ([]history.Step, error) {
-		file, err := os.Open(filepath.Join(dir, traceFile))
-		if err != nil {
-			return nil, err
-		}
-		defer file.Close()
-		var lines strings.Builder
-		_, broken := node.ReadLines(file, func(text string) error {
-			_, err := lines.WriteString(text + "\n")
-			return err
-		})
-		steps, err := history.ParseSteps(lines.String())
-		return steps, errors.Join(broken, err)
-	},
-}
+var ReplicatedLog = harness.ReplicatedLog{Files: []string{traceFile}, Read: readTrace}
+
+// maxTrace is the size in bytes at which a trace ends.
+const maxTrace = 64 << 20
 
 // Elected is what a member logs that has won an election.
 var Elected = regexp.MustCompile(`election won: term=(\d+)`)
@@ -50,7 +35,7 @@ var Elected = regexp.MustCompile(`election won: term=(\d+)`)
 type store struct {
 	*storage
 	lines *node.Log
-	count atomic.Int64 // of lines
+	size  atomic.Int64 // of the lines, in bytes
 
 	term     atomic.Uint64 // that the member is in
 	voting   uint64        // the term of the vote that is being stored
@@ -66,10 +51,12 @@ func trace(disk cluster.Disk, kept *storage, taken *snapshots, text func(command
 	if taken.latest != nil {
 		s.snapshot.Store(taken.latest.meta.Index)
 	}
-	var err error
-	if s.lines, err = node.OpenLog(disk, traceFile, func(string) error { s.count.Add(1); return nil }); err != nil {
+	lines, size, err := node.OpenEvidence(disk, traceFile)
+	if err != nil {
 		return nil, err
 	}
+	s.lines = lines
+	s.size.Store(size)
 	term, _ := s.GetUint64([]byte(currentTerm)) // 0 if there is none
 	s.term.Store(term)
 	before := s.last()
@@ -93,13 +80,16 @@ func (s *store) Close() error { return errors.Join(s.storage.Close(), s.lines.Cl
 
 // write adds a line, unless there are too many. After an error raft must not go on.
 func (s *store) write(step history.Step) error {
-	switch count := s.count.Add(1); {
-	case count > history.MaxSteps:
+	line := step.String()
+	length := int64(len(line) + node.LineOverhead)
+	switch size := s.size.Add(length); {
+	case size-length >= maxTrace:
 		return nil
-	case count == history.MaxSteps:
-		step = history.Step{Type: history.Cut, Text: fmt.Sprintf("only the first %d steps were recorded", count)}
+	case size >= maxTrace:
+		cut := history.Step{Type: history.Cut, Text: fmt.Sprintf("only the first %d MiB of steps were recorded", maxTrace>>20)}
+		return errors.Join(s.lines.Append(line), s.lines.Append(cut.String()))
 	}
-	return s.lines.Append(step.String())
+	return s.lines.Append(line)
 }
 
 // last is the index of the member's last entry.

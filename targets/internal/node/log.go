@@ -74,6 +74,11 @@ func (l *Log) load(load func(string) error) error {
 	if err != nil {
 		return err
 	}
+	return l.resumeAt(whole)
+}
+
+// resumeAt removes what follows the whole lines, and makes them durable.
+func (l *Log) resumeAt(whole int64) error {
 	if err := l.file.Truncate(whole); err != nil {
 		return err
 	}
