@@ -1,9 +1,9 @@
 package sim
 
 import (
-	"bytes"
 	"context"
 	"errors"
+	"io"
 	"io/fs"
 	"maps"
 	"math/rand/v2"
@@ -102,7 +102,7 @@ func (d *disk) copyTo(dir string, patterns []string) error {
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(sparse.Copy(copied, bytes.NewReader(file.memory.data)), copied.Close()); err != nil {
+		if err := errors.Join(sparse.Copy(copied, io.NewSectionReader(file.memory, 0, file.memory.size)), copied.Close()); err != nil {
 			return err
 		}
 	}
@@ -253,7 +253,7 @@ func (m *mounted) Open(name string, flags int) (cluster.File, error) {
 		if !m.disk.fault.FitsName(false) {
 			return nil, m.disk.refuse("create", name, cluster.Full)
 		}
-		found = m.disk.newContent(nil)
+		found = m.disk.newContent(new(memory))
 		m.disk.meter.ChangedName()
 		m.disk.files[name] = found
 	case flags&os.O_TRUNC != 0:

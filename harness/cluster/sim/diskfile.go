@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"io"
@@ -19,41 +18,17 @@ type content struct {
 	memory *memory
 }
 
-func (d *disk) newContent(data []byte) *content {
-	m := &memory{data}
-	return &content{lossy.NewContent(m, int64(len(data)), &d.meter), m}
+func (d *disk) newContent(m *memory) *content {
+	return &content{lossy.NewContent(m, m.size, &d.meter), m}
 }
 
 // copied returns the same files with contents of their own.
 func (d *disk) copied(files map[string]*content) map[string]*content {
 	copies := map[string]*content{}
 	for name, file := range files {
-		copies[name] = d.newContent(bytes.Clone(file.memory.data))
+		copies[name] = d.newContent(file.memory.clone())
 	}
 	return copies
-}
-
-// A memory implements lossy.Store.
-type memory struct{ data []byte }
-
-func (m *memory) ReadAt(p []byte, at int64) (int, error) {
-	if at >= int64(len(m.data)) {
-		return 0, io.EOF
-	}
-	return copy(p, m.data[at:]), nil
-}
-
-func (m *memory) WriteAt(p []byte, at int64) (int, error) {
-	m.Truncate(max(at+int64(len(p)), int64(len(m.data))))
-	return copy(m.data[at:], p), nil
-}
-
-func (m *memory) Truncate(size int64) error {
-	if grows := size - int64(len(m.data)); grows > 0 {
-		m.data = append(m.data, make([]byte, grows)...)
-	}
-	m.data = m.data[:size]
-	return nil
 }
 
 // A file is one that is open. It implements cluster.File.

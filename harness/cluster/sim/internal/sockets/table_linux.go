@@ -28,10 +28,16 @@ func (s *Stack) NewTable(name cluster.Node) *Table {
 }
 
 // Release closes all sockets, as the kernel does for a process that ends.
+// A node's descriptors then share one closed socket, because its own refer to the whole process.
 func (t *Table) Release() {
+	dead := &socket{endpoint: &endpoint{owner: t}, closed: true}
 	for _, fd := range slices.Sorted(maps.Keys(t.stack.sockets)) {
-		if s := t.stack.sockets[fd]; s.owner == t && !s.closed {
-			s.close(false)
+		s := t.stack.sockets[fd]
+		if s.owner != t || s.closed {
+			continue
+		}
+		if s.close(false); t.node {
+			t.stack.sockets[fd] = dead
 		}
 	}
 }
