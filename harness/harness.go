@@ -91,9 +91,13 @@ type Trial struct {
 	// Report, if not nil, is called with the run directory once result.json is
 	// written, such as runreport.Write.
 	Report func(dir string) error
+	// Pack lets Run read a large history of registers as history.ReadPackedRun does, in a tenth of the
+	// memory. Workload.Check and the caller must then use History.Each and Run.StepsOf.
+	Pack bool
 
 	layout    layout // of the Nodes
 	automatic automatic
+	garbage   garbageWatch
 	keyPrefix string    // of what clients are asked for; empty in a cluster of the trial's own
 	deadline  time.Time // by which it must have ended; zero means never
 	watched   bool      // for violations while it runs

@@ -54,6 +54,14 @@ func (b *logbook) add(node cluster.Node, now []history.Step, whole bool) []histo
 	return b.all[node]
 }
 
+// forget releases what the node's log has said.
+func (b *logbook) forget(node cluster.Node) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	delete(b.now, node)
+	delete(b.all, node)
+}
+
 // readLog returns what a node's own log says.
 func (r *run) readLog(ctx context.Context, node cluster.Node) (steps []history.Step, err error) {
 	defer r.guard("the target's ReplicatedLog", &err)
@@ -92,6 +100,7 @@ func (r *run) keepLogs(ctx context.Context) {
 	r.onEach(ctx, r.members.all(), func(ctx context.Context, node cluster.Node) error {
 		steps, err := r.readLog(ctx, node)
 		all := r.logbook.add(node, steps, err == nil)
+		r.logbook.forget(node)
 		won, unread := r.won(node, all)
 		all = append(all, won...)
 		if err != nil {

@@ -55,6 +55,7 @@ func Run(ctx context.Context, trial Trial) (*history.Run, checker.Result, error)
 		ctx, cancel = context.WithDeadlineCause(ctx, trial.deadline.Add(-closeReserve), errOutOfTime)
 		defer cancel()
 	}
+	defer trial.watchGarbage()()
 	recorded, result, left, err := newRun(&trial).live(ctx)
 	if left == nil && trial.fallBack(err) {
 		recorded, result, left, err = newRun(&trial).live(ctx)
@@ -434,6 +435,7 @@ func (r *run) record(ctx context.Context) (err error) {
 		catchUp := r.awaitCatchUp(ctx)
 		r.compareMembers(ctx, catchUp)
 		meter.finish(ctx)
+		r.endDeterminism()
 		r.searchLogs(ctx)
 		r.keepLogs(ctx)
 		err = cmp.Or(r.failure(ctx), r.writeProbes(catchUp))
@@ -463,7 +465,7 @@ func (r *run) judge(ctx context.Context) (recorded *history.Run, result checker.
 	}()
 	r.tell("checking …")
 	defer live.To(r.Progress).Time(r.Target.String(), "checking, %.0f s …")()
-	recorded, err = history.ReadRun(r.Dir)
+	recorded, err = history.ReadOptions{Pack: r.Pack}.ReadRun(r.Dir)
 	if err == nil {
 		err = r.finishManifest(recorded)
 	}

@@ -323,6 +323,7 @@ comma-separated list of key=value pairs.`,
 				return err
 			}
 			trial.Dir, trial.Progress, trial.Report = flags.dir, command.ErrOrStderr(), reports.Write
+			trial.Pack = worker.ChecksPacked(trial.Workload)
 			run, result, err := harness.Run(command.Context(), trial)
 			if err != nil && result.Verdict == "" {
 				return failureError{err}

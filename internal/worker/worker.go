@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/oneline"
+	"github.com/rashomon-io/rashomon/workloads"
 )
 
 // Slack is the real time that a worker may take beyond the trial's phases and its check.
@@ -43,9 +44,17 @@ func Serve(ctx context.Context, resolve Resolver, parse func(arguments []string)
 			return checker.Result{}, err
 		}
 		trial.Dir, trial.Report, trial.Progress = order.Dir, nil, nil
+		trial.Pack = ChecksPacked(trial.Workload)
 		_, result, err := harness.Run(ctx, trial)
 		return result, err
 	})
+}
+
+// ChecksPacked reports whether the workload can check a packed history. A custom workload may read
+// History.Operations, even if it embeds a built-in one.
+func ChecksPacked(workload harness.Workload) bool {
+	_, builtIn := workload.(workloads.Register)
+	return builtIn
 }
 
 // IsWorker reports whether this process was started as the binary that [Self] returns.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -154,7 +153,7 @@ func (b *bubble) beat(ctx, inner context.Context, cancel context.CancelCauseFunc
 		case <-ticker.C:
 			if b.beats.Add(1)%collected == 0 && overlay.Repeats() || starts.Load() >= collectedAt+startsPerCollection {
 				collectedAt = starts.Load()
-				b.aside(runtime.GC)
+				b.aside(collectGarbage)
 			}
 			if ctx.Err() != nil {
 				cancel(context.Cause(ctx))

@@ -1,0 +1,61 @@
+package harness
+
+import (
+	"os"
+	"path/filepath"
+	"runtime"
+	"runtime/debug"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// A deterministic process collects garbage only when its world says so, or at its memory limit.
+const (
+	// largeHistory is the file size in bytes above which checking and reporting leave too much garbage for that.
+	largeHistory = 4 << 20
+	// garbagePercent is the garbage collector's target from then on.
+	garbagePercent = 30
+)
+
+const notRepeatable = "this run may not repeat from its seed: it allocated more than the memory limit " +
+	"between two scheduled garbage collections; use a lower rate, smaller values or fewer nodes"
+
+// unscheduledCollections returns how many garbage collections the runtime has started by itself.
+func unscheduledCollections() uint32 {
+	var stats runtime.MemStats
+	runtime.ReadMemStats(&stats)
+	return stats.NumGC - stats.NumForcedGC
+}
+
+// A garbageWatch is the state of the garbage collector before a trial.
+type garbageWatch struct {
+	scheduled   bool   // the trial is deterministic, and the collector is off
+	collections uint32 // unscheduledCollections
+}
+
+// watchGarbage prepares for endDeterminism, and returns a function that undoes it.
+func (t *Trial) watchGarbage() (restore func()) {
+	if !t.deterministic() {
+		return func() {}
+	}
+	percent := debug.SetGCPercent(-1) // there is no getter
+	restore = func() { debug.SetGCPercent(percent) }
+	restore()
+	t.garbage = garbageWatch{scheduled: percent < 0, collections: unscheduledCollections()}
+	return restore
+}
+
+// endDeterminism is called when the rest of the trial cannot change the history. It records whether a
+// collection may have changed it, and turns the garbage collector on if the history is large.
+func (r *run) endDeterminism() {
+	if !r.garbage.scheduled {
+		return
+	}
+	if unscheduledCollections() != r.garbage.collections {
+		r.tell("%s", notRepeatable)
+		r.recorder.Event(history.Event{Type: history.Trouble, Reason: notRepeatable})
+	}
+	if info, err := os.Stat(filepath.Join(r.files, history.HistoryFile)); err == nil && info.Size() > largeHistory {
+		debug.SetGCPercent(garbagePercent)
+	}
+}
