@@ -58,6 +58,10 @@ func TestClaimsDependOnTheWholeHistory(t *testing.T) {
 			"a version that no write reported", "p0 n1 write x 2 [1,2] info; p1 n1 write x 4 [3,4] info; p2 n1 cas x 4 5 -> 3 [5,6] ok; p3 n1 read x -> 1 2 [7,8] ok",
 			VersionedRegister, claiming("stale by at most 1 version"), NotAsClaimed,
 		},
+		{
+			"a stale read of a lost commit", "p1 n1 write x 1 [1,2] ok; p1 n1 write x 2 [3,4] ok; p1 n1 cas x 2 3 [5,6] ok; p1 n1 cas x 1 4 [7,8] ok; p1 n1 cas x 4 5 [9,10] ok; final 11; p2 n1 read x -> 5 [11,12] ok; p3 n1 read x -> 2 [13,14] ok",
+			Register, allowing(anomaly.LostCommit), NotAsClaimed,
+		},
 		{"versions against the order of a process", "p1 n1 write x 1 -> 7 [1,2] ok; p1 n1 write x 2 -> 5 [3,4] ok", VersionedRegister, claiming("sequential"), NotAsClaimed},
 		{"versions against real time", "p1 n1 write x 1 -> 7 [1,2] ok; p2 n1 write x 2 -> 5 [3,4] ok", VersionedRegister, claiming("linearizable writes"), NotAsClaimed},
 		{"a count that is no sum", "p1 n1 increment c 2 [1,2] ok; p1 n1 increment c 5 [3,4] ok; p2 n1 read c -> 4 [5,6] ok; p2 n1 read c -> 7 [7,8] ok", Counter, allowing(anomaly.StaleRead), NotAsClaimed},

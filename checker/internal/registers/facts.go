@@ -248,6 +248,31 @@ func (f *facts) missingLost() map[int32]bool {
 	return missing
 }
 
+// missedSurvivor returns a read of a lost commit that saw older than an acknowledged update that is
+// not lost, and that update. It returns -1 if there is none.
+func (f *facts) missedSurvivor() (read, newer int32) {
+	var survivors []int32
+	lostValues := map[register.Value]bool{}
+	for i := range int32(len(f.steps)) {
+		if _, lost := f.lost[i]; lost {
+			lostValues[f.steps[i].To] = true
+		} else if f.steps[i].Writes() && f.steps[i].Ret != register.Never {
+			survivors = append(survivors, i)
+		}
+	}
+	frontier := f.frontier(survivors)
+	for i := range int32(len(f.steps)) {
+		s := &f.steps[i]
+		if !f.observed(i) || s.Writes() || f.phantom[i] || !lostValues[s.From] {
+			continue
+		}
+		if w := frontier.before(s.Call); w >= 0 && f.over(i) < f.steps[w].Call {
+			return i, w
+		}
+	}
+	return -1, -1
+}
+
 // dirtyReads returns, for each write that was read and then rolled back, the write, such a read
 // and the last observer of an older value.
 func (f *facts) dirtyReads(ctx context.Context) (found [][]int32) {

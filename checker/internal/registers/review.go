@@ -187,7 +187,7 @@ func (r *review) show(ctx context.Context, name anomaly.Name, told ...int32) boo
 			continue
 		}
 		c.told = append(c.told, r.operation(i))
-		if s := &r.steps[i]; n == 0 && name == anomaly.LostCommit && s.Observes() && s.From != register.Nothing {
+		if s := &r.steps[i]; n == 0 && (name == anomaly.LostCommit || name == anomaly.StaleRead) && s.Observes() && s.From != register.Nothing {
 			steps = append(steps, r.firstWitness(s.From)) // it may be what shows that the value was over
 		} else if s.Writes() && s.Ret == register.Never {
 			steps = append(steps, r.firstWitness(s.To))

@@ -269,6 +269,9 @@ func (r *review) checkReads(ctx context.Context, doubtful []confirmed) bool {
 		found, decided = r.unexplained(ctx, r.withoutLost())
 	}
 	r.add(found, anomaly.StaleRead, anomaly.StaleRead, anomaly.Resurrected)
+	if read, newer := r.missedSurvivor(); read >= 0 && r.decisive() {
+		return r.show(ctx, anomaly.StaleRead, read, newer) && decided
+	}
 	return decided
 }
 
