@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/readwriter"
 )
 
 // start brings up every node, waits until the target serves, and prepares it.
@@ -233,8 +235,12 @@ func (r *run) fits(ctx context.Context) error {
 func (r *run) binds(ctx context.Context) (lack, err error) {
 	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
-	var connects atomic.Bool // the call may outlive this function
-	defer func() { r.connects = r.connects || connects.Load() }()
+	var connects, cannotSwap atomic.Bool // the call may outlive this function
+	defer func() {
+		if r.connects = r.connects || connects.Load(); cannotSwap.Load() {
+			r.Target.Lacks = append(slices.Clip(r.Target.Lacks), history.CompareAndSet)
+		}
+	}()
 	return within(ctx, r, "the target's Open", func(ctx context.Context) (lack error, err error) {
 		client, err := r.open(ctx, r.layout.serving[0])
 		if err != nil {
@@ -242,6 +248,8 @@ func (r *run) binds(ctx context.Context) (lack, err error) {
 		}
 		_, isConnector := client.(Connector)
 		connects.Store(isConnector)
+		_, onlyReadsAndWrites := readwriter.Only(client)
+		cannotSwap.Store(onlyReadsAndWrites)
 		if _, err := r.bind(client); err != nil {
 			lack = fmt.Errorf("%s does not support this workload: %w", r.Target, err)
 		}

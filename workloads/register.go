@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/readwriter"
 )
 
 // A RegisterClient serves integers under keys. It is all that a store needs to
@@ -25,7 +26,7 @@ type RegisterClient interface {
 	// there was instead, with a *Mismatch. False is evidence that the key did not
 	// have the value old at some moment of the call: whoever does not know returns
 	// an error, which is no evidence (see harness.Definite). It is never called if
-	// harness.Target.Lacks has history.CompareAndSet.
+	// harness.Target.Lacks has history.CompareAndSet. A client may also leave the method out.
 	CompareAndSet(ctx context.Context, key string, old, new int64) (swapped bool, err error)
 	Close() error
 }
@@ -219,6 +220,9 @@ func (r Register) Bind(client harness.Client) (harness.Invoke, error) {
 			return nil, err
 		}
 	}
+	if partial, ok := readwriter.Only(client); ok {
+		client = withoutSwap{partial}
+	}
 	return bind(Register{}.Name(), client, func(ctx context.Context, register RegisterClient, operation history.Operation) (history.Value, error) {
 		switch operation.Kind {
 		case history.Read:
@@ -246,6 +250,13 @@ func (r Register) Bind(client harness.Client) (harness.Invoke, error) {
 		}
 		return history.Value{}, noOperation(operation)
 	})
+}
+
+// withoutSwap completes a client that has no CompareAndSet. The harness issues none for it.
+type withoutSwap struct{ readwriter.Client }
+
+func (withoutSwap) CompareAndSet(context.Context, string, int64, int64) (bool, error) {
+	return false, harness.Definite(errors.New("the client has no CompareAndSet method"))
 }
 
 // Stream implements harness.Streamer.

@@ -14,11 +14,13 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/hunt/internal/mix"
 	"github.com/rashomon-io/rashomon/harness/internal/gotest"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/internal/plural"
+	"github.com/rashomon-io/rashomon/internal/testhooks"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
@@ -47,6 +49,9 @@ var errTestTimeout = errors.New("go test is about to reach its -timeout")
 // 10 s, or 3 seeds in real time without shrinking. A negative Options.Shrink turns shrinking off.
 // Runs are saved with their reports in rashomon-runs, or in t.ArtifactDir() with -artifacts.
 //
+// The flags -rashomon.seed, -rashomon.seeds, -rashomon.for, -rashomon.keep-going and
+// -rashomon.repeat-every of go test override the arguments; see package rashomontest.
+//
 // # Saved failures
 //
 // Like go test -fuzz, Check saves each failure under testdata/rashomon/<test name>. Later runs replay
@@ -71,7 +76,20 @@ var errTestTimeout = errors.New("go test is about to reach its -timeout")
 // Check stops before go test's -timeout, and fails if the hunt is not done by then. A pass is not cached.
 func Check(t testing.TB, trial harness.Trial, options Options) Result {
 	t.Helper()
-	c := &checkCall{t: t, id: nextCheckID(t), trial: trial, options: options, buildFlags: ownBuildFlags()}
+	return check(t, trial, options, false)
+}
+
+func init() {
+	testhooks.CheckOne = func(t testing.TB, trial harness.Trial) {
+		t.Helper()
+		check(t, trial, Options{}, true)
+	}
+}
+
+func check(t testing.TB, trial harness.Trial, options Options, single bool) Result {
+	t.Helper()
+	applyTestFlags(&trial, &options)
+	c := &checkCall{t: t, id: nextCheckID(t), trial: trial, options: options, single: single, buildFlags: ownBuildFlags()}
 	c.trial.World = cmp.Or[cluster.World](trial.World, trial.Target.World, sim.World())
 	c.options.Catalog = spec.Catalog{Workloads: options.Catalog.Workloads, Families: options.Catalog.Families}
 	if path := os.Getenv(workerVariable); path != "" {
@@ -94,6 +112,8 @@ type checkCall struct {
 	id      checkID
 	trial   harness.Trial
 	options Options
+	// single replaces the hunt by one trial with the defaults of the run command.
+	single bool
 	// buildFlags are those of the user's test binary. A rebuilt worker has others of its own.
 	buildFlags []string
 }
@@ -133,7 +153,11 @@ func (c *checkCall) run(ctx context.Context) (Result, error) {
 	if result, failed, err := c.replaySaved(ctx, s); failed || err != nil {
 		return result, err
 	}
-	result, err := s.run(ctx)
+	run := s.run
+	if c.single {
+		run = s.runDefault
+	}
+	result, err := run(ctx)
 	if err != nil {
 		return result, err
 	}
@@ -188,7 +212,7 @@ func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 	}
 	binary.Env = append(binary.Env, workerVariable+"="+assignment)
 	replay := func(dir string) string { return c.command(spec.Trial{Replay: dir}) }
-	return &search{options: options, binary: binary, config: config, replayCommand: replay}, nil
+	return &search{options: options, binary: binary, config: config, replayCommand: replay, workload: resolved.Workload.Name()}, nil
 }
 
 func (c *checkCall) completeOptions() (Options, error) {
@@ -230,7 +254,11 @@ func (c *checkCall) report(ctx context.Context, s *search, result Result) {
 		c.t.Error(c.failureMessage(s, result, "violated its claim"))
 	case checker.AsClaimed:
 		c.t.Logf("%sfirst seed: %d", result.Summary(), result.FirstSeed)
-		c.removeRuns(s, &result)
+		if c.single {
+			c.t.Logf("report: %s", filepath.Join(s.passed, history.ReportFile))
+		} else {
+			c.removeRuns(s, &result)
+		}
 	default:
 		c.t.Errorf("the hunt is inconclusive: %s\n%sfirst seed: %d", whyUndecided(ctx, result), result.Summary(), result.FirstSeed)
 	}

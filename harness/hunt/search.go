@@ -26,6 +26,10 @@ type search struct {
 	binary        pool.Binary
 	config        mix.Config
 	replayCommand func(dir string) string // the reproduce command of a shrunk run; may be nil
+	workload      string                  // the first one that the target supports
+	// savesPasses makes runEach save a trial that passes, with its report. passed is then its directory.
+	savesPasses bool
+	passed      string
 }
 
 // A seedRun is a trial and its outcome.
@@ -91,6 +95,11 @@ func (s *search) runEach(ctx context.Context, trials []spec.Trial) (Result, erro
 		run := seedRun{Outcome: worker.Run(workers, trial), trial: trial}
 		if ctx.Err() != nil && run.cutShort(ctx.Err()) {
 			break
+		}
+		if s.savesPasses && run.Err == nil && run.Result.AsClaimed == checker.AsClaimed {
+			if s.passed, err = totals.saveWithReport(run); err != nil {
+				break
+			}
 		}
 		if _, err = totals.add(run); err != nil || totals.violated() || len(totals.NotRun) > 0 {
 			break

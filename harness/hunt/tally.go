@@ -123,6 +123,19 @@ func (t *tally) save(run seedRun, manifest history.Manifest) (string, error) {
 	return dir, run.Keep(dir)
 }
 
+// saveWithReport saves a run that has been checked, and writes its report.
+func (t *tally) saveWithReport(run seedRun) (string, error) {
+	manifest, err := history.ReadManifest(run.Dir)
+	if err != nil {
+		return "", err
+	}
+	dir, err := t.save(run, manifest)
+	if err != nil {
+		return "", err
+	}
+	return dir, t.options.Report(dir)
+}
+
 func (t *tally) addCoverage(result checker.Result) {
 	s := result.Statistics
 	t.TestTime += s.SeriesStep * time.Duration(len(s.Series))

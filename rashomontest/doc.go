@@ -1,0 +1,47 @@
+// Package rashomontest tests a replicated system under faults, from go test.
+//
+// It starts several nodes of your server, and has many clients use them at once. Meanwhile it cuts the network,
+// kills and pauses nodes, and takes their power away. It then checks that what the clients saw is linearizable:
+// each operation took effect at one instant between its call and its return, as if there were a single copy of the
+// data. A stale read or a lost write fails the test, with an explanation and an HTML report.
+//
+//	func TestStore(t *testing.T) {
+//		rashomontest.Hunt(t, rashomontest.System{
+//			Package: "./cmd/store",
+//			Args: func(n rashomontest.Node) []string {
+//				return []string{"-id", n.Name, "-listen", n.Listen, "-dir", n.Data, "-peers", n.JoinPeers(",", "%s=%s")}
+//			},
+//			Dial: func(ctx context.Context, address string) (rashomontest.Client, error) {
+//				return newClient(address), nil
+//			},
+//		})
+//	}
+//
+// A [System] says how to start a node, and a [Client] how to talk to one. [Run] runs one trial: one cluster under one
+// schedule of faults. [Hunt] runs many, each with other faults, load and cluster size, and shrinks the first that fails.
+//
+// # Where nodes run
+//
+// A Go server runs unmodified in a deterministic simulation. Its sockets, files and clock belong to the harness, so
+// trials run faster than real time and a failure repeats exactly. Any other server runs as local processes or in
+// containers.
+//
+// # Flags
+//
+// These flags of go test apply to every call in the package:
+//
+//	-rashomon.seed N          the first seed (default: a random one)
+//	-rashomon.seeds N         the number of trials of a hunt (default: 100 in the simulation, otherwise 3)
+//	-rashomon.for DURATION    hunt for this long instead; raise go test's -timeout to match
+//	-rashomon.keep-going      continue a hunt after the first failure
+//	-rashomon.repeat-every N  run one in N simulated seeds twice, to check determinism (default: 100)
+//
+// # Reports and saved failures
+//
+// Runs are saved under rashomon-runs in the package's directory, or in t.ArtifactDir with go test -artifacts. Like
+// go test -fuzz, a failure is also saved under testdata/rashomon, and later runs replay it first. Commit it as a
+// regression test.
+//
+// Each trial runs in a new process of the test binary, which runs the test function again up to the call of Run or
+// Hunt. The code before that call should be quick, and must build the same System every time.
+package rashomontest

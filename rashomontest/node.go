@@ -1,0 +1,60 @@
+package rashomontest
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+)
+
+// A Node is what one server needs to know in order to start.
+type Node struct {
+	// Name is "n1", "n2" and so on, and ID is its number.
+	Name string
+	ID   int
+	// Listen is the TCP address to serve on, for clients and for peers.
+	Listen string
+	// ListenPorts has the address to serve on for each of the system's Ports.
+	ListenPorts map[string]string
+	// Data is a directory that survives restarts. Disk faults act on it.
+	Data string
+	// Peers are all nodes in order, including this one at Peers[ID-1].
+	Peers []Peer
+}
+
+// A Peer is a node as another one reaches it. Nodes must connect to each other only at these addresses, or
+// network faults miss them and the trial is inconclusive.
+type Peer struct {
+	Name string
+	ID   int
+	// Address leads to the peer's Listen. Among local processes, it differs from one node to another.
+	Address string
+	// Ports has the address of each of the system's Ports. These are the same for all nodes, so a server
+	// can advertise its own to the others.
+	Ports map[string]string
+}
+
+// JoinPeers formats the name and the address of each peer, and joins the results. For example,
+// JoinPeers(",", "%s=http://%s") returns "n1=http://…,n2=http://…", and JoinPeers(",", "%[2]s") only the addresses.
+func (n Node) JoinPeers(separator, format string) string {
+	parts := make([]string, len(n.Peers))
+	for i, peer := range n.Peers {
+		parts[i] = fmt.Sprintf(format, peer.Name, peer.Address)
+	}
+	return strings.Join(parts, separator)
+}
+
+func nodeAt(place cluster.Place) Node {
+	n := Node{Name: string(place.Node), Listen: place.Listen, Data: place.Data, ListenPorts: map[string]string{}}
+	for name, port := range place.Ports {
+		n.ListenPorts[name] = port.Listen
+	}
+	names := cluster.Names(len(place.Peers))
+	for i, name := range names {
+		n.Peers = append(n.Peers, Peer{Name: string(name), ID: i + 1, Address: place.Peers[name], Ports: maps.Clone(place.Public[name])})
+	}
+	n.ID = slices.Index(names, place.Node) + 1
+	return n
+}

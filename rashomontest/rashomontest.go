@@ -1,0 +1,38 @@
+package rashomontest
+
+import (
+	"testing"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/hunt"
+	"github.com/rashomon-io/rashomon/internal/testhooks"
+)
+
+// Run runs one trial, and fails the test unless the system keeps its promises. Like the command "rashomon run", it
+// uses five nodes and 20 seconds of partitions, kills and pauses, unless the system says otherwise. It logs the
+// path of the report, also after a pass.
+//
+// An inconclusive trial, such as one in which no write succeeded, fails the test too.
+func Run(t testing.TB, system System) {
+	t.Helper()
+	testhooks.CheckOne(t, trialOf(t, system))
+}
+
+// Hunt runs many trials, and fails the test unless the system keeps its promises in all of them. Like the command
+// "rashomon hunt", it varies whatever the system leaves unset from seed to seed: the faults, the load, the number of
+// nodes, and the workload among those that the client supports. It saves the runs that fail, with their reports.
+//
+// For more control, pass [System.Target] to [hunt.Check].
+func Hunt(t testing.TB, system System) {
+	t.Helper()
+	hunt.Check(t, trialOf(t, system), hunt.Options{})
+}
+
+func trialOf(t testing.TB, system System) harness.Trial {
+	t.Helper()
+	target, err := system.Target()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return harness.Trial{Target: target}
+}

@@ -1,0 +1,209 @@
+package rashomontest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/exceptions"
+	"github.com/rashomon-io/rashomon/internal/testhooks"
+	"github.com/rashomon-io/rashomon/workloads"
+)
+
+// A System is a replicated server and its client. It needs Dial, and one of Package, Command, Image and Main.
+type System struct {
+	// Package is a Go main package: a directory such as "./cmd/store", or a path with a version such as
+	// "example.com/store@v1.2.0". It is built with its own go.mod. On linux/amd64 it runs in the simulation, and
+	// elsewhere as local processes.
+	Package string
+	// Command is an executable, which runs as local processes and must stay in the foreground. With an Image, it
+	// replaces the entrypoint.
+	Command string
+	// Image runs in containers, and needs an import of rashomontest/containers.
+	Image string
+	// Main serves one node until it is killed. It suits a library, and runs in the simulation. There all nodes share
+	// one process, so they must not keep state in global variables.
+	Main func(Node) error
+
+	// Args returns a node's arguments, and Env its further environment, as KEY=value. Files returns files to write
+	// into its Data directory before each start, by name. Args and Env do not apply to Main.
+	Args  func(Node) []string
+	Env   func(Node) []string
+	Files func(Node) map[string][]byte
+	// Ports names further ports that each node needs, such as "raft".
+	Ports []string
+
+	// Dial returns a client for the node at an address. It is called again after each operation whose outcome is
+	// unknown, and also while the node is down. If it succeeds without a server, a hunt can see which workloads the
+	// client supports. Otherwise the default is "register".
+	Dial func(ctx context.Context, address string) (Client, error)
+	// Setup, if not nil, forms the cluster, for example by asking the first node to add the others. It is called once,
+	// when all nodes listen, with the addresses that clients use.
+	Setup func(ctx context.Context, nodes []Peer) error
+	// LeaderOnly declares that only the leader serves clients. They are then moved until they find it.
+	LeaderOnly bool
+	// NoFailover declares that no node takes over from another, so that faults need not wait for that.
+	NoFailover bool
+
+	// Guarantees are promised in place of linearizability, such as "monotonic reads" or "serializable".
+	// Allow names anomalies that do not fail the test, such as "stale read".
+	Guarantees, Allow []string
+
+	// Nodes, Workload and Faults fix what a hunt would otherwise vary. They are written as in the command's flags
+	// --nodes, --workload and --nemesis, such as 3, "set" and "partition,powerloss".
+	Nodes    int
+	Workload string
+	Faults   string
+	// World replaces the default place to run nodes. For example, process.World() from package
+	// harness/cluster/process runs a Package as local processes.
+	World cluster.World
+}
+
+// Target converts the system for packages harness and hunt, which have further settings, such as roles, probes and
+// membership changes.
+func (s System) Target() (harness.Target, error) {
+	target := harness.Target{
+		Name: s.name(), Ports: s.Ports, Program: s.program, Open: s.open, Ready: s.ready,
+		LeaderOnly: s.LeaderOnly, NoFailover: s.NoFailover,
+		Defaults: harness.Defaults{Nodes: s.Nodes, Workload: s.Workload, Nemesis: s.Faults},
+	}
+	if s.Setup != nil {
+		target.Bootstrap = s.bootstrap
+	}
+	err := s.validate()
+	if err == nil {
+		target.World, err = s.world()
+	}
+	if err == nil {
+		target.Claim, err = s.claim()
+	}
+	if err != nil {
+		return harness.Target{}, fmt.Errorf("rashomontest: %w", err)
+	}
+	return target, nil
+}
+
+func (s System) validate() error {
+	kinds := slices.DeleteFunc([]bool{s.Package != "", s.Command != "" || s.Image != "", s.Main != nil}, func(set bool) bool { return !set })
+	switch {
+	case len(kinds) != 1:
+		return errors.New("a System needs exactly one of Package, Command, Image and Main")
+	case s.Dial == nil:
+		return errors.New("a System needs Dial")
+	case s.Main != nil && (s.Args != nil || s.Env != nil):
+		return errors.New("System.Args and Env do not apply to Main; use the Node that it is given")
+	case s.Nodes < 0 || s.Nodes > harness.MaxNodes:
+		return fmt.Errorf("invalid System.Nodes %d (want 1 to %d)", s.Nodes, harness.MaxNodes)
+	}
+	return nil
+}
+
+// name returns the last element of the package, command or image, without a version.
+func (s System) name() string {
+	source, _, _ := strings.Cut(cmp.Or(s.Package, s.Image, s.Command), "@")
+	name, _, _ := strings.Cut(path.Base(source), ":")
+	if major, isVersion := strings.CutPrefix(name, "v"); isVersion && major != "" && strings.Trim(major, "0123456789") == "" {
+		name = path.Base(path.Dir(source))
+	}
+	return cmp.Or(strings.Trim(name, "./"), "system")
+}
+
+func (s System) world() (cluster.World, error) {
+	switch {
+	case s.World != nil:
+		return s.World, nil
+	case s.Image != "" && testhooks.Containers == nil:
+		return nil, errors.New(`a System with an Image needs: import _ "github.com/rashomon-io/rashomon/rashomontest/containers"`)
+	case s.Image != "":
+		return testhooks.Containers(), nil
+	case runtime.GOOS == "linux" && (s.Main != nil || s.Package != "" && runtime.GOARCH == "amd64"):
+		return sim.World(), nil
+	}
+	return process.World(), nil
+}
+
+func (s System) claim() (history.Claim, error) {
+	allow, err := exceptions.Resolve(s.Allow, workloads.Register{}) // the built-in workloads share their anomalies
+	if err != nil {
+		return history.Claim{}, err
+	}
+	claim := history.Claim{Guarantees: s.Guarantees, Allow: allow}
+	return claim, claim.Validate()
+}
+
+func (s System) program(place cluster.Place) cluster.Program {
+	node := nodeAt(place)
+	program := cluster.Program{Package: s.Package, Path: s.Command, Container: cluster.Container{Image: s.Image, Only: s.Image != ""}}
+	if s.Main != nil {
+		program.Main = func(place cluster.Place) error { return s.Main(nodeAt(place)) }
+	}
+	if s.Args != nil {
+		program.Args = s.Args(node)
+	}
+	if s.Env != nil {
+		program.Env = s.Env(node)
+	}
+	if s.Files != nil {
+		program.Files = s.Files(node)
+	}
+	return program
+}
+
+func (s System) open(ctx context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
+	return s.Dial(ctx, c.ClientAddress(node, ""))
+}
+
+func (s System) bootstrap(ctx context.Context, c cluster.Cluster, _ io.Writer) error {
+	var nodes []Peer
+	for i, name := range c.Nodes() {
+		peer := Peer{Name: string(name), ID: i + 1, Address: c.Address(name), Ports: map[string]string{}}
+		for _, port := range s.Ports {
+			peer.Ports[port] = c.PortAddress(name, port)
+		}
+		nodes = append(nodes, peer)
+	}
+	return s.Setup(ctx, nodes)
+}
+
+// ready returns nil if every node answers a request or, if only the leader serves, if all listen and one answers.
+func (s System) ready(ctx context.Context, c cluster.Cluster) error {
+	var refusals []error
+	for _, node := range c.Nodes() {
+		connection, err := c.Dial(ctx, c.Address(node))
+		if err != nil {
+			return fmt.Errorf("%s: %w", node, err)
+		}
+		_ = connection.Close() // nothing was sent
+		if err := s.request(ctx, c.Address(node)); err != nil {
+			refusals = append(refusals, fmt.Errorf("%s: %w", node, err))
+		}
+	}
+	switch answering := len(c.Nodes()) - len(refusals); {
+	case len(refusals) == 0, s.LeaderOnly && answering > 0:
+		return nil
+	case answering == 1 && ctx.Err() == nil:
+		return fmt.Errorf("%w; only one node answers, so if that is the leader, set System.LeaderOnly", refusals[0])
+	}
+	return refusals[0]
+}
+
+func (s System) request(ctx context.Context, address string) error {
+	client, err := s.Dial(ctx, address)
+	if err != nil {
+		return err
+	} else if client == nil {
+		return errors.New("System.Dial returned neither a client nor an error")
+	}
+	return errors.Join(ask(ctx, client), client.Close())
+}
