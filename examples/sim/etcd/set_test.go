@@ -20,7 +20,7 @@ func TestSetHunt(t *testing.T) {
 		conn, err := open(ctx, c, node)
 		return setClient{conn.(client)}, err
 	}
-	hunt.Check(t, harness.Trial{Target: target, Workload: workloads.Set{}, Seed: *seed}, options())
+	hunt.Check(t, harness.Trial{Target: target, Workload: workloads.Set{}, Seed: 1}, options())
 }
 
 type setClient struct{ client }

@@ -173,7 +173,7 @@ func (t *Table) subject(c *syscalls.Call) (*inode, error) {
 		return t.find(unix.AT_FDCWD, c.String(0), 0)
 	case unix.SYS_FACCESSAT, unix.SYS_FCHMODAT:
 		return t.find(c.Int(0), c.String(1), 0)
-	case unix.SYS_NEWFSTATAT, unix.SYS_FACCESSAT2, unix.SYS_FCHMODAT2:
+	case unix.SYS_NEWFSTATAT, unix.SYS_FACCESSAT2, syscalls.Fchmodat2:
 		return t.find(c.Int(0), c.String(1), c.Int(3))
 	case unix.SYS_FCHOWNAT:
 		return t.find(c.Int(0), c.String(1), c.Int(4))
@@ -196,7 +196,7 @@ func (t *Table) callInode(n *inode, c *syscalls.Call) error {
 		return t.chdir(n)
 	case unix.SYS_FACCESSAT, unix.SYS_FACCESSAT2:
 		return n.access(uint32(c.Int(2)))
-	case unix.SYS_FCHMODAT, unix.SYS_FCHMODAT2:
+	case unix.SYS_FCHMODAT, syscalls.Fchmodat2:
 		return n.chmod(uint32(c.Int(2)))
 	case unix.SYS_FCHOWNAT:
 		return n.chown(c.Int(2), c.Int(3))

@@ -201,7 +201,7 @@ func (t *Table) transfer(f *openFile, c *syscalls.Call) (int, error) {
 // transferWithFlags executes preadv2 or pwritev2. The flags are those of readv(2).
 func (t *Table) transferWithFlags(f *openFile, c *syscalls.Call) (int, error) {
 	const (
-		appending = unix.RWF_APPEND | unix.RWF_NOAPPEND
+		appending = unix.RWF_APPEND | syscalls.NoAppend
 		known     = unix.RWF_HIPRI | unix.RWF_DSYNC | unix.RWF_SYNC | unix.RWF_NOWAIT | appending
 	)
 	buffers, at, given, reads := vectors, c.Int64(3), c.Int(5), c.Trap == unix.SYS_PREADV2
@@ -232,7 +232,7 @@ func (t *Table) transferWithFlags(f *openFile, c *syscalls.Call) (int, error) {
 			flags |= pair[1]
 		}
 	}
-	if given&unix.RWF_NOAPPEND != 0 {
+	if given&syscalls.NoAppend != 0 {
 		flags &^= unix.O_APPEND
 	}
 	return t.writeAs(f, flags, gather(buffers(c)), at)

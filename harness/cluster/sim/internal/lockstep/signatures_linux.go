@@ -6,6 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/protocol"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
 )
 
 type arguments = [6]protocol.Arg
@@ -46,7 +47,7 @@ var signatures = map[uintptr]arguments{
 
 	unix.SYS_OPENAT: {value, name}, unix.SYS_MKDIRAT: {value, name}, unix.SYS_MKNODAT: {value, name}, unix.SYS_UNLINKAT: {value, name},
 	unix.SYS_FACCESSAT: {value, name}, unix.SYS_FACCESSAT2: {value, name}, unix.SYS_FCHOWNAT: {value, name},
-	unix.SYS_FCHMODAT: {value, name}, unix.SYS_FCHMODAT2: {value, name}, unix.SYS_TRUNCATE: {name}, unix.SYS_CHDIR: {name},
+	unix.SYS_FCHMODAT: {value, name}, syscalls.Fchmodat2: {value, name}, unix.SYS_TRUNCATE: {name}, unix.SYS_CHDIR: {name},
 	unix.SYS_RENAMEAT: {value, name, value, name}, unix.SYS_RENAMEAT2: {value, name, value, name}, unix.SYS_LINKAT: {value, name, value, name},
 	unix.SYS_SYMLINKAT:  {name, value, name},
 	unix.SYS_READLINKAT: {value, name, out},

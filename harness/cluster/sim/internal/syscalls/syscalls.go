@@ -75,3 +75,10 @@ func (c *Call) String(i int) string {
 	}
 	return string(unsafe.Slice((*byte)(text), length))
 }
+
+// Older versions of golang.org/x/sys lack these. A user's server may require one, and linking the
+// simulation must not upgrade it.
+const (
+	Fchmodat2 = 452  // SYS_FCHMODAT2
+	NoAppend  = 0x20 // RWF_NOAPPEND
+)
