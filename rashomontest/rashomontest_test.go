@@ -190,3 +190,23 @@ func TestLinksFewModules(t *testing.T) {
 		t.Errorf("%d modules: %q, %v", len(modules), modules, err)
 	}
 }
+
+// direct is a cluster that has only addresses.
+type direct struct{ cluster.Cluster }
+
+func (direct) Address(node cluster.Node) string { return "direct-" + string(node) }
+
+// An address that Setup passes on must lead over the links that faults cut.
+func TestSetupGetsAdvertisedPorts(t *testing.T) {
+	var got []rashomontest.Peer
+	system := store
+	system.Setup = func(_ context.Context, nodes []rashomontest.Peer) error { got = nodes; return nil }
+	target, err := system.Target()
+	if err != nil {
+		t.Fatal(err)
+	}
+	target.Program(cluster.Place{Node: "n1", Peers: map[cluster.Node]string{"n1": "link"}, Public: map[cluster.Node]map[string]string{"n1": {"raft": "public"}}})
+	if err := target.Bootstrap(t.Context(), direct{}, nil); err != nil || len(got) != 1 || got[0].Address != "direct-n1" || got[0].Ports["raft"] != "public" {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}

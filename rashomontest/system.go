@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -49,7 +50,8 @@ type System struct {
 	// client supports. Otherwise the default is "register".
 	Dial func(ctx context.Context, address string) (Client, error)
 	// Setup, if not nil, forms the cluster, for example by asking the first node to add the others. It is called once,
-	// when all nodes listen, with the addresses that clients use.
+	// when all nodes listen. Each node's Address is for Setup's own requests, and its Ports are for telling the
+	// other nodes.
 	Setup func(ctx context.Context, nodes []Peer) error
 	// LeaderOnly declares that only the leader serves clients. They are then moved until they find it.
 	LeaderOnly bool
@@ -79,7 +81,18 @@ func (s System) Target() (harness.Target, error) {
 		Defaults: harness.Defaults{Nodes: s.Nodes, Workload: s.Workload, Nemesis: s.Faults},
 	}
 	if s.Setup != nil {
-		target.Bootstrap = s.bootstrap
+		var started atomic.Pointer[Node] // all nodes have the same Ports for their peers
+		target.Program = func(place cluster.Place) cluster.Program {
+			started.Store(new(nodeAt(place)))
+			return s.program(place)
+		}
+		target.Bootstrap = func(ctx context.Context, c cluster.Cluster, _ io.Writer) error {
+			nodes := slices.Clone(started.Load().Peers)
+			for i := range nodes {
+				nodes[i].Address = c.Address(cluster.Node(nodes[i].Name))
+			}
+			return s.Setup(ctx, nodes)
+		}
 	}
 	err := s.validate()
 	if err == nil {
@@ -162,18 +175,6 @@ func (s System) program(place cluster.Place) cluster.Program {
 
 func (s System) open(ctx context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
 	return s.Dial(ctx, c.ClientAddress(node, ""))
-}
-
-func (s System) bootstrap(ctx context.Context, c cluster.Cluster, _ io.Writer) error {
-	var nodes []Peer
-	for i, name := range c.Nodes() {
-		peer := Peer{Name: string(name), ID: i + 1, Address: c.Address(name), Ports: map[string]string{}}
-		for _, port := range s.Ports {
-			peer.Ports[port] = c.PortAddress(name, port)
-		}
-		nodes = append(nodes, peer)
-	}
-	return s.Setup(ctx, nodes)
 }
 
 // ready returns nil if every node answers a request or, if only the leader serves, if all listen and one answers.
