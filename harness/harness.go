@@ -2,15 +2,11 @@
 // cluster while a nemesis injects faults; the history is recorded, and a
 // checker asks whether one sequential history explains it.
 //
-// This file holds the named types that define the system. Read it, and you
-// know the whole:
+// For a first test, use package rashomontest, which builds on this one.
 //
-//	a Trial puts a Target, in a cluster.World, under a Workload and a Nemesis;
-//	a Workload is a Generator, what to do with a Client, and a checker;
-//	a Nemesis works on a Stage;
-//	a history.Run is what remains, and a checker.Result is what it means.
-//
-// Run runs a trial, Check is its face in go test.
+// A [Trial] runs a [Target], the system under test, in a cluster.World. Its [Workload] generates the clients'
+// operations and checks them, and its [Nemesis] injects the faults. [Run] runs a trial and returns the recorded
+// history with the checker's result. [Check] does the same in a test, and fails the test unless the trial passes.
 //
 // # Goroutines and time
 //
