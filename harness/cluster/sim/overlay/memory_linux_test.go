@@ -18,7 +18,7 @@ func BenchmarkPeakMemory(b *testing.B) {
 	}
 	for _, duration := range []string{"600s", "1h"} {
 		b.Run(duration, func(b *testing.B) {
-			var peakKB int64
+			var peakKB float64
 			for b.Loop() {
 				run := exec.CommandContext(b.Context(), binary, "run", "raft", "--world", "sim", "--duration", duration, "--seed", "1",
 					"--dir", filepath.Join(b.TempDir(), "run"))
@@ -26,9 +26,9 @@ func BenchmarkPeakMemory(b *testing.B) {
 				if output, err := run.CombinedOutput(); err != nil {
 					b.Fatalf("%v: %s", err, output)
 				}
-				peakKB = max(peakKB, int64(run.ProcessState.SysUsage().(*syscall.Rusage).Maxrss))
+				peakKB = max(peakKB, float64(run.ProcessState.SysUsage().(*syscall.Rusage).Maxrss))
 			}
-			b.ReportMetric(float64(peakKB)*1024/1e6, "peak-MB")
+			b.ReportMetric(peakKB*1024/1e6, "peak-MB")
 		})
 	}
 }
