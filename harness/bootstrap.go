@@ -43,9 +43,7 @@ func (r *run) bootstrap(ctx context.Context) error {
 	if err := nodes.Wait(); err != nil {
 		return err
 	}
-	_, err = within(ctx, r, "the target's Bootstrap", func(ctx context.Context) (struct{}, error) {
-		return struct{}{}, r.Target.Bootstrap(ctx, r.cluster, log)
-	})
+	err = r.guard.Do(ctx, "the target's Bootstrap", func(ctx context.Context) error { return r.Target.Bootstrap(ctx, r.cluster, log) })
 	if err != nil && ctx.Err() != nil {
 		return fmt.Errorf("%w; last error: %w", context.Cause(ctx), err)
 	}

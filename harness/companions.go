@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
 )
 
 // A lost error is of a companion or a node, and why a trial has ended.
@@ -15,13 +17,13 @@ func (r *run) lost(name, how string) {
 	if _, companion := r.Target.Services.Companions[name]; companion {
 		name = "auxiliary service " + name
 	}
-	r.fail(lost{fmt.Errorf("%s %s: %s", name, how, said)})
+	r.guard.Fail(lost{fmt.Errorf("%s %s: %s", name, how, said)})
 }
 
 // whyNot returns the error, or the panic or the lost companion that led to it.
 func whyNot(ctx context.Context, err error) error {
 	cause := context.Cause(ctx)
-	if errors.As(cause, new(*panicked)) || errors.As(cause, new(lost)) {
+	if errors.As(cause, new(*guard.Panic)) || errors.As(cause, new(lost)) {
 		return fmt.Errorf("trial: %w", cause)
 	}
 	return err

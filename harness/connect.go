@@ -5,6 +5,8 @@ import (
 	"runtime"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
 )
 
 // A Connector is a [Client] that takes long to become usable, for example because it starts a
@@ -31,7 +33,7 @@ func (r *run) connectClients(ctx context.Context) []*session {
 	for worker := range sessions {
 		group.Go(func() (err error) {
 			if ctx.Err() == nil {
-				sessions[worker], err = within(ctx, r, "the client's Connect", func(ctx context.Context) (*session, error) { return r.connect(ctx, worker) })
+				sessions[worker], err = guard.Call(ctx, r.guard, "the client's Connect", func(ctx context.Context) (*session, error) { return r.connect(ctx, worker) })
 			}
 			return err
 		})
@@ -43,7 +45,7 @@ func (r *run) connectClients(ctx context.Context) []*session {
 }
 
 func (r *run) connect(ctx context.Context, worker int) (*session, error) {
-	opened, err := r.openSession(ctx, r.members.home(worker))
+	opened, err := r.openSession(ctx, r.members.Home(worker))
 	if err != nil {
 		return nil, err
 	}

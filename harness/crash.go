@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -34,7 +33,7 @@ func newWatch(t *Trial, logs logwatch.Dir) *watch {
 
 // exited is a cluster.Spec's Exited.
 func (r *run) exited(node cluster.Node, status string) {
-	if r.members.mayEnd(node) {
+	if r.members.MayExit(node) {
 		r.tell("%s exited while it was not a cluster member: %s", node, status)
 		return
 	}
@@ -112,17 +111,6 @@ func (w *watch) recordBy(record func(history.Event)) {
 		record(event)
 	}
 	w.pending = nil
-}
-
-// lookOn lets the watch go on when the last client has left: a node that this, or the
-// last operation, brings down has not ended at once.
-func (r *run) lookOn(ctx context.Context) {
-	timer := time.NewTimer(lastLook)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
 }
 
 // end returns when no crash is recorded any more.

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
 )
 
 // A Sampler is a Workload that can be tried before any trial.
@@ -141,7 +142,7 @@ func (e *examiner) examine(ctx context.Context, workloads []Sampler) error {
 			}, checker.Options{})
 		}
 	}
-	e.lookOn(ctx)
+	sleep(ctx, lastLook)
 	e.Linked = e.cluster.Linked()
 	return context.Cause(ctx)
 }
@@ -268,7 +269,7 @@ func (v *visit) try(ctx context.Context, o history.Operation) history.Operation 
 	defer cancel()
 	var err error
 	if v.session == nil {
-		v.session, err = within(ctx, v.run, "the target's Open", func(ctx context.Context) (*session, error) {
+		v.session, err = guard.Call(ctx, v.guard, "the target's Open", func(ctx context.Context) (*session, error) {
 			return v.openSession(ctx, cmp.Or(v.server, v.node))
 		})
 		v.clients++
@@ -280,7 +281,7 @@ func (v *visit) try(ctx context.Context, o history.Operation) history.Operation 
 	}
 	var output history.Value
 	if err == nil {
-		output, err = within(ctx, v.run, "a client call", func(ctx context.Context) (history.Value, error) {
+		output, err = guard.Call(ctx, v.guard, "a client call", func(ctx context.Context) (history.Value, error) {
 			return v.session.invoke(ctx, o)
 		})
 	}

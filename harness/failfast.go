@@ -1,7 +1,6 @@
 package harness
 
 import (
-	"context"
 	"fmt"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -44,14 +43,4 @@ func (w *watching) Complete(op *history.Operation) {
 		w.tell(violated{alarm})
 		w.tell = nil
 	}
-}
-
-// freeze keeps copies of all nodes' data, of one moment: those that run are
-// paused meanwhile. What cannot be had is recorded as trouble.
-func (r *run) freeze(ctx context.Context) {
-	r.gate.freeze()
-	defer r.gate.thaw()
-	ctx = context.WithoutCancel(ctx)
-	paused := r.copyData(ctx, r.trouble)
-	r.onEach(ctx, paused, r.cluster.Resume, r.trouble)
 }

@@ -15,9 +15,3 @@ type Fault struct {
 	// Inject and Heal act on one victim, under the rules of nemesis.Family. Heal may be nil.
 	Inject, Heal func(context.Context, cluster.Cluster, cluster.Node) error
 }
-
-// Unwrap lets [cluster.As] find the world's optional interfaces.
-func (m *membership) Unwrap() cluster.Cluster { return m.Cluster }
-
-// Unwrap lets [cluster.As] find the world's optional interfaces.
-func (u ungated) Unwrap() cluster.Cluster { return u.Cluster }

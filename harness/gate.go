@@ -78,3 +78,6 @@ type gated struct {
 }
 
 type ungated struct{ cluster.Cluster }
+
+// Unwrap lets [cluster.As] find the world's optional interfaces.
+func (u ungated) Unwrap() cluster.Cluster { return u.Cluster }

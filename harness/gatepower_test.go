@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/internal/membership"
 )
 
 type countedPower struct {
@@ -22,7 +23,7 @@ func (c *countedPower) CutPower(context.Context, cluster.Node) error {
 func TestCutPowerWaitsAtTheGate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		world := new(countedPower)
-		members := &membership{Cluster: world}
+		members := &membership.Cluster{Cluster: world}
 		g := gated{ungated{members}, newGate(members)}
 		cutter, _ := cluster.As[powerCutter](g)
 		g.freeze()

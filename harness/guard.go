@@ -3,96 +3,15 @@ package harness
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"net"
-	"path"
-	"runtime"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/origin"
 	"github.com/rashomon-io/rashomon/internal/testflags"
 )
-
-// A panicked is the error of a trial in which code that is not the harness's own
-// panicked: the target's, the workload's or the nemesis's.
-type panicked struct {
-	what  string // such as "Ready"
-	value any
-	stack string
-}
-
-func (p *panicked) Error() string {
-	return fmt.Sprintf("%s panicked: %s (%s)", p.what, strings.Join(strings.Fields(fmt.Sprint(p.value)), " "), p.stack)
-}
-
-// guard is to be deferred where such code is called. It makes a panic the call's
-// error and the end of the trial, so that everything is closed.
-func (r *run) guard(what string, err *error) {
-	if value := recover(); value != nil {
-		r.panicked(what, value, err)
-	}
-}
-
-func (r *run) panicked(what string, value any, err *error) {
-	*err = &panicked{r.Target.describeCall(what), value, stack()}
-	r.fail(*err)
-}
-
-// stack returns the innermost calls of a panic, in a line.
-func stack() string {
-	const most = 5
-	callers := make([]uintptr, 64)
-	frames := runtime.CallersFrames(callers[:runtime.Callers(0, callers)])
-	var calls []string
-	for panicking := false; len(calls) < most; {
-		frame, more := frames.Next()
-		ours := strings.HasPrefix(frame.Function, "runtime.")
-		panicking = panicking || frame.Function == "runtime.gopanic"
-		if panicking && !ours {
-			calls = append(calls, fmt.Sprintf("%s %s:%d", path.Base(frame.Function), path.Base(frame.File), frame.Line))
-		}
-		if !more {
-			break
-		}
-	}
-	return strings.Join(calls, " < ")
-}
-
-// within calls what may ignore its context. If that has ended and the call has not
-// returned, it is left behind, and told of.
-func within[T any](ctx context.Context, r *run, what string, call func(context.Context) (T, error)) (T, error) {
-	type answer struct {
-		value T
-		err   error
-	}
-	answers := make(chan answer, 1)
-	go func() {
-		var a answer
-		defer func() { answers <- a }()
-		defer r.guard(what, &a.err)
-		a.value, a.err = call(ctx)
-	}()
-	select {
-	case a := <-answers:
-		return a.value, a.err
-	case <-ctx.Done():
-	}
-	timer := time.NewTimer(grace)
-	defer timer.Stop()
-	select {
-	case a := <-answers:
-		return a.value, a.err
-	case <-timer.C:
-	}
-	described := r.Target.describeCall(what)
-	r.tell("%s ignored context cancellation; abandoning the call", described)
-	var none T
-	return none, fmt.Errorf("%s ignored context cancellation and has not returned: %w", described, context.Cause(ctx))
-}
 
 // program is the target's. One that panics gets a path at which there is nothing, as
 // no path would mean this very binary.
@@ -103,8 +22,8 @@ func (r *run) program(place cluster.Place) (program cluster.Program) {
 			program = cluster.Program{Path: err.Error()}
 		}
 	}()
-	defer r.guard("the target's Program", &err)
-	place.Members, place.Settings = r.members.foundBy(place.Node), maps.Clone(r.Settings)
+	defer r.guard.Recover("the target's Program", &err)
+	place.Members, place.Settings = r.members.FoundBy(place.Node), maps.Clone(r.Settings)
 	program = r.versions.program(r.Target, place)
 	r.packages.note(place, program)
 	if program.IsFunction() && program.Path == "" && program.Package == "" && program.Args == nil && program.Container.Image == "" && program.Image == "" { //nolint:staticcheck // The deprecated field still selects an image.
@@ -127,7 +46,7 @@ func (r *run) program(place cluster.Place) (program cluster.Program) {
 
 // open returns a client of the node.
 func (r *run) open(ctx context.Context, node cluster.Node) (client Client, err error) {
-	defer r.guard("the target's Open", &err)
+	defer r.guard.Recover("the target's Open", &err)
 	client, err = r.Target.Open(ctx, clientSide{r.cluster}, node)
 	if err == nil && client == nil {
 		err = errNoClient
@@ -152,6 +71,11 @@ var errNoClient = errors.New("Open returned a nil client and a nil error")
 
 // shut closes a client.
 func (r *run) shut(client Client) (err error) {
-	defer r.guard("the client's Close", &err)
+	defer r.guard.Recover("the client's Close", &err)
 	return client.Close()
+}
+
+// newGuard returns a guard for calls of the trial's target, workload and nemesis. The caller may replace its Fail.
+func (t *Trial) newGuard() *guard.Guard {
+	return &guard.Guard{Fail: func(error) {}, Describe: t.Target.describeCall, Logf: t.tell}
 }

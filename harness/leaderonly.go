@@ -99,7 +99,7 @@ func (s *seat) closeFormer() {
 func (r *run) onlyServer() (only cluster.Node) {
 	asked := map[cluster.Node]bool{}
 	for worker, seat := range r.load.seats {
-		home := r.members.home(worker)
+		home := r.members.Home(worker)
 		if seat.lately.all.askedSince(0) {
 			asked[home] = true
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/internal/pacing"
 )
 
@@ -16,7 +17,7 @@ func (r *run) queriedLeaders() *leaderQuery {
 		return nil
 	}
 	return newLeaderQuery(r.Trial, func(ctx context.Context, aim bool, done func()) (leaderAnswer, error) {
-		return within(ctx, r, "the target's Leader", func(ctx context.Context) (leaderAnswer, error) {
+		return guard.Call(ctx, r.guard, "the target's Leader", func(ctx context.Context) (leaderAnswer, error) {
 			defer done()
 			return r.askTarget(ctx, aim)
 		})
@@ -43,7 +44,7 @@ func (r *run) askTarget(ctx context.Context, aim bool) (answer leaderAnswer, err
 }
 
 func (r *run) listClaims(ctx context.Context) (claims []pacing.Leadership, err error) {
-	defer r.guard("the target's Leaders", &err)
+	defer r.guard.Recover("the target's Leaders", &err)
 	if r.Target.Leaderships != nil {
 		all, err := r.Target.Leaderships(ctx, r.cluster)
 		for _, claim := range all {

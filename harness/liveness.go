@@ -43,9 +43,7 @@ func (r *run) liveness(ctx context.Context) *Liveness {
 }
 
 func (r *run) livenessPossible(ctx context.Context) error {
-	r.members.mu.Lock()
-	changing := r.members.open != nil
-	r.members.mu.Unlock()
+	changing := r.members.Changing()
 	switch {
 	case r.Target.Claim.Available == "":
 		return fmt.Errorf("%s does not claim to be available with a majority (Claim.Available)", r.Target)

@@ -42,8 +42,8 @@ func newLoad(r *run, sessions []*session) *load {
 	}
 	for i := range r.Concurrency {
 		load.seats = append(load.seats, &seat{
-			trial: r, lane: r.recorder.Lane(), home: r.members.home(i), process: i, session: sessions[i],
-			worker: Worker{Index: i, Of: r.Concurrency, Node: r.members.home(i), Rand: random(r.Seed, uint64(i)+1), load: load},
+			trial: r, lane: r.recorder.Lane(), home: r.members.Home(i), process: i, session: sessions[i],
+			worker: Worker{Index: i, Of: r.Concurrency, Node: r.members.Home(i), Rand: random(r.Seed, uint64(i)+1), load: load},
 			counts: &load.counts, hung: &load.hung, search: leaderSearch{habit: habitOf(i)},
 		})
 	}

@@ -5,9 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/probing"
 )
 
 // compareMembers checks that the replicas that have caught up list the same members, and keeps the
@@ -15,32 +13,19 @@ import (
 // can be observed. Without a leader the lists may differ, so an update must have been acknowledged
 // since healing.
 func (r *run) compareMembers(ctx context.Context, catchUp *history.CatchUp) {
-	if r.members.found == nil || catchUp == nil || r.memberViews != nil || !r.updatedSince(r.healed) {
+	if r.members.Fixed() || catchUp == nil || r.prober.Disagreed() || !r.updatedSince(r.healed) {
 		return
 	}
 	if timeout := r.recoveryTimeout(); r.atMost(timeout, finalReserve+closeReserve+checkReserve) < timeout {
 		return // a shorter wait would prove nothing
 	}
-	excluded := func(node cluster.Node) bool {
-		behind := slices.ContainsFunc(catchUp.Behind, func(lag history.Lag) bool { return lag.Node == node })
-		return behind || r.members.mayEnd(node) || !r.isRunningMember(node)
-	}
-	read := func(ctx context.Context, node cluster.Node) ([]cluster.Node, error) {
-		ctx, cancel := context.WithTimeout(ctx, r.probeTimeout())
-		defer cancel()
-		return within(ctx, r, "the target's Members", func(ctx context.Context) ([]cluster.Node, error) {
-			return r.Target.Members(ctx, r.members, node)
-		})
-	}
-	r.memberViews = probing.Agreement{
-		Nodes: slices.DeleteFunc(r.cluster.Nodes(), excluded), Read: read, Now: r.recorder.Now, Timeout: r.recoveryTimeout(),
-	}.Run(ctx)
+	r.prober.CompareMembers(ctx, catchUp, r.probeTimeout())
 }
 
 // compareMembersBeforeRetry is compareMembers for changes that were requested only once. Requesting
 // them again would overwrite what a failed attempt has left on a node.
 func (r *run) compareMembersBeforeRetry(ctx context.Context) {
-	if !r.members.hasAbandoned() {
+	if !r.members.HasAbandoned() {
 		return
 	}
 	deadline := r.healed + r.atMost(r.recoveryTimeout(), r.Recovery+finalReserve+closeReserve+checkReserve)
@@ -51,10 +36,10 @@ func (r *run) compareMembersBeforeRetry(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(changePause):
+		case <-time.After(100 * time.Millisecond):
 		}
 	}
-	r.compareMembers(ctx, r.awaitCatchUp(ctx))
+	r.compareMembers(ctx, r.prober.AwaitCatchUp(ctx))
 }
 
 // updatedSince reports whether an update that was invoked after the moment has been acknowledged.

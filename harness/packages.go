@@ -18,9 +18,7 @@ func (r *run) install(ctx context.Context, progress func(string)) (err error) {
 	case r.Target.File != "":
 		r.aside(func(ctx context.Context) { err = r.Target.Install(ctx, r.World.Name(), progress) })
 	case !r.isShared():
-		_, err = within(ctx, r, "the target's Install", func(ctx context.Context) (struct{}, error) {
-			return struct{}{}, r.Target.Install(ctx, r.World.Name(), progress)
-		})
+		err = r.guard.Do(ctx, "the target's Install", func(ctx context.Context) error { return r.Target.Install(ctx, r.World.Name(), progress) })
 	}
 	return err
 }

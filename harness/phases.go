@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
 )
 
 // phases plays quiet, faults, recovery and final. The first two end with clean,
@@ -61,7 +62,7 @@ func (r *run) phases(ctx, clean context.Context) error {
 	if violation, ok := errors.AsType[violated](context.Cause(clean)); ok {
 		r.stopAt(ctx, violation)
 	}
-	if err := heal(); errors.As(err, new(*panicked)) {
+	if err := heal(); errors.As(err, new(*guard.Panic)) {
 		return r.failure(ctx)
 	} else if err != nil {
 		return errors.Join(r.failure(ctx), fmt.Errorf("nemesis %q: %w", r.Nemesis.Name(), err))
@@ -72,7 +73,9 @@ func (r *run) phases(ctx, clean context.Context) error {
 	}
 	r.healed = r.recorder.Now()
 	r.compareMembersBeforeRetry(ctx)
-	r.members.settle(ctx)
+	if err := r.changer.Settle(ctx, r.atMost(r.changer.Timeout, r.Recovery+finalReserve+checkReserve+closeReserve)); err != nil {
+		r.tell("%v", err)
+	}
 	r.begin(history.Recovery)
 	healed := r.recorder.Now()
 	r.load.wait(ctx, r.Recovery, 0)
@@ -117,7 +120,9 @@ func (r *run) stopAt(ctx context.Context, violation violated) {
 	r.load.cancel() // and the calls that are open come home while the data are copied
 	r.recorder.Event(history.Event{Type: history.Stop, Reason: violation.Error()})
 	r.tell("stopped at %.1f s: %v; copying the nodes' data …", r.recorder.Now().Seconds(), violation)
-	r.freeze(ctx)
+	r.gated.freeze()
+	r.evidence.Snapshot(context.WithoutCancel(ctx))
+	r.gated.thaw()
 	r.load.stop()
 	r.load.start(ctx)
 }
@@ -128,7 +133,7 @@ func (r *run) failure(ctx context.Context) error {
 		return r.recorder.Err()
 	}
 	how := "interrupted"
-	if cause := context.Cause(ctx); errors.As(cause, new(*panicked)) || errors.As(cause, new(*unkeyed)) || errors.As(cause, new(misconfigured)) || errors.As(cause, new(lost)) {
+	if cause := context.Cause(ctx); errors.As(cause, new(*guard.Panic)) || errors.As(cause, new(*unkeyed)) || errors.As(cause, new(misconfigured)) || errors.As(cause, new(lost)) {
 		how = "aborted"
 	}
 	return fmt.Errorf("%s at %.1f s: %w; the partial run is in %s", how, r.recorder.Now().Seconds(), context.Cause(ctx), r.Dir)
@@ -136,7 +141,7 @@ func (r *run) failure(ctx context.Context) error {
 
 // plan gives the load's workers what the workload wants of them, at the trial's rate.
 func (r *run) plan() (err error) {
-	defer r.guard("the workload's Generators", &err)
+	defer r.guard.Recover("the workload's Generators", &err)
 	var workers []Worker
 	for _, seat := range r.load.seats {
 		workers = append(workers, seat.worker)
@@ -154,38 +159,39 @@ func (r *run) play(trial, clean context.Context) (heal func() error) {
 	ctx, cancel := context.WithCancel(trial)
 	var polling sync.WaitGroup
 	stage := Stage{
-		Cluster: gated{ungated{r.cluster}, r.gate}, World: changeable{r.World, r.Trial}, Duration: r.Duration, Rand: random(r.Seed, 0), Lines: r.follow,
-		Spares: slices.Clone(r.members.spares), Versions: r.versions, Pace: r.pace, Liveness: r.liveness(clean),
+		Cluster: r.gated, World: changeable{r.World, r.Trial}, Duration: r.Duration, Rand: random(r.Seed, 0),
+		Lines: func(ctx context.Context, visit func(cluster.Node, string)) {
+			logsIn(r.files).Follow(ctx, r.cluster.Nodes, visit)
+		},
+		Spares: r.members.Spares(), Versions: r.versions, Pace: r.pace, Liveness: r.liveness(clean),
 		Record: func(event history.Event) { r.recordFault(ctx, event, &polling) },
 	}
 	if r.leaders != nil {
 		stage.Leader, stage.LeaderTimeout = r.leaders.leader, r.leaders.slow
 	}
-	stage.Join = func(ctx context.Context) (cluster.Node, error) {
-		ctx, cancel := during(trial, ctx)
-		defer cancel()
-		return r.members.join(ctx)
-	}
 	stage.Change = func(ctx context.Context, joins int, leaving []cluster.Node) ([]cluster.Node, error) {
 		ctx, cancel := during(trial, ctx)
 		defer cancel()
-		return r.members.changeTogether(ctx, joins, leaving)
+		return r.changer.Change(ctx, joins, leaving)
 	}
 	stage.Attempt = func(ctx context.Context, leaving cluster.Node) (cluster.Node, bool, error) {
 		ctx, cancel := during(trial, ctx)
 		defer cancel()
-		return r.members.attempt(ctx, leaving)
+		return r.changer.Attempt(ctx, leaving)
+	}
+	stage.Join = func(ctx context.Context) (cluster.Node, error) {
+		joining, err := stage.Change(ctx, 1, nil)
+		return cmp.Or(joining...), err
 	}
 	stage.Leave = func(ctx context.Context, node cluster.Node) error {
-		ctx, cancel := during(trial, ctx)
-		defer cancel()
-		return r.members.leave(ctx, node)
+		_, err := stage.Change(ctx, 0, []cluster.Node{node})
+		return err
 	}
 	played := make(chan error, 1)
 	go func() {
 		var err error
 		defer func() { played <- err }()
-		defer r.guard("the nemesis", &err)
+		defer r.guard.Recover("the nemesis", &err)
 		err = r.Nemesis.Play(ctx, stage)
 	}()
 	return func() error {

@@ -70,7 +70,7 @@ func (r *run) recovery(since time.Duration) (now recovery) {
 	for _, node := range r.cluster.Nodes() {
 		var seated, asked, served bool
 		for worker, seat := range r.load.seats {
-			if r.members.home(worker) == node {
+			if r.members.Home(worker) == node {
 				seated = true
 				asked = asked || seat.lately.all.askedSince(since) || seat.lately.open.Load()
 				served = served || seat.lately.all.answeredSince(since)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/readwriter"
 )
@@ -88,10 +89,7 @@ func (r *run) prepare(ctx context.Context) error {
 	if r.Target.Prepare == nil {
 		return nil
 	}
-	_, err := within(ctx, r, "the target's Prepare", func(ctx context.Context) (struct{}, error) {
-		return struct{}{}, r.Target.Prepare(ctx, r.cluster)
-	})
-	return err
+	return r.guard.Do(ctx, "the target's Prepare", func(ctx context.Context) error { return r.Target.Prepare(ctx, r.cluster) })
 }
 
 // settle makes durable what the nodes have written. Many a system writes its first files
@@ -179,10 +177,10 @@ func (r *run) pollReady(ctx context.Context, stage stage) error {
 	var last error
 	for {
 		began, allowed := time.Now(), timeout
-		_, err := within(ctx, r, stage.what, func(ctx context.Context) (struct{}, error) {
+		err := r.guard.Do(ctx, stage.what, func(ctx context.Context) error {
 			attempt, cancel := context.WithTimeout(ctx, allowed)
 			defer cancel()
-			return struct{}{}, stage.ready(attempt, r.cluster)
+			return stage.ready(attempt, r.cluster)
 		})
 		switch {
 		case err == nil:
@@ -225,7 +223,7 @@ func (r *run) fits(ctx context.Context) error {
 	switch {
 	case lack != nil:
 		return lack
-	case errors.Is(err, errNoClient), errors.As(err, new(*panicked)):
+	case errors.Is(err, errNoClient), errors.As(err, new(*guard.Panic)):
 		return fmt.Errorf("open a client for %s: %w", r.Target, err)
 	}
 	return nil // else it may be possible later, and is tried for each operation
@@ -241,7 +239,7 @@ func (r *run) binds(ctx context.Context) (lack, err error) {
 			r.Target.Lacks = append(slices.Clip(r.Target.Lacks), history.CompareAndSet)
 		}
 	}()
-	return within(ctx, r, "the target's Open", func(ctx context.Context) (lack error, err error) {
+	return guard.Call(ctx, r.guard, "the target's Open", func(ctx context.Context) (lack error, err error) {
 		client, err := r.open(ctx, r.layout.serving[0])
 		if err != nil {
 			return nil, err

@@ -25,7 +25,7 @@ func (s storm) Error() string {
 
 // stormed implements cluster.Spec.Stormed.
 func (r *run) stormed(nodes []cluster.Node, description string) {
-	r.fail(storm{nodes, description, time.Now()})
+	r.guard.Fail(storm{nodes, description, time.Now()})
 }
 
 // stormOf returns the storm that canceled ctx, if one did.

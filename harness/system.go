@@ -123,7 +123,7 @@ func (s System) run(options, text string) error {
 // known, or else a trial will tell.
 func Serves(ctx context.Context, target Target, workload Workload) (lack error, known bool) {
 	trial := Trial{Target: target, Workload: workload, Timeout: defaultTimeout, Progress: io.Discard, layout: layout{serving: cluster.Names(1)}}
-	r := run{Trial: &trial, cluster: nowhere{}, fail: func(error) {}}
+	r := run{Trial: &trial, cluster: nowhere{}, guard: trial.newGuard()}
 	lack, err := r.binds(ctx)
 	return lack, err == nil
 }

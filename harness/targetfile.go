@@ -2,11 +2,7 @@ package harness
 
 import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/runenv"
 )
-
-// RunEnv implements the interface that runenv.Of looks for.
-func (m *membership) RunEnv() *runenv.Env { return m.run.env }
 
 // Unwrap lets [cluster.As] find the optional interfaces of the run's cluster.
 func (c clientSide) Unwrap() cluster.Cluster { return c.Cluster }

@@ -122,10 +122,6 @@ func (r *run) finalTimeout() time.Duration {
 	return min(max(finalBudget, 60*r.Timeout), maxFinalTimeout)
 }
 
-func (r *run) membershipTimeout() time.Duration {
-	return cmp.Or(r.Timeouts.Membership, max(defaultMembershipTimeout, startupFactor*r.startup))
-}
-
 // healthCheckTime returns how long the health checks allow the services to start: the
 // longest sum along a chain of dependencies.
 func healthCheckTime(services cluster.Services) time.Duration {

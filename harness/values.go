@@ -131,7 +131,7 @@ func CheckValueSize(ctx context.Context, target Target, workload Workload, size 
 		return err
 	}
 	trial := Trial{Target: target, Workload: workload, ValueSize: size, Timeout: defaultTimeout, Progress: io.Discard, layout: layout{serving: cluster.Names(1)}}
-	r := run{Trial: &trial, cluster: nowhere{}, fail: func(error) {}}
+	r := run{Trial: &trial, cluster: nowhere{}, guard: trial.newGuard()}
 	lack, _ := r.binds(ctx)
 	return errors.Unwrap(lack)
 }

@@ -12,12 +12,11 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/internal/corrupt"
 )
 
 const (
-	// grace is what a call may take beyond its deadline before it is abandoned.
-	grace = 100 * time.Millisecond
 	// breather is how long a worker waits after a refusal, and before any other try
 	// of the same operation, so that a dead node at full speed does not fill the
 	// disk.
@@ -101,7 +100,7 @@ func (s *seat) run(r *round, last *history.Operation) {
 			r.ended()
 		}
 	}()
-	defer s.trial.guard("the workload's generator", &err)
+	defer s.trial.guard.Recover("the workload's generator", &err)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	wait := func(d time.Duration) bool {
@@ -214,7 +213,7 @@ func (s *seat) sit(node cluster.Node) {
 
 // follow has the seat go where its worker is pinned since members have joined or left.
 func (s *seat) follow() {
-	home := s.trial.members.home(s.worker.Index)
+	home := s.trial.members.Home(s.worker.Index)
 	if moved := home != s.home; moved {
 		s.home = home
 		s.sit(home)
@@ -263,7 +262,7 @@ func (c *call) carryOut() bool {
 	s.lately.open.Store(true)
 	session, asked := s.session, c.operation // which may soon be another goroutine's
 	asked.Key = s.trial.keyPrefix + asked.Key
-	watch := time.AfterFunc(c.timeout+grace, c.abandon)
+	watch := time.AfterFunc(c.timeout+guard.Grace, c.abandon)
 	output, err := c.invoke(ctx, session, asked)
 	watch.Stop()
 	if !c.take() {
@@ -281,7 +280,7 @@ func (c *call) invoke(ctx context.Context, present *session, operation history.O
 	defer c.guard(&err)
 	if key := c.seat.trial.keyPrefix; key != "" && operation.Key == key {
 		err = &unkeyed{c.seat.trial.Workload.Name(), operation.Kind}
-		c.seat.trial.fail(err)
+		c.seat.trial.guard.Fail(err)
 		return history.Value{}, Definite(err) // nothing was sent
 	}
 	if present != nil {
@@ -311,7 +310,7 @@ func (u *unkeyed) Error() string {
 func (c *call) guard(err *error) {
 	if value := recover(); value != nil {
 		what := fmt.Sprintf("a client call (%s %s via %s)", c.operation.Kind, c.operation.Key, c.operation.Node)
-		c.seat.trial.panicked(what, value, err)
+		*err = c.seat.trial.guard.Panicked(what, value)
 	}
 }
 
@@ -333,7 +332,7 @@ func (c *call) abandon() {
 	}
 	s, operation := c.seat, c.operation
 	operation.Outcome, operation.ServedBy = history.Info, c.servedBy()
-	operation.Error = fmt.Sprintf("abandoned: the client did not return within %v", c.timeout+grace)
+	operation.Error = fmt.Sprintf("abandoned: the client did not return within %v", c.timeout+guard.Grace)
 	s.complete(&operation)
 	s.run(c.round, &operation)
 }
@@ -374,7 +373,7 @@ func (s *seat) complete(operation *history.Operation) {
 	s.lately.open.Store(false)
 	s.lately.note(operation, s.trial.kinds())
 	if err := s.trial.unparsed.add(operation); err != nil {
-		s.trial.fail(err)
+		s.trial.guard.Fail(err)
 	}
 	s.trial.observe(operation)
 	s.worker.load.settling.Observe(s.worker.Index, operation)
@@ -420,5 +419,5 @@ func (r *run) openSession(ctx context.Context, node cluster.Node) (*session, err
 		_ = r.shut(client)
 		return nil, err
 	}
-	return &session{client, r.crashes.watch(invoke, r.fail)}, nil
+	return &session{client, r.crashes.watch(invoke, r.guard.Fail)}, nil
 }

@@ -1,4 +1,6 @@
-package harness
+// Package coverage measures what the faults of a trial affected. The checker derives the coverage of
+// the trial from these counts.
+package coverage
 
 import (
 	"context"
@@ -21,11 +23,10 @@ const (
 	maxListedPaths = 4
 )
 
-// A meter records what each fault affected, and what the system used during the whole run.
-// The checker derives the coverage of a trial from these counts.
-type meter struct {
-	run     *run
+// A Meter counts what each fault affected, and what the system used during the whole run.
+type Meter struct {
 	cluster cluster.Metered // nil if the world counts nothing
+	logf    func(format string, arguments ...any)
 
 	mu     sync.Mutex
 	first  *cluster.Activity // nil if that reading failed; likewise below
@@ -38,17 +39,14 @@ type meteredFault struct {
 	before *cluster.Activity
 }
 
-// startMeter takes the first reading. It must be called before the load starts.
-func (r *run) startMeter(ctx context.Context) *meter {
-	m := &meter{run: r, active: map[int]meteredFault{}}
-	if r.nemesisName() != "none" {
-		m.cluster, _ = r.members.Cluster.(cluster.Metered)
-	}
+// Start takes the first reading. It must be called before the load starts. If c is nil, nothing is counted.
+func Start(ctx context.Context, c cluster.Metered, logf func(string, ...any)) *Meter {
+	m := &Meter{cluster: c, logf: logf, active: map[int]meteredFault{}}
 	m.first = m.read(ctx)
 	return m
 }
 
-func (m *meter) read(ctx context.Context) *cluster.Activity {
+func (m *Meter) read(ctx context.Context) *cluster.Activity {
 	if m.cluster == nil || ctx.Err() != nil {
 		return nil
 	}
@@ -58,13 +56,13 @@ func (m *meter) read(ctx context.Context) *cluster.Activity {
 	if activity, err := m.cluster.Activity(ctx); err == nil {
 		m.latest = &activity
 	} else {
-		m.run.tell("cannot read the counters for fault coverage: %v", err)
+		m.logf("cannot read the counters for fault coverage: %v", err)
 	}
 	return m.latest
 }
 
-// annotate adds to a Heal event what its fault affected.
-func (m *meter) annotate(ctx context.Context, e *history.Event) {
+// Annotate adds to a Heal event what its fault affected.
+func (m *Meter) Annotate(ctx context.Context, e *history.Event) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if fault, active := m.active[e.Fault]; active && e.Type == history.Heal {
@@ -122,20 +120,14 @@ func diskCounts(a cluster.DiskActivity) map[history.Counter]int64 {
 	}
 }
 
-// finish ends the nodes' writing and records the Coverage event. Connections are inspected
-// while the nodes run, and disks afterwards, when mapped memory has been written back.
-func (m *meter) finish(ctx context.Context) {
-	r := m.run
-	unlinked := r.cluster.Linked()
-	r.endWriting(ctx)
-	if r.nemesisName() == "none" {
-		return
-	}
+// Finish takes the last reading and returns the Coverage event. unlinked is the result of the cluster's
+// Linked, and logFiles are the patterns of files that do not count as data.
+func (m *Meter) Finish(ctx context.Context, unlinked error, logFiles []string) history.Event {
 	activity := &history.Activity{Counts: map[history.Counter]int64{}}
 	m.mu.Lock()
 	if last := m.read(ctx); last != nil && m.first != nil {
 		activity.Counts = totals(m.first, last)
-		describeFiles(activity, last.Disks, r.Target.LogFiles)
+		describeFiles(activity, last.Disks, logFiles)
 	}
 	m.mu.Unlock()
 	if bypass, ok := errors.AsType[*cluster.Bypass](unlinked); ok {
@@ -143,7 +135,7 @@ func (m *meter) finish(ctx context.Context) {
 	} else if unlinked != nil {
 		activity.Counts[history.Packets] = 0
 	}
-	r.recorder.Event(history.Event{Type: history.Coverage, Activity: activity})
+	return history.Event{Type: history.Coverage, Activity: activity}
 }
 
 // totals returns what all nodes did between two readings.

@@ -1,4 +1,4 @@
-package harness
+package membership
 
 import (
 	"context"
@@ -14,11 +14,12 @@ const (
 	fewestSureToStay = 2 // members, however the open changes turn out
 )
 
-// attempt is a Stage's Attempt.
-func (m *membership) attempt(ctx context.Context, leaving cluster.Node) (node cluster.Node, agreed bool, err error) {
+// Attempt implements harness.Stage.Attempt.
+func (x *Changer) Attempt(ctx context.Context, leaving cluster.Node) (node cluster.Node, agreed bool, err error) {
+	m := x.Members
 	select {
-	case m.turn <- struct{}{}:
-		defer func() { <-m.turn }()
+	case x.turn <- struct{}{}:
+		defer func() { <-x.turn }()
 	default:
 		return "", false, fmt.Errorf("another membership change is in progress: %w", errors.ErrUnsupported)
 	}
@@ -29,22 +30,22 @@ func (m *membership) attempt(ctx context.Context, leaving cluster.Node) (node cl
 	if err := m.allowsAttempt(leaving); err != nil {
 		return "", false, fmt.Errorf("%w: %w", err, errors.ErrUnsupported)
 	}
-	changes, err := m.prepare(joins, leaves)
+	changes, err := x.prepare(joins, leaves)
 	if err != nil {
 		return "", false, err
 	}
 	c := changes[0]
-	c.asked, c.once = m.run.recorder.Now(), true
+	c.asked, c.once = x.Recorder.Now(), true
 	m.mu.Lock()
 	m.open = append(m.open, c)
 	m.mu.Unlock()
-	if refusal := m.request(ctx, c); refusal != nil {
+	if refusal := x.request(ctx, c); refusal != nil {
 		return c.node, false, nil //nolint:nilerr // The change stays open, which is the purpose of an attempt.
 	}
-	return c.node, true, m.agree(ctx, c, nil)
+	return c.node, true, x.agree(ctx, c, nil)
 }
 
-func (m *membership) allowsAttempt(leaving cluster.Node) error {
+func (m *Cluster) allowsAttempt(leaving cluster.Node) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	staying := slices.DeleteFunc(slices.Clone(m.members), func(node cluster.Node) bool {
@@ -61,11 +62,4 @@ func (m *membership) allowsAttempt(leaving cluster.Node) error {
 		return fmt.Errorf("only %d members are sure to stay", len(staying))
 	}
 	return nil
-}
-
-// hasAbandoned reports whether the outcome of an attempt is still unknown.
-func (m *membership) hasAbandoned() bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return slices.ContainsFunc(m.open, func(c change) bool { return c.once })
 }

@@ -1,4 +1,4 @@
-package harness
+package evidence
 
 import (
 	"errors"
@@ -17,7 +17,7 @@ func TestLogbook(t *testing.T) {
 	at := func(index uint64, text string) history.Step {
 		return history.Step{Type: history.Appended, Term: 1, Index: index, Text: text}
 	}
-	book := newLogbook()
+	book := NewLogbook()
 	book.add("n1", []history.Step{at(1, "a"), at(2, "b"), at(3, "c")}, true)
 	book.add("n1", []history.Step{at(1, "a"), at(2, "d")}, true)
 	got := book.add("n1", []history.Step{at(1, "a"), at(2, "d"), at(3, "e")}, true)
@@ -32,8 +32,8 @@ func TestLogbook(t *testing.T) {
 
 // Who has led, a system may say in its output only.
 func TestWon(t *testing.T) {
-	r := &run{files: t.TempDir(), Trial: &Trial{Target: Target{Elected: regexp.MustCompile(`I won (\w+)`)}}}
-	logs := filepath.Join(r.files, history.LogsDir, "n1")
+	r := &Collector{Files: t.TempDir(), Elected: regexp.MustCompile(`I won (\w+)`)}
+	logs := filepath.Join(r.Files, history.LogsDir, "n1")
 	if err := errors.Join(os.MkdirAll(logs, 0o755), os.WriteFile(filepath.Join(logs, "stderr.log"), []byte("I run\nI won 3\nI lost 4\nI won 0x5"), 0o644)); err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package harness
+package membership
 
 import (
 	"context"
@@ -28,7 +28,7 @@ func (r *restarted) Kill(context.Context, cluster.Node) error {
 // A fault that is healed starts the nodes that it killed, but for those that have left since.
 func TestWhoHasLeftStaysDown(t *testing.T) {
 	nodes := &restarted{}
-	m := &membership{Cluster: nodes}
+	m := &Cluster{Cluster: nodes}
 	for _, test := range []struct {
 		when  string
 		leave func()

@@ -1,0 +1,50 @@
+package harness
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/internal/evidence"
+	"github.com/rashomon-io/rashomon/harness/internal/membership"
+	"github.com/rashomon-io/rashomon/harness/internal/probing"
+)
+
+// assemble creates the components that need the recorder, and gives each what it needs of the trial.
+func (r *run) assemble() {
+	target := &r.Target
+	_, virtual := r.World.(cluster.Virtual)
+	r.evidence = &evidence.Collector{
+		Members: r.members, Recorder: r.recorder, Guard: r.guard, Logf: r.tell,
+		Dir: r.Dir, Files: r.files, Virtual: virtual, Shared: r.isShared(), HarmsDisks: r.harmsDisks,
+		LogFiles: target.LogFiles, ReplicatedFiles: target.ReplicatedLog.Files, ReadReplicated: target.ReplicatedLog.Read, Logbook: r.logbook,
+	}
+	if target.Elected != nil && target.Elected.SubexpIndex(shardGroup) <= 0 {
+		r.evidence.Elected = target.Elected
+	}
+
+	injector := r.evidence.SaveLogs(r.members)
+	if target.ReplicatedLog.Forgets {
+		injector = r.evidence.Reread(injector)
+	}
+	if r.sampler != nil {
+		injector = r.sampler.Notify(injector)
+	}
+	r.gated = gated{ungated{r.members}, newGate(injector)}
+
+	timeout := cmp.Or(r.Timeouts.Membership, max(defaultMembershipTimeout, startupFactor*r.startup))
+	r.changer = membership.NewChanger(membership.ChangerConfig{
+		Members: r.members, Gated: r.gated, Guard: r.guard, Recorder: r.recorder,
+		Join: target.Join, Leave: target.Leave, List: target.Members, Joining: r.versions.joins, HarmsDisks: r.harmsDisks,
+		Timeout: timeout, TimeoutText: r.describeTimeout("Membership", timeout), ListTimeout: max(minLeaderTimeout, r.Timeouts.Leader),
+	})
+
+	r.prober = &probing.Prober{
+		Members: r.members, Guard: r.guard, Now: r.recorder.Now, Dir: r.files, Sampler: r.sampler, Timeout: r.recoveryTimeout,
+		AtMost: func(wait time.Duration) time.Duration { return r.atMost(wait, closeReserve+checkReserve) },
+		List:   target.Members, MaxLag: target.Probe.MaxLag, DurableTerm: target.Probe.DurableTerm, Sometimes: target.Sometimes,
+	}
+	if target.ReplicatedLog.Read != nil && !r.isShared() {
+		r.prober.ReadLog = r.evidence.ReadLog
+	}
+}

@@ -1,0 +1,166 @@
+// Package membership tracks which nodes make up a trial's cluster, and adds and removes nodes.
+package membership
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/internal/logwatch"
+	"github.com/rashomon-io/rashomon/internal/runenv"
+)
+
+// Config describes the initial members.
+type Config struct {
+	Nodes   int
+	Serving []cluster.Node // the nodes that clients may use
+	Workers int
+	Changes bool // whether nodes may join and leave
+	Logs    logwatch.Dir
+	Env     *runenv.Env
+}
+
+// A Cluster is a world's cluster whose Nodes are only the current members. A node that has left
+// stays down. Its methods may be called concurrently.
+type Cluster struct {
+	// Cluster has all nodes, including spares. The caller sets it once the world has built it.
+	cluster.Cluster
+	env  *runenv.Env
+	logs logwatch.Dir
+
+	mu      sync.Mutex
+	members []cluster.Node
+	left    []cluster.Node                  // former members
+	spares  []cluster.Node                  // nodes that have never run
+	found   map[cluster.Node][]cluster.Node // each node's Place.Members; nil if the members never change
+	homes   []cluster.Node                  // the node of each worker's clients
+	logged  logwatch.Spans                  // what each node logged while it was a member
+	open    []change                        // changes whose outcome is unknown; nil if there are none
+}
+
+// New returns the initial members. If they may change, there are enough spares to replace every
+// member and add two more.
+func New(c Config) *Cluster {
+	m := &Cluster{env: c.Env, logs: c.Logs, members: cluster.Names(c.Nodes)}
+	for i := range c.Workers {
+		m.homes = append(m.homes, c.Serving[i%len(c.Serving)])
+	}
+	if c.Changes {
+		m.spares = cluster.Names(min(2*c.Nodes+2, cluster.MaxNodes))[c.Nodes:]
+		m.found = map[cluster.Node][]cluster.Node{}
+		for _, node := range m.members {
+			m.found[node] = slices.Clone(m.members)
+		}
+	}
+	return m
+}
+
+// Unwrap lets [cluster.As] find the world's optional interfaces.
+func (m *Cluster) Unwrap() cluster.Cluster { return m.Cluster }
+
+// RunEnv implements the interface that runenv.Of looks for.
+func (m *Cluster) RunEnv() *runenv.Env { return m.env }
+
+// Fixed reports whether the members never change.
+func (m *Cluster) Fixed() bool { return m.found == nil }
+
+// Spares returns the nodes that may still join. It must not be called during a change.
+func (m *Cluster) Spares() []cluster.Node { return slices.Clone(m.spares) }
+
+// Logged returns the parts of the logs that nodes wrote as members. It must not be called during a change.
+func (m *Cluster) Logged() logwatch.Spans { return m.logged }
+
+// Running reports whether the node is a member and is running.
+func (m *Cluster) Running(node cluster.Node) bool {
+	return slices.Contains(m.Nodes(), node) && m.State(node) == cluster.Running
+}
+
+// Changing reports whether the outcome of a change is unknown.
+func (m *Cluster) Changing() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.open != nil
+}
+
+// Nodes returns the current members.
+func (m *Cluster) Nodes() []cluster.Node {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Clone(m.members)
+}
+
+// All returns the current and former members.
+func (m *Cluster) All() []cluster.Node {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Concat(m.members, m.left)
+}
+
+// Start starts a node unless it has left, so healing an earlier fault does not bring it back.
+func (m *Cluster) Start(ctx context.Context, node cluster.Node) error {
+	if m.hasLeft(node) {
+		return nil
+	}
+	err := m.Cluster.Start(ctx, node)
+	if m.hasLeft(node) { // meanwhile
+		err = errors.Join(err, m.Cluster.Kill(ctx, node))
+	}
+	return err
+}
+
+func (m *Cluster) hasLeft(node cluster.Node) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Contains(m.left, node)
+}
+
+// Home returns the node to which a worker's clients are pinned.
+func (m *Cluster) Home(worker int) cluster.Node {
+	if m.Fixed() {
+		return m.homes[worker]
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.homes[worker]
+}
+
+// FoundBy returns a node's Place.Members.
+func (m *Cluster) FoundBy(node cluster.Node) []cluster.Node {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.found[node]
+}
+
+// MayExit reports whether the node is not a member or is being added or removed. Its exit is then not a crash.
+func (m *Cluster) MayExit(node cluster.Node) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return !slices.Contains(m.members, node) || slices.ContainsFunc(m.open, func(c change) bool { return c.node == node })
+}
+
+// HasAbandoned reports whether the outcome of an attempt is still unknown.
+func (m *Cluster) HasAbandoned() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.ContainsFunc(m.open, func(c change) bool { return c.once })
+}
+
+// rebalance spreads the workers evenly over the members, moving few of them. The caller holds mu.
+func (m *Cluster) rebalance() {
+	share, count := max(1, len(m.homes)/len(m.members)), map[cluster.Node]int{}
+	var moving []int
+	for worker, node := range m.homes {
+		if !slices.Contains(m.members, node) || count[node] == share {
+			moving = append(moving, worker)
+			continue
+		}
+		count[node]++
+	}
+	for _, worker := range moving {
+		least := slices.MinFunc(m.members, func(a, b cluster.Node) int { return count[a] - count[b] })
+		m.homes[worker] = least
+		count[least]++
+	}
+}

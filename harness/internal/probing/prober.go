@@ -1,0 +1,158 @@
+package probing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/assertions"
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/logs"
+	"github.com/rashomon-io/rashomon/harness/internal/membership"
+)
+
+// A Prober compares the replicas at the end of a trial, and writes everything that was probed.
+type Prober struct {
+	Members *membership.Cluster
+	Guard   *guard.Guard
+	Now     func() time.Duration
+	Dir     string   // the run directory
+	Sampler *Sampler // nil if the target has no probe
+	// ReadLog returns a node's replicated log. It is nil if there is none.
+	ReadLog func(context.Context, cluster.Node) ([]history.Step, error)
+	// Timeout returns the recovery timeout, and AtMost shortens a wait to the time that the trial has left.
+	Timeout func() time.Duration
+	AtMost  func(time.Duration) time.Duration
+
+	// The remaining fields are from the target.
+	List        func(context.Context, cluster.Cluster, cluster.Node) ([]cluster.Node, error)
+	MaxLag      uint64
+	DurableTerm bool
+	Sometimes   map[string]*regexp.Regexp
+
+	views *history.MemberViews // the first lasting disagreement about the members
+}
+
+// StartSampling samples the nodes, including those that join later, until stop is called.
+func (p *Prober) StartSampling(ctx context.Context) (stop func()) {
+	if p.Sampler == nil {
+		return func() {}
+	}
+	p.Sampler.Now = p.Now
+	return p.Sampler.Start(ctx, slices.Concat(p.Members.Nodes(), p.Members.Spares()))
+}
+
+// Disagreed reports whether CompareMembers has found a disagreement.
+func (p *Prober) Disagreed() bool { return p.views != nil }
+
+// CompareMembers waits for the replicas that have caught up to list the same members, and keeps their
+// lists if they do not. The timeout limits each call.
+func (p *Prober) CompareMembers(ctx context.Context, catchUp *history.CatchUp, timeout time.Duration) {
+	excluded := func(node cluster.Node) bool {
+		behind := slices.ContainsFunc(catchUp.Behind, func(lag history.Lag) bool { return lag.Node == node })
+		return behind || p.Members.MayExit(node) || !p.Members.Running(node)
+	}
+	read := func(ctx context.Context, node cluster.Node) ([]cluster.Node, error) {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		return guard.Call(ctx, p.Guard, "the target's Members", func(ctx context.Context) ([]cluster.Node, error) {
+			return p.List(ctx, p.Members, node)
+		})
+	}
+	p.views = Agreement{
+		Nodes: slices.DeleteFunc(p.Members.Nodes(), excluded), Read: read, Now: p.Now, Timeout: p.Timeout(),
+	}.Run(ctx)
+}
+
+// AwaitCatchUp waits until the members of the idle cluster have caught up. It uses the probe,
+// or the replicated log if no probe reports an applied index. It returns nil without either.
+func (p *Prober) AwaitCatchUp(ctx context.Context) *history.CatchUp {
+	wait := Wait{
+		Members: slices.DeleteFunc(p.Members.Nodes(), p.Members.MayExit), Running: p.Members.Running, Now: p.Now,
+		MaxLag: p.MaxLag, Timeout: p.Timeout(),
+		Limit: p.AtMost(MaxTimeouts * p.Timeout()),
+	}
+	var samples []history.Sample
+	if p.Sampler != nil {
+		samples = p.Sampler.Samples()
+	}
+	hasIndex := slices.ContainsFunc(samples, func(s history.Sample) bool { return s.Applied > 0 })
+	var outcome *history.CatchUp
+	if p.Sampler != nil {
+		probed := wait
+		probed.Read = p.appliedPosition
+		if len(samples) == 0 { // waiting will not help a probe that has never answered
+			probed.Limit = 0
+		}
+		outcome = new(probed.Run(ctx))
+	}
+	if p.ReadLog != nil && !hasIndex && (outcome == nil || len(outcome.Behind) == 0) {
+		wait.Read = p.storedPosition
+		outcome = new(wait.Run(ctx))
+		outcome.FromLog = true
+	}
+	if outcome != nil {
+		for i, lag := range outcome.Behind {
+			outcome.Behind[i].Error = fmt.Sprintf("%.500s", lag.Error)
+		}
+	}
+	return outcome
+}
+
+func (p *Prober) appliedPosition(ctx context.Context, node cluster.Node) (Position, error) {
+	state, err := p.Sampler.Sample(ctx, node)
+	return Position{Group: state.Group, Index: state.Applied, Required: state.Applied, Hash: state.Hash}, err
+}
+
+func (p *Prober) storedPosition(ctx context.Context, node cluster.Node) (Position, error) {
+	steps, err := p.ReadLog(ctx, node)
+	if err != nil && len(steps) > 0 { // the node may have been writing
+		steps, err = p.ReadLog(ctx, node)
+	}
+	return StoredPosition(steps, err == nil), nil
+}
+
+// Write records the samples, the outcome of AwaitCatchUp and the assertions in the logs.
+func (p *Prober) Write(catchUp *history.CatchUp) error {
+	probes := history.Probes{CatchUp: catchUp, MemberViews: p.views}
+	if p.Sampler != nil {
+		probes.Probed, probes.DurableTerm, probes.Samples = true, p.DurableTerm, p.Sampler.Samples()
+	}
+	probes.Assertions, probes.AssertionErrors = p.findAssertions()
+	if catchUp == nil && len(probes.Assertions)+len(probes.AssertionErrors) == 0 {
+		return nil
+	}
+	return history.WriteProbes(p.Dir, &probes)
+}
+
+// findAssertions scans the nodes' output, and the log files that have been collected.
+func (p *Prober) findAssertions() (found []history.Assertion, reasons []string) {
+	tally := assertions.NewTally(p.Sometimes)
+	for _, node := range p.Members.All() {
+		for _, name := range []string{"stderr.log", "stdout.log", "data"} {
+			err := filepath.WalkDir(filepath.Join(p.Dir, history.LogsDir, node, name), func(path string, entry fs.DirEntry, err error) error {
+				if err != nil || !entry.Type().IsRegular() {
+					return err
+				}
+				file, err := os.Open(path) //nolint:gosec // The run directory is the harness's own.
+				if err != nil {
+					return err
+				}
+				return errors.Join(tally.Scan(node, io.LimitReader(file, logs.Limit)), file.Close())
+			})
+			if err != nil && !errors.Is(err, fs.ErrNotExist) {
+				tally.AddError(err.Error())
+			}
+		}
+	}
+	return tally.Result()
+}
