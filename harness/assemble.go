@@ -2,21 +2,24 @@ package harness
 
 import (
 	"cmp"
+	"context"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
+	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
+	"github.com/rashomon-io/rashomon/internal/pacing"
 )
 
 // assemble creates the components that need the recorder, and gives each what it needs of the trial.
 func (r *run) assemble() {
 	target := &r.Target
-	_, virtual := r.World.(cluster.Virtual)
 	r.evidence = &evidence.Collector{
 		Members: r.members, Recorder: r.recorder, Guard: r.guard, Logf: r.tell,
-		Dir: r.Dir, Files: r.files, Virtual: virtual, Shared: r.isShared(), HarmsDisks: r.harmsDisks,
+		Dir: r.Dir, Files: r.files, Virtual: r.isVirtual(), Shared: r.isShared(), HarmsDisks: r.harmsDisks,
 		LogFiles: target.LogFiles, ReplicatedFiles: target.ReplicatedLog.Files, ReadReplicated: target.ReplicatedLog.Read, Logbook: r.logbook,
 	}
 	if target.Elected != nil && target.Elected.SubexpIndex(shardGroup) <= 0 {
@@ -47,4 +50,30 @@ func (r *run) assemble() {
 	if target.ReplicatedLog.Read != nil && !r.isShared() {
 		r.prober.ReadLog = r.evidence.ReadLog
 	}
+}
+
+// assembleLoad creates the load and the components that follow it.
+func (r *run) assembleLoad(sessions []*load.Session) {
+	r.pacer = &faultPacer{trial: r.Trial, plannedQuiet: r.Quiet}
+	config := load.Config{
+		Members: r.members, Recorder: r.recorder, Guard: r.guard, DefaultRate: defaultRate,
+		Calibration: pacing.NewCalibration(r.Timeout, r.Rate, history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}),
+		Workload:    r.Workload.Name(), Kinds: r.kinds, KeyPrefix: r.keyPrefix, LeaderOnly: r.Target.LeaderOnly,
+		TCPBackoff: r.World.Name() != "process", // whose proxies resume at once
+		Open: func(ctx context.Context, node cluster.Node) (*load.Session, error) {
+			return r.clients.session(ctx, node, false)
+		},
+		Completed: func(o *history.Operation) {
+			if err := r.unparsed.add(o); err != nil {
+				r.guard.Fail(err)
+			}
+			r.pacer.observe(o)
+		},
+	}
+	if len(r.Target.Roles) > 0 {
+		config.Servers = r.layout.serving
+	}
+	r.load = load.New(config, sessions)
+	r.pacer.load = r.load
+	r.availability = availability{r.Trial, r.load, logsIn(r.files), r.recoveryTimeout}
 }

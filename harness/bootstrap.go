@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -38,7 +37,7 @@ func (r *run) bootstrap(ctx context.Context) error {
 	fmt.Fprintln(log, "waiting for every node to listen")
 	var nodes errgroup.Group
 	for _, node := range r.cluster.Nodes() {
-		nodes.Go(func() error { return r.awaitListening(ctx, node) })
+		nodes.Go(func() error { return awaitListening(ctx, r.cluster, node, r.Target.Ports) })
 	}
 	if err := nodes.Wait(); err != nil {
 		return err
@@ -51,12 +50,8 @@ func (r *run) bootstrap(ctx context.Context) error {
 }
 
 // awaitListening returns nil once the node listens on one of its ports.
-func (r *run) awaitListening(ctx context.Context, node cluster.Node) error {
-	addresses := []string{r.cluster.Address(node)}
-	for _, port := range r.Target.Ports {
-		addresses = append(addresses, r.cluster.PortAddress(node, port))
-	}
-	for !slices.ContainsFunc(addresses, func(address string) bool { return r.listens(ctx, address) }) {
+func awaitListening(ctx context.Context, c cluster.Cluster, node cluster.Node, ports []string) error {
+	for !listensOnAny(ctx, c, node, ports) {
 		if !sleep(ctx, listenPoll) {
 			return fmt.Errorf("%w; %s does not listen on any of its ports", context.Cause(ctx), node)
 		}

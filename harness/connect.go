@@ -6,7 +6,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/load"
 )
 
 // A Connector is a [Client] that takes long to become usable, for example because it starts a
@@ -20,40 +22,26 @@ type Connector interface {
 	Connect(context.Context) error
 }
 
-// connectClients returns a connected session for each worker, or nil where there is none.
-func (r *run) connectClients(ctx context.Context) []*session {
-	sessions := make([]*session, r.Concurrency)
-	if !r.connects {
+// connectAll returns a connected session for each worker, or nil where there is none.
+func (c *clients) connectAll(ctx context.Context, home func(worker int) cluster.Node) []*load.Session {
+	sessions := make([]*load.Session, c.trial.Concurrency)
+	if !c.connects {
 		return sessions
 	}
-	ctx, cancel := context.WithTimeout(ctx, r.atMost(r.startTimeout(), r.Quiet+r.Duration+r.afterFaults()))
+	ctx, cancel := context.WithTimeout(ctx, c.trial.atMost(c.trial.startTimeout(), c.trial.Quiet+c.trial.Duration+c.trial.afterFaults()))
 	defer cancel()
 	group, ctx := errgroup.WithContext(ctx) // after one failure, the others are likely to fail as slowly
 	group.SetLimit(runtime.GOMAXPROCS(0))
 	for worker := range sessions {
 		group.Go(func() (err error) {
 			if ctx.Err() == nil {
-				sessions[worker], err = guard.Call(ctx, r.guard, "the client's Connect", func(ctx context.Context) (*session, error) { return r.connect(ctx, worker) })
+				sessions[worker], err = guard.Call(ctx, c.guard, "the client's Connect", func(ctx context.Context) (*load.Session, error) { return c.session(ctx, home(worker), true) })
 			}
 			return err
 		})
 	}
 	if err := group.Wait(); err != nil {
-		r.tell("could not connect all clients before starting the workload: %v", err)
+		c.trial.tell("could not connect all clients before starting the workload: %v", err)
 	}
 	return sessions
-}
-
-func (r *run) connect(ctx context.Context, worker int) (*session, error) {
-	opened, err := r.openSession(ctx, r.members.Home(worker))
-	if err != nil {
-		return nil, err
-	}
-	if connector, ok := opened.client.(Connector); ok {
-		if err := connector.Connect(ctx); err != nil {
-			_ = r.shut(connector) // the error of Connect is the one that matters
-			return nil, err
-		}
-	}
-	return opened, nil
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/harness/internal/outcome"
 )
 
 // A Sampler is a Workload that can be tried before any trial.
@@ -89,7 +91,7 @@ func Examine(ctx context.Context, trial Trial, workloads []Sampler) (found Exami
 	examine := func(ctx context.Context) error {
 		found.World = r.World.Name()
 		r.watch.recordBy(func(crash history.Event) { found.Crashes = append(found.Crashes, crash) })
-		found.Serving, found.Startup = r.serving(), r.startup
+		found.Serving, found.Startup = r.layout.serving, r.startup
 		e := examiner{run: r, began: time.Now(), Examination: &found}
 		return whyNot(ctx, e.examine(ctx, workloads))
 	}
@@ -105,10 +107,10 @@ func Examine(ctx context.Context, trial Trial, workloads []Sampler) (found Exami
 type examiner struct {
 	*run
 	*Examination
-	began   time.Time
-	last    time.Duration // moment that was stamped, as no two are the same
-	clients int           // so far
-	values  sampledValues
+	began  time.Time
+	last   time.Duration // moment that was stamped, as no two are the same
+	opened int           // so far
+	values sampledValues
 }
 
 func (e *examiner) stamp() time.Duration {
@@ -117,8 +119,8 @@ func (e *examiner) stamp() time.Duration {
 }
 
 func (e *examiner) examine(ctx context.Context, workloads []Sampler) error {
-	if keeper, err := e.open(ctx, e.Serving[0]); err == nil { // what clients share stays
-		defer e.shut(keeper)
+	if keeper, err := e.clients.open(ctx, e.Serving[0]); err == nil { // what clients share stays
+		defer e.clients.shut(keeper)
 	}
 	for i, workload := range workloads {
 		if look := &e.Looks[i]; look.Lack == nil {
@@ -176,7 +178,7 @@ func (e *examiner) sample(ctx context.Context, workload Sampler, look *Look) {
 			}
 			allowed, known := patience[operation.Kind]
 			switch {
-			case e.clients == 0:
+			case e.opened == 0:
 				allowed = e.recoveryTimeout() // a client's program may be slow to start
 			case !known:
 				allowed = samplePatience
@@ -224,7 +226,7 @@ func (e *examiner) readBack(ctx context.Context, look *Look, restarted time.Time
 func (e *examiner) returns(ctx context.Context, restarted time.Time) bool {
 	ctx, cancel := context.WithDeadline(ctx, restarted.Add(e.recoveryTimeout()))
 	defer cancel()
-	return ctx.Err() == nil && e.awaitListening(ctx, e.Killed) == nil
+	return ctx.Err() == nil && awaitListening(ctx, e.cluster, e.Killed, e.Target.Ports) == nil
 }
 
 // A visit is a client's at one node, or another's after an operation of unknown outcome.
@@ -232,15 +234,15 @@ type visit struct {
 	*examiner
 	node    cluster.Node
 	process int
-	server  cluster.Node // where the client is open, if it has moved on from node
-	session *session     // nil if no client is open
+	server  cluster.Node  // where the client is open, if it has moved on from node
+	session *load.Session // nil if no client is open
 }
 
 // carryOut carries out the operation, and again within its patience if that can do no harm.
 func (v *visit) carryOut(ctx context.Context, o history.Operation, patience time.Duration) history.Operation {
 	until := time.Now().Add(patience)
 	meaning := v.kinds().Of(o.Kind)
-	for pause := breather; ; pause *= 2 {
+	for pause := load.RetryPause; ; pause *= 2 {
 		done := v.try(ctx, o)
 		harmless := func() bool {
 			return done.Outcome == history.Fail || meaning.Reads && !meaning.Updates && !meaning.Grants
@@ -269,11 +271,11 @@ func (v *visit) try(ctx context.Context, o history.Operation) history.Operation 
 	defer cancel()
 	var err error
 	if v.session == nil {
-		v.session, err = guard.Call(ctx, v.guard, "the target's Open", func(ctx context.Context) (*session, error) {
-			return v.openSession(ctx, cmp.Or(v.server, v.node))
+		v.session, err = guard.Call(ctx, v.guard, "the target's Open", func(ctx context.Context) (*load.Session, error) {
+			return v.clients.session(ctx, cmp.Or(v.server, v.node), false)
 		})
-		v.clients++
-		v.process, err = v.clients, Definite(err)
+		v.opened++
+		v.process, err = v.opened, Definite(err)
 	}
 	o.Node, o.Process, o.Invoke = v.node, v.process, v.stamp()
 	if v.server != v.node {
@@ -282,10 +284,10 @@ func (v *visit) try(ctx context.Context, o history.Operation) history.Operation 
 	var output history.Value
 	if err == nil {
 		output, err = guard.Call(ctx, v.guard, "a client call", func(ctx context.Context) (history.Value, error) {
-			return v.session.invoke(ctx, o)
+			return v.session.Invoke(ctx, o)
 		})
 	}
-	conclude(&o, output, err)
+	outcome.Conclude(&o, output, err)
 	o.Complete = v.stamp()
 	if o.Outcome == history.Info {
 		v.leave()
@@ -295,7 +297,7 @@ func (v *visit) try(ctx context.Context, o history.Operation) history.Operation 
 
 func (v *visit) leave() {
 	if v.session != nil {
-		_ = v.shut(v.session.client)
+		v.session.Close()
 		v.session = nil
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/load"
 )
 
 // GeneratorFunc is a generator without state of its own.
@@ -88,8 +89,8 @@ func without(kinds []history.Kind, generator Generator) Generator {
 				return operation, ok
 			}
 			operation.Outcome = history.OK // or UntilOK would repeat it
-			turn.round.end(&operation)
-			if drawn%mostDraws == 0 && !turn.reach(turn.Now+breather) {
+			turn.round.End(&operation)
+			if drawn%mostDraws == 0 && !turn.reach(turn.Now+load.RetryPause) {
 				return history.Operation{}, false // the load is over
 			}
 		}

@@ -2,14 +2,11 @@ package harness
 
 import (
 	"context"
-	"errors"
 	"maps"
-	"net"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
-	"github.com/rashomon-io/rashomon/harness/internal/origin"
 	"github.com/rashomon-io/rashomon/internal/testflags"
 )
 
@@ -42,37 +39,6 @@ func (r *run) program(place cluster.Place) (program cluster.Program) {
 		program.Main = func(cluster.Place) error { return main(place) } // with Members and Settings
 	}
 	return program
-}
-
-// open returns a client of the node.
-func (r *run) open(ctx context.Context, node cluster.Node) (client Client, err error) {
-	defer r.guard.Recover("the target's Open", &err)
-	client, err = r.Target.Open(ctx, clientSide{r.cluster}, node)
-	if err == nil && client == nil {
-		err = errNoClient
-	}
-	return client, err
-}
-
-// A clientSide is a cluster at the addresses that lead over the links of clients.
-type clientSide struct{ cluster.Cluster }
-
-func (c clientSide) Address(node cluster.Node) string { return c.ClientAddress(node, "") }
-
-func (c clientSide) PortAddress(node cluster.Node, port string) string {
-	return c.ClientAddress(node, port)
-}
-
-func (c clientSide) Dial(ctx context.Context, address string) (net.Conn, error) {
-	return c.Cluster.Dial(origin.Client(ctx), address)
-}
-
-var errNoClient = errors.New("Open returned a nil client and a nil error")
-
-// shut closes a client.
-func (r *run) shut(client Client) (err error) {
-	defer r.guard.Recover("the client's Close", &err)
-	return client.Close()
 }
 
 // newGuard returns a guard for calls of the trial's target, workload and nemesis. The caller may replace its Fail.

@@ -18,7 +18,6 @@ package harness
 
 import (
 	"context"
-	"errors"
 	"io"
 	"math/rand/v2"
 	"regexp"
@@ -28,6 +27,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/harness/internal/outcome"
 	"github.com/rashomon-io/rashomon/internal/oneline"
 )
 
@@ -243,7 +244,7 @@ type Client interface {
 
 // ErrPrecondition is the error of an operation whose precondition did not hold:
 // the system answered, and the answer was no. It is definite.
-var ErrPrecondition = Definite(errors.New("the precondition did not hold"))
+var ErrPrecondition = outcome.ErrPrecondition
 
 // Definite marks an error of a client call as certain: the system did not do
 // it and will not do it later. Any other error means that nobody knows.
@@ -255,22 +256,10 @@ var ErrPrecondition = Definite(errors.New("the precondition did not hold"))
 // A precondition that did not hold is an observation, too: a client that answers a
 // compare-and-set with false says that another value was there, and the checker holds
 // it to that. A client that does not know returns an error instead.
-func Definite(err error) error {
-	if err == nil {
-		return nil
-	}
-	return &definite{err}
-}
-
-type definite struct{ error }
-
-func (d *definite) Unwrap() error { return d.error }
+func Definite(err error) error { return outcome.Definite(err) }
 
 // IsDefinite reports whether Definite marked err, or an error that it wraps.
-func IsDefinite(err error) bool {
-	var d *definite
-	return errors.As(err, &d)
-}
+func IsDefinite(err error) bool { return outcome.IsDefinite(err) }
 
 // A Workload is what clients do, and what must then hold.
 type Workload interface {
@@ -311,7 +300,7 @@ type Worker struct {
 	Node      cluster.Node // where its clients are pinned
 	Rand      *rand.Rand
 
-	load *load // nil without a trial
+	phased *phaseGates // nil without a trial
 }
 
 // A Generator is the rest of one worker's operations. It is used by one
@@ -334,7 +323,7 @@ type Turn struct {
 	// at once.
 	At time.Duration
 
-	round *round // nil in a Turn that no trial has made
+	round *load.Round // nil in a Turn that no trial has made
 }
 
 // A Nemesis plays faults on a Stage.

@@ -38,9 +38,9 @@ func (r *run) writeManifest(virtual bool) error {
 func (r *run) updateManifest() (err error) {
 	m := r.manifest
 	m.Timeout, m.RatePerSecond, m.Quiet = r.Timeout, max(r.Rate, 0), r.Quiet
-	m.Faults, m.Derived.Faults = r.Duration+r.extension(), r.timing().Paced && r.automatic.duration && !r.loadEnded
+	m.Faults, m.Derived.Faults = r.Duration+r.pacer.extension(), r.pacer.timing().Paced && r.automatic.duration && !r.loadEnded
 	if r.Repeat != nil && !m.Virtual { // in a simulation, the seed determines the timing
-		m.Command = r.Repeat(r.timing())
+		m.Command = r.Repeat(r.pacer.timing())
 	}
 	if r.deterministic() { // see finishManifest
 		r.manifest = m

@@ -2,7 +2,6 @@ package harness
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -13,7 +12,7 @@ import (
 // can be observed. Without a leader the lists may differ, so an update must have been acknowledged
 // since healing.
 func (r *run) compareMembers(ctx context.Context, catchUp *history.CatchUp) {
-	if r.members.Fixed() || catchUp == nil || r.prober.Disagreed() || !r.updatedSince(r.healed) {
+	if r.members.Fixed() || catchUp == nil || r.prober.Disagreed() || !r.load.UpdatedSince(r.healed) {
 		return
 	}
 	if timeout := r.recoveryTimeout(); r.atMost(timeout, finalReserve+closeReserve+checkReserve) < timeout {
@@ -29,7 +28,7 @@ func (r *run) compareMembersBeforeRetry(ctx context.Context) {
 		return
 	}
 	deadline := r.healed + r.atMost(r.recoveryTimeout(), r.Recovery+finalReserve+closeReserve+checkReserve)
-	for !r.updatedSince(r.healed) {
+	for !r.load.UpdatedSince(r.healed) {
 		if r.recorder.Now() >= deadline {
 			return
 		}
@@ -40,9 +39,4 @@ func (r *run) compareMembersBeforeRetry(ctx context.Context) {
 		}
 	}
 	r.compareMembers(ctx, r.prober.AwaitCatchUp(ctx))
-}
-
-// updatedSince reports whether an update that was invoked after the moment has been acknowledged.
-func (r *run) updatedSince(moment time.Duration) bool {
-	return slices.ContainsFunc(r.load.seats, func(s *seat) bool { return s.lately.updates.answeredSince(moment) })
 }

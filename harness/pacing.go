@@ -2,139 +2,114 @@ package harness
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/internal/pacing"
 )
 
-// This file connects a run to package pacing, which makes the decisions.
+// A faultPacer passes events to package pacing, which makes the decisions, and acts on them.
+type faultPacer struct {
+	trial        *Trial
+	load         *load.Load
+	plannedQuiet time.Duration                // before the warm-up
+	leaders      *leaderQuery                 // nil if the system has no leader
+	pacer        atomic.Pointer[pacing.Pacer] // nil before the faults phase
+}
 
 // minLeaderPoll is the shortest pause between two queries for a new leader.
 const minLeaderPoll = 50 * time.Millisecond
 
-// warmUp runs the quiet phase and then fixes the timeout and the rate. It returns an error if no
-// answer arrives, because faults would then show nothing.
-func (r *run) warmUp(ctx context.Context) error {
-	r.load.wait(ctx, r.Quiet, r.Operations)
-	counts, calibration := &r.load.counts, r.load.calibration
-	planned := r.recorder.Now()
-	state := func(now time.Duration) pacing.WarmUp {
-		return pacing.WarmUp{Now: now, Planned: planned, Completed: counts.all(), Answered: counts.answered.Load(), Busy: r.load.busy()}
-	}
-	if w := state(planned); w.Silent() && ctx.Err() == nil {
-		r.tell("none of the first %d operations got an answer, for example %s; extending the warm-up …", w.Completed, counts.example.Load())
-	}
-	for now := planned; ctx.Err() == nil && calibration.Extends(state(now)); now = r.recorder.Now() {
-		if !r.load.wait(ctx, 10*time.Millisecond, r.Operations) && counts.answered.Load() > 0 || r.load.finished() {
-			break
-		}
-		r.Quiet = max(r.Quiet, r.recorder.Now().Round(time.Millisecond))
-	}
-	if state(r.recorder.Now()).Silent() && ctx.Err() == nil {
-		return fmt.Errorf("none of the %d operations in the warm-up got an answer: %d failed and %d have an unknown outcome, for example %s; check the client, the target's Ready and Prepare, and the timeout of %v",
-			counts.all(), counts.failed.Load(), counts.unknown.Load(), counts.example.Load(), calibration.Timeout())
-	}
-	if only := r.onlyServer(); only != "" {
-		r.tell("only %s answers requests; if only the leader serves, set leader-only: true (Target.LeaderOnly)", only)
-	}
-	calibration.Finish(r.Concurrency)
-	timeout, rate := calibration.Timeout(), calibration.Rate()
-	if timeout != r.Timeout || rate != r.Rate {
-		r.tell("the system responds slowly; using a timeout of %v and a rate of %g operations/s", timeout, rate)
-	}
-	r.Timeout, r.Rate = timeout, rate
-	return nil
-}
-
-// startPacing creates the pacer at the beginning of the faults phase.
-func (r *run) startPacing(began time.Duration) {
+// start creates the pacer at the beginning of the faults phase.
+func (p *faultPacer) start(began time.Duration, leaders *leaderQuery) {
+	p.leaders = leaders
 	pacer := pacing.New(pacing.Config{
-		Began: began, Extends: r.automatic.duration, Allowance: r.Duration - DefaultDuration,
-		Limit: r.failoverTimeout(), LimitText: r.describeTimeout("Failover", r.failoverTimeout()),
-		Timeout: r.Timeout, Waits: r.Waits, Kinds: r.kinds(),
-		HasLeader: r.leaders != nil, NoFailover: r.Target.NoFailover,
-		Cuts: slices.Contains(r.needs(), cluster.CutFault), Observe: !r.manifest.Virtual,
+		Began: began, Extends: p.trial.automatic.duration, Allowance: p.trial.Duration - DefaultDuration,
+		Limit: p.trial.failoverTimeout(), LimitText: p.trial.describeTimeout("Failover", p.trial.failoverTimeout()),
+		Timeout: p.trial.Timeout, Waits: p.trial.Waits, Kinds: p.trial.kinds(),
+		HasLeader: p.leaders != nil, NoFailover: p.trial.Target.NoFailover,
+		Cuts: slices.Contains(p.trial.needs(), cluster.CutFault), Observe: !p.trial.isVirtual(),
 	})
-	if r.leaders != nil {
-		pacer.Leaders(0, 0, r.leaders.healthy)
-		r.leaders.answered = func(took time.Duration, claims []pacing.Leadership) {
-			now := r.recorder.Now()
-			r.recordAll(pacer.Leaders(now-took, now, claims))
+	if p.leaders != nil {
+		pacer.Leaders(0, 0, p.leaders.healthy)
+		p.leaders.answered = func(took time.Duration, claims []pacing.Leadership) {
+			now := p.load.Recorder.Now()
+			p.recordAll(pacer.Leaders(now-took, now, claims))
 		}
 	}
-	r.pacer.Store(pacer)
+	p.pacer.Store(pacer)
 }
 
 // observe passes a completed operation to the calibration and the pacer.
-func (r *run) observe(o *history.Operation) {
-	r.load.calibration.Observe(o)
-	if pacer := r.pacer.Load(); pacer != nil {
-		r.recordAll(pacer.Completed(o))
+func (p *faultPacer) observe(o *history.Operation) {
+	p.load.Calibration.Observe(o)
+	if pacer := p.pacer.Load(); pacer != nil {
+		p.recordAll(pacer.Completed(o))
 	}
 }
 
 // recordStall passes a stall to the pacer, and records it unless there have been too many.
-func (r *run) recordStall(count int, took time.Duration) {
-	if pacer := r.pacer.Load(); pacer != nil {
-		pacer.Stalled(r.recorder.Now())
+func (p *faultPacer) recordStall(count int, took time.Duration) {
+	if pacer := p.pacer.Load(); pacer != nil {
+		pacer.Stalled(p.load.Recorder.Now())
 	}
 	if count <= maxStalls {
-		r.recorder.Event(history.Event{Type: history.Stall, Took: took})
+		p.load.Recorder.Event(history.Event{Type: history.Stall, Took: took})
 	}
 }
 
-func (r *run) recordAll(events []history.Event) {
+func (p *faultPacer) recordAll(events []history.Event) {
 	for _, event := range events {
-		r.recorder.Event(event)
+		p.load.Recorder.Event(event)
 	}
 }
 
 // pace implements Stage.Pace.
-func (r *run) pace(ctx context.Context, next history.Event) time.Duration {
-	pacer := r.pacer.Load()
-	before := pacer.Postponed(r.recorder.Now())
-	defer r.load.throttle(1)
-	defer r.load.calibration.Relax(0)
-	if _, adapted := pacer.Waits(); adapted && r.leaders != nil && next.Type == history.Heal && pacer.AwaitsLeader(next.Fault) {
-		r.leaders.prefetch(ctx) // the nemesis asks too, but then it is too late to hold the fault
+func (p *faultPacer) pace(ctx context.Context, next history.Event) time.Duration {
+	pacer := p.pacer.Load()
+	before := pacer.Postponed(p.load.Recorder.Now())
+	defer p.load.Throttle(1)
+	defer p.load.Calibration.Relax(0)
+	if _, adapted := pacer.Waits(); adapted && p.leaders != nil && next.Type == history.Heal && pacer.AwaitsLeader(next.Fault) {
+		p.leaders.prefetch(ctx) // the nemesis asks too, but then it is too late to hold the fault
 	}
 	for {
-		recovered := next.Type == history.Inject && !r.recovery(r.load.situation.lastHealed()).waits
-		decision := pacer.Decide(r.recorder.Now(), next, recovered)
-		r.recordAll(decision.Events)
-		r.load.throttle(decision.Load)
-		r.load.calibration.Relax(decision.Unserved)
+		recovered := next.Type == history.Inject && !p.load.Recovery(p.load.Situation.LastHealed()).Waits
+		decision := pacer.Decide(p.load.Recorder.Now(), next, recovered)
+		p.recordAll(decision.Events)
+		p.load.Throttle(decision.Load)
+		p.load.Calibration.Relax(decision.Unserved)
 		if decision.Notice != "" {
-			r.tell("%s", decision.Notice)
+			p.trial.tell("%s", decision.Notice)
 		}
 		if decision.Sleep == 0 {
 			break
 		}
 		if !sleep(ctx, decision.Sleep) {
-			r.recordAll(pacer.Abandon(r.recorder.Now(), next))
+			p.recordAll(pacer.Abandon(p.load.Recorder.Now(), next))
 			break
 		}
 	}
-	if _, adapted := pacer.Waits(); adapted && r.leaders != nil && next.Type == history.Inject && pacing.Disrupts(next) {
-		r.leaders.poll(ctx) // so that the pacer knows whether the fault hits a leader
+	if _, adapted := pacer.Waits(); adapted && p.leaders != nil && next.Type == history.Inject && pacing.Disrupts(next) {
+		p.leaders.poll(ctx) // so that the pacer knows whether the fault hits a leader
 	}
-	return pacer.Postponed(r.recorder.Now()) - before
+	return pacer.Postponed(p.load.Recorder.Now()) - before
 }
 
 // recordFault implements Stage.Record. Goroutines that look for a new leader are added to polling.
-func (r *run) recordFault(ctx context.Context, event history.Event, polling *sync.WaitGroup) {
-	pacer := r.pacer.Load()
+func (p *faultPacer) recordFault(ctx context.Context, event history.Event, polling *sync.WaitGroup) {
+	pacer := p.pacer.Load()
 	if event.Type == history.Heal {
-		event.Leader = pacer.Healed(r.recorder.Now(), event)
+		event.Leader = pacer.Healed(p.load.Recorder.Now(), event)
 	}
-	r.note(event)
-	if event.Type == history.Inject && pacer.Injected(r.recorder.Now(), event, len(r.cluster.Nodes())) && r.leaders != nil {
-		polling.Go(func() { pollLeaders(ctx, r.leaders, func() bool { return pacer.AwaitsLeader(event.Fault) }) })
+	p.load.Note(event)
+	if event.Type == history.Inject && pacer.Injected(p.load.Recorder.Now(), event, len(p.load.Members.Nodes())) && p.leaders != nil {
+		polling.Go(func() { pollLeaders(ctx, p.leaders, func() bool { return pacer.AwaitsLeader(event.Fault) }) })
 	}
 }
 
@@ -150,9 +125,9 @@ func pollLeaders(ctx context.Context, leaders *leaderQuery, wanted func() bool) 
 }
 
 // extension returns by how much the faults phase has grown. An explicit Duration does not grow.
-func (r *run) extension() time.Duration {
-	if pacer := r.pacer.Load(); pacer != nil && r.automatic.duration {
-		return pacer.Postponed(r.recorder.Now())
+func (p *faultPacer) extension() time.Duration {
+	if pacer := p.pacer.Load(); pacer != nil && p.trial.automatic.duration {
+		return pacer.Postponed(p.load.Recorder.Now())
 	}
 	return 0
 }
@@ -182,18 +157,18 @@ type Timing struct {
 }
 
 // timing returns what has been chosen so far. The nemesis must not be playing.
-func (r *run) timing() Timing {
+func (p *faultPacer) timing() Timing {
 	var timing Timing
-	if r.automatic.timeout {
-		timing.Timeout = r.Timeout
+	if p.trial.automatic.timeout {
+		timing.Timeout = p.trial.Timeout
 	}
-	if r.automatic.rate {
-		timing.Rate = r.Rate
+	if p.trial.automatic.rate {
+		timing.Rate = p.trial.Rate
 	}
-	if r.Quiet != r.plannedQuiet {
-		timing.Quiet = r.Quiet
+	if p.trial.Quiet != p.plannedQuiet {
+		timing.Quiet = p.trial.Quiet
 	}
-	if pacer := r.pacer.Load(); pacer != nil {
+	if pacer := p.pacer.Load(); pacer != nil {
 		if waits, adapted := pacer.Waits(); adapted {
 			timing.Paced, timing.Waits = true, waits
 		}

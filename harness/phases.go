@@ -6,32 +6,36 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/pacing"
 )
 
 // phases plays quiet, faults, recovery and final. The first two end with clean,
 // which the first violation ends.
 func (r *run) phases(ctx, clean context.Context) error {
-	stopTelling := r.tellProgress()
-	defer stopTelling()
+	// Progress runs in the trial's own time, because allocating at a moment of real time would keep a
+	// seed from repeating.
+	defer live.To(r.Progress).Show(r.load.Progress(r.Target, len(r.needs()) > 0))()
 
-	if err := r.plan(); err != nil {
+	workers := &workers{trial: r.Trial, load: r.load}
+	if err := workers.plan(r.guard); err != nil {
 		return err
 	}
-	if !r.manifest.Virtual {
-		defer detectStalls(r.recorder.Now, r.recordStall)()
+	if !r.isVirtual() {
+		defer detectStalls(r.recorder.Now, r.pacer.recordStall)()
 	}
 	r.begin(history.Quiet)
-	r.load.start(ctx)
-	defer r.load.stop()
+	r.load.Start(ctx)
+	defer r.load.Stop()
 	unanswered := r.warmUp(clean)
-	if err := cmp.Or(r.failure(ctx), r.crashes.endWarmUp(), unanswered, r.updateManifest()); err != nil {
+	if err := cmp.Or(r.failure(ctx), r.clients.crashes.endWarmUp(), unanswered, r.updateManifest()); err != nil {
 		return err
 	}
 
@@ -44,17 +48,17 @@ func (r *run) phases(ctx, clean context.Context) error {
 		}
 		r.begin(history.Faults)
 		began := r.recorder.Now()
-		r.startPacing(began)
+		r.pacer.start(began, r.leaders)
 		if r.Nemesis != nil {
 			heal = r.play(ctx, clean)
 		}
-		for left := r.Duration; left > 0 && r.load.wait(clean, max(left, time.Millisecond), r.Operations); {
-			left = began + r.Duration + r.extension() - r.recorder.Now()
-			if r.pacer.Load().Unfinished() { // its heal may be planned for the very end
+		for left := r.Duration; left > 0 && r.load.Wait(clean, max(left, time.Millisecond), r.Operations); {
+			left = began + r.Duration + r.pacer.extension() - r.recorder.Now()
+			if r.pacer.pacer.Load().Unfinished() { // its heal may be planned for the very end
 				left = min(left+time.Second, time.Second/10)
 			}
 		}
-		r.loadEnded = r.load.finished() || r.Operations > 0 && r.load.counts.all() >= int64(r.Operations)
+		r.loadEnded = r.load.Finished() || r.Operations > 0 && r.load.Counts().All() >= int64(r.Operations)
 	}
 	if errors.Is(context.Cause(clean), errOutOfTime) && ctx.Err() == nil {
 		r.tell("stopping the workload early at %.1f s: %v", r.recorder.Now().Seconds(), errOutOfTime)
@@ -78,21 +82,53 @@ func (r *run) phases(ctx, clean context.Context) error {
 	}
 	r.begin(history.Recovery)
 	healed := r.recorder.Now()
-	r.load.wait(ctx, r.Recovery, 0)
-	r.awaitRecovery(ctx, healed)
-	r.load.stop()
+	r.load.Wait(ctx, r.Recovery, 0)
+	r.availability.awaitRecovery(ctx, healed)
+	r.load.Stop()
 	if err := r.failure(ctx); err != nil {
 		return err
 	}
-	r.tellUnbegun()
-	r.final(ctx)
+	workers.recordUnbegun()
+	if (finalReads{r.Trial, r.load, workers.final}).run(ctx) {
+		r.phase = history.Final
+	}
 	return r.failure(ctx)
 }
 
-// note records the event, and has progress tell of it.
-func (r *run) note(event history.Event) {
-	r.recorder.Event(event)
-	r.load.situation.note(event, r.recorder.Now())
+// warmUp runs the quiet phase and then fixes the timeout and the rate. It returns an error if no
+// answer arrives, because faults would then show nothing.
+func (r *run) warmUp(ctx context.Context) error {
+	r.load.Wait(ctx, r.Quiet, r.Operations)
+	calibration := r.load.Calibration
+	planned := r.recorder.Now()
+	state := func(now time.Duration) pacing.WarmUp {
+		counts := r.load.Counts()
+		return pacing.WarmUp{Now: now, Planned: planned, Completed: counts.All(), Answered: counts.Answered, Busy: r.load.Busy()}
+	}
+	if w := state(planned); w.Silent() && ctx.Err() == nil {
+		r.tell("none of the first %d operations got an answer, for example %s; extending the warm-up …", w.Completed, r.load.Counts().Example)
+	}
+	for now := planned; ctx.Err() == nil && calibration.Extends(state(now)); now = r.recorder.Now() {
+		if !r.load.Wait(ctx, 10*time.Millisecond, r.Operations) && r.load.Counts().Answered > 0 || r.load.Finished() {
+			break
+		}
+		r.Quiet = max(r.Quiet, r.recorder.Now().Round(time.Millisecond))
+	}
+	if state(r.recorder.Now()).Silent() && ctx.Err() == nil {
+		counts := r.load.Counts()
+		return fmt.Errorf("none of the %d operations in the warm-up got an answer: %d failed and %d have an unknown outcome, for example %s; check the client, the target's Ready and Prepare, and the timeout of %v",
+			counts.All(), counts.Failed, counts.Unknown, counts.Example, calibration.Timeout())
+	}
+	if only := r.load.OnlyServer(); only != "" {
+		r.tell("only %s answers requests; if only the leader serves, set leader-only: true (Target.LeaderOnly)", only)
+	}
+	calibration.Finish(r.Concurrency)
+	timeout, rate := calibration.Timeout(), calibration.Rate()
+	if timeout != r.Timeout || rate != r.Rate {
+		r.tell("the system responds slowly; using a timeout of %v and a rate of %g operations/s", timeout, rate)
+	}
+	r.Timeout, r.Rate = timeout, rate
+	return nil
 }
 
 func (r *run) begin(phase history.Phase) {
@@ -101,30 +137,20 @@ func (r *run) begin(phase history.Phase) {
 	if phase == history.Quiet {
 		event.Wall = time.Now().UTC()
 	}
-	r.note(event)
-}
-
-// tellUnbegun records which phases of the workload's own the load did not come to.
-func (r *run) tellUnbegun() {
-	for _, gates := range r.load.phased {
-		under := 1 + slices.IndexFunc(gates, func(b *barrier) bool { return b.missing.Load() > 0 }) // way; or 0
-		if 0 < under && under < len(gates) {
-			r.recorder.Event(history.Event{Type: history.Unbegun, Reason: fmt.Sprintf("phase %d of %d", under+1, len(gates))})
-		}
-	}
+	r.load.Note(event)
 }
 
 // stopAt keeps the nodes' data of the moment of the violation, without load, which then
 // goes on.
 func (r *run) stopAt(ctx context.Context, violation violated) {
-	r.load.cancel() // and the calls that are open come home while the data are copied
+	r.load.Cancel() // and the calls that are open come home while the data are copied
 	r.recorder.Event(history.Event{Type: history.Stop, Reason: violation.Error()})
 	r.tell("stopped at %.1f s: %v; copying the nodes' data …", r.recorder.Now().Seconds(), violation)
 	r.gated.freeze()
 	r.evidence.Snapshot(context.WithoutCancel(ctx))
 	r.gated.thaw()
-	r.load.stop()
-	r.load.start(ctx)
+	r.load.Stop()
+	r.load.Start(ctx)
 }
 
 // failure returns why the trial cannot go on; nil if it can.
@@ -133,24 +159,10 @@ func (r *run) failure(ctx context.Context) error {
 		return r.recorder.Err()
 	}
 	how := "interrupted"
-	if cause := context.Cause(ctx); errors.As(cause, new(*guard.Panic)) || errors.As(cause, new(*unkeyed)) || errors.As(cause, new(misconfigured)) || errors.As(cause, new(lost)) {
+	if cause := context.Cause(ctx); errors.As(cause, new(*guard.Panic)) || errors.As(cause, new(*load.UnkeyedError)) || errors.As(cause, new(misconfigured)) || errors.As(cause, new(lost)) {
 		how = "aborted"
 	}
 	return fmt.Errorf("%s at %.1f s: %w; the partial run is in %s", how, r.recorder.Now().Seconds(), context.Cause(ctx), r.Dir)
-}
-
-// plan gives the load's workers what the workload wants of them, at the trial's rate.
-func (r *run) plan() (err error) {
-	defer r.guard.Recover("the workload's Generators", &err)
-	var workers []Worker
-	for _, seat := range r.load.seats {
-		workers = append(workers, seat.worker)
-	}
-	rate := func() float64 { return r.load.calibration.OfferedRate() / float64(r.Concurrency) }
-	for i, generator := range Plan(r.Workload.Generators).generators(workers) {
-		r.load.generators = append(r.load.generators, r.load.throttled(variableRate(workers[i].Rand, rate, without(r.Target.Lacks, generator))))
-	}
-	return nil
 }
 
 // play lets the nemesis work until heal is called, which returns when all is
@@ -163,8 +175,8 @@ func (r *run) play(trial, clean context.Context) (heal func() error) {
 		Lines: func(ctx context.Context, visit func(cluster.Node, string)) {
 			logsIn(r.files).Follow(ctx, r.cluster.Nodes, visit)
 		},
-		Spares: r.members.Spares(), Versions: r.versions, Pace: r.pace, Liveness: r.liveness(clean),
-		Record: func(event history.Event) { r.recordFault(ctx, event, &polling) },
+		Spares: r.members.Spares(), Versions: r.versions, Pace: r.pacer.pace, Liveness: r.availability.liveness(clean),
+		Record: func(event history.Event) { r.pacer.recordFault(ctx, event, &polling) },
 	}
 	if r.leaders != nil {
 		stage.Leader, stage.LeaderTimeout = r.leaders.leader, r.leaders.slow

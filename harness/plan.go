@@ -62,8 +62,8 @@ func Phases(plans ...Plan) Plan {
 				parts[i] = append(parts[i], generator)
 			}
 		}
-		if len(workers) > 0 && workers[0].load != nil {
-			workers[0].load.phased = append(workers[0].load.phased, gates)
+		if len(workers) > 0 && workers[0].phased != nil {
+			*workers[0].phased = append(*workers[0].phased, gates)
 		}
 		all := make([]Generator, len(workers))
 		for i := range workers {
@@ -143,7 +143,7 @@ func (t *Turn) await(c <-chan struct{}) bool {
 	select {
 	case <-c:
 		if t.round != nil {
-			t.Now = t.round.now()
+			t.Now = t.round.Now()
 		}
 		return true
 	case <-t.over():
@@ -172,13 +172,13 @@ func (t *Turn) over() <-chan struct{} {
 	if t.round == nil {
 		return nil
 	}
-	return t.round.ctx.Done()
+	return t.round.Done()
 }
 
 // afterwards has f called with the operation when it is over, or with nil if it is not
 // carried out after all. Without a trial there is nothing that would call it.
 func (t *Turn) afterwards(f func(*history.Operation)) {
 	if t.round != nil {
-		t.round.over = append(t.round.over, f)
+		t.round.AfterOperation(f)
 	}
 }

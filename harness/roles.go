@@ -32,14 +32,6 @@ type layout struct {
 	stages  []stage
 }
 
-// serving are the nodes that clients may ask.
-func (r *run) serving() []cluster.Node {
-	if len(r.Target.Roles) > 0 {
-		return r.layout.serving
-	}
-	return r.cluster.Nodes()
-}
-
 // A stage is nodes that are started together, and what is then waited for.
 type stage struct {
 	nodes []cluster.Node

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -17,10 +16,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/coverage"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/harness/live"
-	"github.com/rashomon-io/rashomon/internal/pacing"
 	"github.com/rashomon-io/rashomon/internal/runenv"
 )
 
@@ -28,40 +27,39 @@ import (
 // that needs it begins.
 type run struct {
 	*Trial
-	files    string                      // names the run directory where the trial lives: see cluster.Virtual
-	aside    func(func(context.Context)) // calls a function in real time
-	guard    *guard.Guard                // whose Fail ends the trial
-	watch    *watch
-	members  *membership.Cluster
-	changer  *membership.Changer
-	evidence *evidence.Collector
-	prober   *probing.Prober
-	cluster  cluster.Cluster
-	startup  time.Duration // until that served
-	gated    gated         // the nemesis's way to the cluster
-	recorder *history.Recorder
-	load     *load
-	unparsed unparsedAnswers
-	crashes  clientCrashes
-	restarts startRestarts
-	packages nodePackages
-	env      *runenv.Env
-	logbook  *evidence.Logbook // of the nodes' own logs
-	versions *Versions         // that nodes run; nil if the target has but one
+	files        string                      // names the run directory where the trial lives: see cluster.Virtual
+	aside        func(func(context.Context)) // calls a function in real time
+	guard        *guard.Guard                // whose Fail ends the trial
+	watch        *watch
+	members      *membership.Cluster
+	changer      *membership.Changer
+	evidence     *evidence.Collector
+	prober       *probing.Prober
+	cluster      cluster.Cluster
+	startup      time.Duration // until that served
+	gated        gated         // the nemesis's way to the cluster
+	recorder     *history.Recorder
+	load         *load.Load
+	clients      *clients
+	pacer        *faultPacer
+	availability availability
+	unparsed     unparsedAnswers
+	restarts     startRestarts
+	packages     nodePackages
+	env          *runenv.Env
+	logbook      *evidence.Logbook // of the nodes' own logs
+	versions     *Versions         // that nodes run; nil if the target has but one
 
-	manifest     history.Manifest // as it was last written
-	phase        history.Phase    // the last one that began
-	plannedQuiet time.Duration
-	loadEnded    bool                         // whether the workload or Operations ended the faults phase
-	connects     bool                         // whether the clients are Connectors
-	leaders      *leaderQuery                 // nil if the system has no leader
-	pacer        atomic.Pointer[pacing.Pacer] // nil before the faults phase
-	sampler      *probing.Sampler             // nil if the target has no probe
-	healed       time.Duration                // when the last fault was healed
+	manifest  history.Manifest // as it was last written
+	phase     history.Phase    // the last one that began
+	loadEnded bool             // whether the workload or Operations ended the faults phase
+	leaders   *leaderQuery     // nil if the system has no leader
+	sampler   *probing.Sampler // nil if the target has no probe
+	healed    time.Duration    // when the last fault was healed
 }
 
 func newRun(trial *Trial) *run {
-	r := &run{Trial: trial, files: trial.Dir, guard: trial.newGuard(), logbook: evidence.NewLogbook(), plannedQuiet: trial.Quiet}
+	r := &run{Trial: trial, files: trial.Dir, guard: trial.newGuard(), logbook: evidence.NewLogbook()}
 	if trial.Target.Upgrade != nil {
 		r.versions = &Versions{upgrade: *trial.Target.Upgrade}
 	}
@@ -177,14 +175,15 @@ func (r *run) build(ctx context.Context) (err error) {
 		return errors.Join(err, all.Close())
 	}
 	r.members.Cluster, r.cluster, r.leaders = all, r.members, r.queriedLeaders()
+	r.clients = &clients{trial: r.Trial, cluster: r.members, guard: r.guard}
 	r.sampler = r.Target.Probe.sampler(r.members, r.guard, r.probeTimeout())
 	return nil
 }
 
 // record has the history and the events of the trial written, up to their end.
 func (r *run) record(ctx context.Context) (err error) {
-	sessions := r.connectClients(ctx)
-	if r.leaders != nil && len(r.needs()) > 0 && !r.manifest.Virtual {
+	sessions := r.clients.connectAll(ctx, r.members.Home)
+	if r.leaders != nil && len(r.needs()) > 0 && !r.isVirtual() {
 		r.leaders.measure(ctx)
 	}
 	var metered cluster.Metered
@@ -195,7 +194,7 @@ func (r *run) record(ctx context.Context) (err error) {
 	if r.recorder, err = history.NewRecorder(r.files); err != nil {
 		for _, opened := range sessions {
 			if opened != nil {
-				_ = r.shut(opened.client)
+				opened.Close()
 			}
 		}
 		return err
@@ -223,12 +222,12 @@ func (r *run) record(ctx context.Context) (err error) {
 			}
 		}})
 	}
-	r.crashes.watching.Store(true)
-	r.load = newLoad(r, sessions)
+	r.clients.crashes.watching.Store(true)
+	r.assembleLoad(sessions)
 	stopSampling := r.prober.StartSampling(ctx)
 	err = r.phases(ctx, clean)
 	stopSampling()
-	if hung := r.load.close(); hung != nil {
+	if hung := r.load.Close(); hung != nil {
 		r.tell("%v", hung)
 	}
 	if err == nil {

@@ -2,13 +2,10 @@ package harness
 
 import (
 	"context"
-	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/internal/load"
 )
-
-// serverKey is the context key of a call's server field.
-type serverKey struct{}
 
 // ServedBy reports which node is handling the current operation. A client that follows redirects
 // should call it with the operation's context before it sends the request to another node. The last
@@ -17,17 +14,4 @@ type serverKey struct{}
 //
 // ServedBy does nothing if ctx does not belong to an operation, or if node is not a member of the
 // cluster.
-func ServedBy(ctx context.Context, node cluster.Node) {
-	if server, ok := ctx.Value(serverKey{}).(*atomicString); ok {
-		server.Store(node)
-	}
-}
-
-// servedBy returns the value of the operation's ServedBy field.
-func (c *call) servedBy() cluster.Node {
-	node := c.server.Load()
-	if node == "" || node == c.operation.Node || !slices.Contains(c.seat.trial.cluster.Nodes(), node) {
-		return ""
-	}
-	return node
-}
+func ServedBy(ctx context.Context, node cluster.Node) { load.ServedBy(ctx, node) }

@@ -7,15 +7,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/live"
-	"github.com/rashomon-io/rashomon/internal/readwriter"
 )
 
 // start brings up every node, waits until the target serves, and prepares it.
@@ -23,7 +19,7 @@ func (r *run) start(ctx context.Context) error {
 	began := time.Now()
 	starting, cancel := context.WithTimeoutCause(ctx, r.startTimeout(), fmt.Errorf("not ready within %s", r.describeTimeout("Start", r.startTimeout())))
 	defer cancel()
-	if err := r.fits(ctx); err != nil { // as far as Open needs no node
+	if err := r.clients.fits(ctx); err != nil { // as far as Open needs no node
 		return err
 	}
 	if n := r.Target.StartRestarts; n < 0 || n > MaxStartRestarts {
@@ -72,7 +68,7 @@ func (r *run) start(ctx context.Context) error {
 	if err := r.settle(ctx); err != nil {
 		return err
 	}
-	return r.fits(ctx)
+	return r.clients.fits(ctx)
 }
 
 // startError returns the error of a cluster that has not become ready.
@@ -214,43 +210,4 @@ func interrupted(ctx context.Context, err error) bool {
 		return true
 	}
 	return ctx.Err() != nil && errors.Is(err, ctx.Err())
-}
-
-// fits returns an error if the workload needs what the target's clients cannot do:
-// else every operation would fail, each after the other.
-func (r *run) fits(ctx context.Context) error {
-	lack, err := r.binds(ctx)
-	switch {
-	case lack != nil:
-		return lack
-	case errors.Is(err, errNoClient), errors.As(err, new(*guard.Panic)):
-		return fmt.Errorf("open a client for %s: %w", r.Target, err)
-	}
-	return nil // else it may be possible later, and is tried for each operation
-}
-
-// binds returns what a client lacks that the workload needs, or why none can be opened.
-func (r *run) binds(ctx context.Context) (lack, err error) {
-	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
-	defer cancel()
-	var connects, cannotSwap atomic.Bool // the call may outlive this function
-	defer func() {
-		if r.connects = r.connects || connects.Load(); cannotSwap.Load() {
-			r.Target.Lacks = append(slices.Clip(r.Target.Lacks), history.CompareAndSet)
-		}
-	}()
-	return guard.Call(ctx, r.guard, "the target's Open", func(ctx context.Context) (lack error, err error) {
-		client, err := r.open(ctx, r.layout.serving[0])
-		if err != nil {
-			return nil, err
-		}
-		_, isConnector := client.(Connector)
-		connects.Store(isConnector)
-		_, onlyReadsAndWrites := readwriter.Only(client)
-		cannotSwap.Store(onlyReadsAndWrites)
-		if _, err := r.bind(client); err != nil {
-			lack = fmt.Errorf("%s does not support this workload: %w", r.Target, err)
-		}
-		return lack, r.shut(client)
-	})
 }

@@ -16,22 +16,27 @@ const listenProbe = 250 * time.Millisecond
 
 // stillStarting returns those of the nodes that a fault has restarted and that do not listen on any
 // of their ports yet.
-func (r *run) stillStarting(ctx context.Context, nodes []cluster.Node) []cluster.Node {
+func (a availability) stillStarting(ctx context.Context, nodes []cluster.Node) []cluster.Node {
 	return slices.DeleteFunc(slices.Clone(nodes), func(node cluster.Node) bool {
-		if !r.load.situation.wasRestarted(node) || r.cluster.State(node) != cluster.Running {
+		if !a.load.Situation.WasRestarted(node) || a.load.Members.State(node) != cluster.Running {
 			return true
 		}
-		return r.listens(ctx, r.cluster.Address(node)) ||
-			slices.ContainsFunc(r.Target.Ports, func(port string) bool { return r.listens(ctx, r.cluster.PortAddress(node, port)) })
+		return listensOnAny(ctx, a.load.Members, node, a.trial.Target.Ports)
 	})
+}
+
+// listensOnAny reports whether the node listens on its main port or one of the named ones.
+func listensOnAny(ctx context.Context, c cluster.Cluster, node cluster.Node, ports []string) bool {
+	return listens(ctx, c, c.Address(node)) ||
+		slices.ContainsFunc(ports, func(port string) bool { return listens(ctx, c, c.PortAddress(node, port)) })
 }
 
 // listens reports whether a server keeps a connection to the address open. Accepting it is not
 // enough: a port forwarder accepts a connection, and closes it if nothing listens behind it.
-func (r *run) listens(ctx context.Context, address string) bool {
+func listens(ctx context.Context, c cluster.Cluster, address string) bool {
 	ctx, cancel := context.WithTimeout(ctx, listenProbe)
 	defer cancel()
-	conn, err := r.cluster.Dial(ctx, address)
+	conn, err := c.Dial(ctx, address)
 	if err != nil {
 		_, refused := errors.AsType[*net.OpError](err)
 		return !refused

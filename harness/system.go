@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"strings"
 
@@ -122,9 +121,7 @@ func (s System) run(options, text string) error {
 // nothing. There is no cluster yet: whether a client can be opened all the same is
 // known, or else a trial will tell.
 func Serves(ctx context.Context, target Target, workload Workload) (lack error, known bool) {
-	trial := Trial{Target: target, Workload: workload, Timeout: defaultTimeout, Progress: io.Discard, layout: layout{serving: cluster.Names(1)}}
-	r := run{Trial: &trial, cluster: nowhere{}, guard: trial.newGuard()}
-	lack, err := r.binds(ctx)
+	lack, err := bindsOffline(ctx, Trial{Target: target, Workload: workload})
 	return lack, err == nil
 }
 

@@ -1,12 +1,5 @@
 package harness
 
-import (
-	"github.com/rashomon-io/rashomon/harness/cluster"
-)
-
-// Unwrap lets [cluster.As] find the optional interfaces of the run's cluster.
-func (c clientSide) Unwrap() cluster.Cluster { return c.Cluster }
-
 // fileKeys maps the functions of a Target to the keys of a target file that define them.
 var fileKeys = map[string]string{
 	"the target's Bootstrap":   "prepare",

@@ -112,14 +112,14 @@ func (t *Trial) failoverTimeout() time.Duration {
 func (r *run) recoveryTimeout() time.Duration {
 	var backoff time.Duration
 	if r.load != nil {
-		_, backoff = r.load.situation.tcpResumed()
+		_, backoff = r.load.Situation.TCPResumed()
 	}
 	return cmp.Or(r.Timeouts.Recovery, max(defaultRecoveryTimeout, startupFactor*r.startup)+backoff)
 }
 
 // finalTimeout limits the final operations. It grows with a client timeout above one second.
-func (r *run) finalTimeout() time.Duration {
-	return min(max(finalBudget, 60*r.Timeout), maxFinalTimeout)
+func (t *Trial) finalTimeout() time.Duration {
+	return min(max(finalBudget, 60*t.Timeout), maxFinalTimeout)
 }
 
 // healthCheckTime returns how long the health checks allow the services to start: the

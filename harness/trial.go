@@ -26,7 +26,6 @@ import (
 
 const (
 	finalBudget   = 60 * time.Second       // for the final operations
-	stopBudget    = 5 * time.Second        // for client calls to return after their client was closed
 	lastLook      = 250 * time.Millisecond // for a node to end that the last operations bring down
 	progressEvery = 2 * time.Second        // while the cluster is not ready
 )
@@ -225,3 +224,9 @@ func (t *Trial) tell(format string, arguments ...any) {
 
 // isShared returns whether the cluster is not the trial's own.
 func (t *Trial) isShared() bool { return t.keyPrefix != "" }
+
+// isVirtual reports whether the world has virtual time.
+func (t *Trial) isVirtual() bool {
+	_, virtual := t.World.(cluster.Virtual)
+	return virtual
+}

@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"strconv"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/corrupt"
 )
 
@@ -130,9 +128,7 @@ func CheckValueSize(ctx context.Context, target Target, workload Workload, size 
 	if _, err := NewValueCodec(size); err != nil || size == 0 {
 		return err
 	}
-	trial := Trial{Target: target, Workload: workload, ValueSize: size, Timeout: defaultTimeout, Progress: io.Discard, layout: layout{serving: cluster.Names(1)}}
-	r := run{Trial: &trial, cluster: nowhere{}, guard: trial.newGuard()}
-	lack, _ := r.binds(ctx)
+	lack, _ := bindsOffline(ctx, Trial{Target: target, Workload: workload, ValueSize: size})
 	return errors.Unwrap(lack)
 }
 

@@ -1,10 +1,9 @@
-package harness
+package load
 
 import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
@@ -73,13 +72,13 @@ func (s *leaderSearch) leaves(o *history.Operation, meaning history.Meaning, tim
 
 // seekLeader moves the seat to the next node if its last operation calls for that.
 func (s *seat) seekLeader(last *history.Operation) {
-	r := s.trial
+	l := s.load
 	s.closeFormer()
-	if !r.Target.LeaderOnly || !s.search.leaves(last, r.kinds().OfOperation(last), r.load.calibration.Timeout(), r.load.situation.faulty()) {
+	if !l.LeaderOnly || !s.search.leaves(last, l.Kinds().OfOperation(last), l.Calibration.Timeout(), l.Situation.faulty()) {
 		return
 	}
-	nodes := r.serving()
-	if next := nodes[(slices.Index(nodes, s.worker.Node)+1)%len(nodes)]; next != s.worker.Node {
+	nodes := l.Serving()
+	if next := nodes[(slices.Index(nodes, s.node)+1)%len(nodes)]; next != s.node {
 		s.former, s.session = s.session, nil
 		s.sit(next)
 	}
@@ -90,28 +89,6 @@ func (s *seat) seekLeader(last *history.Operation) {
 func (s *seat) closeFormer() {
 	if former := s.former; former != nil {
 		s.former = nil
-		s.hung.Go(func() { _ = s.trial.shut(former.client) })
+		s.load.hung.Go(former.Close)
 	}
-}
-
-// onlyServer returns the one node that has answered so far, if clients of other nodes have only
-// failed and the target does not declare that. Otherwise it returns "".
-func (r *run) onlyServer() (only cluster.Node) {
-	asked := map[cluster.Node]bool{}
-	for worker, seat := range r.load.seats {
-		home := r.members.Home(worker)
-		if seat.lately.all.askedSince(0) {
-			asked[home] = true
-		}
-		if seat.lately.all.answeredSince(0) {
-			if only != "" && only != home {
-				return ""
-			}
-			only = home
-		}
-	}
-	if len(asked) < 2 || r.Target.LeaderOnly {
-		return ""
-	}
-	return only
 }

@@ -1,0 +1,124 @@
+package harness
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"sync/atomic"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/harness/internal/origin"
+	"github.com/rashomon-io/rashomon/internal/readwriter"
+)
+
+// clients opens the target's clients and binds them to the workload.
+type clients struct {
+	trial    *Trial
+	cluster  cluster.Cluster
+	guard    *guard.Guard
+	connects bool // whether they are Connectors
+	crashes  clientCrashes
+}
+
+// bindsOffline is like clients.binds, for a trial that has no cluster yet.
+func bindsOffline(ctx context.Context, trial Trial) (lack, err error) {
+	trial.Timeout, trial.Progress, trial.layout = defaultTimeout, io.Discard, layout{serving: cluster.Names(1)}
+	return (&clients{trial: &trial, cluster: nowhere{}, guard: trial.newGuard()}).binds(ctx)
+}
+
+var errNoClient = errors.New("Open returned a nil client and a nil error")
+
+// open returns a client of the node.
+func (c *clients) open(ctx context.Context, node cluster.Node) (client Client, err error) {
+	defer c.guard.Recover("the target's Open", &err)
+	client, err = c.trial.Target.Open(ctx, clientSide{c.cluster}, node)
+	if err == nil && client == nil {
+		err = errNoClient
+	}
+	return client, err
+}
+
+// shut closes a client.
+func (c *clients) shut(client Client) (err error) {
+	defer c.guard.Recover("the client's Close", &err)
+	return client.Close()
+}
+
+// session opens a client and binds it. If connect is set, it also connects a Connector.
+func (c *clients) session(ctx context.Context, node cluster.Node, connect bool) (*load.Session, error) {
+	client, err := c.open(ctx, node)
+	if err != nil {
+		return nil, fmt.Errorf("open a client for %s: %w", node, err)
+	}
+	invoke, err := c.trial.bind(client)
+	if err == nil && connect {
+		if connector, ok := client.(Connector); ok {
+			err = connector.Connect(ctx)
+		}
+	}
+	if err != nil {
+		_ = c.shut(client) // the first error is the one that matters
+		return nil, err
+	}
+	return &load.Session{Invoke: c.crashes.watch(invoke, c.guard.Fail), Close: func() { _ = c.shut(client) }}, nil
+}
+
+// fits returns an error if the target's clients cannot run the workload, so that every operation would fail.
+func (c *clients) fits(ctx context.Context) error {
+	lack, err := c.binds(ctx)
+	switch {
+	case lack != nil:
+		return lack
+	case errors.Is(err, errNoClient), errors.As(err, new(*guard.Panic)):
+		return fmt.Errorf("open a client for %s: %w", c.trial.Target, err)
+	}
+	return nil // opening may succeed later, and is tried for each operation
+}
+
+// binds returns what a client lacks that the workload needs, or why none can be opened.
+func (c *clients) binds(ctx context.Context) (lack, err error) {
+	ctx, cancel := context.WithTimeout(ctx, c.trial.Timeout)
+	defer cancel()
+	var connects, cannotSwap atomic.Bool // the call may outlive this function
+	defer func() {
+		if c.connects = c.connects || connects.Load(); cannotSwap.Load() {
+			c.trial.Target.Lacks = append(slices.Clip(c.trial.Target.Lacks), history.CompareAndSet)
+		}
+	}()
+	return guard.Call(ctx, c.guard, "the target's Open", func(ctx context.Context) (lack error, err error) {
+		client, err := c.open(ctx, c.trial.layout.serving[0])
+		if err != nil {
+			return nil, err
+		}
+		_, isConnector := client.(Connector)
+		connects.Store(isConnector)
+		_, onlyReadsAndWrites := readwriter.Only(client)
+		cannotSwap.Store(onlyReadsAndWrites)
+		if _, err := c.trial.bind(client); err != nil {
+			lack = fmt.Errorf("%s does not support this workload: %w", c.trial.Target, err)
+		}
+		return lack, c.shut(client)
+	})
+}
+
+// A clientSide is a cluster whose addresses go through the clients' links.
+type clientSide struct{ cluster.Cluster }
+
+func (c clientSide) Address(node cluster.Node) string { return c.ClientAddress(node, "") }
+
+func (c clientSide) PortAddress(node cluster.Node, port string) string {
+	return c.ClientAddress(node, port)
+}
+
+func (c clientSide) Dial(ctx context.Context, address string) (net.Conn, error) {
+	return c.Cluster.Dial(origin.Client(ctx), address)
+}
+
+// Unwrap lets [cluster.As] find the optional interfaces of the run's cluster.
+func (c clientSide) Unwrap() cluster.Cluster { return c.Cluster }

@@ -1,0 +1,148 @@
+package load
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/outcome"
+)
+
+// A call is one try of an operation. One goroutine runs it and another may abandon it. The first to
+// finish takes over the seat.
+type call struct {
+	seat      *seat
+	round     *Round
+	operation history.Operation
+	timeout   time.Duration
+	server    atomicString // as reported to ServedBy
+
+	mu    sync.Mutex
+	taken bool // the call has returned or was abandoned
+}
+
+// take reports whether the caller is the first to finish the call, and so owns the seat.
+func (c *call) take() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	first := !c.taken
+	c.taken = true
+	return first
+}
+
+// run invokes the operation and records it. It returns false if the call was abandoned.
+func (c *call) run() bool {
+	s := c.seat
+	s.follow()
+	s.load.hung.Add(1)
+	defer s.load.hung.Done()
+	// Not the round's child: the end of a phase lets the open calls finish.
+	ctx, cancel := context.WithTimeout(context.WithValue(context.WithoutCancel(c.round.ctx), serverKey{}, &c.server), c.timeout)
+	defer cancel()
+	c.operation = c.round.operation
+	c.operation.Process, c.operation.Node = s.process, s.node
+	if s.load.unrecorded.Load() {
+		c.operation.Invoke = s.load.Recorder.Now()
+	} else {
+		s.lane.Invoke(&c.operation)
+	}
+	s.lately.open.Store(true)
+	session, asked := s.session, c.operation // which may soon be another goroutine's
+	asked.Key = s.load.KeyPrefix + asked.Key
+	watch := time.AfterFunc(c.timeout+guard.Grace, c.abandon)
+	output, err := c.invoke(ctx, session, asked)
+	watch.Stop()
+	if !c.take() {
+		return false
+	}
+	outcome.Conclude(&c.operation, output, err)
+	c.operation.ServedBy = c.servedBy()
+	s.complete(&c.operation)
+	return true
+}
+
+// invoke calls the session's client, after opening one if there is none.
+func (c *call) invoke(ctx context.Context, present *Session, operation history.Operation) (output history.Value, err error) {
+	defer c.guard(&err)
+	if key := c.seat.load.KeyPrefix; key != "" && operation.Key == key {
+		err = &UnkeyedError{c.seat.load.Workload, operation.Kind}
+		c.seat.load.Guard.Fail(err)
+		return history.Value{}, outcome.Definite(err) // nothing was sent
+	}
+	if present != nil {
+		return present.Invoke(ctx, operation)
+	}
+	opened, err := c.seat.load.Open(ctx, operation.Node)
+	if err != nil {
+		return history.Value{}, outcome.Definite(err) // nothing was sent
+	}
+	if !c.adopt(opened) {
+		opened.Close()
+		return history.Value{}, nil // the call was abandoned
+	}
+	return opened.Invoke(ctx, operation)
+}
+
+// An UnkeyedError ends a trial whose workload would touch other data in an attached cluster.
+type UnkeyedError struct {
+	workload string
+	kind     history.Kind
+}
+
+func (u *UnkeyedError) Error() string {
+	return fmt.Sprintf("the %s workload has an operation without a key (%s), but every key in an attached cluster needs a prefix; choose a workload whose operations all have keys, such as register", u.workload, u.kind)
+}
+
+// guard is like Guard.Recover, but describes the call only if it panics.
+func (c *call) guard(err *error) {
+	if value := recover(); value != nil {
+		what := fmt.Sprintf("a client call (%s %s via %s)", c.operation.Kind, c.operation.Key, c.operation.Node)
+		*err = c.seat.load.Guard.Panicked(what, value)
+	}
+}
+
+// adopt gives the session to the seat, unless the call has been abandoned.
+func (c *call) adopt(opened *Session) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.taken {
+		c.seat.session = opened
+	}
+	return !c.taken
+}
+
+// abandon ends a call that has not returned, and continues the round.
+func (c *call) abandon() {
+	if !c.take() {
+		return
+	}
+	s, operation := c.seat, c.operation
+	operation.Outcome, operation.ServedBy = history.Info, c.servedBy()
+	operation.Error = fmt.Sprintf("abandoned: the client did not return within %v", c.timeout+guard.Grace)
+	s.complete(&operation)
+	s.run(c.round, &operation)
+}
+
+// serverKey is the context key of a call's server field.
+type serverKey struct{}
+
+// ServedBy implements harness.ServedBy.
+func ServedBy(ctx context.Context, node cluster.Node) {
+	if server, ok := ctx.Value(serverKey{}).(*atomicString); ok {
+		server.Store(node)
+	}
+}
+
+// servedBy returns the value of the operation's ServedBy field.
+func (c *call) servedBy() cluster.Node {
+	node := c.server.Load()
+	if node == "" || node == c.operation.Node || !slices.Contains(c.seat.load.Members.Nodes(), node) {
+		return ""
+	}
+	return node
+}

@@ -1,0 +1,239 @@
+// Package load runs the workers of a trial. They issue operations through clients, record them, and
+// keep track of what the cluster has served.
+package load
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/backoff"
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/membership"
+	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/internal/pacing"
+)
+
+// stopBudget is how long client calls may take to return after their client is closed.
+const stopBudget = 5 * time.Second
+
+// A Session is an open client that is bound to the workload.
+type Session struct {
+	Invoke func(context.Context, history.Operation) (history.Value, error)
+	Close  func()
+}
+
+// Config is what the workers need.
+type Config struct {
+	Members     *membership.Cluster
+	Servers     []cluster.Node // the nodes that serve clients; nil if all members do
+	Recorder    *history.Recorder
+	Guard       *guard.Guard
+	Calibration *pacing.Calibration
+	DefaultRate float64 // the rate that Throttle assumes if there is no limit
+
+	Workload   string // its name
+	Kinds      func() history.Kinds
+	KeyPrefix  string
+	LeaderOnly bool
+	TCPBackoff bool // whether connections may stay silent for a while after a fault
+
+	// Open opens a client for a node, and Completed receives every completed operation. Both are
+	// called concurrently.
+	Open      func(context.Context, cluster.Node) (*Session, error)
+	Completed func(*history.Operation)
+}
+
+// A Load is all the workers of a trial.
+type Load struct {
+	Config
+	// Generators has one generator for each worker. The caller sets it before Start. They outlive
+	// Stop, so that no value is written twice.
+	Generators []Generator
+	Situation  Situation
+
+	seats      []*seat
+	counts     counts
+	settling   *settle.Tracker
+	unrecorded atomic.Bool    // whether operations stay out of the history; it changes only between rounds
+	withheld   atomic.Uint64  // the bits of the share of the rate that is not offered for now
+	hung       sync.WaitGroup // client calls that have not returned, including Close
+
+	cancel context.CancelFunc // of the last Start
+	done   chan struct{}      // closed when all workers of the last Start have stopped
+}
+
+// New returns a load with one worker for each of the sessions, which may be nil.
+func New(c Config, sessions []*Session) *Load {
+	l := &Load{Config: c, settling: settle.NewTracker(c.Kinds(), !c.LeaderOnly)}
+	if c.TCPBackoff {
+		l.Situation.backoff = backoff.NewTracker(c.Members.Cluster.Nodes())
+	}
+	for i, session := range sessions {
+		l.seats = append(l.seats, &seat{
+			load: l, lane: c.Recorder.Lane(), index: i, home: c.Members.Home(i), node: c.Members.Home(i),
+			process: i, session: session, search: leaderSearch{habit: habitOf(i)},
+		})
+	}
+	return l
+}
+
+// Node returns the node that a worker uses. The workers must not be running.
+func (l *Load) Node(worker int) cluster.Node { return l.seats[worker].node }
+
+// Serving returns the nodes that clients may use.
+func (l *Load) Serving() []cluster.Node {
+	if l.Servers != nil {
+		return l.Servers
+	}
+	return l.Members.Nodes()
+}
+
+// Note records an event and updates the Situation.
+func (l *Load) Note(event history.Event) {
+	l.Recorder.Event(event)
+	l.Situation.Note(event, l.Recorder.Now())
+}
+
+// Start lets the workers issue the operations of their Generators.
+func (l *Load) Start(ctx context.Context) {
+	ctx, l.cancel = context.WithCancel(ctx)
+	done := make(chan struct{})
+	l.done = done
+	go func() {
+		defer close(done)
+		l.run(ctx, func(worker int) Generator { return l.Generators[worker] }, 1, 0)
+	}()
+}
+
+// Cancel stops the workers without waiting for their open calls.
+func (l *Load) Cancel() { l.cancel() }
+
+// Done returns a channel that is closed when all workers have stopped.
+func (l *Load) Done() <-chan struct{} { return l.done }
+
+// Stop returns when every worker has stopped. It may be called again.
+func (l *Load) Stop() {
+	l.cancel()
+	<-l.done
+}
+
+// FinalRound runs one round of final operations, which stay out of the history unless recorded is set.
+// A worker moves to another node if its own answers nothing for as long as patience.
+func (l *Load) FinalRound(ctx context.Context, generator func(worker int) Generator, recorded bool, patience time.Duration) settle.Result {
+	l.settling.Begin()
+	l.unrecorded.Store(!recorded)
+	for _, seat := range l.seats {
+		if seat.node != seat.home && !l.LeaderOnly { // its node did not answer in the last round
+			seat.sit(seat.home)
+		}
+	}
+	tries := finalTries
+	if l.LeaderOnly { // most tries go to other nodes
+		tries = max(tries, 4*len(l.Serving()))
+	}
+	l.run(ctx, generator, tries, patience)
+	return l.settling.End()
+}
+
+// run lets every worker issue its generator's operations, and returns when all have stopped.
+func (l *Load) run(ctx context.Context, generator func(worker int) Generator, tries int, patience time.Duration) {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	var working sync.WaitGroup
+	for _, seat := range l.seats {
+		working.Add(1)
+		go seat.run(&Round{ctx: ctx, stop: stop, now: l.Recorder.Now, generator: generator(seat.index), tries: tries, patience: patience, ended: working.Done}, nil)
+	}
+	working.Wait()
+}
+
+// Finished reports whether all workers have run out of operations.
+func (l *Load) Finished() bool {
+	select {
+	case <-l.done:
+		return true
+	default:
+		return false
+	}
+}
+
+// Busy reports whether an operation is waiting for its answer.
+func (l *Load) Busy() bool {
+	return slices.ContainsFunc(l.seats, func(s *seat) bool { return s.lately.open.Load() })
+}
+
+// minThrottledRate is the rate below which Throttle does not lower the load.
+const minThrottledRate = 20
+
+// nominalRate is the trial's rate, or the default one if that is unlimited.
+func (l *Load) nominalRate() float64 {
+	if rate := l.Calibration.Rate(); rate > 0 {
+		return rate
+	}
+	return l.DefaultRate
+}
+
+// Throttle makes the workers offer only the given share of the rate.
+func (l *Load) Throttle(share float64) {
+	l.withheld.Store(math.Float64bits(1 - min(max(share, minThrottledRate/l.nominalRate()), 1)))
+}
+
+// Share returns the share of the rate that the workers should offer now.
+func (l *Load) Share() float64 { return 1 - math.Float64frombits(l.withheld.Load()) }
+
+// Interval returns the mean time between two operations of one worker at the full rate.
+func (l *Load) Interval() time.Duration {
+	return time.Duration(float64(len(l.seats)) / l.nominalRate() * float64(time.Second))
+}
+
+// Wait returns when the time is up, ctx ends, the workers are done, or, if operations > 0, that many
+// are complete. It reports whether the time is up.
+func (l *Load) Wait(ctx context.Context, length time.Duration, operations int) bool {
+	timer := time.NewTimer(length)
+	defer timer.Stop()
+	var poll <-chan time.Time
+	if operations > 0 {
+		ticker := time.NewTicker(5 * time.Millisecond)
+		defer ticker.Stop()
+		poll = ticker.C
+	}
+	for {
+		select {
+		case <-timer.C:
+			return true
+		case <-ctx.Done():
+			return false
+		case <-l.done:
+			return false
+		case <-poll:
+			if l.Counts().All() >= int64(operations) {
+				return false
+			}
+		}
+	}
+}
+
+// Close closes every client, and waits a limited time for calls that hang.
+func (l *Load) Close() error {
+	for _, seat := range l.seats {
+		seat.leave()
+		seat.closeFormer()
+	}
+	returned := make(chan struct{})
+	go func() { l.hung.Wait(); close(returned) }()
+	timer := time.NewTimer(stopBudget)
+	defer timer.Stop()
+	select {
+	case <-returned:
+		return nil
+	case <-timer.C:
+		return fmt.Errorf("some client calls ignored context cancellation and Close, and are still blocked after %v", stopBudget)
+	}
+}

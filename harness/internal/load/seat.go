@@ -1,0 +1,198 @@
+package load
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+const (
+	// RetryPause is how long a worker waits after a refusal and before it repeats an operation, so that
+	// a dead node does not fill the disk with failures.
+	RetryPause = 10 * time.Millisecond
+	// finalTries limits how often a final operation is tried.
+	finalTries = 20
+)
+
+// A seat is one worker. It runs one process after another, each with its own client.
+type seat struct {
+	load  *Load
+	lane  *history.Lane
+	index int
+
+	home     cluster.Node // where the worker was pinned when it last looked
+	node     cluster.Node // where its client is now
+	process  int
+	session  *Session // nil if no client is open
+	previous *history.Operation
+	search   leaderSearch // used if only the leader serves
+	former   *Session     // at the node that the search has just left
+	lately   services
+}
+
+// run continues the round until its generator or context ends, or nothing more can be recorded. It calls
+// the client on its own goroutine, because a handoff would cost as much as a fast call. If a call hangs,
+// that goroutine is abandoned and another calls run, with the abandoned operation as last.
+func (s *seat) run(r *Round, last *history.Operation) {
+	var err error
+	defer func() {
+		if err != nil {
+			r.ended()
+		}
+	}()
+	defer s.load.Guard.Recover("the workload's generator", &err)
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	wait := func(d time.Duration) bool {
+		if d <= 0 {
+			return r.ctx.Err() == nil
+		}
+		timer.Reset(d)
+		select {
+		case <-timer.C:
+			return true
+		case <-r.ctx.Done():
+			return false
+		}
+	}
+	for s.next(r, last, wait) {
+		c := &call{seat: s, round: r, timeout: s.load.Calibration.CallTimeout(r.try)}
+		if !c.run() {
+			return // another goroutine has taken over
+		}
+		last = &c.operation
+	}
+	r.ended()
+}
+
+// next sets the round's operation to a retry of last or to a new one. It returns false if there is none.
+func (s *seat) next(r *Round, last *history.Operation, wait func(time.Duration) bool) bool {
+	if last != nil {
+		s.previous = last
+		r.End(last)
+		s.seekLeader(last)
+		failed := !last.Answered() && (last.Outcome == history.Fail || r.tries > 1)
+		if failed && !wait(RetryPause<<min(r.try-1, 4)) {
+			return false
+		}
+		switch {
+		case r.stranded:
+			if !last.Answered() {
+				r.wasted += s.load.Recorder.Now() - last.Invoke
+			}
+			if r.wasted > r.patience {
+				return false
+			}
+		case !last.Answered() && s.outOfPatience(r):
+			r.try = 1
+			if s.move(r) {
+				return true
+			}
+			r.stranded = true
+		case last.Outcome != history.OK && r.try < r.tries && r.ctx.Err() == nil:
+			r.try++
+			return true
+		}
+	}
+	if s.load.Recorder.Err() != nil {
+		r.stop() // others may wait for this seat
+	}
+	if r.ctx.Err() != nil {
+		return false
+	}
+	now := r.now()
+	if r.arrived == 0 {
+		r.arrived = now
+	}
+	operation, pause, ok := r.generator(r, now, s.previous)
+	if err := operation.Input.Recordable(); err != nil {
+		panic(err) // of the generator
+	}
+	r.operation, r.try = operation, 1
+	due := ok && wait(pause)
+	if !due {
+		r.End(nil)
+	}
+	return due
+}
+
+// outOfPatience reports whether the seat's node is down or has been silent for too long.
+func (s *seat) outOfPatience(r *Round) bool {
+	if r.patience <= 0 || s.load.LeaderOnly {
+		return false
+	}
+	since := max(r.arrived, time.Duration(s.lately.all.answered.Load()))
+	return s.load.Recorder.Now()-since > r.patience || s.load.Members.State(s.node) != cluster.Running
+}
+
+// move goes to the next running node that serves. It returns false if the round has tried them all, or is over.
+func (s *seat) move(r *Round) bool {
+	nodes := s.load.Serving()
+	at := slices.Index(nodes, s.node)
+	for r.moves < len(nodes)-1 && r.ctx.Err() == nil {
+		r.moves++
+		at = (at + 1) % len(nodes)
+		if s.load.Members.State(nodes[at]) != cluster.Running {
+			continue
+		}
+		s.sit(nodes[at])
+		r.arrived = s.load.Recorder.Now()
+		return true
+	}
+	return false
+}
+
+// sit starts a new process at a node.
+func (s *seat) sit(node cluster.Node) {
+	s.leave()
+	s.process += len(s.load.seats)
+	s.node = node
+}
+
+// follow moves the seat if a membership change has pinned its worker to another node.
+func (s *seat) follow() {
+	home := s.load.Members.Home(s.index)
+	if moved := home != s.home; moved {
+		s.home = home
+		s.sit(home)
+	}
+}
+
+// complete records the end of an operation. An unknown outcome retires the process, because its
+// operation stays open forever.
+func (s *seat) complete(operation *history.Operation) {
+	if s.load.unrecorded.Load() {
+		operation.Complete = s.load.Recorder.Now()
+	} else {
+		s.lane.Complete(operation)
+	}
+	s.lately.open.Store(false)
+	s.lately.note(operation, s.load.Kinds())
+	s.load.Completed(operation)
+	s.load.settling.Observe(s.index, operation)
+	switch {
+	case operation.Answered(): // also by a precondition that did not hold
+		s.load.counts.answered.Add(1)
+	case operation.Outcome == history.Fail:
+		s.load.counts.failed.Add(1)
+	default:
+		s.load.counts.unknown.Add(1)
+		s.process += len(s.load.seats)
+		s.leave()
+	}
+	if operation.Error != "" {
+		s.load.counts.example.Store(fmt.Sprintf("%q (%s via %s)", operation.Error, operation.Kind, operation.Node))
+	}
+}
+
+// leave closes the seat's client without waiting.
+func (s *seat) leave() {
+	if s.session == nil {
+		return
+	}
+	s.load.hung.Go(s.session.Close)
+	s.session = nil
+}

@@ -1,0 +1,82 @@
+package load
+
+import (
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/backoff"
+)
+
+// A Situation is the current phase and the state of the faults. Its methods may be called concurrently.
+type Situation struct {
+	mu     sync.Mutex
+	phase  history.Phase
+	faults []history.Event // active
+
+	healed    time.Duration // when the last fault was healed
+	restarted []string      // nodes that a fault has restarted
+	backoff   *backoff.Tracker
+}
+
+// Note applies an event that happened at the given time.
+func (s *Situation) Note(event history.Event, now time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.backoff.Note(event, now); event.Type == history.Heal {
+		s.healed = now
+	}
+	if family := event.Of(); event.Type == history.Inject && (family.Ends || family.Exits || family.Instant) || event.Type == history.Heal && event.Fault == 0 {
+		s.restarted = slices.Compact(slices.Sorted(slices.Values(append(s.restarted, event.Nodes...))))
+	}
+	switch {
+	case event.Type == history.PhaseBegins:
+		s.phase = event.Phase
+	case event.Type == history.Inject && !event.Of().Instant:
+		s.faults = append(s.faults, event)
+	case event.Type == history.Heal:
+		s.faults = slices.DeleteFunc(s.faults, func(fault history.Event) bool { return fault.Fault == event.Fault })
+	}
+}
+
+// LastHealed returns when the last fault was healed.
+func (s *Situation) LastHealed() time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.healed
+}
+
+// TCPResumed returns when the connections that faults have interrupted are sure to have resumed, and how long
+// after the last healing that is.
+func (s *Situation) TCPResumed() (at, afterHealing time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.backoff.Resumed(), max(s.backoff.Resumed()-s.healed, 0)
+}
+
+// faulty reports whether a fault is active.
+func (s *Situation) faulty() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.faults) > 0
+}
+
+// WasRestarted reports whether a fault has restarted the node.
+func (s *Situation) WasRestarted(node string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Contains(s.restarted, node)
+}
+
+// describe returns the phase, and the active faults in a few words each.
+func (s *Situation) describe() (phase history.Phase, faults string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, fault := range s.faults {
+		words := append([]string{" ", "⚡", fault.Family, fault.Shape}, fault.Nodes...)
+		faults += strings.Join(slices.DeleteFunc(words, func(word string) bool { return word == "" }), " ")
+	}
+	return s.phase, faults
+}

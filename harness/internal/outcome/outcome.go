@@ -1,0 +1,56 @@
+// Package outcome derives the outcome of an operation from what the client returned. Package harness
+// exports and documents its errors.
+package outcome
+
+import (
+	"cmp"
+	"errors"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/corrupt"
+)
+
+// ErrPrecondition is harness.ErrPrecondition.
+var ErrPrecondition = Definite(errors.New("the precondition did not hold"))
+
+// Definite implements harness.Definite.
+func Definite(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &definite{err}
+}
+
+type definite struct{ error }
+
+func (d *definite) Unwrap() error { return d.error }
+
+// IsDefinite implements harness.IsDefinite.
+func IsDefinite(err error) bool {
+	var d *definite
+	return errors.As(err, &d)
+}
+
+// Conclude sets the operation's outcome, and its output or error.
+func Conclude(o *history.Operation, output history.Value, err error) {
+	if long := output.Recordable(); long != nil {
+		output, err = history.Value{}, cmp.Or(err, long)
+	}
+	o.Outcome = of(err)
+	if refused := o.Outcome == history.Fail && errors.Is(err, ErrPrecondition); err == nil || refused {
+		o.Output = output
+	} else {
+		o.Error = cmp.Or(corrupt.Text(err), "error with an empty message") // a refusal has none
+	}
+}
+
+func of(err error) history.Outcome {
+	switch {
+	case err == nil:
+		return history.OK
+	case IsDefinite(err):
+		return history.Fail
+	default:
+		return history.Info
+	}
+}
