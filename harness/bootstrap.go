@@ -22,27 +22,27 @@ const (
 )
 
 // bootstrap calls Target.Bootstrap once every node listens.
-func (r *run) bootstrap(ctx context.Context) error {
-	waiting := live.To(r.Progress).Notice()
+func (s *starter) bootstrap(ctx context.Context) error {
+	waiting := live.To(s.trial.Progress).Notice()
 	defer waiting.Close()
 	slow := time.AfterFunc(progressEvery, func() {
-		waiting.Set(fmt.Sprintf("%s: still preparing the cluster; see %s", r.Target, filepath.Join(r.Dir, history.LogsDir, bootstrapLog)))
+		waiting.Set(fmt.Sprintf("%s: still preparing the cluster; see %s", s.trial.Target, filepath.Join(s.trial.Dir, history.LogsDir, bootstrapLog)))
 	})
 	defer slow.Stop()
-	log, err := os.Create(filepath.Join(r.files, history.LogsDir, bootstrapLog))
+	log, err := os.Create(filepath.Join(s.files, history.LogsDir, bootstrapLog))
 	if err != nil {
 		return err
 	}
 	defer log.Close()
 	fmt.Fprintln(log, "waiting for every node to listen")
 	var nodes errgroup.Group
-	for _, node := range r.cluster.Nodes() {
-		nodes.Go(func() error { return awaitListening(ctx, r.cluster, node, r.Target.Ports) })
+	for _, node := range s.members.Nodes() {
+		nodes.Go(func() error { return awaitListening(ctx, s.members, node, s.trial.Target.Ports) })
 	}
 	if err := nodes.Wait(); err != nil {
 		return err
 	}
-	err = r.guard.Do(ctx, "the target's Bootstrap", func(ctx context.Context) error { return r.Target.Bootstrap(ctx, r.cluster, log) })
+	err = s.guard.Do(ctx, "the target's Bootstrap", func(ctx context.Context) error { return s.trial.Target.Bootstrap(ctx, s.members, log) })
 	if err != nil && ctx.Err() != nil {
 		return fmt.Errorf("%w; last error: %w", context.Cause(ctx), err)
 	}

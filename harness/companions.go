@@ -12,12 +12,12 @@ import (
 type lost struct{ error }
 
 // lost is a cluster.Spec's Lost.
-func (r *run) lost(name, how string) {
-	said := r.watch.logs.Excerpt(name)
-	if _, companion := r.Target.Services.Companions[name]; companion {
+func (w *watch) lost(name, how string) {
+	said := w.logs.Excerpt(name)
+	if _, companion := w.trial.Target.Services.Companions[name]; companion {
 		name = "auxiliary service " + name
 	}
-	r.guard.Fail(lost{fmt.Errorf("%s %s: %s", name, how, said)})
+	w.guard.Fail(lost{fmt.Errorf("%s %s: %s", name, how, said)})
 }
 
 // whyNot returns the error, or the panic or the lost companion that led to it.

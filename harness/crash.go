@@ -9,15 +9,20 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/logwatch"
+	"github.com/rashomon-io/rashomon/harness/internal/membership"
 )
 
 // A watch records the nodes that end by themselves, from when the cluster serves
 // until the history ends. One that ends before is why there can be no trial.
 type watch struct {
-	trial *Trial
-	logs  logwatch.Dir // where the nodes' logs are
-	early chan error   // the first that ended too early
+	trial    *Trial
+	guard    *guard.Guard
+	members  *membership.Cluster
+	logs     logwatch.Dir // where the nodes' logs are
+	early    chan error   // the first that ended too early
+	restarts startRestarts
 
 	mu      sync.Mutex
 	serves  bool
@@ -27,22 +32,22 @@ type watch struct {
 	quoted  map[cluster.Node][]string
 }
 
-func newWatch(t *Trial, logs logwatch.Dir) *watch {
-	return &watch{trial: t, logs: logs, early: make(chan error, 1), quoted: map[cluster.Node][]string{}}
+func newWatch(t *Trial, g *guard.Guard, logs logwatch.Dir) *watch {
+	return &watch{trial: t, guard: g, logs: logs, early: make(chan error, 1), quoted: map[cluster.Node][]string{}}
 }
 
 // exited is a cluster.Spec's Exited.
-func (r *run) exited(node cluster.Node, status string) {
-	if r.members.MayExit(node) {
-		r.tell("%s exited while it was not a cluster member: %s", node, status)
+func (w *watch) exited(node cluster.Node, status string) {
+	if w.members.MayExit(node) {
+		w.trial.tell("%s exited while it was not a cluster member: %s", node, status)
 		return
 	}
-	if !r.harmsDisks(context.Background()) && slices.ContainsFunc(r.watch.logs.LastLines(node), logwatch.ReportsFullDisk) {
-		r.lost(node, "exited and reported a full disk, but no disk fault was injected")
+	if !w.trial.harmsDisks(context.Background()) && slices.ContainsFunc(w.logs.LastLines(node), logwatch.ReportsFullDisk) {
+		w.lost(node, "exited and reported a full disk, but no disk fault was injected")
 		return
 	}
-	if !r.restartEarly(node, status) {
-		r.watch.exited(node, status)
+	if !w.restartEarly(node, status) {
+		w.crashed(node, status)
 	}
 }
 
@@ -54,8 +59,8 @@ func (w *watch) excuse(node cluster.Node) {
 	w.quoted[node] = append(w.quoted[node], lines...)
 }
 
-// exited is told that a member ended by itself.
-func (w *watch) exited(node cluster.Node, status string) {
+// crashed is told that a member ended by itself.
+func (w *watch) crashed(node cluster.Node, status string) {
 	words := w.logs.LastLines(node)
 	told := logwatch.Shorten(words)
 	w.mu.Lock()

@@ -4,8 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"time"
-
-	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
 // What is kept for the end of a trial that has a deadline: to start and to heal the
@@ -22,7 +20,7 @@ var errOutOfTime = errors.New("go test is about to reach its -timeout")
 
 // inTime returns an error if the trial cannot end before its deadline.
 func (t *Trial) inTime() error {
-	if _, virtual := t.World.(cluster.Virtual); virtual || t.deadline.IsZero() {
+	if t.isVirtual() || t.deadline.IsZero() {
 		return nil
 	}
 	needs := startReserve + t.Quiet + t.Duration + t.afterFaults()

@@ -92,7 +92,10 @@ func Examine(ctx context.Context, trial Trial, workloads []Sampler) (found Exami
 		found.World = r.World.Name()
 		r.watch.recordBy(func(crash history.Event) { found.Crashes = append(found.Crashes, crash) })
 		found.Serving, found.Startup = r.layout.serving, r.startup
-		e := examiner{run: r, began: time.Now(), Examination: &found}
+		e := examiner{
+			Trial: r.Trial, Examination: &found, cluster: r.members, clients: r.clients, guard: r.guard, leaders: r.leaders,
+			recoveryTimeout: r.recoveryTimeout(), began: time.Now(),
+		}
 		return whyNot(ctx, e.examine(ctx, workloads))
 	}
 	left, err := r.visit(ctx, examine)
@@ -105,8 +108,14 @@ func Examine(ctx context.Context, trial Trial, workloads []Sampler) (found Exami
 
 // An examiner carries out an Examination, with one operation at a time.
 type examiner struct {
-	*run
+	*Trial
 	*Examination
+	cluster         cluster.Cluster
+	clients         *clients
+	guard           *guard.Guard
+	leaders         *leaderQuery
+	recoveryTimeout time.Duration
+
 	began  time.Time
 	last   time.Duration // moment that was stamped, as no two are the same
 	opened int           // so far
@@ -179,7 +188,7 @@ func (e *examiner) sample(ctx context.Context, workload Sampler, look *Look) {
 			allowed, known := patience[operation.Kind]
 			switch {
 			case e.opened == 0:
-				allowed = e.recoveryTimeout() // a client's program may be slow to start
+				allowed = e.recoveryTimeout // a client's program may be slow to start
 			case !known:
 				allowed = samplePatience
 			}
@@ -211,7 +220,7 @@ func (e *examiner) readBack(ctx context.Context, look *Look, restarted time.Time
 			if !more || !rest(ctx, turn.At-turn.Now) {
 				break
 			}
-			done := v.carryOut(ctx, operation, e.recoveryTimeout()-time.Since(restarted))
+			done := v.carryOut(ctx, operation, e.recoveryTimeout-time.Since(restarted))
 			look.Operations = append(look.Operations, done)
 			if e.Return == 0 && done.Answered() && (done.Server() == e.Killed || e.Target.LeaderOnly && e.returns(ctx, restarted)) {
 				e.Return = time.Since(restarted)
@@ -224,7 +233,7 @@ func (e *examiner) readBack(ctx context.Context, look *Look, restarted time.Time
 
 // returns waits until the killed node listens again. If only the leader serves, no operation shows that.
 func (e *examiner) returns(ctx context.Context, restarted time.Time) bool {
-	ctx, cancel := context.WithDeadline(ctx, restarted.Add(e.recoveryTimeout()))
+	ctx, cancel := context.WithDeadline(ctx, restarted.Add(e.recoveryTimeout))
 	defer cancel()
 	return ctx.Err() == nil && awaitListening(ctx, e.cluster, e.Killed, e.Target.Ports) == nil
 }

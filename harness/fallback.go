@@ -15,16 +15,16 @@ import (
 type bypassed struct{ *cluster.Bypass }
 
 // checkLinks returns a bypassed error if the nodes evade network faults, and the Fallback would prevent that.
-func (r *run) checkLinks(ctx context.Context) error {
-	if r.Fallback == nil {
+func (t *Trial) checkLinks(ctx context.Context, c cluster.Cluster) error {
+	if t.Fallback == nil {
 		return nil
 	}
-	bypass, found := errors.AsType[*cluster.Bypass](r.cluster.Linked())
+	bypass, found := errors.AsType[*cluster.Bypass](c.Linked())
 	if !found {
 		return nil
 	}
-	if err := r.Fallback.Supports(ctx, cluster.CutFault); err != nil {
-		r.tell("%s connects to %s directly, bypassing network faults, and %v", bypass.Link.From, bypass.Link.To, err)
+	if err := t.Fallback.Supports(ctx, cluster.CutFault); err != nil {
+		t.tell("%s connects to %s directly, bypassing network faults, and %v", bypass.Link.From, bypass.Link.To, err)
 		return nil
 	}
 	return bypassed{bypass}

@@ -19,23 +19,30 @@ func (r *run) queriedLeaders() *leaderQuery {
 	return newLeaderQuery(r.Trial, func(ctx context.Context, aim bool, done func()) (leaderAnswer, error) {
 		return guard.Call(ctx, r.guard, "the target's Leader", func(ctx context.Context) (leaderAnswer, error) {
 			defer done()
-			return r.askTarget(ctx, aim)
+			return targetLeaders{&r.Target, r.members, r.guard}.ask(ctx, aim)
 		})
 	})
 }
 
-// askTarget asks the target for all claims and, if aim is set or it cannot list them, for its Leader.
-func (r *run) askTarget(ctx context.Context, aim bool) (answer leaderAnswer, err error) {
-	lists := r.Target.Leaderships != nil || r.Target.Leaders != nil
-	if lists && (!aim || r.Target.Leader == nil) {
-		answer.claims, err = r.listClaims(ctx)
+// targetLeaders calls the target's functions that name leaders.
+type targetLeaders struct {
+	target  *Target
+	cluster cluster.Cluster
+	guard   *guard.Guard
+}
+
+// ask asks the target for all claims and, if aim is set or it cannot list them, for its Leader.
+func (l targetLeaders) ask(ctx context.Context, aim bool) (answer leaderAnswer, err error) {
+	lists := l.target.Leaderships != nil || l.target.Leaders != nil
+	if lists && (!aim || l.target.Leader == nil) {
+		answer.claims, err = l.listClaims(ctx)
 		return answer, err
 	}
 	var listing sync.WaitGroup
 	if lists {
-		listing.Go(func() { answer.claims, _ = r.listClaims(ctx) }) // Leader's error is the one to report
+		listing.Go(func() { answer.claims, _ = l.listClaims(ctx) }) // Leader's error is the one to report
 	}
-	answer.preferred, err = r.Target.Leader(ctx, r.cluster)
+	answer.preferred, err = l.target.Leader(ctx, l.cluster)
 	listing.Wait()
 	if !slices.ContainsFunc(answer.claims, func(claim pacing.Leadership) bool { return claim.Node == answer.preferred }) {
 		answer.claims = append(answer.claims, pacing.Leadership{Node: answer.preferred})
@@ -43,16 +50,16 @@ func (r *run) askTarget(ctx context.Context, aim bool) (answer leaderAnswer, err
 	return answer, err
 }
 
-func (r *run) listClaims(ctx context.Context) (claims []pacing.Leadership, err error) {
-	defer r.guard.Recover("the target's Leaders", &err)
-	if r.Target.Leaderships != nil {
-		all, err := r.Target.Leaderships(ctx, r.cluster)
+func (l targetLeaders) listClaims(ctx context.Context) (claims []pacing.Leadership, err error) {
+	defer l.guard.Recover("the target's Leaders", &err)
+	if l.target.Leaderships != nil {
+		all, err := l.target.Leaderships(ctx, l.cluster)
 		for _, claim := range all {
 			claims = append(claims, pacing.Leadership(claim))
 		}
 		return claims, err
 	}
-	nodes, err := r.Target.Leaders(ctx, r.cluster)
+	nodes, err := l.target.Leaders(ctx, l.cluster)
 	for _, node := range nodes {
 		claims = append(claims, pacing.Leadership{Node: node})
 	}
@@ -63,7 +70,7 @@ func (r *run) listClaims(ctx context.Context) (claims []pacing.Leadership, err e
 // nil if neither names leaders. The caller must call release when the faults are over.
 func (r *run) observedLeaders(ctx context.Context) (query *leaderQuery, release func()) {
 	if r.Target.Elected != nil && !r.isShared() {
-		logged := &loggedLeader{elected: r.Target.Elected, nodes: r.cluster.Nodes, logs: logsIn(r.files).NewReader()}
+		logged := &loggedLeader{elected: r.Target.Elected, nodes: r.members.Nodes, logs: logsIn(r.files).NewReader()}
 		return newLeaderQuery(r.Trial, func(_ context.Context, _ bool, done func()) (leaderAnswer, error) {
 			defer done()
 			claims, err := logged.leaders()
@@ -73,7 +80,7 @@ func (r *run) observedLeaders(ctx context.Context) (query *leaderQuery, release 
 	if r.sampler == nil || len(r.needs()) == 0 {
 		return nil, func() {}
 	}
-	query = newLeaderQuery(r.Trial, probedLeaders(r.cluster, r.sampler.Read))
+	query = newLeaderQuery(r.Trial, probedLeaders(r.members, r.sampler.Read))
 	if query.measure(ctx); len(query.healthy) == 0 { // the probe has no leader field
 		return nil, func() {}
 	}

@@ -4,7 +4,6 @@ import (
 	"path/filepath"
 	"regexp"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/logwatch"
 )
@@ -20,11 +19,3 @@ var DefaultLogPatterns = []*regexp.Regexp{
 
 // logsIn returns the nodes' logs in a run directory.
 func logsIn(dir string) logwatch.Dir { return logwatch.Dir(filepath.Join(dir, history.LogsDir)) }
-
-// trimLogs limits the size of the logs until stop is called. A virtual world does that itself.
-func (r *run) trimLogs() (stop func()) {
-	if _, virtual := r.World.(cluster.Virtual); virtual {
-		return func() {}
-	}
-	return logsIn(r.files).StartTrimming(func(message string) { r.tell("%s", message) })
-}

@@ -12,7 +12,7 @@ import (
 )
 
 // writeManifest writes trial.json before the cluster starts.
-func (r *run) writeManifest(virtual bool) error {
+func (r *run) writeManifest() error {
 	_, replayed := r.Workload.(again)
 	elected := ""
 	if r.Target.Elected != nil {
@@ -20,7 +20,7 @@ func (r *run) writeManifest(virtual bool) error {
 	}
 	r.manifest = history.Manifest{
 		Version: history.Version, Target: r.Target.Name, Options: r.Target.Options, File: r.Target.File, WorkloadFile: r.WorkloadFile,
-		Workload: r.Workload.Name(), Nemesis: r.nemesisName(), World: r.World.Name(), Virtual: virtual, Claim: r.Target.Claim, Kinds: r.kinds(), Elected: elected,
+		Workload: r.Workload.Name(), Nemesis: r.nemesisName(), World: r.World.Name(), Virtual: r.isVirtual(), Claim: r.Target.Claim, Kinds: r.kinds(), Elected: elected,
 		NoFailover: r.Target.NoFailover, LeaderOnly: r.Target.LeaderOnly,
 		Nodes: cluster.Names(r.Nodes), Roles: r.layout.roles, Concurrency: r.Concurrency, RatePerSecond: max(r.Rate, 0), Operations: r.Operations,
 		Quiet: r.Quiet, Faults: r.Duration, Recovery: r.Recovery, Timeout: r.Timeout,

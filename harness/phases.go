@@ -46,19 +46,7 @@ func (r *run) phases(ctx, clean context.Context) error {
 			r.leaders, release = r.observedLeaders(ctx)
 			defer release()
 		}
-		r.begin(history.Faults)
-		began := r.recorder.Now()
-		r.pacer.start(began, r.leaders)
-		if r.Nemesis != nil {
-			heal = r.play(ctx, clean)
-		}
-		for left := r.Duration; left > 0 && r.load.Wait(clean, max(left, time.Millisecond), r.Operations); {
-			left = began + r.Duration + r.pacer.extension() - r.recorder.Now()
-			if r.pacer.pacer.Load().Unfinished() { // its heal may be planned for the very end
-				left = min(left+time.Second, time.Second/10)
-			}
-		}
-		r.loadEnded = r.load.Finished() || r.Operations > 0 && r.load.Counts().All() >= int64(r.Operations)
+		heal = r.faults(ctx, clean)
 	}
 	if errors.Is(context.Cause(clean), errOutOfTime) && ctx.Err() == nil {
 		r.tell("stopping the workload early at %.1f s: %v", r.recorder.Now().Seconds(), errOutOfTime)
@@ -131,6 +119,25 @@ func (r *run) warmUp(ctx context.Context) error {
 	return nil
 }
 
+// faults runs the faults phase, and returns a function that heals the faults.
+func (r *run) faults(ctx, clean context.Context) (heal func() error) {
+	r.begin(history.Faults)
+	began := r.recorder.Now()
+	r.pacer.start(began, r.leaders)
+	heal = func() error { return nil }
+	if r.Nemesis != nil {
+		heal = r.play(ctx, clean)
+	}
+	for left := r.Duration; left > 0 && r.load.Wait(clean, max(left, time.Millisecond), r.Operations); {
+		left = began + r.Duration + r.pacer.extension() - r.recorder.Now()
+		if r.pacer.pacer.Load().Unfinished() { // its heal may be planned for the very end
+			left = min(left+time.Second, time.Second/10)
+		}
+	}
+	r.loadEnded = r.load.Finished() || r.Operations > 0 && r.load.Counts().All() >= int64(r.Operations)
+	return heal
+}
+
 func (r *run) begin(phase history.Phase) {
 	r.phase = phase
 	event := history.Event{Type: history.PhaseBegins, Phase: phase}
@@ -173,7 +180,7 @@ func (r *run) play(trial, clean context.Context) (heal func() error) {
 	stage := Stage{
 		Cluster: r.gated, World: changeable{r.World, r.Trial}, Duration: r.Duration, Rand: random(r.Seed, 0),
 		Lines: func(ctx context.Context, visit func(cluster.Node, string)) {
-			logsIn(r.files).Follow(ctx, r.cluster.Nodes, visit)
+			logsIn(r.files).Follow(ctx, r.members.Nodes, visit)
 		},
 		Spares: r.members.Spares(), Versions: r.versions, Pace: r.pacer.pace, Liveness: r.availability.liveness(clean),
 		Record: func(event history.Event) { r.pacer.recordFault(ctx, event, &polling) },

@@ -23,39 +23,39 @@ import (
 	"github.com/rashomon-io/rashomon/internal/runenv"
 )
 
-// A run is a trial while it is carried out. What it is made of is there once the step
-// that needs it begins.
+// A run takes one trial through its phases. It creates the components and calls them in order. No
+// component points back to it.
 type run struct {
 	*Trial
-	files        string                      // names the run directory where the trial lives: see cluster.Virtual
-	aside        func(func(context.Context)) // calls a function in real time
-	guard        *guard.Guard                // whose Fail ends the trial
-	watch        *watch
-	members      *membership.Cluster
-	changer      *membership.Changer
-	evidence     *evidence.Collector
-	prober       *probing.Prober
-	cluster      cluster.Cluster
-	startup      time.Duration // until that served
-	gated        gated         // the nemesis's way to the cluster
+	files    string                      // the run directory's name inside the world; see cluster.Virtual
+	aside    func(func(context.Context)) // calls a function in real time
+	guard    *guard.Guard                // its Fail ends the trial
+	logbook  *evidence.Logbook
+	versions *Versions // nil if the target has no upgrade
+
+	// Set by build.
+	members *membership.Cluster
+	watch   *watch
+	clients *clients
+	leaders *leaderQuery     // nil if the system has no leader
+	sampler *probing.Sampler // nil if the target has no probe
+
+	// Set by record.
 	recorder     *history.Recorder
+	evidence     *evidence.Collector
+	gated        gated // the cluster as the nemesis sees it
+	changer      *membership.Changer
+	prober       *probing.Prober
 	load         *load.Load
-	clients      *clients
 	pacer        *faultPacer
 	availability availability
-	unparsed     unparsedAnswers
-	restarts     startRestarts
-	packages     nodePackages
-	env          *runenv.Env
-	logbook      *evidence.Logbook // of the nodes' own logs
-	versions     *Versions         // that nodes run; nil if the target has but one
 
 	manifest  history.Manifest // as it was last written
+	startup   time.Duration    // until the cluster served
 	phase     history.Phase    // the last one that began
 	loadEnded bool             // whether the workload or Operations ended the faults phase
-	leaders   *leaderQuery     // nil if the system has no leader
-	sampler   *probing.Sampler // nil if the target has no probe
 	healed    time.Duration    // when the last fault was healed
+	unparsed  unparsedAnswers
 }
 
 func newRun(trial *Trial) *run {
@@ -66,46 +66,21 @@ func newRun(trial *Trial) *run {
 	return r
 }
 
-// live carries the trial out in its world's own time, if that has one.
-func (r *run) live(ctx context.Context) (recorded *history.Run, result checker.Result, left, err error) {
-	_, isVirtual := r.World.(cluster.Virtual)
-	if err := r.writeManifest(isVirtual); err != nil {
-		return &history.Run{Dir: r.Dir}, result, nil, err
+// execute records the trial and checks it, and keeps the nodes' data if the target broke its claim.
+// left reports what could not be removed of the cluster.
+func (r *run) execute(ctx context.Context) (_ *history.Run, _ checker.Result, left, err error) {
+	recorded, result := &history.Run{Dir: r.Dir}, checker.Result{}
+	if err := r.writeManifest(); err != nil {
+		return recorded, result, nil, err
 	}
-	type outcome struct {
-		recorded  *history.Run
-		result    checker.Result
-		left, err error
-	}
-	told := make(chan outcome, 1)
-	standstill := r.inWorldTime(ctx, func(ctx context.Context) {
-		var o outcome
-		o.recorded, o.result, o.left, o.err = r.carryOut(ctx)
-		told <- o
-	})
-	select {
-	case o := <-told:
-		if standstill != nil {
-			o.left = errors.Join(o.left, standstill)
-		}
-		return o.recorded, o.result, o.left, o.err
-	default: // it goes on, without time
-		return &history.Run{Dir: r.Dir}, result, nil, fmt.Errorf("%w; the partial run is in %s", standstill, r.Dir)
-	}
-}
-
-// carryOut records the trial, judges it, and keeps the nodes' data if the target has broken its
-// claim. What of the cluster could not be removed is left.
-func (r *run) carryOut(ctx context.Context) (recorded *history.Run, result checker.Result, left, err error) {
-	recorded = &history.Run{Dir: r.Dir}
-	left, err = r.onCluster(ctx, func(ctx context.Context) (err error) {
+	left, err = r.visit(ctx, func(ctx context.Context) (err error) {
 		if err := r.record(ctx); err != nil {
 			return err
 		}
 		r.aside(func(ctx context.Context) {
-			var judged *history.Run
-			if judged, result, err = r.judge(ctx); judged != nil {
-				recorded = judged
+			var checked *history.Run
+			if checked, result, err = r.check(ctx); checked != nil {
+				recorded = checked
 			}
 		})
 		if err == nil && result.AsClaimed == checker.NotAsClaimed {
@@ -115,39 +90,45 @@ func (r *run) carryOut(ctx context.Context) (recorded *history.Run, result check
 		}
 		return err
 	})
+	if errors.As(err, new(unfinished)) { // the function above may still set recorded and result
+		return &history.Run{Dir: r.Dir}, checker.Result{}, nil, fmt.Errorf("%w; the partial run is in %s", err, r.Dir)
+	}
 	return recorded, result, left, err
 }
 
-// onCluster calls do once a cluster of the trial's own serves, and removes that then. What could not be
-// removed is left.
+// onCluster starts a cluster, calls do, and removes the cluster. left reports what could not be removed.
 func (r *run) onCluster(ctx context.Context, do func(context.Context) error) (left, err error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	r.guard.Fail = fail
-	defer r.trimLogs()()
-	r.env = &runenv.Env{Settings: r.Settings, Logs: filepath.Join(r.files, history.LogsDir)}
-	if err := r.build(ctx); err != nil {
+	if !r.isVirtual() { // a virtual world trims the logs itself
+		defer logsIn(r.files).StartTrimming(func(message string) { r.tell("%s", message) })()
+	}
+	env := &runenv.Env{Settings: r.Settings, Logs: filepath.Join(r.files, history.LogsDir)}
+	if err := r.build(ctx, env); err != nil {
 		return nil, whyNot(ctx, err)
 	}
 	defer func() {
 		r.watch.end()
-		if err := r.env.Close(); err != nil {
+		if err := env.Close(); err != nil {
 			r.tell("%v", err)
 		}
-		left = r.cluster.Close()
+		left = r.members.Close()
 	}()
-	err = r.start(ctx)
+	s := starter{trial: r.Trial, files: r.files, members: r.members, guard: r.guard, watch: r.watch, clients: r.clients}
+	err = s.start(ctx)
+	r.startup = s.took
 	if _, stormed := stormOf(ctx); err != nil && !stormed { // a storm is a violation even at the start
 		return nil, whyNot(ctx, err)
 	}
-	if err := r.checkLinks(ctx); err != nil {
+	if err := r.checkLinks(ctx, r.members); err != nil {
 		return nil, err
 	}
 	return nil, do(ctx)
 }
 
-// build has the world lay out the cluster.
-func (r *run) build(ctx context.Context) (err error) {
+// build installs the target and has the world create the nodes, without starting them.
+func (r *run) build(ctx context.Context, env *runenv.Env) error {
 	if own := r.Target.World; r.Target.WorldReason != "" && own != nil && own.Name() == r.World.Name() {
 		r.tell("using the %s world, because %s", own.Name(), r.Target.WorldReason)
 	}
@@ -155,32 +136,35 @@ func (r *run) build(ctx context.Context) (err error) {
 	for _, note := range r.Target.Notes {
 		r.tell("%s", note)
 	}
-	r.watch = newWatch(r.Trial, logsIn(r.files))
+	r.watch = newWatch(r.Trial, r.guard, logsIn(r.files))
 	progress := func(step string) { r.tell("%s", step) }
-	if err := r.install(ctx, progress); err != nil {
+	programs := &programs{trial: r.Trial, guard: r.guard, aside: r.aside, versions: r.versions}
+	if err := programs.install(ctx, progress); err != nil {
 		return fmt.Errorf("install %s: %w", r.Target, err)
 	}
 	r.members = membership.New(membership.Config{
-		Nodes: r.Nodes, Serving: r.layout.serving, Workers: r.Concurrency, Logs: logsIn(r.files), Env: r.env,
+		Nodes: r.Nodes, Serving: r.layout.serving, Workers: r.Concurrency, Logs: logsIn(r.files), Env: env,
 		Changes: slices.Contains(r.needs(), cluster.MembersFault) && r.changeable() == nil,
 	})
+	programs.members, r.watch.members = r.members, r.members
 	all, err := r.World.Build(ctx, cluster.Spec{
-		Nodes: cluster.Names(r.Nodes + len(r.members.Spares())), Roles: r.layout.roles, Ports: r.Target.Ports, Services: r.Target.Services, Program: r.program, Faults: r.needs(), Logs: filepath.Join(r.files, history.LogsDir),
-		Exited: r.exited, Lost: r.lost, Stormed: r.stormed, Progress: progress, SyncTime: cmp.Or(r.SyncTime, DefaultSyncTime),
+		Nodes: cluster.Names(r.Nodes + len(r.members.Spares())), Roles: r.layout.roles, Ports: r.Target.Ports, Services: r.Target.Services,
+		Program: programs.program, Faults: r.needs(), Logs: filepath.Join(r.files, history.LogsDir),
+		Exited: r.watch.exited, Lost: r.watch.lost, Stormed: r.watch.stormed, Progress: progress, SyncTime: cmp.Or(r.SyncTime, DefaultSyncTime),
 	})
 	if err != nil {
 		return fmt.Errorf("build a %d-node cluster of %s: %w", r.Nodes, r.Target, err)
 	}
-	if err := r.buildPackages(progress); err != nil {
+	if err := programs.buildPackages(progress); err != nil {
 		return errors.Join(err, all.Close())
 	}
-	r.members.Cluster, r.cluster, r.leaders = all, r.members, r.queriedLeaders()
+	r.members.Cluster, r.leaders = all, r.queriedLeaders()
 	r.clients = &clients{trial: r.Trial, cluster: r.members, guard: r.guard}
 	r.sampler = r.Target.Probe.sampler(r.members, r.guard, r.probeTimeout())
 	return nil
 }
 
-// record has the history and the events of the trial written, up to their end.
+// record runs the phases, and writes the history and the events.
 func (r *run) record(ctx context.Context) (err error) {
 	sessions := r.clients.connectAll(ctx, r.members.Home)
 	if r.leaders != nil && len(r.needs()) > 0 && !r.isVirtual() {
@@ -202,23 +186,23 @@ func (r *run) record(ctx context.Context) (err error) {
 	r.assemble()
 	r.recorder.Annotate(func(e *history.Event) { meter.Annotate(ctx, e) })
 	r.watch.recordBy(r.recorder.Event)
-	clean, foul := context.WithCancelCause(ctx)
-	defer foul(nil)
+	clean, endClean := context.WithCancelCause(ctx)
+	defer endClean(nil)
 	if !r.deadline.IsZero() {
 		var cancel context.CancelFunc
 		clean, cancel = context.WithDeadlineCause(clean, r.deadline.Add(-r.afterFaults()), errOutOfTime)
 		defer cancel()
 	}
 	var stream *checker.Stream
-	var telling sync.WaitGroup
-	defer telling.Wait()
+	var reporting sync.WaitGroup
+	defer reporting.Wait()
 	if r.watched {
 		stream = r.Workload.(Streamer).Stream()
 		r.recorder.Observe(&watching{stream, func(first violated) {
 			if r.FailFast {
-				foul(first)
-			} else { // the recorder does not wait for a terminal that stands still
-				telling.Go(func() { r.tell("%v", first) })
+				endClean(first)
+			} else { // the recorder must not wait for a blocked terminal
+				reporting.Go(func() { r.tell("%v", first) })
 			}
 		}})
 	}
@@ -231,18 +215,7 @@ func (r *run) record(ctx context.Context) (err error) {
 		r.tell("%v", hung)
 	}
 	if err == nil {
-		sleep(ctx, lastLook)
-		catchUp := r.prober.AwaitCatchUp(ctx)
-		r.compareMembers(ctx, catchUp)
-		unlinked := r.cluster.Linked() // needs running nodes, whereas the disks are complete only afterwards
-		r.evidence.EndWriting(ctx)
-		if r.nemesisName() != "none" {
-			r.recorder.Event(meter.Finish(ctx, unlinked, r.Target.LogFiles))
-		}
-		r.endDeterminism()
-		r.evidence.SearchLogs(ctx, slices.Concat(DefaultLogPatterns, r.Target.LogPatterns), r.watch.quotes)
-		r.evidence.KeepLogs(ctx)
-		err = cmp.Or(r.failure(ctx), r.prober.Write(catchUp))
+		err = r.collect(ctx, meter)
 	}
 	if s, stormed := stormOf(ctx); stormed {
 		err = r.recordStorm(s)
@@ -260,8 +233,24 @@ func (r *run) record(ctx context.Context) (err error) {
 	return err
 }
 
-// judge checks what was recorded, and writes the result.
-func (r *run) judge(ctx context.Context) (recorded *history.Run, result checker.Result, err error) {
+// collect inspects the idle cluster after the final reads. The nodes are not used afterwards.
+func (r *run) collect(ctx context.Context, meter *coverage.Meter) error {
+	sleep(ctx, lastLook) // a node that the last operations bring down takes a moment to exit
+	catchUp := r.prober.AwaitCatchUp(ctx)
+	r.compareMembers(ctx, catchUp)
+	unlinked := r.members.Linked() // needs running nodes, whereas the disks are complete only afterwards
+	r.evidence.EndWriting(ctx)
+	if r.nemesisName() != "none" {
+		r.recorder.Event(meter.Finish(ctx, unlinked, r.Target.LogFiles))
+	}
+	r.endDeterminism()
+	r.evidence.SearchLogs(ctx, slices.Concat(DefaultLogPatterns, r.Target.LogPatterns), r.watch.quotes)
+	r.evidence.KeepLogs(ctx)
+	return cmp.Or(r.failure(ctx), r.prober.Write(catchUp))
+}
+
+// check checks what was recorded, and writes the result.
+func (r *run) check(ctx context.Context) (recorded *history.Run, result checker.Result, err error) {
 	defer func() {
 		if value := recover(); value != nil {
 			err = &guard.Panic{What: "the workload's Check", Value: value, Stack: guard.Stack()}

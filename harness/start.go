@@ -11,91 +11,104 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/live"
 )
 
+// A starter brings up the cluster of a trial.
+type starter struct {
+	trial   *Trial
+	files   string // the run directory
+	members *membership.Cluster
+	guard   *guard.Guard
+	watch   *watch
+	clients *clients
+	took    time.Duration // until the cluster served
+}
+
 // start brings up every node, waits until the target serves, and prepares it.
-func (r *run) start(ctx context.Context) error {
+func (s *starter) start(ctx context.Context) error {
 	began := time.Now()
-	starting, cancel := context.WithTimeoutCause(ctx, r.startTimeout(), fmt.Errorf("not ready within %s", r.describeTimeout("Start", r.startTimeout())))
+	starting, cancel := context.WithTimeoutCause(ctx, s.trial.startTimeout(), fmt.Errorf("not ready within %s", s.trial.describeTimeout("Start", s.trial.startTimeout())))
 	defer cancel()
-	if err := r.clients.fits(ctx); err != nil { // as far as Open needs no node
+	if err := s.clients.fits(ctx); err != nil { // as far as Open needs no node
 		return err
 	}
-	if n := r.Target.StartRestarts; n < 0 || n > MaxStartRestarts {
-		return fmt.Errorf("start %s: invalid StartRestarts %d (want 0 to %d)", r.Target, n, MaxStartRestarts)
+	if n := s.trial.Target.StartRestarts; n < 0 || n > MaxStartRestarts {
+		return fmt.Errorf("start %s: invalid StartRestarts %d (want 0 to %d)", s.trial.Target, n, MaxStartRestarts)
 	}
-	r.restarts.allow(starting)
+	s.watch.restarts.allow(starting)
 	defer func() {
 		cancel()
-		r.restarts.stop()
+		s.watch.restarts.stop()
 	}()
-	for i, stage := range r.layout.stages {
-		if err := r.startNodes(starting, stage.nodes); err != nil {
+	for i, stage := range s.trial.layout.stages {
+		if err := s.startNodes(starting, stage.nodes); err != nil {
 			return err
 		}
-		bootstraps := r.Target.Bootstrap != nil && !r.isShared() && i == len(r.layout.stages)-1
-		if err := r.awaitReady(starting, stage, bootstraps); err != nil {
-			return r.startError(err)
+		bootstraps := s.trial.Target.Bootstrap != nil && !s.trial.isShared() && i == len(s.trial.layout.stages)-1
+		if err := s.awaitReady(starting, stage, bootstraps); err != nil {
+			return s.startError(err)
 		}
 	}
-	if accompanied, ok := r.members.Cluster.(cluster.Accompanied); ok {
+	if accompanied, ok := s.members.Cluster.(cluster.Accompanied); ok {
 		if err := accompanied.AwaitCompanions(starting); err != nil {
-			return fmt.Errorf("start the auxiliary services of %s: %w", r.Target, err)
+			return fmt.Errorf("start the auxiliary services of %s: %w", s.trial.Target, err)
 		}
 	}
-	preparesFirst := r.Target.File != "" // Its Prepare completes the readiness check.
+	preparesFirst := s.trial.Target.File != "" // Its Prepare completes the readiness check.
 	if preparesFirst {
-		if err := r.unlessExited(starting, r.prepare); err != nil {
-			return r.startError(err)
+		if err := s.unlessExited(starting, s.prepare); err != nil {
+			return s.startError(err)
 		}
 	}
-	for !r.restarts.settled() {
-		if err := r.awaitReady(starting, r.layout.stages[len(r.layout.stages)-1], false); err != nil {
-			return r.startError(err)
+	for !s.watch.restarts.settled() {
+		if err := s.awaitReady(starting, s.trial.layout.stages[len(s.trial.layout.stages)-1], false); err != nil {
+			return s.startError(err)
 		}
 	}
-	if err := r.watch.begin(); err != nil {
-		return fmt.Errorf("start %s: %w", r.Target, err)
+	if err := s.watch.begin(); err != nil {
+		return fmt.Errorf("start %s: %w", s.trial.Target, err)
 	}
-	r.startup = time.Since(began)
-	r.tell("ready after %.1f s", r.startup.Seconds())
+	s.took = time.Since(began)
+	s.trial.tell("ready after %.1f s", s.took.Seconds())
 	if !preparesFirst {
-		if err := r.prepare(starting); err != nil {
-			return fmt.Errorf("prepare %s: %w", r.Target, err)
+		if err := s.prepare(starting); err != nil {
+			return fmt.Errorf("prepare %s: %w", s.trial.Target, err)
 		}
 	}
-	if err := r.settle(ctx); err != nil {
+	if err := s.settle(ctx); err != nil {
 		return err
 	}
-	return r.clients.fits(ctx)
+	return s.clients.fits(ctx)
 }
 
 // startError returns the error of a cluster that has not become ready.
-func (r *run) startError(err error) error {
-	logs := filepath.Join(r.Dir, history.LogsDir)
-	if clientLogs, _ := filepath.Glob(filepath.Join(logs, "client-*.log")); len(clientLogs) > 0 || !logsIn(r.Dir).Empty() {
+func (s *starter) startError(err error) error {
+	logs := filepath.Join(s.trial.Dir, history.LogsDir)
+	if clientLogs, _ := filepath.Glob(filepath.Join(logs, "client-*.log")); len(clientLogs) > 0 || !logsIn(s.trial.Dir).Empty() {
 		err = fmt.Errorf("%w; see %s", err, logs)
 	}
-	return fmt.Errorf("start %s: %w", r.Target, err)
+	return fmt.Errorf("start %s: %w", s.trial.Target, err)
 }
 
 // prepare calls Target.Prepare, if there is one.
-func (r *run) prepare(ctx context.Context) error {
-	if r.Target.Prepare == nil {
+func (s *starter) prepare(ctx context.Context) error {
+	if s.trial.Target.Prepare == nil {
 		return nil
 	}
-	return r.guard.Do(ctx, "the target's Prepare", func(ctx context.Context) error { return r.Target.Prepare(ctx, r.cluster) })
+	return s.guard.Do(ctx, "the target's Prepare", func(ctx context.Context) error { return s.trial.Target.Prepare(ctx, s.members) })
 }
 
 // settle makes durable what the nodes have written. Many a system writes its first files
 // without a sync, and a real one is seldom as young as this when its power fails.
-func (r *run) settle(ctx context.Context) error {
-	if !r.harmsDisks(ctx) {
+func (s *starter) settle(ctx context.Context) error {
+	if !s.trial.harmsDisks(ctx) {
 		return nil
 	}
-	for _, node := range r.cluster.Nodes() {
-		if err := r.cluster.HarmDisk(ctx, node, cluster.Synced); err != nil {
+	for _, node := range s.members.Nodes() {
+		if err := s.members.HarmDisk(ctx, node, cluster.Synced); err != nil {
 			return err
 		}
 	}
@@ -103,10 +116,10 @@ func (r *run) settle(ctx context.Context) error {
 }
 
 // startNodes starts those nodes at once.
-func (r *run) startNodes(ctx context.Context, nodes []cluster.Node) error {
+func (s *starter) startNodes(ctx context.Context, nodes []cluster.Node) error {
 	errs := make(chan error, len(nodes))
 	for _, node := range nodes {
-		go func() { errs <- r.cluster.Start(ctx, node) }()
+		go func() { errs <- s.members.Start(ctx, node) }()
 	}
 	var first error // the others' are mostly the same
 	failed := 0
@@ -120,31 +133,31 @@ func (r *run) startNodes(ctx context.Context, nodes []cluster.Node) error {
 	case 0:
 		return nil
 	case 1:
-		return fmt.Errorf("start %s: %w", r.Target, first)
+		return fmt.Errorf("start %s: %w", s.trial.Target, first)
 	case 2:
-		return fmt.Errorf("start %s: %w (and 1 more node)", r.Target, first)
+		return fmt.Errorf("start %s: %w (and 1 more node)", s.trial.Target, first)
 	}
-	return fmt.Errorf("start %s: %w (and %d more nodes)", r.Target, first, failed-1)
+	return fmt.Errorf("start %s: %w (and %d more nodes)", s.trial.Target, first, failed-1)
 }
 
 // awaitReady returns nil when the stage is ready, after bootstrapping the cluster if that is due.
-func (r *run) awaitReady(ctx context.Context, stage stage, bootstraps bool) error {
+func (s *starter) awaitReady(ctx context.Context, stage stage, bootstraps bool) error {
 	if stage.ready == nil && !bootstraps {
 		return nil
 	}
-	return r.unlessExited(ctx, func(ctx context.Context) (err error) {
+	return s.unlessExited(ctx, func(ctx context.Context) (err error) {
 		if bootstraps {
-			err = r.bootstrap(ctx)
+			err = s.bootstrap(ctx)
 		}
 		if err == nil && stage.ready != nil {
-			err = r.pollReady(ctx, stage)
+			err = s.pollReady(ctx, stage)
 		}
 		return err
 	})
 }
 
 // unlessExited calls await, and interrupts it with an error if a node exits and is not restarted.
-func (r *run) unlessExited(ctx context.Context, await func(context.Context) error) error {
+func (s *starter) unlessExited(ctx context.Context, await func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	ready := make(chan error, 1)
@@ -152,7 +165,7 @@ func (r *run) unlessExited(ctx context.Context, await func(context.Context) erro
 	select {
 	case err := <-ready:
 		return err
-	case exit := <-r.watch.early:
+	case exit := <-s.watch.early:
 		cancel()
 		<-ready
 		return exit
@@ -161,22 +174,22 @@ func (r *run) unlessExited(ctx context.Context, await func(context.Context) erro
 
 // pollReady repeats the stage's readiness check until it succeeds or ctx ends. Unless the user has set
 // the ready timeout, a check that uses up its time gets twice as much on the next attempt.
-func (r *run) pollReady(ctx context.Context, stage stage) error {
+func (s *starter) pollReady(ctx context.Context, stage stage) error {
 	retry := time.NewTicker(20 * time.Millisecond)
 	defer retry.Stop()
 	progress := time.NewTicker(progressEvery)
 	defer progress.Stop()
-	waiting := live.To(r.Progress).Notice()
+	waiting := live.To(s.trial.Progress).Notice()
 	defer waiting.Close()
-	nodes := time.Duration(r.Nodes)
-	timeout, longest := cmp.Or(nodes*r.Timeouts.Ready, firstReadyTimeout), nodes*cmp.Or(r.Timeouts.Ready, maxReadyTimeout)
+	nodes := time.Duration(s.trial.Nodes)
+	timeout, longest := cmp.Or(nodes*s.trial.Timeouts.Ready, firstReadyTimeout), nodes*cmp.Or(s.trial.Timeouts.Ready, maxReadyTimeout)
 	var last error
 	for {
 		began, allowed := time.Now(), timeout
-		err := r.guard.Do(ctx, stage.what, func(ctx context.Context) error {
+		err := s.guard.Do(ctx, stage.what, func(ctx context.Context) error {
 			attempt, cancel := context.WithTimeout(ctx, allowed)
 			defer cancel()
-			return stage.ready(attempt, r.cluster)
+			return stage.ready(attempt, s.members)
 		})
 		switch {
 		case err == nil:
@@ -190,13 +203,13 @@ func (r *run) pollReady(ctx context.Context, stage stage) error {
 		case timeout < longest:
 			timeout = min(2*timeout, longest)
 		default:
-			err = fmt.Errorf("%w; the readiness check exceeded %s", err, r.describeTimeout("Ready", longest/nodes))
+			err = fmt.Errorf("%w; the readiness check exceeded %s", err, s.trial.describeTimeout("Ready", longest/nodes))
 		}
 		last = err
 		select {
 		case <-retry.C:
 		case <-progress.C:
-			waiting.Set(fmt.Sprintf("%s: waiting for the cluster: %v", r.Target, err))
+			waiting.Set(fmt.Sprintf("%s: waiting for the cluster: %v", s.trial.Target, err))
 		case <-ctx.Done():
 			return fmt.Errorf("%w; last error: %w", context.Cause(ctx), last)
 		}

@@ -33,12 +33,12 @@ func (s *startRestarts) allow(ctx context.Context) {
 }
 
 // restartEarly restarts a node that has exited, and reports whether that is still allowed.
-func (r *run) restartEarly(node cluster.Node, status string) bool {
-	s := &r.restarts
+func (w *watch) restartEarly(node cluster.Node, status string) bool {
+	s := &w.restarts
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	ctx := s.starting
-	if ctx == nil || ctx.Err() != nil || s.counts[node] >= r.Target.StartRestarts {
+	if ctx == nil || ctx.Err() != nil || s.counts[node] >= w.trial.Target.StartRestarts {
 		return false
 	}
 	s.counts[node]++
@@ -47,12 +47,12 @@ func (r *run) restartEarly(node cluster.Node, status string) bool {
 		s.done = make(chan struct{})
 	}
 	s.unverified = true
-	r.watch.excuse(node)
-	r.tell("%s exited during startup (%s); restart %d of at most %d", node, status, n, r.Target.StartRestarts)
+	w.excuse(node)
+	w.trial.tell("%s exited during startup (%s); restart %d of at most %d", node, status, n, w.trial.Target.StartRestarts)
 	go func() { // Start waits until the call that reports the exit has returned.
 		if rest(ctx, restartPause(n)) {
-			if err := r.cluster.Start(ctx, node); err != nil && ctx.Err() == nil {
-				r.watch.exited(node, fmt.Sprintf("%s, and could not be restarted: %v", status, err))
+			if err := w.members.Start(ctx, node); err != nil && ctx.Err() == nil {
+				w.crashed(node, fmt.Sprintf("%s, and could not be restarted: %v", status, err))
 			}
 		}
 		s.mu.Lock()

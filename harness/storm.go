@@ -24,8 +24,8 @@ func (s storm) Error() string {
 }
 
 // stormed implements cluster.Spec.Stormed.
-func (r *run) stormed(nodes []cluster.Node, description string) {
-	r.guard.Fail(storm{nodes, description, time.Now()})
+func (w *watch) stormed(nodes []cluster.Node, description string) {
+	w.guard.Fail(storm{nodes, description, time.Now()})
 }
 
 // stormOf returns the storm that canceled ctx, if one did.

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/oneline"
 )
@@ -50,9 +51,9 @@ func Run(ctx context.Context, trial Trial) (*history.Run, checker.Result, error)
 		defer cancel()
 	}
 	defer trial.watchGarbage()()
-	recorded, result, left, err := newRun(&trial).live(ctx)
+	recorded, result, left, err := newRun(&trial).execute(ctx)
 	if left == nil && trial.fallBack(err) {
-		recorded, result, left, err = newRun(&trial).live(ctx)
+		recorded, result, left, err = newRun(&trial).execute(ctx)
 	}
 	if err != nil {
 		return recorded, result, errors.Join(err, left)
@@ -147,7 +148,7 @@ func (t *Trial) complete(ctx context.Context) error {
 		}
 	}
 	t.Seed = cmp.Or(t.Seed, rand.Uint64N(1_000_000))
-	_, virtual := t.World.(cluster.Virtual) // where the watch would be one more goroutine, and the history another
+	virtual := t.isVirtual() // where the watch would be one more goroutine, and the history another
 	t.watched = t.FailFast || t.Progress != nil && !virtual && CanFailFast(t.Workload) == nil
 	if t.Progress == nil {
 		t.Progress = io.Discard
@@ -229,4 +230,9 @@ func (t *Trial) isShared() bool { return t.keyPrefix != "" }
 func (t *Trial) isVirtual() bool {
 	_, virtual := t.World.(cluster.Virtual)
 	return virtual
+}
+
+// newGuard returns a guard for calls of the trial's target, workload and nemesis. The caller may replace its Fail.
+func (t *Trial) newGuard() *guard.Guard {
+	return &guard.Guard{Fail: func(error) {}, Describe: t.Target.describeCall, Logf: t.tell}
 }

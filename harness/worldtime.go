@@ -34,6 +34,11 @@ func (r *run) visit(ctx context.Context, do func(context.Context) error) (left, 
 	case errs := <-told:
 		return errors.Join(errs[0], standstill), errs[1]
 	default:
-		return nil, standstill
+		return nil, unfinished{standstill}
 	}
 }
+
+// An unfinished error means that virtual time stopped while the visit was still running.
+type unfinished struct{ error }
+
+func (u unfinished) Unwrap() error { return u.error }

@@ -1,0 +1,110 @@
+package harness
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/membership"
+	"github.com/rashomon-io/rashomon/internal/gobuild"
+	"github.com/rashomon-io/rashomon/internal/testflags"
+)
+
+// programs installs and builds what the nodes run.
+type programs struct {
+	trial    *Trial
+	guard    *guard.Guard
+	aside    func(func(context.Context)) // calls a function in real time
+	members  *membership.Cluster
+	versions *Versions
+
+	mu     sync.Mutex
+	byNode map[cluster.Node]placedProgram // of the nodes whose programs are Go packages
+}
+
+// program implements cluster.Spec.Program. If the target's Program panics, the result has a path that
+// does not exist, because an empty path would mean this binary.
+func (p *programs) program(place cluster.Place) (program cluster.Program) {
+	var err error
+	defer func() {
+		if err != nil {
+			program = cluster.Program{Path: err.Error()}
+		}
+	}()
+	defer p.guard.Recover("the target's Program", &err)
+	place.Members, place.Settings = p.members.FoundBy(place.Node), maps.Clone(p.trial.Settings)
+	program = p.versions.program(p.trial.Target, place)
+	p.note(place, program)
+	if program.IsFunction() && program.Path == "" && program.Package == "" && program.Args == nil && program.Container.Image == "" && program.Image == "" { //nolint:staticcheck // The deprecated field still selects an image.
+		if !p.trial.isVirtual() { // the node is another process of this binary
+			program.Args = p.trial.Target.runs(place)
+			program.Env = slices.Concat(program.Env, testflags.Environ())
+		}
+	}
+	if run := program.Run; run != nil && (place.Members != nil || place.Settings != nil) {
+		program.Run = func(ctx context.Context, e cluster.Env) error {
+			e.Place.Members, e.Place.Settings = place.Members, place.Settings
+			return run(ctx, e)
+		}
+	}
+	if main := program.Main; main != nil {
+		program.Main = func(cluster.Place) error { return main(place) } // with Members and Settings
+	}
+	return program
+}
+
+// install calls the target's Install. That of a target file builds its clients, which takes real
+// time, and which an attached cluster needs too.
+func (p *programs) install(ctx context.Context, progress func(string)) (err error) {
+	switch {
+	case p.trial.Target.Install == nil:
+	case p.trial.Target.File != "":
+		p.aside(func(ctx context.Context) { err = p.trial.Target.Install(ctx, p.trial.World.Name(), progress) })
+	case !p.trial.isShared():
+		err = p.guard.Do(ctx, "the target's Install", func(ctx context.Context) error { return p.trial.Target.Install(ctx, p.trial.World.Name(), progress) })
+	}
+	return err
+}
+
+type placedProgram struct {
+	place   cluster.Place
+	program cluster.Program
+}
+
+func (p *programs) note(place cluster.Place, program cluster.Program) {
+	if program.Package == "" {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.byNode == nil {
+		p.byNode = map[cluster.Node]placedProgram{}
+	}
+	p.byNode[place.Node] = placedProgram{place, program}
+}
+
+// buildPackages builds the packages that the world has asked about, and their upgrades, so that no
+// start has to wait for the compiler.
+func (p *programs) buildPackages(progress func(string)) (err error) {
+	p.mu.Lock()
+	byNode := maps.Clone(p.byNode)
+	p.mu.Unlock()
+	var programs []cluster.Program
+	for _, node := range slices.Sorted(maps.Keys(byNode)) {
+		programs = append(programs, byNode[node].program)
+		if upgrade := p.trial.Target.Upgrade; upgrade != nil {
+			next, err := cluster.Spec{Program: upgrade.Program}.ProgramAt(byNode[node].place)
+			if err != nil {
+				return err
+			}
+			programs = append(programs, next)
+		}
+	}
+	if len(programs) > 0 {
+		p.aside(func(ctx context.Context) { err = gobuild.All(ctx, programs, p.trial.isVirtual(), progress) })
+	}
+	return err
+}
