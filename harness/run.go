@@ -258,7 +258,7 @@ func (r *run) check(ctx context.Context) (recorded *history.Run, result checker.
 	}()
 	r.tell("checking …")
 	defer live.To(r.Progress).Time(r.Target.String(), "checking, %.0f s …")()
-	recorded, err = history.ReadOptions{Pack: r.Pack}.ReadRun(r.Dir)
+	recorded, err = history.ReadOptions{Pack: r.Pack, LeaveSteps: true}.ReadRun(r.Dir)
 	if err == nil {
 		err = r.finishManifest(recorded)
 	}

@@ -16,6 +16,9 @@ type ReadOptions struct {
 	MemoryBytes uint64
 	// Pack allows a large history of registers to be stored in History.Packed.
 	Pack bool
+	// LeaveSteps makes ReadRun leave the replica logs on disk if it packs the history. Each node's slice in
+	// Run.Steps is then nil, and [Run.StepsOf] reads the steps.
+	LeaveSteps bool
 }
 
 // Packs reports whether a history file of this size is worth packing.

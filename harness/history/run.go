@@ -99,8 +99,7 @@ type Run struct {
 	// Events are the nemesis's, ordered by Time.
 	Events []Event
 	// Steps are what the nodes' own copies of a replicated log say, by node; nil if the
-	// target has no such log, or none that can be read. Beside a packed history, each
-	// node's slice is nil and its steps stay in Dir: see StepsOf.
+	// target has no such log, or none that can be read. See also ReadOptions.LeaveSteps.
 	Steps map[string][]Step
 	// Probes is what the nodes reported about themselves; nil if they reported nothing.
 	Probes *Probes

@@ -171,7 +171,7 @@ func (o ReadOptions) ReadRun(dir string) (*Run, error) {
 		return nil, err
 	}
 	steps := readSteps
-	if run.History.Packed != nil {
+	if o.LeaveSteps && run.History.Packed != nil {
 		steps = listSteps
 	}
 	if run.Steps, err = steps(dir); err != nil {

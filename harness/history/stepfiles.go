@@ -12,10 +12,10 @@ import (
 	"strings"
 )
 
-// StepsOf yields a node's steps in order. Unlike Steps, it also works for a run with a packed history,
-// whose steps it reads from the run directory. If that fails, the last step is a Cut with the error.
+// StepsOf yields a node's steps in order. Unlike Steps, it also works after [ReadOptions.LeaveSteps],
+// by reading them from the run directory. If that fails, the last step is a Cut with the error.
 func (r *Run) StepsOf(node string) iter.Seq[Step] {
-	if steps, listed := r.Steps[node]; !listed || steps != nil || r.Dir == "" {
+	if steps, listed := r.Steps[node]; !listed || steps != nil || r.Dir == "" || r.History.Packed == nil {
 		return slices.Values(steps)
 	}
 	return func(yield func(Step) bool) {

@@ -19,16 +19,16 @@ func TestPackedRunLeavesStepsOnDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	var run *Run
-	for _, pack := range []bool{false, true} {
+	for _, leave := range []bool{false, true} {
 		var err error
-		if run, err = (ReadOptions{Pack: pack, MemoryBytes: 40_000}).ReadRun(dir); err != nil {
+		if run, err = (ReadOptions{Pack: true, LeaveSteps: leave, MemoryBytes: 40_000}).ReadRun(dir); err != nil {
 			t.Fatal(err)
 		}
-		if loaded := run.Steps["n1"] != nil; loaded == pack {
-			t.Errorf("with Pack %v, Steps is %v", pack, run.Steps)
+		if loaded := run.Steps["n1"] != nil; loaded == leave {
+			t.Errorf("with LeaveSteps %v, Steps is %v", leave, run.Steps)
 		}
 		if got := slices.Collect(run.StepsOf("n1")); !slices.Equal(got, want) {
-			t.Errorf("with Pack %v, the steps are %v, want %v", pack, got, want)
+			t.Errorf("with LeaveSteps %v, the steps are %v, want %v", leave, got, want)
 		}
 	}
 	if err := os.WriteFile(filepath.Join(dir, StepsDir, "n1.log"), []byte("commit 1 1\nnonsense\n"), 0o666); err != nil {

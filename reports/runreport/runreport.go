@@ -17,7 +17,7 @@ import (
 // Write reads a run directory, including its result.json, and writes report.html there.
 // An existing report is replaced atomically.
 func Write(dir string) error {
-	run, err := history.ReadPackedRun(dir)
+	run, err := history.ReadOptions{Pack: true, LeaveSteps: true}.ReadRun(dir)
 	if err != nil {
 		return err
 	}
