@@ -47,13 +47,13 @@ func (n Node) JoinPeers(separator, format string) string {
 }
 
 func nodeAt(place cluster.Place) Node {
-	n := Node{Name: string(place.Node), Listen: place.Listen, Data: place.Data, ListenPorts: map[string]string{}}
+	n := Node{Name: place.Node, Listen: place.Listen, Data: place.Data, ListenPorts: map[string]string{}}
 	for name, port := range place.Ports {
 		n.ListenPorts[name] = port.Listen
 	}
 	names := cluster.Names(len(place.Peers))
 	for i, name := range names {
-		n.Peers = append(n.Peers, Peer{Name: string(name), ID: i + 1, Address: place.Peers[name], Ports: maps.Clone(place.Public[name])})
+		n.Peers = append(n.Peers, Peer{Name: name, ID: i + 1, Address: place.Peers[name], Ports: maps.Clone(place.Public[name])})
 	}
 	n.ID = slices.Index(names, place.Node) + 1
 	return n

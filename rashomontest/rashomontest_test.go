@@ -171,7 +171,7 @@ func TestNames(t *testing.T) {
 func TestPeersAreInNumericOrder(t *testing.T) {
 	place := cluster.Place{Node: "n10", Peers: map[cluster.Node]string{}, Public: map[cluster.Node]map[string]string{"n10": {"raft": "public"}}}
 	for _, name := range cluster.Names(11) {
-		place.Peers[name] = "to-" + string(name)
+		place.Peers[name] = "to-" + name
 	}
 	system := store
 	system.Args = func(n rashomontest.Node) []string {
@@ -194,7 +194,7 @@ func TestLinksFewModules(t *testing.T) {
 // direct is a cluster that has only addresses.
 type direct struct{ cluster.Cluster }
 
-func (direct) Address(node cluster.Node) string { return "direct-" + string(node) }
+func (direct) Address(node cluster.Node) string { return "direct-" + node }
 
 // An address that Setup passes on must lead over the links that faults cut.
 func TestSetupGetsAdvertisedPorts(t *testing.T) {

@@ -89,7 +89,7 @@ func (s System) Target() (harness.Target, error) {
 		target.Bootstrap = func(ctx context.Context, c cluster.Cluster, _ io.Writer) error {
 			nodes := slices.Clone(started.Load().Peers)
 			for i := range nodes {
-				nodes[i].Address = c.Address(cluster.Node(nodes[i].Name))
+				nodes[i].Address = c.Address(nodes[i].Name)
 			}
 			return s.Setup(ctx, nodes)
 		}
