@@ -7,6 +7,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
+// updatePoll is the pause between two tests for an acknowledged update.
+const updatePoll = 100 * time.Millisecond
+
 // compareMembers checks that the replicas that have caught up list the same members, and keeps the
 // first disagreement. It applies only to trials that change the members of a system whose catch-up
 // can be observed. Without a leader the lists may differ, so an update must have been acknowledged
@@ -35,7 +38,7 @@ func (r *run) compareMembersBeforeRetry(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(100 * time.Millisecond):
+		case <-time.After(updatePoll):
 		}
 	}
 	r.compareMembers(ctx, r.prober.AwaitCatchUp(ctx))

@@ -19,7 +19,7 @@ type faultPacer struct {
 	load         *load.Load
 	plannedQuiet time.Duration                // before the warm-up
 	leaders      *leaderQuery                 // nil if the system has no leader
-	pacer        atomic.Pointer[pacing.Pacer] // nil before the faults phase
+	current      atomic.Pointer[pacing.Pacer] // nil before the faults phase
 }
 
 // minLeaderPoll is the shortest pause between two queries for a new leader.
@@ -42,20 +42,20 @@ func (p *faultPacer) start(began time.Duration, leaders *leaderQuery) {
 			p.recordAll(pacer.Leaders(now-took, now, claims))
 		}
 	}
-	p.pacer.Store(pacer)
+	p.current.Store(pacer)
 }
 
 // observe passes a completed operation to the calibration and the pacer.
 func (p *faultPacer) observe(o *history.Operation) {
 	p.load.Calibration.Observe(o)
-	if pacer := p.pacer.Load(); pacer != nil {
+	if pacer := p.current.Load(); pacer != nil {
 		p.recordAll(pacer.Completed(o))
 	}
 }
 
 // recordStall passes a stall to the pacer, and records it unless there have been too many.
 func (p *faultPacer) recordStall(count int, took time.Duration) {
-	if pacer := p.pacer.Load(); pacer != nil {
+	if pacer := p.current.Load(); pacer != nil {
 		pacer.Stalled(p.load.Recorder.Now())
 	}
 	if count <= maxStalls {
@@ -71,7 +71,7 @@ func (p *faultPacer) recordAll(events []history.Event) {
 
 // pace implements Stage.Pace.
 func (p *faultPacer) pace(ctx context.Context, next history.Event) time.Duration {
-	pacer := p.pacer.Load()
+	pacer := p.current.Load()
 	before := pacer.Postponed(p.load.Recorder.Now())
 	defer p.load.Throttle(1)
 	defer p.load.Calibration.Relax(0)
@@ -103,7 +103,7 @@ func (p *faultPacer) pace(ctx context.Context, next history.Event) time.Duration
 
 // recordFault implements Stage.Record. Goroutines that look for a new leader are added to polling.
 func (p *faultPacer) recordFault(ctx context.Context, event history.Event, polling *sync.WaitGroup) {
-	pacer := p.pacer.Load()
+	pacer := p.current.Load()
 	if event.Type == history.Heal {
 		event.Leader = pacer.Healed(p.load.Recorder.Now(), event)
 	}
@@ -126,7 +126,7 @@ func pollLeaders(ctx context.Context, leaders *leaderQuery, wanted func() bool) 
 
 // extension returns by how much the faults phase has grown. An explicit Duration does not grow.
 func (p *faultPacer) extension() time.Duration {
-	if pacer := p.pacer.Load(); pacer != nil && p.trial.automatic.duration {
+	if pacer := p.current.Load(); pacer != nil && p.trial.automatic.duration {
 		return pacer.Postponed(p.load.Recorder.Now())
 	}
 	return 0
@@ -168,7 +168,7 @@ func (p *faultPacer) timing() Timing {
 	if p.trial.Quiet != p.plannedQuiet {
 		timing.Quiet = p.trial.Quiet
 	}
-	if pacer := p.pacer.Load(); pacer != nil {
+	if pacer := p.current.Load(); pacer != nil {
 		if waits, adapted := pacer.Waits(); adapted {
 			timing.Paced, timing.Waits = true, waits
 		}

@@ -130,7 +130,7 @@ func (r *run) faults(ctx, clean context.Context) (heal func() error) {
 	}
 	for left := r.Duration; left > 0 && r.load.Wait(clean, max(left, time.Millisecond), r.Operations); {
 		left = began + r.Duration + r.pacer.extension() - r.recorder.Now()
-		if r.pacer.pacer.Load().Unfinished() { // its heal may be planned for the very end
+		if r.pacer.current.Load().Unfinished() { // its heal may be planned for the very end
 			left = min(left+time.Second, time.Second/10)
 		}
 	}

@@ -56,8 +56,8 @@ func (p *programs) program(place cluster.Place) (program cluster.Program) {
 	return program
 }
 
-// install calls the target's Install. That of a target file builds its clients, which takes real
-// time, and which an attached cluster needs too.
+// install calls the target's Install. For a target file, that builds the clients, so it runs in real
+// time and also for an attached cluster.
 func (p *programs) install(ctx context.Context, progress func(string)) (err error) {
 	switch {
 	case p.trial.Target.Install == nil:

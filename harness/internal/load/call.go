@@ -41,7 +41,7 @@ func (c *call) run() bool {
 	s.follow()
 	s.load.hung.Add(1)
 	defer s.load.hung.Done()
-	// Not the round's child: the end of a phase lets the open calls finish.
+	// The round does not cancel ctx, so that open calls finish at the end of a phase.
 	ctx, cancel := context.WithTimeout(context.WithValue(context.WithoutCancel(c.round.ctx), serverKey{}, &c.server), c.timeout)
 	defer cancel()
 	c.operation = c.round.operation
@@ -52,7 +52,7 @@ func (c *call) run() bool {
 		s.lane.Invoke(&c.operation)
 	}
 	s.lately.open.Store(true)
-	session, asked := s.session, c.operation // which may soon be another goroutine's
+	session, asked := s.session, c.operation // copied, because another goroutine may take over the seat
 	asked.Key = s.load.KeyPrefix + asked.Key
 	watch := time.AfterFunc(c.timeout+guard.Grace, c.abandon)
 	output, err := c.invoke(ctx, session, asked)

@@ -56,7 +56,7 @@ func (s *services) note(operation *history.Operation, kinds history.Kinds) {
 
 // A Recovery says how far the cluster is from serving again.
 type Recovery struct {
-	Waits    bool           // something that may still be served has not been
+	Waits    bool           // whether a running node, reads or updates have yet to serve
 	Unserved []cluster.Node // nodes that are down, or were asked and did not answer
 	Down     []string       // those that are down: "n2 has exited"
 	Lacks    []string       // requested but not acknowledged: "update", "read"
