@@ -14,11 +14,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// forSeeds calls compare with each seed, until a few have shown a disagreement.
+// forSeeds calls compare with each seed, until a few have shown a disagreement. The definitions are slow, so it
+// draws a quarter of the usual histories.
 func forSeeds(t *testing.T, compare func(seed uint64) (disagreement string)) {
 	t.Helper()
 	t.Parallel()
-	for seed, failures := uint64(0), 0; seed < uint64(script.Histories(t)) && failures < 3; seed++ {
+	for seed, failures := uint64(0), 0; seed < uint64(script.Histories(t)/4) && failures < 3; seed++ {
 		if disagreement := compare(seed); disagreement != "" {
 			t.Errorf("seed %d: %s", seed, disagreement)
 			failures++

@@ -84,11 +84,11 @@ func (r *review) unexplained(ctx context.Context, h *object) (found []confirmed,
 		h.order()
 		refusals := found
 		if found, decided = r.refute(ctx, h); len(found) == 0 && decided {
-			r.add(refusals, anomaly.Disorder, refused)
+			r.add(ctx, refusals, anomaly.Disorder, refused)
 		}
 	}
 	if len(found) > 0 && r.admits(anomaly.DoubleSwap) && h.sharingExplains(ctx) {
-		r.add(found, anomaly.DoubleSwap, anomaly.DoubleSwap)
+		r.add(ctx, found, anomaly.DoubleSwap, anomaly.DoubleSwap)
 		return nil, true
 	}
 	return found, decided
@@ -131,11 +131,14 @@ func (r *review) refute(ctx context.Context, h *object) (found []confirmed, deci
 
 // add records violations under a name, unless that is shown already. Those whose form is not one of
 // the given ones are explained by their whole witness.
-func (r *review) add(found []confirmed, name anomaly.Name, forms ...anomaly.Name) {
+func (r *review) add(ctx context.Context, found []confirmed, name anomaly.Name, forms ...anomaly.Name) {
 	if r.shows(name) {
 		return
 	}
 	for _, c := range found {
+		if !r.decisive() {
+			c = r.minimal(ctx, c)
+		}
 		if !slices.Contains(forms, c.anomaly) {
 			c.anomaly, c.told = anomaly.Disorder, c.witness
 		}
@@ -148,6 +151,30 @@ func (r *review) add(found []confirmed, name anomaly.Name, forms ...anomaly.Name
 		}
 		r.found = append(r.found, c)
 	}
+}
+
+// minimal removes the operations that a witness needed only in the variant of the history where it was found.
+func (r *review) minimal(ctx context.Context, c confirmed) confirmed {
+	var steps []int32
+	for _, o := range c.witness {
+		steps = append(steps, r.step[o])
+	}
+	closed := r.origins().enclose(ctx, r.memory, candidate{anomaly: anomaly.Disorder, told: steps})
+	if closed == nil {
+		return c
+	}
+	part := closed.minimise(ctx).history()
+	if len(part.steps) >= len(c.witness) {
+		return c
+	}
+	c.witness = nil
+	for i := range int32(len(part.steps)) {
+		c.witness = append(c.witness, part.operation(i))
+	}
+	if slices.ContainsFunc(c.told, func(o *history.Operation) bool { return o != nil && !slices.Contains(c.witness, o) }) {
+		c.anomaly, c.told = anomaly.Disorder, c.witness
+	}
+	return c
 }
 
 // checkUpdates finds what is wrong however stale the reads are, and excuses the swaps at fault.
@@ -169,7 +196,7 @@ func (r *review) checkUpdates(ctx context.Context) bool {
 		}
 		for _, c := range found {
 			name := r.nameOfUpdates(ctx, c)
-			r.add([]confirmed{c}, name, name)
+			r.add(ctx, []confirmed{c}, name, name)
 			r.excuseSwaps(c.witness)
 		}
 	}
@@ -232,7 +259,7 @@ func (r *review) checkRefusals(ctx context.Context) bool {
 		return true
 	}
 	found, decided := r.unexplained(ctx, r.withAnyStaleness(true))
-	r.add(found, anomaly.Disorder, refused)
+	r.add(ctx, found, anomaly.Disorder, refused)
 	for i, s := range r.steps {
 		if s.Not && len(found) > 0 {
 			r.excused[int32(i)] = true
@@ -268,7 +295,7 @@ func (r *review) checkReads(ctx context.Context, doubtful []confirmed) bool {
 	if decided && len(found) == 0 && len(r.lost) > 0 {
 		found, decided = r.unexplained(ctx, r.withoutLost())
 	}
-	r.add(found, anomaly.StaleRead, anomaly.StaleRead, anomaly.Resurrected)
+	r.add(ctx, found, anomaly.StaleRead, anomaly.StaleRead, anomaly.Resurrected)
 	if read, newer := r.missedSurvivor(); read >= 0 && r.decisive() {
 		return r.show(ctx, anomaly.StaleRead, read, newer) && decided
 	}
