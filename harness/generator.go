@@ -86,7 +86,7 @@ func without(kinds []history.Kind, generator Generator) Generator {
 			if !ok || !slices.Contains(kinds, operation.Kind) {
 				return operation, ok
 			}
-			operation.Outcome = history.OK // or UntilOK would repeat it
+			operation.Outcome, turn.Elsewhere = history.OK, false // or UntilOK would repeat it
 			turn.round.End(&operation)
 			if drawn%mostDraws == 0 && !turn.reach(turn.Now+load.RetryPause) {
 				return history.Operation{}, false // the load is over

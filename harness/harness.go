@@ -324,6 +324,10 @@ type Turn struct {
 	// At is when to invoke the operation, on the clock of Now; the past means
 	// at once.
 	At time.Duration
+	// Elsewhere has the operation invoked at once, by a worker at another node that is waiting for its own
+	// next one. A node that lags behind what Previous showed then has little time to catch up. The operation
+	// becomes this worker's Previous. If no such worker is waiting, Elsewhere has no effect.
+	Elsewhere bool
 
 	round *load.Round // nil in a Turn that no trial has made
 }

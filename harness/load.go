@@ -53,10 +53,10 @@ func (w *workers) recordUnbegun() {
 }
 
 func forLoad(generator Generator) load.Generator {
-	return func(round *load.Round, now time.Duration, previous *history.Operation) (history.Operation, time.Duration, bool) {
+	return func(round *load.Round, now time.Duration, previous *history.Operation) (load.Step, bool) {
 		turn := Turn{Now: now, Previous: previous, round: round}
 		operation, ok := generator.Next(&turn)
-		return operation, turn.At - turn.Now, ok
+		return load.Step{Operation: operation, Wait: turn.At - turn.Now, Elsewhere: turn.Elsewhere}, ok
 	}
 }
 

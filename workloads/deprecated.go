@@ -32,7 +32,9 @@ func (q Queue) Generator(worker harness.Worker) harness.Generator { return q.gen
 // Generator returns the operations of one worker.
 //
 // Deprecated: Use [Register.Generators].
-func (r Register) Generator(worker harness.Worker) harness.Generator { return r.generator(worker) }
+func (r Register) Generator(worker harness.Worker) harness.Generator {
+	return r.generator(worker, new(registerKnowledge))
+}
 
 // Generator returns the operations of one worker.
 //

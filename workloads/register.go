@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -93,14 +94,20 @@ func (r Register) defaults() Register {
 // Name implements harness.Workload.
 func (Register) Name() string { return checker.Register.String() }
 
+// isActive reports whether the key is one of the generation's.
+func isActive(key string, generation int) bool {
+	return strings.HasPrefix(key, fmt.Sprintf("k%d.", generation))
+}
+
 func registerKey(generation, index int) string { return fmt.Sprintf("k%d.%d", generation, index) }
 
 // Generators implements harness.Workload.
 func (r Register) Generators(workers []harness.Worker) []harness.Generator {
-	return harness.PerWorker(r.generator)(workers)
+	known := new(registerKnowledge)
+	return harness.PerWorker(func(worker harness.Worker) harness.Generator { return r.generator(worker, known) })(workers)
 }
 
-func (r Register) generator(worker harness.Worker) harness.Generator {
+func (r Register) generator(worker harness.Worker, known *registerKnowledge) harness.Generator {
 	r = r.defaults()
 	random := worker.Rand
 	next := int64(worker.Index) // unique: a worker writes its own residue class
@@ -110,10 +117,11 @@ func (r Register) generator(worker harness.Worker) harness.Generator {
 	}
 	generation := func(turn *harness.Turn) int { return int(turn.Now / r.KeyLife) }
 	active := func(turn *harness.Turn) string { return registerKey(generation(turn), random.IntN(r.Keys)) }
-	known := map[string]int64{} // what the worker saw last under the active keys
-	var knownGeneration int
 
 	read := harness.OnKeys(func(turn *harness.Turn) string {
+		if turn.Elsewhere = followsUp(random, turn) && isActive(turn.Previous.Key, generation(turn)); turn.Elsewhere {
+			return turn.Previous.Key
+		}
 		old := generation(turn)
 		if random.IntN(100) < oldReadPercent {
 			old = max(0, old-1-random.IntN(oldGenerations))
@@ -127,7 +135,10 @@ func (r Register) generator(worker harness.Worker) harness.Generator {
 	}))
 	compareAndSet := harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
 		key := active(turn)
-		old, ok := known[key]
+		if followsUp(random, turn) && isActive(turn.Previous.Key, generation(turn)) {
+			key, turn.Elsewhere = turn.Previous.Key, true
+		}
+		old, ok := known.value(key)
 		if !ok {
 			return history.Operation{Kind: history.Read, Key: key}, true // to have something to expect
 		}
@@ -147,28 +158,9 @@ func (r Register) generator(worker harness.Worker) harness.Generator {
 	mix := harness.Mix(random, weighted...)
 
 	return harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
-		if g := generation(turn); g != knownGeneration {
-			clear(known)
-			knownGeneration = g
-		}
-		if value, ok := seen(turn.Previous); ok {
-			known[turn.Previous.Key] = value
-		}
+		known.learn(turn.Previous, generation(turn))
 		return mix.Next(turn)
 	})
-}
-
-// seen returns the value that the operation left or found.
-func seen(operation *history.Operation) (int64, bool) {
-	switch {
-	case operation == nil || operation.Outcome == history.Info:
-		return 0, false
-	case operation.Output.Len() == 1: // a read, or a mismatch
-		return operation.Output.At(0), true
-	case operation.Outcome == history.OK && operation.Input.Len() > 0:
-		return operation.Input.At(operation.Input.Len() - 1), true
-	}
-	return 0, false
 }
 
 // Final implements harness.Workload: every key ever written is read through

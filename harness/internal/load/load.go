@@ -60,6 +60,7 @@ type Load struct {
 
 	seats      []*seat
 	counts     counts
+	waiting    waiters
 	settling   *settle.Tracker
 	unrecorded atomic.Bool    // whether operations stay out of the history; it changes only between rounds
 	withheld   atomic.Uint64  // the bits of the share of the rate that is not offered for now

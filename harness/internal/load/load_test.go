@@ -29,9 +29,9 @@ func (n1Down) State(node cluster.Node) cluster.State {
 
 // reads returns a generator of count reads.
 func reads(count int) Generator {
-	return func(*Round, time.Duration, *history.Operation) (history.Operation, time.Duration, bool) {
+	return func(*Round, time.Duration, *history.Operation) (Step, bool) {
 		count--
-		return history.Operation{Kind: history.Read, Key: "x"}, time.Millisecond, count >= 0
+		return Step{Operation: history.Operation{Kind: history.Read, Key: "x"}, Wait: time.Millisecond}, count >= 0
 	}
 }
 

@@ -7,9 +7,17 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// A Generator returns a worker's next operation and how long to wait before invoking it, or false if
-// there are no more. previous is the worker's last completed operation, or nil.
-type Generator func(r *Round, now time.Duration, previous *history.Operation) (next history.Operation, wait time.Duration, ok bool)
+// A Generator returns a worker's next step, or false if there are no more. previous is the worker's last
+// completed operation, or nil.
+type Generator func(r *Round, now time.Duration, previous *history.Operation) (next Step, ok bool)
+
+// A Step is an operation and how to invoke it.
+type Step struct {
+	Operation history.Operation
+	Wait      time.Duration // before the invocation
+	// Elsewhere has a waiting worker at another node invoke the operation at once, if there is one.
+	Elsewhere bool
+}
 
 // A Round is one worker's run through a generator. Each operation is tried until it succeeds, at most
 // tries times. If patience is positive, the worker moves to another node when its own is down or answers
@@ -31,6 +39,11 @@ type Round struct {
 	stranded  bool                       // no other node is left to move to
 	wasted    time.Duration              // on unanswered operations since then
 	over      []func(*history.Operation) // called when the operation is over
+
+	timer    *time.Timer
+	waiter   waiter
+	planned  plannedStep // the worker's own next operation, while it invokes another worker's
+	delegate *delegation // that operation
 }
 
 // Now returns the time since the run began.
@@ -48,4 +61,18 @@ func (r *Round) End(operation *history.Operation) {
 		f(operation)
 	}
 	r.over = nil
+}
+
+// sleep waits that long. It returns false if the round ends first.
+func (r *Round) sleep(d time.Duration) bool {
+	if d <= 0 {
+		return r.ctx.Err() == nil
+	}
+	r.timer.Reset(d)
+	select {
+	case <-r.timer.C:
+		return true
+	case <-r.ctx.Done():
+		return false
+	}
 }

@@ -32,6 +32,7 @@ type seat struct {
 	search   leaderSearch // used if only the leader serves
 	former   *Session     // at the node that the search has just left
 	lately   services
+	refused  bool // whether the node did not answer the last operation
 }
 
 // run continues the round until its generator or context ends, or nothing more can be recorded. It calls
@@ -45,21 +46,9 @@ func (s *seat) run(r *Round, last *history.Operation) {
 		}
 	}()
 	defer s.load.Guard.Recover("the workload's generator", &err)
-	timer := time.NewTimer(0)
-	defer timer.Stop()
-	wait := func(d time.Duration) bool {
-		if d <= 0 {
-			return r.ctx.Err() == nil
-		}
-		timer.Reset(d)
-		select {
-		case <-timer.C:
-			return true
-		case <-r.ctx.Done():
-			return false
-		}
-	}
-	for s.next(r, last, wait) {
+	r.timer = time.NewTimer(0)
+	defer r.timer.Stop()
+	for s.next(r, last) {
 		c := &call{seat: s, round: r, timeout: s.load.Calibration.CallTimeout(r.try)}
 		if !c.run() {
 			return // another goroutine has taken over
@@ -70,13 +59,18 @@ func (s *seat) run(r *Round, last *history.Operation) {
 }
 
 // next sets the round's operation to a retry of last or to a new one. It returns false if there is none.
-func (s *seat) next(r *Round, last *history.Operation, wait func(time.Duration) bool) bool {
+func (s *seat) next(r *Round, last *history.Operation) bool {
+	if r.delegate != nil {
+		r.delegate.done <- last
+		r.delegate = nil
+		return s.await(r, r.planned)
+	}
 	if last != nil {
 		s.previous = last
 		r.End(last)
 		s.seekLeader(last)
 		failed := !last.Answered() && (last.Outcome == history.Fail || r.tries > 1)
-		if failed && !wait(RetryPause<<min(r.try-1, 4)) {
+		if failed && !r.sleep(RetryPause<<min(r.try-1, 4)) {
 			return false
 		}
 		switch {
@@ -98,24 +92,33 @@ func (s *seat) next(r *Round, last *history.Operation, wait func(time.Duration) 
 			return true
 		}
 	}
-	if s.load.Recorder.Err() != nil {
-		r.stop() // others may wait for this seat
+	return s.generate(r)
+}
+
+// generate sets the round's operation to the next one that the seat must invoke, and waits until that is due.
+// It returns false if there is none.
+func (s *seat) generate(r *Round) bool {
+	for {
+		if s.load.Recorder.Err() != nil {
+			r.stop() // others may wait for this seat
+		}
+		if r.ctx.Err() != nil {
+			return false
+		}
+		now := r.now()
+		r.arrived = cmp.Or(r.arrived, now)
+		step, ok := r.generator(r, now, s.previous)
+		if err := step.Operation.Input.Recordable(); err != nil {
+			panic(err) // of the generator
+		}
+		if !ok {
+			r.End(nil)
+			return false
+		}
+		if !step.Elsewhere || !s.delegate(r, step.Operation) {
+			return s.await(r, plannedStep{step.Operation, r.now() + step.Wait})
+		}
 	}
-	if r.ctx.Err() != nil {
-		return false
-	}
-	now := r.now()
-	r.arrived = cmp.Or(r.arrived, now)
-	operation, pause, ok := r.generator(r, now, s.previous)
-	if err := operation.Input.Recordable(); err != nil {
-		panic(err) // of the generator
-	}
-	r.operation, r.try = operation, 1
-	due := ok && wait(pause)
-	if !due {
-		r.End(nil)
-	}
-	return due
 }
 
 // outOfPatience reports whether the seat's node is down or has been silent for too long.
@@ -168,6 +171,7 @@ func (s *seat) complete(operation *history.Operation) {
 	} else {
 		s.lane.Complete(operation)
 	}
+	s.refused = !operation.Answered()
 	s.lately.open.Store(false)
 	s.lately.note(operation, s.load.Kinds())
 	s.load.Completed(operation)
