@@ -105,6 +105,10 @@ func (p *player) call(ctx context.Context, f fault, do func(context.Context, Hit
 		note string
 		err  error
 	}
+	var stopped *stoppedProcess
+	if f.shape.atSite {
+		stopped = f.sighting.stopped
+	}
 	answers := make(chan answer, 1)
 	go func() {
 		var a answer
@@ -116,7 +120,7 @@ func (p *player) call(ctx context.Context, f fault, do func(context.Context, Hit
 		}()
 		a.note, a.err = do(ctx, Hit{
 			Cluster: p.stage.Cluster, Nodes: p.present(f.hit.Nodes), Processes: f.processes, Mode: f.mode,
-			versions: p.stage.Versions, stage: &p.stage, leader: f.leader, counts: f.counts,
+			versions: p.stage.Versions, stage: &p.stage, leader: f.leader, counts: f.counts, stopped: stopped,
 		})
 	}()
 	var late <-chan time.Time

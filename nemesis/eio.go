@@ -2,6 +2,7 @@ package nemesis
 
 import (
 	"context"
+	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -13,7 +14,7 @@ var eio = Family{
 	Doc:    "cause disk I/O errors, then repair the disk and restart the node",
 	action: "cause disk I/O errors on",
 	Needs:  []cluster.Fault{cluster.KillFault, cluster.DiskFault},
-	Shapes: minorities,
+	Shapes: append(slices.Clip(minorities), callShape),
 	ByName: true,
 	Modes: []Mode{
 		{Name: string(cluster.ReadErrors), Doc: "make disk reads fail with EIO"},
@@ -21,6 +22,10 @@ var eio = Family{
 		{Name: string(cluster.SyncErrors), Doc: "make fsync fail with EIO"},
 	},
 	Inject: func(ctx context.Context, hit Hit) (string, error) {
+		if hit.stopped != nil {
+			hit.stopped.outcome.Fail = true
+			return "", nil
+		}
 		return "", harmLiving(ctx, hit, cluster.Harm(hit.Mode))
 	},
 	Heal: repair,

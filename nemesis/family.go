@@ -67,6 +67,7 @@ type Hit struct {
 	stage    *harness.Stage
 	leader   cluster.Node              // when the fault was aimed, if known
 	counts   map[history.Counter]int64 // the effects of a maintenance fault, which Inject fills in
+	stopped  *stoppedProcess           // set if the fault affects only the operation at a site
 }
 
 // A Mode is one way to inject a family's faults, and how bad they are.
@@ -105,6 +106,7 @@ type Shape struct {
 	role    string         // of the first of the order, if it must have one
 	rolls   bool           // the fault is repeated for the rest of the order
 	writer  bool           // the first of the order must be who wrote the line that was waited for
+	atSite  bool           // only the operation at the trigger's site is affected
 }
 
 // Victims are the nodes that are hit; or the links, and then the nodes on their

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/sites"
 	"github.com/rashomon-io/rashomon/internal/xslices"
 )
 
@@ -25,6 +26,10 @@ type injection struct {
 
 // requires returns what the world must be able to inject.
 func (i injection) requires() []cluster.Fault {
+	if i.moment.Site != "" {
+		i.moment = noMoment
+		return append([]cluster.Fault{sites.Fault}, i.requires()...)
+	}
 	if i.processes != "" {
 		return []cluster.Fault{cluster.SignalFault}
 	}
@@ -37,7 +42,9 @@ func (i injection) requires() []cluster.Fault {
 // unsupported returns why the world cannot inject it, in a line.
 func (i injection) unsupported(ctx context.Context, world cluster.World) error {
 	for _, need := range i.requires() {
-		if err := world.Supports(ctx, need); err != nil {
+		if err := world.Supports(ctx, need); err != nil && need == sites.Fault {
+			return sites.ErrUnsupported
+		} else if err != nil {
 			return errors.New(oneLine(err))
 		}
 	}

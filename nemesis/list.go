@@ -29,6 +29,8 @@ func List(own ...Family) []Entry {
 		Entry{`kill:writer@log:"election won"`, "log trigger: inject the fault on the node that logged the matching line"},
 		Entry{`partition:writer-minority@log:"election won"`, "log trigger: any leader-… variant, with the node that logged the line in place of the leader"},
 		Entry{`kill:after=20ms@log:"election won"`, "log trigger: wait a random time, up to this long, after the line"},
+		Entry{"kill:writer@before:wal.go:120", "site trigger: inject the fault just before a node's file, network, lock or channel operation at that line"},
+		Entry{"kill:writer@n1:after:wal.go:120#3", "site trigger: inject the fault just after the named node has performed the operation three times"},
 		Entry{"kill:for=10ms", "heal each fault after about this long; for=always injects one fault that lasts the whole phase"},
 		Entry{"kill:every=500ms", "inject at random times, this far apart on average, independently of the other faults"},
 		Entry{"latency:all:delay=5ms", "delay traffic by this much on average"},
@@ -42,6 +44,10 @@ func List(own ...Family) []Entry {
 func (f *Family) listShapes() (list []Entry) {
 	grouped := false
 	for _, s := range f.Shapes {
+		if s.atSite {
+			list = append(list, Entry{f.Name + ":" + s.Name + "@before:wal.go:120", s.Doc})
+			continue
+		}
 		if s.clients && !grouped {
 			grouped = true
 			doc := f.describe("the links between clients and nodes")

@@ -65,7 +65,7 @@ func (f fault) mayStay() bool {
 	if f.family.On == history.OnLinks {
 		return f.family.Cuts && !f.shape.clients && !slices.ContainsFunc(f.hit.Links, cluster.Link.OfClients)
 	}
-	return f.family.Away && f.processes == "" && f.family.own() == nil
+	return f.family.Away && f.processes == "" && !f.shape.atSite && f.family.own() == nil
 }
 
 // postpones reports whether the step heals a fault that the check needs. The check may be nil.

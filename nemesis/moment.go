@@ -37,6 +37,10 @@ var atMoment = regexp.MustCompile(`(?s)^([^@]*(?:@[^@:]*)?)@(?:([^@:]*):)?log:(.
 // cutMoment reads FAULT@[NODE:]log:PATTERN, in which quotes may enclose the pattern. A word
 // without a moment is all fault.
 func cutMoment(word string) (fault string, m history.Moment, err error) {
+	if parts := atSite.FindStringSubmatch(word); parts != nil {
+		m, err = newSiteMoment(parts[2], strings.TrimSpace(parts[3]))
+		return parts[1], m, err
+	}
 	parts := atMoment.FindStringSubmatch(word)
 	if parts == nil {
 		return word, noMoment, nil
@@ -82,15 +86,17 @@ const keptLine = 500
 
 // A sighting is a line with which a moment came.
 type sighting struct {
-	node cluster.Node
-	line string
-	at   time.Time
+	node    cluster.Node
+	line    string
+	at      time.Time
+	stopped *stoppedProcess // nil unless the moment is a site
 }
 
 // A watch holds, of each moment that faults wait for, the last line with which it came.
 type watch struct {
 	patterns map[history.Moment]*regexp.Regexp
 	news     chan struct{} // has a value when there is something to take
+	cancels  []func()      // of breakpoints
 
 	mu   sync.Mutex
 	last map[history.Moment]sighting
@@ -99,7 +105,9 @@ type watch struct {
 func newWatch(waiting []fault) *watch {
 	w := &watch{patterns: map[history.Moment]*regexp.Regexp{}, news: make(chan struct{}, 1), last: map[history.Moment]sighting{}}
 	for _, f := range waiting {
-		w.patterns[f.moment] = regexp.MustCompile(f.moment.Pattern) // as newMoment has tried
+		if f.moment.Site == "" {
+			w.patterns[f.moment] = regexp.MustCompile(f.moment.Pattern) // as newMoment has tried
+		}
 	}
 	return w
 }
@@ -114,16 +122,19 @@ func (w *watch) begin(ctx context.Context, stage harness.Stage) (end func()) {
 
 func (w *watch) see(node cluster.Node, line string) {
 	for m, pattern := range w.patterns {
-		if m.Node != "" && m.Node != node || !pattern.MatchString(line) {
-			continue
+		if (m.Node == "" || m.Node == node) && pattern.MatchString(line) {
+			w.report(m, sighting{node: node, line: strings.ToValidUTF8(line[:min(len(line), keptLine)], ""), at: time.Now()})
 		}
-		w.mu.Lock()
-		w.last[m] = sighting{node, strings.ToValidUTF8(line[:min(len(line), keptLine)], ""), time.Now()}
-		w.mu.Unlock()
-		select {
-		case w.news <- struct{}{}:
-		default:
-		}
+	}
+}
+
+func (w *watch) report(m history.Moment, s sighting) {
+	w.mu.Lock()
+	w.last[m] = s
+	w.mu.Unlock()
+	select {
+	case w.news <- struct{}{}:
+	default:
 	}
 }
 
@@ -143,15 +154,19 @@ func (p *player) seize(ctx context.Context) {
 		return // the faults phase is over
 	}
 	came := p.watch.take()
+	defer releaseAll(came)
 	for _, f := range slices.Clone(p.waiting) {
 		line, found := came[f.moment]
 		at := line.at.Sub(p.began)
-		if !found || at < f.begin+p.late[f.moment] {
+		if !found || line.node == "" || at < f.begin+p.late[f.moment] {
 			continue
 		}
 		p.late[f.moment] = at - f.begin
 		p.waiting = slices.DeleteFunc(p.waiting, func(g fault) bool { return g.number == f.number })
-		f.sighting = line
+		if f.sighting = line; line.stopped != nil { // one visit serves one fault
+			came[f.moment] = sighting{stopped: line.stopped}
+			p.scheduleBreakpoint(f.moment)
+		}
 		begin := time.Since(p.began) + f.after
 		if f.after > 0 && begin >= p.stage.Duration {
 			p.skip(f, errors.New("the fault phase ended during the wait after the log line"))
@@ -182,6 +197,10 @@ func (p *player) tellMissed() {
 		who := "any node"
 		if f.moment.Node != "" {
 			who = f.moment.Node
+		}
+		if f.moment.Site != "" {
+			p.skip(f, fmt.Errorf("%s visit from %s reached %s in time", how, who, f.moment.Site))
+			continue
 		}
 		p.skip(f, fmt.Errorf("%s log line from %s matched %q in time", how, who, f.moment.Pattern))
 	}

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -134,7 +135,11 @@ func parseWord(word string, known []*Family) (pick, error) {
 		p.moment = moment
 		p.word += "@" + moment.String()
 	}
-	if err := p.validateOptions(); err != nil {
+	err = p.validateOptions()
+	for _, shape := range p.shapes {
+		err = cmp.Or(err, p.validateSite(shape))
+	}
+	if err != nil {
 		return p, fmt.Errorf("%q: %w", word, err)
 	}
 	return p, nil
@@ -180,6 +185,11 @@ func parseFault(word string, known []*Family) (pick, error) {
 		}
 		if len(p.shapes) == 0 {
 			return p, fmt.Errorf("%q: unknown %s variant; choose from: %s", word, p.family.Name, names(p.family))
+		}
+		if p.shapes[0].atSite && len(p.modes) == 1 {
+			return p, fmt.Errorf("%q: %s takes no mode, because its site decides the operation", word, rest)
+		} else if p.shapes[0].atSite {
+			p.modes = nil
 		}
 	}
 	return p, nil

@@ -15,9 +15,13 @@ var pause = Family{
 	Doc:       "pause nodes and resume them later",
 	action:    "pause and later resume",
 	Needs:     []cluster.Fault{cluster.PauseFault},
-	Shapes:    Roles(),
+	Shapes:    append(Roles(), goroutineShape),
 	ByProcess: true,
 	Inject: func(ctx context.Context, hit Hit) (string, error) {
+		if hit.stopped != nil {
+			hit.stopped.stall()
+			return "", nil
+		}
 		return "", each(ctx, hit.Nodes, func(ctx context.Context, node cluster.Node) error {
 			if hit.Processes != "" {
 				return hit.Cluster.Signal(ctx, node, hit.Processes, syscall.SIGSTOP)
@@ -27,6 +31,10 @@ var pause = Family{
 	},
 	// A node that died meanwhile stays so until the end.
 	Heal: func(ctx context.Context, hit Hit) error {
+		if hit.stopped != nil {
+			hit.stopped.endStall()
+			return nil
+		}
 		return each(ctx, hit.Nodes, func(ctx context.Context, node cluster.Node) error {
 			switch state := hit.Cluster.State(node); {
 			case hit.Processes != "" && (state == cluster.Running || state == cluster.Paused):

@@ -123,8 +123,14 @@ func play(ctx context.Context, stage harness.Stage, faults []fault, check *liven
 	}
 	p.watch = newWatch(p.waiting)
 	defer p.watch.begin(ctx, stage)()
+	stopCounting := countVisits(stage.Cluster)
+	for _, m := range xslices.Distinct(xslices.Map(p.waiting, func(f fault) history.Moment { return f.moment })) {
+		p.scheduleBreakpoint(m)
+	}
 	for p.panicked == "" && p.next(ctx, check) {
 	}
+	p.watch.clearBreakpoints()
+	stopCounting()
 	p.tellMissed()
 	p.checkLiveness(ctx, check)
 	return nil
@@ -275,6 +281,9 @@ func (p *player) aim(ctx context.Context, f *fault) error {
 		order = due
 	case f.shape.members != nil && f.moment == noMoment: // rooms: who leads decides what they do to a system
 		f.leader = p.leaderNow(ctx)
+	}
+	if f.shape.atSite && f.family == &eio && !f.sighting.stopped.site.Kind.IsFile() {
+		return fmt.Errorf("only a call on a file can fail, and %s was %s", f.sighting.node, f.sighting.line)
 	}
 	f.hit = f.shape.Choose(order)
 	if f.family == &transfer {

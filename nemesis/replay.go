@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -137,19 +138,22 @@ func recorded(e history.Event, known []*Family) (fault, error) {
 		return f, fmt.Errorf("invalid %s fault: its condition or clock field is missing or not allowed", e.Family)
 	}
 	f.shape.Choose = func([]cluster.Node) Victims { return hit }
-	if e.Moment == nil {
-		return f, nil
-	}
-	if e.Shape == writer { // whoever that is then
+	atSite := slices.ContainsFunc(family.Shapes, func(s Shape) bool { return s.atSite && s.Name == e.Shape })
+	if e.Shape == writer && e.Moment != nil || atSite { // whoever that is then
 		p := everything(family)
-		if err := p.choose(writer); err != nil || len(p.shapes) == 0 {
+		if err := p.choose(e.Shape); err != nil || len(p.shapes) == 0 {
 			return f, fmt.Errorf("a %s fault does not support the writer variant", e.Family)
 		}
 		f.shape = p.shapes[0]
 	}
-	f.after = min(max(0, e.Moment.After), maxOption)
-	f.moment, err = newMoment(e.Moment.Node, e.Moment.Pattern)
-	return f, err
+	if m := e.Moment; m != nil && m.Site != "" {
+		f.after = min(max(0, m.After), maxOption)
+		f.moment, err = newSiteMoment(m.Node, m.Site)
+	} else if m != nil {
+		f.after = min(max(0, m.After), maxOption)
+		f.moment, err = newMoment(m.Node, m.Pattern)
+	}
+	return f, cmp.Or(err, f.validateSite(f.shape))
 }
 
 // Replay implements harness.Replayer. It knows the built-in families, and the script's.

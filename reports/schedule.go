@@ -108,7 +108,7 @@ func awaited(moment *history.Moment) *history.Moment {
 	if moment == nil {
 		return nil
 	}
-	return &history.Moment{Node: moment.Node, Pattern: moment.Pattern}
+	return &history.Moment{Node: moment.Node, Pattern: moment.Pattern, Site: moment.Site}
 }
 
 // became is whom a fault hit, or why nobody.

@@ -319,7 +319,8 @@ type Event struct {
 	Reason  string        `json:"reason,omitempty"`
 }
 
-// A Moment is that a node writes a line to its standard output or error that matches.
+// A Moment is that a node writes a line to its standard output or error that matches, or
+// reaches a place in its code.
 type Moment struct {
 	Node    string `json:"node,omitempty"` // whose line it must be; empty means any node's
 	Pattern string `json:"pattern"`        // a regular expression
@@ -331,12 +332,21 @@ type Moment struct {
 	After time.Duration `json:"after_ns,omitempty"`
 	// Delay is from when the line was seen until the fault had taken effect.
 	Delay time.Duration `json:"delay_ns,omitempty"`
+	// Site is set instead of Pattern for a place in the code, such as "before:wal.go:120". Writer is then the node
+	// that reached it, and Line describes the operation there.
+	Site string `json:"site,omitempty"`
 }
 
 // String is how the moment came: "n1 logged …"; or, if it did not, the word for it in
 // schedules, after @.
 func (m Moment) String() string {
 	switch {
+	case m.Site != "" && m.Writer != "":
+		return m.Writer + " was " + m.Line
+	case m.Site != "" && m.Node != "":
+		return m.Node + ":" + m.Site
+	case m.Site != "":
+		return m.Site
 	case m.Writer != "":
 		return fmt.Sprintf("%s logged %q", m.Writer, m.Line)
 	case m.Node != "":

@@ -89,7 +89,7 @@ func firstCandidates(run *history.Run, violations []anomaly.Violation) []*histor
 		return until(v.At(), withOperations(run, witness(run, v)))
 	})
 	whole := []*history.Run{until(violations[0].At(), run), run}
-	if slices.ContainsFunc(run.Events, func(e history.Event) bool { return e.Moment != nil }) {
+	if slices.ContainsFunc(run.Events, waitsForLogLine) {
 		whole = append(whole, withoutTriggers(run))
 	}
 	return slices.Insert(witnesses, 1, whole...)
@@ -163,11 +163,15 @@ func hastened(run *history.Run, limit time.Duration) *history.Run {
 func withoutTriggers(run *history.Run) *history.Run {
 	changed := *run
 	changed.Events = slices.Clone(run.Events)
-	for i := range changed.Events {
-		changed.Events[i].Moment = nil
+	for i, e := range changed.Events {
+		if waitsForLogLine(e) {
+			changed.Events[i].Moment = nil
+		}
 	}
 	return &changed
 }
+
+func waitsForLogLine(e history.Event) bool { return e.Moment != nil && e.Moment.Site == "" }
 
 // margin returns the least distance between an operation of the witness and the start or end of a
 // fault, up to safeMargin.

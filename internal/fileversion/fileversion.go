@@ -22,6 +22,7 @@ const (
 	Textbook   = 1
 	Probes     = 1
 	Coverage   = 1
+	Sites      = 1
 	Seed       = 1 // the seed.json of a failure that hunt.Check saved
 )
 

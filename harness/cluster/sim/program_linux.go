@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
 	"github.com/rashomon-io/rashomon/internal/gobuild"
+	"github.com/rashomon-io/rashomon/internal/sites"
 )
 
 // A program takes up to maxStartDelay of virtual time to start. Servers use their start time as an ID and
@@ -63,7 +64,7 @@ func (sys *system) configure(program cluster.Program, executable, start string, 
 	seed := streamKey(sys.seed, start)
 	return lockstep.Config{
 		Kernel: process, Path: executable, Args: append([]string{gobuild.Name(program.Package)}, program.Args...), Env: env,
-		Seed: seed, Delay: time.Duration(splitMix(seed) % uint64(maxStartDelay)),
+		Seed: seed, Delay: time.Duration(splitMix(seed) % uint64(maxStartDelay)), Sites: new(lockstep.Sites),
 	}
 }
 
@@ -72,7 +73,7 @@ func (m *machine) bootProgram(l *life, program cluster.Program, process kernel.C
 	n := m.node
 	config := m.system.configure(program, m.executable, fmt.Sprint(n.place.Node, " start ", n.starts), process, n.place.Data)
 	config.Wall = n.clock.showAfter
-	config.Covered = m.system.coverage.Record
+	config.Covered, config.Sites = m.system.coverage.Record, &m.system.sites
 	process.Files.SetAntithesis(logs.NewAntithesisFile(filepath.Join(n.simulation.spec.Logs, n.place.Node), n.starts))
 	config.Exited = func(exit lockstep.Exit) {
 		if !exit.Escaped {
@@ -100,6 +101,21 @@ func (sys *system) writeCoverage() error {
 		return err
 	}
 	return profile.Write(sys.simulation.spec.Logs)
+}
+
+// Break implements sites.Breaker.
+func (s *simulation) Break(b sites.Breakpoint) (cancel func(), err error) {
+	if !slices.ContainsFunc(s.spec.Nodes, func(name cluster.Node) bool { return !s.nodes[name].inProcess }) {
+		return nil, sites.ErrUnsupported
+	}
+	return s.system.sites.Break(b)
+}
+
+// CountVisits implements sites.Breaker.
+func (s *simulation) CountVisits(on bool) {
+	if s.system != nil {
+		s.system.sites.Counting = on
+	}
 }
 
 // launches are the programs that clients run.

@@ -47,6 +47,7 @@ import (
 	"fmt"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/sites"
 )
 
 // World returns the world of virtual time. Supports tells which faults it injects.
@@ -58,7 +59,7 @@ func (world) Name() string { return "sim" }
 
 func (world) Supports(_ context.Context, fault cluster.Fault) error {
 	switch fault {
-	case cluster.CutFault, cluster.DelayFault, cluster.RateFault, cluster.LossFault, cluster.ClientFault, cluster.KillFault, cluster.StopFault, cluster.ClockFault, cluster.DiskFault, cluster.VersionFault:
+	case cluster.CutFault, cluster.DelayFault, cluster.RateFault, cluster.LossFault, cluster.ClientFault, cluster.KillFault, cluster.StopFault, cluster.ClockFault, cluster.DiskFault, cluster.VersionFault, sites.Fault:
 		return nil
 	case cluster.PauseFault:
 		return canPause()

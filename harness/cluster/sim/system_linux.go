@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/files"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/internal/codecoverage"
@@ -35,6 +36,7 @@ type system struct {
 	launches        launches
 	builder         builder
 	coverage        codecoverage.Recorder
+	sites           lockstep.Sites
 	releaseCore     func() // nil before the first program starts
 	seed            uint64
 	stallOdds       uint64
@@ -119,7 +121,7 @@ func (sys *system) close() error {
 			m.disk.Close()
 		}
 	}
-	return errors.Join(sys.unreported, sys.writeCoverage(), os.RemoveAll(sys.backing))
+	return errors.Join(sys.unreported, sys.writeCoverage(), sys.sites.Visits.Write(sys.simulation.spec.Logs), os.RemoveAll(sys.backing))
 }
 
 func (m *machine) storage() storage { return m.disk }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/sites"
 )
 
 const (
@@ -102,6 +103,9 @@ func affected(inject history.Event, before, after *cluster.Activity) map[history
 				counts[history.CommittedNamesLost] += lost
 			}
 		}
+	}
+	if family.Name == history.FamilyEIO.Name && inject.Shape == sites.FailedCall { // which never reached the disk
+		counts[history.FailedCalls]++
 	}
 	return counts
 }

@@ -112,7 +112,7 @@ var limits = map[string]int{
 	"Coverage.Detail": 200, "Coverage.Advice": 200, "Caveat.Text": 200,
 	"Violation.Sentence": 1000, "Operation.Error": 120, "Decision.Why": 120,
 	"Statistics.Troubles": 200, "Statistics.Skipped": 300, "ErrorClass.Example": 300, "ErrorClass.Kind": 20, "ErrorClass.Node": 20,
-	"Event.Family": 20, "Event.Detail": 120, "Event.Reason": 400, "Moment.Line": 120, "Moment.Pattern": 80, "Untried.Reason": 400, "Part.Reason": 200,
+	"Event.Family": 20, "Event.Detail": 120, "Event.Reason": 400, "Moment.Line": 160, "Moment.Pattern": 80, "Moment.Site": 160, "Untried.Reason": 400, "Part.Reason": 200,
 }
 
 const textLimit = 40

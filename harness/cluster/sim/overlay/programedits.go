@@ -111,11 +111,18 @@ var programEdits = slices.Concat(systemEdits, []edit{
 	instead("runtime/rand.go", "func maps_rand() uint64", "return simOrderRandom()"),
 	{"runtime/rand.go", "	globalRand.state.Init(*seed)\n", "	*seed = [32]byte{}; byteorder.LEPutUint64(seed[:], simHeader().Seed); globalRand.state.Init(*seed)\n"},
 	instead("runtime/vgetrandom_linux.go", "func vgetrandom(p []byte, flags uint32) (ret int, supported bool)", "return -1, false"),
-	prologue("sync/mutex.go", "func (m *Mutex) Lock()", "simLock()"),
+	prologue("sync/mutex.go", "func (m *Mutex) Lock()", "defer simLeave(simLock())"),
 	prologue("sync/mutex.go", "func (m *Mutex) Unlock()", "simUnlock()"),
-	prologue("sync/rwmutex.go", "func (rw *RWMutex) RLock()", "simLock()"),
+	prologue("sync/rwmutex.go", "func (rw *RWMutex) RLock()", "defer simLeave(simLock())"),
 	prologue("sync/rwmutex.go", "func (rw *RWMutex) RUnlock()", "simUnlock()"),
 	epilogue("runtime/proc.go", "	newg.gopc = callerpc", "newg.valgrindStackID = 0"),
+
+	// Channel operations are sites, like locks and system calls.
+	{"runtime/chan.go", "	chansend(c, elem, true, sys.GetCallerPC())\n", "	site := simEnterChannel(); chansend(c, elem, true, sys.GetCallerPC()); simLeave(site)\n"},
+	{"runtime/chan.go", "\n	chanrecv(c, elem, true)\n", "\n	site := simEnterChannel(); chanrecv(c, elem, true); simLeave(site)\n"},
+	{"runtime/chan.go", "	_, received = chanrecv(c, elem, true)\n", "	site := simEnterChannel(); _, received = chanrecv(c, elem, true); simLeave(site)\n"},
+	prologue("runtime/select.go", "func selectgo(cas0 *scase, order0 *uint16, pc0 *uintptr, nsends, nrecvs int, block bool) (int, bool)", "site := simEnterChannel()"),
+	{"runtime/select.go", "	return casi, recvOK\n", "	simLeave(site); return casi, recvOK\n"},
 
 	// Time is virtual.
 	{"runtime/time_nofake.go", "return nanotime1()", "return simState.now"},

@@ -140,6 +140,10 @@ func (p *Process) execute(c *call) {
 		escape = syscalls.Unsupported(system.Trap)
 	case system.Trap == protocol.Lookup:
 		c.reply.Result = uintptr(copy(system.Bytes(1), p.kernel.Lookup(system.String(0))))
+	case system.Trap == protocol.Break:
+		c.reply.Result = p.reach(system.Int(0), system.Int(1))
+	case system.Trap == protocol.Stall:
+		<-p.stalls[system.Int(0)-protocol.FirstStall]
 	case system.Trap == unix.SYS_CLOSE && system.Args[protocol.UnreadArg] != 0:
 		p.kernel.Sockets().LeaveUnread(system.Int(0))
 		fallthrough

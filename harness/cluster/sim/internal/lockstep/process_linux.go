@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/protocol"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
+	"github.com/rashomon-io/rashomon/internal/sites"
 )
 
 // A Config describes one start of a program.
@@ -32,6 +33,8 @@ type Config struct {
 	Exited func(Exit)
 	// Covered, if not nil, is called by Kill with Path and with the coverage data, which it must not keep.
 	Covered func(path string, metadata, counters []byte)
+	// Sites has the breakpoints that apply to the program, and receives its visits.
+	Sites *Sites
 }
 
 // An Exit is how a program ended. As an error, it reads like that of package os/exec.
@@ -70,6 +73,9 @@ type Process struct {
 	replies []*call // likewise
 	spare   []*call
 	escape  syscalls.Escape // the first call that was refused
+
+	breakpoints [protocol.MaxBreakpoints]*sites.Breakpoint // as the program knows them
+	stalls      []<-chan struct{}
 }
 
 // uptime is the monotonic clock of a program that starts.
@@ -100,6 +106,7 @@ func (p *Process) Kill() {
 				p.kernel.Sockets().LeaveUnread(int(s.FD))
 			}
 		}
+		p.collectVisits()
 		if p.config.Covered != nil && h.CounterBytes > 0 {
 			memory := p.child.memory
 			p.config.Covered(p.config.Path, memory[protocol.Metadata:][:h.MetadataBytes], memory[protocol.Counters:][h.CounterOffset:][:h.CounterBytes])
@@ -146,6 +153,7 @@ func (p *Process) run() {
 func (p *Process) beginTurn() {
 	h, at := p.child.header, now()
 	h.Now, h.Wall, h.WallReads = at-p.origin, p.config.Wall(at, h.WallReads), 0
+	p.updateBreakpoints()
 	for i := range h.Slots[:h.UsedSlots] {
 		if s := &h.Slots[i]; s.FD >= syscalls.FirstSocket {
 			s.Room = int32(p.kernel.Sockets().Room(int(s.FD)))

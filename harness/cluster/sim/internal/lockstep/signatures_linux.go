@@ -32,7 +32,7 @@ func output[T any]() protocol.Arg {
 // and those of architectureSignatures, reach it. The program itself turns the calls that take vectors or
 // messages into ones with a single buffer.
 var signatures = map[uintptr]arguments{
-	protocol.Lookup: {name, out},
+	protocol.Lookup: {name, out}, protocol.Break: {}, protocol.Stall: {},
 
 	unix.SYS_READ: {value, out}, unix.SYS_PREAD64: {value, out}, unix.SYS_GETDENTS64: {value, out},
 	unix.SYS_WRITE: {value, in}, unix.SYS_PWRITE64: {value, in},

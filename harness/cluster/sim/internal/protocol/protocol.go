@@ -35,7 +35,8 @@ const (
 	Direct   = Replies + AreaSize      // the reply to an Immediate request
 	Counters = Direct + AreaSize       // the pages that have the counters of go build -cover
 	Metadata = Counters + CoverageSize // the descriptions of covered packages, each after its length
-	Size     = Metadata + CoverageSize
+	Sites    = Metadata + CoverageSize // MaxSites times a Site
+	Size     = Sites + 4<<20
 
 	// CoverageSize limits the counters and the metadata. A larger program has no coverage.
 	CoverageSize = 64 << 20
@@ -58,6 +59,9 @@ type Header struct {
 	Wall       int64  // the wall clock, in nanoseconds since 1970
 	Signals    uint64 // signal n is bit n-1
 	ReplyBytes uint64
+	// CountsVisits makes the program count the visits of sites.
+	CountsVisits    bool
+	UsedBreakpoints int32 // those from here on are not set
 
 	// The program sets these during its turn.
 	Idle         bool  // the turn ended because no goroutine can run, and not in the middle of a call
@@ -65,6 +69,7 @@ type Header struct {
 	RequestBytes uint64
 	WallReads    int64
 	UsedSlots    int32 // the slots from here on are free
+	UsedSites    int32
 
 	// The program sets these while it starts. The offset is from Counters.
 	CounterOffset, CounterBytes, MetadataBytes uint32
@@ -74,9 +79,59 @@ type Header struct {
 	Problem     Text // completes the sentence "the node ...", or is empty if a reply said Escaped
 	Traceback   Text
 
-	Slots      [MaxSlots]Slot
-	Signatures [MaxTrap]Signature
+	Breakpoints [MaxBreakpoints]Breakpoint
+	Slots       [MaxSlots]Slot
+	Signatures  [MaxTrap]Signature
 }
+
+// Limits of sites, which package sites of the harness defines.
+const (
+	MaxSites       = 8192
+	MaxBreakpoints = 16
+	MaxFileName    = 255
+)
+
+// A FileName is the path of a source file.
+type FileName struct {
+	Length uint8
+	Bytes  [MaxFileName]byte
+}
+
+// A Site is a place in the program that it has visited.
+type Site struct {
+	StartingVisits, RunningVisits uint64
+	Line                          int32
+	Kind                          SiteKind
+	File                          FileName
+}
+
+// A SiteKind is a class of operations.
+type SiteKind uint8
+
+// The kinds of sites. Those before LockSite are system calls.
+const (
+	ReadSite SiteKind = iota + 1
+	WriteSite
+	SyncSite
+	NetworkSite
+	LockSite
+	ChannelSite
+)
+
+// A Breakpoint makes the program call Break before or after the operations of a line.
+type Breakpoint struct {
+	Visits int32 // that are left, of which the last one stops; 0 if it is not set
+	Line   int32
+	After  bool
+	File   FileName // the last elements of the path
+}
+
+// The results of Break. From FirstStall on, the goroutine must call Stall with the result.
+const (
+	Continue = iota
+	Fail
+	FirstStall
+)
 
 // A Text is a string of bounded length.
 type Text struct {
@@ -152,6 +207,10 @@ const (
 	// Lookup is a call that Linux does not have. It takes a host name and an OutBuffer, and returns the
 	// length of the host's address, which is 0 if there is no such host.
 	Lookup = MaxTrap - 1
+	// Break says that the program has reached a breakpoint. It takes the indexes of that and of the site.
+	Break = MaxTrap - 2
+	// Stall returns when a goroutine may leave its breakpoint.
+	Stall = MaxTrap - 3
 )
 
 // A Signature says which arguments of a system call are pointers.

@@ -45,7 +45,7 @@ func simIntercepts(trap, a1 uintptr) bool { return true }
 func simSyscall(trap, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2, errno uintptr) {
 	gp := getg()
 	c := simCall{trap: trap, args: [6]uintptr{a1, a2, a3, a4, a5, a6}, low: gp.stack.lo, high: gp.stack.hi, immediate: !simCanPark()}
-	result := c.do()
+	result := c.doAtSite()
 	if result < 0 {
 		return ^uintptr(0), 0, uintptr(-result)
 	}

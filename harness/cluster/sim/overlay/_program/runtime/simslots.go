@@ -125,6 +125,9 @@ func (c *simCall) write() int {
 		result = c.forward()
 	}
 	simPolls = 0
+	if c.args[0] <= 2 && !c.immediate {
+		simPaceLog()
+	}
 	return result
 }
 

@@ -1,6 +1,9 @@
 package runtime
 
-import "unsafe"
+import (
+	"internal/runtime/protocol"
+	"unsafe"
+)
 
 // Computation takes no virtual time, so a goroutine that waits for the clock in a loop would wait forever.
 // It therefore sleeps for simPollSleep whenever the program has done simPollLimit units of polling at one
@@ -29,6 +32,35 @@ func simPoll(cost int) {
 	if simPolls += cost; simPolls > simPollLimit && simCanPark() && !isSystemGoroutine(getg(), false) {
 		simPolls = 0
 		timeSleep(simPollSleep)
+	}
+}
+
+// A goroutine that retries at once and logs each failure would keep the others from ever removing the cause. After
+// simLogBurst lines at one virtual time it therefore sleeps, twice as long each time. If it still goes on after
+// simMaxLogPauses, which add up to four seconds, it is left to be reported as a spin.
+const (
+	simLogBurst     = 500
+	simMaxLogPauses = 12
+)
+
+var simLog struct {
+	at            int64 // the virtual time of the last line
+	pausedUntil   int64
+	lines, pauses int
+}
+
+// simPaceLog is called after a write to standard output or error.
+func simPaceLog() {
+	if simLog.at != simState.now {
+		simLog.at, simLog.lines = simState.now, 0
+		if simState.now > simLog.pausedUntil+1e9 { // more than the delays of simStall add up to
+			simLog.pauses = 0
+		}
+	}
+	if simLog.lines++; simLog.lines > simLogBurst && simLog.pauses < simMaxLogPauses {
+		pause := int64(simPollSleep) << simLog.pauses
+		simLog.lines, simLog.pauses, simLog.pausedUntil = 0, simLog.pauses+1, simState.now+pause
+		timeSleep(pause)
 	}
 }
 
@@ -80,14 +112,17 @@ var simLastTick int64
 // simLock is called before a mutex is locked. Now and then it delays the goroutine by 8 µs to 16 ms, as a
 // busy machine might; otherwise no timer could fire between two steps of a computation. A goroutine that
 // holds a lock is not delayed. The count of its locks is in a field that only builds for Valgrind use.
+// It returns the argument of simLeave.
 //
 //go:linkname simLock
-func simLock() {
+func simLock() int32 {
 	gp := getg()
 	gp.valgrindStackID++
 	if odds := simHeader().StallOdds; odds != 0 && gp.valgrindStackID == 1 && simOrderRandom()%odds == 0 && simCanPark() {
 		simStall()
 	}
+	site, _ := simEnter(protocol.LockSite)
+	return site
 }
 
 // simMaxStalls bounds the delays that follow each other without a wait in between. They would otherwise let

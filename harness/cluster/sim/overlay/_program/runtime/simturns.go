@@ -20,10 +20,11 @@ func simHeader() *protocol.Header { return (*protocol.Header)(simAt(0)) }
 func simAt(offset uintptr) unsafe.Pointer { return unsafe.Pointer(simMemory + offset) }
 
 var simState struct {
-	attached bool   // the shared memory is mapped
-	now      int64  // Header.Now, as of the current turn
-	turns    uint64 // that began at this virtual time
-	calls    uint64 // that were sent at this virtual time
+	startedAt int64  // the first value of now
+	attached  bool   // the shared memory is mapped
+	now       int64  // Header.Now, as of the current turn
+	turns     uint64 // that began at this virtual time
+	calls     uint64 // that were sent at this virtual time
 	// collectedAt is the virtual time of the last collection that simStartCollection started.
 	collectedAt int64
 }
@@ -47,7 +48,7 @@ func simAttach() {
 		exit(2)
 	}
 	simState.attached, simState.now = true, simHeader().Now
-	simState.collectedAt = simState.now
+	simState.startedAt, simState.collectedAt = simState.now, simState.now
 	numCPUStartup = 1
 	simDieWithHarness()
 	if iscgo {

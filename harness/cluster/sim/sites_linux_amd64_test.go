@@ -1,0 +1,117 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/sites"
+	"github.com/rashomon-io/rashomon/nemesis"
+	"github.com/rashomon-io/rashomon/workloads"
+)
+
+// lineOf returns the line of testdata/cachedstore that ends with a comment.
+func lineOf(t *testing.T, comment string) int {
+	t.Helper()
+	source, err := os.ReadFile("testdata/cachedstore/main.go")
+	must(t, err)
+	return 1 + slices.IndexFunc(strings.Split(string(source), "\n"), func(line string) bool { return strings.HasSuffix(line, "// "+comment) })
+}
+
+func tryCachedStore(t *testing.T, bug string, faults harness.Nemesis) (*history.Run, checker.Result) {
+	t.Helper()
+	run, result, err := harness.Run(t.Context(), harness.Trial{
+		World: World(), Workload: workloads.Register{Keys: 2}, Nemesis: faults, Nodes: 1, Concurrency: 5, Rate: 200, Duration: 3 * time.Second, Seed: 1,
+		Dir: filepath.Join(t.TempDir(), "run"),
+		Target: harness.Target{
+			Name: "cachedstore", Lacks: []history.Kind{history.CompareAndSet}, NoFailover: true,
+			Program: func(p cluster.Place) cluster.Program {
+				return cluster.Program{Package: "./testdata/cachedstore", Args: []string{p.Listen, bug}}
+			},
+			Open: func(_ context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
+				return storeClient{c.Address(node), &http.Client{Transport: &http.Transport{}}}, nil
+			},
+		},
+	})
+	must(t, err)
+	return run, result
+}
+
+func parsed(t *testing.T, format string, arguments ...any) harness.Nemesis {
+	t.Helper()
+	faults, err := nemesis.Parse(fmt.Sprintf(format, arguments...), 0)
+	must(t, err)
+	return faults
+}
+
+func eventsOf(run *history.Run, what history.EventType) []history.Event {
+	return slices.DeleteFunc(slices.Clone(run.Events), func(e history.Event) bool { return e.Type != what })
+}
+
+func TestProgramFaultsAtSites(t *testing.T) {
+	wantProcesses(t)
+	for _, test := range []struct {
+		bug, fault, comment, operation string
+		harmless                       string // a fault at the same line that does not expose the bug
+	}{
+		{"in-place", "kill:writer:for=5ms:every=300ms@before", "write", "file change", "kill:writer:for=5ms:every=300ms@after"},
+		{"ignored-error", "eio:call:for=100ms:every=300ms@before", "write", "file change", "kill:writer:for=5ms:every=300ms@before"},
+		{"late-fill", "pause:goroutine:for=100ms:every=200ms@before", "fill", "lock", "kill:writer:for=5ms:every=300ms@before"},
+	} {
+		t.Run(test.bug, func(t *testing.T) {
+			line := lineOf(t, test.comment)
+			faults := parsed(t, "%s:cachedstore/main.go:%d", test.fault, line)
+			run, result := tryCachedStore(t, test.bug, faults)
+			if len(result.Violations) == 0 {
+				t.Fatalf("no violation; the events are %+v", run.Events)
+			}
+			want := fmt.Sprintf("n1 was just before the %s at github.com/rashomon-io/rashomon/harness/cluster/sim/testdata/cachedstore/main.go:%d", test.operation, line)
+			if got := eventsOf(run, history.Inject)[0].Moment.String(); got != want {
+				t.Errorf("the fault is recorded as %q, want %q", got, want)
+			}
+			replay, err := nemesis.Replay(run.Events)
+			must(t, err)
+			if _, result := tryCachedStore(t, test.bug, replay); len(result.Violations) == 0 {
+				t.Error("the replay has no violation")
+			}
+			for bug, faults := range map[string]harness.Nemesis{"none": faults, test.bug: parsed(t, "%s:main.go:%d", test.harmless, line)} {
+				if run, result := tryCachedStore(t, bug, faults); result.AsClaimed != checker.AsClaimed || len(eventsOf(run, history.Inject)) < 3 {
+					t.Errorf("bug %s with %s: %s (%s), with %d faults", bug, faults.Name(), result.Judgement(), result.Why(), len(eventsOf(run, history.Inject)))
+				}
+			}
+		})
+	}
+}
+
+func TestProgramCountsVisits(t *testing.T) {
+	wantProcesses(t)
+	const visit = 50
+	line := lineOf(t, "receive")
+	run, _ := tryCachedStore(t, "none", parsed(t, "pause:goroutine:for=always@after:main.go:%d#%d,eio:call:for=always@before:main.go:%[1]d,kill:writer@before:store/main.go:%[1]d", line, visit))
+	injected := eventsOf(run, history.Inject)
+	if len(injected) != 1 {
+		t.Fatalf("got the faults %+v, want only the stall", injected)
+	}
+	skipped := fmt.Sprintf("%+v", eventsOf(run, history.Skip))
+	for _, reason := range []string{"only a call on a file can fail", "no visit from any node reached before:store/main.go"} {
+		if !strings.Contains(skipped, reason) {
+			t.Errorf("no fault was skipped because %s: %s", reason, skipped)
+		}
+	}
+	visits, err := sites.ReadVisits(filepath.Join(run.Dir, history.LogsDir))
+	must(t, err)
+	i := slices.IndexFunc(visits, func(v sites.Visits) bool { return v.Line == line && v.Kind == sites.Channel })
+	if i < 0 || visits[i].Starting+visits[i].Running != visit {
+		t.Errorf("got the visits %+v, want %d at line %d before the stall", visits, visit, line)
+	}
+}

@@ -1,0 +1,107 @@
+// Package sites names the places in a simulated program at which a fault can be injected.
+//
+// A site is the file and line of a file, network, lock or channel operation. If the standard library performs the
+// operation, the site is that of its caller.
+package sites
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+)
+
+// Fault is what a world must support for its clusters to be a [Breaker].
+const Fault cluster.Fault = "site"
+
+// FailedCall is the shape of an eio fault that makes the call at a site fail, and leaves the disk as it is.
+const FailedCall = "call"
+
+// ErrUnsupported is the error of a cluster that cannot stop its nodes at sites.
+var ErrUnsupported = errors.New("a site trigger needs nodes that are a Go package in simulation")
+
+// A Kind is a class of operations.
+type Kind string
+
+// The kinds of operations.
+const (
+	Read    Kind = "file read"   // also opening a file
+	Write   Kind = "file change" // of the contents or of a name
+	Sync    Kind = "sync"
+	Network Kind = "network call"
+	Lock    Kind = "lock"
+	Channel Kind = "channel operation"
+)
+
+// IsFile reports whether the operation is a call on a file.
+func (k Kind) IsFile() bool { return k == Read || k == Write || k == Sync }
+
+// A Point is a moment in the life of a process: just before or after it performs a site's operation for the nth time.
+type Point struct {
+	File  string // the whole path of the file within its module's path, or its last elements
+	Line  int
+	After bool
+	Visit int // from 1
+}
+
+var pointSyntax = regexp.MustCompile(`^(before|after):([\pL\pN_.~+/-]{1,200}):([1-9][0-9]{0,6})(?:#([1-9][0-9]{0,6}))?$`)
+
+// ParsePoint is the inverse of [Point.String].
+func ParsePoint(text string) (Point, error) {
+	parts := pointSyntax.FindStringSubmatch(text)
+	if parts == nil {
+		return Point{}, errors.New("write a site trigger as @before:FILE:LINE or @after:FILE:LINE, followed by #N for the Nth visit")
+	}
+	line, _ := strconv.Atoi(parts[3])  // the syntax bounds it
+	visit, _ := strconv.Atoi(parts[4]) // 0 if there is none
+	return Point{File: parts[2], Line: line, After: parts[1] == "after", Visit: max(visit, 1)}, nil
+}
+
+// Side returns "before" or "after".
+func (p Point) Side() string {
+	if p.After {
+		return "after"
+	}
+	return "before"
+}
+
+// String returns a text such as "before:wal/wal.go:12" or "after:wal.go:12#3".
+func (p Point) String() string {
+	text := fmt.Sprintf("%s:%s:%d", p.Side(), p.File, p.Line)
+	if p.Visit > 1 {
+		text += fmt.Sprint("#", p.Visit)
+	}
+	return text
+}
+
+// A Site is one kind of operation at one line.
+type Site struct {
+	File string `json:"file"`
+	Line int    `json:"line"`
+	Kind Kind   `json:"kind"`
+}
+
+// An Outcome says how a process goes on from a breakpoint. The zero value changes nothing.
+type Outcome struct {
+	Fail   bool            // the call on a file fails with EIO
+	Resume <-chan struct{} // if not nil, the goroutine waits until this is closed, while the others run
+}
+
+// A Breakpoint stops the first process that reaches its point. Each process counts its own visits, from when the
+// breakpoint was set or the process started.
+type Breakpoint struct {
+	Point
+	Node cluster.Node // if not empty, other nodes do not stop
+	// Reached is called once. The process stands still until it returns, and may be killed meanwhile.
+	Reached func(cluster.Node, Site) Outcome
+}
+
+// A Breaker is a cluster whose nodes can be stopped at sites.
+type Breaker interface {
+	// Break sets a breakpoint, which stays until it is reached or cancel is called.
+	Break(Breakpoint) (cancel func(), err error)
+	// CountVisits turns the counting of visits on or off. The counts end up in [File].
+	CountVisits(on bool)
+}
