@@ -6,14 +6,16 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/internal/triggers"
+	"github.com/rashomon-io/rashomon/internal/sites"
 )
 
 // A fault is one word of a nemesis expression. The zero value is no fault, and zero fields are not printed.
 type fault struct {
 	family, shape, mode         string
 	length, every, after, delay time.Duration
-	always                      bool   // it lasts for the whole phase
-	trigger                     string // the pattern of the log line that it waits for
+	always                      bool        // it lasts for the whole phase
+	trigger                     string      // the pattern of the log line that it waits for
+	point                       sites.Point // or the site
 }
 
 // The words that change how the other faults are scheduled.
@@ -73,6 +75,8 @@ func expression(faults []fault, factor tempo) string {
 		}
 		if words[i] = strings.Join(parts, ":"); f.trigger != "" {
 			words[i] += triggers.Suffix(f.trigger)
+		} else if f.point != (sites.Point{}) {
+			words[i] += "@" + f.point.String()
 		}
 	}
 	return strings.Join(words, ",")

@@ -11,6 +11,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/triggers"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/sites"
 )
 
 const (
@@ -21,6 +23,7 @@ const (
 // knowledge is what some trials have shown about the system.
 type knowledge struct {
 	triggers triggers.Set
+	sites    siteSet
 	// unreachable has the families that were injected but never reached the system, such as clock
 	// faults if no node reads its clock.
 	unreachable map[string]bool
@@ -30,6 +33,7 @@ type knowledge struct {
 type observation struct {
 	templates triggers.Counts
 	coverage  []counts.Coverage
+	visits    []sites.Visits
 }
 
 // observe reads a run directory. A trial that failed may have left only a part of it.
@@ -43,7 +47,8 @@ func observe(runDir string) observation {
 	if text, err := os.ReadFile(filepath.Join(runDir, history.ResultFile)); err != nil || json.Unmarshal(text, &result) != nil {
 		result.Coverage = nil
 	}
-	return observation{triggers.Read(runDir), result.Coverage}
+	visits, _ := sites.ReadVisits(filepath.Join(runDir, history.LogsDir)) // only simulated packages have any
+	return observation{triggers.Read(runDir), result.Coverage, visits}
 }
 
 // A learner adds up observations in the order of their seeds. Stage k is the knowledge from the first
@@ -54,6 +59,8 @@ type learner struct {
 
 	mu        sync.Mutex
 	templates triggers.Table
+	sites     siteTable
+	drawn     map[uint64]spec.Trial  // trials that have not been added, by index
 	reachable map[string]bool        // by injected family
 	added     uint64                 // number of trials so far
 	pending   map[uint64]observation // finished trials that wait for earlier ones, by index
@@ -65,11 +72,20 @@ type stage struct {
 }
 
 func newLearner() *learner {
-	l := &learner{reachable: map[string]bool{}, pending: map[uint64]observation{}}
+	l := &learner{reachable: map[string]bool{}, pending: map[uint64]observation{}, sites: siteTable{}, drawn: map[uint64]spec.Trial{}}
 	for i := range l.stages {
 		l.stages[i].ready = make(chan struct{})
 	}
 	return l
+}
+
+// expect notes the configuration of the trial with the given index.
+func (l *learner) expect(index uint64, trial spec.Trial) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.added <= index && index < 1<<lastStage {
+		l.drawn[index] = trial
+	}
 }
 
 // learn records the trial with the given index. An empty runDir means that it left nothing.
@@ -96,6 +112,8 @@ func (l *learner) learn(index uint64, runDir string) {
 // add adds the next trial, and publishes the stage that it completes.
 func (l *learner) add(seen observation) {
 	l.templates.Add(seen.templates)
+	l.sites.add(l.drawn[l.added], seen.visits)
+	delete(l.drawn, l.added)
 	for _, row := range seen.coverage {
 		if row.Faults > 0 {
 			l.reachable[row.Name] = l.reachable[row.Name] || row.Reach != counts.Unreachable
@@ -105,7 +123,7 @@ func (l *learner) add(seen observation) {
 		return
 	}
 	s := &l.stages[bits.TrailingZeros64(l.added)]
-	s.triggers, s.unreachable = l.templates.Triggers(), map[string]bool{}
+	s.triggers, s.sites, s.unreachable = l.templates.Triggers(), l.sites.set(), map[string]bool{}
 	for family, reachable := range l.reachable {
 		s.unreachable[family] = !reachable
 	}

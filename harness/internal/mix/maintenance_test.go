@@ -23,7 +23,7 @@ func TestMaintenanceChangesNoOtherChoice(t *testing.T) {
 	}
 	maintained := 0
 	for seed := range uint64(seeds) {
-		got, want := with.draw(seed, knowledge{}), without.draw(seed, knowledge{})
+		got, want := with.draw(seed, knowledge{}, false), without.draw(seed, knowledge{}, false)
 		if got.Nemesis != want.Nemesis {
 			maintained++
 		}

@@ -51,8 +51,9 @@ type Mix struct {
 	request   request
 	faults    vocabulary
 	scenarios []option[scenario]
-	tempos    []option[tempo] // empty if no seed is stretched
-	learner   *learner        // nil if no seed uses triggers
+	tempos    []option[tempo]         // empty if no seed is stretched
+	heavy     []option[heavyWorkload] // empty if no seed is heavy
+	learner   *learner                // nil if no seed uses triggers
 }
 
 var (
@@ -129,6 +130,7 @@ func New(ctx context.Context, c Config) *Mix {
 		m.learner, m.scenarios = newLearner(), scenarios
 		if m.virtual && m.fixed.Interval == 0 && len(m.fixed.Waits) == 0 && isUnmodified(m.target) {
 			m.scenarios, m.tempos = slices.Concat(scenarios, unmodifiedScenarios), tempos
+			m.heavy = heavyWorkloads(ctx, c, m.fixed, m.workloads)
 		}
 	}
 	return m
@@ -180,12 +182,26 @@ func (m *Mix) Draw(ctx context.Context, index, seed uint64) (spec.Trial, error) 
 			return spec.Trial{}, err
 		}
 	}
-	t := m.fixed
-	if t.Replay == "" {
-		t = m.withoutKept(m.draw(seed, learned))
+	if t := m.fixed; t.Replay != "" {
+		t.Seed = seed
+		return t, nil
 	}
-	t.Seed = seed
-	return t, nil
+	t, drawn := m.drawAtSite(rand.New(rand.NewPCG(seed, 3)), learned.sites)
+	if !drawn {
+		t, drawn = m.drawHeavy(rand.New(rand.NewPCG(seed, 6)))
+	}
+	if !drawn {
+		t = m.draw(seed, learned, m.drawsOneNode(seed))
+	}
+	return m.finish(index, seed, t), nil
+}
+
+// finish turns a drawn trial into the one that Draw returns.
+func (m *Mix) finish(index, seed uint64, t spec.Trial) spec.Trial {
+	if t.Seed = seed; m.learner != nil {
+		m.learner.expect(index, t)
+	}
+	return m.withoutKept(t)
 }
 
 // Learn reads the logs and the result of a finished trial. It must be called for every index that was drawn, with an
@@ -199,13 +215,15 @@ func (m *Mix) Learn(index uint64, runDir string) {
 // Longest returns the largest sum of warm-up, faults phase and recovery that Draw can return.
 func (m *Mix) Longest() time.Duration {
 	longest := longestDuration
-	if len(m.tempos) > 0 {
+	if len(m.heavy) > 0 {
+		longest = longestHeavy
+	} else if len(m.tempos) > 0 {
 		longest = longestStretched
 	}
 	return cmp.Or(m.fixed.Warmup, warmup) + cmp.Or(m.fixed.Duration, longest) + cmp.Or(m.fixed.Recovery, m.recovery())
 }
 
-func (m *Mix) draw(seed uint64, learned knowledge) spec.Trial {
+func (m *Mix) draw(seed uint64, learned knowledge, oneNode bool) spec.Trial {
 	random := rand.New(rand.NewPCG(seed, 0))
 	t := spec.Trial{Nodes: choose(random, m.nodes), Settings: m.drawSettings(random), Warmup: warmup, Recovery: m.recovery()}
 	chosen, interval := choose(random, realLoads), choose(random, realIntervals)
@@ -215,8 +233,12 @@ func (m *Mix) draw(seed uint64, learned knowledge) spec.Trial {
 	}
 	t.Duration, t.Rate = chosen.duration, chosen.rate
 	t = m.fixed.Or(t)
+	faults := m.faults
+	if oneNode {
+		t.Nodes, faults = 1, faults.forOneNode()
+	}
 
-	s := schedule{vocabulary: m.faults, scenarios: m.scenarios, triggers: triggerSource{m.target.Moments, m.target.Elected, learned.triggers}, random: random, nodes: t.Nodes, duration: t.Duration}
+	s := schedule{vocabulary: faults, scenarios: m.scenarios, triggers: triggerSource{m.target.Moments, m.target.Elected, learned.triggers}, random: random, nodes: t.Nodes, duration: t.Duration}
 	if percent(random, 85) { // the rest keep trying, because another workload may use the clock or the disk
 		s.degraders = slices.DeleteFunc(slices.Clone(s.degraders), func(w option[word]) bool { return learned.unreachable[w.value.family] })
 	}
@@ -243,7 +265,7 @@ func (m *Mix) draw(seed uint64, learned knowledge) spec.Trial {
 	if t.Nemesis == "" || len(m.request.words) > 0 {
 		t.Nemesis = expression(s.words, 1)
 	}
-	if s.prefer.fewestNodes && len(m.nodes) > 0 {
+	if s.prefer.fewestNodes && len(m.nodes) > 0 && !oneNode {
 		t.Nodes = m.nodes[0].value
 	}
 	if len(t.Waits) == 0 && s.usesInterval {

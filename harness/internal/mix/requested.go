@@ -25,7 +25,7 @@ type request struct {
 }
 
 var (
-	explicitTiming = regexp.MustCompile(`:(for|every|after|delay)=|[@:]log:`)
+	explicitTiming = regexp.MustCompile(`:(for|every|after|delay)=|[@:](log|before|after):`)
 	nodeInList     = regexp.MustCompile(`^n[0-9]`)
 )
 

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/internal/mix"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
@@ -117,6 +118,12 @@ func (l *Loop) run(ctx context.Context, series *Series, index, seed uint64) erro
 	}
 	began := time.Now()
 	run := NewRun(trial, workers.pool.Send(trial))
+	if run.Err != nil && run.Crash == nil && run.Result.AsClaimed != checker.NotAsClaimed && series.Mix != nil && ctx.Err() == nil {
+		if other, ok := series.Mix.Replace(index, trial); ok {
+			run.Discard()
+			trial, run = other, NewRun(other, workers.pool.Send(other))
+		}
+	}
 	defer run.Discard()
 	run.Series, run.Began, run.Took = series, began, time.Since(began)
 	learn(run.Dir)

@@ -1,0 +1,44 @@
+package mix
+
+import (
+	"math/rand/v2"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/harness/spec"
+)
+
+// oneNodeShare is the percentage of the simulated seeds that have a single node, if the size is free. No replica
+// then hides what a node loses, and many systems take a shortcut when they need no quorum.
+const oneNodeShare = 6
+
+// drawsOneNode decides whether the seed is one of them. It has its own random numbers.
+func (m *Mix) drawsOneNode(seed uint64) bool {
+	free := m.virtual && len(m.nodes) > 0 && (m.fixed.Nemesis == "" || m.request.mixed)
+	return free && percent(rand.New(rand.NewPCG(seed, 4)), oneNodeShare) && len(m.faults.forOneNode().outages) > 0
+}
+
+// forOneNode returns the faults that need no second node.
+func (v vocabulary) forOneNode() vocabulary {
+	keep := func(words []option[word]) []option[word] {
+		return slices.DeleteFunc(slices.Clone(words), func(w option[word]) bool {
+			return !slices.Contains([]string{"one", "all", "writer"}, w.value.shape) ||
+				!slices.Contains([]string{"kill", "powerloss", "slowdisk", "eio", "enospc", "stop", "snapshot", "compact", "defrag"}, w.value.family)
+		})
+	}
+	single := vocabulary{outages: keep(v.outages), degraders: keep(v.degraders), disks: keep(v.disks), maintenance: keep(v.maintenance), triggered: keep(v.triggered)}
+	for _, words := range [][]option[word]{single.outages, single.degraders, single.disks, single.maintenance, single.triggered} {
+		for i := range words {
+			words[i].value.nodes = 1
+		}
+	}
+	return single
+}
+
+// Replace returns another trial for a seed whose first one could not be run, or false if the failure stands. Not
+// every system can run on a single node, and a hunt must not fail because it tried.
+func (m *Mix) Replace(index uint64, failed spec.Trial) (spec.Trial, bool) {
+	if failed.Nodes != 1 || len(m.nodes) == 0 {
+		return failed, false
+	}
+	return m.finish(index, failed.Seed, m.draw(failed.Seed, knowledge{}, false)), true
+}

@@ -1,0 +1,86 @@
+package mix
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/spec"
+)
+
+// heavyShare is the percentage of the seeds of an unmodified server that have many times the usual number of
+// operations. Such a server takes snapshots, rotates its log and compacts only after thousands of writes.
+const heavyShare = 4
+
+// A heavyWorkload is one whose reads stay small however much has been written.
+type heavyWorkload struct {
+	name        string
+	largeValues bool // whether the client supports them
+}
+
+var (
+	heavyWorkloadWeights = []option[string]{{"register", 3}, {"kv", 3}, {"watch", 1}}
+	// No threshold is known, so the choices span those of common servers. Some check theirs only every few minutes.
+	heavyOperations = []option[float64]{{15_000, 1}, {30_000, 3}, {60_000, 2}}
+	heavyDurations  = []option[time.Duration]{{15 * time.Second, 5}, {time.Minute, 2}, {longestHeavy, 1}}
+	heavyValueSizes = []option[int]{{0, 2}, {1 << 10, 1}, {8 << 10, 2}}
+)
+
+const (
+	longestHeavy        = 5 * time.Minute
+	mostHeavyBytes      = 256 << 20 // in the values of all operations
+	heavyClientsPerNode = 24
+)
+
+func isHeavy(t spec.Trial) bool { return t.Rate*t.Duration.Seconds() > heavyOperations[0].value*0.99 }
+
+// heavyWorkloads returns the workloads of heavy seeds. There are none if the hunt fixes the load.
+func heavyWorkloads(ctx context.Context, c Config, fixed spec.Trial, served []option[string]) (heavy []option[heavyWorkload]) {
+	if fixed.Rate != 0 || fixed.Duration != 0 || fixed.Operations != 0 || fixed.Concurrency != 0 || fixed.ValueSize != 0 || c.Trial.ValueSize != 0 {
+		return nil
+	}
+	for _, w := range heavyWorkloadWeights {
+		i := slices.IndexFunc(c.Workloads, func(workload harness.Workload) bool { return workload.Name() == w.value })
+		if i >= 0 && (fixed.Workload == w.value || slices.ContainsFunc(served, func(s option[string]) bool { return s.value == w.value })) {
+			_, known := harness.Serves(ctx, c.Trial.Target, c.Workloads[i])
+			large := known && harness.CheckValueSize(ctx, c.Trial.Target, c.Workloads[i], 8<<10) == nil
+			heavy = append(heavy, option[heavyWorkload]{heavyWorkload{w.value, large}, w.weight})
+		}
+	}
+	return heavy
+}
+
+// drawHeavy returns a trial with many writes, of which one node misses a large part. It returns false if the seed is
+// not of that sort.
+func (m *Mix) drawHeavy(random *rand.Rand) (spec.Trial, bool) {
+	if len(m.heavy) == 0 || !percent(random, heavyShare) {
+		return spec.Trial{}, false
+	}
+	workload, operations := choose(random, m.heavy), choose(random, heavyOperations)
+	t := spec.Trial{
+		Workload: workload.name, Duration: choose(random, heavyDurations), Settings: m.drawSettings(random),
+		Warmup: warmup, Recovery: m.recovery(), SyncTime: 200 * time.Microsecond, Timeout: time.Second,
+	}
+	if len(m.nodes) > 0 {
+		t.Nodes = m.nodes[0].value
+	}
+	if workload.largeValues {
+		t.ValueSize = min(choose(random, heavyValueSizes), mostHeavyBytes/int(operations))
+	}
+	t = m.fixed.Or(t)
+	t.Rate, t.Concurrency = operations/t.Duration.Seconds(), heavyClientsPerNode*max(t.Nodes, 3)
+
+	s := schedule{vocabulary: m.faults, random: random, nodes: t.Nodes, duration: t.Duration}
+	absence := s.oneOf("kill:follower", "kill:follower", "partition:follower")
+	if absence.isNone() {
+		return spec.Trial{}, false
+	}
+	s.add(absence.timed(t.Duration*2/5, 100*t.Duration)) // nearly always once
+	if percent(random, 60) { // so that nodes recover from what they have stored by then
+		s.repeat(s.oneOf("kill:one", "kill:leader", "kill:all", "powerloss:one", "powerloss:all"), instant, span{t.Duration / 4, t.Duration / 2})
+	}
+	t.Nemesis = expression(s.words, 1)
+	return t, true
+}
