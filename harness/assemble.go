@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
+	"github.com/rashomon-io/rashomon/internal/aging"
 	"github.com/rashomon-io/rashomon/internal/pacing"
 )
 
@@ -69,6 +70,9 @@ func (r *run) assembleLoad(sessions []*load.Session) {
 			}
 			r.pacer.observe(o)
 		},
+	}
+	if r.aging.Ages {
+		config.KeyPrefix = aging.KeyPrefix
 	}
 	if len(r.Target.Roles) > 0 {
 		config.Servers = r.layout.serving

@@ -27,6 +27,7 @@ type watch struct {
 	mu      sync.Mutex
 	serves  bool
 	over    bool
+	crashes int
 	record  func(history.Event)
 	pending []history.Event // from before there was a recorder
 	quoted  map[cluster.Node][]string
@@ -75,6 +76,7 @@ func (w *watch) crashed(node cluster.Node, status string) {
 		}
 		return
 	}
+	w.crashes++
 	w.quoted[node] = append(w.quoted[node], words[:len(told)]...)
 	w.trial.tell("%s exited unexpectedly: %s", node, strings.Join(append([]string{status}, told...), " | "))
 	event := history.Event{Type: history.Crash, Nodes: []string{node}, Detail: status, Reason: strings.Join(told, "\n")}
@@ -83,6 +85,13 @@ func (w *watch) crashed(node cluster.Node, status string) {
 		return
 	}
 	w.record(event)
+}
+
+// sawCrash reports whether a crash has been recorded.
+func (w *watch) sawCrash() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.crashes > 0
 }
 
 // tooEarly is the error of a node that ended before the cluster served.

@@ -29,6 +29,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/outcome"
+	"github.com/rashomon-io/rashomon/internal/aging"
 	"github.com/rashomon-io/rashomon/internal/oneline"
 )
 
@@ -61,6 +62,10 @@ type Trial struct {
 	// SyncTime is the typical duration of an fsync in a deterministic simulation; default
 	// DefaultSyncTime. Other worlds ignore it.
 	SyncTime time.Duration
+	// Age, if positive, starts the nodes from the disks of a cluster that has stored this many writes of ValueSize.
+	// The last of three or more nodes has missed them, and starts with the faults. The nodes must be a Go package
+	// in simulation, and the trial must be run by package hunt or the command, which age the cluster first.
+	Age int
 	// Timeouts limit the waits for the system to start, fail over and recover.
 	Timeouts Timeouts
 	// Waits, if not nil, pace the schedule in place of the system's behavior, to repeat an earlier run.
@@ -95,6 +100,7 @@ type Trial struct {
 	layout    layout // of the Nodes
 	automatic automatic
 	garbage   garbageWatch
+	aging     aging.Plan
 	keyPrefix string    // of what clients are asked for; empty in a cluster of the trial's own
 	deadline  time.Time // by which it must have ended; zero means never
 	watched   bool      // for violations while it runs

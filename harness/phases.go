@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"path/filepath"
 	"sync"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/aging"
 	"github.com/rashomon-io/rashomon/internal/pacing"
 )
 
@@ -34,11 +36,25 @@ func (r *run) phases(ctx, clean context.Context) error {
 	r.begin(history.Quiet)
 	r.load.Start(ctx)
 	defer r.load.Stop()
+	if r.aging.Ages {
+		a := ager{r.members, r.load, r.aside, filepath.Join(r.files, oldDisks), r.aging.Until, aging.Progress{ValueSize: r.ValueSize}}
+		return a.run(ctx)
+	}
 	unanswered := r.warmUp(clean)
+	if r.Age > 0 && r.watch.sawCrash() { // which is a violation, and explains the silence
+		unanswered = nil
+	}
 	if err := cmp.Or(r.failure(ctx), r.clients.crashes.endWarmUp(), unanswered, r.updateManifest()); err != nil {
 		return err
 	}
 
+	if r.Age > 0 {
+		for _, node := range absentNodes(r.members.Nodes()) {
+			if err := r.gated.Start(ctx, node); err != nil {
+				return err
+			}
+		}
+	}
 	heal := func() error { return nil }
 	if clean.Err() == nil {
 		if r.leaders == nil {

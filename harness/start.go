@@ -29,6 +29,9 @@ type starter struct {
 
 // start brings up every node, waits until the target serves, and prepares it.
 func (s *starter) start(ctx context.Context) error {
+	if s.trial.Age > 0 {
+		return s.resume(ctx)
+	}
 	began := time.Now()
 	starting, cancel := context.WithTimeoutCause(ctx, s.trial.startTimeout(), fmt.Errorf("not ready within %s", s.trial.describeTimeout("Start", s.trial.startTimeout())))
 	defer cancel()

@@ -22,6 +22,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/aging"
 	"github.com/rashomon-io/rashomon/internal/oneline"
 )
 
@@ -45,6 +46,11 @@ func Run(ctx context.Context, trial Trial) (*history.Run, checker.Result, error)
 	if err := trial.makeDir(); err != nil {
 		return nil, none, err
 	}
+	unlink, err := trial.linkOldDisks()
+	if err != nil {
+		return nil, none, err
+	}
+	defer unlink()
 	if !trial.deadline.IsZero() {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadlineCause(ctx, trial.deadline.Add(-closeReserve), errOutOfTime)
@@ -99,7 +105,8 @@ func (t *Trial) complete(ctx context.Context) error {
 	if _, err := NewValueCodec(t.ValueSize); err != nil {
 		return fmt.Errorf("trial: %w", err)
 	}
-	if err := t.completeSettings(); err != nil {
+	t.aging = aging.Of(ctx)
+	if err := cmp.Or(t.completeSettings(), t.validateAge()); err != nil {
 		return err
 	}
 	if t.FailFast {

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/internal/xslices"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
@@ -62,11 +63,30 @@ func WriteCampaign(dir string, c campaign.Campaign, tallies []campaign.Tally) (p
 		}
 		f.Groups = append(f.Groups, g)
 	}
+	f.Groups = append(f.Groups, coverageGroups(filepath.Join(dir, c.ID))...)
 	path = filepath.Join(dir, c.ID, history.ReportFile)
 	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 		return "", err
 	}
 	return path, f.Write(path)
+}
+
+// coverageGroups describe the code that a campaign has reached in each target.
+func coverageGroups(campaignDir string) []Group {
+	targets, err := codecoverage.Campaign(campaignDir).Reports()
+	if err != nil {
+		return []Group{{Title: "The code coverage cannot be read", Sentence: err.Error()}}
+	}
+	return xslices.Map(targets, func(r codecoverage.Report) Group {
+		g := Group{Title: "Code reached in " + r.Target, Sentence: r.Headline}
+		for _, function := range r.Functions {
+			g.Notes = append(g.Notes, "Function that never ran: "+function)
+		}
+		for _, path := range r.ErrorPaths {
+			g.Notes = append(g.Notes, "Error path that never ran: "+path)
+		}
+		return g
+	})
 }
 
 // campaignVerdict passes a campaign only if every planned trial ran and was as claimed.

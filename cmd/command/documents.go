@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/campaign"
+	"github.com/rashomon-io/rashomon/harness/campaign/runner"
 	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/harness/shrink"
 )
@@ -118,6 +119,7 @@ type campaignDocument struct {
 	Trials       int                   `json:"trials"`
 	Missing      int                   `json:"missing"`
 	Combinations []combinationDocument `json:"combinations"`
+	Code         []runner.CodeCoverage `json:"code,omitempty"`
 	Report       string                `json:"report,omitempty"`
 }
 

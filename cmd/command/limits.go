@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/internal/aging"
 )
 
 const (
@@ -34,6 +35,8 @@ func (f *trialFlags) sound(command *cobra.Command) error {
 		return badFlag("operations", f.given.Operations, "must be at least 1; omit it for no limit")
 	case f.given.SyncTime > harness.MaxSyncTime:
 		return badFlag("sync-time", f.given.SyncTime, "must be at most %v", harness.MaxSyncTime)
+	case given("age") && (f.given.Age < 1 || f.given.Age > aging.Most.Writes(f.given.ValueSize)):
+		return badFlag("age", f.given.Age, "must be between 1 and %d; omit it for a new cluster", aging.Most.Writes(f.given.ValueSize))
 	case given("seed") && f.given.Seed == 0:
 		return errZeroSeed
 	}

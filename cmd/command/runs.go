@@ -103,6 +103,12 @@ func listRuns(command *cobra.Command, dir string, runs []campaign.Run) error {
 func concludeCampaign(command *cobra.Command, result *runner.Result, metrics string) error {
 	stdout := command.OutOrStdout()
 	reports.Campaign(stdout, result.Dir, result.Tallies)
+	for _, code := range result.Code {
+		oneline.Fprintf(stdout, "\ncode reached in %s: %s\n", code.Target, code.Summary)
+		if code.Profile != "" {
+			oneline.Fprintf(stdout, "coverage profile: %s\n", code.Profile)
+		}
+	}
 	if metrics != "" {
 		if err := writeMetrics(metrics, result.Campaign, result.Tallies); err != nil {
 			return failureError{err}
@@ -115,7 +121,7 @@ func concludeCampaign(command *cobra.Command, result *runner.Result, metrics str
 		fmt.Fprintf(stdout, "\n%d of %d trials are missing.\n", result.Missing, result.Campaign.Trials)
 	}
 	document, out := newCampaignDocument(result.Dir, result.Campaign, result.Tallies), outputOf(command)
-	document.AsClaimed, document.Missing, document.Report = result.AsClaimed, result.Missing, result.Report
+	document.AsClaimed, document.Missing, document.Report, document.Code = result.AsClaimed, result.Missing, result.Report, result.Code
 	out.document, out.report, out.reason = document, result.Report, campaignReason(result.Tallies, result.Missing)
 	switch {
 	case result.AsClaimed == checker.AsClaimed:

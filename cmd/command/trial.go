@@ -59,7 +59,8 @@ func (f *trialFlags) register(command *cobra.Command, duration time.Duration) {
 	flags.IntVar(&f.given.Nodes, "nodes", 5, "number of nodes")
 	flags.StringArrayVar(&f.settings, "set", nil, "`NAME=VALUE` of a setting that the target declares; may be repeated")
 	flags.DurationVar(&f.given.SyncTime, "sync-time", harness.DefaultSyncTime, "typical duration of an fsync (--world sim only)")
-	group(flags, clusterFlags, "world", "consent", "nodes", "set", "sync-time")
+	flags.IntVar(&f.given.Age, "age", 0, "start from the disks of a cluster that has stored this `number` of writes, which its last node has missed (Go packages in --world sim only)")
+	group(flags, clusterFlags, "world", "consent", "nodes", "set", "sync-time", "age")
 
 	flags.StringVar(&f.given.Workload, "workload", spec.DefaultWorkload, "`name` or YAML file of the workload (see \"list workloads\")")
 	flags.IntVar(&f.given.Concurrency, "concurrency", 0, "number of clients, spread over the nodes (default: 4 per node)")
@@ -258,7 +259,12 @@ comma-separated list of key=value pairs.`,
 			}
 			trial.Dir, trial.Progress, trial.Report = flags.dir, command.ErrOrStderr(), reports.Write
 			trial.Pack = worker.ChecksPacked(trial.Workload)
-			run, result, err := harness.Run(command.Context(), trial)
+			ctx, removeDisks, err := c.withAgedDisks(command, described, trial)
+			if err != nil {
+				return failureError{err}
+			}
+			defer removeDisks()
+			run, result, err := harness.Run(ctx, trial)
 			if err != nil && result.Verdict == "" {
 				return failureError{err}
 			}

@@ -55,6 +55,8 @@ type Manifest struct {
 	Settings map[string]string `json:"settings,omitempty"`
 	// SyncTime is the typical duration of a simulated fsync; 0 means the default.
 	SyncTime time.Duration `json:"sync_time_ns,omitempty"`
+	// Age is the number of writes that the cluster had stored before the trial.
+	Age int `json:"age,omitempty"`
 	// Derived lists which of these the harness chose. Quiet and Faults include any extension.
 	Derived Derived `json:"derived,omitzero"`
 	// Timeouts are those that the user or the target set.

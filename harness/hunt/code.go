@@ -1,27 +1,19 @@
 package hunt
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/oneline"
-	"github.com/rashomon-io/rashomon/internal/xslices"
 )
 
 // profileFile is the coverage profile of the last hunt, beside its run directories.
 const profileFile = "coverage.out"
 
-// A summary names the first few functions and error paths that never ran, and a Result has some more.
-const (
-	unreachedInSummary = 3
-	unreachedInResult  = 20
-)
+// unreachedInSummary is how many of the functions and error paths that never ran a summary names.
+const unreachedInSummary = 3
 
 // CodeCoverage says how much of the nodes' code ran in any trial of a hunt. Generated files do not count.
 type CodeCoverage struct {
@@ -38,55 +30,19 @@ type CodeCoverage struct {
 	problem  error // why the figures or the profile may be incomplete
 }
 
-// A codeTally merges the coverage of trials.
-type codeTally struct {
-	profile codecoverage.Profile
-	trials  uint32
-	problem error
-}
-
-func (t *codeTally) add(runDir string) {
-	switch profile, err := codecoverage.Read(filepath.Join(runDir, history.LogsDir)); {
-	case err == nil:
-		t.trials++
-		t.profile.Add(profile, t.trials)
-	case !errors.Is(err, fs.ErrNotExist) && t.problem == nil:
-		t.problem = err
-	}
-}
-
-// result returns nil if nothing was measured. It writes the profile unless dir is empty.
-func (t *codeTally) result(dir string) *CodeCoverage {
-	if t.trials == 0 && t.problem == nil {
+// codeCoverage returns nil if nothing was measured. It writes the profile unless dir is empty.
+func codeCoverage(tally *codecoverage.Tally, dir string) *CodeCoverage {
+	if !tally.Measured() {
 		return nil
 	}
-	s := t.profile.Summarize(t.trials)
-	describe := func(all []codecoverage.Unreached) []string {
-		return xslices.Map(all[:min(len(all), unreachedInResult)], codecoverage.Unreached.String)
-	}
-	c := &CodeCoverage{
-		Statements: s.Statements, Reached: s.Reached, Functions: describe(s.Functions), ErrorPaths: describe(s.Paths),
-		headline: s.String(), problem: t.problem,
-	}
 	if dir != "" {
-		if err := t.write(dir); err != nil {
-			c.problem = err
-		} else {
-			c.Profile = filepath.Join(dir, profileFile)
-		}
+		dir = filepath.Join(dir, profileFile)
 	}
-	return c
-}
-
-func (t *codeTally) write(dir string) error {
-	if err := os.MkdirAll(dir, 0o777); err != nil { //nolint:gosec // Like run directories.
-		return err
+	r := tally.Report(dir)
+	return &CodeCoverage{
+		Statements: r.Statements, Reached: r.Reached, Functions: r.Functions, ErrorPaths: r.ErrorPaths, Profile: r.Profile,
+		headline: r.Headline, problem: r.Problem,
 	}
-	file, err := os.Create(filepath.Join(dir, profileFile)) //nolint:gosec // The user chose the directory.
-	if err != nil {
-		return err
-	}
-	return errors.Join(t.profile.WriteText(file), file.Close())
 }
 
 func (c *CodeCoverage) writeSummary(b *strings.Builder) {

@@ -2,6 +2,8 @@ package hunt
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -59,6 +61,8 @@ type Result struct {
 	Nondeterminism string
 	// Interrupted reports whether the hunt's context ended.
 	Interrupted bool
+
+	agingErr error // why seeds could not start from an old cluster
 }
 
 // A Finding is a group of violations that probably have one cause: they show the same anomaly, or
@@ -129,6 +133,9 @@ func (r Result) Summary() string {
 	}
 	if len(r.NeverHappened) > 0 {
 		oneline.Fprintf(&b, "sometimes assertions that never held: %s\n", strings.Join(r.NeverHappened, ", "))
+	}
+	if r.agingErr != nil && !errors.Is(r.agingErr, context.Canceled) {
+		oneline.Fprintf(&b, "some seeds could not start from an old cluster: %s\n", oneline.Error(r.agingErr))
 	}
 	if r.Code != nil {
 		r.Code.writeSummary(&b)

@@ -39,6 +39,7 @@ func newSearch(options Options, binary pool.Binary, config mix.Config) *search {
 }
 
 func (s *search) run(ctx context.Context) (Result, error) {
+	s.config.Ages = s.workers.Ages
 	series := &trials.Series{Workers: s.workers, Mix: mix.New(ctx, s.config)}
 	s.workers.Limit += series.Mix.Longest()
 	totals := newTally(s.config.Trial.Target.String(), s.firstSeed, s.options)
@@ -71,7 +72,7 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	err := loop.Run(running)
 	hideProgress()
 	result := totals.result()
-	result.Code = totals.code.result(s.profileDir)
+	result.Code, result.agingErr = codeCoverage(&totals.code, s.profileDir), series.Mix.AgingError()
 	result.accountFor(series.Mix.Requested())
 	if err == nil {
 		s.shrink(ctx, result.Findings)

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/trials"
+	"github.com/rashomon-io/rashomon/internal/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/internal/xslices"
 )
@@ -31,7 +32,7 @@ type tally struct {
 	groups    []*group
 	sometimes map[string]bool // whether each sometimes assertion has held
 	caveats   caveatTally
-	code      codeTally
+	code      codecoverage.Tally
 }
 
 func newTally(target string, firstSeed uint64, options Options) *tally {
@@ -62,7 +63,7 @@ func (t *tally) add(run trials.Run) (news string, err error) {
 		return "", run.NoManifest
 	}
 	t.Trials++
-	t.code.add(run.Dir)
+	t.code.AddTrial(filepath.Join(run.Dir, history.LogsDir))
 	violations := run.Result.Foremost(manifest.Claim)
 	unexpected := run.Result.Unexpected(manifest.Claim)
 	if crash != nil {

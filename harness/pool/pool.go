@@ -23,7 +23,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/claimed"
+	"github.com/rashomon-io/rashomon/internal/claimed"
 	"github.com/rashomon-io/rashomon/internal/sparse"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rashomon-io/rashomon/harness/internal/claimed"
+	"github.com/rashomon-io/rashomon/internal/claimed"
 )
 
 const (

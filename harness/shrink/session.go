@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/plural"
+	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
@@ -109,16 +110,22 @@ func (f *Finding) Shrink(ctx context.Context, binary pool.Binary, options Option
 		return Result{}, fmt.Errorf("shrink: the time limit must not be negative, got %v", options.For)
 	}
 	result := Result{From: SizeOf(f.Run), Limit: cmp.Or(options.For, limit)}
-	s.budget = newBudget(result.Limit, m.Virtual)
 	searching, stop := context.WithCancel(ctx)
 	defer stop()
 	var err error
-	if s.pool, err = pool.New(searching, binary, search.Parallel, length+attemptSlack); err != nil {
+	if s.pool, err = worker.NewPool(searching, binary, search.Parallel, length+attemptSlack); err != nil {
 		return result, err
 	}
 	defer s.pool.Close()
 
 	progress := live.To(cmp.Or(options.Progress, io.Discard))
+	if m.Age > 0 { // outside the time limit
+		fmt.Fprintf(progress, "aging a cluster by %s …\n", plural.Count(m.Age, "write"))
+		if _, err := s.pool.Prepare(spec.Trial{Replay: f.Run.Dir}); err != nil {
+			return result, err
+		}
+	}
+	s.budget = newBudget(result.Limit, m.Virtual)
 	hide := progress.Show(func() string { return s.status(result.Limit) })
 	result.TimedOut = s.search(searching, stop, search, binary.Repeats)
 	hide()
@@ -135,7 +142,7 @@ func (f *Finding) Shrink(ctx context.Context, binary pool.Binary, options Option
 // A session runs the candidates of one search in worker processes.
 type session struct {
 	finding *Finding
-	pool    *pool.Pool
+	pool    *worker.Pool
 	budget  budget
 	took    atomic.Int64 // the duration of the latest replay that showed the violation
 
@@ -178,9 +185,9 @@ func (s *session) search(ctx context.Context, stop func(), search Search, repeat
 	return timedOut.Load() || errors.Is(ctx.Err(), context.DeadlineExceeded)
 }
 
-func (s *session) replay(workers *pool.Pool, dir string) pool.Outcome {
+func (s *session) replay(workers *worker.Pool, dir string) pool.Outcome {
 	began := time.Now()
-	outcome := workers.Send(spec.Trial{Replay: dir})
+	outcome := workers.Run(spec.Trial{Replay: dir})
 	if _, violates := s.finding.in(outcome.Result); violates {
 		s.took.Store(int64(time.Since(began)))
 	}
@@ -317,11 +324,12 @@ func (s *session) confirm(ctx context.Context, binary pool.Binary, progress *liv
 	}
 	ctx, cancel := context.WithDeadline(ctx, s.budget.end)
 	defer cancel()
-	workers, err := pool.New(ctx, binary, 1, result.Limit+attemptSlack)
+	workers, err := worker.NewPool(ctx, binary, 1, result.Limit+attemptSlack)
 	if err != nil {
 		return err
 	}
 	defer workers.Close()
+	workers.UseDisksOf(s.pool)
 	fmt.Fprintf(progress, "shrunk to %s; replaying it up to %d times …\n", result.To, confirmations)
 	for result.Replays < confirmations && time.Until(s.budget.end) >= s.replayTime() {
 		outcome := s.replay(workers, dir)

@@ -102,6 +102,7 @@ var quick = effort{variants: 1, fewVariants: 1, parts: 8}
 
 // pass tries each kind of edit.
 func (s *search) pass() {
+	s.newCluster()
 	s.oneFault()
 	s.fewerFaults()
 	s.fewerOperations()
@@ -325,8 +326,16 @@ func (s *search) fewerClients() {
 	}
 }
 
+// newCluster tries to do without old disks, which every replay would have to create again.
+func (s *search) newCluster() {
+	if changed := *s.best; changed.Manifest.Age > 0 {
+		changed.Manifest.Age = 0
+		s.take(1, func(int) *history.Run { return &changed })
+	}
+}
+
 func (s *search) fewerNodes() {
-	if !alike(s.best) {
+	if !alike(s.best) || s.best.Manifest.Age > 0 { // each size would have to be aged
 		return
 	}
 	run := s.best

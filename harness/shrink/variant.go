@@ -51,13 +51,13 @@ func shifted(run *history.Run, random *rand.Rand) *history.Run {
 
 // An extent has the measures of a candidate that edits reduce. Variants have the same extent.
 type extent struct {
-	faults, victims, operations, clients, nodes int
-	length                                      time.Duration
+	faults, victims, operations, clients, nodes, age int
+	length                                           time.Duration
 }
 
 func extentOf(run *history.Run) extent {
 	m := run.Manifest
-	e := extent{operations: len(run.History.Operations), clients: m.Concurrency, nodes: len(m.Nodes), length: m.Quiet + m.Faults + m.Recovery}
+	e := extent{operations: len(run.History.Operations), clients: m.Concurrency, nodes: len(m.Nodes), age: m.Age, length: m.Quiet + m.Faults + m.Recovery}
 	for _, event := range run.Events {
 		if event.Type == history.Inject {
 			e.faults++

@@ -268,6 +268,7 @@ func (c Catalog) applySettings(t Trial, trial harness.Trial) (_ harness.Trial, e
 	override(&trial.Timeouts.Recovery, t.RecoveryTimeout)
 	override(&trial.Timeouts.Start, t.StartTimeout)
 	override(&trial.SyncTime, t.SyncTime)
+	override(&trial.Age, t.Age)
 	override(&trial.FailFast, t.FailFast)
 	override(&trial.Seed, t.Seed)
 	if t.Replay != "" {

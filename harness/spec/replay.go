@@ -41,7 +41,7 @@ func (t Trial) WithReplayed() (Trial, error) {
 	recorded := Trial{
 		Target: m.Asked(), Workload: cmp.Or(m.WorkloadFile, m.Workload), World: m.World, Nodes: len(m.Nodes), Concurrency: m.Concurrency,
 		Rate: cmp.Or(m.RatePerSecond, -1), Operations: m.Operations, Seed: m.Seed, ValueSize: m.ValueSize,
-		Warmup: m.Quiet, Duration: m.Faults, Recovery: m.Recovery, Timeout: m.Timeout, Settings: m.Settings, SyncTime: m.SyncTime,
+		Warmup: m.Quiet, Duration: m.Faults, Recovery: m.Recovery, Timeout: m.Timeout, Settings: m.Settings, SyncTime: m.SyncTime, Age: m.Age,
 		FailoverTimeout: m.Timeouts.Failover, LeaderTimeout: m.Timeouts.Leader, MembershipTimeout: m.Timeouts.Membership, SettleTimeout: m.Timeouts.Settle,
 		ReadyTimeout: m.Timeouts.Ready, RecoveryTimeout: m.Timeouts.Recovery, StartTimeout: m.Timeouts.Start,
 	}

@@ -64,6 +64,7 @@ type Trial struct {
 	// Settings are values for the settings that the target declares, by name.
 	Settings map[string]string `json:"settings,omitempty" flag:"set"`
 	SyncTime time.Duration     `json:"sync_time_ns,omitempty" flag:"sync-time"`
+	Age      int               `json:"age,omitempty" flag:"age"`
 
 	FailFast bool     `json:"fail_fast,omitempty" flag:"fail-fast"`
 	Allow    []string `json:"allow,omitempty" flag:"allow"`

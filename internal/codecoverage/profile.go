@@ -82,6 +82,11 @@ func (p *Profile) Write(logs string) error {
 
 // Add merges the profile of the trial with that number into p, which may keep its memory.
 func (p *Profile) Add(other Profile, trial uint32) {
+	p.merge(other, func(uint32) uint32 { return trial })
+}
+
+// merge is like Add. It converts the numbers of other's trials, and keeps the lowest for each block.
+func (p *Profile) merge(other Profile, convert func(trial uint32) uint32) {
 	for _, added := range other.Packages {
 		i := slices.IndexFunc(p.Packages, added.hasSameBlocks)
 		isNew := i < 0
@@ -90,8 +95,8 @@ func (p *Profile) Add(other Profile, trial uint32) {
 		}
 		for j, f := range added.Functions {
 			for k, b := range f.Blocks {
-				if known := &p.Packages[i].Functions[j].Blocks[k]; b[firstTrial] != 0 && (isNew || known[firstTrial] == 0) {
-					known[firstTrial] = trial
+				if known := &p.Packages[i].Functions[j].Blocks[k]; b[firstTrial] != 0 && (isNew || known[firstTrial] == 0 || convert(b[firstTrial]) < known[firstTrial]) {
+					known[firstTrial] = convert(b[firstTrial])
 				}
 			}
 		}

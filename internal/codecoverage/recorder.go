@@ -23,7 +23,7 @@ type program struct {
 	counters   []uint32
 }
 
-// Record takes the memory of a process that is about to end. Metadata has the compiler's description of each package
+// Record takes the memory of a process. Metadata has the compiler's description of each package
 // that has been initialized, in that order and after its length. Counters is the linker's section of all counters.
 func (r *Recorder) Record(executable string, metadata, counters []byte) {
 	i := slices.IndexFunc(r.programs, func(p *program) bool { return p.executable == executable })
@@ -37,6 +37,16 @@ func (r *Recorder) Record(executable string, metadata, counters []byte) {
 	for i := range min(len(p.counters), len(counters)/4) {
 		p.counters[i] = max(p.counters[i], binary.LittleEndian.Uint32(counters[4*i:]))
 	}
+}
+
+// Counted returns the number of words that are set in the counters, which grows with each block that is reached.
+func (r *Recorder) Counted() (words int) {
+	for _, p := range r.programs {
+		for _, word := range p.counters {
+			words += int(min(word, 1))
+		}
+	}
+	return words
 }
 
 // Profile returns what has been recorded.

@@ -6,6 +6,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -131,6 +132,9 @@ func (s span) contains(b Block) bool {
 }
 
 func parseSource(name string) (source, error) {
+	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() || filepath.Ext(name) != ".go" { // a shard may name any path
+		return source{}, cmp.Or(err, os.ErrInvalid)
+	}
 	positions := token.NewFileSet()
 	file, err := parser.ParseFile(positions, name, nil, parser.ParseComments|parser.SkipObjectResolution)
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/aging"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -28,18 +29,21 @@ type Resolver func(context.Context, spec.Trial) (harness.Trial, error)
 // Serve runs the one trial that a pool sends on standard input. The process should then exit.
 // Parse converts the arguments of the deprecated [pool.Pool.Try]; it may be nil.
 func Serve(ctx context.Context, resolve Resolver, parse func(arguments []string) (spec.Trial, error)) error {
-	return pool.Receive(ctx, os.Stdin, os.Stdout, func(ctx context.Context, order pool.Order) (checker.Result, error) {
-		described, err := decode(order, parse)
+	return pool.Receive(ctx, os.Stdin, os.Stdout, func(ctx context.Context, sent pool.Order) (checker.Result, error) {
+		described, err := decode(sent, parse)
 		if err != nil {
 			return checker.Result{}, err
 		}
-		trial, err := resolve(ctx, described)
+		trial, err := resolve(ctx, described.Trial)
+		if err == nil && described.Aging.Ages {
+			trial, err = agingTrial(ctx, trial)
+		}
 		if err != nil {
 			return checker.Result{}, err
 		}
-		trial.Dir, trial.Report, trial.Progress = order.Dir, nil, nil
+		trial.Dir, trial.Report, trial.Progress = sent.Dir, nil, nil
 		trial.Pack = ChecksPacked(trial.Workload)
-		_, result, err := harness.Run(ctx, trial)
+		_, result, err := harness.Run(aging.With(ctx, described.Aging), trial)
 		return result, err
 	})
 }
@@ -66,17 +70,18 @@ func Main(resolve Resolver) {
 	os.Exit(0)
 }
 
-func decode(order pool.Order, parse func([]string) (spec.Trial, error)) (trial spec.Trial, err error) {
+func decode(sent pool.Order, parse func([]string) (spec.Trial, error)) (decoded order, err error) {
 	switch {
-	case order.Trial != nil:
-		if err := json.Unmarshal(order.Trial, &trial); err != nil {
-			return trial, fmt.Errorf("decode the trial: %w", err)
+	case sent.Trial != nil:
+		if err := json.Unmarshal(sent.Trial, &decoded); err != nil {
+			return decoded, fmt.Errorf("decode the trial: %w", err)
 		}
-		return trial, nil
+		return decoded, nil
 	case parse == nil:
-		return trial, errors.New("this worker accepts a spec.Trial, not command-line arguments")
+		return decoded, errors.New("this worker accepts a spec.Trial, not command-line arguments")
 	}
-	return parse(order.Arguments)
+	decoded.Trial, err = parse(sent.Arguments)
+	return decoded, err
 }
 
 // Limit returns how long a worker may take for the trial, in real time and including the check.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/fileversion"
 	"github.com/rashomon-io/rashomon/internal/sparse"
 )
@@ -143,6 +144,9 @@ func mergeShard(to *campaign.Database, dir string) ([]campaign.Campaign, error) 
 			return nil, fmt.Errorf("the campaign id %q is not a valid directory name", c.ID)
 		}
 		if err := to.Save(c); err != nil {
+			return nil, err
+		}
+		if err := codecoverage.Campaign(filepath.Join(to.Dir, c.ID)).CopyFrom(codecoverage.Campaign(filepath.Join(dir, c.ID))); err != nil {
 			return nil, err
 		}
 	}

@@ -1,11 +1,14 @@
 package runner
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"path/filepath"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/campaign"
+	"github.com/rashomon-io/rashomon/internal/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/reports"
 )
@@ -21,6 +24,8 @@ type Result struct {
 	// Recorded is the number of trials in the database, of which Failed could not be run. Missing
 	// is the number of planned trials that are not recorded.
 	Recorded, Failed, Missing int
+	// Code has an entry for each target whose nodes are Go packages in the simulation.
+	Code []CodeCoverage
 	// Interrupted reports whether the context ended before the campaign did.
 	Interrupted bool
 	// Dir contains campaigns.db. The paths of saved runs are relative to it.
@@ -55,6 +60,13 @@ func summarize(database *campaign.Database, c campaign.Campaign, interrupted boo
 		r.AsClaimed = checker.Undecided
 	default:
 		r.AsClaimed = checker.AsClaimed
+	}
+	code, err := codecoverage.Campaign(filepath.Join(database.Dir, c.ID)).Reports()
+	for _, target := range code {
+		r.Code, err = append(r.Code, CodeCoverage{target.Target, target.Statements, target.Reached, target.Headline, target.Profile}), cmp.Or(err, target.Problem)
+	}
+	if err != nil {
+		fmt.Fprintf(warnings, "the coverage is incomplete: %s\n", oneline.Error(err))
 	}
 	if page, err := reports.WriteCampaign(database.Dir, c, r.Tallies); err != nil {
 		fmt.Fprintf(warnings, "cannot write the report: %s\n", oneline.Error(err))

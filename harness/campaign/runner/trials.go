@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/runname"
 	"github.com/rashomon-io/rashomon/harness/internal/trials"
 	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/fileversion"
 	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/internal/worker"
@@ -37,7 +39,9 @@ func (s *session) runTrials(ctx context.Context) error {
 		}
 		series, limit := &trials.Series{Workers: workers, Trial: c.trial}, worker.Limit(c.example)
 		if s.options.Hunt {
-			series.Mix = mix.New(ctx, mix.NewConfig(s.catalog, c.trial, c.example, workers.Binary.Repeats))
+			config := mix.NewConfig(s.catalog, c.trial, c.example, workers.Binary.Repeats)
+			config.Ages = workers.Ages
+			series.Mix = mix.New(ctx, config)
 			limit += series.Mix.Longest()
 		}
 		workers.Limit, s.series[c.key], cells[series] = max(workers.Limit, limit), series, c
@@ -49,9 +53,16 @@ func (s *session) runTrials(ctx context.Context) error {
 		key, seed, _ := s.order.Next() // the zero cell has no series
 		return s.series[key], seed
 	}
-	loop.Done = func(trial trials.Run) error { return s.record(cells[trial.Series], trial) }
+	coverage := shardCoverage{
+		campaign: codecoverage.Campaign(filepath.Join(s.options.Dir, s.campaign.ID)), shard: s.options.Shard.Index,
+		tallies: map[string]*codecoverage.Tally{},
+	}
+	loop.Done = func(trial trials.Run) error {
+		c := cells[trial.Series]
+		return errors.Join(s.record(c, trial), coverage.add(c.key.Target, trial.Dir))
+	}
 	defer live.To(s.options.Progress).Show(s.status)()
-	return loop.Run(ctx)
+	return errors.Join(loop.Run(ctx), coverage.save())
 }
 
 // record adds a trial to the database, and saves its directory if it is among the first of its kind.

@@ -88,7 +88,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
-	"github.com/rashomon-io/rashomon/harness/internal/claimed"
+	"github.com/rashomon-io/rashomon/internal/claimed"
 	"github.com/rashomon-io/rashomon/internal/concurrently"
 )
 

@@ -40,9 +40,10 @@ type life struct {
 	disconnect func()
 	log        *journal
 	cancel     context.CancelFunc
-	// name and signal are set if the life is a process of its own.
-	name   string
-	signal func(syscall.Signal)
+	// These are set if the life is a process of its own.
+	recordCoverage func()
+	name           string
+	signal         func(syscall.Signal)
 
 	terminate func()        // delivers SIGTERM, or cancels the context of Program.Run
 	stopped   chan struct{} // nil until the life is asked to stop; closed when it has ended

@@ -89,7 +89,7 @@ func (m *machine) bootProgram(l *life, program cluster.Program, process kernel.C
 		process.Files.Release()
 		return err
 	}
-	l.disconnect, l.signal, l.name = started.Kill, started.Signal, config.Args[0]
+	l.disconnect, l.signal, l.recordCoverage, l.name = started.Kill, started.Signal, started.RecordCoverage, config.Args[0]
 	l.terminate = func() { started.Signal(syscall.SIGTERM) }
 	return nil
 }

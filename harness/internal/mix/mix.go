@@ -12,12 +12,14 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/programs"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -38,6 +40,8 @@ type Config struct {
 	Families []nemesis.Family
 	// Repeats means that trials run on the deterministic runtime, which can pause simulated nodes.
 	Repeats bool
+	// Ages, if not nil, ages the trial's cluster once, and returns the ages to start from in ascending order.
+	Ages func(spec.Trial) ([]int, error)
 }
 
 // A Mix chooses the trials of one hunt. It is safe for concurrent use.
@@ -51,9 +55,11 @@ type Mix struct {
 	request   request
 	faults    vocabulary
 	scenarios []option[scenario]
-	tempos    []option[tempo]         // empty if no seed is stretched
-	heavy     []option[heavyWorkload] // empty if no seed is heavy
-	learner   *learner                // nil if no seed uses triggers
+	tempos    []option[tempo]                 // empty if no seed is stretched
+	heavy     []option[heavyWorkload]         // empty if no seed is heavy
+	learner   *learner                        // nil if no seed uses triggers
+	ages      func(spec.Trial) ([]int, error) // nil if no seed starts from an old cluster
+	agingErr  atomic.Pointer[error]
 }
 
 var (
@@ -103,6 +109,7 @@ func New(ctx context.Context, c Config) *Mix {
 		m.kept = fieldsOf(c.Trial)
 		m.fixed = m.fixed.Or(m.kept)
 	}
+	m.fixed.Age = cmp.Or(m.fixed.Age, c.Trial.Age) // even if it is kept, because the owner of the workers ages the cluster
 	d := m.target.Defaults
 	if isAttached {
 		d.Nodes = 0
@@ -114,6 +121,11 @@ func New(ctx context.Context, c Config) *Mix {
 	}
 	if size == 0 && len(m.target.Roles) == 0 {
 		m.nodes = possibleSizes(ctx, c, m.fixed.Nemesis)
+	}
+	if m.fixed.Age > 0 { // or every seed would have to age a cluster
+		m.fixed.Nodes, m.nodes, m.target.Settings = cmp.Or(m.fixed.Nodes, m.fewestNodes()), nil, nil
+	} else if len(m.target.Roles) == 0 && programs.UsesPackages(m.target) {
+		m.ages = c.Ages
 	}
 	if m.fixed.Workload == "" {
 		m.workloads = servedWorkloads(ctx, c)
@@ -191,7 +203,12 @@ func (m *Mix) Draw(ctx context.Context, index, seed uint64) (spec.Trial, error) 
 		t, drawn = m.drawHeavy(rand.New(rand.NewPCG(seed, 6)))
 	}
 	if !drawn {
-		t = m.draw(seed, learned, m.drawsOneNode(seed))
+		t, drawn = m.drawAged(index, seed, learned)
+	}
+	if !drawn && m.drawsOneNode(seed) {
+		t = m.draw(seed, learned, m.faults.forOneNode(), 1)
+	} else if !drawn {
+		t = m.draw(seed, learned, m.faults, 0)
 	}
 	return m.finish(index, seed, t), nil
 }
@@ -202,6 +219,17 @@ func (m *Mix) finish(index, seed uint64, t spec.Trial) spec.Trial {
 		m.learner.expect(index, t)
 	}
 	return m.withoutKept(t)
+}
+
+// Replace returns another trial for a seed whose first one could not be run, or false if the failure stands. Not
+// every system can run on a single node or start from saved disks, and a hunt must not fail because it tried.
+func (m *Mix) Replace(index uint64, failed spec.Trial, reason error) (spec.Trial, bool) {
+	if failed.Age > 0 && m.ages != nil {
+		m.agingErr.CompareAndSwap(nil, &reason)
+	} else if failed.Nodes != 1 || len(m.nodes) == 0 {
+		return failed, false
+	}
+	return m.finish(index, failed.Seed, m.draw(failed.Seed, knowledge{}, m.faults, 0)), true
 }
 
 // Learn reads the logs and the result of a finished trial. It must be called for every index that was drawn, with an
@@ -223,7 +251,8 @@ func (m *Mix) Longest() time.Duration {
 	return cmp.Or(m.fixed.Warmup, warmup) + cmp.Or(m.fixed.Duration, longest) + cmp.Or(m.fixed.Recovery, m.recovery())
 }
 
-func (m *Mix) draw(seed uint64, learned knowledge, oneNode bool) spec.Trial {
+// draw returns an ordinary trial with some of the faults. It chooses the number of nodes if that is 0.
+func (m *Mix) draw(seed uint64, learned knowledge, faults vocabulary, nodes int) spec.Trial {
 	random := rand.New(rand.NewPCG(seed, 0))
 	t := spec.Trial{Nodes: choose(random, m.nodes), Settings: m.drawSettings(random), Warmup: warmup, Recovery: m.recovery()}
 	chosen, interval := choose(random, realLoads), choose(random, realIntervals)
@@ -233,10 +262,7 @@ func (m *Mix) draw(seed uint64, learned knowledge, oneNode bool) spec.Trial {
 	}
 	t.Duration, t.Rate = chosen.duration, chosen.rate
 	t = m.fixed.Or(t)
-	faults := m.faults
-	if oneNode {
-		t.Nodes, faults = 1, faults.forOneNode()
-	}
+	t.Nodes = cmp.Or(nodes, t.Nodes)
 
 	s := schedule{vocabulary: faults, scenarios: m.scenarios, triggers: triggerSource{m.target.Moments, m.target.Elected, learned.triggers}, random: random, nodes: t.Nodes, duration: t.Duration}
 	if percent(random, 85) { // the rest keep trying, because another workload may use the clock or the disk
@@ -265,7 +291,7 @@ func (m *Mix) draw(seed uint64, learned knowledge, oneNode bool) spec.Trial {
 	if t.Nemesis == "" || len(m.request.words) > 0 {
 		t.Nemesis = expression(s.words, 1)
 	}
-	if s.prefer.fewestNodes && len(m.nodes) > 0 && !oneNode {
+	if s.prefer.fewestNodes && len(m.nodes) > 0 && nodes == 0 {
 		t.Nodes = m.nodes[0].value
 	}
 	if len(t.Waits) == 0 && s.usesInterval {

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/ablation"
 )
 
 // oneNodeShare is the percentage of the simulated seeds that have a single node, if the size is free. No replica
@@ -14,7 +14,7 @@ const oneNodeShare = 6
 // drawsOneNode decides whether the seed is one of them. It has its own random numbers.
 func (m *Mix) drawsOneNode(seed uint64) bool {
 	free := m.virtual && len(m.nodes) > 0 && (m.fixed.Nemesis == "" || m.request.mixed)
-	return free && percent(rand.New(rand.NewPCG(seed, 4)), oneNodeShare) && len(m.faults.forOneNode().outages) > 0
+	return free && !ablation.OneNode.Off() && percent(rand.New(rand.NewPCG(seed, 4)), oneNodeShare) && len(m.faults.forOneNode().outages) > 0
 }
 
 // forOneNode returns the faults that need no second node.
@@ -32,13 +32,4 @@ func (v vocabulary) forOneNode() vocabulary {
 		}
 	}
 	return single
-}
-
-// Replace returns another trial for a seed whose first one could not be run, or false if the failure stands. Not
-// every system can run on a single node, and a hunt must not fail because it tried.
-func (m *Mix) Replace(index uint64, failed spec.Trial) (spec.Trial, bool) {
-	if failed.Nodes != 1 || len(m.nodes) == 0 {
-		return failed, false
-	}
-	return m.finish(index, failed.Seed, m.draw(failed.Seed, knowledge{}, false)), true
 }

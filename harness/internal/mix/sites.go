@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/ablation"
 	"github.com/rashomon-io/rashomon/internal/sites"
 )
 
@@ -29,9 +30,9 @@ func (k knownSite) total() uint64 { return k.Starting + k.Running }
 // A siteTable has a random one of the trials that visited each site.
 type siteTable map[sites.Site]knownSite
 
-// add notes the visits of a trial. One that is heavy or itself aimed at a site is used only if no other is known.
+// add notes the visits of a trial. One that is heavy, aged or itself aimed at a site is used only if no other is known.
 func (table siteTable) add(trial spec.Trial, visits []sites.Visits) {
-	random, lastResort := rand.New(rand.NewPCG(trial.Seed, 5)), isHeavy(trial) || siteTriggers(trial) > 0
+	random, lastResort := rand.New(rand.NewPCG(trial.Seed, 5)), isHeavy(trial) || trial.Age > 0 || siteTriggers(trial) > 0
 	for _, v := range visits {
 		k, known := table[v.Site]
 		if _, err := sites.ParsePoint(sites.Point{File: v.File, Line: v.Line}.String()); err != nil || known && lastResort {
@@ -88,7 +89,7 @@ var siteFaults = map[sites.Kind][]option[string]{
 // drawAtSite returns an earlier trial with an additional fault at one of the sites that it visited. It returns
 // false if the seed is not of that sort.
 func (m *Mix) drawAtSite(random *rand.Rand, known siteSet) (spec.Trial, bool) {
-	if len(known) == 0 || len(m.tempos) == 0 || !percent(random, siteShare) {
+	if len(known) == 0 || len(m.tempos) == 0 || !percent(random, siteShare) || ablation.Sites.Off() {
 		return spec.Trial{}, false
 	}
 	kind := choose(random, slices.DeleteFunc(slices.Clone(siteKinds), func(k option[sites.Kind]) bool { return len(known[k.value]) == 0 }))

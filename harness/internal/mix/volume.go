@@ -8,6 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/ablation"
 )
 
 // heavyShare is the percentage of the seeds of an unmodified server that have many times the usual number of
@@ -55,16 +56,13 @@ func heavyWorkloads(ctx context.Context, c Config, fixed spec.Trial, served []op
 // drawHeavy returns a trial with many writes, of which one node misses a large part. It returns false if the seed is
 // not of that sort.
 func (m *Mix) drawHeavy(random *rand.Rand) (spec.Trial, bool) {
-	if len(m.heavy) == 0 || !percent(random, heavyShare) {
+	if len(m.heavy) == 0 || !percent(random, heavyShare) || ablation.Heavy.Off() {
 		return spec.Trial{}, false
 	}
 	workload, operations := choose(random, m.heavy), choose(random, heavyOperations)
 	t := spec.Trial{
-		Workload: workload.name, Duration: choose(random, heavyDurations), Settings: m.drawSettings(random),
+		Workload: workload.name, Nodes: m.fewestNodes(), Duration: choose(random, heavyDurations), Settings: m.drawSettings(random),
 		Warmup: warmup, Recovery: m.recovery(), SyncTime: 200 * time.Microsecond, Timeout: time.Second,
-	}
-	if len(m.nodes) > 0 {
-		t.Nodes = m.nodes[0].value
 	}
 	if workload.largeValues {
 		t.ValueSize = min(choose(random, heavyValueSizes), mostHeavyBytes/int(operations))
@@ -78,7 +76,7 @@ func (m *Mix) drawHeavy(random *rand.Rand) (spec.Trial, bool) {
 		return spec.Trial{}, false
 	}
 	s.add(absence.timed(t.Duration*2/5, 100*t.Duration)) // nearly always once
-	if percent(random, 60) { // so that nodes recover from what they have stored by then
+	if percent(random, 60) {                             // so that nodes recover from what they have stored by then
 		s.repeat(s.oneOf("kill:one", "kill:leader", "kill:all", "powerloss:one", "powerloss:all"), instant, span{t.Duration / 4, t.Duration / 2})
 	}
 	t.Nemesis = expression(s.words, 1)

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/mix"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/worker"
 )
 
 // Workers are the processes that run the trials of one or more series.
@@ -23,8 +24,11 @@ type Workers struct {
 	Virtual bool          // their world has virtual time
 	Limit   time.Duration // for one trial, in real time
 
-	pool *pool.Pool
+	pool *worker.Pool
 }
+
+// Ages implements the field of [mix.Config], while a [Loop] runs.
+func (w *Workers) Ages(trial spec.Trial) ([]int, error) { return w.pool.Ages(trial) }
 
 // A Series is the trials of one target in one world, which differ by their seeds.
 type Series struct {
@@ -63,7 +67,7 @@ func (l *Loop) Run(ctx context.Context) (err error) {
 		if workers.Virtual {
 			parallel = cmp.Or(l.Parallel, runtime.GOMAXPROCS(0))
 		}
-		if workers.pool, err = pool.New(ctx, workers.Binary, parallel, workers.Limit); err != nil {
+		if workers.pool, err = worker.NewPool(ctx, workers.Binary, parallel, workers.Limit); err != nil {
 			return err
 		}
 		defer workers.pool.Close()
@@ -117,18 +121,18 @@ func (l *Loop) run(ctx context.Context, series *Series, index, seed uint64) erro
 		return nil
 	}
 	began := time.Now()
-	run := NewRun(trial, workers.pool.Send(trial))
+	run := NewRun(trial, workers.pool.Run(trial))
 	if run.Err != nil && run.Crash == nil && run.Result.AsClaimed != checker.NotAsClaimed && series.Mix != nil && ctx.Err() == nil {
-		if other, ok := series.Mix.Replace(index, trial); ok {
+		if other, ok := series.Mix.Replace(index, trial, run.Err); ok {
 			run.Discard()
-			trial, run = other, NewRun(other, workers.pool.Send(other))
+			trial, run = other, NewRun(other, workers.pool.Run(other))
 		}
 	}
 	defer run.Discard()
 	run.Series, run.Began, run.Took = series, began, time.Since(began)
 	learn(run.Dir)
 	if workers.Virtual && l.RepeatEvery > 0 && index%uint64(l.RepeatEvery) == 0 && run.Err == nil {
-		run.Second = new(workers.pool.Send(trial))
+		run.Second = new(workers.pool.Run(trial))
 		defer run.Second.Discard()
 	}
 	if ended := ctx.Err(); ended != nil && run.cutShort(ended) {

@@ -95,12 +95,12 @@ func passesUnmutated(ctx context.Context, trial spec.Trial) (bool, error) {
 		return false, err
 	}
 	binary.Env = append(binary.Env, mutant.Variable+"="+mutant.Baseline)
-	workers, err := pool.New(ctx, binary, 1, worker.Limit(resolved))
+	workers, err := worker.NewPool(ctx, binary, 1, worker.Limit(resolved))
 	if err != nil {
 		return false, err
 	}
 	defer workers.Close()
-	outcome := workers.Send(trial)
+	outcome := workers.Run(trial)
 	defer outcome.Discard()
 	return outcome.Err == nil && outcome.Result.AsClaimed != checker.NotAsClaimed, ctx.Err()
 }

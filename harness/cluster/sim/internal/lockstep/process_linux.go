@@ -107,13 +107,17 @@ func (p *Process) Kill() {
 			}
 		}
 		p.collectVisits()
-		if p.config.Covered != nil && h.CounterBytes > 0 {
-			memory := p.child.memory
-			p.config.Covered(p.config.Path, memory[protocol.Metadata:][:h.MetadataBytes], memory[protocol.Counters:][h.CounterOffset:][:h.CounterBytes])
-		}
+		p.RecordCoverage()
 	}
 	p.child.release()
 	p.kernel.Kill()
+}
+
+// RecordCoverage calls Config.Covered, unless the program has ended.
+func (p *Process) RecordCoverage() {
+	if h, memory := p.child.header, p.child.memory; h != nil && p.config.Covered != nil && h.CounterBytes > 0 {
+		p.config.Covered(p.config.Path, memory[protocol.Metadata:][:h.MetadataBytes], memory[protocol.Counters:][h.CounterOffset:][:h.CounterBytes])
+	}
 }
 
 // Signal sends a signal to the program. It must be between 1 and 64.

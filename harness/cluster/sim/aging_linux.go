@@ -1,0 +1,79 @@
+package sim
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/aging"
+)
+
+// savedFile is in a directory of saved disks, beside a directory for each node.
+const savedFile = "saved.json"
+
+type savedDisks struct {
+	Time  int64 // virtual
+	Nodes []cluster.Node
+}
+
+func (s *simulation) canAge() error {
+	if slices.ContainsFunc(s.spec.Nodes, func(name cluster.Node) bool { return s.nodes[name].inProcess }) {
+		return aging.ErrUnsupported
+	}
+	return nil
+}
+
+// SaveDisks implements aging.Cluster.
+func (s *simulation) SaveDisks(dir string) error {
+	if err := s.canAge(); err != nil {
+		return err
+	}
+	for _, name := range s.spec.Nodes {
+		if err := s.nodes[name].machine.disk.Export(filepath.Join(dir, name)); err != nil {
+			return err
+		}
+	}
+	text, err := json.Marshal(savedDisks{now(), s.spec.Nodes})
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, savedFile), text, 0o600)
+}
+
+// LoadDisks implements aging.Cluster.
+func (s *simulation) LoadDisks(dir string) error {
+	if err := s.canAge(); err != nil {
+		return err
+	}
+	var saved savedDisks
+	text, err := os.ReadFile(filepath.Join(dir, savedFile)) //nolint:gosec // The harness has written it.
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(text, &saved); err != nil {
+		return err
+	}
+	time.Sleep(time.Duration(saved.Time - now()))
+	for _, name := range saved.Nodes {
+		if err := s.act("load the disk of", name, func(n *node) error { return n.machine.disk.Import(filepath.Join(dir, name)) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// CodeReached implements aging.Cluster.
+func (s *simulation) CodeReached() int {
+	if s.canAge() != nil {
+		return 0
+	}
+	for _, name := range s.spec.Nodes {
+		if l := s.nodes[name].life; l != nil {
+			l.recordCoverage()
+		}
+	}
+	return s.system.coverage.Counted()
+}
