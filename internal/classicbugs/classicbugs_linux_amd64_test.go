@@ -40,6 +40,7 @@ func TestDefaultHunt(t *testing.T) {
 			t.Log(regexp.MustCompile(`(?m)^seed \d+: .*`).FindString(output))
 		})
 	}
+	t.Run("old cluster", func(t *testing.T) { testOldCluster(t, binary) })
 	for _, options := range []string{"engine=log", "engine=files", "backup=true"} {
 		t.Run("correct,"+options, func(t *testing.T) {
 			if output, verdict := hunt(t, binary, options, *correctSeeds); !strings.HasPrefix(verdict, fmt.Sprintf("PASS: no violations found in %d trials", *correctSeeds)) {
@@ -64,12 +65,21 @@ func buildCommand(t *testing.T) string {
 
 // hunt returns the output of a hunt with default flags, and its last line.
 func hunt(t *testing.T, binary, options string, seeds int) (output, verdict string) {
+	return execute(t, binary, t.TempDir(), "hunt", target(t, options), fmt.Sprint("--seed=", *firstSeed), fmt.Sprint("--seeds=", seeds), "--parallel=1")
+}
+
+func target(t *testing.T, options string) string {
 	file, err := filepath.Abs("store.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	command := exec.CommandContext(t.Context(), binary, "hunt", file+":"+options, fmt.Sprint("--seed=", *firstSeed), fmt.Sprint("--seeds=", seeds), "--parallel=1")
-	command.Dir = t.TempDir()
+	return file + ":" + options
+}
+
+// execute returns the output of a command that runs in dir, and its last line.
+func execute(t *testing.T, binary, dir string, args ...string) (output, verdict string) {
+	command := exec.CommandContext(t.Context(), binary, args...)
+	command.Dir = dir
 	text, err := command.CombinedOutput()
 	if command.ProcessState == nil {
 		t.Fatal(err)

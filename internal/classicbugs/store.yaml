@@ -15,7 +15,7 @@ args:
   - -backup={{.Options.backup}}
   - -bug={{.Options.bug}}
 options:
-  engine: [log, files]
+  engine: [log, files, compacting]
   backup: ["false", "true"]
   bug:
     - none
@@ -26,6 +26,8 @@ options:
     - dsync-covers-file    # expects an O_DSYNC write to sync the earlier ones
     - torn-tail-kept       # appends after a damaged record
     - read-before-sync     # returns a value that is not durable yet
+    # With the engine compacting:
+    - old-log-kept-open    # appends to the replaced log
     # With the engine files:
     - directory-not-synced
     - rename-without-sync

@@ -16,6 +16,9 @@ import (
 // Fault is what a world must support for its clusters to be a [Breaker].
 const Fault cluster.Fault = "site"
 
+// MaxBreakpoints is how many site triggers can wait at the same time.
+const MaxBreakpoints = 16
+
 // FailedCall is the shape of an eio fault that makes the call at a site fail, and leaves the disk as it is.
 const FailedCall = "call"
 

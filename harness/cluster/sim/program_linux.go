@@ -19,8 +19,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
+	"github.com/rashomon-io/rashomon/internal/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/gobuild"
 	"github.com/rashomon-io/rashomon/internal/sites"
+	"github.com/rashomon-io/rashomon/internal/xslices"
 )
 
 // A program takes up to maxStartDelay of virtual time to start. Servers use their start time as an ID and
@@ -94,13 +96,14 @@ func (m *machine) bootProgram(l *life, program cluster.Program, process kernel.C
 	return nil
 }
 
-// writeCoverage stores what the nodes' programs have run, after they have ended.
+// writeCoverage stores the code that the nodes' programs have run and the sites that they have visited, after they have ended.
 func (sys *system) writeCoverage() error {
+	logs := sys.simulation.spec.Logs
 	profile, err := sys.coverage.Profile()
-	if err != nil || len(profile.Packages) == 0 {
-		return err
+	if err == nil && len(profile.Packages) > 0 {
+		err = profile.Write(logs)
 	}
-	return profile.Write(sys.simulation.spec.Logs)
+	return errors.Join(err, sys.sites.Visits.Write(logs, xslices.Map(profile.Packages, func(p codecoverage.Package) string { return p.Path })))
 }
 
 // Break implements sites.Breaker.

@@ -121,7 +121,7 @@ func (sys *system) close() error {
 			m.disk.Close()
 		}
 	}
-	return errors.Join(sys.unreported, sys.writeCoverage(), sys.sites.Visits.Write(sys.simulation.spec.Logs), os.RemoveAll(sys.backing))
+	return errors.Join(sys.unreported, sys.writeCoverage(), os.RemoveAll(sys.backing))
 }
 
 func (m *machine) storage() storage { return m.disk }

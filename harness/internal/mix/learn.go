@@ -72,7 +72,7 @@ type stage struct {
 }
 
 func newLearner() *learner {
-	l := &learner{reachable: map[string]bool{}, pending: map[uint64]observation{}, sites: siteTable{}, drawn: map[uint64]spec.Trial{}}
+	l := &learner{reachable: map[string]bool{}, pending: map[uint64]observation{}, sites: siteTable{sites: map[sites.Site]knownSite{}}, drawn: map[uint64]spec.Trial{}}
 	for i := range l.stages {
 		l.stages[i].ready = make(chan struct{})
 	}

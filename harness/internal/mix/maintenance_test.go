@@ -23,7 +23,7 @@ func TestMaintenanceChangesNoOtherChoice(t *testing.T) {
 	}
 	maintained := 0
 	for seed := range uint64(seeds) {
-		got, want := with.draw(seed, knowledge{}, false), without.draw(seed, knowledge{}, false)
+		got, want := with.draw(seed, knowledge{}, with.faults, 0), without.draw(seed, knowledge{}, without.faults, 0)
 		if got.Nemesis != want.Nemesis {
 			maintained++
 		}

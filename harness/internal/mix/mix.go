@@ -54,7 +54,6 @@ type Mix struct {
 	workloads []option[string]
 	request   request
 	faults    vocabulary
-	scenarios []option[scenario]
 	tempos    []option[tempo]                 // empty if no seed is stretched
 	heavy     []option[heavyWorkload]         // empty if no seed is heavy
 	learner   *learner                        // nil if no seed uses triggers
@@ -135,13 +134,13 @@ func New(ctx context.Context, c Config) *Mix {
 	} else if m.request = requestedFaults(c, m.fixed); len(m.request.words) > 0 {
 		m.faults = m.request.restrict(ctx, c, size)
 	}
-	if m.virtual && !isUnmodified(m.target) { // like unmodifiedScenarios, they would change the recorded seeds
+	if m.virtual && !isUnmodified(m.target) { // they would change the recorded seeds
 		m.faults.disks = nil
 	}
 	if m.fixed.Nemesis == "" || len(m.request.words) > 0 {
-		m.learner, m.scenarios = newLearner(), scenarios
+		m.learner = newLearner()
 		if m.virtual && m.fixed.Interval == 0 && len(m.fixed.Waits) == 0 && isUnmodified(m.target) {
-			m.scenarios, m.tempos = slices.Concat(scenarios, unmodifiedScenarios), tempos
+			m.tempos = tempos
 			m.heavy = heavyWorkloads(ctx, c, m.fixed, m.workloads)
 		}
 	}
@@ -198,7 +197,10 @@ func (m *Mix) Draw(ctx context.Context, index, seed uint64) (spec.Trial, error) 
 		t.Seed = seed
 		return t, nil
 	}
-	t, drawn := m.drawAtSite(rand.New(rand.NewPCG(seed, 3)), learned.sites)
+	t, drawn := m.drawWorkload(index, seed, learned)
+	if !drawn {
+		t, drawn = m.drawAtSite(rand.New(rand.NewPCG(seed, 3)), learned.sites)
+	}
 	if !drawn {
 		t, drawn = m.drawHeavy(rand.New(rand.NewPCG(seed, 6)))
 	}
@@ -211,6 +213,19 @@ func (m *Mix) Draw(ctx context.Context, index, seed uint64) (spec.Trial, error) 
 		t = m.draw(seed, learned, m.faults, 0)
 	}
 	return m.finish(index, seed, t), nil
+}
+
+// drawWorkload makes some of the first trials of an unmodified server run each of its workloads once. Each may reach
+// code that no other does, and later seeds aim only at sites that have been visited.
+func (m *Mix) drawWorkload(index, seed uint64, learned knowledge) (spec.Trial, bool) {
+	const spacing = 2
+	if len(m.tempos) == 0 || index%spacing != spacing-1 || index/spacing >= uint64(len(m.workloads)) {
+		return spec.Trial{}, false
+	}
+	t := m.draw(seed, learned, m.faults, 0)
+	ranked := slices.SortedStableFunc(slices.Values(m.workloads), func(a, b option[string]) int { return cmp.Compare(b.weight, a.weight) })
+	t.Workload, t.Concurrency = ranked[index/spacing].value, m.fixed.Concurrency
+	return t, true
 }
 
 // finish turns a drawn trial into the one that Draw returns.
@@ -264,7 +279,7 @@ func (m *Mix) draw(seed uint64, learned knowledge, faults vocabulary, nodes int)
 	t = m.fixed.Or(t)
 	t.Nodes = cmp.Or(nodes, t.Nodes)
 
-	s := schedule{vocabulary: faults, scenarios: m.scenarios, triggers: triggerSource{m.target.Moments, m.target.Elected, learned.triggers}, random: random, nodes: t.Nodes, duration: t.Duration}
+	s := schedule{vocabulary: faults, triggers: triggerSource{m.target.Moments, m.target.Elected, learned.triggers}, random: random, nodes: t.Nodes, duration: t.Duration}
 	if percent(random, 85) { // the rest keep trying, because another workload may use the clock or the disk
 		s.degraders = slices.DeleteFunc(slices.Clone(s.degraders), func(w option[word]) bool { return learned.unreachable[w.value.family] })
 	}
@@ -302,7 +317,6 @@ func (m *Mix) draw(seed uint64, learned knowledge, faults vocabulary, nodes int)
 		t.SyncTime = ms
 	}
 	t.SyncTime = cmp.Or(m.fixed.SyncTime, s.prefer.syncTime, t.SyncTime)
-	t.Timeout = cmp.Or(m.fixed.Timeout, s.prefer.timeout, t.Timeout)
 	if t.Workload == s.prefer.workload { // other checkers may be slow with many clients
 		t.Concurrency = cmp.Or(t.Concurrency, s.prefer.clientsPerNode*t.Nodes)
 	}
@@ -311,7 +325,7 @@ func (m *Mix) draw(seed uint64, learned knowledge, faults vocabulary, nodes int)
 		t.Duration = cmp.Or(m.fixed.Duration, min(t.Duration, max(4*time.Second, time.Duration(mostOperations/t.Rate)*time.Second)))
 	}
 	if len(m.tempos) > 0 {
-		factor := cmp.Or(s.prefer.tempo, choose(random, m.tempos))
+		factor := choose(random, m.tempos)
 		if t = factor.stretch(t, s.words, m.fixed); s.prefer.longSyncs { // so that as many requests overlap a sync
 			t.SyncTime = cmp.Or(m.fixed.SyncTime, min(t.SyncTime*time.Duration(factor), longestSync))
 		}

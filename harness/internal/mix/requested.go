@@ -75,7 +75,7 @@ func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
 		return vocabulary{}
 	}
 	r.mixed, r.skipped, r.required = true, skipped, required
-	for _, words := range []*[]option[word]{&all.outages, &all.degraders, &all.members, &all.triggered} {
+	for _, words := range []*[]option[word]{&all.outages, &all.degraders, &all.members, &all.triggered, &all.disks} {
 		*words = slices.DeleteFunc(*words, func(w option[word]) bool { return !slices.Contains(r.words, w.value.family) })
 	}
 	all.upgrades, all.maintenance = nil, nil

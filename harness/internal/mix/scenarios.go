@@ -24,13 +24,6 @@ var scenarios = []option[scenario]{
 	{(*schedule).interruptedSteps, 5},
 }
 
-// unmodifiedScenarios are added for targets with Program.Main or Package. Adding one to scenarios would change
-// what the recorded seeds of all other targets choose.
-var unmodifiedScenarios = []option[scenario]{
-	{(*schedule).backloggedLeaders, 12},
-	{(*schedule).crashesUnderLoad, 12},
-}
-
 // A preference is what a scenario asks of the rest of the trial. Zero fields ask nothing.
 type preference struct {
 	workload       string
@@ -40,8 +33,6 @@ type preference struct {
 	syncTime       time.Duration
 	longSyncs      bool // the tempo stretches them too
 	interval       time.Duration
-	timeout        time.Duration
-	tempo          tempo
 }
 
 // unsyncedWrites cuts the power while syncs are slower than the network, so that an acknowledgment
@@ -52,13 +43,6 @@ func (s *schedule) unsyncedWrites() {
 	if percent(s.random, 40) {
 		s.repeat(s.oneOf("slowdisk", "partition:follower", "powerloss:one"), outage, span{500 * ms, 1500 * ms})
 	}
-}
-
-// crashesUnderLoad restarts followers while they apply many writes, so that a kill can fall between
-// two steps that must be durable together. The leader stays, so the system's timeouts do not matter.
-func (s *schedule) crashesUnderLoad() {
-	s.prefer = preference{workload: "set", leastRate: 1000, fewestNodes: true, syncTime: 200 * time.Microsecond, tempo: 1}
-	s.repeat(s.oneOf("kill:follower"), span{ms, 10 * ms}, span{200 * ms, 400 * ms})
 }
 
 // contestedElections makes several nodes campaign at once while one voter restarts again and again.
@@ -114,19 +98,6 @@ func (s *schedule) staleLeaders() {
 	if percent(s.random, 65) {
 		s.addLatency(span{3 * ms, 40 * ms})
 	}
-}
-
-// backloggedLeaders lets the delay of the messages to the leader grow in small steps, until it exceeds
-// an election timeout. The leader then still hears from its followers after they have replaced it.
-func (s *schedule) backloggedLeaders() {
-	mute := s.oneOf("partition:leader-mute")
-	if !s.canLatency || mute.isNone() {
-		return
-	}
-	s.prefer = preference{workload: "register", leastRate: 400, clientsPerNode: 16, fewestNodes: true, timeout: time.Second}
-	step := span{30 * ms, 80 * ms}.choose(s.random)
-	s.repeat(fault{family: "latency", shape: "leader-in", delay: step}, span{1000 * ms, 2000 * ms}, span{3 * step / 2, 3 * step})
-	s.repeat(mute.inMode("silent"), span{500 * ms, 1000 * ms}, span{1000 * ms, 1600 * ms})
 }
 
 // laggingFollowers lets a node fall behind, and then disturbs the transfer that brings it up to date.

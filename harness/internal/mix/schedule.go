@@ -10,11 +10,10 @@ import (
 // A schedule builds the nemesis expression of one seed.
 type schedule struct {
 	vocabulary
-	scenarios []option[scenario]
-	triggers  triggerSource
-	random    *rand.Rand
-	nodes     int // zero if unknown
-	duration  time.Duration
+	triggers triggerSource
+	random   *rand.Rand
+	nodes    int // zero if unknown
+	duration time.Duration
 
 	words        []fault
 	usesInterval bool // some words share the trial's interval
@@ -45,7 +44,7 @@ func (s *schedule) draw(virtual, onlyInterval bool) {
 	case free && len(s.triggers.moments) > 0 && percent(s.random, momentShare):
 		s.interruptedSteps()
 	case free && percent(s.random, scenarioShare):
-		choose(s.random, s.scenarios)(s)
+		choose(s.random, scenarios)(s)
 	}
 	if len(s.words) == 0 {
 		s.prefer = preference{}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math"
 	"math/rand/v2"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/ablation"
 	"github.com/rashomon-io/rashomon/internal/sites"
+	"github.com/rashomon-io/rashomon/internal/xslices"
 )
 
 // siteShare is the percentage of the seeds that aim a fault at a site, once some are known.
@@ -22,98 +24,146 @@ const siteShare = 45
 type knownSite struct {
 	sites.Visits // in that trial
 	trial        *spec.Trial
-	candidates   int // the number of trials from which it was chosen
+	cost         uint64 // that trial's visits of all sites, which stand for its running time
+	candidates   int    // the number of ordinary trials from which it was chosen
+	common       bool   // whether most ordinary trials visit it
 }
 
 func (k knownSite) total() uint64 { return k.Starting + k.Running }
 
 // A siteTable has a random one of the trials that visited each site.
-type siteTable map[sites.Site]knownSite
+type siteTable struct {
+	sites map[sites.Site]knownSite
+	costs []uint64 // of the ordinary trials with visits
+}
 
-// add notes the visits of a trial. One that is heavy, aged or itself aimed at a site is used only if no other is known.
-func (table siteTable) add(trial spec.Trial, visits []sites.Visits) {
-	random, lastResort := rand.New(rand.NewPCG(trial.Seed, 5)), isHeavy(trial) || trial.Age > 0 || siteTriggers(trial) > 0
+// add notes the visits of a trial. One that is heavy, aged or itself aimed at sites is not ordinary, and is used
+// only for the sites that no other has visited.
+func (table *siteTable) add(trial spec.Trial, visits []sites.Visits) {
+	random, ordinary := rand.New(rand.NewPCG(trial.Seed, 5)), !isHeavy(trial) && trial.Age == 0 && siteTriggers(trial) == 0
+	cost := xslices.Sum(visits, func(v sites.Visits) uint64 { return v.Starting + v.Running })
+	if ordinary && cost > 0 {
+		table.costs = append(table.costs, cost)
+	}
 	for _, v := range visits {
-		k, known := table[v.Site]
-		if _, err := sites.ParsePoint(sites.Point{File: v.File, Line: v.Line}.String()); err != nil || known && lastResort {
+		k, known := table.sites[v.Site]
+		if _, err := sites.ParsePoint(pointAt(v.Site).String()); err != nil {
 			continue
 		}
-		if !lastResort {
+		if ordinary {
 			k.candidates++
 		}
-		if lastResort || random.IntN(k.candidates) == 0 {
-			k.Visits, k.trial = v, &trial
+		if !known || ordinary && random.IntN(k.candidates) == 0 || k.candidates == 0 && cost < k.cost && siteTriggers(trial) <= siteTriggers(*k.trial) {
+			k.Visits, k.trial, k.cost = v, &trial, cost
 		}
-		table[v.Site] = k
+		table.sites[v.Site] = k
 	}
+}
+
+// pointAt returns the first visit of a site. The file's directory is nearly always enough to identify it.
+func pointAt(site sites.Site) sites.Point {
+	return sites.Point{File: path.Join(path.Base(path.Dir(site.File)), path.Base(site.File)), Line: site.Line}
 }
 
 func siteTriggers(t spec.Trial) int {
 	return strings.Count(t.Nemesis, "@before:") + strings.Count(t.Nemesis, "@after:")
 }
 
-// maxSiteTriggers limits how many site triggers one seed accumulates.
-const maxSiteTriggers = 3
-
 // A siteSet has the known sites of each kind, with their weights.
 type siteSet map[sites.Kind][]option[knownSite]
 
 // set weights the sites. Timed faults already interrupt the frequent ones, so those with few visits get more.
-func (table siteTable) set() siteSet {
-	set := siteSet{}
-	for _, k := range slices.SortedFunc(maps.Values(table), func(a, b knownSite) int {
+func (table *siteTable) set() siteSet {
+	if len(table.costs) == 0 {
+		return nil
+	}
+	set, usualCost := siteSet{}, slices.Sorted(slices.Values(table.costs))[len(table.costs)/2]
+	for _, k := range slices.SortedFunc(maps.Values(table.sites), func(a, b knownSite) int {
 		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Kind, b.Kind))
 	}) {
-		weight := 1000 / math.Log2(3+float64(k.total()))
-		if isHeavy(*k.trial) { // which takes ten times as long
+		weight := 10_000 / math.Log2(16+float64(k.total())) / max(float64(k.cost)/float64(usualCost), 1)
+		if !k.Own && !k.Kind.IsFile() { // most are those of logging, metrics and RPC
+			weight /= 6
+		}
+		if k.Running == 0 && !k.Kind.IsFile() { // nothing competes with initialization, whereas recovery changes files
 			weight /= 3
 		}
-		if siteTriggers(*k.trial) < maxSiteTriggers {
-			set[k.Kind] = append(set[k.Kind], option[knownSite]{k, int(weight)})
+		if k.common = 2*k.candidates > len(table.costs); siteTriggers(*k.trial) < sites.MaxBreakpoints {
+			set[k.Kind] = append(set[k.Kind], option[knownSite]{k, 1 + int(weight)})
 		}
 	}
 	return set
 }
 
-// A program has far more locks and channels than calls on files, so the kind is chosen first.
-var siteKinds = []option[sites.Kind]{{sites.Sync, 20}, {sites.Write, 22}, {sites.Read, 4}, {sites.Network, 4}, {sites.Lock, 32}, {sites.Channel, 18}}
-
-// siteFaults are the faults for each kind of site. The key "" stands for the remaining kinds.
-var siteFaults = map[sites.Kind][]option[string]{
-	sites.Sync:  {{"powerloss:writer", 6}, {"powerloss:all", 4}, {"kill:writer", 4}, {"pause:goroutine", 4}, {"eio:call", 2}},
-	sites.Write: {{"powerloss:writer", 5}, {"powerloss:all", 2}, {"kill:writer", 6}, {"pause:goroutine", 3}, {"eio:call", 3}},
-	sites.Read:  {{"kill:writer", 3}, {"powerloss:writer", 2}, {"pause:goroutine", 2}},
-	"":          {{"pause:goroutine", 12}, {"kill:writer", 4}, {"powerloss:writer", 2}, {"powerloss:all", 1}, {"partition:writer", 2}},
+// A siteAttack is one sort of fault at several sites. A program has hundreds of sites, so one in each seed would be too few.
+type siteAttack struct {
+	kinds  []option[sites.Kind] // chosen first, because there are far more locks and channels than calls on files
+	faults []option[string]
+	count  int
 }
 
-// drawAtSite returns an earlier trial with an additional fault at one of the sites that it visited. It returns
-// false if the seed is not of that sort.
+var (
+	stallKinds = []option[sites.Kind]{{sites.Sync, 10}, {sites.Write, 7}, {sites.Read, 1}, {sites.Network, 2}, {sites.Lock, 50}, {sites.Channel, 30}}
+	crashKinds = []option[sites.Kind]{{sites.Sync, 32}, {sites.Write, 32}, {sites.Read, 6}, {sites.Network, 2}, {sites.Lock, 18}, {sites.Channel, 10}}
+
+	siteAttacks = []option[siteAttack]{
+		{siteAttack{stallKinds, []option[string]{{"pause:goroutine", 1}}, 10}, 45},
+		{siteAttack{crashKinds, []option[string]{{"powerloss:writer", 5}, {"powerloss:all", 3}, {"kill:writer", 4}}, 4}, 42},
+		{siteAttack{[]option[sites.Kind]{{sites.Sync, 1}, {sites.Write, 1}}, []option[string]{{"eio:call", 1}}, 3}, 8},
+		{siteAttack{stallKinds, []option[string]{{"partition:writer", 1}}, 2}, 5},
+	}
+)
+
+// choose returns a site of one of the kinds that passes the filter, or false if there is none.
+func (set siteSet) choose(random *rand.Rand, kinds []option[sites.Kind], keep func(knownSite) bool) (knownSite, bool) {
+	var options []option[[]option[knownSite]]
+	for _, kind := range kinds {
+		if kept := xslices.Filter(set[kind.value], func(k option[knownSite]) bool { return keep(k.value) }); len(kept) > 0 {
+			options = append(options, option[[]option[knownSite]]{kept, kind.weight})
+		}
+	}
+	return choose(random, choose(random, options)), len(options) > 0
+}
+
+// drawAtSite returns an earlier trial with additional faults at sites that it visited. It returns false if the seed
+// is not of that sort.
 func (m *Mix) drawAtSite(random *rand.Rand, known siteSet) (spec.Trial, bool) {
-	if len(known) == 0 || len(m.tempos) == 0 || !percent(random, siteShare) || ablation.Sites.Off() {
+	if len(m.tempos) == 0 || !percent(random, siteShare) || ablation.Sites.Off() {
 		return spec.Trial{}, false
 	}
-	kind := choose(random, slices.DeleteFunc(slices.Clone(siteKinds), func(k option[sites.Kind]) bool { return len(known[k.value]) == 0 }))
-	if kind == "" {
+	attack := choose(random, siteAttacks)
+	first, found := known.choose(random, attack.kinds, func(knownSite) bool { return true })
+	if !found {
 		return spec.Trial{}, false
 	}
-	site := choose(random, known[kind])
-	t, faults := *site.trial, siteFaults[kind]
-	if faults == nil {
-		faults = siteFaults[""]
-	}
-	f := named(choose(random, slices.DeleteFunc(slices.Clone(faults), func(f option[string]) bool { return !m.faults.allowsAtSite(named(f.value), t) })))
-	if f.isNone() {
+	t := *first.trial
+	allowed := xslices.Filter(attack.faults, func(f option[string]) bool { return m.faults.allowsAtSite(named(f.value), t) })
+	if len(allowed) == 0 {
 		return spec.Trial{}, false
 	}
-	f.length, f.every = span{ms, 100 * ms}.choose(random), span{100 * ms, max(t.Duration/3, 200*ms)}.choose(random)
-	if !f.restarts() { // from the length of a sync to that of an election
-		f.length = span{2 * ms, max(t.Duration/3, 10*ms)}.choose(random)
-		f.every = max(f.every, rounded(2*f.length))
+	count, taken := min(1+random.IntN(2*attack.count-1), sites.MaxBreakpoints-siteTriggers(t)), map[sites.Point]bool{}
+	var words []fault
+	for site := first; found && len(words) < count; {
+		taken[pointAt(site.Site)] = true
+		words = append(words, site.aim(random, named(choose(random, allowed)), t.Duration, count))
+		site, found = known.choose(random, attack.kinds, func(k knownSite) bool {
+			return (k.common || k.trial == first.trial) && !taken[pointAt(k.Site)]
+		})
 	}
-	f.every = max(f.every, rounded(t.Duration/100))
-	f.point = sites.Point{File: site.File, Line: site.Line, After: f.shape != sites.FailedCall && percent(random, 50), Visit: site.drawVisit(random, t.Duration)}
-	t.Nemesis = strings.TrimPrefix(t.Nemesis+","+expression([]fault{f}, 1), "none,")
+	t.Nemesis = strings.TrimPrefix(t.Nemesis+","+expression(words, 1), "none,")
 	return t, true
+}
+
+// aim gives a fault its timing and its point at the site. Together, count such faults leave the system time to serve.
+func (k knownSite) aim(random *rand.Rand, f fault, duration time.Duration, count int) fault {
+	f.length, f.every = span{ms, 100 * ms}.choose(random), span{duration / 16, duration / 4}.choose(random)*time.Duration(count)
+	if !f.restarts() { // from the length of a sync to that of an election
+		f.length = span{2 * ms, max(duration/4, 10*ms)}.choose(random)
+		f.every = max(span{duration / 40, duration / 4}.choose(random), f.length*time.Duration(2+count/2))
+	}
+	f.every, f.point = rounded(f.every), pointAt(k.Site)
+	f.point.After, f.point.Visit = f.shape != sites.FailedCall && percent(random, 50), k.drawVisit(random, duration)
+	return f
 }
 
 // drawVisit chooses which visit to wait for. The first is usually as good as any, because the wait begins at a random

@@ -24,7 +24,7 @@ func TestStretchWord(t *testing.T) {
 
 func TestOnlyUnmodifiedServersAreStretched(t *testing.T) {
 	c := raftConfig()
-	stretched := []string{"--duration 16s", "--duration 48s", "--timeout 4s", "latency:leader-in"}
+	stretched := []string{"--duration 16s", "--duration 48s", "--timeout 4s"}
 	wantDrawn(t, drawAll(t, c, 500, 1, nil), nil, stretched)
 
 	c.Trial.Target.Program = func(cluster.Place) cluster.Program {

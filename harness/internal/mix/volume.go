@@ -13,7 +13,11 @@ import (
 
 // heavyShare is the percentage of the seeds of an unmodified server that have many times the usual number of
 // operations. Such a server takes snapshots, rotates its log and compacts only after thousands of writes.
-const heavyShare = 4
+// Old clusters reach that code at less cost, but do not check their old data, so a few heavy seeds remain beside them.
+const (
+	heavyShare          = 4
+	heavyShareWithAging = 1
+)
 
 // A heavyWorkload is one whose reads stay small however much has been written.
 type heavyWorkload struct {
@@ -24,9 +28,9 @@ type heavyWorkload struct {
 var (
 	heavyWorkloadWeights = []option[string]{{"register", 3}, {"kv", 3}, {"watch", 1}}
 	// No threshold is known, so the choices span those of common servers. Some check theirs only every few minutes.
-	heavyOperations = []option[float64]{{15_000, 1}, {30_000, 3}, {60_000, 2}}
+	heavyOperations = []option[float64]{{15_000, 1}, {30_000, 4}, {60_000, 1}}
 	heavyDurations  = []option[time.Duration]{{15 * time.Second, 5}, {time.Minute, 2}, {longestHeavy, 1}}
-	heavyValueSizes = []option[int]{{0, 2}, {1 << 10, 1}, {8 << 10, 2}}
+	heavyValueSizes = []option[int]{{0, 4}, {1 << 10, 1}, {8 << 10, 1}}
 )
 
 const (
@@ -56,7 +60,11 @@ func heavyWorkloads(ctx context.Context, c Config, fixed spec.Trial, served []op
 // drawHeavy returns a trial with many writes, of which one node misses a large part. It returns false if the seed is
 // not of that sort.
 func (m *Mix) drawHeavy(random *rand.Rand) (spec.Trial, bool) {
-	if len(m.heavy) == 0 || !percent(random, heavyShare) || ablation.Heavy.Off() {
+	share := heavyShare
+	if m.ages != nil && !ablation.Aging.Off() {
+		share = heavyShareWithAging
+	}
+	if len(m.heavy) == 0 || !percent(random, share) || ablation.Heavy.Off() {
 		return spec.Trial{}, false
 	}
 	workload, operations := choose(random, m.heavy), choose(random, heavyOperations)

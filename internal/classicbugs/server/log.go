@@ -22,7 +22,8 @@ type logStore struct {
 	mu              sync.Mutex
 	changed         sync.Cond
 	values          map[string]string
-	written, synced int // numbers of records
+	written, synced int // numbers of records, including those of earlier processes
+	compacted       int // the value of written after the last compaction
 }
 
 // header begins the log, and fills its first block.
@@ -51,6 +52,7 @@ func openLog() *logStore {
 			break
 		}
 		s.values[parts[1]], end = parts[2], end+len(line)
+		s.written, s.synced = s.written+1, s.synced+1
 	}
 	if *bug != "torn-tail-kept" {
 		check(s.file.Truncate(int64(end)))
@@ -99,6 +101,30 @@ func (s *logStore) syncForever() {
 		if s.synced = before; *bug == "group-commit" {
 			s.synced = s.written
 		}
+		if *engine == "compacting" && s.written-s.compacted >= compactAfter {
+			s.compact()
+		}
+	}
+}
+
+// compactAfter is the number of records that a compacting log gains before it is compacted.
+const compactAfter = 5000
+
+// compact replaces the log with one that has only the current values. The caller holds mu.
+func (s *logStore) compact() {
+	path := filepath.Join(*dir, "log")
+	next := must(os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC|os.O_APPEND, 0o600))
+	text := []byte(header)
+	for key, value := range s.values {
+		text = append(text, record(key, value)...)
+	}
+	must(next.Write(text))
+	check(next.Sync())
+	check(os.Rename(path+".new", path))
+	syncDirectory()
+	if s.compacted = s.written; *bug != "old-log-kept-open" {
+		check(s.file.Close())
+		s.file = next
 	}
 }
 

@@ -21,7 +21,7 @@ var (
 	relayAt = flag.String("relay", "127.0.0.1:7001", "address for other nodes")
 	nodes   = flag.String("nodes", "n1=127.0.0.1:7001", "NAME=ADDRESS of all nodes' relay ports, separated by commas")
 	dir     = flag.String("dir", ".", "data directory")
-	engine  = flag.String("engine", "log", "how data is stored: log or files")
+	engine  = flag.String("engine", "log", "how data is stored: log, compacting (a log that is rewritten when it is long) or files")
 	backup  = flag.Bool("backup", false, "have the next node confirm each change")
 	bug     = flag.String("bug", "none", "the bug to plant")
 )

@@ -14,7 +14,7 @@ type Sites struct {
 	Counting bool
 	Visits   sites.Counts // of the processes that have been killed
 
-	breakpoints [protocol.MaxBreakpoints]*sites.Breakpoint
+	breakpoints [sites.MaxBreakpoints]*sites.Breakpoint
 }
 
 // Break implements the method of [sites.Breaker].

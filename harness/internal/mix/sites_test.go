@@ -1,0 +1,105 @@
+package mix
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/sites"
+	"github.com/rashomon-io/rashomon/nemesis"
+)
+
+// packageConfig is that of a target whose nodes are a Go package.
+func packageConfig() Config {
+	c := raftConfig()
+	c.Trial.Target.Program = func(cluster.Place) cluster.Program { return cluster.Program{Package: "./server"} }
+	return c
+}
+
+// runWithVisits returns a run directory with 30 sites of each kind in the file.
+func runWithVisits(t *testing.T, file string) string {
+	dir, counts := t.TempDir(), sites.Counts{}
+	for i, kind := range []sites.Kind{sites.Read, sites.Write, sites.Sync, sites.Network, sites.Lock, sites.Channel} {
+		for line := range 30 {
+			counts.Add(sites.Visits{Site: sites.Site{File: file, Line: 100*i + line + 1, Kind: kind}, Running: 500})
+		}
+	}
+	logs := filepath.Join(dir, history.LogsDir)
+	if err := errors.Join(os.Mkdir(logs, 0o700), counts.Write(logs, nil)); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+func TestSeedsAimAtVisitedSites(t *testing.T) {
+	usual, rare := runWithVisits(t, "example.com/store/wal/wal.go"), runWithVisits(t, "example.com/store/snap/snap.go")
+	const rareIndex = 3
+	runDir := func(index int) string { return map[bool]string{false: usual, true: rare}[index == rareIndex] }
+	trials := drawAll(t, packageConfig(), 500, 1, runDir)
+	if diff := cmp.Diff(flagsOf(trials), flagsOf(drawAll(t, packageConfig(), 500, 16, runDir))); diff != "" {
+		t.Error(diff)
+	}
+	wantDrawn(t, trials, []string{"pause:goroutine", "eio:call", "powerloss:writer", "@before:wal/wal.go:", "@after:snap/snap.go:", "#2", "--nodes 1 "}, nil)
+	for _, trial := range trials {
+		if _, err := nemesis.Parse(trial.Nemesis, trial.Interval); err != nil || siteTriggers(trial) > sites.MaxBreakpoints {
+			t.Fatalf("%v: %v", trial.Flags(), err)
+		}
+		if strings.Contains(trial.Nemesis, "snap.go") && !strings.HasPrefix(trial.Nemesis, trials[rareIndex].Nemesis) {
+			t.Errorf("%v lacks the faults of the only trial that visited its site", trial.Flags())
+		}
+		if strings.Contains(trial.Nemesis, "eio") && strings.Contains(trial.Nemesis, "powerloss") {
+			t.Errorf("%v may cut the power after a failed sync", trial.Flags())
+		}
+	}
+
+	c := packageConfig()
+	c.Fixed.Nemesis = "partition,kill"
+	wantDrawn(t, drawAll(t, c, 300, 1, runDir), []string{"kill:writer", "@before:"}, []string{"pause", "eio", "powerloss"})
+}
+
+func TestOldClusters(t *testing.T) {
+	c := packageConfig()
+	c.Ages = func(spec.Trial) ([]int, error) { return []int{8000, 32000}, nil }
+	trials := drawAll(t, c, 400, 1, nil)
+	wantDrawn(t, trials[:firstAged], nil, []string{"--age"})
+	wantDrawn(t, trials, []string{"--age 8000", "--age 32000"}, nil)
+	if !slices.ContainsFunc(trials, isHeavy) {
+		t.Error("no seed is heavy")
+	}
+	for _, trial := range trials {
+		if trial.Age > 0 && (trial.Nodes != 3 || len(trial.Settings) > 0 || strings.Contains(trial.Nemesis, "members")) {
+			t.Errorf("%v needs another cluster", trial.Flags())
+		}
+	}
+
+	c.Fixed.Rate = 100
+	wantDrawn(t, drawAll(t, c, 200, 1, nil), nil, []string{"--age"})
+	c.Fixed = spec.Trial{Age: 77}
+	wantDrawn(t, drawAll(t, c, 200, 1, nil), []string{"--age 77"}, []string{"--age 8000", "--nodes 5", "--nodes 1", "--set"})
+}
+
+func TestOnlyOptionalTrialsAreReplaced(t *testing.T) {
+	c, failure := packageConfig(), errors.New("failure")
+	c.Ages = func(spec.Trial) ([]int, error) { return nil, failure }
+	wantDrawn(t, drawAll(t, c, 200, 1, nil), nil, []string{"--age"})
+	m := New(t.Context(), c)
+	if _, replaced := m.Replace(0, spec.Trial{Nodes: 3}, failure); replaced {
+		t.Error("an ordinary trial was replaced")
+	}
+	for _, failed := range []spec.Trial{{Nodes: 1, Seed: 9}, {Nodes: 3, Age: 2000, Seed: 9}} {
+		if got, replaced := m.Replace(0, failed, failure); !replaced || got.Nodes < 3 || got.Age > 0 || got.Seed != 9 {
+			t.Errorf("%v was replaced by %v", failed.Flags(), got.Flags())
+		}
+	}
+	if !errors.Is(m.AgingError(), failure) {
+		t.Errorf("the failure is reported as %v", m.AgingError())
+	}
+}
