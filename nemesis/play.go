@@ -373,8 +373,10 @@ func (p *player) awaitLeader(ctx context.Context, f fault) (leader cluster.Node,
 	bound := max(min(leaderBound, (f.end-f.begin)/2), p.stage.LeaderTimeout)
 	asking, cancel := context.WithTimeout(ctx, bound)
 	defer cancel()
-	for {
-		leader, failed := p.stage.Leader(asking)
+	first, cancelFirst := context.WithTimeout(ctx, max(bound, leaderGlance)) // a fault may be shorter than one query
+	defer cancelFirst()
+	for query := first; ; query = asking {
+		leader, failed := p.stage.Leader(query)
 		if failed == nil {
 			if !slices.Contains(p.stage.Cluster.Nodes(), leader) {
 				return "", fmt.Errorf("no leader: the reported leader %q is not in the cluster", leader)
