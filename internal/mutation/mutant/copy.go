@@ -21,11 +21,15 @@ const (
 	switchSource = "package %s\n\nimport \"os\"\n\nvar activeMutant = os.Getenv(%q)\n"
 )
 
-// Source returns the directory of the unedited library, and downloads it if necessary. The
-// working directory must be in the benchmark's module.
+// Source returns the directory of the unedited library, and downloads it if necessary. Unless
+// the library has a Version, the working directory must be in the benchmark's module.
 func (l Library) Source(ctx context.Context) (string, error) {
 	var stderr bytes.Buffer
 	download := exec.CommandContext(ctx, "go", "mod", "download", "-json", l.Module)
+	if l.Version != "" {
+		download = exec.CommandContext(ctx, "go", "mod", "download", "-json", l.Module+"@"+l.Version)
+		download.Dir = os.TempDir() // outside the module, whose go.sum must not change
+	}
 	download.Stderr = &stderr
 	output, err := download.Output()
 	var module struct{ Dir, Error string }
@@ -83,6 +87,13 @@ func (e Edit) apply(guard, source string, files map[string]string) error {
 // Copy writes an edited copy of the library below the directory cache and returns its path.
 // The path depends only on the version and the edits, so later builds reuse Go's build cache.
 func (l Library) Copy(ctx context.Context, cache string) (string, error) {
+	dir, err := l.copyPath(ctx, cache)
+	if err != nil {
+		return "", err
+	}
+	if _, err := os.Stat(dir); err == nil {
+		return dir, nil
+	}
 	source, err := l.Source(ctx)
 	if err != nil {
 		return "", err
@@ -90,10 +101,6 @@ func (l Library) Copy(ctx context.Context, cache string) (string, error) {
 	files, err := l.Edited(source)
 	if err != nil {
 		return "", err
-	}
-	dir := filepath.Join(cache, fmt.Sprintf("%s-%.8x", l.Name, sha256.Sum256(fmt.Append(nil, source, files))))
-	if _, err := os.Stat(dir); err == nil {
-		return dir, nil
 	}
 	work, err := os.MkdirTemp(cache, "copy-")
 	if err != nil {
@@ -112,4 +119,20 @@ func (l Library) Copy(ctx context.Context, cache string) (string, error) {
 		return "", err
 	}
 	return dir, nil
+}
+
+// copyPath runs no command and reads no file if the library has a Version, because every process
+// that opens a server's target calls it.
+func (l Library) copyPath(ctx context.Context, cache string) (dir string, err error) {
+	release := l.Module + "@" + l.Version
+	if l.Version == "" {
+		if release, err = l.Source(ctx); err != nil {
+			return "", err
+		}
+	}
+	key := fmt.Appendf(nil, "%q %q %q", release, switchSource, l.Fixes)
+	for _, m := range l.Mutants {
+		key = fmt.Appendf(key, "%q %q", m.Name, m.Edits)
+	}
+	return filepath.Join(cache, fmt.Sprintf("%s-%.8x", l.Name, sha256.Sum256(key))), nil
 }

@@ -13,10 +13,11 @@ const Variable = "RASHOMON_MUTANT"
 // Baseline is the value of Variable that selects a library's fixes but no mutant.
 const Baseline = "baseline"
 
-// A Library is a Go module with its mutants. The benchmark's go.mod selects the version.
+// A Library is a Go module with its mutants.
 type Library struct {
 	Name    string // short name, which is also the prefix of its mutants' names
 	Module  string // module path
+	Version string // empty if the benchmark's go.mod selects it
 	Mutants []Mutant
 	// Fixes correct known bugs of the library, which would otherwise be credited to its mutants.
 	// In them, $mutant is true for every mutant and for Baseline.
@@ -28,6 +29,17 @@ type Mutant struct {
 	Name  string
 	Bug   string // one sentence that describes the bug
 	Edits []Edit // empty if the bug is in the target, which then calls Active
+	// Source is the address of the published bug that the mutant is modelled on, if there is one.
+	Source string
+	// Trial exposes a mutant of a server. The mutants of a library have a Script instead.
+	Trial Trial
+}
+
+// A Trial is a scripted run that fails with its mutant and passes without it.
+type Trial struct {
+	Nemesis string // the value of --nemesis, which may contain spaces
+	Flags   string // the other flags of "rashomon run", except the seed
+	Symptom string // a regular expression that matches "ANOMALY: SENTENCE" of a violation
 }
 
 // An Edit replaces text in one source file.
