@@ -69,20 +69,17 @@ var natsTuning = []mutant.Mutant{
 
 	// Reads.
 	{
-		Name:   "nats-last-message-race",
-		Bug:    "A read releases its locks between finding a subject's last sequence and loading that message, which a write may delete meanwhile.",
-		Source: "https://github.com/nats-io/nats-server/pull/3159",
+		Name:   "nats-wildcard-skips-messages",
+		Bug:    "A consumer with a wildcard filter that has fallen behind jumps to the next message of the first matching subject, not of the earliest.",
+		Source: "https://github.com/nats-io/nats-server/issues/6932",
 		Edits: []mutant.Edit{{
-			File: "server/jetstream_api.go", Anchor: "interleave with writes.\n\tmset.isolateMu.RLock()\n\tdefer mset.isolateMu.RUnlock()",
-			Replacement: "interleave with writes.\n\tif !$mutant { mset.isolateMu.RLock()\n\tdefer mset.isolateMu.RUnlock() }",
-		}, {
-			File: "server/filestore.go", Anchor: "mb, l, err := fs.lastSeqLocked(subj)\n\tif err != nil || l == 0 {\n\t\treturn nil, err\n\t}\n\n\tmb.mu.Lock()",
-			Replacement: "mb, l, err := fs.lastSeqLocked(subj)\n\tif err != nil || l == 0 {\n\t\treturn nil, err\n\t}\nif $mutant { fs.mu.RUnlock(); defer fs.mu.RLock() }\n\tmb.mu.Lock()",
+			File: "server/filestore.go", Anchor: "return fseq != start\n\t\t\t})\n\t\t\tif ierr != nil {\n\t\t\t\treturn nil, false, ierr",
+			Replacement: `if $mutant && fseq <= lseq { return false }; $0`,
 		}},
 		Trial: mutant.Trial{
-			Nemesis: "pause:goroutine:for=50ms:every=100ms@before:server/filestore.go:9612",
-			Flags:   "--duration 5s",
-			Symptom: `^stale read.*found no`,
+			Nemesis: "none",
+			Flags:   "--duration 10s --rate 200 --workload watch",
+			Symptom: `^missed event`,
 		},
 	},
 }

@@ -17,7 +17,7 @@ var natsHeldOut = []mutant.Mutant{
 		}},
 		Trial: mutant.Trial{
 			Nemesis: "partition:leader:reset,transfer",
-			Flags:   "--duration 60s --rate 30 --workload set",
+			Flags:   "--duration 60s --rate 60",
 			Symptom: `^lost commit`,
 		},
 	},

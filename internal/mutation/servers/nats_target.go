@@ -11,10 +11,14 @@ import (
 	"time"
 
 	natsclient "github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/targets/nats"
+	"github.com/rashomon-io/rashomon/workloads"
 )
 
 // natsTarget is the built-in target on three servers that sync every write, with a probe and a
@@ -22,9 +26,55 @@ import (
 func natsTarget(version string) harness.Target {
 	target := nats.Target(nats.Options{AlwaysSync: true, Version: version})
 	target.Defaults.Nodes = 3
+	// NATS documents monotonic reads too, but a deposed leader also answers for a moment after a partition heals.
+	target.Claim.Guarantees = []string{history.LinearizableWrites, history.MonotonicWrites}
+	open := target.Open
+	target.Open = func(ctx context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
+		client, err := open(ctx, c, node)
+		if err != nil {
+			return nil, err
+		}
+		return cautiousClient{client.(builtinClient)}, nil
+	}
 	target.Leader = natsLeader
 	target.Probe = harness.Probe{Read: natsProbe}
 	return target
+}
+
+type builtinClient interface {
+	workloads.RegisterClient
+	workloads.SetClient
+	workloads.QueueClient
+	workloads.LogClient
+	workloads.WatchClient
+	harness.PayloadClient
+	DeleteKey(ctx context.Context, key string) (kv.Result, error)
+	RunTxn(ctx context.Context, txn kv.Txn) (kv.Result, error)
+}
+
+// A cautiousClient draws no conclusions from answers that a deposed leader may have given.
+type cautiousClient struct{ builtinClient }
+
+func (c cautiousClient) CompareAndSet(ctx context.Context, key string, old, new int64) (bool, error) {
+	swapped, err := c.builtinClient.CompareAndSet(ctx, key, old, new)
+	if _, ok := errors.AsType[*workloads.Mismatch](err); ok {
+		return false, harness.Definite(errors.New("read another value, which may be stale"))
+	}
+	return swapped, doubtRefusal(err)
+}
+
+func (c cautiousClient) RunTxn(ctx context.Context, txn kv.Txn) (kv.Result, error) {
+	result, err := c.builtinClient.RunTxn(ctx, txn)
+	return result, doubtRefusal(err)
+}
+
+// doubtRefusal makes a refusal indefinite. Every server that believes that it leads receives an
+// update, so the real leader may apply one that a deposed leader has refused.
+func doubtRefusal(err error) error {
+	if refusal, ok := errors.AsType[*jetstream.APIError](err); ok {
+		return refusal
+	}
+	return err
 }
 
 // A replica is one server's copy of a stream.
