@@ -78,6 +78,7 @@ func TestFaultsLastUntilASlowFailover(t *testing.T) {
 func TestSystemWithoutLeaderQueryIsHeldUntilOperationsSucceed(t *testing.T) {
 	recorded, result := runPrimary(t, &primarySystem{detection: 10 * time.Second}, func(trial *harness.Trial) {
 		trial.Target.Leader, trial.Nemesis = nil, nemesis.Kills("n1")
+		trial.Rate = 100 // so that even a short first fault makes enough operations fail
 	})
 	failovers := eventsOf(recorded, history.Failover)
 	if len(failovers) != 1 || failovers[0].Leader != "" || failovers[0].Fault != 1 || result.AsClaimed != checker.AsClaimed {

@@ -3,6 +3,7 @@ package targets_test
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
@@ -24,7 +25,7 @@ func TestGuarantees(t *testing.T) {
 		t.Run(c.target, func(t *testing.T) {
 			t.Parallel()
 			missing := slices.Clone(c.broken)
-			run, _ := tryIn(t, virtual, c.target, c.faults, workloads.Register{})
+			run, _ := tryIn(t, virtual, c.target, c.faults, workloads.Register{Keys: 10, KeyLife: time.Second})
 			run.Manifest.Claim.Guarantees = slices.Concat(c.kept, c.broken)
 			for _, g := range (workloads.Register{}).Check(t.Context(), run, checker.Options{}).Guarantees {
 				switch {
