@@ -12,7 +12,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/hunt"
-	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/mutation/mutant"
 	"github.com/rashomon-io/rashomon/internal/mutation/protocol"
