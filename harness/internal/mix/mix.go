@@ -199,7 +199,7 @@ func (m *Mix) Draw(ctx context.Context, index, seed uint64) (spec.Trial, error) 
 	}
 	t, drawn := m.drawWorkload(index, seed, learned)
 	if !drawn {
-		t, drawn = m.drawAtSite(rand.New(rand.NewPCG(seed, 3)), learned.sites)
+		t, drawn = m.drawAtSite(seed, learned)
 	}
 	if !drawn {
 		t, drawn = m.drawHeavy(rand.New(rand.NewPCG(seed, 6)))

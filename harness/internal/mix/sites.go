@@ -17,7 +17,12 @@ import (
 )
 
 // siteShare is the percentage of the seeds that aim a fault at a site, once some are known.
-const siteShare = 45
+// Of those, freshShare keep only the workload and the settings of the earlier trial. Otherwise the code of a rare
+// workload would meet the faults of its first trial again and again.
+const (
+	siteShare  = 45
+	freshShare = 40
+)
 
 // A knownSite is a site with a trial that has visited it. A rare site needs certain faults, settings or
 // operations, so a seed that aims at it starts from that trial's configuration.
@@ -127,7 +132,8 @@ func (set siteSet) choose(random *rand.Rand, kinds []option[sites.Kind], keep fu
 
 // drawAtSite returns an earlier trial with additional faults at sites that it visited. It returns false if the seed
 // is not of that sort.
-func (m *Mix) drawAtSite(random *rand.Rand, known siteSet) (spec.Trial, bool) {
+func (m *Mix) drawAtSite(seed uint64, learned knowledge) (spec.Trial, bool) {
+	random, known := rand.New(rand.NewPCG(seed, 3)), learned.sites
 	if len(m.tempos) == 0 || !percent(random, siteShare) || ablation.Sites.Off() {
 		return spec.Trial{}, false
 	}
@@ -137,6 +143,11 @@ func (m *Mix) drawAtSite(random *rand.Rand, known siteSet) (spec.Trial, bool) {
 		return spec.Trial{}, false
 	}
 	t := *first.trial
+	if first.candidates > 0 && percent(random, freshShare) {
+		fresh := m.draw(seed, learned, m.faults, 0)
+		fresh.Workload, fresh.Settings, fresh.Concurrency = t.Workload, t.Settings, m.fixed.Concurrency
+		t = fresh
+	}
 	allowed := xslices.Filter(attack.faults, func(f option[string]) bool { return m.faults.allowsAtSite(named(f.value), t) })
 	if len(allowed) == 0 {
 		return spec.Trial{}, false

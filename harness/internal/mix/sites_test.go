@@ -47,13 +47,13 @@ func TestSeedsAimAtVisitedSites(t *testing.T) {
 	if diff := cmp.Diff(flagsOf(trials), flagsOf(drawAll(t, packageConfig(), 500, 16, runDir))); diff != "" {
 		t.Error(diff)
 	}
-	wantDrawn(t, trials, []string{"pause:goroutine", "eio:call", "powerloss:writer", "@before:wal/wal.go:", "@after:snap/snap.go:", "#2", "--nodes 1 "}, nil)
+	wantDrawn(t, trials, []string{"pause:goroutine", "eio:call", "powerloss:writer", "@before:wal/wal.go:", "@after:snap/snap.go:", "#2", "--nodes 1 ", trials[rareIndex].Nemesis + ",pause:goroutine"}, nil)
 	for _, trial := range trials {
 		if _, err := nemesis.Parse(trial.Nemesis, trial.Interval); err != nil || siteTriggers(trial) > sites.MaxBreakpoints {
 			t.Fatalf("%v: %v", trial.Flags(), err)
 		}
-		if strings.Contains(trial.Nemesis, "snap.go") && !strings.HasPrefix(trial.Nemesis, trials[rareIndex].Nemesis) {
-			t.Errorf("%v lacks the faults of the only trial that visited its site", trial.Flags())
+		if strings.Contains(trial.Nemesis, "snap.go") && trial.Workload != trials[rareIndex].Workload {
+			t.Errorf("%v lacks the workload of the only trial that visited its site", trial.Flags())
 		}
 		if strings.Contains(trial.Nemesis, "eio") && strings.Contains(trial.Nemesis, "powerloss") {
 			t.Errorf("%v may cut the power after a failed sync", trial.Flags())
