@@ -233,7 +233,7 @@ func TestProgramSpinsDespiteDelays(t *testing.T) {
 	for streamKey(seed, "stalls")%uint64(len(stallOdds)) != uint64(len(stallOdds)-1) {
 		seed++
 	}
-	run := programTest{pkg: goProgram, behavior: "logspin", seed: seed}.run(t)
+	run := programTest{pkg: goProgram, behavior: "logspin", seed: seed, act: sleep(30 * time.Second)}.run(t)
 	if len(run.escapes) != 1 || !strings.Contains(run.escapes[0], "main.logSpin") {
 		t.Errorf("escapes %q", run.escapes)
 	}
