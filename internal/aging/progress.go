@@ -19,8 +19,10 @@ var (
 func (s Size) Writes(valueSize int) int { return min(s.writes, s.bytes/max(valueSize, 1)) }
 
 const (
-	// leastGrowth separates new behavior from a rare branch that a step has taken by chance.
+	// leastGrowth separates new behavior from a rare branch that a step has taken by chance. Only that prolongs aging.
 	leastGrowth = 12
+	// leastKeptGrowth is that of the smallest function. Disks are kept for less, because that costs no time.
+	leastKeptGrowth = 4
 	// mostKept limits the disks that are kept for the growth that followed them.
 	mostKept = 3
 )
@@ -66,7 +68,7 @@ func (p *Progress) Kept() (writes []int) {
 	}
 	byGrowth := slices.SortedStableFunc(slices.Values(p.steps), func(a, b step) int { return cmp.Compare(b.growth, a.growth) })
 	for _, s := range byGrowth[:min(len(byGrowth), mostKept)] {
-		if s.growth >= leastGrowth {
+		if s.growth >= leastKeptGrowth {
 			writes = append(writes, s.writes)
 		}
 	}

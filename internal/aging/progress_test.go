@@ -13,7 +13,7 @@ func TestProgress(t *testing.T) {
 	}{
 		"no thresholds":  {0, func(int) int { return 0 }, []int{32_000}},
 		"chance":         {0, func(int) int { return 1 }, []int{32_000}},
-		"early":          {0, func(w int) int { return map[int]int{10_000: 200}[w] }, []int{8_000, 32_000}},
+		"early":          {0, func(w int) int { return map[int]int{10_000: 5}[w] }, []int{8_000, 32_000}},
 		"late":           {0, func(w int) int { return map[int]int{10_000: 20, 30_000: 200}[w] }, []int{28_000, 8_000, 60_000}},
 		"always growing": {0, func(w int) int { return w }, []int{248_000, 246_000, 244_000, 250_000}},
 		"large values":   {32 << 10, func(w int) int { return map[int]int{2_048: 50}[w] }, []int{1_536, 4_096}},
