@@ -160,8 +160,11 @@ func (o Options) prepare(ctx context.Context, c cluster.Cluster) error {
 		return err
 	}
 	defer db.Close()
-	if err := sqltxn.MySQL.Prepare(ctx, db); err != nil || o.Galera {
+	if err := sqltxn.MySQL.Prepare(ctx, db); err != nil {
 		return err
+	}
+	if o.Galera {
+		return shortenTimeouts(ctx, c)
 	}
 	return awaitReplicas(ctx, c, db)
 }

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -49,7 +50,24 @@ func TestReplicas(t *testing.T) {
 // Every server of Galera takes writes, and the others learn of them.
 func TestGalera(t *testing.T) {
 	target := Target(Options{Galera: true})
-	learns(t, nodetest.StartIn(t, nodetest.Containers(t, image), target, 3), target)
+	c := nodetest.StartIn(t, nodetest.Containers(t, image), target, 3)
+	learns(t, c, target)
+	for _, node := range c.Nodes() {
+		db, err := connect(c, c.Address(node))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer db.Close()
+		var options string
+		c.Eventually(func(ctx context.Context) error {
+			return db.QueryRowContext(ctx, "SELECT @@wsrep_provider_options").Scan(&options)
+		})
+		for option := range strings.SplitSeq(shortTimeouts, ";") {
+			if !strings.Contains(strings.ReplaceAll(options, " ", ""), option) {
+				t.Errorf("%s lacks the option %s", node, option)
+			}
+		}
+	}
 }
 
 // learns has each node's client write, and that of the last one read it.

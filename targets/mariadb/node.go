@@ -1,6 +1,8 @@
 package mariadb
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -45,7 +47,7 @@ elif [ -e state ]; then
 	mariadbd "$@" --wsrep-recover 2>&1 | while read -r line; do
 		case $line in *"Recovered position: "*) echo "${line##*: }" >position ;; esac
 	done
-	set -- "$@" --wsrep-start-position="$(cat position)"
+	set -- "$@" --wsrep-start-position="$(cat position)" --wsrep-provider-options="$(cat restart-options)"
 fi
 exec mariadbd "$@"
 `
@@ -125,8 +127,27 @@ case " $* " in
 esac
 `
 
-// times have servers miss one that is gone after 1.5 s, not 5, for trials of seconds.
-const times = ";evs.keepalive_period=PT0.3S;evs.inactive_check_period=PT0.3S;evs.suspect_timeout=PT1.5S;evs.inactive_timeout=PT4S;evs.install_timeout=PT3S"
+// shortTimeouts make the servers evict a silent one after 1.5 s instead of 5 s, so that short faults change
+// the membership. They apply only once the cluster has formed: a server that is evicted while it joins may
+// leave for good, and a busy machine can stall a starting server for that long. The order keeps each value
+// within the range that the others allow.
+const shortTimeouts = "evs.keepalive_period=PT0.3S;evs.join_retrans_period=PT0.3S;" +
+	"evs.suspect_timeout=PT1.5S;evs.install_timeout=PT3S;evs.inactive_timeout=PT4S"
+
+// shortenTimeouts applies shortTimeouts to the running servers. Those that restart read them from a file.
+func shortenTimeouts(ctx context.Context, c cluster.Cluster) error {
+	for _, node := range c.Nodes() {
+		db, err := connect(c, c.Address(node))
+		if err != nil {
+			return err
+		}
+		_, err = db.ExecContext(ctx, "SET GLOBAL wsrep_provider_options = '"+shortTimeouts+"'")
+		if err = errors.Join(err, db.Close()); err != nil {
+			return fmt.Errorf("set the timeouts of %s: %w", node, err)
+		}
+	}
+	return nil
+}
 
 // join makes the node one of Galera's.
 func join(place cluster.Place, program *cluster.Program) {
@@ -139,10 +160,12 @@ func join(place cluster.Place, program *cluster.Program) {
 	}
 	group := xslices.Map(slices.Sorted(maps.Keys(place.Public)), func(node cluster.Node) string { return place.Public[node][groupPort] })
 	host, _, _ := net.SplitHostPort(place.Ports[groupPort].Public)
+	addresses := "gmcast.listen_addr=tcp://" + place.Ports[groupPort].Listen + ";ist.recv_addr=" + place.Ports[missedPort].Public
+	program.Files["restart-options"] = []byte(addresses + ";" + shortTimeouts)
 	program.Args = append(program.Args,
 		"--wsrep-on=ON",
 		"--wsrep-provider=/usr/lib/galera/libgalera_smm.so",
-		"--wsrep-provider-options=gmcast.listen_addr=tcp://"+place.Ports[groupPort].Listen+";ist.recv_addr="+place.Ports[missedPort].Public+times,
+		"--wsrep-provider-options="+addresses,
 		"--wsrep-cluster-name=trial",
 		"--wsrep-cluster-address=gcomm://"+strings.Join(group, ","),
 		"--wsrep-node-name="+place.Node,
