@@ -16,8 +16,10 @@ import (
 )
 
 const (
-	changeAttempts = 4                      // calls of Join or Leave that fit into the timeout
-	changePause    = 100 * time.Millisecond // between two calls
+	changeAttempts = 4 // calls of Join or Leave that fit into the timeout
+	// The pause between two calls grows with the time that a change has taken, because each may start a process.
+	shortestPause = 100 * time.Millisecond
+	longestPause  = 2 * time.Second
 )
 
 // A change adds or removes one node.
@@ -158,14 +160,14 @@ func (x *Changer) completeOpen(ctx context.Context) error {
 // complete repeats the request for a change until it succeeds or ctx ends.
 func (x *Changer) complete(ctx context.Context, c change) error {
 	var refusal error
-	for {
+	for began := time.Now(); ; {
 		err := x.request(ctx, c)
 		if err == nil {
 			return x.agree(ctx, c, refusal)
 		}
 		refusal = err
 		select {
-		case <-time.After(changePause):
+		case <-time.After(min(max(time.Since(began)/4, shortestPause), longestPause)):
 		case <-ctx.Done():
 			if x.believed(c) {
 				return x.agree(ctx, c, refusal)
