@@ -29,6 +29,9 @@ const (
 	expireVerb = "expire" // KEY RENEWALS
 	// expiryInterval is the pause between the leader's searches for leases that are due.
 	expiryInterval = 50 * time.Millisecond
+	// expiryRetry is the pause before an expiry is proposed again. On a slow disk, a proposal in every search
+	// would fill the log faster than it is committed, and clients would never be served again.
+	expiryRetry = 2 * time.Second
 )
 
 var errExpired = errors.New("the lease has expired")
@@ -80,16 +83,35 @@ func (s *store) expiries() (commands []string) {
 // expireLeases proposes expiries whenever this node leads, until ctx ends. One that is lost is proposed again.
 // It never waits for a commit, which the library may leave unanswered when it shuts down.
 func (s *server) expireLeases(ctx context.Context) {
+	proposed := proposedExpiries{}
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(expiryInterval):
 		}
-		for _, command := range s.store.expiries() {
+		if s.raft.State() != hraft.Leader {
+			clear(proposed)
+			continue
+		}
+		for _, command := range proposed.add(s.store.expiries(), time.Now()) {
 			if s.raft.State() == hraft.Leader {
 				s.raft.Apply([]byte(command), enqueueTimeout)
 			}
 		}
 	}
+}
+
+// proposedExpiries has the time at which this leader proposed each recent expiry.
+type proposedExpiries map[string]time.Time
+
+// add notes and returns those of the commands that were not proposed within expiryRetry.
+func (p proposedExpiries) add(commands []string, now time.Time) (added []string) {
+	maps.DeleteFunc(p, func(_ string, at time.Time) bool { return now.Sub(at) >= expiryRetry })
+	for _, command := range commands {
+		if _, pending := p[command]; !pending {
+			p[command], added = now, append(added, command)
+		}
+	}
+	return added
 }
