@@ -66,7 +66,7 @@ func (sys *system) configure(program cluster.Program, executable, start string, 
 	seed := streamKey(sys.seed, start)
 	return lockstep.Config{
 		Kernel: process, Path: executable, Args: append([]string{gobuild.Name(program.Package)}, program.Args...), Env: env,
-		Seed: seed, Delay: time.Duration(splitMix(seed) % uint64(maxStartDelay)), Sites: new(lockstep.Sites),
+		Seed: seed, Delay: time.Duration(splitMix(seed) % uint64(maxStartDelay)), DelayGap: sys.delays.gap, Sites: new(lockstep.Sites),
 	}
 }
 

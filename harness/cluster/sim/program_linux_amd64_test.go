@@ -227,12 +227,9 @@ func TestProgramEscapes(t *testing.T) {
 	}
 }
 
-// The delays before locks let virtual time advance, which must not hide a spin that logs.
+// The delays at sites let virtual time advance, which must not hide a spin that logs.
 func TestProgramSpinsDespiteDelays(t *testing.T) {
-	seed := uint64(1)
-	for streamKey(seed, "stalls")%uint64(len(stallOdds)) != uint64(len(stallOdds)-1) {
-		seed++
-	}
+	seed := seedWith(delayLevels[len(delayLevels)-1])
 	run := programTest{pkg: goProgram, behavior: "logspin", seed: seed, act: sleep(30 * time.Second)}.run(t)
 	if len(run.escapes) != 1 || !strings.Contains(run.escapes[0], "main.logSpin") {
 		t.Errorf("escapes %q", run.escapes)

@@ -28,10 +28,23 @@ func lineOf(t *testing.T, comment string) int {
 	return 1 + slices.IndexFunc(strings.Split(string(source), "\n"), func(line string) bool { return strings.HasSuffix(line, "// "+comment) })
 }
 
+// seedWith returns the first seed that has a level of delays.
+func seedWith(level delayLevel) (seed uint64) {
+	for seed = 1; delayLevelOf(seed) != level; seed++ {
+	}
+	return seed
+}
+
+// tryCachedStore runs a trial without random delays.
 func tryCachedStore(t *testing.T, bug string, faults harness.Nemesis) (*history.Run, checker.Result) {
 	t.Helper()
+	return tryCachedStoreSeed(t, bug, faults, seedWith(delayLevel{}))
+}
+
+func tryCachedStoreSeed(t *testing.T, bug string, faults harness.Nemesis, seed uint64) (*history.Run, checker.Result) {
+	t.Helper()
 	run, result, err := harness.Run(t.Context(), harness.Trial{
-		World: World(), Workload: workloads.Register{Keys: 2}, Nemesis: faults, Nodes: 1, Concurrency: 5, Rate: 200, Duration: 3 * time.Second, Seed: 1,
+		World: World(), Workload: workloads.Register{Keys: 2}, Nemesis: faults, Nodes: 1, Concurrency: 5, Rate: 200, Duration: 3 * time.Second, Seed: seed,
 		Dir: filepath.Join(t.TempDir(), "run"),
 		Target: harness.Target{
 			Name: "cachedstore", Lacks: []history.Kind{history.CompareAndSet}, NoFailover: true,
@@ -90,6 +103,22 @@ func TestProgramFaultsAtSites(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestProgramDelaysExposeARace(t *testing.T) {
+	wantProcesses(t)
+	most := delayLevels[len(delayLevels)-1]
+	for _, test := range []struct {
+		bug    string
+		delays delayLevel
+		want   checker.Conformance
+	}{
+		{"late-fill", most, checker.NotAsClaimed}, {"late-fill", delayLevel{}, checker.AsClaimed}, {"none", most, checker.AsClaimed},
+	} {
+		if _, result := tryCachedStoreSeed(t, test.bug, parsed(t, "none"), seedWith(test.delays)); result.AsClaimed != test.want {
+			t.Errorf("bug %s with delays every %v: %s, want %s", test.bug, test.delays.gap, result.AsClaimed, test.want)
+		}
 	}
 }
 

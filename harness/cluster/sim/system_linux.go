@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
+	"github.com/rashomon-io/rashomon/internal/ablation"
 	"github.com/rashomon-io/rashomon/internal/codecoverage"
 )
 
@@ -25,8 +26,21 @@ import (
 // so code outside a node that uses Place.Data fails and leaves nothing behind.
 const nodeRoot = "/proc/rashomon"
 
-// stallOdds are the choices, one per seed, for how rarely a goroutine is delayed before it locks a mutex.
-var stallOdds = [...]uint64{0, 20_000, 2_000, 200}
+// A delayLevel says how often the goroutines of nodes are delayed.
+type delayLevel struct {
+	gap       time.Duration // for a Program.Package: the mean time between a node's delays
+	stallOdds uint64        // for a Program.Main: one in this many locks of a mutex is delayed
+}
+
+var delayLevels = [...]delayLevel{{}, {200 * time.Millisecond, 20_000}, {40 * time.Millisecond, 2_000}, {10 * time.Millisecond, 200}}
+
+// delayLevelOf returns the level of a seed.
+func delayLevelOf(seed uint64) delayLevel {
+	if ablation.Delays.Off() {
+		return delayLevel{}
+	}
+	return delayLevels[streamKey(seed, "stalls")%uint64(len(delayLevels))]
+}
 
 // A system is the simulated operating system of nodes that use Program.Package or Program.Main.
 type system struct {
@@ -39,7 +53,7 @@ type system struct {
 	sites           lockstep.Sites
 	releaseCore     func() // nil before the first program starts
 	seed            uint64
-	stallOdds       uint64
+	delays          delayLevel
 	backing         string // the directory of the nodes' real files
 	escaped, closed bool
 	unreported      error // the first escape, if the spec has no Lost function
@@ -68,8 +82,7 @@ func (s *simulation) startSystem(seed uint64) error {
 	}
 	sys := &system{
 		simulation: s, stack: sockets.NewStack(s.network, s.spec.Nodes, direct), backing: filepath.Join(s.spec.Logs, ".disks"),
-		builder: builder{paths: map[string]string{}}, seed: seed,
-		stallOdds: stallOdds[streamKey(seed, "stalls")%uint64(len(stallOdds))],
+		builder: builder{paths: map[string]string{}}, seed: seed, delays: delayLevelOf(seed),
 	}
 	sys.clients = kernel.InterceptClients(kernel.Config{Stack: sys.stack, Escaped: func(what string) { sys.escape(cluster.Clients, what) }})
 	s.system = sys
@@ -155,7 +168,7 @@ func (m *machine) boot(ctx context.Context, l *life, program cluster.Program) er
 	}
 	config := kernel.Config{
 		Node: name, PID: 1000*n.number + n.starts, TempDir: tempDir(name), Stack: m.system.stack, Files: table, Stderr: log,
-		StallOdds: m.system.stallOdds, Wall: n.clock.readDistinct,
+		StallOdds: m.system.delays.stallOdds, Wall: n.clock.readDistinct,
 		Exited:  func(status string) { m.exited(l, recent.explain(status)) },
 		Escaped: func(what string) { m.system.escape(name, what) },
 	}

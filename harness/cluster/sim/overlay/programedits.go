@@ -111,13 +111,10 @@ var programEdits = slices.Concat(systemEdits, []edit{
 	instead("runtime/rand.go", "func maps_rand() uint64", "return simOrderRandom()"),
 	{"runtime/rand.go", "	globalRand.state.Init(*seed)\n", "	*seed = [32]byte{}; byteorder.LEPutUint64(seed[:], simHeader().Seed); globalRand.state.Init(*seed)\n"},
 	instead("runtime/vgetrandom_linux.go", "func vgetrandom(p []byte, flags uint32) (ret int, supported bool)", "return -1, false"),
-	prologue("sync/mutex.go", "func (m *Mutex) Lock()", "defer simLeave(simLock())"),
-	prologue("sync/mutex.go", "func (m *Mutex) Unlock()", "simUnlock()"),
-	prologue("sync/rwmutex.go", "func (rw *RWMutex) RLock()", "defer simLeave(simLock())"),
-	prologue("sync/rwmutex.go", "func (rw *RWMutex) RUnlock()", "simUnlock()"),
-	epilogue("runtime/proc.go", "	newg.gopc = callerpc", "newg.valgrindStackID = 0"),
 
-	// Channel operations are sites, like locks and system calls.
+	// Lock and channel operations are sites, like system calls.
+	prologue("sync/mutex.go", "func (m *Mutex) Lock()", "defer simLeave(simEnterLock())"),
+	prologue("sync/rwmutex.go", "func (rw *RWMutex) RLock()", "defer simLeave(simEnterLock())"),
 	{"runtime/chan.go", "	chansend(c, elem, true, sys.GetCallerPC())\n", "	site := simEnterChannel(); chansend(c, elem, true, sys.GetCallerPC()); simLeave(site)\n"},
 	{"runtime/chan.go", "\n	chanrecv(c, elem, true)\n", "\n	site := simEnterChannel(); chanrecv(c, elem, true); simLeave(site)\n"},
 	{"runtime/chan.go", "	_, received = chanrecv(c, elem, true)\n", "	site := simEnterChannel(); _, received = chanrecv(c, elem, true); simLeave(site)\n"},

@@ -27,6 +27,8 @@ type Config struct {
 	Seed      uint64
 	// Delay is the virtual time before the program's first instruction.
 	Delay time.Duration
+	// DelayGap is the mean time between the random delays of its goroutines, or 0 for none.
+	DelayGap time.Duration
 	// Wall converts virtual time to the program's wall clock, which it has read that often since the last call.
 	Wall func(now, reads int64) int64
 	// Exited is called when the program ends by itself or escapes, and must call Kill.
@@ -93,7 +95,7 @@ func Start(config Config) (*Process, error) {
 	config.Kernel.Files.SetRemote()
 	p.kernel = kernel.NewProcess(config.Kernel)
 	h := child.header
-	h.Seed, h.StallOdds, h.HarnessPID, h.Signatures = config.Seed, config.Kernel.StallOdds, int64(os.Getpid()), signatureTable
+	h.Seed, h.DelayGap, h.HarnessPID, h.Signatures = config.Seed, int64(config.DelayGap), int64(os.Getpid()), signatureTable
 	p.kernel.Go(p.run)
 	return p, nil
 }

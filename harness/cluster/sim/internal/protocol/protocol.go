@@ -51,7 +51,7 @@ const (
 type Header struct {
 	// The harness sets these before the program starts.
 	Seed       uint64
-	StallOdds  uint64 // one in this many calls of a mutex's Lock method is delayed, or none if it is 0
+	DelayGap   int64 // the mean time between the delays at sites, in nanoseconds, or 0 for none
 	HarnessPID int64
 
 	// The harness sets these before each turn.

@@ -105,7 +105,7 @@ func simAddSite(file string, line int, kind protocol.SiteKind) int32 {
 // simEnter is called before an operation. It returns its site, and whether a call on a file must fail.
 func simEnter(kind protocol.SiteKind) (site int32, fail bool) {
 	h := simHeader()
-	if !h.CountsVisits && h.UsedBreakpoints == 0 || !mainStarted || !simCanPark() {
+	if !h.CountsVisits && h.UsedBreakpoints == 0 && h.DelayGap == 0 || !mainStarted || !simCanPark() {
 		return simNoSite, false
 	}
 	if site = simFindSite(kind); site == simNoSite {
@@ -116,6 +116,7 @@ func simEnter(kind protocol.SiteKind) (site int32, fail bool) {
 	} else if h.CountsVisits {
 		s.RunningVisits++
 	}
+	simDelay(site, false)
 	return site, h.UsedBreakpoints > 0 && simBreak(site, false)
 }
 
@@ -125,13 +126,25 @@ func simEnterChannel() int32 {
 	return site
 }
 
+// simEnterLock is simEnter for the locking of a mutex.
+//
+//go:linkname simEnterLock
+func simEnterLock() int32 {
+	site, _ := simEnter(protocol.LockSite)
+	return site
+}
+
 // simLeave is called after the operation.
 //
 //go:linkname simLeave
 func simLeave(site int32) {
-	if site != simNoSite && simHeader().UsedBreakpoints > 0 && simCanPark() {
+	if site == simNoSite || !simCanPark() {
+		return
+	}
+	if simHeader().UsedBreakpoints > 0 {
 		simBreak(site, true)
 	}
+	simDelay(site, true)
 }
 
 // simBreak counts a visit for the breakpoints of a site, and asks the harness what to do at those that it reaches.

@@ -1,9 +1,6 @@
 package runtime
 
-import (
-	"internal/runtime/protocol"
-	"unsafe"
-)
+import "unsafe"
 
 // Computation takes no virtual time, so a goroutine that waits for the clock in a loop would wait forever.
 // It therefore sleeps for simPollSleep whenever the program has done simPollLimit units of polling at one
@@ -53,7 +50,7 @@ var simLog struct {
 func simPaceLog() {
 	if simLog.at != simState.now {
 		simLog.at, simLog.lines = simState.now, 0
-		if simState.now > simLog.pausedUntil+1e9 { // more than the delays of simStall add up to
+		if simState.now > simLog.pausedUntil+1e9 { // more than the delays of simDelay add up to
 			simLog.pauses = 0
 		}
 	}
@@ -108,51 +105,6 @@ func simTicks() int64 {
 }
 
 var simLastTick int64
-
-// simLock is called before a mutex is locked. Now and then it delays the goroutine by 8 µs to 16 ms, as a
-// busy machine might; otherwise no timer could fire between two steps of a computation. A goroutine that
-// holds a lock is not delayed. The count of its locks is in a field that only builds for Valgrind use.
-// It returns the argument of simLeave.
-//
-//go:linkname simLock
-func simLock() int32 {
-	gp := getg()
-	gp.valgrindStackID++
-	if odds := simHeader().StallOdds; odds != 0 && gp.valgrindStackID == 1 && simOrderRandom()%odds == 0 && simCanPark() {
-		simStall()
-	}
-	site, _ := simEnter(protocol.LockSite)
-	return site
-}
-
-// simMaxStalls bounds the delays that follow each other without a wait in between. They would otherwise let
-// virtual time advance during a spin, which would then not be reported.
-const simMaxStalls = 16
-
-var simStalls struct {
-	endedAt int64
-	inARow  int
-}
-
-func simStall() {
-	if simState.now != simStalls.endedAt {
-		simStalls.inARow = 0
-	}
-	if simStalls.inARow < simMaxStalls {
-		simStalls.inARow++
-		random := simOrderRandom()
-		least := int64(1) << (13 + random%11)
-		timeSleep(least + int64(random>>32)%least)
-		simStalls.endedAt = simState.now
-	}
-}
-
-//go:linkname simUnlock
-func simUnlock() {
-	if gp := getg(); gp.valgrindStackID > 0 {
-		gp.valgrindStackID--
-	}
-}
 
 // simIdentity tells package x509 that the program is simulated.
 //

@@ -2,11 +2,8 @@ package sync
 
 import _ "unsafe"
 
-//go:linkname simLock runtime.simLock
-func simLock() (site int32)
+//go:linkname simEnterLock runtime.simEnterLock
+func simEnterLock() (site int32)
 
 //go:linkname simLeave runtime.simLeave
 func simLeave(site int32)
-
-//go:linkname simUnlock runtime.simUnlock
-func simUnlock()
