@@ -161,7 +161,7 @@ type Target struct {
 	StartRestarts int
 	// Faults are custom faults that belong to this system.
 	Faults []Fault
-	// Maintenance has the operations that the faults transfer, snapshot, compact and defrag call.
+	// Maintenance has the operations that the faults transfer, snapshot, compact, defrag and admin call.
 	Maintenance Maintenance
 	// Ready returns nil once the fresh cluster serves. It is called again
 	// until then; see the Start and Ready fields of Timeouts.

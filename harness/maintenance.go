@@ -24,17 +24,22 @@ type Maintenance struct {
 	Compact func(context.Context, cluster.Cluster, cluster.Node) error
 	// Defrag makes the node rewrite its storage to release unused space.
 	Defrag func(context.Context, cluster.Cluster, cluster.Node) error
+	// Admin sends the node any other requests of operators that must leave the clients' data alone, such as backups,
+	// health checks and changes of users.
+	Admin func(context.Context, cluster.Cluster, cluster.Node) error
 }
 
 // has reports whether the operation of a maintenance fault is defined.
 func (m Maintenance) has(fault cluster.Fault) bool {
 	return fault == cluster.TransferFault && m.Transfer != nil || fault == cluster.SnapshotFault && m.Snapshot != nil ||
-		fault == cluster.CompactFault && m.Compact != nil || fault == cluster.DefragFault && m.Defrag != nil
+		fault == cluster.CompactFault && m.Compact != nil || fault == cluster.DefragFault && m.Defrag != nil ||
+		fault == cluster.AdminFault && m.Admin != nil
 }
 
 // isMaintenance reports whether the fault is one of the operations of [Maintenance].
 func isMaintenance(fault cluster.Fault) bool {
-	return fault == cluster.TransferFault || fault == cluster.SnapshotFault || fault == cluster.CompactFault || fault == cluster.DefragFault
+	return fault == cluster.TransferFault || fault == cluster.SnapshotFault || fault == cluster.CompactFault || fault == cluster.DefragFault ||
+		fault == cluster.AdminFault
 }
 
 // canMaintain returns why the trial cannot inject a maintenance fault, or nil.
@@ -46,6 +51,8 @@ func (t *Trial) canMaintain(fault cluster.Fault) error {
 		return fmt.Errorf("target %s has no %s operation", t.Target, fault)
 	case attached && fault == cluster.CompactFault:
 		return errors.New("compaction would discard history that other users of an attached cluster may need")
+	case attached && fault == cluster.AdminFault:
+		return errors.New("administrative requests could change an attached cluster for its other users")
 	}
 	return nil
 }

@@ -117,7 +117,7 @@ type Victims struct {
 }
 
 // builtin are all families that users do not bring, in the order of reports.
-var builtin = []*Family{&partition, &kill, &pause, &latency, &loss, &flaky, &slow, &clock, &powerLoss, &eio, &enospc, &slowDisk, &bitFlip, &truncate, &rollback, &upgrade, &members, &stop, &transfer, &snapshot, &compact, &defrag}
+var builtin = []*Family{&partition, &kill, &pause, &latency, &loss, &flaky, &slow, &clock, &powerLoss, &eio, &enospc, &slowDisk, &bitFlip, &truncate, &rollback, &upgrade, &members, &stop, &transfer, &snapshot, &compact, &defrag, &admin}
 
 // families are the built-in ones and the user's own, whose defaults are filled in.
 func families(own []Family) ([]*Family, error) {

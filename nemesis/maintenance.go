@@ -22,6 +22,7 @@ var (
 	snapshot = operationFamily(history.FamilySnapshot, cluster.SnapshotFault, "take a snapshot on", func(m harness.Maintenance) operation { return m.Snapshot })
 	compact  = operationFamily(history.FamilyCompact, cluster.CompactFault, "compact the history on", func(m harness.Maintenance) operation { return m.Compact })
 	defrag   = operationFamily(history.FamilyDefrag, cluster.DefragFault, "defragment the storage of", func(m harness.Maintenance) operation { return m.Defrag })
+	admin    = operationFamily(history.FamilyAdmin, cluster.AdminFault, "send administrative requests to", func(m harness.Maintenance) operation { return m.Admin })
 )
 
 // operationFamily returns the family that calls one of the target's operations on its victims.

@@ -23,15 +23,6 @@ const (
 	actionBound = 10 * time.Second
 	// actionGrace is how much longer a family's function is waited for.
 	actionGrace = time.Second
-	// leaderBound bounds the wait for a leader, as does half the fault's
-	// length: elections go on at a fault's beginning, since the last one has
-	// just been healed.
-	leaderBound = time.Second
-	// leaderGlance bounds the only question of who leads where any leader will
-	// do.
-	leaderGlance = 200 * time.Millisecond
-	// leaderPoll is the pause between two questions who leads.
-	leaderPoll = 50 * time.Millisecond
 )
 
 // A player carries out one plan. It has no goroutine of its own, but for changes of members and
@@ -351,47 +342,6 @@ func (p *player) skip(f fault, why error) {
 	event.Reason = oneLine(why)
 	p.stage.Record(event)
 	p.continueRoll(f, nil)
-}
-
-// leaderNow returns who leads; empty if nobody tells at once. The end of ctx does not
-// stop the question.
-func (p *player) leaderNow(ctx context.Context) cluster.Node {
-	if p.stage.Leader == nil {
-		return ""
-	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(leaderGlance, p.stage.LeaderTimeout))
-	defer cancel()
-	leader, err := p.stage.Leader(ctx)
-	if err != nil {
-		return ""
-	}
-	return leader
-}
-
-// awaitLeader returns who leads, or why nobody does in time.
-func (p *player) awaitLeader(ctx context.Context, f fault) (leader cluster.Node, err error) {
-	bound := max(min(leaderBound, (f.end-f.begin)/2), p.stage.LeaderTimeout)
-	asking, cancel := context.WithTimeout(ctx, bound)
-	defer cancel()
-	first, cancelFirst := context.WithTimeout(ctx, max(bound, leaderGlance)) // a fault may be shorter than one query
-	defer cancelFirst()
-	for query := first; ; query = asking {
-		leader, failed := p.stage.Leader(query)
-		if failed == nil {
-			if !slices.Contains(p.stage.Cluster.Nodes(), leader) {
-				return "", fmt.Errorf("no leader: the reported leader %q is not in the cluster", leader)
-			}
-			return leader, nil
-		}
-		if err == nil || asking.Err() == nil { // prefer an error that is not our own time-out
-			err = fmt.Errorf("no leader was found in time: %w", failed)
-		}
-		select {
-		case <-asking.Done():
-			return "", err
-		case <-time.After(leaderPoll):
-		}
-	}
 }
 
 // means says how the world injects a fault, if there is something to say.

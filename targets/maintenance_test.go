@@ -183,6 +183,7 @@ func TestOperations(t *testing.T) {
 		"snapshot": func(do operation) harness.Maintenance { return harness.Maintenance{Snapshot: do} },
 		"compact":  func(do operation) harness.Maintenance { return harness.Maintenance{Compact: do} },
 		"defrag":   func(do operation) harness.Maintenance { return harness.Maintenance{Defrag: do} },
+		"admin":    func(do operation) harness.Maintenance { return harness.Maintenance{Admin: do} },
 	} {
 		t.Run(family, func(t *testing.T) {
 			t.Parallel()

@@ -24,7 +24,9 @@ func (j *judge) vote(term uint64, voter string, v vote) {
 	if voted && before.candidate != v.candidate && (before.life == v.life || !j.rolledBack(voter)) {
 		j.tell(anomaly.ElectionSafety, "%s voted in term %d for %s, and then for %s.", voter, term, before.candidate, v.candidate)
 	}
-	if !voted {
+	// A node whose term went back may campaign in it again. The others may have answered the later request.
+	campaignsAgain := voted && v.candidate == voter && before.candidate == voter && !shorter(v.last, before.last)
+	if !voted || campaignsAgain {
 		j.votes[term][voter] = v
 	}
 }

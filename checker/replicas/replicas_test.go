@@ -69,6 +69,7 @@ func TestProperties(t *testing.T) {
 		{"a vote for an equal log", []string{one + ", vote 2 2 n2", one + ", vote 2 2 n2"}, "", nil},
 		{"a vote for a shorter log", []string{one + ", vote 2 2 n2", "append 1 1 a, vote 2 1 n2"}, anomaly.LeaderCompleteness,
 			[]string{`n1, whose log ended with entry 2 of term 1 ("b"), voted in term 2 for n2, whose log ended with entry 1 of term 1`}},
+		{"a second campaign with a longer log", []string{one + ", vote 2 2 n2", "append 1 1 a, vote 2 1 n2, append 1 2 b, vote 2 2 n2"}, "", nil},
 		{"a longer log of an older term", []string{"append 1 1 a, append 2 2 b, vote 3 2 n2", "append 1 1 a, append 1 2 x, append 1 3 y, vote 3 3 n2"}, anomaly.LeaderCompleteness, nil},
 		{"a vote whose voter's log is not known", []string{one + ", vote 2 0 n2", "append 1 1 a, vote 2 0 n2"}, "", nil},
 

@@ -214,6 +214,7 @@ const (
 	SnapshotFault Fault = "snapshot"
 	CompactFault  Fault = "compact"
 	DefragFault   Fault = "defrag"
+	AdminFault    Fault = "admin"
 )
 
 // Faults are all that a world is asked about, in the order of reports.

@@ -77,6 +77,7 @@ var (
 	FamilySnapshot  = Family{Name: "snapshot", Did: "been asked to take a snapshot", Instant: true}
 	FamilyCompact   = Family{Name: "compact", Did: "been asked to compact its history", Instant: true}
 	FamilyDefrag    = Family{Name: "defrag", Did: "been asked to defragment its storage", Instant: true}
+	FamilyAdmin     = Family{Name: "admin", Did: "been sent administrative requests", Instant: true}
 )
 
 // Random is in the name of a shape whose faults hit random nodes in place of the leader.
@@ -93,9 +94,9 @@ func AtRandom(shape string) string {
 }
 
 // Families are all that are built in, in the order of reports.
-var Families = []Family{FamilyPartition, FamilyKill, FamilyPause, FamilyLatency, FamilyLoss, FamilyFlaky, FamilySlow, FamilyClock, FamilyPowerLoss, FamilyEIO, FamilyENOSPC, FamilySlowDisk, FamilyBitFlip, FamilyTruncate, FamilyRollback, FamilyUpgrade, FamilyMembers, FamilyStop, FamilyTransfer, FamilySnapshot, FamilyCompact, FamilyDefrag}
+var Families = []Family{FamilyPartition, FamilyKill, FamilyPause, FamilyLatency, FamilyLoss, FamilyFlaky, FamilySlow, FamilyClock, FamilyPowerLoss, FamilyEIO, FamilyENOSPC, FamilySlowDisk, FamilyBitFlip, FamilyTruncate, FamilyRollback, FamilyUpgrade, FamilyMembers, FamilyStop, FamilyTransfer, FamilySnapshot, FamilyCompact, FamilyDefrag, FamilyAdmin}
 
-var maintenanceNames = []string{FamilyStop.Name, FamilyTransfer.Name, FamilySnapshot.Name, FamilyCompact.Name, FamilyDefrag.Name}
+var maintenanceNames = []string{FamilyStop.Name, FamilyTransfer.Name, FamilySnapshot.Name, FamilyCompact.Name, FamilyDefrag.Name, FamilyAdmin.Name}
 
 // Of returns what is known of the event's family: of one that is neither built in nor
 // described by the event, its name. The event's own description takes precedence over a

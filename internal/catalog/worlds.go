@@ -41,7 +41,7 @@ func (w World) Supports(needs ...cluster.Fault) Support {
 }
 
 // targetFaults depend on the target, and work in every world that does not list them as lacking.
-var targetFaults = []cluster.Fault{cluster.MembersFault, cluster.TransferFault, cluster.SnapshotFault, cluster.CompactFault, cluster.DefragFault}
+var targetFaults = []cluster.Fault{cluster.MembersFault, cluster.TransferFault, cluster.SnapshotFault, cluster.CompactFault, cluster.DefragFault, cluster.AdminFault}
 
 const needsPtrace = "linux/amd64, and a kernel that allows ptrace"
 
@@ -86,7 +86,7 @@ var Worlds = []World{
 		Needs:       "a JSON file that lists the nodes and the commands that inject faults, and --consent",
 		lacks: []cluster.Fault{
 			cluster.DelayFault, cluster.RateFault, cluster.LossFault, cluster.ClientFault, cluster.SignalFault,
-			cluster.ClockFault, cluster.DiskFault, cluster.VersionFault, cluster.MembersFault, cluster.CompactFault,
+			cluster.ClockFault, cluster.DiskFault, cluster.VersionFault, cluster.MembersFault, cluster.CompactFault, cluster.AdminFault,
 		},
 		conditions: map[cluster.Fault]string{
 			cluster.CutFault:   "cut and heal commands in the attach file (silent partitions only)",

@@ -183,6 +183,7 @@ func Target(options Options) harness.Target {
 		Leave:       all.leave,
 		Members:     all.members,
 		Maintenance: maintenance,
+		Probe:       probe,
 
 		ReplicatedLog: harness.ReplicatedLog{Files: []string{walFiles}, Read: readWAL},
 	}
@@ -219,7 +220,7 @@ func (o Options) program(place cluster.Place) cluster.Program {
 		"--max-wals", "0", // all are kept
 		"--logger", "zap",
 	)
-	program.Args = append(program.Args, o.flags(place.Settings)...)
+	program.Args = slices.Concat(program.Args, o.flags(place.Settings), o.corruptionChecks())
 	if o.NoFsync {
 		program.Args = append(program.Args, "--unsafe-no-fsync")
 	}

@@ -109,6 +109,8 @@ func trio(t *testing.T, options Options, test func(*testing.T, *nodetest.Cluster
 func TestConforms(t *testing.T) {
 	trio(t, Options{Lease: time.Minute}, func(t *testing.T, c *nodetest.Cluster, target harness.Target) {
 		c.Conforms(target)
+		c.ProbeSeesWrite(target)
+		c.Eventually(func(ctx context.Context) error { return target.Maintenance.Admin(ctx, c, "n1") })
 	})
 }
 
@@ -125,6 +127,7 @@ func TestVersion(t *testing.T) {
 			t.Errorf("it is version %q, %v", answer.Version, err)
 		}
 		c.Conforms(target)
+		c.Eventually(func(ctx context.Context) error { return target.Maintenance.Admin(ctx, c, "n1") })
 	})
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // maintenance is Target.Maintenance. It has no Snapshot, because etcd takes Raft snapshots only by itself.
-var maintenance = harness.Maintenance{Transfer: moveLeader, Compact: compactHistory, Defrag: defragment}
+var maintenance = harness.Maintenance{Transfer: moveLeader, Compact: compactHistory, Defrag: defragment, Admin: administer}
 
 // onMember calls do with a client of the node.
 func onMember(c cluster.Cluster, node cluster.Node, do func(*clientv3.Client) error) error {

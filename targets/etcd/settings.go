@@ -3,6 +3,7 @@ package etcd
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/rashomon-io/rashomon/harness"
 )
@@ -55,4 +56,14 @@ func (o Options) flags(settings map[string]string) (args []string) {
 		}
 	}
 	return args
+}
+
+// corruptionChecks returns the flags with which the leader compares the members' hashes every 10 s. Unlike the
+// probe, these cover values and old revisions. The checks are experimental before 3.6, and are left off where
+// members may differ in their version or may lose data.
+func (o Options) corruptionChecks() []string {
+	if o.Version == "" || strings.HasPrefix(o.Version, "3.5.") || o.Upgrade != "" || o.NoFsync {
+		return nil
+	}
+	return []string{"--corrupt-check-time=10s", "--compact-hash-check-time=10s", "--feature-gates=CompactHashCheck=true"}
 }

@@ -70,7 +70,7 @@ type file struct {
 	LeaderOnly    bool              `json:"leader-only,omitempty" jsonschema:"whether only the leader serves clients; the harness then moves clients from node to node until they find it"`
 	Members       *members          `json:"members,omitempty" jsonschema:"steps that add, remove and list cluster members"`
 	Faults        map[string]fault  `json:"faults,omitempty" jsonschema:"custom faults for --nemesis, as a map from name to the steps that inject and heal each"`
-	Maintenance   maintenance       `json:"maintenance,omitempty" jsonschema:"steps for the faults transfer, snapshot, compact and defrag; {{.Previous}} is the answer of the step before"`
+	Maintenance   maintenance       `json:"maintenance,omitempty" jsonschema:"steps for the faults transfer, snapshot, compact, defrag and admin; {{.Previous}} is the answer of the step before"`
 	Probe         *probe            `json:"probe,omitempty" jsonschema:"how to read a node's term, applied index and state hash, to check the replicas against each other"`
 	Trial         trialDefaults     `json:"trial,omitempty" jsonschema:"defaults for the flags of run, by flag name"`
 	Logs          logs              `json:"logs,omitempty" jsonschema:"extra log files to read and patterns to look for in the logs"`

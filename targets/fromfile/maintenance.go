@@ -17,6 +17,7 @@ type maintenance struct {
 	Snapshot actions `json:"snapshot,omitempty" jsonschema:"step or steps that make {{.Node}} save a snapshot"`
 	Compact  actions `json:"compact,omitempty" jsonschema:"step or steps that make {{.Node}} discard old versions or log entries"`
 	Defrag   actions `json:"defrag,omitempty" jsonschema:"step or steps that make {{.Node}} rewrite its storage"`
+	Admin    actions `json:"admin,omitempty" jsonschema:"step or steps that send {{.Node}} other administrative requests, which must leave the data alone"`
 }
 
 // addMaintenance adds the maintenance steps to those that the file validates.
@@ -28,7 +29,7 @@ func (f *file) addMaintenance(steps map[string]*step) error {
 	for _, operation := range []struct {
 		name  string
 		steps actions
-	}{{"transfer", m.Transfer}, {"snapshot", m.Snapshot}, {"compact", m.Compact}, {"defrag", m.Defrag}} {
+	}{{"transfer", m.Transfer}, {"snapshot", m.Snapshot}, {"compact", m.Compact}, {"defrag", m.Defrag}, {"admin", m.Admin}} {
 		if _, custom := f.Faults[operation.name]; custom && len(operation.steps) > 0 {
 			return errors.New("maintenance: " + operation.name + ` is also defined under "faults"; remove one of the two`)
 		}
@@ -51,6 +52,7 @@ func (s *system) maintenance() harness.Maintenance {
 		Snapshot: operation("snapshot", s.Maintenance.Snapshot),
 		Compact:  operation("compact", s.Maintenance.Compact),
 		Defrag:   operation("defrag", s.Maintenance.Defrag),
+		Admin:    operation("admin", s.Maintenance.Admin),
 	}
 	if len(s.Maintenance.Transfer) > 0 {
 		m.Transfer = s.transfer

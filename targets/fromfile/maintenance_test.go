@@ -22,6 +22,7 @@ maintenance:
   transfer: {http: "POST /from/{{.Node}}/to/{{.Member.Node}}"}
   compact: [{http: GET /revision}, {http: "POST /compact/{{.Previous}}"}]
   defrag: [{http: POST /busy}, {http: POST /never}]
+  admin: {http: POST /backup}
 `).Maintenance
 	if err := m.Transfer(t.Context(), nodes, "n1", "n2"); err != nil {
 		t.Error(err)
@@ -32,12 +33,15 @@ maintenance:
 	if err := m.Defrag(t.Context(), nodes, "n1"); !strings.Contains(fmt.Sprint(err), "defrag: step 1") {
 		t.Errorf("a refused step returned %v", err)
 	}
+	if err := m.Admin(t.Context(), nodes, "n1"); err != nil {
+		t.Error(err)
+	}
 	close(paths)
 	var got []string
 	for path := range paths {
 		got = append(got, path)
 	}
-	if want := []string{"/from/n1/to/n2", "/revision", "/compact/42", "/busy"}; !slices.Equal(got, want) || m.Snapshot != nil {
+	if want := []string{"/from/n1/to/n2", "/revision", "/compact/42", "/busy", "/backup"}; !slices.Equal(got, want) || m.Snapshot != nil {
 		t.Errorf("got the requests %q, want %q and no snapshot operation", got, want)
 	}
 }

@@ -168,17 +168,14 @@ func parse(reply *nats.Msg) (told answer, err error) {
 	return told, nil
 }
 
-// Codes of JetStream's errors.
-const (
-	noMessage       = 10037
-	wrongSequence   = 10071
-	anotherUnderWay = 10164 // the same, as another update is under way
-)
+// noMessage is the code of JetStream's error that a stream has no such message.
+const noMessage = 10037
 
-// outcome marks the errors after which certainly nothing was done: nobody was there to take
-// the message, or it was for a revision that is not the last.
+// outcome marks the error after which certainly nothing was done: no server was there to take the message.
+// A refusal is not definite. Every server that believes that it leads receives an update, so the real leader
+// may apply one that a deposed leader has refused.
 func outcome(err error) error {
-	if errors.Is(err, nats.ErrNoResponders) || hasCode(err, wrongSequence) || hasCode(err, anotherUnderWay) {
+	if errors.Is(err, nats.ErrNoResponders) {
 		return harness.Definite(err)
 	}
 	return err
@@ -249,15 +246,15 @@ func (c *client) publish(ctx context.Context, subject string, value int64, heade
 	return told.Sequence, err
 }
 
-// CompareAndSet replaces the revision that it has read. That the leader refuses says nothing
-// of the value: another update may be under way, and fail.
+// CompareAndSet replaces the revision that it has read. It never reports a mismatch: the read may be stale,
+// and the leader also refuses while another update is under way, which may yet fail.
 func (c *client) CompareAndSet(ctx context.Context, key string, old, new int64) (swapped bool, err error) {
 	last, err := c.last(ctx, key)
 	switch {
 	case err != nil:
 		return false, err
 	case last.sequence == 0 || last.value != old:
-		return false, &workloads.Mismatch{Value: last.value, Found: last.sequence > 0}
+		return false, harness.Definite(errors.New("read another value, which may be stale"))
 	}
 	_, err = c.publish(ctx, subjectOf(key), new, nats.Header{"Nats-Expected-Last-Subject-Sequence": {strconv.FormatInt(last.sequence, 10)}})
 	return err == nil, err

@@ -62,7 +62,7 @@ func (c *client) update(ctx context.Context, step kv.Step, header nats.Header) (
 	return kv.Result{Revision: told.Sequence, Count: kv.Uncounted}, err
 }
 
-// RunTxn supports the update of one key at an expected revision. A refusal is a failure rather than a false condition,
+// RunTxn supports the update of one key at an expected revision. A refusal is an error rather than a false condition,
 // because the leader also refuses while another update is under way, which may yet fail.
 func (c *client) RunTxn(ctx context.Context, txn kv.Txn) (kv.Result, error) {
 	if len(txn.If) != 1 || txn.If[0].Test != kv.HasRevision || len(txn.Else) > 0 ||

@@ -47,8 +47,10 @@ import (
 	"github.com/rashomon-io/rashomon/targets/options"
 )
 
-// server is NATS' in the version that the user names, else in usualVersion.
-var server = published.Server{Name: "nats-server", Module: "github.com/nats-io/nats-server/v2", Image: "nats:"}
+// server returns the NATS server. Like etcd, it runs in the simulation if the user names its version.
+func (o Options) server() published.Server {
+	return published.Server{Name: "nats-server", Module: "github.com/nats-io/nats-server/v2", Image: "nats:", Simulated: o.Version != ""}
+}
 
 // usualVersion is the newest that Go 1.26 builds.
 const usualVersion = "2.15.3"
@@ -119,7 +121,7 @@ func Target(options Options) harness.Target {
 		Claim:   options.claim(),
 		Ports:   []string{routes},
 		Program: options.program,
-		Install: server.Install(options.version(), options.Upgrade),
+		Install: options.server().Install(options.version(), options.Upgrade),
 		Upgrade: published.Upgrade(options.Version, options.Upgrade, options.upgraded().program),
 		Ready:   ready,
 		Prepare: prepare,
@@ -129,6 +131,7 @@ func Target(options Options) harness.Target {
 		Leave:   leave,
 		Members: members,
 		Elected: elected,
+		Probe:   options.probe(),
 
 		Maintenance: harness.Maintenance{Transfer: stepDown},
 	}
@@ -174,7 +177,7 @@ func (o Options) program(place cluster.Place) cluster.Program {
 		configuration += fmt.Sprintf("cluster { name: trial, listen: %q, advertise: %q, no_advertise: true, routes: [%s] }\n", own.Listen, own.Public, strings.Join(others, ", "))
 	}
 	const file = "nats.conf"
-	program := server.Program(place.World, o.version())
+	program := o.server().Program(place.World, o.version())
 	program.Args = []string{"--config", place.Data + "/" + file}
 	program.Files = map[string][]byte{file: []byte(configuration)}
 	return program
@@ -201,16 +204,35 @@ func ready(ctx context.Context, c cluster.Cluster) error {
 		}
 		conns, heard = append(conns, conn), append(heard, hears)
 	}
-	for _, conn := range conns {
-		if err := conn.Publish("ready", nil); err != nil {
-			return err
+	for i, node := range c.Nodes() {
+		if err := hearAll(ctx, heard[i], conns); err != nil {
+			return fmt.Errorf("%s does not receive messages from all servers: %w", node, err)
 		}
 	}
-	for i, node := range c.Nodes() {
-		for range conns {
-			if _, err := heard[i].NextMsgWithContext(ctx); err != nil {
-				return fmt.Errorf("%s does not receive messages from all servers: %w", node, err)
+	return nil
+}
+
+// hearAll publishes through each connection until the subscription has received a message from all of them. A server
+// drops a message if it has not yet learned of the subscription.
+func hearAll(ctx context.Context, subscription *nats.Subscription, conns []*nats.Conn) error {
+	const patience = 50 * time.Millisecond
+	for senders := map[string]bool{}; len(senders) < len(conns); {
+		for _, conn := range conns {
+			if err := conn.Publish(subscription.Subject, []byte(conn.ConnectedServerId())); err != nil {
+				return err
 			}
+		}
+		round, cancel := context.WithTimeout(ctx, patience)
+		var err error
+		for err == nil && len(senders) < len(conns) {
+			var message *nats.Msg
+			if message, err = subscription.NextMsgWithContext(round); err == nil {
+				senders[string(message.Data)] = true
+			}
+		}
+		cancel()
+		if err != nil && (ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded)) {
+			return err
 		}
 	}
 	return nil
@@ -277,48 +299,4 @@ func placed(ctx context.Context, create func(context.Context) error) error {
 		}
 		pause(ctx)
 	}
-}
-
-// leader is Target.Leader: who leads the stream that the clients use, which is the one with
-// the most messages so far, as most servers say.
-func leader(ctx context.Context, c cluster.Cluster) (cluster.Node, error) {
-	ctx, cancel := context.WithTimeout(ctx, askBudget)
-	defer cancel()
-	votes := map[cluster.Node]int{}
-	for _, named := range node.AskAll(c.Nodes(), func(node cluster.Node) cluster.Node { return leaderAsToldBy(ctx, c.Address(node)) }) {
-		if named != "" {
-			votes[named]++
-		}
-	}
-	var best cluster.Node
-	for node := range votes {
-		if best == "" || cmp.Or(cmp.Compare(votes[node], votes[best]), cmp.Compare(best, node)) > 0 {
-			best = node
-		}
-	}
-	if best == "" {
-		return "", errors.New("no server reports a stream leader")
-	}
-	return best, nil
-}
-
-// leaderAsToldBy is empty if the server does not know. A stream without a leader does not
-// answer, so all are asked at once.
-func leaderAsToldBy(ctx context.Context, address string) (leader cluster.Node) {
-	asked := &client{address: address}
-	defer asked.Close()
-	told := make(chan answer)
-	for _, stream := range streams {
-		go func() {
-			info, _ := asked.ask(ctx, "STREAM.INFO."+stream, nil) // else nobody leads, and nothing is stored
-			told <- info
-		}()
-	}
-	most := int64(-1)
-	for range streams {
-		if info := <-told; info.Cluster.Leader != "" && info.State.LastSequence > most {
-			leader, most = info.Cluster.Leader, info.State.LastSequence
-		}
-	}
-	return leader
 }

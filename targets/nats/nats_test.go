@@ -72,7 +72,7 @@ func TestOutcome(t *testing.T) {
 		definite bool
 	}{
 		{nats.ErrNoResponders, true},
-		{&jetstream.APIError{ErrorCode: wrongSequence}, true},
+		{&jetstream.APIError{ErrorCode: jetstream.JSErrCodeStreamWrongLastSequence}, false},
 		{&jetstream.APIError{ErrorCode: 10008, Description: "JetStream system temporarily unavailable"}, false},
 		{nats.ErrConnectionClosed, false},
 		{context.DeadlineExceeded, false},
@@ -107,6 +107,7 @@ func trio(t *testing.T, options Options, test func(*testing.T, *nodetest.Cluster
 func TestConforms(t *testing.T) {
 	trio(t, Options{AlwaysSync: true}, func(t *testing.T, c *nodetest.Cluster, target harness.Target) {
 		c.Conforms(target)
+		c.ProbeSeesWrite(target)
 		c.Elected(target)
 	})
 }

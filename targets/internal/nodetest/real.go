@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
@@ -103,6 +104,7 @@ func (c *Cluster) Conforms(target harness.Target) {
 type conformance struct {
 	*Cluster
 	round      int
+	staleReads bool  // the target's claim expects them
 	unanswered error // after which nobody knows what the system holds
 	open       []harness.Client
 	node       string
@@ -117,6 +119,7 @@ type conformance struct {
 
 func (c *conformance) carryOut(target harness.Target) {
 	c.t.Helper()
+	c.staleReads = slices.Contains(target.Claim.Expect, string(anomaly.StaleRead))
 	for _, node := range c.Nodes() {
 		client, err := target.Open(c.t.Context(), c, node)
 		if err != nil {
@@ -212,6 +215,16 @@ func (c *conformance) want(operation string, want, got any, wantErr, err error) 
 	}
 }
 
+// wantMismatch checks a compare-and-set that must not swap. A client whose reads may be stale cannot be sure of a
+// mismatch, so it may report a definite failure instead.
+func (c *conformance) wantMismatch(operation string, want *workloads.Mismatch, swapped bool, err error) {
+	c.t.Helper()
+	if c.staleReads && !swapped && harness.IsDefinite(err) {
+		return
+	}
+	c.want(operation, false, swapped, want, err)
+}
+
 // key names what is of this node and round alone.
 func (c *conformance) key(what string) string { return fmt.Sprintf("%s-%s-%d", what, c.node, c.round) }
 
@@ -219,13 +232,13 @@ func (c *conformance) register(client workloads.RegisterClient) {
 	ctx, key := c.t.Context(), c.key("key")
 	_, found, err := client.Read(ctx, key)
 	c.want("read of nothing", false, found, nil, err)
-	_, err = client.CompareAndSet(ctx, key, 1, 2)
-	c.want("swap of nothing", nil, nil, &workloads.Mismatch{}, err)
-	c.want("write", nil, nil, nil, client.Write(ctx, key, 1))
 	swapped, err := client.CompareAndSet(ctx, key, 1, 2)
+	c.wantMismatch("swap of nothing", &workloads.Mismatch{}, swapped, err)
+	c.want("write", nil, nil, nil, client.Write(ctx, key, 1))
+	swapped, err = client.CompareAndSet(ctx, key, 1, 2)
 	c.want("swap", true, swapped, nil, err)
 	swapped, err = client.CompareAndSet(ctx, key, 1, 3)
-	c.want("swap of an old value", false, swapped, &workloads.Mismatch{Value: 2, Found: true}, err)
+	c.wantMismatch("swap of an old value", &workloads.Mismatch{Value: 2, Found: true}, swapped, err)
 	value, found, err := client.Read(ctx, key)
 	c.want("read", []any{int64(2), true}, []any{value, found}, nil, err)
 }

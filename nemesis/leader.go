@@ -1,0 +1,60 @@
+package nemesis
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+)
+
+const (
+	// leaderBound limits the wait for a leader, as does half the fault's length. An election is often
+	// under way when a fault begins, because the last one has just been healed.
+	leaderBound = time.Second
+	// leaderGlance limits a single query.
+	leaderGlance = 200 * time.Millisecond
+	// leaderPoll is the pause between two queries.
+	leaderPoll = 50 * time.Millisecond
+)
+
+// leaderNow returns the leader, or "" if one query finds none. The end of ctx does not stop the query.
+func (p *player) leaderNow(ctx context.Context) cluster.Node {
+	if p.stage.Leader == nil {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(leaderGlance, p.stage.LeaderTimeout))
+	defer cancel()
+	leader, err := p.stage.Leader(ctx)
+	if err != nil {
+		return ""
+	}
+	return leader
+}
+
+// awaitLeader returns the leader, or an error if there is none in time.
+func (p *player) awaitLeader(ctx context.Context, f fault) (leader cluster.Node, err error) {
+	bound := max(min(leaderBound, (f.end-f.begin)/2), p.stage.LeaderTimeout)
+	asking, cancel := context.WithTimeout(ctx, bound)
+	defer cancel()
+	first, cancelFirst := context.WithTimeout(ctx, max(bound, leaderGlance)) // a fault may be shorter than one query
+	defer cancelFirst()
+	for query := first; ; query = asking {
+		leader, failed := p.stage.Leader(query)
+		if failed == nil {
+			if !slices.Contains(p.stage.Cluster.Nodes(), leader) {
+				return "", fmt.Errorf("no leader: the reported leader %q is not in the cluster", leader)
+			}
+			return leader, nil
+		}
+		if err == nil || asking.Err() == nil { // prefer an error that is not our own timeout
+			err = fmt.Errorf("no leader was found in time: %w", failed)
+		}
+		select {
+		case <-asking.Done():
+			return "", err
+		case <-time.After(leaderPoll):
+		}
+	}
+}
