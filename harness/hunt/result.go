@@ -62,7 +62,7 @@ type Result struct {
 	// Interrupted reports whether the hunt's context ended.
 	Interrupted bool
 
-	agingErr error // why seeds could not start from an old cluster
+	replaced []error // why some sorts of seed could not be run
 }
 
 // A Finding is a group of violations that probably have one cause: they show the same anomaly, or
@@ -134,8 +134,11 @@ func (r Result) Summary() string {
 	if len(r.NeverHappened) > 0 {
 		oneline.Fprintf(&b, "sometimes assertions that never held: %s\n", strings.Join(r.NeverHappened, ", "))
 	}
-	if r.agingErr != nil && !errors.Is(r.agingErr, context.Canceled) {
-		oneline.Fprintf(&b, "some seeds could not start from an old cluster: %s\n", oneline.Error(r.agingErr))
+	for _, reason := range r.replaced {
+		if !errors.Is(reason, context.Canceled) {
+			text, _, _ := strings.Cut(oneline.Error(reason), "; the partial run is in ") // which has been discarded
+			oneline.Fprintf(&b, "%s\n", text)
+		}
 	}
 	if r.Code != nil {
 		r.Code.writeSummary(&b)

@@ -39,7 +39,7 @@ func newSearch(options Options, binary pool.Binary, config mix.Config) *search {
 }
 
 func (s *search) run(ctx context.Context) (Result, error) {
-	s.config.Ages = s.workers.Ages
+	s.config.Ages, s.config.Run = s.workers.Ages, s.workers.Run
 	series := &trials.Series{Workers: s.workers, Mix: mix.New(ctx, s.config)}
 	s.workers.Limit += series.Mix.Longest()
 	totals := newTally(s.config.Trial.Target.String(), s.firstSeed, s.options)
@@ -72,7 +72,7 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	err := loop.Run(running)
 	hideProgress()
 	result := totals.result()
-	result.Code, result.agingErr = codeCoverage(&totals.code, s.profileDir), series.Mix.AgingError()
+	result.Code, result.replaced = codeCoverage(&totals.code, s.profileDir), series.Mix.Replaced()
 	result.accountFor(series.Mix.Requested())
 	if err == nil {
 		s.shrink(ctx, result.Findings)

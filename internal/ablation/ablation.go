@@ -2,6 +2,7 @@
 package ablation
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -15,14 +16,30 @@ type Mechanism string
 
 // The mechanisms that can be turned off.
 const (
-	Sites     Mechanism = "sites"
-	Aging     Mechanism = "aging"
-	Heavy     Mechanism = "heavy"
-	OneNode   Mechanism = "one-node"
-	FollowUps Mechanism = "follow-ups"
+	Sites         Mechanism = "sites"
+	Aging         Mechanism = "aging"
+	Heavy         Mechanism = "heavy"
+	OneNode       Mechanism = "one-node"
+	LargeValues   Mechanism = "large-values"
+	FollowUps     Mechanism = "follow-ups"
+	Delays        Mechanism = "delays"
+	WorkloadReach Mechanism = "workload-reach"
 )
 
-var off = strings.Split(os.Getenv(Variable), ",")
+var (
+	all = []Mechanism{Sites, Aging, Heavy, OneNode, LargeValues, FollowUps, Delays, WorkloadReach}
+	off = strings.Split(os.Getenv(Variable), ",")
+)
+
+// Check returns an error if the variable names something other than a mechanism.
+func Check() error {
+	for _, name := range off {
+		if name != "" && !slices.Contains(all, Mechanism(name)) {
+			return fmt.Errorf("%s: unknown mechanism %q (want some of %v)", Variable, name, all)
+		}
+	}
+	return nil
+}
 
 // Off reports whether the mechanism is turned off.
 func (m Mechanism) Off() bool { return slices.Contains(off, string(m)) }

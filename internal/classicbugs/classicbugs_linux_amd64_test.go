@@ -24,7 +24,7 @@ func TestDefaultHunt(t *testing.T) {
 	testtier.Full(t, "builds the command and a server for the simulation")
 	binary := buildCommand(t)
 	bugs := []string{
-		"bug=group-commit", "bug=fsync-error-ignored", "bug=short-write", "bug=dsync-covers-file", "bug=torn-tail-kept",
+		"bug=group-commit", "bug=fsync-error-ignored", "bug=short-write", "bug=dsync-covers-file", "bug=torn-tail-kept", "bug=long-record-dropped",
 		"engine=files,bug=directory-not-synced", "engine=files,bug=rename-without-sync", "engine=files,bug=overwrite-in-place",
 		"bug=eof-ends-message", "bug=late-message", "bug=reused-after-timeout", "bug=reset-means-failed",
 	}
@@ -41,6 +41,7 @@ func TestDefaultHunt(t *testing.T) {
 		})
 	}
 	t.Run("old cluster", func(t *testing.T) { testOldCluster(t, binary) })
+	t.Run("shrunk site fault", func(t *testing.T) { testShrunkSiteFault(t, binary) })
 	for _, options := range []string{"engine=log", "engine=files", "backup=true"} {
 		t.Run("correct,"+options, func(t *testing.T) {
 			if output, verdict := hunt(t, binary, options, *correctSeeds); !strings.HasPrefix(verdict, fmt.Sprintf("PASS: no violations found in %d trials", *correctSeeds)) {

@@ -25,6 +25,7 @@ options:
     - short-write          # ignores how much write has written
     - dsync-covers-file    # expects an O_DSYNC write to sync the earlier ones
     - torn-tail-kept       # appends after a damaged record
+    - long-record-dropped  # takes a record that exceeds its read buffer for a damaged one
     - read-before-sync     # returns a value that is not durable yet
     # With the engine compacting:
     - old-log-kept-open    # appends to the replaced log

@@ -40,7 +40,7 @@ func (s *session) runTrials(ctx context.Context) error {
 		series, limit := &trials.Series{Workers: workers, Trial: c.trial}, worker.Limit(c.example)
 		if s.options.Hunt {
 			config := mix.NewConfig(s.catalog, c.trial, c.example, workers.Binary.Repeats)
-			config.Ages = workers.Ages
+			config.Ages, config.Run = workers.Ages, workers.Run
 			series.Mix = mix.New(ctx, config)
 			limit += series.Mix.Longest()
 		}

@@ -33,8 +33,8 @@ func (m *Mix) drawAged(index, seed uint64, learned knowledge) (spec.Trial, bool)
 	t := m.draw(seed, learned, faults, m.fewestNodes())
 	t.Settings = m.fixed.Settings
 	workload := choose(random, m.heavy)
-	if workload.largeValues && percent(random, 30) {
-		t.Workload, t.ValueSize = workload.name, agedValueSize
+	if percent(random, 30) && m.stores(workload, agedValueSize) {
+		t.Workload, t.ValueSize = workload, agedValueSize
 	}
 	ages, err := m.ages(t)
 	if err != nil {
@@ -44,7 +44,7 @@ func (m *Mix) drawAged(index, seed uint64, learned knowledge) (spec.Trial, bool)
 	step, i := float64(aging.Step.Writes(t.ValueSize)), random.IntN(len(ages))
 	if t.Age = ages[i]; i < len(ages)-1 || percent(random, 25) {
 		// The next step of aging reached new code. Less than half of the operations are successful writes.
-		t.Workload, t.Rate = workload.name, math.Ceil(3*step/t.Duration.Seconds())
+		t.Workload, t.Rate = workload, math.Ceil(3*step/t.Duration.Seconds())
 		t.Concurrency, t.SyncTime = heavyClientsPerNode*max(t.Nodes, 3), cmp.Or(m.fixed.SyncTime, min(t.SyncTime, time.Millisecond))
 	} else if t.ValueSize > 0 {
 		t.Rate = min(t.Rate, math.Ceil(step/t.Duration.Seconds()))
@@ -58,12 +58,4 @@ func (m *Mix) fewestNodes() int {
 		return 0
 	}
 	return slices.MinFunc(m.nodes, func(a, b option[int]) int { return cmp.Compare(a.value, b.value) }).value
-}
-
-// AgingError returns why some seeds could not start from an old cluster, or nil.
-func (m *Mix) AgingError() error {
-	if err := m.agingErr.Load(); err != nil {
-		return *err
-	}
-	return nil
 }

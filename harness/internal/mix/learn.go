@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/triggers"
@@ -24,6 +25,8 @@ const (
 type knowledge struct {
 	triggers triggers.Set
 	sites    siteSet
+	// workloads are weighted by the code that only they reach.
+	workloads []option[string]
 	// unreachable has the families that were injected but never reached the system, such as clock
 	// faults if no node reads its clock.
 	unreachable map[string]bool
@@ -42,13 +45,17 @@ func observe(runDir string) observation {
 		return observation{}
 	}
 	var result struct {
-		Coverage []counts.Coverage `json:"coverage"`
+		Coverage  []counts.Coverage   `json:"coverage"`
+		AsClaimed checker.Conformance `json:"as_claimed"`
 	}
 	if text, err := os.ReadFile(filepath.Join(runDir, history.ResultFile)); err != nil || json.Unmarshal(text, &result) != nil {
 		result.Coverage = nil
 	}
-	visits, _ := sites.ReadVisits(filepath.Join(runDir, history.LogsDir)) // only simulated packages have any
-	return observation{triggers.Read(runDir), result.Coverage, visits}
+	seen := observation{templates: triggers.Read(runDir), coverage: result.Coverage}
+	if result.AsClaimed != checker.NotAsClaimed { // or the seeds that start from it would find its bug again and again
+		seen.visits, _ = sites.ReadVisits(filepath.Join(runDir, history.LogsDir)) // only simulated packages have any
+	}
+	return seen
 }
 
 // A learner adds up observations in the order of their seeds. Stage k is the knowledge from the first
@@ -60,6 +67,7 @@ type learner struct {
 	mu        sync.Mutex
 	templates triggers.Table
 	sites     siteTable
+	reach     reachTable
 	drawn     map[uint64]spec.Trial  // trials that have not been added, by index
 	reachable map[string]bool        // by injected family
 	added     uint64                 // number of trials so far
@@ -73,6 +81,7 @@ type stage struct {
 
 func newLearner() *learner {
 	l := &learner{reachable: map[string]bool{}, pending: map[uint64]observation{}, sites: siteTable{sites: map[sites.Site]knownSite{}}, drawn: map[uint64]spec.Trial{}}
+	l.reach = newReachTable()
 	for i := range l.stages {
 		l.stages[i].ready = make(chan struct{})
 	}
@@ -113,6 +122,7 @@ func (l *learner) learn(index uint64, runDir string) {
 func (l *learner) add(seen observation) {
 	l.templates.Add(seen.templates)
 	l.sites.add(l.drawn[l.added], seen.visits)
+	l.reach.add(l.drawn[l.added].Workload, seen.visits)
 	delete(l.drawn, l.added)
 	for _, row := range seen.coverage {
 		if row.Faults > 0 {
@@ -124,6 +134,7 @@ func (l *learner) add(seen observation) {
 	}
 	s := &l.stages[bits.TrailingZeros64(l.added)]
 	s.triggers, s.sites, s.unreachable = l.templates.Triggers(), l.sites.set(), map[string]bool{}
+	s.workloads = l.reach.weights()
 	for family, reachable := range l.reachable {
 		s.unreachable[family] = !reachable
 	}

@@ -14,6 +14,7 @@ var maintenanceWords = []option[string]{
 	{"snapshot", 4}, {"snapshot:one", 3}, {"snapshot:all", 1},
 	{"compact", 4}, {"compact:one", 6},
 	{"defrag", 4}, {"defrag:one", 3}, {"defrag:all", 1},
+	{"admin", 4}, {"admin:one", 6},
 }
 
 // addMaintenance adds one or two maintenance faults to some seeds, so that they overlap with whatever the seed

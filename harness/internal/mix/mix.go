@@ -9,12 +9,14 @@ package mix
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync/atomic"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -42,6 +44,8 @@ type Config struct {
 	Repeats bool
 	// Ages, if not nil, ages the trial's cluster once, and returns the ages to start from in ascending order.
 	Ages func(spec.Trial) ([]int, error)
+	// Run, if not nil, runs a trial that is none of the seeds. Without it, no seed chooses a value size.
+	Run func(spec.Trial) (checker.Result, error)
 }
 
 // A Mix chooses the trials of one hunt. It is safe for concurrent use.
@@ -55,10 +59,12 @@ type Mix struct {
 	request   request
 	faults    vocabulary
 	tempos    []option[tempo]                 // empty if no seed is stretched
-	heavy     []option[heavyWorkload]         // empty if no seed is heavy
+	heavy     []option[string]                // empty if no seed is heavy
+	values    *valueSupport                   // nil if no seed chooses a value size
 	learner   *learner                        // nil if no seed uses triggers
 	ages      func(spec.Trial) ([]int, error) // nil if no seed starts from an old cluster
-	agingErr  atomic.Pointer[error]
+
+	agingErr, oneNodeErr atomic.Pointer[error] // the first reasons for which such seeds were replaced
 }
 
 var (
@@ -140,8 +146,8 @@ func New(ctx context.Context, c Config) *Mix {
 	if m.fixed.Nemesis == "" || len(m.request.words) > 0 {
 		m.learner = newLearner()
 		if m.virtual && m.fixed.Interval == 0 && len(m.fixed.Waits) == 0 && isUnmodified(m.target) {
-			m.tempos = tempos
-			m.heavy = heavyWorkloads(ctx, c, m.fixed, m.workloads)
+			m.tempos, m.values = tempos, newValueSupport(ctx, c, m.fixed)
+			m.heavy = heavyWorkloads(c, m.fixed, m.workloads)
 		}
 	}
 	return m
@@ -208,9 +214,9 @@ func (m *Mix) Draw(ctx context.Context, index, seed uint64) (spec.Trial, error) 
 		t, drawn = m.drawAged(index, seed, learned)
 	}
 	if !drawn && m.drawsOneNode(seed) {
-		t = m.draw(seed, learned, m.faults.forOneNode(), 1)
+		t = m.withValueSize(seed, m.draw(seed, learned, m.faults.forOneNode(), 1))
 	} else if !drawn {
-		t = m.draw(seed, learned, m.faults, 0)
+		t = m.withValueSize(seed, m.draw(seed, learned, m.faults, 0))
 	}
 	return m.finish(index, seed, t), nil
 }
@@ -237,14 +243,33 @@ func (m *Mix) finish(index, seed uint64, t spec.Trial) spec.Trial {
 }
 
 // Replace returns another trial for a seed whose first one could not be run, or false if the failure stands. Not
-// every system can run on a single node or start from saved disks, and a hunt must not fail because it tried.
+// every system can run on a single node, start from saved disks or store large values, and a hunt must not fail because it tried.
 func (m *Mix) Replace(index uint64, failed spec.Trial, reason error) (spec.Trial, bool) {
-	if failed.Age > 0 && m.ages != nil {
+	switch {
+	case failed.Age > 0 && m.ages != nil:
 		m.agingErr.CompareAndSwap(nil, &reason)
-	} else if failed.Nodes != 1 || len(m.nodes) == 0 {
+	case failed.Nodes == 1 && len(m.nodes) > 0:
+		m.oneNodeErr.CompareAndSwap(nil, &reason)
+	case failed.ValueSize > 0 && m.values != nil:
+		m.values.reason.CompareAndSwap(nil, &reason)
+	default:
 		return failed, false
 	}
 	return m.finish(index, failed.Seed, m.draw(failed.Seed, knowledge{}, m.faults, 0)), true
+}
+
+// Replaced returns an error for each sort of seed that had to be replaced by an ordinary one.
+func (m *Mix) Replaced() (reasons []error) {
+	if err := m.agingErr.Load(); err != nil {
+		reasons = append(reasons, fmt.Errorf("some seeds could not start from an old cluster: %w", *err))
+	}
+	if err := m.oneNodeErr.Load(); err != nil {
+		reasons = append(reasons, fmt.Errorf("some seeds could not run on a single node: %w", *err))
+	}
+	if m.values != nil && m.values.reason.Load() != nil {
+		reasons = append(reasons, fmt.Errorf("some seeds could not use large values: %w", *m.values.reason.Load()))
+	}
+	return reasons
 }
 
 // Learn reads the logs and the result of a finished trial. It must be called for every index that was drawn, with an
@@ -312,7 +337,7 @@ func (m *Mix) draw(seed uint64, learned knowledge, faults vocabulary, nodes int)
 	if len(t.Waits) == 0 && s.usesInterval {
 		t.Interval = cmp.Or(t.Interval, s.prefer.interval, interval)
 	}
-	t.Workload = cmp.Or(t.Workload, chooseWorkload(random, m.workloads, s.prefer.workload))
+	t.Workload = cmp.Or(t.Workload, m.workloadByReach(seed, learned), chooseWorkload(random, m.workloads, s.prefer.workload))
 	if s.prefer.clientsPerNode > 0 && t.SyncTime > 5*ms { // or a store that syncs each write alone would answer almost nothing
 		t.SyncTime = ms
 	}

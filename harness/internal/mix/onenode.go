@@ -22,7 +22,7 @@ func (v vocabulary) forOneNode() vocabulary {
 	keep := func(words []option[word]) []option[word] {
 		return slices.DeleteFunc(slices.Clone(words), func(w option[word]) bool {
 			return !slices.Contains([]string{"one", "all", "writer"}, w.value.shape) ||
-				!slices.Contains([]string{"kill", "powerloss", "slowdisk", "eio", "enospc", "stop", "snapshot", "compact", "defrag"}, w.value.family)
+				!slices.Contains([]string{"kill", "powerloss", "slowdisk", "eio", "enospc", "stop", "snapshot", "compact", "defrag", "admin"}, w.value.family)
 		})
 	}
 	single := vocabulary{outages: keep(v.outages), degraders: keep(v.degraders), disks: keep(v.disks), maintenance: keep(v.maintenance), triggered: keep(v.triggered)}

@@ -1,6 +1,7 @@
 package mix
 
 import (
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
@@ -65,6 +67,16 @@ func TestSeedsAimAtVisitedSites(t *testing.T) {
 	wantDrawn(t, drawAll(t, c, 300, 1, runDir), []string{"kill:writer", "@before:"}, []string{"pause", "eio", "powerloss"})
 }
 
+func TestNoSeedStartsFromAFailedTrial(t *testing.T) {
+	usual, failed := runWithVisits(t, "example.com/store/wal/wal.go"), runWithVisits(t, "example.com/store/snap/snap.go")
+	result, err := json.Marshal(checker.Result{AsClaimed: checker.NotAsClaimed})
+	if err := errors.Join(err, os.WriteFile(filepath.Join(failed, history.ResultFile), result, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	trials := drawAll(t, packageConfig(), 200, 1, func(index int) string { return map[bool]string{false: usual, true: failed}[index == 3] })
+	wantDrawn(t, trials, []string{"wal.go"}, []string{"snap.go"})
+}
+
 func TestOldClusters(t *testing.T) {
 	c := packageConfig()
 	c.Ages = func(spec.Trial) ([]int, error) { return []int{8000, 32000}, nil }
@@ -99,7 +111,7 @@ func TestOnlyOptionalTrialsAreReplaced(t *testing.T) {
 			t.Errorf("%v was replaced by %v", failed.Flags(), got.Flags())
 		}
 	}
-	if !errors.Is(m.AgingError(), failure) {
-		t.Errorf("the failure is reported as %v", m.AgingError())
+	if got := m.Replaced(); len(got) != 2 || !errors.Is(got[0], failure) || !errors.Is(got[1], failure) {
+		t.Errorf("the failures are reported as %v", got)
 	}
 }

@@ -1,7 +1,6 @@
 package mix
 
 import (
-	"context"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -19,13 +18,8 @@ const (
 	heavyShareWithAging = 1
 )
 
-// A heavyWorkload is one whose reads stay small however much has been written.
-type heavyWorkload struct {
-	name        string
-	largeValues bool // whether the client supports them
-}
-
 var (
+	// The reads of these workloads stay small however much has been written.
 	heavyWorkloadWeights = []option[string]{{"register", 3}, {"kv", 3}, {"watch", 1}}
 	// No threshold is known, so the choices span those of common servers. Some check theirs only every few minutes.
 	heavyOperations = []option[float64]{{15_000, 1}, {30_000, 4}, {60_000, 1}}
@@ -42,16 +36,14 @@ const (
 func isHeavy(t spec.Trial) bool { return t.Rate*t.Duration.Seconds() > heavyOperations[0].value*0.99 }
 
 // heavyWorkloads returns the workloads of heavy seeds. There are none if the hunt fixes the load.
-func heavyWorkloads(ctx context.Context, c Config, fixed spec.Trial, served []option[string]) (heavy []option[heavyWorkload]) {
+func heavyWorkloads(c Config, fixed spec.Trial, served []option[string]) (heavy []option[string]) {
 	if fixed.Rate != 0 || fixed.Duration != 0 || fixed.Operations != 0 || fixed.Concurrency != 0 || fixed.ValueSize != 0 || c.Trial.ValueSize != 0 {
 		return nil
 	}
 	for _, w := range heavyWorkloadWeights {
 		i := slices.IndexFunc(c.Workloads, func(workload harness.Workload) bool { return workload.Name() == w.value })
 		if i >= 0 && (fixed.Workload == w.value || slices.ContainsFunc(served, func(s option[string]) bool { return s.value == w.value })) {
-			_, known := harness.Serves(ctx, c.Trial.Target, c.Workloads[i])
-			large := known && harness.CheckValueSize(ctx, c.Trial.Target, c.Workloads[i], 8<<10) == nil
-			heavy = append(heavy, option[heavyWorkload]{heavyWorkload{w.value, large}, w.weight})
+			heavy = append(heavy, w)
 		}
 	}
 	return heavy
@@ -69,11 +61,11 @@ func (m *Mix) drawHeavy(random *rand.Rand) (spec.Trial, bool) {
 	}
 	workload, operations := choose(random, m.heavy), choose(random, heavyOperations)
 	t := spec.Trial{
-		Workload: workload.name, Nodes: m.fewestNodes(), Duration: choose(random, heavyDurations), Settings: m.drawSettings(random),
+		Workload: workload, Nodes: m.fewestNodes(), Duration: choose(random, heavyDurations), Settings: m.drawSettings(random),
 		Warmup: warmup, Recovery: m.recovery(), SyncTime: 200 * time.Microsecond, Timeout: time.Second,
 	}
-	if workload.largeValues {
-		t.ValueSize = min(choose(random, heavyValueSizes), mostHeavyBytes/int(operations))
+	if size := choose(random, heavyValueSizes); size > 0 && m.stores(workload, size) {
+		t.ValueSize = min(size, mostHeavyBytes/int(operations))
 	}
 	t = m.fixed.Or(t)
 	t.Rate, t.Concurrency = operations/t.Duration.Seconds(), heavyClientsPerNode*max(t.Nodes, 3)

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/mix"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/ablation"
 	"github.com/rashomon-io/rashomon/internal/worker"
 )
 
@@ -29,6 +30,13 @@ type Workers struct {
 
 // Ages implements the field of [mix.Config], while a [Loop] runs.
 func (w *Workers) Ages(trial spec.Trial) ([]int, error) { return w.pool.Ages(trial) }
+
+// Run implements the field of [mix.Config], while a [Loop] runs.
+func (w *Workers) Run(trial spec.Trial) (checker.Result, error) {
+	outcome := w.pool.Run(trial)
+	defer outcome.Discard()
+	return outcome.Result, outcome.Err
+}
 
 // A Series is the trials of one target in one world, which differ by their seeds.
 type Series struct {
@@ -60,6 +68,9 @@ type Loop struct {
 
 // Run runs the loop. If ctx ends, it stops the trials and returns nil.
 func (l *Loop) Run(ctx context.Context) (err error) {
+	if err := ablation.Check(); err != nil {
+		return err
+	}
 	group, ctx := errgroup.WithContext(ctx)
 	most := 1
 	for _, workers := range l.Workers {

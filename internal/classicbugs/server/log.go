@@ -48,7 +48,7 @@ func openLog() *logStore {
 	}
 	for line := range strings.Lines(string(records)) {
 		parts := strings.SplitN(strings.TrimSuffix(line, "\n"), " ", 3)
-		if len(parts) < 3 || record(parts[1], parts[2]) != line {
+		if len(parts) < 3 || record(parts[1], parts[2]) != line || *bug == "long-record-dropped" && len(line) > 1<<14 {
 			break
 		}
 		s.values[parts[1]], end = parts[2], end+len(line)

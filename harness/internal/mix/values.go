@@ -1,0 +1,106 @@
+package mix
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/ablation"
+	"github.com/rashomon-io/rashomon/internal/xslices"
+)
+
+// largeValueShare is the percentage of the ordinary seeds of an unmodified server that store payloads instead of
+// integers, if their workload can. A record that holds an integer seldom spans two sectors, pages or blocks.
+const largeValueShare = 50
+
+const mostValueBytes = 96 << 20 // in the values of all operations of such a seed
+
+// With the largest size, a few hundred writes pass the thresholds in bytes at which servers rotate and compact files.
+var valueSizes = []option[int]{{1 << 10, 1}, {8 << 10, 1}, {agedValueSize, 1}, {128 << 10, 1}}
+
+// A valueSupport finds out which values a system can store. That its client can send payloads proves little: a
+// target file does not say whether the server expects integers, or limits their length.
+type valueSupport struct {
+	run      func(spec.Trial) (checker.Result, error)
+	sendable map[string]bool // by workload
+
+	checks sync.Map              // from a sizedWorkload to its func() error, which runs once
+	reason atomic.Pointer[error] // the first for which a size was refused
+}
+
+type sizedWorkload struct {
+	name string
+	size int
+}
+
+// newValueSupport returns nil if no seed may choose a value size.
+func newValueSupport(ctx context.Context, c Config, fixed spec.Trial) *valueSupport {
+	if c.Run == nil || fixed.ValueSize != 0 || c.Trial.ValueSize != 0 || fixed.Age != 0 {
+		return nil
+	}
+	v := &valueSupport{run: c.Run, sendable: map[string]bool{}}
+	for _, workload := range c.Workloads {
+		_, known := harness.Serves(ctx, c.Trial.Target, workload)
+		v.sendable[workload.Name()] = known && harness.CheckValueSize(ctx, c.Trial.Target, workload, agedValueSize) == nil
+	}
+	return v
+}
+
+// stores reports whether the workload can use values of that size. It runs a short trial the first time.
+func (m *Mix) stores(workload string, size int) bool {
+	v := m.values
+	if v == nil || !v.sendable[workload] || size > harness.MinValueSize && !m.stores(workload, harness.MinValueSize) {
+		return false
+	}
+	check, _ := v.checks.LoadOrStore(sizedWorkload{workload, size}, sync.OnceValue(func() error { return m.tryValues(workload, size) }))
+	err := check.(func() error)()
+	if err != nil {
+		v.reason.CompareAndSwap(nil, &err)
+	}
+	return err == nil
+}
+
+// tryValues runs a trial without faults. A violation with the smallest payloads may only mean that the server
+// expects integers. One with larger payloads is a bug, which the seeds that use them will report.
+func (m *Mix) tryValues(workload string, size int) error {
+	t := m.fixed
+	t.Workload, t.ValueSize, t.Nodes, t.Seed = workload, size, cmp.Or(t.Nodes, m.fewestNodes()), 1
+	t.Nemesis, t.Interval, t.Waits, t.Operations = "none", 0, nil, 0
+	t.Rate, t.Warmup, t.Duration, t.Recovery = 30, warmup, time.Second, m.recovery()
+	result, err := m.values.run(t)
+	switch {
+	case err != nil:
+	case result.AsClaimed == checker.Undecided:
+		err = errors.New(result.Why())
+	case result.AsClaimed == checker.NotAsClaimed && size == harness.MinValueSize:
+		err = errors.New("a trial without faults failed")
+	default:
+		return nil
+	}
+	return fmt.Errorf("%s with --value-size %d: %w", workload, size, err)
+}
+
+// withValueSize gives some trials a value size. It has its own random numbers.
+func (m *Mix) withValueSize(seed uint64, t spec.Trial) spec.Trial {
+	random := rand.New(rand.NewPCG(seed, 8))
+	readsEverything := t.Workload == "set" || t.Workload == "log" // so their traffic would grow with the square of the volume
+	if readsEverything || !percent(random, largeValueShare) || ablation.LargeValues.Off() {
+		return t
+	}
+	operations := t.Rate * t.Duration.Seconds()
+	size := cmp.Or(choose(random, xslices.Filter(valueSizes, func(size option[int]) bool {
+		return operations*float64(size.value) <= mostValueBytes
+	})), valueSizes[0].value)
+	if t.Rate > 0 && m.stores(t.Workload, size) {
+		t.ValueSize = size
+	}
+	return t
+}
