@@ -5,8 +5,9 @@
 //	go run ./servers hunt nats:mutant=NAME
 //	go run ./servers hunt nats    # the same binary, with no mutant active
 //
-// Half of each server's mutants, chosen at random, are held out: they have neutral names and files
-// of their own, so that the search can be tuned on the others without knowledge of them.
+// Mutants named SERVER-hN were chosen at random and held out, and those named SERVER-bN were written
+// without knowledge of the search. Both sets have neutral names and files of their own, so that the
+// search can be tuned on the others without knowledge of them.
 //
 // A scripted trial shows that each mutant harms clients. The trials build both servers, so they
 // are benchmarks:
@@ -40,11 +41,11 @@ type server struct {
 
 var servers = []server{
 	{
-		mutant.Library{Name: "etcd", Module: "go.etcd.io/etcd/server/v3", Version: "v3.7.4", Mutants: slices.Concat(etcdTuning, etcdHeldOut)},
+		mutant.Library{Name: "etcd", Module: "go.etcd.io/etcd/server/v3", Version: "v3.7.4", Mutants: slices.Concat(etcdTuning, etcdHeldOut, etcdBlind)},
 		func(version string) harness.Target { return etcd.Target(etcd.Options{Version: version}) },
 	},
 	{
-		mutant.Library{Name: "nats", Module: "github.com/nats-io/nats-server/v2", Version: "v2.15.3", Mutants: slices.Concat(natsTuning, natsHeldOut)},
+		mutant.Library{Name: "nats", Module: "github.com/nats-io/nats-server/v2", Version: "v2.15.3", Mutants: slices.Concat(natsTuning, natsHeldOut, natsBlind)},
 		natsTarget,
 	},
 }
