@@ -1,6 +1,7 @@
 package files
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -236,9 +237,12 @@ func TestFullExt4(t *testing.T) {
 		random, wal := rand.New(rand.NewPCG(1, 0)), c.open("wal", unix.O_RDWR)
 		c.must(unix.SYS_FALLOCATE, wal, unix.FALLOC_FL_KEEP_SIZE, 6*blockSize, 2*blockSize)
 		fill()
+		// A page fault in the buffer makes the kernel repeat a part of the write, and ext4 first frees the space that is
+		// reserved beyond the end of the file. Filling the buffer puts its pages in memory.
+		buffer := bytes.Repeat([]byte{'n'}, blockSize)
 		for range 300 { // no write needs two new blocks, so the seed has no choice
 			at, length := random.IntN(8*blockSize), 1+random.IntN(blockSize)
-			n, err := c.call(unix.SYS_PWRITE64, wal, make([]byte, length), at)
+			n, err := c.call(unix.SYS_PWRITE64, wal, buffer[:length], at)
 			results = append(results, fmt.Sprintf("pwrite(%d bytes, %d) = %d, %v", length, at, n, err))
 		}
 		return results
