@@ -5,9 +5,9 @@
 //	go run ./servers hunt nats:mutant=NAME
 //	go run ./servers hunt nats    # the same binary, with no mutant active
 //
-// Mutants named SERVER-hN were chosen at random and held out, and those named SERVER-bN were written
-// without knowledge of the search. Both sets have neutral names and files of their own, so that the
-// search can be tuned on the others without knowledge of them.
+// Mutants named SERVER-hN were chosen at random and held out, and those named SERVER-bN or SERVER-cN
+// were written without knowledge of the search. These sets have neutral names and files of their own,
+// so that the search can be tuned on the others without knowledge of them.
 //
 // A scripted trial shows that each mutant harms clients. The trials build both servers, so they
 // are benchmarks:
@@ -41,7 +41,7 @@ type server struct {
 
 var servers = []server{
 	{
-		mutant.Library{Name: "etcd", Module: "go.etcd.io/etcd/server/v3", Version: "v3.7.4", Mutants: slices.Concat(etcdTuning, etcdHeldOut, etcdBlind)},
+		mutant.Library{Name: "etcd", Module: "go.etcd.io/etcd/server/v3", Version: "v3.7.4", Mutants: slices.Concat(etcdTuning, etcdHeldOut, etcdBlind, etcdThird)},
 		func(version string) harness.Target { return etcd.Target(etcd.Options{Version: version}) },
 	},
 	{
