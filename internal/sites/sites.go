@@ -1,7 +1,7 @@
 // Package sites names the places in a simulated program at which a fault can be injected.
 //
 // A site is the file and line of a file, network, lock or channel operation. If the standard library performs the
-// operation, the site is that of its caller.
+// operation, the site is that of its caller. A sync also visits the lines of the calls that led to it.
 package sites
 
 import (

@@ -106,6 +106,24 @@ func TestProgramFaultsAtSites(t *testing.T) {
 	}
 }
 
+func TestProgramSyncVisitsItsCallers(t *testing.T) {
+	wantProcesses(t)
+	for _, test := range []struct {
+		bug, comment string
+		want         checker.Conformance
+		faults       bool
+	}{
+		{"early-rename", "publish", checker.NotAsClaimed, true},
+		{"synced", "complete", checker.AsClaimed, true},
+		{"synced", "publish", checker.Undecided, false}, // the helper runs, but has another caller
+	} {
+		run, result := tryCachedStore(t, test.bug, parsed(t, "powerloss:writer:for=5ms:every=300ms@after:main.go:%d", lineOf(t, test.comment)))
+		if injected := len(eventsOf(run, history.Inject)); result.AsClaimed != test.want || injected > 0 != test.faults {
+			t.Errorf("%s at %s: %s (%s) with %d faults, want %s", test.bug, test.comment, result.AsClaimed, result.Why(), injected, test.want)
+		}
+	}
+}
+
 func TestProgramDelaysExposeARace(t *testing.T) {
 	wantProcesses(t)
 	most := delayLevels[len(delayLevels)-1]

@@ -74,11 +74,31 @@ func put(_ http.ResponseWriter, r *http.Request) {
 	if bug != "ignored-error" {
 		must(err)
 	}
+	if bug == "early-rename" {
+		must(os.Rename(name, key))
+		syncDir() // publish
+	}
+	if bug == "early-rename" || bug == "synced" {
+		must(file.Sync())
+	}
 	must(file.Close())
-	must(os.Rename(name, key))
+	if bug != "early-rename" {
+		must(os.Rename(name, key))
+	}
+	if bug == "synced" {
+		syncDir() // complete
+	}
 	cached.Lock()
 	defer cached.Unlock()
 	delete(cache, key)
+}
+
+//go:noinline
+func syncDir() {
+	dir, err := os.Open(".")
+	must(err)
+	must(dir.Sync())
+	must(dir.Close())
 }
 
 func must(err error) {

@@ -22,6 +22,9 @@ const (
 
 	simFrameBits = 14
 	simMaxDepth  = 32
+	// simSyncSites is the most sites that one sync visits. A program syncs in a few helpers, so only their callers
+	// distinguish a rare step, such as a compaction, from a frequent one.
+	simSyncSites = 16
 	// simStartingTime is how long a process counts as starting.
 	simStartingTime = 1e9
 )
@@ -35,11 +38,13 @@ func simSite(site int32) *protocol.Site {
 	return &(*[protocol.MaxSites]protocol.Site)(simAt(protocol.Sites))[site-1]
 }
 
-// simFindSite returns the site of the caller's operation, or simNoSite.
-func simFindSite(kind protocol.SiteKind) int32 {
+// simFindSites fills found with the site of the caller's operation, followed by the lines that called it. It returns
+// their number.
+func simFindSites(kind protocol.SiteKind, found []int32) (n int) {
 again:
 	stack, fp := getg().stack, getfp()
-	for depth := 0; depth < simMaxDepth && stack.lo <= fp && fp+16 <= stack.hi; depth++ {
+	n = 0
+	for depth := 0; n < len(found) && depth < simMaxDepth && stack.lo <= fp && fp+16 <= stack.hi; depth++ {
 		pc := *(*uintptr)(unsafe.Pointer(fp + 8))
 		key := pc<<3 | uintptr(kind)
 		i := key * simGolden >> (64 - simFrameBits)
@@ -48,17 +53,20 @@ again:
 		}
 		switch f := &simFrames[i]; {
 		case f.key == 0 && simUsedFrames > len(simFrames)*3/4:
-			return simNoSite
+			return n
 		case f.key == 0:
 			simUsedFrames++
 			*f = simFrame{key, simResolveFrame(pc, kind)}
 			goto again // the stack may have moved
+		case f.site == simNoSite:
+			return n
 		case f.site != simSkipFrame:
-			return f.site
+			found[n] = f.site
+			n++
 		}
 		fp = *(*uintptr)(unsafe.Pointer(fp))
 	}
-	return simNoSite
+	return n
 }
 
 // simResolveFrame returns the site field of a new simFrame.
@@ -102,36 +110,43 @@ func simAddSite(file string, line int, kind protocol.SiteKind) int32 {
 	return h.UsedSites
 }
 
-// simEnter is called before an operation. It returns its site, and whether a call on a file must fail.
-func simEnter(kind protocol.SiteKind) (site int32, fail bool) {
+// simEnterSites is called before an operation. It returns the part of found that has its sites, and whether a call on
+// a file must fail.
+func simEnterSites(kind protocol.SiteKind, found []int32) (sites []int32, fail bool) {
 	h := simHeader()
 	if !h.CountsVisits && h.UsedBreakpoints == 0 && h.DelayGap == 0 || !mainStarted || !simCanPark() {
-		return simNoSite, false
+		return nil, false
 	}
-	if site = simFindSite(kind); site == simNoSite {
-		return site, false
+	sites = found[:simFindSites(kind, found)]
+	for _, site := range sites {
+		if s := simSite(site); h.CountsVisits && simState.now-simState.startedAt < simStartingTime {
+			s.StartingVisits++
+		} else if h.CountsVisits {
+			s.RunningVisits++
+		}
+		simDelay(site, false)
+		fail = h.UsedBreakpoints > 0 && simBreak(site, false) || fail
 	}
-	if s := simSite(site); h.CountsVisits && simState.now-simState.startedAt < simStartingTime {
-		s.StartingVisits++
-	} else if h.CountsVisits {
-		s.RunningVisits++
-	}
-	simDelay(site, false)
-	return site, h.UsedBreakpoints > 0 && simBreak(site, false)
+	return sites, fail
+}
+
+// simEnter is called before an operation that has one site and cannot fail. It returns the site, or simNoSite.
+func simEnter(kind protocol.SiteKind) int32 {
+	found := [1]int32{simNoSite}
+	simEnterSites(kind, found[:])
+	return found[0]
 }
 
 // simEnterChannel is simEnter for a channel operation.
 func simEnterChannel() int32 {
-	site, _ := simEnter(protocol.ChannelSite)
-	return site
+	return simEnter(protocol.ChannelSite)
 }
 
 // simEnterLock is simEnter for the locking of a mutex.
 //
 //go:linkname simEnterLock
 func simEnterLock() int32 {
-	site, _ := simEnter(protocol.LockSite)
-	return site
+	return simEnter(protocol.LockSite)
 }
 
 // simLeave is called after the operation.
@@ -183,12 +198,19 @@ func (c *simCall) doAtSite() int {
 	if kind == 0 {
 		return c.do()
 	}
-	site, fail := simEnter(kind)
+	var found [simSyncSites]int32
+	most := 1
+	if kind == protocol.SyncSite {
+		most = len(found)
+	}
+	sites, fail := simEnterSites(kind, found[:most])
 	if fail {
 		return -ioError
 	}
 	result := c.do()
-	simLeave(site)
+	for _, site := range sites {
+		simLeave(site)
+	}
 	return result
 }
 
