@@ -20,7 +20,7 @@ import (
 // transactions, and compacts the history, as far as its [KVClient] can. A *KV serves one trial at a time.
 type KV struct {
 	// Weights, if not nil, are the relative frequencies of kv.Get, Range, Put, Delete, Transact and Compact. Get and Put
-	// need one. By default, those of deletes and compactions differ from seed to seed.
+	// need one. By default, they differ from seed to seed.
 	Weights map[history.Kind]int
 
 	known kvKnowledge
@@ -105,14 +105,24 @@ var kvKinds = []history.Kind{kv.Put, kv.Get, kv.Range, kv.Transact, kv.Delete, k
 // A kvMix has the weight of each of kvKinds.
 type kvMix []int
 
-// drawKVMix returns the given weights, or ones of this trial. Frequent compaction, for example, exposes some bugs, and
-// hides those that need a long history.
+// drawKVMix returns the given weights, or ones of this trial, in which any kind may be rare or dominant. A kind that is
+// frequent in all trials can hide a bug in all of them, as compaction hides those that need a long history.
 func drawKVMix(weights map[history.Kind]int, workers []harness.Worker) kvMix {
 	if weights != nil || len(workers) == 0 {
 		return xslices.Map(kvKinds, func(kind history.Kind) int { return weights[kind] })
 	}
-	random := workers[0].Rand
-	return kvMix{300, 120, 170, 220, []int{60, 120, 300}[random.IntN(3)], []int{3, 15, 60}[random.IntN(3)]}
+	mix := kvMix{1200, 480, 680, 880, 560, 100}
+	for i, kind := range kvKinds {
+		switch workers[0].Rand.IntN(4) {
+		case 0:
+			mix[i] *= 4
+		case 1:
+			if mix[i] /= 4; kind != kv.Put && kind != kv.Get { // every store has those, and some have no others
+				mix[i] /= 8
+			}
+		}
+	}
+	return mix
 }
 
 func validateKVWeights(weights map[history.Kind]int) error {
