@@ -24,10 +24,11 @@ const (
 	FollowUps     Mechanism = "follow-ups"
 	Delays        Mechanism = "delays"
 	WorkloadReach Mechanism = "workload-reach"
+	Clients       Mechanism = "clients"
 )
 
 var (
-	all = []Mechanism{Sites, Aging, Heavy, OneNode, LargeValues, FollowUps, Delays, WorkloadReach}
+	all = []Mechanism{Sites, Aging, Heavy, OneNode, LargeValues, FollowUps, Delays, WorkloadReach, Clients}
 	off = strings.Split(os.Getenv(Variable), ",")
 )
 

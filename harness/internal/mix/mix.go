@@ -214,9 +214,9 @@ func (m *Mix) Draw(ctx context.Context, index, seed uint64) (spec.Trial, error) 
 		t, drawn = m.drawAged(index, seed, learned)
 	}
 	if !drawn && m.drawsOneNode(seed) {
-		t = m.withValueSize(seed, m.draw(seed, learned, m.faults.forOneNode(), 1))
+		t = m.varyLoad(seed, m.draw(seed, learned, m.faults.forOneNode(), 1))
 	} else if !drawn {
-		t = m.withValueSize(seed, m.draw(seed, learned, m.faults, 0))
+		t = m.varyLoad(seed, m.draw(seed, learned, m.faults, 0))
 	}
 	return m.finish(index, seed, t), nil
 }

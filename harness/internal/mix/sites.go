@@ -146,7 +146,7 @@ func (m *Mix) drawAtSite(seed uint64, learned knowledge) (spec.Trial, bool) {
 	if first.candidates > 0 && percent(random, freshShare) {
 		fresh := m.draw(seed, learned, m.faults, 0)
 		fresh.Workload, fresh.Settings, fresh.Concurrency = t.Workload, t.Settings, m.fixed.Concurrency
-		t = m.withValueSize(seed, fresh)
+		t = m.varyLoad(seed, fresh)
 	}
 	allowed := xslices.Filter(attack.faults, func(f option[string]) bool { return m.faults.allowsAtSite(named(f.value), t) })
 	if len(allowed) == 0 {
