@@ -37,6 +37,7 @@ type observation struct {
 	templates triggers.Counts
 	coverage  []counts.Coverage
 	visits    []sites.Visits
+	failed    bool // it had a violation
 }
 
 // observe reads a run directory. A trial that failed may have left only a part of it.
@@ -51,10 +52,8 @@ func observe(runDir string) observation {
 	if text, err := os.ReadFile(filepath.Join(runDir, history.ResultFile)); err != nil || json.Unmarshal(text, &result) != nil {
 		result.Coverage = nil
 	}
-	seen := observation{templates: triggers.Read(runDir), coverage: result.Coverage}
-	if result.AsClaimed != checker.NotAsClaimed { // or the seeds that start from it would find its bug again and again
-		seen.visits, _ = sites.ReadVisits(filepath.Join(runDir, history.LogsDir)) // only simulated packages have any
-	}
+	seen := observation{templates: triggers.Read(runDir), coverage: result.Coverage, failed: result.AsClaimed == checker.NotAsClaimed}
+	seen.visits, _ = sites.ReadVisits(filepath.Join(runDir, history.LogsDir)) // only simulated packages have any
 	return seen
 }
 
@@ -121,7 +120,7 @@ func (l *learner) learn(index uint64, runDir string) {
 // add adds the next trial, and publishes the stage that it completes.
 func (l *learner) add(seen observation) {
 	l.templates.Add(seen.templates)
-	l.sites.add(l.drawn[l.added], seen.visits)
+	l.sites.add(l.drawn[l.added], seen.visits, seen.failed)
 	l.reach.add(l.drawn[l.added].Workload, seen.visits)
 	delete(l.drawn, l.added)
 	for _, row := range seen.coverage {

@@ -32,6 +32,7 @@ type knownSite struct {
 	cost         uint64 // that trial's visits of all sites, which stand for its running time
 	candidates   int    // the number of ordinary trials from which it was chosen
 	common       bool   // whether most ordinary trials visit it
+	failed       bool   // whether that trial had a violation
 }
 
 func (k knownSite) total() uint64 { return k.Starting + k.Running }
@@ -44,8 +45,14 @@ type siteTable struct {
 
 // add notes the visits of a trial. One that is heavy, aged or itself aimed at sites is not ordinary, and is used
 // only for the sites that no other has visited.
-func (table *siteTable) add(trial spec.Trial, visits []sites.Visits) {
+//
+// Repeating the faults of a failed trial would find its bug again, so only its workload and settings are used. Without
+// those, one frequent bug would keep the hunt away from all the code of a workload.
+func (table *siteTable) add(trial spec.Trial, visits []sites.Visits, failed bool) {
 	random, ordinary := rand.New(rand.NewPCG(trial.Seed, 5)), !isHeavy(trial) && trial.Age == 0 && siteTriggers(trial) == 0
+	if failed && !ordinary {
+		return
+	}
 	cost := xslices.Sum(visits, func(v sites.Visits) uint64 { return v.Starting + v.Running })
 	if ordinary && cost > 0 {
 		table.costs = append(table.costs, cost)
@@ -59,7 +66,7 @@ func (table *siteTable) add(trial spec.Trial, visits []sites.Visits) {
 			k.candidates++
 		}
 		if !known || ordinary && random.IntN(k.candidates) == 0 || k.candidates == 0 && cost < k.cost && siteTriggers(trial) <= siteTriggers(*k.trial) {
-			k.Visits, k.trial, k.cost = v, &trial, cost
+			k.Visits, k.trial, k.cost, k.failed = v, &trial, cost, failed
 		}
 		table.sites[v.Site] = k
 	}
@@ -143,7 +150,7 @@ func (m *Mix) drawAtSite(seed uint64, learned knowledge) (spec.Trial, bool) {
 		return spec.Trial{}, false
 	}
 	t := *first.trial
-	if first.candidates > 0 && percent(random, freshShare) {
+	if first.candidates > 0 && percent(random, freshShare) || first.failed {
 		fresh := m.draw(seed, learned, m.faults, 0)
 		fresh.Workload, fresh.Settings, fresh.Concurrency = t.Workload, t.Settings, m.fixed.Concurrency
 		t = m.varyLoad(seed, fresh)

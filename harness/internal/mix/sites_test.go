@@ -67,14 +67,19 @@ func TestSeedsAimAtVisitedSites(t *testing.T) {
 	wantDrawn(t, drawAll(t, c, 300, 1, runDir), []string{"kill:writer", "@before:"}, []string{"pause", "eio", "powerloss"})
 }
 
-func TestNoSeedStartsFromAFailedTrial(t *testing.T) {
+func TestSeedsAimAtTheSitesOfAFailedTrialWithOtherFaults(t *testing.T) {
 	usual, failed := runWithVisits(t, "example.com/store/wal/wal.go"), runWithVisits(t, "example.com/store/snap/snap.go")
 	result, err := json.Marshal(checker.Result{AsClaimed: checker.NotAsClaimed})
 	if err := errors.Join(err, os.WriteFile(filepath.Join(failed, history.ResultFile), result, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	trials := drawAll(t, packageConfig(), 200, 1, func(index int) string { return map[bool]string{false: usual, true: failed}[index == 3] })
-	wantDrawn(t, trials, []string{"wal.go"}, []string{"snap.go"})
+	wantDrawn(t, trials, []string{"wal.go", "snap.go"}, nil)
+	for _, trial := range trials {
+		if strings.Contains(trial.Nemesis, "snap.go") && (trial.Workload != trials[3].Workload || strings.HasPrefix(trial.Nemesis, trials[3].Nemesis+",")) {
+			t.Errorf("%v should have the workload of %v, and other faults", trial.Flags(), trials[3].Flags())
+		}
+	}
 }
 
 func TestOldClusters(t *testing.T) {
