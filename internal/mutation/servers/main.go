@@ -45,7 +45,7 @@ var servers = []server{
 		func(version string) harness.Target { return etcd.Target(etcd.Options{Version: version}) },
 	},
 	{
-		mutant.Library{Name: "nats", Module: "github.com/nats-io/nats-server/v2", Version: "v2.15.3", Mutants: slices.Concat(natsTuning, natsHeldOut, natsBlind)},
+		mutant.Library{Name: "nats", Module: "github.com/nats-io/nats-server/v2", Version: "v2.15.3", Mutants: slices.Concat(natsTuning, natsHeldOut, natsBlind, natsThird)},
 		natsTarget,
 	},
 }
