@@ -16,7 +16,8 @@ type Setting struct {
 	// Name consists of letters, digits and underscores. Nodes read the value from
 	// cluster.Place.Settings under this name.
 	Name string
-	// Values are the values that hunts choose from. The first is the default.
+	// Values are the values that hunts choose from. The first is the default. Put the most demanding
+	// one second, because some seeds of an unmodified server use the second value of every setting.
 	Values []string
 }
 

@@ -25,10 +25,11 @@ const (
 	Delays        Mechanism = "delays"
 	WorkloadReach Mechanism = "workload-reach"
 	Clients       Mechanism = "clients"
+	JointSettings Mechanism = "joint-settings"
 )
 
 var (
-	all = []Mechanism{Sites, Aging, Heavy, OneNode, LargeValues, FollowUps, Delays, WorkloadReach, Clients}
+	all = []Mechanism{Sites, Aging, Heavy, OneNode, LargeValues, FollowUps, Delays, WorkloadReach, Clients, JointSettings}
 	off = strings.Split(os.Getenv(Variable), ",")
 )
 

@@ -358,24 +358,6 @@ func (m *Mix) draw(seed uint64, learned knowledge, faults vocabulary, nodes int)
 	return t
 }
 
-// drawSettings chooses a value for each of the target's settings. Some seeds keep all the defaults,
-// which are what most users run.
-func (m *Mix) drawSettings(random *rand.Rand) map[string]string {
-	if percent(random, 15) {
-		return nil
-	}
-	settings := map[string]string{}
-	for _, setting := range m.target.Settings {
-		if len(setting.Values) < 2 {
-			continue
-		}
-		if i := random.IntN(len(setting.Values)); i > 0 {
-			settings[setting.Name] = setting.Values[i]
-		}
-	}
-	return settings
-}
-
 // recovery returns a recovery phase that is long enough to check a claim of convergence.
 func (m *Mix) recovery() time.Duration {
 	length := recovery

@@ -17,7 +17,7 @@ import (
 )
 
 // siteShare is the percentage of the seeds that aim a fault at a site, once some are known.
-// Of those, freshShare keep only the workload and the settings of the earlier trial. Otherwise the code of a rare
+// Of those, freshShare keep only the workload, and perhaps the settings, of the earlier trial. Otherwise the code of a rare
 // workload would meet the faults of its first trial again and again.
 const (
 	siteShare  = 45
@@ -46,8 +46,8 @@ type siteTable struct {
 // add notes the visits of a trial. One that is heavy, aged or itself aimed at sites is not ordinary, and is used
 // only for the sites that no other has visited.
 //
-// Repeating the faults of a failed trial would find its bug again, so only its workload and settings are used. Without
-// those, one frequent bug would keep the hunt away from all the code of a workload.
+// Repeating the faults of a failed trial would find its bug again, so its sites get new ones. If they were left
+// out, one frequent bug would keep the hunt away from all the code of a workload.
 func (table *siteTable) add(trial spec.Trial, visits []sites.Visits, failed bool) {
 	random, ordinary := rand.New(rand.NewPCG(trial.Seed, 5)), !isHeavy(trial) && trial.Age == 0 && siteTriggers(trial) == 0
 	if failed && !ordinary {
@@ -152,7 +152,10 @@ func (m *Mix) drawAtSite(seed uint64, learned knowledge) (spec.Trial, bool) {
 	t := *first.trial
 	if first.candidates > 0 && percent(random, freshShare) || first.failed {
 		fresh := m.draw(seed, learned, m.faults, 0)
-		fresh.Workload, fresh.Settings, fresh.Concurrency = t.Workload, t.Settings, m.fixed.Concurrency
+		fresh.Workload, fresh.Concurrency = t.Workload, m.fixed.Concurrency
+		if percent(random, 50) { // the site may need them, or they may be keeping the workload from other code
+			fresh.Settings = t.Settings
+		}
 		t = m.varyLoad(seed, fresh)
 	}
 	allowed := xslices.Filter(attack.faults, func(f option[string]) bool { return m.faults.allowsAtSite(named(f.value), t) })

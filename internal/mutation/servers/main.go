@@ -9,7 +9,7 @@
 // were written without knowledge of the search. These sets have neutral names and files of their own,
 // so that the search can be tuned on the others without knowledge of them.
 //
-// A scripted trial shows that each mutant harms clients. The trials build both servers, so they
+// A scripted trial shows that each mutant causes a violation. The trials build both servers, so they
 // are benchmarks:
 //
 //	go test ./servers -bench . -benchtime 1x -timeout 0
