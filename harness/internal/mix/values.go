@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/ablation"
@@ -69,7 +71,8 @@ func (m *Mix) stores(workload string, size int) bool {
 }
 
 // tryValues runs a trial without faults. A violation with the smallest payloads may only mean that the server
-// expects integers. One with larger payloads is a bug, which the seeds that use them will report.
+// expects integers, unless it occurs with those too. One with larger payloads is a bug, which the seeds that use them
+// will report.
 func (m *Mix) tryValues(workload string, size int) error {
 	t := m.fixed
 	t.Workload, t.ValueSize, t.Nodes, t.Seed = workload, size, cmp.Or(t.Nodes, m.fewestNodes()), 1
@@ -80,12 +83,22 @@ func (m *Mix) tryValues(workload string, size int) error {
 	case err != nil:
 	case result.AsClaimed == checker.Undecided:
 		err = errors.New(result.Why())
-	case result.AsClaimed == checker.NotAsClaimed && size == harness.MinValueSize:
+	case result.AsClaimed == checker.NotAsClaimed && size == harness.MinValueSize && !m.values.failsWithIntegers(t, result):
 		err = errors.New("a trial without faults failed")
 	default:
 		return nil
 	}
 	return fmt.Errorf("%s with --value-size %d: %w", workload, size, err)
+}
+
+// failsWithIntegers reports whether a trial shows all the anomalies of its result without payloads too. A bug that
+// needs no faults must not keep the hunt from trying large values.
+func (v *valueSupport) failsWithIntegers(t spec.Trial, result checker.Result) bool {
+	t.ValueSize = 0
+	plain, err := v.run(t)
+	return err == nil && plain.AsClaimed == checker.NotAsClaimed && !slices.ContainsFunc(result.Violations, func(a anomaly.Violation) bool {
+		return !slices.ContainsFunc(plain.Violations, func(b anomaly.Violation) bool { return a.Anomaly == b.Anomaly })
+	})
 }
 
 // withValueSize gives some trials a value size. It has its own random numbers.

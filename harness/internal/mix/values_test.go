@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/spec"
 )
 
@@ -49,5 +50,21 @@ func TestValueSizes(t *testing.T) {
 			c.Fixed.ValueSize = 64
 			wantDrawn(t, drawAll(t, c, 100, 1, nil), []string{"--value-size 64"}, []string{small, medium, large})
 		})
+	}
+}
+
+func TestABugWithoutFaultsDoesNotRuleOutLargeValues(t *testing.T) {
+	for withPayloads, want := range map[anomaly.Name]bool{anomaly.StaleRead: true, anomaly.LostCommit: false} {
+		c := packageConfig()
+		c.Run = func(trial spec.Trial) (checker.Result, error) {
+			name := withPayloads
+			if trial.ValueSize == 0 {
+				name = anomaly.StaleRead
+			}
+			return checker.Result{AsClaimed: checker.NotAsClaimed, Violations: []anomaly.Violation{{Anomaly: name}}}, nil
+		}
+		if got := New(t.Context(), c).stores("register", agedValueSize); got != want {
+			t.Errorf("with a stale read of integers and a %s of payloads, stores returned %t, want %t", withPayloads, got, want)
+		}
 	}
 }
