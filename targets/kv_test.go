@@ -21,6 +21,14 @@ func newKVTrial(t *testing.T, world cluster.World, target, workload, faults stri
 	if err != nil {
 		t.Fatal(err)
 	}
+	// The default weights depend on the seed, and may make an operation too rare for one short trial.
+	weights := map[history.Kind]int{kv.Put: 300, kv.Get: 120, kv.Range: 170, kv.Transact: 220, kv.Delete: 120, kv.Compact: 3}
+	switch clients := clients.(type) {
+	case *workloads.KV:
+		clients.Weights = weights
+	case *workloads.Watch:
+		clients.Weights = weights
+	}
 	trial := newTrial(t, time.Second, world, target, faults, clients)
 	trial.Nodes, trial.Concurrency, trial.Rate, trial.Duration = 3, 30, 400, duration
 	if workload == "lease" { // some must expire before the first fault
