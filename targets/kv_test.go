@@ -74,6 +74,9 @@ func TestRaftKVBugs(t *testing.T) {
 			if strings.Contains(c.bug, "revisions=no") { // a torn range inside a transaction has no name of its own there
 				want = append(want, anomaly.Disorder)
 			}
+			if strings.HasPrefix(c.bug, "restore-") && c.workload == "watch" { // the name depends on what the watch receives after the gap
+				want = append(want, anomaly.MissedEvent, anomaly.EarlyProgress)
+			}
 			nodetest.WantAnomaly(t, result, want...)
 		})
 	}
