@@ -26,6 +26,9 @@ import (
 // memberConfig as JSON.
 const memberVariable = "UPSTREAM_ETCD_MEMBER"
 
+// snapshotEvery is the number of entries between snapshots, and the number that a leader keeps for its followers.
+const snapshotEvery = 10
+
 type memberConfig struct {
 	Name, Dir, Cluster         string
 	PeerAddress, ClientAddress string
@@ -53,6 +56,7 @@ func runMember(encoded string) error {
 	config.ListenClientUrls = []url.URL{{Scheme: "http", Host: c.ClientAddress}}
 	config.AdvertisePeerUrls, config.AdvertiseClientUrls = config.ListenPeerUrls, config.ListenClientUrls
 	config.LogLevel = "panic"
+	config.SnapshotCount, config.SnapshotCatchUpEntries = snapshotEvery, snapshotEvery
 	if _, err := embed.StartEtcd(config); err != nil {
 		return err
 	}
@@ -61,61 +65,64 @@ func runMember(encoded string) error {
 }
 
 type member struct {
+	config  memberConfig
+	kill    func() // returns when the process has exited
 	process *os.Process
 	client  *clientv3.Client // talks only to this member
 }
 
 // startCluster starts three members as child processes.
-func startCluster(b *testing.B) []*member {
-	b.Helper()
+func startCluster(tb testing.TB) []*member {
+	tb.Helper()
 	const size = 3
-	addresses := freeAddresses(b, 2*size)
+	addresses := freeAddresses(tb, 2*size)
 	configs := make([]memberConfig, size)
 	var peers []string
 	for i := range configs {
 		name := fmt.Sprint("member", i)
 		configs[i] = memberConfig{
-			Name: name, Dir: filepath.Join(b.TempDir(), name), PeerAddress: addresses[i], ClientAddress: addresses[size+i],
+			Name: name, Dir: filepath.Join(tb.TempDir(), name), PeerAddress: addresses[i], ClientAddress: addresses[size+i],
 		}
 		peers = append(peers, name+"=http://"+addresses[i])
 	}
 	var members []*member
 	for _, c := range configs {
 		c.Cluster = strings.Join(peers, ",")
-		members = append(members, startMember(b, c))
+		members = append(members, startMember(tb, c))
 	}
 	return members
 }
 
-func startMember(b *testing.B, c memberConfig) *member {
-	b.Helper()
+func startMember(tb testing.TB, c memberConfig) *member {
+	tb.Helper()
 	encoded, err := json.Marshal(c)
-	must(b, err)
+	must(tb, err)
 	executable, err := os.Executable()
-	must(b, err)
+	must(tb, err)
 	cmd := exec.Command(executable)
 	cmd.Env = append(os.Environ(), memberVariable+"="+string(encoded))
 	cmd.Stderr = os.Stderr
 	_, err = cmd.StdinPipe() // closes when this process exits
-	must(b, err)
-	must(b, cmd.Start())
-	b.Cleanup(func() {
+	must(tb, err)
+	must(tb, cmd.Start())
+	kill := func() {
 		cmd.Process.Kill()
 		cmd.Wait()
-	})
+	}
+	tb.Cleanup(kill)
 	client, err := clientv3.New(clientv3.Config{Endpoints: []string{c.ClientAddress}, Logger: zap.NewNop()})
-	must(b, err)
-	b.Cleanup(func() { client.Close() })
-	return &member{process: cmd.Process, client: client}
+	must(tb, err)
+	tb.Cleanup(func() { client.Close() })
+	return &member{config: c, kill: kill, process: cmd.Process, client: client}
 }
 
 // freeAddresses returns distinct loopback addresses that were free during the call.
-func freeAddresses(b *testing.B, count int) []string {
-	b.Helper()
+func freeAddresses(tb testing.TB, count int) []string {
+	tb.Helper()
 	var addresses []string
 	for range count {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		must(b, err)
+		must(tb, err)
 		defer listener.Close()
 		addresses = append(addresses, listener.Addr().String())
 	}
@@ -123,15 +130,15 @@ func freeAddresses(b *testing.B, count int) []string {
 }
 
 // waitForLeader waits until all the given members name the same one of them as the leader, and returns it.
-func waitForLeader(ctx context.Context, b *testing.B, members []*member) *member {
-	b.Helper()
+func waitForLeader(ctx context.Context, tb testing.TB, members []*member) *member {
+	tb.Helper()
 	for ; ; time.Sleep(50 * time.Millisecond) {
 		var leader *member
 		named := map[uint64]bool{}
 		for _, m := range members {
 			status, err := m.client.Status(ctx, m.client.Endpoints()[0])
 			if err != nil {
-				b.Fatalf("waiting for a leader: %v", err)
+				tb.Fatalf("waiting for a leader: %v", err)
 			}
 			named[status.Leader] = true
 			if status.Leader == status.Header.MemberId {
@@ -144,9 +151,9 @@ func waitForLeader(ctx context.Context, b *testing.B, members []*member) *member
 	}
 }
 
-func must(b *testing.B, err error) {
-	b.Helper()
+func must(tb testing.TB, err error) {
+	tb.Helper()
 	if err != nil {
-		b.Fatal(err)
+		tb.Fatal(err)
 	}
 }
