@@ -95,29 +95,38 @@ func ready(ctx context.Context, c cluster.Cluster) error {
 	return nil
 }
 
-// prepare creates what the clients use, the stream last. Until the servers have
-// told each other of their disks, there is no place for three replicas.
+// prepare creates what the clients use, the stream last.
 func prepare(ctx context.Context, c cluster.Cluster) error {
 	conn, js, err := connect(ctx, c, c.Nodes()[0])
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	const noPlace = 10005 // "no suitable peers for placement"
-	var refused *jetstream.APIError
-	for {
-		_, err = js.CreateKeyValue(ctx, jetstream.KeyValueConfig{Bucket: bucket, Replicas: 3})
-		if !errors.As(err, &refused) || refused.ErrorCode != noPlace {
-			break
-		}
-	}
-	if err != nil {
+	if err := create(ctx, js.CreateKeyValue, jetstream.KeyValueConfig{Bucket: bucket, Replicas: 3}); err != nil {
 		return fmt.Errorf("create the bucket: %w", err)
 	}
-	if _, err := js.CreateStream(ctx, jetstream.StreamConfig{Name: stream, Replicas: 3}); err != nil {
+	if err := create(ctx, js.CreateStream, jetstream.StreamConfig{Name: stream, Replicas: 3}); err != nil {
 		return fmt.Errorf("create the stream: %w", err)
 	}
 	return nil
+}
+
+// create sends a request until it is answered and the servers have room for its replicas. NATS delivers a request and
+// its reply at most once, and the servers know of no room until they have exchanged the sizes of their disks.
+// Creating the same configuration again succeeds.
+func create[Config, Created any](ctx context.Context, request func(context.Context, Config) (Created, error), config Config) error {
+	const noPlace = 10005 // "no suitable peers for placement"
+	for {
+		attempt, cancel := context.WithTimeout(ctx, 5*time.Second)
+		_, err := request(attempt, config)
+		cancel()
+		refused, _ := errors.AsType[*jetstream.APIError](err)
+		again := errors.Is(err, context.DeadlineExceeded) || refused != nil && refused.ErrorCode == noPlace
+		if !again || ctx.Err() != nil {
+			return err
+		}
+		time.Sleep(20 * time.Millisecond)
+	}
 }
 
 // leader asks one server after the other who leads the bucket.
