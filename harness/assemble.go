@@ -3,6 +3,7 @@ package harness
 import (
 	"cmp"
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -45,8 +46,10 @@ func (r *run) assemble() {
 
 	r.prober = &probing.Prober{
 		Members: r.members, Guard: r.guard, Now: r.recorder.Now, Dir: r.files, Sampler: r.sampler, Timeout: r.recoveryTimeout,
-		AtMost: func(wait time.Duration) time.Duration { return r.atMost(wait, closeReserve+checkReserve) },
-		List:   target.Members, MaxLag: target.Probe.MaxLag, DurableTerm: target.Probe.DurableTerm, Sometimes: target.Sometimes,
+		AtMost: func(wait time.Duration) time.Duration {
+			return r.atMost(r.inspection.CatchUpLimit(wait), closeReserve+checkReserve)
+		},
+		List: target.Members, MaxLag: target.Probe.MaxLag, DurableTerm: target.Probe.DurableTerm, Sometimes: target.Sometimes,
 	}
 	if target.ReplicatedLog.Read != nil && !r.isShared() {
 		r.prober.ReadLog = r.evidence.ReadLog
@@ -79,5 +82,5 @@ func (r *run) assembleLoad(sessions []*load.Session) {
 	}
 	r.load = load.New(config, sessions)
 	r.pacer.load = r.load
-	r.availability = availability{r.Trial, r.load, logsIn(r.files), r.recoveryTimeout}
+	r.availability = availability{r.Trial, r.load, logsIn(r.files), r.recoveryTimeout, new(atomic.Bool)}
 }

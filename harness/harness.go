@@ -30,6 +30,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/outcome"
 	"github.com/rashomon-io/rashomon/internal/aging"
+	"github.com/rashomon-io/rashomon/internal/inspect"
 	"github.com/rashomon-io/rashomon/internal/oneline"
 )
 
@@ -97,14 +98,15 @@ type Trial struct {
 	// memory. Workload.Check and the caller must then use History.Each and Run.StepsOf.
 	Pack bool
 
-	layout    layout // of the Nodes
-	automatic automatic
-	garbage   garbageWatch
-	aging     aging.Plan
-	keyPrefix string    // of what clients are asked for; empty in a cluster of the trial's own
-	deadline  time.Time // by which it must have ended; zero means never
-	watched   bool      // for violations while it runs
-	test      string    // whose Check it is
+	layout     layout // of the Nodes
+	automatic  automatic
+	garbage    garbageWatch
+	aging      aging.Plan
+	inspection *inspect.Session // may be nil
+	keyPrefix  string           // of what clients are asked for; empty in a cluster of the trial's own
+	deadline   time.Time        // by which it must have ended; zero means never
+	watched    bool             // for violations while it runs
+	test       string           // whose Check it is
 
 	recordedAnomaly string // of the run that Rerun repeats
 }

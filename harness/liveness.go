@@ -64,6 +64,7 @@ func (a availability) awaitQuorum(ctx context.Context, quorum []cluster.Node) {
 	if err != nil {
 		event.Reason = err.Error()
 	} else if len(missing) > 0 {
+		a.unserved.Store(true)
 		event.Detail = "no " + strings.Join(missing, " and no ") + " was acknowledged"
 	}
 	event.Took, event.Elections = a.load.Recorder.Now()-healed, a.countElections(logSizes)

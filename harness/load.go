@@ -2,6 +2,7 @@ package harness
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -26,7 +27,7 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 	defer g.Recover("the workload's Generators", &err)
 	t, l := w.trial, w.load
 	for i := range t.Concurrency {
-		w.all = append(w.all, Worker{Index: i, Of: t.Concurrency, Node: l.Node(i), Rand: random(t.Seed, uint64(i)+1), phased: &w.phased})
+		w.all = append(w.all, Worker{Index: i, Of: t.Concurrency, Node: l.Node(i), Rand: rand.New(t.inspection.Source(rand.NewPCG(t.Seed, uint64(i)+1))), phased: &w.phased})
 	}
 	rate := func() float64 { return l.Calibration.OfferedRate() / float64(t.Concurrency) }
 	for i, generator := range Plan(t.Workload.Generators).generators(slices.Clone(w.all)) {

@@ -144,11 +144,12 @@ func (r *run) faults(ctx, clean context.Context) (heal func() error) {
 	if r.Nemesis != nil {
 		heal = r.play(ctx, clean)
 	}
-	for left := r.Duration; left > 0 && r.load.Wait(clean, max(left, time.Millisecond), r.Operations); {
+	for left := r.inspection.UntilEnd(r.Duration); left > 0 && r.load.Wait(clean, max(left, time.Millisecond), r.Operations); {
 		left = began + r.Duration + r.pacer.extension() - r.recorder.Now()
 		if r.pacer.current.Load().Unfinished() { // its heal may be planned for the very end
 			left = min(left+time.Second, time.Second/10)
 		}
+		left = r.inspection.UntilEnd(left)
 	}
 	r.loadEnded = r.load.Finished() || r.Operations > 0 && r.load.Counts().All() >= int64(r.Operations)
 	return heal

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -19,6 +20,8 @@ type availability struct {
 	load    *load.Load
 	logs    logwatch.Dir
 	timeout func() time.Duration // the recovery timeout
+	// unserved is set once a wait has been in vain.
+	unserved *atomic.Bool
 }
 
 // startingProbe is the pause between tests for whether unserved nodes are still starting.
@@ -82,6 +85,7 @@ func (a availability) awaitRecovery(ctx context.Context, healed time.Duration) {
 	if len(reached.Lacks) > 0 {
 		event.Detail = "no " + strings.Join(reached.Lacks, " and no ") + " was acknowledged"
 	}
+	a.unserved.Store(true)
 	a.load.Recorder.Event(event)
 	a.trial.tell("%.1f s into the recovery phase, %s", took.Seconds(), unservedText(event))
 }

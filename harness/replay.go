@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/eventfile"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/internal/inspect"
 )
 
 // Again returns the workload whose clients do what they did in the run, and nothing else:
@@ -178,7 +179,11 @@ const (
 // serve replays, as this trial, the run directory that a pool names.
 func serve(t testing.TB, trial Trial) {
 	err := pool.Receive(t.Context(), os.Stdin, os.Stdout, func(ctx context.Context, order pool.Order) (checker.Result, error) {
-		var described struct{ Replay string } // a spec.Trial, whose package imports this one
+		var described struct { // an order of package worker, which imports this one
+			Replay     string
+			Seed       uint64
+			Inspection *inspect.Plan
+		}
 		if len(order.Arguments) > 0 {
 			described.Replay = order.Arguments[len(order.Arguments)-1]
 		} else if err := json.Unmarshal(order.Trial, &described); err != nil {
@@ -189,8 +194,9 @@ func serve(t testing.TB, trial Trial) {
 			return checker.Result{}, err
 		}
 		again.Dir, again.Report, again.Progress = order.Dir, nil, nil
+		again.Seed, ctx = cmp.Or(described.Seed, again.Seed), inspect.With(ctx, described.Inspection)
 		_, result, err := Run(ctx, again)
-		return result, err
+		return result, errors.Join(err, inspect.Of(ctx).Save(order.Dir))
 	})
 	if err != nil {
 		t.Fatal(err)

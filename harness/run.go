@@ -20,6 +20,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/concurrently"
+	"github.com/rashomon-io/rashomon/internal/logtimes"
 	"github.com/rashomon-io/rashomon/internal/runenv"
 )
 
@@ -103,6 +105,7 @@ func (r *run) onCluster(ctx context.Context, do func(context.Context) error) (le
 	r.guard.Fail = fail
 	if !r.isVirtual() { // a virtual world trims the logs itself
 		defer logsIn(r.files).StartTrimming(func(message string) { r.tell("%s", message) })()
+		defer concurrently.Start(context.Background(), func(ctx context.Context) { logtimes.Poll(ctx, string(logsIn(r.files))) })()
 	}
 	env := &runenv.Env{Settings: r.Settings, Logs: filepath.Join(r.files, history.LogsDir)}
 	if err := r.build(ctx, env); err != nil {
@@ -117,7 +120,9 @@ func (r *run) onCluster(ctx context.Context, do func(context.Context) error) (le
 	}()
 	s := starter{trial: r.Trial, files: r.files, members: r.members, guard: r.guard, watch: r.watch, clients: r.clients}
 	err = s.start(ctx)
-	r.startup = s.took
+	if r.startup = s.took; errors.Is(err, errNotReady) {
+		r.saveStacks(ctx)
+	}
 	if _, stormed := stormOf(ctx); err != nil && !stormed { // a storm is a violation even at the start
 		return nil, whyNot(ctx, err)
 	}
@@ -183,6 +188,7 @@ func (r *run) record(ctx context.Context) (err error) {
 		}
 		return err
 	}
+	r.inspection.Begin()
 	r.assemble()
 	r.recorder.Annotate(func(e *history.Event) { meter.Annotate(ctx, e) })
 	r.watch.recordBy(r.recorder.Event)
@@ -239,12 +245,18 @@ func (r *run) collect(ctx context.Context, meter *coverage.Meter) error {
 	catchUp := r.prober.AwaitCatchUp(ctx)
 	r.compareMembers(ctx, catchUp)
 	unlinked := r.members.Linked() // needs running nodes, whereas the disks are complete only afterwards
+	var stacks evidence.Stacks
+	if r.seemsToHang(catchUp) {
+		stacks = r.saveStacks(ctx)
+	}
 	r.evidence.EndWriting(ctx)
 	if r.nemesisName() != "none" {
 		r.recorder.Event(meter.Finish(ctx, unlinked, r.Target.LogFiles))
 	}
 	r.endDeterminism()
-	r.evidence.SearchLogs(ctx, slices.Concat(DefaultLogPatterns, r.Target.LogPatterns), r.watch.quotes)
+	r.evidence.SearchLogs(ctx, slices.Concat(DefaultLogPatterns, r.Target.LogPatterns), func(node cluster.Node, line string) bool {
+		return r.watch.quotes(node, line) || stacks.Has(node, line)
+	})
 	r.evidence.KeepLogs(ctx)
 	return cmp.Or(r.failure(ctx), r.prober.Write(catchUp))
 }

@@ -33,7 +33,7 @@ func (s *starter) start(ctx context.Context) error {
 		return s.resume(ctx)
 	}
 	began := time.Now()
-	starting, cancel := context.WithTimeoutCause(ctx, s.trial.startTimeout(), fmt.Errorf("not ready within %s", s.trial.describeTimeout("Start", s.trial.startTimeout())))
+	starting, cancel := context.WithTimeoutCause(ctx, s.trial.startTimeout(), fmt.Errorf("%w within %s", errNotReady, s.trial.describeTimeout("Start", s.trial.startTimeout())))
 	defer cancel()
 	if err := s.clients.fits(ctx); err != nil { // as far as Open needs no node
 		return err

@@ -23,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/aging"
+	"github.com/rashomon-io/rashomon/internal/inspect"
 	"github.com/rashomon-io/rashomon/internal/oneline"
 )
 
@@ -105,7 +106,7 @@ func (t *Trial) complete(ctx context.Context) error {
 	if _, err := NewValueCodec(t.ValueSize); err != nil {
 		return fmt.Errorf("trial: %w", err)
 	}
-	t.aging = aging.Of(ctx)
+	t.aging, t.inspection = aging.Of(ctx), inspect.Of(ctx)
 	if err := cmp.Or(t.completeSettings(), t.validateAge()); err != nil {
 		return err
 	}

@@ -40,4 +40,6 @@ type DiskUsage struct {
 	Changed map[string]int64 `json:"changed"`
 	// Outside lists the Program.DataDirs that the world cannot put on this disk.
 	Outside []string `json:"outside,omitempty"`
+	// Lost describes the writes and changes of names that the last power loss has discarded.
+	Lost []string `json:"lost,omitempty"`
 }

@@ -566,6 +566,7 @@ type Injector interface {
 	// Signal sends SIGKILL, SIGSTOP or SIGCONT to those of the node's processes
 	// that have this name, as Linux' /proc/PID/comm tells it, and to no other. A simulated
 	// Program.Package takes any signal, and an empty name stands for its only process.
+	// Elsewhere, SIGQUIT with an empty name goes to the node's Go and Java processes, which print their stack traces.
 	Signal(ctx context.Context, node Node, process string, signal syscall.Signal) error
 }
 

@@ -41,6 +41,9 @@ type Activity struct {
 	OtherFiles []string `json:"other_files,omitempty"`
 	// Outside lists the target's data directories that were not on the fault-injecting disk.
 	Outside []string `json:"outside,omitempty"`
+
+	// Lost describes what a power loss has discarded, as in "n1 state.bin: 24 bytes written, never synced, lost".
+	Lost []string `json:"lost,omitempty"`
 }
 
 // Annotate makes Event call f with each Inject and Heal event after setting its Time and before

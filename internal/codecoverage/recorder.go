@@ -53,39 +53,55 @@ func (r *Recorder) Counted() (words int) {
 func (r *Recorder) Profile() (Profile, error) {
 	var all Profile
 	for _, p := range r.programs {
-		packages, err := decodePackages(p.metadata)
+		packages, err := p.packages()
 		if err != nil {
-			return all, fmt.Errorf("read the coverage of %s: %w", path.Base(p.executable), err)
+			return all, err
 		}
-		markBlocks(packages, p.counters)
-		var dirs map[string]string
-		if text, err := os.ReadFile(p.executable + SourcesSuffix); err == nil {
-			_ = json.Unmarshal(text, &dirs) // a summary says so if it lacks the sources
-		}
-		for i := range packages {
-			packages[i].Dir = dirs[packages[i].Path]
-		}
+		eachCounter(packages, p.counters, func(_ *Package, _ *Function, b *Block, word int) { b[firstTrial] = min(p.counters[word], 1) })
 		all.Add(Profile{Packages: packages}, 1)
 	}
 	return all, nil
 }
 
-// markBlocks marks the blocks that ran. A function that has been entered has the number of its blocks, the number
-// of its package from 1, its own index, and a counter for each block. All other words are 0.
-func markBlocks(packages []Package, words []uint32) {
-	for len(words) >= 3 {
-		count, pkg, function := int(words[0]), int(words[1])-1, int(words[2])
-		if count == 0 || count > len(words)-3 {
-			words = words[1:]
+// packages decodes the program's metadata.
+func (p *program) packages() ([]Package, error) {
+	packages, err := decodePackages(p.metadata)
+	if err != nil {
+		return nil, fmt.Errorf("read the coverage of %s: %w", path.Base(p.executable), err)
+	}
+	dirs := SourceDirs(p.executable)
+	for i := range packages {
+		packages[i].Dir = dirs[packages[i].Path]
+	}
+	return packages, nil
+}
+
+// SourceDirs returns the directories of an executable's packages, by import path. It returns nil if they are unknown.
+func SourceDirs(executable string) (dirs map[string]string) {
+	if text, err := os.ReadFile(executable + SourcesSuffix); err == nil { //nolint:gosec // The file is in the build cache.
+		_ = json.Unmarshal(text, &dirs) // a summary says so if it lacks the sources
+	}
+	return dirs
+}
+
+// A function that has been entered has a header and a counter for each block. The header is the number of its blocks, the
+// number of its package from 1, and its own index. All other words of the counters are 0.
+const functionHeader = 3
+
+// eachCounter calls visit with the blocks of the functions that have been entered, and the indexes of their counters.
+func eachCounter(packages []Package, words []uint32, visit func(pkg *Package, f *Function, b *Block, word int)) {
+	for at := 0; at+functionHeader <= len(words); at++ {
+		count, pkg, function := int(words[at]), int(words[at+1])-1, int(words[at+2])
+		if count == 0 || at+functionHeader+count > len(words) {
 			continue
 		}
 		if 0 <= pkg && pkg < len(packages) && function < len(packages[pkg].Functions) {
-			blocks := packages[pkg].Functions[function].Blocks
-			for i := range min(count, len(blocks)) {
-				blocks[i][firstTrial] = min(words[3+i], 1)
+			f := &packages[pkg].Functions[function]
+			for i := range min(count, len(f.Blocks)) {
+				visit(&packages[pkg], f, &f.Blocks[i], at+functionHeader+i)
 			}
 		}
-		words = words[3+count:]
+		at += functionHeader + count - 1
 	}
 }
 

@@ -24,18 +24,23 @@ const (
 	Coverage   = 1
 	Sites      = 1
 	Seed       = 1 // the seed.json of a failure that hunt.Check saved
+
+	Trace       = 1
+	Explanation = 1
+	Neighbours  = 1
+	LogTimes    = 1
 )
 
 // newest maps the name of each versioned JSON file to its current version.
 var newest = map[string]int{
 	"trial.json": Run, "result.json": Result, "comparison.json": Comparison, "textbook.json": Textbook,
-	"probes.json": Probes, "seed.json": Seed,
+	"probes.json": Probes, "seed.json": Seed, "trace.json": Trace, "explanation.json": Explanation, "neighbours.json": Neighbours,
 }
 
 // maxRead limits how many bytes of a file are searched for its version.
 const maxRead = 64 << 20
 
-// ErrNewer is wrapped by every error of this package.
+// ErrNewer is wrapped by the error for a newer version.
 var ErrNewer = errors.New("upgrade Rashomon to use it")
 
 // Check returns an error if text is a JSON object whose "version" is greater than current.
@@ -60,6 +65,28 @@ func Check(text []byte, current int) error {
 			}
 			return fmt.Errorf("the file has format version %v; this build reads %s; %w", version, known, ErrNewer)
 		}
+	}
+	return nil
+}
+
+// Read decodes the JSON object in a file of at most 64 MiB into value, unless its version is greater than current.
+func Read(path string, current int, value any) error {
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	if !info.Mode().IsRegular() || info.Size() > maxRead {
+		return fmt.Errorf("%s is not a regular file of at most %d MiB", path, maxRead>>20)
+	}
+	text, err := os.ReadFile(path) //nolint:gosec // The user names the run directory.
+	if err != nil {
+		return err
+	}
+	if err = Check(text, current); err == nil {
+		err = json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), value)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", path, err)
 	}
 	return nil
 }

@@ -47,6 +47,9 @@ type build struct {
 	simulated bool
 }
 
+// UnoptimizedVariable, if not empty, turns off optimizations in simulated programs, except in the standard library.
+const UnoptimizedVariable = "RASHOMON_UNOPTIMIZED"
+
 // built holds the executables that this process has built or looked up, by key.
 var built = struct {
 	sync.Mutex
@@ -63,6 +66,9 @@ var built = struct {
 func Executable(ctx context.Context, program cluster.Program, simulated bool, progress func(string)) (path string, err error) {
 	b := build{simulated: simulated}
 	if b.source, b.flags, err = locate(program); err == nil {
+		if simulated && os.Getenv(UnoptimizedVariable) != "" {
+			b.flags = append([]string{"-gcflags=all=-N -l", "-gcflags=std="}, b.flags...)
+		}
 		path, err = b.once(ctx, progress)
 	}
 	switch {

@@ -1,4 +1,4 @@
-// Package shellwords writes command lines for a POSIX shell.
+// Package shellwords writes and reads command lines for a POSIX shell.
 package shellwords
 
 import "strings"
@@ -15,4 +15,27 @@ func Join(words []string) string {
 		quoted[i] = word
 	}
 	return strings.Join(quoted, " ")
+}
+
+// Split returns the words of a command line that Join has written.
+func Split(line string) (words []string) {
+	var word strings.Builder
+	quoted, escaped := false, false
+	for _, b := range []byte(line) {
+		switch {
+		case escaped || quoted && b != '\'':
+			word.WriteByte(b)
+			escaped = false
+		case b == '\'':
+			quoted = !quoted
+		case b == '\\':
+			escaped = true
+		case b == ' ':
+			words = append(words, word.String())
+			word.Reset()
+		default:
+			word.WriteByte(b)
+		}
+	}
+	return append(words, word.String())
 }

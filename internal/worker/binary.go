@@ -50,6 +50,11 @@ func Self(ctx context.Context, program string, trial harness.Trial, progress io.
 	if err != nil {
 		return pool.Binary{}, err
 	}
+	if IsVirtual(trial.World) && overlay.Repeats() && !testing.Testing() {
+		if path, err = os.Executable(); err != nil {
+			return pool.Binary{}, err
+		}
+	}
 	if path != "" {
 		return pool.Binary{Path: path, Arguments: arguments, Env: slices.Clone(deterministicEnv), Repeats: true}, nil
 	}
@@ -91,6 +96,27 @@ func Deterministic(ctx context.Context, trial harness.Trial, progress io.Writer)
 	}
 	WarnNotDeterministic(progress, err)
 	return "", nil
+}
+
+// WithSymbols returns a worker of [Self] that a debugger can read. Self's own has no symbols, because they take long to link.
+func WithSymbols(ctx context.Context, binary pool.Binary, progress io.Writer) (pool.Binary, error) {
+	if overlay.Applied() { // it is the running program, as the user has built it
+		return binary, nil
+	}
+	defer showBuild(progress)()
+	program, err := rebuild.Own(ctx, rebuild.Command)
+	if err != nil {
+		return binary, err
+	}
+	toolchain, err := overlay.Prepare(ctx, program.In)
+	if err != nil {
+		return binary, err
+	}
+	binary.Path, err = program.Build(ctx, rebuild.Kind{
+		GOOS: runtime.GOOS, GOARCH: runtime.GOARCH, Go: toolchain.Go,
+		Env: append(toolchain.Env, "GOTOOLCHAIN=local"), Flags: append(toolchain.Flags, "-ldflags="),
+	}, nil)
+	return binary, err
 }
 
 func showBuild(progress io.Writer) (stop func()) {
@@ -169,14 +195,19 @@ func rebuildTest(ctx context.Context) (string, error) {
 	}, nil)
 }
 
-// TestOptions identify a test that calls [harness.Check].
+// TestOptions identify a test that calls [harness.Check] or hunt.Check.
 type TestOptions struct {
 	Dir      string // directory of its package
 	Name     string
 	Flags    []string  // its own arguments
+	Call     int       // which of its calls of hunt.Check serves, from 1, or 0 for harness.Check
+	Build    []string  // flags of go test -c
 	Virtual  bool      // whether its trial runs in virtual time
 	Progress io.Writer // receives warnings
 }
+
+// CallVariable makes the call of hunt.Check with that number serve a trial.
+const CallVariable = "RASHOMON_HUNT_CALL"
 
 // Test builds a package's test binary as a worker that replays runs with the named test's trial.
 // Remove deletes the binary, and must be called even after an error.
@@ -188,7 +219,10 @@ func Test(ctx context.Context, test TestOptions) (binary pool.Binary, remove fun
 	remove = func() { os.RemoveAll(dir) }
 	_ = gobuild.Share() // A worker that needs the cache reports why it cannot be opened.
 	binary = pool.Binary{Path: filepath.Join(dir, "test"), Arguments: TestArguments(test.Name, test.Flags), Dir: test.Dir, Env: []string{harness.ServeVariable + "=yes"}}
-	build := gocommand.New(ctx, "go", append(os.Environ(), "GOTMPDIR="+dir), "test", "-c", "-o", binary.Path)
+	if test.Call > 0 {
+		binary.Env = []string{fmt.Sprint(CallVariable, "=", test.Call)}
+	}
+	build := gocommand.New(ctx, "go", append(os.Environ(), "GOTMPDIR="+dir), append([]string{"test", "-c", "-vet=off", "-o", binary.Path}, test.Build...)...)
 	build.Dir = test.Dir
 	if test.Virtual {
 		if toolchain, err := overlay.Prepare(ctx, test.Dir); err != nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/aging"
 	"github.com/rashomon-io/rashomon/internal/claimed"
+	"github.com/rashomon-io/rashomon/internal/inspect"
 	"github.com/rashomon-io/rashomon/internal/programs"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -25,7 +26,8 @@ import (
 // An order is what a [Pool] sends to a worker.
 type order struct {
 	spec.Trial
-	Aging aging.Plan `json:"aging,omitzero"`
+	Aging      aging.Plan    `json:"aging,omitzero"`
+	Inspection *inspect.Plan `json:"inspection,omitempty"`
 }
 
 // A Pool runs trials in worker processes. It ages the clusters that they start from, and keeps the disks until it is closed.
@@ -60,12 +62,15 @@ func (p *Pool) UseDisksOf(other *Pool) {
 }
 
 // Run runs a trial.
-func (p *Pool) Run(trial spec.Trial) pool.Outcome {
+func (p *Pool) Run(trial spec.Trial) pool.Outcome { return p.Inspect(trial, nil) }
+
+// Inspect is like Run for a simulated trial that repeats. The inspection may be nil.
+func (p *Pool) Inspect(trial spec.Trial, inspection *inspect.Plan) pool.Outcome {
 	plan, err := p.Prepare(trial)
 	if err != nil {
 		return pool.Outcome{Err: err}
 	}
-	return p.Send(order{trial, plan})
+	return p.Send(order{trial, plan, inspection})
 }
 
 // Prepare returns the plan with which the trial must be run. If that has an age, it first ages a cluster, once.
@@ -129,7 +134,7 @@ func (p *Pool) runAging(trial spec.Trial, until int) (agedDisks, error) {
 	p.mu.Lock()
 	p.dirs = append(p.dirs, dir)
 	p.mu.Unlock()
-	outcome := p.Send(order{trial, aging.Plan{Disks: dir.Path, Ages: true, Until: until}})
+	outcome := p.Send(order{Trial: trial, Aging: aging.Plan{Disks: dir.Path, Ages: true, Until: until}})
 	outcome.Discard()
 	entries, err := os.ReadDir(dir.Path)
 	disks := agedDisks{}

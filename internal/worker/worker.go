@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/aging"
+	"github.com/rashomon-io/rashomon/internal/inspect"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -43,7 +44,11 @@ func Serve(ctx context.Context, resolve Resolver, parse func(arguments []string)
 		}
 		trial.Dir, trial.Report, trial.Progress = sent.Dir, nil, nil
 		trial.Pack = ChecksPacked(trial.Workload)
-		_, result, err := harness.Run(aging.With(ctx, described.Aging), trial)
+		ctx = inspect.With(aging.With(ctx, described.Aging), described.Inspection)
+		_, result, err := harness.Run(ctx, trial)
+		if failed := inspect.Of(ctx).Save(sent.Dir); failed != nil {
+			return result, errors.Join(err, failed)
+		}
 		return result, err
 	})
 }

@@ -67,7 +67,7 @@ func (c *namespaces) Collect(ctx context.Context, name cluster.Node, dir string,
 func (c *namespaces) Activity(ctx context.Context) (cluster.Activity, error) {
 	activity, err := c.Links.Activity(ctx, slices.Sorted(maps.Keys(c.machines)))
 	for name, disk := range activity.Disks {
-		activity.Disks[name] = c.nodes[name].dir.Usage(disk.DiskActivity, disk.Changed)
+		activity.Disks[name] = c.nodes[name].dir.Usage(disk.DiskActivity, disk.Changed, disk.Lost)
 	}
 	return activity, err
 }

@@ -13,7 +13,7 @@ func (l *loopback) Activity(context.Context) (cluster.Activity, error) {
 	activity := cluster.Activity{Links: l.network.Usage(), Disks: map[cluster.Node]cluster.DiskUsage{}}
 	for name, n := range l.nodes {
 		if n.disk != nil {
-			activity.Disks[name] = n.dir.Usage(n.disk.Activity(), n.changed.Scan())
+			activity.Disks[name] = n.dir.Usage(n.disk.Activity(), n.changed.Scan(), n.disk.Lost())
 		}
 	}
 	return activity, nil

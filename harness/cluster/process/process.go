@@ -301,8 +301,11 @@ func (l *loopback) HarmDisk(ctx context.Context, name cluster.Node, harm cluster
 	return l.Act(ctx, "inject a disk fault on", name, func(n *node, ctx context.Context) error { return n.harm(ctx, harm) })
 }
 
-func (l *loopback) Signal(ctx context.Context, node cluster.Node, process string, _ syscall.Signal) error {
-	return fmt.Errorf("%s: cannot signal only %s: %w: %w", node, process, World().Supports(ctx, cluster.SignalFault), errors.ErrUnsupported)
+func (l *loopback) Signal(ctx context.Context, name cluster.Node, process string, signal syscall.Signal) error {
+	if signal == syscall.SIGQUIT && process == "" {
+		return l.Act(ctx, "signal", name, func(n *node, ctx context.Context) error { return n.Life().Quit(ctx) })
+	}
+	return fmt.Errorf("%s: cannot signal only %s: %w: %w", name, process, World().Supports(ctx, cluster.SignalFault), errors.ErrUnsupported)
 }
 
 func (l *loopback) Means(fault cluster.Fault) string {

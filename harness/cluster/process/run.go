@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/quit"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
 )
 
@@ -67,6 +68,9 @@ func (n *node) run(ctx context.Context, cmd *exec.Cmd, output logs.Output) (*run
 func (r *run) Signal(ctx context.Context, signal syscall.Signal) error {
 	if signal == syscall.SIGKILL {
 		return r.kill(ctx)
+	}
+	if signal == syscall.SIGQUIT {
+		return quit.Send(quit.Group(r.pid))
 	}
 	if signal == syscall.SIGTERM {
 		r.stopping.Store(true)

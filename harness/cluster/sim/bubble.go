@@ -3,6 +3,7 @@ package sim
 import (
 	"context"
 	"fmt"
+	"math"
 	"os"
 	"strings"
 	"sync"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
+	"github.com/rashomon-io/rashomon/internal/inspect"
 )
 
 const (
@@ -38,6 +40,8 @@ type bubble struct {
 	beats atomic.Int64
 	jobs  chan func() // to be done in real time
 	done  chan struct{}
+
+	onBeat atomic.Pointer[func()] // set only for an inspection
 }
 
 // Live implements cluster.Virtual.
@@ -46,9 +50,13 @@ func (world) Live(ctx context.Context, seed uint64, dir string, f func(ctx conte
 	showLabels()
 	name, release := overlay.Directory(dir)
 	defer release()
-	return live(ctx, standstill, func(inner context.Context, aside func(func())) {
+	inspection, limit := inspect.Of(ctx), standstill
+	if inspection.OnBegin(setBranch); inspection.Debugs() {
+		limit = math.MaxInt64
+	}
+	return live(ctx, limit, func(inner context.Context, aside func(func())) {
 		inner = context.WithValue(inner, outsideKey{}, outside(func(job func(context.Context)) { aside(func() { job(ctx) }) }))
-		f(context.WithValue(inner, seedKey{}, seed), name, aside)
+		f(context.WithValue(inspect.Carry(inner, inspection), seedKey{}, seed), name, aside)
 	})
 }
 
@@ -123,7 +131,7 @@ func (b *bubble) run(ctx context.Context, f func(ctx context.Context, aside func
 		inner, cancel := context.WithCancelCause(context.Background())
 		var beating sync.WaitGroup
 		beating.Go(func() { b.beat(ctx, inner, cancel) })
-		f(inner, b.aside)
+		f(context.WithValue(inner, bubbleKey{}, b), b.aside)
 		for wait := beat; wait < endBudget && len(b.goroutines()) > 0; wait *= 2 {
 			time.Sleep(wait) // for those that still do something before they end
 		}
@@ -154,6 +162,9 @@ func (b *bubble) beat(ctx, inner context.Context, cancel context.CancelCauseFunc
 			if b.beats.Add(1)%collected == 0 && overlay.Repeats() || starts.Load() >= collectedAt+startsPerCollection {
 				collectedAt = starts.Load()
 				b.aside(collectGarbage)
+			}
+			if onBeat := b.onBeat.Load(); onBeat != nil {
+				(*onBeat)()
 			}
 			if ctx.Err() != nil {
 				cancel(context.Cause(ctx))

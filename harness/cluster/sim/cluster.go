@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
+	"github.com/rashomon-io/rashomon/internal/inspect"
 )
 
 // A simulation is a cluster.Cluster of goroutines.
@@ -34,6 +35,8 @@ type simulation struct {
 	closing sync.Once
 	failure error
 
+	inspection *inspect.Session // may be nil
+
 	seedOfStarts uint64
 	lastStart    atomic.Int64 // when a function last started
 }
@@ -46,12 +49,14 @@ const past = "past-links."
 
 func address(node cluster.Node, port int) string { return fmt.Sprint(node, ":", mainPort+port) }
 
-func build(spec cluster.Spec, seed uint64) (*simulation, error) {
-	s := &simulation{spec: spec, network: newNetwork(spec.Nodes, slices.Contains(spec.Faults, cluster.ClientFault)), nodes: map[cluster.Node]*node{}}
+func build(spec cluster.Spec, seed uint64, inspection *inspect.Session) (*simulation, error) {
+	s := &simulation{spec: spec, inspection: inspection, network: newNetwork(spec.Nodes, slices.Contains(spec.Faults, cluster.ClientFault)), nodes: map[cluster.Node]*node{}}
+	s.network.inspection = inspection
 	s.network.watchForStorms(spec.Nodes, spec.Stormed)
 	for i, place := range placesOf(spec, address) {
 		name := place.Node
 		n := &node{simulation: s, number: i + 1, place: place, disk: newDisk(), state: cluster.Down}
+		n.disk.traceTo(inspect.Disk{Session: inspection, Node: name})
 		if overlay.Repeats() { // Otherwise time stops while a goroutine waits for a mutex that is held during a sync.
 			n.disk.syncTime = spec.SyncTime
 		}

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/inspect"
 )
 
 const (
@@ -25,6 +27,9 @@ type conn struct {
 	other         *conn
 	out           *link // that what this end sends crosses
 	owner         *host // nil if it is no node's
+
+	network *network        // nil for a socket pair
+	trace   *inspect.Stream // of what this end sends; may be nil
 
 	mu      *sync.Mutex // both ends'; it guards all below
 	packets []packet    // under way to this end or not read yet, in order
@@ -46,6 +51,8 @@ type packet struct {
 	left moment // when it leaves the sender's machine
 	due  moment
 	last error // what readers are told from then on; nil if more follows
+
+	message *inspect.Message // nil without a trace
 }
 
 // follow keeps the packet behind the one that was sent before it.
@@ -186,6 +193,9 @@ func (c *conn) refusal() error {
 
 // send puts a packet on its way, unless nobody reads it.
 func (c *conn) send(text []byte, last error) {
+	if c.network != nil && c.network.onPacket != nil {
+		c.network.onPacket()
+	}
 	to := c.other
 	if c.silent {
 		c.unacked = min(c.unacked, now())
@@ -195,6 +205,7 @@ func (c *conn) send(text []byte, last error) {
 		if c.silent {
 			c.discarded += len(text)
 		}
+		c.trace.Send(text, len(text) == packetSize, now()).Drop()
 		return
 	}
 	c.out.count(len(text))
@@ -205,6 +216,7 @@ func (c *conn) send(text []byte, last error) {
 	if before := len(to.packets) - 1; before >= to.read {
 		p.follow(to.packets[before])
 	}
+	p.message = c.trace.Send(text, len(text) == packetSize, p.due)
 	to.packets = append(to.packets, p)
 	if to.hear(p.due); !c.silent {
 		c.hear(p.due)
@@ -286,6 +298,11 @@ func (c *conn) leaveLinks() {
 // end has every call return that error from now on.
 func (c *conn) end(why error) {
 	c.over = why
+	for _, p := range c.packets[c.read:] {
+		if p.message != nil && p.due > now() {
+			p.message.Drop()
+		}
+	}
 	c.packets, c.read, c.text = nil, 0, bytes.Buffer{}
 	c.reader.wake()
 	c.writer.wake()

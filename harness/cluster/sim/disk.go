@@ -18,12 +18,14 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
+	"github.com/rashomon-io/rashomon/internal/inspect"
 	"github.com/rashomon-io/rashomon/internal/sparse"
 )
 
 // A disk is a directory of files in memory.
 type disk struct {
 	meter lossy.Meter
+	trace inspect.Disk
 	// syncTime is the typical duration of a sync. It is zero if syncs take no time.
 	syncTime time.Duration
 	// syncs chooses the duration of each sync, and losses what a power loss keeps.
@@ -40,6 +42,8 @@ type disk struct {
 	syncedNames int64 // how many of the meter's NameChanges are durable
 	// committedNames is how many of them would be durable in ext4, where syncing a file can commit them.
 	committedNames int64
+	// unsyncedNames describes the last changes of names, as far as they are not durable.
+	unsyncedNames []string
 
 	// evidence holds the evidence files, and is never harmed; see cluster.EvidenceSuffix. It is
 	// nil in that disk itself.
@@ -51,11 +55,26 @@ func newDisk() *disk {
 	return &disk{files: map[string]*content{}, synced: map[string]*content{}, syncs: unseeded, losses: unseeded, fault: new(lossy.Fault), evidence: evidence}
 }
 
+// traceTo makes the disk record its operations.
+func (d *disk) traceTo(trace inspect.Disk) { d.trace, d.meter.Caller = trace, trace.Caller }
+
+// maxUnsyncedNames limits disk.unsyncedNames.
+const maxUnsyncedNames = 100
+
+// changedName counts and describes a change of the directory. The caller holds mu.
+func (d *disk) changedName(text string) {
+	d.meter.ChangedName()
+	d.trace.Record("%s", text)
+	d.unsyncedNames = append(d.unsyncedNames[max(len(d.unsyncedNames)-maxUnsyncedNames, 0):], lossy.Undone(text+d.meter.By()))
+}
+
 // Activity returns what has happened to the disk since it was created.
 func (d *disk) Activity() cluster.DiskActivity { return d.meter.Activity() }
 
 // Usage implements storage.
-func (d *disk) Usage() cluster.DiskUsage { return cluster.DiskUsage{DiskActivity: d.Activity()} }
+func (d *disk) Usage() cluster.DiskUsage {
+	return cluster.DiskUsage{DiskActivity: d.Activity(), Lost: d.meter.Lost()}
+}
 
 // Harm implements storage.
 func (d *disk) Harm(harm cluster.Harm) error { return d.suffer(harm) }
@@ -156,9 +175,13 @@ func (d *disk) lose(keep func() bool) {
 	}
 	d.meter.Add(cluster.DiskActivity{CommittedNamesLost: max(d.committedNames-d.syncedNames, 0)})
 	d.files = maps.Clone(d.synced)
+	var lost []string
 	for _, name := range slices.Sorted(maps.Keys(d.files)) {
 		d.files[name].Lose(keep, d.syncedNames)
+		lost = append(lost, d.files[name].Losses(name)...)
 	}
+	undone := int(d.meter.NameChanges() - d.syncedNames)
+	d.meter.SetLost(append(lost, d.unsyncedNames[max(len(d.unsyncedNames)-undone, 0):]...))
 	d.syncNames()
 }
 
@@ -254,7 +277,7 @@ func (m *mounted) Open(name string, flags int) (cluster.File, error) {
 			return nil, m.disk.refuse("create", name, cluster.Full)
 		}
 		found = m.disk.newContent(new(memory))
-		m.disk.meter.ChangedName()
+		m.disk.changedName(name + ": created")
 		m.disk.files[name] = found
 	case flags&os.O_TRUNC != 0:
 		if err := m.disk.refuse("truncate", name, cluster.WriteErrors); err != nil {
@@ -266,7 +289,7 @@ func (m *mounted) Open(name string, flags int) (cluster.File, error) {
 }
 
 // change has a file of that name replaced or removed.
-func (m *mounted) change(call, name string, change func(found *content)) error {
+func (m *mounted) change(call, name, what string, change func(found *content)) error {
 	if err := m.hold(); err != nil {
 		return err
 	}
@@ -280,7 +303,7 @@ func (m *mounted) change(call, name string, change func(found *content)) error {
 	}
 	delete(m.disk.files, name)
 	change(found)
-	m.disk.meter.ChangedName()
+	m.disk.changedName(name + ": " + what)
 	return nil
 }
 
@@ -288,15 +311,17 @@ func (m *mounted) Rename(from, to string) error {
 	if cluster.IsEvidence(from) || cluster.IsEvidence(to) {
 		return &os.LinkError{Op: "rename", Old: from, New: to, Err: syscall.EXDEV}
 	}
-	return m.change("rename", from, func(found *content) { m.disk.files[to] = found })
+	return m.change("rename", from, "renamed to "+to, func(found *content) { m.disk.files[to] = found })
 }
 
 func (m *mounted) Remove(name string) error {
-	return m.holder(name).change("remove", name, func(*content) {})
+	return m.holder(name).change("remove", name, "removed", func(*content) {})
 }
 
 // Sync makes the names durable that existed when it began.
-func (m *mounted) Sync() error {
+func (m *mounted) Sync() (err error) {
+	m.disk.trace.Record(".: sync begins")
+	defer func() { m.disk.trace.EndSync(".", err) }()
 	m.disk.mu.Lock()
 	files, names := maps.Clone(m.disk.files), m.disk.meter.NameChanges()
 	m.disk.mu.Unlock()

@@ -72,6 +72,9 @@ func (f *file) Write(p []byte) (int, error) {
 		}
 	}
 	n, err := f.content.WriteAt(p, f.offset)
+	if f.disk.trace.Traces() {
+		f.disk.trace.Record("%s: %d bytes written at offset %d", f.name, n, f.offset)
+	}
 	f.offset += int64(n)
 	return n, errors.Join(full, err)
 }
@@ -102,11 +105,14 @@ func (f *file) Truncate(size int64) error {
 	if err := f.disk.refuse("truncate", f.name, cluster.WriteErrors); err != nil {
 		return err
 	}
+	f.disk.trace.Record("%s: length set to %d", f.name, size)
 	return f.disk.fault.Truncate(f.content.Content, size)
 }
 
 // Sync makes the data durable that were written before it began, and not the file's name.
-func (f *file) Sync() error {
+func (f *file) Sync() (err error) {
+	f.disk.trace.Record("%s: sync begins", f.name)
+	defer func() { f.disk.trace.EndSync(f.name, err) }()
 	var flush *lossy.Flush
 	var names int64
 	if f.hold() == nil { // otherwise it fails below

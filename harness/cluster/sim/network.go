@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/inspect"
 )
 
 // backlog bounds the connections that wait to be accepted.
@@ -26,6 +27,9 @@ type network struct {
 	healthy map[cluster.Link]*link
 	hosts   []cluster.Node // the nodes, cluster.Clients, and "" for the clients that bypass the links
 	storms  stormDetector
+
+	inspection *inspect.Session // may be nil
+	onPacket   func()           // likewise
 
 	mu        sync.Mutex
 	listeners map[string]*listener // by address
@@ -84,6 +88,8 @@ func (n *network) handshake(ctx context.Context, from cluster.Node, address stri
 	to, _, _ := strings.Cut(address, ":")
 	there, back := n.way(from, to), n.way(to, from)
 	near, far := connect(addr(from), addr(address), there, back)
+	near.trace, far.trace = n.inspection.Connect(cmp.Or(from, cluster.Clients), to)
+	near.network, far.network = n, n
 	near.setOpening(true)
 	ctx, cancel := context.WithTimeout(ctx, openingLimit)
 	defer cancel()

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
+	"github.com/rashomon-io/rashomon/internal/logtimes"
 )
 
 // endBudget is for the goroutines of nodes to end, in virtual time.
@@ -42,6 +43,7 @@ type life struct {
 	cancel     context.CancelFunc
 	// These are set if the life is a process of its own.
 	recordCoverage func()
+	stacks         func() []byte
 	name           string
 	signal         func(syscall.Signal)
 
@@ -128,7 +130,7 @@ func (n *node) start() error {
 	}
 	n.simulation.network.setPower(n.place.Node, true)
 	ctx, cancel := context.WithCancel(pprof.WithLabels(context.Background(), pprof.Labels(cluster.NodeLabel, n.place.Node)))
-	l := &life{log: &journal{node: n.place.Node, file: &file}, cancel: cancel, terminate: cancel}
+	l := &life{log: &journal{node: n.place.Node, file: &file, times: logtimes.Append(file.Name())}, cancel: cancel, terminate: cancel}
 	if n.machine == nil {
 		n.run(ctx, l, program)
 	} else if err := n.machine.boot(ctx, l, program); err != nil {
@@ -252,7 +254,8 @@ type journal struct {
 	node  cluster.Node
 	mu    sync.Mutex
 	file  *logs.File // nil after the end
-	grown int        // bytes since its length was looked at
+	times *logtimes.Writer
+	grown int // bytes since its length was looked at
 }
 
 // unlooked is how many bytes a journal may grow until its length is looked at.
@@ -270,6 +273,7 @@ func (j *journal) Write(text []byte) (int, error) {
 			return 0, err
 		}
 	}
+	j.times.Add(len(text), time.Now())
 	return j.file.Write(text)
 }
 
@@ -278,5 +282,6 @@ func (j *journal) end(how string) {
 	defer j.mu.Unlock()
 	j.file.Mark(how)
 	j.file.Close()
+	j.times.Close()
 	j.file = nil
 }

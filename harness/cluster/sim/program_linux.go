@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
 	"github.com/rashomon-io/rashomon/internal/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/gobuild"
+	"github.com/rashomon-io/rashomon/internal/inspect"
 	"github.com/rashomon-io/rashomon/internal/sites"
 	"github.com/rashomon-io/rashomon/internal/xslices"
 )
@@ -75,7 +76,7 @@ func (m *machine) bootProgram(l *life, program cluster.Program, process kernel.C
 	n := m.node
 	config := m.system.configure(program, m.executable, fmt.Sprint(n.place.Node, " start ", n.starts), process, n.place.Data)
 	config.Wall = n.clock.showAfter
-	config.Covered, config.Sites = m.system.coverage.Record, &m.system.sites
+	config.Covered, config.Sites, config.Inspection = m.system.coverage.Record, &m.system.sites, n.simulation.inspection
 	process.Files.SetAntithesis(logs.NewAntithesisFile(filepath.Join(n.simulation.spec.Logs, n.place.Node), n.starts))
 	config.Exited = func(exit lockstep.Exit) {
 		if !exit.Escaped {
@@ -92,9 +93,12 @@ func (m *machine) bootProgram(l *life, program cluster.Program, process kernel.C
 		return err
 	}
 	l.disconnect, l.signal, l.recordCoverage, l.name = started.Kill, started.Signal, started.RecordCoverage, config.Args[0]
-	l.terminate = func() { started.Signal(syscall.SIGTERM) }
+	l.terminate, l.stacks = func() { started.Signal(syscall.SIGTERM) }, started.Stacks
 	return nil
 }
+
+// awaitDebugger returns when a debugger has attached to the harness's process.
+func awaitDebugger(session *inspect.Session, debugger int) { lockstep.AwaitDebugger(session, debugger) }
 
 // writeCoverage stores the code that the nodes' programs have run and the sites that they have visited, after they have ended.
 func (sys *system) writeCoverage() error {

@@ -203,6 +203,7 @@ func (c *conn) resend() {
 				p.left, p.due = left, due
 			}
 			p.follow(before)
+			p.message.Schedule(p.due)
 			to.hear(p.due)
 		}
 		text, before = text[p.size:], *p
@@ -245,6 +246,7 @@ func (c *conn) forget(at, unsent moment) {
 func (c *conn) dropFrom(matches func(packet) bool) (dropped bool) {
 	for last := len(c.packets) - 1; last >= c.read && matches(c.packets[last]); last-- {
 		c.text.Truncate(c.text.Len() - c.packets[last].size)
+		c.packets[last].message.Drop()
 		c.packets, dropped = c.packets[:last], true
 	}
 	return dropped

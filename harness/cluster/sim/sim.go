@@ -47,6 +47,7 @@ import (
 	"fmt"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/inspect"
 	"github.com/rashomon-io/rashomon/internal/sites"
 )
 
@@ -73,10 +74,11 @@ func (world) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, err
 	if err := spec.Validate(); err != nil {
 		return nil, fmt.Errorf("cannot build the simulated cluster: %w", err)
 	}
-	s, err := build(spec, seedOf(ctx))
+	s, err := build(spec, seedOf(ctx), inspect.Of(ctx))
 	if err != nil {
 		return nil, err
 	}
 	s.outside = outsideOf(ctx)
+	s.inspectAtBeats(ctx)
 	return s, nil
 }

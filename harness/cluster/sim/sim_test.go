@@ -47,7 +47,7 @@ func TestBuildRefuses(t *testing.T) {
 func simulate(t *testing.T, nodes int, run func(context.Context, cluster.Env) error, test func(t *testing.T, c *simulation, logs string), faults ...cluster.Fault) {
 	logs := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		c, err := build(cluster.Spec{Nodes: cluster.Names(nodes), Logs: logs, Faults: faults, Program: func(cluster.Place) cluster.Program { return cluster.Program{Run: run} }}, 1)
+		c, err := build(cluster.Spec{Nodes: cluster.Names(nodes), Logs: logs, Faults: faults, Program: func(cluster.Place) cluster.Program { return cluster.Program{Run: run} }}, 1, nil)
 		must(t, err)
 		defer func() { must(t, c.Close()) }()
 		for _, node := range c.Nodes() {
@@ -215,7 +215,7 @@ func TestExited(t *testing.T) {
 				return cluster.Program{Run: func(context.Context, cluster.Env) error { return errors.New("out of luck") }}
 			},
 			Exited: func(node cluster.Node, status string) { told = append(told, node+" "+status) },
-		}, 1)
+		}, 1, nil)
 		must(t, err)
 		for range 2 {
 			must(t, c.Start(t.Context(), "n1"))

@@ -71,17 +71,18 @@ func ownBubble() int64 {
 // ours is in the stacks of goroutines that belong to the bubble itself.
 var ours = regexp.MustCompile(`(?m)^(testing\.testingSynctestTest|internal/synctest\.Run|.*/sim\.\(\*bubble\)\.beat)\(`)
 
+// allStacks returns the stack traces of all goroutines.
+func allStacks() []byte {
+	for text := make([]byte, 64<<10); ; text = make([]byte, 2*len(text)) {
+		if n := runtime.Stack(text, true); n < len(text) {
+			return text[:n]
+		}
+	}
+}
+
 // goroutines returns those of the bubble, but for the caller's and the bubble's own.
 func (b *bubble) goroutines() (all goroutines) {
-	text := make([]byte, 64<<10)
-	for {
-		n := runtime.Stack(text, true)
-		if n < len(text) {
-			text = text[:n]
-			break
-		}
-		text = make([]byte, 2*len(text))
-	}
+	text := allStacks()
 	id := strconv.FormatInt(b.id.Load(), 10)
 	for i, stack := range strings.Split(string(text), "\n\n") {
 		lines := strings.Split(stack, "\n")

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/inspect"
 )
 
 // seedKey is the context key of the seed that Live was given.
@@ -27,13 +28,13 @@ func (s *simulation) seed(seed uint64) {
 	s.seedOfStarts = streamKey(seed, "starts")
 	for _, links := range []map[cluster.Link]*link{s.network.links, s.network.healthy} {
 		for way, l := range links {
-			l.random = rand.New(&instantSource{key: streamKey(seed, way.String())})
+			l.random = rand.New(&instantSource{key: streamKey(seed, way.String()), inspection: s.inspection})
 		}
 	}
 	for _, to := range s.spec.Nodes {
 		disk := s.nodes[to].disk
-		disk.syncs = rand.New(&instantSource{key: streamKey(seed, to+" syncs")})
-		disk.losses = rand.New(rand.NewPCG(seed, streamKey(seed, to+" losses")))
+		disk.syncs = rand.New(&instantSource{key: streamKey(seed, to+" syncs"), inspection: s.inspection})
+		disk.losses = rand.New(s.inspection.Source(rand.NewPCG(seed, streamKey(seed, to+" losses"))))
 	}
 }
 
@@ -60,7 +61,8 @@ func streamKey(seed uint64, name string) uint64 {
 // number of draws at that time. An additional draw has no effect once time has advanced. It is safe
 // for concurrent use.
 type instantSource struct {
-	key uint64
+	key        uint64
+	inspection *inspect.Session // may be nil
 
 	mu    sync.Mutex
 	at    moment
@@ -74,7 +76,7 @@ func (s *instantSource) Uint64() uint64 {
 		s.at, s.draws = at, 0
 	}
 	s.draws++
-	return splitMix(splitMix(s.key+uint64(s.at)*golden) + s.draws*golden)
+	return splitMix(splitMix(s.key+s.inspection.Salt()+uint64(s.at)*golden) + s.draws*golden)
 }
 
 // golden is the increment of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014).

@@ -93,7 +93,7 @@ func (s *simulation) startSystem(seed uint64) error {
 			return err
 		}
 		disk, err := files.NewDisk(files.Config{
-			Backing: backing, Data: place.Data, Temp: tempDir(place.Node), Seed: streamKey(seed, place.Node+" losses"),
+			Backing: backing, Data: place.Data, Temp: tempDir(place.Node), Seed: streamKey(seed, place.Node+" losses"), Trace: n.disk.trace,
 			SyncTime: func() time.Duration { return syncDuration(n.disk.syncs, n.disk.syncTime) },
 			Now:      func() time.Time { return time.Unix(0, n.clock.shows(now())) },
 		})

@@ -7,6 +7,7 @@ import (
 	"errors"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/inspect"
 )
 
 var errNeedsLinux = errors.New("Program.Package and Program.Main can be simulated only on Linux; use the process world, or a Linux container")
@@ -22,3 +23,5 @@ func (*system) close() error                                        { return nil
 func (*machine) prepare() (cluster.Program, error)                  { return cluster.Program{}, errNeedsLinux }
 func (*machine) storage() storage                                   { return nil }
 func (*machine) boot(context.Context, *life, cluster.Program) error { return errNeedsLinux }
+
+func awaitDebugger(*inspect.Session, int) {}

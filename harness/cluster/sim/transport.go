@@ -36,7 +36,9 @@ func (n *network) Pair(host cluster.Node) (near, far sockets.Stream) {
 func (n *network) Send(from, to cluster.Node, payload []byte) []moment {
 	l := n.way(from, to)
 	l.count(len(payload))
-	return l.crossDatagram(payload)
+	arrivals := l.crossDatagram(payload)
+	n.inspection.Datagram(cmp.Or(from, cluster.Clients), cmp.Or(to, cluster.Clients), len(payload), arrivals)
+	return arrivals
 }
 
 // reorderDelay bounds how much later than usual a reordered datagram arrives.

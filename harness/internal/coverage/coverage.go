@@ -69,7 +69,7 @@ func (m *Meter) Annotate(ctx context.Context, e *history.Event) {
 	if fault, active := m.active[e.Fault]; active && e.Type == history.Heal {
 		delete(m.active, e.Fault)
 		if after := m.read(ctx); after != nil && fault.before != nil {
-			e.Activity = &history.Activity{Counts: affected(fault.inject, fault.before, after)}
+			e.Activity = &history.Activity{Counts: affected(fault.inject, fault.before, after), Lost: lost(fault.inject, after)}
 		}
 	}
 	family := e.Of()
@@ -108,6 +108,19 @@ func affected(inject history.Event, before, after *cluster.Activity) map[history
 		counts[history.FailedCalls]++
 	}
 	return counts
+}
+
+// lost describes what a fault has discarded, if it is a power loss.
+func lost(inject history.Event, after *cluster.Activity) (sentences []string) {
+	if inject.Family != history.FamilyPowerLoss.Name {
+		return nil
+	}
+	for _, node := range inject.Nodes {
+		for _, sentence := range after.Disks[node].Lost {
+			sentences = append(sentences, node+" "+sentence)
+		}
+	}
+	return sentences
 }
 
 func packetCounter(link cluster.Link) history.Counter {

@@ -63,7 +63,7 @@ func (d *disk) usage() *cluster.DiskUsage {
 	if d.lack != nil {
 		return nil
 	}
-	return &cluster.DiskUsage{DiskActivity: d.disk.Activity(), Changed: d.files.Scan()}
+	return &cluster.DiskUsage{DiskActivity: d.disk.Activity(), Changed: d.files.Scan(), Lost: d.disk.Lost()}
 }
 
 // answer mounts the disk for each target that starts.

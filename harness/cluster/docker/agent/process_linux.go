@@ -10,6 +10,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/quit"
 )
 
 const (
@@ -41,6 +43,9 @@ func signal(request SignalRequest) error {
 		}
 		if request.Signal == syscall.SIGTERM {
 			return terminate(found)
+		}
+		if request.Signal == syscall.SIGQUIT {
+			return quit.Send(found)
 		}
 		fresh := 0
 		for _, pid := range found {

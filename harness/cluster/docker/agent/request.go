@@ -99,7 +99,7 @@ func (r LinksRequest) validate() error {
 }
 
 func (r SignalRequest) validate() error {
-	stopsNode := r.Signal == syscall.SIGTERM && r.Process == ""
+	stopsNode := (r.Signal == syscall.SIGTERM || r.Signal == syscall.SIGQUIT) && r.Process == ""
 	if !stopsNode && r.Signal != syscall.SIGKILL && r.Signal != syscall.SIGSTOP && r.Signal != syscall.SIGCONT {
 		return fmt.Errorf("signal %d (%v) is not one of SIGKILL, SIGSTOP, SIGCONT", int(r.Signal), r.Signal)
 	}

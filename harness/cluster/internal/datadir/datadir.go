@@ -51,11 +51,11 @@ func (d *Dir) Note(program cluster.Program) error {
 }
 
 // Usage returns the disk's usage, given all files that have changed. It modifies changed.
-func (d *Dir) Usage(activity cluster.DiskActivity, changed map[string]int64) cluster.DiskUsage {
+func (d *Dir) Usage(activity cluster.DiskActivity, changed map[string]int64, lost []string) cluster.DiskUsage {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	maps.DeleteFunc(changed, func(name string, _ int64) bool { return d.given[name] })
-	return cluster.DiskUsage{DiskActivity: activity, Changed: changed, Outside: slices.Clone(d.outside)}
+	return cluster.DiskUsage{DiskActivity: activity, Changed: changed, Outside: slices.Clone(d.outside), Lost: lost}
 }
 
 // Write writes Program.Files.

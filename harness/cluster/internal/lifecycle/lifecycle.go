@@ -22,7 +22,7 @@ var ErrClosed = errors.New("the cluster is closed")
 // A Run is one run of a node's program.
 type Run interface {
 	// Signal sends SIGSTOP, SIGCONT or SIGKILL to all processes of the run, and returns nil once they have obeyed.
-	// It also sends SIGTERM, and then does not wait.
+	// It also sends SIGTERM, and SIGQUIT as package quit does, and then does not wait.
 	Signal(context.Context, syscall.Signal) error
 	// Await returns when the run has ended.
 	Await()
@@ -234,6 +234,15 @@ func (n *Node[R]) Hit() {
 // Pause stops the run. It does nothing if that is so.
 func (n *Node[R]) Pause(ctx context.Context) error {
 	return n.turn(ctx, cluster.Running, cluster.Paused, syscall.SIGSTOP)
+}
+
+// Quit makes the run's Go and Java processes print their stack traces.
+func (n *Node[R]) Quit(ctx context.Context) error {
+	defer n.Hold()()
+	if n.State() != cluster.Running {
+		return errors.New("it is not running")
+	}
+	return n.last.run.Signal(ctx, syscall.SIGQUIT)
 }
 
 // Resume undoes Pause.

@@ -58,6 +58,11 @@ type Content struct {
 	namesBefore int64
 	// buffer and arena are the memory of scratch and retain.
 	buffer, arena []byte
+
+	pending []write
+	// losses and lostResize describe the last call of Lose.
+	losses     []loss
+	lostResize bool
 }
 
 // A resize summarizes calls of Resize.
@@ -209,6 +214,7 @@ func (c *Content) WriteAt(p []byte, at int64) (int, error) {
 	}
 	if n > 0 {
 		c.meter.Wrote(n)
+		c.remember(at, at+int64(n), c.meter.By())
 	}
 	return n, err
 }
@@ -246,6 +252,7 @@ func (c *Content) Lose(keep func() bool, keptNames int64) error {
 		}
 		return kept
 	})
+	c.sumUpLosses(lost)
 	for _, i := range lost {
 		if i*sector >= c.synced {
 			break

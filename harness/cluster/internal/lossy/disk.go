@@ -45,6 +45,8 @@ type Tree interface {
 	// OpenAll opens the regular files whose paths match, in lexical order. Paths start with a slash.
 	// The caller closes the files, even if there is an error.
 	OpenAll(match func(path string) bool) ([]Backing, error)
+	// Name returns the path of an open file within the tree.
+	Name(Backing) string
 	// Save copies all files and discards the previous copy.
 	Save() error
 	// RollBack replaces all files with the copy. Without a copy, it removes them.
@@ -70,10 +72,13 @@ func NewDisk(tree Tree) *Disk {
 }
 
 // Seed seeds every choice that a fault makes.
-func (d *Disk) Seed(seed uint64) {
+func (d *Disk) Seed(seed uint64) { d.SetSource(rand.NewPCG(seed, 0)) }
+
+// SetSource is like Seed.
+func (d *Disk) SetSource(source rand.Source) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.random = rand.New(rand.NewPCG(seed, 0))
+	d.random = rand.New(source)
 }
 
 // Activity returns what has happened to the disk.
@@ -224,6 +229,7 @@ func (d *Disk) record(do func() (Change, error)) error {
 		return err
 	}
 	d.meter.ChangedName()
+	change.Text += d.meter.By()
 	d.journal.add(change, d.meter.NameChanges())
 	if change.Creates {
 		delete(d.layouts, change.File) // the host has reused the ID
@@ -285,10 +291,13 @@ func (d *Disk) forget() {
 // sectors if torn is set.
 func (d *Disk) lose(torn bool, names int64) error {
 	var errs []error
+	var lost []string
 	for _, f := range d.sortedFiles() {
 		errs = append(errs, f.content.Lose(func() bool { return torn && d.random.IntN(2) == 0 }, names))
+		lost = append(lost, f.content.Losses(d.tree.Name(f.backing))...)
 	}
-	committed, err := d.journal.undoAfter(names)
+	undone, committed, err := d.journal.undoAfter(names)
+	d.meter.SetLost(append(lost, undone...))
 	d.meter.Add(cluster.DiskActivity{CommittedNamesLost: committed})
 	d.forget()
 	return errors.Join(append(errs, err)...)

@@ -140,6 +140,7 @@ func (f *File) Changing(from, to int64) error {
 	defer f.mu.Unlock()
 	f.disk.meter.Wrote(int(to - from))
 	f.disk.changedInode(f.id, attributes)
+	f.content.remember(from, to, " to mapped memory")
 	return f.content.touch(from, to, false)
 }
 

@@ -95,6 +95,7 @@ func (f *Flush) Finish() {
 			c.stale = map[int64]stale{}
 		}
 	}
+	c.forgetFlushed(f)
 }
 
 // fail marks the pages clean without writing them, except those that have been written to again.

@@ -14,6 +14,9 @@ type Change struct {
 	// Release, if not nil, frees what Undo needs. It is called once, whether or not Undo was.
 	Release func()
 
+	// Text describes the change, as in "state.tmp: renamed to state".
+	Text string
+
 	// Names are the directory entries that change.
 	Names []Name
 	// File is the ID of the file that gets a name, and Removed that of the file that loses one. Either
@@ -173,8 +176,8 @@ func (j *journal) randomPrefix(random *rand.Rand, after int64) int64 {
 	return numbers[random.IntN(len(numbers))]
 }
 
-// undoAfter reverts the changes after the given one. It returns how many of them ext4 had committed.
-func (j *journal) undoAfter(number int64) (committed int64, err error) {
+// undoAfter reverts the changes after the given one. It describes them, and returns how many of them ext4 had committed.
+func (j *journal) undoAfter(number int64) (undone []string, committed int64, err error) {
 	for _, c := range slices.Backward(j.changes) {
 		if c.number <= number {
 			break
@@ -182,7 +185,8 @@ func (j *journal) undoAfter(number int64) (committed int64, err error) {
 		if c.number <= j.committed {
 			committed++
 		}
-		err = errors.Join(err, c.Undo())
+		undone, err = append(undone, Undone(c.Text)), errors.Join(err, c.Undo())
 	}
-	return committed, err
+	slices.Reverse(undone)
+	return undone, committed, err
 }

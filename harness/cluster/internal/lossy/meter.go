@@ -9,8 +9,12 @@ import (
 
 // A Meter accumulates the activity of one disk. It is safe for concurrent use.
 type Meter struct {
+	// Caller, if not nil, returns the code that makes the current change, or "".
+	Caller func() string
+
 	mu    sync.Mutex
 	total cluster.DiskActivity
+	lost  []string
 	names atomic.Int64
 }
 

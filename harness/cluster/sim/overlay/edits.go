@@ -52,6 +52,10 @@ var edits = []edit{
 	// What a bubble finds is always the same, too: the hashes of maps, and where the heap begins.
 	{"runtime/rand.go", "	globalRand.state.Init(*seed)\n", "	if bubbleSeed.Load() != 0 { *seed = [32]byte{1} }; globalRand.state.Init(*seed)\n"},
 
+	// A stack trace says how long a goroutine has waited in virtual time.
+	{"runtime/proc.go", "	mp.waitTraceSkip = traceskip\n", "	mp.waitTraceSkip = traceskip; if gp.bubble != nil { gp.waitsince = gp.bubble.now }\n"},
+	{"runtime/traceback.go", "	if waitfor >= 1 {\n", "	if gp.bubble != nil { if gpstatus == _Gwaiting && gp.waitsince != 0 { print(\", \", gp.bubble.now-gp.waitsince, \" ns\") } } else if waitfor >= 1 {\n"},
+
 	// Where there is one processor, who has it need not look for another that is idle.
 	{"runtime/proc.go", "func wakep() {\n", "func wakep() { if gomaxprocs == 1 { return }\n"},
 

@@ -131,6 +131,7 @@ var programEdits = slices.Concat(systemEdits, []edit{
 	prologue("runtime/time.go", "func time_runtimeNow() (sec int64, nsec int32, mono int64)", "simReadClock()"),
 	prologue("runtime/time.go", "func time_runtimeNano() int64", "simPoll(simClockCost)"),
 	prologue("runtime/proc.go", "func Gosched()", "if simGosched != nil { simGosched() }"),
+	{"runtime/proc.go", "	mp.waitTraceSkip = traceskip\n", "	mp.waitTraceSkip = traceskip; gp.waitsince = simState.now\n"},
 
 	// The harness says when sockets are ready, and receives what the runtime prints.
 	instead("runtime/netpoll_epoll.go", "func netpollinit()", "return"),

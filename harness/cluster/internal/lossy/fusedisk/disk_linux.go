@@ -36,6 +36,9 @@ func (d *Disk) Seed(seed uint64) { d.faults.Seed(seed) }
 // when the kernel writes them back.
 func (d *Disk) Activity() cluster.DiskActivity { return d.faults.Activity() }
 
+// Lost describes what the last power loss has discarded.
+func (d *Disk) Lost() []string { return d.faults.Lost() }
+
 // restTimeout bounds the wait for the kernel to clean up after killed processes.
 const restTimeout = 30 * time.Second
 

@@ -35,6 +35,22 @@ func (d *tree) OpenAll(match func(path string) bool) (opened []lossy.Backing, er
 	return opened, err
 }
 
+func (d *tree) Name(open lossy.Backing) string {
+	path, err := os.Readlink(descriptorPath(int(open.(backing).Fd())))
+	if err != nil {
+		return "a file"
+	}
+	return d.relative(path)
+}
+
+// relative returns a path without the tree's directory.
+func (d *tree) relative(path string) string {
+	if name, err := filepath.Rel(d.dir, path); err == nil && filepath.IsLocal(name) {
+		return name
+	}
+	return filepath.Base(path) // the directory's path has a symbolic link
+}
+
 func (d *tree) Save() error {
 	var saved []lossy.Change
 	err := d.walk(func(path string, _ fs.DirEntry) error {

@@ -49,7 +49,7 @@ func (d *Disk) create(at entry, mode uint32, call func() error) error {
 	return d.faults.AddName(isDir(mode), func() (lossy.Change, error) {
 		err := call()
 		return lossy.Change{
-			Names: []lossy.Name{at.name}, File: at.stat().Ino, Creates: mode != 0,
+			Names: []lossy.Name{at.name}, File: at.stat().Ino, Creates: mode != 0, Text: d.tree.relative(at.path) + ": created",
 			Undo: func() error { return os.RemoveAll(at.path) },
 		}, err
 	})
@@ -65,6 +65,7 @@ func (d *Disk) remove(at entry, call func() error) error {
 		if err != nil {
 			removed.Discard()
 		}
+		removed.Text = d.tree.relative(at.path) + ": removed"
 		return removed, err
 	})
 }
@@ -81,6 +82,7 @@ func (d *Disk) rename(from, to entry, flags uint) error {
 		}
 		moved, restoreReplaced := to.stat(), c.Undo
 		c.Names, c.File, c.MovesDir = append(c.Names, from.name), moved.Ino, isDir(moved.Mode)
+		c.Text = d.tree.relative(from.path) + ": renamed to " + d.tree.relative(to.path)
 		c.Undo = func() error {
 			if err := os.Rename(to.path, from.path); err != nil {
 				return err
@@ -100,7 +102,7 @@ func (d *Disk) exchange(a, b entry) error {
 		first, second := a.stat(), b.stat()
 		return lossy.Change{
 			Names: []lossy.Name{a.name, b.name}, File: first.Ino, Removed: second.Ino,
-			MovesDir: isDir(first.Mode) || isDir(second.Mode), Undo: swap,
+			MovesDir: isDir(first.Mode) || isDir(second.Mode), Undo: swap, Text: d.tree.relative(a.path) + ": exchanged with " + d.tree.relative(b.path),
 		}, swap()
 	})
 }

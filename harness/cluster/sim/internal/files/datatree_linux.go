@@ -1,6 +1,10 @@
 package files
 
 import (
+	"cmp"
+	"fmt"
+	"strings"
+
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
 )
@@ -16,6 +20,30 @@ func (d dataTree) OpenAll(match func(path string) bool) ([]lossy.Backing, error)
 		}
 	}
 	return opened, nil
+}
+
+func (d dataTree) Name(open lossy.Backing) string { return d.relative(open.(*backing).node.path()) }
+
+// relative returns a path without the data directory.
+func (d *Disk) relative(name string) string {
+	return cmp.Or(strings.TrimPrefix(strings.TrimPrefix(name, d.data.path()), "/"), ".")
+}
+
+// trace records an operation on a file, if faults apply to that.
+func (n *inode) trace(format string, arguments ...any) {
+	if d := n.disk; d.config.Trace.Traces() && n.faulty() {
+		d.config.Trace.Record("%s: %s", d.relative(n.path()), fmt.Sprintf(format, arguments...))
+	}
+}
+
+// describe returns the text of a change of the name at the location, which it records.
+func (l location) describe(change string) string {
+	d := l.dir.disk
+	text := d.relative(l.path()) + ": " + change
+	if l.dir.zone == dataZone && !l.isEvidence() {
+		d.config.Trace.Record("%s", text)
+	}
+	return text
 }
 
 func (d dataTree) Save() error { return d.replace(d.saved, d.data) }

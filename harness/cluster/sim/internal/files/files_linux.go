@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"math/rand/v2"
 	"os"
 	"path"
 	"slices"
@@ -19,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/collect"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
+	"github.com/rashomon-io/rashomon/internal/inspect"
 )
 
 // A Config describes a node's disk.
@@ -34,6 +36,8 @@ type Config struct {
 	SyncTime func() time.Duration
 	// Now returns the node's wall clock, for modification times.
 	Now func() time.Time
+	// Trace receives the operations on the data directory. It may be zero.
+	Trace inspect.Disk
 }
 
 // A Disk holds the files of one node across restarts.
@@ -70,7 +74,8 @@ func NewDisk(config Config) (*Disk, error) {
 	d.data, d.temp = d.mount(config.Data, dataZone), d.mount(config.Temp, tempZone)
 	d.saved = d.newInode(dataZone, unix.S_IFDIR)
 	d.faults = lossy.NewDisk(dataTree{d})
-	d.faults.Seed(config.Seed)
+	d.faults.SetSource(config.Trace.Session.Source(rand.NewPCG(config.Seed, 0)))
+	d.faults.SetCaller(config.Trace.Caller)
 	d.changed = changed.NewListTracker(d.versions)
 	return d, nil
 }
@@ -95,7 +100,7 @@ func (d *Disk) Harm(harm cluster.Harm) error {
 // Usage returns what has happened to the disk.
 func (d *Disk) Usage() cluster.DiskUsage {
 	_ = d.absorbAll() // the next Harm, Collect or Start reports it
-	return d.programs.Usage(d.faults.Activity(), d.changed.Scan())
+	return d.programs.Usage(d.faults.Activity(), d.changed.Scan(), d.faults.Lost())
 }
 
 func (d *Disk) versions() (files map[string]changed.Version, complete bool) {

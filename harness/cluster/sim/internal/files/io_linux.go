@@ -125,6 +125,7 @@ func (t *Table) writeAs(f *openFile, flags int, p []byte, at int64) (int, error)
 		return 0, err
 	}
 	f.node.touch()
+	f.node.trace("%d bytes written at offset %d", count, position)
 	if at == atOffset {
 		f.offset = position + int64(count)
 	}
@@ -277,6 +278,7 @@ func (f *openFile) resize(length int64) error {
 	}
 	err := f.contents.Truncate(length)
 	if err == nil {
+		f.node.trace("length set to %d", length)
 		f.node.touch()
 	}
 	return err

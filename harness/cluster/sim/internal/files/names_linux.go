@@ -28,7 +28,7 @@ func (l location) add(n *inode) error {
 		l.dir.link(l.name, n)
 		l.dir.touch()
 		return lossy.Change{
-			Names: []lossy.Name{l.entry()}, File: n.number, Creates: n.links == 1,
+			Names: []lossy.Name{l.entry()}, File: n.number, Creates: n.links == 1, Text: l.describe("created"),
 			Undo: func() error { l.dir.remove(l.name); return nil },
 		}, nil
 	}
@@ -50,9 +50,11 @@ func (l location) replace(from *location) error {
 			}
 		}
 		if from == nil {
+			c.Text = l.describe("removed")
 			l.dir.unlink(l.name)
 		} else {
 			c.Names, c.File, c.MovesDir = append(c.Names, from.entry()), from.node.number, from.node.isDir()
+			c.Text = from.describe("renamed to " + l.dir.disk.relative(l.path()))
 			from.dir.move(from.name, l.dir, l.name)
 			from.dir.touch()
 		}
@@ -80,7 +82,7 @@ func (l location) exchange(other location) error {
 		other.dir.touch()
 		return lossy.Change{
 			Names: []lossy.Name{l.entry(), other.entry()}, File: l.node.number, Removed: other.node.number,
-			MovesDir: l.node.isDir() || other.node.isDir(), Undo: swap,
+			MovesDir: l.node.isDir() || other.node.isDir(), Undo: swap, Text: l.describe("exchanged with " + l.dir.disk.relative(other.path())),
 		}
 	})
 }

@@ -11,7 +11,11 @@ import (
 
 // sync syncs a directory, or a range of a file; see lossy.File.BeginSync. The file may be closed or
 // unmapped, and the process killed, while it sleeps.
-func (n *inode) sync(from, to int64, dataOnly bool) error {
+func (n *inode) sync(from, to int64, dataOnly bool) (err error) {
+	if n.disk.config.Trace.Traces() {
+		n.trace("sync begins")
+		defer func() { n.traceSyncEnd(err) }()
+	}
 	switch {
 	case n.device != noDevice:
 		return unix.EINVAL
@@ -30,6 +34,13 @@ func (n *inode) sync(from, to int64, dataOnly bool) error {
 	running := file.BeginSync(from, to, dataOnly)
 	file.Close()
 	return n.disk.await(running)
+}
+
+// traceSyncEnd records the result of a sync.
+func (n *inode) traceSyncEnd(err error) {
+	if n.faulty() {
+		n.disk.config.Trace.EndSync(n.disk.relative(n.path()), err)
+	}
 }
 
 func (d *Disk) syncAll() error {

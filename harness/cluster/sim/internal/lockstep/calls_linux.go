@@ -148,6 +148,7 @@ func (p *Process) execute(c *call) {
 		p.kernel.Sockets().LeaveUnread(system.Int(0))
 		fallthrough
 	default:
+		p.announceCaller(&c.request)
 		result, errno, refused := p.kernel.Execute(&system)
 		c.reply.Result, c.reply.Errno, escape = result, uint32(errno), refused
 	}

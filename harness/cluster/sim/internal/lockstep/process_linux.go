@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/protocol"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
+	"github.com/rashomon-io/rashomon/internal/inspect"
 	"github.com/rashomon-io/rashomon/internal/sites"
 )
 
@@ -37,6 +38,8 @@ type Config struct {
 	Covered func(path string, metadata, counters []byte)
 	// Sites has the breakpoints that apply to the program, and receives its visits.
 	Sites *Sites
+	// Inspection may be nil.
+	Inspection *inspect.Session
 }
 
 // An Exit is how a program ended. As an error, it reads like that of package os/exec.
@@ -78,6 +81,8 @@ type Process struct {
 
 	breakpoints [protocol.MaxBreakpoints]*sites.Breakpoint // as the program knows them
 	stalls      []<-chan struct{}
+
+	slot int // of the last turn; see inspect.Session.Slot
 }
 
 // uptime is the monotonic clock of a program that starts.
@@ -95,7 +100,7 @@ func Start(config Config) (*Process, error) {
 	config.Kernel.Files.SetRemote()
 	p.kernel = kernel.NewProcess(config.Kernel)
 	h := child.header
-	h.Seed, h.DelayGap, h.HarnessPID, h.Signatures = config.Seed, int64(config.DelayGap), int64(os.Getpid()), signatureTable
+	h.Traces, h.DelayGap, h.HarnessPID, h.Signatures = config.Inspection.Traces(), int64(config.DelayGap), int64(os.Getpid()), signatureTable
 	p.kernel.Go(p.run)
 	return p, nil
 }
@@ -110,6 +115,7 @@ func (p *Process) Kill() {
 		}
 		p.collectVisits()
 		p.RecordCoverage()
+		p.takeCode()
 	}
 	p.child.release()
 	p.kernel.Kill()
@@ -117,9 +123,18 @@ func (p *Process) Kill() {
 
 // RecordCoverage calls Config.Covered, unless the program has ended.
 func (p *Process) RecordCoverage() {
-	if h, memory := p.child.header, p.child.memory; h != nil && p.config.Covered != nil && h.CounterBytes > 0 {
-		p.config.Covered(p.config.Path, memory[protocol.Metadata:][:h.MetadataBytes], memory[protocol.Counters:][h.CounterOffset:][:h.CounterBytes])
+	if metadata, counters := p.coverage(); counters != nil && p.config.Covered != nil {
+		p.config.Covered(p.config.Path, metadata, counters)
 	}
+}
+
+// coverage returns the program's coverage data, or nil if it has none or has ended.
+func (p *Process) coverage() (metadata, counters []byte) {
+	h, memory := p.child.header, p.child.memory
+	if h == nil || h.CounterBytes == 0 {
+		return nil, nil
+	}
+	return memory[protocol.Metadata:][:h.MetadataBytes], memory[protocol.Counters:][h.CounterOffset:][:h.CounterBytes]
 }
 
 // Signal sends a signal to the program. It must be between 1 and 64.
@@ -134,9 +149,15 @@ func now() sockets.Moment { return time.Now().UnixNano() }
 func (p *Process) run() {
 	time.Sleep(p.config.Delay)
 	p.beginTurn()
+	debugger, stops := p.config.Inspection.StopDue(p.config.Kernel.Node)
+	p.child.header.StopsEarly = stops
 	if err := p.child.start(p.config.Path, p.config.Args, p.config.Env); err != nil {
 		p.config.Exited(p.escaped("could not be started: " + err.Error()))
 		return
+	}
+	if stops && p.child.await() {
+		p.awaitDebugger(debugger)
+		p.child.wake()
 	}
 	for p.child.await() {
 		if p.executeRequests(true); p.child.header.Idle {
@@ -149,6 +170,9 @@ func (p *Process) run() {
 			}
 		}
 		p.beginTurn()
+		if debugger, due := p.config.Inspection.StopDue(p.config.Kernel.Node); due {
+			p.awaitDebugger(debugger)
+		}
 		p.child.wake()
 	}
 	p.executeRequests(false)
@@ -159,6 +183,11 @@ func (p *Process) run() {
 func (p *Process) beginTurn() {
 	h, at := p.child.header, now()
 	h.Now, h.Wall, h.WallReads = at-p.origin, p.config.Wall(at, h.WallReads), 0
+	h.Seed = p.config.Seed ^ p.config.Inspection.Salt()
+	if slot, _ := p.config.Inspection.Slot(); slot != p.slot {
+		p.takeCode()
+		p.slot = slot
+	}
 	p.updateBreakpoints()
 	for i := range h.Slots[:h.UsedSlots] {
 		if s := &h.Slots[i]; s.FD >= syscalls.FirstSocket {

@@ -36,9 +36,14 @@ var siteKinds = [...]sites.Kind{
 	protocol.NetworkSite: sites.Network, protocol.LockSite: sites.Lock, protocol.ChannelSite: sites.Channel,
 }
 
-// visits returns the program's site with an index.
+// site returns the program's site with an index.
+func (p *Process) site(index int) *protocol.Site {
+	return &(*[protocol.MaxSites]protocol.Site)(unsafe.Pointer(&p.child.memory[protocol.Sites]))[index]
+}
+
+// visits returns the visits of the site with an index.
 func (p *Process) visits(index int) sites.Visits {
-	s := &(*[protocol.MaxSites]protocol.Site)(unsafe.Pointer(&p.child.memory[protocol.Sites]))[index]
+	s := p.site(index)
 	site := sites.Site{File: string(s.File.Bytes[:s.File.Length]), Line: int(s.Line), Kind: siteKinds[s.Kind]}
 	return sites.Visits{Site: site, Starting: s.StartingVisits, Running: s.RunningVisits}
 }

@@ -36,7 +36,10 @@ const (
 	Counters = Direct + AreaSize       // the pages that have the counters of go build -cover
 	Metadata = Counters + CoverageSize // the descriptions of covered packages, each after its length
 	Sites    = Metadata + CoverageSize // MaxSites times a Site
-	Size     = Sites + 4<<20
+	Stacks   = Sites + 8<<20           // what DumpStacks prints
+	Size     = Stacks + StacksSize
+
+	StacksSize = 16 << 20
 
 	// CoverageSize limits the counters and the metadata. A larger program has no coverage.
 	CoverageSize = 64 << 20
@@ -50,11 +53,20 @@ const (
 // A Header holds the state of the exchange.
 type Header struct {
 	// The harness sets these before the program starts.
-	Seed       uint64
 	DelayGap   int64 // the mean time between the delays at sites, in nanoseconds, or 0 for none
 	HarnessPID int64
+	Traces     bool // requests have a Site
+	// StopsEarly makes the program wait for a Command before it initializes its packages.
+	StopsEarly bool
+
+	// The harness may set these, and wake a program that waits. That is not a turn: the program obeys and waits again.
+	Command  Command
+	Debugger int64 // the argument of AllowDebugger
+	// StackBytes is the result of DumpStacks.
+	StackBytes uint32
 
 	// The harness sets these before each turn.
+	Seed       uint64
 	Now        int64  // the monotonic clock, which is positive
 	Wall       int64  // the wall clock, in nanoseconds since 1970
 	Signals    uint64 // signal n is bit n-1
@@ -84,6 +96,16 @@ type Header struct {
 	Signatures  [MaxTrap]Signature
 }
 
+// A Command changes nothing that the program can see.
+type Command uint8
+
+const (
+	// DumpStacks prints the stacks of all goroutines.
+	DumpStacks Command = iota + 1
+	// AllowDebugger lets the descendants of a process attach (PR_SET_PTRACER in prctl(2)).
+	AllowDebugger
+)
+
 // Limits of sites, which package sites of the harness defines.
 const (
 	MaxSites       = 8192
@@ -102,7 +124,7 @@ type Site struct {
 	StartingVisits, RunningVisits uint64
 	Line                          int32
 	Kind                          SiteKind
-	File                          FileName
+	File, Function                FileName
 }
 
 // A SiteKind is a class of operations.
@@ -183,6 +205,7 @@ type Request struct {
 	Trap   uintptr
 	Args   [6]uintptr
 	Sizes  [6]uint32 // of the memory that each argument points to
+	Site   int32     // an index from 1, or 0 if it is unknown
 }
 
 // UnreadArg is the index of an additional argument of close: the number of bytes that were delivered to the

@@ -21,6 +21,9 @@ var turns struct {
 
 	seed  uint64
 	cache uint64 // the state of steadyRandom
+	// From the virtual time branchAt on, salt is mixed into all random numbers.
+	branchAt int64
+	salt     uint64
 	// streams are the sources of random numbers, by node; 0 is for goroutines of no node. They are
 	// independent, so that a change to one part of a trial does not change the choices in the rest.
 	streams [65]struct {
@@ -44,7 +47,7 @@ func beginTurns(root *g) {
 	settleHeap()
 	startingStackSize = 8 << 10 // else most stacks are copied twice: only garbage collection learns how large they get
 	turns.seed = splitMix(uint64(bubbleSeed.Load()) * golden)
-	turns.cache = turns.seed
+	turns.cache, turns.salt = turns.seed, 0
 	clear(turns.streams[:])
 	turns.holder.set(root)
 }
@@ -165,14 +168,32 @@ func yieldsTurn(gp *g) bool {
 	return true
 }
 
-// Package sim finds these two in its own variables, which are nil in another runtime.
+// Package sim finds these in its own variables, which are nil in another runtime.
 //
 //go:linkname simSetNode github.com/rashomon-io/rashomon/harness/cluster/sim.setNode
 //go:linkname simHold github.com/rashomon-io/rashomon/harness/cluster/sim.hold
+//go:linkname simSetBranch github.com/rashomon-io/rashomon/harness/cluster/sim.setBranch
 var (
-	simSetNode = setNode
-	simHold    = hold
+	simSetNode   = setNode
+	simHold      = hold
+	simSetBranch = setBranch
 )
+
+// setBranch changes all random numbers from a virtual time on.
+//
+//go:linkname setBranch runtime.setBranch
+func setBranch(at int64, salt uint64) { turns.branchAt, turns.salt = at, salt }
+
+// saltOf returns the salt at gp's virtual time.
+//
+//go:nosplit
+//go:linkname saltOf runtime.saltOf
+func saltOf(gp *g) uint64 {
+	if gp.bubble == nil || gp.bubble.now < turns.branchAt {
+		return 0
+	}
+	return turns.salt
+}
 
 // overlayApplied initializes a variable of package overlay, which is false in other runtimes.
 //
@@ -287,7 +308,7 @@ func instantRandom(gp *g, order bool) uint64 {
 		count = &s.orders
 	}
 	*count++
-	return splitMix(splitMix(turns.seed+uint64(s.now)*golden) + (*count<<8+node)*golden)
+	return splitMix(splitMix(turns.seed+saltOf(gp)+uint64(s.now)*golden) + (*count<<8+node)*golden)
 }
 
 // orderRandomOf decides when gp runs.
@@ -313,7 +334,7 @@ func valueRandom() uint64 {
 	if node == 0 || node >= uintptr(len(turns.streams)) {
 		return instantRandom(gp, false)
 	}
-	return splitMix(atomic.Xadd64(&turns.streams[node].values, golden-1<<64))
+	return splitMix(atomic.Xadd64(&turns.streams[node].values, golden-1<<64) ^ saltOf(gp))
 }
 
 // steadyRandom decides when type assertions remember what they have found, which takes memory.

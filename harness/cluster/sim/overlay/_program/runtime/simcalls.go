@@ -17,6 +17,8 @@ type simCall struct {
 	vectors, count uintptr
 	// immediate is set if the goroutine cannot block.
 	immediate bool
+	// site is that of the request.
+	site int32
 	// context is that of the signal handler, if the kernel trapped the call.
 	context *sigctxt
 }
@@ -203,7 +205,7 @@ func (c *simCall) send(kind protocol.Kind, ticket uint32) {
 	at := protocol.Requests + uintptr(h.RequestBytes)
 	request := (*protocol.Request)(simAt(at))
 	at += unsafe.Sizeof(*request)
-	*request = protocol.Request{Kind: kind, Ticket: ticket, Trap: c.trap}
+	*request = protocol.Request{Kind: kind, Ticket: ticket, Trap: c.trap, Site: c.site}
 	for i := 0; i < len(c.args) && c.trap < protocol.MaxTrap; i++ {
 		arg := h.Signatures[c.trap].Args[i]
 		if arg.Class == protocol.Value {
@@ -315,6 +317,11 @@ var simEscapes = func([]byte) {}
 //go:nosplit
 func simPrint(fd uintptr, p unsafe.Pointer, n int32) {
 	h := simHeader()
+	if simDumping {
+		room := unsafe.Slice((*byte)(simAt(protocol.Stacks)), protocol.StacksSize)[h.StackBytes:]
+		h.StackBytes += uint32(copy(room, unsafe.Slice((*byte)(p), n)))
+		return
+	}
 	if simFailing {
 		t := &h.Traceback
 		t.Length += int32(copy(t.Bytes[t.Length:], unsafe.Slice((*byte)(p), n)))

@@ -166,6 +166,9 @@ func simConfine() {
 	if iscgo && simThreads() > 1 {
 		simFail("started a thread in a constructor of a C library", nil)
 	}
+	if simHeader().StopsEarly {
+		simAwaitHarness()
+	}
 	simHandleSignal = simSignal
 	var f simFilter
 	own := abi.FuncPCABIInternal(linux.Syscall6)

@@ -40,10 +40,37 @@ func simSite(site int32) *protocol.Site {
 
 // simFindSites fills found with the site of the caller's operation, followed by the lines that called it. It returns
 // their number.
+//
+// It must not grow the goroutine's stack. A replay with a trace calls it more often than the original did, and a larger
+// stack would move later allocations, whose addresses decide the order of maps with pointer keys.
+//
+//go:nosplit
 func simFindSites(kind protocol.SiteKind, found []int32) (n int) {
-again:
 	stack, fp := getg().stack, getfp()
-	n = 0
+	systemstack(func() { n = simWalkFrames(stack, fp, kind, found) })
+	return n
+}
+
+// simFindCaller returns the innermost site that is not in a wrapper of a writer, or 0. Like simFindSites, it must not grow
+// the stack.
+//
+//go:nosplit
+func simFindCaller(kind protocol.SiteKind) (site int32) {
+	stack, fp := getg().stack, getfp()
+	systemstack(func() {
+		var found [4]int32
+		for _, site = range found[:simWalkFrames(stack, fp, kind, found[:])] {
+			function := &simSite(site).Function
+			name := unsafe.String(&function.Bytes[0], function.Length)
+			if !stringslite.HasSuffix(name, ".Write") && !stringslite.HasSuffix(name, ".Flush") && !stringslite.HasSuffix(name, ".flush") {
+				break
+			}
+		}
+	})
+	return site
+}
+
+func simWalkFrames(stack stack, fp uintptr, kind protocol.SiteKind, found []int32) (n int) {
 	for depth := 0; n < len(found) && depth < simMaxDepth && stack.lo <= fp && fp+16 <= stack.hi; depth++ {
 		pc := *(*uintptr)(unsafe.Pointer(fp + 8))
 		key := pc<<3 | uintptr(kind)
@@ -51,22 +78,29 @@ again:
 		for simFrames[i].key != key && simFrames[i].key != 0 {
 			i = (i + 1) % uintptr(len(simFrames))
 		}
-		switch f := &simFrames[i]; {
-		case f.key == 0 && simUsedFrames > len(simFrames)*3/4:
-			return n
-		case f.key == 0:
+		f := &simFrames[i]
+		if f.key == 0 && simUsedFrames <= len(simFrames)*3/4 {
 			simUsedFrames++
-			*f = simFrame{key, simResolveFrame(pc, kind)}
-			goto again // the stack may have moved
-		case f.site == simNoSite:
+			simUnnoticed(func() { *f = simFrame{key, simResolveFrame(pc, kind)} })
+		}
+		if f.key == 0 || f.site == simNoSite {
 			return n
-		case f.site != simSkipFrame:
+		} else if f.site != simSkipFrame {
 			found[n] = f.site
 			n++
 		}
 		fp = *(*uintptr)(unsafe.Pointer(fp))
 	}
 	return n
+}
+
+// simUnnoticed calls f, which looks up program counters, and undoes its use of cheaprand. The runtime also draws from
+// that when it decides whether to allocate a cache for a type assertion.
+func simUnnoticed(f func()) {
+	mp := getg().m
+	random, cache := mp.cheaprand, mp.pcvalueCache
+	f()
+	mp.cheaprand, mp.pcvalueCache = random, cache
 }
 
 // simResolveFrame returns the site field of a new simFrame.
@@ -86,7 +120,7 @@ func simResolveFrame(pc uintptr, kind protocol.SiteKind) int32 {
 			}
 		default:
 			if !stringslite.HasPrefix(file, "golang.org/x/sys") {
-				return simAddSite(file, line, kind)
+				return simAddSite(u.srcFunc(frame).name(), file, line, kind)
 			}
 		}
 	}
@@ -94,7 +128,7 @@ func simResolveFrame(pc uintptr, kind protocol.SiteKind) int32 {
 }
 
 // simAddSite describes a new site to the harness. The name of its file leaves out the module's version.
-func simAddSite(file string, line int, kind protocol.SiteKind) int32 {
+func simAddSite(function, file string, line int, kind protocol.SiteKind) int32 {
 	h := simHeader()
 	if h.UsedSites == protocol.MaxSites || len(file) > protocol.MaxFileName {
 		return simNoSite
@@ -107,6 +141,7 @@ func simAddSite(file string, line int, kind protocol.SiteKind) int32 {
 		length += copy(s.File.Bytes[length:], rest[slash:])
 	}
 	s.File.Length, s.Line, s.Kind = uint8(length), int32(line), kind
+	s.Function.Length = uint8(copy(s.Function.Bytes[:], function))
 	return h.UsedSites
 }
 
@@ -199,6 +234,9 @@ func (c *simCall) doAtSite() int {
 		return c.do()
 	}
 	var found [simSyncSites]int32
+	if simHeader().Traces && !c.immediate {
+		c.site = simFindCaller(kind)
+	}
 	most := 1
 	if kind == protocol.SyncSite {
 		most = len(found)

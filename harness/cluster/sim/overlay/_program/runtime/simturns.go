@@ -23,6 +23,7 @@ var simState struct {
 	startedAt int64  // the first value of now
 	attached  bool   // the shared memory is mapped
 	now       int64  // Header.Now, as of the current turn
+	seed      uint64 // the Header.Seed from which rand draws
 	turns     uint64 // that began at this virtual time
 	calls     uint64 // that were sent at this virtual time
 	// collectedAt is the virtual time of the last collection that simStartCollection started.
@@ -47,7 +48,7 @@ func simAttach() {
 		print("this program was built for rashomon's simulation, and runs only there\n")
 		exit(2)
 	}
-	simState.attached, simState.now = true, simHeader().Now
+	simState.attached, simState.now, simState.seed = true, simHeader().Now, simHeader().Seed
 	simState.startedAt, simState.collectedAt = simState.now, simState.now
 	numCPUStartup = 1
 	simDieWithHarness()
@@ -63,23 +64,32 @@ func simAttach() {
 func simYield(idle bool) {
 	h := simHeader()
 	h.Idle = idle
-	var token byte
-	for simHostCall(simWrite, protocol.YieldFD, uintptr(noescape(unsafe.Pointer(&token))), 1, 0, 0, 0) == -_EINTR {
-	}
-	for {
-		n := simHostCall(simRead, protocol.ResumeFD, uintptr(noescape(unsafe.Pointer(&token))), 1, 0, 0, 0)
-		if n == 1 {
-			break
-		} else if n != -_EINTR {
-			exit(2)
-		}
-	}
+	simAwaitHarness()
 	if simState.turns++; h.Now != simState.now {
 		simState.now, simState.turns, simState.calls, simPolls = h.Now, 0, 0, 0
 	}
 	// The order of goroutines, select cases and map entries depends only on the seed and the time, so that
 	// a small change to the program leaves the rest of a trial as it was.
 	simOrder = simMix(simMix(h.Seed+uint64(h.Now)*simGolden) + simState.turns)
+}
+
+// simAwaitHarness lets the harness go on, and obeys its commands until it resumes the program.
+func simAwaitHarness() {
+	for {
+		var token byte
+		for simHostCall(simWrite, protocol.YieldFD, uintptr(noescape(unsafe.Pointer(&token))), 1, 0, 0, 0) == -_EINTR {
+		}
+		n := -_EINTR
+		for n == -_EINTR {
+			n = simHostCall(simRead, protocol.ResumeFD, uintptr(noescape(unsafe.Pointer(&token))), 1, 0, 0, 0)
+		}
+		if n != 1 {
+			exit(2)
+		}
+		if !simObey() {
+			return
+		}
+	}
 }
 
 // simIdle is called by the scheduler when no goroutine can run.
@@ -90,6 +100,10 @@ func simIdle(pp *p) {
 	}
 	simHeader().Deadline = deadline
 	simYield(true)
+	if seed := simHeader().Seed; seed != simState.seed { // the replay has branched
+		simState.seed = seed
+		getg().m.chacha8.Init64([4]uint64{seed})
+	}
 	simReceiveReplies()
 	simReceiveReadiness()
 	simReceiveSignals()

@@ -1,0 +1,124 @@
+package lossy
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/internal/plural"
+)
+
+// This file describes what a power loss has discarded.
+
+const (
+	// maxPending limits the unsynced writes that a Content remembers. Beyond it, the older half is forgotten.
+	maxPending = 4096
+	// maxLosses limits the sentences about one power loss.
+	maxLosses = 20
+)
+
+// A write is one or several adjacent writes that no sync has covered.
+type write struct {
+	from, to int64
+	epoch    int64
+	how      string // completes "written"
+}
+
+// A loss sums up the writes of one caller to one file.
+type loss struct {
+	how           string
+	written, lost int64
+}
+
+// remember adds an unsynced write.
+func (c *Content) remember(from, to int64, how string) {
+	if n := len(c.pending); n > 0 && c.pending[n-1] == (write{c.pending[n-1].from, from, c.epoch, how}) {
+		c.pending[n-1].to = to
+		return
+	}
+	if len(c.pending) == maxPending {
+		c.pending = slices.Delete(c.pending, 0, maxPending/2)
+	}
+	c.pending = append(c.pending, write{from, to, c.epoch, how})
+}
+
+// forgetFlushed removes the writes that a flush has made durable.
+func (c *Content) forgetFlushed(f *Flush) {
+	if !c.hasDropped { // otherwise an earlier flush may have failed to write them
+		c.pending = slices.DeleteFunc(c.pending, func(w write) bool { return w.epoch <= f.epoch && f.from <= w.from && w.to <= f.to })
+	}
+}
+
+// sumUpLosses finds the writes that were in the lost sectors, which are sorted, or beyond the durable length.
+func (c *Content) sumUpLosses(sectors []int64) {
+	c.losses, c.lostResize = nil, len(c.resizes) > 0
+	for _, w := range c.pending {
+		durable := min(w.to, max(c.synced, w.from))
+		lost := w.to - durable
+		for i, _ := slices.BinarySearch(sectors, w.from/sector); i < len(sectors) && sectors[i]*sector < durable; i++ {
+			lost += min((sectors[i]+1)*sector, durable) - max(sectors[i]*sector, w.from)
+		}
+		if lost == 0 {
+			continue
+		}
+		i := slices.IndexFunc(c.losses, func(l loss) bool { return l.how == w.how })
+		if i < 0 {
+			i, c.losses = len(c.losses), append(c.losses, loss{how: w.how})
+		}
+		c.losses[i].written += w.to - w.from
+		c.losses[i].lost += lost
+	}
+	c.pending = nil
+}
+
+// Losses describes what the last call of Lose has discarded of the file with that name.
+func (c *Content) Losses(name string) (sentences []string) {
+	for _, l := range c.losses {
+		sentence := fmt.Sprintf("%s: %s written%s, never synced, ", name, plural.Count(int(l.written), "byte"), l.how)
+		if l.lost == l.written {
+			sentences = append(sentences, sentence+"lost")
+		} else {
+			sentences = append(sentences, fmt.Sprintf("%storn (%d lost)", sentence, l.lost))
+		}
+	}
+	if c.lostResize {
+		sentences = append(sentences, name+": change of length, never synced, undone")
+	}
+	return sentences
+}
+
+// By returns words such as " by main.save (main.go:12)" for the call that is being made, or "" if that is unknown.
+func (m *Meter) By() string {
+	if m.Caller == nil {
+		return ""
+	}
+	if caller := m.Caller(); caller != "" {
+		return " by " + caller
+	}
+	return ""
+}
+
+// Undone describes a change of a name, as in [Change.Text], that a power loss has discarded.
+func Undone(change string) string { return change + ", never synced, undone" }
+
+// SetLost records the sentences about a power loss.
+func (m *Meter) SetLost(sentences []string) {
+	if more := len(sentences) - maxLosses; more > 0 {
+		sentences = append(sentences[:maxLosses], "and "+plural.Count(more, "more change"))
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.lost = sentences
+}
+
+// Lost returns the sentences about the last power loss.
+func (m *Meter) Lost() []string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.lost
+}
+
+// Lost describes what the last power loss has discarded.
+func (d *Disk) Lost() []string { return d.meter.Lost() }
+
+// SetCaller sets [Meter.Caller]. It must be called before the disk is used.
+func (d *Disk) SetCaller(caller func() string) { d.meter.Caller = caller }

@@ -1,0 +1,79 @@
+package sim
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	_ "unsafe" // for linkname
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/stacks"
+)
+
+// setBranch makes the runtime mix a salt into its random numbers from a virtual time on. It is nil without the patched runtime.
+//
+//go:linkname setBranch
+var setBranch func(at int64, salt uint64)
+
+// bubbleKey is the context key of the bubble.
+type bubbleKey struct{}
+
+// inspectAtBeats lets an inspection act at its times. It uses the bubble's beats, because a timer of its own would change the run.
+func (s *simulation) inspectAtBeats(ctx context.Context) {
+	b, ok := ctx.Value(bubbleKey{}).(*bubble)
+	if !ok || s.inspection == nil {
+		return
+	}
+	if s.nodes[s.spec.Nodes[0]].inProcess {
+		s.network.onPacket = s.stopIfDue
+	}
+	b.onBeat.Store(new(func() {
+		if s.network.onPacket != nil {
+			s.stopIfDue()
+		}
+		if s.inspection.StacksDue() {
+			s.saveStacks()
+		}
+	}))
+}
+
+// stopIfDue waits for the debugger of nodes that run in the harness's process.
+func (s *simulation) stopIfDue() {
+	if debugger, due := s.inspection.StopDue(""); due {
+		awaitDebugger(s.inspection, debugger)
+	}
+}
+
+// saveStacks writes the stack traces of each running node to its directory of logs.
+func (s *simulation) saveStacks() {
+	var shared []byte
+	for _, name := range s.spec.Nodes {
+		var text []byte
+		switch n := s.nodes[name]; {
+		case !n.alive():
+		case n.life.stacks != nil:
+			text = n.life.stacks()
+		default:
+			if shared == nil {
+				shared = allStacks()
+			}
+			text = stacksOf(name, shared)
+		}
+		if len(text) > 0 {
+			_ = os.WriteFile(filepath.Join(s.spec.Logs, name, stacks.File), text, 0o666) //nolint:gosec // The report does without it.
+		}
+	}
+}
+
+// stacksOf returns those of the stack traces that have a node's label.
+func stacksOf(node cluster.Node, all []byte) (own []byte) {
+	quoted, bare := fmt.Appendf(nil, "%q: %q", cluster.NodeLabel, node), fmt.Appendf(nil, "%s: %s}", cluster.NodeLabel, node)
+	for stack := range bytes.SplitSeq(all, []byte("\n\n")) {
+		if header, _, _ := bytes.Cut(stack, []byte("\n")); bytes.Contains(header, quoted) || bytes.Contains(header, bare) {
+			own = append(append(own, stack...), "\n\n"...)
+		}
+	}
+	return own
+}

@@ -1,0 +1,72 @@
+package lockstep
+
+import (
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/protocol"
+	"github.com/rashomon-io/rashomon/internal/inspect"
+)
+
+// command has a program that waits execute a command. It returns false if the program has not started or has ended.
+func (p *Process) command(command protocol.Command) bool {
+	if p.child.pid == 0 {
+		return false
+	}
+	p.child.header.Command = command
+	p.child.wake()
+	return p.child.await()
+}
+
+// Stacks returns the stack traces of the program's goroutines, or nil if it is not running.
+func (p *Process) Stacks() []byte {
+	h := p.child.header
+	if h == nil {
+		return nil
+	}
+	if h.Now = now() - p.origin; !p.command(protocol.DumpStacks) { // the next turn sets the clock again
+		return nil
+	}
+	return slices.Clone(p.child.memory[protocol.Stacks:][:h.StackBytes])
+}
+
+// awaitDebugger returns when a descendant of the given process has attached to the program.
+func (p *Process) awaitDebugger(debugger int) {
+	if p.child.header.Debugger = int64(debugger); p.command(protocol.AllowDebugger) {
+		p.config.Inspection.AwaitDebugger(p.child.pid, p.config.Path, sleepBriefly)
+	}
+}
+
+// AwaitDebugger returns when a descendant of the given process has attached to the harness itself.
+func AwaitDebugger(session *inspect.Session, debugger int) {
+	_ = unix.Prctl(unix.PR_SET_PTRACER, uintptr(debugger), 0, 0, 0) //nolint:gosec // A PID. It fails where no permission is needed.
+	session.AwaitDebugger(unix.Getpid(), "", sleepBriefly)
+}
+
+// sleepBriefly lets real time pass.
+func sleepBriefly() { _ = unix.Nanosleep(&unix.Timespec{Nsec: 10e6}, nil) }
+
+// takeCode records the blocks that have run since the last call, if the inspection asks for that.
+func (p *Process) takeCode() {
+	session := p.config.Inspection
+	if _, wanted := session.Slot(); !wanted {
+		return
+	}
+	if metadata, counters := p.coverage(); counters != nil {
+		session.Code().Take(p.config.Kernel.Node, p.slot, p.config.Path, metadata, counters)
+	}
+}
+
+// announceCaller passes the site of a request to the inspection.
+func (p *Process) announceCaller(request *protocol.Request) {
+	session, node := p.config.Inspection, p.config.Kernel.Node
+	switch {
+	case !session.Traces():
+	case request.Site <= 0 || p.child.header == nil:
+		session.SetCaller(node, "", "", 0)
+	default:
+		s := p.site(int(request.Site - 1))
+		session.SetCaller(node, string(s.Function.Bytes[:s.Function.Length]), string(s.File.Bytes[:s.File.Length]), int(s.Line))
+	}
+}
