@@ -41,6 +41,8 @@ func bugReport(e Cleaned, s System) string {
 			b.printf("- %s\n", code(note))
 		}
 	}
+	b.cause(s.Cause)
+	b.evidence(s.Evidence)
 	b.faults(e)
 	b.printf("\n### Metrics\n\n")
 	b.block("text", aligned(s.Figures))

@@ -187,6 +187,8 @@ type System struct {
 
 	// These are set only on the page of a single run.
 	Counts    [][]string // pairs of name and value
+	Cause     *cause     // may be nil
+	Evidence  *evidence  // likewise
 	BugReport string     // Markdown
 	Script    template.JS
 }
@@ -229,6 +231,9 @@ func NewPage(of Entry) (Page, error) {
 		s.More = fmt.Sprintf("The checker lists at most %d violations.", checker.MaxViolations)
 	}
 	s.Figures, s.Counts, s.Script = Rows(entry), keyCounts(entry), template.JS(pageScript)
+	var around focus
+	s.Evidence, around = newEvidence(entry)
+	s.Cause = newCause(around)
 	s.BugReport = bugReport(entry, s)
 	return Page{Title: entry.Name() + ": " + entry.Result.Judgement(), Policy: Policy, Style: Style, Systems: []System{s}}, nil
 }

@@ -3,6 +3,7 @@ package view
 import (
 	"bufio"
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -15,14 +16,15 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/codecoverage"
+	"github.com/rashomon-io/rashomon/internal/logtimes"
+	"github.com/rashomon-io/rashomon/internal/stacks"
 )
 
 // The bounds of what a page has of the nodes' logs.
 const (
 	maxLogLines = 4000
-	maxLogLine  = 300      // runes
-	maxLogBytes = 64 << 20 // of one file, from its beginning
+	maxLogLine  = 300            // runes
+	maxLogBytes = logtimes.Limit // of one file, from its beginning
 )
 
 // A logLine is one of a node's log. At is since the run began, and negative before.
@@ -39,6 +41,11 @@ type logLine struct {
 // there are too many lines, it is those that were written nearest to one of the moments, which
 // are in order.
 func logged(run *history.Run, moments []time.Duration) ([]logLine, []leader) {
+	return nearestLines(run, maxLogLines, func(at time.Duration) time.Duration { return distance(at, moments) })
+}
+
+// nearestLines is like logged, with any limit and measure. It leaves out lines at the distance history.Never.
+func nearestLines(run *history.Run, most int, distanceOf func(at time.Duration) time.Duration) ([]logLine, []leader) {
 	began := slices.IndexFunc(run.Events, func(e history.Event) bool { return !e.Wall.IsZero() })
 	if run.Dir == "" || began < 0 {
 		return nil, nil
@@ -46,7 +53,7 @@ func logged(run *history.Run, moments []time.Duration) ([]logLine, []leader) {
 	var elected []leader
 	election, err := regexp.Compile(run.Manifest.Elected)
 	asked := err == nil && run.Manifest.Elected != ""
-	lines := nearest[logLine]{most: maxLogLines}
+	lines := nearest[logLine]{most: most}
 	root, files := filepath.Join(run.Dir, history.LogsDir), 0
 	// What cannot be read is left out: the page has the rest.
 	_ = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
@@ -54,7 +61,7 @@ func logged(run *history.Run, moments []time.Duration) ([]logLine, []leader) {
 			return nil
 		}
 		name, err := filepath.Rel(root, path)
-		if err != nil || name == codecoverage.File || filepath.Dir(name) == "." && strings.HasPrefix(name, "client-") { // these are not a node's logs
+		if err != nil || !isNodeLog(name) {
 			return nil
 		}
 		node, _, _ := strings.Cut(filepath.ToSlash(name), "/")
@@ -62,7 +69,9 @@ func logged(run *history.Run, moments []time.Duration) ([]logLine, []leader) {
 		before := len(elected)
 		eachLine(path, run.Events[began].Wall.Add(-run.Events[began].Time), func(line logLine) {
 			line.Node, line.file = Clean(node, textLimit), files
-			lines.add(line, distance(line.At, moments))
+			if far := distanceOf(line.At); far != history.Never {
+				lines.add(line, far)
+			}
 			if !asked || len(elected)-before >= maxFaults { // no more are drawn
 				return
 			}
@@ -77,6 +86,17 @@ func logged(run *history.Run, moments []time.Duration) ([]logLine, []leader) {
 		return nil
 	})
 	return fold(lines.few()), elected
+}
+
+// isNodeLog reports whether a path within the directory of logs is a node's log.
+func isNodeLog(name string) bool {
+	switch filepath.Dir(name) {
+	case ".":
+		return filepath.Ext(name) != ".json" && !strings.HasPrefix(name, "client-")
+	case strings.Split(filepath.ToSlash(name), "/")[0]:
+		return filepath.Base(name) != stacks.File && !strings.HasSuffix(name, logtimes.Suffix)
+	}
+	return true
 }
 
 // fold orders lines by time, and counts those that are left out between them.
@@ -103,24 +123,33 @@ func distance(at time.Duration, moments []time.Duration) time.Duration {
 	return least
 }
 
-// eachLine reads a log of a run that began at that time. A line without a time is of that of the
-// line before it.
+// eachLine reads a log of a run that began at that time. A line has the time at which the harness saw it. If that was not
+// recorded, it has the time in its text, or else that of the line before it.
 func eachLine(path string, began time.Time, tell func(logLine)) {
 	file, err := os.Open(path)
 	if err != nil {
 		return
 	}
 	defer file.Close()
+	times := logtimes.Open(path)
+	defer times.Close()
 	clock := logClock{last: began}
 	reader := bufio.NewReaderSize(io.LimitReader(file, maxLogBytes), 4*maxLogLine)
-	for number := 1; ; number++ {
-		text, rest, err := reader.ReadLine()
-		if err != nil {
+	for number, offset := 1, int64(0); ; number++ {
+		text, err := reader.ReadSlice('\n')
+		if len(text) == 0 {
 			return
 		}
-		tell(logLine{At: clock.read(string(text)).Sub(began), Text: Clean(strings.TrimRight(string(text), " \t\r"), maxLogLine), number: number})
-		for rest && err == nil {
-			_, rest, err = reader.ReadLine()
+		line := strings.TrimRight(string(text), " \t\r\n")
+		at, seen := times.At(offset)
+		if isMark := strings.HasPrefix(line, "--- ") && strings.HasSuffix(line, " ---"); seen && !isMark {
+			clock.last = at
+		} else {
+			at = clock.read(line)
+		}
+		tell(logLine{At: at.Sub(began), Text: Clean(line, maxLogLine), number: number})
+		for offset += int64(len(text)); errors.Is(err, bufio.ErrBufferFull); offset += int64(len(text)) {
+			text, err = reader.ReadSlice('\n')
 		}
 	}
 }
