@@ -252,18 +252,23 @@ Exit codes:
 	})
 	groupFlagsInHelp(root)
 	setup := []*cobra.Command{c.checkTargetCommand(), c.listCommand(), doctorCommand(), c.imagesCommand()}
-	// Programs may have had their own init before the built-in one existed.
-	if !slices.ContainsFunc(c.Commands, func(own *cobra.Command) bool { return own.Name() == "init" || own.HasAlias("init") }) {
-		setup = append(setup, c.initCommand())
-	}
+	setup = append(setup, c.unlessOwn(c.initCommand())...)
 	addGroup(root, "test", "Run tests", c.runCommand(), c.huntCommand(), c.compareCommand(), c.campaignCommand(), c.testCommand())
-	addGroup(root, "results", "Examine results", c.checkCommand(), c.shrinkCommand(), c.runsCommand(), c.serveCommand(), c.exportCommand())
+	results := slices.Concat([]*cobra.Command{c.checkCommand(), c.shrinkCommand()}, c.unlessOwn(c.explainCommand(), c.debugCommand()))
+	addGroup(root, "results", "Examine results", append(results, c.runsCommand(), c.serveCommand(), c.exportCommand())...)
 	addGroup(root, "setup", "Set up", setup...)
 	root.SetCompletionCommandGroupID("setup")
 	root.AddCommand(c.versionCommand(), c.trialCommand())
 	c.addCompletions(root)
 	root.AddCommand(c.Commands...)
 	return root
+}
+
+// unlessOwn leaves out the built-in commands whose names a program had for its own before they existed.
+func (c Command) unlessOwn(builtIn ...*cobra.Command) []*cobra.Command {
+	return slices.DeleteFunc(builtIn, func(b *cobra.Command) bool {
+		return slices.ContainsFunc(c.Commands, func(own *cobra.Command) bool { return own.Name() == b.Name() || own.HasAlias(b.Name()) })
+	})
 }
 
 // example is a text of examples in the command's own words: NAME is its name, TARGET

@@ -21,6 +21,7 @@ type output struct {
 	verdict  bool   // the command reaches a verdict if it is not interrupted
 	document any    // what --json prints; nil if the command has no result
 	reason   string // explains the verdict; empty if there is none
+	word     string // starts the last line after a success, instead of PASS
 	report   string // path of the HTML report, if any
 }
 
@@ -98,7 +99,11 @@ func (o *output) finish(stdout, stderr io.Writer, code int, failure error) error
 		reason = reports.Clean(oneline.Error(failure), maxWhy)
 	}
 	if reason != "" {
-		fmt.Fprintf(text, "\n%s: %s\n", verdictWord(code), reports.Clean(reason, maxReason))
+		word := verdictWord(code)
+		if code == exitAsClaimed && o.word != "" {
+			word = o.word
+		}
+		fmt.Fprintf(text, "\n%s: %s\n", word, reports.Clean(reason, maxReason))
 	}
 	return nil
 }

@@ -17,6 +17,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/shrink"
+	"github.com/rashomon-io/rashomon/internal/diagnosis"
+	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/internal/shellwords"
 	"github.com/rashomon-io/rashomon/internal/testflags"
 	"github.com/rashomon-io/rashomon/internal/worker"
@@ -40,7 +42,8 @@ func (c Command) shrinkCommand() *cobra.Command {
 many times with fewer, shorter and milder faults, and with fewer operations, clients
 and nodes. It uses the whole time limit unless it gets down to one fault and two
 operations. The limit includes up to ten final replays, which show how reliably the
-result fails.
+result fails. In the simulation, it then counts for up to half as long, and at most a
+minute, how often the result fails with other seeds.
 
 The result is a new run directory with a report; replay it with
 "NAME run --replay DIR". Ctrl-C stops the search and keeps the smallest run so far.
@@ -81,6 +84,9 @@ func (s *shrinkFlags) run(command *cobra.Command, dir string) error {
 	out := command.OutOrStdout()
 	reports.Text(out, result.Run, result.Check)
 	fmt.Fprintf(out, "\nshrunk from    %s\nto             %s, in %s\nreproduced     %s\n", result.From, result.To, attempts, result.Recurrence())
+	if neighbours, _ := diagnosis.ReadNeighbours(result.Run.Dir); neighbours != nil && result.Run.Manifest.Virtual {
+		fmt.Fprintf(out, "similar runs   %s fail\n", neighbours.Best())
+	}
 	fmt.Fprint(out, shrinkAdvice(result))
 	document.To, document.Replays, document.Reproduced = &result.To, result.Replays, result.Reproduced
 	document.Dir, document.Command, document.Result = result.Run.Dir, result.Run.Manifest.Command, &result.Check
@@ -120,10 +126,31 @@ func (s *shrinkFlags) shrink(command *cobra.Command, dir, parent string) (findin
 			Command: func(dir string) string { return s.replayCommand(m, dir) },
 		})
 	}
+	if err == nil && binary.Repeats && command.Context().Err() == nil {
+		err = s.diagnose(command, binary, finding.Run.Dir, result)
+	}
 	if err != nil && !errors.Is(err, shrink.ErrNotReproduced) {
 		err = failureError{err}
 	}
 	return finding, result, err
+}
+
+// diagnose adds the evidence of a replay to a shrunk run, and counts how often its neighbours fail.
+func (s *shrinkFlags) diagnose(command *cobra.Command, binary pool.Binary, from string, result shrink.Result) error {
+	failing, err := diagnosis.Load(result.Run.Dir, s.anomaly)
+	if err != nil {
+		return err
+	}
+	replayers, err := diagnosis.Start(command.Context(), binary, failing.Run.Manifest, command.ErrOrStderr())
+	if err != nil {
+		return err
+	}
+	defer replayers.Close()
+	if err := replayers.Trace(failing); err != nil && command.Context().Err() == nil { // the shrunk run stands without it
+		oneline.Fprintf(command.ErrOrStderr(), "could not replay the run for its report: %s\n", oneline.Error(err))
+	}
+	_, err = replayers.CountNeighbours(failing, diagnosis.Origin(from), min(result.Limit/2, time.Minute))
+	return errors.Join(err, reports.Write(result.Run.Dir))
 }
 
 // refuseHuntCheckRun returns an error if dir is from hunt.Check, whose target only the test knows.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/attach"
@@ -221,6 +222,7 @@ func (f *trialFlags) asked(command *cobra.Command, args []string) (spec.Trial, e
 
 func (c Command) runCommand() *cobra.Command {
 	flags := trialFlags{of: c}
+	var confirmFor time.Duration
 	command := &cobra.Command{
 		Use:   "run [TARGET[:OPTIONS]]",
 		Short: "Run one trial against a target and check the history",
@@ -229,7 +231,10 @@ checks the history. The history, node logs and an HTML report are saved in a new
 run directory, and runs/latest links to it.
 
 TARGET is the name of a target or the path of a YAML target file. OPTIONS is a
-comma-separated list of key=value pairs.`,
+comma-separated list of key=value pairs.
+
+If --replay names a run that has been shrunk or explained, and its violation does not
+recur, similar runs follow until they confirm the fix or one of them fails.`,
 		Example: c.example(`  NAME run TARGET
   NAME run CHOICE --nemesis pause:leader --seed 7
   NAME run ./mystore.yaml
@@ -245,6 +250,15 @@ comma-separated list of key=value pairs.`,
 			trial, err := c.catalog().Resolve(command.Context(), described)
 			if err != nil {
 				return err
+			}
+			before, err := neighboursOf(described)
+			switch given := command.Flags().Changed("confirm-for"); {
+			case err != nil:
+				return err
+			case confirmFor < 0:
+				return badFlag("confirm-for", confirmFor, "must not be negative")
+			case given && confirmFor > 0 && before == nil:
+				return errors.New("--confirm-for needs the unchanged --replay of a run that was shrunk or explained before the fix")
 			}
 			if flags.dir != "" { // what cannot be is told before anything is built
 				if err := flags.makeDir(); err != nil {
@@ -264,19 +278,30 @@ comma-separated list of key=value pairs.`,
 				return failureError{err}
 			}
 			defer removeDisks()
+			began := time.Now()
 			run, result, err := harness.Run(ctx, trial)
 			if err != nil && result.Verdict == "" {
 				return failureError{err}
 			}
+			c.traceFailure(command, trial, result, time.Since(began))
 			reports.Text(command.OutOrStdout(), run, result)
 			out := outputOf(command)
 			out.document, out.report = result, filepath.Join(trial.Dir, history.ReportFile)
-			return flags.ci.conclude(command, err, reports.Entry{Run: run, Result: result})
+			replay := reports.Entry{Run: run, Result: result}
+			if err != nil || before == nil || confirmFor == 0 || result.AsClaimed == checker.NotAsClaimed || result.Verdict == checker.Unknown || result.NotRecurred(run.Manifest) == "" {
+				return flags.ci.conclude(command, err, replay)
+			}
+			check, failing, err := c.checkFix(command, described, trial, run, before, confirmFor)
+			if err = errors.Join(err, flags.ci.tell(command, append(failing, replay))); err != nil {
+				return failureError{err}
+			}
+			return concludeFixCheck(command, check)
 		},
 	}
 	flags.register(command, runDuration)
 	flags.exceptions.register(command)
 	flags.ci.register(command)
+	command.Flags().DurationVar(&confirmFor, "confirm-for", defaultFixCheckLimit, "time limit of the similar runs that follow a passing --replay, or 0 for none")
 	printsVerdict(command, "the result (the contents of result.json)")
 	return command
 }

@@ -55,8 +55,9 @@ var errTestTimeout = errors.New("go test is about to reach its -timeout")
 //
 // Like go test -fuzz, Check saves each failure under testdata/rashomon/<test name>. Later runs replay
 // these first and fail without hunting while the bug is there. Commit them as regression tests. A
-// change to the code can shift the timing so that a replay misses the bug, so a shrunk run is also
-// replayed with several other seeds.
+// change to the code can shift the timing so that a replay misses the bug. A saved failure therefore
+// records how often it fails with other seeds, and a replay that passes is followed by enough of those
+// to confirm the fix, for up to a minute.
 //
 // A failure message includes a command that runs only the failing trial, using [TrialVariable].
 // [harness.ReplayVariable] also works.
@@ -98,6 +99,9 @@ func check(t testing.TB, trial harness.Trial, options Options, single bool) Resu
 	c.options.Catalog = spec.Catalog{Workloads: options.Catalog.Workloads, Families: options.Catalog.Families}
 	if path := os.Getenv(workerVariable); path != "" {
 		return c.inWorker(path)
+	}
+	if call := os.Getenv(worker.CallVariable); call != "" {
+		return c.inCommandWorker(call)
 	}
 	gotest.DisableCache()
 	ctx, cancel := beforeTimeout(t)
@@ -147,8 +151,8 @@ func (c *checkCall) run(ctx context.Context) (Result, error) {
 		if err != nil {
 			return result, err
 		}
-		if s.options.Shrink = shrink; shrink > 0 {
-			s.shrink(ctx, result.Findings)
+		s.options.Shrink = shrink
+		if s.examine(ctx, result.Findings); shrink > 0 {
 			c.saveFindings(result.Findings)
 		}
 		c.report(ctx, s, result)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"sync"
 	"testing"
 
@@ -96,6 +97,19 @@ func (c *checkCall) inWorker(path string) Result {
 		c.runNode(flag.Arg(flag.NArg() - 1))
 	}
 	c.buildFlags = assigned.BuildFlags
+	return c.serve()
+}
+
+// inCommandWorker is like inWorker for a worker of the explain or debug command. Earlier calls have no result there.
+func (c *checkCall) inCommandWorker(call string) Result {
+	if call != strconv.Itoa(c.id.Call) {
+		return Result{}
+	}
+	return c.serve()
+}
+
+// serve runs one trial, and ends the test.
+func (c *checkCall) serve() Result {
 	if err := worker.Serve(c.t.Context(), c.resolve, nil); err != nil {
 		c.t.Fatal(err)
 	}

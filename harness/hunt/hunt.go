@@ -52,6 +52,9 @@ type Options struct {
 	RepeatEvery int
 	// Shrink, if positive, is the time to spend shrinking each unexpected finding.
 	Shrink time.Duration
+	// Explain, if positive, is the time to spend searching for the cause of each unexpected finding, as the
+	// explain command does. It requires the simulation.
+	Explain time.Duration
 	// Dir is where runs are saved. The default is "runs".
 	Dir string
 	// Progress receives a line now and then. It may be nil.
@@ -71,6 +74,10 @@ func (o *Options) complete(world cluster.World) error {
 		return fmt.Errorf("hunt: invalid RepeatEvery %d (want a positive number)", o.RepeatEvery)
 	case o.For < 0:
 		return fmt.Errorf("hunt: invalid For %v (want a positive duration)", o.For)
+	case o.Explain < 0:
+		return fmt.Errorf("hunt: invalid Explain %v (want a positive duration)", o.Explain)
+	case o.Explain > 0 && !worker.IsVirtual(world):
+		return fmt.Errorf("hunt: Explain requires the simulation, not the %s world", world.Name())
 	}
 	if o.For > 0 {
 		o.Seeds = cmp.Or(o.Seeds, MaxSeeds)

@@ -125,6 +125,12 @@ func (c *checkCall) failureMessage(s *search, result Result, what string) string
 		if shrunk := finding.shrunk; shrunk != nil {
 			row("shrunk", fmt.Sprintf("from %v to %v; recurred %s", shrunk.From, shrunk.To, shrunk.Recurrence()))
 		}
+		if finding.neighbours != nil {
+			row("similar runs", finding.neighbours.Best().String()+" fail")
+		}
+		if finding.Explanation != nil {
+			row("cause", finding.Explanation.String()+"; see "+filepath.Join(finding.Dir, history.ReportFile))
+		}
 		row("faults", listFaults(dir))
 		row("run", relative(dir))
 		if _, err := os.Stat(filepath.Join(dir, history.ReportFile)); err == nil {

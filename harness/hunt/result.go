@@ -12,8 +12,10 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/diagnosis"
 	"github.com/rashomon-io/rashomon/internal/frequency"
 	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/internal/plural"
@@ -84,8 +86,11 @@ type Finding struct {
 	ShrunkDir string
 	// SavedDir is the directory under testdata in which [Check] saved the failure.
 	SavedDir string
+	// Explanation is that of the run in Dir, if Options.Explain is set and that run could be replayed.
+	Explanation *history.Explanation
 
-	shrunk *shrink.Result
+	shrunk     *shrink.Result
+	neighbours *diagnosis.Neighbours // of the shrunk run; may be nil
 }
 
 // An Example is the run in which an anomaly appeared soonest.

@@ -2,6 +2,7 @@ package hunt
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -13,10 +14,12 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/diagnosis"
 	"github.com/rashomon-io/rashomon/internal/fileversion"
 	"github.com/rashomon-io/rashomon/internal/plural"
 	"github.com/rashomon-io/rashomon/internal/worker"
@@ -32,8 +35,11 @@ type savedSeed struct {
 	spec.Trial
 }
 
-// otherSeeds is the number of further seeds with which a simulated shrunk run is replayed.
+// otherSeeds is the number of further seeds with which a simulated shrunk run is replayed, if it has no record of its neighbours.
 const otherSeeds = 7
+
+// fixCheckLimit limits the time for the neighbours of one saved failure.
+const fixCheckLimit = time.Minute
 
 // savedDir returns the directory of this call's saved failures.
 func (c *checkCall) savedDir() string {
@@ -79,6 +85,11 @@ func (c *checkCall) save(finding Finding) (string, error) {
 	}
 	if err := history.WriteJSON(filepath.Join(dir, seedFile), savedSeed{fileversion.Seed, finding.Trial}); err != nil {
 		return "", err
+	}
+	if finding.neighbours != nil {
+		if err := finding.neighbours.Write(dir); err != nil {
+			return "", err
+		}
 	}
 	if finding.shrunk != nil {
 		return dir, finding.shrunk.WritePlan(dir)
@@ -130,7 +141,9 @@ func (c *checkCall) replaySaved(ctx context.Context, s *search) (last Result, fa
 			continue
 		}
 		dir := filepath.Join(c.savedDir(), entry.Name())
-		trials, err := savedTrials(dir, worker.IsVirtual(c.trial.World))
+		before, unreadable := diagnosis.ReadNeighbours(dir)
+		trials, err := savedTrials(dir, worker.IsVirtual(c.trial.World) && before == nil)
+		err = cmp.Or(err, unreadable)
 		if errors.Is(err, fileversion.ErrNewer) {
 			return last, false, fmt.Errorf("cannot replay the saved failure %s: %w", relative(dir), err)
 		}
@@ -141,11 +154,25 @@ func (c *checkCall) replaySaved(ctx context.Context, s *search) (last Result, fa
 			continue
 		}
 		result, err := s.runEach(ctx, trials)
+		var check *diagnosis.FixCheck
+		if err == nil && before != nil && result.Conformance() != checker.NotAsClaimed && !result.Interrupted && len(result.NotRun) == 0 {
+			c.removeRuns(s, &result)
+			check, result, err = s.checkFix(ctx, dir, before, result)
+		}
 		switch {
 		case err != nil:
 			return last, false, err
-		case result.Conformance() == checker.NotAsClaimed:
+		case check != nil && check.Failure != "" && result.Conformance() != checker.NotAsClaimed: // it has not failed twice
+			c.t.Errorf("the saved failure %s did not recur, but %s", relative(dir), check)
+		case check != nil && check.Failure != "":
 			result.Findings[0].SavedDir = dir
+			c.t.Errorf("the saved failure %s did not recur, but %s\n%s", relative(dir), check, c.failureMessage(s, result, "still has a saved failure"))
+		case check != nil && !result.Interrupted:
+			c.t.Logf("the saved failure %s did not recur, and %s", relative(dir), check)
+			continue
+		case result.Conformance() == checker.NotAsClaimed:
+			s.options.Shrink, result.Findings[0].SavedDir = 0, dir
+			s.examine(ctx, result.Findings)
 			c.t.Error(c.failureMessage(s, result, "still has a saved failure"))
 		case result.Interrupted:
 			return last, false, fmt.Errorf("cannot replay %s: %s", relative(dir), whyUndecided(ctx, result))
@@ -159,4 +186,24 @@ func (c *checkCall) replaySaved(ctx context.Context, s *search) (last Result, fa
 		last, failed = result, true
 	}
 	return last, failed, nil
+}
+
+// checkFix runs the neighbours of a saved failure whose replays have had the given result. If one fails, it runs that
+// again in order to save it, and returns its result instead.
+func (s *search) checkFix(ctx context.Context, dir string, before *diagnosis.Neighbours, replayed Result) (*diagnosis.FixCheck, Result, error) {
+	manifest, err := history.ReadManifest(dir)
+	if err != nil {
+		return nil, replayed, err
+	}
+	replayers, err := diagnosis.Start(ctx, s.workers.Binary, manifest, s.options.Progress)
+	if err != nil {
+		return nil, replayed, err
+	}
+	check := replayers.CheckFix(spec.Trial{Replay: dir}, before, fixCheckLimit, nil)
+	if replayers.Close(); check.Failure == "" {
+		replayed.Interrupted = ctx.Err() != nil
+		return &check, replayed, nil
+	}
+	result, err := s.runEach(ctx, []spec.Trial{check.Failing})
+	return &check, result, err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/diagnosis"
 	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/internal/worker"
 )
@@ -75,7 +76,7 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	result.Code, result.replaced = codeCoverage(&totals.code, s.profileDir), series.Mix.Replaced()
 	result.accountFor(series.Mix.Requested())
 	if err == nil {
-		s.shrink(ctx, result.Findings)
+		s.examine(ctx, result.Findings)
 	}
 	result.Interrupted = ctx.Err() != nil
 	return result, err
@@ -116,19 +117,37 @@ func (s *search) runDefault(ctx context.Context) (Result, error) {
 	s.savesPasses = true
 	result, err := s.runEach(ctx, []spec.Trial{trial.Or(spec.Trial{Workload: s.workload, Nemesis: spec.DefaultNemesis})})
 	if err == nil {
-		s.shrink(ctx, result.Findings)
+		s.examine(ctx, result.Findings)
 	}
 	return result, err
 }
 
-// shrink shrinks the saved run of each unexpected finding, if the options allow time for that.
-func (s *search) shrink(ctx context.Context, findings []Finding) {
+// maxNeighboursTime limits the time for the neighbours of a finding, which otherwise get as long as its shrinking.
+const maxNeighboursTime = time.Minute
+
+// examine shrinks and explains the saved run of each unexpected finding, if the options allow time for that, and adds
+// the evidence of a replay to its report.
+func (s *search) examine(ctx context.Context, findings []Finding) {
 	options := shrink.Options{For: s.options.Shrink, Parent: s.options.Dir, Command: s.replayCommand, Progress: s.options.Progress}
 	for i := range findings {
-		if finding := &findings[i]; options.For > 0 && !finding.Expected && finding.Checked && ctx.Err() == nil {
-			if finding.shrunk = s.workers.Shrink(ctx, finding.Dir, options); finding.shrunk != nil {
-				finding.ShrunkDir = finding.shrunk.Run.Dir
-			}
+		finding := &findings[i]
+		if finding.Expected || !finding.Checked || ctx.Err() != nil {
+			continue
+		}
+		d := trials.Diagnosis{Explain: s.options.Explain, Report: s.options.Report, Progress: s.options.Progress}
+		finding.Explanation, _ = s.workers.Diagnose(ctx, finding.Dir, d)
+		if options.For <= 0 {
+			continue
+		}
+		if finding.shrunk = s.workers.Shrink(ctx, finding.Dir, options); finding.shrunk == nil {
+			continue
+		}
+		if d.Explain, d.Neighbours = 0, min(options.For, maxNeighboursTime); finding.Trial.Replay == "" {
+			d.Origin = &finding.Trial
+		}
+		finding.ShrunkDir = finding.shrunk.Run.Dir
+		if _, finding.neighbours = s.workers.Diagnose(ctx, finding.ShrunkDir, d); !s.workers.Virtual {
+			finding.neighbours, _ = diagnosis.ReadNeighbours(finding.ShrunkDir) // from the final replays
 		}
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/diagnosis"
 	"github.com/rashomon-io/rashomon/internal/plural"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/reports/runreport"
@@ -136,7 +137,15 @@ func (f *Finding) Shrink(ctx context.Context, binary pool.Binary, options Option
 	if err := s.save(&result, options); err != nil {
 		return result, err
 	}
-	return result, s.confirm(ctx, binary, progress, &result)
+	if err := s.confirm(ctx, binary, progress, &result); err != nil || m.Virtual || result.Replays == 0 {
+		return result, err
+	}
+	// In real time, no two replays are the same, so they serve as the run's neighbours.
+	neighbours := diagnosis.Neighbours{Seed: result.Run.Manifest.Seed, Replayed: diagnosis.Tally{Failed: result.Reproduced, Runs: result.Replays}}
+	if result.Check.AsClaimed != checker.NotAsClaimed {
+		neighbours.Only = result.Violation.Anomaly
+	}
+	return result, neighbours.Write(result.Run.Dir)
 }
 
 // A session runs the candidates of one search in worker processes.

@@ -51,6 +51,14 @@ func TestDefaultHunt(t *testing.T) {
 	}
 }
 
+func TestDiagnosis(t *testing.T) {
+	testtier.Full(t, "builds the command and two servers, and needs Delve")
+	binary := buildCommand(t)
+	t.Run("simulated hang", func(t *testing.T) { testHang(t, binary, "sim", `[\d.]+ m?s( to [\d.]+ m?s)?`) })
+	t.Run("real hang", func(t *testing.T) { testHang(t, binary, "process", `\S+`) })
+	t.Run("lost writes", func(t *testing.T) { testLostWrites(t, binary) })
+}
+
 // buildCommand builds the command with the patched runtime.
 func buildCommand(t *testing.T) string {
 	toolchain, err := overlay.Prepare(t.Context(), ".")

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/internal/trials"
 	"github.com/rashomon-io/rashomon/harness/shrink"
+	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
 // shrinkNew shrinks the worst run of each simulated cell that broke its claim, unless the previous
@@ -29,7 +30,9 @@ func (s *session) shrinkNew(ctx context.Context) error {
 		if ctx.Err() != nil || !s.worthShrinking(run) {
 			continue
 		}
-		if result := s.series[run.Cell].Workers.Shrink(ctx, filepath.Join(s.options.Dir, run.Dir), options); result != nil {
+		workers := s.series[run.Cell].Workers
+		if result := workers.Shrink(ctx, filepath.Join(s.options.Dir, run.Dir), options); result != nil {
+			workers.Diagnose(ctx, result.Run.Dir, trials.Diagnosis{Report: runreport.Write, Progress: s.options.Progress})
 			if err := s.database.Shrunk(run, filepath.Join(s.campaign.ID, filepath.Base(result.Run.Dir))); err != nil {
 				return err
 			}

@@ -59,14 +59,7 @@ const maxSeeds = 8
 // BenchmarkMutants reports the first seed at which each mutant's trial shows its symptom. It fails
 // if there is none, or if the unmutated server does not pass with that seed.
 func BenchmarkMutants(b *testing.B) {
-	command := filepath.Join(b.TempDir(), "servers")
-	toolchain, err := overlay.Prepare(b.Context(), ".") // so that the command need not rebuild itself for each seed
-	if err != nil {
-		b.Fatal(err)
-	}
-	if out, err := toolchain.Command(b.Context(), "build", "-o", command, ".").CombinedOutput(); err != nil {
-		b.Fatalf("%v\n%s", err, out)
-	}
+	command := buildCommand(b)
 	for _, s := range servers {
 		for _, m := range s.Mutants {
 			b.Run(m.Name, func(b *testing.B) {
@@ -89,9 +82,26 @@ func BenchmarkMutants(b *testing.B) {
 	}
 }
 
+// buildCommand builds the command with the patched runtime, so that it need not rebuild itself for each seed.
+func buildCommand(b *testing.B) string {
+	command := filepath.Join(b.TempDir(), "servers")
+	toolchain, err := overlay.Prepare(b.Context(), ".")
+	if err != nil {
+		b.Fatal(err)
+	}
+	if out, err := toolchain.Command(b.Context(), "build", "-o", command, ".").CombinedOutput(); err != nil {
+		b.Fatalf("%v\n%s", err, out)
+	}
+	return command
+}
+
 func runTrial(b *testing.B, command, target string, trial mutant.Trial, seed int) (result checker.Result, passed bool) {
 	dir := b.TempDir()
 	defer os.RemoveAll(dir) // runs with large values would fill the disk before the benchmark ends
+	return runTrialIn(b, dir, command, target, trial, seed)
+}
+
+func runTrialIn(b *testing.B, dir, command, target string, trial mutant.Trial, seed int) (result checker.Result, passed bool) {
 	args := append([]string{"run", target, "--nemesis", trial.Nemesis, "--seed", fmt.Sprint(seed), "--dir", dir}, strings.Fields(trial.Flags)...)
 	out, exit := exec.CommandContext(b.Context(), command, args...).CombinedOutput()
 	if text, err := os.ReadFile(filepath.Join(dir, history.ResultFile)); err != nil || json.Unmarshal(text, &result) != nil {
