@@ -2,14 +2,16 @@ package doctest
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 
 	"github.com/goccy/go-yaml"
 
+	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
@@ -19,21 +21,28 @@ var (
 )
 
 // TestTutorial follows docs/tutorial.md:
-//   - A python or yaml block is saved under the name that ends the line before it.
+//   - A go or yaml block is saved under the name that ends the line before it.
 //   - A diff block is applied to the file that is named in the same way.
 //   - An sh block is run. It must succeed, unless it has the comment "exits with status 1".
 //   - A text block shows output of the last sh block. Numbers may differ, and "…" stands for anything.
 //   - The workflow's rashomon commands are run and must succeed.
 func TestTutorial(t *testing.T) {
-	testtier.Full(t, "runs a Python store under faults in real time")
-	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skip(err)
+	testtier.Full(t, "builds a store for the simulation")
+	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
+		t.Skip("the simulation runs packages only on linux/amd64")
 	}
-	shell := newShell(t)
+	shell := shell{t: t, bin: t.TempDir(), dir: t.TempDir()}
+	toolchain, err := overlay.Prepare(t.Context(), ".") // A test binary cannot build itself again for the simulation.
+	if err != nil {
+		t.Fatal(err)
+	}
+	if output, err := toolchain.Command(t.Context(), "build", "-ldflags=-s -w", "-o", filepath.Join(shell.bin, "rashomon"), rebuild.Command).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, output)
+	}
 	var output string
 	for _, b := range readPage(t, "docs/tutorial.md").blocks {
 		switch b.language {
-		case "python", "yaml":
+		case "go", "yaml":
 			save(t, fileOf(t, shell.dir, b), b.code)
 			for _, script := range workflowCommands(t, b) {
 				expectStatus(shell, script, 0)
