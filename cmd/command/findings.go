@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/internal/frequency"
 	"github.com/rashomon-io/rashomon/internal/oneline"
@@ -51,6 +52,9 @@ func (f findings) text() string {
 		row("reproduce", finding.Command)
 		if row("shrunk run", finding.ShrunkDir); finding.ShrunkDir == "" {
 			row("shrink", f.shrinkCommand(finding))
+		}
+		if manifest, err := history.ReadManifest(finding.Dir); err == nil && manifest.Virtual && finding.Checked && !finding.Expected {
+			row("explain", shell([]string{f.program, "explain", finding.Dir}))
 		}
 		for _, other := range finding.Others {
 			row("also seen as", other.Title()+", in "+other.Dir)

@@ -92,6 +92,7 @@ func TestTextLabels(t *testing.T) {
 		"PUT /kv/a?x=1 HTTP/1.1\r\nHost: n1\r\n":     "HTTP PUT /kv/a?x=1",
 		"HTTP/1.1 503 Service Unavailable\r\n\r\n":   "HTTP 503 Service Unavailable",
 		"*3\r\n$3\r\nSET\r\n$2\r\nk1\r\n$1\r\n7\r\n": "Redis SET k1",
+		"*2\r\n$4\r\nauth\r\n$6\r\nsecret\r\n":       "Redis auth",
 		"-READONLY replica\r\n":                      "Redis -READONLY replica",
 		"$2\r\n17\r\n":                               "Redis 17",
 		"\x00\x01GET / HTTP/1.1\r\n":                 "",

@@ -85,6 +85,9 @@ func textLabel(start []byte) string {
 		pattern *regexp.Regexp
 	}{{"HTTP", httpRequest}, {"HTTP", httpResponse}, {"Redis", redisCommand}, {"Redis", redisReply}} {
 		if parts := known.pattern.FindSubmatch(start); parts != nil {
+			if bytes.EqualFold(parts[1], []byte("AUTH")) { // reports get shared
+				parts = parts[:2]
+			}
 			return known.name + " " + clip(strings.TrimSpace(string(bytes.Join(parts[1:], []byte(" ")))))
 		}
 	}

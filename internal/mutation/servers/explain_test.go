@@ -51,7 +51,7 @@ func BenchmarkExplain(b *testing.B) {
 				}
 				var times []string
 				for i := ran.Next(1); i < codecoverage.NumSlots; i = ran.Next(i + 1) {
-					slots, times = slots+1, append(times, (time.Duration(i-1) * slot).Round(time.Millisecond).String())
+					slots, times = slots+1, append(times, (time.Duration(i-1)*slot).Round(time.Millisecond).String())
 				}
 				b.Logf("edited %v, which ran at %v\n%s", functions, times[:min(len(times), 20)], out)
 				b.ReportMetric(100*float64(e.To-e.From)/float64(e.Length), "%window")

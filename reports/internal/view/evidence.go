@@ -90,10 +90,11 @@ func newEvidence(e Cleaned) (*evidence, focus) {
 	var err error
 	if f.trace, err = inspect.ReadTrace(run.Dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		all.Notes = append(all.Notes, Clean("The trace cannot be read: "+err.Error(), 300))
-	} else if err != nil && run.Manifest.Virtual && e.Result.AsClaimed == checker.NotAsClaimed {
-		all.Notes = append(all.Notes, `"rashomon explain" adds the messages, the disk operations and the cause to this report.`)
 	} else if f.trace.Omitted {
 		all.Notes = append(all.Notes, "The trace is incomplete, because there were too many messages or disk operations.")
+	}
+	if _, err := os.Stat(filepath.Join(run.Dir, history.ExplanationFile)); err != nil && run.Manifest.Virtual && e.Result.AsClaimed == checker.NotAsClaimed {
+		all.Notes = append(all.Notes, `"rashomon explain" searches for the moment and the lines that caused this violation.`)
 	}
 	violation := earliest(violations, End(e))
 	end := cmp.Or(violation.At(), End(e))
