@@ -25,6 +25,7 @@ import (
 // not know whether the servers are still the same.
 //
 // If ReplayVariable is set, Check replays that run instead, as rashomon run --replay does.
+// If a replay that "rashomon shrink --test" wrote passes, Check runs it with other seeds to confirm the fix.
 //
 // Check returns the result for tests that want to know more.
 func Check(t testing.TB, trial Trial) checker.Result {
@@ -46,6 +47,7 @@ func Check(t testing.TB, trial Trial) checker.Result {
 	if trial.Progress == nil {
 		trial.Progress = t.Output()
 	}
+	given := trial
 	if err := trial.complete(t.Context()); err != nil {
 		t.Fatal(oneline.Lines(err.Error()))
 	}
@@ -82,6 +84,9 @@ func Check(t testing.TB, trial Trial) checker.Result {
 		t.Logf("%s\nthe trial passed, so its run directory was removed; %s", summary, kept)
 	default:
 		t.Log(summary)
+	}
+	if trial.ReplayOf != "" && err == nil && result.AsClaimed == checker.AsClaimed {
+		checkFix(t, given)
 	}
 	return result
 }

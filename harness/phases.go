@@ -87,10 +87,16 @@ func (r *run) phases(ctx, clean context.Context) error {
 	r.begin(history.Recovery)
 	healed := r.recorder.Now()
 	r.load.Wait(ctx, r.Recovery, 0)
-	r.availability.awaitRecovery(ctx, healed)
+	decided := func() bool { return r.inspection.EndsEarly() && (r.watch.sawCrash() || r.availability.unserved.Load()) }
+	if !decided() {
+		r.availability.awaitRecovery(ctx, healed)
+	}
 	r.load.Stop()
 	if err := r.failure(ctx); err != nil {
 		return err
+	} else if decided() {
+		r.begin(history.Final)
+		return nil
 	}
 	workers.recordUnbegun()
 	if (finalReads{r.Trial, r.load, workers.final}).run(ctx) {

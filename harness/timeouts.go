@@ -112,7 +112,7 @@ func (r *run) recoveryTimeout() time.Duration {
 	if r.load != nil {
 		_, backoff = r.load.Situation.TCPResumed()
 	}
-	return cmp.Or(r.Timeouts.Recovery, max(defaultRecoveryTimeout, startupFactor*r.startup)+backoff)
+	return r.inspection.RecoveryLimit(cmp.Or(r.Timeouts.Recovery, max(defaultRecoveryTimeout, startupFactor*r.startup)+backoff))
 }
 
 // finalTimeout limits the final operations. It grows with a client timeout above one second.

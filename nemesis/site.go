@@ -26,7 +26,7 @@ func newSiteMoment(node cluster.Node, text string) (history.Moment, error) {
 
 // These shapes affect only the operation at a site trigger's site.
 var (
-	goroutineShape = Shape{Name: "goroutine", Doc: "stall only the goroutine that reaches the site, even if it holds locks", AtLeast: 1, Choose: first, byName: true, writer: true, atSite: true}
+	goroutineShape = Shape{Name: sites.StalledGoroutine, Doc: "stall only the goroutine that reaches the site, even if it holds locks", AtLeast: 1, Choose: first, byName: true, writer: true, atSite: true}
 	callShape      = Shape{Name: sites.FailedCall, Doc: "make only the call at the site fail with EIO, and restart the node later", AtLeast: 1, Choose: first, byName: true, writer: true, atSite: true}
 )
 

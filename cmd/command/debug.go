@@ -127,7 +127,9 @@ func (f *debugFlags) complete(command *cobra.Command, failing *diagnosis.Case) e
 	}
 	if explanation, err := diagnosis.ReadExplanation(failing.Run.Dir); err == nil && explanation.Unclear == "" {
 		if at = explanation.From; len(explanation.Lines) > 0 {
-			node = explanation.Lines[0].Node
+			if node = explanation.Lines[0].Node; explanation.Lines[0].Time < at || explanation.Lines[0].Time > explanation.To {
+				at = explanation.Lines[0].Time
+			}
 		}
 	}
 	if f.node = cmp.Or(f.node, node); !command.Flags().Changed("at") {

@@ -15,7 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/reports"
 )
 
-// neighboursShare is the part of the time of explain that goes to the run's neighbours, if they have not been counted.
+// neighboursShare is the least part of the time of explain that goes to the run's neighbours, if they have not been counted.
 const neighboursShare = 6
 
 func (c Command) explainCommand() *cobra.Command {
@@ -27,8 +27,8 @@ func (c Command) explainCommand() *cobra.Command {
 		Long: c.example(`Replays a failing run up to a moment, continues it many times with new randomness,
 and counts how often it still fails. It searches for the moment at which that share
 jumps, and ranks the source lines that failing continuations run from there on and
-passing ones do not. The run's report gets the result, with the logs, messages and
-disk operations of that window.
+passing ones do not, and the rare ones that ran just before. The run's report gets
+the result, with the logs, messages and disk operations of that window.
 
 It also counts how often similar runs fail, so that "NAME run --replay DIR" can
 confirm a fix. Run it before you change the code. Ctrl-C concludes from the
@@ -76,12 +76,13 @@ func (c Command) explain(command *cobra.Command, failing *diagnosis.Case, limit 
 	if _, ofTest := huntCheckOf(failing.Run.Manifest); neighbours == nil && !ofTest && failing.Run.Manifest.Test == "" {
 		counting = limit / neighboursShare
 	}
+	began := time.Now()
 	explanation, err := replayers.Explain(failing, limit-counting)
 	if explanation.Version == 0 {
 		return failureError{err}
 	}
 	if counting > 0 && err == nil && command.Context().Err() == nil {
-		neighbours, err = replayers.CountNeighbours(failing, diagnosis.Origin(dir), counting)
+		neighbours, err = replayers.CountNeighbours(failing, diagnosis.Origin(dir), counting/2, max(counting, limit-time.Since(began)))
 	}
 	if err = errors.Join(err, reports.Write(dir)); err != nil && command.Context().Err() == nil {
 		return failureError{err}

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/diagnosis"
+	"github.com/rashomon-io/rashomon/internal/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/reports"
@@ -59,7 +60,7 @@ func (c Command) checkFix(command *cobra.Command, described spec.Trial, trial ha
 		return check, nil, err
 	}
 	defer replayers.Close()
-	check = replayers.CheckFix(described, before, limit, func(outcome pool.Outcome) {
+	check = replayers.CheckFix(described, before, fixcheck.MaxRuns, limit, func(outcome pool.Outcome) {
 		var run *history.Run
 		if err = outcome.Keep(filepath.Join(trial.Dir, failingNeighbourDir)); err != nil || outcome.Result.Verdict == "" {
 			return

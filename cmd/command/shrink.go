@@ -42,8 +42,8 @@ func (c Command) shrinkCommand() *cobra.Command {
 many times with fewer, shorter and milder faults, and with fewer operations, clients
 and nodes. It uses the whole time limit unless it gets down to one fault and two
 operations. The limit includes up to ten final replays, which show how reliably the
-result fails. In the simulation, it then counts for up to half as long, and at most a
-minute, how often the result fails with other seeds.
+result fails. In the simulation, it then counts how often the result fails with other
+seeds. That takes half as long, or longer if few fail, and at most two minutes.
 
 The result is a new run directory with a report; replay it with
 "NAME run --replay DIR". Ctrl-C stops the search and keeps the smallest run so far.
@@ -149,7 +149,7 @@ func (s *shrinkFlags) diagnose(command *cobra.Command, binary pool.Binary, from 
 	if err := replayers.Trace(failing); err != nil && command.Context().Err() == nil { // the shrunk run stands without it
 		oneline.Fprintf(command.ErrOrStderr(), "could not replay the run for its report: %s\n", oneline.Error(err))
 	}
-	_, err = replayers.CountNeighbours(failing, diagnosis.Origin(from), min(result.Limit/2, time.Minute))
+	_, err = replayers.CountNeighbours(failing, diagnosis.Origin(from), result.Limit/2, diagnosis.MaxCountTime)
 	return errors.Join(err, reports.Write(result.Run.Dir))
 }
 

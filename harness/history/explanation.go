@@ -13,11 +13,14 @@ const ExplanationFile = "explanation.json"
 type Explanation struct {
 	Version int    `json:"version"`
 	Anomaly string `json:"anomaly"`
-	// Length is that of the run.
+	// Length is that of the run, without the long waits that may follow a failure.
 	Length time.Duration `json:"length_ns"`
 	// Healed means that the continuations healed all faults at once and injected no more. They do so if the planned faults
 	// cause the violation whatever else happens.
 	Healed bool `json:"healed,omitempty"`
+	// SameTime means that a continuation counted as failing only if it had a violation at the time of the original's. That is
+	// so if violations are frequent even without faults.
+	SameTime bool `json:"same_time,omitempty"`
 	// Curve groups the continuations by the time at which they branched off, in ascending order.
 	Curve []Continuations `json:"curve"`
 
@@ -26,12 +29,27 @@ type Explanation struct {
 	// Before and After are the continuations on both sides of the jump, which lies between Before.To and After.From.
 	Before Continuations `json:"before,omitzero"`
 	After  Continuations `json:"after,omitzero"`
-	// From and To delimit the decisive window, which is the jump with a margin. If the first of the Lines runs only
-	// later, the window is around that instead.
-	From time.Duration `json:"from_ns,omitempty"`
-	To   time.Duration `json:"to_ns,omitempty"`
+	// The decisive window consists of the jump with a margin, which is between From and To, and of the other Moments at
+	// which the first Lines ran.
+	From    time.Duration `json:"from_ns,omitempty"`
+	To      time.Duration `json:"to_ns,omitempty"`
+	Moments []Interval    `json:"moments,omitempty"`
 	// Lines are the best suspects first, at most one of each function. Only nodes that are a Go package have any.
 	Lines []SuspectLine `json:"lines,omitempty"`
+}
+
+// An Interval is a part of a run.
+type Interval struct {
+	From time.Duration `json:"from_ns"`
+	To   time.Duration `json:"to_ns"`
+}
+
+// Window returns the parts of the decisive window, beginning with the jump. It is empty if there is no clear answer.
+func (e Explanation) Window() []Interval {
+	if e.Unclear != "" {
+		return nil
+	}
+	return append([]Interval{{e.From, e.To}}, e.Moments...)
 }
 
 // Continuations counts those that branched off within an interval.
@@ -42,19 +60,22 @@ type Continuations struct {
 	Failed int           `json:"failed"`
 }
 
-// A SuspectLine begins a block of code that failing continuations ran more often than passing ones.
+// A SuspectLine begins a block of code that failing continuations ran more often than passing ones, or a rare one that
+// ran shortly before the jump.
 type SuspectLine struct {
 	Function string `json:"function"`
 	// File is the import path of the package and the name of the file. Source is the text of the line, if that was found.
 	File   string `json:"file"`
 	Line   int    `json:"line"`
 	Source string `json:"source,omitempty"`
-	// Node ran it in the original run, at about Time. That may be after the decisive window.
+	// Node ran it in the original run, at about Time. That may be outside the decisive window.
 	Node string        `json:"node"`
 	Time time.Duration `json:"time_ns"`
-	// Failing and Passing are the shares of the continuations that ran it, from 0 to 1.
+	// Failing and Passing are the shares of the continuations, or of abridged runs, in which any node ran it, from 0 to 1.
 	Failing float64 `json:"failing"`
 	Passing float64 `json:"passing"`
+	// Occasions is set instead of those for a rare block. It counts the moments at which any node had run it by the jump.
+	Occasions int `json:"occasions,omitempty"`
 }
 
 // String returns the conclusion in one sentence.

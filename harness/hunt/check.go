@@ -56,8 +56,8 @@ var errTestTimeout = errors.New("go test is about to reach its -timeout")
 // Like go test -fuzz, Check saves each failure under testdata/rashomon/<test name>. Later runs replay
 // these first and fail without hunting while the bug is there. Commit them as regression tests. A
 // change to the code can shift the timing so that a replay misses the bug. A saved failure therefore
-// records how often it fails with other seeds, and a replay that passes is followed by enough of those
-// to confirm the fix, for up to a minute.
+// records how often it fails with other seeds, and a replay that passes is followed by more of those.
+// The test fails unless they confirm the fix.
 //
 // A failure message includes a command that runs only the failing trial, using [TrialVariable].
 // [harness.ReplayVariable] also works.

@@ -10,6 +10,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/diagnosis"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets"
 )
 
@@ -38,6 +40,20 @@ func TestRunStopsAtAPlantedBug(t *testing.T) {
 	}
 }
 
+func TestRunExplainsItsFinding(t *testing.T) {
+	testtier.Full(t, "replays a run many times")
+	options := Options{Catalog: catalog, Dir: t.TempDir(), Parallel: 1, Explain: time.Second}
+	result, err := Run(t.Context(), small("raft:bug=blind-cas"), options)
+	if err != nil || len(result.Findings) == 0 {
+		t.Fatalf("%v\n%s", err, result.Summary())
+	}
+	found := result.Findings[0]
+	saved, err := diagnosis.ReadExplanation(found.Dir)
+	if err != nil || found.Explanation == nil || saved.String() != found.Explanation.String() || saved.Anomaly == "" {
+		t.Errorf("the finding has the explanation %v, and its run has %v (%v)", found.Explanation, saved, err)
+	}
+}
+
 func TestRunPassesACorrectSystem(t *testing.T) {
 	result, err := Run(t.Context(), small("raft"), Options{Catalog: catalog, Dir: t.TempDir(), Seeds: 2})
 	if err != nil || result.Conformance() != checker.AsClaimed || result.Trials != 2 {
@@ -55,7 +71,7 @@ func TestAnInterruptedRunIsNoPass(t *testing.T) {
 }
 
 func TestRunRejectsInvalidOptions(t *testing.T) {
-	for field, options := range map[string]Options{"Seeds": {Seeds: -1}, "Parallel": {Parallel: MaxParallel + 1}, "For": {For: -1}} {
+	for field, options := range map[string]Options{"Seeds": {Seeds: -1}, "Parallel": {Parallel: MaxParallel + 1}, "For": {For: -1}, "Explain": {Explain: -1}} {
 		options.Catalog = catalog
 		if _, err := Run(t.Context(), small("raft"), options); err == nil || !strings.Contains(err.Error(), field) {
 			t.Errorf("%s: got %v", field, err)

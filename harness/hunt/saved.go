@@ -14,13 +14,13 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/diagnosis"
 	"github.com/rashomon-io/rashomon/internal/fileversion"
+	"github.com/rashomon-io/rashomon/internal/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/plural"
 	"github.com/rashomon-io/rashomon/internal/worker"
 )
@@ -37,9 +37,6 @@ type savedSeed struct {
 
 // otherSeeds is the number of further seeds with which a simulated shrunk run is replayed, if it has no record of its neighbours.
 const otherSeeds = 7
-
-// fixCheckLimit limits the time for the neighbours of one saved failure.
-const fixCheckLimit = time.Minute
 
 // savedDir returns the directory of this call's saved failures.
 func (c *checkCall) savedDir() string {
@@ -85,11 +82,6 @@ func (c *checkCall) save(finding Finding) (string, error) {
 	}
 	if err := history.WriteJSON(filepath.Join(dir, seedFile), savedSeed{fileversion.Seed, finding.Trial}); err != nil {
 		return "", err
-	}
-	if finding.neighbours != nil {
-		if err := finding.neighbours.Write(dir); err != nil {
-			return "", err
-		}
 	}
 	if finding.shrunk != nil {
 		return dir, finding.shrunk.WritePlan(dir)
@@ -167,9 +159,11 @@ func (c *checkCall) replaySaved(ctx context.Context, s *search) (last Result, fa
 		case check != nil && check.Failure != "":
 			result.Findings[0].SavedDir = dir
 			c.t.Errorf("the saved failure %s did not recur, but %s\n%s", relative(dir), check, c.failureMessage(s, result, "still has a saved failure"))
-		case check != nil && !result.Interrupted:
+		case check != nil && check.Confirmed():
 			c.t.Logf("the saved failure %s did not recur, and %s", relative(dir), check)
 			continue
+		case check != nil && !result.Interrupted:
+			c.t.Errorf("the saved failure %s did not recur, but %s; %s", relative(dir), check, fixcheck.Advice(relative(dir)))
 		case result.Conformance() == checker.NotAsClaimed:
 			s.options.Shrink, result.Findings[0].SavedDir = 0, dir
 			s.examine(ctx, result.Findings)
@@ -199,7 +193,7 @@ func (s *search) checkFix(ctx context.Context, dir string, before *diagnosis.Nei
 	if err != nil {
 		return nil, replayed, err
 	}
-	check := replayers.CheckFix(spec.Trial{Replay: dir}, before, fixCheckLimit, nil)
+	check := replayers.CheckFix(spec.Trial{Replay: dir}, before, before.Best().TestRuns(), history.Never, nil)
 	if replayers.Close(); check.Failure == "" {
 		replayed.Interrupted = ctx.Err() != nil
 		return &check, replayed, nil

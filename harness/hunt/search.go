@@ -122,9 +122,6 @@ func (s *search) runDefault(ctx context.Context) (Result, error) {
 	return result, err
 }
 
-// maxNeighboursTime limits the time for the neighbours of a finding, which otherwise get as long as its shrinking.
-const maxNeighboursTime = time.Minute
-
 // examine shrinks and explains the saved run of each unexpected finding, if the options allow time for that, and adds
 // the evidence of a replay to its report.
 func (s *search) examine(ctx context.Context, findings []Finding) {
@@ -142,7 +139,7 @@ func (s *search) examine(ctx context.Context, findings []Finding) {
 		if finding.shrunk = s.workers.Shrink(ctx, finding.Dir, options); finding.shrunk == nil {
 			continue
 		}
-		if d.Explain, d.Neighbours = 0, min(options.For, maxNeighboursTime); finding.Trial.Replay == "" {
+		if d.Explain, d.Neighbours = 0, options.For; finding.Trial.Replay == "" {
 			d.Origin = &finding.Trial
 		}
 		finding.ShrunkDir = finding.shrunk.Run.Dir

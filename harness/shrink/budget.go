@@ -8,12 +8,12 @@ type budget struct {
 	reserve time.Duration // the most that the final replays take from the search
 }
 
-// newBudget returns a budget that starts now. A search in real time needs a larger share, because
-// it gets few attempts.
+// newBudget returns a budget that starts now. In real time the final replays get a larger share,
+// because only they show how reliably the result fails.
 func newBudget(limit time.Duration, virtual bool) budget {
 	b := budget{end: time.Now().Add(limit), reserve: limit / 3}
 	if virtual {
-		b.reserve = limit / 2
+		b.reserve = limit / 6
 	}
 	return b
 }

@@ -21,8 +21,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/diagnosis"
+	"github.com/rashomon-io/rashomon/internal/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/plural"
 	"github.com/rashomon-io/rashomon/internal/worker"
+	"github.com/rashomon-io/rashomon/internal/xslices"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
@@ -80,13 +82,20 @@ func (r Result) Recurrence() string {
 	return fmt.Sprintf("in %d of %s", r.Reproduced, plural.Count(r.Replays, "replay"))
 }
 
-// WritePlan writes the files that are needed to replay the smallest run, without its logs and
-// report, to a directory such as one under testdata.
+// WritePlan writes the files that are needed to replay the smallest run and to confirm its fix, without
+// its logs and report, to a directory such as one under testdata.
 // It leaves out the test's own flags, which may hold credentials.
 func (r Result) WritePlan(dir string) error {
 	plan := *r.plan
 	plan.Manifest.TestFlags = nil
-	return history.WriteRun(dir, &plan)
+	if err := history.WriteRun(dir, &plan); err != nil {
+		return err
+	}
+	neighbours, err := diagnosis.ReadNeighbours(r.Run.Dir)
+	if neighbours == nil {
+		return err
+	}
+	return neighbours.Write(dir)
 }
 
 // Shrink searches for the smallest run that still shows the violation, and saves it. The binary must
@@ -141,7 +150,8 @@ func (f *Finding) Shrink(ctx context.Context, binary pool.Binary, options Option
 		return result, err
 	}
 	// In real time, no two replays are the same, so they serve as the run's neighbours.
-	neighbours := diagnosis.Neighbours{Seed: result.Run.Manifest.Seed, Replayed: diagnosis.Tally{Failed: result.Reproduced, Runs: result.Replays}}
+	var neighbours diagnosis.Neighbours
+	neighbours.Seed, neighbours.Replayed = result.Run.Manifest.Seed, fixcheck.Tally{Failed: result.Reproduced, Runs: result.Replays}
 	if result.Check.AsClaimed != checker.NotAsClaimed {
 		neighbours.Only = result.Violation.Anomaly
 	}
@@ -177,6 +187,9 @@ func (s *session) search(ctx context.Context, stop func(), search Search, repeat
 	search.Better = func(candidate *history.Run) {
 		s.better(candidate)
 		timer.Reset(time.Until(s.budget.searchEnd(s.replayTime())))
+	}
+	if repeats { // in real time, attempts are too slow to retry these candidates in each pass
+		search.violationOf, search.moments = s.violationOf, explainedMoments(run.Dir)
 	}
 	if repeated {
 		search.Better(run)
@@ -268,6 +281,22 @@ func (s *session) better(candidate *history.Run) {
 			delete(s.outcomes, other)
 		}
 	}
+}
+
+// violationOf implements Search.violationOf.
+func (s *session) violationOf(best *history.Run) (anomaly.Violation, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.finding.in(s.outcomes[best].Result)
+}
+
+// explainedMoments returns the jump and the other moments of a run's explanation, if it has one.
+func explainedMoments(dir string) []time.Duration {
+	e, err := diagnosis.ReadExplanation(dir)
+	if err != nil || e.Unclear != "" { // the search does without them
+		return nil
+	}
+	return append(xslices.Map(e.Moments, func(i history.Interval) time.Duration { return i.From }), e.After.From)
 }
 
 // cannotRun reports whether so many attempts have ended without any verdict that more are useless.

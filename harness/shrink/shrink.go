@@ -44,6 +44,11 @@ type Search struct {
 	Parallel int
 	// Better is called with each failing candidate that is smaller, or fails more reliably, than the last.
 	Better func(*history.Run)
+
+	// violationOf, if not nil, returns the violation in the replay of the candidate that Better was last called with.
+	violationOf func(*history.Run) (anomaly.Violation, bool)
+	// moments are those of the run that its explanation names.
+	moments []time.Duration
 }
 
 // Run returns the smallest failing run that it finds before ctx ends, or nil if the failure never
@@ -103,6 +108,7 @@ var quick = effort{variants: 1, fewVariants: 1, parts: 8}
 // pass tries each kind of edit.
 func (s *search) pass() {
 	s.newCluster()
+	s.focus()
 	s.oneFault()
 	s.fewerFaults()
 	s.fewerOperations()
@@ -124,6 +130,9 @@ func (s *search) nextVariants(tried int) {
 // there may be thousands of long ones.
 func (s *search) take(count int, candidate func(int) *history.Run) int {
 	tries := count * max(s.effort.variants, min(s.effort.fewVariants, 2*s.effort.fewVariants/max(count, 1)))
+	if s.Seeds > 1 { // further variants cost nothing where they fill a batch
+		tries = (tries + s.Parallel - 1) / s.Parallel * s.Parallel
+	}
 	for begin := 0; begin < tries && s.ctx.Err() == nil; begin += s.Parallel {
 		batch := make([]*history.Run, min(s.Parallel, tries-begin))
 		keys := make([][sha256.Size]byte, len(batch))

@@ -23,6 +23,9 @@ const (
 // begin finds a first candidate that violates.
 func (s *search) begin(run *history.Run, violations []anomaly.Violation) bool {
 	candidates := firstCandidates(run, violations)
+	if s.violationOf != nil && len(violations) > 0 {
+		candidates = append(focused(run, violations[0], s.moments), candidates...)
+	}
 	if s.Enough > 1 {
 		short := shortCandidates(run, violations)
 		if len(short) == 0 {

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -20,14 +21,17 @@ var (
 	withRare     = flag.Bool("rare", false, "also hunt the bugs that take most of their 100 seeds")
 )
 
+// commonBugs are the options of the bugs that a hunt finds soon.
+var commonBugs = []string{
+	"bug=group-commit", "bug=fsync-error-ignored", "bug=short-write", "bug=dsync-covers-file", "bug=torn-tail-kept", "bug=long-record-dropped",
+	"engine=files,bug=directory-not-synced", "engine=files,bug=rename-without-sync", "engine=files,bug=overwrite-in-place",
+	"bug=eof-ends-message", "bug=late-message", "bug=reused-after-timeout", "bug=reset-means-failed",
+}
+
 func TestDefaultHunt(t *testing.T) {
 	testtier.Full(t, "builds the command and a server for the simulation")
 	binary := buildCommand(t)
-	bugs := []string{
-		"bug=group-commit", "bug=fsync-error-ignored", "bug=short-write", "bug=dsync-covers-file", "bug=torn-tail-kept", "bug=long-record-dropped",
-		"engine=files,bug=directory-not-synced", "engine=files,bug=rename-without-sync", "engine=files,bug=overwrite-in-place",
-		"bug=eof-ends-message", "bug=late-message", "bug=reused-after-timeout", "bug=reset-means-failed",
-	}
+	bugs := slices.Clone(commonBugs)
 	if *withRare {
 		bugs = append(bugs, "bug=read-before-sync", "backup=true,bug=no-read-timeout")
 	}
@@ -60,7 +64,7 @@ func TestDiagnosis(t *testing.T) {
 }
 
 // buildCommand builds the command with the patched runtime.
-func buildCommand(t *testing.T) string {
+func buildCommand(t testing.TB) string {
 	toolchain, err := overlay.Prepare(t.Context(), ".")
 	if err != nil {
 		t.Fatal(err)
@@ -77,7 +81,7 @@ func hunt(t *testing.T, binary, options string, seeds int) (output, verdict stri
 	return execute(t, binary, t.TempDir(), "hunt", target(t, options), fmt.Sprint("--seed=", *firstSeed), fmt.Sprint("--seeds=", seeds), "--parallel=1")
 }
 
-func target(t *testing.T, options string) string {
+func target(t testing.TB, options string) string {
 	file, err := filepath.Abs("store.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -86,7 +90,7 @@ func target(t *testing.T, options string) string {
 }
 
 // execute returns the output of a command that runs in dir, and its last line.
-func execute(t *testing.T, binary, dir string, args ...string) (output, verdict string) {
+func execute(t testing.TB, binary, dir string, args ...string) (output, verdict string) {
 	command := exec.CommandContext(t.Context(), binary, args...)
 	command.Dir = dir
 	text, err := command.CombinedOutput()

@@ -6,6 +6,7 @@ import (
 	"encoding/gob"
 	"errors"
 	"io/fs"
+	"math"
 	"math/bits"
 	"os"
 	"path/filepath"
@@ -32,6 +33,37 @@ func (s *Slots) Next(from int) int {
 		}
 	}
 	return NumSlots
+}
+
+// Last returns the last slot of the set that is not after the given one, or -1.
+func (s *Slots) Last(upTo int) int {
+	for upTo = min(upTo, NumSlots-1); upTo >= 0 && s[upTo/64]&(1<<(upTo%64)) == 0; {
+		upTo--
+	}
+	return upTo
+}
+
+// AddAll adds the slots of another set.
+func (s *Slots) AddAll(other Slots) {
+	for i := range s {
+		s[i] |= other[i]
+	}
+}
+
+// Count returns the number of slots in the set.
+func (s *Slots) Count() (count int) {
+	for _, word := range s {
+		count += bits.OnesCount64(word)
+	}
+	return count
+}
+
+// Until returns the slots of the set up to and including the given one.
+func (s *Slots) Until(last int) (until Slots) {
+	for i, word := range s {
+		until[i] = word &^ (math.MaxUint64 << max(last+1-64*i, 0))
+	}
+	return until
 }
 
 // A Timeline records when each node runs each block.

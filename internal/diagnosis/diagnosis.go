@@ -96,20 +96,16 @@ func (c *Case) timeOf(v anomaly.Violation) time.Duration {
 	return c.Length()
 }
 
-// failure returns the violation with which a replay counts as failing, or "".
-func failure(outcome pool.Outcome, only anomaly.Name) anomaly.Name {
+// failures returns the violations with which a replay counts as failing, the foremost first.
+func failures(outcome pool.Outcome, only anomaly.Name) []anomaly.Violation {
 	if death, died := errors.AsType[*pool.Death](outcome.Err); died && death.OfNode && cmp.Or(only, anomaly.NodeCrashed) == anomaly.NodeCrashed {
-		return anomaly.NodeCrashed
+		return []anomaly.Violation{{Anomaly: anomaly.NodeCrashed}}
 	}
 	manifest, _ := history.ReadManifest(outcome.Dir) // without one, there is no violation either
-	violations := outcome.Result.Foremost(manifest.Claim)
-	switch {
-	case only == "" && outcome.Result.AsClaimed == checker.NotAsClaimed && len(violations) > 0:
-		return violations[0].Anomaly
-	case slices.ContainsFunc(violations, func(v anomaly.Violation) bool { return v.Anomaly == only }):
-		return only
+	if only == "" && outcome.Result.AsClaimed != checker.NotAsClaimed {
+		return nil
 	}
-	return ""
+	return slices.DeleteFunc(outcome.Result.Foremost(manifest.Claim), func(v anomaly.Violation) bool { return only != "" && v.Anomaly != only })
 }
 
 // Replayers are the processes that replay a case. Their target may have changed since it was recorded.

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -24,6 +26,17 @@ const DefaultExplainLimit = 5 * time.Minute
 // wait would cost more than the rest of the run.
 const briefCatchUp = 3 * time.Second
 
+// briefRecovery is how long a continuation waits for the cluster to recover, if the original has crashed or has not recovered.
+const briefRecovery = 20 * time.Second
+
+// withoutWaits returns a time of the case, but none that is later than briefRecovery after its planned recovery phase.
+func (c *Case) withoutWaits(at time.Duration) time.Duration {
+	return max(min(at, min(c.Run.PhaseBegins(history.Recovery), at)+c.Run.Manifest.Recovery+briefRecovery), 1)
+}
+
+// Slot returns the resolution with which an explanation records when code runs. What follows the violation is in the last slot.
+func (c *Case) Slot() time.Duration { return c.withoutWaits(c.At())/(codecoverage.NumSlots-2) + 1 }
+
 // Explain searches for the moment at which a simulated case's violation became likely, and writes the explanation and its
 // trace to the run directory. It starts no continuation that would probably end after the limit. If the context ends, it
 // concludes from what it has.
@@ -33,8 +46,8 @@ func (r *Replayers) Explain(c *Case, limit time.Duration) (history.Explanation, 
 	}
 	began := time.Now()
 	x := &explainer{
-		Replayers: r, c: c, slot: c.Length()/(codecoverage.NumSlots-2) + 1,
-		search: search{length: c.Length(), end: max(c.At(), 1), random: rand.New(rand.NewPCG(c.Run.Manifest.Seed, 0))}, //nolint:gosec // It only varies the times.
+		Replayers: r, c: c, slot: c.Slot(),
+		search: search{length: c.withoutWaits(c.Length()), end: c.withoutWaits(c.At()), random: rand.New(rand.NewPCG(c.Run.Manifest.Seed, 0))}, //nolint:gosec // It only varies the times.
 	}
 	outcome, err := r.replayExactly(c, inspect.Plan{Slot: x.slot})
 	if err != nil {
@@ -44,7 +57,10 @@ func (r *Replayers) Explain(c *Case, limit time.Duration) (history.Explanation, 
 	if outcome.Discard(); err != nil {
 		return history.Explanation{}, err
 	}
-	x.ranking = newRanking(original, x.slot)
+	if x.planned, err = c.planned(); err != nil {
+		return history.Explanation{}, err
+	}
+	x.ranking = newRanking(original, x.slot, x.search.end)
 	x.deadline = began.Add(limit - 2*time.Since(began)) // for the last continuation and the trace
 	hide := r.progress.Show(x.status)
 	r.repeat(x.step)
@@ -55,18 +71,12 @@ func (r *Replayers) Explain(c *Case, limit time.Duration) (history.Explanation, 
 	}
 	e := x.search.conclude()
 	e.Version, e.Anomaly = fileversion.Explanation, string(c.Violation.Anomaly)
-	var window []inspect.Span
 	if e.Unclear == "" {
-		passing, failing := x.search.compared(e.Before.To, e.After.From)
-		e.Lines = x.ranking.rank(passing, failing, e.From, e.To)
-		if len(e.Lines) > 0 && e.Lines[0].Time > e.To { // the code does not differ yet at the jump
-			at, margin := e.Lines[0].Time+x.slot/2, max(x.search.margin(), x.slot/2)
-			e.From, e.To = at-margin, min(at+margin, e.Length)
-		}
-		window = []inspect.Span{{From: e.From, To: e.To}}
+		e.Lines = x.ranking.rank(x.search.evidence(e))
+		x.search.setWindow(&e, e.Lines, x.slot)
 	}
 	if err = history.WriteJSON(filepath.Join(c.Run.Dir, history.ExplanationFile), e); r.ctx.Err() == nil {
-		err = errors.Join(err, r.Trace(c, window...))
+		err = errors.Join(err, r.Trace(c, e.Window()...))
 	}
 	return e, err
 }
@@ -84,6 +94,7 @@ func ReadExplanation(dir string) (e history.Explanation, err error) {
 type explainer struct {
 	*Replayers
 	c        *Case
+	planned  *history.Run // what is abridged
 	slot     time.Duration
 	ranking  *ranking
 	deadline time.Time
@@ -103,9 +114,10 @@ const minLag = 4
 
 type result struct {
 	continuation
-	failed, decided bool
-	ran             []execution
-	err             error
+	decided  bool
+	violated []time.Duration // when its violations were complete; history.Never if that is unknown
+	ran      code
+	err      error
 }
 
 // step runs one continuation, and reports whether more are needed.
@@ -135,22 +147,43 @@ func (x *explainer) takeResults(left int) {
 		r := <-x.pending[0]
 		x.mu.Lock()
 		if x.firstErr = cmp.Or(x.firstErr, r.err); r.decided {
-			x.search.add(r.continuation, r.failed, r.ran)
+			x.search.add(r.continuation, r.violated, r.ran)
 		}
 		x.mu.Unlock()
 	}
 }
 
 func (x *explainer) run(next continuation, seed uint64) result {
-	plan := inspect.Plan{Seed: seed, At: next.at, End: next.end, Slot: x.slot}
-	if x.c.Violation.Anomaly != anomaly.NoCatchUp {
-		plan.CatchUp = briefCatchUp
+	name, dir := x.c.Violation.Anomaly, x.c.Run.Dir
+	plan := inspect.Plan{Slot: x.slot, CatchUp: briefCatchUp}
+	if name == anomaly.NoCatchUp {
+		plan.CatchUp = 0
+	} else if slices.Contains([]anomaly.Name{anomaly.NodeCrashed, anomaly.NoRestart, anomaly.NoRecovery}, name) {
+		plan.Recovery = briefRecovery
 	}
-	outcome := x.pool.Inspect(spec.Trial{Replay: x.c.Run.Dir}, &plan)
+	if next.abridged {
+		var err error
+		if dir, err = x.pool.TempDir(); err == nil {
+			defer os.RemoveAll(dir) //nolint:errcheck // The pool removes what is left.
+			err = history.WriteRun(dir, abridge(x.planned, next.at, next.end, seed))
+		}
+		if err != nil {
+			return result{err: err}
+		}
+	} else {
+		plan.Seed, plan.At, plan.End = seed, next.at, next.end
+	}
+	outcome := x.pool.Inspect(spec.Trial{Replay: dir}, &plan)
 	defer outcome.Discard()
-	code, err := codecoverage.ReadTimeline(outcome.Dir)
-	failed := failure(outcome, x.c.only) != ""
-	return result{next, failed, (failed || passed(outcome)) && err == nil && x.ctx.Err() == nil, x.ranking.compact(code), cmp.Or(outcome.Err, err)}
+	timeline, err := codecoverage.ReadTimeline(outcome.Dir)
+	r, first := result{continuation: next, err: cmp.Or(outcome.Err, err)}, history.Never
+	for _, v := range failures(outcome, x.c.only) {
+		at := cmp.Or(v.At(), history.Never)
+		r.violated, first = append(r.violated, at), min(first, at)
+	}
+	r.decided = (len(r.violated) > 0 || passed(outcome)) && err == nil && x.ctx.Err() == nil
+	r.ran = x.ranking.compact(timeline, first)
+	return r
 }
 
 func (x *explainer) status() string {

@@ -14,7 +14,7 @@ import (
 type sample struct {
 	at     time.Duration // when it branched off
 	failed bool
-	ran    []execution
+	ran    code
 }
 
 // The Beta priors of the probability of failure. Before the jump it is probably small. That makes the search prefer the

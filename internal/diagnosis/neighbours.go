@@ -2,27 +2,18 @@ package diagnosis
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"io/fs"
-	"math"
 	"path/filepath"
 	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/fileversion"
+	"github.com/rashomon-io/rashomon/internal/fixcheck"
 )
-
-// A neighbour of a run is the same trial with another seed. A neighbour shares no prefix with the run, not even the first
-// election, so an edit that only changes the schedule leaves the share of failing neighbours as it was.
-
-// NeighboursFile is the name of the [Neighbours] in a run directory or a saved failure.
-const NeighboursFile = "neighbours.json"
 
 const (
 	// Each kind of neighbour is run usualRuns times, if there is time. The better kind is then run until enoughFailures
@@ -32,52 +23,15 @@ const (
 	maxRuns        = 500
 	// probeRuns is the number of runs of each kind after which only the better one continues.
 	probeRuns = 8
-	// A fix is confirmed if passing so often had less than this probability before.
-	significance = 0.01
-	// maxCheckRuns limits the neighbours of one check.
-	maxCheckRuns = 5000
+	// leastFailures are enough for a test to confirm a fix.
+	leastFailures = 4
 )
 
-// Neighbours records how often the neighbours of a run failed while the bug was there.
+// Neighbours is a [fixcheck.Record] with the trial of its redrawn neighbours.
 type Neighbours struct {
-	Version int `json:"version"`
-	// Only is the one anomaly that counts. If it is empty, any unexpected violation does.
-	Only anomaly.Name `json:"only,omitempty"`
-	// Seed is the run's. Those of the neighbours follow it.
-	Seed uint64 `json:"seed"`
-	// Replayed neighbours have the run's faults, on the same nodes and at the same times.
-	Replayed Tally `json:"replayed"`
-	// Redrawn neighbours are Trial with another seed, so they choose their faults again.
-	Redrawn Tally       `json:"redrawn,omitzero"`
-	Trial   *spec.Trial `json:"trial,omitempty"`
+	fixcheck.Record
+	Trial *spec.Trial `json:"trial,omitempty"`
 }
-
-// A Tally counts runs that had a verdict.
-type Tally struct {
-	Failed int `json:"failed"`
-	Runs   int `json:"runs"`
-}
-
-func (t Tally) String() string { return fmt.Sprintf("%d of %d", t.Failed, t.Runs) }
-
-func (t *Tally) add(failed bool) {
-	if t.Runs++; failed {
-		t.Failed++
-	}
-}
-
-// chanceOfAtMost returns the probability that later runs fail at most that often if nothing has changed (Fisher's exact test).
-func (t Tally) chanceOfAtMost(later Tally) (chance float64) {
-	logChoose := func(n, k int) float64 { return -logBeta(float64(k+1), float64(n-k+1)) - math.Log(float64(n+1)) }
-	failed := t.Failed + later.Failed
-	for k := max(failed-t.Runs, 0); k <= later.Failed; k++ {
-		chance += math.Exp(logChoose(later.Runs, k) + logChoose(t.Runs, failed-k) - logChoose(t.Runs+later.Runs, failed))
-	}
-	return chance
-}
-
-// chanceOfPassing returns the probability that the next n runs all pass if nothing has changed.
-func (t Tally) chanceOfPassing(n int) float64 { return t.chanceOfAtMost(Tally{Runs: n}) }
 
 // redrawnIsBetter reports whether the redrawn neighbours have failed more often.
 func (n *Neighbours) redrawnIsBetter() bool {
@@ -85,7 +39,7 @@ func (n *Neighbours) redrawnIsBetter() bool {
 }
 
 // Best returns the tally of the kind that a check runs.
-func (n *Neighbours) Best() Tally {
+func (n *Neighbours) Best() fixcheck.Tally {
 	if n.redrawnIsBetter() {
 		return n.Redrawn
 	}
@@ -93,45 +47,29 @@ func (n *Neighbours) Best() Tally {
 }
 
 // neighbour returns the ith neighbour of a replay.
-func (n *Neighbours) neighbour(replay spec.Trial, redrawn bool, i uint64) spec.Trial {
+func (n *Neighbours) neighbour(replay spec.Trial, redrawn bool, i int) spec.Trial {
 	trial := replay
 	if redrawn {
 		trial = *n.Trial
 		trial.Target = cmp.Or(replay.Target, trial.Target)
 	}
-	trial.Seed = max(n.Seed+i, 1)
+	trial.Seed = n.SeedOf(i)
 	return trial
 }
 
 // Write stores the record in a directory.
 func (n *Neighbours) Write(dir string) error {
 	n.Version = fileversion.Neighbours
-	return history.WriteJSON(filepath.Join(dir, NeighboursFile), n)
+	return history.WriteJSON(filepath.Join(dir, fixcheck.File), n)
 }
 
 // ReadNeighbours returns the record in a directory, or nil if there is none.
 func ReadNeighbours(dir string) (*Neighbours, error) {
-	n, path := new(Neighbours), filepath.Join(dir, NeighboursFile)
-	switch err := fileversion.Read(path, fileversion.Neighbours, n); {
-	case errors.Is(err, fs.ErrNotExist):
-		return nil, nil //nolint:nilnil // Most runs have none.
-	case err != nil:
+	n := new(Neighbours)
+	if found, err := fixcheck.Read(dir, n); !found {
 		return nil, err
 	}
-	for _, t := range [...]Tally{n.Replayed, n.Redrawn} {
-		if t.Failed < 0 || t.Failed > t.Runs || t.Runs > maxCheckRuns {
-			return nil, fmt.Errorf("%s: %s runs cannot have failed", path, t)
-		}
-	}
-	if n.Version < 1 {
-		return nil, fmt.Errorf("%s: it has no version", path)
-	}
 	return n, nil
-}
-
-// NewNeighbours returns the record of a case none of whose neighbours has run. Origin, if not nil, is the trial that found it.
-func NewNeighbours(c *Case, origin *spec.Trial) *Neighbours {
-	return &Neighbours{Only: c.only, Seed: c.Run.Manifest.Seed, Trial: origin}
 }
 
 // Origin returns the trial with which the command line would draw a run's faults again, or nil if that is unknown.
@@ -153,17 +91,20 @@ func Origin(dir string) *spec.Trial {
 	return &trial
 }
 
-// CountNeighbours runs neighbours of a case until the limit at most, and saves how often they fail in its directory. It
-// finishes the runs that have begun. Origin is as for [NewNeighbours].
-func (r *Replayers) CountNeighbours(c *Case, origin *spec.Trial, limit time.Duration) (*Neighbours, error) {
-	n, replay := NewNeighbours(c, origin), spec.Trial{Replay: c.Run.Dir}
+// MaxCountTime is the longest limit of [Replayers.CountNeighbours].
+const MaxCountTime = 2 * time.Minute
+
+// CountNeighbours runs neighbours of a case, and saves how often they fail in its directory. It goes on after the usual time,
+// until the limit at most, if too few have failed to confirm a fix. It finishes the runs that have begun, and returns nil if none
+// had a verdict. Origin, if not nil, is the trial that found the case.
+func (r *Replayers) CountNeighbours(c *Case, origin *spec.Trial, usual, limit time.Duration) (*Neighbours, error) {
+	n, replay := &Neighbours{fixcheck.Record{Only: c.only, Seed: c.Run.Manifest.Seed}, origin}, spec.Trial{Replay: c.Run.Dir}
 	if _, err := r.pool.Prepare(replay); err != nil {
 		return nil, err
 	}
-	deadline := time.Now().Add(limit)
+	began := time.Now()
 	var mu sync.Mutex
-	var started uint64
-	var running int
+	var started, running int
 	hide := r.progress.Show(func() string {
 		mu.Lock()
 		defer mu.Unlock()
@@ -175,7 +116,9 @@ func (r *Replayers) CountNeighbours(c *Case, origin *spec.Trial, limit time.Dura
 		if origin != nil && (started < 2*probeRuns || best.Failed < 2) {
 			redrawn = started%2 == 1
 		}
-		if best.Runs+running >= usualRuns && best.Failed >= enoughFailures || started >= maxRuns || started > 0 && time.Now().After(deadline) {
+		took, hopeless := time.Since(began), best.Failed == 0 && started >= 2*probeRuns
+		late := took > usual && best.Failed >= leastFailures || took > 4*usual && hopeless || took > min(limit, MaxCountTime)
+		if best.Runs+running >= usualRuns && best.Failed >= enoughFailures || started >= maxRuns || started > 0 && late {
 			mu.Unlock()
 			return false
 		}
@@ -185,19 +128,21 @@ func (r *Replayers) CountNeighbours(c *Case, origin *spec.Trial, limit time.Dura
 
 		outcome := r.pool.Run(trial)
 		defer outcome.Discard()
-		failed := failure(outcome, n.Only) != ""
+		failed := len(failures(outcome, n.Only)) > 0
 		mu.Lock()
 		defer mu.Unlock()
 		if running--; r.ctx.Err() != nil || !failed && !passed(outcome) {
 			return true
 		} else if redrawn {
-			n.Redrawn.add(failed)
+			n.Redrawn.Add(failed)
 		} else {
-			n.Replayed.add(failed)
+			n.Replayed.Add(failed)
 		}
 		return true
 	})
-	hide()
+	if hide(); n.Best().Runs == 0 {
+		return nil, nil //nolint:nilnil // There is nothing to compare with.
+	}
 	return n, n.Write(c.Run.Dir)
 }
 
@@ -207,39 +152,10 @@ func passed(outcome pool.Outcome) bool {
 	return outcome.Err == nil && outcome.Result.Verdict != checker.Unknown
 }
 
-// A FixCheck compares the neighbours of a run before and after a change.
+// A FixCheck is a [fixcheck.Check] with the first neighbour that has failed, if any.
 type FixCheck struct {
-	Before, Now Tally
-	// Failure is the anomaly of the neighbour Failing. It is empty if none has failed.
-	Failure anomaly.Name
+	fixcheck.Check
 	Failing spec.Trial
-	// Undecided counts the neighbours without a verdict, and Err is the first error of one.
-	Undecided int
-	Err       error
-}
-
-// Confirmed reports whether so many neighbours have passed that the bug is gone, or much rarer.
-func (f FixCheck) Confirmed() bool {
-	return f.Now.Failed == 0 && f.Undecided < f.Now.Runs && f.Before.chanceOfPassing(f.Now.Runs) < significance
-}
-
-// String returns the conclusion in one sentence.
-func (f FixCheck) String() string {
-	counts := fmt.Sprintf("similar runs failed in %s before, %s now", f.Before, f.Now)
-	if f.Undecided > 0 {
-		counts += fmt.Sprintf(", and %d had no verdict", f.Undecided)
-	}
-	switch {
-	case f.Failure != "" && f.Before.chanceOfAtMost(f.Now) < significance:
-		return fmt.Sprintf("it is much rarer but not gone, or there is another bug (%s): %s", f.Failure, counts)
-	case f.Failure != "":
-		return fmt.Sprintf("it is not fixed (%s): %s", f.Failure, counts)
-	case f.Confirmed():
-		return "the fix is confirmed: " + counts
-	case f.Err != nil && f.Undecided >= f.Now.Runs:
-		return fmt.Sprintf("a fix is not confirmed: %s (%v)", counts, f.Err)
-	}
-	return "a fix is not confirmed: " + counts + ", which may be chance"
 }
 
 // A check that has decided goes on until it has as many runs as before, but only for moreRunsLimit, or until
@@ -249,10 +165,10 @@ const (
 	maxCheckFailures = 5
 )
 
-// CheckFix runs neighbours of a replay until one fails, the fix is confirmed, or the limit has passed. It calls keep, if
-// that is not nil, with the outcome of the first that fails.
-func (r *Replayers) CheckFix(replay spec.Trial, before *Neighbours, limit time.Duration, keep func(pool.Outcome)) FixCheck {
-	check, began := FixCheck{Before: before.Best()}, time.Now()
+// CheckFix runs neighbours of a replay until one fails, the fix is confirmed, most have run, or the limit has passed. It calls
+// keep, if that is not nil, with the outcome of the first that fails.
+func (r *Replayers) CheckFix(replay spec.Trial, before *Neighbours, most int, limit time.Duration, keep func(pool.Outcome)) FixCheck {
+	check, began := FixCheck{Check: fixcheck.Check{Before: before.Best()}}, time.Now()
 	var mu sync.Mutex
 	var started int
 	defer r.progress.Show(func() string {
@@ -260,35 +176,35 @@ func (r *Replayers) CheckFix(replay spec.Trial, before *Neighbours, limit time.D
 		defer mu.Unlock()
 		return fmt.Sprintf("checking the fix: similar runs failed in %s before, %s so far", check.Before, check.Now)
 	})()
-	most := maxCheckRuns
-	if check.Before.chanceOfPassing(most) >= significance { // no number of passes would do, but a failure still decides
-		most = usualRuns
+	if !check.Before.ConfirmedBy(most) { // no number of passes would do, but a failure still decides
+		most = min(most, max(check.Before.Runs, usualRuns))
 	}
 	r.repeat(func() bool {
 		mu.Lock()
-		took, decided := time.Since(began), check.Failure != "" || check.Before.chanceOfPassing(started-check.Undecided) < significance
+		took, decided := time.Since(began), check.Failure != "" || check.Before.ConfirmedBy(started-check.Undecided)
 		done := decided && (started >= min(check.Before.Runs, usualRuns) || took > moreRunsLimit || check.Now.Failed >= maxCheckFailures)
 		if done || started >= most || started > 0 && took > limit || check.Undecided > max(check.Now.Runs, probeRuns) {
 			mu.Unlock()
 			return false
 		}
 		started++
-		trial := before.neighbour(replay, before.redrawnIsBetter(), uint64(started))
+		trial := before.neighbour(replay, before.redrawnIsBetter(), started)
 		mu.Unlock()
 
 		outcome := r.pool.Run(trial)
 		defer outcome.Discard()
-		name := failure(outcome, before.Only)
+		violations := failures(outcome, before.Only)
+		failed := len(violations) > 0
 		mu.Lock()
 		defer mu.Unlock()
 		switch {
-		case name != "" && check.Failure == "":
-			if check.Failure, check.Failing = name, trial; keep != nil {
+		case failed && check.Failure == "":
+			if check.Failure, check.Failing = violations[0].Anomaly, trial; keep != nil {
 				keep(outcome)
 			}
 			fallthrough
-		case name != "" || passed(outcome):
-			check.Now.add(name != "")
+		case failed || passed(outcome):
+			check.Now.Add(failed)
 		case r.ctx.Err() == nil:
 			check.Undecided, check.Err = check.Undecided+1, cmp.Or(check.Err, outcome.Err)
 		}

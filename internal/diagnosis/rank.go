@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"cmp"
+	"math"
 	"os"
 	"path"
 	"path/filepath"
@@ -15,50 +16,57 @@ import (
 	"github.com/rashomon-io/rashomon/internal/inspect"
 )
 
+// The weights of the ranking were chosen with mutants of internal/mutation/servers.
 const (
-	// maxLines limits the lines of an explanation.
+	// maxLines limits the lines of an explanation, and minScore is the least score of one.
 	maxLines = 15
-	// minDifference is how much more often failing continuations must run a line than passing ones.
-	minDifference = 0.2
-	// A line that runs only after the window ranks lower by latePenalty. One that passing runs execute at other times,
-	// or on other nodes, ranks lower by up to commonPenalty.
-	latePenalty   = 0.1
-	commonPenalty = 0.3
-	// gradeWidth is the difference of scores that a few continuations cannot resolve.
-	gradeWidth = 0.1
+	minScore = 0.1
+	// A block that runs only after the window loses latePenalty.
+	latePenalty = 0.1
+	// A block loses up to these parts of its score if passing continuations run it at other times, and if abridged runs pass
+	// although they run it.
+	elsewhenPenalty = 0.15
+	harmlessPenalty = 0.6
+	// A function gains sizeBonus times the logarithm of its suspect blocks. A rare step makes many functions equally suspect,
+	// and the large ones do the work that the others only help with.
+	sizeBonus = 0.3
+	// A function keeps repeatFactor of its score for each listed one that the same node ran within sameMoment slots. The list
+	// therefore has several steps, if there are several.
+	repeatFactor = 0.85
+	sameMoment   = 3
 )
 
-// An execution says when a run executed one of the blocks that the original executed on the same node.
-type execution struct {
-	index int32 // in ranking.original
-	slots codecoverage.Slots
-}
+// code says when any node of a run executed each block of the original. In another run, another node may have the same role.
+type code []codecoverage.Slots
 
 // A ranking compares the code of failing and passing continuations.
 type ranking struct {
 	slot     time.Duration
 	original []codecoverage.Execution
-	indexes  map[nodePlace]int32
+	indexes  map[codecoverage.Place]int // numbers the blocks of the original
 }
 
-type nodePlace struct {
-	node  string
-	place codecoverage.Place
-}
-
-func newRanking(original []codecoverage.Execution, slot time.Duration) *ranking {
-	r := &ranking{slot: slot, original: original, indexes: map[nodePlace]int32{}}
-	for i, e := range original {
-		r.indexes[nodePlace{e.Node, e.Place}] = int32(i) //nolint:gosec // The counters of a program are limited.
+// newRanking takes the code of the original, of which it keeps what ran until the violation.
+func newRanking(original []codecoverage.Execution, slot, violated time.Duration) *ranking {
+	r := &ranking{slot: slot, indexes: map[codecoverage.Place]int{}}
+	for _, e := range original {
+		if e.Slots = e.Slots.Until(inspect.SlotAt(violated, slot)); e.Slots.Count() == 0 {
+			continue
+		}
+		r.original = append(r.original, e)
+		if _, known := r.indexes[e.Place]; !known {
+			r.indexes[e.Place] = len(r.indexes)
+		}
 	}
 	return r
 }
 
-// compact keeps what the ranking needs of a continuation's code.
-func (r *ranking) compact(all []codecoverage.Execution) (ran []execution) {
+// compact keeps what the ranking needs of the code that a run executed until a time.
+func (r *ranking) compact(all []codecoverage.Execution, until time.Duration) code {
+	ran := make(code, len(r.indexes))
 	for _, e := range all {
-		if i, known := r.indexes[nodePlace{e.Node, e.Place}]; known {
-			ran = append(ran, execution{i, e.Slots})
+		if i, known := r.indexes[e.Place]; known {
+			ran[i].AddAll(e.Slots.Until(inspect.SlotAt(until, r.slot)))
 		}
 	}
 	return ran
@@ -68,82 +76,121 @@ func (r *ranking) compact(all []codecoverage.Execution) (ran []execution) {
 type shares struct{ within, since, ever float64 }
 
 func (r *ranking) sharesOf(samples []sample, first, last int) []shares {
-	all, each := make([]shares, len(r.original)), 1/float64(len(samples))
+	all, each := make([]shares, len(r.indexes)), 1/float64(len(samples))
 	for _, s := range samples {
-		for _, e := range s.ran {
-			next := e.slots.Next(first)
-			if all[e.index].ever += each; next < codecoverage.NumSlots {
-				all[e.index].since += each
+		for i, slots := range s.ran {
+			next := slots.Next(first)
+			if slots.Count() > 0 {
+				all[i].ever += each
+			}
+			if next < codecoverage.NumSlots {
+				all[i].since += each
 			}
 			if next <= last {
-				all[e.index].within += each
+				all[i].within += each
 			}
 		}
 	}
 	return all
 }
 
-// rank returns the lines that best separate the failing from the passing samples, in the window or after it.
-func (r *ranking) rank(passing, failing []sample, from, to time.Duration) []history.SuspectLine {
-	if len(passing) == 0 || len(failing) == 0 {
+// evidence is what a search has found.
+type evidence struct {
+	jump           time.Duration
+	window         history.Interval
+	near, abridged struct{ passing, failing []sample }
+}
+
+// A suspect is a block on one node, or the best block of a function.
+type suspect struct {
+	codecoverage.Execution
+	slot             int
+	score            float64
+	failing, passing float64
+	occasions        int
+}
+
+// suspects scores the blocks of the original. One is suspect if it separates the failing from the passing continuations or
+// abridged runs, or if it is rare and ran shortly before the jump, which all continuations have in common.
+func (r *ranking) suspects(all evidence) (found []suspect) {
+	first, jump, last := inspect.SlotAt(all.window.From, r.slot), inspect.SlotAt(all.jump, r.slot), inspect.SlotAt(all.window.To, r.slot)
+	inPassing, inFailing := r.sharesOf(all.near.passing, first, last), r.sharesOf(all.near.failing, first, last)
+	harmless, needed := r.sharesOf(all.abridged.passing, first, last), r.sharesOf(all.abridged.failing, first, last)
+	// A share of few runs counts for less.
+	trust := func(samples []sample) float64 { return float64(len(samples)) / float64(len(samples)+1) }
+	trustPassing, trustFailing, untilJump := trust(all.abridged.passing), trust(all.abridged.failing), r.compact(r.original, all.jump)
+	for _, e := range r.original {
+		i, s := r.indexes[e.Place], suspect{Execution: e}
+		p, f, harmless, needed := inPassing[i], inFailing[i], harmless[i].ever, needed[i].ever
+		consider := func(reason suspect) {
+			if reason.Execution = e; reason.score > s.score {
+				s = reason
+			}
+		}
+		if next := e.Slots.Next(first); next < codecoverage.NumSlots {
+			weight := 1 - elsewhenPenalty*p.ever
+			if next <= last {
+				consider(suspect{slot: next, score: weight * (f.within - p.within), failing: f.within, passing: p.within})
+			}
+			consider(suspect{slot: next, score: weight * (f.since - p.since - latePenalty), failing: f.since, passing: p.since})
+			consider(suspect{slot: next, score: f.since * (needed*trustFailing - harmless) * trustPassing, failing: needed, passing: harmless})
+		}
+		if before := e.Slots.Last(jump); before > 0 {
+			occasions := untilJump[i].Count()
+			coincidence := float64(occasions*(jump-before+2)) / float64(jump) // the chance that one of them is so near
+			consider(suspect{slot: before, score: max(1-coincidence, 0) * f.ever, occasions: occasions})
+		}
+		if s.score *= (1 - harmlessPenalty*harmless*trustPassing) * (1 - (1-needed)*trustFailing); s.score >= minScore {
+			found = append(found, s)
+		}
+	}
+	return found
+}
+
+// byFunction returns the best block of each function, with the function's score.
+func byFunction(blocks []suspect) (functions []suspect) {
+	slices.SortStableFunc(blocks, func(a, b suspect) int { return cmp.Or(cmp.Compare(b.score, a.score), cmp.Compare(a.slot, b.slot)) })
+	indexes, counted := map[codecoverage.Place]int{}, map[codecoverage.Place]bool{}
+	var sizes []float64
+	for _, b := range blocks {
+		function := codecoverage.Place{Package: b.Package, File: b.File, Function: b.Function}
+		if _, known := indexes[function]; !known {
+			indexes[function], functions, sizes = len(functions), append(functions, b), append(sizes, 0)
+		}
+		if i := indexes[function]; !counted[b.Place] {
+			weight := b.score / functions[i].score
+			sizes[i], counted[b.Place] = sizes[i]+weight*weight, true
+		}
+	}
+	for i := range functions {
+		functions[i].score *= 1 + sizeBonus*math.Log(sizes[i])
+	}
+	return functions
+}
+
+// rank returns the most suspect lines, one of each function.
+func (r *ranking) rank(all evidence) (lines []history.SuspectLine) {
+	if len(all.near.passing) == 0 || len(all.near.failing) == 0 {
 		return nil
 	}
-	first, last := inspect.SlotAt(from, r.slot), inspect.SlotAt(to, r.slot)
-	inPassing, inFailing := r.sharesOf(passing, first, last), r.sharesOf(failing, first, last)
-	common := map[codecoverage.Place]float64{}
-	for i, e := range r.original {
-		common[e.Place] = max(common[e.Place], inPassing[i].ever)
-	}
-	type suspect struct {
-		history.SuspectLine
-		dir   string
-		score float64
-	}
-	var suspects []suspect
-	for i, e := range r.original {
-		slot, p, f := e.Slots.Next(first), inPassing[i], inFailing[i]
-		s := suspect{dir: e.Dir, score: f.within - p.within, SuspectLine: history.SuspectLine{
-			Function: functionName(e.Place), File: path.Join(e.Package, e.File), Line: int(e.Line),
-			Node: e.Node, Time: time.Duration(slot-1) * r.slot, Failing: f.within, Passing: p.within,
-		}}
-		if late := f.since - p.since - latePenalty; slot > last || late > s.score {
-			s.score, s.Failing, s.Passing = late, f.since, p.since
-		}
-		if s.score -= commonPenalty * common[e.Place]; slot < codecoverage.NumSlots && s.Failing-s.Passing >= minDifference {
-			suspects = append(suspects, s)
-		}
-	}
-	// A rare step, such as installing a snapshot, makes many functions equally suspect. Those with more such blocks come
-	// first, because they do the work that the others only help with.
-	type function struct {
-		node, file, name string
-		grade            int
-	}
-	functionOf := func(s suspect) function {
-		return function{s.Node, s.File, s.Function, percent(s.score+gradeWidth/2) / percent(gradeWidth)}
-	}
-	blocks := map[function]int{}
-	for _, s := range suspects {
-		blocks[functionOf(s)]++
-	}
-	slices.SortStableFunc(suspects, func(a, b suspect) int {
-		f, g := functionOf(a), functionOf(b)
-		return cmp.Or(cmp.Compare(g.grade, f.grade), cmp.Compare(blocks[g], blocks[f]), cmp.Compare(percent(b.score), percent(a.score)), cmp.Compare(a.Time, b.Time))
-	})
-	var lines []history.SuspectLine
 	files := map[string]sourceFile{}
-	for _, s := range suspects {
-		name := filepath.Join(s.dir, path.Base(s.File))
+	for rest := byFunction(r.suspects(all)); len(rest) > 0 && len(lines) < maxLines; {
+		slices.SortStableFunc(rest, func(a, b suspect) int { return cmp.Compare(b.score, a.score) })
+		s, name := rest[0], filepath.Join(rest[0].Dir, rest[0].File)
 		if _, known := files[name]; !known {
 			files[name] = readSource(name)
 		}
-		listed := slices.ContainsFunc(lines, func(l history.SuspectLine) bool { return l.Function == s.Function && l.File == s.File })
-		if listed || files[name].generated {
+		if rest = rest[1:]; files[name].generated {
 			continue
 		}
-		s.Source, s.Failing, s.Passing = files[name].line(s.Line), float64(percent(s.Failing))/100, float64(percent(s.Passing))/100
-		if lines = append(lines, s.SuspectLine); len(lines) == maxLines {
-			break
+		lines = append(lines, history.SuspectLine{
+			Function: functionName(s.Place), File: path.Join(s.Package, s.File), Line: int(s.Line), Source: files[name].line(int(s.Line)),
+			Node: s.Node, Time: time.Duration(s.slot-1) * r.slot, Failing: rounded(s.failing), Passing: rounded(s.passing), Occasions: s.occasions,
+		})
+		for i, other := range rest {
+			if other.Node == s.Node && max(other.slot-s.slot, s.slot-other.slot) <= sameMoment {
+				rest[i].score *= repeatFactor
+			}
 		}
 	}
 	return lines
@@ -158,8 +205,7 @@ func functionName(p codecoverage.Place) string {
 	return path.Base(p.Package) + "." + name
 }
 
-// percent rounds a share, so that equal ones compare as equal.
-func percent(share float64) int { return int(share*100+100.5) - 100 }
+func rounded(share float64) float64 { return math.Round(100*share) / 100 }
 
 type sourceFile struct {
 	lines     []string

@@ -20,10 +20,14 @@ const (
 	// sideSamples is the number of passing continuations just before the jump, and of failing ones just after it,
 	// that the ranking of lines compares.
 	sideSamples = 16
+	// abridgedSamples is the number of abridged runs.
+	abridgedSamples = 24
 	// The search locates the jump to within this share of the run, and the window reaches that far on each side of it.
 	resolutionShare = 0.001
 	marginShare     = 0.02
 	maxMargin       = 500 * time.Millisecond
+	// Violations are at the same time if they are no further apart than this share of the run.
+	sameTimeShare = 0.001
 	// There is no clear answer if the window would be a larger share than this, or if the odds for a jump are lower.
 	maxWindowShare = 0.045
 	minOdds        = 100
@@ -35,20 +39,30 @@ type search struct {
 	end    time.Duration // when the violation was complete
 	random *rand.Rand
 
-	healed  bool     // see history.Explanation
-	started int      // since healed was last set
+	method  method
+	started int      // with that method
 	samples []sample // sorted
 
-	// Continuations that heal at once before the jump lack the fault that causes it, so all code that reacts to any such
-	// fault would look suspect. Controls branch off there too, but keep the faults of the window. They are not on the curve.
-	controls        []sample
-	startedControls int
+	abridged        []sample
+	startedAbridged int
+	justAbridged    bool // the last continuation was an abridged run
 }
+
+// A method says how the continuations of the curve go on, and which of them fail. A search takes the next method if too many
+// fail even before the jump.
+type method int
+
+const (
+	asPlanned method = iota
+	healing          // see history.Explanation.Healed
+	sameTime         // see history.Explanation.SameTime
+)
 
 // A continuation is what a search asks for.
 type continuation struct {
-	at, end         time.Duration // as in inspect.Plan
-	healed, control bool
+	at, end  time.Duration // as in inspect.Plan, or as in abridge
+	method   method
+	abridged bool
 }
 
 // minAftermath is the least time for which a continuation that does not heal keeps its faults after the original's violation.
@@ -62,24 +76,21 @@ func (s *search) margin() time.Duration { return min(s.share(marginShare), maxMa
 func (s *search) next() (continuation, bool) {
 	j := locateJump(s.samples, s.end)
 	from, to := j.interval()
-	located := j.logOdds >= math.Log(minOdds) && to-from <= s.share(resolutionShare)
-	if s.healed && located && s.wantsControls() {
-		s.startedControls++
-		at := max(from-time.Duration(s.random.Int64N(int64(s.margin())+1)), 0)
-		return continuation{at: at, end: to + s.margin(), healed: true, control: true}, true
+	// Later faults cannot have caused this violation, and would only add others.
+	end := s.end + max(minAftermath, s.length/10)
+	// Abridged runs get all turns once the jump is located. Before that they get some, in case the time runs out.
+	located, soon := to-from <= s.share(resolutionShare), to-from <= s.share(maxWindowShare) && !s.justAbridged
+	if s.justAbridged = j.logOdds >= math.Log(minOdds) && s.startedAbridged < abridgedSamples && (located || soon); s.justAbridged {
+		if s.startedAbridged++; s.method == healing {
+			end = to + s.margin()
+		}
+		return continuation{to, end, s.method, true}, true
 	}
 	at, needed := s.nextTime(j)
-	if s.healed {
-		return continuation{at: at, end: max(at, 1), healed: true}, needed
+	if s.method == healing {
+		end = max(at, 1)
 	}
-	// Later faults cannot have caused this violation, and would only add others.
-	return continuation{at: at, end: s.end + max(minAftermath, s.length/10)}, needed
-}
-
-// wantsControls reports whether more controls are needed, and have a chance of passing.
-func (s *search) wantsControls() bool {
-	passed := len(s.controls) - countFailed(s.controls)
-	return passed < sideSamples && s.startedControls < sideSamples/2*(1+min(passed, 6))
+	return continuation{at, end, s.method, false}, needed
 }
 
 // nextTime returns when the next continuation of the curve should branch off, or false if no more are needed.
@@ -113,27 +124,30 @@ func (s *search) nextTime(j jump) (at time.Duration, ok bool) {
 	return min(to+near, s.end), true
 }
 
-// add takes the result of a continuation.
-func (s *search) add(c continuation, failed bool, ran []execution) {
-	result := sample{at: c.at, failed: failed, ran: ran}
-	if c.control {
-		s.controls = append(s.controls, result)
-	}
-	if c.control || c.healed != s.healed {
+// add takes the result of a continuation: the times of its violations, and the code that it ran.
+func (s *search) add(c continuation, violated []time.Duration, ran code) {
+	result := sample{at: c.at, failed: len(violated) > 0, ran: ran}
+	switch {
+	case c.abridged:
+		s.abridged = append(s.abridged, result)
 		return
+	case c.method != s.method:
+		return
+	case s.method == sameTime:
+		result.failed = slices.ContainsFunc(violated, func(at time.Duration) bool { return (at - s.end).Abs() <= s.share(sameTimeShare) })
 	}
 	i, _ := slices.BinarySearchFunc(s.samples, result.at, func(s sample, at time.Duration) int { return cmp.Compare(s.at, at) })
 	s.samples = slices.Insert(s.samples, i, result)
-	if !s.healed && s.failsAnyway() {
-		s.healed, s.started, s.samples = true, startSamples-1, nil
+	if s.method == asPlanned && s.failsAnyway(0.25) || s.method == healing && s.failsAnyway(0.5) {
+		s.method, s.started, s.samples = s.method+1, 0, nil
 	}
 }
 
-// failsAnyway reports whether the planned faults make a failure likely from the start, or at least before the jump.
-func (s *search) failsAnyway() bool {
+// failsAnyway reports whether at least that share of the continuations fail from the start, or before the jump.
+func (s *search) failsAnyway(share float64) bool {
 	from, _ := locateJump(s.samples, s.end).interval()
 	fromStart, before := s.count(0, 0), s.count(0, from)
-	return fromStart.Failed >= startSamples/3 || before.Runs >= surveySamples && 4*before.Failed >= before.Runs
+	return float64(fromStart.Failed) >= share*startSamples || before.Runs >= surveySamples && float64(before.Failed) >= share*float64(before.Runs)
 }
 
 // between returns the samples within an interval, including its ends.
@@ -164,18 +178,15 @@ func partition(samples []sample) (passing, failing []sample) {
 // minSide is the least number of passing and of failing samples with which lines are ranked.
 const minSide = 4
 
-// compared returns the samples that the ranking compares: the nearest to the jump of which there are enough.
-func (s *search) compared(from, to time.Duration) (passing, failing []sample) {
-	for distance := max(s.margin(), 1); ; distance *= 2 {
-		if passing, failing = s.sides(from, to, distance); min(len(passing), len(failing)) >= minSide || distance > s.end {
-			break
+// evidence returns what the ranking compares: the abridged runs, and the continuations nearest to the jump of which there are enough.
+func (s *search) evidence(e history.Explanation) evidence {
+	all := evidence{jump: e.After.From, window: history.Interval{From: e.From, To: e.To}}
+	all.abridged.passing, all.abridged.failing = partition(s.abridged)
+	for distance, near := max(s.margin(), 1), &all.near; ; distance *= 2 {
+		if near.passing, near.failing = s.sides(e.Before.To, e.After.From, distance); min(len(near.passing), len(near.failing)) >= minSide || distance > s.end {
+			return all
 		}
 	}
-	passed, failed := partition(s.controls)
-	if len(passed) >= minSide {
-		passing = passed
-	}
-	return passing, append(failing, failed...)
 }
 
 func (s *search) count(from, to time.Duration) history.Continuations {
@@ -185,7 +196,7 @@ func (s *search) count(from, to time.Duration) history.Continuations {
 
 // conclude returns what the samples show, without lines.
 func (s *search) conclude() history.Explanation {
-	e := history.Explanation{Length: s.length, Healed: s.healed}
+	e := history.Explanation{Length: s.length, Healed: s.method == healing, SameTime: s.method == sameTime}
 	j := locateJump(s.samples, s.end)
 	from, to := j.interval()
 	all, before, after := s.count(0, s.end), s.count(0, from), s.count(to, s.end)
@@ -204,8 +215,7 @@ func (s *search) conclude() history.Explanation {
 		e.Unclear = fmt.Sprintf("the violation became likely somewhere between %.3f s and %.3f s; more time may narrow that down", from.Seconds(), to.Seconds())
 	default:
 		e.Before, e.After = before, after
-		margin := min(s.margin(), (s.share(maxWindowShare)-(to-from))/2)
-		e.From, e.To = max(from-margin, 0), min(to+margin, s.length)
+		s.setWindow(&e, nil, 0)
 		cuts = append(cuts, j.quantile(0.5))
 	}
 	for i := range time.Duration(surveySamples / 2) {
@@ -218,6 +228,37 @@ func (s *search) conclude() history.Explanation {
 		}
 	}
 	return e
+}
+
+// maxMoments limits the parts of a window besides the jump, and firstLines the lines whose moments are considered.
+const (
+	maxMoments = 3
+	firstLines = 5
+)
+
+// setWindow sets the decisive window: the jump, and the slots of the first lines. The jump gets the margin that is left.
+func (s *search) setWindow(e *history.Explanation, lines []history.SuspectLine, slot time.Duration) {
+	from, to := e.Before.To, e.After.From
+	left, moments := s.share(maxWindowShare)-(to-from), []history.Interval(nil)
+	for _, l := range lines[:min(len(lines), firstLines)] {
+		moment := history.Interval{From: l.Time, To: l.Time + slot}
+		if len(moments) < maxMoments && slot <= left && !slices.Contains(moments, moment) {
+			moments, left = append(moments, moment), left-slot
+		}
+	}
+	margin := min(s.margin(), left/2)
+	e.From, e.To, e.Moments = max(from-margin, 0), min(to+margin, s.length), nil
+	slices.SortFunc(moments, func(a, b history.Interval) int { return cmp.Compare(a.From, b.From) })
+	for _, m := range moments {
+		switch last := len(e.Moments) - 1; {
+		case m.From <= e.To && m.To >= e.From:
+			e.From, e.To = min(e.From, m.From), max(e.To, m.To)
+		case last >= 0 && e.Moments[last].To == m.From:
+			e.Moments[last].To = m.To
+		default:
+			e.Moments = append(e.Moments, m)
+		}
+	}
 }
 
 func (s *search) status() string {

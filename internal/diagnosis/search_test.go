@@ -1,14 +1,13 @@
 package diagnosis
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/codecoverage"
-	"github.com/rashomon-io/rashomon/internal/inspect"
 )
 
 const (
@@ -16,12 +15,19 @@ const (
 	violatedAt = 15 * time.Second
 )
 
+func violatedIf(failed bool) []time.Duration {
+	if failed {
+		return []time.Duration{violatedAt}
+	}
+	return nil
+}
+
 // searchWith runs a search to its end, with a function that returns each continuation's probability of failure.
 func searchWith(seed uint64, probability func(continuation) float64) (history.Explanation, *search) {
 	random := rand.New(rand.NewPCG(seed, 1))
 	s := &search{length: runLength, end: violatedAt, random: random}
 	for next, needed := s.next(); needed; next, needed = s.next() {
-		s.add(next, random.Float64() < probability(next), nil)
+		s.add(next, violatedIf(random.Float64() < probability(next)), nil)
 	}
 	return s.conclude(), s
 }
@@ -60,10 +66,7 @@ func TestSearchFindsTheJump(t *testing.T) {
 func TestSearchHealsIfTheFaultsSuffice(t *testing.T) {
 	const fault = 7 * time.Second
 	e, s := searchWith(1, func(next continuation) float64 {
-		switch {
-		case next.control:
-			return 0.5
-		case next.end >= fault:
+		if next.end >= fault {
 			return 1
 		}
 		return 0
@@ -71,9 +74,19 @@ func TestSearchHealsIfTheFaultsSuffice(t *testing.T) {
 	if !e.Healed || e.Unclear != "" || e.From > fault || e.To < fault {
 		t.Fatalf("got %+v", e)
 	}
-	passing, _ := s.compared(e.Before.To, e.After.From)
-	if want := len(s.controls) - countFailed(s.controls); len(passing) != want || want < sideSamples {
-		t.Errorf("the ranking compares %d passing samples, and %d controls have passed", len(passing), want)
+	if all := s.evidence(e); len(all.abridged.failing) != abridgedSamples || min(len(all.near.passing), len(all.near.failing)) < sideSamples {
+		t.Errorf("the ranking compares %d passing and %d failing continuations, and %d abridged runs", len(all.near.passing), len(all.near.failing), len(s.abridged))
+	}
+}
+
+func TestSearchCountsOnlyViolationsAtTheSameTimeIfTheyAreFrequent(t *testing.T) {
+	const cause = violatedAt - 40*time.Millisecond
+	s := &search{length: runLength, end: violatedAt, random: rand.New(rand.NewPCG(1, 1))}
+	for next, needed := s.next(); needed; next, needed = s.next() {
+		s.add(next, append(violatedIf(next.at >= cause), next.at+time.Second/3), nil)
+	}
+	if e := s.conclude(); !e.SameTime || e.Healed || e.Unclear != "" || e.From > cause || e.To < cause {
+		t.Errorf("got %+v", e)
 	}
 }
 
@@ -88,29 +101,15 @@ func TestSearchAdmitsThatThereIsNoJump(t *testing.T) {
 	}
 }
 
-func TestRankPrefersCodeThatOnlyFailingRunsExecute(t *testing.T) {
-	const slot = 100 * time.Millisecond
-	run := func(times map[string][]time.Duration) (all []codecoverage.Execution) {
-		for _, function := range []string{"always", "elsewhen", "recovery", "*T.cause"} {
-			e := codecoverage.Execution{Node: "n1", Place: codecoverage.Place{Package: "example.com/kv", File: "kv.go", Function: function}}
-			for _, at := range times[function] {
-				e.Slots.Add(inspect.SlotAt(at, slot))
-			}
-			if len(times[function]) > 0 {
-				all = append(all, e)
-			}
-		}
-		return all
+func TestWindowHasTheMomentsOfTheFirstLines(t *testing.T) {
+	const jump, slot = 7 * time.Second, 50 * time.Millisecond
+	e, s := history.Explanation{Before: history.Continuations{To: jump}, After: history.Continuations{From: jump}}, &search{length: runLength}
+	var lines []history.SuspectLine
+	for _, at := range []time.Duration{9 * time.Second, jump, 9*time.Second + slot, 9 * time.Second, time.Second} {
+		lines = append(lines, history.SuspectLine{Time: at})
 	}
-	const window, later = 5 * time.Second, 9 * time.Second
-	failing := run(map[string][]time.Duration{"always": {window}, "elsewhen": {window}, "recovery": {later}, "*T.cause": {window}})
-	passing := run(map[string][]time.Duration{"always": {window}, "elsewhen": {time.Second}})
-	r := newRanking(failing, slot)
-	var got []string
-	for _, line := range r.rank([]sample{{ran: r.compact(passing)}}, []sample{{ran: r.compact(failing)}}, window-slot, window+slot) {
-		got = append(got, line.Function+" "+line.Time.String())
-	}
-	if got, want := strings.Join(got, ", "), "kv.(*T).cause 5s, kv.recovery 9s, kv.elsewhen 5s"; got != want {
+	s.setWindow(&e, lines, slot)
+	if got, want := fmt.Sprint(e.Window()), "[{6.625s 7.375s} {9s 9.1s}]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
@@ -121,7 +120,7 @@ func TestSearchNeedsFewContinuations(t *testing.T) {
 			s := &search{length: runLength, end: violatedAt, random: rand.New(rand.NewPCG(seed, 1))}
 			for range 45 {
 				next, _ := s.next()
-				s.add(next, next.at >= cause, nil)
+				s.add(next, violatedIf(next.at >= cause), nil)
 			}
 			if e := s.conclude(); e.Unclear != "" || e.From > cause || e.To < cause {
 				t.Errorf("cause at %v, seed %d: got %+v", cause, seed, e)

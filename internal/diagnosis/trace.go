@@ -27,7 +27,7 @@ const (
 
 // Trace replays a simulated case, and adds to its directory the messages and disk operations around the witness and in
 // further spans, the callers of lost writes, and the stacks of nodes that seem to hang.
-func (r *Replayers) Trace(c *Case, further ...inspect.Span) error {
+func (r *Replayers) Trace(c *Case, further ...history.Interval) error {
 	outcome, err := r.replayExactly(c, inspect.Plan{Spans: append(c.witnessSpans(), further...), StacksAt: c.stacksTime()})
 	if err != nil {
 		return err
@@ -67,17 +67,17 @@ func copyFile(to, from string) error {
 }
 
 // witnessSpans returns the times around the last operations of the witness.
-func (c *Case) witnessSpans() (spans []inspect.Span) {
+func (c *Case) witnessSpans() (spans []history.Interval) {
 	witness := c.Violation.Witness
 	for _, o := range witness[max(len(witness)-maxTracedOperations, 0):] {
 		end := o.Complete
 		if o.Outcome == history.Info {
 			end = o.Invoke + eventMargin
 		}
-		spans = append(spans, inspect.Span{From: o.Invoke - witnessMargin, To: end + witnessMargin})
+		spans = append(spans, history.Interval{From: o.Invoke - witnessMargin, To: end + witnessMargin})
 	}
 	if len(spans) == 0 {
-		return []inspect.Span{{From: c.At() - eventMargin, To: c.At()}}
+		return []history.Interval{{From: c.At() - eventMargin, To: c.At()}}
 	}
 	return spans
 }

@@ -11,6 +11,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/codecoverage"
 )
 
@@ -23,21 +24,18 @@ type Plan struct {
 	End time.Duration `json:"end,omitempty"`
 	// CatchUp, if positive, limits the wait for replicas to catch up at the end.
 	CatchUp time.Duration `json:"catch_up,omitempty"`
+	// Recovery, if positive, limits the wait for the cluster to recover. If it does not, or a node has crashed, the run then
+	// ends without final reads.
+	Recovery time.Duration `json:"recovery,omitempty"`
 
 	// Spans are the times whose messages and disk operations go into the Trace.
-	Spans []Span `json:"spans,omitempty"`
+	Spans []history.Interval `json:"spans,omitempty"`
 	// StacksAt, if positive, is when the stacks of the nodes' goroutines are saved.
 	StacksAt time.Duration `json:"stacks_at,omitempty"`
 	// Slot, if positive, is the resolution with which the replay records when each block of code runs.
 	Slot time.Duration `json:"slot,omitempty"`
 
 	Stop *Stop `json:"stop,omitempty"`
-}
-
-// A Span is an interval of a run.
-type Span struct {
-	From time.Duration `json:"from_ns"`
-	To   time.Duration `json:"to_ns"`
 }
 
 // A Session applies a plan to one trial. All methods accept a nil Session, which does nothing.
@@ -144,6 +142,17 @@ func (s *Session) CatchUpLimit(wait time.Duration) time.Duration {
 	return min(wait, s.plan.CatchUp)
 }
 
+// EndsEarly reports whether the run needs no final reads after a crash or a failure to recover.
+func (s *Session) EndsEarly() bool { return s != nil && s.plan.Recovery > 0 }
+
+// RecoveryLimit returns how much the plan allows of the wait for the cluster to recover.
+func (s *Session) RecoveryLimit(wait time.Duration) time.Duration {
+	if !s.EndsEarly() {
+		return wait
+	}
+	return min(wait, s.plan.Recovery)
+}
+
 // StacksDue reports, once, that the stacks should be saved now.
 func (s *Session) StacksDue() bool {
 	if s == nil || s.stacksTaken || s.plan.StacksAt <= 0 || !s.reached(s.plan.StacksAt) {
@@ -165,7 +174,7 @@ func (s *Session) Slot() (slot int, ok bool) {
 }
 
 // SlotAt returns the slot of a time within the run. Slot 0 is the start of the cluster, before the run.
-func SlotAt(at, length time.Duration) int { return int(min(1+at/length, codecoverage.NumSlots-1)) }
+func SlotAt(at, length time.Duration) int { return 1 + int(min(at/length, codecoverage.NumSlots-2)) }
 
 // Code returns the record of when each block of code ran. The session must not be nil.
 func (s *Session) Code() *codecoverage.Timeline { return &s.code }

@@ -11,6 +11,8 @@ import (
 
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
+
+	"github.com/rashomon-io/rashomon/harness/history"
 )
 
 func TestSourceChangesOnlyAtTheBranch(t *testing.T) {
@@ -41,7 +43,7 @@ func TestSourceChangesOnlyAtTheBranch(t *testing.T) {
 func record(t *testing.T, use func(there, back *Stream)) (trace Trace) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		s := Of(With(t.Context(), &Plan{Spans: []Span{{time.Second, 2 * time.Second}}}))
+		s := Of(With(t.Context(), &Plan{Spans: []history.Interval{{From: time.Second, To: 2 * time.Second}}}))
 		s.Begin()
 		there, back := s.Connect("a", "b")
 		for _, stream := range []*Stream{there, back} {

@@ -23,10 +23,10 @@ const maxTraced = 20_000
 
 // A Trace has what a replay has seen beyond the original run.
 type Trace struct {
-	Version  int             `json:"version"`
-	Spans    []Span          `json:"spans"`
-	Messages []Message       `json:"messages"`
-	Disk     []DiskOperation `json:"disk"`
+	Version  int                `json:"version"`
+	Spans    []history.Interval `json:"spans"`
+	Messages []Message          `json:"messages"`
+	Disk     []DiskOperation    `json:"disk"`
 	// Omitted is set if the spans had more of either than a trace can hold.
 	Omitted bool `json:"omitted,omitempty"`
 	// Lost has history.Activity.Lost by the number of the fault, with the calls that made the changes.
@@ -78,7 +78,7 @@ func (s *Session) Traces() bool { return s != nil && len(s.plan.Spans) > 0 }
 
 // overlaps reports whether an interval of virtual time touches one of the spans.
 func (s *Session) overlaps(from, to int64) bool {
-	return s.origin != 0 && slices.ContainsFunc(s.plan.Spans, func(span Span) bool {
+	return s.origin != 0 && slices.ContainsFunc(s.plan.Spans, func(span history.Interval) bool {
 		return from <= s.origin+int64(span.To) && to >= s.origin+int64(span.From)
 	})
 }

@@ -22,6 +22,9 @@ const MaxBreakpoints = 16
 // FailedCall is the shape of an eio fault that makes the call at a site fail, and leaves the disk as it is.
 const FailedCall = "call"
 
+// StalledGoroutine is the shape of a pause that stalls only the goroutine at a site.
+const StalledGoroutine = "goroutine"
+
 // ErrUnsupported is the error of a cluster that cannot stop its nodes at sites.
 var ErrUnsupported = errors.New("a site trigger needs nodes that are a Go package in simulation")
 

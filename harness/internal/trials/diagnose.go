@@ -14,7 +14,7 @@ import (
 
 // A Diagnosis says what to add to a saved run of the simulation, besides its trace.
 type Diagnosis struct {
-	// Explain and Neighbours, if positive, are the times for an explanation and for counting the failing neighbours.
+	// Explain and Neighbours, if positive, are the limit of an explanation and the usual time for counting the failing neighbours.
 	Explain, Neighbours time.Duration
 	// Origin is the trial that found the run. It may be nil.
 	Origin *spec.Trial
@@ -48,7 +48,7 @@ func (w *Workers) Diagnose(ctx context.Context, dir string, d Diagnosis) (explan
 	}
 	if d.Neighbours > 0 {
 		var failed error
-		neighbours, failed = replayers.CountNeighbours(c, d.Origin, d.Neighbours)
+		neighbours, failed = replayers.CountNeighbours(c, d.Origin, d.Neighbours, diagnosis.MaxCountTime)
 		err = errors.Join(err, failed)
 	}
 	if d.Report != nil {

@@ -43,18 +43,25 @@ func BenchmarkExplain(b *testing.B) {
 				if err != nil {
 					b.Fatal(err)
 				}
-				slot := e.Length/(codecoverage.NumSlots-2) + 1
+				failing, err := diagnosis.Load(dir, "")
+				if err != nil {
+					b.Fatal(err)
+				}
+				slot := failing.Slot()
 				functions, ran := editedCode(b, s, m, timeline(b, command, dir, slot))
-				inWindow, slots := 0.0, 0.0
-				if e.Unclear == "" && ran.Next(inspect.SlotAt(e.From, slot)) <= inspect.SlotAt(e.To, slot) {
-					inWindow = 1
+				ran = ran.Until(codecoverage.NumSlots - 2) // the last slot is after the violation
+				var inWindow, slots, width float64
+				for _, part := range e.Window() {
+					if width += float64(part.To - part.From); ran.Next(inspect.SlotAt(part.From, slot)) <= inspect.SlotAt(part.To-1, slot) {
+						inWindow = 1
+					}
 				}
 				var times []string
 				for i := ran.Next(1); i < codecoverage.NumSlots; i = ran.Next(i + 1) {
 					slots, times = slots+1, append(times, (time.Duration(i-1)*slot).Round(time.Millisecond).String())
 				}
 				b.Logf("edited %v, which ran at %v\n%s", functions, times[:min(len(times), 20)], out)
-				b.ReportMetric(100*float64(e.To-e.From)/float64(e.Length), "%window")
+				b.ReportMetric(100*width/float64(e.Length), "%window")
 				b.ReportMetric(inWindow, "in-window")
 				b.ReportMetric(100*slots/codecoverage.NumSlots, "%ran")
 				b.ReportMetric(float64(1+slices.IndexFunc(e.Lines, func(l history.SuspectLine) bool {
@@ -122,9 +129,7 @@ func editedCode(b *testing.B, s server, m mutant.Mutant, all []codecoverage.Exec
 		for _, e := range all {
 			if path.Join(e.Package, e.File) == path.Join(s.Module, edit.File) && int(e.Line) <= last {
 				slots := blocks[e.Place]
-				for i := range slots {
-					slots[i] |= e.Slots[i]
-				}
+				slots.AddAll(e.Slots)
 				blocks[e.Place], latest = slots, max(latest, int(e.Line))
 			}
 		}
@@ -132,9 +137,9 @@ func editedCode(b *testing.B, s server, m mutant.Mutant, all []codecoverage.Exec
 			if int(place.Line) < min(first, latest) {
 				continue
 			}
-			name, count := fmt.Sprint(place.File, " ", place.Function[strings.LastIndex(place.Function, ".")+1:]), 0
-			for i := slots.Next(1); i < codecoverage.NumSlots; i = slots.Next(i + 1) {
-				count++
+			name, count := fmt.Sprint(place.File, " ", place.Function[strings.LastIndex(place.Function, ".")+1:]), slots.Count()
+			if slots.Next(0) == 0 { // while the cluster started
+				count--
 			}
 			if !slices.Contains(functions, name) {
 				functions = append(functions, name)

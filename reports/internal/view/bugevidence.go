@@ -30,7 +30,7 @@ func (b *markdown) cause(c *cause) {
 		b.mergedLog(c.Log)
 	}
 	if len(c.Lines) > 0 {
-		b.printf("\nThese lines ran in more failing than passing continuations:\n\n")
+		b.printf("\nThese lines ran in more failing than passing runs, or are rare and ran shortly before the jump:\n\n")
 		b.block("text", c.linesTable(bugLines))
 	}
 }

@@ -11,12 +11,14 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/fileversion"
+	"github.com/rashomon-io/rashomon/internal/plural"
 )
 
 // The limits of an explanation on a page, and the size of its chart in pixels.
 const (
 	maxCurveParts   = 40
 	maxSuspectLines = 30
+	maxWindowParts  = 10
 
 	curveLeft, curveWidth = 50, 860
 	curveTop, curveHeight = 10, 110
@@ -26,12 +28,11 @@ const (
 type cause struct {
 	Sentence, Method, Window string
 	Curve                    []curveStep
-	// WindowX and WindowWidth place the window in the chart.
-	WindowX, WindowWidth float64
-	End                  string // of the chart's axis
-	Lines                []suspectRow
-	Log                  []mergedRow
-	Diagram              *messageDiagram
+	WindowParts              []windowPart
+	End                      string // of the chart's axis
+	Lines                    []suspectRow
+	Log                      []mergedRow
+	Diagram                  *messageDiagram
 }
 
 // A curveStep is a level line from (X, Y) to (ToX, Y).
@@ -39,6 +40,9 @@ type curveStep struct {
 	From, To, Failed string
 	X, ToX, Y        float64
 }
+
+// A windowPart places a part of the window in the chart.
+type windowPart struct{ X, Width float64 }
 
 type suspectRow struct{ Function, Place, File, Source, Ran, Failing, Passing string }
 
@@ -52,12 +56,16 @@ func newCause(f focus) *cause {
 		return &cause{Sentence: Clean("The explanation cannot be read: "+err.Error(), 300)}
 	}
 	c := describeCause(e)
-	if e.Unclear == "" {
+	if window := e.Window(); len(window) > 0 {
+		window = window[:min(len(window), maxWindowParts)]
 		f.distance = func(at time.Duration) time.Duration {
-			if at < e.From || at > e.To {
-				return history.Never
+			least := history.Never
+			for _, part := range window {
+				if part.From <= at && at <= part.To {
+					least = min(least, (at - (part.From+part.To)/2).Abs())
+				}
 			}
-			return (at - (e.From+e.To)/2).Abs()
+			return least
 		}
 		f.witness = nil
 		c.Log, c.Diagram = f.mergedLog(), f.diagram()
@@ -73,6 +81,8 @@ func describeCause(e history.Explanation) *cause {
 	if e.Healed {
 		c.Method = "Each continuation replays the run up to a moment, heals all faults there, and goes on with new randomness. " +
 			"With the planned faults, even early continuations often failed."
+	} else if e.SameTime {
+		c.Method += " Violations are frequent, so only one at the time of the original's counts."
 	}
 	parts, end := e.Curve[:min(len(e.Curve), maxCurveParts)], max(e.To, 1)
 	for _, part := range parts {
@@ -86,12 +96,19 @@ func describeCause(e history.Explanation) *cause {
 			X: x(part.From), ToX: x(part.To), Y: curveTop + curveHeight*(1-share),
 		})
 	}
-	if c.End = seconds(end); e.Unclear == "" {
-		c.Window = fmt.Sprintf("%s to %s (%s of the run)", seconds(e.From), seconds(e.To), Percent(float64(e.To-e.From)/float64(max(e.Length, 1))))
-		if e.From > e.After.From {
-			c.Window += ", where the code of failing continuations differs most"
+	c.End = seconds(end)
+	var total time.Duration
+	var texts []string
+	window := e.Window()
+	for _, part := range window[:min(len(window), maxWindowParts)] {
+		total, texts = total+part.To-part.From, append(texts, seconds(part.From)+" to "+seconds(part.To))
+		c.WindowParts = append(c.WindowParts, windowPart{x(part.From), max(x(part.To)-x(part.From), 1)})
+	}
+	if len(texts) > 0 {
+		if c.Window = texts[0]; len(texts) > 1 {
+			c.Window += " around the jump, and " + strings.Join(texts[1:], " and ") + " for the first lines"
 		}
-		c.WindowX, c.WindowWidth = x(e.From), max(x(e.To)-x(e.From), 1)
+		c.Window += " (" + Percent(float64(total)/float64(max(e.Length, 1))) + " of the run)"
 	}
 	for _, l := range e.Lines[:min(len(e.Lines), maxSuspectLines)] {
 		row := suspectRow{
@@ -99,8 +116,9 @@ func describeCause(e history.Explanation) *cause {
 			Source: Clean(l.Source, maxLogLine), Ran: Clean(l.Node, textLimit) + " at " + seconds(l.Time),
 			Failing: fmt.Sprintf("%.0f%%", 100*l.Failing), Passing: fmt.Sprintf("%.0f%%", 100*l.Passing),
 		}
-		if l.Time > e.To {
-			row.Ran += ", after the window"
+		if l.Occasions > 0 {
+			row.Failing, row.Passing = "", ""
+			row.Ran += ", " + plural.Count(l.Occasions, "time") + " by the jump"
 		}
 		c.Lines = append(c.Lines, row)
 	}
@@ -135,7 +153,7 @@ func ExplanationText(e history.Explanation) string {
 		text += "\ndecisive window: " + c.Window + "\n"
 	}
 	if len(c.Lines) > 0 {
-		text += "\nlines that ran in more failing than passing continuations:\n" + c.linesTable(shownLines)
+		text += "\nlines that ran in more failing than passing runs, or are rare and ran shortly before the jump:\n" + c.linesTable(shownLines)
 	} else if c.Window != "" {
 		text += "\n" + noLines + "\n"
 	}
