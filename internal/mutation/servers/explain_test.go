@@ -49,7 +49,6 @@ func BenchmarkExplain(b *testing.B) {
 				}
 				slot := failing.Slot()
 				functions, ran := editedCode(b, s, m, timeline(b, command, dir, slot))
-				ran = ran.Until(codecoverage.NumSlots - 2) // the last slot is after the violation
 				var inWindow, slots, width float64
 				for _, part := range e.Window() {
 					if width += float64(part.To - part.From); ran.Next(inspect.SlotAt(part.From, slot)) <= inspect.SlotAt(part.To-1, slot) {
@@ -109,7 +108,7 @@ func timeline(b *testing.B, command, dir string, slot time.Duration) []codecover
 }
 
 // editedCode returns the functions that a mutant edits, as "FILE NAME", and when the rarest block of its edits ran. If an edit
-// begins no block, the one before it counts.
+// begins no block that ran before the violation, the one before it counts.
 func editedCode(b *testing.B, s server, m mutant.Mutant, all []codecoverage.Execution) (functions []string, ran codecoverage.Slots) {
 	b.Helper()
 	source, err := s.Source(b.Context())
@@ -127,7 +126,8 @@ func editedCode(b *testing.B, s server, m mutant.Mutant, all []codecoverage.Exec
 		last := first + strings.Count(strings.TrimRight(edit.Anchor, "\n"), "\n")
 		blocks, latest := map[codecoverage.Place]codecoverage.Slots{}, 0
 		for _, e := range all {
-			if path.Join(e.Package, e.File) == path.Join(s.Module, edit.File) && int(e.Line) <= last {
+			e.Slots = e.Slots.Until(codecoverage.NumSlots - 2) // the last slot is after the violation
+			if path.Join(e.Package, e.File) == path.Join(s.Module, edit.File) && int(e.Line) <= last && e.Slots.Count() > 0 {
 				slots := blocks[e.Place]
 				slots.AddAll(e.Slots)
 				blocks[e.Place], latest = slots, max(latest, int(e.Line))
