@@ -81,6 +81,14 @@ func TestCheckSavesAFailureAndReplaysItUntilTheBugIsFixed(t *testing.T) {
 	run("STORE_BUG=panic go test -run TestStore", false, "still has a saved failure: node crashed")
 }
 
+func TestCheckExplainsItsFinding(t *testing.T) {
+	dir, run := userModule(t)
+	run("STORE_BUG=nosync go test -run TestExplained", false, "store violated its claim", "  cause  ")
+	if found, _ := filepath.Glob(filepath.Join(dir, "rashomon-runs/*/explanation.json")); len(found) == 0 {
+		t.Error("no run has an explanation")
+	}
+}
+
 func TestCheckRunsProcessesWithoutTestMain(t *testing.T) {
 	_, run := userModule(t)
 	run("go test -run TestProcesses", true)

@@ -10,8 +10,6 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/diagnosis"
-	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets"
 )
 
@@ -37,20 +35,6 @@ func TestRunStopsAtAPlantedBug(t *testing.T) {
 	found := result.Findings[0]
 	if found.Trial.World != "sim" || found.Command != found.Trial.Command("mine") {
 		t.Errorf("the command %q does not describe %+v", found.Command, found.Trial)
-	}
-}
-
-func TestRunExplainsItsFinding(t *testing.T) {
-	testtier.Full(t, "replays a run many times")
-	options := Options{Catalog: catalog, Dir: t.TempDir(), Parallel: 1, Explain: time.Second}
-	result, err := Run(t.Context(), small("raft:bug=blind-cas"), options)
-	if err != nil || len(result.Findings) == 0 {
-		t.Fatalf("%v\n%s", err, result.Summary())
-	}
-	found := result.Findings[0]
-	saved, err := diagnosis.ReadExplanation(found.Dir)
-	if err != nil || found.Explanation == nil || saved.String() != found.Explanation.String() || saved.Anomaly == "" {
-		t.Errorf("the finding has the explanation %v, and its run has %v (%v)", found.Explanation, saved, err)
 	}
 }
 

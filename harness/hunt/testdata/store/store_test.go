@@ -36,6 +36,10 @@ func TestStore(t *testing.T) {
 	})
 }
 
+func TestExplained(t *testing.T) {
+	hunt.Check(t, harness.Trial{Target: target(*bug), Nodes: 1, Seed: 1}, hunt.Options{Seeds: 20, Shrink: -1, Explain: time.Second})
+}
+
 func TestProcesses(t *testing.T) {
 	hunt.Check(t, harness.Trial{
 		Target: target(*bug), World: process.World(), Nodes: 1, Seed: 1, Nemesis: nemesis.Kills(), Duration: 3 * time.Second,
