@@ -113,7 +113,7 @@ func (r *run) warmUp(ctx context.Context) error {
 	planned := r.recorder.Now()
 	state := func(now time.Duration) pacing.WarmUp {
 		counts := r.load.Counts()
-		return pacing.WarmUp{Now: now, Planned: planned, Completed: counts.All(), Answered: counts.Answered, Busy: r.load.Busy()}
+		return pacing.WarmUp{Now: now, Planned: planned, Completed: counts.All(), Answered: counts.Answered, Pending: r.load.Pending()}
 	}
 	if w := state(planned); w.Silent() && ctx.Err() == nil {
 		r.tell("none of the first %d operations got an answer, for example %s; extending the warm-up …", w.Completed, r.load.Counts().Example)

@@ -86,6 +86,26 @@ func TestExplicitTimeoutIsNotRaised(t *testing.T) {
 	})
 }
 
+// The first operations are still waiting when the planned warm-up ends, and time out later.
+func TestWarmUpOutlastsAStall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		s := &store{around: func(ctx context.Context, _, _ string, do func()) error {
+			if time.Since(began) < 2*time.Second {
+				return delay(ctx, time.Hour)
+			}
+			do()
+			return nil
+		}}
+		recorded, result := run(t, s, func(trial *harness.Trial) {
+			trial.Concurrency, trial.Quiet, trial.Timeout = 20, 500*time.Millisecond, time.Second
+		})
+		if result.AsClaimed != checker.AsClaimed || recorded.Manifest.Quiet < 2*time.Second {
+			t.Errorf("after a warm-up of %v: %s", recorded.Manifest.Quiet, harness.Summary(recorded, result))
+		}
+	})
+}
+
 func TestTargetDefaultsYieldToTheTrial(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		recorded, _ := run(t, &store{}, func(trial *harness.Trial) {

@@ -207,8 +207,8 @@ type WarmUp struct {
 	Now, Planned time.Duration
 	// Completed counts the operations so far, and Answered those among them that got an answer.
 	Completed, Answered int64
-	// Busy means that an operation is waiting for its answer.
-	Busy bool
+	// Pending counts the operations that are waiting for their answers.
+	Pending int64
 }
 
 // Silent reports whether so many operations went unanswered that the client seems not to work.
@@ -218,8 +218,9 @@ func (w WarmUp) Silent() bool { return w.Answered == 0 && w.Completed >= enoughF
 // or the timeout is still being raised.
 func (c *Calibration) Extends(w WarmUp) bool {
 	settled, raised := c.state()
-	awaited := w.Answered == 0 && c.derived.Timeout && (w.Now > w.Planned || w.Busy)
-	scarce := w.Completed >= enoughFailures && 10*w.Answered < w.Completed
+	awaited := w.Answered == 0 && c.derived.Timeout && (w.Now > w.Planned || w.Pending > 0)
+	invoked := w.Completed + w.Pending // the pending ones may still time out
+	scarce := invoked >= enoughFailures && 10*w.Answered < invoked
 	deadline := max(w.Planned, raised) + max(answerTimeout, enoughAnswers*c.Timeout())
 	return (!settled || awaited || scarce) && w.Now < min(deadline, w.Planned+MaxWarmUp)
 }

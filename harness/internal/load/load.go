@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -165,9 +164,14 @@ func (l *Load) Finished() bool {
 	}
 }
 
-// Busy reports whether an operation is waiting for its answer.
-func (l *Load) Busy() bool {
-	return slices.ContainsFunc(l.seats, func(s *seat) bool { return s.lately.open.Load() })
+// Pending returns the number of operations that are waiting for their answers.
+func (l *Load) Pending() (count int64) {
+	for _, s := range l.seats {
+		if s.lately.open.Load() {
+			count++
+		}
+	}
+	return count
 }
 
 // minThrottledRate is the rate below which Throttle does not lower the load.
