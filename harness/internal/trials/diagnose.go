@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/diagnosis"
 	"github.com/rashomon-io/rashomon/internal/oneline"
+	"github.com/rashomon-io/rashomon/internal/worker"
 )
 
 // A Diagnosis says what to add to a saved run of the simulation, besides its trace.
@@ -26,6 +27,9 @@ type Diagnosis struct {
 // Diagnose replays a saved run, if the workers repeat. It returns what d asks for, as far as that succeeded. It reports errors
 // to d.Progress, because the violation stands without them.
 func (w *Workers) Diagnose(ctx context.Context, dir string, d Diagnosis) (explanation *history.Explanation, neighbours *diagnosis.Neighbours) {
+	if !w.Binary.Repeats && d.Explain > 0 {
+		oneline.Fprintf(d.Progress, "could not explain %s, because %s\n", dir, worker.NotDeterministic)
+	}
 	if !w.Binary.Repeats || ctx.Err() != nil || d.Report == nil && d.Explain <= 0 && d.Neighbours <= 0 {
 		return nil, nil
 	}
