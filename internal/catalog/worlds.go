@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/sites"
 )
 
 // A World describes a place where nodes run.
@@ -30,11 +31,10 @@ type Support struct {
 func (w World) Supports(needs ...cluster.Fault) Support {
 	var conditions []string
 	for _, need := range needs {
-		if slices.Contains(w.lacks, need) || !slices.Contains(cluster.Faults, need) && !slices.Contains(targetFaults, need) {
-			return Support{}
-		}
 		if condition := w.conditions[need]; condition != "" {
 			conditions = append(conditions, condition)
+		} else if slices.Contains(w.lacks, need) || !slices.Contains(cluster.Faults, need) && !slices.Contains(targetFaults, need) {
+			return Support{}
 		}
 	}
 	return Support{Supported: true, Condition: strings.Join(conditions, "; ")}
@@ -78,7 +78,10 @@ var Worlds = []World{
 		Description: "a deterministic simulation, with virtual time and in-memory networks and disks",
 		Needs:       "nodes that are Go packages or functions; for repeatable seeds, a release binary or a supported Go toolchain; for unmodified servers, Linux",
 		lacks:       []cluster.Fault{cluster.SignalFault},
-		conditions:  map[cluster.Fault]string{cluster.PauseFault: "the patched Go runtime, which plain \"go test\" does not use"},
+		conditions: map[cluster.Fault]string{
+			cluster.PauseFault: "the patched Go runtime, which plain \"go test\" does not use",
+			sites.Fault:        "nodes that are a Go package",
+		},
 	},
 	{
 		Name:        "attach",
