@@ -106,11 +106,18 @@ func (s *search) nextTime(j jump) (at time.Duration, ok bool) {
 	}
 	from, to := j.interval()
 	if j.logOdds < math.Log(minOdds) && s.started%3 == 0 { // bisection alone would never correct a wrong first guess
-		if s.started%2 == 0 {
-			return j.quantile(0.99), true // where failures are most likely, whose number decides the odds
+		switch late := j.quantile(0.99); { // where failures are most likely, whose number decides the odds
+		case s.started%2 == 1:
+			return time.Duration(s.random.Int64N(int64(s.end) + 1)), true
+		case s.started > 2*surveySamples && s.count(0, s.end-1).Failed == 0: // the violation may have followed its cause at once
+			return s.end, true
+		default:
+			return late, true
 		}
-		return time.Duration(s.random.Int64N(int64(s.end) + 1)), true
 	} else if j.logOdds < math.Log(minOdds) || to-from > s.share(resolutionShare) {
+		if s.started%2 == 0 && to-from > s.share(maxWindowShare) { // an unlikely but long tail would otherwise remain
+			return (from + to) / 2, true
+		}
 		return j.bisect(s.random), true
 	}
 	near := time.Duration(s.random.Int64N(int64(s.margin()/4) + 1))

@@ -90,6 +90,20 @@ func TestSearchCountsOnlyViolationsAtTheSameTimeIfTheyAreFrequent(t *testing.T) 
 	}
 }
 
+// A race can crash a node at once, so that no continuation from before the crash fails.
+func TestSearchFindsAJumpAtTheViolation(t *testing.T) {
+	for seed := range uint64(10) {
+		s := &search{length: runLength, end: violatedAt, random: rand.New(rand.NewPCG(seed, 1))}
+		for range 100 {
+			next, _ := s.next()
+			s.add(next, violatedIf(next.at >= violatedAt), nil)
+		}
+		if e := s.conclude(); e.Unclear != "" || e.From > violatedAt || e.To < violatedAt {
+			t.Errorf("seed %d: got %+v", seed, e)
+		}
+	}
+}
+
 func TestSearchAdmitsThatThereIsNoJump(t *testing.T) {
 	for probability, want := range map[float64]string{1: "all ", 0.3: "does not jump", 0: "does not jump"} {
 		if e, _ := searchWith(1, func(continuation) float64 { return probability }); !strings.Contains(e.Unclear, want) || e.To != 0 {
