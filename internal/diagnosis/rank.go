@@ -72,10 +72,22 @@ func (r *ranking) compact(all []codecoverage.Execution, until time.Duration) cod
 	return ran
 }
 
-// shares are the fractions of some samples that ran a block in the window, from its start on, and at any time.
+// usualEnd returns the median of the last slots in which some samples ran any code. There must be a sample.
+func usualEnd(samples []sample) int {
+	ends := make([]int, len(samples))
+	for i, s := range samples {
+		for _, slots := range s.ran {
+			ends[i] = max(ends[i], slots.Last(codecoverage.NumSlots))
+		}
+	}
+	slices.Sort(ends)
+	return ends[len(ends)/2]
+}
+
+// shares are the fractions of some samples that ran a block in the window, from its start until an end, and at any time.
 type shares struct{ within, since, ever float64 }
 
-func (r *ranking) sharesOf(samples []sample, first, last int) []shares {
+func (r *ranking) sharesOf(samples []sample, first, last, end int) []shares {
 	all, each := make([]shares, len(r.indexes)), 1/float64(len(samples))
 	for _, s := range samples {
 		for i, slots := range s.ran {
@@ -83,7 +95,7 @@ func (r *ranking) sharesOf(samples []sample, first, last int) []shares {
 			if slots.Count() > 0 {
 				all[i].ever += each
 			}
-			if next < codecoverage.NumSlots {
+			if next <= end {
 				all[i].since += each
 			}
 			if next <= last {
@@ -114,8 +126,10 @@ type suspect struct {
 // abridged runs, or if it is rare and ran shortly before the jump, which all continuations have in common.
 func (r *ranking) suspects(all evidence) (found []suspect) {
 	first, jump, last := inspect.SlotAt(all.window.From, r.slot), inspect.SlotAt(all.jump, r.slot), inspect.SlotAt(all.window.To, r.slot)
-	inPassing, inFailing := r.sharesOf(all.near.passing, first, last), r.sharesOf(all.near.failing, first, last)
-	harmless, needed := r.sharesOf(all.abridged.passing, first, last), r.sharesOf(all.abridged.failing, first, last)
+	// Failing runs often last longer, because the harness waits for what is missing. Passing ones say nothing about that time.
+	end := usualEnd(all.near.passing)
+	inPassing, inFailing := r.sharesOf(all.near.passing, first, last, end), r.sharesOf(all.near.failing, first, last, end)
+	harmless, needed := r.sharesOf(all.abridged.passing, first, last, end), r.sharesOf(all.abridged.failing, first, last, end)
 	// A share of few runs counts for less.
 	trust := func(samples []sample) float64 { return float64(len(samples)) / float64(len(samples)+1) }
 	trustPassing, trustFailing, untilJump := trust(all.abridged.passing), trust(all.abridged.failing), r.compact(r.original, all.jump)

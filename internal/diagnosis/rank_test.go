@@ -43,6 +43,11 @@ func TestRank(t *testing.T) {
 			want:    "kv.(*T).cause 5.1s, kv.recovery 9s, kv.elsewhen 5.1s",
 		},
 		{
+			name:    "passing continuations had ended",
+			failing: run{"always": always, "cause": {6}, "idleTimer": {12}}, passing: run{"always": always},
+			want: "kv.cause 6s",
+		},
+		{
 			name:    "it is rare and ran before the jump",
 			failing: run{"always": always, "often": {1, 2, 3, 4, 4.8}, "rare": {4.8}, "early": {0.1}},
 			passing: run{"always": always, "often": {1, 2, 3, 4, 4.8}, "rare": {4.8}, "early": {0.1}},
@@ -56,7 +61,7 @@ func TestRank(t *testing.T) {
 		},
 		{
 			name:    "abridged runs clear it",
-			failing: run{"harmless": {6}, "incidental": {7}, "needed": {8}}, passing: run{},
+			failing: run{"always": always, "harmless": {6}, "incidental": {7}, "needed": {8}}, passing: run{"always": always},
 			abridgedFailing: run{"harmless": {1}, "needed": {2}}, abridgedPassing: run{"harmless": {1}},
 			want: "kv.needed 8s, kv.harmless 6s, kv.incidental 7s",
 		},
