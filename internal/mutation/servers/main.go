@@ -12,7 +12,7 @@
 // A scripted trial shows that each mutant causes a violation. The trials build both servers, so they
 // are benchmarks:
 //
-//	go test ./servers -bench . -benchtime 1x -timeout 0
+//	go test ./servers -bench Mutants -benchtime 1x -timeout 0
 //
 // No edit adds or removes a line, so site triggers and stack traces have the release's line numbers.
 package main
