@@ -6,24 +6,23 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path"
-	"runtime"
 	"slices"
-	"strings"
 	"sync/atomic"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/process"
-	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/exceptions"
-	"github.com/rashomon-io/rashomon/internal/testhooks"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
-// A System is a replicated server and its client. It needs Dial, and one of Package, Command, Image and Main.
+// A System is a replicated server and its client. It needs Dial, and one of Package, Command, Image, Containers and
+// Main.
 type System struct {
+	// Name identifies the system in messages, reports and comparisons. The default is the last element of its
+	// Package, Image or Command.
+	Name string
+
 	// Package is a Go main package: a directory such as "./cmd/store", or a path with a version such as
 	// "example.com/store@v1.2.0". It is built with its own go.mod. On linux/amd64 it runs in the simulation, and
 	// elsewhere as local processes.
@@ -33,6 +32,8 @@ type System struct {
 	Command string
 	// Image runs in containers, and needs an import of rashomontest/containers.
 	Image string
+	// Containers describes the nodes in the terms of testcontainers-go. See package rashomontest/containers.
+	Containers Containers
 	// Main serves one node until it is killed. It suits a library, and runs in the simulation. There all nodes share
 	// one process, so they must not keep state in global variables.
 	Main func(Node) error
@@ -42,6 +43,9 @@ type System struct {
 	Args  func(Node) []string
 	Env   func(Node) []string
 	Files func(Node) map[string][]byte
+	// Port is the port on which a node in a container serves clients. The default is the one that the container
+	// exposes, or 7000 if it exposes none.
+	Port int
 	// Ports names further ports that each node needs, such as "raft".
 	Ports []string
 
@@ -76,7 +80,7 @@ type System struct {
 // membership changes.
 func (s System) Target() (harness.Target, error) {
 	target := harness.Target{
-		Name: s.name(), Ports: s.Ports, Program: s.program, Open: s.open, Ready: s.ready,
+		Name: s.name(), Ports: s.Ports, Services: s.services(), Program: s.program, Open: s.open, Ready: s.ready,
 		LeaderOnly: s.LeaderOnly, NoFailover: s.NoFailover,
 		Defaults: harness.Defaults{Nodes: s.Nodes, Workload: s.Workload, Nemesis: s.Faults},
 	}
@@ -94,7 +98,7 @@ func (s System) Target() (harness.Target, error) {
 			return s.Setup(ctx, nodes)
 		}
 	}
-	err := s.validate()
+	err := cmp.Or(s.validateProgram(), s.validate())
 	if err == nil {
 		target.World, err = s.world()
 	}
@@ -108,42 +112,13 @@ func (s System) Target() (harness.Target, error) {
 }
 
 func (s System) validate() error {
-	kinds := slices.DeleteFunc([]bool{s.Package != "", s.Command != "" || s.Image != "", s.Main != nil}, func(set bool) bool { return !set })
 	switch {
-	case len(kinds) != 1:
-		return errors.New("a System needs exactly one of Package, Command, Image and Main")
 	case s.Dial == nil:
 		return errors.New("a System needs Dial")
-	case s.Main != nil && (s.Args != nil || s.Env != nil):
-		return errors.New("System.Args and Env do not apply to Main; use the Node that it is given")
 	case s.Nodes < 0 || s.Nodes > harness.MaxNodes:
 		return fmt.Errorf("invalid System.Nodes %d (want 1 to %d)", s.Nodes, harness.MaxNodes)
 	}
 	return nil
-}
-
-// name returns the last element of the package, command or image, without a version.
-func (s System) name() string {
-	source, _, _ := strings.Cut(cmp.Or(s.Package, s.Image, s.Command), "@")
-	name, _, _ := strings.Cut(path.Base(source), ":")
-	if major, isVersion := strings.CutPrefix(name, "v"); isVersion && major != "" && strings.Trim(major, "0123456789") == "" {
-		name = path.Base(path.Dir(source))
-	}
-	return cmp.Or(strings.Trim(name, "./"), "system")
-}
-
-func (s System) world() (cluster.World, error) {
-	switch {
-	case s.World != nil:
-		return s.World, nil
-	case s.Image != "" && testhooks.Containers == nil:
-		return nil, errors.New(`a System with an Image needs: import _ "github.com/rashomon-io/rashomon/rashomontest/containers"`)
-	case s.Image != "":
-		return testhooks.Containers(), nil
-	case runtime.GOOS == "linux" && (s.Main != nil || s.Package != "" && runtime.GOARCH == "amd64"):
-		return sim.World(), nil
-	}
-	return process.World(), nil
 }
 
 func (s System) claim() (history.Claim, error) {
@@ -155,56 +130,6 @@ func (s System) claim() (history.Claim, error) {
 	return claim, claim.Validate()
 }
 
-func (s System) program(place cluster.Place) cluster.Program {
-	node := nodeAt(place)
-	program := cluster.Program{Package: s.Package, Path: s.Command, Container: cluster.Container{Image: s.Image, Only: s.Image != ""}}
-	if s.Main != nil {
-		program.Main = func(place cluster.Place) error { return s.Main(nodeAt(place)) }
-	}
-	if s.Args != nil {
-		program.Args = s.Args(node)
-	}
-	if s.Env != nil {
-		program.Env = s.Env(node)
-	}
-	if s.Files != nil {
-		program.Files = s.Files(node)
-	}
-	return program
-}
-
 func (s System) open(ctx context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
 	return s.Dial(ctx, c.ClientAddress(node, ""))
-}
-
-// ready returns nil if every node answers a request or, if only the leader serves, if all listen and one answers.
-func (s System) ready(ctx context.Context, c cluster.Cluster) error {
-	var refusals []error
-	for _, node := range c.Nodes() {
-		connection, err := c.Dial(ctx, c.Address(node))
-		if err != nil {
-			return fmt.Errorf("%s: %w", node, err)
-		}
-		_ = connection.Close() // nothing was sent
-		if err := s.request(ctx, c.Address(node)); err != nil {
-			refusals = append(refusals, fmt.Errorf("%s: %w", node, err))
-		}
-	}
-	switch answering := len(c.Nodes()) - len(refusals); {
-	case len(refusals) == 0, s.LeaderOnly && answering > 0:
-		return nil
-	case answering == 1 && ctx.Err() == nil:
-		return fmt.Errorf("%w; only one node answers, so if that is the leader, set System.LeaderOnly", refusals[0])
-	}
-	return refusals[0]
-}
-
-func (s System) request(ctx context.Context, address string) error {
-	client, err := s.Dial(ctx, address)
-	if err != nil {
-		return err
-	} else if client == nil {
-		return errors.New("System.Dial returned neither a client nor an error")
-	}
-	return errors.Join(ask(ctx, client), client.Close())
 }

@@ -1,0 +1,77 @@
+package rashomontest
+
+import (
+	"cmp"
+	"errors"
+	"path"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/internal/testhooks"
+)
+
+// Containers describes a system's nodes in the terms of testcontainers-go. Create it with package
+// rashomontest/containers.
+type Containers func(nodeAt func(cluster.Place) Node) cluster.World
+
+// validateProgram checks the fields that say how a node runs.
+func (s System) validateProgram() error {
+	kinds := []bool{s.Package != "", s.Command != "" || s.Image != "", s.Containers != nil, s.Main != nil}
+	switch {
+	case len(slices.DeleteFunc(kinds, func(set bool) bool { return !set })) != 1:
+		return errors.New("a System needs exactly one of Package, Command, Image, Containers and Main")
+	case s.Main != nil && (s.Args != nil || s.Env != nil):
+		return errors.New("System.Args and Env do not apply to Main; use the Node that it is given")
+	}
+	return nil
+}
+
+func (s System) services() cluster.Services { return cluster.Services{Port: s.Port} }
+
+// name returns the Name, or else the last element of the package, command or image, without a version.
+func (s System) name() string {
+	source, _, _ := strings.Cut(cmp.Or(s.Package, s.Image, s.Command), "@")
+	name, _, _ := strings.Cut(path.Base(source), ":")
+	if major, isVersion := strings.CutPrefix(name, "v"); isVersion && major != "" && strings.Trim(major, "0123456789") == "" {
+		name = path.Base(path.Dir(source))
+	}
+	return cmp.Or(s.Name, strings.Trim(name, "./"), "system")
+}
+
+func (s System) world() (cluster.World, error) {
+	switch {
+	case s.Containers != nil:
+		return s.Containers(nodeAt), nil
+	case s.World != nil:
+		return s.World, nil
+	case s.Image != "" && testhooks.Containers == nil:
+		return nil, errors.New(`a System with an Image needs: import _ "github.com/rashomon-io/rashomon/rashomontest/containers"`)
+	case s.Image != "":
+		return testhooks.Containers(), nil
+	case runtime.GOOS == "linux" && (s.Main != nil || s.Package != "" && runtime.GOARCH == "amd64"):
+		return sim.World(), nil
+	}
+	return process.World(), nil
+}
+
+func (s System) program(place cluster.Place) cluster.Program {
+	node := nodeAt(place)
+	program := cluster.Program{Package: s.Package, Path: s.Command, Container: cluster.Container{Image: s.Image, Only: s.Image != ""}}
+	if s.Main != nil {
+		program.Main = func(place cluster.Place) error { return s.Main(nodeAt(place)) }
+	}
+	if s.Args != nil {
+		program.Args = s.Args(node)
+	}
+	if s.Env != nil {
+		program.Env = s.Env(node)
+	}
+	if s.Files != nil {
+		program.Files = s.Files(node)
+	}
+	return program
+}
