@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/reports/internal/comparison"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
@@ -29,7 +30,7 @@ func Campaign(w io.Writer, dir string, tallies []campaign.Tally) {
 	t, worst := campaignTable(tallies)
 	WriteTable(w, t.header, t.rows)
 	fmt.Fprintln(w, belowFigures)
-	writeLines(w, view.Lines(worst, campaignWorst, "\n… and %s with failed or inconclusive runs.", "more configuration", func(t campaign.Tally) string { return worstRun(dir, t.Worst) }))
+	view.WriteLines(w, view.Lines(worst, campaignWorst, "\n… and %s with failed or inconclusive runs.", "more configuration", func(t campaign.Tally) string { return worstRun(dir, t.Worst) }))
 }
 
 const belowFigures = "The range below a count is the 95 % confidence interval of its rate, widened to allow for inconclusive trials."
@@ -128,8 +129,8 @@ func campaignRow(t campaign.Tally) []string {
 		if t.Trials == 0 {
 			return view.Unmeasured
 		}
-		between := Interval{Wilson(n, t.Trials).Low, Wilson(min(n+t.Undecided, t.Trials), t.Trials).High}
-		return view.Count(n) + interval95(&between, view.Percent)
+		between := Interval{Low: Wilson(n, t.Trials).Low, High: Wilson(min(n+t.Undecided, t.Trials), t.Trials).High}
+		return view.Count(n) + comparison.Interval95(&between, view.Percent)
 	}
 	return []string{
 		Clean(t.Cell.Target, 200), Clean(t.Cell.Workload+" "+t.Cell.Nemesis+" "+t.Cell.World, 200),

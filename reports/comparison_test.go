@@ -19,6 +19,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/fileversion"
+	"github.com/rashomon-io/rashomon/reports/internal/comparison"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
@@ -60,7 +62,7 @@ func fourSystems(seeds ...uint64) []Tried {
 	elsewhere := slices.Clone(stale.Run.Events)
 	elsewhere[4].Nodes = []string{"n2"}
 	stale.Run.Events = elsewhere
-	all := []Tried{{Name: "raft:reads=local"}, {Name: "raft"}, {Name: "lww"}, {Name: "etcd", Untried: []Untried{{7, "no image"}}}}
+	all := []Tried{{Name: "raft:reads=local"}, {Name: "raft"}, {Name: "lww"}, {Name: "etcd", Untried: []Untried{{Seed: 7, Reason: "no image"}}}}
 	for _, seed := range seeds {
 		for i, e := range []Entry{stale, rest[0], rest[1]} {
 			all[i].Runs = append(all[i].Runs, seeded(e, seed))
@@ -97,14 +99,6 @@ func TestComparisonSummary(t *testing.T) {
 	}
 }
 
-// A vacuous run proves no less what it proves.
-func TestComparisonVerdicts(t *testing.T) {
-	s := System{Runs: []Judged{{Verdict: checker.Invalid, Vacuous: true}, {Verdict: checker.Valid, Vacuous: true}, {Verdict: checker.Invalid, Vacuous: true}}}
-	if diff := cmp.Diff("INVALID, VACUOUS × 2\nVACUOUS × 1", verdicts(s)); diff != "" {
-		t.Error(diff)
-	}
-}
-
 func TestComparisonOrder(t *testing.T) {
 	var names []string
 	for _, system := range NewComparison("", fourSystems(7)).Systems {
@@ -123,7 +117,7 @@ func TestComparisonClaim(t *testing.T) {
 	run.Manifest.Claim = history.Claim{CAP: "CP", Expect: []string{string(anomaly.HeldTwice)}}
 	e.Run = &run
 	c := NewComparison("", systems)
-	which := slices.IndexFunc(c.Systems, func(s System) bool { return s.shown.Unclean.Run == e.Run })
+	which := slices.IndexFunc(c.Systems, func(s System) bool { return s.Name == enter(*e).Name() })
 	if !c.Systems[which].Claim.Linearizable() {
 		t.Errorf("claim %+v", c.Systems[which].Claim)
 	}
@@ -225,7 +219,7 @@ func TestComparisonOfUndecidedRunsHasNoUpperBound(t *testing.T) {
 			t.Errorf("an upper bound: %+v", s)
 		}
 		c := Comparison{Systems: []System{test.system}}
-		if _, err := newComparisonPage("page.html", c); err != nil {
+		if _, err := comparison.NewPage("page.html", comparison.Comparison(c)); err != nil {
 			t.Error(err)
 		}
 	}
@@ -267,12 +261,25 @@ func TestWhatAModelDoesNotCountIsUnmeasured(t *testing.T) {
 	}
 }
 
+func overview(t *testing.T, c Comparison) *view.Comparison {
+	t.Helper()
+	page, err := comparison.NewPage("page.html", comparison.Comparison(c))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return page.Comparison
+}
+
+func scheduleLine(s Schedule) string {
+	return comparison.Comparison{Schedules: []Schedule{s}}.ScheduleLines()[0]
+}
+
 // cell is what the tables show of a system under a head.
 func cell(t *testing.T, s System, head string) string {
 	t.Helper()
-	for _, table := range tables(Comparison{Systems: []System{s}}) {
-		if i := slices.Index(table.header, head); i > 0 {
-			return table.rows[0][i]
+	for _, table := range overview(t, Comparison{Systems: []System{s}}).Tables {
+		if i := slices.Index(table.Header(), head); i > 0 {
+			return table.Rows()[0][i]
 		}
 	}
 	t.Fatalf("no column %q", head)
@@ -286,7 +293,7 @@ func TestScheduleTellsWhoseRoleMadeItDiffer(t *testing.T) {
 	}
 	schedule := c.Schedules[0]
 	want := "seed 7: 4 faults, same schedule for every system; hit different nodes: #2; skipped in some systems: #4"
-	if got := schedule.line(); got != want {
+	if got := scheduleLine(schedule); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 	if diff := cmp.Diff([]string{"n4", "n2", "n4", "–"}, schedule.Faults[1].Became); diff != "" {
@@ -305,7 +312,7 @@ func TestScheduleTellsWhoseRoleMadeItDiffer(t *testing.T) {
 	schedule = NewComparison("", leaderless).Schedules[0]
 	names := enter(leaderless[0].Runs[0]).Name() + ", " + enter(leaderless[2].Runs[0]).Name()
 	want = "seed 7: 4 faults, same schedule for every system; hit different nodes: #2; " + names + " have no leader, so leader faults hit random nodes; skipped in some systems: #4"
-	if got := schedule.line(); got != want {
+	if got := scheduleLine(schedule); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 	if got, want := schedule.Faults[1].Fault, c.Schedules[0].Faults[1].Fault; got != want {
@@ -317,8 +324,8 @@ func TestScheduleTellsWhoseRoleMadeItDiffer(t *testing.T) {
 	events[5].Shape = "leader"
 	other[1].Runs[0].Run.Events = events
 	schedule = NewComparison("", other).Schedules[0]
-	if schedule.Differs != 3 || !strings.Contains(schedule.line(), "NOT the same") {
-		t.Errorf("another plan goes unnoticed: %s", schedule.line())
+	if schedule.Differs != 3 || !strings.Contains(scheduleLine(schedule), "NOT the same") {
+		t.Errorf("another plan goes unnoticed: %s", scheduleLine(schedule))
 	}
 }
 
@@ -356,7 +363,7 @@ func TestWriteComparison(t *testing.T) {
 	if err := json.Unmarshal(text, &read); err != nil {
 		t.Fatal(err)
 	}
-	if read.Version != comparisonVersion || len(read.Systems) != 4 || read.Systems[1].StaleReads.Interval == nil || read.Systems[1].StaleReads.Count != c.Systems[1].StaleReads.Count {
+	if read.Version != fileversion.Comparison || len(read.Systems) != 4 || read.Systems[1].StaleReads.Interval == nil || read.Systems[1].StaleReads.Count != c.Systems[1].StaleReads.Count {
 		t.Errorf("%s", text)
 	}
 }
@@ -370,16 +377,17 @@ func TestManySystems(t *testing.T) {
 	if longest := slices.MaxFunc(strings.Split(b.String(), "\n"), func(a, b string) int { return len([]rune(a)) - len([]rune(b)) }); strings.ContainsAny(longest, "│┌└") && utf8.RuneCountInString(longest) > 120 {
 		t.Errorf("wider than a terminal: %s", longest)
 	}
-	if drawn := strings.Count(string(tradeChart(c)), `<text x="0.00"`); drawn != maxBars {
+	const maxBars = 40
+	if drawn := strings.Count(string(overview(t, c).Trade), `<text x="0.00"`); drawn != maxBars {
 		t.Errorf("the chart names %d systems, want %d", drawn, maxBars)
 	}
-	if diff := cmp.Diff(100, len(tables(c)[0].rows)); diff != "" {
+	if diff := cmp.Diff(100, len(overview(t, c).Tables[0].Rows())); diff != "" {
 		t.Error(diff)
 	}
 }
 
 func TestNothingCompared(t *testing.T) {
-	c := NewComparison("rashomon compare", []Tried{{Name: "etcd", Untried: []Untried{{1, "no engine"}}}})
+	c := NewComparison("rashomon compare", []Tried{{Name: "etcd", Untried: []Untried{{Seed: 1, Reason: "no engine"}}}})
 	var b bytes.Buffer
 	c.Text(&b)
 	if !strings.Contains(b.String(), "etcd: could not run seed 1: no engine") {

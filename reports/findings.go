@@ -87,7 +87,7 @@ func (g Group) system(path string) (view.System, error) {
 	} else if g.Sentence != "" {
 		s.Violations = []view.Violation{{Sentence: Clean(g.Sentence, 1000)}}
 	}
-	for _, dir := range g.Others[:min(len(g.Others), maxLinks)] {
+	for _, dir := range g.Others[:min(len(g.Others), view.MaxLinks)] {
 		s.Reports = append(s.Reports, view.ReportLink{Name: Clean(filepath.Base(dir), 100), Link: view.Link(path, dir)})
 	}
 	return s, nil
@@ -112,5 +112,16 @@ func foremostOf(dir, sentence string) (view.System, error) {
 	if i := slices.IndexFunc(result.Violations, func(v anomaly.Violation) bool { return v.Sentence == sentence }); i >= 0 {
 		result.Violations = result.Violations[i : i+1]
 	}
-	return view.NewSystem(enter(Entry{run, result}), 1), nil
+	return view.NewSystem(enter(Entry{Run: run, Result: result}), 1), nil
 }
+
+// A table is a [view.Table] of findings.
+type table struct {
+	title  string
+	header []string
+	rows   [][]string
+}
+
+func (t table) Title() string    { return t.title }
+func (t table) Header() []string { return t.header }
+func (t table) Rows() [][]string { return t.rows }

@@ -63,12 +63,12 @@ func TestFiguresOfTransactions(t *testing.T) {
 		{Guarantee: history.Linearizable, Verdict: guarantees.NotJudged, Reason: "that is of single operations"},
 		{Guarantee: history.ReadCommitted, Verdict: guarantees.Holds},
 	}}
-	table := view.Rows(enter(Entry{run, result}))
+	table := view.Rows(enter(Entry{Run: run, Result: result}))
 	if !slices.Equal(table[0], []string{"claims", "read committed"}) || slices.ContainsFunc(table, func(row []string) bool { return row[0] == history.Linearizable }) {
 		t.Errorf("%q", table)
 	}
 	run.Manifest.Claim, result.Guarantees = history.Claim{}, nil
-	if table = view.Rows(enter(Entry{run, result})); !slices.Equal(table[0], []string{"claims", "strict serializable"}) {
+	if table = view.Rows(enter(Entry{Run: run, Result: result})); !slices.Equal(table[0], []string{"claims", "strict serializable"}) {
 		t.Errorf("%q", table)
 	}
 }

@@ -19,24 +19,13 @@ import (
 )
 
 // An Entry is one system in a comparison.
-type Entry struct {
-	Run    *history.Run
-	Result checker.Result
-}
+type Entry = view.Entry
 
 // enter cleans every text of an entry.
-func enter(e Entry) view.Cleaned { return view.Enter(view.Entry(e)) }
+func enter(e Entry) view.Cleaned { return view.Enter(e) }
 
-// The bounds of text reports and comparisons.
-const (
-	textViolations    = 5   // of one run, in Text
-	compareViolations = 3   // of one system, in a comparison
-	compareErrors     = 3   // classes of one system, in a comparison
-	maxPoints         = 600 // slices along a chart's time axis
-	maxSeeds          = 10  // runs of a system, or schedules, that are listed
-	maxLinks          = 100 // to the reports of a system's runs
-	maxBars           = 40  // systems in a chart
-)
+// textViolations bounds the violations of one run in Text.
+const textViolations = 5
 
 // Write writes report.html in a run directory. It is the same as [runreport.Write].
 func Write(dir string) error { return runreport.Write(dir) }

@@ -18,6 +18,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/rashomon-io/rashomon/reports/internal/comparison"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 
 	"github.com/google/go-cmp/cmp"
@@ -131,7 +132,7 @@ func TestVerdictLine(t *testing.T) {
 		{"raft: INVALID, not as claimed but VACUOUS (claims linearizability): little happened", nil, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed, Vacuous: "little happened"}},
 	} {
 		run := &history.Run{Manifest: history.Manifest{Target: "raft", Claim: history.Claim{CAP: "CP", Expect: test.expect}}}
-		if got := view.VerdictLine(enter(Entry{run, test.result})); got != test.want {
+		if got := view.VerdictLine(enter(Entry{Run: run, Result: test.result})); got != test.want {
 			t.Errorf("got %q, want %q", got, test.want)
 		}
 	}
@@ -251,7 +252,7 @@ func writePage(t testing.TB, path string, entries []Entry) {
 	t.Helper()
 	p, err := view.NewPage(view.Entry(entries[0]))
 	if len(entries) > 1 {
-		p, err = newComparisonPage(path, compared(entries...))
+		p, err = comparison.NewPage(path, comparison.Comparison(compared(entries...)))
 	}
 	if err == nil {
 		err = p.Write(path)
@@ -406,7 +407,7 @@ func FuzzReport(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		several, err := newComparisonPage("page.html", c)
+		several, err := comparison.NewPage("page.html", comparison.Comparison(c))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -437,7 +438,7 @@ func TestLongWitness(t *testing.T) {
 		t.Errorf("shown are %v", shown)
 	}
 	var out strings.Builder
-	writeViolations(&out, e, 1)
+	view.WriteViolations(&out, e, 1)
 	if text := out.String(); !strings.Contains(text, "p99") || !strings.Contains(text, "has 12 earlier operations, not shown") {
 		t.Error(text)
 	}

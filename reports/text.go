@@ -5,9 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/fatih/color"
 	"github.com/mattn/go-runewidth"
@@ -25,7 +23,7 @@ import (
 // violations with their witnesses, and how to repeat the run. An error of w is
 // not reported.
 func Text(w io.Writer, run *history.Run, result checker.Result) {
-	entry := enter(Entry{run, result})
+	entry := enter(Entry{Run: run, Result: result})
 	line := view.VerdictLine(entry)
 	if w == io.Writer(os.Stdout) { // of which the library knows whether it has colours, and whether they are wanted
 		line = color.New(colours[Mood(entry.Result)], color.Bold).Sprint(line)
@@ -36,11 +34,11 @@ func Text(w io.Writer, run *history.Run, result checker.Result) {
 		WriteTable(w, view.CoverageHeader, rows)
 	}
 	fmt.Fprintln(w, view.Decisions(entry.Result))
-	writeLines(w, view.Notes(entry))
+	view.WriteLines(w, view.Notes(entry))
 	if rows := view.ErrorRows(entry.Result.Statistics.Errors); rows != nil {
 		WriteTable(w, view.ErrorHeader, rows)
 	}
-	writeViolations(w, entry, textViolations)
+	view.WriteViolations(w, entry, textViolations)
 	fmt.Fprintln(w)
 	if command := entry.Run.Manifest.Command; command != "" {
 		fmt.Fprintf(w, "reproduce      %s\n", command)
@@ -91,39 +89,4 @@ func cellWidth(columns int, rows [][]string) int {
 		}
 	}
 	return least
-}
-
-// writeViolations writes up to limit violations: a sentence, then the
-// operations that prove it, which some do not need: a node that ended by itself.
-func writeViolations(w io.Writer, entry view.Cleaned, limit int) {
-	violations, all := entry.Violations(limit)
-	for _, violation := range violations {
-		fmt.Fprintln(w)
-		writeViolation(w, entry, violation)
-	}
-	if more := all - len(violations); more > 0 {
-		fmt.Fprintf(w, "\n… and %s in the HTML report\n", Counted(more, "more violation"))
-	}
-}
-
-func writeViolation(w io.Writer, entry view.Cleaned, violation view.Explained) {
-	fmt.Fprintf(w, "%s: %s\n", violation.Title(), violation.Sentence)
-	columns := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	for _, o := range violation.Witness {
-		cells := []string{view.Client(o), view.Call(o, violation.Elements), view.Span(o), view.Outcome(o)}
-		if entry.Run.History.Untimed {
-			cells = slices.Delete(cells, 2, 3)
-		}
-		fmt.Fprintf(columns, "    %s\n", strings.Join(cells, "\t"))
-	}
-	columns.Flush()
-	if more := violation.More(); more != "" {
-		fmt.Fprintf(w, "    %s\n", more)
-	}
-}
-
-func writeLines(w io.Writer, lines []string) {
-	for _, line := range lines {
-		fmt.Fprintln(w, line)
-	}
 }

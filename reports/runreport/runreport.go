@@ -1,14 +1,12 @@
-// Package runreport writes the HTML report of one run. Importing it adds no requirement
+// Package runreport writes the HTML report of a run or a comparison. Importing it adds no requirement
 // to a module that already uses the harness:
 //
 //	harness.Check(t, harness.Trial{ /* ... */ Report: runreport.Write})
 //
-// Package reports adds text reports, comparisons and campaigns, and their dependencies.
+// Package reports adds text reports and campaigns, and their dependencies.
 package runreport
 
 import (
-	"path/filepath"
-
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
@@ -17,15 +15,11 @@ import (
 // Write reads a run directory, including its result.json, and writes report.html there.
 // An existing report is replaced atomically.
 func Write(dir string) error {
-	run, err := history.ReadOptions{Pack: true, LeaveSteps: true}.ReadRun(dir)
+	entry, err := readEntry(dir)
 	if err != nil {
 		return err
 	}
-	result, err := view.ReadResultFile(filepath.Join(dir, history.ResultFile))
-	if err != nil {
-		return err
-	}
-	return WriteRun(run, result)
+	return WriteRun(entry.Run, entry.Result)
 }
 
 // WriteRun is like Write for a run and result that have already been read. It writes the

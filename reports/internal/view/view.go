@@ -44,6 +44,7 @@ const (
 	maxNotes      = 5   // of each sort, on a run
 	maxReasons    = 8   // to skip faults
 	MaxParts      = 20  // named verdicts of a run
+	MaxLinks      = 100 // to the reports of a system's runs
 
 	// maxListed bounds the violations on a run's page: the result's, and one per broken guarantee.
 	maxListed = checker.MaxViolations + MaxParts

@@ -1,4 +1,4 @@
-package reports
+package comparison
 
 import (
 	"html/template"
@@ -51,7 +51,7 @@ func tradeChart(c Comparison) template.HTML {
 		}
 		for i, s := range drawn {
 			y := top - float64(tradeRow*i)
-			root.label(alignLeft, 0, y-tradeRow/2, Clean(s.Name, 28))
+			root.label(alignLeft, 0, y-tradeRow/2, view.Clean(s.Name, 28))
 			shareBar{refused, s.served(), true, 1, left, -side, y - 5, y - tradeRow + 5}.draw(root)
 			shareBar{lost, s.LostCommits, false, scale, right, side, y - 5, y - tradeRow/2}.draw(root)
 			shareBar{stale, s.StaleReads, false, scale, right, side, y - tradeRow/2, y - tradeRow + 5}.draw(root)

@@ -1,4 +1,4 @@
-package reports
+package comparison
 
 import (
 	"cmp"
@@ -129,9 +129,9 @@ func became(e history.Event) string {
 
 // line is what a terminal shows of the schedule.
 func (s Schedule) line() string {
-	line := fmt.Sprintf("seed %d: %s, same schedule for every system", s.Seed, Counted(len(s.Faults), "fault"))
+	line := fmt.Sprintf("seed %d: %s, same schedule for every system", s.Seed, view.Counted(len(s.Faults), "fault"))
 	if s.Differs > 0 {
-		line = fmt.Sprintf("seed %d: %s; the schedule is NOT the same for every system: fault #%d differs", s.Seed, Counted(len(s.Faults), "fault"), s.Differs)
+		line = fmt.Sprintf("seed %d: %s; the schedule is NOT the same for every system: fault #%d differs", s.Seed, view.Counted(len(s.Faults), "fault"), s.Differs)
 	}
 	var elsewhere, skipped []string
 	for _, f := range s.Faults {

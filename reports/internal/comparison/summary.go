@@ -1,4 +1,4 @@
-package reports
+package comparison
 
 import (
 	"fmt"
@@ -8,16 +8,14 @@ import (
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
-// ComparisonSummary writes the short form of a comparison for a terminal: the main table, the
-// trials that could not be run, and the verdict line and one violation of each system that has a
-// run that is not simply valid. [Comparison.Text] writes the long form. Write errors are ignored.
-func ComparisonSummary(w io.Writer, c Comparison) {
+// Summary writes the short form of the comparison.
+func (c Comparison) Summary(w io.Writer, writeTable TableWriter) {
 	main := tables(c)[0]
-	WriteTable(w, main.header, main.rows)
+	writeTable(w, main.header, main.rows)
 	if hint := c.hint(); hint != "" {
 		fmt.Fprintln(w, hint)
 	}
-	writeLines(w, c.untried())
+	view.WriteLines(w, c.untried())
 	for _, system := range c.Systems {
 		if len(system.Runs) == 0 || severity(system.worst.Result) == 0 {
 			continue
@@ -29,7 +27,7 @@ func ComparisonSummary(w io.Writer, c Comparison) {
 		fmt.Fprintf(w, "\n%s\n", line)
 		violations, _ := system.worst.Violations(1)
 		for _, violation := range violations {
-			writeViolation(w, system.worst, violation)
+			view.WriteViolation(w, system.worst, violation)
 		}
 	}
 }

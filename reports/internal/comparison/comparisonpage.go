@@ -1,8 +1,7 @@
-package reports
+package comparison
 
 import (
 	"fmt"
-	"io"
 	"path/filepath"
 	"strconv"
 
@@ -11,42 +10,33 @@ import (
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
-// WriteComparison makes report.html and comparison.json in a directory, as Write
-// does. The page shows one run of each system, which it reads from the run's
+// Write makes report.html and comparison.json in a directory.
+// The page shows one run of each system, which it reads from the run's
 // directory, and links to the reports of all.
-func WriteComparison(dir string, c Comparison) error {
-	if err := history.WriteJSON(filepath.Join(dir, ComparisonFile), c); err != nil {
+func Write(dir string, c Comparison) error {
+	if err := history.WriteJSON(filepath.Join(dir, File), c); err != nil {
 		return err
 	}
 	path := filepath.Join(dir, history.ReportFile)
-	page, err := newComparisonPage(path, c)
+	page, err := NewPage(path, c)
 	if err != nil {
 		return fmt.Errorf("report %s: %w", path, err)
 	}
 	return page.Write(path)
 }
 
-// Page writes the comparison's page. Where runs have directories, it links to their reports as
-// one in the directory above them does.
-func (c Comparison) Page(w io.Writer) error {
-	page, err := newComparisonPage(history.ReportFile, c)
-	if err != nil {
-		return err
-	}
-	return page.Render(w)
-}
-
-func newComparisonPage(path string, c Comparison) (view.Page, error) {
+// NewPage returns the page of a comparison, with links that are relative to path.
+func NewPage(path string, c Comparison) (view.Page, error) {
 	overview := view.Comparison{Trade: tradeChart(c), Times: sideBySide(c), Hint: c.hint(), Untried: c.untried(), Command: c.Command}
 	overview.Tables = xslices.Map(tables(c), func(t table) view.Table { return t })
 	for i, schedule := range c.Schedules {
 		if i == maxSeeds {
-			overview.More = fmt.Sprintf("… and %s in %s.", Counted(len(c.Schedules)-maxSeeds, "more seed"), ComparisonFile)
+			overview.More = fmt.Sprintf("… and %s in %s.", view.Counted(len(c.Schedules)-maxSeeds, "more seed"), File)
 			break
 		}
 		overview.Schedules = append(overview.Schedules, newScheduleView(schedule, c.Systems))
 	}
-	p := view.Page{Title: "Comparison", Policy: Policy, Style: view.Style, Comparison: &overview}
+	p := view.Page{Title: "Comparison", Policy: view.Policy, Style: view.Style, Comparison: &overview}
 	for _, of := range c.Systems {
 		if len(of.Runs) == 0 {
 			continue
@@ -57,14 +47,14 @@ func newComparisonPage(path string, c Comparison) (view.Page, error) {
 			if err != nil {
 				return view.Page{}, err
 			}
-			shown = enter(Entry{run, shown.Unclean.Result})
+			shown = view.Enter(view.Entry{Run: run, Result: shown.Unclean.Result})
 		}
 		s := view.NewSystem(shown, compareViolations)
 		if len(of.Runs) > 1 { // one seed's PASS would read as the result of all seeds
 			s.Conclusion.Status = ""
 		}
 		for i, run := range of.Runs {
-			if to := view.Link(path, run.Dir); to != "" && i < maxLinks {
+			if to := view.Link(path, run.Dir); to != "" && i < view.MaxLinks {
 				s.Reports = append(s.Reports, view.ReportLink{Name: fmt.Sprintf("seed %d", run.Seed), Link: to})
 			}
 		}
@@ -78,7 +68,7 @@ func newScheduleView(s Schedule, systems []System) view.Schedule {
 	shown := view.Schedule{Line: s.line(), Header: append([]string{"", "planned at", "fault"}, names...)}
 	for i, f := range s.Faults {
 		if i == view.MaxEvents {
-			shown.More = fmt.Sprintf("… and %s in %s.", Counted(len(s.Faults)-view.MaxEvents, "more fault"), ComparisonFile)
+			shown.More = fmt.Sprintf("… and %s in %s.", view.Counted(len(s.Faults)-view.MaxEvents, "more fault"), File)
 			break
 		}
 		shown.Rows = append(shown.Rows, append([]string{"#" + strconv.Itoa(f.Number), fmt.Sprintf("%.3f s", f.At.Seconds()), f.Fault}, f.Became...))

@@ -1,4 +1,4 @@
-package reports
+package comparison
 
 import (
 	"cmp"
@@ -24,6 +24,9 @@ type table struct {
 	rows   [][]string
 }
 
+// A TableWriter formats a table as text.
+type TableWriter func(w io.Writer, header []string, rows [][]string)
+
 // A column of a table: a head, and a cell for each system.
 type column struct {
 	head string
@@ -41,6 +44,9 @@ var comparisonTables = []struct {
 			claim := "weaker"
 			if s.Claim.Linearizable() {
 				claim = "linearizable"
+			}
+			if len(s.Claim.Allow) > 0 {
+				claim = "allows " + view.Foremost(s.Claim.Allow, ", ")
 			}
 			return strings.TrimPrefix(s.Claim.CAP+", "+claim, ", ")
 		}},
@@ -147,30 +153,30 @@ func (j Judged) guarantees() (all [][2]string) {
 // Text writes the comparison for a terminal: tables, the schedules, and each
 // system's verdicts with the first violations of one run. An error of w is not
 // reported.
-func (c Comparison) Text(w io.Writer) {
+func (c Comparison) Text(w io.Writer, writeTable TableWriter) {
 	for _, t := range tables(c) {
 		fmt.Fprintf(w, "%s\n", t.title)
-		WriteTable(w, t.header, t.rows)
+		writeTable(w, t.header, t.rows)
 	}
 	if hint := c.hint(); hint != "" {
 		fmt.Fprintln(w, hint)
 	}
-	writeLines(w, c.schedule())
-	writeLines(w, c.untried())
+	view.WriteLines(w, c.ScheduleLines())
+	view.WriteLines(w, c.untried())
 	for _, system := range c.Systems {
 		if len(system.Runs) == 0 {
 			continue
 		}
 		fmt.Fprintln(w)
-		writeLines(w, system.verdictLines())
-		writeLines(w, view.Notes(system.shown))
+		view.WriteLines(w, system.verdictLines())
+		view.WriteLines(w, view.Notes(system.shown))
 		if system.shown.Result.Vacuous != "" {
 			rows := view.ErrorRows(system.shown.Result.Statistics.Errors)
 			for _, row := range rows[:min(len(rows), compareErrors)] {
 				fmt.Fprintf(w, "%s × %s, %s: %s\n", row[0], row[1], row[2], row[3])
 			}
 		}
-		writeViolations(w, system.shown, compareViolations)
+		view.WriteViolations(w, system.shown, compareViolations)
 	}
 }
 
@@ -182,8 +188,9 @@ func (c Comparison) hint() string {
 	return "The range below a value is its 95 % confidence interval. Each run counts as one independent sample."
 }
 
-func (c Comparison) schedule() []string {
-	return view.Lines(c.Schedules, maxSeeds, "… and %s in "+ComparisonFile+".", "more seed", Schedule.line)
+// ScheduleLines says for each seed whether all systems had the same faults.
+func (c Comparison) ScheduleLines() []string {
+	return view.Lines(c.Schedules, maxSeeds, "… and %s in "+File+".", "more seed", Schedule.line)
 }
 
 func (c Comparison) untried() (all []string) {
@@ -229,14 +236,14 @@ func verdicts(s System) string {
 }
 
 func runs(s Share) string {
-	return fmt.Sprintf("%d of %d", s.Count, s.Of) + interval95(s.Interval, view.Percent)
+	return fmt.Sprintf("%d of %d", s.Count, s.Of) + Interval95(s.Interval, view.Percent)
 }
 
 func share(s Share) string {
 	if s.Of == 0 {
 		return view.Unmeasured
 	}
-	return view.Percent(s.value()) + interval95(s.Interval, view.Percent)
+	return view.Percent(s.value()) + Interval95(s.Interval, view.Percent)
 }
 
 // withCount shows none as none, and else the share with its count.
@@ -255,18 +262,18 @@ func withCount(s Share) string {
 	if s.Of > 0 && s.Possible+s.Count > 0 {
 		n = least + view.Percent(s.value()) + "\n" + n
 	}
-	return n + " of " + view.Count(s.Of) + interval95(s.Interval, view.Percent)
+	return n + " of " + view.Count(s.Of) + Interval95(s.Interval, view.Percent)
 }
 
 func span(m Mean) string {
-	return none(m, seconds(m.Mean)+interval95(m.Interval, seconds))
+	return none(m, seconds(m.Mean)+Interval95(m.Interval, seconds))
 }
 
 func seconds(s float64) string { return view.Duration(time.Duration(s * float64(time.Second))) }
 
 func rate(m Mean) string {
 	perSecond := func(n float64) string { return view.Count(int(n + 0.5)) }
-	return none(m, perSecond(m.Mean)+interval95(m.Interval, perSecond))
+	return none(m, perSecond(m.Mean)+Interval95(m.Interval, perSecond))
 }
 
 func latencies(p50, p99 Mean) string {
@@ -304,8 +311,8 @@ func none(m Mean, text string) string {
 	return text
 }
 
-// interval95 is a line of its own, if there is an interval.
-func interval95(i *Interval, show func(float64) string) string {
+// Interval95 is a line of its own, if there is an interval.
+func Interval95(i *Interval, show func(float64) string) string {
 	if i == nil {
 		return ""
 	}

@@ -1,4 +1,4 @@
-package reports
+package comparison
 
 import (
 	"fmt"
@@ -79,7 +79,7 @@ func drawSchedule(root *canvas, axis timeAxis, families []string, planned []view
 	}
 	for i, family := range families {
 		y := root.height - sidePhase - float64(sideLane*i)
-		root.label(alignRight, axis.left-8, y-sideLane/2, Clean(family, 20))
+		root.label(alignRight, axis.left-8, y-sideLane/2, view.Clean(family, 20))
 		for _, f := range planned {
 			if f.Lane == family {
 				root.fill(paint(f.Hue), axis.x(f.From), y-sideLane+2, max(axis.x(f.To), axis.x(f.From)+1.5), y-2)
@@ -93,7 +93,7 @@ func drawSchedule(root *canvas, axis timeAxis, families []string, planned []view
 func drawServed(root *canvas, axis timeAxis, e view.Cleaned, top float64) {
 	const ground = 6
 	bottom := top - sideRow
-	root.label(alignLeft, 0, (top+bottom)/2, Clean(e.Name(), 26))
+	root.label(alignLeft, 0, (top+bottom)/2, view.Clean(e.Name(), 26))
 	for _, f := range view.Faults(e.Run.Events, view.End(e)) {
 		root.fill(paint(f.Hue+"-shade"), axis.x(f.From), bottom, max(axis.x(f.To), axis.x(f.From)+1.5), top)
 	}
