@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/hunt"
+	_ "github.com/rashomon-io/rashomon/harness/hunt" // sets the hooks
 	"github.com/rashomon-io/rashomon/internal/testhooks"
 )
 
@@ -15,7 +15,7 @@ import (
 // An inconclusive trial, such as one in which no write succeeded, fails the test too.
 func Run(t testing.TB, system System) {
 	t.Helper()
-	testhooks.CheckOne(t, trialOf(t, system))
+	testhooks.Run(t, trialOf(t, system))
 }
 
 // Hunt runs many trials, and fails the test unless the system keeps its promises in all of them. Like the command
@@ -25,7 +25,7 @@ func Run(t testing.TB, system System) {
 // For more control, pass [System.Target] to [hunt.Check].
 func Hunt(t testing.TB, system System) {
 	t.Helper()
-	hunt.Check(t, trialOf(t, system), hunt.Options{})
+	testhooks.Hunt(t, trialOf(t, system))
 }
 
 func trialOf(t testing.TB, system System) harness.Trial {

@@ -45,6 +45,22 @@ func (r *recorder) Error(args ...any)                 { fmt.Fprintln(&r.failures
 func (r *recorder) Errorf(format string, args ...any) { fmt.Fprintf(&r.failures, format+"\n", args...) }
 func (r *recorder) Logf(format string, args ...any)   { fmt.Fprintf(&r.logs, format+"\n", args...) }
 
+// Fatal stops the call that [recorder.until] makes.
+func (r *recorder) Fatal(args ...any) {
+	r.Error(args...)
+	panic(r)
+}
+
+// until calls f, and returns when that returns or calls Fatal.
+func (r *recorder) until(f func()) {
+	defer func() {
+		if value := recover(); value != nil && value != any(r) {
+			panic(value)
+		}
+	}()
+	f()
+}
+
 // report returns the report that a text names, which must exist.
 func report(t *testing.T, text string) string {
 	t.Helper()
@@ -188,6 +204,9 @@ func TestLinksFewModules(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", "{{with .Module}}{{.Path}}{{end}}", ".").Output()
 	if modules := slices.Compact(slices.Sorted(slices.Values(strings.Fields(string(out))))); err != nil || len(modules) > 12 {
 		t.Errorf("%d modules: %q, %v", len(modules), modules, err)
+	}
+	if heavy := regexp.MustCompile(`(?m)^.*(sqlite|prometheus|docker|moby|testcontainers|k8s).*$`).Find(out); heavy != nil {
+		t.Errorf("a first test links %s", heavy)
 	}
 }
 

@@ -71,10 +71,15 @@ type System struct {
 	Nodes    int
 	Workload string
 	Faults   string
+	// Timeouts limit the waits for the system, such as the 3 minutes in which a cluster must start.
+	Timeouts Timeouts
 	// World replaces the default place to run nodes. For example, process.World() from package
 	// harness/cluster/process runs a Package as local processes.
 	World cluster.World
 }
+
+// Timeouts limit the waits for a system to start, fail over and recover. A zero field means the default.
+type Timeouts = harness.Timeouts
 
 // Target converts the system for packages harness and hunt, which have further settings, such as roles, probes and
 // membership changes.
@@ -82,7 +87,7 @@ func (s System) Target() (harness.Target, error) {
 	target := harness.Target{
 		Name: s.name(), Ports: s.Ports, Services: s.services(), Program: s.program, Open: s.open, Ready: s.ready,
 		LeaderOnly: s.LeaderOnly, NoFailover: s.NoFailover,
-		Defaults: harness.Defaults{Nodes: s.Nodes, Workload: s.Workload, Nemesis: s.Faults},
+		Defaults: harness.Defaults{Nodes: s.Nodes, Workload: s.Workload, Nemesis: s.Faults, Timeouts: s.Timeouts},
 	}
 	if s.Setup != nil {
 		var started atomic.Pointer[Node] // all nodes have the same Ports for their peers

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 	"io"
-	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/internal/trials"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/reports"
@@ -15,11 +15,8 @@ import (
 // The settings that [Targets] and [Specs] give a trial that does not set them. With DefaultDuration, comparing
 // four systems in containers takes less than five minutes.
 const (
-	DefaultDuration = 10 * time.Second
-	DefaultRate     = 600 // operations per second
-
-	defaultQuiet    = 2 * time.Second
-	defaultRecovery = 3 * time.Second
+	DefaultDuration = trials.ComparedDuration
+	DefaultRate     = trials.ComparedRate // operations per second
 )
 
 // A System is one side of a comparison.
@@ -60,14 +57,7 @@ func Specs(ctx context.Context, catalog spec.Catalog, described spec.Trial, prog
 	if err != nil {
 		return nil, err
 	}
-	fixed := spec.Trial{Workload: spec.DefaultWorkload, Rate: DefaultRate, Warmup: defaultQuiet, Duration: DefaultDuration, Recovery: defaultRecovery}
-	if described.Replay == "" {
-		fixed.Nemesis = spec.DefaultNemesis
-		if len(described.Waits) == 0 {
-			fixed.Interval = nemesis.DefaultInterval
-		}
-	}
-	described = described.Or(fixed)
+	described = trials.Comparable(described)
 	systems := make([]System, len(targets))
 	for i, target := range targets {
 		systems[i] = System{Name: target, Trial: func(seed uint64) (harness.Trial, error) {
@@ -84,9 +74,9 @@ func Specs(ctx context.Context, catalog spec.Catalog, described spec.Trial, prog
 
 func withFixedTiming(trial harness.Trial) harness.Trial {
 	trial.Rate = cmp.Or(trial.Rate, DefaultRate)
-	trial.Quiet = cmp.Or(trial.Quiet, defaultQuiet)
+	trial.Quiet = cmp.Or(trial.Quiet, trials.ComparedWarmup)
 	trial.Duration = cmp.Or(trial.Duration, DefaultDuration)
-	trial.Recovery = cmp.Or(trial.Recovery, defaultRecovery)
+	trial.Recovery = cmp.Or(trial.Recovery, trials.ComparedRecovery)
 	if schedule, ok := trial.Nemesis.(nemesis.Schedule); ok && len(trial.Waits) == 0 {
 		schedule.Interval = cmp.Or(schedule.Interval, nemesis.DefaultInterval)
 		trial.Nemesis = schedule

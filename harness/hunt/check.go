@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -19,7 +18,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/frequency"
 	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/internal/plural"
-	"github.com/rashomon-io/rashomon/internal/testhooks"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
@@ -79,17 +77,28 @@ func Check(t testing.TB, trial harness.Trial, options Options) Result {
 	return check(t, trial, options, false)
 }
 
-func init() {
-	testhooks.CheckOne = func(t testing.TB, trial harness.Trial) {
-		t.Helper()
-		check(t, trial, Options{}, true)
-	}
-}
-
 func check(t testing.TB, trial harness.Trial, options Options, single bool) Result {
 	t.Helper()
+	c := newCheckCall(t, trial, options, single)
+	if result, isWorker := c.asWorker(); isWorker {
+		return result
+	}
+	gotest.DisableCache()
+	ctx, cancel := beforeTimeout(t)
+	defer cancel()
+	defer func() { c.stopProgress() }()
+	result, err := c.run(ctx)
+	if err != nil {
+		t.Fatal(oneline.Lines(err.Error()))
+	}
+	rememberResult(c.id, result)
+	return result
+}
+
+func newCheckCall(t testing.TB, trial harness.Trial, options Options, single bool) *checkCall {
+	t.Helper()
 	applyTestFlags(&trial, &options)
-	c := &checkCall{t: t, id: nextCheckID(t), trial: trial, options: options, single: single, buildFlags: ownBuildFlags()}
+	c := &checkCall{t: t, id: nextCheckID(t), trial: trial, options: options, single: single, buildFlags: ownBuildFlags(), stopProgress: func() {}}
 	if trial.World == nil {
 		var err error
 		if c.trial.World, err = (spec.Catalog{PreferSimulation: true}).ChooseWorld(spec.Trial{}, trial.Target); err != nil {
@@ -97,21 +106,7 @@ func check(t testing.TB, trial harness.Trial, options Options, single bool) Resu
 		}
 	}
 	c.options.Catalog = spec.Catalog{Workloads: options.Catalog.Workloads, Families: options.Catalog.Families}
-	if path := os.Getenv(workerVariable); path != "" {
-		return c.inWorker(path)
-	}
-	if call := os.Getenv(worker.CallVariable); call != "" {
-		return c.inCommandWorker(call)
-	}
-	gotest.DisableCache()
-	ctx, cancel := beforeTimeout(t)
-	defer cancel()
-	result, err := c.run(ctx)
-	if err != nil {
-		t.Fatal(oneline.Lines(err.Error()))
-	}
-	rememberResult(c.id, result)
-	return result
+	return c
 }
 
 // A checkCall is one call of Check.
@@ -124,10 +119,16 @@ type checkCall struct {
 	single bool
 	// buildFlags are those of the user's test binary. A rebuilt worker has others of its own.
 	buildFlags []string
+	// progressFile, if not empty, is the file through which workers report the progress of their trials.
+	progressFile string
+	stopProgress func()
 }
 
 // beforeTimeout returns a context that ends shortly before go test would panic.
 func beforeTimeout(t testing.TB) (context.Context, context.CancelFunc) {
+	if reworded, ok := t.(systemTest); ok {
+		t = reworded.TB
+	}
 	if test, ok := t.(interface{ Deadline() (time.Time, bool) }); ok {
 		if deadline, ok := test.Deadline(); ok {
 			return context.WithDeadlineCause(t.Context(), deadline.Add(-min(maxReserve, time.Until(deadline)/4)), errTestTimeout)
@@ -213,6 +214,9 @@ func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 	} else if binary.Repeats && worker.BuildSetting("-race") == "true" {
 		c.t.Log("simulated trials run without the race detector; use harness.Check to look for data races")
 	}
+	if err := c.relayProgress(options.Progress); err != nil {
+		return nil, err
+	}
 	assignment, err := c.writeAssignment()
 	if err != nil {
 		return nil, err
@@ -261,16 +265,20 @@ func (c *checkCall) completeOptions() (Options, error) {
 // report fails the test unless the result is a pass.
 func (c *checkCall) report(ctx context.Context, s *search, result Result) {
 	c.t.Helper()
-	switch result.Conformance() {
-	case checker.NotAsClaimed:
+	switch conformance := result.Conformance(); {
+	case conformance == checker.NotAsClaimed:
 		c.t.Error(c.failureMessage(s, result, "violated its claim"))
-	case checker.AsClaimed:
+	case conformance == checker.AsClaimed:
 		c.t.Logf("%sfirst seed: %d", result.Summary(), result.FirstSeed)
-		if c.single {
-			c.t.Logf("report: %s", filepath.Join(s.passed, history.ReportFile))
+		if len(result.saved) > 0 {
+			c.t.Logf("report: %s", filepath.Join(result.saved[0], history.ReportFile))
 		} else {
 			c.removeRuns(s, &result)
 		}
+	case len(result.NotRun) > 0 && (c.single || result.Trials == 0):
+		c.t.Error(notRunMessage(result))
+	case c.single:
+		c.t.Error(inconclusiveMessage(ctx, result))
 	default:
 		c.t.Errorf("the hunt is inconclusive: %s\n%sfirst seed: %d", whyUndecided(ctx, result), result.Summary(), result.FirstSeed)
 	}

@@ -39,6 +39,7 @@ type assignment struct {
 	Check      checkID
 	Results    map[string]Result // by checkID
 	BuildFlags []string
+	Progress   string // see checkCall.progressFile
 }
 
 // calls records this process's calls of Check.
@@ -71,13 +72,24 @@ func rememberResult(id checkID, result Result) {
 // writeAssignment writes the assignment for this call's workers and returns its path.
 func (c *checkCall) writeAssignment() (string, error) {
 	calls.Lock()
-	encoded, err := json.Marshal(assignment{Check: c.id, Results: calls.results, BuildFlags: c.buildFlags})
+	encoded, err := json.Marshal(assignment{Check: c.id, Results: calls.results, BuildFlags: c.buildFlags, Progress: c.progressFile})
 	calls.Unlock()
 	if err != nil {
 		return "", err
 	}
 	path := filepath.Join(c.t.TempDir(), "assignment.json")
 	return path, os.WriteFile(path, encoded, 0o600)
+}
+
+// asWorker does the call's part in a worker process. It returns false in the test's own process.
+func (c *checkCall) asWorker() (result Result, isWorker bool) {
+	if path := os.Getenv(workerVariable); path != "" {
+		return c.inWorker(path), true
+	}
+	if call := os.Getenv(worker.CallVariable); call != "" {
+		return c.inCommandWorker(call), true
+	}
+	return Result{}, false
 }
 
 // inWorker is Check in a worker or node process. The assigned call does not return: it ends the test,
@@ -96,7 +108,7 @@ func (c *checkCall) inWorker(path string) Result {
 	case flag.Arg(flag.NArg()-2) == nodeArgument:
 		c.runNode(flag.Arg(flag.NArg() - 1))
 	}
-	c.buildFlags = assigned.BuildFlags
+	c.buildFlags, c.progressFile = assigned.BuildFlags, assigned.Progress
 	return c.serve()
 }
 
@@ -120,7 +132,7 @@ func (c *checkCall) serve() Result {
 // resolve lays a seed's choices over the user's trial.
 func (c *checkCall) resolve(ctx context.Context, described spec.Trial) (harness.Trial, error) {
 	trial, err := c.options.Catalog.Apply(ctx, described, c.trial)
-	trial.Command, trial.Repeat = c.command(described), nil
+	trial.Command, trial.Repeat, trial.Progress = c.command(described), nil, c.workerProgress()
 	if program := trial.Target.Program; program != nil && (trial.World.Name() == process.World().Name() || trial.World.Name() == "netns") {
 		trial.Target.Program = func(place cluster.Place) cluster.Program { return c.asTest(program(place), place) }
 	}

@@ -50,7 +50,7 @@ func (t *tally) addViolations(run trials.Run, violations []anomaly.Violation, ex
 		return news, nil
 	}
 	dir, err := t.save(run, t.options.Report)
-	if err == nil && g.Dir != "" {
+	if err == nil && g.Dir != "" && !t.savesAll {
 		err = os.RemoveAll(g.Dir)
 	}
 	g.Example = Example{Violation: foremost, Trial: run.Trial, Dir: dir, Command: run.Manifest.Command, Checked: checked}

@@ -2,7 +2,9 @@ package hunt
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -18,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/eventfile"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/frequency"
 	"github.com/rashomon-io/rashomon/internal/oneline"
 	"github.com/rashomon-io/rashomon/internal/plural"
 	"github.com/rashomon-io/rashomon/internal/shellwords"
@@ -150,6 +153,28 @@ func (c *checkCall) failureMessage(s *search, result Result, what string) string
 	fmt.Fprintf(&b, "%sworld %s (%s), %s %s/%s, rashomon %s",
 		result.Summary(), c.trial.World.Name(), determinism, runtime.Version(), runtime.GOOS, runtime.GOARCH, moduleVersion())
 	return b.String()
+}
+
+// notRunMessage describes a result whose trials could not be run, usually because the cluster did not start.
+func notRunMessage(result Result) string {
+	text := fmt.Sprintf("%s could not be tested: %s", result.Target, strings.Join(frequency.Ranked(result.NotRun), "\n"))
+	if result.NotRunDir != "" {
+		text += "\nlogs: " + filepath.Join(result.NotRunDir, history.LogsDir)
+	}
+	return text
+}
+
+// inconclusiveMessage describes trials of Run or Compare that neither passed nor violated the claim.
+func inconclusiveMessage(ctx context.Context, result Result) string {
+	reasons := slices.Concat(frequency.Ranked(result.Undecided), frequency.Ranked(result.Vacuous))
+	if errors.Is(context.Cause(ctx), errTestTimeout) {
+		reasons = append(reasons, errTestTimeout.Error()+"; raise it")
+	}
+	text := fmt.Sprintf("the trial of %s is inconclusive: %s\nseed: %d", result.Target, cmp.Or(strings.Join(reasons, "\n"), whyUndecided(ctx, result)), result.FirstSeed)
+	if len(result.saved) > 0 {
+		text += "\nreport: " + filepath.Join(cmp.Or(result.UndecidedDir, result.saved[0]), history.ReportFile)
+	}
+	return text
 }
 
 // panicStack returns the start of the stack trace that a crashed worker left, as an indented paragraph.

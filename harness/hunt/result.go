@@ -64,7 +64,8 @@ type Result struct {
 	// Interrupted reports whether the hunt's context ended.
 	Interrupted bool
 
-	replaced []error // why some sorts of seed could not be run
+	replaced []error  // why some sorts of seed could not be run
+	saved    []string // the directories of all runs, if the search saves them all
 }
 
 // A Finding is a group of violations that probably have one cause: they show the same anomaly, or

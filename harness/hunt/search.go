@@ -5,7 +5,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/internal/mix"
 	"github.com/rashomon-io/rashomon/harness/internal/trials"
 	"github.com/rashomon-io/rashomon/harness/live"
@@ -29,9 +28,7 @@ type search struct {
 	replayCommand func(dir string) string // the reproduce command of a shrunk run; may be nil
 	workload      string                  // the first one that the target supports
 	profileDir    string                  // where run writes the coverage profile; may be empty
-	// savesPasses makes runEach save a trial that passes, with its report. passed is then its directory.
-	savesPasses bool
-	passed      string
+	savesAll      bool                    // whether runEach saves every run, whatever its result
 }
 
 func newSearch(options Options, binary pool.Binary, config mix.Config) *search {
@@ -85,36 +82,37 @@ func (s *search) run(ctx context.Context) (Result, error) {
 // runEach runs the trials one after another, until one violates the claim or cannot be run.
 func (s *search) runEach(ctx context.Context, each []spec.Trial) (Result, error) {
 	totals := newTally(s.config.Trial.Target.String(), each[0].Seed, s.options)
+	totals.savesAll = s.savesAll
+	err := s.runWhile(ctx, totals, each, func() bool { return !totals.violated() && len(totals.NotRun) == 0 })
+	result := totals.result()
+	result.Interrupted = ctx.Err() != nil
+	return result, err
+}
+
+// runWhile runs the trials one after another as long as more returns true, and adds them to totals.
+func (s *search) runWhile(ctx context.Context, totals *tally, each []spec.Trial, more func() bool) error {
 	loop := trials.Loop{
 		Workers: []*trials.Workers{s.workers}, Parallel: 1,
 		Next: func() (*trials.Series, uint64) {
-			if len(each) == 0 || totals.violated() || len(totals.NotRun) > 0 {
+			if len(each) == 0 || !more() {
 				return nil, 0
 			}
 			trial := each[0]
 			each = each[1:]
 			return &trials.Series{Workers: s.workers, Trial: trial}, trial.Seed
 		},
-		Done: func(run trials.Run) (err error) {
-			if s.savesPasses && run.Err == nil && run.Result.AsClaimed == checker.AsClaimed {
-				if s.passed, err = totals.save(run, s.options.Report); err != nil {
-					return err
-				}
-			}
-			_, err = totals.add(run)
+		Done: func(run trials.Run) error {
+			_, err := totals.add(run)
 			return err
 		},
 	}
-	err := loop.Run(ctx)
-	result := totals.result()
-	result.Interrupted = ctx.Err() != nil
-	return result, err
+	return loop.Run(ctx)
 }
 
 // runDefault runs the trial that the run command would, and saves it whatever its result.
 func (s *search) runDefault(ctx context.Context) (Result, error) {
 	trial := spec.Trial{Seed: s.firstSeed}.WithDefaults(s.config.Trial.Target.Defaults)
-	s.savesPasses = true
+	s.savesAll = true
 	result, err := s.runEach(ctx, []spec.Trial{trial.Or(spec.Trial{Workload: s.workload, Nemesis: spec.DefaultNemesis})})
 	if err == nil {
 		s.examine(ctx, result.Findings)

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -26,6 +27,8 @@ import (
 type tally struct {
 	options Options
 	began   time.Time
+	// savesAll makes add save every run with its report, and list it in Result.saved.
+	savesAll bool
 
 	mu sync.Mutex // add changes the fields below while progress reads them
 	Result
@@ -53,6 +56,13 @@ func (t *tally) add(run trials.Run) (news string, err error) {
 	if second := run.Second; second != nil && !errors.Is(second.Err, context.Canceled) && !errors.Is(second.Err, context.DeadlineExceeded) {
 		t.RunTwice++
 		t.Nondeterminism = cmp.Or(t.Nondeterminism, difference(run))
+	}
+	if t.savesAll && run.NoManifest == nil {
+		dir, err := t.copy(run, t.options.Report)
+		if err != nil {
+			return "", err
+		}
+		t.saved = append(t.saved, dir)
 	}
 	manifest, crash := run.Manifest, run.Crash
 	violated := crash != nil || run.Result.AsClaimed == checker.NotAsClaimed // whatever failed afterwards
@@ -88,13 +98,14 @@ func (t *tally) add(run trials.Run) (news string, err error) {
 // addFailure counts a seed that could not be run, and saves the first one that had started.
 func (t *tally) addFailure(run trials.Run) (err error) {
 	reason, started := oneline.Error(run.Err), run.NoManifest == nil
-	if started {
-		reason = strings.ReplaceAll(reason, run.Dir, "<run directory>")
+	if started { // the directory is temporary, and differs from seed to seed
+		reason = regexp.MustCompile(`; (see|the partial run is in) `+regexp.QuoteMeta(run.Dir)+`(/logs)?($|;)`).ReplaceAllString(reason, "$3")
+		if t.NotRunDir == "" {
+			t.NotRunDir, err = t.save(run, nil)
+		}
+		reason = strings.ReplaceAll(reason, run.Dir, t.NotRunDir)
 	}
 	countReason(t.NotRun, reason)
-	if started && t.NotRunDir == "" {
-		t.NotRunDir, err = t.save(run, nil)
-	}
 	return err
 }
 
@@ -109,8 +120,15 @@ func countReason(reasons map[string]int, reason string) {
 	reasons[reason]++
 }
 
-// save copies the run to a new directory. Report may be nil.
+// save returns the directory of a lasting copy of the run that is being added. Report may be nil.
 func (t *tally) save(run trials.Run, report func(dir string) error) (string, error) {
+	if t.savesAll {
+		return t.saved[len(t.saved)-1], nil
+	}
+	return t.copy(run, report)
+}
+
+func (t *tally) copy(run trials.Run, report func(dir string) error) (string, error) {
 	dir, err := history.CreateRunDir(t.options.Dir, run.Manifest.System()+"-"+run.Manifest.Workload, time.Now())
 	if err != nil {
 		return "", err

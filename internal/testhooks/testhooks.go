@@ -8,8 +8,11 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
-// CheckOne is like hunt.Check, but runs one trial with the defaults of the run command. Package hunt sets it.
-var CheckOne func(t testing.TB, trial harness.Trial)
+// These implement the functions of the same names in package rashomontest. Package hunt sets them.
+var (
+	Run, Hunt func(t testing.TB, trial harness.Trial)
+	Compare   func(t testing.TB, trials []harness.Trial)
+)
 
 // Containers returns the docker world. It is nil unless the program imports rashomontest/containers, which
 // keeps Docker's modules out of other programs.

@@ -42,7 +42,7 @@ func Serve(ctx context.Context, resolve Resolver, parse func(arguments []string)
 		if err != nil {
 			return checker.Result{}, err
 		}
-		trial.Dir, trial.Report, trial.Progress = sent.Dir, nil, nil
+		trial.Dir, trial.Report = sent.Dir, nil
 		trial.Pack = ChecksPacked(trial.Workload)
 		ctx = inspect.With(aging.With(ctx, described.Aging), described.Inspection)
 		_, result, err := harness.Run(ctx, trial)

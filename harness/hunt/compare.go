@@ -1,0 +1,187 @@
+package hunt
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/gotest"
+	"github.com/rashomon-io/rashomon/harness/internal/mix"
+	"github.com/rashomon-io/rashomon/harness/internal/trials"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/oneline"
+	"github.com/rashomon-io/rashomon/internal/testflags"
+	"github.com/rashomon-io/rashomon/internal/worker"
+	"github.com/rashomon-io/rashomon/reports/runreport"
+)
+
+// maxComparedSeeds limits the seeds of a comparison, which saves every run.
+const maxComparedSeeds = 100
+
+// A side is one system of a comparison. Each is a call of Check, so it has its own workers, saved failures and
+// reproduce commands.
+type side struct {
+	*checkCall
+	search *search
+	totals *tally
+}
+
+// compare runs the same trials against each target. The targets must have distinct names and the same Defaults.
+func compare(t testing.TB, all []harness.Trial) {
+	t.Helper()
+	sides, isWorker := make([]*side, len(all)), false
+	for i, trial := range all {
+		sides[i] = &side{checkCall: newCheckCall(t, trial, Options{}, true)}
+		_, isWorker = sides[i].asWorker()
+		defer func() { sides[i].stopProgress() }()
+	}
+	if isWorker {
+		return
+	}
+	gotest.DisableCache()
+	ctx, cancel := beforeTimeout(t)
+	defer cancel()
+	if err := runComparison(ctx, t, sides); err != nil {
+		t.Fatal(oneline.Lines(err.Error()))
+	}
+}
+
+func runComparison(ctx context.Context, t testing.TB, sides []*side) error {
+	t.Helper()
+	for _, s := range sides {
+		requested, _, ok, err := s.requestedTrial()
+		if replayed, _ := history.ReadManifest(requested.Replay); replayed.Target != "" && replayed.Target != s.trial.Target.Name {
+			continue
+		}
+		if ok {
+			_, err = s.run(ctx)
+		}
+		if ok || err != nil {
+			return err
+		}
+	}
+	shared, err := sharedTrial(ctx, sides)
+	if err != nil {
+		return err
+	}
+	for _, s := range sides {
+		if s.search, err = s.newSearch(ctx); err != nil {
+			return err
+		}
+		if _, _, err := s.replaySaved(ctx, s.search); err != nil {
+			return err
+		}
+	}
+	dir, err := history.CreateRunDir(sides[0].search.options.Dir, "compare", time.Now())
+	if err != nil {
+		return err
+	}
+	_ = os.Remove(filepath.Join(dir, history.LogsDir)) // each run has its own
+	shared.Seed = sides[0].search.firstSeed
+	for _, s := range sides {
+		s.search.options.Dir = dir
+		s.totals = newTally(s.trial.Target.String(), shared.Seed, s.search.options)
+		s.totals.savesAll = true
+	}
+	if err := runRounds(ctx, sides, shared); err != nil {
+		return err
+	}
+	return reportComparison(ctx, t, sides, dir, shared.Seed)
+}
+
+// sharedTrial returns the settings of all sides, with the first workload that they all support.
+func sharedTrial(ctx context.Context, sides []*side) (spec.Trial, error) {
+	shared := spec.Trial{}.WithDefaults(sides[0].trial.Target.Defaults)
+	if own := sides[0].trial.Workload; own != nil {
+		shared.Workload = own.Name()
+	}
+	var first error
+	example, err := mix.WithSupportedWorkload(shared, func(t spec.Trial) (example harness.Trial, err error) {
+		for _, s := range sides {
+			if example, err = s.options.Catalog.Apply(ctx, t, s.trial); err != nil {
+				first = cmp.Or(first, err)
+				break
+			}
+		}
+		return example, err
+	})
+	if err != nil {
+		return shared, fmt.Errorf("the systems cannot run the same trial: %w", first)
+	}
+	shared.Workload = example.Workload.Name()
+	return trials.Comparable(shared), nil
+}
+
+// runRounds runs every side with one seed before it takes the next, so that stopping early leaves them comparable.
+func runRounds(ctx context.Context, sides []*side, trial spec.Trial) error {
+	options, began := sides[0].options, time.Now() // only the test's flags have set them
+	seeds := cmp.Or(options.Seeds, 1)
+	if options.For > 0 {
+		seeds = cmp.Or(options.Seeds, maxComparedSeeds)
+	}
+	if seeds > maxComparedSeeds {
+		seeds = maxComparedSeeds
+		sides[0].t.Logf("a comparison saves every run, so it stops after %d seeds", seeds)
+	}
+	for range seeds {
+		for _, s := range sides {
+			oneline.Fprintf(s.search.options.Progress, "comparing %s, seed %d\n", s.trial.Target, trial.Seed)
+			if err := s.search.runWhile(ctx, s.totals, []spec.Trial{trial}, func() bool { return true }); err != nil {
+				return err
+			}
+		}
+		failed := slices.ContainsFunc(sides, func(s *side) bool { return len(s.totals.NotRun) > 0 || s.totals.violated() && !options.KeepGoing })
+		if failed || ctx.Err() != nil || options.For > 0 && time.Since(began) >= options.For {
+			break
+		}
+		trial.Seed++
+	}
+	return nil
+}
+
+// reportComparison writes the page, logs the table, and fails the test for each side that has not passed.
+func reportComparison(ctx context.Context, t testing.TB, sides []*side, dir string, seed uint64) error {
+	t.Helper()
+	var runs []string
+	results := make([]Result, len(sides))
+	for i, s := range sides {
+		s.stopProgress()
+		results[i] = s.totals.result()
+		results[i].Interrupted = ctx.Err() != nil
+		s.search.examine(ctx, results[i].Findings)
+		s.saveFindings(results[i].Findings)
+		runs = append(runs, results[i].saved...)
+	}
+	command := sides[0].command(spec.Trial{})
+	if len(testflags.Own()) == 0 {
+		command += " -args"
+	}
+	if flag := fmt.Sprint("-rashomon.seed=", seed); !slices.Contains(testflags.Own(), flag) {
+		command += " " + flag
+	}
+	summary, err := runreport.WriteComparison(dir, command, runs)
+	if summary == "" {
+		return err
+	}
+	if slices.ContainsFunc(sides, func(s *side) bool { return worker.IsVirtual(s.trial.World) != worker.IsVirtual(sides[0].trial.World) }) {
+		summary += "only some systems ran in simulated time, so their latencies and throughput are not comparable\n"
+	}
+	t.Logf("comparison of %d systems\n\n%sreproduce: %s\nreport: %s", len(sides), summary, command, filepath.Join(dir, history.ReportFile))
+	if err != nil {
+		t.Errorf("%v; set System.Faults to faults that the worlds of all systems support", err)
+	}
+	for i, s := range sides {
+		if results[i].Conformance() != checker.AsClaimed {
+			s.report(ctx, s.search, results[i])
+		}
+	}
+	return nil
+}

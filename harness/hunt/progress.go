@@ -1,0 +1,56 @@
+package hunt
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/rashomon-io/rashomon/internal/concurrently"
+	"github.com/rashomon-io/rashomon/internal/worker"
+)
+
+// relayProgress copies the progress lines of the call's workers to out, until stopProgress is called. Simulated
+// trials have none: they do not wait in real time, and writing a file could change their histories.
+func (c *checkCall) relayProgress(out io.Writer) error {
+	if worker.IsVirtual(c.trial.World) || c.options.Progress == nil && !testing.Verbose() {
+		return nil
+	}
+	c.progressFile = filepath.Join(c.t.TempDir(), "progress")
+	file, err := os.Create(c.progressFile)
+	if err != nil {
+		return err
+	}
+	c.stopProgress = concurrently.Start(context.Background(), func(ctx context.Context) {
+		defer file.Close()
+		lines, poll := bufio.NewReader(file), time.NewTicker(50*time.Millisecond)
+		defer poll.Stop()
+		var line []byte
+		for ended := false; ; {
+			more, err := lines.ReadBytes('\n')
+			switch line = append(line, more...); {
+			case err == nil:
+				_, _ = out.Write(line) // progress is not worth failing for
+				line = line[:0]
+			case ended:
+				return
+			default:
+				<-poll.C
+				ended = ctx.Err() != nil
+			}
+		}
+	})
+	return nil
+}
+
+// workerProgress returns the other end of relayProgress, or nil. It stays open until the worker exits.
+func (c *checkCall) workerProgress() io.Writer {
+	file, err := os.OpenFile(c.progressFile, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return nil
+	}
+	return file
+}

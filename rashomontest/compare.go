@@ -1,0 +1,74 @@
+package rashomontest
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/internal/testhooks"
+	"github.com/rashomon-io/rashomon/internal/xslices"
+)
+
+// Compare runs one trial of each system, with the same seed, workload, faults and timing. It logs a table of what each
+// one refused and what it got wrong, and the path of a page that shows them side by side. It fails the test if a
+// system breaks its own promises, or if its trial is inconclusive.
+//
+// Nodes, Workload and Faults apply to all systems if any sets them, and must not conflict. The default is five
+// nodes, the first workload that all clients support, and 10 seconds of partitions, kills and pauses. Systems with
+// the same name are numbered by their position.
+//
+// With -rashomon.seeds or -rashomon.for, Compare runs up to 100 seeds, and the table has confidence intervals.
+func Compare(t testing.TB, systems ...System) {
+	t.Helper()
+	systems, err := aligned(systems)
+	if err != nil {
+		t.Fatal(fmt.Errorf("rashomontest: %w", err))
+	}
+	trials := make([]harness.Trial, len(systems))
+	for i, system := range systems {
+		trials[i] = trialOf(t, system)
+	}
+	testhooks.Compare(t, trials)
+}
+
+// aligned returns copies of the systems that have distinct names and the same settings.
+func aligned(systems []System) ([]System, error) {
+	if len(systems) < 2 {
+		return nil, errors.New("Compare needs at least two systems")
+	}
+	names := xslices.Map(systems, System.name)
+	systems = slices.Clone(systems)
+	for i, name := range names {
+		if xslices.Count(names, func(other string) bool { return other == name }) > 1 {
+			name = fmt.Sprintf("%s #%d", name, i+1)
+			for slices.Contains(names, name) {
+				name += "'"
+			}
+		}
+		systems[i].Name = name
+	}
+	return systems, errors.Join(
+		share(systems, "Nodes", func(s *System) *int { return &s.Nodes }),
+		share(systems, "Workload", func(s *System) *string { return &s.Workload }),
+		share(systems, "Faults", func(s *System) *string { return &s.Faults }),
+	)
+}
+
+// share gives all systems the value that some of them have in a field.
+func share[T comparable](systems []System, name string, field func(*System) *T) error {
+	var unset T
+	first := slices.IndexFunc(systems, func(s System) bool { return *field(&s) != unset })
+	if first < 0 {
+		return nil
+	}
+	want := *field(&systems[first])
+	for i := range systems {
+		if got := *field(&systems[i]); got != unset && got != want {
+			return fmt.Errorf("compared systems must have the same %s, but %s has %#v and %s has %#v", name, systems[first].Name, want, systems[i].Name, got)
+		}
+		*field(&systems[i]) = want
+	}
+	return nil
+}
