@@ -130,6 +130,7 @@ type fault struct {
 	leader     cluster.Node   // who led then, if that was asked and told
 	sighting   sighting       // with which its moment has come
 	leaderless bool           // the shape would have aimed at the leader, or spared it, and there is none, ever
+	background bool           // it runs beside the faults that take turns; see pick.inBackground
 	Effect
 
 	counts map[history.Counter]int64 // see Hit.counts

@@ -97,7 +97,7 @@ func (s Schedule) plan(nodes []cluster.Node, roles map[cluster.Node]string, dura
 	}
 	shared := s
 	shared.picks = slices.DeleteFunc(slices.Clone(s.picks), pick.independent)
-	faults, skipped := shared.planSlots(nodes, roles, duration, rng)
+	faults, skipped := shared.planShared(nodes, roles, duration, rng)
 	if len(shared.picks) == len(s.picks) {
 		return faults, skipped, nil
 	}
@@ -111,11 +111,16 @@ func (s Schedule) plan(nodes []cluster.Node, roles map[cluster.Node]string, dura
 			faults = append(faults, p.planIndependent(decks[0], nodes, duration, rng)...)
 		}
 	}
+	return inOrder(faults), skipped, nil
+}
+
+// inOrder sorts the faults by their beginning and numbers them from 1.
+func inOrder(faults []fault) []fault {
 	slices.SortStableFunc(faults, func(a, b fault) int { return cmp.Compare(a.begin, b.begin) })
 	for i := range faults {
 		faults[i].number = i + 1
 	}
-	return faults, skipped, nil
+	return faults
 }
 
 // planIndependent plans the faults of a word that has its own rate. The gaps between them are

@@ -9,12 +9,12 @@ import (
 
 // pace lets the stage postpone the step, and reports whether to carry it out. The stage does not see
 // faults whose functions are still running, so it is not consulted while there are any, except that
-// it may hold a fault during a change of members.
+// it may hold a fault during a change of members. Background faults only move with the others.
 func (p *player) pace(ctx context.Context, s *step) bool {
 	if !p.paced {
 		return true
 	}
-	if len(p.busy) == 0 || s.heal && len(p.busy) == 1 && p.changing {
+	if !s.fault.background && (len(p.busy) == 0 || s.heal && len(p.busy) == 1 && p.changing) {
 		next := history.Event{Type: history.Inject, Fault: s.fault.number, Family: s.fault.family.Name, Own: s.fault.family.own(), Planned: s.at + p.postponed}
 		if s.heal {
 			next.Type = history.Heal
@@ -41,14 +41,16 @@ func (p *player) anotherCutFollows(current step) bool {
 		return false
 	}
 	members, active := len(p.stage.Cluster.Nodes()), map[int]bool{current.fault.number: true}
-	for number := range p.inForce {
-		active[number] = true
+	for number, f := range p.inForce {
+		if !f.background {
+			active[number] = true
+		}
 	}
 	if current.heal {
 		delete(active, current.fault.number)
 	}
 	for _, s := range p.steps {
-		if s.heal || s.call != nil {
+		if s.heal || s.call != nil || s.fault.background {
 			delete(active, s.fault.number)
 			continue
 		}

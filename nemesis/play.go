@@ -48,6 +48,8 @@ type player struct {
 	changing bool // a fault changes the members
 	clients  bool // links between clients and nodes are there
 
+	lastLeader cluster.Node // at the last fault that needed to know
+
 	roll      *roll // nil unless a rolling restart is in progress
 	lastFault int   // the highest fault number in use
 
@@ -251,9 +253,10 @@ func (p *player) aim(ctx context.Context, f *fault) error {
 		f.shape, f.leaderless = f.shape.atRandom(), true
 	case f.shape.Leader || f.shape.Follower:
 		var err error
-		if f.leader, err = p.awaitLeader(ctx, *f); err != nil {
+		if f.leader, err = p.leaderFor(ctx, *f); err != nil {
 			return err
 		}
+		p.lastLeader = f.leader
 		if order = without(order, []cluster.Node{f.leader}); f.shape.Follower {
 			order = append(order, f.leader)
 		} else {
@@ -321,7 +324,7 @@ func (p *player) heal(ctx context.Context, number int) {
 		return
 	}
 	leader := ""
-	if f.shape.Leader || f.event(history.Inject).TakesLeader() != "" { // which shows whether it was replaced
+	if f.shape.Leader && !f.background || f.event(history.Inject).TakesLeader() != "" { // which shows whether it was replaced
 		leader = p.leaderNow(ctx)
 	}
 	p.act(ctx, f, f.heal, func(took time.Duration, _ string, err error) {

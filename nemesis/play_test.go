@@ -477,7 +477,7 @@ func TestOverlappingSchedules(t *testing.T) {
 			s := parse(t, "all,rooms:n1,n2,n3/n4,n5,overlap", time.Second)
 			wantHealed(t, f, s.Play(t.Context(), f.stage(30*time.Second, seed)))
 			in, out, skipped := f.count(history.Inject), f.count(history.Heal), f.count(history.Skip)
-			if in != out || in+skipped != 30 || f.count(history.Trouble) > 0 || in < 20 {
+			if in != out || in+skipped != 60 || f.count(history.Trouble) > 0 || in < 50 {
 				t.Errorf("seed %d: %d injected, %d healed, %d skipped", seed, in, out, skipped)
 			}
 		})

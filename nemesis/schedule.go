@@ -23,7 +23,11 @@ func (s Schedule) CheckDuration(duration time.Duration) error {
 	}
 	var faults int64
 	if slices.ContainsFunc(s.picks, func(p pick) bool { return !p.independent() }) {
-		if faults = int64(duration / interval); faults >= maxFaults {
+		faults = min(int64(duration/interval), maxFaults)
+		if slices.ContainsFunc(s.picks, pick.inBackground) && slices.ContainsFunc(s.picks, func(p pick) bool { return !p.independent() && !p.inBackground() }) {
+			faults *= 2
+		}
+		if faults >= maxFaults {
 			return fmt.Errorf("nemesis: one fault every %v for %v exceeds the limit of %d faults; use a longer interval or a shorter duration", interval, duration, maxFaults)
 		}
 	}

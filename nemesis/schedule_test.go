@@ -123,6 +123,7 @@ func TestPlanProperties(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		faults = slices.DeleteFunc(faults, func(f fault) bool { return f.background })
 		if duration > 0 && len(faults) != max(1, int(duration.Round(s.Interval)/s.Interval)) {
 			t.Fatalf("%d faults every %v in %v", len(faults), s.Interval, duration)
 		}

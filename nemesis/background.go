@@ -1,0 +1,83 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// backgroundSpan is the number of other faults after which a background fault ends.
+const backgroundSpan = 3
+
+// inBackground reports whether the word's faults run beside the others instead of taking turns with
+// them. That holds for clock faults without explicit timing, because a wrong clock seldom does harm
+// while the nodes can reach each other.
+func (p pick) inBackground() bool {
+	return p.family.On == history.OnClocks && p.options == options{} && p.moment == noMoment
+}
+
+// planShared plans the words that share the interval. Background words do not change the faults of
+// the others. If there are no others, they take the slots themselves.
+func (s Schedule) planShared(nodes []cluster.Node, roles map[cluster.Node]string, duration time.Duration, rng *rand.Rand) ([]fault, []history.Event) {
+	foreground, background := s, s
+	foreground.picks = slices.DeleteFunc(slices.Clone(s.picks), pick.inBackground)
+	background.picks = slices.DeleteFunc(slices.Clone(s.picks), func(p pick) bool { return !p.inBackground() })
+	faults, skipped := foreground.planSlots(nodes, roles, duration, rng)
+	if len(faults) == 0 {
+		return s.planSlots(nodes, roles, duration, rng)
+	}
+	decks, impossible := background.decks(nodes, roles)
+	if len(decks) > 0 {
+		faults = inOrder(slices.Concat(faults, planBackground(decks, faults, nodes, duration, rng)))
+	}
+	return faults, append(skipped, impossible...)
+}
+
+// planBackground plans one fault that begins during each foreground fault and ends during a later
+// one. The foreground faults thus meet both clocks that have long been wrong and clocks that change.
+func planBackground(decks []*deck, foreground []fault, nodes []cluster.Node, duration time.Duration, rng *rand.Rand) (faults []fault) {
+	times := make([]time.Duration, len(foreground))
+	var last time.Duration // after which a fault would hide how long the system takes to recover
+	for i, f := range foreground {
+		last = max(last, min(f.end+time.Microsecond, duration))
+		times[i] = f.begin + time.Duration(uniform(rng, 0.1, 0.6)*float64(f.end-f.begin)).Truncate(time.Microsecond)
+	}
+	slices.Sort(times) // foreground faults may overlap
+	for i, begin := range times {
+		f := decks[i%len(decks)].deal(rng)
+		f.order = slices.Clone(nodes)
+		rng.Shuffle(len(nodes), func(i, j int) { f.order[i], f.order[j] = f.order[j], f.order[i] })
+		f.background, f.begin, f.end = true, begin, last
+		if i+backgroundSpan < len(times) {
+			f.end = times[i+backgroundSpan]
+		}
+		faults = append(faults, f)
+	}
+	return faults
+}
+
+// leaderFor returns the node that a fault takes for the leader. A background fault begins while the
+// cluster may have two leaders or none, and must not delay the fault that causes this. It takes the
+// leader that this fault was aimed at, or else the last one that is known.
+func (p *player) leaderFor(ctx context.Context, f fault) (cluster.Node, error) {
+	if !f.background {
+		return p.awaitLeader(ctx, f)
+	}
+	members := p.stage.Cluster.Nodes()
+	for _, other := range slices.Backward(p.others(0)) {
+		if !other.background && slices.Contains(members, other.leader) {
+			return other.leader, nil
+		}
+	}
+	for _, leader := range []cluster.Node{p.leaderNow(ctx), p.lastLeader} {
+		if slices.Contains(members, leader) {
+			return leader, nil
+		}
+	}
+	return "", errors.New("no leader was found in time")
+}
