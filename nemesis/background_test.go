@@ -131,3 +131,17 @@ func TestBackgroundFaultsDoNotHideAnotherCut(t *testing.T) {
 		t.Errorf("without clock: %q\nwith clock: %q", want, got)
 	}
 }
+
+// The checker calls a run vacuous if a named family was skipped as a whole, which is without a shape.
+func TestUnsupportedClocksLeaveTheOtherFaults(t *testing.T) {
+	for word, want := range map[string]string{"clock": "0s skip clock shared clock", "clock:if-supported": "0s skip clock if-supported shared clock"} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFake(5)
+			f.lacks = map[cluster.Fault]error{cluster.ClockFault: errors.New("shared clock")}
+			wantHealed(t, f, parse(t, "partition,"+word, 0).Play(t.Context(), f.stage(9*time.Second, 1)))
+			if f.told()[0] != want || f.count(history.Inject) != 6 {
+				t.Errorf("%s: %q", word, f.told())
+			}
+		})
+	}
+}

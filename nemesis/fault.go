@@ -21,6 +21,7 @@ type injection struct {
 	processes string         // hit alone, by name; empty means whole nodes
 	clients   bool           // links between clients and nodes are hit
 	moment    history.Moment // that is waited for; or noMoment
+	optional  bool           // the word has ifSupported
 	options
 }
 
@@ -102,16 +103,19 @@ func possible(ctx context.Context, world cluster.World, nodes []cluster.Node, ro
 // refusal returns what tells whether the stage's world cannot inject something, and
 // reports each family and reason once.
 func refusal(ctx context.Context, stage harness.Stage) func(injection) bool {
-	type skip struct{ family, reason string }
+	type skip struct{ family, shape, reason string }
 	reported := map[skip]bool{}
 	return func(i injection) bool {
 		why := i.unsupported(ctx, stage.World)
 		if why == nil {
 			return false
 		}
-		s := skip{i.family.Name, why.Error()}
+		s := skip{family: i.family.Name, reason: why.Error()}
+		if i.optional { // only a skip without a shape makes the run vacuous
+			s.shape = ifSupported
+		}
 		if !reported[s] {
-			stage.Record(history.Event{Type: history.Skip, Family: s.family, Reason: s.reason})
+			stage.Record(history.Event{Type: history.Skip, Family: s.family, Shape: s.shape, Reason: s.reason})
 		}
 		reported[s] = true
 		return true

@@ -34,6 +34,7 @@ func List(own ...Family) []Entry {
 		Entry{"kill:for=10ms", "heal each fault after about this long; for=always injects one fault that lasts the whole phase"},
 		Entry{"kill:every=500ms", "inject at random times, this far apart on average, independently of the other faults"},
 		Entry{"latency:all:delay=5ms", "delay traffic by this much on average"},
+		Entry{"clock:" + ifSupported, "go on without the fault, and say so, where the world cannot inject it; works with other faults too"},
 		Entry{"all", "every fault that the world supports, except eio, enospc, bitflip, truncate, rollback, upgrade, members, stop, transfer, snapshot, compact, defrag and admin"},
 		Entry{"overlap", "let a fault start before the previous one is healed, as in all,overlap"},
 		Entry{livenessWord, "finally heal only a majority of the nodes and require it to serve, as in partition,kill,liveness"},

@@ -19,6 +19,8 @@ const (
 	roomsPrefix = "rooms:"
 	rolePrefix  = "role="  // of a shape
 	writer      = "writer" // a shape
+	// ifSupported, after a fault, lets a trial pass in a world that cannot inject it.
+	ifSupported = "if-supported"
 )
 
 // Parse returns the schedule that text describes: words of List, joined by
@@ -126,11 +128,13 @@ func parseWord(word string, known []*Family) (pick, error) {
 	if err != nil {
 		return pick{}, fmt.Errorf("%q: %w", word, err)
 	}
-	p, err := parseFault(plain, known)
+	head, _, _ := strings.Cut(plain, "@")
+	name, optional := strings.CutSuffix(head, ":"+ifSupported)
+	p, err := parseFault(name+plain[len(head):], known)
 	if err != nil {
 		return p, err
 	}
-	p.word, p.options = timeless, options
+	p.word, p.options, p.optional = timeless, options, optional
 	if moment != noMoment {
 		p.moment = moment
 		p.word += "@" + moment.String()

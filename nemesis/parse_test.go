@@ -19,6 +19,8 @@ func TestParse(t *testing.T) {
 		"kill,all":                    "kill,partition,pause,latency,loss,flaky,slow,clock,powerloss,slowdisk",
 		"latency,latency:leader":      "latency,latency:leader",
 		"clock:leader:strobe":         "clock:leader:strobe",
+		"clock:jump:if-supported":     "clock:jump:if-supported",
+		"kill:if-supported@java":      "kill:if-supported@java",
 		"clock:jump,overlap":          "clock:jump,overlap",
 		"pause:leader@redis-server":   "pause:leader@redis-server",
 		"kill@java":                   "kill@java",

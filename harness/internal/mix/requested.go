@@ -59,11 +59,13 @@ func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
 	all := newVocabulary(ctx, c, size)
 	known := slices.Concat(all.outages, all.degraders, all.members)
 	optional := r.optionalFamilies()
-	var skipped, required []string
-	for _, family := range r.words {
+	var families, skipped, required []string
+	for _, name := range r.words {
+		family, ifSupported := strings.CutSuffix(name, ":if-supported")
+		families = append(families, family)
 		supported := slices.ContainsFunc(known, func(w option[word]) bool { return w.value.family == family })
 		switch {
-		case !supported && !slices.Contains(optional, family):
+		case !supported && !slices.Contains(optional, family) && (!ifSupported || !slices.Contains(allFamilies(), family)):
 			return vocabulary{} // if it cannot be injected, each trial says why
 		case !supported:
 			skipped = append(skipped, family)
@@ -74,7 +76,7 @@ func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
 	if len(skipped) == len(r.words) {
 		return vocabulary{}
 	}
-	r.mixed, r.skipped, r.required = true, skipped, required
+	r.mixed, r.words, r.skipped, r.required = true, families, skipped, required
 	for _, words := range []*[]option[word]{&all.outages, &all.degraders, &all.members, &all.triggered, &all.disks} {
 		*words = slices.DeleteFunc(*words, func(w option[word]) bool { return !slices.Contains(r.words, w.value.family) })
 	}
