@@ -31,6 +31,7 @@ import (
 // A file is what the YAML says. docs/target.schema.json is made of it.
 type file struct {
 	path    string   // absolute
+	content []byte   // for the positions in errors
 	project *project // of the compose file; nil if there is none
 
 	clientPackage goPackage         // of the client program, if it has one
@@ -42,7 +43,7 @@ type file struct {
 	Name          string            `json:"name" jsonschema:"name of the system, as shown in reports"`
 	Program       []text            `json:"program,omitempty" jsonschema:"command that runs one node, as a list; the executable's path may be relative to this file"`
 	Go            text              `json:"go,omitempty" jsonschema:"Go main package that runs one node: a directory such as ./cmd/store, an import path, or PATH@VERSION; replaces program, and makes the simulation the default world"`
-	Args          []text            `json:"args,omitempty" jsonschema:"arguments of the go package; an entry whose template expands to nothing is dropped"`
+	Args          []text            `json:"args,omitempty" jsonschema:"arguments of the go package, or those that replace the CMD of an image without program; an entry whose template expands to nothing is dropped"`
 	BuildFlags    []text            `json:"build-flags,omitempty" jsonschema:"flags of go build for the go package, such as -tags=debug"`
 	Client        clients           `json:"client,omitempty" jsonschema:"a step for each operation, or the command or Go package of a client program that reads and writes JSON lines"`
 	Database      *database         `json:"database,omitempty" jsonschema:"connection settings for a PostgreSQL- or MySQL-compatible database; makes client optional"`
@@ -52,9 +53,9 @@ type file struct {
 	Environment   map[string]text   `json:"environment,omitempty" jsonschema:"environment variables of each node"`
 	Files         map[string]text   `json:"files,omitempty" jsonschema:"files to write into a node's directory before each start, as a map from name to content"`
 	Data          []text            `json:"data,omitempty" jsonschema:"absolute paths of container directories that disk faults affect, in addition to .Data (default: the volumes of the image and the Compose service)"`
-	Port          *int              `json:"port,omitempty" jsonschema:"main port of every node, which the extra ports follow; each node then needs its own IP address, so the default world is netns"`
+	Port          *int              `json:"port,omitempty" jsonschema:"main port of every node, which the extra ports follow; each node then needs its own IP address, so the default world of a program is netns (default in docker: the image's only exposed TCP port, or else 7000)"`
 	Ports         []string          `json:"ports,omitempty" jsonschema:"names of the extra ports that each node needs; with compose, NAME:NUMBER or the name of a port in the Compose file"`
-	Image         text              `json:"image,omitempty" jsonschema:"container image for --world docker; without program, the image's default command runs"`
+	Image         text              `json:"image,omitempty" jsonschema:"container image; the nodes run in containers if there is no program, or if this machine lacks its executable"`
 	StartRestarts int               `json:"start-restarts,omitempty" jsonschema:"how many times each node may exit and be restarted before the cluster is first ready (default: 0)"`
 	Prepare       actions           `json:"prepare,omitempty" jsonschema:"step or steps that form the cluster; they run once, after the nodes listen and before the readiness check"`
 	Ready         inquiry           `json:"ready,omitempty" jsonschema:"readiness check that each node must pass before a trial starts: read, write, or a step"`
@@ -144,7 +145,7 @@ func readChosen(path, options string) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := file{}
+	f := file{content: content}
 	documents := yaml.NewDecoder(bytes.NewReader(content), yaml.Strict())
 	err = documents.Decode(&f)
 	if errors.Is(err, io.EOF) {

@@ -89,8 +89,8 @@ func (f *file) runsOnHost() bool { return len(f.Program) > 0 || !f.Go.isEmpty() 
 // validateGo checks the keys that describe Go packages, and sets f.clientPackage.
 func (f *file) validateGo() error {
 	switch {
-	case f.Go.isEmpty() && len(f.Args) > 0:
-		return errors.New("args: applies only to go; list the arguments of a command in program")
+	case f.Go.isEmpty() && len(f.Args) > 0 && (len(f.Program) > 0 || f.Compose != ""):
+		return errors.New("args: applies only to go, or to image without program; list the arguments of a command in program, or in the Compose file")
 	case f.Go.isEmpty() && len(f.BuildFlags) > 0:
 		return errors.New("build-flags: applies only to go")
 	case !f.Go.isEmpty() && (len(f.Program) > 0 || !f.Image.isEmpty() || f.Compose != ""):

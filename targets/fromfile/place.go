@@ -102,6 +102,8 @@ func (f *file) program(at cluster.Place, options map[string]string) (program clu
 		if program, err = f.goNode(from); err != nil {
 			return program, err
 		}
+	} else if len(f.Args) > 0 && err == nil {
+		program.Args, err = fillArguments(f.Args, from)
 	}
 	for _, name := range slices.Sorted(maps.Keys(f.Environment)) {
 		program.Env = append(program.Env, name+"="+fill(f.Environment[name]))

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"math"
 	"net"
+	"os/exec"
 	"slices"
 	"strings"
 	tree "text/template/parse"
@@ -53,6 +55,9 @@ func (f *file) world() (cluster.World, string) {
 			return world, "the target file names it"
 		}
 	}
+	if missing := f.onlyInImage(); missing != "" {
+		return docker.World(), "the target file has an image, and " + missing + " is not on this machine"
+	}
 	var reasons []string
 	if !f.Go.isEmpty() {
 		obstacle := cmp.Or(platformObstacle(), f.commandObstacle())
@@ -65,6 +70,27 @@ func (f *file) world() (cluster.World, string) {
 		return netns.World(), strings.Join(append(reasons, "the target file "+need), ", and ")
 	}
 	return nil, strings.Join(reasons, "")
+}
+
+// onlyInImage returns the program's executable if the file has an image and this machine lacks the
+// executable. A path in .Dir or .Data cannot be the image's.
+func (f *file) onlyInImage() string {
+	if f.Image.isEmpty() || len(f.Program) == 0 || f.Program[0].isEmpty() ||
+		slices.ContainsFunc(fieldsIn(f.Program[0].template.Root), func(field string) bool { return field == "Dir" || field == "Data" }) {
+		return ""
+	}
+	at := f.example()
+	if len(f.Roles) > 0 {
+		at.Roles = map[cluster.Node]string{at.Node: f.Roles[0].Name}
+	}
+	program, err := f.program(at, f.chosen)
+	if err != nil || program.Container.Image == "" {
+		return ""
+	}
+	if _, err := exec.LookPath(program.Path); errors.Is(err, exec.ErrNotFound) || errors.Is(err, fs.ErrNotExist) {
+		return program.Path
+	}
+	return ""
 }
 
 func (f *file) validateWorld() error {
