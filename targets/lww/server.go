@@ -40,8 +40,11 @@ func open(e cluster.Env) (*server, error) {
 	}
 	file, err := node.OpenLog(e.Disk, "entries", func(text string) error {
 		entries, err := parseEntries(strings.Fields(text))
-		for _, e := range entries {
-			s.table.merge(e)
+		for _, stored := range entries {
+			s.table.merge(stored)
+			if stored.node == e.Place.Node { // the clock may have gone back since
+				s.last = max(s.last, stored.time)
+			}
 		}
 		return err
 	})

@@ -2,11 +2,13 @@ package lww
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
@@ -167,4 +169,24 @@ func FuzzParseEntries(f *testing.F) {
 			t.Fatal(diff, err)
 		}
 	})
+}
+
+// Otherwise a client would read its own older write.
+func TestStampsGrowAfterARestartWithASlowerClock(t *testing.T) {
+	before := alone(t, "n1")
+	before.last = time.Now().Add(time.Hour).UnixNano()
+	if err := errors.Join(local{before}.Set("x", 1), before.file.Sync()); err != nil {
+		t.Fatal(err)
+	}
+	after, err := open(before.env)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer after.file.Close()
+	if err := (local{after}).Set("x", 2); err != nil {
+		t.Fatal(err)
+	}
+	if got, _ := (local{after}).Get("x"); got != 2 {
+		t.Errorf("x is %d, want 2", got)
+	}
 }
