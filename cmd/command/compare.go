@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/compare"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/oneline"
@@ -30,9 +31,11 @@ func (c Command) compareCommand() *cobra.Command {
 the same operations and the same fault schedule. A fault aimed at the leader hits
 whichever node leads that target at the time.
 
-Without arguments, it compares the default targets for the chosen world. If a target
-cannot be run, the error is reported and the comparison continues. With --repeat,
-each target runs under several seeds and the metrics get confidence intervals.`,
+Without arguments, it compares the default targets for the chosen world. In the process
+world, it then adds clock faults to the default faults, if this machine supports them.
+
+If a target cannot be run, the error is reported and the comparison continues. With
+--repeat, each target runs under several seeds and the metrics get confidence intervals.`,
 		Example: c.example(`  NAME compare
   NAME compare TARGET CHOICE --seed 7
   NAME compare --nemesis rooms:n1,n2,n3/n4,n5 --repeat 5
@@ -51,6 +54,9 @@ each target runs under several seeds and the metrics get confidence intervals.`,
 				if names = c.comparedIn(world); len(names) == 0 {
 					_, err := worldByName(world)
 					return cmp.Or(err, fmt.Errorf("the %s world has no default targets; name the targets to compare", world))
+				}
+				if world == process.World().Name() && described.Replay == "" {
+					described.Nemesis = cmp.Or(described.Nemesis, spec.DefaultNemesis+",clock:if-supported")
 				}
 			}
 			return flags.compare(command, described, names, repeat, verbose)
