@@ -7,12 +7,15 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 
 	"github.com/spf13/cobra"
 
 	"github.com/rashomon-io/rashomon/cmd/command/internal/scaffold"
 	"github.com/rashomon-io/rashomon/targets/fromfile"
 )
+
+var imageName = regexp.MustCompile(`^[A-Za-z0-9][\w.:/@-]*$`)
 
 func (c Command) initCommand() *cobra.Command {
 	var source string
@@ -30,18 +33,27 @@ dependency versions as the module around it. In a Go module with a main package,
 YAML test also gets server.yaml, a proposed target that runs that package in the
 deterministic simulation.
 
+With --image, the Go test runs a cluster of that container image under partitions and
+clock faults, and then compares two configurations. Edit it before you run it.
+
 Given a Compose file (.yaml or .yml), it only creates faulttest.yaml beside it, with a
 guess at the nodes, their client ports, their data directories and the client.`,
-		Example: c.example("  NAME init\n  NAME init --go\n  NAME init --go test/faults\n  NAME init compose.yaml"),
+		Example: c.example("  NAME init\n  NAME init --go\n  NAME init --go test/faults\n  NAME init --image example/store:1\n  NAME init compose.yaml"),
 		Args:    operands(0, 1, "at most one directory or Compose file"),
 		RunE: func(command *cobra.Command, args []string) (err error) {
 			options.Dir, options.Progress = "faulttest", command.ErrOrStderr()
 			if len(args) > 0 {
 				options.Dir = args[0]
 			}
+			if command.Flags().Changed("image") {
+				options.Go = true
+				if !imageName.MatchString(options.Image) {
+					return badFlag("image", fmt.Sprintf("%q", options.Image), "must be the name of a container image, such as example/store:1")
+				}
+			}
 			if info, err := os.Stat(options.Dir); fromfile.Names(options.Dir) && (err != nil || !info.IsDir()) {
 				if options.Go || source != "" {
-					return errors.New("--go and --rashomon cannot be combined with a Compose file")
+					return errors.New("--go, --image and --rashomon cannot be combined with a Compose file")
 				}
 				return c.initCompose(command, options.Dir)
 			}
@@ -59,6 +71,7 @@ guess at the nodes, their client ports, their data directories and the client.`,
 		},
 	}
 	command.Flags().BoolVar(&options.Go, "go", false, "create a Go test module instead of a YAML target")
+	command.Flags().StringVar(&options.Image, "image", "", "create a Go test of a cluster that runs this container `image` (implies --go)")
 	command.Flags().StringVar(&source, "rashomon", "", "`version`, commit or checkout of Rashomon for the test to use (default: that of this binary)")
 	printsResult(command, "the created files")
 	return command
@@ -82,7 +95,11 @@ func (c Command) printScaffold(command *cobra.Command, options scaffold.Options,
 			result.Notes = append(result.Notes, "The placeholder store needs python3, which is not in PATH.")
 		}
 	}
-	printCreated(command, result, "Run the test, then edit the parts marked REPLACE", next)
+	advice := "Run the test, then edit the parts marked REPLACE"
+	if options.Image != "" {
+		advice = "Edit the parts marked REPLACE, then run the test"
+	}
+	printCreated(command, result, advice, next)
 }
 
 // printCreated prints the files, the notes, and the command to run next.

@@ -51,7 +51,8 @@ func TestInitProposesATargetForAComposeFile(t *testing.T) {
 	if err := os.WriteFile("faulttest.yaml", []byte("edited"), 0o666); err != nil {
 		t.Fatal(err)
 	}
-	for args, want := range map[string]string{"compose.yaml": "already exists", "missing.yml": "missing.yml", "compose.yaml --go": "cannot be combined"} {
+	for args, want := range map[string]string{"compose.yaml": "already exists", "missing.yml": "missing.yml", "compose.yaml --go": "cannot be combined",
+		"compose.yaml --image redis": "cannot be combined", "--image ./Dockerfile": "name of a container image", "--image=": "name of a container image"} {
 		if code, _, stderr := Execute(strings.Fields("init " + args)...); code == exitAsClaimed || !strings.Contains(stderr, want) {
 			t.Errorf("init %s: exit code %d: %s", args, code, stderr)
 		}
@@ -71,7 +72,7 @@ func TestInitUsesTheVersionOfAReleaseArchive(t *testing.T) {
 	releaseVersion = "v1.2.3"
 	initHere(t)
 	workflow, err := os.ReadFile(".github/workflows/rashomon-faulttest.yml")
-	if err != nil || !strings.Contains(string(workflow), "cmd/rashomon@v1.2.3") {
+	if err != nil || !strings.Contains(string(workflow), "/rashomon@v1.2.3 ") {
 		t.Errorf("%v\n%s", err, workflow)
 	}
 }

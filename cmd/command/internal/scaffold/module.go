@@ -93,7 +93,10 @@ func (s *scaffold) writeSources() error {
 			return err
 		}
 	}
-	return s.render("store_test.go", "trial_test.go")
+	if s.Image != "" {
+		return s.render("cluster_test.go", "client_test.go")
+	}
+	return s.render("store_test.go", "trial_test.go", "client_test.go")
 }
 
 // writeGoMod creates a go.mod that requires Rashomon and has production's directives.

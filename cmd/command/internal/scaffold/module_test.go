@@ -178,3 +178,20 @@ func TestGoScaffoldWithoutAProductionModule(t *testing.T) {
 		t.Errorf("the report needs %d modules: %v", len(got), got)
 	}
 }
+
+func TestGoScaffoldForAnImageCompiles(t *testing.T) {
+	testtier.Full(t, "builds a user's module")
+	t.Parallel()
+	root := tree(t, map[string]string{".git": "", "go.mod": "module example.com/store\ngo 1.26\n"})
+	dir := filepath.Join(root, "faulttest")
+	if _, err := Write(t.Context(), Options{Dir: dir, Go: true, Image: "example/store:1", Rashomon: Source{Dir: checkout(t)}, Progress: io.Discard}); err != nil {
+		t.Fatal(err)
+	}
+	if tests := goIn(t, dir, "test", "-list=."); !strings.Contains(tests, "TestLinearizable\nTestCompare\n") {
+		t.Errorf("the tests are:\n%s", tests)
+	}
+	files := contents(t, root)
+	if !strings.Contains(files["faulttest/cluster_test.go"], `"example/store:1"`) || !strings.Contains(files[".github/workflows/rashomon-faulttest.yml"], `go-version-file: "go.mod"`) {
+		t.Errorf("files: %q", files)
+	}
+}

@@ -11,9 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
 	"text/template"
 )
 
@@ -32,6 +30,8 @@ type Options struct {
 	Dir string
 	// Go selects a Go test module instead of a YAML target.
 	Go bool
+	// Image makes the Go test run this container image instead of a placeholder.
+	Image string
 	// Rashomon is the version of Rashomon that the test and the workflow use.
 	Rashomon Source
 	// Progress receives a line before each slow step.
@@ -48,10 +48,7 @@ type Result struct {
 type scaffold struct {
 	Options
 	Result
-	// Path is Dir relative to the repository root, with forward slashes.
-	Path string
-	// Output is the directory of the workflow's reports, relative to the repository root.
-	Output string
+	Workflow workflow
 	// Production is the module that contains Dir, or nil.
 	Production *production
 	// Unpinned lists the modules that Rashomon needs in a newer version than production's.
@@ -86,9 +83,6 @@ func Write(ctx context.Context, options Options) (_ Result, err error) {
 	if s.Dir, err = filepath.EvalSymlinks(s.Dir); err != nil {
 		return Result{}, err
 	}
-	if err := s.writeWorkflow(); err != nil {
-		return Result{}, err
-	}
 	if s.Go {
 		err = s.writeModule(ctx)
 	} else {
@@ -99,31 +93,10 @@ func Write(ctx context.Context, options Options) (_ Result, err error) {
 			s.note("This is a development build, so the workflow installs the latest published Rashomon instead.")
 		}
 	}
+	if err == nil {
+		err = s.writeWorkflow(ctx)
+	}
 	return s.Result, err
-}
-
-var unsafeInName = regexp.MustCompile(`[^A-Za-z0-9_-]+`)
-
-func (s *scaffold) writeWorkflow() error {
-	root, found := findUp(s.Dir, ".git")
-	if !found {
-		root = filepath.Dir(s.Dir)
-		if cwd, err := os.Getwd(); err == nil && strings.HasPrefix(s.Dir+"/", realPath(cwd)+"/") {
-			root = realPath(cwd)
-		}
-		s.note("There is no Git repository here. GitHub runs the workflow only if %s is the root of one.", root)
-	}
-	path, err := filepath.Rel(root, s.Dir)
-	if err != nil {
-		return err
-	}
-	s.Path = filepath.ToSlash(path)
-	s.Output = s.Path + "/runs"
-	if s.Go {
-		s.Output = s.Path + "/_artifacts"
-	}
-	name := strings.Trim("rashomon-"+unsafeInName.ReplaceAllString(s.Path, "-"), "-") + ".yml"
-	return s.renderTo(filepath.Join(root, ".github", "workflows", name), "workflow.yml")
 }
 
 // findUp returns the nearest directory at or above dir that contains name.

@@ -63,7 +63,7 @@ func workflowSteps(t *testing.T, text string) (dir, commands, upload string) {
 	}
 	job := workflow.Jobs["faults"]
 	for _, step := range job.Steps {
-		commands, upload = commands+step.Run+"\n", upload+step.With.Path
+		commands, upload = commands+step.Run+"\n", step.With.Path // the last step uploads
 	}
 	return job.Defaults.Run["working-directory"], commands, upload
 }
@@ -76,7 +76,7 @@ func TestWorkflowIsAtTheRepositoryRoot(t *testing.T) {
 		t.Fatalf("Write returned %v, %v", result, err)
 	}
 	in, commands, upload := workflowSteps(t, contents(t, root)[".github/workflows/rashomon-my-service-faults.yml"])
-	if in != dir || upload != dir+"/runs" || !strings.Contains(commands, "cmd/rashomon@v1.2.3\n") || !strings.Contains(commands, "kernel.apparmor_restrict_unprivileged_userns=0\n") {
+	if in != dir || upload != dir+"/runs" || !strings.Contains(commands, "/rashomon@v1.2.3 ") || !strings.Contains(commands, "kernel.apparmor_restrict_unprivileged_userns=0\n") {
 		t.Errorf("the workflow runs in %q, uploads %q, and has the commands\n%s", in, upload, commands)
 	}
 }

@@ -42,24 +42,33 @@ func (s *scaffold) proposeServer() error {
 	return s.render(serverFile)
 }
 
-// mainPackages returns the directories of a module's main packages, likely servers first. It skips
-// the directories that "./..." does not match, and those that it cannot read.
-func mainPackages(root string) (dirs []string) {
-	scores := map[string]int{}
+// walkPackages visits root and the directories below it that can have a project's packages, except
+// those that it cannot read. It enters a directory if visit returns true.
+func walkPackages(root string, visit func(dir string) bool) {
 	_ = filepath.WalkDir(root, func(dir string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.IsDir() {
 			return nil
 		}
-		if name := entry.Name(); dir != root {
-			_, err := os.Stat(filepath.Join(dir, "go.mod"))
-			if nested := err == nil; nested || name[0] == '.' || name[0] == '_' || name == "testdata" || name == "vendor" {
-				return filepath.SkipDir
-			}
+		name := entry.Name()
+		ignored := name[0] == '.' || name[0] == '_' || name == "testdata" || name == "vendor" || name == "node_modules"
+		if ignored && dir != root || !visit(dir) {
+			return filepath.SkipDir
+		}
+		return nil
+	})
+}
+
+// mainPackages returns the directories of a module's main packages, likely servers first.
+func mainPackages(root string) (dirs []string) {
+	scores := map[string]int{}
+	walkPackages(root, func(dir string) bool {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil && dir != root {
+			return false
 		}
 		if pkg, err := build.ImportDir(dir, 0); err == nil && pkg.IsCommand() {
 			dirs, scores[dir] = append(dirs, dir), serverScore(root, pkg)
 		}
-		return nil
+		return true
 	})
 	slices.SortStableFunc(dirs, func(a, b string) int { return cmp.Compare(scores[b], scores[a]) })
 	return dirs
