@@ -24,6 +24,7 @@ type starter struct {
 	guard   *guard.Guard
 	watch   *watch
 	clients *clients
+	ports   *portWatch
 	took    time.Duration // until the cluster served
 }
 
@@ -41,6 +42,8 @@ func (s *starter) start(ctx context.Context) error {
 	if n := s.trial.Target.StartRestarts; n < 0 || n > MaxStartRestarts {
 		return fmt.Errorf("start %s: invalid StartRestarts %d (want 0 to %d)", s.trial.Target, n, MaxStartRestarts)
 	}
+	s.ports = watchPorts(starting, s.members.Cluster, func(problem string) { s.trial.tell("%s", problem) })
+	defer s.ports.stop()
 	s.watch.restarts.allow(starting)
 	defer func() {
 		cancel()
@@ -89,6 +92,9 @@ func (s *starter) start(ctx context.Context) error {
 
 // startError returns the error of a cluster that has not become ready.
 func (s *starter) startError(err error) error {
+	if problem := s.ports.stop(); problem != "" && errors.Is(err, errNotReady) {
+		err = fmt.Errorf("%s: %w", problem, err)
+	}
 	logs := filepath.Join(s.trial.Dir, history.LogsDir)
 	if clientLogs, _ := filepath.Glob(filepath.Join(logs, "client-*.log")); len(clientLogs) > 0 || !logsIn(s.trial.Dir).Empty() {
 		err = fmt.Errorf("%w; see %s", err, logs)

@@ -10,7 +10,7 @@ import (
 // runs beside them. Only a world of containers has them.
 type Services struct {
 	Names map[Node]string // further host names, such as db1
-	Port  int             // the main one of every node; 0 means the world's choice
+	Port  int             // the main one of every node; 0 means the world's choice, which in docker follows the image's EXPOSE
 	// Hosts are what else is known of nodes' and companions' names, by name.
 	Hosts map[string]Host
 	// Companions run beside the nodes, by host name: a proxy, a configuration store, a job that

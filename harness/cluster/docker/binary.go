@@ -1,8 +1,10 @@
 package docker
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
+	"debug/buildinfo"
 	"debug/elf"
 	"encoding/hex"
 	"errors"
@@ -29,9 +31,9 @@ func own(ctx context.Context) (rebuild.Program, error) { return rebuild.Own(ctx,
 
 const imageLabel = "io.rashomon.binary"
 
-// dockerfile makes the image of holder, agent and built-in nodes.
+// dockerfile makes the image of holder, agent and built-in nodes. The label's value is its main package.
 const dockerfile = `FROM scratch
-LABEL ` + imageLabel + `=
+LABEL ` + imageLabel + `=%q
 COPY rashomon ` + binary + `
 ENTRYPOINT ["` + binary + `"]
 `
@@ -48,6 +50,11 @@ func (e *engine) image(ctx context.Context, of func(context.Context) (rebuild.Pr
 	if err != nil {
 		return "", err
 	}
+	main := ""
+	if info, err := buildinfo.Read(bytes.NewReader(content)); err == nil {
+		main = info.Path
+	}
+	dockerfile := fmt.Sprintf(dockerfile, main)
 	hash := sha256.Sum256(slices.Concat([]byte(dockerfile), content))
 	name := "rashomon:" + hex.EncodeToString(hash[:])
 	if _, err := e.api.ImageInspect(ctx, name); !errdefs.IsNotFound(err) {
@@ -56,7 +63,7 @@ func (e *engine) image(ctx context.Context, of func(context.Context) (rebuild.Pr
 	if err := e.buildImage(ctx, name, map[string][]byte{"/Dockerfile": []byte(dockerfile), "/rashomon": content}); err != nil {
 		return "", fmt.Errorf("cannot build the Docker image %s: %w", name, err)
 	}
-	e.built = true
+	e.replaced = append(e.replaced, main)
 	return name, nil
 }
 

@@ -69,8 +69,7 @@ func (n *node) createHolder(ctx context.Context) error {
 		bindings[exposed(port)] = []network.PortBinding{{HostIP: n.engine.bind}}
 	}
 	host, names := n.names(n.name)
-	var err error
-	n.holder, err = n.create(ctx, n.name+"-holder", testcontainers.ContainerRequest{
+	request := testcontainers.ContainerRequest{
 		Image:                    n.image,
 		Cmd:                      []string{"holder"},
 		ExposedPorts:             ports,
@@ -84,8 +83,12 @@ func (n *node) createHolder(ctx context.Context) error {
 			host.PortBindings = bindings
 			host.CapDrop = []string{"ALL"}
 		},
-	})
-	if err != nil {
+	}
+	if n.custom != nil {
+		n.custom.described.network.applyTo(&request, n.engine.bind)
+	}
+	var err error
+	if n.holder, err = n.create(ctx, n.name+"-holder", request); err != nil {
 		return err
 	}
 	if n.holderLog, err = logs.Open(n.life.Logs, "holder.log", n.name, "holder"); err != nil {
@@ -153,90 +156,12 @@ func (n *node) createAgent(ctx context.Context) error {
 		n.agentLog.Close()
 		return err
 	}
-	n.agent = agent.NewClient(n.name, n.agentLog.Name(), conn)
+	n.agentID, n.agent = id, agent.NewClient(n.name, n.agentLog.Name(), conn)
 	if _, err := n.engine.api.ContainerStart(ctx, id, client.ContainerStartOptions{}); err != nil {
 		return fmt.Errorf("start the agent: %w", err)
 	}
 	n.hello, err = n.agent.Do(ctx, agent.Request{Hello: &agent.HelloRequest{}})
 	return err
-}
-
-// createTarget creates the target, which start starts.
-func (n *node) createTarget(ctx context.Context, program cluster.Program) error {
-	if program.Container.Image == "" && program.Path != "" {
-		return fmt.Errorf("%s is a path on the host and is not available in a container; set an image that contains the program", program.Path)
-	}
-	image := cmp.Or(n.own, n.image)
-	if program.Container.Image != "" {
-		var err error
-		if image, err = n.imageOf(ctx, program.Container, nil); err != nil {
-			return err
-		}
-	}
-	command := program.Args
-	var entrypoint []string // nil means the image's
-	if program.Path != "" {
-		entrypoint = []string{program.Path}
-	}
-	onDisk := n.disks && n.hello.Lacks[cluster.DiskFault] == ""
-	first := n.target == ""
-	if onDisk && first {
-		if err := n.chooseDataDirs(ctx, image, program); err != nil {
-			return err
-		}
-	}
-	whole, err := n.engine.commandLine(ctx, image, entrypoint, command)
-	if err != nil {
-		return err
-	}
-	if n.clocks || onDisk {
-		if onDisk {
-			whole = slices.Concat([]string{binary, "disk"}, whole)
-		}
-		if n.clocks {
-			whole = slices.Concat([]string{binary, "gate"}, whole)
-		}
-		entrypoint, command = whole[:2], whole[2:]
-	}
-	id, err := n.create(ctx, n.name, testcontainers.ContainerRequest{
-		Image:      image,
-		Entrypoint: entrypoint,
-		Cmd:        command,
-		ConfigModifier: func(config *container.Config) {
-			configure(config, program)
-			config.OpenStdin = true // and nobody ever writes there
-			if program.Container.Image == "" {
-				config.WorkingDir = cmp.Or(config.WorkingDir, data)
-			}
-		},
-		HostConfigModifier: func(host *container.HostConfig) {
-			n.join(host)
-			configureHost(host, program)
-			host.Mounts = n.volumes(program)
-			if program.Container.Volumes[n.volumeDir()] == "" {
-				host.Mounts = append(host.Mounts, n.volume(n.name+"-data", n.volumeDir()))
-			}
-			if (n.clocks || onDisk) && program.Container.Image != "" {
-				host.Mounts = append(host.Mounts, n.gateMount(true))
-			}
-		},
-	})
-	if err != nil {
-		return err
-	}
-	n.target, n.program = id, program
-	files := maps.Clone(program.Container.Files)
-	if program.Container.Image != "" {
-		if files == nil {
-			files = map[string][]byte{}
-		}
-		files[data+"/"] = nil // any user can write to the volume, whoever the image's is
-	}
-	if err := n.engine.write(ctx, id, files); err != nil || !first {
-		return err
-	}
-	n.stale = len(n.spec.Services.After[n.name]) > 0
-	return n.seedDataDirs(ctx)
 }
 
 // configure has a container run the program as that wants it, and configureHost gives it what that needs.
@@ -303,26 +228,6 @@ func (c *containers) fillGate(ctx context.Context) error {
 		HostConfigModifier: func(host *container.HostConfig) { host.Mounts = []mount.Mount{c.gateMount(false)} },
 	})
 	return err
-}
-
-// commandLine is what an image runs, given an entrypoint or nil, and a command or
-// none.
-func (e *engine) commandLine(ctx context.Context, image string, entrypoint, command []string) ([]string, error) {
-	inspected, err := e.api.ImageInspect(ctx, image)
-	if err != nil {
-		return nil, err
-	}
-	if config := inspected.Config; config != nil && entrypoint == nil {
-		entrypoint = config.Entrypoint
-		if len(command) == 0 {
-			command = config.Cmd
-		}
-	}
-	command = slices.Concat(entrypoint, command)
-	if len(command) == 0 {
-		return nil, fmt.Errorf("image %s has no default command; set the program that nodes run", image)
-	}
-	return command, nil
 }
 
 // archive is a tar of files, by name, from the root; relative names are of the data

@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,14 +31,23 @@ func Contact(ctx context.Context) error {
 }
 
 // Client returns a client of the engine that this world uses, or the error of [Contact]. The
-// caller must close it. If DOCKER_HOST is set, only that engine is tried. Otherwise Client uses
-// the first that answers of: tc.host in ~/.testcontainers.properties, the default socket,
-// docker.host in that file, and the sockets of rootless Docker and Docker Desktop.
+// caller must close it. If DOCKER_HOST or else DOCKER_CONTEXT is set, only that engine is tried.
+// Otherwise Client uses the first that answers of: tc.host in ~/.testcontainers.properties, the current
+// Docker context, the default socket, docker.host in that file, and the sockets of rootless Docker and
+// Docker Desktop.
 func Client(ctx context.Context) (*client.Client, error) {
-	var why error
 	properties := readProperties()
-	for _, host := range hosts(properties) {
-		engine, err := greet(ctx, host, properties.tls()...)
+	current, err := currentContext()
+	if err != nil && os.Getenv(contextVariable) != "" && os.Getenv(client.EnvOverrideHost) == "" {
+		return nil, err
+	}
+	var why error
+	for _, host := range hosts(properties, current.host) {
+		options := properties.tls()
+		if host == current.host {
+			options = append(options, current.tls...)
+		}
+		engine, err := greet(ctx, host, options...)
 		if err == nil || ctx.Err() != nil || errors.Is(err, errSilent) {
 			return engine, err
 		}
@@ -52,11 +62,14 @@ func Client(ctx context.Context) (*client.Client, error) {
 var defaultHost = client.DefaultDockerHost
 
 // hosts returns the addresses that Client tries, in order.
-func hosts(properties properties) []string {
+func hosts(properties properties, ofContext string) []string {
 	if named := os.Getenv(client.EnvOverrideHost); named != "" {
 		return []string{named}
 	}
-	all := slices.DeleteFunc([]string{properties["tc.host"], defaultHost, properties["docker.host"]}, func(host string) bool { return host == "" })
+	if os.Getenv(contextVariable) != "" {
+		return []string{cmp.Or(ofContext, defaultHost)}
+	}
+	all := slices.DeleteFunc([]string{properties["tc.host"], ofContext, defaultHost, properties["docker.host"]}, func(host string) bool { return host == "" })
 	home, _ := os.UserHomeDir()
 	for _, socket := range []string{
 		filepath.Join(os.Getenv("XDG_RUNTIME_DIR"), "docker.sock"),

@@ -76,7 +76,7 @@ func dataDirs(program cluster.Program, imageVolumes []string, shared map[string]
 	}
 	for dir, volume := range program.Container.Volumes {
 		if shared[volume] {
-			reserved[path.Clean(dir)] = "a volume that is shared with another container"
+			reserved[path.Clean(dir)] = "a volume that is shared with another container or with the host"
 		}
 	}
 	if why := reserved[data]; why != "" {
@@ -112,15 +112,7 @@ func dataDirs(program cluster.Program, imageVolumes []string, shared map[string]
 }
 
 // chooseDataDirs sets the node's data directories, and passes them to its agent.
-func (n *node) chooseDataDirs(ctx context.Context, image string, program cluster.Program) error {
-	inspected, err := n.engine.api.ImageInspect(ctx, image)
-	if err != nil {
-		return err
-	}
-	var volumes []string
-	if inspected.Config != nil {
-		volumes = slices.Collect(maps.Keys(inspected.Config.Volumes))
-	}
+func (n *node) chooseDataDirs(ctx context.Context, volumes []string, program cluster.Program) (err error) {
 	if n.dataDirs, err = dataDirs(program, volumes, n.shared); err != nil || n.dataDirs == nil {
 		return err
 	}
@@ -201,10 +193,14 @@ func (n *node) seed(ctx context.Context, dir string) error {
 
 // moveArchive copies a tar archive of one directory, renaming that directory to dir.
 func moveArchive(to io.Writer, from io.Reader, dir string) error {
-	move := func(name string) string {
+	return renameArchive(to, from, func(name string) string {
 		_, below, _ := strings.Cut(name, "/")
 		return path.Join(dir, below)
-	}
+	})
+}
+
+// renameArchive copies a tar archive, renaming each entry.
+func renameArchive(to io.Writer, from io.Reader, move func(name string) string) error {
 	reader, writer := tar.NewReader(from), tar.NewWriter(to)
 	for {
 		header, err := reader.Next()

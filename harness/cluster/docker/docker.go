@@ -49,6 +49,13 @@
 // agent likewise mounts one of its own over Place.Data, which only the target sees; what is
 // on it is in the volume. The node's other data directories are bound to that disk, too.
 //
+// # Nodes of testcontainers
+//
+// In the world of [WorldOf], the user's own testcontainers code creates each target. The harness takes
+// part through one option (option.go). A first call shows the node's image and network settings, which go to
+// the holder (describe.go). In the second, a hook turns the container into a target (customcreate.go), and
+// gives it a client through which the holder and the target look like one container (nodeclient.go).
+//
 // # The image
 //
 // Holder, agent and gate are one binary, in an image that contains nothing else: the
@@ -61,7 +68,7 @@
 // Containers, networks and volumes are labelled with their session. Close removes
 // the session; if the harness dies, however that may be, its reaper does; and if
 // that died too, the next Build on this machine does. The image alone stays, named
-// by the hash of its content.
+// by the hash of its content, until a later Build finds it outdated.
 //
 // A request to the engine, once made, is waited for even if its context has
 // ended. Otherwise the engine might carry it out after Close.
@@ -107,13 +114,21 @@ func (w *world) Supports(ctx context.Context, fault cluster.Fault) error {
 }
 
 func (w *world) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
+	return w.build(ctx, spec, nil)
+}
+
+// build builds a cluster whose nodes custom starts or, if that is nil, their Programs describe.
+func (w *world) build(ctx context.Context, spec cluster.Spec, custom runFunc) (cluster.Cluster, error) {
 	if err := spec.Validate(); err != nil {
 		return nil, fmt.Errorf("cannot build the Docker cluster: %w", err)
 	}
-	c := &containers{spec: spec, session: newSession(), nodes: nodes{}, clients: proxy.NewNetwork()}
+	c := &containers{spec: spec, run: custom, session: newSession(), nodes: nodes{}, clients: proxy.NewNetwork()}
 	c.Directory = lifecycle.Directory{Names: spec.Nodes, Roles: spec.Roles, Direct: c.published}
 	c.Members, c.Links = c.nodes, agents.Links(c.nodes, c.clients, c.spec.Faults)
 	c.company = newCompany(c)
+	for _, name := range spec.Nodes {
+		c.nodes[name] = &node{containers: c, name: name, life: lifecycle.Node[*run]{Name: name, Logs: filepath.Join(spec.Logs, name), Exited: c.company.nodeExited, Lost: spec.Lost}}
+	}
 	if err := c.build(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("cannot build the Docker cluster: %w", err), c.Close())
 	}
@@ -129,6 +144,7 @@ type containers struct {
 	lifecycle.Directory
 	agents.Injector[*run, *node]
 	spec    cluster.Spec
+	run     runFunc // nil unless testcontainers code describes the nodes
 	session session
 	engine  *engine
 	reaper  *reaper
@@ -159,8 +175,8 @@ func (c *containers) build(ctx context.Context) error {
 	if c.engine, err = connect(ctx); err != nil {
 		return err
 	}
-	if err = c.createAll(ctx); err == nil && c.engine.built {
-		err = c.engine.prune(ctx, imageLabel, "1h")
+	if err = c.createAll(ctx); err == nil {
+		err = c.engine.pruneHelpers(ctx)
 	}
 	return err
 }
@@ -173,8 +189,8 @@ func (c *containers) createAll(ctx context.Context) (err error) {
 	}
 	// From here on there is something to be left behind.
 	for _, step := range []func(context.Context) error{
-		c.buildImages, c.keepClean, c.createShared, c.createHolders, c.openFront, c.publishPorts,
-		c.createTargets, c.createCompanions,
+		c.buildImages, c.keepClean, c.describeNodes, c.createShared, c.createHolders, c.checkAlone,
+		c.openFront, c.publishPorts, c.createTargets, c.createCompanions,
 	} {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -221,7 +237,6 @@ func (c *containers) createShared(ctx context.Context) error {
 
 func (c *containers) createHolders(ctx context.Context) error {
 	for _, name := range c.spec.Nodes {
-		c.nodes[name] = &node{containers: c, name: name, life: lifecycle.Node[*run]{Name: name, Logs: filepath.Join(c.spec.Logs, name), Exited: c.company.nodeExited, Lost: c.spec.Lost}}
 		if err := c.nodes[name].choosePorts(ctx); err != nil {
 			return err
 		}
@@ -248,6 +263,9 @@ func (c *containers) openFront(context.Context) (err error) {
 }
 
 func (c *containers) createTargets(ctx context.Context) error {
+	if c.run != nil { // Their first start creates them.
+		return nil
+	}
 	programs := map[cluster.Node]cluster.Program{}
 	for name, n := range c.nodes {
 		var err error
@@ -272,7 +290,7 @@ func (c *containers) createTargets(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if image != wanted && c.built[wanted] == "" && c.spec.Progress != nil { // versions may differ
+		if image != wanted && image != withHubPrefix(wanted) && c.built[wanted] == "" && c.spec.Progress != nil { // versions may differ
 			c.spec.Progress(fmt.Sprintf("image %s is not available locally; using %s instead", wanted, image))
 		}
 		pulled[wanted] = true
@@ -301,11 +319,23 @@ func (c *containers) Start(ctx context.Context, name cluster.Node) error {
 	if err := c.company.await(ctx, name); err != nil {
 		return fmt.Errorf("cannot start %s: %w", name, err)
 	}
-	if err := c.Act(ctx, "start", name, (*node).start); err != nil {
+	if n := c.nodes[name]; n != nil && n.custom != nil {
+		if err := n.custom.start(ctx); err != nil {
+			return fmt.Errorf("cannot start %s: %w", name, err)
+		}
+	} else if err := c.Act(ctx, "start", name, (*node).start); err != nil {
 		return err
 	}
 	c.company.started(name, c.nodes[name].container)
 	return nil
+}
+
+// Stop implements cluster.Stopper.
+func (c *containers) Stop(ctx context.Context, name cluster.Node, timeout time.Duration) (status string, err error) {
+	if n := c.nodes[name]; n != nil && n.custom != nil && n.life.AtRest() != nil {
+		return n.custom.stop(ctx, timeout)
+	}
+	return c.nodes.Stop(ctx, name, timeout)
 }
 
 // AwaitCompanions implements cluster.Accompanied.
@@ -336,6 +366,16 @@ func (c *containers) close() error {
 		n.life.Retire()
 	}
 	c.company.dismiss()
+	var terminating sync.WaitGroup
+	for _, n := range c.nodes {
+		if n.custom != nil {
+			terminating.Go(func() {
+				n.custom.interrupt()
+				n.custom.terminate()
+			})
+		}
+	}
+	terminating.Wait()
 	err := c.engine.remove(ctx, c.session, 0)
 	for _, n := range c.nodes {
 		n.close()

@@ -26,8 +26,8 @@ type engine struct {
 	tc   *testcontainers.DockerProvider
 	api  client.APIClient
 	arch string // as GOARCH names it
-	// built says that an image of ours is new, so that old ones may not be needed any more.
-	built bool
+	// replaced has the main packages of which a new helper image has been built.
+	replaced []string
 	// Ports are published on bind, and reached at host.
 	bind netip.Addr
 	host string
@@ -39,12 +39,7 @@ func connect(ctx context.Context) (*engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	provider, err := newProvider(api)
-	if err != nil {
-		api.Close()
-		return nil, fmt.Errorf("connect testcontainers to the Docker engine at %s: %w", api.DaemonHost(), err)
-	}
-	e := &engine{tc: provider, api: api}
+	e := &engine{tc: newProvider(api), api: api}
 	ctx, cancel := context.WithTimeout(ctx, engineTimeout)
 	defer cancel()
 	version, err := e.api.ServerVersion(ctx, client.ServerVersionOptions{})
@@ -83,7 +78,8 @@ func (e *engine) close() { e.api.Close() }
 // imageOf returns a container's image, which the engine has from then on. One that
 // it has is preferred to a pull.
 func (e *engine) imageOf(ctx context.Context, container cluster.Container, progress func(string)) (string, error) {
-	for _, image := range []string{container.Image, container.Equivalent} {
+	mirrored := withHubPrefix(container.Image)
+	for _, image := range []string{mirrored, container.Image, container.Equivalent} {
 		if image == "" {
 			continue
 		}
@@ -91,8 +87,8 @@ func (e *engine) imageOf(ctx context.Context, container cluster.Container, progr
 			return image, err
 		}
 	}
-	defer tell.Progress(progress, "pulling image "+container.Image)()
-	return container.Image, e.pull(ctx, container.Image)
+	defer tell.Progress(progress, "pulling image "+mirrored)()
+	return mirrored, e.pull(ctx, mirrored)
 }
 
 func (e *engine) pull(ctx context.Context, image string) error {

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"reflect"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/moby/moby/client"
@@ -36,17 +37,21 @@ type node struct {
 	holderLog  logs.File
 	holderEnds *stdio
 	agent      *agent.Client
+	agentID    string // the container's
 	agentLog   logs.File
 	hello      agent.Response // what the agent can do
+	custom     *customNode    // nil unless testcontainers code describes the node
 	dataDirs   []string       // on the node's disk; nil if that is Place.Data itself
 
-	given sync.Map // the stored paths of Program.Files
-	power power.Switch
+	listened atomic.Bool // it has been seen to listen on its main port
+	given    sync.Map    // the stored paths of Program.Files
+	power    power.Switch
 
 	// Guarded by life's Hold.
-	target  string          // the container's ID
-	program cluster.Program // that the container was created for
-	stale   bool            // jobs may have written to the data directories since they were copied to the disk
+	target     string          // the container's ID
+	program    cluster.Program // that the container was created for
+	stopSignal string          // its STOPSIGNAL, or empty
+	stale      bool            // jobs may have written to the data directories since they were copied to the disk
 }
 
 // Life is what lifecycle.Nodes wants.
@@ -63,7 +68,7 @@ func (n *node) start(ctx context.Context) error {
 			return nil, err
 		}
 		program.Run, program.Main = nil, nil // is for worlds of goroutines, and functions are never equal
-		if !reflect.DeepEqual(program, n.program) {
+		if n.custom == nil && !reflect.DeepEqual(program, n.program) {
 			output.Stderr.Mark("runs a different program in a new container; only the data directory is kept")
 			if _, err := n.engine.api.ContainerRemove(ctx, n.target, client.ContainerRemoveOptions{RemoveVolumes: true}); unlessGone(err) != nil {
 				return nil, fmt.Errorf("remove the node's previous container: %w", err)

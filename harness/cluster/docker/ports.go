@@ -7,17 +7,23 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-
-	"github.com/moby/moby/api/types/network"
+	"strconv"
+	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
 )
+
+// peersPort is the port of the peers in a provisional place. It differs from every port that the node
+// is told to listen on.
+const peersPort = usualPort - 1
 
 // choosePorts sets the numbers of the node's ports.
 func (n *node) choosePorts(ctx context.Context) (err error) {
 	n.ports = map[string]int{}
+	chosen := n.spec.Services.Hosts[n.name].Ports
 	for i, name := range slices.Concat([]string{""}, n.spec.Ports) {
-		n.ports[name] = cmp.Or(n.spec.Services.Hosts[n.name].Ports[name], n.port()+i)
+		n.ports[name] = cmp.Or(chosen[name], n.port()+i)
 		if n.ports[name] != cluster.ExposedPort {
 			continue
 		}
@@ -25,40 +31,80 @@ func (n *node) choosePorts(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	return nil
+	if n.spec.Services.Port == 0 && chosen[""] == 0 {
+		n.ports[""], err = n.defaultPort(ctx)
+	}
+	return err
+}
+
+// provisionalPlace returns a place for a node that has no address yet. What the node's container is
+// created from must not depend on the addresses.
+func (n *node) provisionalPlace(portOfPeers int) cluster.Place {
+	addresses := map[cluster.Node]netip.Addr{}
+	for i, name := range n.spec.Nodes {
+		addresses[name] = netip.AddrFrom4([4]byte{127, 0, 0, byte(i + 1)})
+	}
+	place := agent.Places(worldName, n.spec, n.port(), addresses)[n.name]
+	for name, address := range addresses {
+		place.Peers[name] = netip.AddrPortFrom(address, uint16(portOfPeers)).String()
+	}
+	return place
+}
+
+// provisionalProgram returns the node's program at a provisional place, and the configuration of its
+// image. That is empty if the program has no image.
+func (n *node) provisionalProgram(ctx context.Context) (program cluster.Program, config imageConfig, err error) {
+	if program, err = n.spec.ProgramAt(n.provisionalPlace(peersPort)); err != nil {
+		return program, config, fmt.Errorf("%s: %w", n.name, err)
+	}
+	if program.Container.Image == "" {
+		return program, config, nil
+	}
+	image, err := n.imageOf(ctx, program.Container, n.spec.Progress)
+	if err == nil {
+		config, err = n.engine.imageConfig(ctx, image)
+	}
+	return program, config, err
+}
+
+// defaultPort returns the main port of a node whose target names none: the lowest TCP port that its
+// image exposes, unless its program is told to listen on the usual ports.
+func (n *node) defaultPort(ctx context.Context) (int, error) {
+	if n.custom != nil {
+		return cmp.Or(n.custom.described.port, usualPort), nil
+	}
+	program, image, err := n.provisionalProgram(ctx)
+	if err != nil || len(image.ports) == 0 {
+		return usualPort, err
+	}
+	texts := slices.Concat(program.Args, program.Env, image.entrypoint, image.cmd, image.env)
+	for _, files := range []map[string][]byte{program.Files, program.Container.Files} {
+		for _, content := range files {
+			texts = append(texts, string(content))
+		}
+	}
+	numbers := strings.FieldsFunc(strings.Join(texts, " "), func(r rune) bool { return r < '0' || r > '9' })
+	for _, port := range n.ports {
+		if slices.Contains(numbers, strconv.Itoa(port)) || slices.Contains(image.ports, port) {
+			return usualPort, nil
+		}
+	}
+	if len(image.ports) > 1 && slices.Contains(numbers, strconv.Itoa(peersPort)) { // It may look up its own address among the peers.
+		return usualPort, nil
+	}
+	return image.ports[0], nil
 }
 
 // exposedPort returns the only TCP port that the node's image exposes.
 func (n *node) exposedPort(ctx context.Context) (int, error) {
-	// The node has no address yet, and its image must not depend on one.
-	place := cluster.Place{World: worldName, Node: n.name, Data: data, Roles: n.spec.Roles, Peers: map[cluster.Node]string{}}
-	for _, name := range n.spec.Nodes {
-		place.Peers[name] = ""
-	}
-	program, err := n.spec.ProgramAt(place)
-	if err != nil {
-		return 0, fmt.Errorf("%s: %w", n.name, err)
-	}
-	image, err := n.imageOf(ctx, program.Container, n.spec.Progress)
+	_, image, err := n.provisionalProgram(ctx)
 	if err != nil {
 		return 0, err
 	}
-	inspected, err := n.engine.api.ImageInspect(ctx, image)
-	if err != nil {
-		return 0, err
-	}
-	var ports []int
-	if inspected.Config != nil {
-		for text := range inspected.Config.ExposedPorts {
-			if port, err := network.ParsePort(text); err == nil && port.Proto() == network.TCP {
-				ports = append(ports, int(port.Num()))
-			}
-		}
-	}
+	ports := image.ports
 	if len(ports) == 1 {
 		return ports[0], nil
 	}
-	slices.Sort(ports)
 	found := "no TCP port"
 	if len(ports) > 0 {
 		found = fmt.Sprint("the ports ", ports)

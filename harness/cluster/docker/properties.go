@@ -1,7 +1,9 @@
 package docker
 
 import (
+	"cmp"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 
@@ -47,4 +49,15 @@ func (p properties) tls() []client.Opt {
 	}
 	dir := p["docker.cert.path"]
 	return []client.Opt{client.WithTLSClientConfig(filepath.Join(dir, "ca.pem"), filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem"))}
+}
+
+// withHubPrefix returns the name of a Docker Hub image in the mirror that the user has configured for
+// testcontainers. It returns other names, and all names if there is no mirror, unchanged.
+func withHubPrefix(image string) string {
+	prefix := cmp.Or(os.Getenv("TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX"), readProperties()["hub.image.name.prefix"])
+	first, _, hasPath := strings.Cut(image, "/")
+	if prefix == "" || image == "" || hasPath && (strings.ContainsAny(first, ".:") || first == "localhost") {
+		return image
+	}
+	return path.Join(prefix, image)
 }

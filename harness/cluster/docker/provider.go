@@ -3,59 +3,46 @@ package docker
 import (
 	"context"
 	"io"
-	stdlog "log"
+	"log"
 	"maps"
-	"os"
 	"strings"
-	"sync"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
-	"github.com/testcontainers/testcontainers-go/log"
 )
 
-// providerMu guards what testcontainers keeps in global variables.
-var providerMu sync.Mutex
+// quiet discards the log of testcontainers.
+var quiet = log.New(io.Discard, "", 0)
 
-// newProvider returns a testcontainers provider that talks to the engine through api.
-func newProvider(api client.APIClient) (*testcontainers.DockerProvider, error) {
-	providerMu.Lock()
-	defer providerMu.Unlock()
-	// Its reaper is an image that must be pulled, and removes only its own containers. See
-	// session.go for ours.
-	if err := os.Setenv("TESTCONTAINERS_RYUK_DISABLED", "true"); err != nil {
-		return nil, err
-	}
-	// The first connection logs a long banner.
-	quiet := stdlog.New(io.Discard, "", 0)
-	defer log.SetDefault(log.Default())
-	log.SetDefault(quiet)
-	provider, err := testcontainers.NewDockerProvider(
-		testcontainers.WithLogger(quiet),
-		// Without a default network, it attaches all containers of all trials to one that it creates.
-		testcontainers.WithDefaultBridgeNetwork(testcontainers.Bridge),
-	)
-	if err != nil {
-		return nil, err
-	}
-	if err := provider.Close(); err != nil {
-		return nil, err
-	}
+// newProvider returns a testcontainers provider that talks to the engine through api. Unlike
+// NewDockerProvider, it does not look for an engine, and touches none of that library's global state.
+func newProvider(api client.APIClient) *testcontainers.DockerProvider {
+	options := &testcontainers.DockerProviderOptions{GenericProviderOptions: &testcontainers.GenericProviderOptions{Logger: quiet}}
+	// Without a default network, it attaches all containers of all trials to one that it creates.
+	testcontainers.WithDefaultBridgeNetwork(testcontainers.Bridge).ApplyDockerTo(options)
+	provider := &testcontainers.DockerProvider{DockerProviderOptions: options}
 	provider.SetClient(localImages{api})
-	return provider, nil
+	return provider
 }
 
-// localRegistry marks the name of an image that the engine already has. Testcontainers adds
-// TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX to a name without a registry, and then tries to pull it.
+// withoutRyuk ends the name of an image for which testcontainers does not start Ryuk, its reaper. Ryuk
+// must be pulled from a registry, and this package has a reaper of its own. The only other way to turn
+// it off applies to the whole process, and so to the user's other tests.
+var withoutRyuk = "/" + testcontainers.ReaperDefaultImage //nolint:staticcheck // It is the only exported name of that image.
+
+// localRegistry and withoutRyuk enclose the name of an image that the engine already has.
 const localRegistry = "local.invalid/"
 
 // localImages is a client that looks up images without their localRegistry mark.
 type localImages struct{ client.APIClient }
 
 func (l localImages) ImageInspect(ctx context.Context, image string, options ...client.ImageInspectOption) (client.ImageInspectResult, error) {
-	return l.APIClient.ImageInspect(ctx, strings.TrimPrefix(image, localRegistry), options...)
+	if name, marked := strings.CutPrefix(image, localRegistry); marked {
+		image = strings.TrimSuffix(name, withoutRyuk)
+	}
+	return l.APIClient.ImageInspect(ctx, image, options...)
 }
 
 // createContainer creates a container from an image that the engine has. It publishes only the
@@ -63,7 +50,7 @@ func (l localImages) ImageInspect(ctx context.Context, image string, options ...
 // port that the image exposes, on all interfaces.
 func (e *engine) createContainer(ctx context.Context, request testcontainers.ContainerRequest) (testcontainers.Container, error) {
 	asked := request
-	request.Image = localRegistry + asked.Image
+	request.Image = localRegistry + asked.Image + withoutRyuk
 	request.ConfigModifier = func(config *container.Config) {
 		config.Image = asked.Image
 		if asked.ConfigModifier != nil {

@@ -2,6 +2,7 @@ package docker
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -45,8 +46,21 @@ func lockImages(how int) (release func(), err error) {
 	}
 }
 
+// pruneHelpers removes the unused helper images that a new build of the same program has replaced, and
+// those of other programs that are older than an hour. The caller's own images must be in use.
+func (e *engine) pruneHelpers(ctx context.Context) error {
+	return errors.Join(e.prune(ctx, imageLabel, "1h"), e.pruneReplaced(ctx, e.replaced))
+}
+
+func (e *engine) pruneReplaced(ctx context.Context, mains []string) (err error) {
+	for _, main := range mains {
+		err = errors.Join(err, e.prune(ctx, imageLabel+"="+main, "0s"))
+	}
+	return err
+}
+
 // prune removes images with the label that are older and that no container needs, unless somebody is about
-// to need one. Then who builds the next image does it.
+// to need one. Then a later Build does it.
 func (e *engine) prune(ctx context.Context, label, older string) error {
 	release, err := lockImages(unix.LOCK_EX | unix.LOCK_NB)
 	if err != nil {

@@ -29,3 +29,18 @@ func TestPrune(t *testing.T) {
 	release()
 	eventually.Holds(t, "an image that nobody needs goes", func() bool { return !prune() }) // once it is some time old
 }
+
+// A new helper image replaces the earlier ones of the same program, however young, and no others.
+func TestPruneHelpers(t *testing.T) {
+	e := engineOf(t)
+	main := "example.com/" + rand.Text()
+	replaced, other := imageOf(t, e, "LABEL "+imageLabel+"="+main+"\n"), imageOf(t, e, "LABEL "+imageLabel+"="+main+"/other\n")
+	t.Setenv("XDG_CACHE_HOME", t.TempDir()) // for a lock of the test's own
+	eventually.Holds(t, "the replaced image goes", func() bool {
+		must(t, e.pruneReplaced(t.Context(), []string{main}))
+		_, err := e.api.ImageInspect(t.Context(), replaced)
+		return err != nil
+	})
+	_, err := e.api.ImageInspect(t.Context(), other)
+	must(t, err)
+}

@@ -3,6 +3,8 @@ package docker
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -50,6 +52,14 @@ func (e *engine) run(ctx context.Context, id string, output logs.Output, n *node
 // Signal has the agent do it, which takes milliseconds, where the engine takes some hundred
 // to kill. That looks for what the agent has not reached.
 func (r *run) Signal(ctx context.Context, signal syscall.Signal) error {
+	if stop := r.node.stopSignal; signal == syscall.SIGTERM && !slices.Contains([]string{"", "15", "TERM", "SIGTERM"}, strings.ToUpper(stop)) {
+		// A STOPSIGNAL is meant for the main process, and may mean something else to its children.
+		_, err := r.engine.api.ContainerKill(ctx, r.id, client.ContainerKillOptions{Signal: stop})
+		if errdefs.IsConflict(err) { // it has just ended
+			return nil
+		}
+		return err
+	}
 	err := r.node.agent.Signal(ctx, "", signal)
 	if err == nil || signal != syscall.SIGKILL {
 		return err

@@ -32,6 +32,14 @@ func (s session) labels() map[string]string {
 	return map[string]string{sessionLabel: string(s), ownerLabel: thisProcess().String()}
 }
 
+// label adds the session's labels to a map, which may be nil.
+func (s session) label(labels *map[string]string) {
+	if *labels == nil {
+		*labels = map[string]string{}
+	}
+	maps.Copy(*labels, s.labels())
+}
+
 // name is that of one of the session's containers, networks or volumes.
 func (s session) name(what string) string { return "rashomon-" + string(s) + "-" + what }
 
@@ -46,7 +54,7 @@ func (e *engine) remove(ctx context.Context, s session, patience time.Duration) 
 		if left > 0 || err != nil {
 			last = time.Now()
 		} else if time.Since(last) >= patience {
-			return nil
+			return e.removeImages(ctx, s)
 		}
 		select {
 		case <-retry.C:
@@ -102,6 +110,24 @@ func (e *engine) removeOnce(ctx context.Context, s session) (found int32, err er
 	containersWereGone = there.Load() == 0
 	err = errors.Join(err, together(then...))
 	return there.Load(), err
+}
+
+// removeImages removes the images that testcontainers has built for a session, and the session's names of other images.
+func (e *engine) removeImages(ctx context.Context, s session) error {
+	images, err := e.api.ImageList(ctx, client.ImageListOptions{})
+	for _, image := range images.Items {
+		names := slices.DeleteFunc(image.RepoTags, func(tag string) bool { return !strings.HasPrefix(tag, s.aliasRepository()) })
+		built := image.Labels[sessionLabel] == string(s)
+		if built {
+			names = []string{image.ID}
+		}
+		for _, name := range names {
+			if _, failed := e.api.ImageRemove(ctx, name, client.ImageRemoveOptions{Force: built, PruneChildren: built}); !errdefs.IsConflict(failed) {
+				err = errors.Join(err, unlessGone(failed))
+			}
+		}
+	}
+	return err
 }
 
 // removeUnusedNetwork removes a network that the engine considers in use although its containers are gone.

@@ -209,7 +209,7 @@ func TestSweep(t *testing.T) {
 		must(t, err)
 		_, err = e.api.VolumeCreate(t.Context(), client.VolumeCreateOptions{Name: s.name("volume"), Labels: labels})
 		must(t, err)
-		created, err := e.tc.CreateContainer(t.Context(), testcontainers.ContainerRequest{
+		created, err := e.createContainer(t.Context(), testcontainers.ContainerRequest{
 			Image: image, Cmd: []string{"holder"}, Labels: labels, Networks: []string{s.name("network")},
 			HostConfigModifier: func(host *container.HostConfig) { host.Binds = []string{s.name("volume") + ":/volume"} },
 		})

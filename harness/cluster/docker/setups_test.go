@@ -2,7 +2,9 @@ package docker
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"net"
@@ -18,7 +20,6 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // serveEngine serves a fake engine on a Unix socket and returns its address.
@@ -49,10 +50,11 @@ func shortTempDir(t *testing.T) string {
 
 func TestEngineDiscovery(t *testing.T) {
 	for _, test := range []struct {
-		name       string
-		sockets    []string // that answer; the first must be chosen
-		named      string
-		properties string
+		name             string
+		sockets          []string // that answer; the first must be chosen
+		named            string
+		properties       string
+		current, context string // the current Docker context, and DOCKER_CONTEXT; each is named like its socket
 	}{
 		{name: "default", sockets: []string{"default.sock", "run/docker.sock"}},
 		{name: "rootless", sockets: []string{"run/docker.sock"}},
@@ -60,6 +62,10 @@ func TestEngineDiscovery(t *testing.T) {
 		{name: "DOCKER_HOST", sockets: []string{"named.sock", "default.sock", "tc.sock"}, named: "named.sock", properties: "tc.host=unix://HOME/tc.sock"},
 		{name: "tc.host", sockets: []string{"tc.sock", "default.sock"}, properties: "\uFEFFtc.host = unix\\://HOME/tc.sock \r\n#tc.host=none\r\n"},
 		{name: "stale tc.host", sockets: []string{"default.sock"}, properties: "tc.host=unix://HOME/gone.sock"},
+		{name: "current context", sockets: []string{"vm.sock", "default.sock"}, current: "vm.sock"},
+		{name: "stale context", sockets: []string{"default.sock"}, current: "gone.sock"},
+		{name: "DOCKER_CONTEXT", sockets: []string{"other.sock", "vm.sock", "tc.sock"}, current: "vm.sock", context: "other.sock", properties: "tc.host=unix://HOME/tc.sock"},
+		{name: "DOCKER_HOST and a context", sockets: []string{"named.sock", "vm.sock"}, named: "named.sock", context: "vm.sock"},
 		{name: "docker.host", sockets: []string{"other.sock", "run/docker.sock"}, properties: "docker.host: unix://HOME/other.sock"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -70,6 +76,7 @@ func TestEngineDiscovery(t *testing.T) {
 			if test.named != "" {
 				t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(home, test.named))
 			}
+			useContexts(t, home, test.current, test.context)
 			defer func(host string) { defaultHost = host }(defaultHost)
 			defaultHost = "unix://" + filepath.Join(home, "default.sock")
 			must(t, os.WriteFile(filepath.Join(home, ".testcontainers.properties"), []byte(strings.ReplaceAll(test.properties, "HOME", home)), 0o644))
@@ -84,6 +91,27 @@ func TestEngineDiscovery(t *testing.T) {
 				t.Errorf("connected to %s, want %s", got, want)
 			}
 		})
+	}
+}
+
+// useContexts writes the docker command's configuration. Each context leads to the socket of its name in home.
+func useContexts(t *testing.T, home, current, named string) {
+	t.Setenv("DOCKER_CONFIG", home)
+	t.Setenv("DOCKER_CONTEXT", named)
+	must(t, os.WriteFile(filepath.Join(home, "config.json"), fmt.Appendf(nil, `{"currentContext": %q}`, current), 0o644))
+	for _, name := range []string{current, named} {
+		dir := filepath.Join(home, "contexts", "meta", fmt.Sprintf("%x", sha256.Sum256([]byte(name))))
+		must(t, os.MkdirAll(dir, 0o755))
+		must(t, os.WriteFile(filepath.Join(dir, "meta.json"), fmt.Appendf(nil, `{"Endpoints": {"docker": {"Host": "unix://%s/%s"}}}`, home, name), 0o644))
+	}
+}
+
+func TestUnknownContextIsRefused(t *testing.T) {
+	t.Setenv("DOCKER_HOST", "")
+	t.Setenv("DOCKER_CONFIG", t.TempDir())
+	t.Setenv("DOCKER_CONTEXT", "typo")
+	if err := Contact(t.Context()); err == nil || !strings.Contains(err.Error(), `Docker context "typo"`) {
+		t.Errorf("got %v, want an error that names the context", err)
 	}
 }
 
@@ -148,17 +176,25 @@ func TestImageBuildIgnoresCredentialHelpers(t *testing.T) {
 	}
 }
 
-func TestHubPrefixIsIgnored(t *testing.T) {
-	testtier.Full(t, "builds the sidecar and its image")
-	const variable, prefix = "TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX", "127.0.0.1:1/mirror"
-	if os.Getenv(variable) != prefix { // testcontainers reads it once per process
-		skipWithoutEngine(t)
-		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestHubPrefixIsIgnored$")
-		child.Env = append(os.Environ(), variable+"="+prefix)
-		if output, err := child.CombinedOutput(); err != nil {
-			t.Errorf("%v: %s", err, output)
+// The prefix applies to the user's images of Docker Hub, and not to the helper image.
+func TestHubPrefix(t *testing.T) {
+	e := engineOf(t)
+	const prefix = "127.0.0.1:1/mirror"
+	local, name := imageOf(t, e, ""), "rashomon-test/"+string(newSession())+":1"
+	_, err := e.api.ImageTag(t.Context(), client.ImageTagOptions{Source: local, Target: prefix + "/" + name})
+	must(t, err)
+	defer e.api.ImageRemove(t.Context(), prefix+"/"+name, client.ImageRemoveOptions{})
+	t.Setenv("TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX", prefix)
+	for asked, want := range map[string]string{name: prefix + "/" + name, local: local} {
+		if got, err := e.imageOf(t.Context(), cluster.Container{Image: asked}, nil); got != want || err != nil {
+			t.Errorf("got %s, %v for the image %s, want %s", got, err, asked, want)
 		}
-		return
+	}
+	if _, err := e.imageOf(t.Context(), cluster.Container{Image: "missing:1"}, nil); err == nil || !strings.Contains(err.Error(), prefix+"/missing:1") {
+		t.Errorf("got %v, want a failed pull from the mirror", err)
+	}
+	if got := withHubPrefix("registry.example/store:1"); got != "registry.example/store:1" {
+		t.Errorf("an image of another registry became %s", got)
 	}
 	c := built(t, cluster.Spec{Nodes: cluster.Names(1), Program: func(cluster.Place) cluster.Program { return cluster.Program{Args: idle} }})
 	holder, err := c.engine.api.ContainerInspect(t.Context(), c.nodes["n1"].holder, client.ContainerInspectOptions{})
@@ -166,7 +202,12 @@ func TestHubPrefixIsIgnored(t *testing.T) {
 	if got := holder.Container.Config.Image; got != c.image {
 		t.Errorf("the holder runs %s, want %s", got, c.image)
 	}
+	if value, set := os.LookupEnv("TESTCONTAINERS_RYUK_DISABLED"); set && !ryukWasSet {
+		t.Errorf("TESTCONTAINERS_RYUK_DISABLED has been set to %q", value)
+	}
 }
+
+var _, ryukWasSet = os.LookupEnv("TESTCONTAINERS_RYUK_DISABLED")
 
 // A companion is reached only from the cluster's network, whatever ports its image exposes.
 func TestCompanionsPublishNoPorts(t *testing.T) {

@@ -21,6 +21,9 @@ const minRouteBits = 8
 
 // createNetwork creates the cluster's network, with the subnet of its services if that is free.
 func (c *containers) createNetwork(ctx context.Context) error {
+	if c.network != "" { // the user's
+		return nil
+	}
 	c.network = c.session.name("network")
 	options := client.NetworkCreateOptions{Driver: "bridge", Labels: c.session.labels()}
 	if subnet := c.spec.Services.Subnet; subnet.Prefix.IsValid() {

@@ -1,0 +1,43 @@
+package agent
+
+import (
+	"encoding/binary"
+	"encoding/hex"
+	"fmt"
+	"net/netip"
+	"os"
+	"strconv"
+	"strings"
+)
+
+// printListeners prints the TCP addresses on which the processes of this network namespace listen, one per line.
+func printListeners([]string) error {
+	for _, name := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
+		table, _ := os.ReadFile(name) // The second is missing without IPv6.
+		for _, address := range parseListeners(string(table)) {
+			fmt.Println(address)
+		}
+	}
+	return nil
+}
+
+// parseListeners returns the listening sockets in a table such as /proc/net/tcp.
+func parseListeners(table string) (addresses []netip.AddrPort) {
+	const listening = "0A"
+	for line := range strings.Lines(table) {
+		fields := strings.Fields(line)
+		if len(fields) < 4 || fields[3] != listening {
+			continue
+		}
+		hexHost, hexPort, _ := strings.Cut(fields[1], ":")
+		host, _ := hex.DecodeString(hexHost)
+		for i := 0; i+4 <= len(host); i += 4 { // The kernel prints each word of the address as a native integer.
+			binary.NativeEndian.PutUint32(host[i:], binary.BigEndian.Uint32(host[i:]))
+		}
+		ip, valid := netip.AddrFromSlice(host)
+		if port, err := strconv.ParseUint(hexPort, 16, 16); valid && err == nil {
+			addresses = append(addresses, netip.AddrPortFrom(ip.Unmap(), uint16(port)))
+		}
+	}
+	return addresses
+}

@@ -1,0 +1,60 @@
+package docker
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+)
+
+// engineResolver is the address of Docker's DNS server, which listens in every container.
+var engineResolver = netip.AddrFrom4([4]byte{127, 0, 0, 11})
+
+// PortProblem describes the first running node that does not listen on its main port. It returns
+// "" if there is none. The harness calls it while it waits for the cluster.
+func (c *containers) PortProblem(ctx context.Context) string {
+	for _, name := range c.spec.Nodes {
+		n := c.nodes[name]
+		if n.life.State() != cluster.Running || n.listened.Load() {
+			continue
+		}
+		var output strings.Builder
+		if status, err := c.engine.exec(ctx, n.agentID, []string{binary, "listening-addresses"}, &output, io.Discard); status != 0 || err != nil {
+			return ""
+		}
+		if problem := portProblem(name, n.ports[""], strings.Fields(output.String())); problem != "" {
+			return problem
+		}
+		n.listened.Store(true)
+	}
+	return ""
+}
+
+// portProblem compares the port on which a node should listen with the addresses on which it does.
+func portProblem(node cluster.Node, port int, listeners []string) string {
+	var others []string
+	advice := "; if clients should use one of those, set the system's port"
+	for _, text := range listeners {
+		switch address, err := netip.ParseAddrPort(text); {
+		case err != nil, address.Addr() == engineResolver:
+		case address.Addr().IsLoopback():
+			others = append(others, text)
+			if int(address.Port()) == port {
+				advice = "; a loopback address cannot be reached from outside its container"
+			}
+		case int(address.Port()) == port:
+			return ""
+		default:
+			others = append(others, fmt.Sprint("port ", address.Port()))
+		}
+	}
+	if len(others) == 0 {
+		return fmt.Sprintf("%s is expected on port %d, but does not listen on any port yet", node, port)
+	}
+	slices.Sort(others)
+	return fmt.Sprintf("%s is expected on port %d, but listens on %s%s", node, port, strings.Join(slices.Compact(others), ", "), advice)
+}

@@ -1,0 +1,151 @@
+package docker
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/mount"
+	"github.com/moby/moby/api/types/network"
+	"github.com/testcontainers/testcontainers-go"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+)
+
+// An imageConfig is what an image says about its containers.
+type imageConfig struct {
+	entrypoint, cmd, env []string
+	volumes              []string
+	ports                []int // TCP only, in ascending order
+	stopSignal           string
+}
+
+func (e *engine) imageConfig(ctx context.Context, image string) (imageConfig, error) {
+	inspected, err := e.api.ImageInspect(ctx, image)
+	if err != nil || inspected.Config == nil {
+		return imageConfig{}, err
+	}
+	c := inspected.Config
+	config := imageConfig{entrypoint: c.Entrypoint, cmd: c.Cmd, env: c.Env, volumes: slices.Collect(maps.Keys(c.Volumes)), stopSignal: c.StopSignal}
+	for text := range c.ExposedPorts {
+		if port, err := network.ParsePort(text); err == nil && port.Proto() == network.TCP {
+			config.ports = append(config.ports, int(port.Num()))
+		}
+	}
+	slices.Sort(config.ports)
+	return config, nil
+}
+
+// commandLine returns what the image runs, given an entrypoint or nil, and a command or none.
+func (c imageConfig) commandLine(entrypoint, command []string) []string {
+	if entrypoint == nil {
+		entrypoint = c.entrypoint
+		if len(command) == 0 {
+			command = c.cmd
+		}
+	}
+	if slices.Equal(entrypoint, []string{""}) { // Docker's way to clear the image's entrypoint
+		entrypoint = nil
+	}
+	return slices.Concat(entrypoint, command)
+}
+
+// createTarget creates the container of a node that a Program describes. It does not start it.
+func (n *node) createTarget(ctx context.Context, program cluster.Program) error {
+	if program.Container.Image == "" && program.Path != "" {
+		return fmt.Errorf("%s is a path on the host and is not available in a container; set an image that contains the program", program.Path)
+	}
+	config := container.Config{Image: cmp.Or(n.own, n.image), Cmd: program.Args}
+	host := container.HostConfig{Mounts: n.volumes(program)}
+	files := maps.Clone(program.Container.Files)
+	if program.Container.Image != "" {
+		var err error
+		if config.Image, err = n.imageOf(ctx, program.Container, nil); err != nil {
+			return err
+		}
+		if files == nil {
+			files = map[string][]byte{}
+		}
+		files[data+"/"] = nil // any user can write to the volume, whoever the image's is
+	}
+	if program.Path != "" {
+		config.Entrypoint = []string{program.Path}
+	}
+	first := n.target == ""
+	if err := n.makeTarget(ctx, &config, &host, program); err != nil {
+		return err
+	}
+	id, err := n.create(ctx, n.name, testcontainers.ContainerRequest{
+		Image:      config.Image,
+		Entrypoint: config.Entrypoint,
+		Cmd:        config.Cmd,
+		ConfigModifier: func(config *container.Config) {
+			configure(config, program)
+			config.OpenStdin = true // and nobody ever writes there
+			if program.Container.Image == "" {
+				config.WorkingDir = cmp.Or(config.WorkingDir, data)
+			}
+		},
+		HostConfigModifier: func(to *container.HostConfig) {
+			configureHost(to, program)
+			to.NetworkMode, to.PidMode, to.Mounts = host.NetworkMode, host.PidMode, host.Mounts
+		},
+	})
+	if err != nil {
+		return err
+	}
+	n.target, n.program = id, program
+	if err := n.engine.write(ctx, id, files); err != nil || !first {
+		return err
+	}
+	n.stale = len(n.spec.Services.After[n.name]) > 0
+	return n.seedDataDirs(ctx)
+}
+
+// makeTarget changes the configuration of a container so that the node's faults reach it. The container
+// joins the holder, mounts the node's volume, and starts through the gate and on the disk if the trial
+// needs them. The program says which directories have volumes, and whether the image is the user's.
+func (n *node) makeTarget(ctx context.Context, config *container.Config, host *container.HostConfig, program cluster.Program) error {
+	image, err := n.engine.imageConfig(ctx, config.Image)
+	if err != nil {
+		return err
+	}
+	n.stopSignal = cmp.Or(config.StopSignal, image.stopSignal)
+	whole := image.commandLine(config.Entrypoint, config.Cmd)
+	if len(whole) == 0 {
+		return fmt.Errorf("image %s has no default command; set the program that nodes run", config.Image)
+	}
+	onDisk := n.disks && n.hello.Lacks[cluster.DiskFault] == ""
+	if onDisk && n.target == "" {
+		if err := n.chooseDataDirs(ctx, image.volumes, program); err != nil {
+			return err
+		}
+	}
+	n.join(host)
+	if !isMounted(program, n.volumeDir()) {
+		host.Mounts = slices.Concat(host.Mounts, []mount.Mount{n.volume(n.name+"-data", n.volumeDir())})
+	}
+	if !n.clocks && !onDisk {
+		return nil
+	}
+	if onDisk {
+		whole = slices.Concat([]string{binary, "disk"}, whole)
+	}
+	if n.clocks {
+		whole = slices.Concat([]string{binary, "gate"}, whole)
+	}
+	config.Entrypoint, config.Cmd = whole[:2], whole[2:]
+	if program.Container.Image != "" {
+		host.Mounts = slices.Concat(host.Mounts, []mount.Mount{n.gateMount(true)})
+	}
+	return nil
+}
+
+// isMounted reports whether the program has a mount of its own at dir.
+func isMounted(program cluster.Program, dir string) bool {
+	_, tmpfs := program.Container.Settings.Tmpfs[dir]
+	return tmpfs || program.Container.Volumes[dir] != ""
+}
