@@ -3,6 +3,8 @@ package rashomontest
 import (
 	"cmp"
 	"errors"
+	"fmt"
+	"math"
 	"path"
 	"runtime"
 	"slices"
@@ -26,6 +28,14 @@ func (s System) validateProgram() error {
 		return errors.New("a System needs exactly one of Package, Command, Image, Containers and Main")
 	case s.Main != nil && (s.Args != nil || s.Env != nil):
 		return errors.New("System.Args and Env do not apply to Main; use the Node that it is given")
+	case s.Containers != nil && (s.Args != nil || s.Env != nil):
+		return errors.New("System.Args and Env do not apply to Containers; use testcontainers.WithCmd and WithEnv")
+	case s.Containers != nil && s.World != nil:
+		return errors.New("System.World does not apply to Containers, which always run in Docker")
+	case s.Port < 0 || s.Port > math.MaxUint16:
+		return fmt.Errorf("invalid System.Port %d (want 1 to %d)", s.Port, math.MaxUint16)
+	case s.Port != 0 && s.Image == "" && s.Containers == nil:
+		return errors.New("System.Port applies only to Image and Containers; other nodes must serve on Node.Listen")
 	}
 	return nil
 }
