@@ -127,6 +127,11 @@ func (s *schedule) drawMixed(r request, virtual bool) {
 		}
 		s.usesInterval = true
 	}
+	// A wrong clock matters together with other faults and takes no time from them, so every seed has one.
+	if slices.Contains(r.required, "clock") && !slices.ContainsFunc(s.words, func(f fault) bool { return f.family == "clock" }) {
+		s.add(named("clock"))
+		s.usesInterval = true
+	}
 	// In real time, the default mix rarely changes members because that is slow. This user asked for it.
 	if !virtual && slices.Contains(r.required, "members") && !slices.ContainsFunc(s.words, func(f fault) bool { return f.family == "members" }) {
 		s.add(named("members"))

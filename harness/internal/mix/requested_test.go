@@ -69,3 +69,13 @@ func TestRequestedMembershipChangesHappenInRealTime(t *testing.T) {
 		}
 	}
 }
+
+func TestEverySeedHasTheRequestedClockFaults(t *testing.T) {
+	c := raftConfig()
+	c.Fixed.Nemesis = "partition,clock"
+	for _, trial := range drawAll(t, c, 200, 1, nil) {
+		if _, err := nemesis.Parse(trial.Nemesis, trial.Interval); err != nil || !strings.Contains(trial.Nemesis, "clock") {
+			t.Errorf("%v: %v", trial.Flags(), err)
+		}
+	}
+}
