@@ -34,7 +34,7 @@ func goList(arguments ...string) (string, error) {
 }
 
 func newSnippetChecker(t *testing.T) snippetChecker {
-	list, err := goList("std", "./...", "github.com/anishathalye/porcupine")
+	list, err := goList("std", "./...", "github.com/anishathalye/porcupine", "github.com/testcontainers/testcontainers-go", "github.com/testcontainers/testcontainers-go/wait")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +47,7 @@ func newSnippetChecker(t *testing.T) snippetChecker {
 			c.paths[path.Base(importPath)] = importPath
 		}
 	}
-	c.paths["rand"] = "math/rand/v2"
+	c.paths["rand"], c.paths["testcontainers"] = "math/rand/v2", "github.com/testcontainers/testcontainers-go"
 	c.importer = importer.ForCompiler(c.files, "gc", func(importPath string) (io.ReadCloser, error) {
 		export, err := goList("-export", "-f", "{{.Export}}", importPath)
 		if err != nil {
