@@ -190,7 +190,11 @@ func judgePartitions(ctx context.Context, partitions []partition, options Option
 	answers := anymodel.Judge(ctx, problems, who, anymodel.Budget{Budget: budget, Witness: options.Budget.Witness, Others: others})
 	for i, answer := range answers {
 		p := &partitions[i]
-		found.Decided(engine, why, p.key)
+		if answer.ByPorcupine {
+			found.Decided(model.Porcupine, why, p.key)
+		} else {
+			found.Decided(engine, why, p.key)
+		}
 		switch answer.Verdict {
 		case search.Invalid:
 			found.KeysInvalid++
@@ -220,6 +224,9 @@ func (p *partition) undecided() string {
 // violation tells of operations that no order explains.
 func (p *partition) violation(answer anymodel.Answer) anomaly.Violation {
 	v := anomaly.Violation{Anomaly: anomaly.Disorder, NotShortest: !answer.Shortest}
+	if answer.Searched {
+		v.ConfirmedBy = model.Search
+	}
 	if p.where != "" {
 		v.Key = p.key
 	}

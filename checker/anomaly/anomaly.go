@@ -225,6 +225,9 @@ type Violation struct {
 	// are shown at most, and the sentence tells their sum; of a bank's balances, what the
 	// sentence names is what matters.
 	Witness []history.Operation `json:"witness"`
+	// ConfirmedBy is the engine that confirmed the witness: "porcupine", or "search" for a search that is independent
+	// of the engine that found it. It is empty if there was no second opinion, as for a direct contradiction.
+	ConfirmedBy string `json:"confirmed_by,omitempty"`
 	// Omissions mark what the Witness leaves out of long outputs and of transactions.
 	Omissions []Omission `json:"omissions,omitempty"`
 	// NotShortest means that the time did not suffice to make the witness as small as

@@ -62,6 +62,9 @@ type Answer struct {
 	// that no read-only operation may be left out; otherwise the time did not suffice
 	// to know.
 	Shortest bool
+	// ByPorcupine means that Porcupine reached the verdict. Searched means that a search found no order either:
+	// one beside Porcupine, or a second one.
+	ByPorcupine, Searched bool
 }
 
 // An Operation is one of a witness.
@@ -112,6 +115,7 @@ func Judge(ctx context.Context, problems []Problem, who Who, budget Budget) []An
 			answers[i] = o.witness(share, budget.MemoryBytes)
 			cancel()
 		}
+		answers[i].ByPorcupine, answers[i].Searched = o.byPorcupine, o.refuted >= 0
 	}
 	return answers
 }
@@ -137,6 +141,8 @@ type object struct {
 	// refuted is the operation at whose return no order was left; -1 if nobody knows.
 	refuted int
 	agreed  bool // both searches say so
+	// byPorcupine is as in Answer.
+	byPorcupine bool
 }
 
 func newObject(problem Problem) *object {

@@ -211,6 +211,7 @@ func (r *race) hurry() {
 
 // conclude says why nothing was decided, if so, and where the searches found no order.
 func (c *contest) conclude(ended error) {
+	c.byPorcupine = c.verdict != search.Unknown && c.porcupine.Verdict == c.verdict
 	for _, answer := range []search.Answer{c.breadth, c.depth} {
 		if answer.Verdict == search.Invalid {
 			c.agreed = answer.Step == c.refuted

@@ -163,7 +163,7 @@ func mutexCandidate(key string, all []turn, stuck, last *history.Operation, budg
 	}
 	told := []*history.Operation{stuck, last}
 	return model.Candidate{
-		Anomaly: name, Key: key, Told: told, Witness: model.Copies(witness...), First: stuck.Complete,
+		Anomaly: name, Key: key, Told: told, Witness: model.Copies(witness...), First: stuck.Complete, ConfirmedBy: model.Search,
 		During: sentence.SpanOf(told...), Nodes: sentence.Nodes(told...),
 		Text: func(t sentence.Teller) string { return mutexText(t, stuck, last, len(turns)) },
 		Explained: func(ctx context.Context, _ *court.Memory) (bool, error) {

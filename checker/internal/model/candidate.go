@@ -36,13 +36,15 @@ type Candidate struct {
 	First time.Duration
 	// Explained asks Porcupine whether there is an order after all.
 	Explained func(context.Context, *court.Memory) (bool, error)
+	// ConfirmedBy is the engine behind Explained. Confirm sets it to Porcupine if it is empty.
+	ConfirmedBy string
 }
 
 // Violation is the candidate, told.
 func (c Candidate) Violation(run *history.Run) anomaly.Violation {
 	teller := sentence.Teller{Run: run, Key: c.Key, Elements: c.Elements}
 	return anomaly.Violation{
-		Anomaly: c.Anomaly, Key: c.Key, Witness: c.Witness, Omissions: c.Omissions, Elements: c.Elements, Edges: c.Edges,
+		Anomaly: c.Anomaly, Key: c.Key, Witness: c.Witness, Omissions: c.Omissions, Elements: c.Elements, Edges: c.Edges, ConfirmedBy: c.ConfirmedBy,
 		Sentence: c.Text(teller) + sentence.Faults(run, c.During, c.Nodes...) + ".",
 	}
 }
@@ -79,6 +81,7 @@ func Confirm(ctx context.Context, memory *court.Memory, candidates []Candidate) 
 				doubts[c.Anomaly] = cmp.Or(doubts[c.Anomaly], err)
 				continue
 			}
+			c.ConfirmedBy = cmp.Or(c.ConfirmedBy, Porcupine)
 			confirmed.Candidates = append(confirmed.Candidates, c)
 			shown[c.Anomaly]++
 		}

@@ -95,6 +95,15 @@ var figures = []figure{
 	{"checked", func(e Cleaned) string {
 		return fmt.Sprintf("%s with %s in %s", judgedKeys(e.Result.Keys, e.Result.Decisions), engines(e.Result), Duration(e.Result.Took))
 	}},
+	{"violations confirmed by", func(e Cleaned) string {
+		names := xslices.FilterMap(e.Unclean.Result.Violations, func(v anomaly.Violation) (string, bool) {
+			if v.ConfirmedBy == string(checker.Search) {
+				return "an independent search", true
+			}
+			return Clean(v.ConfirmedBy, 40), v.ConfirmedBy != ""
+		})
+		return cmp.Or(strings.Join(xslices.Distinct(names), ", "), Unmeasured)
+	}},
 }
 
 // leaderChanges is like newLeader, but lists separately the new leaders that acknowledged no update.
