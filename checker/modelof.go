@@ -50,7 +50,7 @@ func (a Answer) String() string {
 
 // ModelOf is a model of a user's own, for histories of any kinds of operations. Its
 // Step receives a Call as input and an Answer as output. It must be pure, and is
-// called by several goroutines.
+// called by several goroutines. For a model with other types, use rashomontest.Porcupine.
 //
 // Each key is an object of its own, unless the model has a Partition: then that says
 // what belongs together. The verdict is Unknown if it leaves operations out. A nondeterministic model is given as its ToModel. The
@@ -103,7 +103,7 @@ func modelOf(name string, model porcupine.Model, declared func(Call, Answer) boo
 					options.Engine = cmp.Or(options.Engine, Search) // Porcupine's memory grows with the square of the length
 				}
 			}
-			found := judgePartitions(ctx, partitions, options, othersTime)
+			found := judgePartitions(ctx, partitions, options, cmp.Or(options.Budget.Witness, othersTime))
 			for _, v := range late {
 				found.Violations, found.KeysInvalid, found.First = append(found.Violations, v), max(found.KeysInvalid, 1), min(found.First, v.At())
 			}

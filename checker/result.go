@@ -33,8 +33,8 @@ type Budget struct {
 	MemoryBytes uint64
 	// Witness is of Porcupine's models alone: once a partition is known to be invalid,
 	// the time for the other partitions, and after that again for witnesses. 0 is as
-	// long as it took to know, and at least a second; the other keys of a ModelOf have at
-	// least 20 s. If it is negative, the others are left unknown, and a witness is the whole
+	// long as it took to know, and at least a second, or 20 s for the other keys of a
+	// ModelOf. If it is negative, the others are left unknown, and a witness is the whole
 	// partition.
 	Witness time.Duration
 }

@@ -24,7 +24,7 @@ func (r *run) writeManifest() error {
 		NoFailover: r.Target.NoFailover, LeaderOnly: r.Target.LeaderOnly,
 		Nodes: cluster.Names(r.Nodes), Roles: r.layout.roles, Concurrency: r.Concurrency, RatePerSecond: max(r.Rate, 0), Operations: r.Operations,
 		Quiet: r.Quiet, Faults: r.Duration, Recovery: r.Recovery, Timeout: r.Timeout,
-		Derived: history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}, Timeouts: r.Timeouts,
+		Derived: history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}, Timeouts: r.Timeouts, Engine: string(r.Options.Engine),
 		Seed: r.Seed, ValueSize: r.ValueSize, Settings: r.Settings, SyncTime: r.SyncTime, Age: r.Age, Replayed: replayed, Test: r.test, Command: r.Command, KeyPrefix: r.keyPrefix, Started: time.Now(),
 	}
 	if r.test != "" {

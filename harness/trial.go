@@ -23,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/aging"
+	"github.com/rashomon-io/rashomon/internal/engines"
 	"github.com/rashomon-io/rashomon/internal/inspect"
 	"github.com/rashomon-io/rashomon/internal/oneline"
 )
@@ -96,6 +97,14 @@ func (t *Trial) complete(ctx context.Context) error {
 	}
 	if t.Workload == nil {
 		return errors.New("trial: Workload is not set; use one such as workloads.Register{}")
+	}
+	if own, ok := t.Workload.(interface{ Validate() error }); ok {
+		if err := own.Validate(); err != nil {
+			return fmt.Errorf("trial: %w", err)
+		}
+	}
+	if err := engines.Check(ctx, t.Workload, t.Options.Engine); err != nil {
+		return fmt.Errorf("trial: %w", err)
 	}
 	if err := t.validateClaim(); err != nil {
 		return err

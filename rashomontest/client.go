@@ -16,7 +16,7 @@ import (
 //	CompareAndSet(ctx context.Context, key string, old, new int64) (swapped bool, err error) // optional
 //
 // Package [workloads] has the methods for sets, counters, queues, locks, logs, banks, IDs, transactions,
-// ranges, watches and leases.
+// ranges, watches and leases. With a [System.Model], a client needs only Close.
 //
 // A method must return when its context ends. It must not retry an update, because the system would then apply it
 // twice. An error means that the outcome is unknown, which is always safe to say; see [Definite].

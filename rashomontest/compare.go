@@ -16,8 +16,8 @@ import (
 // system breaks its own promises, or if its trial is inconclusive.
 //
 // Nodes, Workload and Faults apply to all systems if any sets them, and must not conflict. The default is five
-// nodes, the first workload that all clients support, and 10 seconds of partitions, kills and pauses. Systems with
-// the same name are numbered by their position.
+// nodes, the first workload that all clients support, and 10 seconds of partitions, kills and pauses. A Model applies
+// to the systems that have none. Systems with the same name are numbered by their position.
 //
 // With -rashomon.seeds or -rashomon.for, Compare runs up to 100 seeds, and the table has confidence intervals.
 func Compare(t testing.TB, systems ...System) {
@@ -49,11 +49,28 @@ func aligned(systems []System) ([]System, error) {
 		}
 		systems[i].Name = name
 	}
+	if err := shareModel(systems); err != nil {
+		return nil, err
+	}
 	return systems, errors.Join(
 		share(systems, "Nodes", func(s *System) *int { return &s.Nodes }),
 		share(systems, "Workload", func(s *System) *string { return &s.Workload }),
 		share(systems, "Faults", func(s *System) *string { return &s.Faults }),
 	)
+}
+
+// shareModel gives the first Model to the systems that have none. Others keep their own, because their clients may differ.
+func shareModel(systems []System) error {
+	first := slices.IndexFunc(systems, func(s System) bool { return s.Model != nil })
+	for i := 0; first >= 0 && i < len(systems); i++ {
+		if systems[i].Model == nil {
+			systems[i].Model = systems[first].Model
+		}
+		if want, got := systems[first].Model.inputType(), systems[i].Model.inputType(); got != want {
+			return fmt.Errorf("compared systems must have models of the same input, but %s has %s and %s has %s", systems[first].Name, want, systems[i].Name, got)
+		}
+	}
+	return nil
 }
 
 // share gives all systems the value that some of them have in a field.

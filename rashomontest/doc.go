@@ -19,6 +19,8 @@
 //
 // A [System] says how to start a node, and a [Client] how to talk to one. [Run] runs one trial: one cluster under one
 // schedule of faults. [Hunt] runs many, each with other faults, load and cluster size, and shrinks the first that fails.
+// [Compare] runs several systems under the same faults, and shows what each one refused and got wrong. To check
+// against a Porcupine model of your own, set [System.Model] to a [Porcupine].
 //
 // # Where nodes run
 //
@@ -31,9 +33,10 @@
 // These flags of go test apply to every call in the package:
 //
 //	-rashomon.seed N          the first seed (default: a random one)
-//	-rashomon.seeds N         the number of trials of a hunt (default: 100 in the simulation, otherwise 3)
-//	-rashomon.for DURATION    hunt for this long instead; raise go test's -timeout to match
-//	-rashomon.keep-going      continue a hunt after the first failure
+//	-rashomon.seeds N         the number of trials of a hunt (default: 100 in the simulation, otherwise 3),
+//	                          or of each compared system (default: 1)
+//	-rashomon.for DURATION    hunt or compare for this long instead; raise go test's -timeout to match
+//	-rashomon.keep-going      continue a hunt or comparison after the first failure
 //	-rashomon.repeat-every N  run one in N simulated seeds twice, to check determinism (default: 100)
 //
 // # Reports and saved failures
@@ -42,6 +45,6 @@
 // go test -fuzz, a failure is also saved under testdata/rashomon, and later runs replay it first. Commit it as a
 // regression test.
 //
-// Each trial runs in a new process of the test binary, which runs the test function again up to the call of Run or
-// Hunt. The code before that call should be quick, and must build the same System every time.
+// Each trial runs in a new process of the test binary, which runs the test function again up to the call of Run,
+// Hunt or Compare. The code before that call should be quick, and must build the same System every time.
 package rashomontest

@@ -22,7 +22,7 @@ func Run(t testing.TB, system System) {
 // "rashomon hunt", it varies whatever the system leaves unset from seed to seed: the faults, the load, the number of
 // nodes, and the workload among those that the client supports. It saves the runs that fail, with their reports.
 //
-// For more control, pass [System.Target] to [hunt.Check].
+// For more control, pass [System.Trial] to [hunt.Check].
 func Hunt(t testing.TB, system System) {
 	t.Helper()
 	testhooks.Hunt(t, trialOf(t, system))
@@ -30,9 +30,9 @@ func Hunt(t testing.TB, system System) {
 
 func trialOf(t testing.TB, system System) harness.Trial {
 	t.Helper()
-	target, err := system.Target()
+	trial, err := system.Trial()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return harness.Trial{Target: target}
+	return trial
 }

@@ -28,8 +28,10 @@ type recorder struct {
 	logs, failures strings.Builder
 }
 
+func inWorker() bool { return os.Getenv("RASHOMON_HUNT_WORKER") != "" }
+
 func record(t *testing.T) *recorder {
-	if os.Getenv("RASHOMON_HUNT_WORKER") == "" {
+	if !inWorker() {
 		t.Cleanup(func() {
 			for _, dir := range []string{"rashomon-runs", "testdata"} {
 				if err := os.RemoveAll(dir); err != nil {

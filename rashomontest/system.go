@@ -9,10 +9,12 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/exceptions"
+	"github.com/rashomon-io/rashomon/internal/typedmodel"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -62,6 +64,13 @@ type System struct {
 	// NoFailover declares that no node takes over from another, so that faults need not wait for that.
 	NoFailover bool
 
+	// Model, if not nil, replaces the built-in workloads by a model of your own; see [Porcupine]. The client then needs
+	// no particular methods. Violations of a model have the anomaly "disorder".
+	Model Model
+	// Engine names the algorithm that checks histories, such as "porcupine". The default is the fastest exact one. A
+	// hunt uses only the workloads that the engine can check.
+	Engine string
+
 	// Guarantees are promised in place of linearizability, such as "monotonic reads" or "serializable".
 	// Allow names anomalies that do not fail the test, such as "stale read".
 	Guarantees, Allow []string
@@ -82,10 +91,35 @@ type System struct {
 type Timeouts = harness.Timeouts
 
 // Target converts the system for packages harness and hunt, which have further settings, such as roles, probes and
-// membership changes.
+// membership changes. A target has no Model or Engine, so a system with those needs [System.Trial].
 func (s System) Target() (harness.Target, error) {
+	if s.Model != nil || s.Engine != "" {
+		return harness.Target{}, errors.New("rashomontest: a target has no Model or Engine; use System.Trial")
+	}
+	return s.target(nil)
+}
+
+// Trial is like [System.Target], but returns a trial of that target with the system's Model and Engine.
+func (s System) Trial() (trial harness.Trial, err error) {
+	var model *typedmodel.Workload
+	if s.Model != nil {
+		if model, err = s.Model.workload(); err != nil {
+			return trial, fmt.Errorf("rashomontest: invalid System.Model: %w", err)
+		}
+		trial.Workload = model
+	}
+	trial.Options.Engine = checker.Engine(s.Engine)
+	if trial.Target, err = s.target(model); model != nil {
+		trial.Target.Defaults.Rate = model.Rate
+	}
+	return trial, err
+}
+
+// target returns the target. The model may be nil.
+func (s System) target(model *typedmodel.Workload) (harness.Target, error) {
 	target := harness.Target{
-		Name: s.name(), Ports: s.Ports, Services: s.services(), Program: s.program, Open: s.open, Ready: s.ready,
+		Name: s.name(), Ports: s.Ports, Services: s.services(), Program: s.program, Open: s.open,
+		Ready:      func(ctx context.Context, c cluster.Cluster) error { return s.ready(ctx, c, model) },
 		LeaderOnly: s.LeaderOnly, NoFailover: s.NoFailover,
 		Defaults: harness.Defaults{Nodes: s.Nodes, Workload: s.Workload, Nemesis: s.Faults, Timeouts: s.Timeouts},
 	}
@@ -120,6 +154,10 @@ func (s System) validate() error {
 	switch {
 	case s.Dial == nil:
 		return errors.New("a System needs Dial")
+	case s.Model != nil && (s.Workload != "" || s.Guarantees != nil):
+		return errors.New(`System.Workload and Guarantees do not apply to a Model; to allow its violations, add "disorder" to Allow`)
+	case !slices.Contains([]checker.Engine{"", checker.Porcupine, checker.Search, checker.Zones, checker.Polynomial}, checker.Engine(s.Engine)):
+		return fmt.Errorf("invalid System.Engine %q (want porcupine, search, zones or polynomial)", s.Engine)
 	case s.Nodes < 0 || s.Nodes > harness.MaxNodes:
 		return fmt.Errorf("invalid System.Nodes %d (want 1 to %d)", s.Nodes, harness.MaxNodes)
 	}

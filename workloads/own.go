@@ -55,6 +55,9 @@ type made[C any] struct{ own Own[C] }
 // Name implements harness.Workload.
 func (m made[C]) Name() string { return m.own.Name }
 
+// Validate is called by the harness before the cluster starts.
+func (m made[C]) Validate() error { return m.own.Model.Validate() }
+
 // Kinds implements harness.OwnKinds.
 func (m made[C]) Kinds() history.Kinds { return m.own.Kinds }
 

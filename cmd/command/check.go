@@ -92,8 +92,8 @@ or --forbid is given. A truncated history is checked as far as it goes.`,
 	flags.StringVar(&foreign.Model, "model", "", "`name` of the model to check against: "+strings.Join(jepsen.Models(), ", ")+" (default: the run's workload, or detected from the operations)")
 	flags.StringVar(&foreign.Model, "workload", "", "another `name` for --model")
 	flags.StringArrayVar(&claim.guarantees, "claim", nil, "check this `guarantee` instead of the target's claim, such as "+strconv.Quote(history.MonotonicReads)+"; may be repeated")
-	flags.StringVar((*string)(&options.Engine), "engine", "", "`name` of the checking algorithm: "+strings.Join(engines, ", ")+" (default: the fastest exact one for each key)")
-	group(flags, checkerFlags, "model", "workload", "claim", "engine")
+	group(flags, checkerFlags, "model", "workload", "claim")
+	registerEngine(command, &options.Engine)
 	claim.register(command)
 	budget.register(command)
 	ci.register(command)
@@ -103,6 +103,11 @@ or --forbid is given. A truncated history is checked as far as it goes.`,
 	group(flags, jepsenFlags, "total", "negative-balances")
 	printsVerdict(command, "the result (the contents of result.json; an array of them for several paths)")
 	return command
+}
+
+func registerEngine(command *cobra.Command, engine *checker.Engine) {
+	command.Flags().StringVar((*string)(engine), "engine", "", "`name` of the checking algorithm: "+strings.Join(engines, ", ")+" (default: the fastest exact one for each key)")
+	group(command.Flags(), checkerFlags, "engine")
 }
 
 // checkFirst judges the first of the paths, by the claim if there is one, and tells what it found.

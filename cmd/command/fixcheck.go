@@ -34,7 +34,7 @@ func neighboursOf(described spec.Trial) (*diagnosis.Neighbours, error) {
 	}
 	recorded, err := spec.Trial{Replay: described.Replay}.WithReplayed()
 	recorded.Nemesis, recorded.Interval = described.Nemesis, described.Interval // which a replay ignores
-	recorded.CheckTime, recorded.CheckMemoryMiB = described.CheckTime, described.CheckMemoryMiB
+	recorded.Engine, recorded.CheckTime, recorded.CheckMemoryMiB = described.Engine, described.CheckTime, described.CheckMemoryMiB
 	if err != nil || !slices.Equal(described.Flags(), recorded.Flags()) {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -88,6 +89,7 @@ func (f *trialFlags) register(command *cobra.Command, duration time.Duration) {
 	f.registerTimeouts(flags, timeoutFlagNames()...)
 
 	flags.BoolVar(&f.given.FailFast, "fail-fast", false, "stop at the first violation and save the nodes' data directories (register workload only)")
+	registerEngine(command, &f.given.Engine)
 	group(flags, checkerFlags, "fail-fast")
 	f.check.register(command)
 
@@ -103,7 +105,7 @@ func (c Command) catalog() spec.Catalog {
 // spec validates the flags and returns the trial that they describe. Flags that are not on the
 // command line are not set in it.
 func (f *trialFlags) spec(command *cobra.Command, target string) (t spec.Trial, err error) {
-	if err := f.sound(command); err != nil {
+	if err := cmp.Or(f.sound(command), oneOf("engine", string(f.given.Engine), engines)); err != nil {
 		return t, err
 	}
 	t = f.given

@@ -131,7 +131,7 @@ func (c *checkCall) serve() Result {
 
 // resolve lays a seed's choices over the user's trial.
 func (c *checkCall) resolve(ctx context.Context, described spec.Trial) (harness.Trial, error) {
-	trial, err := c.options.Catalog.Apply(ctx, described, c.trial)
+	trial, err := c.options.Catalog.Apply(ctx, described.Or(spec.Trial{Engine: c.trial.Options.Engine}), c.trial) // not a replayed run's engine
 	trial.Command, trial.Repeat, trial.Progress = c.command(described), nil, c.workerProgress()
 	if program := trial.Target.Program; program != nil && (trial.World.Name() == process.World().Name() || trial.World.Name() == "netns") {
 		trial.Target.Program = func(place cluster.Place) cluster.Program { return c.asTest(program(place), place) }

@@ -174,7 +174,7 @@ func reportComparison(ctx context.Context, t testing.TB, sides []*side, dir stri
 	if slices.ContainsFunc(sides, func(s *side) bool { return worker.IsVirtual(s.trial.World) != worker.IsVirtual(sides[0].trial.World) }) {
 		summary += "only some systems ran in simulated time, so their latencies and throughput are not comparable\n"
 	}
-	t.Logf("comparison of %d systems\n\n%sreproduce: %s\nreport: %s", len(sides), summary, command, filepath.Join(dir, history.ReportFile))
+	t.Logf("comparison of %d systems\n\n%sreproduce: %s\nreport: %s", len(sides), reword(summary), command, filepath.Join(dir, history.ReportFile))
 	if err != nil {
 		t.Errorf("%v; set System.Faults to faults that the worlds of all systems support", err)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/internal/mix"
 	"github.com/rashomon-io/rashomon/harness/internal/trials"
 	"github.com/rashomon-io/rashomon/harness/live"
@@ -12,8 +13,11 @@ import (
 	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/diagnosis"
+	"github.com/rashomon-io/rashomon/internal/engines"
 	"github.com/rashomon-io/rashomon/internal/oneline"
+	"github.com/rashomon-io/rashomon/internal/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/worker"
+	"github.com/rashomon-io/rashomon/internal/xslices"
 )
 
 // defaultRepeatEvery is the default of Options.RepeatEvery.
@@ -38,6 +42,11 @@ func newSearch(options Options, binary pool.Binary, config mix.Config) *search {
 
 func (s *search) run(ctx context.Context) (Result, error) {
 	s.config.Ages, s.config.Run = s.workers.Ages, s.workers.Run
+	if _, own := s.config.Trial.Workload.(*typedmodel.Workload); own { // its initial state is that of a new cluster
+		s.config.Ages = nil
+	}
+	engine := cmp.Or(s.config.Fixed.Engine, s.config.Trial.Options.Engine)
+	s.config.Workloads = xslices.Filter(s.config.Workloads, func(w harness.Workload) bool { return engines.Check(ctx, w, engine) == nil })
 	series := &trials.Series{Workers: s.workers, Mix: mix.New(ctx, s.config)}
 	s.workers.Limit += series.Mix.Longest()
 	totals := newTally(s.config.Trial.Target.String(), s.firstSeed, s.options)

@@ -44,12 +44,16 @@ func (t systemTest) Fatal(args ...any) {
 	t.TB.Fatal(reword(strings.TrimPrefix(fmt.Sprint(args...), "hunt: ")))
 }
 
+const smallerSearch = "return rashomontest.Definite errors where possible; with a Model, also set ReadOnly, and use Draw.Key or RunKey"
+
 var (
 	timeoutAdvice = regexp.MustCompile(`(\(|raise )--([a-z]+)-timeout(, or Trial\.Timeouts\.\w+)?`)
 	otherAdvice   = strings.NewReplacer(
 		"choose another --workload", "choose another System.Workload",
 		"use --workload ", "set System.Workload to ",
-		"raise --check-time, or ", "", "raise --check-memory, or ", "", "; raise --check-time or --check-memory", "",
+		"raise --check-time, or spread the operations over more keys", smallerSearch,
+		"raise --check-memory, or spread the operations over more keys", smallerSearch,
+		"raise --check-time or --check-memory", smallerSearch,
 		"Options.Seeds or Options.For", "-rashomon.seeds or -rashomon.for",
 	)
 )

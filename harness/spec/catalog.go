@@ -13,7 +13,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/engines"
 	"github.com/rashomon-io/rashomon/internal/exceptions"
+	"github.com/rashomon-io/rashomon/internal/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/yamlfile"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -179,8 +181,12 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 	if trial.Target.Claim, err = t.applyExceptions(trial.Target.Claim, trial.Workload); err != nil {
 		return trial, err
 	}
+	override(&trial.Options.Engine, t.Engine)
 	if lack, _ := harness.Serves(ctx, trial.Target, trial.Workload); lack != nil {
-		return trial, c.unsupported(ctx, trial.Target, cmp.Or(t.Workload, trial.Workload.Name()), lack)
+		return trial, c.unsupported(ctx, trial, cmp.Or(t.Workload, trial.Workload.Name()), lack)
+	}
+	if err := engines.Check(ctx, trial.Workload, trial.Options.Engine); err != nil {
+		return trial, fmt.Errorf("%w, or %w", err, ErrUnsupportedWorkload)
 	}
 	if err := harness.CheckValueSize(ctx, trial.Target, trial.Workload, t.ValueSize); err != nil {
 		return trial, fmt.Errorf("--value-size: %s: %w", trial.Target, err)
@@ -205,12 +211,24 @@ func (t Trial) applyExceptions(claim history.Claim, workload harness.Workload) (
 
 // unsupported returns the error for a workload that the target does not support. It lists the
 // supported ones. If there are none, or a file defines the target, it says what the client lacks.
-func (c Catalog) unsupported(ctx context.Context, target harness.Target, name string, lack error) error {
+func (c Catalog) unsupported(ctx context.Context, trial harness.Trial, name string, lack error) error {
+	target := trial.Target
+	if _, own := trial.Workload.(*typedmodel.Workload); own {
+		return lack
+	}
 	var supported []string
+	var unchecked error // of a supported workload that the engine cannot check
 	for _, workload := range append(workloads.All(), c.customWorkloads()...) {
 		if lack, known := harness.Serves(ctx, target, workload); lack == nil && known {
-			supported = append(supported, workload.Name())
+			if err := engines.Check(ctx, workload, trial.Options.Engine); err != nil {
+				unchecked = cmp.Or(unchecked, err)
+			} else {
+				supported = append(supported, workload.Name())
+			}
 		}
+	}
+	if supported == nil && unchecked != nil {
+		return unchecked
 	}
 	if target.File == "" && supported != nil {
 		lack = fmt.Errorf("%s does not support the %s workload (supported: %s)", target, name, strings.Join(supported, ", "))

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/eventfile"
@@ -43,7 +44,7 @@ func (t Trial) WithReplayed() (Trial, error) {
 		Rate: cmp.Or(m.RatePerSecond, -1), Operations: m.Operations, Seed: m.Seed, ValueSize: m.ValueSize,
 		Warmup: m.Quiet, Duration: m.Faults, Recovery: m.Recovery, Timeout: m.Timeout, Settings: m.Settings, SyncTime: m.SyncTime, Age: m.Age,
 		FailoverTimeout: m.Timeouts.Failover, LeaderTimeout: m.Timeouts.Leader, MembershipTimeout: m.Timeouts.Membership, SettleTimeout: m.Timeouts.Settle,
-		ReadyTimeout: m.Timeouts.Ready, RecoveryTimeout: m.Timeouts.Recovery, StartTimeout: m.Timeouts.Start,
+		ReadyTimeout: m.Timeouts.Ready, RecoveryTimeout: m.Timeouts.Recovery, StartTimeout: m.Timeouts.Start, Engine: checker.Engine(m.Engine),
 	}
 	if name, _, _ := strings.Cut(t.Target, ":"); name != "" && name != m.Target && (m.File == "" || !yamlfile.HasExtension(name)) {
 		recorded.Settings = nil // they belong to another target
@@ -72,6 +73,7 @@ func (t Trial) withReplayedDuration() (Trial, error) {
 func (t Trial) changesReplay() bool {
 	recorded, err := Trial{Replay: t.Replay}.WithReplayed()
 	recorded.Nemesis, recorded.Interval = t.Nemesis, t.Interval // which a replay ignores
+	recorded.Engine = t.Engine
 	recorded.CheckTime, recorded.CheckMemoryMiB, recorded.Allow, recorded.Forbid = t.CheckTime, t.CheckMemoryMiB, t.Allow, t.Forbid
 	return err != nil || filepath.Base(t.Replay) != history.NemesisFile || t.Target != recorded.Target || !slices.Equal(t.Flags(), recorded.Flags())
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/shellwords"
@@ -50,8 +51,9 @@ type Trial struct {
 	Timeout   time.Duration `json:"timeout_ns,omitempty" flag:"timeout"`
 	ValueSize int           `json:"value_size,omitempty" flag:"value-size"`
 
-	CheckTime      time.Duration `json:"check_time_ns,omitempty" flag:"check-time"`
-	CheckMemoryMiB uint64        `json:"check_memory_mib,omitempty" flag:"check-memory"`
+	Engine         checker.Engine `json:"engine,omitempty" flag:"engine"`
+	CheckTime      time.Duration  `json:"check_time_ns,omitempty" flag:"check-time"`
+	CheckMemoryMiB uint64         `json:"check_memory_mib,omitempty" flag:"check-memory"`
 
 	FailoverTimeout   time.Duration `json:"failover_timeout_ns,omitempty" flag:"failover-timeout"`
 	LeaderTimeout     time.Duration `json:"leader_timeout_ns,omitempty" flag:"leader-timeout"`

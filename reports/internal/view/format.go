@@ -109,6 +109,9 @@ func Call(o history.Operation, about []int64) string {
 	if text, ok := kvop.Describe(&o); ok {
 		return Clean(text, 300)
 	}
+	if strings.ContainsAny(string(o.Kind), " (") { // a Porcupine model has described it
+		return string(o.Kind)
+	}
 	var arguments []string
 	if o.Key != "" {
 		arguments = append(arguments, o.Key)

@@ -1,0 +1,28 @@
+// Package engines finds out, before a trial, whether a checking engine can decide a workload.
+package engines
+
+import (
+	"context"
+	"errors"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// A Workload is the part of harness.Workload that checks a run.
+type Workload interface {
+	Check(context.Context, *history.Run, checker.Options) checker.Result
+}
+
+// Check returns an error if the workload's checker refuses the engine. A workload does not expose its model, so
+// Check has it check an empty history. An empty engine is the default, which always works.
+func Check(ctx context.Context, workload Workload, engine checker.Engine) error {
+	if engine == "" {
+		return nil
+	}
+	with := workload.Check(ctx, &history.Run{}, checker.Options{Engine: engine})
+	if with.Verdict == checker.Unknown && with.Reason != workload.Check(ctx, &history.Run{}, checker.Options{}).Reason {
+		return errors.New(with.Reason)
+	}
+	return nil
+}

@@ -1,0 +1,142 @@
+package typedmodel
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/anishathalye/porcupine"
+
+	"github.com/rashomon-io/rashomon/harness"
+)
+
+const (
+	samples      = 300 // inputs that a rehearsal draws
+	sampleStates = 32
+	readyKey     = "ready"
+	// unpartitionedRate keeps a history that is searched as a whole short.
+	unpartitionedRate = 100
+)
+
+// A probe is an input that tests a node's readiness, and changes nothing that the trial will observe.
+type probe struct {
+	input    any
+	isolated bool // it is in a partition of its own
+}
+
+// rehearse tries the model on sample inputs, without a cluster, and chooses the probe.
+func (w *Workload) rehearse() (err error) {
+	if err := cmp.Or(recordable(w.In, "the input "+w.In.String(), map[reflect.Type]bool{}), recordable(w.Out, "the output "+w.Out.String(), map[reflect.Type]bool{})); err != nil {
+		return err
+	}
+	w.basics = basicOutputs(w.Out)
+	if err := try(func() { w.states = w.model.Init(); w.model.has(w.model.Init(), w.states[0]) }); err != nil {
+		return fmt.Errorf("the model must have an initial state, and an Equal function if == cannot compare its states: %w", err)
+	}
+	random := rand.New(rand.NewPCG(1, 1))
+	var operations []porcupine.Operation
+	for i := range samples {
+		o := porcupine.Operation{Call: int64(2 * i), Return: int64(2*i + 1)}
+		if err := try(func() { o.Input = w.Input(random, keyName(i/perKey), i+1); o.Output = w.placeholder(o.Input) }); err != nil {
+			return fmt.Errorf("Input or Unknown panicked: %w", err)
+		}
+		if err := w.rehearseStep(o.Input, o.Output); err != nil {
+			return fmt.Errorf("with the input %+v, %w", o.Input, err)
+		}
+		operations = append(operations, o)
+	}
+	input, reads := w.drawRead(random, readyKey, samples+1)
+	parts, err := w.model.partition(append(operations, porcupine.Operation{Input: input, Output: w.placeholder(input), Call: 2 * samples, Return: 2 * samples}))
+	if err != nil {
+		return fmt.Errorf("the model's Partition failed: %w", err)
+	}
+	if len(parts) == 1 && !w.PerKey {
+		w.Rate = unpartitionedRate
+	}
+	// An input that ignores the key may be alone by chance.
+	encoded, _ := w.inputs.encode(input)
+	isolated := w.PerKey || strings.Contains(encoded.String(), readyKey) && slices.Equal(parts[len(parts)-1], []int{samples})
+	if reads || isolated {
+		w.probe = &probe{input, isolated}
+	}
+	return nil
+}
+
+// rehearseStep returns an error if the input shows that the model cannot work. It adds to w.states.
+func (w *Workload) rehearseStep(input, output any) error {
+	if _, err := w.inputs.encode(input); err != nil {
+		return fmt.Errorf("it cannot be recorded: %w", err)
+	}
+	m, ctx, initial := w.model, context.Background(), w.model.Init()[0]
+	var after []any
+	repeatable := m.has(m.Init(), initial)
+	err := try(func() {
+		after, _ = m.step(ctx, initial, input, output)
+		m.DescribeOperation(input, output)
+	})
+	// Without Unknown, the output is one that the model need not expect.
+	if _, mistyped := errors.AsType[*runtime.TypeAssertionError](err); mistyped && !strings.Contains(err.Error(), " is nil, ") || err != nil && w.Unknown != nil {
+		return fmt.Errorf("the model panicked, given a %s and a %s: %w", w.In, w.Out, err)
+	}
+	if repeatable && !m.has(m.Init(), initial) {
+		return errors.New("the model's Step modified the state that it was given; it must return a copy")
+	}
+	if err := try(func() { m.has(after, initial); m.has(after, w.states[len(w.states)-1]) }); err != nil {
+		return fmt.Errorf("the model's states cannot be compared; set its Equal function: %w", err)
+	}
+	next, _ := m.effects(ctx, w.states[len(w.states)-1], input, w.tried(input))
+	if len(next) > 0 && w.ReadOnly != nil && w.ReadOnly(input) && w.Unknown == nil && len(w.states) == 1 {
+		return errors.New("ReadOnly returned true, but the model's state changed")
+	}
+	if len(next) > 0 && len(w.states) < sampleStates {
+		w.states = append(w.states, next[0])
+	}
+	return nil
+}
+
+// placeholder returns an output for an operation of unknown outcome.
+func (w *Workload) placeholder(input any) any { return w.tried(input)[0] }
+
+func (w *Workload) tried(input any) []any {
+	if w.Unknown != nil {
+		return []any{w.Unknown(input)}
+	}
+	return w.basics
+}
+
+// seemsToRead reports whether the input is declared read-only, or else changes none of the sample states.
+func (w *Workload) seemsToRead(input any) bool {
+	if w.ReadOnly != nil {
+		return w.ReadOnly(input)
+	}
+	for i, state := range w.states {
+		if next, accepted := w.model.effects(context.Background(), state, input, w.tried(input)); len(next) > 0 || i == 0 && !accepted {
+			return false
+		}
+	}
+	return len(w.states) > 1 // or else no input seems to write
+}
+
+// CanProbe reports whether Probe sends a request. It does not if every input might change the state.
+func (w *Workload) CanProbe() bool { return w.probe != nil }
+
+// Probe sends a harmless request before the trial, and returns its error.
+func (w *Workload) Probe(ctx context.Context, client harness.Client) error {
+	if _, err := w.Bind(client); err != nil || w.probe == nil {
+		return nil // the harness reports the wrong client
+	}
+	output, err := w.Run(ctx, client, readyKey, w.probe.input)
+	if err != nil || w.probe.isolated || w.ReadOnly != nil {
+		return err
+	}
+	if next, accepted := w.model.effects(ctx, w.states[0], w.probe.input, []any{output}); accepted && len(next) > 0 {
+		panic(fmt.Errorf("the input %+v was taken for a read, but it changed the state; set the model's ReadOnly", w.probe.input))
+	}
+	return nil
+}

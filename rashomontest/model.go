@@ -1,0 +1,81 @@
+package rashomontest
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"reflect"
+
+	"github.com/rashomon-io/rashomon/internal/typedmodel"
+)
+
+// A Model says what clients do and which answers are correct. [Porcupine] is the only implementation.
+type Model interface {
+	workload() (*typedmodel.Workload, error)
+	inputType() reflect.Type
+}
+
+// Porcupine tests a system against an existing Porcupine model, whose inputs have type I and whose outputs have type O.
+// C is the type of the client that [System.Dial] returns. It needs Model, Input, and one of Run and RunKey.
+//
+// Inputs and outputs are recorded with all their fields, exported or not, and the model gets deep copies. They must
+// not contain functions, channels, errors or cycles.
+type Porcupine[C, I, O any] struct {
+	// Model is a porcupine.Model or a porcupine.NondeterministicModel. Its initial state must be that of a new cluster.
+	Model any
+	// Input returns the input of an operation. It is called concurrently, and also to try the model before the trial.
+	Input func(Draw) I
+	// Run performs the operation once, and returns its output. If the outcome is not known, as after a timeout, it must
+	// return an error, even if the model has an output for that; see also [Definite].
+	Run func(ctx context.Context, client C, input I) (O, error)
+	// RunKey replaces Run for a model of a single object, such as one register, if the system can hold many. Each key
+	// is checked as a separate instance of the model, which is much faster than one long history.
+	RunKey func(ctx context.Context, client C, key string, input I) (O, error)
+
+	// Unknown, if not nil, returns the model's own output for an operation whose outcome is unknown. Step must accept
+	// it in place of any other output, and return the state after the operation.
+	//
+	// By default, the check tries the zero value, that value with each boolean field set, and frequent recorded
+	// outputs. If those do not predict the effects of the acknowledged operations, a violation that an operation of
+	// unknown outcome might explain is inconclusive.
+	Unknown func(I) O
+	// ReadOnly, if not nil, reports whether an operation leaves every state unchanged. That makes the check faster and
+	// the witness of a violation shorter.
+	ReadOnly func(I) bool
+}
+
+// A Draw is the material for one input. Use no other source of randomness, so that a seed repeats its trial.
+type Draw struct {
+	*rand.Rand
+	// Key is one of the few keys that clients currently share. New ones replace them as the trial goes on, which keeps
+	// each partition of the history short.
+	Key string
+	// Unique is positive, and differs for every operation of a trial. Writing it makes every stale read visible.
+	Unique int
+}
+
+func (Porcupine[C, I, O]) inputType() reflect.Type { return reflect.TypeFor[I]() }
+
+func (p Porcupine[C, I, O]) workload() (*typedmodel.Workload, error) {
+	if p.Input == nil || (p.Run == nil) == (p.RunKey == nil) {
+		return nil, errors.New("it needs Input, and exactly one of Run and RunKey")
+	}
+	typed := func(input any) I { in, _ := input.(I); return in } // a nil interface has no type
+	spec := typedmodel.Spec{
+		Model: p.Model, Client: reflect.TypeFor[C](), In: reflect.TypeFor[I](), Out: reflect.TypeFor[O](), PerKey: p.RunKey != nil,
+		Input: func(random *rand.Rand, key string, unique int) any { return p.Input(Draw{random, key, unique}) },
+		Run: func(ctx context.Context, client Client, key string, input any) (any, error) {
+			if p.RunKey != nil {
+				return p.RunKey(ctx, client.(C), key, typed(input))
+			}
+			return p.Run(ctx, client.(C), typed(input))
+		},
+	}
+	if p.Unknown != nil {
+		spec.Unknown = func(input any) any { return p.Unknown(typed(input)) }
+	}
+	if p.ReadOnly != nil {
+		spec.ReadOnly = func(input any) bool { return p.ReadOnly(typed(input)) }
+	}
+	return typedmodel.New(spec)
+}
