@@ -397,3 +397,13 @@ func TestNothingCompared(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestChartMarksUncountedViolations(t *testing.T) {
+	for model, want := range map[string]bool{checker.Register.String(): false, "own": true} {
+		e := staleRaft()
+		e.Result.Model = model
+		if got := strings.Contains(string(overview(t, compared(e)).Trade), "not counted"); got != want {
+			t.Errorf("%s: marked is %t", model, got)
+		}
+	}
+}

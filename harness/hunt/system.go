@@ -54,6 +54,7 @@ var (
 		"raise --check-time, or spread the operations over more keys", smallerSearch,
 		"raise --check-memory, or spread the operations over more keys", smallerSearch,
 		"raise --check-time or --check-memory", smallerSearch,
+		"; raise Budget.Witness", "",
 		"Options.Seeds or Options.For", "-rashomon.seeds or -rashomon.for",
 	)
 )

@@ -3,6 +3,7 @@ package comparison
 import (
 	"html/template"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
@@ -53,6 +54,9 @@ func tradeChart(c Comparison) template.HTML {
 			y := top - float64(tradeRow*i)
 			root.label(alignLeft, 0, y-tradeRow/2, view.Clean(s.Name, 28))
 			shareBar{refused, s.served(), true, 1, left, -side, y - 5, y - tradeRow + 5}.draw(root)
+			if r := s.shown.Result; r.Verdict == checker.Invalid && !view.CountsLostCommits(r) && !view.CountsStaleReads(r) { // no bar would read as none
+				root.label(alignLeft, right+4, y-tradeRow/2, "violations found, but not counted")
+			}
 			shareBar{lost, s.LostCommits, false, scale, right, side, y - 5, y - tradeRow/2}.draw(root)
 			shareBar{stale, s.StaleReads, false, scale, right, side, y - tradeRow/2, y - tradeRow + 5}.draw(root)
 		}
