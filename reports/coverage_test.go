@@ -16,7 +16,7 @@ func TestCoverageSection(t *testing.T) {
 	}
 	var text, html strings.Builder
 	Text(&text, entry.Run, entry.Result)
-	page, err := view.NewPage(view.Entry(entry))
+	page, err := view.NewPage(entry)
 	if err == nil {
 		err = page.Render(&html)
 	}
