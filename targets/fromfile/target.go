@@ -42,9 +42,6 @@ func Target(word string) (harness.Target, error) {
 	if err != nil {
 		return harness.Target{}, err
 	}
-	if err := f.requirePromise(); err != nil {
-		return harness.Target{}, inFile(parts[1], located(f.content, err))
-	}
 	s, chosen := &system{file: f}, f.chosen
 	target := harness.Target{
 		Name: f.Name, Options: f.canonical, File: f.path, Claim: f.Claims, Lacks: f.Lacks, Ports: f.Ports, LogFiles: f.Logs.Files, Elected: f.Logs.Elected.Regexp,
