@@ -34,6 +34,17 @@ func (r *run) writeManifest() error {
 	return errors.Join(history.WriteManifest(r.Dir, r.manifest), r.writePlan())
 }
 
+// recordSoftware adds the nodes' images or programs to trial.json.
+func (r *run) recordSoftware() error {
+	if r.manifest.Version == 0 { // The cluster is only being examined, and there is no such file.
+		return nil
+	}
+	if r.manifest.Software = r.programs.software(); len(r.manifest.Software) == 0 {
+		return nil
+	}
+	return history.WriteManifest(r.Dir, r.manifest)
+}
+
 // updateManifest records the timing that has been chosen so far.
 func (r *run) updateManifest() (err error) {
 	m := r.manifest
@@ -42,6 +53,7 @@ func (r *run) updateManifest() (err error) {
 	if r.Repeat != nil && !m.Virtual { // in a simulation, the seed determines the timing
 		m.Command = r.Repeat(r.pacer.timing())
 	}
+	m.Software = r.programs.software()
 	if r.deterministic() { // see finishManifest
 		r.manifest = m
 	} else if !reflect.DeepEqual(m, r.manifest) {

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/internal/gobuild"
@@ -21,8 +22,11 @@ type programs struct {
 	members  *membership.Cluster
 	versions *Versions
 
-	mu     sync.Mutex
-	byNode map[cluster.Node]placedProgram // of the nodes whose programs are Go packages
+	mu         sync.Mutex
+	byNode     map[cluster.Node]placedProgram // of the nodes whose programs are Go packages
+	paths      []string                       // of the nodes' executables; found has the first identified of them
+	identified int
+	found      []history.Software
 }
 
 // program implements cluster.Spec.Program. If the target's Program panics, the result has a path that
@@ -38,6 +42,7 @@ func (p *programs) program(place cluster.Place) (program cluster.Program) {
 	place.Members, place.Settings = p.members.FoundBy(place.Node), maps.Clone(p.trial.Settings)
 	program = p.versions.program(p.trial.Target, place)
 	p.note(place, program)
+	p.noteSoftware(program)
 	if program.IsFunction() && program.Path == "" && program.Package == "" && program.Args == nil && program.Container.Image == "" && program.Image == "" { //nolint:staticcheck // The deprecated field still selects an image.
 		if !p.trial.isVirtual() { // the node is another process of this binary
 			program.Args = p.trial.Target.runs(place)
@@ -104,7 +109,18 @@ func (p *programs) buildPackages(progress func(string)) (err error) {
 		}
 	}
 	if len(programs) > 0 {
-		p.aside(func(ctx context.Context) { err = gobuild.All(ctx, programs, p.trial.isVirtual(), progress) })
+		p.aside(func(ctx context.Context) {
+			for _, program := range programs {
+				if program.Package == "" { // an upgrade to an executable
+					continue
+				}
+				var executable string
+				if executable, err = gobuild.Executable(ctx, program, p.trial.isVirtual(), progress); err != nil {
+					return
+				}
+				p.notePackage(program.Package, executable)
+			}
+		})
 	}
 	return err
 }

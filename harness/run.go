@@ -58,6 +58,7 @@ type run struct {
 	loadEnded bool             // whether the workload or Operations ended the faults phase
 	healed    time.Duration    // when the last fault was healed
 	unparsed  unparsedAnswers
+	programs  *programs
 }
 
 func newRun(trial *Trial) *run {
@@ -120,6 +121,9 @@ func (r *run) onCluster(ctx context.Context, do func(context.Context) error) (le
 	}()
 	s := starter{trial: r.Trial, files: r.files, members: r.members, guard: r.guard, watch: r.watch, clients: r.clients}
 	err = s.start(ctx)
+	if !r.isVirtual() { // Before the load, because it reads the executables, and also if the start has failed.
+		err = cmp.Or(err, r.recordSoftware())
+	}
 	if r.startup = s.took; errors.Is(err, errNotReady) {
 		r.saveStacks(ctx)
 	}
@@ -151,7 +155,7 @@ func (r *run) build(ctx context.Context, env *runenv.Env) error {
 		Nodes: r.Nodes, Serving: r.layout.serving, Workers: r.Concurrency, Logs: logsIn(r.files), Env: env,
 		Changes: slices.Contains(r.needs(), cluster.MembersFault) && r.changeable() == nil,
 	})
-	programs.members, r.watch.members = r.members, r.members
+	programs.members, r.watch.members, r.programs = r.members, r.members, programs
 	all, err := r.World.Build(ctx, cluster.Spec{
 		Nodes: cluster.Names(r.Nodes + len(r.members.Spares())), Roles: r.layout.roles, Ports: r.Target.Ports, Services: r.Target.Services,
 		Program: programs.program, Faults: r.needs(), Logs: filepath.Join(r.files, history.LogsDir),

@@ -33,6 +33,9 @@ func Text(w io.Writer, run *history.Run, result checker.Result) {
 	if rows := view.CoverageRows(entry); rows != nil {
 		WriteTable(w, view.CoverageHeader, rows)
 	}
+	for _, software := range entry.Run.Manifest.Software {
+		fmt.Fprintf(w, "Tested %s.\n", software)
+	}
 	fmt.Fprintln(w, view.Decisions(entry.Result))
 	view.WriteLines(w, view.Notes(entry))
 	if rows := view.ErrorRows(entry.Result.Statistics.Errors); rows != nil {

@@ -57,6 +57,8 @@ type Manifest struct {
 	SyncTime time.Duration `json:"sync_time_ns,omitempty"`
 	// Age is the number of writes that the cluster had stored before the trial.
 	Age int `json:"age,omitempty"`
+	// Software lists the images or programs that the nodes have run.
+	Software []Software `json:"software,omitempty"`
 	// Engine is the checking algorithm that was asked for, if any.
 	Engine string `json:"engine,omitempty"`
 	// Derived lists which of these the harness chose. Quiet and Faults include any extension.

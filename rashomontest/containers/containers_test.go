@@ -7,12 +7,14 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/rashomontest"
@@ -81,5 +83,15 @@ func TestImage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	harness.Check(t, harness.Trial{Target: target, Workload: workloads.Register{}, Nemesis: nemesis.Kills("one"), Nodes: 3, Rate: 50, Duration: 4 * time.Second})
+	dir := t.TempDir()
+	harness.Check(t, harness.Trial{Target: target, Workload: workloads.Register{}, Nemesis: nemesis.Kills("one"), Nodes: 3, Rate: 50, Duration: 4 * time.Second, Dir: dir})
+
+	id, err := exec.CommandContext(t.Context(), "docker", "inspect", "--format", "{{.Id}}", image).Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []history.Software{{Image: image, Digest: strings.TrimSpace(string(id))}}
+	if manifest, err := history.ReadManifest(dir); err != nil || !slices.Equal(manifest.Software, want) {
+		t.Errorf("the run records %+v, %v; want %+v", manifest.Software, err, want)
+	}
 }

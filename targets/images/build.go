@@ -40,6 +40,8 @@ func (d Definition) arguments(architecture string) []string {
 		"--variant=extract",
 		"--architectures=" + architecture,
 		"--include=" + strings.Join(packages, ","),
+		// The docker world records these versions in each run.
+		`--extract-hook=for name in ` + strings.Join(d.Packages, " ") + `; do dpkg-deb --show "$1"/var/cache/apt/archives/"$name"_*.deb; done >"$1"/etc/rashomon-packages || true`,
 		suite, "-",
 	}
 }

@@ -139,8 +139,8 @@ func (n *customNode) takeOver(ctx context.Context, created testcontainers.Contai
 	defer n.life.Hold()()
 	n.stale = n.stale || n.target == "" // The first start copies the data directories, with the request's files.
 	n.target = own.ID
-	if d.host.ReadonlyRootfs {
-		return nil
+	if err := n.imageRecord.add(ctx, n.engine, own.ID, image, image); err != nil || d.host.ReadonlyRootfs {
+		return err
 	}
 	writable := map[string][]byte{} // by any user
 	if !isMounted(cluster.Program{Container: n.described.storage}, data) {

@@ -202,5 +202,8 @@ func TestFaultsOfCustomNodes(t *testing.T) {
 	upgraded.Store(true)
 	restart()
 	expect(t, c, "n1", "env VERSION", "2")
+	if images := c.Images(); len(images) != 2 || images[0].Image != image || images[1].Image != upgrade {
+		t.Errorf("recorded %v, want both versions", images)
+	}
 	expect(t, c, "n1", "cat /var/lib/store/synced", "old")
 }

@@ -143,6 +143,7 @@ type containers struct {
 	nodes
 	lifecycle.Directory
 	agents.Injector[*run, *node]
+	imageRecord
 	spec    cluster.Spec
 	run     runFunc // nil unless testcontainers code describes the nodes
 	session session

@@ -98,6 +98,11 @@ func (n *node) createTarget(ctx context.Context, program cluster.Program) error 
 		return err
 	}
 	n.target, n.program = id, program
+	if requested := program.Container.Image; requested != "" {
+		if err := n.imageRecord.add(ctx, n.engine, id, config.Image, requested); err != nil {
+			return err
+		}
+	}
 	if err := n.engine.write(ctx, id, files); err != nil || !first {
 		return err
 	}

@@ -80,6 +80,10 @@ func (b *markdown) setup(e Cleaned) {
 	full := e.Unclean.Run.Manifest
 	b.item("Target", Clean(full.Target, 300))
 	b.item("Options", Clean(full.Options, 1000))
+	for _, software := range m.Software {
+		b.item("Software", software.String())
+		b.item("Digest", software.Digest)
+	}
 	b.item("Workload", Clean(full.Workload, 300))
 	b.item("Nemesis", Clean(full.Nemesis, 1000))
 	b.item("World", m.World)

@@ -108,6 +108,7 @@ func (t told) neighbours() (nearest []history.Operation, total int) {
 // limits are in runes, by where a text stands; elsewhere it is textLimit.
 var limits = map[string]int{
 	"Run.Dir": 1000, "Manifest.Options": 60, "Manifest.Nemesis": 80,
+	"Software.Image": 200, "Software.Program": 200, "Software.Requested": 200, "Software.Version": 200, "Software.Digest": 80,
 	"Result.Reason": 900, "Result.Vacuous": 450, "Result.Torn": 300, "Result.Warnings": 350,
 	"Coverage.Detail": 200, "Coverage.Advice": 200, "Caveat.Text": 200,
 	"Violation.Sentence": 1000, "Operation.Error": 120, "Decision.Why": 120,

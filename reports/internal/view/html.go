@@ -289,6 +289,9 @@ func subtitle(run *history.Run) string {
 	if run.IsTrial() {
 		parts = append(parts, "seed "+strconv.FormatUint(m.Seed, 10))
 	}
+	for _, software := range m.Software {
+		parts = append(parts, software.String())
+	}
 	if !m.Started.IsZero() {
 		parts = append(parts, m.Started.UTC().Format(time.DateTime)+" UTC")
 	}
