@@ -48,3 +48,18 @@ func TestClusterThatDoesNotStart(t *testing.T) {
 		})
 	}
 }
+
+// The function runs in the trial's process, whose test output the user does not see.
+func TestFailureInTheTrialsProcessIsShown(t *testing.T) {
+	r := record(t)
+	rashomontest.Run(r, rashomontest.System{
+		Command: "false", Dial: store.Dial, Nodes: 1, Faults: "kill",
+		Args: func(n rashomontest.Node) []string {
+			if n.Data != "" { // A real node has a directory.
+				t.Error("no certificate")
+			}
+			return nil
+		},
+	})
+	wantMatches(t, r.failures.String(), `the test reported: start_test.go:\d+: no certificate`)
+}

@@ -54,6 +54,8 @@ var (
 		"raise --check-time, or spread the operations over more keys", smallerSearch,
 		"raise --check-memory, or spread the operations over more keys", smallerSearch,
 		"raise --check-time or --check-memory", smallerSearch,
+		"Name the data directory in Program.DataDirs, or store data in Place.Data", "Store data in Node.Data, or mount a volume at the data directory",
+		"Place.Data", "Node.Data",
 		"; raise Budget.Witness", "",
 		"Options.Seeds or Options.For", "-rashomon.seeds or -rashomon.for",
 	)

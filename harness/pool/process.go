@@ -108,7 +108,7 @@ func (p *process) try(o Order, limit time.Duration) (checker.Result, error) {
 	a, answered := findAnswer(p.answer.Bytes())
 	if answered {
 		if a.Error != "" {
-			return a.Result, fmt.Errorf("%s", a.Error)
+			return a.Result, fmt.Errorf("%s%s", a.Error, testFailure(p.answer.String()))
 		}
 		return a.Result, nil
 	}
@@ -128,6 +128,20 @@ func (p *process) try(o Order, limit time.Duration) (checker.Result, error) {
 		return a.Result, err
 	}
 	return a.Result, death
+}
+
+// testFailure returns the start of what a worker that is a test has reported with t.Error or t.Fatal, as the end of
+// an error message. It returns "" if the test has not failed.
+func testFailure(output string) string {
+	const limit = 2000 // bytes
+	_, report, failed := strings.Cut(output, "\n--- FAIL: ")
+	if !failed {
+		return ""
+	}
+	_, report, _ = strings.Cut(report, "\n")
+	report, _, _ = strings.Cut(report, "\nFAIL\n")
+	report = strings.Join(strings.Fields(report), " ")
+	return "; the test reported: " + strings.ToValidUTF8(report[:min(len(report), limit)], "")
 }
 
 var why = regexp.MustCompile(`(?m)^(panic|fatal error|runtime|SIG[A-Z]+): .*$`)
