@@ -34,27 +34,26 @@ func (n *customNode) create(ctx context.Context, program cluster.Program) error 
 		return err
 	}
 	var name string
-	var networks []string
 	o := &option{engine: n.engine}
 	o.customize = func(request *testcontainers.GenericContainerRequest) error {
 		if !reflect.DeepEqual(request.BuildArgs, n.described.buildArgs) {
 			return errChanged("BuildArgs")
 		}
 		name, request.Name = request.Name, n.session.name(n.name)
-		networks, request.Networks = request.Networks, nil // Testcontainers would connect the container to them.
+		request.Networks = nil // Testcontainers would connect the container to them.
 		request.Image, request.FromDockerfile, request.ImageSubstitutors, request.AlwaysPullImage = alias, testcontainers.FromDockerfile{}, nil, false
 		request.ImagePlatform = "" // The image has been chosen.
 		n.session.label(&request.Labels)
-		return nil
+		return n.run.rewind(request)
 	}
 	o.creating = func(ctx context.Context, d draft) error {
 		d.config.Image = image
-		return n.adopt(ctx, d, name, networks, program)
+		return n.adopt(ctx, d, name, o.networks, program)
 	}
 	o.created = func(ctx context.Context, created testcontainers.Container) error {
 		return n.takeOver(ctx, created, image, o.draft)
 	}
-	started, err := o.call(ctx, n.run, n.place)
+	started, err := o.call(ctx, n.run.start, n.place)
 	if err != nil {
 		return err
 	}
@@ -86,7 +85,7 @@ func (n *customNode) alias(ctx context.Context, image string) (string, error) {
 }
 
 func errChanged(field string) error {
-	return fmt.Errorf("%s differs between two calls of the function that starts the node; it must not depend on the nodes' addresses or on chance", field)
+	return fmt.Errorf("%s differs between two calls of the function that starts the node; it must not depend on the nodes' addresses, and anything random, such as a free port, must be chosen outside the function", field)
 }
 
 // adopt turns the container that testcontainers is about to create into the node's target.
@@ -134,7 +133,7 @@ func (n *customNode) takeOver(ctx context.Context, created testcontainers.Contai
 	n.own, n.returned, n.hooks = own, nil, d.request.LifecycleHooks
 	n.mu.Unlock()
 	if own.WaitingFor != nil {
-		own.WaitingFor = patientStrategy{own.WaitingFor, n}
+		own.WaitingFor = restartStrategy{own.WaitingFor, n, own}
 	}
 	defer n.life.Hold()()
 	n.stale = n.stale || n.target == "" // The first start copies the data directories, with the request's files.

@@ -10,18 +10,13 @@ import (
 	"time"
 
 	"github.com/testcontainers/testcontainers-go"
-	"github.com/testcontainers/testcontainers-go/wait"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
 )
 
-const (
-	// hookTimeout limits the hooks that run when a node is stopped or removed.
-	hookTimeout = 30 * time.Second
-	// waitPause is the pause before a wait strategy is tried again after a restart.
-	waitPause = 500 * time.Millisecond
-)
+// hookTimeout limits the hooks that run when a node is stopped or removed.
+const hookTimeout = 30 * time.Second
 
 // A customNode is a node whose container the user's code creates with testcontainers. The node is started
 // through that library, so that hooks, wait strategies and log consumers run at every start. The library in
@@ -215,31 +210,5 @@ func (n *customNode) note(when string, err error) {
 	if log, failed := logs.Open(n.life.Logs, "hooks.log", n.name, "a hook failed "+when); failed == nil {
 		_, _ = fmt.Fprintln(log, err) // It has been reported above.
 		_ = log.Close()
-	}
-}
-
-// A patientStrategy repeats a wait strategy after a restart for as long as the node runs. Otherwise a
-// fault that outlasts the strategy's timeout would keep the PostReadies hooks from ever running.
-type patientStrategy struct {
-	wait.Strategy
-	node *customNode
-}
-
-func (p patientStrategy) String() string { return fmt.Sprint(p.Strategy) }
-
-func (p patientStrategy) WaitUntilReady(ctx context.Context, target wait.StrategyTarget) error {
-	restart, run := p.node.lastStartup().restart, p.node.life.Run()
-	for {
-		err := p.Strategy.WaitUntilReady(ctx, target)
-		if err == nil || !restart {
-			return err
-		}
-		select {
-		case <-time.After(waitPause):
-		case <-run.ended:
-			return err
-		case <-ctx.Done():
-			return err
-		}
 	}
 }

@@ -13,7 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
+	"github.com/testcontainers/testcontainers-go/network"
 	"github.com/testcontainers/testcontainers-go/wait"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -35,7 +37,12 @@ func TestHooksAndWaitStrategy(t *testing.T) {
 	var refusals atomic.Int32
 	var broken atomic.Bool
 	module := asModule(image,
-		testcontainers.WithWaitStrategy(wait.ForListeningPort("8080/tcp"), wait.ForLog("n1 serves"), wait.ForNop(func(context.Context, wait.StrategyTarget) error {
+		testcontainers.WithWaitStrategy(wait.ForListeningPort("8080/tcp"), wait.ForLog("n1 serves"), wait.ForNop(func(ctx context.Context, target wait.StrategyTarget) error {
+			if log, err := target.Logs(ctx); err != nil {
+				return err
+			} else if text, _ := io.ReadAll(log); string(text) != "n1 serves\n" {
+				events.Printf("the strategy sees %q", text)
+			}
 			if refusals.Add(-1) >= 0 {
 				return errors.New("no quorum")
 			}
@@ -135,10 +142,17 @@ func TestFaultsOfCustomNodes(t *testing.T) {
 		}
 		return program
 	}}
-	c, err := buildCustom(t, spec, func(ctx context.Context, place cluster.Place, option testcontainers.ContainerCustomizer) (testcontainers.Container, error) {
-		file := testcontainers.ContainerFile{Reader: strings.NewReader("seeded"), ContainerFilePath: "/var/lib/store/seed", FileMode: 0o644}
-		return asModule(image, testcontainers.WithFiles(file), testcontainers.WithWaitStrategy(wait.ForLog("serves")))(ctx, place, option)
+	net := "rashomon-test-" + string(newSession())
+	_, err := e.api.NetworkCreate(t.Context(), net, client.NetworkCreateOptions{})
+	must(t, err)
+	t.Cleanup(func() {
+		_, err := e.api.NetworkRemove(context.Background(), net, client.NetworkRemoveOptions{})
+		must(t, err)
 	})
+	// Both nodes, and both versions of n1, get the one reader.
+	file := testcontainers.ContainerFile{Reader: strings.NewReader("seeded"), ContainerFilePath: "/var/lib/store/seed", FileMode: 0o644}
+	c, err := buildCustom(t, spec, asModule(image,
+		testcontainers.WithFiles(file), testcontainers.WithWaitStrategy(wait.ForLog("serves")), network.WithNetworkName([]string{"store"}, net)))
 	must(t, err)
 	must(t, together(func() error { return c.Start(t.Context(), "n1") }, func() error { return c.Start(t.Context(), "n2") }))
 	if lacks := c.hello().Lacks; len(lacks) > 0 {
@@ -150,6 +164,8 @@ func TestFaultsOfCustomNodes(t *testing.T) {
 		must(t, c.Start(ctx, "n1"))
 		awaitServing(t, c, "n1")
 	}
+
+	expect(t, c, "n2", "cat /var/lib/store/seed", "seeded")
 
 	toN2 := []cluster.Link{{From: "n1", To: "n2"}}
 	for _, condition := range []cluster.Condition{{Cut: cluster.Silent}, {Loss: 1}, {Delay: 5 * time.Second}, {BytesPerSecond: 1}} {
@@ -190,9 +206,9 @@ func TestFaultsOfCustomNodes(t *testing.T) {
 	expectClock(t, c, "n1", time.Hour, true)
 	expect(t, c, "n1", "cat /var/lib/store/seed", "seeded")
 	expect(t, c, "n1", "cat /var/lib/store/unsynced", "open /var/lib/store/unsynced: no such file or directory")
-	file, err := own.CopyFileFromContainer(ctx, "/var/lib/store/synced")
+	copied, err := own.CopyFileFromContainer(ctx, "/var/lib/store/synced")
 	must(t, err)
-	if text, err := io.ReadAll(file); string(text) != "old" || errors.Join(err, file.Close()) != nil {
+	if text, err := io.ReadAll(copied); string(text) != "old" || errors.Join(err, copied.Close()) != nil {
 		t.Errorf("copied %q, %v from the disk", text, err)
 	}
 
@@ -206,4 +222,11 @@ func TestFaultsOfCustomNodes(t *testing.T) {
 		t.Errorf("recorded %v, want both versions", images)
 	}
 	expect(t, c, "n1", "cat /var/lib/store/synced", "old")
+}
+
+// A line that a first start prints twice, as PostgreSQL's does, may come only once after a restart.
+func TestOccurrences(t *testing.T) {
+	if got := occurrences(wait.ForAll(wait.ForLog("a"), wait.ForAll(wait.ForLog("b").WithOccurrence(2)), wait.ForExit())); got != 2 {
+		t.Errorf("got %d, want 2", got)
+	}
 }

@@ -31,13 +31,13 @@ import (
 // Of a node's Program, only Files, DataDirs and Container.Image may be set. The last replaces the
 // request's image, as an upgrade needs.
 func WorldOf(run func(ctx context.Context, place cluster.Place, option testcontainers.ContainerCustomizer) (testcontainers.Container, error)) cluster.World {
-	return &customWorld{world: World().(*world), run: run}
+	return &customWorld{world: World().(*world), run: &nodeCode{start: run}}
 }
 
 // A customWorld answers Supports with an ordinary node, so it calls no user code for that.
 type customWorld struct {
 	*world
-	run runFunc
+	run *nodeCode
 }
 
 func (w *customWorld) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
@@ -90,6 +90,9 @@ func (n *node) describe(ctx context.Context) (described description, err error) 
 		name, request.Name = request.Name, n.session.name(n.name)
 		n.session.label(&request.Labels) // A built image gets them too, unless it is to be kept.
 		described.buildArgs = request.BuildArgs
+		if err := n.run.rewind(request); err != nil {
+			return err
+		}
 		return n.fetchImage(ctx, &request.ContainerRequest)
 	}
 	o.creating = func(ctx context.Context, d draft) (err error) {
@@ -118,7 +121,7 @@ func (n *node) describe(ctx context.Context) (described description, err error) 
 		return nil
 	}
 	defer tell.Progress(n.spec.Progress, "preparing the image of "+n.name)()
-	if _, err := o.call(ctx, n.run, n.provisionalPlace(n.port())); !errors.Is(err, errGoexit) || !complete {
+	if _, err := o.call(ctx, n.run.start, n.provisionalPlace(n.port())); !errors.Is(err, errGoexit) || !complete {
 		return description{}, cmp.Or(err, errors.New("the function that starts the node returned no error, although its container was refused"))
 	}
 	return described, nil

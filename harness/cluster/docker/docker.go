@@ -118,7 +118,7 @@ func (w *world) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, 
 }
 
 // build builds a cluster whose nodes custom starts or, if that is nil, their Programs describe.
-func (w *world) build(ctx context.Context, spec cluster.Spec, custom runFunc) (cluster.Cluster, error) {
+func (w *world) build(ctx context.Context, spec cluster.Spec, custom *nodeCode) (cluster.Cluster, error) {
 	if err := spec.Validate(); err != nil {
 		return nil, fmt.Errorf("cannot build the Docker cluster: %w", err)
 	}
@@ -145,7 +145,7 @@ type containers struct {
 	agents.Injector[*run, *node]
 	imageRecord
 	spec    cluster.Spec
-	run     runFunc // nil unless testcontainers code describes the nodes
+	run     *nodeCode // nil unless testcontainers code describes the nodes
 	session session
 	engine  *engine
 	reaper  *reaper

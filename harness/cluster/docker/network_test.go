@@ -30,6 +30,7 @@ func (s *stuckNetwork) connect(t *testing.T) *engine {
 		})
 	}
 	reply("GET /v1.41/containers/json", func() (int, string) { return http.StatusOK, `[]` })
+	reply("GET /v1.41/images/json", func() (int, string) { return http.StatusOK, `[]` })
 	reply("GET /v1.41/volumes", func() (int, string) { return http.StatusOK, `{}` })
 	reply("GET /v1.41/networks", func() (int, string) {
 		if s.removed.Load() {

@@ -72,12 +72,9 @@ func (c nodeClient) ContainerInspect(ctx context.Context, id string, options cli
 // ContainerLogs keeps log consumers from receiving the output of earlier starts again.
 func (c nodeClient) ContainerLogs(ctx context.Context, id string, options client.ContainerLogsOptions) (client.ContainerLogsResult, error) {
 	if options.Follow && options.Since == "" {
-		inspected, err := c.APIClient.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
-		if err != nil {
+		var err error
+		if options.Since, err = c.node.engine.lastExit(ctx, id); err != nil {
 			return nil, err
-		}
-		if finished, err := time.Parse(time.RFC3339Nano, inspected.Container.State.FinishedAt); err == nil && !finished.IsZero() && inspected.Container.State.Running {
-			options.Since = inspected.Container.State.FinishedAt
 		}
 	}
 	return c.APIClient.ContainerLogs(ctx, id, options)

@@ -37,9 +37,10 @@ type option struct {
 	creating  func(context.Context, draft) error
 	created   testcontainers.ContainerHook
 
-	request *testcontainers.GenericContainerRequest
-	draft   draft
-	hooked  bool // creating was called
+	request  *testcontainers.GenericContainerRequest
+	networks []string // of the request, before customize
+	draft    draft
+	hooked   bool // creating was called
 }
 
 var errOverridden = errors.New("an option that comes after the node's option has replaced a modifier or the lifecycle hooks; pass the node's option last")
@@ -51,7 +52,7 @@ func (o *option) Customize(request *testcontainers.GenericContainerRequest) erro
 	} else if o.request != nil {
 		return errors.New("the node's option was applied to a second container; each call must start one node")
 	}
-	o.request = request
+	o.request, o.networks = request, request.Networks
 	if err := checkRequest(request); err != nil {
 		return err
 	}
@@ -71,6 +72,9 @@ func (o *option) Customize(request *testcontainers.GenericContainerRequest) erro
 		o.draft.host = to
 	}
 	request.EndpointSettingsModifier = func(to map[string]*network.EndpointSettings) {
+		if len(o.networks) > 0 && to[o.networks[0]] == nil { // The modifier may expect it.
+			to[o.networks[0]] = &network.EndpointSettings{}
+		}
 		if endpoints != nil {
 			endpoints(to)
 		}

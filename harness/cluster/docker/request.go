@@ -110,6 +110,7 @@ func (d draft) takeNetwork(name string, networks []string) (networkSettings, err
 	}
 	if endpoint := d.endpoints[s.Network]; endpoint != nil {
 		s.Endpoint = *endpoint
+		s.Endpoint.NetworkID = "" // Testcontainers fills it in only for a network that it is to join.
 	}
 	aliases := slices.Concat(s.Endpoint.Aliases, []string{name})
 	for _, more := range d.request.NetworkAliases {

@@ -109,7 +109,7 @@ func TestRefusedSettings(t *testing.T) {
 	e := engineOf(t)
 	image := serverImage(t, e, "")
 	describe := func(run runFunc) error {
-		c := &containers{engine: e, session: newSession(), run: run, spec: cluster.Spec{Nodes: cluster.Names(1)}, nodes: nodes{}}
+		c := &containers{engine: e, session: newSession(), run: &nodeCode{start: run}, spec: cluster.Spec{Nodes: cluster.Names(1)}, nodes: nodes{}}
 		c.nodes["n1"] = &node{containers: c, name: "n1"}
 		return c.describeNodes(t.Context())
 	}
@@ -173,7 +173,7 @@ func fullRequest(image, dir, net string, events *journal) (r tcRequest) {
 	r.ConfigModifier = func(config *container.Config) { config.StopSignal = "SIGINT" }
 	r.HostConfigModifier = func(host *container.HostConfig) { host.Sysctls = map[string]string{"net.core.somaxconn": "77"} }
 	r.EndpointSettingsModifier = func(endpoints map[string]*network.EndpointSettings) {
-		endpoints[net] = &network.EndpointSettings{Aliases: []string{"endpoint"}}
+		endpoints[net].Aliases = append(endpoints[net].Aliases, "endpoint")
 	}
 	r.LifecycleHooks = []testcontainers.ContainerLifecycleHooks{{PostReadies: []testcontainers.ContainerHook{func(context.Context, testcontainers.Container) error {
 		events.Printf("hooked")
