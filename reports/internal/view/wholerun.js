@@ -260,6 +260,11 @@ function drawTime() {
 
 // drawFaults shades the time of each fault, and the lanes of its nodes.
 function drawFaults() {
+	const next = new Map(), last = new Map() // A label ends where the next fault of its row begins.
+	for (const fault of run.faults) {
+		next.set(last.get(fault.lane), fault)
+		last.set(fault.lane, fault)
+	}
 	for (const fault of run.faults) {
 		const from = Math.max(x(fault.from), gutter - 2), length = Math.max(2, Math.min(x(fault.to), width) - from), y = rows.faults.get(fault.lane)
 		if (x(fault.to) < gutter || from > width) continue
@@ -272,7 +277,8 @@ function drawFaults() {
 		pen.fillRect(from, y, length, 2)
 		pen.fillRect(from, y, 2, 14)
 		const short = fault.label.split(" (")[0] // the row already names the family
-		const label = [fault.label, short, short.replace(fault.lane + " ", ""), fault.nodes].find(text => pen.measureText(text).width < length - 6)
+		const room = next.has(fault) ? Math.min(length, x(next.get(fault).from) - from) : length
+		const label = [fault.label, short, short.replace(fault.lane + " ", ""), fault.nodes].find(text => pen.measureText(text).width < room - 6)
 		if (label) write(label, from + 5, y + 9, "ink")
 	}
 }
