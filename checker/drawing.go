@@ -52,7 +52,8 @@ func (m Model) draw(run *history.Run, violations []anomaly.Violation, path strin
 			}
 			drawn := harmless(markAbridged(form, v))
 			verdict, info := porcupine.CheckOperationsVerbose(drawn, seated(form.Operations), left)
-			if verdict != porcupine.Illegal { // the violation is of something else, such as a guarantee
+			// If time runs out, the page has the longest orders so far.
+			if verdict != porcupine.Illegal && (verdict != porcupine.Unknown || v.Anomaly != anomaly.Disorder) { // the violation is of something else, such as a guarantee
 				continue
 			}
 			info.AddAnnotations(meanwhile(run, v))

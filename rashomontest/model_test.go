@@ -18,6 +18,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
@@ -197,6 +198,34 @@ func TestUnpredictableEffectIsNoFalseAlarm(t *testing.T) {
 	}
 	if r := play(t, model, &memory{forgetAt: 100, reliable: 150}, ""); r.Verdict != checker.Invalid {
 		t.Errorf("a violation before the first unknown outcome is %s: %s", r.Judgement(), r.Reason)
+	}
+}
+
+// A model with few states shows by itself which lost requests were reads.
+func TestWitnessOmitsLostReads(t *testing.T) {
+	model := changed(func(c *counters, m *porcupine.Model) {
+		c.Input = func(d rashomontest.Draw) request { return request{d.Key, d.Unique % 3} }
+		m.Step = func(state, input, output any) (bool, any) {
+			sum := (state.(int) + input.(request).add) % 11
+			return output.(*reply).sum%11 == sum, sum
+		}
+	})
+	if r := play(t, model, &memory{}, ""); r.Verdict != checker.Valid {
+		t.Errorf("a correct store is %s: %s", r.Verdict, r.Reason)
+	}
+	var violations []anomaly.Violation
+	for forgetAt := 100; forgetAt < 130; forgetAt += 5 {
+		violations = append(violations, play(t, model, &memory{forgetAt: forgetAt}, "").Violations...)
+	}
+	if len(violations) == 0 {
+		t.Fatal("no forgetful store was caught")
+	}
+	for _, v := range violations {
+		for _, o := range v.Witness {
+			if strings.Contains(string(o.Kind), "add:0} -> unknown") {
+				t.Errorf("the witness has the lost read %s", o.Kind)
+			}
+		}
 	}
 }
 

@@ -56,7 +56,7 @@ func (w *Workload) Check(ctx context.Context, run *history.Run, options checker.
 		doubt = r.guess(ctx, updates, operations)
 	}
 	options.Budget.Witness = cmp.Or(options.Budget.Witness, witnessTime)
-	parts = r.prune(ctx, parts, options)
+	parts = r.prune(ctx, parts, doubt == "", options)
 	result := checker.Check(ctx, run, r.adapted(parts), options)
 	switch {
 	case result.KeysInvalid > 0 && doubt != "":

@@ -20,8 +20,8 @@ const maxObservers = 1000
 
 // prune moves operations of unknown outcome that no verdict depends on to a last partition, because each can double
 // the time of a search. Those are the declared reads, and any others without which their partition is valid: an order
-// without them is one in which they never took effect.
-func (r *recorded) prune(ctx context.Context, parts [][]porcupine.Operation, options checker.Options) [][]porcupine.Operation {
+// without them is one in which they never took effect. If their effects are predictable, those that can have none go too.
+func (r *recorded) prune(ctx context.Context, parts [][]porcupine.Operation, predictable bool, options checker.Options) [][]porcupine.Operation {
 	limit := cmp.Or(options.Budget.Time, checker.DefaultBudget.Time) / 4
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -29,9 +29,13 @@ func (r *recorded) prune(ctx context.Context, parts [][]porcupine.Operation, opt
 	var moved []porcupine.Operation
 	for i, part := range parts {
 		var few, unseen []porcupine.Operation
-		for _, o := range part {
+		var idle map[int]bool
+		if predictable && r.ReadOnly == nil {
+			idle = r.withoutEffect(ctx, part)
+		}
+		for j, o := range part {
 			switch {
-			case isUnknown(o.Output) && r.ReadOnly != nil && r.ReadOnly(r.input(o.Input)):
+			case idle[j], isUnknown(o.Output) && r.ReadOnly != nil && r.ReadOnly(r.input(o.Input)):
 				moved = append(moved, o)
 			case isUnknown(o.Output) && !r.seemsObserved(ctx, o, part):
 				unseen = append(unseen, o)
@@ -53,6 +57,43 @@ func (r *recorded) prune(ctx context.Context, parts [][]porcupine.Operation, opt
 		moved[i].Input = call
 	}
 	return xslices.Filter(append(parts, moved), func(part []porcupine.Operation) bool { return len(part) > 0 })
+}
+
+// maxStates limits the states, and maxOperations the size of a partition, for which withoutEffect has an answer.
+const maxStates, maxOperations = 100, 500
+
+// withoutEffect returns the indices of the operations of unknown outcome that change none of the states to which the
+// partition's operations can lead, in any order. It returns none if there are too many such states to try.
+func (r *recorded) withoutEffect(ctx context.Context, part []porcupine.Operation) map[int]bool {
+	idle := map[int]bool{}
+	for i, o := range part {
+		if isUnknown(o.Output) {
+			idle[i] = true
+		}
+	}
+	if len(idle) == 0 || len(part) > maxOperations {
+		return nil
+	}
+	states := slices.Clone(r.model.Init())
+	err := try(func() { // A model need not expect every order.
+		for i := 0; i < len(states) && len(states) <= maxStates && ctx.Err() == nil; i++ {
+			for j, o := range part {
+				for _, next := range r.step(ctx, states[i], o.Input, o.Output) {
+					if r.model.Equal(next, states[i]) {
+						continue
+					}
+					delete(idle, j)
+					if !r.model.has(states, next) {
+						states = append(states, next)
+					}
+				}
+			}
+		}
+	})
+	if err != nil || len(states) > maxStates || ctx.Err() != nil {
+		return nil
+	}
+	return idle
 }
 
 // seemsObserved reports whether an acknowledged operation is possible after the update, but not in the initial state.
