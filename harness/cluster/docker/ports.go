@@ -14,8 +14,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
 )
 
-// peersPort is the port of the peers in a provisional place. It differs from every port that the node
-// is told to listen on.
+// peersPort is the port of the peers in a provisional place. It differs from the node's own ports, so
+// that defaultPort can see which of them a program uses.
 const peersPort = usualPort - 1
 
 // choosePorts sets the numbers of the node's ports.
@@ -68,7 +68,7 @@ func (n *node) provisionalProgram(ctx context.Context) (program cluster.Program,
 }
 
 // defaultPort returns the main port of a node whose target names none: the lowest TCP port that its
-// image exposes, unless its program is told to listen on the usual ports.
+// image exposes, unless its program refers to the usual ports.
 func (n *node) defaultPort(ctx context.Context) (int, error) {
 	if n.custom != nil {
 		return cmp.Or(n.custom.described.port, usualPort), nil
