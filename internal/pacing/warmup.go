@@ -221,6 +221,8 @@ func (c *Calibration) Extends(w WarmUp) bool {
 	awaited := w.Answered == 0 && c.derived.Timeout && (w.Now > w.Planned || w.Pending > 0)
 	invoked := w.Completed + w.Pending // the pending ones may still time out
 	scarce := invoked >= enoughFailures && 10*w.Answered < invoked
+	// One or two answers among failures may be the last before an election. More failures would follow before the first fault.
+	doubtful := w.Answered > 0 && w.Answered < enoughAnswers && w.Completed > w.Answered
 	deadline := max(w.Planned, raised) + max(answerTimeout, enoughAnswers*c.Timeout())
-	return (!settled || awaited || scarce) && w.Now < min(deadline, w.Planned+MaxWarmUp)
+	return (!settled || awaited || scarce || doubtful) && w.Now < min(deadline, w.Planned+MaxWarmUp)
 }
