@@ -232,13 +232,14 @@ func TestProgramThatPanics(t *testing.T) {
 	if found := left(t, e, thisProcess()); len(found) > 0 {
 		t.Errorf("there is left: %q", found)
 	}
-	calls := 0
+	isBuilt := false
 	c := built(t, cluster.Spec{Nodes: cluster.Names(1), Program: func(place cluster.Place) cluster.Program {
-		if calls++; calls > 1 {
+		if isBuilt {
 			panic("no luck")
 		}
 		return echo(place)
 	}})
+	isBuilt = true
 	if err := c.Start(t.Context(), "n1"); err == nil || !strings.Contains(err.Error(), "cannot start "+want) {
 		t.Errorf("error %v does not say %q", err, want)
 	}
