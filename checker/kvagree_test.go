@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
-	"github.com/rashomon-io/rashomon/internal/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
 // A kvStore is the definition of the kv model: a list of changes, from which every answer follows.

@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
-	"github.com/rashomon-io/rashomon/internal/aging"
+	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
 
 const (

@@ -12,8 +12,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
-	"github.com/rashomon-io/rashomon/internal/aging"
-	"github.com/rashomon-io/rashomon/internal/pacing"
+	"github.com/rashomon-io/rashomon/internal/trial/pacing"
+	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
 
 // assemble creates the components that need the recorder, and gives each what it needs of the trial.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/internal/gotest"
-	"github.com/rashomon-io/rashomon/internal/fixcheck"
-	"github.com/rashomon-io/rashomon/internal/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 )
 
 // checkFix follows a replay that has passed. If the replayed files say how often other seeds failed, it runs those, and

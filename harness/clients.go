@@ -14,7 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/origin"
-	"github.com/rashomon-io/rashomon/internal/readwriter"
+	"github.com/rashomon-io/rashomon/internal/trial/readwriter"
 )
 
 // clients opens the target's clients and binds them to the workload.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/claimed"
+	"github.com/rashomon-io/rashomon/internal/base/claimed"
 )
 
 // A bypassed error ends a trial's first attempt, so that it can start over in its Fallback.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/internal/logwatch"
-	"github.com/rashomon-io/rashomon/internal/pacing"
+	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 )
 
 // shardGroup is the name of the group in Target.Elected that captures the shard.

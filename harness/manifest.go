@@ -8,7 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/testflags"
+	"github.com/rashomon-io/rashomon/internal/base/testflags"
 )
 
 // writeManifest writes trial.json before the cluster starts.

@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
-	"github.com/rashomon-io/rashomon/internal/pacing"
+	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 )
 
 // A faultPacer passes events to package pacing, which makes the decisions, and acts on them.

@@ -10,8 +10,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
-	"github.com/rashomon-io/rashomon/internal/gobuild"
-	"github.com/rashomon-io/rashomon/internal/testflags"
+	"github.com/rashomon-io/rashomon/internal/base/testflags"
+	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
 // programs installs and builds what the nodes run.

@@ -19,7 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/eventfile"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/harness/pool"
-	"github.com/rashomon-io/rashomon/internal/inspect"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
 // Again returns the workload whose clients do what they did in the run, and nothing else:

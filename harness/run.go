@@ -20,9 +20,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/harness/live"
-	"github.com/rashomon-io/rashomon/internal/concurrently"
-	"github.com/rashomon-io/rashomon/internal/logtimes"
-	"github.com/rashomon-io/rashomon/internal/runenv"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/record/logtimes"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 // A run takes one trial through its phases. It creates the components and calls them in order. No

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/env"
-	"github.com/rashomon-io/rashomon/internal/testflags"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/testflags"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A System is a target as a command line names it, before its options are chosen.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/internal/corrupt"
+	"github.com/rashomon-io/rashomon/internal/record/corrupt"
 )
 
 func TestValueCodecRoundTrip(t *testing.T) {

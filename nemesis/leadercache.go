@@ -8,7 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // leaderRefresh is how long before a replayed step the leader is queried for the second time.

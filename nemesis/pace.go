@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/pacing"
+	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 )
 
 // pace lets the stage postpone the step, and reports whether to carry it out. The stage does not see

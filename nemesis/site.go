@@ -10,7 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/sites"
+	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 var atSite = regexp.MustCompile(`(?s)^([^@]*)@(?:([^@:]*):)?((?:before|after):.*)$`)

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/internal/testhooks"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/testhooks"
 )
 
 // Compare runs one trial of each system, with the same seed, workload, faults and timing. It logs a table of what each

@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
-	"github.com/rashomon-io/rashomon/internal/testhooks"
+	"github.com/rashomon-io/rashomon/internal/feature/testhooks"
 )
 
 // Containers describes a system's nodes in the terms of testcontainers-go. Create it with package

@@ -5,7 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	_ "github.com/rashomon-io/rashomon/harness/hunt" // sets the hooks
-	"github.com/rashomon-io/rashomon/internal/testhooks"
+	"github.com/rashomon-io/rashomon/internal/feature/testhooks"
 )
 
 // Run runs one trial, and fails the test unless the system keeps its promises. Like the command "rashomon run", it

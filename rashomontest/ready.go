@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/typedmodel"
+	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 )
 
 // ready returns nil if every node answers a request or, if only the leader serves, if all listen and one answers.

@@ -13,8 +13,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/exceptions"
-	"github.com/rashomon-io/rashomon/internal/typedmodel"
+	"github.com/rashomon-io/rashomon/internal/feature/exceptions"
+	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 

@@ -1,7 +1,7 @@
 package targets
 
 import (
-	"github.com/rashomon-io/rashomon/internal/catalog"
+	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/targets/paxos"
 	"github.com/rashomon-io/rashomon/targets/raft"
 	"github.com/rashomon-io/rashomon/targets/twopc"

@@ -1,6 +1,6 @@
 package targets
 
-import "github.com/rashomon-io/rashomon/internal/catalog"
+import "github.com/rashomon-io/rashomon/internal/feature/catalog"
 
 func init() {
 	for _, system := range All {

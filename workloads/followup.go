@@ -6,7 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/ablation"
+	"github.com/rashomon-io/rashomon/internal/world/ablation"
 )
 
 // followUpPercent is the share of reads and conditional updates that test the worker's last answer at another node.

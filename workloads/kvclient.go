@@ -10,8 +10,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
-	"github.com/rashomon-io/rashomon/internal/corrupt"
-	"github.com/rashomon-io/rashomon/internal/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/corrupt"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
 // A KVClient serves the kv workload. It may also have any of these methods:

@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/readwriter"
+	"github.com/rashomon-io/rashomon/internal/trial/readwriter"
 )
 
 // A RegisterClient serves integers under keys. It is all that a store needs to

@@ -14,7 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/yamlfile"
+	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
 )
 
 // Weighed returns one of the built-in workloads with the weights that a file gives to its

@@ -9,7 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/register"
 	"github.com/rashomon-io/rashomon/checker/internal/sequential"
 	"github.com/rashomon-io/rashomon/checker/internal/stale"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A movedStep is a step as Porcupine takes it, reads called earlier.

@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sessions"
 	"github.com/rashomon-io/rashomon/checker/internal/stale"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 var sessionGuarantees = map[string]sessions.Guarantee{

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A LeaderChange is how a system came by another leader. There is one for each

@@ -17,7 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/campaign/bucket"
 	"github.com/rashomon-io/rashomon/harness/campaign/runner"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 

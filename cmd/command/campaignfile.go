@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/rashomon-io/rashomon/harness/campaign/runner"
-	"github.com/rashomon-io/rashomon/internal/xslices"
-	"github.com/rashomon-io/rashomon/internal/yamlfile"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
 )
 
 // readFlags sets the flags that a YAML file names, unless the command line has.

@@ -18,7 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/attach"
 	"github.com/rashomon-io/rashomon/harness/cluster/kubernetes"
-	"github.com/rashomon-io/rashomon/internal/catalog"
+	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -39,13 +39,13 @@ func ServedRows(t *testing.T) [][]string {
 func TestCatalogDescribesWorkloadsAndAnomalies(t *testing.T) {
 	for _, workload := range workloads.All() {
 		if w := catalog.WorkloadOf(workload.Name()); w.Description == "" || w.Detects == "" {
-			t.Errorf("workload %s has no description in internal/catalog/workloads.go", w.Name)
+			t.Errorf("workload %s has no description in internal/feature/catalog/workloads.go", w.Name)
 		}
 	}
 	var groups []string
 	for _, anomaly := range catalog.Anomalies() {
 		if anomaly.Description == "" {
-			t.Errorf("anomaly %q has no description in internal/catalog/anomalies.go", anomaly.Name)
+			t.Errorf("anomaly %q has no description in internal/feature/catalog/anomalies.go", anomaly.Name)
 		}
 		groups = append(groups, anomaly.Group)
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/exceptions"
+	"github.com/rashomon-io/rashomon/internal/feature/exceptions"
 )
 
 // exceptionFlags change a claim for single anomalies.

@@ -17,7 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/campaign/kubernetes"
 	"github.com/rashomon-io/rashomon/harness/campaign/runner"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 )
 
 // deletes is how long a job may take to be deleted, once the command has been interrupted.

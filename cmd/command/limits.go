@@ -9,7 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/internal/aging"
+	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
 
 const (

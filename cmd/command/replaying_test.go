@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/shellwords"
-	"github.com/rashomon-io/rashomon/internal/worker"
+	"github.com/rashomon-io/rashomon/internal/base/shellwords"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
 )
 
 func TestHuntCheckOf(t *testing.T) {

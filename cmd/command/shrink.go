@@ -17,11 +17,11 @@ import (
 	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/shrink"
-	"github.com/rashomon-io/rashomon/internal/diagnosis"
-	"github.com/rashomon-io/rashomon/internal/oneline"
-	"github.com/rashomon-io/rashomon/internal/shellwords"
-	"github.com/rashomon-io/rashomon/internal/testflags"
-	"github.com/rashomon-io/rashomon/internal/worker"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/shellwords"
+	"github.com/rashomon-io/rashomon/internal/base/testflags"
+	"github.com/rashomon-io/rashomon/internal/feature/diagnosis"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/reports"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/worker"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
 )
 
 // trialCommand is the entry point of a worker process. Its argument is the name of the command

@@ -7,7 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/counts"
-	"github.com/rashomon-io/rashomon/internal/frequency"
+	"github.com/rashomon-io/rashomon/internal/base/frequency"
 )
 
 // A Tally is what the trials of one cell have shown.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // PackAbove is the size of a history's file in bytes above which it is worth to keep the

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/fileversion"
+	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 )
 
 // ProbesFile is the file of a run directory that holds [Probes].

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/fileversion"
+	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 )
 
 // What a run directory holds, and the link beside it.

@@ -15,10 +15,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/gotest"
 	"github.com/rashomon-io/rashomon/harness/internal/mix"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/frequency"
-	"github.com/rashomon-io/rashomon/internal/oneline"
-	"github.com/rashomon-io/rashomon/internal/plural"
-	"github.com/rashomon-io/rashomon/internal/worker"
+	"github.com/rashomon-io/rashomon/internal/base/frequency"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 

@@ -20,13 +20,13 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/eventfile"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/frequency"
-	"github.com/rashomon-io/rashomon/internal/oneline"
-	"github.com/rashomon-io/rashomon/internal/plural"
-	"github.com/rashomon-io/rashomon/internal/shellwords"
-	"github.com/rashomon-io/rashomon/internal/testflags"
-	"github.com/rashomon-io/rashomon/internal/worker"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/frequency"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/shellwords"
+	"github.com/rashomon-io/rashomon/internal/base/testflags"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
 )
 
 // TrialVariable is the environment variable that makes [Check] run one trial instead of hunting. Its

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/concurrently"
-	"github.com/rashomon-io/rashomon/internal/worker"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
 )
 
 // relayProgress copies the progress lines of the call's workers to out, until stopProgress is called. Simulated

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/fileversion"
-	"github.com/rashomon-io/rashomon/internal/worker"
+	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
 )
 
 func TestSeedFileVersions(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/internal/testhooks"
+	"github.com/rashomon-io/rashomon/internal/feature/testhooks"
 )
 
 func init() {

@@ -15,7 +15,7 @@ import (
 	"github.com/mattn/go-runewidth"
 	"github.com/vbauerster/cupwriter"
 
-	"github.com/rashomon-io/rashomon/internal/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 )
 
 const (

@@ -23,8 +23,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/claimed"
-	"github.com/rashomon-io/rashomon/internal/sparse"
+	"github.com/rashomon-io/rashomon/internal/base/claimed"
+	"github.com/rashomon-io/rashomon/internal/base/sparse"
 )
 
 // Word is the argument that has the binary Serve.

@@ -9,7 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // planned is what was to be done in a run, without what became of it.

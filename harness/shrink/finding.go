@@ -15,9 +15,9 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
-	"github.com/rashomon-io/rashomon/internal/fileversion"
-	"github.com/rashomon-io/rashomon/internal/plural"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // ErrUnchecked is wrapped by the error for a run whose result.json is missing or damaged.

@@ -9,7 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
-	"github.com/rashomon-io/rashomon/internal/programs"
+	"github.com/rashomon-io/rashomon/internal/feature/programs"
 )
 
 // These worlds are named rather than imported, which would add their modules to those of every user.

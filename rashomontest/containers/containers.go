@@ -38,7 +38,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
-	"github.com/rashomon-io/rashomon/internal/testhooks"
+	"github.com/rashomon-io/rashomon/internal/feature/testhooks"
 	"github.com/rashomon-io/rashomon/rashomontest"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/frequency"
+	"github.com/rashomon-io/rashomon/internal/base/frequency"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 	"github.com/goccy/go-yaml"
 
-	"github.com/rashomon-io/rashomon/internal/yamlfile"
+	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
 )
 
 // maxComposeReferences limits the uses of include and extends.file in one project.

@@ -25,7 +25,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/yamlfile"
+	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
 )
 
 // A file is what the YAML says. docs/target.schema.json is made of it.

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/netns"
-	"github.com/rashomon-io/rashomon/internal/runenv"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 const (

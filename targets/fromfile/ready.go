@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
-	"github.com/rashomon-io/rashomon/internal/runenv"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 // accept returns nil once every node that clients ask accepts connections.

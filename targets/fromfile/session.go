@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/runenv"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 // A session is what the clients and steps of one cluster share.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A List is what a target lets its user choose.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // Forms are what Porcupine may be asked about a witness: whether each read can be of any moment,

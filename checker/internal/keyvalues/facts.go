@@ -11,7 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
-	"github.com/rashomon-io/rashomon/internal/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
 // A change is a put or an effective delete whose revision is known.

@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
-	"github.com/rashomon-io/rashomon/internal/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
 // A place is a position in the replay. Every revision that the history names is a mark, with a whole number. The

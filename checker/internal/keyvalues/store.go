@@ -11,7 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
-	"github.com/rashomon-io/rashomon/internal/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
 // An op is a read, an update or a transaction. A single read or update is a transaction of one step.

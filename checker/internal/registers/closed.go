@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/internal/register"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // An origins finds which steps of a key's whole history may have written what a step

@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/initial"
+	"github.com/rashomon-io/rashomon/internal/record/initial"
 )
 
 // A rewrite is a history in which absence is an ordinary value for the keys that are deleted: it

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // recently is for how long a fault is still told that was over before: connections

@@ -7,7 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/pieces"
 	"github.com/rashomon-io/rashomon/checker/internal/register"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A part is a closed part of a history, as the package comment defines it.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/register"
 	"github.com/rashomon-io/rashomon/checker/internal/sequential"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // Search is like Decide for a history in which values repeat, so that a read may have seen any

@@ -27,7 +27,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // maxNamed bounds the elements of a sort that the counts name.

@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/pieces"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // explain records a finding for a level that has no order, and returns its name. The finding has

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
 // leaderOnlyAdvice returns a sentence that suggests declaring that only the leader serves, if just one

@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/corrupt"
+	"github.com/rashomon-io/rashomon/internal/record/corrupt"
 )
 
 // stormElections is the number of elections during a liveness check that make a storm. Healing the

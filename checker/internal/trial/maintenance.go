@@ -5,7 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/plural"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 )
 
 // coverMaintenance sets the row of stop or of a target's operation. The faults hit this many nodes.

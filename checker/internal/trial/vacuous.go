@@ -8,9 +8,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/initial"
-	"github.com/rashomon-io/rashomon/internal/kvop"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/initial"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
 // Fewer operations than enough, or a smaller share of them than enoughShare,

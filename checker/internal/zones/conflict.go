@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/internal/register"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A Kind is a form of contradiction.

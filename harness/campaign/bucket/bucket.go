@@ -20,7 +20,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"github.com/rashomon-io/rashomon/internal/sparse"
+	"github.com/rashomon-io/rashomon/internal/base/sparse"
 )
 
 const (

@@ -15,9 +15,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/codecoverage"
-	"github.com/rashomon-io/rashomon/internal/fileversion"
-	"github.com/rashomon-io/rashomon/internal/sparse"
+	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/base/sparse"
+	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 )
 
 var (

@@ -14,7 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/campaign/bucket"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/shellwords"
+	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 )
 
 // Defaults of [Options].

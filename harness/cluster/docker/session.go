@@ -14,7 +14,7 @@ import (
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/client"
 
-	"github.com/rashomon-io/rashomon/internal/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // A session is all that one cluster has in an engine: everything is labelled

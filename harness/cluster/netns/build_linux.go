@@ -25,7 +25,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/harness/cluster/netns/internal/host"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
-	"github.com/rashomon-io/rashomon/internal/claimed"
+	"github.com/rashomon-io/rashomon/internal/base/claimed"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/harness/cluster/netns/internal/host"
-	"github.com/rashomon-io/rashomon/internal/claimed"
+	"github.com/rashomon-io/rashomon/internal/base/claimed"
 )
 
 type nodes = lifecycle.Nodes[*run, *node]

@@ -18,7 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/harness/cluster/netns/internal/host"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
-	"github.com/rashomon-io/rashomon/internal/gobuild"
+	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
 // nobody is the user and group that nodes see if the harness runs as root.

@@ -19,7 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
-	"github.com/rashomon-io/rashomon/internal/gobuild"
+	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
 // A node is one process at a time, in one place.

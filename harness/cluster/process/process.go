@@ -88,8 +88,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
-	"github.com/rashomon-io/rashomon/internal/claimed"
-	"github.com/rashomon-io/rashomon/internal/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/claimed"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // closeTimeout bounds how long Close waits for a killed node to be gone. Only

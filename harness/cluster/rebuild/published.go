@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/tell"
-	"github.com/rashomon-io/rashomon/internal/gocommand"
+	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 )
 
 // A Published is a server that is the program of a published module.

@@ -20,7 +20,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/tell"
-	"github.com/rashomon-io/rashomon/internal/gocommand"
+	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 )
 
 // Module is the path of this module.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
 
-	"github.com/rashomon-io/rashomon/internal/gocommand"
+	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 )
 
 func must(t *testing.T, err error) {

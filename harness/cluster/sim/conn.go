@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/inspect"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
 const (

@@ -18,8 +18,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
-	"github.com/rashomon-io/rashomon/internal/inspect"
-	"github.com/rashomon-io/rashomon/internal/sparse"
+	"github.com/rashomon-io/rashomon/internal/base/sparse"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
 // A disk is a directory of files in memory.

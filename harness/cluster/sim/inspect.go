@@ -9,7 +9,7 @@ import (
 	_ "unsafe" // for linkname
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/stacks"
+	"github.com/rashomon-io/rashomon/internal/base/stacks"
 )
 
 // setBranch makes the runtime mix a salt into its random numbers from a virtual time on. It is nil without the patched runtime.

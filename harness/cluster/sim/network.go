@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/inspect"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
 // backlog bounds the connections that wait to be accepted.

@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
-	"github.com/rashomon-io/rashomon/internal/logtimes"
+	"github.com/rashomon-io/rashomon/internal/record/logtimes"
 )
 
 // endBudget is for the goroutines of nodes to end, in virtual time.

@@ -19,11 +19,11 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
-	"github.com/rashomon-io/rashomon/internal/codecoverage"
-	"github.com/rashomon-io/rashomon/internal/gobuild"
-	"github.com/rashomon-io/rashomon/internal/inspect"
-	"github.com/rashomon-io/rashomon/internal/sites"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
+	"github.com/rashomon-io/rashomon/internal/world/gobuild"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
+	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // A program takes up to maxStartDelay of virtual time to start. Servers use their start time as an ID and

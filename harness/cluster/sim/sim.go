@@ -47,8 +47,8 @@ import (
 	"fmt"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/inspect"
-	"github.com/rashomon-io/rashomon/internal/sites"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
+	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // World returns the world of virtual time. Supports tells which faults it injects.

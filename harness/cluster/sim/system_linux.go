@@ -18,8 +18,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
-	"github.com/rashomon-io/rashomon/internal/ablation"
-	"github.com/rashomon-io/rashomon/internal/codecoverage"
+	"github.com/rashomon-io/rashomon/internal/world/ablation"
+	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 )
 
 // nodeRoot is the parent of the directories that nodes see. Nothing can be created there for real,

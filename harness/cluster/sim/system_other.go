@@ -7,7 +7,7 @@ import (
 	"errors"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/inspect"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
 var errNeedsLinux = errors.New("Program.Package and Program.Main can be simulated only on Linux; use the process world, or a Linux container")

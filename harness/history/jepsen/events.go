@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/plural"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 )
 
 // An event is a line of the nemesis.

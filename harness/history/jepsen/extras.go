@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // maxExtras limits the unknown fields that a history may have.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	initialvalue "github.com/rashomon-io/rashomon/internal/initial"
+	initialvalue "github.com/rashomon-io/rashomon/internal/record/initial"
 )
 
 // initially returns what registers hold at first; absent means nothing. Where

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A model says what Jepsen's functions mean to one workload.

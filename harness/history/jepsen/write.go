@@ -12,7 +12,7 @@ import (
 	"unicode"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // Write writes a run as Jepsen's history.edn, one operation a line. Faults are

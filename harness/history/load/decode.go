@@ -8,7 +8,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/internal/textfile"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 )
 
 const gzipMagic = "\x1f\x8b"

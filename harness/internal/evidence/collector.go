@@ -15,7 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/logwatch"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // copyBudget limits each step that is taken on all nodes at once: pause, copy and resume.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/stacks"
+	"github.com/rashomon-io/rashomon/internal/base/stacks"
 )
 
 // A node has printed its stack traces when its logs have not grown for stacksSilence, or after StacksBudget. If it has

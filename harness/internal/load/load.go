@@ -16,7 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
-	"github.com/rashomon-io/rashomon/internal/pacing"
+	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 )
 
 // stopBudget is how long client calls may take to return after their client is closed.

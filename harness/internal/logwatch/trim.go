@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
-	"github.com/rashomon-io/rashomon/internal/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // trimInterval is the time between two checks of the logs' sizes. A node can write a few hundred

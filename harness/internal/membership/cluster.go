@@ -9,7 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/internal/logwatch"
-	"github.com/rashomon-io/rashomon/internal/runenv"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 // Config describes the initial members.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/ablation"
-	"github.com/rashomon-io/rashomon/internal/aging"
+	"github.com/rashomon-io/rashomon/internal/world/ablation"
+	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/ablation"
+	"github.com/rashomon-io/rashomon/internal/world/ablation"
 )
 
 // These are the percentages of the ordinary seeds of an unmodified server that have few clients and many. With many,

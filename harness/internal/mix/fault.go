@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/internal/triggers"
-	"github.com/rashomon-io/rashomon/internal/sites"
+	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // A fault is one word of a nemesis expression. The zero value is no fault, and zero fields are not printed.

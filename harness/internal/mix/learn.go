@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/triggers"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/sites"
+	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/rashomon-io/rashomon/internal/ablation"
+	"github.com/rashomon-io/rashomon/internal/world/ablation"
 )
 
 // oneNodeShare is the percentage of the simulated seeds that have a single node, if the size is free. No replica

@@ -3,7 +3,7 @@ package mix
 import (
 	"math/rand/v2"
 
-	"github.com/rashomon-io/rashomon/internal/ablation"
+	"github.com/rashomon-io/rashomon/internal/world/ablation"
 )
 
 const (

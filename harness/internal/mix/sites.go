@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/ablation"
-	"github.com/rashomon-io/rashomon/internal/sites"
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/world/ablation"
+	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // siteShare is the percentage of the seeds that aim a fault at a site, once some are known.

@@ -8,7 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/programs"
+	"github.com/rashomon-io/rashomon/internal/feature/programs"
 )
 
 // A tempo is a factor by which a seed stretches its schedule. The durations in this package suit

@@ -7,7 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/ablation"
+	"github.com/rashomon-io/rashomon/internal/world/ablation"
 )
 
 // heavyShare is the percentage of the seeds of an unmodified server that have many times the usual number of

@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/rashomon-io/rashomon/internal/ablation"
-	"github.com/rashomon-io/rashomon/internal/sites"
+	"github.com/rashomon-io/rashomon/internal/world/ablation"
+	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // reachShare is the percentage of the ordinary seeds that weight the workloads by the code that they reach. The

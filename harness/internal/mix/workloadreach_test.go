@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/internal/sites"
+	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 func TestWorkloadsAreWeightedByTheirOwnSites(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"errors"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/corrupt"
+	"github.com/rashomon-io/rashomon/internal/record/corrupt"
 )
 
 // ErrPrecondition is harness.ErrPrecondition.

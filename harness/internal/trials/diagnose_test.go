@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/worker"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
 )
 
 func TestDiagnoseSaysWhyItCannotExplain(t *testing.T) {

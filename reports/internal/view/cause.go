@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/fileversion"
-	"github.com/rashomon-io/rashomon/internal/plural"
+	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 )
 
 // The limits of an explanation on a page, and the size of its chart in pixels.

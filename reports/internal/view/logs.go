@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/logtimes"
-	"github.com/rashomon-io/rashomon/internal/stacks"
+	"github.com/rashomon-io/rashomon/internal/base/stacks"
+	"github.com/rashomon-io/rashomon/internal/record/logtimes"
 )
 
 // The bounds of what a page has of the nodes' logs.

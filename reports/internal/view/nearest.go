@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/xslices"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A nearest keeps the most that are nearest to something, of however many.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/corrupt"
+	"github.com/rashomon-io/rashomon/internal/record/corrupt"
 )
 
 func TestClientReportsCorruptReplies(t *testing.T) {

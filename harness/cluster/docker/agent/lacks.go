@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/claimed"
+	"github.com/rashomon-io/rashomon/internal/base/claimed"
 )
 
 // Lacks are the faults that a world cannot inject, and why, as its agents have said. They may be used

@@ -10,7 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
-	"github.com/rashomon-io/rashomon/internal/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // Links are those of a cluster whose nodes have agents, each of which sees to the links that lead to

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/internal/sparse"
+	"github.com/rashomon-io/rashomon/internal/base/sparse"
 )
 
 // A Copy is a directory that receives a node's files, whole and up to a limit.

@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/protocol"
-	"github.com/rashomon-io/rashomon/internal/inspect"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
 // command has a program that waits execute a command. It returns false if the program has not started or has ended.

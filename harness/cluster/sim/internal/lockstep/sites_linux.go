@@ -6,7 +6,7 @@ import (
 	"unsafe"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/protocol"
-	"github.com/rashomon-io/rashomon/internal/sites"
+	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // Sites has the breakpoints of several processes, and counts their visits. The zero value has none.

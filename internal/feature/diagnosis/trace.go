@@ -1,0 +1,96 @@
+package diagnosis
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/stacks"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
+)
+
+const (
+	// witnessMargin is how long before and after an operation of the witness messages are recorded.
+	witnessMargin = 50 * time.Millisecond
+	// eventMargin is how long before a violation without a witness they are.
+	eventMargin = time.Second
+	// maxTracedOperations limits the operations of a witness whose messages are recorded.
+	maxTracedOperations = 4
+	// stacksMargin is how long before the end of a wait the stacks are saved. It exceeds the period of the simulation's beats.
+	stacksMargin = 110 * time.Millisecond
+)
+
+// Trace replays a simulated case, and adds to its directory the messages and disk operations around the witness and in
+// further spans, the callers of lost writes, and the stacks of nodes that seem to hang.
+func (r *Replayers) Trace(c *Case, further ...history.Interval) error {
+	outcome, err := r.replayExactly(c, inspect.Plan{Spans: append(c.witnessSpans(), further...), StacksAt: c.stacksTime()})
+	if err != nil {
+		return err
+	}
+	defer outcome.Discard()
+	trace, err := inspect.ReadTrace(outcome.Dir)
+	if err != nil {
+		return err
+	}
+	replayed, err := history.ReadOptions{Pack: true, LeaveSteps: true}.ReadRun(outcome.Dir)
+	if err != nil {
+		return err
+	}
+	trace.Lost = map[int][]string{}
+	for _, event := range replayed.Events {
+		if event.Activity != nil && len(event.Activity.Lost) > 0 {
+			trace.Lost[event.Fault] = event.Activity.Lost
+		}
+	}
+	errs := []error{history.WriteJSON(filepath.Join(c.Run.Dir, inspect.TraceFile), trace)}
+	found, _ := fs.Glob(os.DirFS(outcome.Dir), history.LogsDir+"/*/"+stacks.File) // the pattern is valid
+	for _, name := range found {
+		errs = append(errs, copyFile(filepath.Join(c.Run.Dir, name), filepath.Join(outcome.Dir, name)))
+	}
+	return errors.Join(errs...)
+}
+
+func copyFile(to, from string) error {
+	text, err := os.ReadFile(from) //nolint:gosec // Both are in run directories.
+	if err == nil {
+		err = os.MkdirAll(filepath.Dir(to), 0o777) //nolint:gosec // Like the other files of a run.
+	}
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(to, text, 0o666) //nolint:gosec // Likewise.
+}
+
+// witnessSpans returns the times around the last operations of the witness.
+func (c *Case) witnessSpans() (spans []history.Interval) {
+	witness := c.Violation.Witness
+	for _, o := range witness[max(len(witness)-maxTracedOperations, 0):] {
+		end := o.Complete
+		if o.Outcome == history.Info {
+			end = o.Invoke + eventMargin
+		}
+		spans = append(spans, history.Interval{From: o.Invoke - witnessMargin, To: end + witnessMargin})
+	}
+	if len(spans) == 0 {
+		return []history.Interval{{From: c.At() - eventMargin, To: c.At()}}
+	}
+	return spans
+}
+
+// stacksTime returns when the harness was about to give up waiting for some nodes, or 0 if it never did.
+func (c *Case) stacksTime() time.Duration {
+	at := time.Duration(0)
+	if i := slices.IndexFunc(c.Run.Events, func(e history.Event) bool {
+		return e.Type == history.Unserved || e.Type == history.Liveness && e.Detail != ""
+	}); i >= 0 {
+		at = c.Run.Events[i].Time
+	} else if c.Violation.Anomaly == anomaly.NoCatchUp {
+		at = c.At()
+	}
+	return max(at-stacksMargin, 0)
+}

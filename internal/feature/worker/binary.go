@@ -1,0 +1,243 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
+	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/internal/base/gocommand"
+	"github.com/rashomon-io/rashomon/internal/base/testflags"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/programs"
+	"github.com/rashomon-io/rashomon/internal/world/gobuild"
+)
+
+// NotDeterministic starts the warning that one seed may give different histories.
+const NotDeterministic = "simulation runs are not deterministic"
+
+// WarnNotDeterministic prints that warning with its reason.
+func WarnNotDeterministic(out io.Writer, reason error) {
+	fmt.Fprintf(out, "%s: %s\n", NotDeterministic, strings.Join(strings.Fields(reason.Error()), " "))
+}
+
+// deterministicEnv is the environment of a worker with the patched runtime. HOST_PROC keeps
+// testcontainers from listing all processes of the machine when it is initialized.
+var deterministicEnv = append([]string{"HOST_PROC=/dev/null"}, overlay.Environment...)
+
+// Self returns the running program as a worker for trials like this one, whose packages it builds.
+// The worker is started with the arguments [pool.Word] and program, the name to use in reproduce commands.
+func Self(ctx context.Context, program string, trial harness.Trial, progress io.Writer) (pool.Binary, error) {
+	arguments := []string{pool.Word, program}
+	if err := BuildPackages(ctx, trial, progress); err != nil {
+		return pool.Binary{}, err
+	}
+	path, err := Deterministic(ctx, trial, progress)
+	if err != nil {
+		return pool.Binary{}, err
+	}
+	if IsVirtual(trial.World) && overlay.Repeats() && !testing.Testing() {
+		if path, err = os.Executable(); err != nil {
+			return pool.Binary{}, err
+		}
+	}
+	if path != "" {
+		return pool.Binary{Path: path, Arguments: arguments, Env: slices.Clone(deterministicEnv), Repeats: true}, nil
+	}
+	return running(trial.World, arguments)
+}
+
+// running returns the running executable as a worker.
+func running(world cluster.World, arguments []string) (pool.Binary, error) {
+	path, err := os.Executable()
+	if err != nil {
+		return pool.Binary{}, fmt.Errorf("cannot find this program's executable to start worker processes: %w", err)
+	}
+	binary := pool.Binary{Path: path, Arguments: arguments}
+	if IsVirtual(world) {
+		binary.Env = []string{"GOMAXPROCS=1"} // trials run side by side, and one gains little from more
+	}
+	return binary, nil
+}
+
+// Deterministic returns the path of the running program with the patched runtime, and builds it
+// if necessary. The path is empty if the world is not virtual, or if this process is deterministic
+// already or is a test. If the build fails, that is an error for nodes that are Go packages. For
+// others it is reported to progress, and the path is empty.
+func Deterministic(ctx context.Context, trial harness.Trial, progress io.Writer) (string, error) {
+	if !IsVirtual(trial.World) || overlay.Repeats() || testing.Testing() {
+		return "", nil
+	}
+	path, err := os.Executable()
+	if !overlay.Applied() {
+		stop := showBuild(progress)
+		path, err = overlay.Binary(ctx, rebuild.Command, nil)
+		stop()
+	}
+	switch {
+	case err == nil:
+		return path, nil
+	case programs.UsesPackages(trial.Target):
+		return "", fmt.Errorf("cannot build this program for the simulation (--world process does not need that): %w", err)
+	}
+	WarnNotDeterministic(progress, err)
+	return "", nil
+}
+
+// WithSymbols returns a worker of [Self] that a debugger can read. Self's own has no symbols, because they take long to link.
+func WithSymbols(ctx context.Context, binary pool.Binary, progress io.Writer) (pool.Binary, error) {
+	if overlay.Applied() { // it is the running program, as the user has built it
+		return binary, nil
+	}
+	defer showBuild(progress)()
+	program, err := rebuild.Own(ctx, rebuild.Command)
+	if err != nil {
+		return binary, err
+	}
+	toolchain, err := overlay.Prepare(ctx, program.In)
+	if err != nil {
+		return binary, err
+	}
+	binary.Path, err = program.Build(ctx, rebuild.Kind{
+		GOOS: runtime.GOOS, GOARCH: runtime.GOARCH, Go: toolchain.Go,
+		Env: append(toolchain.Env, "GOTOOLCHAIN=local"), Flags: append(toolchain.Flags, "-ldflags="),
+	}, nil)
+	return binary, err
+}
+
+func showBuild(progress io.Writer) (stop func()) {
+	return live.To(progress).Time("building a deterministic binary for the simulation", "%.0f s so far …")
+}
+
+// TestPattern returns the value of go test's -run flag that selects only the named test.
+func TestPattern(name string) string {
+	return "^" + strings.ReplaceAll(regexp.QuoteMeta(name), "/", "$/^") + "$"
+}
+
+// TestArguments make a test binary run only the named test, without a timeout. Flags are the test's
+// own, as [testflags.Own] returns them.
+func TestArguments(name string, flags []string) []string {
+	return append([]string{"-test.run", TestPattern(name), "-test.timeout", "0"}, flags...)
+}
+
+// StartDir is the working directory in which this process started. For a test, that is the
+// directory of its package.
+var StartDir, _ = os.Getwd()
+
+// ThisTest returns the running test binary as a worker that runs only the named test. For a virtual
+// world it is built again with the patched runtime. If that fails, unpatched is the reason, and
+// the running binary is used.
+func ThisTest(ctx context.Context, name string, world cluster.World, progress io.Writer) (binary pool.Binary, unpatched, err error) {
+	binary, err = running(world, TestArguments(name, testflags.Own()))
+	binary.Dir = StartDir
+	if err != nil || !IsVirtual(world) {
+		return binary, nil, err
+	}
+	if !overlay.Applied() {
+		defer showBuild(progress)()
+		path, unpatched := rebuildTest(ctx)
+		if unpatched != nil {
+			return binary, unpatched, context.Cause(ctx)
+		}
+		binary.Path = path
+	}
+	binary.Env, binary.Repeats = slices.Clone(deterministicEnv), true
+	return binary, nil, nil
+}
+
+// BuildSetting returns a setting with which the running binary was built, such as "-tags".
+func BuildSetting(key string) string {
+	if info, ok := debug.ReadBuildInfo(); ok {
+		return xslices.Find(info.Settings, func(setting debug.BuildSetting) bool { return setting.Key == key }).Value
+	}
+	return ""
+}
+
+// TestPackage returns the import path of the package whose test is running, or "." if it is unknown.
+func TestPackage() string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok || info.Path == "" || strings.HasPrefix(info.Path, "command-line-arguments") {
+		return "."
+	}
+	return strings.TrimSuffix(info.Path, ".test")
+}
+
+// rebuildTest builds the running test binary with the patched runtime and the same tags and linker
+// flags. It leaves out the race detector, which randomizes the scheduler, and coverage.
+func rebuildTest(ctx context.Context) (string, error) {
+	toolchain, err := overlay.Prepare(ctx, StartDir)
+	if err != nil {
+		return "", err
+	}
+	flags := append(slices.Clone(toolchain.Flags), "-vet=off", "-race=false", "-cover=false")
+	for _, flag := range []string{"-tags", "-ldflags"} {
+		if value := BuildSetting(flag); value != "" {
+			flags = append(flags, flag+"="+value)
+		}
+	}
+	return rebuild.Program{Path: TestPackage(), In: StartDir, Test: true}.Build(ctx, rebuild.Kind{
+		GOOS: runtime.GOOS, GOARCH: runtime.GOARCH, Go: toolchain.Go, Flags: flags,
+		Env: append(toolchain.Env, "GOTOOLCHAIN=local", "CGO_ENABLED="+cmp.Or(BuildSetting("CGO_ENABLED"), "0")),
+	}, nil)
+}
+
+// TestOptions identify a test that calls [harness.Check] or hunt.Check.
+type TestOptions struct {
+	Dir      string // directory of its package
+	Name     string
+	Flags    []string  // its own arguments
+	Call     int       // which of its calls of hunt.Check serves, from 1, or 0 for harness.Check
+	Build    []string  // flags of go test -c
+	Virtual  bool      // whether its trial runs in virtual time
+	Progress io.Writer // receives warnings
+}
+
+// CallVariable makes the call of hunt.Check with that number serve a trial.
+const CallVariable = "RASHOMON_HUNT_CALL"
+
+// Test builds a package's test binary as a worker that replays runs with the named test's trial.
+// Remove deletes the binary, and must be called even after an error.
+func Test(ctx context.Context, test TestOptions) (binary pool.Binary, remove func(), err error) {
+	dir, err := os.MkdirTemp("", "rashomon-test-")
+	if err != nil {
+		return binary, func() {}, err
+	}
+	remove = func() { os.RemoveAll(dir) }
+	_ = gobuild.Share() // A worker that needs the cache reports why it cannot be opened.
+	binary = pool.Binary{Path: filepath.Join(dir, "test"), Arguments: TestArguments(test.Name, test.Flags), Dir: test.Dir, Env: []string{harness.ServeVariable + "=yes"}}
+	if test.Call > 0 {
+		binary.Env = []string{fmt.Sprint(CallVariable, "=", test.Call)}
+	}
+	build := gocommand.New(ctx, "go", append(os.Environ(), "GOTMPDIR="+dir), append([]string{"test", "-c", "-vet=off", "-o", binary.Path}, test.Build...)...)
+	build.Dir = test.Dir
+	if test.Virtual {
+		if toolchain, err := overlay.Prepare(ctx, test.Dir); err != nil {
+			WarnNotDeterministic(test.Progress, err)
+		} else {
+			build.Path, build.Args, build.Env = toolchain.Go, append(build.Args, toolchain.Flags...), append(build.Env, toolchain.Env...)
+			binary.Env, binary.Repeats = append(binary.Env, deterministicEnv...), true
+		}
+	}
+	output, err := build.CombinedOutput()
+	switch {
+	case ctx.Err() != nil:
+		err = fmt.Errorf("interrupted while building the test %s: %w", test.Name, context.Cause(ctx))
+	case err != nil:
+		err = fmt.Errorf("cannot build the test %s in %s: %w: %s", test.Name, test.Dir, err, output)
+	}
+	return binary, remove, err
+}

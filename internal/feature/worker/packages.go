@@ -1,0 +1,28 @@
+package worker
+
+import (
+	"context"
+	"io"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/feature/programs"
+	"github.com/rashomon-io/rashomon/internal/world/gobuild"
+)
+
+// BuildPackages builds the Go packages that the trial's nodes and clients need in its world. Workers
+// that start afterwards use the same binaries.
+func BuildPackages(ctx context.Context, trial harness.Trial, progress io.Writer) error {
+	target := trial.Target
+	report := func(step string) { oneline.Fprintf(progress, "%s: %s\n", target, step) }
+	if _, attached := trial.World.(cluster.Standing); !attached {
+		if err := gobuild.All(ctx, programs.Packages(trial, trial.World.Name()), IsVirtual(trial.World), report); err != nil {
+			return err
+		}
+	}
+	if target.File != "" && target.Install != nil {
+		return target.Install(ctx, trial.World.Name(), report)
+	}
+	return nil
+}

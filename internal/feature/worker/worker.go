@@ -1,0 +1,105 @@
+// Package worker runs a [spec.Trial] in a process of its own. It builds the worker binaries for a
+// [pool.Pool], and implements both ends of the exchange.
+package worker
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/world/aging"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
+	"github.com/rashomon-io/rashomon/workloads"
+)
+
+// Slack is the real time that a worker may take beyond the trial's phases and its check.
+const Slack = 5 * time.Minute
+
+// A Resolver turns a description into a trial, like [spec.Catalog.Resolve].
+type Resolver func(context.Context, spec.Trial) (harness.Trial, error)
+
+// Serve runs the one trial that a pool sends on standard input. The process should then exit.
+// Parse converts the arguments of the deprecated [pool.Pool.Try]; it may be nil.
+func Serve(ctx context.Context, resolve Resolver, parse func(arguments []string) (spec.Trial, error)) error {
+	return pool.Receive(ctx, os.Stdin, os.Stdout, func(ctx context.Context, sent pool.Order) (checker.Result, error) {
+		described, err := decode(sent, parse)
+		if err != nil {
+			return checker.Result{}, err
+		}
+		trial, err := resolve(ctx, described.Trial)
+		if err == nil && described.Aging.Ages {
+			trial, err = agingTrial(ctx, trial)
+		}
+		if err != nil {
+			return checker.Result{}, err
+		}
+		trial.Dir, trial.Report = sent.Dir, nil
+		trial.Pack = ChecksPacked(trial.Workload)
+		ctx = inspect.With(aging.With(ctx, described.Aging), described.Inspection)
+		_, result, err := harness.Run(ctx, trial)
+		if failed := inspect.Of(ctx).Save(sent.Dir); failed != nil {
+			return result, errors.Join(err, failed)
+		}
+		return result, err
+	})
+}
+
+// ChecksPacked reports whether the workload can check a packed history. A custom workload may read
+// History.Operations, even if it embeds a built-in one.
+func ChecksPacked(workload harness.Workload) bool {
+	_, builtIn := workload.(workloads.Register)
+	return builtIn
+}
+
+// IsWorker reports whether this process was started as the binary that [Self] returns.
+func IsWorker() bool { return len(os.Args) == 3 && os.Args[1] == pool.Word }
+
+// Main serves one trial and exits if this process is a worker. Otherwise it returns at once.
+func Main(resolve Resolver) {
+	if !IsWorker() {
+		return
+	}
+	if err := Serve(context.Background(), resolve, nil); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+	os.Exit(0)
+}
+
+func decode(sent pool.Order, parse func([]string) (spec.Trial, error)) (decoded order, err error) {
+	switch {
+	case sent.Trial != nil:
+		if err := json.Unmarshal(sent.Trial, &decoded); err != nil {
+			return decoded, fmt.Errorf("decode the trial: %w", err)
+		}
+		return decoded, nil
+	case parse == nil:
+		return decoded, errors.New("this worker accepts a spec.Trial, not command-line arguments")
+	}
+	decoded.Trial, err = parse(sent.Arguments)
+	return decoded, err
+}
+
+// Limit returns how long a worker may take for the trial, in real time and including the check.
+func Limit(trial harness.Trial) time.Duration {
+	beyondPhases := 2*cmp.Or(trial.Options.Budget.Time, checker.DefaultBudget.Time) + Slack
+	if IsVirtual(cmp.Or(trial.World, trial.Target.World)) { // waiting takes no real time there
+		return trial.Quiet + cmp.Or(trial.Duration, harness.DefaultDuration) + trial.Recovery + beyondPhases
+	}
+	return trial.Longest() + beyondPhases
+}
+
+// IsVirtual reports whether the world runs in virtual time.
+func IsVirtual(world cluster.World) bool {
+	_, virtual := world.(cluster.Virtual)
+	return virtual
+}

@@ -1,0 +1,218 @@
+package gobuild
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/base/gocommand"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
+)
+
+// The cache has three kinds of directories:
+//
+//	bin/HASH/NAME        a binary, by the hash of its contents; NAME.sources locates its covered packages
+//	work/KEY/            the lock, scratch module and link to the last binary of one build
+//	invocations/ID/KEY   a link to the binary that one invocation uses for a build
+//
+// A process holds a shared lock on each directory that it uses, which protects it from trim.
+const (
+	binaries    = "bin"
+	workspaces  = "work"
+	invocations = "invocations"
+)
+
+// kept is how many unused directories of each kind stay in the cache.
+const kept = 20
+
+// invocationVariable passes the directory of an invocation to its workers.
+const invocationVariable = "RASHOMON_BUILDS"
+
+// A cache is one invocation's view of the built programs.
+type cache struct {
+	root, invocation string
+	held             []*os.File // locked until the process exits
+}
+
+// opened is set by the first build.
+var opened atomic.Pointer[cache]
+
+// Environment returns the variables with which a worker process uses the binaries of this process.
+// It is empty if nothing has been built and [Share] has not been called.
+func Environment() []string {
+	if c := opened.Load(); c != nil {
+		return []string{invocationVariable + "=" + c.invocation}
+	}
+	return nil
+}
+
+// Share makes the workers of this process build each package once between them. It is for a process
+// that does not know their packages, and so cannot build them first.
+func Share() error {
+	built.Lock()
+	defer built.Unlock()
+	_, err := openCache()
+	return err
+}
+
+// openCache joins the invocation of the parent process, or starts one. The caller holds built's lock.
+func openCache() (*cache, error) {
+	dir, err := rebuild.Cache()
+	if err != nil {
+		return nil, err
+	}
+	root := filepath.Join(dir, "programs")
+	if c := opened.Load(); c != nil && c.root == root {
+		return c, nil
+	}
+	c := &cache{root: root, invocation: os.Getenv(invocationVariable)}
+	if c.invocation == "" || c.hold(c.invocation) != nil {
+		parent := filepath.Join(root, invocations)
+		if err := os.MkdirAll(parent, 0o755); err != nil {
+			return nil, err
+		}
+		// A new directory is empty even if the patched runtime repeats its random name.
+		if c.invocation, err = os.MkdirTemp(parent, ""); err != nil {
+			return nil, err
+		}
+		if err := c.hold(c.invocation); err != nil {
+			return nil, err
+		}
+	}
+	opened.Store(c)
+	return c, nil
+}
+
+// hold marks a directory as recently used, and keeps it in the cache until the process exits.
+func (c *cache) hold(dir string) error {
+	file, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	err = unix.Flock(int(file.Fd()), unix.LOCK_SH)
+	if err == nil {
+		err = os.Chtimes(dir, time.Time{}, time.Now()) // fails if trim came first
+	}
+	if err != nil {
+		file.Close()
+		return err
+	}
+	c.held = append(c.held, file)
+	return nil
+}
+
+// create is like hold, but creates the directory if necessary.
+func (c *cache) create(dir string) error {
+	for {
+		if err := os.MkdirAll(dir, 0o755); err != nil {
+			return err
+		}
+		if err := c.hold(dir); !errors.Is(err, os.ErrNotExist) {
+			return err
+		}
+	}
+}
+
+// recorded returns the binary that a process of this invocation has built for the key.
+func (c *cache) recorded(key string) (path string, ok bool) {
+	path, err := os.Readlink(filepath.Join(c.invocation, key))
+	return path, err == nil && c.hold(filepath.Dir(path)) == nil
+}
+
+// add calls compile, stores its output under the name, and records it for the invocation.
+func (c *cache) add(ctx context.Context, key, name string, compile func(work, output string) error) (string, error) {
+	work := filepath.Join(c.root, workspaces, key)
+	if err := c.create(work); err != nil {
+		return "", err
+	}
+	unlock, err := gocommand.Lock(ctx, filepath.Join(work, "lock"))
+	if err != nil {
+		return "", err
+	}
+	defer unlock()
+	if path, ok := c.recorded(key); ok {
+		return path, nil
+	}
+	output, last := filepath.Join(work, "output"), filepath.Join(work, "last")
+	os.Remove(output)
+	defer os.Remove(output)
+	if previous, err := os.Readlink(last); err == nil {
+		// The go command skips linking if its output is up to date, and otherwise replaces the file.
+		_ = os.Link(previous, output)
+	}
+	if err := compile(work, output); err != nil {
+		return "", err
+	}
+	path, err := c.store(output, name)
+	if err != nil {
+		return "", err
+	}
+	if err := os.Rename(output+codecoverage.SourcesSuffix, path+codecoverage.SourcesSuffix); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return "", err
+	}
+	for _, link := range []string{last, filepath.Join(c.invocation, key)} {
+		os.Remove(link)
+		if err := os.Symlink(path, link); err != nil {
+			return "", err
+		}
+	}
+	for _, kind := range []string{binaries, workspaces, invocations} {
+		trim(filepath.Join(c.root, kind))
+	}
+	return path, nil
+}
+
+// store moves a binary to the directory for its contents.
+func (c *cache) store(output, name string) (string, error) {
+	file, err := os.Open(output)
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+	hash := sha256.New()
+	if _, err := io.Copy(hash, file); err != nil {
+		return "", err
+	}
+	dir := filepath.Join(c.root, binaries, fmt.Sprintf("%.12x", hash.Sum(nil)))
+	if err := c.create(dir); err != nil {
+		return "", err
+	}
+	path := filepath.Join(dir, name)
+	if _, err := os.Stat(path); err == nil {
+		return path, nil
+	}
+	return path, os.Rename(output, path)
+}
+
+// trim removes the directories in parent that no process holds, except the most recently used.
+func trim(parent string) {
+	entries, _ := os.ReadDir(parent)
+	infos := xslices.FilterMap(entries, func(entry os.DirEntry) (os.FileInfo, bool) {
+		info, err := entry.Info()
+		return info, err == nil
+	})
+	slices.SortFunc(infos, func(a, b os.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
+	for _, info := range infos[min(kept, len(infos)):] {
+		dir, err := os.Open(filepath.Join(parent, info.Name()))
+		if err != nil {
+			continue
+		}
+		if unix.Flock(int(dir.Fd()), unix.LOCK_EX|unix.LOCK_NB) == nil {
+			os.RemoveAll(dir.Name())
+		}
+		dir.Close()
+	}
+}
+
+func digest(text string) string { return fmt.Sprintf("%.12x", sha256.Sum256([]byte(text))) }
