@@ -6,7 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
-	"github.com/rashomon-io/rashomon/checker/internal/claims"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/transactions"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
@@ -40,7 +40,7 @@ func (r *Result) brokenOnlyByAllowed(claim history.Claim, guarantee string) bool
 	found := false
 	for _, v := range r.Violations {
 		if g.Name == history.Linearizable || v.Anomaly == anomaly.CorruptRead || slices.Contains(history.Isolation, g.Name) && transactions.Refutes(v.Anomaly, g.Name) {
-			if allowed, _ := claims.Exception(claim, v.Anomaly); !allowed {
+			if allowed, _ := model.Exception(claim, v.Anomaly); !allowed {
 				return false
 			}
 			found = found || v.Anomaly != anomaly.CorruptRead || g.Name == history.Linearizable

@@ -8,7 +8,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
-	"github.com/rashomon-io/rashomon/checker/internal/claims"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/internal/transactions"
@@ -105,13 +104,13 @@ func (r *Result) isolation(level string) (guarantees.Verdict, string) {
 // A level of isolation allows every anomaly of transactions that does not refute it. That what
 // they committed may be lost is no matter of isolation, and must be expected by its name.
 func admits(claim history.Claim, v anomaly.Violation) bool {
-	if allowed, covered := claims.Exception(claim, v.Anomaly); covered {
+	if allowed, covered := model.Exception(claim, v.Anomaly); covered {
 		return allowed
 	}
 	levels := levelsOf(claim)
 	switch {
 	case len(claim.Expect) > 0:
-	case (v.NeedsRealTime || strings.HasSuffix(string(v.Anomaly), string(anomaly.Name("").InRealTime()))) && claims.IgnoresRealTime(claim):
+	case (v.NeedsRealTime || strings.HasSuffix(string(v.Anomaly), string(anomaly.Name("").InRealTime()))) && model.IgnoresRealTime(claim):
 		return true
 	case v.Anomaly == anomaly.LostCommit && slices.ContainsFunc(v.Witness, func(o history.Operation) bool { return o.Kind == history.Transact }):
 		return false
@@ -120,7 +119,7 @@ func admits(claim history.Claim, v anomaly.Violation) bool {
 	case len(levels) > 0 && transactions.Refutes(v.Anomaly, history.StrictSerializable):
 		return !slices.ContainsFunc(levels, func(level string) bool { return transactions.Refutes(v.Anomaly, level) })
 	}
-	return claims.Admits(claim, v.Anomaly)
+	return model.Admits(claim, v.Anomaly)
 }
 
 // levelsOf is what a claim says of transactions.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/claims"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -18,7 +18,7 @@ var ofRealTime = []anomaly.Name{anomaly.OutOfOrder, anomaly.OffsetWentBack}
 // markRealTime sets Violation.NeedsRealTime if the claim ignores real time. A check reports only
 // the first few phantom reads, so it also adds one that needs no real time, if there is any.
 func (m Model) markRealTime(run *history.Run, result *Result) {
-	if result.Verdict != Invalid || !claims.IgnoresRealTime(run.Manifest.Claim) {
+	if result.Verdict != Invalid || !model.IgnoresRealTime(run.Manifest.Claim) {
 		return
 	}
 	parts := m.parts

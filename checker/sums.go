@@ -7,7 +7,6 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/checker/internal/banks"
-	"github.com/rashomon-io/rashomon/checker/internal/claims"
 	"github.com/rashomon-io/rashomon/checker/internal/counters"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/transactions"
@@ -65,7 +64,7 @@ func (r *Result) bankIsolation(level string) (guarantees.Verdict, string) {
 // markBankRealTime sets NeedsRealTime on a bank's wrong counts, if the claim ignores real time and
 // they disappear when all operations overlap.
 func (r *Result) markBankRealTime(ctx context.Context, run *history.Run, budget Budget, rules BankRules) {
-	if r.Verdict != Invalid || !claims.IgnoresRealTime(run.Manifest.Claim) {
+	if r.Verdict != Invalid || !model.IgnoresRealTime(run.Manifest.Claim) {
 		return
 	}
 	overlapping := *run

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/claims"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
@@ -93,7 +93,7 @@ func TestAllowedTransactionDefectPassesAndHidesNoOther(t *testing.T) {
 		check(withDefects(t, uint64(i), allowed), claim, AsClaimed, "when allowed")
 		check(withDefects(t, uint64(i), allowed), history.Claim{}, NotAsClaimed, "when not allowed")
 		for k, other := range names {
-			if covered, _ := claims.Exception(claim, other); !covered {
+			if covered, _ := model.Exception(claim, other); !covered {
 				check(withDefects(t, uint64(i*len(names)+k), allowed, other), claim, NotAsClaimed, "allowed beside "+string(other))
 			}
 		}

@@ -13,8 +13,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
-	"github.com/rashomon-io/rashomon/harness/internal/origin"
-	"github.com/rashomon-io/rashomon/internal/trial/readwriter"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 // clients opens the target's clients and binds them to the workload.
@@ -98,7 +98,7 @@ func (c *clients) binds(ctx context.Context) (lack, err error) {
 		}
 		_, isConnector := client.(Connector)
 		connects.Store(isConnector)
-		_, onlyReadsAndWrites := readwriter.Only(client)
+		_, onlyReadsAndWrites := capability.OnlyReadsAndWrites(client)
 		cannotSwap.Store(onlyReadsAndWrites)
 		if _, err := c.trial.bind(client); err != nil {
 			lack = fmt.Errorf("%s does not support this workload: %w", c.trial.Target, err)
@@ -117,7 +117,7 @@ func (c clientSide) PortAddress(node cluster.Node, port string) string {
 }
 
 func (c clientSide) Dial(ctx context.Context, address string) (net.Conn, error) {
-	return c.Cluster.Dial(origin.Client(ctx), address)
+	return c.Cluster.Dial(runenv.MarkClient(ctx), address)
 }
 
 // Unwrap lets [cluster.As] find the optional interfaces of the run's cluster.

@@ -13,7 +13,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
-	"github.com/rashomon-io/rashomon/harness/internal/outcome"
 )
 
 // A Sampler is a Workload that can be tried before any trial.
@@ -296,7 +295,7 @@ func (v *visit) try(ctx context.Context, o history.Operation) history.Operation 
 			return v.session.Invoke(ctx, o)
 		})
 	}
-	outcome.Conclude(&o, output, err)
+	load.Conclude(&o, output, err)
 	o.Complete = v.stamp()
 	if o.Outcome == history.Info {
 		v.leave()

@@ -28,7 +28,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
-	"github.com/rashomon-io/rashomon/harness/internal/outcome"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
@@ -254,7 +253,7 @@ type Client interface {
 
 // ErrPrecondition is the error of an operation whose precondition did not hold:
 // the system answered, and the answer was no. It is definite.
-var ErrPrecondition = outcome.ErrPrecondition
+var ErrPrecondition = load.ErrPrecondition
 
 // Definite marks an error of a client call as certain: the system did not do
 // it and will not do it later. Any other error means that nobody knows.
@@ -266,10 +265,10 @@ var ErrPrecondition = outcome.ErrPrecondition
 // A precondition that did not hold is an observation, too: a client that answers a
 // compare-and-set with false says that another value was there, and the checker holds
 // it to that. A client that does not know returns an error instead.
-func Definite(err error) error { return outcome.Definite(err) }
+func Definite(err error) error { return load.Definite(err) }
 
 // IsDefinite reports whether Definite marked err, or an error that it wraps.
-func IsDefinite(err error) bool { return outcome.IsDefinite(err) }
+func IsDefinite(err error) bool { return load.IsDefinite(err) }
 
 // A Workload is what clients do, and what must then hold.
 type Workload interface {

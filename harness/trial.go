@@ -23,7 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
-	"github.com/rashomon-io/rashomon/internal/trial/engines"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
@@ -103,7 +103,7 @@ func (t *Trial) complete(ctx context.Context) error {
 			return fmt.Errorf("trial: %w", err)
 		}
 	}
-	if err := engines.Check(ctx, t.Workload, t.Options.Engine); err != nil {
+	if err := capability.CheckEngine(ctx, t.Workload, t.Options.Engine); err != nil {
 		return fmt.Errorf("trial: %w", err)
 	}
 	if err := t.validateClaim(); err != nil {

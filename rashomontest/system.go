@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/feature/exceptions"
+	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -165,7 +165,7 @@ func (s System) validate() error {
 }
 
 func (s System) claim() (history.Claim, error) {
-	allow, err := exceptions.Resolve(s.Allow, workloads.Register{}) // the built-in workloads share their anomalies
+	allow, err := catalog.ResolveAnomalies(s.Allow, workloads.Register{}) // the built-in workloads share their anomalies
 	if err != nil {
 		return history.Claim{}, err
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/trial/readwriter"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
 // A RegisterClient serves integers under keys. It is all that a store needs to
@@ -212,7 +212,7 @@ func (r Register) Bind(client harness.Client) (harness.Invoke, error) {
 			return nil, err
 		}
 	}
-	if partial, ok := readwriter.Only(client); ok {
+	if partial, ok := capability.OnlyReadsAndWrites(client); ok {
 		client = withoutSwap{partial}
 	}
 	return bind(Register{}.Name(), client, func(ctx context.Context, register RegisterClient, operation history.Operation) (history.Value, error) {
@@ -245,7 +245,7 @@ func (r Register) Bind(client harness.Client) (harness.Invoke, error) {
 }
 
 // withoutSwap completes a client that has no CompareAndSet. The harness issues none for it.
-type withoutSwap struct{ readwriter.Client }
+type withoutSwap struct{ capability.ReadWriter }
 
 func (withoutSwap) CompareAndSet(context.Context, string, int64, int64) (bool, error) {
 	return false, harness.Definite(errors.New("the client has no CompareAndSet method"))

@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/rashomon-io/rashomon/checker/internal/pieces"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/register"
 	"github.com/rashomon-io/rashomon/checker/internal/search"
 	"github.com/rashomon-io/rashomon/checker/internal/sessions"
@@ -90,7 +90,7 @@ func (k *key) searchVersions(ctx context.Context, g history.Guarantee, bytes uin
 		return nil, cmp.Or(answer.Err, stale.ErrBudget)
 	case search.Invalid:
 	}
-	pieces.Leave(ctx, len(kept), func(from, to int) int {
+	model.LeavePieces(ctx, len(kept), func(from, to int) int {
 		dropped := func(s int32) bool { return kept[from] <= s && s <= kept[to-1] }
 		fewer := k.withoutUnobserved(slices.DeleteFunc(slices.Clone(kept), func(s int32) bool { return dropped(s) && !k.steps[s].Writes() }), dropped)
 		if len(fewer) < len(kept) && k.searchSteps(ctx, g, fewer, bytes, unreportedEffort).Verdict == search.Invalid {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/feature/exceptions"
+	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 )
 
 // exceptionFlags change a claim for single anomalies.
@@ -22,10 +22,10 @@ func (e *exceptionFlags) given() bool { return len(e.allow)+len(e.forbid) > 0 }
 
 // resolve replaces each name with the anomaly's own spelling. It also accepts Elle's, such as :lost-update.
 func (e *exceptionFlags) resolve(workloads []harness.Workload) (err error) {
-	if e.allow, err = exceptions.Resolve(e.allow, workloads...); err != nil {
+	if e.allow, err = catalog.ResolveAnomalies(e.allow, workloads...); err != nil {
 		return err
 	}
-	if e.forbid, err = exceptions.Resolve(e.forbid, workloads...); err != nil {
+	if e.forbid, err = catalog.ResolveAnomalies(e.forbid, workloads...); err != nil {
 		return err
 	}
 	return history.Claim{Allow: e.allow, Forbid: e.forbid}.Validate()
@@ -43,5 +43,5 @@ func (c *claimFlags) apply(claim history.Claim) history.Claim {
 	if c.guarantees != nil {
 		claim = history.Claim{CAP: claim.CAP, Guarantees: c.guarantees}
 	}
-	return exceptions.Apply(claim, c.allow, c.forbid)
+	return catalog.WithExceptions(claim, c.allow, c.forbid)
 }

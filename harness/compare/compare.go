@@ -16,7 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/runname"
+	"github.com/rashomon-io/rashomon/harness/internal/trials"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/reports"
@@ -174,9 +174,9 @@ func (c *comparison) runTrial(ctx context.Context, i int, seed uint64) (label st
 	}
 	label = trial.Target.String()
 	c.announce(label, seed)
-	name := runname.Numbered(i+1, system.Name)
+	name := trials.NumberedDir(i+1, system.Name)
 	if c.Repeat > 1 {
-		name = runname.Seeded(i+1, system.Name, seed)
+		name = trials.SeededDir(i+1, system.Name, seed)
 	}
 	trial.Seed, trial.Dir = seed, filepath.Join(c.Dir, name)
 	entry.Run, entry.Result, err = harness.Run(ctx, trial)

@@ -13,7 +13,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/eventfile"
+	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/harness/internal/trials"
 )
 
@@ -61,7 +61,7 @@ func (t *tally) addViolations(run trials.Run, violations []anomaly.Violation, ex
 // means the end of the run.
 func lastFault(dir string, before time.Duration) (string, error) {
 	family := "none"
-	events, err := eventfile.Read(filepath.Join(dir, history.NemesisFile))
+	events, err := evidence.ReadEvents(filepath.Join(dir, history.NemesisFile))
 	if errors.Is(err, fs.ErrNotExist) { // a node panicked before the workload began
 		return family, nil
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/eventfile"
+	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
@@ -194,7 +194,7 @@ const maxListedFaults = 6
 
 // listFaults lists the first faults of a run with their times.
 func listFaults(dir string) string {
-	events, _ := eventfile.Read(filepath.Join(dir, history.NemesisFile)) // the message is useful without them
+	events, _ := evidence.ReadEvents(filepath.Join(dir, history.NemesisFile)) // the message is useful without them
 	injected := xslices.Filter(events, func(e history.Event) bool { return e.Type == history.Inject })
 	faults := xslices.Map(injected, func(e history.Event) string {
 		return fmt.Sprintf("%s at %.3f s", strings.TrimSpace(e.Family+" "+strings.Join(e.Nodes, ",")), e.Time.Seconds())

@@ -17,7 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/diagnosis"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
-	"github.com/rashomon-io/rashomon/internal/trial/engines"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
 // defaultRepeatEvery is the default of Options.RepeatEvery.
@@ -46,7 +46,7 @@ func (s *search) run(ctx context.Context) (Result, error) {
 		s.config.Ages = nil
 	}
 	engine := cmp.Or(s.config.Fixed.Engine, s.config.Trial.Options.Engine)
-	s.config.Workloads = xslices.Filter(s.config.Workloads, func(w harness.Workload) bool { return engines.Check(ctx, w, engine) == nil })
+	s.config.Workloads = xslices.Filter(s.config.Workloads, func(w harness.Workload) bool { return capability.CheckEngine(ctx, w, engine) == nil })
 	series := &trials.Series{Workers: s.workers, Mix: mix.New(ctx, s.config)}
 	s.workers.Limit += series.Mix.Longest()
 	totals := newTally(s.config.Trial.Target.String(), s.firstSeed, s.options)

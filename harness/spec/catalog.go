@@ -14,9 +14,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
-	"github.com/rashomon-io/rashomon/internal/feature/exceptions"
+	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
-	"github.com/rashomon-io/rashomon/internal/trial/engines"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -190,7 +190,7 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 	if lack, _ := harness.Serves(ctx, trial.Target, trial.Workload); lack != nil {
 		return trial, c.unsupported(ctx, trial, cmp.Or(t.Workload, trial.Workload.Name()), lack)
 	}
-	if err := engines.Check(ctx, trial.Workload, trial.Options.Engine); err != nil {
+	if err := capability.CheckEngine(ctx, trial.Workload, trial.Options.Engine); err != nil {
 		return trial, fmt.Errorf("%w, or %w", err, ErrUnsupportedWorkload)
 	}
 	if err := harness.CheckValueSize(ctx, trial.Target, trial.Workload, t.ValueSize); err != nil {
@@ -215,15 +215,15 @@ func requirePromise(target harness.Target) error {
 }
 
 func (t Trial) applyExceptions(claim history.Claim, workload harness.Workload) (history.Claim, error) {
-	allow, err := exceptions.Resolve(t.Allow, workload)
+	allow, err := catalog.ResolveAnomalies(t.Allow, workload)
 	if err != nil {
 		return claim, err
 	}
-	forbid, err := exceptions.Resolve(t.Forbid, workload)
+	forbid, err := catalog.ResolveAnomalies(t.Forbid, workload)
 	if err != nil {
 		return claim, err
 	}
-	return exceptions.Apply(claim, allow, forbid), history.Claim{Allow: allow, Forbid: forbid}.Validate()
+	return catalog.WithExceptions(claim, allow, forbid), history.Claim{Allow: allow, Forbid: forbid}.Validate()
 }
 
 // unsupported returns the error for a workload that the target does not support. It lists the
@@ -237,7 +237,7 @@ func (c Catalog) unsupported(ctx context.Context, trial harness.Trial, name stri
 	var unchecked error // of a supported workload that the engine cannot check
 	for _, workload := range append(workloads.All(), c.customWorkloads()...) {
 		if lack, known := harness.Serves(ctx, target, workload); lack == nil && known {
-			if err := engines.Check(ctx, workload, trial.Options.Engine); err != nil {
+			if err := capability.CheckEngine(ctx, workload, trial.Options.Engine); err != nil {
 				unchecked = cmp.Or(unchecked, err)
 			} else {
 				supported = append(supported, workload.Name())

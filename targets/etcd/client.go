@@ -20,7 +20,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/targets/internal/payload"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -173,9 +173,9 @@ const maxTxnPayload = 128 << 10
 func (c *client) UsePayloads(workload string, codec harness.ValueCodec) error {
 	c.codec = codec
 	if workload == "register" {
-		return payload.Supported(workload, codec, harness.MaxValueSize, workload)
+		return capability.CheckPayloads(workload, codec, harness.MaxValueSize, workload)
 	}
-	return payload.Supported(workload, codec, maxTxnPayload, "register", "kv", "watch")
+	return capability.CheckPayloads(workload, codec, maxTxnPayload, "register", "kv", "watch")
 }
 
 func (c *client) Add(ctx context.Context, element int64) error {
@@ -406,4 +406,4 @@ func outcome(err error) error {
 
 func format(number int64) string { return strconv.FormatInt(number, 10) }
 
-func parse(text []byte) (int64, error) { return payload.ParseInt(string(text)) }
+func parse(text []byte) (int64, error) { return harness.ValueCodec{}.Decode(string(text)) }

@@ -14,7 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/corrupt"
-	"github.com/rashomon-io/rashomon/targets/internal/payload"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
 // payloadWorkloads are the workloads whose values a system only stores and returns.
@@ -27,7 +27,7 @@ const maxRunPayload = 32 << 10
 // UsePayloads implements harness.PayloadClient.
 func (c *client) UsePayloads(workload string, codec harness.ValueCodec) error {
 	c.codec = codec
-	return payload.Supported(workload, codec, harness.MaxValueSize, payloadWorkloads...)
+	return capability.CheckPayloads(workload, codec, harness.MaxValueSize, payloadWorkloads...)
 }
 
 // UsePayloads implements harness.PayloadClient.
@@ -38,7 +38,7 @@ func (d *direct) UsePayloads(workload string, codec harness.ValueCodec) error {
 			return fmt.Errorf("a go or run step passes values as arguments, which limits them to %d bytes", maxRunPayload)
 		}
 	}
-	return payload.Supported(workload, codec, harness.MaxValueSize, payloadWorkloads...)
+	return capability.CheckPayloads(workload, codec, harness.MaxValueSize, payloadWorkloads...)
 }
 
 // UsePayloads implements harness.PayloadClient.

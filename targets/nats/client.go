@@ -16,7 +16,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/targets/internal/payload"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -87,7 +87,7 @@ const maxPayload = 1023 << 10
 // UsePayloads implements harness.PayloadClient. A set is read by subject, not by payload.
 func (c *client) UsePayloads(workload string, codec harness.ValueCodec) error {
 	c.codec = codec
-	return payload.Supported(workload, codec, maxPayload, "register", "queue", "log")
+	return capability.CheckPayloads(workload, codec, maxPayload, "register", "queue", "log")
 }
 
 func (c *client) Close() error {
@@ -280,7 +280,7 @@ func (a answer) elements() ([]int64, error) {
 	}
 	var elements []int64
 	for subject := range a.State.Subjects {
-		element, err := payload.ParseInt(strings.TrimPrefix(subject, set+"."))
+		element, err := harness.ValueCodec{}.Decode(strings.TrimPrefix(subject, set+"."))
 		if err != nil {
 			return nil, err
 		}

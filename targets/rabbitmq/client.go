@@ -14,7 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/targets/internal/payload"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -92,7 +92,7 @@ func (c *client) connected(ctx context.Context) (*session, error) {
 // UsePayloads implements harness.PayloadClient.
 func (c *client) UsePayloads(workload string, codec harness.ValueCodec) error {
 	c.codec = codec
-	return payload.Supported(workload, codec, harness.MaxValueSize, "queue")
+	return capability.CheckPayloads(workload, codec, harness.MaxValueSize, "queue")
 }
 
 func (c *client) Enqueue(ctx context.Context, queue string, element int64) error {

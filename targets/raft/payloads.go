@@ -8,8 +8,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
-	"github.com/rashomon-io/rashomon/targets/internal/payload"
 )
 
 // maxPayload is the largest value size, in bytes. A snapshot holds every key and is sent to a
@@ -34,7 +34,7 @@ func (o Options) open(ctx context.Context, c cluster.Cluster, node cluster.Node)
 // UsePayloads implements harness.PayloadClient.
 func (c client) UsePayloads(workload string, codec harness.ValueCodec) error {
 	c.Codec = codec
-	return payload.Supported(workload, codec, maxPayload, "register")
+	return capability.CheckPayloads(workload, codec, maxPayload, "register")
 }
 
 // answer is line.Answer on store, a view of s, with payloads added:

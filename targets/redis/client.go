@@ -17,7 +17,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/targets/internal/payload"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -404,7 +404,7 @@ func Outcome(reply any, err error) (any, error) {
 // UsePayloads implements harness.PayloadClient.
 func (c *client) UsePayloads(workload string, codec harness.ValueCodec) error {
 	c.codec = codec
-	return payload.Supported(workload, codec, cmp.Or(c.MaxValueSize, harness.MaxValueSize), "register", "set", "queue")
+	return capability.CheckPayloads(workload, codec, cmp.Or(c.MaxValueSize, harness.MaxValueSize), "register", "set", "queue")
 }
 
 // decode returns the stored value that a reply holds.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/targets/internal/payload"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -130,7 +130,7 @@ const maxPayload = 256 << 10
 // UsePayloads implements harness.PayloadClient.
 func (c *client) UsePayloads(workload string, codec harness.ValueCodec) error {
 	c.codec = codec
-	return payload.Supported(workload, codec, maxPayload, "register")
+	return capability.CheckPayloads(workload, codec, maxPayload, "register")
 }
 
 func (c *client) Add(ctx context.Context, element int64) error {
@@ -411,4 +411,4 @@ func bySequence(names []string) {
 
 func format(number int64) []byte { return strconv.AppendInt(nil, number, 10) }
 
-func parse(text []byte) (int64, error) { return payload.ParseInt(string(text)) }
+func parse(text []byte) (int64, error) { return harness.ValueCodec{}.Decode(string(text)) }

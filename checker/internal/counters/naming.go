@@ -8,7 +8,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
-	"github.com/rashomon-io/rashomon/checker/internal/claims"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
@@ -23,7 +22,7 @@ const errSums = court.Reason("the allowed anomalies may hide a wrong count, and 
 // review makes the violations of a counter fit for a claim that allows some anomalies. Bounds alone
 // miss a read that is no sum of increments, and a search alone cannot tell it from a stale read.
 func (c *Counter) review(ctx context.Context, memory *court.Memory, claim history.Claim, found model.Confirmed, operations []*history.Operation) (model.Confirmed, error) {
-	admits := func(name anomaly.Name) bool { return claims.Admits(claim, name) }
+	admits := func(name anomaly.Name) bool { return model.Admits(claim, name) }
 	shows := func(name anomaly.Name) bool {
 		return slices.ContainsFunc(found.Candidates, func(f model.Candidate) bool { return f.Anomaly == name })
 	}

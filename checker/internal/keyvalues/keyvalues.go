@@ -25,7 +25,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
-	"github.com/rashomon-io/rashomon/checker/internal/claims"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -85,4 +84,4 @@ func (s *store) decide(ctx context.Context, budget court.Budget, answer *model.A
 	return errors.Join(watchErr, s.checkUnordered(ctx, budget))
 }
 
-func (s *store) admits(name anomaly.Name) bool { return claims.Admits(s.run.Manifest.Claim, name) }
+func (s *store) admits(name anomaly.Name) bool { return model.Admits(s.run.Manifest.Claim, name) }

@@ -58,7 +58,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
-	"github.com/rashomon-io/rashomon/checker/internal/claims"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
@@ -83,7 +82,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, reentran
 			}
 			last[o.Process] = o
 		}
-		blameTokens := claims.Admits(run.Manifest.Claim, anomaly.TokenWentBack) && !claims.Admits(run.Manifest.Claim, anomaly.HeldTwice)
+		blameTokens := model.Admits(run.Manifest.Claim, anomaly.TokenWentBack) && !model.Admits(run.Manifest.Claim, anomaly.HeldTwice)
 		return model.Confirm(ctx, memory, candidatesOf(key, reentrant, blameTokens, operations, counts))
 	})
 	return answer, counts

@@ -51,7 +51,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
-	"github.com/rashomon-io/rashomon/checker/internal/claims"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
@@ -66,7 +65,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, ordered 
 	why, final := "elements are enqueued once", run.PhaseBegins(history.Final)
 	// If the trial stopped while elements were still arriving, the missing ones may only be late.
 	unsettled := final == history.Never && run.PhaseBegins(history.Settling) != history.Never
-	blameLoss := !unsettled && claims.Admits(run.Manifest.Claim, anomaly.LostCommit) && !claims.Admits(run.Manifest.Claim, anomaly.OutOfOrder)
+	blameLoss := !unsettled && model.Admits(run.Manifest.Claim, anomaly.LostCommit) && !model.Admits(run.Manifest.Claim, anomaly.OutOfOrder)
 	if !ordered {
 		why = "elements are enqueued once, and no order is promised"
 	}

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/claims"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/register"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
@@ -108,7 +108,7 @@ func (r *review) isFact(c confirmed) bool {
 	return lost
 }
 
-func (r *review) admits(name anomaly.Name) bool { return claims.MayAdmit(r.claim, name) }
+func (r *review) admits(name anomaly.Name) bool { return model.MayAdmit(r.claim, name) }
 
 func (r *review) shows(name anomaly.Name) bool {
 	return slices.ContainsFunc(r.found, func(c confirmed) bool { return c.name == name })

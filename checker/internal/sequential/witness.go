@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/rashomon-io/rashomon/checker/internal/pieces"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/register"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
@@ -147,7 +147,7 @@ func (p part) witness(ctx context.Context, core []int32) part {
 	try(p.filter(func(int) bool { return true }, func(o Operation) bool { return !o.Not }))
 	for before := math.MaxInt; len(p.of) < before; {
 		before = len(p.of)
-		pieces.Leave(ctx, len(p.of), func(from, to int) int {
+		model.LeavePieces(ctx, len(p.of), func(from, to int) int {
 			if tries > 0 {
 				try(p.only(func(i int) bool { return i < from || i >= to }))
 			}

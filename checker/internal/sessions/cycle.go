@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/rashomon-io/rashomon/checker/internal/components"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/register"
 )
 
@@ -40,7 +40,7 @@ const (
 // contradiction returns a cycle of two values or more, as few as were found.
 func (g *graph) contradiction() (Contradiction, bool) {
 	finder := finder{graph: g, out: g.outgoing()}
-	finder.component, _ = components.Strong(int32(g.nodes), func(node, i int32) (to int32, more bool) {
+	finder.component, _ = model.StrongComponents(int32(g.nodes), func(node, i int32) (to int32, more bool) {
 		edges := finder.out.of(node)
 		if int(i) == len(edges) {
 			return 0, false

@@ -21,7 +21,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
-	"github.com/rashomon-io/rashomon/checker/internal/claims"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
@@ -54,8 +53,8 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 		stale, lost := s.wrong()
 		staleReads, lostCommits = append(staleReads, stale...), append(lostCommits, lost...)
 		candidates := s.candidates()
-		if len(candidates) > 0 && !claims.Admits(run.Manifest.Claim, anomaly.StaleRead) &&
-			!slices.ContainsFunc(candidates, func(c candidate) bool { return !claims.Admits(run.Manifest.Claim, c.anomaly) }) {
+		if len(candidates) > 0 && !model.Admits(run.Manifest.Claim, anomaly.StaleRead) &&
+			!slices.ContainsFunc(candidates, func(c candidate) bool { return !model.Admits(run.Manifest.Claim, c.anomaly) }) {
 			candidates = append(candidates, s.sound().disorder()...) // which the allowed anomalies would hide
 		}
 		confirmed, err := model.Confirm(ctx, memory, witnessed(key, candidates))

@@ -31,7 +31,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/rashomon-io/rashomon/checker/internal/pieces"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/register"
 	"github.com/rashomon-io/rashomon/checker/internal/search"
 	"github.com/rashomon-io/rashomon/checker/internal/zones"
@@ -151,7 +151,7 @@ func witness(ctx context.Context, steps []register.Step, refuted func([]register
 		}
 	}
 	try(refusals)
-	pieces.Leave(ctx, len(kept), func(from, to int) int {
+	model.LeavePieces(ctx, len(kept), func(from, to int) int {
 		leave := map[int32]bool{}
 		for _, i := range kept[from:to] {
 			leave[i] = true

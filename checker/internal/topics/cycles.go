@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/components"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -53,7 +53,7 @@ func cyclesOf(flows []flow) map[string][][]flow {
 		}
 		out[node[f.send.by]] = append(out[node[f.send.by]], f)
 	}
-	component, _ := components.Strong(int32(len(out)), func(n, i int32) (int32, bool) {
+	component, _ := model.StrongComponents(int32(len(out)), func(n, i int32) (int32, bool) {
 		if int(i) == len(out[n]) {
 			return 0, false
 		}

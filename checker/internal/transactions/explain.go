@@ -9,7 +9,6 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
-	"github.com/rashomon-io/rashomon/checker/internal/pieces"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -35,7 +34,7 @@ func (h *observation) explain(ctx context.Context, t target, culprit int32) anom
 		}
 	}
 	shrink := func(all *[]int32, suffices func([]int32) bool) {
-		pieces.Leave(shrinking, len(*all), func(from, to int) int {
+		model.LeavePieces(shrinking, len(*all), func(from, to int) int {
 			if fewer := slices.Delete(slices.Clone(*all), from, to); suffices(fewer) {
 				*all = fewer
 			}

@@ -3,7 +3,7 @@ package transactions
 import (
 	"slices"
 
-	"github.com/rashomon-io/rashomon/checker/internal/components"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 )
 
 // A kind says why one transaction is before another (Adya et al. 2000, direct serialization
@@ -127,7 +127,7 @@ func (r relation) after(state int8, k kind) int8 {
 // in state s is at n*len(r)+s.
 func (g *graph) components(r relation) (component []int32, cyclic bool) {
 	states := int32(len(r))
-	return components.Strong(g.nodes*states, func(place, i int32) (to int32, more bool) {
+	return model.StrongComponents(g.nodes*states, func(place, i int32) (to int32, more bool) {
 		node, state := place/states, int8(place%states)
 		if i += g.begin[node]; i == g.begin[node+1] {
 			return 0, false
@@ -135,7 +135,7 @@ func (g *graph) components(r relation) (component []int32, cyclic bool) {
 		e := &g.edges[i]
 		after := r.after(state, e.kind)
 		if after == no {
-			return components.None, true
+			return model.NoSuccessor, true
 		}
 		return e.to*states + int32(after), true
 	})

@@ -9,10 +9,8 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/claims"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
-	"github.com/rashomon-io/rashomon/checker/internal/pieces"
 	orders "github.com/rashomon-io/rashomon/checker/internal/search"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -50,7 +48,7 @@ func (r *repeating) confirmed(ctx context.Context, memory *court.Memory, claim h
 		return confirmed, err
 	}
 	if slices.ContainsFunc(confirmed.Candidates, func(c model.Candidate) bool {
-		allowed, _ := claims.Exception(claim, c.Anomaly)
+		allowed, _ := model.Exception(claim, c.Anomaly)
 		return allowed || claim.Admits(string(c.Anomaly))
 	}) {
 		return confirmed, errRepeatsHide
@@ -175,7 +173,7 @@ func (r *repeating) linearize(ctx context.Context, operations []history.Operatio
 func (r *repeating) shrink(ctx context.Context, members []int, within scope, refuted func(context.Context, []history.Operation) bool) []int {
 	ctx, cancel := court.Share(ctx, 4)
 	defer cancel()
-	pieces.Leave(ctx, len(members), func(from, to int) int {
+	model.LeavePieces(ctx, len(members), func(from, to int) int {
 		if fewer := slices.Delete(slices.Clone(members), from, to); refuted(ctx, r.part(fewer, within)) {
 			members = fewer
 		}

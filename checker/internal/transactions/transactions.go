@@ -57,7 +57,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
-	"github.com/rashomon-io/rashomon/checker/internal/claims"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -78,7 +77,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 		}
 		part := &levels{}
 		defer func() { known.add(*part) }()
-		h, err := observeBy(operations, !claims.IgnoresRealTime(run.Manifest.Claim))
+		h, err := observeBy(operations, !model.IgnoresRealTime(run.Manifest.Claim))
 		if err == errRepeats {
 			answer.Decided(model.Search, err.Error(), key)
 			r := &repeating{parsed: parse(operations), key: key, claimed: claimed, memory: budget.MemoryBytes, known: part}

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/claims"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
@@ -55,11 +54,11 @@ func (v *versions) phantomRead(s *step) model.Candidate {
 func (v *versions) complete(ctx context.Context, memory *court.Memory, claim history.Claim, confirmed model.Confirmed) (model.Confirmed, error) {
 	shown := map[anomaly.Name]bool{}
 	for _, c := range confirmed.Candidates {
-		if shown[c.Anomaly] = true; !claims.MayAdmit(claim, c.Anomaly) {
+		if shown[c.Anomaly] = true; !model.MayAdmit(claim, c.Anomaly) {
 			return confirmed, nil
 		}
 	}
-	if shown[anomaly.Disorder] || len(shown) > 0 && claims.Admits(claim, anomaly.Disorder) && claims.Admits(claim, anomaly.StaleRead) {
+	if shown[anomaly.Disorder] || len(shown) > 0 && model.Admits(claim, anomaly.Disorder) && model.Admits(claim, anomaly.StaleRead) {
 		return confirmed, nil
 	}
 	rest := v.withoutPhantoms()
@@ -72,7 +71,7 @@ func (v *versions) complete(ctx context.Context, memory *court.Memory, claim his
 	explained, err := court.Linearizable[state](ctx, memory, relaxed.steps)
 	var found model.Candidate
 	switch {
-	case err != nil && (len(shown) > 0 || claims.Admits(claim, anomaly.Disorder) != claims.Admits(claim, anomaly.StaleRead)):
+	case err != nil && (len(shown) > 0 || model.Admits(claim, anomaly.Disorder) != model.Admits(claim, anomaly.StaleRead)):
 		return confirmed, err
 	case err != nil: // the name does not decide the verdict
 		found = rest.disorder(ctx, memory)

@@ -10,7 +10,6 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/internal/mix"
-	"github.com/rashomon-io/rashomon/harness/internal/runname"
 	"github.com/rashomon-io/rashomon/harness/internal/trials"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
@@ -87,7 +86,7 @@ func (s *session) admit(c *cell, run campaign.Run, hasDir bool) campaign.Run {
 	defer s.mu.Unlock()
 	saved := s.saved[failureOf(run)]
 	if hasDir && run.IsNoPass() && saved < savedRuns {
-		run.Dir = filepath.Join(s.campaign.ID, runname.Seeded(c.number, c.key.Target+"-"+c.key.Workload, run.Seed))
+		run.Dir = filepath.Join(s.campaign.ID, trials.SeededDir(c.number, c.key.Target+"-"+c.key.Workload, run.Seed))
 	}
 	if len(run.Anomalies) > 0 && saved == 0 {
 		oneline.Fprintf(s.options.Progress, "%s %s %s seed %d: %s\n", c.key.Target, c.key.Workload, c.key.Nemesis, run.Seed, run.Anomalies[0])

@@ -17,7 +17,7 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/tell"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 )
 
 // WorldOf returns a docker world whose nodes are containers of testcontainers-go. Package
@@ -120,7 +120,7 @@ func (n *node) describe(ctx context.Context) (described description, err error) 
 		runtime.Goexit() // An error would reach the user's code, which might fail the test.
 		return nil
 	}
-	defer tell.Progress(n.spec.Progress, "preparing the image of "+n.name)()
+	defer lifecycle.Progress(n.spec.Progress, "preparing the image of "+n.name)()
 	if _, err := o.call(ctx, n.run.start, n.provisionalPlace(n.port())); !errors.Is(err, errGoexit) || !complete {
 		return description{}, cmp.Or(err, errors.New("the function that starts the node returned no error, although its container was refused"))
 	}

@@ -89,7 +89,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/agents"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/tell"
 )
 
 // closeTimeout bounds how long Close tries to remove everything.
@@ -171,7 +170,7 @@ func (c *containers) build(ctx context.Context) error {
 	if !serves {
 		return errNoMain
 	}
-	defer tell.Progress(c.spec.Progress, "creating containers")()
+	defer lifecycle.Progress(c.spec.Progress, "creating containers")()
 	var err error
 	if c.engine, err = connect(ctx); err != nil {
 		return err

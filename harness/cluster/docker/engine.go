@@ -14,7 +14,7 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/tell"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 )
 
 // engineTimeout bounds one piece of work of the engine, such as making a node. An agent that
@@ -87,7 +87,7 @@ func (e *engine) imageOf(ctx context.Context, container cluster.Container, progr
 			return image, err
 		}
 	}
-	defer tell.Progress(progress, "pulling image "+mirrored)()
+	defer lifecycle.Progress(progress, "pulling image "+mirrored)()
 	return mirrored, e.pull(ctx, mirrored)
 }
 

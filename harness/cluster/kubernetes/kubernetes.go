@@ -47,7 +47,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/agents"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/tell"
 )
 
 const (
@@ -173,7 +172,7 @@ func (c *pods) lay(addresses map[cluster.Node]netip.Addr) {
 func (c *pods) await(ctx context.Context) error {
 	limited, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	defer tell.Progress(c.spec.Progress, "starting pods in namespace "+c.api.namespace)()
+	defer lifecycle.Progress(c.spec.Progress, "starting pods in namespace "+c.api.namespace)()
 	again := time.NewTicker(poll)
 	defer again.Stop()
 	for {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
-	"github.com/rashomon-io/rashomon/harness/internal/origin"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 // A forward leads from a port on the machine's loopback interface to a port of a node.
@@ -127,7 +127,7 @@ func (c *namespaces) Dial(ctx context.Context, address string) (net.Conn, error)
 		}
 	}
 	from := c.direct
-	if origin.IsClient(ctx) {
+	if runenv.IsClient(ctx) {
 		from = c.clients
 	}
 	return from.host.Dial(ctx, net.JoinHostPort(ip.String(), port))

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/internal/origin"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 func TestNodesAreSeparateHosts(t *testing.T) {
@@ -149,7 +149,7 @@ func TestClockAndDiskFaults(t *testing.T) {
 func TestClientLinks(t *testing.T) {
 	f := build(t, testSpec(t.TempDir(), 1, cluster.ClientFault)).start()
 	client := func(ctx context.Context, _, address string) (net.Conn, error) {
-		return f.Dial(origin.Client(ctx), address)
+		return f.Dial(runenv.MarkClient(ctx), address)
 	}
 	program := func(address string) string {
 		self, err := os.Executable()

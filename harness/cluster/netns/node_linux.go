@@ -12,13 +12,13 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/environ"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/power"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/harness/cluster/netns/internal/host"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 // nobody is the user and group that nodes see if the harness runs as root.
@@ -92,7 +92,7 @@ func (n *node) start(ctx context.Context) error {
 // command returns how to run a program. Its nested user namespace leaves it without privileges over the
 // node's network, and its mount namespace holds the disk for this run only.
 func (n *node) command(program cluster.Program) (host.Command, error) {
-	path, err := environ.Executable(program.Path)
+	path, err := runenv.Executable(program.Path)
 	if err != nil {
 		return host.Command{}, err
 	}
@@ -103,7 +103,7 @@ func (n *node) command(program cluster.Program) (host.Command, error) {
 	if n.injects(cluster.ClockFault) {
 		args = append(role(0, "gate").Args, args...)
 	}
-	env := slices.Concat(environ.ForNodes(), program.Env, []string{"PWD=" + n.place.Data, clusterVariable + "=" + filepath.Dir(n.place.Data)})
+	env := slices.Concat(runenv.ForNodes(), program.Env, []string{"PWD=" + n.place.Data, clusterVariable + "=" + filepath.Dir(n.place.Data)})
 	command := host.Command{
 		Path: args[0], Args: args, Dir: n.place.Data,
 		Env:        (&exec.Cmd{Env: env}).Environ(), // keeps the last value of each variable

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/environ"
 	"github.com/rashomon-io/rashomon/harness/cluster/netns/internal/host"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 const (
@@ -50,5 +50,5 @@ func argument(args []string) string {
 
 // role returns the command that runs this binary in a role.
 func role(namespaces uintptr, args ...string) host.Command {
-	return host.Command{Path: self, Args: append([]string{self, marker}, args...), Env: environ.ForNodes(), Dir: "/", Namespaces: namespaces}
+	return host.Command{Path: self, Args: append([]string{self, marker}, args...), Env: runenv.ForNodes(), Dir: "/", Namespaces: namespaces}
 }

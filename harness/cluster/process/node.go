@@ -15,11 +15,11 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent/vdso"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/changed"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/environ"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 // A node is one process at a time, in one place.
@@ -94,13 +94,13 @@ func (n *node) command(program cluster.Program) (*exec.Cmd, error) {
 	if program.Container.Only {
 		return nil, fmt.Errorf("the node runs the image %s, which requires a container; use --world docker", program.Container.Image)
 	}
-	executable, err := environ.Executable(program.Path) // the node works elsewhere
+	executable, err := runenv.Executable(program.Path) // the node works elsewhere
 	if err != nil {
 		return nil, err
 	}
 	cmd := exec.Command(executable, program.Args...)
 	cmd.Dir = n.place.Data
-	cmd.Env = slices.Concat(environ.ForNodes(), program.Env, []string{clusterVariable + "=" + filepath.Dir(n.place.Data)})
+	cmd.Env = slices.Concat(runenv.ForNodes(), program.Env, []string{clusterVariable + "=" + filepath.Dir(n.place.Data)})
 	return cmd, nil
 }
 

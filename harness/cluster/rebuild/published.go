@@ -9,7 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/tell"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 )
 
@@ -40,7 +40,7 @@ func (p Published) Build(ctx context.Context, goos, goarch string, progress func
 	if _, err := os.Stat(path); err == nil {
 		return path, nil
 	}
-	defer tell.Progress(progress, fmt.Sprintf("building %s with the Go toolchain", p))()
+	defer lifecycle.Progress(progress, fmt.Sprintf("building %s with the Go toolchain", p))()
 	unlock, err := gocommand.Lock(ctx, path+".lock")
 	if err == nil {
 		defer unlock()

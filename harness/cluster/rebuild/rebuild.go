@@ -19,7 +19,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/tell"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 )
 
@@ -87,7 +87,7 @@ func (p Program) Build(ctx context.Context, kind Kind, progress func(string)) (s
 	if path := builds.paths[name]; path != "" {
 		return path, nil
 	}
-	defer tell.Progress(progress, "building "+p.Path+" "+kind.Purpose+" with the Go toolchain")()
+	defer lifecycle.Progress(progress, "building "+p.Path+" "+kind.Purpose+" with the Go toolchain")()
 	dir, err := Cache()
 	if err != nil {
 		return "", err

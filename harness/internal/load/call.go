@@ -10,7 +10,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
-	"github.com/rashomon-io/rashomon/harness/internal/outcome"
 )
 
 // A call is one try of an operation. One goroutine runs it and another may abandon it. The first to
@@ -60,7 +59,7 @@ func (c *call) run() bool {
 	if !c.take() {
 		return false
 	}
-	outcome.Conclude(&c.operation, output, err)
+	Conclude(&c.operation, output, err)
 	c.operation.ServedBy = c.servedBy()
 	s.complete(&c.operation)
 	return true
@@ -72,14 +71,14 @@ func (c *call) invoke(ctx context.Context, present *Session, operation history.O
 	if key := c.seat.load.KeyPrefix; key != "" && operation.Key == key {
 		err = &UnkeyedError{c.seat.load.Workload, operation.Kind}
 		c.seat.load.Guard.Fail(err)
-		return history.Value{}, outcome.Definite(err) // nothing was sent
+		return history.Value{}, Definite(err) // nothing was sent
 	}
 	if present != nil {
 		return present.Invoke(ctx, operation)
 	}
 	opened, err := c.seat.load.Open(ctx, operation.Node)
 	if err != nil {
-		return history.Value{}, outcome.Definite(err) // nothing was sent
+		return history.Value{}, Definite(err) // nothing was sent
 	}
 	if !c.adopt(opened) {
 		opened.Close()

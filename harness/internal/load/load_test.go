@@ -13,7 +13,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
-	"github.com/rashomon-io/rashomon/harness/internal/outcome"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 )
 
@@ -54,7 +53,7 @@ func script(t *testing.T, words string, run func(*Load)) string {
 		invoke := func(context.Context, history.Operation) (none history.Value, err error) {
 			switch <-answers {
 			case "refuse":
-				err = outcome.Definite(errors.New("refused"))
+				err = Definite(errors.New("refused"))
 			case "reset":
 				err = errors.New("reset")
 			case "hang":

@@ -1,5 +1,5 @@
-// Package runenv connects a target that was read from a file to the run that uses it. A
-// harness.Target outlives its clusters, but client programs and their logs belong to one.
+// Package runenv holds what a run passes on outside the public interfaces: per-cluster state for
+// targets, the origin of a connection for worlds, and the environment of child processes.
 package runenv
 
 import (
@@ -10,7 +10,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
-// An Env describes one cluster of a run. Its methods may be called concurrently.
+// An Env describes one cluster of a run to a target that was read from a file. A harness.Target
+// outlives its clusters, but client programs and their logs belong to one. Its methods may be called concurrently.
 type Env struct {
 	Settings map[string]string // the trial's settings
 	Logs     string            // the directory of the run's logs

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/rashomon-io/rashomon/targets/internal/payload"
+	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -191,5 +191,5 @@ func (c *Client) number(ctx context.Context, request, word string, arguments ...
 	case len(reply) != 2 || reply[0] != word:
 		return 0, unexpected(reply)
 	}
-	return payload.ParseInt(reply[1])
+	return harness.ValueCodec{}.Decode(reply[1])
 }

@@ -37,8 +37,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/environ"
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 //go:embed _runtime/turns.go
@@ -48,7 +48,7 @@ var turns string
 // addresses, by which maps of pointers are ordered, if garbage is collected only when virtual
 // time says so. A load without bound makes more of it than machines have room for, and then it is
 // collected earlier. One process repeats one trial, the first.
-var Environment = slices.Clone(environ.Deterministic)
+var Environment = slices.Clone(runenv.Deterministic)
 
 // applied is set by _runtime/turns.go.
 //
@@ -60,13 +60,13 @@ var applied bool
 func Applied() bool { return applied }
 
 // Repeats returns whether this process was started to repeat.
-func Repeats() bool { return environ.IsDeterministic() }
+func Repeats() bool { return runenv.IsDeterministic() }
 
 // Seed decides what is random in bubbles that begin from now on, if this process Repeats.
 func Seed(seed uint64) {
 	if Repeats() {
 		startThreads()
-		os.Setenv("GODEBUG", fmt.Sprint(environ.SeedSetting, 1+seed%(1<<30)))
+		os.Setenv("GODEBUG", fmt.Sprint(runenv.SeedSetting, 1+seed%(1<<30)))
 	}
 }
 

@@ -1,6 +1,4 @@
-// Package outcome derives the outcome of an operation from what the client returned. Package harness
-// exports and documents its errors.
-package outcome
+package load
 
 import (
 	"cmp"
@@ -36,7 +34,7 @@ func Conclude(o *history.Operation, output history.Value, err error) {
 	if long := output.Recordable(); long != nil {
 		output, err = history.Value{}, cmp.Or(err, long)
 	}
-	o.Outcome = of(err)
+	o.Outcome = outcomeOf(err)
 	if refused := o.Outcome == history.Fail && errors.Is(err, ErrPrecondition); err == nil || refused {
 		o.Output = output
 	} else {
@@ -44,7 +42,7 @@ func Conclude(o *history.Operation, output history.Value, err error) {
 	}
 }
 
-func of(err error) history.Outcome {
+func outcomeOf(err error) history.Outcome {
 	switch {
 	case err == nil:
 		return history.OK

@@ -1,5 +1,4 @@
-// Package exceptions changes a claim for single anomalies, as --allow and --forbid do.
-package exceptions
+package catalog
 
 import (
 	"fmt"
@@ -14,9 +13,9 @@ import (
 
 var plain = strings.NewReplacer("single-item", "single", "nonadjacent-item", "nonadjacent", "-", " ", "_", " ", ":", "")
 
-// Resolve returns the names in each anomaly's own spelling. It also accepts Elle's, such as
+// ResolveAnomalies returns the names in each anomaly's own spelling. It also accepts Elle's, such as
 // :lost-update, and the custom anomalies of the workloads.
-func Resolve(names []string, workloads ...harness.Workload) ([]string, error) {
+func ResolveAnomalies(names []string, workloads ...harness.Workload) ([]string, error) {
 	known := slices.Clone(anomaly.All)
 	for _, workload := range workloads {
 		if own, ok := workload.(harness.OwnAnomalies); ok {
@@ -37,9 +36,9 @@ func Resolve(names []string, workloads ...harness.Workload) ([]string, error) {
 	return resolved, nil
 }
 
-// Apply returns the claim with the resolved names added. They override the claim's own exceptions
+// WithExceptions returns the claim with the resolved names added. They override the claim's own exceptions
 // for the same anomalies.
-func Apply(claim history.Claim, allow, forbid []string) history.Claim {
+func WithExceptions(claim history.Claim, allow, forbid []string) history.Claim {
 	if len(allow)+len(forbid) == 0 {
 		return claim
 	}

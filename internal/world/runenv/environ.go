@@ -1,5 +1,4 @@
-// Package environ provides the environment that child processes inherit.
-package environ
+package runenv
 
 import (
 	"fmt"

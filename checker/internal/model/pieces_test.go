@@ -1,4 +1,4 @@
-package pieces
+package model
 
 import (
 	"context"
@@ -19,11 +19,11 @@ func TestLeave(t *testing.T) {
 		}
 		return len(all)
 	}
-	Leave(t.Context(), len(all), leave)
+	LeavePieces(t.Context(), len(all), leave)
 	if !slices.Equal(all, needed) {
 		t.Errorf("%v remain of %v", all, needed)
 	}
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	Leave(ended, 3, func(_, _ int) int { t.Error("asked after the end"); return 3 })
+	LeavePieces(ended, 3, func(_, _ int) int { t.Error("asked after the end"); return 3 })
 }

@@ -1,14 +1,13 @@
-// Package components finds the cycles of graphs.
-package components
+package model
 
-// None stands for a successor that does not count.
-const None = -1
+// NoSuccessor stands for a successor that does not count.
+const NoSuccessor = -1
 
-// Strong numbers the strongly connected components of the nodes from 0 to nodes-1, and reports
+// StrongComponents numbers the strongly connected components of the nodes from 0 to nodes-1, and reports
 // whether one of them has several. What others lead to has the smaller number (Tarjan,
 // "Depth-first search and linear graph algorithms", SIAM J. Comput. 1(2), 1972). The function
 // returns the successor of a node at i, from 0, or false if it has no more.
-func Strong(nodes int32, successor func(node, i int32) (to int32, more bool)) (component []int32, cyclic bool) {
+func StrongComponents(nodes int32, successor func(node, i int32) (to int32, more bool)) (component []int32, cyclic bool) {
 	const unseen = -1
 	component, low, order, next := make([]int32, nodes), make([]int32, nodes), make([]int32, nodes), make([]int32, nodes)
 	for n := range order {
@@ -30,7 +29,7 @@ func Strong(nodes int32, successor func(node, i int32) (to int32, more bool)) (c
 			if to, more := successor(n, next[n]); more {
 				next[n]++
 				switch {
-				case to == None:
+				case to == NoSuccessor:
 				case order[to] == unseen:
 					path = append(path, to)
 				case component[to] == unseen:

@@ -1,5 +1,5 @@
-// Package engines finds out, before a trial, whether a checking engine can decide a workload.
-package engines
+// Package capability finds out, before a trial, what a workload or a client supports.
+package capability
 
 import (
 	"context"
@@ -14,9 +14,9 @@ type Workload interface {
 	Check(context.Context, *history.Run, checker.Options) checker.Result
 }
 
-// Check returns an error if the workload's checker refuses the engine. A workload does not expose its model, so
-// Check has it check an empty history. An empty engine is the default, which always works.
-func Check(ctx context.Context, workload Workload, engine checker.Engine) error {
+// CheckEngine returns an error if the workload's checker refuses the engine. A workload does not expose its model, so
+// CheckEngine has it check an empty history. An empty engine is the default, which always works.
+func CheckEngine(ctx context.Context, workload Workload, engine checker.Engine) error {
 	if engine == "" {
 		return nil
 	}

@@ -1,6 +1,4 @@
-// Package claims says which anomalies a claim admits. A model asks it in order to know whether
-// the anomalies that it has found settle the verdict, or might hide one that does.
-package claims
+package model
 
 import (
 	"slices"

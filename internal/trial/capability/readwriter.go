@@ -1,23 +1,21 @@
-// Package readwriter recognizes the clients of stores that have no compare-and-set, so that they need not
-// declare one.
-package readwriter
+package capability
 
 import (
 	"context"
 	"reflect"
 )
 
-// A Client is a workloads.RegisterClient without CompareAndSet.
-type Client interface {
+// A ReadWriter is a workloads.RegisterClient without CompareAndSet, for stores that have none.
+type ReadWriter interface {
 	Read(ctx context.Context, key string) (value int64, found bool, err error)
 	Write(ctx context.Context, key string, value int64) error
 	Close() error
 }
 
-// Only returns the client if it has no method named CompareAndSet. One with a wrong signature is a
+// OnlyReadsAndWrites returns the client if it has no method named CompareAndSet. One with a wrong signature is a
 // mistake, which the workload reports. A client that can invoke any operation is not limited to these either.
-func Only(client any) (Client, bool) {
-	c, ok := client.(Client)
+func OnlyReadsAndWrites(client any) (ReadWriter, bool) {
+	c, ok := client.(ReadWriter)
 	if !ok {
 		return nil, false
 	}

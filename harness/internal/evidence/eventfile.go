@@ -1,5 +1,4 @@
-// Package eventfile reads the events of a run without its history.
-package eventfile
+package evidence
 
 import (
 	"os"
@@ -7,8 +6,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// Read returns the events in a file such as nemesis.jsonl. Its errors name the file.
-func Read(path string) ([]history.Event, error) {
+// ReadEvents returns the events in a file such as nemesis.jsonl. Its errors name the file.
+func ReadEvents(path string) ([]history.Event, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err

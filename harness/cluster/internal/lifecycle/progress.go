@@ -1,5 +1,4 @@
-// Package tell tells that something takes long.
-package tell
+package lifecycle
 
 import (
 	"strings"
