@@ -9,13 +9,11 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/world/ablation"
 )
 
 // testOldCluster finds a bug that needs more writes than a trial has, and repeats the run in a process that must
 // age the cluster again.
 func testOldCluster(t *testing.T, binary string) {
-	t.Setenv(ablation.Variable, string(ablation.Heavy))
 	const correct, broken = "engine=compacting", "engine=compacting,bug=old-log-kept-open"
 	dir := t.TempDir()
 	output, verdict := execute(t, binary, dir, "hunt", target(t, broken), "--nemesis=kill", "--seed=1", "--seeds=200", "--parallel=1")

@@ -18,7 +18,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
-	"github.com/rashomon-io/rashomon/internal/world/ablation"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 )
 
@@ -36,9 +35,6 @@ var delayLevels = [...]delayLevel{{}, {200 * time.Millisecond, 20_000}, {40 * ti
 
 // delayLevelOf returns the level of a seed.
 func delayLevelOf(seed uint64) delayLevel {
-	if ablation.Delays.Off() {
-		return delayLevel{}
-	}
 	return delayLevels[streamKey(seed, "stalls")%uint64(len(delayLevels))]
 }
 

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/world/ablation"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
 
@@ -24,7 +23,7 @@ const (
 // drawAged returns a trial that starts from an old cluster. It returns false if the seed is not of that sort.
 func (m *Mix) drawAged(index, seed uint64, learned knowledge) (spec.Trial, bool) {
 	random := rand.New(rand.NewPCG(seed, 7))
-	if m.ages == nil || len(m.heavy) == 0 || index < firstAged || !percent(random, agedShare) || ablation.Aging.Off() {
+	if m.ages == nil || len(m.heavy) == 0 || index < firstAged || !percent(random, agedShare) {
 		return spec.Trial{}, false
 	}
 	// All of these seeds have the same size and settings, so that one cluster serves them.

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/world/ablation"
 )
 
 // These are the percentages of the ordinary seeds of an unmodified server that have few clients and many. With many,
@@ -35,7 +34,7 @@ func (m *Mix) varyLoad(seed uint64, t spec.Trial) spec.Trial {
 
 // withClients gives some trials a number of clients, and a rate that suits it. It has its own random numbers.
 func (m *Mix) withClients(seed uint64, t spec.Trial) spec.Trial {
-	if len(m.tempos) == 0 || t.Concurrency != 0 || ablation.Clients.Off() {
+	if len(m.tempos) == 0 || t.Concurrency != 0 {
 		return t
 	}
 	nodes := cmp.Or(t.Nodes, len(m.target.Services.Names))

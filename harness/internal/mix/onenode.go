@@ -3,8 +3,6 @@ package mix
 import (
 	"math/rand/v2"
 	"slices"
-
-	"github.com/rashomon-io/rashomon/internal/world/ablation"
 )
 
 // oneNodeShare is the percentage of the simulated seeds that have a single node, if the size is free. No replica
@@ -14,7 +12,7 @@ const oneNodeShare = 6
 // drawsOneNode decides whether the seed is one of them. It has its own random numbers.
 func (m *Mix) drawsOneNode(seed uint64) bool {
 	free := m.virtual && len(m.nodes) > 0 && (m.fixed.Nemesis == "" || m.request.mixed)
-	return free && !ablation.OneNode.Off() && percent(rand.New(rand.NewPCG(seed, 4)), oneNodeShare) && len(m.faults.forOneNode().outages) > 0
+	return free && percent(rand.New(rand.NewPCG(seed, 4)), oneNodeShare) && len(m.faults.forOneNode().outages) > 0
 }
 
 // forOneNode returns the faults that need no second node.

@@ -1,10 +1,6 @@
 package mix
 
-import (
-	"math/rand/v2"
-
-	"github.com/rashomon-io/rashomon/internal/world/ablation"
-)
+import "math/rand/v2"
 
 const (
 	// defaultSettingsShare is the percentage of the seeds that keep all the defaults, which are what most users run.
@@ -20,7 +16,7 @@ func (m *Mix) drawSettings(random *rand.Rand) map[string]string {
 	if percent(random, defaultSettingsShare) {
 		return nil
 	}
-	joint := len(m.tempos) > 0 && len(m.target.Settings) > 1 && percent(random, jointSettingsShare) && !ablation.JointSettings.Off()
+	joint := len(m.tempos) > 0 && len(m.target.Settings) > 1 && percent(random, jointSettingsShare)
 	settings := map[string]string{}
 	for _, setting := range m.target.Settings {
 		if len(setting.Values) < 2 {

@@ -12,7 +12,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/world/ablation"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
@@ -141,7 +140,7 @@ func (set siteSet) choose(random *rand.Rand, kinds []option[sites.Kind], keep fu
 // is not of that sort.
 func (m *Mix) drawAtSite(seed uint64, learned knowledge) (spec.Trial, bool) {
 	random, known := rand.New(rand.NewPCG(seed, 3)), learned.sites
-	if len(m.tempos) == 0 || !percent(random, siteShare) || ablation.Sites.Off() {
+	if len(m.tempos) == 0 || !percent(random, siteShare) {
 		return spec.Trial{}, false
 	}
 	attack := choose(random, siteAttacks)

@@ -16,7 +16,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/world/ablation"
 )
 
 // largeValueShare is the percentage of the ordinary seeds of an unmodified server that store payloads instead of
@@ -105,7 +104,7 @@ func (v *valueSupport) failsWithIntegers(t spec.Trial, result checker.Result) bo
 func (m *Mix) withValueSize(seed uint64, t spec.Trial) spec.Trial {
 	random := rand.New(rand.NewPCG(seed, 8))
 	readsEverything := t.Workload == "set" || t.Workload == "log" // so their traffic would grow with the square of the volume
-	if readsEverything || !percent(random, largeValueShare) || ablation.LargeValues.Off() {
+	if readsEverything || !percent(random, largeValueShare) {
 		return t
 	}
 	operations := t.Rate * t.Duration.Seconds()

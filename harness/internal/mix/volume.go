@@ -7,7 +7,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/world/ablation"
 )
 
 // heavyShare is the percentage of the seeds of an unmodified server that have many times the usual number of
@@ -53,10 +52,10 @@ func heavyWorkloads(c Config, fixed spec.Trial, served []option[string]) (heavy 
 // not of that sort.
 func (m *Mix) drawHeavy(random *rand.Rand) (spec.Trial, bool) {
 	share := heavyShare
-	if m.ages != nil && !ablation.Aging.Off() {
+	if m.ages != nil {
 		share = heavyShareWithAging
 	}
-	if len(m.heavy) == 0 || !percent(random, share) || ablation.Heavy.Off() {
+	if len(m.heavy) == 0 || !percent(random, share) {
 		return spec.Trial{}, false
 	}
 	workload, operations := choose(random, m.heavy), choose(random, heavyOperations)

@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/rashomon-io/rashomon/internal/world/ablation"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
@@ -16,7 +15,7 @@ const reachShare = 40
 // workloadByReach returns the workload of a seed, or "" if the fixed weights decide. It has its own random numbers.
 func (m *Mix) workloadByReach(seed uint64, learned knowledge) string {
 	random := rand.New(rand.NewPCG(seed, 9))
-	if len(m.workloads) == 0 || !percent(random, reachShare) || ablation.WorkloadReach.Off() {
+	if len(m.workloads) == 0 || !percent(random, reachShare) {
 		return ""
 	}
 	return choose(random, learned.workloads)

@@ -16,7 +16,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
-	"github.com/rashomon-io/rashomon/internal/world/ablation"
 )
 
 // Workers are the processes that run the trials of one or more series.
@@ -68,9 +67,6 @@ type Loop struct {
 
 // Run runs the loop. If ctx ends, it stops the trials and returns nil.
 func (l *Loop) Run(ctx context.Context) (err error) {
-	if err := ablation.Check(); err != nil {
-		return err
-	}
 	group, ctx := errgroup.WithContext(ctx)
 	most := 1
 	for _, workers := range l.Workers {
