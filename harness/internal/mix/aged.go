@@ -3,11 +3,9 @@ package mix
 import (
 	"cmp"
 	"math"
-	"math/rand/v2"
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
 
@@ -21,10 +19,10 @@ const (
 )
 
 // drawAged returns a trial that starts from an old cluster. It returns false if the seed is not of that sort.
-func (m *Mix) drawAged(index, seed uint64, learned knowledge) (spec.Trial, bool) {
-	random := rand.New(rand.NewPCG(seed, 7))
+func (m *Mix) drawAged(index, seed uint64, learned knowledge) (plan, bool) {
+	random := agedStream.of(seed)
 	if m.ages == nil || len(m.heavy) == 0 || index < firstAged || !percent(random, agedShare) {
-		return spec.Trial{}, false
+		return plan{}, false
 	}
 	// All of these seeds have the same size and settings, so that one cluster serves them.
 	faults := m.faults
@@ -35,10 +33,10 @@ func (m *Mix) drawAged(index, seed uint64, learned knowledge) (spec.Trial, bool)
 	if percent(random, 30) && m.stores(workload, agedValueSize) {
 		t.Workload, t.ValueSize = workload, agedValueSize
 	}
-	ages, err := m.ages(t)
+	ages, err := m.ages(t.Trial)
 	if err != nil {
 		m.agingErr.CompareAndSwap(nil, &err)
-		return spec.Trial{}, false
+		return plan{}, false
 	}
 	step, i := float64(aging.Step.Writes(t.ValueSize)), random.IntN(len(ages))
 	if t.Age = ages[i]; i < len(ages)-1 || percent(random, 25) {

@@ -2,7 +2,6 @@ package mix
 
 import (
 	"cmp"
-	"math/rand/v2"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/spec"
@@ -28,17 +27,17 @@ const (
 var manyClientWorkloads = []string{"register", "set", "queue", "unique-ids", "list-append", "kv", "watch", "lease"}
 
 // varyLoad gives some trials a number of clients, and some a value size.
-func (m *Mix) varyLoad(seed uint64, t spec.Trial) spec.Trial {
-	return m.withValueSize(seed, m.withClients(seed, t))
+func (m *Mix) varyLoad(seed uint64, p plan) plan {
+	return plan{m.withValueSize(seed, m.withClients(seed, p.Trial)), p.faults}
 }
 
-// withClients gives some trials a number of clients, and a rate that suits it. It has its own random numbers.
+// withClients gives some trials a number of clients, and a rate that suits it.
 func (m *Mix) withClients(seed uint64, t spec.Trial) spec.Trial {
-	if len(m.tempos) == 0 || t.Concurrency != 0 {
+	if !m.freeServer || t.Concurrency != 0 {
 		return t
 	}
 	nodes := cmp.Or(t.Nodes, len(m.target.Services.Names))
-	switch n := rand.New(rand.NewPCG(seed, 10)).IntN(100); {
+	switch n := clientStream.of(seed).IntN(100); {
 	case n < fewClientsShare && nodes > 0: // one for each node, or its answers would never be checked
 		t.Concurrency, t.Rate = max(fewClients, nodes), cmp.Or(m.fixed.Rate, min(t.Rate, fewClientsRate))
 	case n >= 100-manyClientsShare && slices.Contains(manyClientWorkloads, t.Workload):

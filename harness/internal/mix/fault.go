@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/internal/triggers"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
@@ -55,6 +57,30 @@ func (f fault) restarts() bool { return f.family == "kill" || f.family == "power
 // hitsQuorum reports whether no quorum is left to serve during the fault.
 func (f fault) hitsQuorum() bool {
 	return slices.Contains([]string{"all", "majority", "isolated"}, f.shape)
+}
+
+// A plan is a drawn trial with the faults that its Nemesis was printed from.
+type plan struct {
+	spec.Trial
+	faults []fault
+}
+
+// add appends faults to the nemesis. It does not modify copies of the plan.
+func (p *plan) add(faults []fault) {
+	if len(p.faults) == 0 {
+		p.Nemesis = expression(faults, 1)
+	} else {
+		p.Nemesis += "," + expression(faults, 1)
+	}
+	p.faults = slices.Concat(p.faults, faults)
+}
+
+func (p plan) has(family string) bool {
+	return slices.ContainsFunc(p.faults, func(f fault) bool { return f.family == family })
+}
+
+func (p plan) siteTriggers() int {
+	return xslices.Count(p.faults, func(f fault) bool { return f.point != sites.Point{} })
 }
 
 // expression prints faults in the syntax of nemesis.Parse, with all their durations multiplied by the factor.

@@ -12,7 +12,6 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/triggers"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
@@ -67,7 +66,7 @@ type learner struct {
 	templates triggers.Table
 	sites     siteTable
 	reach     reachTable
-	drawn     map[uint64]spec.Trial  // trials that have not been added, by index
+	drawn     map[uint64]plan        // trials that have not been added, by index
 	reachable map[string]bool        // by injected family
 	added     uint64                 // number of trials so far
 	pending   map[uint64]observation // finished trials that wait for earlier ones, by index
@@ -79,7 +78,7 @@ type stage struct {
 }
 
 func newLearner() *learner {
-	l := &learner{reachable: map[string]bool{}, pending: map[uint64]observation{}, sites: siteTable{sites: map[sites.Site]knownSite{}}, drawn: map[uint64]spec.Trial{}}
+	l := &learner{reachable: map[string]bool{}, pending: map[uint64]observation{}, sites: siteTable{sites: map[sites.Site]knownSite{}}, drawn: map[uint64]plan{}}
 	l.reach = newReachTable()
 	for i := range l.stages {
 		l.stages[i].ready = make(chan struct{})
@@ -88,7 +87,7 @@ func newLearner() *learner {
 }
 
 // expect notes the configuration of the trial with the given index.
-func (l *learner) expect(index uint64, trial spec.Trial) {
+func (l *learner) expect(index uint64, trial plan) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.added <= index && index < 1<<lastStage {

@@ -23,7 +23,7 @@ func TestMaintenanceChangesNoOtherChoice(t *testing.T) {
 	}
 	maintained := 0
 	for seed := range uint64(seeds) {
-		got, want := with.draw(seed, knowledge{}, with.faults, 0), without.draw(seed, knowledge{}, without.faults, 0)
+		got, want := with.draw(seed, knowledge{}, with.faults, 0).Trial, without.draw(seed, knowledge{}, without.faults, 0).Trial
 		if got.Nemesis != want.Nemesis {
 			maintained++
 		}

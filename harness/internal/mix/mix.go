@@ -11,7 +11,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -58,11 +57,14 @@ type Mix struct {
 	workloads []option[string]
 	request   request
 	faults    vocabulary
-	tempos    []option[tempo]                 // empty if no seed is stretched
 	heavy     []option[string]                // empty if no seed is heavy
 	values    *valueSupport                   // nil if no seed chooses a value size
 	learner   *learner                        // nil if no seed uses triggers
 	ages      func(spec.Trial) ([]int, error) // nil if no seed starts from an old cluster
+
+	// freeServer means that the target is an unmodified server in simulation, and that seeds choose
+	// its faults and their timing. Only then do they vary the tempo, the clients and the sites.
+	freeServer bool
 
 	agingErr, oneNodeErr atomic.Pointer[error] // the first reasons for which such seeds were replaced
 }
@@ -146,7 +148,7 @@ func New(ctx context.Context, c Config) *Mix {
 	if m.fixed.Nemesis == "" || len(m.request.words) > 0 {
 		m.learner = newLearner()
 		if m.virtual && m.fixed.Interval == 0 && len(m.fixed.Waits) == 0 && isUnmodified(m.target) {
-			m.tempos, m.values = tempos, newValueSupport(ctx, c, m.fixed)
+			m.freeServer, m.values = true, newValueSupport(ctx, c, m.fixed)
 			m.heavy = heavyWorkloads(c, m.fixed, m.workloads)
 		}
 	}
@@ -208,7 +210,7 @@ func (m *Mix) Draw(ctx context.Context, index, seed uint64) (spec.Trial, error) 
 		t, drawn = m.drawAtSite(seed, learned)
 	}
 	if !drawn {
-		t, drawn = m.drawHeavy(rand.New(rand.NewPCG(seed, 6)))
+		t, drawn = m.drawHeavy(heavyStream.of(seed))
 	}
 	if !drawn {
 		t, drawn = m.drawAged(index, seed, learned)
@@ -223,10 +225,10 @@ func (m *Mix) Draw(ctx context.Context, index, seed uint64) (spec.Trial, error) 
 
 // drawWorkload makes some of the first trials of an unmodified server run each of its workloads once. Each may reach
 // code that no other does, and later seeds aim only at sites that have been visited.
-func (m *Mix) drawWorkload(index, seed uint64, learned knowledge) (spec.Trial, bool) {
+func (m *Mix) drawWorkload(index, seed uint64, learned knowledge) (plan, bool) {
 	const spacing = 2
-	if len(m.tempos) == 0 || index%spacing != spacing-1 || index/spacing >= uint64(len(m.workloads)) {
-		return spec.Trial{}, false
+	if !m.freeServer || index%spacing != spacing-1 || index/spacing >= uint64(len(m.workloads)) {
+		return plan{}, false
 	}
 	t := m.draw(seed, learned, m.faults, 0)
 	ranked := slices.SortedStableFunc(slices.Values(m.workloads), func(a, b option[string]) int { return cmp.Compare(b.weight, a.weight) })
@@ -235,11 +237,11 @@ func (m *Mix) drawWorkload(index, seed uint64, learned knowledge) (spec.Trial, b
 }
 
 // finish turns a drawn trial into the one that Draw returns.
-func (m *Mix) finish(index, seed uint64, t spec.Trial) spec.Trial {
+func (m *Mix) finish(index, seed uint64, t plan) spec.Trial {
 	if t.Seed = seed; m.learner != nil {
 		m.learner.expect(index, t)
 	}
-	return m.withoutKept(t)
+	return m.withoutKept(t.Trial)
 }
 
 // Replace returns another trial for a seed whose first one could not be run, or false if the failure stands. Not
@@ -285,15 +287,15 @@ func (m *Mix) Longest() time.Duration {
 	longest := longestDuration
 	if len(m.heavy) > 0 {
 		longest = longestHeavy
-	} else if len(m.tempos) > 0 {
+	} else if m.freeServer {
 		longest = longestStretched
 	}
 	return cmp.Or(m.fixed.Warmup, warmup) + cmp.Or(m.fixed.Duration, longest) + cmp.Or(m.fixed.Recovery, m.recovery())
 }
 
 // draw returns an ordinary trial with some of the faults. It chooses the number of nodes if that is 0.
-func (m *Mix) draw(seed uint64, learned knowledge, faults vocabulary, nodes int) spec.Trial {
-	random := rand.New(rand.NewPCG(seed, 0))
+func (m *Mix) draw(seed uint64, learned knowledge, faults vocabulary, nodes int) plan {
+	random := ordinaryStream.of(seed)
 	t := spec.Trial{Nodes: choose(random, m.nodes), Settings: m.drawSettings(random), Warmup: warmup, Recovery: m.recovery()}
 	chosen, interval := choose(random, realLoads), choose(random, realIntervals)
 	if m.virtual {
@@ -310,8 +312,7 @@ func (m *Mix) draw(seed uint64, learned knowledge, faults vocabulary, nodes int)
 	}
 	onlyInterval := t.Interval != 0 || len(t.Waits) > 0
 	switch {
-	// This choice has its own random numbers, so that it changes nothing in the other seeds.
-	case t.Nemesis == "" && s.testsDisks(rand.New(rand.NewPCG(seed, 1)), learned):
+	case t.Nemesis == "" && s.testsDisks(diskStream.of(seed), learned):
 		s.drawDiskFaults(cluster.Names(cmp.Or(t.Nodes, len(m.target.Services.Names))), m.virtual && !onlyInterval)
 	case t.Nemesis == "":
 		s.draw(m.virtual, onlyInterval)
@@ -323,7 +324,7 @@ func (m *Mix) draw(seed uint64, learned knowledge, faults vocabulary, nodes int)
 		s.usesInterval = true
 	}
 	if t.Nemesis == "" {
-		s.addMaintenance(rand.New(rand.NewPCG(seed, 2)), m.virtual && !onlyInterval)
+		s.addMaintenance(maintenanceStream.of(seed), m.virtual && !onlyInterval)
 	}
 	for _, modifier := range m.request.modifiers {
 		s.add(named(modifier))
@@ -349,13 +350,13 @@ func (m *Mix) draw(seed uint64, learned knowledge, faults vocabulary, nodes int)
 		t.Rate = s.prefer.leastRate
 		t.Duration = cmp.Or(m.fixed.Duration, min(t.Duration, max(4*time.Second, time.Duration(mostOperations/t.Rate)*time.Second)))
 	}
-	if len(m.tempos) > 0 {
-		factor := choose(random, m.tempos)
+	if m.freeServer {
+		factor := choose(random, tempos)
 		if t = factor.stretch(t, s.words, m.fixed); s.prefer.longSyncs { // so that as many requests overlap a sync
 			t.SyncTime = cmp.Or(m.fixed.SyncTime, min(t.SyncTime*time.Duration(factor), longestSync))
 		}
 	}
-	return t
+	return plan{t, s.words}
 }
 
 // recovery returns a recovery phase that is long enough to check a claim of convergence.

@@ -1,18 +1,15 @@
 package mix
 
-import (
-	"math/rand/v2"
-	"slices"
-)
+import "slices"
 
 // oneNodeShare is the percentage of the simulated seeds that have a single node, if the size is free. No replica
 // then hides what a node loses, and many systems take a shortcut when they need no quorum.
 const oneNodeShare = 6
 
-// drawsOneNode decides whether the seed is one of them. It has its own random numbers.
+// drawsOneNode decides whether the seed is one of them.
 func (m *Mix) drawsOneNode(seed uint64) bool {
 	free := m.virtual && len(m.nodes) > 0 && (m.fixed.Nemesis == "" || m.request.mixed)
-	return free && percent(rand.New(rand.NewPCG(seed, 4)), oneNodeShare) && len(m.faults.forOneNode().outages) > 0
+	return free && percent(oneNodeStream.of(seed), oneNodeShare) && len(m.faults.forOneNode().outages) > 0
 }
 
 // forOneNode returns the faults that need no second node.

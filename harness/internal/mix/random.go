@@ -6,6 +6,26 @@ import (
 	"time"
 )
 
+// A stream is an independent sequence of a seed's random numbers. Each mechanism has its own, so that it
+// changes nothing in the seeds that it leaves alone. Reordering the constants changes what every seed draws.
+type stream uint64
+
+const (
+	ordinaryStream stream = iota
+	diskStream
+	maintenanceStream
+	siteStream
+	oneNodeStream
+	siteTableStream
+	heavyStream
+	agedStream
+	valueSizeStream
+	reachStream
+	clientStream
+)
+
+func (s stream) of(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, uint64(s))) }
+
 // An option is a value and its weight relative to the other options in its list.
 type option[T any] struct {
 	value  T

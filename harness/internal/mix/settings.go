@@ -16,7 +16,7 @@ func (m *Mix) drawSettings(random *rand.Rand) map[string]string {
 	if percent(random, defaultSettingsShare) {
 		return nil
 	}
-	joint := len(m.tempos) > 0 && len(m.target.Settings) > 1 && percent(random, jointSettingsShare)
+	joint := m.freeServer && len(m.target.Settings) > 1 && percent(random, jointSettingsShare)
 	settings := map[string]string{}
 	for _, setting := range m.target.Settings {
 		if len(setting.Values) < 2 {

@@ -7,10 +7,8 @@ import (
 	"math/rand/v2"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
@@ -27,7 +25,7 @@ const (
 // operations, so a seed that aims at it starts from that trial's configuration.
 type knownSite struct {
 	sites.Visits // in that trial
-	trial        *spec.Trial
+	trial        *plan
 	cost         uint64 // that trial's visits of all sites, which stand for its running time
 	candidates   int    // the number of ordinary trials from which it was chosen
 	common       bool   // whether most ordinary trials visit it
@@ -47,8 +45,8 @@ type siteTable struct {
 //
 // Repeating the faults of a failed trial would find its bug again, so its sites get new ones. If they were left
 // out, one frequent bug would keep the hunt away from all the code of a workload.
-func (table *siteTable) add(trial spec.Trial, visits []sites.Visits, failed bool) {
-	random, ordinary := rand.New(rand.NewPCG(trial.Seed, 5)), !isHeavy(trial) && trial.Age == 0 && siteTriggers(trial) == 0
+func (table *siteTable) add(trial plan, visits []sites.Visits, failed bool) {
+	random, ordinary := siteTableStream.of(trial.Seed), !isHeavy(trial.Trial) && trial.Age == 0 && trial.siteTriggers() == 0
 	if failed && !ordinary {
 		return
 	}
@@ -64,7 +62,7 @@ func (table *siteTable) add(trial spec.Trial, visits []sites.Visits, failed bool
 		if ordinary {
 			k.candidates++
 		}
-		if !known || ordinary && random.IntN(k.candidates) == 0 || k.candidates == 0 && cost < k.cost && siteTriggers(trial) <= siteTriggers(*k.trial) {
+		if !known || ordinary && random.IntN(k.candidates) == 0 || k.candidates == 0 && cost < k.cost && trial.siteTriggers() <= k.trial.siteTriggers() {
 			k.Visits, k.trial, k.cost, k.failed = v, &trial, cost, failed
 		}
 		table.sites[v.Site] = k
@@ -74,10 +72,6 @@ func (table *siteTable) add(trial spec.Trial, visits []sites.Visits, failed bool
 // pointAt returns the first visit of a site. The file's directory is nearly always enough to identify it.
 func pointAt(site sites.Site) sites.Point {
 	return sites.Point{File: path.Join(path.Base(path.Dir(site.File)), path.Base(site.File)), Line: site.Line}
-}
-
-func siteTriggers(t spec.Trial) int {
-	return strings.Count(t.Nemesis, "@before:") + strings.Count(t.Nemesis, "@after:")
 }
 
 // A siteSet has the known sites of each kind, with their weights.
@@ -99,7 +93,7 @@ func (table *siteTable) set() siteSet {
 		if k.Running == 0 && !k.Kind.IsFile() { // nothing competes with initialization, whereas recovery changes files
 			weight /= 3
 		}
-		if k.common = 2*k.candidates > len(table.costs); siteTriggers(*k.trial) < sites.MaxBreakpoints {
+		if k.common = 2*k.candidates > len(table.costs); k.trial.siteTriggers() < sites.MaxBreakpoints {
 			set[k.Kind] = append(set[k.Kind], option[knownSite]{k, 1 + int(weight)})
 		}
 	}
@@ -138,15 +132,15 @@ func (set siteSet) choose(random *rand.Rand, kinds []option[sites.Kind], keep fu
 
 // drawAtSite returns an earlier trial with additional faults at sites that it visited. It returns false if the seed
 // is not of that sort.
-func (m *Mix) drawAtSite(seed uint64, learned knowledge) (spec.Trial, bool) {
-	random, known := rand.New(rand.NewPCG(seed, 3)), learned.sites
-	if len(m.tempos) == 0 || !percent(random, siteShare) {
-		return spec.Trial{}, false
+func (m *Mix) drawAtSite(seed uint64, learned knowledge) (plan, bool) {
+	random, known := siteStream.of(seed), learned.sites
+	if !m.freeServer || !percent(random, siteShare) {
+		return plan{}, false
 	}
 	attack := choose(random, siteAttacks)
 	first, found := known.choose(random, attack.kinds, func(knownSite) bool { return true })
 	if !found {
-		return spec.Trial{}, false
+		return plan{}, false
 	}
 	t := *first.trial
 	if first.candidates > 0 && percent(random, freshShare) || first.failed {
@@ -159,9 +153,9 @@ func (m *Mix) drawAtSite(seed uint64, learned knowledge) (spec.Trial, bool) {
 	}
 	allowed := xslices.Filter(attack.faults, func(f option[string]) bool { return m.faults.allowsAtSite(named(f.value), t) })
 	if len(allowed) == 0 {
-		return spec.Trial{}, false
+		return plan{}, false
 	}
-	count, taken := min(1+random.IntN(2*attack.count-1), sites.MaxBreakpoints-siteTriggers(t)), map[sites.Point]bool{}
+	count, taken := min(1+random.IntN(2*attack.count-1), sites.MaxBreakpoints-t.siteTriggers()), map[sites.Point]bool{}
 	var words []fault
 	for site := first; found && len(words) < count; {
 		taken[pointAt(site.Site)] = true
@@ -170,7 +164,7 @@ func (m *Mix) drawAtSite(seed uint64, learned knowledge) (spec.Trial, bool) {
 			return (k.common || k.trial == first.trial) && !taken[pointAt(k.Site)]
 		})
 	}
-	t.Nemesis = strings.TrimPrefix(t.Nemesis+","+expression(words, 1), "none,")
+	t.add(words)
 	return t, true
 }
 
@@ -199,13 +193,13 @@ func (k knownSite) drawVisit(random *rand.Rand, duration time.Duration) int {
 
 // allowsAtSite reports whether a fault may be added to the trial. See drawDiskFaults for why a power loss must not
 // follow a disk error.
-func (v vocabulary) allowsAtSite(f fault, t spec.Trial) bool {
+func (v vocabulary) allowsAtSite(f fault, t plan) bool {
 	hasFamily := func(w option[word]) bool { return w.value.family == f.family }
 	switch f.family {
 	case "eio":
-		return slices.ContainsFunc(v.disks, hasFamily) && !strings.Contains(t.Nemesis, "powerloss")
+		return slices.ContainsFunc(v.disks, hasFamily) && !t.has("powerloss")
 	case "powerloss":
-		return slices.ContainsFunc(v.triggered, hasFamily) && !strings.Contains(t.Nemesis, "eio")
+		return slices.ContainsFunc(v.triggered, hasFamily) && !t.has("eio")
 	case "partition":
 		return slices.ContainsFunc(v.triggered, hasFamily) && t.Nodes != 1
 	}

@@ -51,7 +51,7 @@ func TestSeedsAimAtVisitedSites(t *testing.T) {
 	}
 	wantDrawn(t, trials, []string{"pause:goroutine", "eio:call", "powerloss:writer", "@before:wal/wal.go:", "@after:snap/snap.go:", "#2", "--nodes 1 ", trials[rareIndex].Nemesis + ",pause:goroutine"}, nil)
 	for _, trial := range trials {
-		if _, err := nemesis.Parse(trial.Nemesis, trial.Interval); err != nil || siteTriggers(trial) > sites.MaxBreakpoints {
+		if _, err := nemesis.Parse(trial.Nemesis, trial.Interval); err != nil || strings.Count(trial.Nemesis, "@before:")+strings.Count(trial.Nemesis, "@after:") > sites.MaxBreakpoints {
 			t.Fatalf("%v: %v", trial.Flags(), err)
 		}
 		if strings.Contains(trial.Nemesis, "snap.go") && trial.Workload != trials[rareIndex].Workload {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -100,9 +99,9 @@ func (v *valueSupport) failsWithIntegers(t spec.Trial, result checker.Result) bo
 	})
 }
 
-// withValueSize gives some trials a value size. It has its own random numbers.
+// withValueSize gives some trials a value size.
 func (m *Mix) withValueSize(seed uint64, t spec.Trial) spec.Trial {
-	random := rand.New(rand.NewPCG(seed, 8))
+	random := valueSizeStream.of(seed)
 	readsEverything := t.Workload == "set" || t.Workload == "log" // so their traffic would grow with the square of the volume
 	if readsEverything || !percent(random, largeValueShare) {
 		return t

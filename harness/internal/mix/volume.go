@@ -50,13 +50,13 @@ func heavyWorkloads(c Config, fixed spec.Trial, served []option[string]) (heavy 
 
 // drawHeavy returns a trial with many writes, of which one node misses a large part. It returns false if the seed is
 // not of that sort.
-func (m *Mix) drawHeavy(random *rand.Rand) (spec.Trial, bool) {
+func (m *Mix) drawHeavy(random *rand.Rand) (plan, bool) {
 	share := heavyShare
 	if m.ages != nil {
 		share = heavyShareWithAging
 	}
 	if len(m.heavy) == 0 || !percent(random, share) {
-		return spec.Trial{}, false
+		return plan{}, false
 	}
 	workload, operations := choose(random, m.heavy), choose(random, heavyOperations)
 	t := spec.Trial{
@@ -72,12 +72,12 @@ func (m *Mix) drawHeavy(random *rand.Rand) (spec.Trial, bool) {
 	s := schedule{vocabulary: m.faults, random: random, nodes: t.Nodes, duration: t.Duration}
 	absence := s.oneOf("kill:follower", "kill:follower", "partition:follower")
 	if absence.isNone() {
-		return spec.Trial{}, false
+		return plan{}, false
 	}
 	s.add(absence.timed(t.Duration*2/5, 100*t.Duration)) // nearly always once
 	if percent(random, 60) {                             // so that nodes recover from what they have stored by then
 		s.repeat(s.oneOf("kill:one", "kill:leader", "kill:all", "powerloss:one", "powerloss:all"), instant, span{t.Duration / 4, t.Duration / 2})
 	}
 	t.Nemesis = expression(s.words, 1)
-	return t, true
+	return plan{t, s.words}, true
 }

@@ -2,7 +2,6 @@ package mix
 
 import (
 	"maps"
-	"math/rand/v2"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/internal/world/sites"
@@ -12,9 +11,9 @@ import (
 // fixed weights favor strong checkers, so a large part of a server could otherwise get a few seeds in a hundred.
 const reachShare = 40
 
-// workloadByReach returns the workload of a seed, or "" if the fixed weights decide. It has its own random numbers.
+// workloadByReach returns the workload of a seed, or "" if the fixed weights decide.
 func (m *Mix) workloadByReach(seed uint64, learned knowledge) string {
-	random := rand.New(rand.NewPCG(seed, 9))
+	random := reachStream.of(seed)
 	if len(m.workloads) == 0 || !percent(random, reachShare) {
 		return ""
 	}
