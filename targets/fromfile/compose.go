@@ -2,284 +2,55 @@ package fromfile
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"maps"
-	"math"
-	"os"
 	"path/filepath"
-	"reflect"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
-
-	"github.com/compose-spec/compose-go/v2/cli"
-	"github.com/compose-spec/compose-go/v2/types"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/targets/images"
+	"github.com/rashomon-io/rashomon/targets/fromfile/internal/compose"
 )
 
-// These limit how often "restart" restarts a service that fails.
-const (
-	maxNodeRestarts      = 10
-	maxAuxiliaryRestarts = 60
-)
+const schemaURL = "https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json"
 
-// readCompose finds the services that are the nodes. All others are their companions. It removes the
-// port numbers from f.Nodes and f.Ports.
-func (f *file) readCompose() error {
+// Propose returns the text of a target file that belongs in the same directory as a Compose file.
+// It guesses the nodes, their client ports and data directories, and the client; the parts that the user
+// must write are marked REPLACE. The notes say what a trial would ignore or reject. It needs no
+// container engine.
+func Propose(path string) (target []byte, notes []string, err error) {
+	keys, notes, err := compose.Propose(path)
+	if err != nil {
+		return nil, nil, err
+	}
+	return fmt.Appendf(nil, "# yaml-language-server: $schema=%s\n# All keys: %s\n%s", schemaURL, reference, keys), notes, nil
+}
+
+// readCompose sets f.project. It removes the port numbers from f.Ports.
+func (f *file) readCompose() (err error) {
 	if len(f.Program)+len(f.Environment)+len(f.Files) > 0 || !f.Image.isEmpty() {
 		return errors.New("compose: cannot be combined with program, image, environment or files; move those settings to the Compose file")
 	}
 	if len(f.Nodes) == 0 {
 		return errors.New(`compose: missing key "nodes"; list the services to use as nodes, such as "nodes: [db1, db2, db3]"`)
 	}
-	path := f.Compose
-	if !filepath.IsAbs(path) {
-		path = filepath.Join(filepath.Dir(f.path), path)
+	config := compose.Config{
+		Dir: filepath.Dir(f.path), File: f.Compose, Nodes: f.Nodes, Ports: slices.Clone(f.Ports), Serves: f.servesAt, ClientsFollow: f.runsClientCode(),
+		Choices: compose.Choices{Options: f.chosen, Settings: f.example().Settings}, Expand: expandChoices, CheckText: f.refuseDotless,
 	}
-	from, err := loadCompose(path)
-	if err != nil {
+	for i, entry := range f.Ports {
+		f.Ports[i], _, _ = strings.Cut(entry, ":")
+	}
+	config.Data, _ = f.dataDirs(f.example(), f.defaults()) // validate reports the error.
+	if f.project, err = compose.Read(config); err != nil {
 		return fmt.Errorf("compose: %w", err)
-	}
-	written, err := f.expandServices(from)
-	if err != nil {
-		return fmt.Errorf("compose: %w", err)
-	}
-	f.project = newProject(from, f)
-	f.project.written = written
-	f.project.notes = append(f.project.notes, overrideNote(path)...)
-	switch all := f.project.problems; len(all) {
-	case 0:
-		return nil
-	case 1:
-		return errors.New("compose: " + all[0])
-	default:
-		return fmt.Errorf("compose: %d problems:\n  %s", len(all), strings.Join(all, "\n  "))
-	}
-}
-
-// loadCompose reads a Compose file as "docker compose -f" does. Variables come from the environment,
-// or else from the .env file beside it.
-func loadCompose(path string) (*types.Project, error) {
-	project, err := loadProject(path, "")
-	if err != nil && strings.Contains(err.Error(), "project name") { // The directory's name is not a valid one.
-		return loadProject(path, "rashomon")
-	}
-	return project, err
-}
-
-// loadProject is loadCompose with a project name, or with Compose's default if that is empty.
-func loadProject(path, name string) (*types.Project, error) {
-	guard := newComposeGuard()
-	if err := cmp.Or(guard.check(path), checkDotEnv(filepath.Join(filepath.Dir(path), ".env"))); err != nil {
-		return nil, err
-	}
-	options, err := cli.NewProjectOptions([]string{path}, cli.WithName(name), cli.WithOsEnv, cli.WithEnvFiles(), cli.WithDotEnv,
-		cli.WithDefaultProfiles(), cli.WithResourceLoader(guard), cli.WithLoadOptions(guard.watchInterpolation))
-	if err != nil {
-		return nil, err
-	}
-	project, err := options.LoadProject(context.Background())
-	if err != nil {
-		return nil, errors.New(strings.Replace(err.Error(), " false schema", " is not a valid Compose key", 1))
-	}
-	return project, guard.checkEnvFiles(project)
-}
-
-// overrideNote returns a note if a plain "docker compose" would merge another file into this one.
-func overrideNote(path string) []string {
-	if !slices.Contains(cli.DefaultFileNames, filepath.Base(path)) {
-		return nil
-	}
-	for _, name := range cli.DefaultOverrideFileNames {
-		if _, err := os.Stat(filepath.Join(filepath.Dir(path), name)); err == nil {
-			return []string{fmt.Sprintf("compose: %s is not read; to apply it, use a Compose file with \"include: [{path: [%s, %[1]s]}]\"", name, filepath.Base(path))}
-		}
 	}
 	return nil
 }
 
-// A project is what the compose file says.
-type project struct {
-	cluster.Services
-	nodes    map[cluster.Node]cluster.Program
-	notes    []string
-	problems []string // why it cannot run
-
-	from    *types.Project
-	written types.Services    // before their templates were filled in
-	called  map[string]string // by service: a node's name, or its own
-}
-
-func newProject(from *types.Project, f *file) *project {
-	p := &project{from: from, called: map[string]string{}, nodes: map[cluster.Node]cluster.Program{}, Services: cluster.Services{
-		Names: map[cluster.Node]string{}, Companions: map[string]cluster.Program{}, Hosts: map[string]cluster.Host{}, Checks: map[string]cluster.Check{},
-		After: map[string]map[string]cluster.Stage{}, Restarts: map[string]int{}, Builds: map[string]cluster.Build{},
-	}}
-	clientPorts := cutPorts(f.Nodes)
-	p.nameNodes(f)
-	for _, name := range from.ServiceNames() {
-		p.addService(from.Services[name])
-	}
-	p.addLinks()
-	p.addQualifiedNames()
-	p.checkOrder()
-	p.addPorts(f, clientPorts)
-	p.addAddresses()
-	p.shareDirectories(f)
-	p.notes = append(notes(from), p.notes...)
-	return p
-}
-
-func (p *project) problem(format string, args ...any) {
-	p.problems = append(p.problems, fmt.Sprintf(format, args...))
-}
-
-func (p *project) note(format string, args ...any) {
-	if note := "compose: " + fmt.Sprintf(format, args...); !slices.Contains(p.notes, note) {
-		p.notes = append(p.notes, note)
-	}
-}
-
-func (p *project) isNode(service string) bool { return p.Names[p.called[service]] == service }
-
-func (p *project) program(service string) cluster.Program {
-	if p.isNode(service) {
-		return p.nodes[p.called[service]]
-	}
-	return p.Companions[service]
-}
-
-func (p *project) changeHost(service string, change func(*cluster.Host)) {
-	host := p.Hosts[p.called[service]]
-	if change(&host); !reflect.ValueOf(host).IsZero() {
-		p.Hosts[p.called[service]] = host
-	}
-}
-
-func (p *project) nameNodes(f *file) {
-	for name := range p.from.Services {
-		p.called[name] = name
-	}
-	for i, node := range cluster.Names(len(f.Nodes)) {
-		switch name := f.Nodes[i]; {
-		case p.called[name] == "":
-			p.problem("nodes lists %q, but %s defines no such service", name, f.Compose)
-		case slices.Contains(f.Nodes[:i], name):
-			p.problem("nodes lists service %s twice", name)
-		default:
-			p.called[name], p.Names[node] = node, name
-		}
-	}
-}
-
-func (p *project) addService(service types.ServiceConfig) {
-	name := p.called[service.Name]
-	if node := p.Names[service.Name]; node != "" && node != service.Name {
-		p.problem("service %s must be renamed: its name is taken by the node that runs service %s", service.Name, node)
-	}
-	program, problems := programOf(service, p.from)
-	problems = append(problems, p.addBuild(service, &program.Container), p.order(service, p.called))
-	for _, err := range problems {
-		if err != nil {
-			p.problem("service %s %v", service.Name, err)
-		}
-	}
-	p.changeHost(service.Name, func(host *cluster.Host) { *host = hostOf(service, p.from) })
-	limit := maxAuxiliaryRestarts
-	if p.isNode(service.Name) {
-		p.nodes[name], limit = program, maxNodeRestarts
-	} else {
-		p.Companions[name] = program
-		if slices.ContainsFunc(service.Ports, func(port types.ServicePortConfig) bool { return port.Published != "" }) {
-			p.note("ignored in %s: ports: only the ports of nodes are published", service.Name)
-		}
-	}
-	if restarts := restartsOf(service, limit); restarts > 0 {
-		p.Restarts[name] = restarts
-	}
-}
-
-// restartsOf returns how often the service is restarted after a failure, at most limit.
-func restartsOf(service types.ServiceConfig, limit int) int {
-	policy, count, _ := strings.Cut(service.Restart, ":")
-	restarts, _ := strconv.Atoi(count) // Like Compose, take anything else to mean no limit.
-	if service.Deploy != nil && service.Deploy.RestartPolicy != nil {
-		deploy := service.Deploy.RestartPolicy
-		policy, restarts = cmp.Or(deploy.Condition, "any"), int(min(valueOf(deploy.MaxAttempts), uint64(limit)))
-	}
-	switch {
-	case policy == "" || policy == "no" || policy == "none":
-		return 0
-	case restarts > 0:
-		return min(restarts, limit)
-	}
-	return limit
-}
-
-// checkOrder reports dependencies that can never be met.
-func (p *project) checkOrder() {
-	for _, name := range p.from.ServiceNames() {
-		after := p.from.Services[name].DependsOn
-		for _, other := range slices.Sorted(maps.Keys(after)) {
-			_, checked := p.Checks[p.called[other]]
-			switch stage, check := p.After[p.called[name]][p.called[other]], p.from.Services[other].HealthCheck; {
-			case stage == cluster.Healthy && !checked && check != nil && (check.Disable || len(check.Test) > 0):
-				p.problem("service %s waits for %s to be healthy, but its healthcheck is disabled; use the condition service_started", name, other)
-			case stage == cluster.Healthy && !checked:
-				p.Checks[p.called[other]] = cluster.Check{} // the image's
-			case stage == cluster.Completed && p.isNode(other):
-				p.problem("service %s waits for %s to complete, but %[2]s is a node and keeps running; use the condition service_started or service_healthy", name, other)
-			}
-		}
-	}
-}
-
-// order says when the service starts, and when it is healthy.
-func (p *project) order(service types.ServiceConfig, called map[string]string) error {
-	stages := map[string]cluster.Stage{types.ServiceConditionStarted: cluster.Started, types.ServiceConditionHealthy: cluster.Healthy, types.ServiceConditionCompletedSuccessfully: cluster.Completed}
-	after := map[string]cluster.Stage{}
-	for other, dependency := range service.DependsOn {
-		if called[other] == "" { // it is not required
-			continue
-		}
-		if after[called[other]] = stages[dependency.Condition]; after[called[other]] == "" {
-			return fmt.Errorf("depends on %s with the unknown condition %q", other, dependency.Condition)
-		}
-	}
-	if len(after) > 0 {
-		p.After[called[service.Name]] = after
-	}
-	check := service.HealthCheck
-	if check == nil || check.Disable || len(check.Test) > 0 && check.Test[0] == "NONE" {
-		return nil
-	}
-	// Compose's own defaults, for 0 too.
-	interval, start, retries := 30*time.Second, time.Duration(0), uint64(3)
-	if check.Interval != nil && *check.Interval > 0 {
-		interval = time.Duration(*check.Interval)
-	}
-	if check.StartPeriod != nil {
-		start = time.Duration(*check.StartPeriod)
-	}
-	if check.Retries != nil && *check.Retries > 0 {
-		retries = *check.Retries
-	}
-	result := cluster.Check{Patience: start + interval*time.Duration(retries), Timeout: time.Duration(valueOf(check.Timeout))}
-	switch {
-	case len(check.Test) == 0: // The image has the command, and any timing that the service leaves out.
-		result.StartPeriod, result.Interval, result.Retries = start, time.Duration(valueOf(check.Interval)), int(min(valueOf(check.Retries), math.MaxInt32))
-	case check.Test[0] == "CMD-SHELL":
-		result.Command = slices.Concat([]string{"/bin/sh", "-c"}, check.Test[1:])
-	default:
-		result.Command = check.Test[1:]
-	}
-	p.Checks[called[service.Name]] = result
-	return nil
+func expandChoices(source string, choices compose.Choices) (string, error) {
+	return expandString(source, choices, ".Options and, in a node, .Settings")
 }
 
 // service is how the node at a place is run.
@@ -287,36 +58,26 @@ func (f *file) service(at cluster.Place, options map[string]string) (cluster.Pro
 	if err := f.fits(at.World); err != nil {
 		return cluster.Program{}, err
 	}
-	program, ok := f.project.nodes[at.Node]
-	if !ok || len(at.Peers) != len(f.project.nodes) {
-		return program, fmt.Errorf("the target file lists %d nodes; run with --nodes %[1]d", len(f.project.nodes))
-	}
-	service, err := choices{options, at.Settings}.fillService(f.project.written[f.project.Names[at.Node]])
-	if err != nil {
-		return program, fmt.Errorf("compose: service %s: %w", service.Name, err)
-	}
-	if setCommand(&program, service); service.Build == nil {
-		program.Container.Image, program.Container.Equivalent = service.Image, images.Equivalent(service.Image)
-	}
-	if _, memory := program.Container.Settings.Tmpfs[at.Data]; memory {
-		return program, fmt.Errorf("compose: service %s mounts a tmpfs at %s, which is reserved for the node's data directory; use another path", f.project.Names[at.Node], at.Data)
-	}
-	if !f.project.isShared(program.Container.Volumes[at.Data]) { // The node's own volume takes its place.
-		program.Container.Volumes = maps.Clone(program.Container.Volumes)
-		delete(program.Container.Volumes, at.Data)
-	}
-	return program, nil
+	return f.project.Node(at, options)
 }
 
-// isShared reports whether several services have the volume.
-func (p *project) isShared(volume string) bool {
-	users := 0
-	for _, programs := range []map[string]cluster.Program{p.nodes, p.Companions} {
-		for _, program := range programs {
-			if slices.Contains(slices.Collect(maps.Values(program.Container.Volumes)), volume) {
-				users++
-			}
+// servesAt reports whether clients connect to the node at that index of f.Nodes.
+func (f *file) servesAt(index int) bool {
+	rest := len(f.Nodes)
+	for _, r := range f.Roles {
+		rest -= r.Count
+	}
+	for _, r := range f.Roles {
+		if index -= cmp.Or(r.Count, rest); index < 0 && r.Serves {
+			return true
+		} else if index < 0 {
+			break
 		}
 	}
-	return users > 1
+	return !slices.ContainsFunc(f.Roles, func(r role) bool { return r.Serves })
+}
+
+// runsClientCode reports whether clients are programs, which connect wherever a node sends them.
+func (f *file) runsClientCode() bool {
+	return f.Client.program != nil || slices.ContainsFunc(slices.Collect(maps.Values(f.Client.steps)), func(s *step) bool { return s != nil && s.isCommand() })
 }

@@ -26,13 +26,14 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
+	"github.com/rashomon-io/rashomon/targets/fromfile/internal/compose"
 )
 
 // A file is what the YAML says. docs/target.schema.json is made of it.
 type file struct {
-	path    string   // absolute
-	content []byte   // for the positions in errors
-	project *project // of the compose file; nil if there is none
+	path    string           // absolute
+	content []byte           // for the positions in errors
+	project *compose.Project // of the compose file; nil if there is none
 
 	clientPackage goPackage         // of the client program, if it has one
 	steps         []*step           // all of them, sorted by key

@@ -72,7 +72,7 @@ func Target(word string) (harness.Target, error) {
 		target.Upgrade = &harness.Upgrade{From: chosen[version], To: to, Program: s.runs(other), Final: f.Downgrade != nil && !*f.Downgrade}
 	}
 	if f.project != nil {
-		target.Services, target.Notes = f.project.Services, f.project.notes
+		target.Services, target.Notes = f.project.Services, f.project.Notes
 	}
 	target.Notes = append(target.Notes, f.notes...)
 	if f.Leader != (inquiry{}) {

@@ -1,4 +1,4 @@
-package fromfile
+package compose
 
 import (
 	"cmp"
@@ -16,15 +16,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
-// Propose returns the text of a target file that belongs in the same directory as a Compose file.
-// It guesses the nodes, their client ports and data directories, and the client; the parts that the user
-// must write are marked REPLACE. The notes say what a trial would ignore or reject. It needs no
-// container engine.
+// Propose returns the keys of a target file for the Compose file, and notes on what a trial would ignore or reject.
 func Propose(compose string) (target []byte, notes []string, err error) {
 	if compose, err = filepath.Abs(compose); err != nil {
 		return nil, nil, err
 	}
-	from, err := loadCompose(compose)
+	from, err := load(compose)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -36,34 +33,33 @@ func Propose(compose string) (target []byte, notes []string, err error) {
 		return nil, nil, fmt.Errorf("%s defines no services, or only services with profiles that are not enabled", compose)
 	}
 	nodes := likelyNodes(from)
-	f := &file{path: compose, Compose: filepath.Base(compose), Name: cmp.Or(imageName(nodes[0]), nodes[0].Name)}
+	name := cmp.Or(imageName(nodes[0]), nodes[0].Name)
 	if system := systemOf(nodes[0]); system != nil {
-		f.Name = system.words[max(0, slices.IndexFunc(system.words, func(word string) bool { return hasWord(f.Name, word) }))]
+		name = system.words[max(0, slices.IndexFunc(system.words, func(word string) bool { return hasWord(name, word) }))]
 	}
-	nodes, f.Roles = frontsLast(from, nodes)
+	nodes, backs := frontsLast(from, nodes)
+	c := Config{File: filepath.Base(compose), Serves: func(index int) bool { return index >= backs }}
 	for _, node := range nodes {
-		f.Nodes = append(f.Nodes, strings.TrimSuffix(fmt.Sprintf("%s:%d", node.Name, likelyPort(node)), ":0"))
+		c.Nodes = append(c.Nodes, strings.TrimSuffix(fmt.Sprintf("%s:%d", node.Name, likelyPort(node)), ":0"))
 	}
-	entries := slices.Clone(f.Nodes)
-	p := newProject(from, f)
-	notes = slices.Concat(p.notes, overrideNote(compose))
+	p := newProject(from, c)
+	notes = slices.Concat(p.Notes, overrideNote(compose))
 	for _, problem := range p.problems {
 		notes = append(notes, "The cluster cannot start yet: "+problem)
 	}
-	return p.proposal(f, entries, nodes, string(source)), notes, nil
+	return p.proposal(name, c, nodes, backs, string(source)), notes, nil
 }
 
-func (p *project) proposal(f *file, entries []string, nodes []types.ServiceConfig, source string) []byte {
+func (p *Project) proposal(name string, c Config, nodes []types.ServiceConfig, backs int, source string) []byte {
 	var b strings.Builder
-	fmt.Fprintf(&b, "# yaml-language-server: $schema=%s\n# All keys: %s\n", schemaURL, reference)
-	fmt.Fprintf(&b, "name: %q\ncompose: %q\n\n", f.Name, f.Compose)
+	fmt.Fprintf(&b, "name: %q\ncompose: %q\n\n", name, c.File)
 	b.WriteString("# The services that faults affect, as SERVICE:CLIENT_PORT. Without a port, the image must expose exactly one.\n")
 	if len(p.Companions) > 0 {
 		fmt.Fprintf(&b, "# These services run without faults: %s\n", strings.Join(slices.Sorted(maps.Keys(p.Companions)), ", "))
 	}
-	fmt.Fprintf(&b, "nodes: %s\n", quotedList(entries))
-	if f.Roles != nil {
-		fmt.Fprintf(&b, "roles: [{name: back, count: %d}, {name: front, serves: true}] # Clients use only the front nodes.\n", f.Roles[0].Count)
+	fmt.Fprintf(&b, "nodes: %s\n", quotedList(c.Nodes))
+	if backs > 0 {
+		fmt.Fprintf(&b, "roles: [{name: back, count: %d}, {name: front, serves: true}] # Clients use only the front nodes.\n", backs)
 	}
 	if data := p.likelyData(nodes); len(data) > 0 {
 		fmt.Fprintf(&b, "\n# The directories that disk faults affect.\ndata: %s\n", quotedList(data))
@@ -85,8 +81,6 @@ client:
 	b.WriteString("\n# The system must be linearizable. To allow a weaker guarantee:\n# claims: {expect: [stale read]}\n")
 	return []byte(b.String())
 }
-
-const schemaURL = "https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json"
 
 func quotedList(items []string) string {
 	quoted := make([]string, len(items))
@@ -169,8 +163,9 @@ func likelyPort(service types.ServiceConfig) int {
 }
 
 // frontsLast recognizes a cluster whose clients use only some nodes, such as routers: those list ports,
-// and are named differently from the others. It returns the nodes in the order of their roles.
-func frontsLast(project *types.Project, nodes []types.ServiceConfig) ([]types.ServiceConfig, []role) {
+// and are named differently from the others. It returns the nodes in the order of their roles, and the
+// number of those that clients do not use.
+func frontsLast(project *types.Project, nodes []types.ServiceConfig) ([]types.ServiceConfig, int) {
 	stem := func(service types.ServiceConfig) string { return strings.TrimRight(service.Name, "0123456789-_") }
 	var back, front []types.ServiceConfig
 	for _, node := range nodes {
@@ -183,14 +178,14 @@ func frontsLast(project *types.Project, nodes []types.ServiceConfig) ([]types.Se
 	// Roles start in order, so no back node may wait for a front node.
 	needed := dependencies(project, back)
 	if len(back) == 0 || len(front) == 0 || slices.ContainsFunc(front, func(node types.ServiceConfig) bool { return needed[node.Name] }) {
-		return nodes, nil
+		return nodes, 0
 	}
-	return slices.Concat(back, front), []role{{Name: "back", Count: len(back)}, {Name: "front", Serves: true}}
+	return slices.Concat(back, front), len(back)
 }
 
 // likelyData returns the mounts in which nodes appear to keep their data. It returns nil if the default,
 // which also covers the image's volumes, is the safer choice.
-func (p *project) likelyData(nodes []types.ServiceConfig) (dirs []string) {
+func (p *Project) likelyData(nodes []types.ServiceConfig) (dirs []string) {
 	var shared []string
 	for _, node := range nodes {
 		container := p.program(node.Name).Container

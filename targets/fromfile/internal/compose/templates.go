@@ -1,4 +1,4 @@
-package fromfile
+package compose
 
 import (
 	"cmp"
@@ -23,27 +23,32 @@ var (
 	linkedAction = regexp.MustCompile(`:=|^\{\{-\s|\s-\}\}$`)
 )
 
-// choices are what the templates of a Compose file are filled in from.
-type choices struct{ Options, Settings map[string]string }
+// Choices are what the templates of a Compose file are filled in from.
+type Choices struct{ Options, Settings map[string]string }
+
+// A filler applies Config.Expand with some choices.
+type filler struct {
+	expand func(string, Choices) (string, error)
+	from   Choices
+}
 
 // fill fills in each action that uses a choice, and leaves other braces alone. If one cannot stand by
 // itself, such as an if, the whole string is a template.
-func (c choices) fill(source string) (string, error) {
-	const fields = ".Options and, in a node, .Settings"
+func (c filler) fill(source string) (string, error) {
 	separate := true
 	filled := choiceAction.ReplaceAllStringFunc(source, func(action string) string {
-		filled, err := expandString(action, c, fields)
+		filled, err := c.expand(action, c.from)
 		separate = separate && err == nil && !linkedAction.MatchString(action)
 		return filled
 	})
 	if separate {
 		return filled, nil
 	}
-	return expandString(source, c, fields)
+	return c.expand(source, c.from)
 }
 
 // fillCommand fills in a copy of the words.
-func (c choices) fillCommand(words types.ShellCommand) (types.ShellCommand, error) {
+func (c filler) fillCommand(words types.ShellCommand) (types.ShellCommand, error) {
 	whole := func(word string) bool { return strings.HasSuffix(choiceAction.FindString(word), "}}") }
 	filled := slices.Clone(words)
 	for i, word := range words {
@@ -61,7 +66,7 @@ func (c choices) fillCommand(words types.ShellCommand) (types.ShellCommand, erro
 }
 
 // fillService returns a copy of the service with its command, entrypoint, environment and image filled in.
-func (c choices) fillService(service types.ServiceConfig) (_ types.ServiceConfig, err error) {
+func (c filler) fillService(service types.ServiceConfig) (_ types.ServiceConfig, err error) {
 	if service.Command, err = c.fillCommand(service.Command); err != nil {
 		return service, fmt.Errorf("command: %w", err)
 	}
@@ -90,15 +95,15 @@ func (c choices) fillService(service types.ServiceConfig) (_ types.ServiceConfig
 // expandServices fills in the services with the chosen options and the default settings, and returns
 // them as they were written. A node is filled in again at each start, when its settings and version
 // are known. Auxiliary services are the same in all trials, so they cannot use settings.
-func (f *file) expandServices(from *types.Project) (written types.Services, err error) {
+func (c Config) expandServices(from *types.Project) (written types.Services, err error) {
 	written = maps.Clone(from.Services)
 	for _, name := range from.ServiceNames() {
-		with := choices{Options: f.chosen}
-		if slices.ContainsFunc(f.Nodes, func(node string) bool { return node == name || strings.HasPrefix(node, name+":") }) {
-			with.Settings = f.example().Settings
+		with := filler{c.Expand, Choices{Options: c.Choices.Options}}
+		if slices.ContainsFunc(c.Nodes, func(node string) bool { return node == name || strings.HasPrefix(node, name+":") }) {
+			with.from = c.Choices
 		}
 		from.Services[name], err = with.fillService(written[name])
-		if err = cmp.Or(f.refuseTemplates(written[name], from), err); err != nil {
+		if err = cmp.Or(c.refuseTemplates(written[name], from), err); err != nil {
 			return nil, fmt.Errorf("service %s: %w", name, err)
 		}
 	}
@@ -106,7 +111,7 @@ func (f *file) expandServices(from *types.Project) (written types.Services, err 
 }
 
 // refuseTemplates returns an error for a template that fillService would not fill in.
-func (f *file) refuseTemplates(service types.ServiceConfig, of *types.Project) error {
+func (c Config) refuseTemplates(service types.ServiceConfig, of *types.Project) error {
 	var keys map[string]any
 	encoded, err := json.Marshal(service)
 	if err == nil {
@@ -121,7 +126,7 @@ func (f *file) refuseTemplates(service types.ServiceConfig, of *types.Project) e
 	}
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		all := fmt.Sprint(keys[key])
-		if err := f.refuseDotless(all); err != nil {
+		if err := c.CheckText(all); err != nil {
 			return fmt.Errorf("%s: %w", key, err)
 		}
 		if action := choiceAction.FindString(all); action != "" && !slices.Contains([]string{"command", "entrypoint", "environment", "image"}, key) {

@@ -1,4 +1,4 @@
-package fromfile
+package compose
 
 import (
 	"cmp"
@@ -213,4 +213,11 @@ func mount(files map[string][]byte, source, target string) error {
 		return fmt.Errorf("cannot mount %s: %w (files that the service writes need no mount)", source, err)
 	}
 	return nil
+}
+
+func valueOf[T any](pointer *T) (value T) {
+	if pointer != nil {
+		value = *pointer
+	}
+	return value
 }

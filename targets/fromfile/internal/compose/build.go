@@ -1,4 +1,4 @@
-package fromfile
+package compose
 
 import (
 	"fmt"
@@ -13,7 +13,7 @@ import (
 
 // addBuild adds the service's build section, if it has one. As under Compose, a service that also names
 // an image is built only if that image cannot be had, or if pull_policy says so.
-func (p *project) addBuild(service types.ServiceConfig, container *cluster.Container) error {
+func (p *Project) addBuild(service types.ServiceConfig, container *cluster.Container) error {
 	config := service.Build
 	if config == nil {
 		return nil

@@ -1,4 +1,4 @@
-package fromfile
+package compose
 
 import (
 	"maps"
@@ -9,11 +9,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
+	"testing/fstest"
 
 	"github.com/compose-spec/compose-go/v2/types"
-
-	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
 // composeKeys calls visit for each listed key below a type of compose-go, and for each field that no
@@ -87,8 +85,8 @@ func TestEveryComposeKeyIsAppliedNotedOrRejected(t *testing.T) {
 		if slices.Contains(applied, key) {
 			return // See TestAppliedComposeKeysMatter.
 		}
-		p := newProject(project, &file{Nodes: []string{"db"}})
-		told := p.notes
+		p := newProject(project, Config{Serves: func(int) bool { return true }, Nodes: []string{"db"}})
+		told := p.Notes
 		if refused[key] != "" {
 			told = p.problems
 		}
@@ -202,7 +200,13 @@ func TestAppliedComposeKeysMatter(t *testing.T) {
 			examples["/"+kind+"."+key] = kind + ": [a]\n" + kind + ": {a: {" + definition + "}}"
 		}
 	}
-	dir := composeDir(t, "", "a.env", "A=1", "b.env", "A=2", ".env", "A=1\nB=2", "Dockerfile", "FROM a", "sub/Dockerfile", "FROM b")
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, fstest.MapFS{
+		"a.env": {Data: []byte("A=1")}, "b.env": {Data: []byte("A=2")}, ".env": {Data: []byte("A=1\nB=2")},
+		"Dockerfile": {Data: []byte("FROM a")}, "sub/Dockerfile": {Data: []byte("FROM b")},
+	}); err != nil {
+		t.Fatal(err)
+	}
 	alternatives := regexp.MustCompile(`«(.*)\|(.*)»`)
 	outcome := func(example string) any {
 		service, rest, _ := strings.Cut(example, "\n")
@@ -210,11 +214,11 @@ func TestAppliedComposeKeysMatter(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "compose.yaml"), []byte(compose), 0o666); err != nil {
 			t.Fatal(err)
 		}
-		from, err := loadCompose(filepath.Join(dir, "compose.yaml"))
+		from, err := load(filepath.Join(dir, "compose.yaml"))
 		if err != nil {
 			return err.Error()
 		}
-		p := newProject(from, &file{Nodes: []string{"db"}, Ports: []string{"admin"}})
+		p := newProject(from, Config{Serves: func(int) bool { return true }, Nodes: []string{"db"}, Ports: []string{"admin"}})
 		p.from = nil
 		return p
 	}
@@ -223,47 +227,8 @@ func TestAppliedComposeKeysMatter(t *testing.T) {
 			continue // compose-go sets these names, which matter only to external objects. Those are rejected.
 		}
 		first, second := outcome(alternatives.ReplaceAllString(examples[key], "$1")), outcome(alternatives.ReplaceAllString(examples[key], "$2"))
-		if _, loaded := first.(*project); reflect.DeepEqual(first, second) || !loaded && key != "depends_on.required" {
+		if _, loaded := first.(*Project); reflect.DeepEqual(first, second) || !loaded && key != "depends_on.required" {
 			t.Errorf("%s makes no difference in %q: %+v", key, examples[key], first)
 		}
 	}
-}
-
-func TestComposeSubpaths(t *testing.T) {
-	target := mustCompose(t, "nodes: ['db1:1', 'db2:1']", `
-services:
-  db1: {image: a, volumes: [{type: volume, source: all, target: /store, volume: {subpath: one}}]}
-  db2: {image: a, volumes: [{type: volume, source: all, target: /store, volume: {subpath: ./more/two/}}]}
-  setup: {image: a, volumes: ["all:/all"]}
-volumes: {all: {}}
-`)
-	one, two := nodeProgram(target, "n1").Container.Volumes["/store"], nodeProgram(target, "n2").Container.Volumes["/store"]
-	if one == two || one == "all" || two == "all" {
-		t.Errorf("the nodes mount %q and %q", one, two)
-	}
-	checkEqual(t, map[string]string{"/all": "all", "/all/one": one, "/all/more/two": two}, target.Services.Companions["setup"].Container.Volumes)
-	_, err := composeTarget(t, "nodes: ['db:1']", "services: {db: {image: a, volumes: [{type: volume, source: a, target: /a, volume: {subpath: ../b}}]}}\nvolumes: {a: {}}")
-	if err == nil || !strings.Contains(err.Error(), "is not within the volume a") {
-		t.Errorf("a subpath outside its volume: %v", err)
-	}
-}
-
-func TestComposeDefaultNames(t *testing.T) {
-	const services = "services: {db: {image: a, command: '${COMPOSE_PROJECT_NAME}-db-1 db.shop_default'}}"
-	target := mustCompose(t, "nodes: ['db:1']", "name: shop\n"+services)
-	checkEqual(t, []string{"shop-db-1", "shop-db-1.shop_default", "db.shop_default"}, target.Services.Hosts["n1"].Aliases)
-	checkEqual(t, "shop-db-1", nodeProgram(target, "n1").Args[0])
-	for dir, want := range map[string]string{"My Shop": "myshop-db-1", "§": "rashomon-db-1"} {
-		root := composeDir(t, "", dir+"/compose.yaml", services, "store.yaml", "name: s\nclient: [ask]\nnodes: ['db:1']\ncompose: "+dir+"/compose.yaml")
-		target, err := Target(filepath.Join(root, "store.yaml"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		checkEqual(t, []string{want}, target.Services.Hosts["n1"].Aliases)
-	}
-}
-
-func TestComposeHealthcheckWithoutTest(t *testing.T) {
-	target := mustCompose(t, "nodes: ['db:1']", "services: {db: {image: a, healthcheck: {start_period: 5m, retries: 50}}}")
-	checkEqual(t, cluster.Check{Patience: 30 * time.Minute, StartPeriod: 5 * time.Minute, Retries: 50}, target.Services.Checks["n1"])
 }

@@ -1,4 +1,4 @@
-package fromfile
+package compose_test
 
 import (
 	"maps"
@@ -16,8 +16,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/workloads"
+	"github.com/rashomon-io/rashomon/targets/fromfile"
 )
 
 var addresses = cmpopts.EquateComparable(netip.Addr{}, netip.Prefix{})
@@ -44,7 +43,7 @@ func composeTarget(t *testing.T, keys, compose string, files ...string) (harness
 	if !strings.Contains(keys, "client:") {
 		keys += "\nclient: [ask]"
 	}
-	return Target(filepath.Join(composeDir(t, compose, append(files, "store.yaml", "name: store\ncompose: compose.yaml\n"+keys)...), "store.yaml"))
+	return fromfile.Target(filepath.Join(composeDir(t, compose, append(files, "store.yaml", "name: store\ncompose: compose.yaml\n"+keys)...), "store.yaml"))
 }
 
 func mustCompose(t *testing.T, keys, compose string, files ...string) harness.Target {
@@ -72,7 +71,7 @@ func withoutDefaultNames(services cluster.Services) cluster.Services {
 }
 
 func nodeProgram(target harness.Target, node cluster.Node) cluster.Program {
-	return target.Program(cluster.Place{World: "docker", Node: node, Data: nodeData, Peers: target.Services.Names})
+	return target.Program(cluster.Place{World: "docker", Node: node, Data: "/data", Peers: target.Services.Names})
 }
 
 func checkEqual[T any](t *testing.T, want, got T) {
@@ -92,7 +91,7 @@ func TestComposeDotEnv(t *testing.T) {
 	checkEqual(t, []string{"store:7", "shell", "STORE_PASSED=a b"}, slices.Concat([]string{program.Container.Image}, program.Args, program.Env))
 	checkEqual(t, []string{"extra"}, slices.Collect(maps.Keys(target.Services.Companions)))
 
-	if _, err := composeTarget(t, "nodes: [db]", compose, ".env", strings.Repeat("#", maxDotEnv+1)); err == nil || !strings.Contains(err.Error(), "at most 256 KiB") {
+	if _, err := composeTarget(t, "nodes: [db]", compose, ".env", strings.Repeat("#", 256<<10+1)); err == nil || !strings.Contains(err.Error(), "at most 256 KiB") {
 		t.Errorf("a large .env: %v", err)
 	}
 }
@@ -240,7 +239,7 @@ func TestPropose(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := composeDir(t, test.compose, ".env", "STORE_SECRET=hidden")
-			text, notes, err := Propose(filepath.Join(dir, "compose.yaml"))
+			text, notes, err := fromfile.Propose(filepath.Join(dir, "compose.yaml"))
 			if err != nil || len(notes) > 0 {
 				t.Fatal(err, notes)
 			}
@@ -253,32 +252,48 @@ func TestPropose(t *testing.T) {
 			if err := os.WriteFile(path, text, 0o666); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := Target(path); err != nil {
+			if _, err := fromfile.Target(path); err != nil {
 				t.Errorf("%v\n%s", err, text)
 			}
 		})
 	}
 }
 
-func TestRedirectsToComposeAddresses(t *testing.T) {
-	target := mustCompose(t, "nodes: [a, b]\nclient: {read: {redis: [GET, '{{.Key}}']}}", `services:
-  a: {image: redis, expose: [6379]}
-  b: {image: redis, container_name: second, ports: ["7002:6380"]}`)
-	peers := map[cluster.Node]string{"n1": "10.0.0.1:6379", "n2": "10.0.0.2:6380"}
-	for node, address := range peers {
-		target.Program(cluster.Place{World: "docker", Node: node, Listen: address, Peers: peers})
+func TestComposeSubpaths(t *testing.T) {
+	target := mustCompose(t, "nodes: ['db1:1', 'db2:1']", `
+services:
+  db1: {image: a, volumes: [{type: volume, source: all, target: /store, volume: {subpath: one}}]}
+  db2: {image: a, volumes: [{type: volume, source: all, target: /store, volume: {subpath: ./more/two/}}]}
+  setup: {image: a, volumes: ["all:/all"]}
+volumes: {all: {}}
+`)
+	one, two := nodeProgram(target, "n1").Container.Volumes["/store"], nodeProgram(target, "n2").Container.Volumes["/store"]
+	if one == two || one == "all" || two == "all" {
+		t.Errorf("the nodes mount %q and %q", one, two)
 	}
-	client, err := target.Open(t.Context(), fleet{t: t, addresses: []string{
-		serveRedis(t, func(key string, _ bool) string { return "-MOVED 1 " + key }),
-		serveRedis(t, func(string, bool) string { return ":2" }),
-	}}, "n1")
-	if err != nil {
-		t.Fatal(err)
+	checkEqual(t, map[string]string{"/all": "all", "/all/one": one, "/all/more/two": two}, target.Services.Companions["setup"].Container.Volumes)
+	_, err := composeTarget(t, "nodes: ['db:1']", "services: {db: {image: a, volumes: [{type: volume, source: a, target: /a, volume: {subpath: ../b}}]}}\nvolumes: {a: {}}")
+	if err == nil || !strings.Contains(err.Error(), "is not within the volume a") {
+		t.Errorf("a subpath outside its volume: %v", err)
 	}
-	defer client.Close()
-	for address, want := range map[string]string{"b:6380": "ok [2]", "second:6380": "ok [2]", "localhost:7002": "ok [2]", "localhost:7003": "fail"} {
-		if got := outcomeOf(t, client.(workloads.AnyClient), history.Read, address); got != want {
-			t.Errorf("redirect to %s: %s, want %s", address, got, want)
+}
+
+func TestComposeDefaultNames(t *testing.T) {
+	const services = "services: {db: {image: a, command: '${COMPOSE_PROJECT_NAME}-db-1 db.shop_default'}}"
+	target := mustCompose(t, "nodes: ['db:1']", "name: shop\n"+services)
+	checkEqual(t, []string{"shop-db-1", "shop-db-1.shop_default", "db.shop_default"}, target.Services.Hosts["n1"].Aliases)
+	checkEqual(t, "shop-db-1", nodeProgram(target, "n1").Args[0])
+	for dir, want := range map[string]string{"My Shop": "myshop-db-1", "§": "rashomon-db-1"} {
+		root := composeDir(t, "", dir+"/compose.yaml", services, "store.yaml", "name: s\nclient: [ask]\nnodes: ['db:1']\ncompose: "+dir+"/compose.yaml")
+		target, err := fromfile.Target(filepath.Join(root, "store.yaml"))
+		if err != nil {
+			t.Fatal(err)
 		}
+		checkEqual(t, []string{want}, target.Services.Hosts["n1"].Aliases)
 	}
+}
+
+func TestComposeHealthcheckWithoutTest(t *testing.T) {
+	target := mustCompose(t, "nodes: ['db:1']", "services: {db: {image: a, healthcheck: {start_period: 5m, retries: 50}}}")
+	checkEqual(t, cluster.Check{Patience: 30 * time.Minute, StartPeriod: 5 * time.Minute, Retries: 50}, target.Services.Checks["n1"])
 }

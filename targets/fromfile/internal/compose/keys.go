@@ -1,4 +1,4 @@
-package fromfile
+package compose
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package fromfile
+package compose
 
 import (
 	"cmp"
@@ -13,13 +13,13 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
-// cutPorts replaces each NAME:PORT in a list with NAME, and returns the ports. A missing one is empty.
-func cutPorts(list []string) []string {
-	ports := make([]string, len(list))
+// cutPorts splits each NAME:PORT in a list. A missing port is empty.
+func cutPorts(list []string) (names, ports []string) {
+	names, ports = make([]string, len(list)), make([]string, len(list))
 	for i, entry := range list {
-		list[i], ports[i], _ = strings.Cut(entry, ":")
+		names[i], ports[i], _ = strings.Cut(entry, ":")
 	}
-	return ports
+	return names, ports
 }
 
 // listedPorts returns the container's TCP ports under expose and then under ports. Of a range under
@@ -43,19 +43,17 @@ func listedPorts(service types.ServiceConfig) (ports []int) {
 func isTCP(protocol string) bool { return protocol == "" || strings.EqualFold(protocol, "tcp") }
 
 // addPorts sets each node's client port, extra ports and published ports.
-func (p *project) addPorts(f *file, clientPorts []string) {
-	extraPorts := cutPorts(f.Ports)
-	for i, name := range f.Nodes {
+func (p *Project) addPorts(c Config, clientPorts []string) {
+	extraNames, extraPorts := cutPorts(c.Ports)
+	for i, name := range c.Nodes {
 		if p.Names[cluster.Names(i + 1)[i]] == "" { // The entry is wrong, which has been reported.
 			continue
 		}
 		service, ports := p.from.Services[name], map[string]int{}
-		client, serves := 0, f.servesAt(i)
+		client, serves := 0, c.Serves(i)
 		switch listed := listedPorts(service); {
 		case clientPorts[i] != "":
 			client = p.port(service, clientPorts[i], "nodes: ["+name)
-		case f.Port != nil:
-			client = *f.Port
 		case len(listed) > 0:
 			client = listed[0]
 		case serves:
@@ -64,13 +62,13 @@ func (p *project) addPorts(f *file, clientPorts []string) {
 		if p.Port = cmp.Or(p.Port, max(client, 0)); client != p.Port && client != 0 {
 			ports[""] = client
 		}
-		for j, extra := range f.Ports {
+		for j, extra := range extraNames {
 			if which := cmp.Or(extraPorts[j], extra); serves || portNumber(service, which) != 0 {
 				ports[extra] = p.port(service, which, "ports: ["+extra)
 			}
 		}
 		p.changeHost(name, func(host *cluster.Host) {
-			if host.Published = p.published(service, f.runsClientCode()); len(ports) > 0 {
+			if host.Published = p.published(service, c.ClientsFollow); len(ports) > 0 {
 				host.Ports = ports
 			}
 		})
@@ -91,7 +89,7 @@ func portNumber(service types.ServiceConfig, which string) int {
 }
 
 // port is portNumber, but reports a missing port. The entry starts an example of the fix.
-func (p *project) port(service types.ServiceConfig, which, entry string) int {
+func (p *Project) port(service types.ServiceConfig, which, entry string) int {
 	number := portNumber(service, which)
 	if number == 0 {
 		p.problem("service %s has no TCP port %q; use a name from its ports, or a number, as in \"%s:8080]\"", service.Name, which, entry)
@@ -99,30 +97,9 @@ func (p *project) port(service types.ServiceConfig, which, entry string) int {
 	return number
 }
 
-// servesAt reports whether clients connect to the node at that index of f.Nodes.
-func (f *file) servesAt(index int) bool {
-	rest := len(f.Nodes)
-	for _, r := range f.Roles {
-		rest -= r.Count
-	}
-	for _, r := range f.Roles {
-		if index -= cmp.Or(r.Count, rest); index < 0 && r.Serves {
-			return true
-		} else if index < 0 {
-			break
-		}
-	}
-	return !slices.ContainsFunc(f.Roles, func(r role) bool { return r.Serves })
-}
-
-// runsClientCode reports whether clients are programs, which connect wherever a node sends them.
-func (f *file) runsClientCode() bool {
-	return f.Client.program != nil || slices.ContainsFunc(slices.Collect(maps.Values(f.Client.steps)), func(s *step) bool { return s != nil && s.isCommand() })
-}
-
 // published returns the fixed host ports of a node. A port is required if clients would otherwise follow
 // an advertised address to whatever else listens there.
-func (p *project) published(service types.ServiceConfig, clientsFollow bool) (all []cluster.PublishedPort) {
+func (p *Project) published(service types.ServiceConfig, clientsFollow bool) (all []cluster.PublishedPort) {
 	for _, port := range service.Ports {
 		host, err := strconv.ParseUint(port.Published, 10, 16)
 		switch {
@@ -142,7 +119,7 @@ func (p *project) published(service types.ServiceConfig, clientsFollow bool) (al
 
 // mentions reports whether the pattern occurs in a service's command, environment, mounted files,
 // extra hosts or health check.
-func (p *project) mentions(service string, pattern *regexp.Regexp) bool {
+func (p *Project) mentions(service string, pattern *regexp.Regexp) bool {
 	program, name := p.program(service), p.called[service]
 	texts := slices.Concat([]string{program.Path + " " + strings.Join(program.Args, " ")}, program.Env, p.Hosts[name].Knows, p.Checks[name].Command)
 	return slices.ContainsFunc(texts, pattern.MatchString) || slices.ContainsFunc(slices.Collect(maps.Values(program.Container.Files)), pattern.Match)

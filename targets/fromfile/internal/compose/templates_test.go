@@ -1,4 +1,4 @@
-package fromfile
+package compose_test
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/targets/fromfile"
 )
 
 const choiceKeys = "nodes: ['db:1']\noptions: {acks: [one, all], version: [1, 2]}\nsettings: {batch: [64, 1]}\n"
@@ -21,11 +22,11 @@ func TestComposeTemplatesAreExpanded(t *testing.T) {
     labels: {name: "{{.Name}}"}
   proxy: {image: proxy, command: "serve --acks={{.Options.acks}}"}
 `, "store.yaml", "name: store\ncompose: compose.yaml\nclient: [ask]\n"+choiceKeys)
-	target, err := Target(filepath.Join(dir, "store.yaml:acks=all,upgrade=2"))
+	target, err := fromfile.Target(filepath.Join(dir, "store.yaml:acks=all,upgrade=2"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := cluster.Place{World: "docker", Node: "n1", Data: nodeData, Peers: target.Services.Names, Settings: map[string]string{"batch": "1"}}
+	at := cluster.Place{World: "docker", Node: "n1", Data: "/data", Peers: target.Services.Names, Settings: map[string]string{"batch": "1"}}
 	node := target.Program(at)
 	checkEqual(t, []string{"stored-all", "store:1", "store:2"}, []string{node.Path, node.Container.Image, target.Upgrade.Program(at).Container.Image})
 	checkEqual(t, []string{"--sync", `{{ GetIP "eth0" }}/1`, "{{.State}}", "{{.Options.o}}"}, node.Args)

@@ -1,10 +1,12 @@
-package fromfile
+package compose_test
 
 import (
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/rashomon-io/rashomon/targets/fromfile"
 )
 
 func TestComposeFilesHaveLimits(t *testing.T) {
@@ -35,7 +37,7 @@ func TestComposeFilesHaveLimits(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if _, err := Target(filepath.Join(dir, "store.YAML")); err == nil || !strings.Contains(err.Error(), "nested more than 64 levels") {
+		if _, err := fromfile.Target(filepath.Join(dir, "store.YAML")); err == nil || !strings.Contains(err.Error(), "nested more than 64 levels") {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}

@@ -1,4 +1,4 @@
-package fromfile
+package compose
 
 import (
 	"cmp"
@@ -14,7 +14,7 @@ import (
 )
 
 // addLinks turns the aliases under links into aliases in the cluster's network.
-func (p *project) addLinks() {
+func (p *Project) addLinks() {
 	owners := map[string]string{} // by alias
 	for name := range p.from.Services {
 		owners[name] = name
@@ -36,7 +36,7 @@ func (p *project) addLinks() {
 
 // addQualifiedNames adds the names of the form NAME.NETWORK, which Docker also resolves, for each
 // network that some service mentions in that way.
-func (p *project) addQualifiedNames() {
+func (p *Project) addQualifiedNames() {
 	services := p.from.ServiceNames()
 	for _, key := range slices.Sorted(maps.Keys(p.from.Networks)) {
 		suffix := "." + p.from.Networks[key].Name
@@ -66,7 +66,7 @@ type staticAddress struct {
 
 // addAddresses gives the services their static addresses. A cluster has one network, and so one subnet.
 // An address that cannot be assigned is a problem only if some service refers to it.
-func (p *project) addAddresses() {
+func (p *Project) addAddresses() {
 	all := p.staticAddresses()
 	for _, static := range all {
 		if static.subnet.Prefix.IsValid() && (!p.Subnet.Prefix.IsValid() || static.used && !p.Subnet.Required) {
@@ -95,7 +95,7 @@ func (p *project) addAddresses() {
 	}
 }
 
-func (p *project) staticAddresses() (all []staticAddress) {
+func (p *Project) staticAddresses() (all []staticAddress) {
 	names := p.from.ServiceNames()
 	for _, name := range names {
 		networks := p.from.Services[name].Networks

@@ -1,4 +1,4 @@
-package fromfile
+package compose
 
 import (
 	"fmt"
@@ -48,10 +48,9 @@ func below(dir, name string) (string, bool) {
 
 // shareDirectories mounts a volume for each directory that services exchange files through. If one
 // service mounts the parent of another's directory, it gets the volume at the matching path.
-func (p *project) shareDirectories(f *file) {
+func (p *Project) shareDirectories(data []string) {
 	dirs := boundDirs(p.from)
-	data, _ := f.dataDirs(f.example(), f.defaults()) // validate reports the error.
-	volumes := map[string]string{}                   // by source
+	volumes := map[string]string{} // by source
 	share := func(dir boundDir, source string) {
 		if volumes[source] == "" {
 			volumes[source] = fmt.Sprintf("shared-directory-%d", len(volumes)+1)
@@ -86,7 +85,7 @@ func (p *project) shareDirectories(f *file) {
 
 // exchange reports whether two services exchange files through the inner directory, which one of them
 // can write. Nodes keep their data directories to themselves, so that disk faults can affect them.
-func (p *project) exchange(outer, inner boundDir, data []string) bool {
+func (p *Project) exchange(outer, inner boundDir, data []string) bool {
 	for _, pair := range [][2]boundDir{{outer, inner}, {inner, outer}} {
 		auxiliary, other := pair[0], pair[1]
 		if p.isNode(auxiliary.service) {
@@ -108,7 +107,7 @@ func (p *project) exchange(outer, inner boundDir, data []string) bool {
 
 // noteCopies notes the writable directories that are empty at first, and that several services mount
 // without sharing them.
-func (p *project) noteCopies(dirs []boundDir, volumes map[string]string) {
+func (p *Project) noteCopies(dirs []boundDir, volumes map[string]string) {
 	services := map[string][]string{} // by source
 	private := map[string]bool{}
 	for _, dir := range dirs {

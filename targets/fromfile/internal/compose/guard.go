@@ -1,4 +1,4 @@
-package fromfile
+package compose
 
 import (
 	"bytes"
@@ -16,8 +16,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
 )
 
-// maxComposeReferences limits the uses of include and extends.file in one project.
-const maxComposeReferences = 1000
+// maxReferences limits the uses of include and extends.file in one project.
+const maxReferences = 1000
 
 // maxDotEnv limits the size of a .env file, in bytes.
 const maxDotEnv = 256 << 10
@@ -47,7 +47,7 @@ func checkEnvText(path string) error {
 }
 
 // checkEnvFiles applies checkEnvText to the services' env_file and to the .env of included projects.
-func (g *composeGuard) checkEnvFiles(project *types.Project) error {
+func (g *guard) checkEnvFiles(project *types.Project) error {
 	var paths []string
 	for _, dir := range g.dirs {
 		paths = append(paths, filepath.Join(dir, ".env"))
@@ -65,10 +65,10 @@ func (g *composeGuard) checkEnvFiles(project *types.Project) error {
 	return nil
 }
 
-// A composeGuard applies the YAML limits to every file of a Compose project. compose-go offers it
+// A guard applies the YAML limits to every file of a Compose project. compose-go offers it
 // each path, after interpolation, as a resource loader. It accepts only a path that breaks a
 // limit, and then fails to load it; compose-go reads all other files itself.
-type composeGuard struct {
+type guard struct {
 	// dirs are the directories that a path may be relative to. compose-go does not say which applies.
 	dirs    []string
 	checked map[string]bool
@@ -78,13 +78,13 @@ type composeGuard struct {
 	err         error
 }
 
-func newComposeGuard() *composeGuard {
-	return &composeGuard{checked: map[string]bool{}, projectDirs: map[string]bool{}}
+func newGuard() *guard {
+	return &guard{checked: map[string]bool{}, projectDirs: map[string]bool{}}
 }
 
 // watchInterpolation lets the guard see what each project_directory becomes, which depends on the
 // .env files of the projects that include it.
-func (g *composeGuard) watchInterpolation(options *loader.Options) {
+func (g *guard) watchInterpolation(options *loader.Options) {
 	if options.Interpolate == nil {
 		return // The cli package also applies options to an empty value, to inspect them.
 	}
@@ -100,9 +100,9 @@ func (g *composeGuard) watchInterpolation(options *loader.Options) {
 	}
 }
 
-func (g *composeGuard) Accept(path string) bool {
-	if g.references++; g.err == nil && g.references > maxComposeReferences {
-		g.err = fmt.Errorf("the project refers to other Compose files more than %d times; use include and extends less", maxComposeReferences)
+func (g *guard) Accept(path string) bool {
+	if g.references++; g.err == nil && g.references > maxReferences {
+		g.err = fmt.Errorf("the project refers to other Compose files more than %d times; use include and extends less", maxReferences)
 	}
 	for _, candidate := range g.candidates(path) {
 		if g.err == nil {
@@ -112,11 +112,11 @@ func (g *composeGuard) Accept(path string) bool {
 	return g.err != nil
 }
 
-func (g *composeGuard) Load(context.Context, string) (string, error) { return "", g.err }
+func (g *guard) Load(context.Context, string) (string, error) { return "", g.err }
 
-func (g *composeGuard) Dir(path string) string { return filepath.Dir(path) }
+func (g *guard) Dir(path string) string { return filepath.Dir(path) }
 
-func (g *composeGuard) candidates(path string) (paths []string) {
+func (g *guard) candidates(path string) (paths []string) {
 	if filepath.IsAbs(path) {
 		return []string{path}
 	}
@@ -126,7 +126,7 @@ func (g *composeGuard) candidates(path string) (paths []string) {
 	return paths
 }
 
-func (g *composeGuard) check(path string) error {
+func (g *guard) check(path string) error {
 	if info, err := os.Stat(path); err != nil || info.IsDir() || g.checked[path] {
 		return nil // compose-go reports a missing file.
 	}
@@ -149,7 +149,7 @@ func (g *composeGuard) check(path string) error {
 	return nil
 }
 
-func (g *composeGuard) addDir(dir string) {
+func (g *guard) addDir(dir string) {
 	if _, err := os.Stat(dir); err == nil && !slices.Contains(g.dirs, dir) {
 		g.dirs = append(g.dirs, dir)
 	}

@@ -1,0 +1,338 @@
+// Package compose turns a Compose file into the nodes and auxiliary services of a cluster, and proposes
+// a target file for one. It is the only package that imports compose-go.
+package compose
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/compose-spec/compose-go/v2/cli"
+	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/targets/images"
+)
+
+// These limit how often "restart" restarts a service that fails.
+const (
+	maxNodeRestarts      = 10
+	maxAuxiliaryRestarts = 60
+)
+
+// Config is what a target file says about its Compose file.
+type Config struct {
+	Dir   string   // the target file's directory
+	File  string   // absolute, or relative to Dir
+	Nodes []string // each SERVICE or SERVICE:CLIENT_PORT
+	Ports []string // the extra ports, each NAME or NAME:NUMBER
+	Data  []string // the directories that disk faults affect
+
+	// Serves reports whether clients connect to the node at an index of Nodes.
+	Serves func(index int) bool
+	// ClientsFollow means that clients connect to any address that a node advertises.
+	ClientsFollow bool
+
+	// Choices are the chosen options and the default settings.
+	Choices Choices
+	// Expand fills in a template.
+	Expand func(source string, from Choices) (string, error)
+	// CheckText returns an error if a text looks like a misspelled template.
+	CheckText func(text string) error
+}
+
+// Read reads the Compose file. The services that are not nodes become their companions.
+func Read(c Config) (*Project, error) {
+	path := c.File
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(c.Dir, path)
+	}
+	from, err := load(path)
+	if err != nil {
+		return nil, err
+	}
+	written, err := c.expandServices(from)
+	if err != nil {
+		return nil, err
+	}
+	p := newProject(from, c)
+	p.written, p.expand = written, c.Expand
+	p.Notes = append(p.Notes, overrideNote(path)...)
+	switch len(p.problems) {
+	case 0:
+		return p, nil
+	case 1:
+		return nil, errors.New(p.problems[0])
+	default:
+		return nil, fmt.Errorf("%d problems:\n  %s", len(p.problems), strings.Join(p.problems, "\n  "))
+	}
+}
+
+// load reads a Compose file as "docker compose -f" does. Variables come from the environment,
+// or else from the .env file beside it.
+func load(path string) (*types.Project, error) {
+	project, err := loadProject(path, "")
+	if err != nil && strings.Contains(err.Error(), "project name") { // The directory's name is not a valid one.
+		return loadProject(path, "rashomon")
+	}
+	return project, err
+}
+
+// loadProject is load with a project name, or with Compose's default if that is empty.
+func loadProject(path, name string) (*types.Project, error) {
+	g := newGuard()
+	if err := cmp.Or(g.check(path), checkDotEnv(filepath.Join(filepath.Dir(path), ".env"))); err != nil {
+		return nil, err
+	}
+	options, err := cli.NewProjectOptions([]string{path}, cli.WithName(name), cli.WithOsEnv, cli.WithEnvFiles(), cli.WithDotEnv,
+		cli.WithDefaultProfiles(), cli.WithResourceLoader(g), cli.WithLoadOptions(g.watchInterpolation))
+	if err != nil {
+		return nil, err
+	}
+	project, err := options.LoadProject(context.Background())
+	if err != nil {
+		return nil, errors.New(strings.Replace(err.Error(), " false schema", " is not a valid Compose key", 1))
+	}
+	return project, g.checkEnvFiles(project)
+}
+
+// overrideNote returns a note if a plain "docker compose" would merge another file into this one.
+func overrideNote(path string) []string {
+	if !slices.Contains(cli.DefaultFileNames, filepath.Base(path)) {
+		return nil
+	}
+	for _, name := range cli.DefaultOverrideFileNames {
+		if _, err := os.Stat(filepath.Join(filepath.Dir(path), name)); err == nil {
+			return []string{fmt.Sprintf("compose: %s is not read; to apply it, use a Compose file with \"include: [{path: [%s, %[1]s]}]\"", name, filepath.Base(path))}
+		}
+	}
+	return nil
+}
+
+// A Project is what the compose file says.
+type Project struct {
+	cluster.Services
+	Notes []string // on what a trial ignores
+
+	nodes    map[cluster.Node]cluster.Program
+	problems []string // why it cannot run
+
+	from    *types.Project
+	written types.Services    // before their templates were filled in
+	called  map[string]string // by service: a node's name, or its own
+	expand  func(string, Choices) (string, error)
+}
+
+func newProject(from *types.Project, c Config) *Project {
+	p := &Project{from: from, called: map[string]string{}, nodes: map[cluster.Node]cluster.Program{}, Services: cluster.Services{
+		Names: map[cluster.Node]string{}, Companions: map[string]cluster.Program{}, Hosts: map[string]cluster.Host{}, Checks: map[string]cluster.Check{},
+		After: map[string]map[string]cluster.Stage{}, Restarts: map[string]int{}, Builds: map[string]cluster.Build{},
+	}}
+	var clientPorts []string
+	c.Nodes, clientPorts = cutPorts(c.Nodes)
+	p.nameNodes(c)
+	for _, name := range from.ServiceNames() {
+		p.addService(from.Services[name])
+	}
+	p.addLinks()
+	p.addQualifiedNames()
+	p.checkOrder()
+	p.addPorts(c, clientPorts)
+	p.addAddresses()
+	p.shareDirectories(c.Data)
+	p.Notes = append(notes(from), p.Notes...)
+	return p
+}
+
+func (p *Project) problem(format string, args ...any) {
+	p.problems = append(p.problems, fmt.Sprintf(format, args...))
+}
+
+func (p *Project) note(format string, args ...any) {
+	if note := "compose: " + fmt.Sprintf(format, args...); !slices.Contains(p.Notes, note) {
+		p.Notes = append(p.Notes, note)
+	}
+}
+
+func (p *Project) isNode(service string) bool { return p.Names[p.called[service]] == service }
+
+func (p *Project) program(service string) cluster.Program {
+	if p.isNode(service) {
+		return p.nodes[p.called[service]]
+	}
+	return p.Companions[service]
+}
+
+func (p *Project) changeHost(service string, change func(*cluster.Host)) {
+	host := p.Hosts[p.called[service]]
+	if change(&host); !reflect.ValueOf(host).IsZero() {
+		p.Hosts[p.called[service]] = host
+	}
+}
+
+func (p *Project) nameNodes(c Config) {
+	for name := range p.from.Services {
+		p.called[name] = name
+	}
+	for i, node := range cluster.Names(len(c.Nodes)) {
+		switch name := c.Nodes[i]; {
+		case p.called[name] == "":
+			p.problem("nodes lists %q, but %s defines no such service", name, c.File)
+		case slices.Contains(c.Nodes[:i], name):
+			p.problem("nodes lists service %s twice", name)
+		default:
+			p.called[name], p.Names[node] = node, name
+		}
+	}
+}
+
+func (p *Project) addService(service types.ServiceConfig) {
+	name := p.called[service.Name]
+	if node := p.Names[service.Name]; node != "" && node != service.Name {
+		p.problem("service %s must be renamed: its name is taken by the node that runs service %s", service.Name, node)
+	}
+	program, problems := programOf(service, p.from)
+	problems = append(problems, p.addBuild(service, &program.Container), p.order(service, p.called))
+	for _, err := range problems {
+		if err != nil {
+			p.problem("service %s %v", service.Name, err)
+		}
+	}
+	p.changeHost(service.Name, func(host *cluster.Host) { *host = hostOf(service, p.from) })
+	limit := maxAuxiliaryRestarts
+	if p.isNode(service.Name) {
+		p.nodes[name], limit = program, maxNodeRestarts
+	} else {
+		p.Companions[name] = program
+		if slices.ContainsFunc(service.Ports, func(port types.ServicePortConfig) bool { return port.Published != "" }) {
+			p.note("ignored in %s: ports: only the ports of nodes are published", service.Name)
+		}
+	}
+	if restarts := restartsOf(service, limit); restarts > 0 {
+		p.Restarts[name] = restarts
+	}
+}
+
+// restartsOf returns how often the service is restarted after a failure, at most limit.
+func restartsOf(service types.ServiceConfig, limit int) int {
+	policy, count, _ := strings.Cut(service.Restart, ":")
+	restarts, _ := strconv.Atoi(count) // Like Compose, take anything else to mean no limit.
+	if service.Deploy != nil && service.Deploy.RestartPolicy != nil {
+		deploy := service.Deploy.RestartPolicy
+		policy, restarts = cmp.Or(deploy.Condition, "any"), int(min(valueOf(deploy.MaxAttempts), uint64(limit)))
+	}
+	switch {
+	case policy == "" || policy == "no" || policy == "none":
+		return 0
+	case restarts > 0:
+		return min(restarts, limit)
+	}
+	return limit
+}
+
+// checkOrder reports dependencies that can never be met.
+func (p *Project) checkOrder() {
+	for _, name := range p.from.ServiceNames() {
+		after := p.from.Services[name].DependsOn
+		for _, other := range slices.Sorted(maps.Keys(after)) {
+			_, checked := p.Checks[p.called[other]]
+			switch stage, check := p.After[p.called[name]][p.called[other]], p.from.Services[other].HealthCheck; {
+			case stage == cluster.Healthy && !checked && check != nil && (check.Disable || len(check.Test) > 0):
+				p.problem("service %s waits for %s to be healthy, but its healthcheck is disabled; use the condition service_started", name, other)
+			case stage == cluster.Healthy && !checked:
+				p.Checks[p.called[other]] = cluster.Check{} // the image's
+			case stage == cluster.Completed && p.isNode(other):
+				p.problem("service %s waits for %s to complete, but %[2]s is a node and keeps running; use the condition service_started or service_healthy", name, other)
+			}
+		}
+	}
+}
+
+// order says when the service starts, and when it is healthy.
+func (p *Project) order(service types.ServiceConfig, called map[string]string) error {
+	stages := map[string]cluster.Stage{types.ServiceConditionStarted: cluster.Started, types.ServiceConditionHealthy: cluster.Healthy, types.ServiceConditionCompletedSuccessfully: cluster.Completed}
+	after := map[string]cluster.Stage{}
+	for other, dependency := range service.DependsOn {
+		if called[other] == "" { // it is not required
+			continue
+		}
+		if after[called[other]] = stages[dependency.Condition]; after[called[other]] == "" {
+			return fmt.Errorf("depends on %s with the unknown condition %q", other, dependency.Condition)
+		}
+	}
+	if len(after) > 0 {
+		p.After[called[service.Name]] = after
+	}
+	check := service.HealthCheck
+	if check == nil || check.Disable || len(check.Test) > 0 && check.Test[0] == "NONE" {
+		return nil
+	}
+	// Compose's own defaults, for 0 too.
+	interval, start, retries := 30*time.Second, time.Duration(0), uint64(3)
+	if check.Interval != nil && *check.Interval > 0 {
+		interval = time.Duration(*check.Interval)
+	}
+	if check.StartPeriod != nil {
+		start = time.Duration(*check.StartPeriod)
+	}
+	if check.Retries != nil && *check.Retries > 0 {
+		retries = *check.Retries
+	}
+	result := cluster.Check{Patience: start + interval*time.Duration(retries), Timeout: time.Duration(valueOf(check.Timeout))}
+	switch {
+	case len(check.Test) == 0: // The image has the command, and any timing that the service leaves out.
+		result.StartPeriod, result.Interval, result.Retries = start, time.Duration(valueOf(check.Interval)), int(min(valueOf(check.Retries), math.MaxInt32))
+	case check.Test[0] == "CMD-SHELL":
+		result.Command = slices.Concat([]string{"/bin/sh", "-c"}, check.Test[1:])
+	default:
+		result.Command = check.Test[1:]
+	}
+	p.Checks[called[service.Name]] = result
+	return nil
+}
+
+// Node returns the program of the node at a place, with the given options and the place's settings.
+func (p *Project) Node(at cluster.Place, options map[string]string) (cluster.Program, error) {
+	program, ok := p.nodes[at.Node]
+	if !ok || len(at.Peers) != len(p.nodes) {
+		return program, fmt.Errorf("the target file lists %d nodes; run with --nodes %[1]d", len(p.nodes))
+	}
+	service, err := filler{p.expand, Choices{options, at.Settings}}.fillService(p.written[p.Names[at.Node]])
+	if err != nil {
+		return program, fmt.Errorf("compose: service %s: %w", service.Name, err)
+	}
+	if setCommand(&program, service); service.Build == nil {
+		program.Container.Image, program.Container.Equivalent = service.Image, images.Equivalent(service.Image)
+	}
+	if _, memory := program.Container.Settings.Tmpfs[at.Data]; memory {
+		return program, fmt.Errorf("compose: service %s mounts a tmpfs at %s, which is reserved for the node's data directory; use another path", p.Names[at.Node], at.Data)
+	}
+	if !p.isShared(program.Container.Volumes[at.Data]) { // The node's own volume takes its place.
+		program.Container.Volumes = maps.Clone(program.Container.Volumes)
+		delete(program.Container.Volumes, at.Data)
+	}
+	return program, nil
+}
+
+// isShared reports whether several services have the volume.
+func (p *Project) isShared(volume string) bool {
+	users := 0
+	for _, programs := range []map[string]cluster.Program{p.nodes, p.Companions} {
+		for _, program := range programs {
+			if slices.Contains(slices.Collect(maps.Values(program.Container.Volumes)), volume) {
+				users++
+			}
+		}
+	}
+	return users > 1
+}
