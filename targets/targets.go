@@ -6,6 +6,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/cluster/kubernetes"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/targets/async"
 	"github.com/rashomon-io/rashomon/targets/etcd"
 	"github.com/rashomon-io/rashomon/targets/lww"
@@ -25,80 +26,80 @@ import (
 // All are the built-in systems, in the order of lists and comparisons.
 var All = []harness.System{
 	{
-		Name: "raft", About: "key-value store built on hashicorp/raft, with its log and snapshots on disk",
+		Name: "raft", About: catalog.About("raft"),
 		ComparedIn: []string{"process", "docker", "sim"},
 		Options:    raft.Choices,
 		Target:     parsed(raft.ParseOptions, raft.Target),
 		Node:       raft.Node,
 	},
 	{
-		Name: "async", About: "primary with asynchronous replicas and automatic failover, like Redis with Sentinel",
+		Name: "async", About: catalog.About("async"),
 		ComparedIn: []string{"process", "sim"},
 		Target:     without(async.Target), Node: async.Node,
 	},
 	{
-		Name: "lww", About: "leaderless last-writer-wins store with anti-entropy",
+		Name: "lww", About: catalog.About("lww"),
 		ComparedIn: []string{"process", "sim"},
 		Target:     without(lww.Target), Node: lww.Node,
 	},
 	{
-		Name: "paxos", About: "key-value store that runs Paxos for each operation (CASPaxos)",
+		Name: "paxos", About: catalog.About("paxos"),
 		Options: paxos.Choices,
 		Target:  parsed(paxos.ParseOptions, paxos.Target),
 		Node:    paxos.Node,
 	},
 	{
-		Name: "redis", About: "Redis 7 with a Sentinel on each node",
+		Name: "redis", About: catalog.About("redis"),
 		Options: redis.Choices, Needs: "the image redis:7 (rashomon images), or redis-server and redis-cli in PATH",
 		ComparedIn: []string{"docker"},
 		Target:     parsed(redis.ParseOptions, redis.Target),
 	},
 	{
-		Name: "raft-redis", About: "Redis-compatible server built on hashicorp/raft and an LSM tree",
+		Name: "raft-redis", About: catalog.About("raft-redis"),
 		Options: raftredis.Choices,
 		Target:  parsed(raftredis.ParseOptions, raftredis.Target),
 		Node:    raftredis.Node,
 	},
 	{
-		Name: "etcd", About: "etcd, tested through its official Go client",
+		Name: "etcd", About: catalog.About("etcd"),
 		Options: etcd.Choices, Needs: "the image quay.io/coreos/etcd:v3.5.21 (rashomon images), or etcd in PATH",
 		ComparedIn: []string{"docker"},
 		Target:     parsed(etcd.ParseOptions, etcd.Target),
 	},
 	{
-		Name: "zookeeper", About: "Apache ZooKeeper",
+		Name: "zookeeper", About: catalog.About("zookeeper"),
 		Options: zookeeper.Choices, Needs: "the image zookeeper:3.8 (rashomon images), or a Java runtime and Debian's libzookeeper-java",
 		ComparedIn: []string{"docker"},
 		Target:     parsed(zookeeper.ParseOptions, zookeeper.Target),
 	},
 	{
-		Name: "nats", About: "NATS JetStream with replicated streams and key-value buckets",
+		Name: "nats", About: catalog.About("nats"),
 		Options: nats.Choices, Needs: "the image nats:VERSION, or Go and access to a module proxy",
 		Target: parsed(nats.ParseOptions, nats.Target),
 	},
 	{
-		Name: "rabbitmq", About: "RabbitMQ with mirrored queues or quorum queues",
+		Name: "rabbitmq", About: catalog.About("rabbitmq"),
 		Options: rabbitmq.Choices, Needs: "the image rabbitmq:3.10 (rashomon images), or Debian's rabbitmq-server",
 		Target: parsed(rabbitmq.ParseOptions, rabbitmq.Target),
 	},
 	{
-		Name: "postgres", About: "PostgreSQL 15 with a primary and standbys",
+		Name: "postgres", About: catalog.About("postgres"),
 		Options: postgres.Choices, Needs: "a Docker engine and the image postgres:15 (rashomon images)",
 		Target: parsed(postgres.ParseOptions, postgres.Target),
 	},
 	{
-		Name: "mariadb", About: "MariaDB 10.11 with a primary and replicas, or with Galera",
+		Name: "mariadb", About: catalog.About("mariadb"),
 		Options: mariadb.Choices, Needs: "a Docker engine and the image mariadb:10.11 (rashomon images)",
 		Target: parsed(mariadb.ParseOptions, mariadb.Target),
 	},
 	{
-		Name: "2pc", About: "sharded store with two-phase commit",
+		Name: "2pc", About: catalog.About("2pc"),
 		Options: twopc.Choices,
 		Target:  parsed(twopc.ParseOptions, twopc.Target),
 		Node:    twopc.Node,
 	},
 	{
-		Name: "3pc", About: "sharded store with three-phase commit and Skeen's termination protocol",
+		Name: "3pc", About: catalog.About("3pc"),
 		Options: threepc.Choices,
 		Target:  parsed(threepc.ParseOptions, threepc.Target),
 		Node:    threepc.Node,

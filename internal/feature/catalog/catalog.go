@@ -24,31 +24,19 @@ type Option struct {
 	Description string `json:"description,omitempty"`
 }
 
-// identity includes the description so that a custom target named, say, "etcd" does not
-// inherit the options of the built-in one.
-type identity struct{ name, about string }
-
-type details struct{ options, bugs []Option }
-
-var registered = map[identity]details{}
-
-// Register records the options and planted bugs of a built-in system. It must be called
-// from an init function. Registration lets package command describe the built-in systems
-// without linking them into every custom command.
-func Register(system harness.System, options, bugs []Option) {
-	registered[identity{system.Name, system.About}] = details{options, bugs}
-}
-
-// TargetOf describes a system. Options that were not registered have no description.
+// TargetOf describes a system. Only the options of built-in systems have descriptions.
 func TargetOf(system harness.System) Target {
-	known := registered[identity{system.Name, system.About}]
+	known := builtIn[system.Name]
+	if known.Description != system.About { // a custom system with the name of a built-in one
+		known = Target{}
+	}
 	target := Target{
 		Name: system.Name, Description: system.About, Needs: system.Needs,
-		Options: append([]Option{}, known.options...),
-		Bugs:    append([]Option{}, known.bugs...),
+		Options: append([]Option{}, known.Options...),
+		Bugs:    append([]Option{}, known.Bugs...),
 	}
 	for _, text := range system.Options {
-		if !slices.ContainsFunc(known.options, func(o Option) bool { return o.Text == text }) {
+		if !slices.ContainsFunc(known.Options, func(o Option) bool { return o.Text == text }) {
 			target.Options = append(target.Options, Option{Text: text})
 		}
 	}
