@@ -91,7 +91,7 @@ func TestCatalogDescribesOptionsAndBugs(t *testing.T) {
 		described := map[string]bool{} // both "key" and "key=value"
 		for _, option := range slices.Concat(target.Options, target.Bugs) {
 			if option.Description == "" {
-				t.Errorf("%s:%s has no description in targets/choices.go", system.Name, option.Text)
+				t.Errorf("%s:%s has no description in internal/feature/catalog/targets.go", system.Name, option.Text)
 			}
 			if _, err := targets.Parse(system.Name + ":" + option.Text); err != nil {
 				t.Errorf("%s:%s is described but not accepted: %v", system.Name, option.Text, err)
@@ -111,7 +111,7 @@ func TestCatalogDescribesOptionsAndBugs(t *testing.T) {
 		}
 		for _, option := range slices.Concat(keys, bugs) {
 			if !described[option] {
-				t.Errorf("%s:%s has no description in targets/choices.go or targets/bugs.go", system.Name, option)
+				t.Errorf("%s:%s has no description in internal/feature/catalog/targets.go", system.Name, option)
 			}
 		}
 	}

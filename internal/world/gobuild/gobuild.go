@@ -22,12 +22,12 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	_ "unsafe" // for linkname
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
+	"github.com/rashomon-io/rashomon/internal/world/patch"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 // An Error reports that a package cannot be built. Its text may have several lines.
@@ -136,7 +136,7 @@ func (b build) compile(ctx context.Context, work, output string) error {
 		return err
 	}
 	defer gocommand.RemoveWork(tmp)
-	g := goTool{path: "go", dir: b.dir, env: append(userEnvironment(), "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH, "GOTMPDIR="+tmp)}
+	g := goTool{path: "go", dir: b.dir, env: append(runenv.ForChildren(), "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH, "GOTMPDIR="+tmp)}
 	pkg, version, versioned := strings.Cut(b.pkg, "@")
 	flags := b.flags
 	if versioned {
@@ -156,7 +156,7 @@ func (b build) compile(ctx context.Context, work, output string) error {
 		if flags, err = simulationFlags(string(goflags), flags); err != nil {
 			return err
 		}
-		toolchain, err := prepareProgram(ctx, g.dir)
+		toolchain, err := patch.ForProgram(ctx, g.dir)
 		if err != nil {
 			return err
 		}
@@ -173,22 +173,6 @@ func (b build) compile(ctx context.Context, work, output string) error {
 		return errors.New("it is not a main package")
 	}
 	return nil
-}
-
-// prepareProgram returns the toolchain that builds a simulated program in dir.
-//
-//go:linkname prepareProgram github.com/rashomon-io/rashomon/harness/cluster/sim/overlay.prepareProgram
-func prepareProgram(ctx context.Context, dir string) (overlay.Toolchain, error)
-
-// userEnvironment returns the environment without the variables that make this process
-// deterministic. They would limit the compiler to one thread and disable its garbage collector.
-func userEnvironment() []string {
-	if !overlay.Repeats() {
-		return os.Environ()
-	}
-	return slices.DeleteFunc(os.Environ(), func(variable string) bool {
-		return slices.Contains(overlay.Environment, variable) || strings.HasPrefix(variable, "GODEBUG=")
-	})
 }
 
 // disableTestCache keeps go test from caching the result of the running test, which depends on

@@ -18,9 +18,10 @@ var Deterministic = []string{"GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=2GiB", "GOD
 // IsDeterministic reports whether this process was started with Deterministic.
 func IsDeterministic() bool { return strings.Contains(os.Getenv("GODEBUG"), SeedSetting) }
 
-// ForNodes returns os.Environ without Deterministic. A copy of this binary that runs as a real node
-// would otherwise choose the same random numbers as its peers.
-func ForNodes() []string {
+// ForChildren returns os.Environ without Deterministic. A copy of this binary that runs as a real node
+// would otherwise choose the same random numbers as its peers, and the compiler would have one thread
+// and no garbage collector.
+func ForChildren() []string {
 	if !IsDeterministic() {
 		return os.Environ()
 	}

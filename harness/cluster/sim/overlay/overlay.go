@@ -13,36 +13,52 @@
 // repeated; nor does a goroutine that spins without yielding let others run.
 //
 // A second set of edits adds simulated processes to the runtime and the standard library, so that
-// package sim can run servers that use packages net and os. See processedits.go.
+// package sim can run servers that use packages net and os.
 //
 // A third set turns a user's main package into one node of the simulation: a process with one thread,
-// which takes turns with the harness. See programedits.go.
+// which takes turns with the harness. The edits are in internal/world/patch.
 package overlay
 
 import (
 	"context"
-	_ "embed"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"maps"
 	"os"
-	"path"
-	"path/filepath"
+	"os/exec"
 	"runtime"
 	"slices"
-	"strings"
 	"sync"
 	_ "unsafe" // for linkname
 
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/world/patch"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
-//go:embed _runtime/turns.go
-var turns string
+// A Toolchain describes how to run go build, go run or go test with the overlay.
+// Its fields work only together.
+type Toolchain struct {
+	Go    string   // absolute path of the go command
+	Env   []string // variables to add to its environment
+	Flags []string // build flags
+}
+
+// Prepare writes the overlay for the toolchain that the go command selects in dir, which
+// depends on GOTOOLCHAIN and on the go.mod or go.work file there. The files are kept in the
+// user's cache directory.
+func Prepare(ctx context.Context, dir string) (Toolchain, error) {
+	toolchain, err := patch.ForHarness(ctx, dir)
+	return Toolchain(toolchain), err
+}
+
+// Command returns the command "go verb args..." with the overlay applied.
+func (t Toolchain) Command(ctx context.Context, verb string, args ...string) *exec.Cmd {
+	command := exec.CommandContext(ctx, t.Go, verb)
+	command.Args = append(append(command.Args, t.Flags...), args...)
+	command.Env = append(os.Environ(), t.Env...)
+	return command
+}
 
 // Environment is what a process needs, beside such a runtime, to repeat: objects are at the same
 // addresses, by which maps of pointers are ordered, if garbage is collected only when virtual
@@ -50,7 +66,7 @@ var turns string
 // collected earlier. One process repeats one trial, the first.
 var Environment = slices.Clone(runenv.Deterministic)
 
-// applied is set by _runtime/turns.go.
+// applied is set by the patched runtime.
 //
 //go:linkname applied
 var applied bool
@@ -133,87 +149,5 @@ func Binary(ctx context.Context, command string, progress func(string)) (string,
 // Deprecated: Use [Prepare]. Flags alone cannot apply the overlay to a toolchain in the module
 // cache, so Flags returns an error for such a toolchain.
 func Flags(ctx context.Context, in string) ([]string, error) {
-	selected, err := selectedIn(ctx, in)
-	if err != nil {
-		return nil, err
-	}
-	if selected.inModuleCache() {
-		return nil, fmt.Errorf("%s is in the module cache, where flags alone cannot change its runtime; use overlay.Prepare", selected.GOVERSION)
-	}
-	toolchain, err := selected.prepare()
-	return toolchain.Flags, err
-}
-
-// edited returns the files of the toolchain's sources as they should be.
-func edited(goroot string) (map[string]string, error) {
-	files := map[string]string{"runtime/turns.go": turns}
-	return files, apply(files, edits, goroot)
-}
-
-// apply makes the edits in files, to which it adds the toolchain's sources as needed.
-func apply(files map[string]string, edits []edit, goroot string) error {
-	for _, e := range edits {
-		if err := load(files, e.file, goroot); err != nil {
-			return err
-		}
-		if n := strings.Count(files[e.file], e.old); n != 1 {
-			return fmt.Errorf("expected %q once in src/%s, found it %d times", strings.TrimSpace(e.old), e.file, n)
-		}
-		files[e.file] = strings.Replace(files[e.file], e.old, e.new, 1)
-	}
-	return nil
-}
-
-// load adds one of the toolchain's sources to files, unless it is there.
-func load(files map[string]string, name, goroot string) error {
-	if _, loaded := files[name]; loaded {
-		return nil
-	}
-	text, err := os.ReadFile(filepath.Join(goroot, "src", name))
-	files[name] = string(text)
-	return err
-}
-
-// write writes the files into the directory, and returns the flags that have them take the
-// place of the toolchain's own.
-func write(files map[string]string, goroot, dir string) ([]string, error) {
-	replace, named := map[string]string{}, map[string]string{}
-	for _, file := range slices.Sorted(maps.Keys(files)) {
-		here := filepath.Join(dir, strings.ReplaceAll(file, "/", "-"))
-		if err := replaceFile(here, files[file]); err != nil {
-			return nil, err
-		}
-		replace[filepath.Join(goroot, "src", file)] = here
-		// As the compiler names files of the toolchain: else what it exports would differ.
-		named[path.Dir(file)] += here + "=>$GOROOT/src/" + file + ";"
-	}
-	list, err := json.MarshalIndent(map[string]any{"Replace": replace}, "", "\t")
-	if err != nil {
-		return nil, err
-	}
-	overlay := filepath.Join(dir, "overlay.json")
-	flags := []string{"-overlay=" + overlay}
-	for _, of := range []string{"runtime", "crypto/internal/sysrand"} {
-		flags = append(flags, fmt.Sprintf("-gcflags=%s='-trimpath=%s'", of, named[of]))
-	}
-	return flags, replaceFile(overlay, string(list))
-}
-
-// replaceFile writes a file that others may be reading, if it is not so already.
-func replaceFile(name, text string) error {
-	if old, err := os.ReadFile(name); err == nil && string(old) == text {
-		return nil
-	}
-	file, err := os.CreateTemp(filepath.Dir(name), "new-")
-	if err != nil {
-		return err
-	}
-	_, err = file.WriteString(text)
-	if err = errors.Join(err, file.Close()); err == nil {
-		err = os.Rename(file.Name(), name)
-	}
-	if err != nil {
-		os.Remove(file.Name())
-	}
-	return err
+	return patch.Flags(ctx, in)
 }

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/protocol"
+	"github.com/rashomon-io/rashomon/internal/world/protocol"
 )
 
 // A child is the real process of a program, and the memory that it shares with the harness.

@@ -5,8 +5,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/protocol"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
+	"github.com/rashomon-io/rashomon/internal/world/protocol"
 )
 
 // command has a program that waits execute a command. It returns false if the program has not started or has ended.

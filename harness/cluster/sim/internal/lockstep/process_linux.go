@@ -11,10 +11,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
-	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/protocol"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
+	"github.com/rashomon-io/rashomon/internal/world/protocol"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 

@@ -5,8 +5,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/protocol"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
+	"github.com/rashomon-io/rashomon/internal/world/protocol"
 )
 
 type arguments = [6]protocol.Arg

@@ -1,4 +1,4 @@
-package overlay
+package patch
 
 // An edit replaces a text that its file has once, by one of as many lines.
 type edit struct{ file, old, new string }

@@ -1,4 +1,4 @@
-package overlay
+package patch
 
 import (
 	"context"
@@ -8,9 +8,8 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	_ "unsafe" // for linkname
 
-	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/protocol"
+	"github.com/rashomon-io/rashomon/internal/world/protocol"
 )
 
 // programFiles are added to the standard library of a simulated program. They contain the code that
@@ -19,12 +18,9 @@ import (
 //go:embed all:_program
 var programFiles embed.FS
 
-// prepareProgram is like [Prepare], but its overlay turns a main package into a node of the simulation,
+// ForProgram is like [ForHarness], but its overlay turns a main package into a node of the simulation,
 // as for cluster.Program.Package. The result runs only under the harness. It requires linux/amd64.
-// Only package gobuild calls it, through a linkname, so that it is no part of this package's API.
-//
-//go:linkname prepareProgram
-func prepareProgram(ctx context.Context, dir string) (Toolchain, error) {
+func ForProgram(ctx context.Context, dir string) (Toolchain, error) {
 	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
 		return Toolchain{}, fmt.Errorf("programs can be simulated only on linux/amd64, not %s/%s; use the process world", runtime.GOOS, runtime.GOARCH)
 	}
@@ -52,8 +48,6 @@ func prepareProgram(ctx context.Context, dir string) (Toolchain, error) {
 	}
 	return toolchain, err
 }
-
-var _ = prepareProgram // linters do not see the linkname
 
 // addFiles adds the files under root to files.
 func addFiles(files map[string]string, from embed.FS, root string) error {

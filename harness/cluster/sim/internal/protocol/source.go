@@ -1,8 +1,0 @@
-package protocol
-
-import _ "embed"
-
-// Source is the text of protocol.go, which package overlay adds to the standard library.
-//
-//go:embed protocol.go
-var Source string

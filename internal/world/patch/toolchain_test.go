@@ -1,0 +1,81 @@
+package patch
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// copyEditedFiles returns a GOROOT in dir that has only the files that the overlay edits.
+func copyEditedFiles(t *testing.T, dir string) string {
+	env, err := selectedIn(t.Context(), ".")
+	must(t, err)
+	goroot := filepath.Join(dir, "toolchain")
+	for _, e := range slices.Concat(edits, processEdits, hashEdits) {
+		if e.file == "runtime/turns.go" {
+			continue
+		}
+		text, err := os.ReadFile(filepath.Join(env.GOROOT, "src", e.file))
+		must(t, err)
+		path := filepath.Join(goroot, "src", e.file)
+		must(t, os.MkdirAll(filepath.Dir(path), 0o755))
+		must(t, os.WriteFile(path, text, 0o644))
+	}
+	return goroot
+}
+
+func TestToolchainInModuleCache(t *testing.T) {
+	modules := t.TempDir()
+	env := goEnv{GOROOT: copyEditedFiles(t, modules), GOVERSION: "go1.26.0", GOMODCACHE: modules}
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	for range 2 { // the second call finds the link
+		toolchain, err := env.prepare()
+		must(t, err)
+		overlay, err := os.ReadFile(strings.TrimPrefix(toolchain.Flags[0], "-overlay="))
+		must(t, err)
+		if strings.Contains(string(overlay), modules) {
+			t.Errorf("the overlay replaces files in the module cache:\n%s", overlay)
+		}
+		if target, err := os.Readlink(strings.TrimPrefix(toolchain.Env[0], "GOROOT=")); target != env.GOROOT {
+			t.Errorf("GOROOT links to %q, %v; want %q", target, err, env.GOROOT)
+		}
+	}
+}
+
+func TestEditThatDoesNotApply(t *testing.T) {
+	env := goEnv{GOROOT: copyEditedFiles(t, t.TempDir()), GOVERSION: "go1.99.0"}
+	must(t, os.WriteFile(filepath.Join(env.GOROOT, "src", "runtime", "select.go"), []byte("package runtime\n"), 0o644))
+	_, err := env.prepare()
+	for _, want := range []string{"cannot patch the runtime of go1.99.0", supported, "GOTOOLCHAIN", "src/runtime/select.go, found it 0 times"} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got error %v, want %q in it", err, want)
+		}
+	}
+}
+
+// If only an edit for Program.Main does not apply, other nodes still get their runtime.
+func TestProcessEditThatDoesNotApply(t *testing.T) {
+	env := goEnv{GOROOT: copyEditedFiles(t, t.TempDir()), GOVERSION: "go1.99.0"}
+	must(t, os.WriteFile(filepath.Join(env.GOROOT, "src", "net", "lookup.go"), []byte("package net\n"), 0o644))
+	base, err := edited(env.GOROOT)
+	must(t, err)
+	files, err := env.withProcesses(base)
+	must(t, err)
+	for _, want := range []string{"cannot patch the runtime of go1.99.0", supported, "src/net/lookup.go, found it 0 times"} {
+		if !strings.Contains(files["runtime/mismatch.go"], want) {
+			t.Errorf("the runtime would report %q, want %q in it", files["runtime/mismatch.go"], want)
+		}
+	}
+	if files["runtime/turns.go"] != turns || files["sync/mutex.go"] != "" {
+		t.Error("some process edits were applied")
+	}
+}
