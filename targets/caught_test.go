@@ -98,6 +98,9 @@ func TestCaughtByScript(t *testing.T) {
 						}
 					}
 				case "docker":
+					if c.target != "raft:reads=lease" { // which needs both a partition and a clock fault
+						testtier.Nightly(t, "is a second partition in containers")
+					}
 					world = inContainers(t, c.scenario.script.Needs...)
 				}
 				nodetest.WantAnomaly(t, c.scenario.run(t, world, c.target), c.anomaly)
@@ -112,7 +115,7 @@ func TestCaughtByScript(t *testing.T) {
 var pausedLeader = weakness{"raft:reads=local", "pause:leader", "register", []anomaly.Name{anomaly.StaleRead}}
 
 func TestPausedLeaderIsCaught(t *testing.T) {
-	testtier.Full(t, "pauses nodes in real time")
+	testtier.RealTime(t, "pauses nodes in real time")
 	t.Parallel()
 	run := func(t *testing.T, world cluster.World) {
 		t.Parallel()
@@ -122,7 +125,10 @@ func TestPausedLeaderIsCaught(t *testing.T) {
 		nodetest.WantAnomaly(t, result, pausedLeader.anomalies...)
 	}
 	t.Run("process", func(t *testing.T) { run(t, processes) })
-	t.Run("docker", func(t *testing.T) { run(t, inContainers(t)) })
+	t.Run("docker", func(t *testing.T) {
+		testtier.Nightly(t, "repeats the trial in containers")
+		run(t, inContainers(t))
+	})
 }
 
 // BenchmarkDetection reports the share of seeds whose trial exposes each weakness.

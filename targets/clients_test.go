@@ -46,7 +46,7 @@ func TestClientsCutOff(t *testing.T) {
 		t.Run(world.Name(), func(t *testing.T) {
 			t.Parallel()
 			if world == processes {
-				testtier.Full(t, "injects faults in real time")
+				testtier.RealTime(t, "injects faults in real time")
 			}
 			run, result := nodetest.Run(t, harness.Trial{
 				Target: parse(t, "lww"), World: world, Workload: workloads.Register{}, Nemesis: moat{}, Nodes: 3, Rate: 100,

@@ -15,7 +15,7 @@ import (
 // Protocols of atomic commitment keep what they claim, in short trials. How they err is
 // certain once a coordinator stops at the wrong moment, and tested in their own packages.
 func TestCommitment(t *testing.T) {
-	testtier.Full(t, "injects faults in real time")
+	testtier.RealTime(t, "injects faults in real time")
 	t.Parallel()
 	for _, c := range []struct {
 		target, faults string

@@ -15,11 +15,11 @@ import (
 // inject these faults.
 func inContainers(t *testing.T, faults ...cluster.Fault) cluster.World {
 	t.Helper()
-	testtier.Full(t, "builds the command for containers")
+	testtier.RealTime(t, "builds the command for containers")
 	world := docker.World()
 	for _, fault := range append(faults, cluster.KillFault) {
 		if err := world.Supports(t.Context(), fault); err != nil {
-			t.Skipf("world docker, fault %s: %v", fault, err)
+			testtier.Missing(t, "world docker, fault ", fault, ": ", err)
 		}
 	}
 	return world
@@ -35,6 +35,9 @@ func TestInContainers(t *testing.T) {
 		"raft:reads=lease": "partition,kill,pause,latency,loss,flaky,slow,overlap",
 	} {
 		t.Run(target, func(t *testing.T) {
+			if target != "raft" {
+				testtier.Nightly(t, "is a second trial of these faults in containers")
+			}
 			t.Parallel()
 			_, result := tryIn(t, world, target, faults, workloads.Register{})
 			nodetest.WantAsClaimed(t, result)
@@ -60,6 +63,7 @@ var programs = map[string][]string{
 // What etcd and ZooKeeper say of themselves: a follower's own state is old, and a
 // lock outlives its holder's lease, or session, nowhere but in the holder's mind.
 func TestFollowersAreBehind(t *testing.T) {
+	testtier.Nightly(t, "repeats with real servers what simulated ones show")
 	t.Parallel()
 	for _, c := range []struct {
 		name, options string

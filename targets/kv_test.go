@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -83,6 +84,7 @@ func TestRaftKVBugs(t *testing.T) {
 }
 
 func TestServersServeKV(t *testing.T) {
+	testtier.Nightly(t, "repeats with real servers what simulated ones show")
 	t.Parallel()
 	for target, needs := range map[string][]string{"zookeeper": programs["zookeeper"], "nats:sync_interval=always": {"go"}} {
 		t.Run(target, func(t *testing.T) {
@@ -103,6 +105,7 @@ func TestServersServeKV(t *testing.T) {
 }
 
 func TestEtcdServesKVInContainers(t *testing.T) {
+	testtier.Nightly(t, "repeats with real servers what simulated ones show")
 	t.Parallel()
 	world := nodetest.Containers(t, "quay.io/coreos/etcd:v3.5.21")
 	for _, name := range []string{"watch", "lease"} {

@@ -43,8 +43,11 @@ func TestRaftSurvivesMaintenance(t *testing.T) {
 	t.Parallel()
 	for name, world := range map[string]func(*testing.T) cluster.World{
 		"sim":     func(*testing.T) cluster.World { return virtual },
-		"process": func(t *testing.T) cluster.World { testtier.Full(t, "runs in real time"); return processes },
-		"docker":  func(t *testing.T) cluster.World { return inContainers(t) },
+		"process": func(t *testing.T) cluster.World { testtier.RealTime(t, "runs in real time"); return processes },
+		"docker": func(t *testing.T) cluster.World {
+			testtier.Nightly(t, "repeats the trials in containers")
+			return inContainers(t)
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -59,7 +62,7 @@ func TestRaftSurvivesMaintenance(t *testing.T) {
 }
 
 func TestEtcdSurvivesMaintenance(t *testing.T) {
-	testtier.Full(t, "runs etcd in real time")
+	testtier.RealTime(t, "runs etcd in real time")
 	nodetest.Installed(t, programs["etcd"])
 	t.Parallel()
 	_, result := tryIn(t, processes, "etcd", "stop:one,transfer,compact,defrag", workloads.Register{})

@@ -68,7 +68,7 @@ func TestNoMembers(t *testing.T) {
 
 // Real systems as processes: all nodes are replaced, while clients go on.
 func TestMembersOfProcesses(t *testing.T) {
-	testtier.Full(t, "replaces nodes in real time")
+	testtier.RealTime(t, "replaces nodes in real time")
 	t.Parallel()
 	attack, err := nemesis.Parse("members:renew", 10*time.Second)
 	if err != nil {
@@ -79,6 +79,8 @@ func TestMembersOfProcesses(t *testing.T) {
 			t.Parallel()
 			if name == "etcd" {
 				nodetest.Installed(t, []string{name})
+			} else {
+				testtier.Nightly(t, "is a second trial of this fault among processes")
 			}
 			target, err := targets.Parse(name)
 			if err != nil {

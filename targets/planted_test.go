@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
@@ -61,6 +62,7 @@ func founding(target harness.Target) harness.Target {
 // Real systems in which joining goes wrong, and nothing else: of what is acknowledged through one
 // side, the other has never heard.
 func TestFounding(t *testing.T) {
+	testtier.Nightly(t, "repeats with real servers what simulated ones show")
 	t.Parallel()
 	attack, err := nemesis.Parse("members:grow", time.Second)
 	if err != nil {

@@ -88,7 +88,7 @@ func TestDisksExplainExits(t *testing.T) {
 
 // It is so of processes, too, on disks of their own.
 func TestPowerLossOfProcesses(t *testing.T) {
-	testtier.Full(t, "injects faults in real time")
+	testtier.RealTime(t, "injects faults in real time")
 	t.Parallel()
 	if err := processes.Supports(t.Context(), cluster.DiskFault); err != nil {
 		t.Skip(err)
@@ -101,6 +101,9 @@ func TestPowerLossOfProcesses(t *testing.T) {
 	}
 	for _, sound := range []string{"raft", "raft-redis", "etcd"} {
 		t.Run(sound, func(t *testing.T) {
+			if sound != "raft" {
+				testtier.Nightly(t, "is a second correct system")
+			}
 			t.Parallel()
 			if lost(t, sound) {
 				t.Error("what was synced is lost")

@@ -167,6 +167,8 @@ func TestNoFalseAlarm(t *testing.T) {
 		{processes, "raft", "latency,slow,partition,overlap", workloads.Register{}},
 		{processes, "raft:reads=lease", "partition,kill,pause", workloads.Register{}}, // clocks alone can break it
 		{processes, "raft-redis", "partition,kill,pause", workloads.Queue{}},
+		{virtual, "raft", "partition,kill:all", workloads.Set{}},
+		{virtual, "raft:reads=lease", "partition,kill", workloads.Register{}},
 		{virtual, "raft", "partition,kill", workloads.Queue{}},
 		{virtual, "raft", "partition,kill", &workloads.Lock{}},
 		{virtual, "raft", "partition,kill", workloads.Counter{}},
@@ -177,7 +179,10 @@ func TestNoFalseAlarm(t *testing.T) {
 		t.Run(fmt.Sprintf("%s %s %s", c.target, c.workload.Name(), c.faults), func(t *testing.T) {
 			t.Parallel()
 			if c.world == processes {
-				testtier.Full(t, "injects faults in real time")
+				if c.target != "raft" || c.workload.Name() != "register" {
+					testtier.Nightly(t, "is a second trial of these faults among processes")
+				}
+				testtier.RealTime(t, "injects faults in real time")
 			}
 			_, result := tryIn(t, c.world, c.target, c.faults, c.workload)
 			nodetest.WantAsClaimed(t, result)

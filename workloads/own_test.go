@@ -161,7 +161,7 @@ func textTrial(t *testing.T, appends string) harness.Trial {
 // A store on real processes, behind partitions, is valid in a workload that is its user's
 // own, and invalid if its appends are torn. A run directory is judged alike again.
 func TestAnOwnWorkload(t *testing.T) {
-	testtier.Full(t, "injects faults in real time")
+	testtier.RealTime(t, "injects faults in real time")
 	for appends, want := range map[string]checker.Verdict{"atomic": checker.Valid, "torn": checker.Invalid} {
 		t.Run(appends, func(t *testing.T) {
 			run, result, err := harness.Run(t.Context(), textTrial(t, appends))

@@ -59,7 +59,10 @@ func TestDiagnosis(t *testing.T) {
 	testtier.Full(t, "builds the command and two servers, and needs Delve")
 	binary := buildCommand(t)
 	t.Run("simulated hang", func(t *testing.T) { testHang(t, binary, "sim", `[\d.]+ m?s( to [\d.]+ m?s)?`) })
-	t.Run("real hang", func(t *testing.T) { testHang(t, binary, "process", `\S+`) })
+	t.Run("real hang", func(t *testing.T) {
+		testtier.RealTime(t, "runs a trial among processes")
+		testHang(t, binary, "process", `\S+`)
+	})
 	t.Run("lost writes", func(t *testing.T) { testLostWrites(t, binary) })
 }
 

@@ -116,7 +116,7 @@ func awaitFault(t *testing.T, runs string) {
 
 // A cluster that exists is tried, without its data being touched, and runs afterwards.
 func TestAttach(t *testing.T) {
-	testtier.Full(t, "injects faults in real time")
+	testtier.RealTime(t, "injects faults in real time")
 	dir := t.TempDir()
 	file, c := staging(t, dir)
 	allAnswer(t, c)
@@ -152,7 +152,7 @@ func TestAttach(t *testing.T) {
 
 // A cluster that a killed harness has left broken is mended.
 func TestAttachedClusterOfAKilledHarness(t *testing.T) {
-	testtier.Full(t, "kills harnesses in real time")
+	testtier.RealTime(t, "kills harnesses in real time")
 	for _, faults := range []string{"kill:all", "pause:all", "kill,pause"} {
 		t.Run(faults, func(t *testing.T) {
 			t.Parallel()

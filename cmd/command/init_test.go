@@ -78,9 +78,9 @@ func TestInitUsesTheVersionOfAReleaseArchive(t *testing.T) {
 }
 
 func TestInitTargetPasses(t *testing.T) {
-	testtier.Full(t, "runs servers in Python")
+	testtier.RealTime(t, "runs servers in Python")
 	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skip(err)
+		testtier.Missing(t, err)
 	}
 	args := append(initHere(t)[1:], "--nodes=3", "--rate=100", "--warmup=1s", "--duration=2s", "--interval=500ms", "--recovery=1s", "--timeout=1s", "--seed=1")
 	if code, stdout, stderr := Execute(args...); code != exitAsClaimed {

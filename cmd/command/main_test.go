@@ -45,24 +45,35 @@ func TestMain(m *testing.M) {
 func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir:  "testdata/script",
-		Cmds: map[string]func(*testscript.TestScript, bool, []string){"json": requireJSON},
-		Condition: func(name string) (bool, error) {
-			if name != "full" {
-				return false, fmt.Errorf("unknown condition %q", name)
-			}
-			return testtier.Enabled(), nil
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){"json": requireJSON, "tier": markTier},
+		Setup: func(env *testscript.Env) error {
+			env.Values["test"] = env.T()
+			return nil
 		},
 	})
+}
+
+// markTier implements the script commands "tier full REASON" and "tier real-time REASON".
+func markTier(script *testscript.TestScript, _ bool, args []string) {
+	marks := map[string]func(testing.TB, string){"full": testtier.Full, "real-time": testtier.RealTime}
+	if len(args) != 2 || marks[args[0]] == nil {
+		script.Fatalf("usage: tier full|real-time REASON")
+	}
+	marks[args[0]](script.Value("test").(testing.TB), args[1])
 }
 
 // The harness is killed with SIGKILL at random moments of a trial: no process
 // and no directory is left, and the history is readable.
 func TestNothingIsLeftBehindByAKilledHarness(t *testing.T) {
-	testtier.Full(t, "kills harnesses in real time")
+	testtier.RealTime(t, "kills harnesses in real time")
 	if _, err := os.Stat("/proc/self/cmdline"); err != nil {
 		t.Skip("looking for processes left behind needs /proc")
 	}
-	for i := range 10 {
+	rounds := 3
+	if testtier.NightlyEnabled() {
+		rounds = 10
+	}
+	for i := range rounds {
 		moment := time.Duration(rand.Int64N(int64(4 * time.Second)))
 		t.Run(fmt.Sprintf("%d after %v", i, moment), func(t *testing.T) {
 			t.Parallel()

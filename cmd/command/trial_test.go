@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func TestShellQuotesWhatAShellWouldChange(t *testing.T) {
@@ -22,7 +24,7 @@ func TestShellQuotesWhatAShellWouldChange(t *testing.T) {
 // A real shell splits the command line into the same words.
 func TestShellIsUndoneByAShell(t *testing.T) {
 	if _, err := exec.LookPath("sh"); err != nil {
-		t.Skip("no sh in PATH")
+		testtier.Missing(t, "no sh in PATH")
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		words := rapid.SliceOfN(rapid.StringMatching(`[a-z $'"\\*?~#!&|;<>()\[\]{}=\n\t-]{0,12}`), 1, 4).Draw(t, "words")

@@ -2,6 +2,7 @@ package redis_test
 
 import (
 	"fmt"
+	"os/exec"
 	"testing"
 
 	"github.com/rashomon-io/rashomon/internal/testtier"
@@ -14,4 +15,11 @@ func TestMain(m *testing.M) {
 		return
 	}
 	m.Run()
+}
+
+// The example skips without Redis, which CI must not overlook.
+func TestRedisIsInstalled(t *testing.T) {
+	if _, err := exec.LookPath("redis-server"); err != nil {
+		testtier.Missing(t, err)
+	}
 }

@@ -90,6 +90,7 @@ func TestCheckExplainsItsFinding(t *testing.T) {
 }
 
 func TestCheckRunsProcessesWithoutTestMain(t *testing.T) {
+	testtier.RealTime(t, "runs trials among processes")
 	_, run := userModule(t)
 	run("go test -run TestProcesses", true)
 	run("STORE_BUG=forget go test -run TestProcesses", false, "store violated its claim", "world process")
@@ -97,6 +98,7 @@ func TestCheckRunsProcessesWithoutTestMain(t *testing.T) {
 }
 
 func TestCheckPassesTheTestsFlagsToWorkersAndNodes(t *testing.T) {
+	testtier.RealTime(t, "runs trials among processes")
 	_, run := userModule(t)
 	output := run("go test -run TestProcesses -args -bug forget operand", false, "store violated its claim", "world process")
 	reproduce := regexp.MustCompile(`(?m)^ +reproduce +(.*)$`).FindStringSubmatch(output)[1]

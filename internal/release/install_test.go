@@ -20,7 +20,7 @@ import (
 // module cache with other builds, because compiling the dependencies again would take minutes.
 
 func TestArchive(t *testing.T) {
-	testtier.Full(t, "builds a release archive")
+	testtier.Nightly(t, "builds a release archive")
 	const version = "v1.2.3-rc.1"
 	out := t.TempDir()
 	must(t, release(t.Context(), options{version: version, platforms: []platform{{runtime.GOOS, runtime.GOARCH}}, out: out}, t.Output()))
@@ -67,9 +67,9 @@ func checkGoTargetFile(t *testing.T, binary string) {
 }
 
 func TestGoInstall(t *testing.T) {
-	testtier.Full(t, "installs the command from a git repository")
+	testtier.Nightly(t, "installs the command from a git repository")
 	if _, err := exec.LookPath("git"); err != nil {
-		t.Skip(err)
+		testtier.Missing(t, err)
 	}
 	version := fmt.Sprintf("v0.0.1-test.%d", time.Now().UnixNano())
 	repository, bin := t.TempDir(), t.TempDir()
@@ -145,7 +145,7 @@ func checkInstalled(t *testing.T, binary, version string, env []string) {
 	})
 	t.Run("docker", func(t *testing.T) {
 		if err := docker.Contact(t.Context()); err != nil {
-			t.Skip(err)
+			testtier.Missing(t, err)
 		}
 		// The cache directory has the lock that keeps this run from pruning the images of other tests.
 		cache, err := os.UserCacheDir()

@@ -61,7 +61,7 @@ func (client) Close() error { return nil }
 
 // This package has no TestMain.
 func TestImage(t *testing.T) {
-	testtier.Full(t, "runs containers")
+	testtier.RealTime(t, "runs containers")
 	image := fmt.Sprint("rashomon-test-gostore:", os.Getpid())
 	build := exec.CommandContext(t.Context(), "sh", "-c",
 		`CGO_ENABLED=0 go build -o "$1/store" ../../examples/files/gostore && tar -C "$1" -c store | docker import -c 'ENTRYPOINT ["/store"]' - "$2"`, "sh", t.TempDir(), image)

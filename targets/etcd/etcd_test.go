@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 )
 
@@ -116,6 +117,7 @@ func TestConforms(t *testing.T) {
 
 // A version that is named is built, unless the official image is to be had.
 func TestVersion(t *testing.T) {
+	testtier.Nightly(t, "builds etcd")
 	const version = "3.7.4"
 	trio(t, Options{Version: version, Lease: time.Minute}, func(t *testing.T, c *nodetest.Cluster, target harness.Target) {
 		member, err := dial(c.Address("n1"))
@@ -134,6 +136,7 @@ func TestVersion(t *testing.T) {
 // A member that is cut off answers serializable reads from the past, and no
 // others; a new leader is found; what was killed comes back.
 func TestMinority(t *testing.T) {
+	testtier.Nightly(t, "runs more real servers")
 	trio(t, Options{SerializableReads: true}, func(t *testing.T, c *nodetest.Cluster, target harness.Target) {
 		open := func(options Options, node cluster.Node) *client {
 			opened, err := options.open(t.Context(), c, node)
@@ -209,6 +212,7 @@ func (s severed) Delete(ctx context.Context, key string, options ...clientv3.OpO
 // A hold that begins on the key of the last, whose release was refused, has a newer
 // token; and who cannot take its key out of the queue again has not failed for sure.
 func TestLock(t *testing.T) {
+	testtier.Nightly(t, "runs more real servers")
 	trio(t, Options{Lease: time.Minute}, func(t *testing.T, c *nodetest.Cluster, target harness.Target) {
 		open := func() *client {
 			opened, err := target.Open(t.Context(), c, "n1")

@@ -8,11 +8,13 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 )
 
 // The examples whose nodes advertise their own addresses keep their claims while n3 is cut off.
 func TestExamplesWithOwnAddresses(t *testing.T) {
+	testtier.Nightly(t, "runs more real servers")
 	t.Parallel()
 	for file, programs := range map[string][]string{
 		"redis-cluster.yaml": {"redis-server", "redis-cli"},

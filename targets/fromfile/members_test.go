@@ -1,6 +1,7 @@
 package fromfile
 
 import (
+	"bufio"
 	"context"
 	"encoding/json"
 	"net"
@@ -10,12 +11,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -36,8 +39,11 @@ func (t three) Start(_ context.Context, node cluster.Node) error {
 	return nil
 }
 
-// deaf is three, of which n1 does not answer.
-type deaf struct{ three }
+// deaf is three, of which n1 does not answer. The others answer through pipes, so it works in virtual time.
+type deaf struct {
+	three
+	handler http.Handler
+}
 
 func (d deaf) Address(node cluster.Node) string {
 	if node == "n1" {
@@ -51,7 +57,17 @@ func (d deaf) Dial(ctx context.Context, address string) (net.Conn, error) {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	return d.three.Dial(ctx, address)
+	near, far := net.Pipe()
+	go func() {
+		defer far.Close()
+		if request, err := http.ReadRequest(bufio.NewReader(far)); err == nil {
+			response := httptest.NewRecorder()
+			response.Header().Set("Connection", "close")
+			d.handler.ServeHTTP(response, request)
+			response.Result().Write(far)
+		}
+	}()
+	return near, nil
 }
 
 // grows is three, which one more node has joined whenever somebody asks who is there.
@@ -136,11 +152,13 @@ members:
 		t.Fatal(err)
 	}
 	known("n1", "n3")
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
-	if err := target.Leave(ctx, deaf{c}, "n3"); err != nil {
-		t.Errorf("n2 was not asked: %v", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+		defer cancel()
+		if err := target.Leave(ctx, deaf{c, server.Config.Handler}, "n3"); err != nil {
+			t.Errorf("n2 was not asked: %v", err)
+		}
+	})
 	known("n1")
 	if leader, err := target.Leader(t.Context(), c); err != nil || leader != "n2" {
 		t.Errorf("%s leads, %v; want n2", leader, err)
@@ -176,6 +194,7 @@ func TestAMemberThatJoinsLater(t *testing.T) {
 
 // Nodes of a real cluster join by its file. One that founds a cluster of its own instead is found.
 func TestMembersOfEtcd(t *testing.T) {
+	testtier.Nightly(t, "runs more real servers")
 	nodetest.Installed(t, []string{"etcd"})
 	sound, err := os.ReadFile("../../examples/files/etcd.yaml")
 	if err != nil {

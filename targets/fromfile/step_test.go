@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -212,16 +213,21 @@ func TestExamples(t *testing.T) {
 		"redis.yaml":      {"redis-server", "redis-cli"},
 	} {
 		t.Run(file, func(t *testing.T) {
+			if file != "etcd.yaml" {
+				testtier.Nightly(t, "runs more real servers")
+			}
 			nodetest.Installed(t, programs)
 			t.Parallel()
 			works(t, file, process.World(), 3, workloads.Register{})
 		})
 	}
 	t.Run("mariadb.yaml", func(t *testing.T) {
+		testtier.Nightly(t, "runs more real servers")
 		t.Parallel()
 		works(t, "mariadb.yaml", nodetest.Containers(t, "mariadb:10.11"), 1, workloads.Counter{})
 	})
 	t.Run("postgres.yaml", func(t *testing.T) {
+		testtier.Nightly(t, "runs more real servers")
 		t.Parallel()
 		works(t, "postgres.yaml", nodetest.Containers(t, "postgres:15"), 2, workloads.Register{}, workloads.Bank{}, &workloads.Transactions{})
 	})

@@ -94,8 +94,8 @@ func resolveFile(t *testing.T, content string, trial spec.Trial) (harness.Trial,
 
 func requireNamespaces(t *testing.T) {
 	t.Helper()
-	if err := netns.World().Supports(t.Context(), cluster.LossFault); err != nil && !testtier.Enabled() {
-		t.Skip(err)
+	if err := netns.World().Supports(t.Context(), cluster.LossFault); err != nil {
+		testtier.Missing(t, err)
 	}
 }
 
@@ -145,11 +145,15 @@ func TestBypassMovesTrialToNamespaces(t *testing.T) {
 		if world, err := harness.ChooseWorld(t.Context(), trial); err != nil || world.Name() != test.want {
 			t.Fatalf("%+v: ChooseWorld returned %v, %v", test, world, err)
 		}
-		if test.want == "netns" && testtier.Enabled() { // a whole trial takes several seconds
+		if test.want != "netns" {
+			continue
+		}
+		t.Run("whole trial", func(t *testing.T) {
+			testtier.RealTime(t, "runs a trial in network namespaces")
 			trial.Dir = t.TempDir()
 			if run, _, err := harness.Run(t.Context(), trial); err != nil || run.Manifest.World != test.want {
 				t.Errorf("%+v: ran in %q: %v", test, run.Manifest.World, err)
 			}
-		}
+		})
 	}
 }

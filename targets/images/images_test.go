@@ -24,6 +24,7 @@ import (
 
 // The equivalents are built unless they are present already, and stay.
 func TestEquivalentsRun(t *testing.T) {
+	testtier.Nightly(t, "builds every image")
 	engine := realEngine(t)
 	for _, test := range []struct {
 		image   string
@@ -211,14 +212,14 @@ func fakeEngine(t *testing.T, pull http.HandlerFunc) *client.Client {
 }
 
 func realEngine(t *testing.T) *client.Client {
-	testtier.Full(t, "builds images")
+	testtier.RealTime(t, "builds images")
 	engine, err := client.New(client.FromEnv)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { engine.Close() })
 	if _, err := engine.Ping(t.Context(), client.PingOptions{}); err != nil {
-		t.Skipf("no Docker engine: %v", err)
+		testtier.Missing(t, "no Docker engine: ", err)
 	}
 	return engine
 }
@@ -242,11 +243,11 @@ func equivalent(t *testing.T, engine *client.Client, d Definition) string {
 		return d.Local()
 	}
 	if _, err := exec.LookPath("mmdebstrap"); err != nil {
-		t.Skip("mmdebstrap is not installed")
+		testtier.Missing(t, "mmdebstrap is not installed")
 	}
 	err = build(t.Context(), engine, d, func(step string) { t.Log(step) })
 	if err != nil && strings.Contains(err.Error(), "mmdebstrap lacks permission") {
-		t.Skip(err)
+		testtier.Missing(t, err)
 	}
 	if err != nil {
 		t.Fatal(err)

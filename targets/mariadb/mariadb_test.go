@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -41,6 +42,7 @@ func TestParseOptions(t *testing.T) {
 
 // Servers answer what they should, and a replica learns of it.
 func TestReplicas(t *testing.T) {
+	testtier.Nightly(t, "runs MariaDB")
 	target := Target(Options{ReplicaReads: true})
 	c := nodetest.StartIn(t, nodetest.Containers(t, image), target, 2)
 	c.Conforms(Target(Options{}))
@@ -49,6 +51,7 @@ func TestReplicas(t *testing.T) {
 
 // Every server of Galera takes writes, and the others learn of them.
 func TestGalera(t *testing.T) {
+	testtier.Nightly(t, "runs MariaDB")
 	target := Target(Options{Galera: true})
 	c := nodetest.StartIn(t, nodetest.Containers(t, image), target, 3)
 	learns(t, c, target)

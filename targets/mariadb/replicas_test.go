@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 )
 
@@ -23,6 +24,7 @@ func TestServerFlags(t *testing.T) {
 }
 
 func TestPrepareNoticesBrokenReplication(t *testing.T) {
+	testtier.Nightly(t, "runs MariaDB")
 	target := Target(Options{})
 	c := nodetest.StartIn(t, nodetest.Containers(t, image), target, 2)
 	execute := func(node cluster.Node, statement string) {

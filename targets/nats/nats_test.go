@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -105,6 +106,7 @@ func trio(t *testing.T, options Options, test func(*testing.T, *nodetest.Cluster
 }
 
 func TestConforms(t *testing.T) {
+	testtier.Nightly(t, "builds and runs NATS")
 	trio(t, Options{AlwaysSync: true}, func(t *testing.T, c *nodetest.Cluster, target harness.Target) {
 		c.Conforms(target)
 		c.ProbeSeesWrite(target)
@@ -115,6 +117,7 @@ func TestConforms(t *testing.T) {
 // A replica that is cut off answers direct reads from the past, and no others; its clients
 // can change nothing.
 func TestMinority(t *testing.T) {
+	testtier.Nightly(t, "builds and runs NATS")
 	trio(t, Options{DirectReads: true}, func(t *testing.T, c *nodetest.Cluster, target harness.Target) {
 		open := func(options Options, node cluster.Node) *client {
 			opened, err := options.open(t.Context(), c, node)
@@ -165,6 +168,7 @@ func TestMinority(t *testing.T) {
 
 // What is missing in the middle of a log is left out, and no end of it.
 func TestLogWithAHole(t *testing.T) {
+	testtier.Nightly(t, "builds and runs NATS")
 	trio(t, Options{}, func(t *testing.T, c *nodetest.Cluster, target harness.Target) {
 		opened, err := target.Open(t.Context(), c, "n1")
 		if err != nil {

@@ -96,7 +96,7 @@ func crash(stage harness.Stage, nodes []cluster.Node, while func()) error {
 }
 
 func TestStorm(t *testing.T) {
-	testtier.Full(t, "injects faults in real time")
+	testtier.RealTime(t, "injects faults in real time")
 	for _, options := range []Options{{}, {Backoff: None}, {Leader: true}, {Proposers: 2}, {Leader: true, Proposers: 3}} {
 		t.Run(options.String(), func(t *testing.T) {
 			t.Parallel()
@@ -134,7 +134,7 @@ func ambush(ctx context.Context, stage harness.Stage) error {
 }
 
 func TestForgottenPromise(t *testing.T) {
-	testtier.Full(t, "injects faults in real time")
+	testtier.RealTime(t, "injects faults in real time")
 	t.Parallel()
 	if result := rage(t, Options{Proposers: 2}, 3, ambush); result.Verdict != checker.Valid {
 		t.Error(result.Violations)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 )
 
@@ -37,6 +38,7 @@ func TestParseOptions(t *testing.T) {
 
 // A primary and a standby answer what they should.
 func TestServers(t *testing.T) {
+	testtier.Nightly(t, "runs PostgreSQL")
 	target := Target(Options{Isolation: sql.LevelSerializable, Synchronous: true, StandbyReads: true})
 	c := nodetest.StartIn(t, nodetest.Containers(t, image), target, 2)
 	c.Conforms(target)
@@ -48,6 +50,7 @@ func TestServers(t *testing.T) {
 
 // With Patroni, clients of a standby find the primary.
 func TestPatroni(t *testing.T) {
+	testtier.Nightly(t, "runs PostgreSQL")
 	target := Target(Options{Patroni: true})
 	nodetest.StartIn(t, nodetest.Containers(t, patroniImage), target, 2).Conforms(target)
 }

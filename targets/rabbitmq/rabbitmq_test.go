@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 )
 
@@ -66,6 +67,7 @@ func TestNobodyThere(t *testing.T) {
 // Quorum queues do what they should. Through a server that is cut off, a mirrored one takes a
 // message, and to the others it is empty. Three servers take ten seconds to start, on two cores.
 func TestQueues(t *testing.T) {
+	testtier.Nightly(t, "runs RabbitMQ")
 	t.Parallel()
 	nodetest.Installed(t, []string{"/usr/lib/rabbitmq/bin/rabbitmq-server"})
 	quorum, mirrored := Target(Options{Quorum: true}), Target(Options{})

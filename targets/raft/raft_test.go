@@ -93,7 +93,7 @@ func TestConforms(t *testing.T) {
 // that was acknowledged; then kills all, and finds it again, in snapshots and
 // compacted logs.
 func TestKilled(t *testing.T) {
-	testtier.Full(t, "injects faults in real time")
+	testtier.RealTime(t, "injects faults in real time")
 	t.Parallel()
 	target := Target(Options{})
 	var (
@@ -210,7 +210,7 @@ func allThere(t *testing.T, c *nodetest.Cluster, want []int64) {
 // answer reads from what it knew. That it does with local reads shows that the
 // test can tell.
 func TestPausedLeader(t *testing.T) {
-	testtier.Full(t, "injects faults in real time")
+	testtier.RealTime(t, "injects faults in real time")
 	t.Parallel()
 	for options, rounds := range map[Options]int64{{}: 3, {Reads: Lease}: 3, {Reads: Local}: 20} {
 		t.Run(options.String(), func(t *testing.T) {
@@ -264,7 +264,7 @@ func TestPausedLeader(t *testing.T) {
 // the minority refuses, and everyone agrees soon after it is healed, also the
 // follower's state.
 func TestPartition(t *testing.T) {
-	testtier.Full(t, "injects faults in real time")
+	testtier.RealTime(t, "injects faults in real time")
 	t.Parallel()
 	for _, reads := range []Reads{Linearizable, Any} {
 		t.Run(string(reads), func(t *testing.T) {

@@ -52,10 +52,10 @@ func TestParseOptions(t *testing.T) {
 // redisServer starts Redis' own, until the test ends.
 func redisServer(t *testing.T) *goredis.Client {
 	t.Helper()
-	testtier.Full(t, "runs Redis")
+	testtier.RealTime(t, "runs Redis")
 	path, err := exec.LookPath("redis-server")
 	if err != nil {
-		t.Skip(err)
+		testtier.Missing(t, err)
 	}
 	socket := filepath.Join(t.TempDir(), "s")
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
@@ -275,7 +275,7 @@ func send(address, text string) (string, error) {
 // Everything acknowledged survives the death of the leader, and of all; and a node
 // that was away for longer than logs are kept gets a snapshot.
 func TestKilled(t *testing.T) {
-	testtier.Full(t, "injects faults in real time")
+	testtier.RealTime(t, "injects faults in real time")
 	c := start(t, Options{})
 	ctx := t.Context()
 	first, others := c.leader()
@@ -361,7 +361,7 @@ func TestPartition(t *testing.T) {
 // A leader that wakes up from a pause, while another leads, must not answer reads
 // from what it knew. That it does with local reads shows that the test can tell.
 func TestPausedLeader(t *testing.T) {
-	testtier.Full(t, "injects faults in real time")
+	testtier.RealTime(t, "injects faults in real time")
 	for options, rounds := range map[Options]int64{{}: 3, {LocalReads: true}: 50} {
 		t.Run(options.String(), func(t *testing.T) {
 			c := start(t, options)

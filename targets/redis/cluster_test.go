@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -126,6 +127,7 @@ func (c trio) reads(node cluster.Node, want int64) {
 
 // A node comes back as what it was last, also if it began as the primary.
 func TestNewPrimaryAfterKill(t *testing.T) {
+	testtier.Nightly(t, "runs more real servers")
 	withTrio(t, Options{AppendFsync: "everysec"}, func(c trio) {
 		old := c.leader(c.Nodes()...)
 		c.Eventually(func(ctx context.Context) error { return c.clients[old].Write(ctx, "x", 1) })
@@ -170,6 +172,7 @@ func TestNewPrimaryAfterKill(t *testing.T) {
 // stale, a lock is held twice, and when the network is whole again what it
 // acknowledged is gone.
 func TestPartitionLosesAcknowledgedWrites(t *testing.T) {
+	testtier.Nightly(t, "runs more real servers")
 	withTrio(t, Options{Lease: time.Minute}, func(c trio) {
 		c.Eventually(func(ctx context.Context) error { return c.clients["n1"].Write(ctx, "x", 1) })
 		c.replicated("x")
@@ -235,6 +238,7 @@ func TestPartitionLosesAcknowledgedWrites(t *testing.T) {
 
 // With Redis' own times, nobody replaces n1 while this lasts.
 func TestOutcomes(t *testing.T) {
+	testtier.Nightly(t, "runs more real servers")
 	withTrio(t, Options{MinReplicas: 2, Wait: 2, ReplicaReads: true, DefaultTimes: true, Lease: minLease}, func(c trio) {
 		primary := c.clients["n1"]
 		c.Eventually(func(ctx context.Context) error { return primary.Write(ctx, "x", 1) })

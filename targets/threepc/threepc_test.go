@@ -65,7 +65,7 @@ func kill(t *testing.T, c *nodetest.Cluster, nodes ...cluster.Node) {
 // termination protocol n3 learns that from n2, unless it is cut off; in the textbooks' short
 // form it does not ask, and aborts.
 func TestACoordinatorDies(t *testing.T) {
-	testtier.Full(t, "waits for timeouts")
+	testtier.RealTime(t, "waits for timeouts")
 	t.Parallel()
 	for name, test := range map[string]struct {
 		options Options
@@ -97,7 +97,7 @@ func TestACoordinatorDies(t *testing.T) {
 // All die at that moment. n3 is back first, and does not decide without n2, since that may
 // know more, and the coordinator may have told its client.
 func TestAllDie(t *testing.T) {
-	testtier.Full(t, "waits for timeouts")
+	testtier.RealTime(t, "waits for timeouts")
 	t.Parallel()
 	c, batch := vote(t, Options{}, func(c *nodetest.Cluster) { kill(t, c, c.Nodes()...) })
 	c.Restart("n1")

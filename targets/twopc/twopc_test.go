@@ -53,7 +53,7 @@ func vote(t *testing.T, options Options, voters ...cluster.Node) (c *nodetest.Cl
 // that another had not voted; without, and where all are in doubt, they wait for the
 // coordinator.
 func TestACoordinatorDies(t *testing.T) {
-	testtier.Full(t, "waits for timeouts")
+	testtier.RealTime(t, "waits for timeouts")
 	t.Parallel()
 	for name, test := range map[string]struct {
 		options Options
@@ -101,7 +101,7 @@ func wantAnomaly(t *testing.T, result checker.Result, want anomaly.Name) {
 // n2 has voted yes and n3 has not, when the coordinator dies. It is back, and says what it
 // presumes.
 func TestPresumedCommitIsCaught(t *testing.T) {
-	testtier.Full(t, "waits for timeouts")
+	testtier.RealTime(t, "waits for timeouts")
 	t.Parallel()
 	for bug, want := range map[Bug]anomaly.Name{"": "", PresumeCommit: anomaly.SplitDecision} {
 		options := Options{WithoutStandby: true, Bug: bug}

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -125,6 +126,7 @@ func trio(t *testing.T, options Options, test func(*testing.T, *nodetest.Cluster
 }
 
 func TestConforms(t *testing.T) {
+	testtier.Nightly(t, "runs ZooKeeper")
 	trio(t, Options{Session: maxSession}, func(t *testing.T, c *nodetest.Cluster, target harness.Target) {
 		c.Conforms(target)
 	})
@@ -136,6 +138,7 @@ func (f loggerFunc) Printf(format string, args ...any) { f(format, args...) }
 
 // A session is granted as it was asked for, whatever the ticks.
 func TestSession(t *testing.T) {
+	testtier.Nightly(t, "runs ZooKeeper")
 	nodetest.Installed(t, programs)
 	for wish, options := range map[time.Duration]Options{
 		minSession:     {Session: minSession},
@@ -164,6 +167,7 @@ func TestSession(t *testing.T) {
 
 // Of compare-and-sets from one value one swaps, and all others see what it wrote.
 func TestRace(t *testing.T) {
+	testtier.Nightly(t, "runs ZooKeeper")
 	trio(t, Options{Session: maxSession}, func(t *testing.T, c *nodetest.Cluster, target harness.Target) {
 		var clients []*client
 		for i := range 9 {
@@ -213,6 +217,7 @@ func TestRace(t *testing.T) {
 // A follower that is cut off answers plain reads from the past, and no others; a
 // server that is killed comes back; a client of a dead server is told so.
 func TestMinority(t *testing.T) {
+	testtier.Nightly(t, "runs ZooKeeper")
 	trio(t, Options{}, func(t *testing.T, c *nodetest.Cluster, target harness.Target) {
 		connect := func(options Options, node cluster.Node) *client {
 			opened, err := options.open(t.Context(), c, node)

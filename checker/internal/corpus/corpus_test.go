@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/anishathalye/porcupine"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // What is made to be legal is, and most of what is made to be illegal is not; each is
@@ -36,7 +38,7 @@ func TestMake(t *testing.T) {
 func TestPorcupine(t *testing.T) {
 	all, err := Porcupine()
 	if err != nil {
-		t.Skip(err)
+		testtier.Missing(t, err)
 	}
 	for _, h := range all {
 		if strings.HasSuffix(h.Name, "-whole") {

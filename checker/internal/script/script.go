@@ -154,7 +154,7 @@ func Histories(t testing.TB) int {
 		}
 		return n
 	}
-	if testtier.Enabled() {
+	if testtier.NightlyEnabled() {
 		return 10_000
 	}
 	return 1000

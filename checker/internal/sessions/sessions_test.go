@@ -183,7 +183,7 @@ func judgeAll(t *testing.T, h History, broken map[Guarantee]int) {
 
 func TestAgainstAllOrders(t *testing.T) {
 	n := 20_000
-	if !testtier.Enabled() {
+	if !testtier.NightlyEnabled() {
 		n = 2_000
 	}
 	r := rand.New(rand.NewPCG(1, 2))

@@ -142,7 +142,7 @@ func judge(t *testing.T, r *rand.Rand, tally tally) {
 
 func TestAgainstAllOrders(t *testing.T) {
 	n := 20_000
-	if !testtier.Enabled() {
+	if !testtier.NightlyEnabled() {
 		n = 2_000
 	}
 	r := rand.New(rand.NewPCG(1, 2))

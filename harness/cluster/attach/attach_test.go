@@ -343,7 +343,7 @@ func breakAndWait(file, logs string) {
 
 // Whenever the harness is killed, all nodes run again.
 func TestKilledHarness(t *testing.T) {
-	testtier.Full(t, "kills harnesses in real time")
+	testtier.RealTime(t, "kills harnesses in real time")
 	for range 5 {
 		moment := time.Duration(rand.IntN(400)) * time.Millisecond
 		t.Run(moment.String(), func(t *testing.T) {

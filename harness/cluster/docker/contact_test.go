@@ -61,7 +61,7 @@ func silent(t *testing.T) (host string, accepted <-chan struct{}) {
 }
 
 func TestEngineThatIsSilent(t *testing.T) {
-	testtier.Full(t, "waits for a timeout")
+	testtier.RealTime(t, "waits for a timeout")
 	t.Parallel()
 	host, _ := silent(t)
 	executable, err := os.Executable()

@@ -44,7 +44,7 @@ func TestMain(m *testing.M) {
 func needEngine(t testing.TB) {
 	t.Helper()
 	if _, isTest := t.(*testing.T); isTest {
-		testtier.Full(t, "starts containers")
+		testtier.RealTime(t, "starts containers")
 	}
 	skipWithoutEngine(t)
 }
@@ -60,7 +60,7 @@ var skipWithoutEngine = func() func(testing.TB) {
 	return func(t testing.TB) {
 		t.Helper()
 		if err := find(); err != nil {
-			t.Skip(err)
+			testtier.Missing(t, err)
 		}
 	}
 }()

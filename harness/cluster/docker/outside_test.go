@@ -126,9 +126,9 @@ func goTest(ctx context.Context, t *testing.T, dir string, args ...string) *exec
 // A module of somebody else can use this world, and is told in a line what it
 // forgot.
 func TestOutsideModule(t *testing.T) {
+	testtier.Nightly(t, "builds another module")
 	t.Parallel()
-	needEngine(t)
-	testtier.Full(t, "builds another module")
+	skipWithoutEngine(t)
 	dir := t.TempDir()
 	writeOutside(t, dir)
 	if output, err := goTest(t.Context(), t, dir).CombinedOutput(); err != nil {

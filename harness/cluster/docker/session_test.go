@@ -74,7 +74,7 @@ func left(t *testing.T, e *engine, o owner) (found []string) {
 func TestKilledHarnessLeavesNothing(t *testing.T) {
 	needEngine(t)
 	rounds := 5
-	if !testtier.Enabled() {
+	if !testtier.NightlyEnabled() {
 		rounds = 1
 	}
 	for range rounds {

@@ -20,6 +20,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // serveEngine serves a fake engine on a Unix socket and returns its address.
@@ -250,7 +251,7 @@ func TestShippedBeside(t *testing.T) {
 
 	other, err := exec.LookPath("gofmt")
 	if err != nil {
-		t.Skip(err)
+		testtier.Missing(t, err)
 	}
 	must(t, os.Symlink(other, program+"-linux-amd64"))
 	if _, err := shippedBeside(link, "linux", "amd64"); err == nil || !strings.Contains(err.Error(), "another release") {

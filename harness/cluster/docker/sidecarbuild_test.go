@@ -39,7 +39,7 @@ func main() {
 `
 
 func TestSidecarBuildsInAVendoringModule(t *testing.T) {
-	testtier.Full(t, "vendors this module and compiles it")
+	testtier.Nightly(t, "vendors this module and compiles it")
 	if runtime.GOOS != "linux" {
 		t.Skip("XDG_CACHE_HOME moves the cache only on Linux")
 	}

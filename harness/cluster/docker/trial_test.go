@@ -7,6 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets/lww"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -19,7 +20,7 @@ func TestTrial(t *testing.T) {
 	t.Parallel()
 	world := World()
 	if err := world.Supports(t.Context(), cluster.CutFault); err != nil {
-		t.Skip(err)
+		testtier.Missing(t, err)
 	}
 	partition := nemesis.Partitions("n1")
 	partition.Interval = time.Hour

@@ -164,10 +164,9 @@ func build(t testing.TB, spec cluster.Spec) fixture {
 			err = errors.Join(err, world.Supports(t.Context(), fault))
 		}
 	}
-	if err != nil && !testtier.Enabled() {
-		t.Skip(err)
+	if err != nil {
+		testtier.Missing(t, err)
 	}
-	check(t, err)
 	return fixture{c, t}
 }
 

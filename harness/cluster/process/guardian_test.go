@@ -19,7 +19,7 @@ import (
 
 // Whenever the harness is killed, nothing of it is left.
 func TestKilledHarnessLeavesNothing(t *testing.T) {
-	testtier.Full(t, "kills harnesses in real time")
+	testtier.RealTime(t, "kills harnesses in real time")
 	for range 20 {
 		moment := time.Duration(rand.IntN(50_000)) * time.Microsecond
 		t.Run(moment.String(), func(t *testing.T) { killHarness(t, moment) })

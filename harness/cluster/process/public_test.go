@@ -142,10 +142,10 @@ func TestPublicPortsCutOldConnections(t *testing.T) {
 
 // Real servers: a replica loses its primary with the link, and finds it again.
 func TestRedisReplicatesOverPublicPorts(t *testing.T) {
-	testtier.Full(t, "runs Redis")
+	testtier.RealTime(t, "runs Redis")
 	server, err := exec.LookPath("redis-server")
 	if err != nil {
-		t.Skip(err)
+		testtier.Missing(t, err)
 	}
 	c := buildPublic(t, func(place cluster.Place) cluster.Program {
 		_, port, _ := net.SplitHostPort(place.Ports["redis"].Listen)

@@ -11,12 +11,11 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func wantPauses(t *testing.T) {
-	if err := canPause(); err != nil {
-		t.Skip("package overlay runs this: ", err)
-	}
+	testtier.NeedsPatchedRuntime(t, canPause())
 }
 
 // Without its runtime, a pause is refused, and harms nothing.

@@ -22,6 +22,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // A mainCluster is a simulation of Program.Main, with what it has reported.
@@ -32,7 +33,7 @@ type mainCluster struct {
 
 func wantProcesses(t *testing.T) {
 	if err := hooks.Available(); errors.Is(err, hooks.ErrUnpatched) {
-		t.Skip("package overlay runs this: ", err)
+		testtier.NeedsPatchedRuntime(t, err)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets/async"
 	"github.com/rashomon-io/rashomon/targets/lww"
@@ -75,9 +76,7 @@ func panickingTrial(t *testing.T, dir string) {
 
 // The leader that slept answers from what it knew; and no system that is right is thought wrong.
 func TestPauseInTrials(t *testing.T) {
-	if err := sim.World().Supports(t.Context(), cluster.PauseFault); err != nil {
-		t.Skip("package overlay runs this: ", err)
-	}
+	testtier.NeedsPatchedRuntime(t, sim.World().Supports(t.Context(), cluster.PauseFault))
 	faults, err := nemesis.Parse("pause,pause:leader", time.Second)
 	if err != nil {
 		t.Fatal(err)

@@ -57,7 +57,7 @@ func TestJSON(t *testing.T) {
 }
 
 func TestBounds(t *testing.T) {
-	testtier.Full(t, "reads hundreds of megabytes")
+	testtier.Nightly(t, "reads hundreds of megabytes")
 	for _, test := range []struct{ begin, then, want string }{
 		{`"`, "a", "longer than 64 MiB"},
 		{"[", "1 ", "more than 4194304 values"},

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/jepsen"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // Porcupine's module carries the histories that it is tested with, and its
@@ -19,7 +20,7 @@ import (
 func TestPorcupinesVerdicts(t *testing.T) {
 	dir, err := exec.CommandContext(t.Context(), "go", "list", "-m", "-f", "{{.Dir}}", "github.com/anishathalye/porcupine").Output()
 	if err != nil {
-		t.Skipf("go list: %v", err)
+		testtier.Missing(t, "go list: ", err)
 	}
 	root := strings.TrimSpace(string(dir))
 	source, err := os.ReadFile(filepath.Join(root, "porcupine_test.go"))

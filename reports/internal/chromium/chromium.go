@@ -15,6 +15,8 @@ import (
 	dialogs "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // Traffic is what pages asked for, and the trouble that they caused: errors, breaches of the
@@ -64,7 +66,7 @@ func Open(t testing.TB, address string) (context.Context, *Traffic) {
 		t.Fatal(err)
 	}
 	if all == nil {
-		t.Skip("no chromium, chromium-browser or google-chrome in PATH")
+		testtier.Missing(t, "no chromium, chromium-browser or google-chrome in PATH")
 	}
 	seen := &Traffic{}
 	page, cancel := chromedp.NewContext(all, chromedp.WithListener(func(event any) {

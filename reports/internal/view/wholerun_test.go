@@ -191,7 +191,7 @@ func TestWholeRun(t *testing.T) {
 	for _, operations := range []int{1000, 1_000_000} {
 		t.Run(Count(operations), func(t *testing.T) {
 			if operations > 1000 {
-				testtier.Full(t, "draws a million operations")
+				testtier.Nightly(t, "draws a million operations")
 			}
 			e := explored(operations)
 			browser, seen := whole(t, e)

@@ -49,7 +49,7 @@ func Start(t *testing.T, target harness.Target, nodes int) *Cluster {
 func StartIn(t *testing.T, world cluster.World, target harness.Target, nodes int, faults ...cluster.Fault) *Cluster {
 	t.Helper()
 	if target.Install != nil {
-		testtier.Full(t, "installs "+target.Name)
+		testtier.RealTime(t, "installs "+target.Name)
 		if err := target.Install(t.Context(), world.Name(), func(step string) { t.Log(step) }); err != nil {
 			t.Fatal(err)
 		}

@@ -41,10 +41,10 @@ func InWorlds(t *testing.T, image string, programs []string, test func(*testing.
 // tier, and is skipped if there is no usable engine.
 func Containers(t *testing.T, image string) cluster.World {
 	t.Helper()
-	testtier.Full(t, "runs the image "+image)
+	testtier.RealTime(t, "runs the image "+image)
 	world := docker.World()
 	if err := world.Supports(t.Context(), cluster.CutFault); err != nil {
-		t.Skipf("world docker: %v", err)
+		testtier.Missing(t, "world docker: ", err)
 	}
 	if err := ensure(t.Context(), image); err != nil {
 		t.Fatal(err)
@@ -57,13 +57,13 @@ func Containers(t *testing.T, image string) cluster.World {
 func Installed(t *testing.T, programs []string) {
 	t.Helper()
 	for _, program := range programs {
-		testtier.Full(t, "runs "+program)
+		testtier.RealTime(t, "runs "+program)
 		_, err := exec.LookPath(program)
 		if filepath.IsAbs(program) {
 			_, err = os.Stat(program) // a library
 		}
 		if err != nil {
-			t.Skipf("world process: %v", err)
+			testtier.Missing(t, "world process: ", err)
 		}
 	}
 }

@@ -38,7 +38,6 @@ func checkout(t *testing.T) string {
 
 // raftModule returns a user's module that builds on hashicorp/raft.
 func raftModule(t *testing.T) string {
-	testtier.Full(t, "builds a user's module")
 	t.Parallel()
 	dir := tree(t, map[string]string{
 		".git": "",
@@ -68,6 +67,7 @@ func versions(t *testing.T, dir string, packages string) map[string]string {
 }
 
 func TestAddingTheCheckerKeepsTheUsersRaft(t *testing.T) {
+	testtier.Nightly(t, "compiles this module with other versions of its dependencies")
 	dir := raftModule(t)
 	before := versions(t, dir, ".")
 	const use = "package store\nimport \"" + rebuild.Module + "/checker\"\nvar Model = checker.Register\n"
@@ -109,6 +109,7 @@ func writeGo(t *testing.T, root, dir string) (path, notes string) {
 }
 
 func TestGoScaffoldPassesWithProductionVersions(t *testing.T) {
+	testtier.Nightly(t, "compiles this module with other versions of its dependencies")
 	root := raftModule(t)
 	dir, _ := writeGo(t, root, "faulttest")
 	if shipped, tested := versions(t, root, "."), versions(t, dir, "example.com/store"); !maps.Equal(shipped, tested) {
@@ -135,7 +136,7 @@ func TestGoScaffoldPassesWithProductionVersions(t *testing.T) {
 }
 
 func TestGoScaffoldInAWorkspace(t *testing.T) {
-	testtier.Full(t, "builds a user's module")
+	testtier.Nightly(t, "compiles this module with other versions of its dependencies")
 	t.Parallel()
 	const porcupine = "github.com/anishathalye/porcupine"
 	root := tree(t, map[string]string{

@@ -140,7 +140,7 @@ var delays = []struct {
 // machine. The tests of the wire check the distribution of delays without a clock, and
 // BenchmarkDelay measures it here.
 func TestDelay(t *testing.T) {
-	testtier.Full(t, "measures traffic in real time")
+	testtier.RealTime(t, "measures traffic in real time")
 	for _, test := range delays {
 		t.Run(test.name, func(t *testing.T) {
 			w := newWorld(t, cluster.DelayFault)
@@ -183,7 +183,7 @@ func BenchmarkDelay(b *testing.B) {
 }
 
 func TestShares(t *testing.T) {
-	testtier.Full(t, "measures traffic in real time")
+	testtier.RealTime(t, "measures traffic in real time")
 	const count = 10_000
 	for _, test := range []struct {
 		name      string
@@ -227,7 +227,7 @@ func TestShares(t *testing.T) {
 }
 
 func TestRate(t *testing.T) {
-	testtier.Full(t, "measures traffic in real time")
+	testtier.RealTime(t, "measures traffic in real time")
 	w := newWorld(t, cluster.RateFault)
 	const rate = 1_000_000
 	w.set(t, cluster.Condition{BytesPerSecond: rate})

@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // sleeper starts a process of that name.
@@ -17,7 +19,7 @@ func sleeper(t *testing.T, name string) *exec.Cmd {
 	t.Helper()
 	sleep, err := exec.LookPath("sleep")
 	if err != nil {
-		t.Skip(err)
+		testtier.Missing(t, err)
 	}
 	path := filepath.Join(t.TempDir(), name)
 	if err := os.Symlink(sleep, path); err != nil {
@@ -80,7 +82,7 @@ func TestSignalByName(t *testing.T) {
 func TestSignalSparesKeepers(t *testing.T) {
 	sh, err := exec.LookPath("sh")
 	if err != nil {
-		t.Skip(err)
+		testtier.Missing(t, err)
 	}
 	for role, spared := range map[string]bool{PodRole: true, "holder": true, "node": false} {
 		dir, name := t.TempDir(), fmt.Sprintf("%s-%d", role, os.Getpid()%100000)

@@ -8,7 +8,7 @@ import (
 )
 
 func TestCgoIsAnEscape(t *testing.T) {
-	testtier.Full(t, "builds a program with the overlay and cgo")
+	testtier.Nightly(t, "builds a program with the overlay and cgo")
 	toolchain, err := Prepare(t.Context(), ".")
 	must(t, err)
 	run := toolchain.Command(t.Context(), "run", "-exec=env "+strings.Join(Environment, " "), "./testdata/cgo", t.TempDir())

@@ -1,10 +1,14 @@
 package overlay
 
 import (
+	"go/ast"
+	"go/parser"
+	"go/token"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -61,7 +65,7 @@ func checkRepeats(t *testing.T) string {
 }
 
 // The tests of package sim that need the patched runtime run from here.
-func TestPauses(t *testing.T) {
+func TestSimWithPatchedRuntime(t *testing.T) {
 	testtier.Full(t, "builds the tests of package sim with the overlay")
 	checkSimTests(t)
 }
@@ -71,13 +75,44 @@ func checkSimTests(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	test := toolchain.Command(t.Context(), "test", "-vet=off", "-run=Pause|NodeStreams|TestMain|TestProgram", "-count=1", "-v", "-exec=env "+strings.Join(Environment, " "), rebuild.Module+"/harness/cluster/sim")
+	marked := testsThatReach(t, "..", "NeedsPatchedRuntime")
+	test := toolchain.Command(t.Context(), "test", "-vet=off", "-run=^("+strings.Join(marked, "|")+")$", "-count=1", "-v",
+		"-exec=env "+strings.Join(Environment, " "), rebuild.Module+"/harness/cluster/sim")
 	test.Env = append(test.Env, "CGO_ENABLED=0")
 	output, err := test.CombinedOutput()
 	if text := string(output); err != nil || strings.Contains(text, "--- SKIP") || !strings.Contains(text, "--- PASS: TestPause") ||
 		runtime.GOOS == "linux" && !strings.Contains(text, "--- PASS: TestMainKill") {
 		t.Errorf("%v:\n%s", err, text)
 	}
+}
+
+// testsThatReach returns the tests in dir that mention a name, directly or through functions of the test files.
+func testsThatReach(t *testing.T, dir, mark string) (tests []string) {
+	files, err := filepath.Glob(filepath.Join(dir, "*_test.go"))
+	must(t, err)
+	mentionedBy := map[string][]string{}
+	for _, path := range files {
+		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
+		must(t, err)
+		for _, declaration := range file.Decls {
+			if function, ok := declaration.(*ast.FuncDecl); ok {
+				for node := range ast.Preorder(function) {
+					if name, ok := node.(*ast.Ident); ok {
+						mentionedBy[name.Name] = append(mentionedBy[name.Name], function.Name.Name)
+					}
+				}
+			}
+		}
+	}
+	reached := []string{mark}
+	for i := 0; i < len(reached); i++ {
+		for _, function := range mentionedBy[reached[i]] {
+			if !slices.Contains(reached, function) {
+				reached = append(reached, function)
+			}
+		}
+	}
+	return slices.DeleteFunc(reached, func(name string) bool { return !strings.HasPrefix(name, "Test") })
 }
 
 func difference(a, b string) string {

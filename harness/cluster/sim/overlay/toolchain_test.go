@@ -22,7 +22,7 @@ func must(t *testing.T, err error) {
 }
 
 func TestRepeatsWithNewerToolchain(t *testing.T) {
-	testtier.Full(t, "builds a program with "+newerToolchain)
+	testtier.Nightly(t, "builds a program with "+newerToolchain)
 	t.Setenv("GOTOOLCHAIN", newerToolchain)
 	info, err := buildinfo.ReadFile(checkRepeats(t))
 	must(t, err)
@@ -34,7 +34,7 @@ func TestRepeatsWithNewerToolchain(t *testing.T) {
 
 // The toolchain line of the user's go.mod decides, and not the toolchain that built this test.
 func TestModuleSelectsToolchain(t *testing.T) {
-	testtier.Full(t, "builds a program with "+newerToolchain)
+	testtier.Nightly(t, "builds a program with "+newerToolchain)
 	t.Setenv("GOTOOLCHAIN", "go1.26.0+auto")
 	dir := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module user\n\ngo 1.26.0\n\ntoolchain "+newerToolchain+"\n"), 0o644))

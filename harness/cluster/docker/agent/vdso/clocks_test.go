@@ -58,7 +58,7 @@ func TestJump(t *testing.T) {
 }
 
 func TestDrift(t *testing.T) {
-	testtier.Full(t, "runs other programs in real time")
+	testtier.RealTime(t, "runs other programs in real time")
 	n := newNode(t)
 	reader := n.start(role("reader"))
 	for _, clock := range []cluster.Clock{
@@ -109,7 +109,7 @@ func TestStrobe(t *testing.T) {
 }
 
 func TestRestartsThroughGate(t *testing.T) {
-	testtier.Full(t, "runs other programs in real time")
+	testtier.RealTime(t, "runs other programs in real time")
 	n := newNode(t)
 	readings := 0
 	check := func(clock cluster.Clock, command ...string) {

@@ -33,7 +33,7 @@ func needs(t *testing.T, program string) string {
 	t.Helper()
 	path, err := exec.LookPath(program)
 	if err != nil {
-		t.Skipf("needs %s", program)
+		testtier.Missing(t, "needs ", program)
 	}
 	return path
 }
@@ -55,7 +55,7 @@ func build(t *testing.T, file, source string, command ...string) string {
 }
 
 func TestC(t *testing.T) {
-	testtier.Full(t, "runs other programs in real time")
+	testtier.RealTime(t, "runs other programs in real time")
 	program := filepath.Join(build(t, "reader.c", readerC, "gcc", "-O2", "-o", "reader"), "reader")
 	n := newNode(t)
 	check := func(r reading, clock cluster.Clock) {
@@ -214,7 +214,8 @@ func TestRedis(t *testing.T) {
 }
 
 func TestJava(t *testing.T) {
-	testtier.Full(t, "runs other programs in real time")
+	testtier.Nightly(t, "runs Java")
+	testtier.RealTime(t, "runs other programs in real time")
 	needs(t, "java")
 	dir := build(t, "Reader.java", readerJava, "javac")
 	n := newNode(t)

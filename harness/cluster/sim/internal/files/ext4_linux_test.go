@@ -31,7 +31,7 @@ func newExt4(t *testing.T) ext4 {
 	dir := t.TempDir()
 	e := ext4{realProcess(t), filepath.Join(dir, "empty"), filepath.Join(dir, "image"), filepath.Join(dir, "crashed"), filepath.Join(dir, "mount")}
 	if _, err := exec.LookPath("mkfs.ext4"); err != nil {
-		t.Skip(err)
+		testtier.Missing(t, err)
 	}
 	runtime.LockOSThread() // the thread ends with the test, and its mounts and loop devices with it
 	if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
