@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"regexp"
 	"strconv"
+	"unicode/utf8"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 )
@@ -52,12 +53,13 @@ type Point struct {
 	Visit int // from 1
 }
 
-var pointSyntax = regexp.MustCompile(`^(before|after):([\pL\pN_.~+/-]{1,200}):([1-9][0-9]{0,6})(?:#([1-9][0-9]{0,6}))?$`)
+// A counted repetition of the Unicode classes would cost every process 21 ms to compile.
+var pointSyntax = regexp.MustCompile(`^(before|after):([\pL\pN_.~+/-]+):([1-9][0-9]{0,6})(?:#([1-9][0-9]{0,6}))?$`)
 
 // ParsePoint is the inverse of [Point.String].
 func ParsePoint(text string) (Point, error) {
 	parts := pointSyntax.FindStringSubmatch(text)
-	if parts == nil {
+	if parts == nil || utf8.RuneCountInString(parts[2]) > 200 {
 		return Point{}, errors.New("write a site trigger as @before:FILE:LINE or @after:FILE:LINE, followed by #N for the Nth visit")
 	}
 	line, _ := strconv.Atoi(parts[3])  // the syntax bounds it
