@@ -203,7 +203,7 @@ func hardBank() *history.Run {
 
 // What the bank property does not decide is left open, and said.
 func TestBankPropertyAlone(t *testing.T) {
-	r := Check(t.Context(), hardBank(), Bank(2, 1_000_000), Options{Budget: Budget{Time: 5 * time.Second}})
+	r := Check(t.Context(), hardBank(), Bank(2, 1_000_000), Options{Budget: Budget{Time: time.Hour, MemoryBytes: 8 << 20}})
 	if r.Verdict != Valid || r.Bank.Ordered || r.Decisions[0].Engine != Polynomial || !strings.Contains(r.Decisions[0].Why, "the search for an ordering was inconclusive") {
 		t.Errorf("%s, ordered %v: %v", r.Verdict, r.Bank.Ordered, r.Decisions)
 	}
