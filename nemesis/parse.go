@@ -113,8 +113,8 @@ var (
 	endsWithNode  = regexp.MustCompile(`^[^@]*[:/,]n[0-9]+$`)
 	isNode        = regexp.MustCompile(`^n[1-9][0-9]{0,3}$`)
 	isRole        = regexp.MustCompile(`^[a-z][a-z0-9-]{0,31}$`)
-	isPart        = regexp.MustCompile(`^[A-Za-z0-9_.$/-]{1,100}$`) // of a path
-	isProcess     = regexp.MustCompile(`^[A-Za-z0-9_.+-]{1,15}$`)   // as long as the kernel's names
+	isPart        = regexp.MustCompile(`^[A-Za-z0-9_.$/-]+$`)     // of a path
+	isProcess     = regexp.MustCompile(`^[A-Za-z0-9_.+-]{1,15}$`) // as long as the kernel's names
 )
 
 // parseWord reads FAMILY[:SHAPE][:MODE][@PROCESS] or rooms:NODE,…/NODE,…[:MODE], and the
@@ -175,7 +175,7 @@ func parseFault(word string, known []*Family) (pick, error) {
 			break
 		}
 	}
-	if shape, files, found := strings.Cut(rest, ":"); found && p.family.files && isPart.MatchString(files) {
+	if shape, files, found := strings.Cut(rest, ":"); found && p.family.files && len(files) <= 100 && isPart.MatchString(files) {
 		p.modes, rest = []Mode{{Name: files}}, shape
 	}
 	if name+":" == roomsPrefix {

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/reports"
@@ -18,7 +19,9 @@ const maxListed = 200
 //go:embed list.html
 var listSource string
 
-var listTemplate = template.Must(template.New("list").Parse(listSource))
+var listTemplate = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("list").Parse(listSource))
+})
 
 // fields are what runs are chosen by, as a query names it.
 var fields = []struct {
@@ -72,7 +75,7 @@ func (s *Site) list(w http.ResponseWriter, r *http.Request) {
 	page.More = len(chosen) - len(page.Trials)
 
 	var content bytes.Buffer
-	if err := listTemplate.Execute(&content, page); err != nil {
+	if err := listTemplate().Execute(&content, page); err != nil {
 		http.Error(w, "cannot render the page: "+err.Error(), http.StatusInternalServerError)
 		return
 	}

@@ -17,6 +17,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -35,7 +36,9 @@ var styleSource string
 // Style is the CSS of all pages.
 var Style = template.CSS(styleSource + tints())
 
-var pageTemplate = template.Must(template.New("page").Parse(pageSource))
+var pageTemplate = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("page").Parse(pageSource))
+})
 
 // WriteRun makes report.html in the run's directory, of what has been read already.
 func WriteRun(run *history.Run, result checker.Result) error {
@@ -102,7 +105,7 @@ func (p Page) Render(w io.Writer) error {
 	for i := range p.Systems {
 		p.Systems[i].Index = i
 	}
-	return pageTemplate.Execute(w, p)
+	return pageTemplate().Execute(w, p)
 }
 
 // Write puts the page next to path and renames it, so that nobody sees half.

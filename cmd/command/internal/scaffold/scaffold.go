@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"text/template"
 )
 
@@ -19,7 +20,9 @@ import (
 var templateFiles embed.FS
 
 // The templates contain {{ }} for target files, so they use other delimiters.
-var templates = template.Must(template.New("").Delims("<%", "%>").ParseFS(templateFiles, "templates/*"))
+var templates = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("").Delims("<%", "%>").ParseFS(templateFiles, "templates/*"))
+})
 
 // TargetFile is the name of the target file in a YAML scaffold.
 const TargetFile = "store.yaml"
@@ -135,7 +138,7 @@ func (s *scaffold) render(names ...string) error {
 
 func (s *scaffold) renderTo(path, name string) error {
 	var text bytes.Buffer
-	if err := templates.ExecuteTemplate(&text, name+".tmpl", s); err != nil {
+	if err := templates().ExecuteTemplate(&text, name+".tmpl", s); err != nil {
 		return err
 	}
 	return s.create(path, text.Bytes())
