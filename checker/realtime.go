@@ -9,7 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/initial"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // ofRealTime are the anomalies whose definitions say that one operation returned before another began.
@@ -67,7 +67,7 @@ type sources struct {
 }
 
 func newSources(run *history.Run, versioned bool) *sources {
-	s := &sources{versioned, initial.Writes(run.History), map[content]*history.Operation{}, map[content]bool{}}
+	s := &sources{versioned, marks.InitialWrites(run.History), map[content]*history.Operation{}, map[content]bool{}}
 	// A compare-and-set of unknown outcome counts only once the value that it expects does.
 	var updates []*history.Operation
 	waiting := map[content][]*history.Operation{}

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 const (
@@ -225,7 +226,7 @@ func (p *player) inject(ctx context.Context, f fault) {
 		}
 		event.Detail = strings.TrimSpace(event.Detail + " " + note)
 		if err != nil {
-			event.Type, event.Reason = history.Trouble, oneLine(err)
+			event.Type, event.Reason = history.Trouble, f.reason(err)
 		} else if f.counts != nil {
 			event.Activity = &history.Activity{Counts: f.counts}
 		}
@@ -331,7 +332,7 @@ func (p *player) heal(ctx context.Context, number int) {
 		event := f.event(history.Heal)
 		event.Took, event.Leader = took, leader
 		if err != nil {
-			event.Type, event.Reason = history.Trouble, oneLine(err)
+			event.Type, event.Reason = history.Trouble, f.reason(err)
 		} else {
 			delete(p.inForce, number)
 		}
@@ -342,9 +343,17 @@ func (p *player) heal(ctx context.Context, number int) {
 
 func (p *player) skip(f fault, why error) {
 	event := f.event(history.Skip)
-	event.Reason = oneLine(why)
+	event.Reason = f.reason(why)
 	p.stage.Record(event)
 	p.continueRoll(f, nil)
+}
+
+// reason returns the reason of the event for a fault that failed. The checker must know whether a node refused a clock.
+func (f fault) reason(err error) string {
+	if f.family.On == history.OnClocks && errors.Is(err, errors.ErrUnsupported) {
+		return marks.Refused(oneLine(err))
+	}
+	return oneLine(err)
 }
 
 // means says how the world injects a fault, if there is something to say.

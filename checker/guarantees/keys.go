@@ -11,7 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sessions"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/initial"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // A key is what the operations on one register say, by invocation.
@@ -82,7 +82,7 @@ func (j *judge) split() {
 		x, y := &operations[a], &operations[b]
 		return cmp.Or(cmp.Compare(x.Invoke, y.Invoke), cmp.Compare(x.Complete, y.Complete))
 	})
-	known, initials := map[string]int32{}, initial.Writes(j.Run.History)
+	known, initials := map[string]int32{}, marks.InitialWrites(j.Run.History)
 	for _, i := range byInvoke {
 		o := &operations[i]
 		at, found := known[o.Key]

@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/initial"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // A rewrite is a history in which absence is an ordinary value for the keys that are deleted: it
@@ -35,7 +35,7 @@ func findsNothing(o *history.Operation) bool {
 
 // missesInitial reports whether a read found nothing in a key that has an initial value.
 func missesInitial(h history.History) bool {
-	initials := initial.Writes(h)
+	initials := marks.InitialWrites(h)
 	if len(initials) == 0 {
 		return false
 	}
@@ -83,7 +83,7 @@ func newRewrite(run *history.Run) *rewrite {
 	r := &rewrite{run: *run, absent: math.MinInt64, original: map[*history.Operation]*history.Operation{}}
 	used, deleted := map[int64]bool{}, map[string]bool{}
 	r.deleted = deleted
-	initials := initial.Writes(run.History)
+	initials := marks.InitialWrites(run.History)
 	var first []history.Operation
 	for _, o := range recorded {
 		for _, v := range slices.Concat(o.Input.Ints(), o.Output.Ints()) {

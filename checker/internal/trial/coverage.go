@@ -2,7 +2,6 @@ package trial
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // Coverage returns a row for each fault family of the run, followed by one for leader changes.
@@ -113,7 +113,7 @@ func (f *familyCoverage) add(e history.Event) {
 	case history.Skip, history.Trouble:
 		f.failure = cmp.Or(f.failure, e.Reason)
 		f.unsupported = f.unsupported || e.Type == history.Skip && e.Fault == 0 && e.Shape == ""
-		if reason, _, refused := strings.Cut(e.Reason, ": "+errors.ErrUnsupported.Error()); refused && e.Of().On == history.OnClocks {
+		if reason, refused := marks.Refusal(e.Reason); refused && e.Of().On == history.OnClocks {
 			f.refusal = cmp.Or(f.refusal, reason)
 		}
 	}

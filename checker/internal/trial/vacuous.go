@@ -9,8 +9,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/initial"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // Fewer operations than enough, or a smaller share of them than enoughShare,
@@ -57,7 +57,7 @@ func Vacuous(run *history.Run, s statistics.Statistics) string {
 func oneSided(run *history.Run) string {
 	var updates, reads int
 	var updated, read bool
-	hasInitial := len(initial.Writes(run.History)) > 0
+	hasInitial := len(marks.InitialWrites(run.History)) > 0
 	for o := range run.History.Each() {
 		if hasInitial && o.Invoke == 0 { // no client made this write
 			continue

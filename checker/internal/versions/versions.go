@@ -16,7 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/initial"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // Decide judges a history of registers that tell the version of what they hold.
@@ -33,7 +33,7 @@ import (
 //
 // Whatever is left Porcupine decides, and versions hardly leave it a choice.
 func Decide(ctx context.Context, run *history.Run, budget court.Budget) *model.Answer {
-	answer, initials := model.NewAnswer(), initial.Writes(run.History)
+	answer, initials := model.NewAnswer(), marks.InitialWrites(run.History)
 	answer.EachKey(ctx, run, budget, "register", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
 		v := newVersions(key, operations)
 		_, v.initialized = initials[key]

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	initialvalue "github.com/rashomon-io/rashomon/internal/record/initial"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // initially returns what registers hold at first; absent means nothing. Where
@@ -71,7 +71,7 @@ func (c *conversion) initialized(operations []history.Operation, value datum) ([
 		return nil, err
 	}
 	var first []history.Operation
-	recorded, seen := initialvalue.Writes(history.History{Operations: operations}), map[string]bool{}
+	recorded, seen := marks.InitialWrites(history.History{Operations: operations}), map[string]bool{}
 	for i := range operations {
 		o := &operations[i]
 		if _, has := recorded[o.Key]; has && o.Invoke == 0 {
@@ -81,7 +81,7 @@ func (c *conversion) initialized(operations []history.Operation, value datum) ([
 		o.Invoke, o.Complete = o.Invoke+1, o.Complete+1
 		if !seen[o.Key] {
 			seen[o.Key] = true
-			first = append(first, initialvalue.Write(c.processes+len(first), o.Key, number))
+			first = append(first, marks.InitialWrite(c.processes+len(first), o.Key, number))
 		}
 	}
 	return append(first, operations...), nil

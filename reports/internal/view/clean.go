@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/initial"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // A Cleaned is an Entry that has come in: every text in it is clean. Its operations and
@@ -93,7 +93,7 @@ func (t told) More() string {
 	if len(t.Omissions) > 0 && !slices.ContainsFunc(t.Witness, func(o history.Operation) bool { return o.Kind == history.ReadAll }) {
 		notes = append(notes, ellipsis+" marks what is left out because the violation does not depend on it.")
 	}
-	if i := slices.IndexFunc(t.Witness, func(o history.Operation) bool { return o.Kind == history.Write && o.Complete == 0 }); i >= 0 && len(initial.Writes(history.History{Operations: t.operations})) > 0 {
+	if i := slices.IndexFunc(t.Witness, func(o history.Operation) bool { return o.Kind == history.Write && o.Complete == 0 }); i >= 0 && len(marks.InitialWrites(history.History{Operations: t.operations})) > 0 {
 		notes = append(notes, fmt.Sprintf("The write of p%d stands for the initial value; no client made it.", t.Witness[i].Process))
 	}
 	return strings.Join(notes, " ")

@@ -1,0 +1,21 @@
+// Package marks records and recognizes the facts that the formats of a run have no field for.
+package marks
+
+import "strings"
+
+// refusal follows the cause in the reason of a fault that was refused. Stored runs depend on this text.
+const refusal = ": unsupported operation"
+
+// Refused marks an event's reason as that of a fault that was refused, unless it already has the mark.
+func Refused(reason string) string {
+	if strings.Contains(reason, refusal) {
+		return reason
+	}
+	return reason + refusal
+}
+
+// Refusal reports whether an event's reason says that the fault was refused, and returns the cause.
+func Refusal(reason string) (cause string, refused bool) {
+	cause, _, refused = strings.Cut(reason, refusal)
+	return cause, refused
+}
