@@ -1,6 +1,7 @@
 package patch
 
 import (
+	"go/version"
 	"os"
 	"path/filepath"
 	"slices"
@@ -78,4 +79,25 @@ func TestProcessEditThatDoesNotApply(t *testing.T) {
 	if files["runtime/turns.go"] != turns || files["sync/mutex.go"] != "" {
 		t.Error("some process edits were applied")
 	}
+}
+
+// This is the first test to run for a new Go release. It reports every edit that does not fit, and compiles nothing.
+func TestEditsApply(t *testing.T) {
+	env, err := selectedIn(t.Context(), ".")
+	must(t, err)
+	t.Log(env.GOVERSION)
+	check := func(files map[string]string, edits []edit) {
+		for _, e := range edits {
+			if err := apply(files, []edit{e}, env.GOROOT); err != nil {
+				t.Error(err)
+			}
+		}
+	}
+	check(map[string]string{}, programEdits)
+	files := map[string]string{"runtime/turns.go": turns}
+	check(files, slices.Concat(edits, processEdits))
+	if release, _, _ := strings.Cut(env.GOVERSION, " "); hashMatches[version.Lang(release)] == nil {
+		t.Errorf("hashMatches has no entry for %s", release)
+	}
+	must(t, env.applyHashEdits(files))
 }
