@@ -8,10 +8,10 @@ permissions:
   contents: read
 
 jobs:
-  # Everything, containers and lint included: see .ci/run.
+  # The fast and full tiers, containers and lint included: see .ci/run. It should take at most 40 minutes with empty caches.
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 40
+    timeout-minutes: 50
     steps:
       - uses: actions/checkout@v7
         with:
