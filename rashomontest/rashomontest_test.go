@@ -123,6 +123,7 @@ func TestHuntFindsLostCommit(t *testing.T) {
 
 // The client has no CompareAndSet, and nothing declares that.
 func TestMissingOperationIsNotIssued(t *testing.T) {
+	testtier.Full(t, "builds a server")
 	system := store
 	system.World = process.World()
 	target, err := system.Target()

@@ -29,7 +29,8 @@ var commonBugs = []string{
 }
 
 func TestDefaultHunt(t *testing.T) {
-	testtier.Full(t, "builds the command and a server for the simulation")
+	testtier.Nightly(t, "hunts for each bug")
+	t.Parallel()
 	binary := buildCommand(t)
 	bugs := slices.Clone(commonBugs)
 	if *withRare {
@@ -37,6 +38,7 @@ func TestDefaultHunt(t *testing.T) {
 	}
 	for _, options := range bugs {
 		t.Run(options, func(t *testing.T) {
+			t.Parallel()
 			output, verdict := hunt(t, binary, options, 100)
 			if !strings.HasPrefix(verdict, "FAIL") || strings.Contains(verdict, "crashed") {
 				t.Fatal(output)
@@ -48,10 +50,33 @@ func TestDefaultHunt(t *testing.T) {
 	t.Run("shrunk site fault", func(t *testing.T) { testShrunkSiteFault(t, binary) })
 	for _, options := range []string{"engine=log", "engine=files", "backup=true"} {
 		t.Run("correct,"+options, func(t *testing.T) {
+			t.Parallel()
 			if output, verdict := hunt(t, binary, options, *correctSeeds); !strings.HasPrefix(verdict, fmt.Sprintf("PASS: no violations found in %d trials", *correctSeeds)) {
 				t.Error(output)
 			}
 		})
+	}
+}
+
+// Each of these faults exposes a bug that no built-in target has, and the correct server survives it.
+func TestAimedFaults(t *testing.T) {
+	testtier.Full(t, "builds the command and a server for the simulation")
+	binary := buildCommand(t)
+	for bug, faults := range map[string]string{
+		"fsync-error-ignored": "eio:one:sync-errors,powerloss:all:unsynced,overlap",
+		"short-write":         "enospc:one",
+		"torn-tail-kept":      "powerloss:all:torn",
+	} {
+		for option, want := range map[string]string{bug: "FAIL", "none": "PASS"} {
+			t.Run(faults+" "+option, func(t *testing.T) {
+				t.Parallel()
+				output, verdict := execute(t, binary, t.TempDir(), "run", target(t, "bug="+option), "--world=sim", "--workload=set", "--nemesis="+faults,
+					"--nodes=1", "--rate=100", "--interval=300ms", "--warmup=200ms", "--duration=6s", "--recovery=500ms", "--sync-time=20ms", "--seed=1")
+				if !strings.HasPrefix(verdict, want) || strings.Contains(verdict, "crashed") {
+					t.Error(output)
+				}
+			})
+		}
 	}
 }
 
@@ -66,15 +91,11 @@ func TestDiagnosis(t *testing.T) {
 	t.Run("lost writes", func(t *testing.T) { testLostWrites(t, binary) })
 }
 
-// buildCommand builds the command with the patched runtime.
+// buildCommand returns the command with the patched runtime, which all tests of this checkout share.
 func buildCommand(t testing.TB) string {
-	toolchain, err := overlay.Prepare(t.Context(), ".")
+	binary, err := overlay.Binary(t.Context(), rebuild.Command, nil)
 	if err != nil {
 		t.Fatal(err)
-	}
-	binary := filepath.Join(t.TempDir(), "rashomon")
-	if output, err := toolchain.Command(t.Context(), "build", "-ldflags=-s -w", "-o", binary, rebuild.Command).CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, output)
 	}
 	return binary
 }

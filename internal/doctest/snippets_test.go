@@ -48,7 +48,20 @@ func newSnippetChecker(t *testing.T) snippetChecker {
 		}
 	}
 	c.paths["rand"], c.paths["testcontainers"] = "math/rand/v2", "github.com/testcontainers/testcontainers-go"
+	// One call for what most snippets import is much faster than one for each package.
+	list, err = goList("-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}", "./rashomontest/...", "./cmd/command")
+	if err != nil {
+		t.Fatal(err)
+	}
+	exports := map[string]string{}
+	for line := range strings.SplitSeq(list, "\n") {
+		importPath, export, _ := strings.Cut(line, " ")
+		exports[importPath] = export
+	}
 	c.importer = importer.ForCompiler(c.files, "gc", func(importPath string) (io.ReadCloser, error) {
+		if export := exports[importPath]; export != "" {
+			return os.Open(export)
+		}
 		export, err := goList("-export", "-f", "{{.Export}}", importPath)
 		if err != nil {
 			return nil, err

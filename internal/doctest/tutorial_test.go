@@ -32,12 +32,12 @@ func TestTutorial(t *testing.T) {
 		t.Skip("the simulation runs packages only on linux/amd64")
 	}
 	shell := shell{t: t, bin: t.TempDir(), dir: t.TempDir()}
-	toolchain, err := overlay.Prepare(t.Context(), ".") // A test binary cannot build itself again for the simulation.
+	binary, err := overlay.Binary(t.Context(), rebuild.Command, nil) // A test binary cannot build itself again for the simulation.
+	if err == nil {
+		err = os.Symlink(binary, filepath.Join(shell.bin, "rashomon"))
+	}
 	if err != nil {
 		t.Fatal(err)
-	}
-	if output, err := toolchain.Command(t.Context(), "build", "-ldflags=-s -w", "-o", filepath.Join(shell.bin, "rashomon"), rebuild.Command).CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, output)
 	}
 	var output string
 	for _, b := range readPage(t, "docs/tutorial.md").blocks {

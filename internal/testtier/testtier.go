@@ -66,8 +66,9 @@ func Missing(t testing.TB, why ...any) {
 	t.Helper()
 	if os.Getenv(requireVariable) == "1" {
 		t.Fatalf("%s (%s=1 forbids skipping)", fmt.Sprint(why...), requireVariable)
+	} else {
+		t.Skip(why...)
 	}
-	t.Skip(why...)
 }
 
 // NeedsPatchedRuntime marks a test that works only with the simulation's runtime, and skips it if unpatched is

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -143,6 +144,7 @@ func TestGoDefaultWorld(t *testing.T) {
 }
 
 func TestGoPackagesRunAsProcesses(t *testing.T) {
+	testtier.Full(t, "builds a server")
 	target, err := Target("testdata/goclient.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -158,6 +160,7 @@ func TestGoPackagesRunAsProcesses(t *testing.T) {
 }
 
 func TestBrokenPackageFailsBeforeAnyNodeStarts(t *testing.T) {
+	testtier.Full(t, "builds a server")
 	store, err := filepath.Abs("../../examples/files/gostore")
 	if err != nil {
 		t.Fatal(err)

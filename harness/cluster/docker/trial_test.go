@@ -16,7 +16,7 @@ import (
 // A whole trial in containers finds the stale reads of a store that keeps answering during a
 // partition. The fault phase ends after a number of operations, however slow the machine is.
 func TestTrial(t *testing.T) {
-	skipWithoutEngine(t)
+	needEngine(t)
 	t.Parallel()
 	world := World()
 	if err := world.Supports(t.Context(), cluster.CutFault); err != nil {

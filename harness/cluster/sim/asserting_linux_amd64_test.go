@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -65,6 +66,7 @@ func TestProgramAssertionsSurviveRestarts(t *testing.T) {
 }
 
 func TestAntithesisAssertionsOfRealProcesses(t *testing.T) {
+	testtier.Full(t, "builds a server")
 	_, result := tryAsserting(t, process.World(), false)
 	wantAssertion(t, result, false)
 }

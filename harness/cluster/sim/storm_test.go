@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/paxos"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -145,6 +146,7 @@ func TestMessageStorm(t *testing.T) {
 }
 
 func TestHeavyTrafficIsNoStorm(t *testing.T) {
+	testtier.Full(t, "simulates millions of packets")
 	const packets = 2_400_000
 	for name, c := range map[string]conversation{
 		"snapshot in one-byte writes": {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // isolate gives the test its own cache of programs, but keeps the go command's.
@@ -62,6 +63,7 @@ func output(t *testing.T, program cluster.Program) string {
 }
 
 func TestEditsReachOnlyNewInvocations(t *testing.T) {
+	testtier.Full(t, "builds programs")
 	isolate(t)
 	dir := write(t, t.TempDir(), map[string]string{"go.mod": "module example.com/store\n", "main.go": printing("old")})
 	program := cluster.Program{Package: dir}
@@ -83,6 +85,7 @@ func TestEditsReachOnlyNewInvocations(t *testing.T) {
 }
 
 func TestWorkersShareWhatOneOfThemBuilt(t *testing.T) {
+	testtier.Full(t, "builds programs")
 	isolate(t)
 	if err := Share(); err != nil {
 		t.Fatal(err)
@@ -100,6 +103,7 @@ func TestWorkersShareWhatOneOfThemBuilt(t *testing.T) {
 }
 
 func TestImportPathAndFlags(t *testing.T) {
+	testtier.Full(t, "builds programs")
 	isolate(t)
 	dir := write(t, t.TempDir(), map[string]string{
 		"go.mod":         "module example.com/store\n",
@@ -117,6 +121,7 @@ func TestImportPathAndFlags(t *testing.T) {
 }
 
 func TestErrors(t *testing.T) {
+	testtier.Full(t, "builds programs")
 	isolate(t)
 	dir := write(t, t.TempDir(), map[string]string{
 		"go.mod":         "module example.com/store\n",
@@ -158,6 +163,7 @@ func publish(t *testing.T, proxy, module, version string, files map[string]strin
 }
 
 func TestVersionWithReplaceDirectives(t *testing.T) {
+	testtier.Full(t, "builds programs")
 	isolate(t)
 	proxy := t.TempDir()
 	for name, value := range map[string]string{"GOPROXY": "file://" + proxy, "GOSUMDB": "off", "GOMODCACHE": t.TempDir(), "GOFLAGS": "-modcacherw"} {

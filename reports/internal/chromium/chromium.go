@@ -61,6 +61,9 @@ func Main(m *testing.M) {
 // Open opens the address on a page of its own, which is closed with the test.
 func Open(t testing.TB, address string) (context.Context, *Traffic) {
 	t.Helper()
+	if _, isTest := t.(*testing.T); isTest {
+		testtier.Full(t, "runs a browser")
+	}
 	all, err := browser()
 	if err != nil {
 		t.Fatal(err)
