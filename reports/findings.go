@@ -117,11 +117,10 @@ func foremostOf(dir, sentence string) (view.System, error) {
 
 // A table is a [view.Table] of findings.
 type table struct {
-	title  string
 	header []string
 	rows   [][]string
 }
 
-func (t table) Title() string    { return t.title }
+func (t table) Title() string    { return "" }
 func (t table) Header() []string { return t.header }
 func (t table) Rows() [][]string { return t.rows }

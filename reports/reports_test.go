@@ -336,7 +336,7 @@ func TestWrite(t *testing.T) {
 	if got := bytes.Count(page, []byte(`class="violation"`)); got != 2 {
 		t.Errorf("%d violations on the page, want 2", got)
 	}
-	if left, _ := filepath.Glob(filepath.Join(dir, ".report-*")); len(left) > 0 {
+	if left, _ := filepath.Glob(filepath.Join(dir, ".report*")); len(left) > 0 {
 		t.Errorf("left behind: %s", left)
 	}
 }

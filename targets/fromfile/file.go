@@ -32,7 +32,6 @@ import (
 // A file is what the YAML says. docs/target.schema.json is made of it.
 type file struct {
 	path    string           // absolute
-	content []byte           // for the positions in errors
 	project *compose.Project // of the compose file; nil if there is none
 
 	clientPackage goPackage         // of the client program, if it has one
@@ -146,7 +145,7 @@ func readChosen(path, options string) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := file{content: content}
+	var f file
 	documents := yaml.NewDecoder(bytes.NewReader(content), yaml.Strict())
 	err = documents.Decode(&f)
 	if errors.Is(err, io.EOF) {

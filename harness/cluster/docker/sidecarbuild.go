@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	_ "embed"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -13,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 )
 
 //go:embed sidecar/main.go
@@ -51,15 +51,6 @@ func writeSidecarSource() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	file, err := os.CreateTemp(dir, "sidecar-")
-	if err != nil {
-		return "", err
-	}
-	defer os.Remove(file.Name())
-	_, err = file.Write(sidecarSource)
-	if err := errors.Join(err, file.Close()); err != nil {
-		return "", err
-	}
 	path := filepath.Join(dir, fmt.Sprintf("sidecar-%.8x.go", sha256.Sum256(sidecarSource)))
-	return path, os.Rename(file.Name(), path) // another process may be compiling it
+	return path, textfile.Replace(path, sidecarSource, 0o600) // another process may be compiling it
 }

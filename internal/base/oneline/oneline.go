@@ -88,3 +88,11 @@ func Escape(text string, limit int) string {
 	}
 	return b.String()
 }
+
+// A Func is a writer to which each line is written whole. It gets the line without its end.
+type Func func(line string)
+
+func (f Func) Write(line []byte) (int, error) {
+	f(strings.TrimSuffix(string(line), "\n"))
+	return len(line), nil
+}

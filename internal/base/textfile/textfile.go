@@ -1,4 +1,4 @@
-// Package textfile converts text, as editors and shells save it, to UTF-8.
+// Package textfile converts text, as editors and shells save it, to UTF-8, and replaces files atomically.
 package textfile
 
 import (
@@ -7,6 +7,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"os"
+	"path/filepath"
 	"unicode/utf16"
 	"unicode/utf8"
 )
@@ -87,4 +89,18 @@ func (u *utf16Reader) decode() error {
 	}
 	_, _ = u.in.Discard(len(block) - len(rest)) // These bytes are buffered, so this cannot fail.
 	return err
+}
+
+// Replace writes a file so that concurrent readers see either its old or its new content.
+func Replace(path string, content []byte, mode os.FileMode) error {
+	file, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path))
+	if err != nil {
+		return err
+	}
+	defer os.Remove(file.Name())
+	_, err = file.Write(content)
+	if err := errors.Join(err, file.Chmod(mode), file.Close()); err != nil {
+		return err
+	}
+	return os.Rename(file.Name(), path)
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/world/patch"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
@@ -111,7 +112,7 @@ func (b build) once(ctx context.Context, progress func(string)) (string, error) 
 	path, ok := c.recorded(key)
 	if !ok {
 		if progress != nil {
-			defer live.To(lineWriter(progress)).Time("building "+b.String(), "%.0f s so far …")()
+			defer live.To(oneline.Func(progress)).Time("building "+b.String(), "%.0f s so far …")()
 		}
 		path, err = c.add(ctx, key, b.name(), func(work, output string) error { return b.compile(ctx, work, output) })
 		if err != nil {
@@ -217,12 +218,4 @@ func messages(output string) string {
 		lines = append(lines[:maxMessages], fmt.Sprintf("and %d more lines", more))
 	}
 	return strings.Join(lines, "\n\t")
-}
-
-// A lineWriter is a writer to which each line is written whole.
-type lineWriter func(line string)
-
-func (w lineWriter) Write(line []byte) (int, error) {
-	w(strings.TrimSuffix(string(line), "\n"))
-	return len(line), nil
 }

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"html/template"
 	"io"
-	"io/fs"
 	"maps"
 	"net/url"
 	"os"
@@ -24,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -114,17 +114,7 @@ func (p Page) Write(path string) error {
 	if err := p.Render(&content); err != nil {
 		return fmt.Errorf("report %s: %w", path, err)
 	}
-	temporary, err := os.CreateTemp(filepath.Dir(path), ".report-*.html")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(temporary.Name())
-	_, err = temporary.Write(content.Bytes())
-	err = cmp.Or(err, temporary.Chmod(fs.FileMode(0o644)), temporary.Close())
-	if err != nil {
-		return err
-	}
-	return os.Rename(temporary.Name(), path)
+	return textfile.Replace(path, content.Bytes(), 0o644)
 }
 
 // The types below are what page.html shows, every text of them clean.

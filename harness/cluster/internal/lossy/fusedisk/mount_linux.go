@@ -21,7 +21,6 @@ const MountOptions = "rootmode=40000,user_id=0,group_id=0,allow_other,default_pe
 // A mount serves a Disk for one life of a node.
 type mount struct {
 	fuse.RawFileSystem
-	disk *Disk
 
 	// reuse keeps a node from being forgotten between the moment a request finds it in nodes
 	// and the moment go-fuse counts the new reference.
@@ -42,7 +41,7 @@ func (d *Disk) Serve(device int) error {
 	if err := d.rest(); err != nil {
 		return errors.Join(err, syscall.Close(device))
 	}
-	m := &mount{disk: d, nodes: map[uint64]*node{}}
+	m := &mount{nodes: map[uint64]*node{}}
 	forever := time.Hour // files change only through the kernel
 	m.RawFileSystem = gofs.NewNodeFS(&node{mount: m, disk: d}, &gofs.Options{
 		EntryTimeout: &forever, AttrTimeout: &forever, NegativeTimeout: &forever, NullPermissions: true,

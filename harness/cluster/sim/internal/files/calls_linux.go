@@ -100,7 +100,7 @@ func (t *Table) callFile(f *openFile, c *syscalls.Call) (uintptr, error) {
 	case unix.SYS_READV:
 		return result(f.readVectors(vectors(c), atOffset))
 	case unix.SYS_WRITEV:
-		return result(t.write(f, gather(vectors(c)), atOffset))
+		return result(t.write(f, syscalls.Gather(vectors(c)), atOffset))
 	case unix.SYS_PREAD64, unix.SYS_PWRITE64, unix.SYS_PREADV, unix.SYS_PWRITEV, unix.SYS_PREADV2, unix.SYS_PWRITEV2:
 		return result(t.transfer(f, c))
 	case unix.SYS_LSEEK:

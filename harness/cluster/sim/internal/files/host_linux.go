@@ -189,7 +189,7 @@ func callReal(c *syscalls.Call) (uintptr, error) {
 	case unix.SYS_WRITE:
 		return result(unix.Write(fd, c.Bytes(1)))
 	case unix.SYS_WRITEV:
-		return result(unix.Write(fd, gather(vectors(c))))
+		return result(unix.Write(fd, syscalls.Gather(vectors(c))))
 	case unix.SYS_LSEEK:
 		return result(unix.Seek(fd, c.Int64(1), c.Int(2)))
 	case unix.SYS_FSTAT:

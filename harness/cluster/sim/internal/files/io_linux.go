@@ -153,23 +153,8 @@ func vectors(c *syscalls.Call) []unix.Iovec {
 	return unsafe.Slice((*unix.Iovec)(c.Pointer(1)), c.Int(2))
 }
 
-func totalLength(buffers []unix.Iovec) (total int) {
-	for _, v := range buffers {
-		total += int(v.Len)
-	}
-	return total
-}
-
-func gather(buffers []unix.Iovec) []byte {
-	p := make([]byte, 0, totalLength(buffers))
-	for _, v := range buffers {
-		p = append(p, unsafe.Slice(v.Base, v.Len)...)
-	}
-	return p
-}
-
 func (f *openFile) readVectors(buffers []unix.Iovec, at int64) (int, error) {
-	p := make([]byte, totalLength(buffers))
+	p := make([]byte, syscalls.TotalLength(buffers))
 	count, err := f.read(p, at)
 	p = p[:count]
 	for _, v := range buffers {
@@ -198,7 +183,7 @@ func (t *Table) transfer(f *openFile, c *syscalls.Call) (int, error) {
 	case unix.SYS_PREADV:
 		return f.readVectors(vectors(c), at)
 	}
-	return t.write(f, gather(vectors(c)), at)
+	return t.write(f, syscalls.Gather(vectors(c)), at)
 }
 
 // transferWithFlags executes preadv2 or pwritev2. The flags are those of readv(2).
@@ -218,7 +203,7 @@ func (t *Table) transferWithFlags(f *openFile, c *syscalls.Call) (int, error) {
 	switch {
 	case reads && !f.canRead() || !reads && !f.canWrite():
 		return 0, unix.EBADF
-	case totalLength(buffers(c)) == 0:
+	case syscalls.TotalLength(buffers(c)) == 0:
 		return 0, nil
 	case given&^known != 0 || f.node.isDir() && given&^unix.RWF_HIPRI != 0:
 		return 0, unix.EOPNOTSUPP
@@ -238,7 +223,7 @@ func (t *Table) transferWithFlags(f *openFile, c *syscalls.Call) (int, error) {
 	if given&syscalls.NoAppend != 0 {
 		flags &^= unix.O_APPEND
 	}
-	return t.writeAs(f, flags, gather(buffers(c)), at)
+	return t.writeAs(f, flags, syscalls.Gather(buffers(c)), at)
 }
 
 func (f *openFile) seek(offset int64, whence int) (int64, error) {

@@ -23,7 +23,7 @@ func (s *socket) receiveCall(c *syscalls.Call) (uintptr, error) {
 			return 0, err
 		}
 		message.Controllen, message.Flags = 0, 0
-		if room := totalLength(vectors); size > room {
+		if room := syscalls.TotalLength(vectors); size > room {
 			size, message.Flags = room, unix.MSG_TRUNC
 		}
 		s.encodeSender(unsafe.Pointer(message.Name), &message.Namelen, from)
@@ -47,7 +47,7 @@ func (s *socket) encodeSender(into unsafe.Pointer, length *uint32, from address)
 
 // scatter receives into several buffers. With MSG_TRUNC, the size is that of the whole datagram.
 func (s *socket) scatter(vectors []unix.Iovec, flags int) (size int, from address, err error) {
-	buffer := make([]byte, totalLength(vectors))
+	buffer := make([]byte, syscalls.TotalLength(vectors))
 	size, from, err = s.receive(buffer, flags&unix.MSG_PEEK != 0)
 	rest := buffer[:min(size, len(buffer))]
 	if flags&unix.MSG_TRUNC == 0 {
@@ -68,13 +68,13 @@ func (s *socket) sendCall(c *syscalls.Call) (uintptr, error) {
 	case unix.SYS_SENDTO:
 		payload, raw = c.Bytes(1), c.Bytes(4)
 	case unix.SYS_WRITEV:
-		payload = gather(unsafe.Slice((*unix.Iovec)(c.Pointer(1)), c.Int(2)))
+		payload = syscalls.Gather(unsafe.Slice((*unix.Iovec)(c.Pointer(1)), c.Int(2)))
 	case unix.SYS_SENDMSG:
 		message := (*unix.Msghdr)(c.Pointer(1))
 		if s.family == unix.AF_UNIX && message.Controllen > 0 {
 			return 0, syscalls.Escape("passed descriptors or credentials over a Unix domain socket")
 		}
-		payload, raw = gather(unsafe.Slice(message.Iov, message.Iovlen)), unsafe.Slice(message.Name, message.Namelen)
+		payload, raw = syscalls.Gather(unsafe.Slice(message.Iov, message.Iovlen)), unsafe.Slice(message.Name, message.Namelen)
 	}
 	var to address
 	if len(raw) > 0 && s.kind == unix.SOCK_DGRAM && s.family != unix.AF_NETLINK {
@@ -85,21 +85,6 @@ func (s *socket) sendCall(c *syscalls.Call) (uintptr, error) {
 	}
 	n, err := s.send(payload, to)
 	return uintptr(n), err
-}
-
-func gather(vectors []unix.Iovec) []byte {
-	buffer := make([]byte, 0, totalLength(vectors))
-	for _, vector := range vectors {
-		buffer = append(buffer, unsafe.Slice(vector.Base, vector.Len)...)
-	}
-	return buffer
-}
-
-func totalLength(vectors []unix.Iovec) (total int) {
-	for _, vector := range vectors {
-		total += int(vector.Len)
-	}
-	return total
 }
 
 // messageFlags returns a call's MSG_ flags, if it has any.
