@@ -54,9 +54,7 @@ func (c *leaderCache) run(ctx context.Context) {
 			if !last.Before(step.Add(-lead)) {
 				continue
 			}
-			select {
-			case <-time.After(time.Until(step) - lead):
-			case <-ctx.Done():
+			if !concurrently.Sleep(ctx, time.Until(step)-lead) {
 				return
 			}
 			last = time.Now()

@@ -15,6 +15,7 @@ import (
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/targets/internal/node"
 )
 
 // walFiles are a member's write-ahead log. Nothing in it is ever taken back: an entry that
@@ -91,21 +92,13 @@ func (w *wal) read(from *bufio.Reader) error {
 			return nil
 		}
 		if err := w.record(data[:size]); err != nil {
-			if isBlank(from) {
+			if node.IsBlank(from) {
 				return nil // it had not been written whole
 			}
 			return err
 		}
 	}
 	return nil
-}
-
-func isBlank(rest *bufio.Reader) bool {
-	for {
-		if b, err := rest.ReadByte(); err != nil || b != 0 {
-			return err == io.EOF
-		}
-	}
 }
 
 func (w *wal) record(data []byte) error {

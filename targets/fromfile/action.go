@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 const (
@@ -115,22 +116,12 @@ func (s *system) perform(ctx context.Context, c cluster.Cluster, node cluster.No
 				break
 			}
 			fmt.Fprintf(log, "failed: %v\n", err)
-			if !harness.IsDefinite(err) || errors.Is(err, harness.ErrPrecondition) || !retry() || !wait(ctx, pause) {
+			if !harness.IsDefinite(err) || errors.Is(err, harness.ErrPrecondition) || !retry() || !concurrently.Sleep(ctx, pause) {
 				return fmt.Errorf("%s: %w%s", name, err, output.ending())
 			}
 		}
 	}
 	return nil
-}
-
-// wait reports whether the pause has passed before ctx ended.
-func wait(ctx context.Context, pause time.Duration) bool {
-	select {
-	case <-time.After(pause):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // act runs one action, writes its output or reply to output, and returns the values of its answer.

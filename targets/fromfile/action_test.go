@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 )
 
@@ -104,7 +105,7 @@ func TestCustomFaultIsHealedOnInterrupt(t *testing.T) {
 	defer interrupt()
 	var injected atomic.Bool
 	go func() {
-		for !injected.Load() && wait(ctx, 10*time.Millisecond) {
+		for !injected.Load() && concurrently.Sleep(ctx, 10*time.Millisecond) {
 			_, err := os.Stat(mark)
 			injected.Store(err == nil)
 		}

@@ -26,6 +26,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
+	nodeprograms "github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/targets/fromfile/internal/compose"
 )
 
@@ -294,16 +295,9 @@ func (f *file) validateSteps() error {
 
 // example is a place that shows whether templates can be filled in.
 func (f *file) example() cluster.Place {
-	const address = "127.0.0.1:1"
-	p := cluster.Place{Node: "n1", Listen: address, Data: os.TempDir(),
-		Peers: map[cluster.Node]string{}, Ports: map[string]cluster.Port{}, Public: map[cluster.Node]map[string]string{}}
+	p := nodeprograms.Placeholder(harness.Target{Ports: f.Ports}, cluster.Names(cluster.MaxNodes), "")
+	p.Node, p.Data = "n1", os.TempDir()
 	p, _ = f.withSettings(p) // validate reports the error.
-	for _, node := range cluster.Names(cluster.MaxNodes) {
-		p.Peers[node], p.Public[node] = address, map[string]string{}
-		for _, port := range f.Ports {
-			p.Ports[port], p.Public[node][port] = cluster.Port{Listen: address, Public: address}, address
-		}
-	}
 	return p
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
@@ -88,7 +89,7 @@ func (f *file) prepare(ctx context.Context, c cluster.Cluster, clients *programs
 			if last == nil || ctx.Err() == nil { // An interrupted attempt says less than the one before.
 				last = err
 			}
-			if !wait(ctx, minRetry) {
+			if !concurrently.Sleep(ctx, minRetry) {
 				return fmt.Errorf("%w; last error: %w", context.Cause(ctx), last)
 			}
 		}

@@ -7,11 +7,11 @@ import (
 	"net"
 	"strings"
 	"sync"
-	"time"
 
 	hraft "github.com/hashicorp/raft"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/targets/internal/consensus"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
@@ -52,9 +52,7 @@ func run(ctx context.Context, listener net.Listener, e cluster.Env, chosen strin
 
 	if options.Reads == Lease {
 		// Whatever this node promised before it was killed, it keeps.
-		select {
-		case <-time.After(heartbeatTimeout):
-		case <-ctx.Done():
+		if !concurrently.Sleep(ctx, heartbeatTimeout) {
 			return nil
 		}
 	}

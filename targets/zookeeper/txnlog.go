@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/targets/internal/node"
 )
 
 // logFiles are a server's transaction log. A server that rejoins a leader cuts off what
@@ -82,7 +83,7 @@ func readTransactions(steps []history.Step, from *bufio.Reader) ([]history.Step,
 		}
 		step, whole := transaction(data[:length])
 		if uint64(adler32.Checksum(data[:length])) != checksum || data[length] != 'B' || !whole {
-			if isBlank(from) {
+			if node.IsBlank(from) {
 				return steps, nil
 			}
 			return steps, errors.New("transaction checksum mismatch")
@@ -90,14 +91,6 @@ func readTransactions(steps []history.Step, from *bufio.Reader) ([]history.Step,
 		steps = append(steps, step)
 	}
 	return steps, nil
-}
-
-func isBlank(rest *bufio.Reader) bool {
-	for {
-		if b, err := rest.ReadByte(); err != nil || b != 0 {
-			return err == io.EOF
-		}
-	}
 }
 
 // kinds are the names of transactions (org.apache.zookeeper.ZooDefs.OpCode).

@@ -71,7 +71,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, ordered 
 	}
 	answer.EachKey(ctx, run, budget, "queue", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
 		answer.Decided(model.Polynomial, why, key)
-		candidates, err := candidatesOf(key, ordered, blameLoss, final, operations, queue)
+		candidates, err := Candidates(key, ordered, blameLoss, final, operations, queue)
 		if err != nil {
 			return model.Confirmed{}, err
 		}
@@ -175,14 +175,9 @@ func (q *fifo) orphansBefore(t time.Duration) int { return countBefore(q.acknowl
 func (q *fifo) unsureUpTo(t time.Duration) int    { return countUpTo(q.called, t) }
 
 // Candidates adds a queue, by its operations ordered by Invoke, to the counts and returns,
-// of each sort, the first few; or says why it cannot be judged.
-func Candidates(key string, ordered bool, operations []*history.Operation, counts *counts.Queue) ([]model.Candidate, error) {
-	return candidatesOf(key, ordered, false, history.Never, operations, counts)
-}
-
-// candidatesOf is like Candidates, for a history whose final phase began at final. An element
+// of each sort, the first few; or says why it cannot be judged. The final phase began at final. An element
 // that was passed over and never seen again may be lost or merely late; blameLoss makes it lost.
-func candidatesOf(key string, ordered, blameLoss bool, final time.Duration, operations []*history.Operation, counts *counts.Queue) ([]model.Candidate, error) {
+func Candidates(key string, ordered, blameLoss bool, final time.Duration, operations []*history.Operation, counts *counts.Queue) ([]model.Candidate, error) {
 	index := newFIFO
 	if !ordered {
 		index = newTotalQueue

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // A company is the companions of a cluster, and who waits for whom. Each companion is one
@@ -64,16 +65,6 @@ func (c *company) hasReached(m milestone) bool {
 	case <-c.at(m):
 		return true
 	default:
-		return false
-	}
-}
-
-// pause sleeps, and reports whether the cluster is still running.
-func (c *company) pause(length time.Duration) bool {
-	select {
-	case <-time.After(length):
-		return true
-	case <-c.life.Done():
 		return false
 	}
 }
@@ -166,7 +157,7 @@ func (c *company) accompany(name, id string) {
 			return
 		}
 		c.restarting(name, failure, start)
-		if !c.pause(restartPause(start)) {
+		if !concurrently.Sleep(c.life, restartPause(start)) {
 			return
 		}
 	}

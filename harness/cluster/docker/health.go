@@ -12,6 +12,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 const (
@@ -63,7 +64,7 @@ func (c *company) check(name string, id func() string, check cluster.Check) {
 		case overdue && begun && !isCompanion:
 			return
 		}
-		if !c.pause(min(max(time.Since(began)/10, minCheckPause), maxCheckPause)) {
+		if !concurrently.Sleep(c.life, min(max(time.Since(began)/10, minCheckPause), maxCheckPause)) {
 			return
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 const (
@@ -75,7 +76,7 @@ func (c *company) nodeExited(name cluster.Node, status string) {
 		c.report("%s exited during startup: %s; restarting it", name, status)
 	}
 	c.running.Go(func() { // Start waits until this call has returned.
-		if !c.pause(restartPause(n)) {
+		if !concurrently.Sleep(c.life, restartPause(n)) {
 			return
 		}
 		if err := c.Start(c.life, name); err != nil {
@@ -99,9 +100,7 @@ func (c *company) begin(ctx context.Context) error {
 		if len(pending) == 0 || c.life.Err() != nil {
 			return context.Cause(c.life)
 		}
-		select {
-		case <-time.After(settlePoll):
-		case <-ctx.Done():
+		if !concurrently.Sleep(ctx, settlePoll) {
 			return fmt.Errorf("%s keeps failing: %w%s", pending[0], context.Cause(ctx), c.lastFailure(pending[0]))
 		}
 	}

@@ -166,9 +166,7 @@ func (x *Changer) complete(ctx context.Context, c change) error {
 			return x.agree(ctx, c, refusal)
 		}
 		refusal = err
-		select {
-		case <-time.After(min(max(time.Since(began)/4, shortestPause), longestPause)):
-		case <-ctx.Done():
+		if !concurrently.Sleep(ctx, min(max(time.Since(began)/4, shortestPause), longestPause)) {
 			if x.believed(c) {
 				return x.agree(ctx, c, refusal)
 			}

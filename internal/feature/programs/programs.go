@@ -13,7 +13,7 @@ import (
 // First returns the program of the only node of a cluster in the named world.
 func First(target harness.Target, world string) (cluster.Program, error) {
 	nodes := cluster.Names(1)
-	place := placeholder(target, nodes, world)
+	place := Placeholder(target, nodes, world)
 	place.Node, place.Roles = nodes[0], nil
 	place.Settings, _ = target.ResolveSettings(nil) // a trial reports invalid settings
 	return cluster.Spec{Program: target.Program}.ProgramAt(place)
@@ -46,7 +46,7 @@ func Packages(trial harness.Trial, world string) (programs []cluster.Program) {
 		}
 	}
 	nodes := cluster.Names(min(max(cmp.Or(trial.Nodes, target.Defaults.Nodes, 5), 1), cluster.MaxNodes))
-	place := placeholder(target, nodes, world)
+	place := Placeholder(target, nodes, world)
 	for i, variant := range variants {
 		if i > 0 && len(programs) == 0 {
 			break
@@ -63,8 +63,8 @@ func Packages(trial harness.Trial, world string) (programs []cluster.Program) {
 	return programs
 }
 
-// placeholder returns a place without real addresses or a directory.
-func placeholder(target harness.Target, nodes []cluster.Node, world string) cluster.Place {
+// Placeholder returns a place without real addresses or a directory.
+func Placeholder(target harness.Target, nodes []cluster.Node, world string) cluster.Place {
 	const address = "127.0.0.1:1"
 	place := cluster.Place{
 		World: world, Listen: address, Roles: roles(target, nodes),

@@ -45,15 +45,8 @@ func (c Campaign) Save(t *Tally, shard int) error { return t.save(c.tallyPath(t.
 
 func readTally(path string) (*Tally, error) {
 	t := new(Tally)
-	text, err := os.ReadFile(path) //nolint:gosec // The user named the campaign's directory.
-	if err == nil {
-		err = fileversion.Check(text, fileversion.Coverage)
-	}
-	if err == nil {
-		err = json.Unmarshal(text, t)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("read the coverage in %s: %w", path, err)
+	if err := fileversion.Read(path, fileversion.Coverage, t); err != nil {
+		return nil, fmt.Errorf("read the coverage: %w", err)
 	}
 	return t, nil
 }

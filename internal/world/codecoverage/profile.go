@@ -60,13 +60,7 @@ const (
 // Read returns the profile in a directory of logs.
 func Read(logs string) (Profile, error) {
 	var p Profile
-	text, err := os.ReadFile(filepath.Join(logs, File)) //nolint:gosec // The run directory is the harness's own.
-	if err == nil {
-		err = fileversion.Check(text, fileversion.Coverage)
-	}
-	if err == nil {
-		err = json.Unmarshal(text, &p)
-	}
+	err := fileversion.Read(filepath.Join(logs, File), fileversion.Coverage, &p)
 	return p, err
 }
 

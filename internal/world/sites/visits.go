@@ -60,12 +60,6 @@ func (c Counts) Write(logs string, own []string) error {
 // ReadVisits returns the counts in a directory of logs.
 func ReadVisits(logs string) ([]Visits, error) {
 	var file visitsFile
-	text, err := os.ReadFile(filepath.Join(logs, File)) //nolint:gosec // The run directory is the harness's own.
-	if err == nil {
-		err = fileversion.Check(text, fileversion.Sites)
-	}
-	if err == nil {
-		err = json.Unmarshal(text, &file)
-	}
+	err := fileversion.Read(filepath.Join(logs, File), fileversion.Sites, &file)
 	return file.Sites, err
 }

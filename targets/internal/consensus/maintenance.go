@@ -8,6 +8,7 @@ import (
 	hraft "github.com/hashicorp/raft"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // transferPoll is the pause between two checks whether a leader has handed over.
@@ -24,9 +25,7 @@ func (m *Member) Transfer(ctx context.Context, successor cluster.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*m.ReloadableConfig().ElectionTimeout)
 	defer cancel()
 	for leads(m.Raft, term) {
-		select {
-		case <-time.After(transferPoll):
-		case <-ctx.Done():
+		if !concurrently.Sleep(ctx, transferPoll) {
 			return errors.New("the leadership transfer timed out")
 		}
 	}

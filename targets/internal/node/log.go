@@ -276,3 +276,12 @@ func (l *Log) Close() error {
 	}
 	return errors.Join(l.err, l.file.Close())
 }
+
+// IsBlank reports whether the rest of a preallocated file is all zeros.
+func IsBlank(rest io.ByteReader) bool {
+	for {
+		if b, err := rest.ReadByte(); err != nil || b != 0 {
+			return err == io.EOF
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // A door that is to be opened asks again and again whether somebody is there: at first after
@@ -54,9 +55,7 @@ func (d *Door) Open() {
 	ctx, d.forget = context.WithCancel(d.proxy.ctx)
 	d.proxy.group.Go(func() {
 		for began := time.Now(); !d.knock(ctx); {
-			select {
-			case <-time.After(min(max(knockFirst, time.Since(began)/16), knockLast)):
-			case <-ctx.Done():
+			if !concurrently.Sleep(ctx, min(max(knockFirst, time.Since(began)/16), knockLast)) {
 				return
 			}
 		}

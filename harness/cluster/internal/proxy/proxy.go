@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 const (
@@ -113,9 +114,7 @@ func (p *proxy) accept(listener *net.TCPListener) {
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}
-		select {
-		case <-time.After(acceptPause):
-		case <-p.ctx.Done():
+		if !concurrently.Sleep(p.ctx, acceptPause) {
 			return
 		}
 	}
