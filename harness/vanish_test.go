@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -389,6 +390,7 @@ func vanishingTarget(how string) harness.Target {
 // A store that is gone for good after a restart passes in no workload, whatever it
 // answered before.
 func TestAStoreThatVanishes(t *testing.T) {
+	testtier.Full(t, "simulates a trial of each workload")
 	for _, workload := range workloads.All() {
 		run, result, err := harness.Run(t.Context(), harness.Trial{
 			Target: vanishingTarget(shared), World: sim.World(), Workload: workload, Nemesis: nemesis.Kills("all"), Nodes: 3, Rate: 100, Seed: 1,

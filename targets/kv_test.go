@@ -42,6 +42,7 @@ func newKVTrial(t *testing.T, world cluster.World, target, workload, faults stri
 }
 
 func TestRaftKVBugs(t *testing.T) {
+	testtier.Full(t, "simulates many trials")
 	t.Parallel()
 	for _, c := range []struct {
 		bug, workload, faults string
@@ -121,6 +122,7 @@ func TestEtcdServesKVInContainers(t *testing.T) {
 }
 
 func TestRaftServesKV(t *testing.T) {
+	testtier.Full(t, "simulates many trials")
 	t.Parallel()
 	const outages = "partition,kill,pause"
 	for _, c := range []struct{ options, workload, faults string }{

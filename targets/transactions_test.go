@@ -7,6 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
@@ -41,6 +42,7 @@ func isolation(t *testing.T, target, faults, name string) checker.Result {
 // Transactions that are commands of one log, or that keep their locks until all is decided, are
 // strictly serializable, whatever the faults.
 func TestTransactionsAreIsolated(t *testing.T) {
+	testtier.Full(t, "simulates many trials")
 	for _, c := range []struct {
 		target, faults string
 		mixes          []workloads.Mix
@@ -63,6 +65,7 @@ func TestTransactionsAreIsolated(t *testing.T) {
 
 // Each workload shows what it is good at, where there is no isolation, or too little.
 func TestTransactionsAreCaught(t *testing.T) {
+	testtier.Full(t, "simulates many trials")
 	forks := []anomaly.Name{anomaly.GNonadjacent, anomaly.GNonadjacent.InSessions(), anomaly.GNonadjacent.InRealTime(), anomaly.IncompatibleOrder}
 	for _, c := range []struct {
 		target, faults, workload string

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/env"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -141,6 +142,7 @@ func TestConforms(t *testing.T) {
 
 // Among real processes, all is well, and OwnValue is caught without any fault.
 func TestTrial(t *testing.T) {
+	testtier.Full(t, "simulates long trials")
 	t.Parallel()
 	for bug, want := range map[Bug]checker.Verdict{"": checker.Valid, OwnValue: checker.Invalid} {
 		t.Run(string(bug), func(t *testing.T) {
