@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/internal/gotest"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 )
 
 // Check runs the trial and fails the test unless the target kept what it
@@ -25,7 +26,7 @@ import (
 // not know whether the servers are still the same.
 //
 // If ReplayVariable is set, Check replays that run instead, as rashomon run --replay does.
-// If a replay that "rashomon shrink --test" wrote passes, Check runs it with other seeds to confirm the fix.
+// If the replay of a shrunk or explained run passes, Check runs it with other seeds to confirm the fix.
 //
 // Check returns the result for tests that want to know more.
 func Check(t testing.TB, trial Trial) checker.Result {
@@ -34,9 +35,10 @@ func Check(t testing.TB, trial Trial) checker.Result {
 	if test, ok := t.(interface{ Deadline() (time.Time, bool) }); ok {
 		trial.deadline, _ = test.Deadline()
 	}
-	trial.test = t.Name()
-	if os.Getenv(ServeVariable) != "" {
-		serve(t, trial)
+	call, assigned := caller.Begin(t, false)
+	caller.ArgsOf(&trial).Call = call
+	if assigned != nil {
+		return serve(t, trial, assigned)
 	}
 	if dir := os.Getenv(ReplayVariable); dir != "" {
 		var err error
@@ -85,8 +87,9 @@ func Check(t testing.TB, trial Trial) checker.Result {
 	default:
 		t.Log(summary)
 	}
-	if trial.ReplayOf != "" && err == nil && result.AsClaimed == checker.AsClaimed {
+	if trial.replay.dir != "" && err == nil && result.AsClaimed == checker.AsClaimed {
 		checkFix(t, given)
 	}
+	call.Remember(result)
 	return result
 }

@@ -29,6 +29,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
@@ -97,6 +98,8 @@ type Trial struct {
 	// memory. Workload.Check and the caller must then use History.Each and Run.StepsOf.
 	Pack bool
 
+	callerArgs
+
 	layout     layout // of the Nodes
 	automatic  automatic
 	garbage    garbageWatch
@@ -105,10 +108,13 @@ type Trial struct {
 	keyPrefix  string           // of what clients are asked for; empty in a cluster of the trial's own
 	deadline   time.Time        // by which it must have ended; zero means never
 	watched    bool             // for violations while it runs
-	test       string           // whose Check it is
+	replay     replaySource
 
 	recordedAnomaly string // of the run that Rerun repeats
 }
+
+// callerArgs keeps the name of the embedded field unexported.
+type callerArgs = caller.Holder
 
 // The bounds of a trial.
 const (

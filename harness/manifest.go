@@ -8,13 +8,14 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/base/testflags"
+	"github.com/rashomon-io/rashomon/internal/base/project"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 )
 
 // writeManifest writes trial.json before the cluster starts.
 func (r *run) writeManifest() error {
 	_, replayed := r.Workload.(again)
-	elected := ""
+	call, elected := caller.ArgsOf(r.Trial).Call, ""
 	if r.Target.Elected != nil {
 		elected = r.Target.Elected.String()
 	}
@@ -25,11 +26,9 @@ func (r *run) writeManifest() error {
 		Nodes: cluster.Names(r.Nodes), Roles: r.layout.roles, Concurrency: r.Concurrency, RatePerSecond: max(r.Rate, 0), Operations: r.Operations,
 		Quiet: r.Quiet, Faults: r.Duration, Recovery: r.Recovery, Timeout: r.Timeout,
 		Derived: history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}, Timeouts: r.Timeouts, Engine: string(r.Options.Engine),
-		Seed: r.Seed, ValueSize: r.ValueSize, Settings: r.Settings, SyncTime: r.SyncTime, Age: r.Age, Replayed: replayed, Test: r.test, Command: r.Command, KeyPrefix: r.keyPrefix, Started: time.Now(),
+		Seed: r.Seed, ValueSize: r.ValueSize, Settings: r.Settings, SyncTime: r.SyncTime, Age: r.Age, Replayed: replayed, Test: call.Name, TestFlags: call.Flags, Command: r.Command, KeyPrefix: r.keyPrefix, Started: time.Now(),
 	}
-	if r.test != "" {
-		r.manifest.TestFlags = testflags.Own()
-	}
+	r.manifest.Source = project.Source{Target: project.Describe(r.Target.File), Workload: project.Describe(r.WorkloadFile), Test: call.Test}
 	r.manifest.Request, r.manifest.RecordedAnomaly = r.request(), r.replayedAnomaly()
 	return errors.Join(history.WriteManifest(r.Dir, r.manifest), r.writePlan())
 }

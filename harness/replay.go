@@ -2,24 +2,20 @@ package harness
 
 import (
 	"cmp"
-	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
-	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
-	"github.com/rashomon-io/rashomon/harness/pool"
-	"github.com/rashomon-io/rashomon/internal/world/inspect"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 )
 
 // Again returns the workload whose clients do what they did in the run, and nothing else:
@@ -123,6 +119,11 @@ func (t Trial) replayRun(dir string, reissue bool) (Trial, error) {
 	if rerun, ok := t.Rerun(dir); ok {
 		return rerun, nil
 	}
+	return t.replayFaults(dir, reissue)
+}
+
+// replayFaults replays the events of a run with its settings.
+func (t Trial) replayFaults(dir string, reissue bool) (Trial, error) {
 	plan, err := filepath.Abs(history.PlanOf(dir))
 	if err != nil {
 		return t, fmt.Errorf("replay: %w", err)
@@ -142,6 +143,9 @@ func (t Trial) replayEvents(path string, reissue bool) (Trial, error) {
 	events, err := evidence.ReadEvents(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) { // a run that was written by hand may have none
 		return t, fmt.Errorf("replay: %w", err)
+	}
+	if filepath.Base(path) == history.NemesisFile {
+		t.replay = replaySource{fixcheck.RunDir(path), t.Nemesis}
 	}
 	if replayer, ok := t.Nemesis.(Replayer); ok {
 		if t.Nemesis, err = replayer.Replay(events); err != nil {
@@ -173,33 +177,5 @@ const (
 	ReplayVariable = "RASHOMON_REPLAY"
 	// ServeVariable, if not empty, has Check replay what a pool.Pool sends, and end the
 	// process.
-	ServeVariable = "RASHOMON_SERVE"
+	ServeVariable = caller.Variable
 )
-
-// serve replays, as this trial, the run directory that a pool names.
-func serve(t testing.TB, trial Trial) {
-	err := pool.Receive(t.Context(), os.Stdin, os.Stdout, func(ctx context.Context, order pool.Order) (checker.Result, error) {
-		var described struct { // an order of package worker, which imports this one
-			Replay     string
-			Seed       uint64
-			Inspection *inspect.Plan
-		}
-		if len(order.Arguments) > 0 {
-			described.Replay = order.Arguments[len(order.Arguments)-1]
-		} else if err := json.Unmarshal(order.Trial, &described); err != nil {
-			return checker.Result{}, err
-		}
-		again, err := trial.replayRun(described.Replay, false)
-		if err != nil {
-			return checker.Result{}, err
-		}
-		again.Dir, again.Report, again.Progress = order.Dir, nil, nil
-		again.Seed, ctx = cmp.Or(described.Seed, again.Seed), inspect.With(ctx, described.Inspection)
-		_, result, err := Run(ctx, again)
-		return result, errors.Join(err, inspect.Of(ctx).Save(order.Dir))
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	os.Exit(0) // before package testing says anything
-}

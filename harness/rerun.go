@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
+	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 )
 
 // A Scheduler is a Nemesis whose faults follow from its name, its interval and the trial's seed.
@@ -64,7 +65,7 @@ func (t Trial) Rerun(dir string) (Trial, bool) {
 	rerun.adoptSettings(was)
 	rerun.Rate, rerun.Quiet, rerun.Duration, rerun.Timeout = request.Rate, request.Quiet, request.Faults, request.Timeout
 	rerun.Waits, rerun.FailFast, rerun.ReplayOf = request.Waits, request.FailFast, ""
-	rerun.recordedAnomaly = recordedAnomaly(dir)
+	rerun.recordedAnomaly, rerun.replay = recordedAnomaly(dir), replaySource{dir, rerun.Nemesis}
 	return rerun, true
 }
 
@@ -195,13 +196,7 @@ func (t *Trial) replayedAnomaly() string {
 	if t.ReplayOf == "" {
 		return t.recordedAnomaly
 	}
-	dir := filepath.Dir(t.ReplayOf)
-	if parent := filepath.Dir(dir); history.PlanOf(parent) == dir {
-		if _, err := os.Stat(filepath.Join(parent, history.ResultFile)); err == nil {
-			dir = parent
-		}
-	}
-	return recordedAnomaly(dir)
+	return recordedAnomaly(fixcheck.RunDir(t.ReplayOf))
 }
 
 // writePlan saves the faults and operations that a deterministic replay was given. What the replay

@@ -23,9 +23,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
-	"github.com/rashomon-io/rashomon/internal/world/aging"
-	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
 const (
@@ -115,7 +114,7 @@ func (t *Trial) complete(ctx context.Context) error {
 	if _, err := NewValueCodec(t.ValueSize); err != nil {
 		return fmt.Errorf("trial: %w", err)
 	}
-	t.aging, t.inspection = aging.Of(ctx), inspect.Of(ctx)
+	t.aging, t.inspection = caller.ArgsOf(t).Aging, caller.ArgsOf(t).Inspection
 	if err := cmp.Or(t.completeSettings(), t.validateAge()); err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
 // inWorldTime calls do in virtual time if the world has that. After an error, do may not have returned.
@@ -16,7 +17,7 @@ func (r *run) inWorldTime(ctx context.Context, do func(context.Context)) error {
 		return nil
 	}
 	warmCaches()
-	return virtual.Live(ctx, r.Seed, r.Dir, func(inner context.Context, dir string, aside func(func())) {
+	return virtual.Live(inspect.Carry(ctx, r.inspection), r.Seed, r.Dir, func(inner context.Context, dir string, aside func(func())) {
 		r.files = dir
 		r.aside = func(f func(context.Context)) { aside(func() { f(ctx) }) }
 		do(inner)

@@ -7,8 +7,9 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/feature/testhooks"
+	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 )
 
 // Compare runs one trial of each system, with the same seed, workload, faults and timing. It logs a table of what each
@@ -30,7 +31,7 @@ func Compare(t testing.TB, systems ...System) {
 	for i, system := range systems {
 		trials[i] = trialOf(t, system)
 	}
-	testhooks.Compare(t, trials)
+	hunt.Check(systemtest.T{TB: t, Compared: trials}, trials[0], hunt.Options{})
 }
 
 // aligned returns copies of the systems that have distinct names and the same settings.

@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
-	"github.com/rashomon-io/rashomon/internal/feature/testhooks"
+	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 )
 
 // Containers describes a system's nodes in the terms of testcontainers-go. Create it with package
@@ -58,10 +58,10 @@ func (s System) world() (cluster.World, error) {
 		return s.Containers(nodeAt), nil
 	case s.World != nil:
 		return s.World, nil
-	case s.Image != "" && testhooks.Containers == nil:
+	case s.Image != "" && systemtest.Containers == nil:
 		return nil, errors.New(`a System with an Image needs: import _ "github.com/rashomon-io/rashomon/rashomontest/containers"`)
 	case s.Image != "":
-		return testhooks.Containers(), nil
+		return systemtest.Containers(), nil
 	case runtime.GOOS == "linux" && (s.Main != nil || s.Package != "" && runtime.GOARCH == "amd64"):
 		return sim.World(), nil
 	}

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness"
-	_ "github.com/rashomon-io/rashomon/harness/hunt" // sets the hooks
-	"github.com/rashomon-io/rashomon/internal/feature/testhooks"
+	"github.com/rashomon-io/rashomon/harness/hunt"
+	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 )
 
 // Run runs one trial, and fails the test unless the system keeps its promises. Like the command "rashomon run", it
@@ -15,7 +15,7 @@ import (
 // An inconclusive trial, such as one in which no write succeeded, fails the test too.
 func Run(t testing.TB, system System) {
 	t.Helper()
-	testhooks.Run(t, trialOf(t, system))
+	hunt.Check(systemtest.T{TB: t, Single: true}, trialOf(t, system), hunt.Options{})
 }
 
 // Hunt runs many trials, and fails the test unless the system keeps its promises in all of them. Like the command
@@ -25,7 +25,7 @@ func Run(t testing.TB, system System) {
 // For more control, pass [System.Trial] to [hunt.Check].
 func Hunt(t testing.TB, system System) {
 	t.Helper()
-	testhooks.Hunt(t, trialOf(t, system))
+	hunt.Check(systemtest.T{TB: t}, trialOf(t, system), hunt.Options{})
 }
 
 func trialOf(t testing.TB, system System) harness.Trial {

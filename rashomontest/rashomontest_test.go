@@ -28,7 +28,7 @@ type recorder struct {
 	logs, failures strings.Builder
 }
 
-func inWorker() bool { return os.Getenv("RASHOMON_HUNT_WORKER") != "" }
+func inWorker() bool { return os.Getenv("RASHOMON_SERVE") != "" }
 
 func record(t *testing.T) *recorder {
 	if !inWorker() {

@@ -21,12 +21,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
-	"github.com/rashomon-io/rashomon/internal/feature/diagnosis"
-	"github.com/rashomon-io/rashomon/internal/feature/programs"
-	"github.com/rashomon-io/rashomon/internal/feature/worker"
-	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
+	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
-	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // debugFlags are the flags of the debug command.
@@ -64,7 +60,7 @@ With --listen, Delve waits for an editor instead of reading commands.`),
 }
 
 func (f *debugFlags) run(command *cobra.Command, dir string) error {
-	failing, err := loadSimulated(dir, "")
+	failed, failing, err := f.of.openSimulated(command, dir, "")
 	if err == nil {
 		err = f.complete(command, failing)
 	}
@@ -75,26 +71,9 @@ func (f *debugFlags) run(command *cobra.Command, dir string) error {
 	if err != nil {
 		return failureError{err}
 	}
-	binary, remove, err := f.of.workerFor(command, failing.Run)
-	defer remove()
-	m := failing.Run.Manifest
-	if _, ofTest := huntCheckOf(m); err == nil && !ofTest && m.Test == "" {
-		if target, _ := f.of.target(m.Asked()); !programs.UsesPackages(target) { // workerFor has found it
-			binary, err = worker.WithSymbols(command.Context(), binary, command.ErrOrStderr())
-		}
-	}
-	if err != nil {
-		return failureError{err}
-	}
-	if hasPackages(failing.Run.Dir) {
-		if binary, err = diagnosis.Unoptimized(command.Context(), binary, failing, command.ErrOrStderr()); errors.Is(err, diagnosis.ErrDiffers) {
-			fmt.Fprintln(command.ErrOrStderr(), "the run does not repeat without optimizations, so some variables and lines are not available")
-		} else if err != nil {
-			return failureError{err}
-		}
-	}
-	same, err := diagnosis.Debug(command.Context(), binary, failing, f.node, f.at, command.ErrOrStderr(), func(stopped inspect.Stopped) error {
-		return f.attach(command, delve, stopped, slices.Index(m.Nodes, f.node)+1)
+	defer failed.Close()
+	same, err := failed.Debug(f.node, f.at, func(stopped inspect.Stopped) error {
+		return f.attach(command, delve, stopped, slices.Index(failed.Manifest.Nodes, f.node)+1)
 	})
 	switch {
 	case err != nil:
@@ -107,16 +86,8 @@ func (f *debugFlags) run(command *cobra.Command, dir string) error {
 	return nil
 }
 
-// hasPackages reports whether the nodes of a simulated run were Go packages. Only those record their code.
-func hasPackages(dir string) bool {
-	return slices.ContainsFunc([]string{codecoverage.File, sites.File}, func(name string) bool {
-		_, err := os.Stat(filepath.Join(dir, history.LogsDir, name))
-		return err == nil
-	})
-}
-
 // complete validates the flags and fills in their defaults.
-func (f *debugFlags) complete(command *cobra.Command, failing *diagnosis.Case) error {
+func (f *debugFlags) complete(command *cobra.Command, failing *failedrun.Case) error {
 	nodes := failing.Run.Manifest.Nodes
 	if len(nodes) == 0 {
 		return errors.New("the run has no nodes")
@@ -125,7 +96,7 @@ func (f *debugFlags) complete(command *cobra.Command, failing *diagnosis.Case) e
 	if witness := failing.Violation.Witness; len(witness) > 0 {
 		node, at = witness[len(witness)-1].Node, witness[len(witness)-1].Invoke
 	}
-	if explanation, err := diagnosis.ReadExplanation(failing.Run.Dir); err == nil && explanation.Unclear == "" {
+	if explanation, err := failedrun.ReadExplanation(failing.Run.Dir); err == nil && explanation.Unclear == "" {
 		if at = explanation.From; len(explanation.Lines) > 0 {
 			if node = explanation.Lines[0].Node; explanation.Lines[0].Time < at || explanation.Lines[0].Time > explanation.To {
 				at = explanation.Lines[0].Time
@@ -173,11 +144,11 @@ func findDelve(command *cobra.Command) (string, error) {
 func (f *debugFlags) attach(command *cobra.Command, delve string, stopped inspect.Stopped, number int) error {
 	out := command.OutOrStdout()
 	oneline.Fprintf(out, "%s is stopped at %.6f s; set a breakpoint, and continue\n", f.node, stopped.At.Seconds())
-	var rules []diagnosis.PathRule
+	var rules []failedrun.PathRule
 	if stopped.Executable == "" {
 		fmt.Fprintf(out, "all nodes run in this process; limit a breakpoint to this one with the condition runtime.curg.valgrindStackID == %d\n", number)
 	} else {
-		rules = append(diagnosis.PathRules(stopped.Executable), diagnosis.PathRule{Dir: filepath.Join(goEnv(command, "GOROOT"), "src")})
+		rules = append(failedrun.PathRules(stopped.Executable), failedrun.PathRule{Dir: filepath.Join(goEnv(command, "GOROOT"), "src")})
 	}
 	args := []string{"attach", strconv.Itoa(stopped.PID)}
 	if f.listen != "" {
@@ -196,16 +167,20 @@ func (f *debugFlags) attach(command *cobra.Command, delve string, stopped inspec
 	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt)
 	defer signal.Stop(interrupts)
-	debugger := exec.Command(delve, args...) //nolint:gosec,noctx // Delve is the user's own, and Ctrl-C must not end it.
+	debugger := exec.CommandContext(command.Context(), delve, args...)
+	debugger.WaitDelay = time.Second
+	defer dieWithCommand(debugger)()
 	debugger.Stdin, debugger.Stdout, debugger.Stderr = command.InOrStdin(), out, command.ErrOrStderr()
-	if err := debugger.Run(); err != nil {
+	if err := debugger.Run(); command.Context().Err() != nil {
+		return errors.New("terminated; Delve and the nodes have been stopped")
+	} else if err != nil {
 		return fmt.Errorf("dlv: %w", err)
 	}
 	return nil
 }
 
 // delveScript writes the commands that let Delve find the sources to a temporary file.
-func delveScript(rules []diagnosis.PathRule) (path string, err error) {
+func delveScript(rules []failedrun.PathRule) (path string, err error) {
 	file, err := os.CreateTemp("", "rashomon-dlv-")
 	if err != nil {
 		return "", err
@@ -219,7 +194,7 @@ func delveScript(rules []diagnosis.PathRule) (path string, err error) {
 }
 
 // launchConfiguration returns an entry for launch.json.
-func (f *debugFlags) launchConfiguration(rules []diagnosis.PathRule) []byte {
+func (f *debugFlags) launchConfiguration(rules []failedrun.PathRule) []byte {
 	type substitution struct {
 		From string `json:"from"`
 		To   string `json:"to"`

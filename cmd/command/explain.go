@@ -1,7 +1,7 @@
 package command
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"time"
@@ -11,12 +11,10 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
-	"github.com/rashomon-io/rashomon/internal/feature/diagnosis"
+	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
+	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/reports"
 )
-
-// neighboursShare is the least part of the time of explain that goes to the run's neighbours, if they have not been counted.
-const neighboursShare = 6
 
 func (c Command) explainCommand() *cobra.Command {
 	var name string
@@ -42,58 +40,59 @@ The exit code is 0 if there is a decisive window and 2 if there is no clear answ
 			if limit <= 0 {
 				return badFlag("for", limit, "must be a positive duration, such as 10m")
 			}
-			failing, err := loadSimulated(args[0], anomaly.Name(name))
+			failed, failing, err := c.openSimulated(command, args[0], anomaly.Name(name))
 			if err != nil {
 				return err
 			}
-			return c.explain(command, failing, limit)
+			defer failed.Close()
+			return c.explain(command, failed, failing, limit)
 		},
 	}
 	flags := command.Flags()
 	flags.StringVar(&name, "anomaly", "", "`name` of the only anomaly that counts as a failure (default: any unexpected one)")
-	flags.DurationVar(&limit, "for", diagnosis.DefaultExplainLimit, "time limit, not counting builds")
+	flags.DurationVar(&limit, "for", failedrun.DefaultExplainLimit, "time limit, not counting builds")
 	printsVerdict(command, "the explanation (the contents of explanation.json)")
 	return command
 }
 
-func (c Command) explain(command *cobra.Command, failing *diagnosis.Case, limit time.Duration) error {
-	dir := failing.Run.Dir
-	neighbours, err := diagnosis.ReadNeighbours(dir)
+// openSimulated opens a failed run that can be replayed exactly.
+func (c Command) openSimulated(command *cobra.Command, dir string, name anomaly.Name) (*failedrun.Run, *failedrun.Case, error) {
+	failed, err := c.open(command, dir, name)
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	binary, remove, err := c.workerFor(command, failing.Run)
-	defer remove()
-	if err != nil {
+	failing, err := failed.Case()
+	return failed, failing, cmp.Or(err, failedrun.CanInspect(failed.Manifest))
+}
+
+// similarRuns returns the line that says how often similar runs fail, and what to do if that cannot confirm a fix.
+func (c Command) similarRuns(command *cobra.Command, dir string, similar fixcheck.Record) string {
+	text := "not counted"
+	if similar.Counted() {
+		text = similar.Best().String() + " fail"
+	}
+	if !similar.Sufficient() && command.Context().Err() != nil {
+		text += fmt.Sprintf("; before you change the code, count more with: %s", shell([]string{c.Name, "explain", dir}))
+	}
+	return "similar runs   " + text + "\n"
+}
+
+func (c Command) explain(command *cobra.Command, failed *failedrun.Run, failing *failedrun.Case, limit time.Duration) error {
+	dir, interrupted := failed.Dir, func() bool { return command.Context().Err() != nil }
+	explanation, err := failed.Explain(limit)
+	switch {
+	case explanation.Version == 0 && interrupted():
+		return fmt.Errorf("interrupted before the first continuation; %s is unchanged", dir)
+	case explanation.Version == 0 || err != nil && !interrupted():
 		return failureError{err}
-	}
-	replayers, err := diagnosis.Start(command.Context(), binary, failing.Run.Manifest, command.ErrOrStderr())
-	if err != nil {
-		return failureError{err}
-	}
-	defer replayers.Close()
-	var counting time.Duration
-	if _, ofTest := huntCheckOf(failing.Run.Manifest); neighbours == nil && !ofTest && failing.Run.Manifest.Test == "" {
-		counting = limit / neighboursShare
-	}
-	began := time.Now()
-	explanation, err := replayers.Explain(failing, limit-counting)
-	if explanation.Version == 0 {
-		return failureError{err}
-	}
-	if counting > 0 && err == nil && command.Context().Err() == nil {
-		neighbours, err = replayers.CountNeighbours(failing, diagnosis.Origin(dir), counting/2, max(counting, limit-time.Since(began)))
-	}
-	if err = errors.Join(err, reports.Write(dir)); err != nil && command.Context().Err() == nil {
-		return failureError{err}
+	case interrupted():
+		oneline.Fprintf(command.ErrOrStderr(), "interrupted; saved what the continuations so far show in %s\n", filepath.Join(dir, history.ExplanationFile))
 	}
 	out, result := command.OutOrStdout(), outputOf(command)
 	oneline.Fprintf(out, "%s: %s\n\n", failing.Violation.Title(), reports.Clean(failing.Violation.Sentence, maxWhy))
 	reports.Explanation(out, explanation)
 	result.document, result.report, result.reason = explanation, filepath.Join(dir, history.ReportFile), explanation.String()
-	if fmt.Fprintln(out); neighbours != nil {
-		fmt.Fprintf(out, "similar runs   %s fail\n", neighbours.Best())
-	}
+	fmt.Fprint(out, "\n", c.similarRuns(command, dir, failed.Similar))
 	if oneline.Fprintf(out, "report         %s\n", result.report); explanation.Unclear != "" {
 		return ErrUndecided
 	}

@@ -1,10 +1,8 @@
 package command
 
 import (
-	"cmp"
 	"errors"
-	"fmt"
-	"io"
+	"io/fs"
 	"path/filepath"
 	"slices"
 	"time"
@@ -12,12 +10,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
-	"github.com/rashomon-io/rashomon/internal/feature/diagnosis"
+	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/reports"
@@ -26,41 +26,40 @@ import (
 // defaultFixCheckLimit is the default of run's --confirm-for.
 const defaultFixCheckLimit = 5 * time.Minute
 
-// neighboursOf returns how often the neighbours of a replayed run have failed. It returns nil if that was not recorded, or if
-// the trial changes more of the run than its target.
-func neighboursOf(described spec.Trial) (*diagnosis.Neighbours, error) {
+// open opens a failed run for a command.
+func (c Command) open(command *cobra.Command, dir string, name anomaly.Name) (*failedrun.Run, error) {
+	return failedrun.Open(command.Context(), dir, failedrun.Options{Anomaly: name, Catalog: c.catalog(), Report: reports.Write, Progress: command.ErrOrStderr()})
+}
+
+// openReplayed opens the run that a trial replays, if any. Unchanged reports whether the trial changes at most its target.
+func (c Command) openReplayed(command *cobra.Command, described spec.Trial) (run *failedrun.Run, unchanged bool, err error) {
 	if filepath.Base(described.Replay) != history.NemesisFile {
-		return nil, nil //nolint:nilnil // It is no replay of a run.
+		return nil, false, nil
+	}
+	if run, err = c.open(command, fixcheck.RunDir(described.Replay), ""); errors.Is(err, fs.ErrNotExist) { // only a list of faults
+		return nil, false, nil
+	} else if err != nil {
+		return nil, false, err
 	}
 	recorded, err := spec.Trial{Replay: described.Replay}.WithReplayed()
 	recorded.Nemesis, recorded.Interval = described.Nemesis, described.Interval // which a replay ignores
 	recorded.Engine, recorded.CheckTime, recorded.CheckMemoryMiB = described.Engine, described.CheckTime, described.CheckMemoryMiB
-	if err != nil || !slices.Equal(described.Flags(), recorded.Flags()) {
-		return nil, err
-	}
-	dir := filepath.Dir(described.Replay)
-	if parent := filepath.Dir(dir); history.PlanOf(parent) == dir {
-		dir = parent
-	}
-	return diagnosis.ReadNeighbours(dir)
+	return run, slices.Equal(described.Flags(), recorded.Flags()), err
 }
 
-// failingNeighbourDir, in the directory of a replay, has the first of its neighbours that has failed.
+// failingNeighbourDir, in the directory of a replay, has the first similar run that has failed.
 const failingNeighbourDir = "similar"
 
-// checkFix runs the neighbours of a replay in which the violation has not recurred. It returns the check, and the first
-// neighbour that has failed with a verdict, if any.
-func (c Command) checkFix(command *cobra.Command, described spec.Trial, trial harness.Trial, replayed *history.Run, before *diagnosis.Neighbours, limit time.Duration) (check diagnosis.FixCheck, failing []reports.Entry, err error) {
-	binary, err := worker.Self(command.Context(), c.Name, trial, command.ErrOrStderr())
-	if err != nil {
+// checkFix follows a replay in which the violation has not recurred. It returns the check, and the first similar run that
+// has failed with a verdict, if any.
+func (c Command) checkFix(command *cobra.Command, described spec.Trial, trial harness.Trial, replayed *failedrun.Run, limit time.Duration) (check fixcheck.Check, failing []reports.Entry, err error) {
+	defer replayed.Close()
+	if err := replayed.BuildFor(trial); err != nil {
 		return check, nil, err
 	}
-	replayers, err := diagnosis.Start(command.Context(), binary, replayed.Manifest, command.ErrOrStderr())
-	if err != nil {
-		return check, nil, err
-	}
-	defer replayers.Close()
-	check = replayers.CheckFix(described, before, fixcheck.MaxRuns, limit, func(outcome pool.Outcome) {
+	var again spec.Trial
+	check, unconfirmed := replayed.Confirm(described, fixcheck.MaxRuns, limit, func(similar spec.Trial, outcome pool.Outcome) {
+		again = similar
 		var run *history.Run
 		if err = outcome.Keep(filepath.Join(trial.Dir, failingNeighbourDir)); err != nil || outcome.Result.Verdict == "" {
 			return
@@ -70,17 +69,17 @@ func (c Command) checkFix(command *cobra.Command, described spec.Trial, trial ha
 		}
 	})
 	if check.Failure != "" {
-		oneline.Fprintf(command.OutOrStdout(), "\nstill fails    %s\nits run        %s\n", check.Failing.Command(c.Name), filepath.Join(trial.Dir, failingNeighbourDir))
+		oneline.Fprintf(command.OutOrStdout(), "\nstill fails    %s\nits run        %s\n", again.Command(c.Name), filepath.Join(trial.Dir, failingNeighbourDir))
 	}
-	return check, failing, err
+	return check, failing, errors.Join(unconfirmed, err)
 }
 
 // concludeFixCheck returns how a command ends after a check.
-func concludeFixCheck(command *cobra.Command, check diagnosis.FixCheck) error {
+func concludeFixCheck(command *cobra.Command, check fixcheck.Check) error {
 	switch outputOf(command).reason = check.String(); {
 	case check.Failure != "":
 		return ErrNotAsClaimed
-	case !check.Confirmed():
+	case !check.Passed():
 		return ErrUndecided
 	}
 	return nil
@@ -91,23 +90,16 @@ const maxTracedRun = time.Minute
 
 // traceFailure adds the evidence of a replay to a simulated run with an unexpected violation, and writes its report again.
 func (c Command) traceFailure(command *cobra.Command, trial harness.Trial, result checker.Result, took time.Duration) {
-	if result.AsClaimed != checker.NotAsClaimed || !worker.IsVirtual(trial.World) || took > maxTracedRun || command.Context().Err() != nil {
+	if result.AsClaimed != checker.NotAsClaimed || !worker.IsVirtual(trial.World) || !overlay.Repeats() || took > maxTracedRun || command.Context().Err() != nil {
 		return
 	}
-	failing, err := diagnosis.Load(trial.Dir, "")
-	binary, unbuilt := worker.Self(command.Context(), c.Name, trial, io.Discard)
-	if err = cmp.Or(err, unbuilt); err == nil && !binary.Repeats {
-		return
+	failed, err := c.open(command, trial.Dir, "")
+	if err != nil {
+		return // The run has just been read for its result.
 	}
-	var replayers *diagnosis.Replayers
-	if err == nil {
-		replayers, err = diagnosis.Start(command.Context(), binary, failing.Run.Manifest, nil)
+	defer failed.Close()
+	if err = failed.BuildFor(trial); err == nil {
+		err = failed.Trace()
 	}
-	if err == nil {
-		defer replayers.Close()
-		err = errors.Join(replayers.Trace(failing), trial.Report(trial.Dir))
-	}
-	if err != nil && command.Context().Err() == nil {
-		fmt.Fprintf(command.ErrOrStderr(), "could not replay the run for its report: %s\n", oneline.Error(err))
-	}
+	failed.Warn("trace", err)
 }

@@ -71,16 +71,3 @@ func TestShrinkingAdvises(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
-
-// The user's target may have the name of a built-in one, which must not be shrunk in its place.
-func TestShrinkRefersHuntCheckRunsToTheirTest(t *testing.T) {
-	dir := t.TempDir()
-	manifest := history.Manifest{Version: history.Version, Target: "raft", Command: `RASHOMON_TRIAL='{"seed":7}' go test .`}
-	if err := history.WriteManifest(dir, manifest); err != nil {
-		t.Fatal(err)
-	}
-	_, _, err := (&shrinkFlags{limit: 5 * time.Second}).shrink(nil, dir, "runs")
-	if want := `RASHOMON_TRIAL='{"shrink":"5s","seed":7}' go test .`; err == nil || !strings.HasSuffix(err.Error(), want) {
-		t.Errorf("got %v, want an error that ends with %s", err, want)
-	}
-}

@@ -23,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -67,7 +68,7 @@ func (r replayTest) source() ([]byte, error) {
 func testDir(run *history.Run) string { return filepath.Join(run.Dir, "test") }
 
 // writeTest writes a Go test that replays the run, and a copy of that, into its directory.
-func writeTest(out io.Writer, from *history.Run, result shrink.Result) error {
+func writeTest(out io.Writer, from *failedrun.Run, result shrink.Result) error {
 	run, v, target := result.Run, result.Violation, from.Manifest.Asked()
 	words := strings.FieldsFunc(string(v.Anomaly), func(r rune) bool { return !unicode.IsLetter(r) })
 	test := replayTest{
@@ -80,12 +81,24 @@ func writeTest(out io.Writer, from *history.Run, result shrink.Result) error {
 	if build, ok := debug.ReadBuildInfo(); ok {
 		test.Main, test.BuiltIn = build.Path, build.Path == rebuild.Command
 	}
-	if test.Test = from.Manifest.Test; test.Test != "" {
-		var err error
-		if test.Package, err = packageOf(testedPackage(from), test.Test); err != nil {
+	call, ofTest := from.Test()
+	if call.Hunt { // It replays its saved failures by itself.
+		name := fmt.Sprintf("%s-%d", test.Data, run.Manifest.Seed)
+		if err := result.WritePlan(filepath.Join(testDir(run), failedrun.SavedDir(call), name)); err != nil {
+			return failureError{err}
+		}
+		oneline.Fprintf(out, "test           %s (copy its contents into the package of %s)\n", testDir(run), call.Name)
+		return nil
+	}
+	if ofTest {
+		dir, err := from.PackageDir()
+		if err == nil {
+			test.Package, err = packageOf(dir, call.Name)
+		}
+		if err != nil {
 			return err
 		}
-		test.BuiltIn = false
+		test.Test, test.BuiltIn = call.Name, false
 	}
 	if test.BuiltIn && from.Manifest.File != "" {
 		test.useFile(from.Manifest)

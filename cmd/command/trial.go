@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -27,6 +28,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/targets/fromfile"
@@ -250,18 +252,21 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 				return err
 			}
 			trial, err := c.catalog().Resolve(command.Context(), described)
-			if err != nil {
+			if len(args) == 0 && errors.Is(err, fs.ErrNotExist) {
+				return fmt.Errorf("%w; run this command in a checkout of the project that recorded the run, or name the target", err)
+			} else if err != nil {
 				return err
 			}
-			before, err := neighboursOf(described)
+			replayed, unchanged, err := c.openReplayed(command, described)
 			switch given := command.Flags().Changed("confirm-for"); {
 			case err != nil:
 				return err
 			case confirmFor < 0:
 				return badFlag("confirm-for", confirmFor, "must not be negative")
-			case given && confirmFor > 0 && before == nil:
-				return errors.New("--confirm-for needs the unchanged --replay of a run that was shrunk or explained before the fix")
+			case given && confirmFor > 0 && !unchanged:
+				return errors.New("--confirm-for needs the unchanged --replay of a run")
 			}
+			confirms := unchanged && confirmFor > 0 && (replayed.Similar.Counted() || fixcheck.AlwaysChecked(replayed.Manifest) || command.Flags().Changed("confirm-for"))
 			if flags.dir != "" { // what cannot be is told before anything is built
 				if err := flags.makeDir(); err != nil {
 					return err
@@ -270,18 +275,21 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 			if err := repeatably(command, trial, "--seed", fmt.Sprint(trial.Seed)); err != nil { // before runs/latest is another
 				return err
 			}
+			if replayed != nil && len(args) == 0 {
+				replayed.NameTargetFile()
+			}
 			if err := flags.prepare(trial.Target.String() + "-" + trial.Workload.Name()); err != nil {
 				return err
 			}
 			trial.Dir, trial.Progress, trial.Report = flags.dir, command.ErrOrStderr(), reports.Write
 			trial.Pack = worker.ChecksPacked(trial.Workload)
-			ctx, removeDisks, err := c.withAgedDisks(command, described, trial)
+			removeDisks, err := c.ageDisks(command, described, &trial)
 			if err != nil {
 				return failureError{err}
 			}
 			defer removeDisks()
 			began := time.Now()
-			run, result, err := harness.Run(ctx, trial)
+			run, result, err := harness.Run(command.Context(), trial)
 			if err != nil && result.Verdict == "" {
 				return failureError{err}
 			}
@@ -290,10 +298,10 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 			out := outputOf(command)
 			out.document, out.report = result, filepath.Join(trial.Dir, history.ReportFile)
 			replay := reports.Entry{Run: run, Result: result}
-			if err != nil || before == nil || confirmFor == 0 || result.AsClaimed == checker.NotAsClaimed || result.Verdict == checker.Unknown || result.NotRecurred(run.Manifest) == "" {
+			if err != nil || !confirms || result.AsClaimed == checker.NotAsClaimed || result.Verdict == checker.Unknown || result.NotRecurred(run.Manifest) == "" {
 				return flags.ci.conclude(command, err, replay)
 			}
-			check, failing, err := c.checkFix(command, described, trial, run, before, confirmFor)
+			check, failing, err := c.checkFix(command, described, trial, replayed, confirmFor)
 			if err = errors.Join(err, flags.ci.tell(command, append(failing, replay))); err != nil {
 				return failureError{err}
 			}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/base/project"
 )
 
 // A Manifest is trial.json: what was tried, and how to try it again. It is
@@ -72,7 +74,9 @@ type Manifest struct {
 	RecordedAnomaly string `json:"recorded_anomaly,omitempty"`
 	// Request is set if the seed determines the run.
 	Request *Request `json:"request,omitempty"`
-	// Test is the name of the Go test whose harness.Check it was; empty for a command's run.
+	// Source names File, WorkloadFile and Test relative to the project, so that another checkout can replay the run.
+	Source project.Source `json:"source,omitzero"`
+	// Test is the name of the Go test that ran the trial; empty for a command's run.
 	Test string `json:"test,omitempty"`
 	// TestFlags are the test's own flags and arguments, which a replay needs too.
 	TestFlags []string `json:"test_flags,omitempty"`

@@ -18,7 +18,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
@@ -74,12 +76,12 @@ var errTestTimeout = errors.New("go test is about to reach its -timeout")
 // Check stops before go test's -timeout, and fails if the hunt is not done by then. A pass is not cached.
 func Check(t testing.TB, trial harness.Trial, options Options) Result {
 	t.Helper()
-	return check(t, trial, options, false)
-}
-
-func check(t testing.TB, trial harness.Trial, options Options, single bool) Result {
-	t.Helper()
-	c := newCheckCall(t, trial, options, single)
+	system, _ := t.(systemtest.T)
+	if system.Compared != nil {
+		compare(t, system.Compared)
+		return Result{}
+	}
+	c := newCheckCall(t, trial, options, system.Single)
 	if result, isWorker := c.asWorker(); isWorker {
 		return result
 	}
@@ -91,14 +93,15 @@ func check(t testing.TB, trial harness.Trial, options Options, single bool) Resu
 	if err != nil {
 		t.Fatal(oneline.Lines(err.Error()))
 	}
-	rememberResult(c.id, result)
+	c.id.Remember(result)
 	return result
 }
 
 func newCheckCall(t testing.TB, trial harness.Trial, options Options, single bool) *checkCall {
 	t.Helper()
 	applyTestFlags(&trial, &options)
-	c := &checkCall{t: t, id: nextCheckID(t), trial: trial, options: options, single: single, buildFlags: ownBuildFlags(), stopProgress: func() {}}
+	c := &checkCall{t: t, trial: trial, options: options, single: single, stopProgress: func() {}}
+	c.id, c.assigned = caller.Begin(t, true)
 	if trial.World == nil {
 		var err error
 		if c.trial.World, err = (spec.Catalog{PreferSimulation: true}).ChooseWorld(spec.Trial{}, trial.Target); err != nil {
@@ -111,14 +114,13 @@ func newCheckCall(t testing.TB, trial harness.Trial, options Options, single boo
 
 // A checkCall is one call of Check.
 type checkCall struct {
-	t       testing.TB
-	id      checkID
-	trial   harness.Trial
-	options Options
+	t        testing.TB
+	id       caller.Call
+	assigned *caller.Assignment // nil unless this process is a worker or a node
+	trial    harness.Trial
+	options  Options
 	// single replaces the hunt by one trial with the defaults of the run command.
 	single bool
-	// buildFlags are those of the user's test binary. A rebuilt worker has others of its own.
-	buildFlags []string
 	// progressFile, if not empty, is the file through which workers report the progress of their trials.
 	progressFile string
 	stopProgress func()
@@ -126,7 +128,7 @@ type checkCall struct {
 
 // beforeTimeout returns a context that ends shortly before go test would panic.
 func beforeTimeout(t testing.TB) (context.Context, context.CancelFunc) {
-	if reworded, ok := t.(systemTest); ok {
+	if reworded, ok := t.(systemtest.T); ok {
 		t = reworded.TB
 	}
 	if test, ok := t.(interface{ Deadline() (time.Time, bool) }); ok {
@@ -155,6 +157,11 @@ func (c *checkCall) run(ctx context.Context) (Result, error) {
 		s.options.Shrink = shrink
 		if s.examine(ctx, result.Findings); shrink > 0 {
 			c.saveFindings(result.Findings)
+		}
+		if requested.Replay != "" && shrink == 0 {
+			if result, checked, err := c.confirmRequested(ctx, s, requested, result); checked || err != nil {
+				return result, err
+			}
 		}
 		c.report(ctx, s, result)
 		return result, nil
@@ -205,26 +212,25 @@ func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 	if err := worker.BuildPackages(ctx, c.trial, options.Progress); err != nil {
 		return nil, fmt.Errorf("hunt: %w", err)
 	}
-	binary, unpatched, err := worker.ThisTest(ctx, c.id.Test, c.trial.World, options.Progress)
+	binary, unpatched, err := worker.ThisTest(ctx, c.id, c.trial.World, options.Progress)
 	if err != nil {
 		return nil, fmt.Errorf("hunt: build the test with the deterministic runtime: %w", err)
 	}
 	if unpatched != nil {
 		c.t.Logf("warning: %s, so failures may not reproduce: %v", worker.NotDeterministic, unpatched)
-	} else if binary.Repeats && worker.BuildSetting("-race") == "true" {
+	} else if binary.Repeats && caller.BuildSetting("-race") == "true" {
 		c.t.Log("simulated trials run without the race detector; use harness.Check to look for data races")
 	}
 	if err := c.relayProgress(options.Progress); err != nil {
 		return nil, err
 	}
-	assignment, err := c.writeAssignment()
+	assignment, err := c.id.Assign(c.t.TempDir(), c.progressFile)
 	if err != nil {
 		return nil, err
 	}
-	binary.Env = append(binary.Env, workerVariable+"="+assignment)
+	binary.Env = append(binary.Env, assignment)
 	s := newSearch(options, binary, mix.NewConfig(c.options.Catalog, fixed, c.trial, binary.Repeats))
 	s.config.KeepTrial, s.workload = true, resolved.Workload.Name()
-	s.replayCommand = func(dir string) string { return c.command(spec.Trial{Replay: dir}) }
 	if options.Dir != filepath.Join(worker.StartDir, gotest.RunsDir) { // a passing test leaves nothing there
 		s.profileDir = options.Dir
 	}

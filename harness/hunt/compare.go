@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/testflags"
+	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
@@ -174,7 +175,7 @@ func reportComparison(ctx context.Context, t testing.TB, sides []*side, dir stri
 	if slices.ContainsFunc(sides, func(s *side) bool { return worker.IsVirtual(s.trial.World) != worker.IsVirtual(sides[0].trial.World) }) {
 		summary += "only some systems ran in simulated time, so their latencies and throughput are not comparable\n"
 	}
-	t.Logf("comparison of %d systems\n\n%sreproduce: %s\nreport: %s", len(sides), reword(summary), command, filepath.Join(dir, history.ReportFile))
+	t.Logf("comparison of %d systems\n\n%sreproduce: %s\nreport: %s", len(sides), systemtest.Reword(summary), command, filepath.Join(dir, history.ReportFile))
 	if err != nil {
 		t.Errorf("%v; set System.Faults to faults that the worlds of all systems support", err)
 	}

@@ -20,7 +20,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/internal/mix"
-	"github.com/rashomon-io/rashomon/harness/internal/trials"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
@@ -127,7 +126,7 @@ func Run(ctx context.Context, trial spec.Trial, options Options) (Result, error)
 		return Result{}, err
 	}
 	s := newSearch(options, binary, mix.NewConfig(options.Catalog, fixed, base, binary.Repeats))
-	s.replayCommand, s.profileDir = trials.ReplayCommand(options.Catalog.Program), options.Dir
+	s.profileDir = options.Dir
 	return s.run(ctx)
 }
 

@@ -24,25 +24,18 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
-	"github.com/rashomon-io/rashomon/internal/base/testflags"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 )
 
 // TrialVariable is the environment variable that makes [Check] run one trial instead of hunting. Its
 // value is a [spec.Trial] in JSON. If a test calls Check several times, the key "check" selects
 // the call, counting from 1. The key "shrink", a duration such as "1m", shrinks a failure for that long.
-const TrialVariable = "RASHOMON_TRIAL"
+const TrialVariable = failedrun.TrialVariable
 
 // maxStackLines is how much of a panic a failure message shows.
 const maxStackLines = 14
-
-// A trialRequest is the value of TrialVariable.
-type trialRequest struct {
-	Check  int    `json:"check,omitempty"`
-	Shrink string `json:"shrink,omitempty"`
-	spec.Trial
-}
 
 // requestedTrial returns the trial that TrialVariable or harness.ReplayVariable requests of this call,
 // if any, and how long to shrink it.
@@ -52,7 +45,7 @@ func (c *checkCall) requestedTrial() (trial spec.Trial, shrink time.Duration, ok
 		trial.Replay = os.Getenv(harness.ReplayVariable)
 		return trial, 0, trial.Replay != "", nil
 	}
-	var request trialRequest
+	var request failedrun.TrialRequest
 	decoder := json.NewDecoder(strings.NewReader(value))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&request); err != nil {
@@ -67,39 +60,17 @@ func (c *checkCall) requestedTrial() (trial spec.Trial, shrink time.Duration, ok
 	return request.Trial, shrink, cmp.Or(request.Check, 1) == c.id.Call, nil
 }
 
-// ownBuildFlags returns the flags of go test that built this binary and can change its behaviour.
-func ownBuildFlags() (flags []string) {
-	for _, setting := range []string{"-tags", "-ldflags"} {
-		if value := worker.BuildSetting(setting); value != "" {
-			flags = append(flags, setting, value)
-		}
-	}
-	return flags
-}
-
 // command returns the go test command that runs only the trial, or the whole test if the trial is zero.
 func (c *checkCall) command(trial spec.Trial) string {
-	words := []string{"go", "test", worker.TestPackage(), "-run", worker.TestPattern(c.id.Test)}
-	words = append(words, c.buildFlags...)
-	words = append(words, testflags.GoTest(testflags.Own())...)
 	if trial.Seed == 0 && trial.Replay == "" {
-		return shellwords.Join(words)
+		return shellwords.Join(c.id.GoTest())
 	}
-	request := trialRequest{Trial: trial}
-	if request.Replay = relative(trial.Replay); c.id.Call > 1 {
-		request.Check = c.id.Call
-	}
-	encoded, _ := json.Marshal(request) // it has been sent to a worker
-	return TrialVariable + "=" + shellwords.Join(append([]string{string(encoded)}, words...))
+	trial.Replay = relative(trial.Replay)
+	return failedrun.TestCommand(c.id, trial)
 }
 
 // relative shortens a path within the package's directory.
-func relative(path string) string {
-	if short, err := filepath.Rel(worker.StartDir, path); err == nil && filepath.IsLocal(short) {
-		return short
-	}
-	return path
-}
+func relative(path string) string { return worker.InPackage(worker.StartDir, path) }
 
 // failureMessage describes the unexpected findings with all that a bug report needs.
 func (c *checkCall) failureMessage(s *search, result Result, what string) string {
@@ -128,8 +99,8 @@ func (c *checkCall) failureMessage(s *search, result Result, what string) string
 		if shrunk := finding.shrunk; shrunk != nil {
 			row("shrunk", fmt.Sprintf("from %v to %v; recurred %s", shrunk.From, shrunk.To, shrunk.Recurrence()))
 		}
-		if finding.neighbours != nil {
-			row("similar runs", finding.neighbours.Best().String()+" fail")
+		if finding.similar.Counted() {
+			row("similar runs", finding.similar.Best().String()+" fail")
 		}
 		if finding.Explanation != nil {
 			row("cause", finding.Explanation.String()+"; see "+filepath.Join(finding.Dir, history.ReportFile))

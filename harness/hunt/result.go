@@ -19,8 +19,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/feature/diagnosis"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 )
 
 // maxReasons is the number of reasons of each kind that a summary lists.
@@ -90,8 +90,8 @@ type Finding struct {
 	// Explanation is that of the run in Dir, if Options.Explain is set and that run could be replayed.
 	Explanation *history.Explanation
 
-	shrunk     *shrink.Result
-	neighbours *diagnosis.Neighbours // of the shrunk run; may be nil
+	shrunk  *shrink.Result
+	similar fixcheck.Record // of the shrunk run; may be nil
 }
 
 // An Example is the run in which an anomaly appeared soonest.

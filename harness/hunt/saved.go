@@ -1,15 +1,12 @@
 package hunt
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -17,40 +14,17 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
-	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/feature/diagnosis"
+	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 )
 
-// A saved failure is a directory with seedFile, the spec.Trial that found it, and with the files of
-// the shrunk run if there is one.
-const seedFile = "seed.json"
-
-// A savedSeed is the content of seedFile. A file without a version has version 1.
-type savedSeed struct {
-	Version int `json:"version,omitempty"`
-	spec.Trial
-}
-
-// otherSeeds is the number of further seeds with which a simulated shrunk run is replayed, if it has no record of its neighbours.
-const otherSeeds = 7
-
 // savedDir returns the directory of this call's saved failures.
 func (c *checkCall) savedDir() string {
-	parts := []string{worker.StartDir, "testdata", "rashomon"}
-	for name := range strings.SplitSeq(c.id.Test, "/") {
-		if name = url.QueryEscape(name); strings.Trim(name, ".") == "" {
-			name += "_"
-		}
-		parts = append(parts, name)
-	}
-	if c.id.Call > 1 {
-		parts[len(parts)-1] += fmt.Sprintf("@%d", c.id.Call)
-	}
-	return filepath.Join(parts...)
+	return filepath.Join(worker.StartDir, failedrun.SavedDir(c.id))
 }
 
 var notInName = regexp.MustCompile(`[^a-z0-9]+`)
@@ -77,48 +51,13 @@ func (c *checkCall) save(finding Finding) (string, error) {
 	hash := sha256.Sum256(encoded)
 	name := notInName.ReplaceAllString(strings.ToLower(string(finding.Violation.Anomaly)), "-")
 	dir := filepath.Join(c.savedDir(), fmt.Sprintf("%s-%x", name, hash[:4]))
-	if err := os.MkdirAll(dir, 0o777); err != nil {
-		return "", err
-	}
-	if err := history.WriteJSON(filepath.Join(dir, seedFile), savedSeed{fileversion.Seed, finding.Trial}); err != nil {
+	if err := failedrun.SaveSeed(dir, finding.Trial); err != nil {
 		return "", err
 	}
 	if finding.shrunk != nil {
 		return dir, finding.shrunk.WritePlan(dir)
 	}
 	return dir, nil
-}
-
-// savedTrials returns the trials that replay the saved failure in dir, smallest first. There are
-// none if dir is not a saved failure, such as the directory of a subtest.
-func savedTrials(dir string, virtual bool) (trials []spec.Trial, err error) {
-	switch manifest, err := history.ReadManifest(dir); {
-	case err == nil:
-		trials = append(trials, spec.Trial{Replay: dir})
-		for i := uint64(1); virtual && i <= otherSeeds; i++ {
-			trials = append(trials, spec.Trial{Replay: dir, Seed: manifest.Seed + i})
-		}
-	case !errors.Is(err, fs.ErrNotExist):
-		return nil, err
-	}
-	encoded, err := os.ReadFile(filepath.Join(dir, seedFile))
-	if errors.Is(err, fs.ErrNotExist) {
-		return trials, nil
-	}
-	var original savedSeed
-	if err == nil {
-		err = fileversion.Check(encoded, fileversion.Seed)
-	}
-	if err == nil {
-		err = json.Unmarshal(bytes.TrimPrefix(encoded, []byte("\ufeff")), &original)
-	}
-	if err == nil && original.Seed == 0 {
-		err = errors.New("it has no seed")
-	}
-	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", seedFile, err)
-	}
-	return append(trials, original.Trial), nil
 }
 
 // replaySaved replays every saved failure. If any still fails, it fails the test and returns that result.
@@ -133,71 +72,92 @@ func (c *checkCall) replaySaved(ctx context.Context, s *search) (last Result, fa
 			continue
 		}
 		dir := filepath.Join(c.savedDir(), entry.Name())
-		before, unreadable := diagnosis.ReadNeighbours(dir)
-		trials, err := savedTrials(dir, worker.IsVirtual(c.trial.World) && before == nil)
-		err = cmp.Or(err, unreadable)
-		if errors.Is(err, fileversion.ErrNewer) {
+		saved, err := s.open(ctx, dir)
+		switch {
+		case errors.Is(err, fs.ErrNotExist): // such as the directory of a subtest
+			continue
+		case errors.Is(err, fileversion.ErrNewer):
 			return last, false, fmt.Errorf("cannot replay the saved failure %s: %w", relative(dir), err)
-		}
-		if err != nil {
+		case err != nil:
 			return last, false, fmt.Errorf("the saved failure %s is damaged; restore or delete it: %w", relative(dir), err)
 		}
-		if len(trials) == 0 {
-			continue
-		}
-		result, err := s.runEach(ctx, trials)
-		var check *diagnosis.FixCheck
-		if err == nil && before != nil && result.Conformance() != checker.NotAsClaimed && !result.Interrupted && len(result.NotRun) == 0 {
-			c.removeRuns(s, &result)
-			check, result, err = s.checkFix(ctx, dir, before, result)
-		}
-		switch {
-		case err != nil:
+		result, stillFails, err := c.replayOne(ctx, s, saved, dir)
+		saved.Close()
+		if err != nil {
 			return last, false, err
-		case check != nil && check.Failure != "" && result.Conformance() != checker.NotAsClaimed: // it has not failed twice
-			c.t.Errorf("the saved failure %s did not recur, but %s", relative(dir), check)
-		case check != nil && check.Failure != "":
-			result.Findings[0].SavedDir = dir
-			c.t.Errorf("the saved failure %s did not recur, but %s\n%s", relative(dir), check, c.failureMessage(s, result, "still has a saved failure"))
-		case check != nil && check.Confirmed():
-			c.t.Logf("the saved failure %s did not recur, and %s", relative(dir), check)
-			continue
-		case check != nil && !result.Interrupted:
-			c.t.Errorf("the saved failure %s did not recur, but %s; %s", relative(dir), check, fixcheck.Advice(relative(dir)))
-		case result.Conformance() == checker.NotAsClaimed:
-			s.options.Shrink, result.Findings[0].SavedDir = 0, dir
-			s.examine(ctx, result.Findings)
-			c.t.Error(c.failureMessage(s, result, "still has a saved failure"))
-		case result.Interrupted:
-			return last, false, fmt.Errorf("cannot replay %s: %s", relative(dir), whyUndecided(ctx, result))
-		case len(result.NotRun) > 0:
-			c.t.Errorf("cannot replay %s; delete it if it no longer applies\n%s", relative(dir), result.Summary())
-		default: // a shrunk run is often too small for more than this
-			c.t.Logf("the saved failure %s did not recur in %s", relative(dir), plural.Count(result.Trials, "replay"))
-			c.removeRuns(s, &result)
-			continue
+		} else if stillFails {
+			last, failed = result, true
 		}
-		last, failed = result, true
 	}
 	return last, failed, nil
 }
 
-// checkFix runs the neighbours of a saved failure whose replays have had the given result. If one fails, it runs that
-// again in order to save it, and returns its result instead.
-func (s *search) checkFix(ctx context.Context, dir string, before *diagnosis.Neighbours, replayed Result) (*diagnosis.FixCheck, Result, error) {
-	manifest, err := history.ReadManifest(dir)
-	if err != nil {
-		return nil, replayed, err
+// replayOne replays the saved failure in dir, and fails the test unless the bug is gone.
+func (c *checkCall) replayOne(ctx context.Context, s *search, saved *failedrun.Run, dir string) (_ Result, failed bool, _ error) {
+	c.t.Helper()
+	result, err := s.runEach(ctx, saved.Replays())
+	switch {
+	case err != nil:
+		return result, false, err
+	case result.Conformance() == checker.NotAsClaimed:
+		s.options.Shrink, result.Findings[0].SavedDir = 0, dir
+		s.examine(ctx, result.Findings)
+		if !saved.Similar.Sufficient() && s.workers.Virtual { // while the bug is there to be counted
+			saved.Warn("count the similar runs of", saved.Count(checkShrink/2, checkShrink))
+		}
+		c.t.Error(c.failureMessage(s, result, "still has a saved failure"))
+		return result, true, nil
+	case result.Interrupted:
+		return result, false, fmt.Errorf("cannot replay %s: %s", relative(dir), whyUndecided(ctx, result))
+	case len(result.NotRun) > 0:
+		c.t.Errorf("cannot replay %s; delete it if it no longer applies\n%s", relative(dir), result.Summary())
+		return result, true, nil
 	}
-	replayers, err := diagnosis.Start(ctx, s.workers.Binary, manifest, s.options.Progress)
-	if err != nil {
-		return nil, replayed, err
+	c.removeRuns(s, &result)
+	return c.confirm(ctx, s, saved, "the saved failure "+relative(dir), result)
+}
+
+// confirmRequested follows the replay that an environment variable has asked for, if that has passed. It reports
+// whether it has checked a fix, which then decides the test.
+func (c *checkCall) confirmRequested(ctx context.Context, s *search, requested spec.Trial, replayed Result) (_ Result, checked bool, _ error) {
+	c.t.Helper()
+	run, err := s.open(ctx, requested.Replay)
+	if err != nil || len(requested.Flags()) > 2 || replayed.Conformance() == checker.NotAsClaimed || replayed.Interrupted || len(replayed.NotRun) > 0 {
+		return replayed, false, nil // The replay has reported a damaged run.
 	}
-	check := replayers.CheckFix(spec.Trial{Replay: dir}, before, before.Best().TestRuns(), history.Never, nil)
-	if replayers.Close(); check.Failure == "" {
-		replayed.Interrupted = ctx.Err() != nil
-		return &check, replayed, nil
+	defer run.Close()
+	if !run.Similar.Counted() && !fixcheck.AlwaysChecked(run.Manifest) {
+		return replayed, false, nil
 	}
-	result, err := s.runEach(ctx, []spec.Trial{check.Failing})
-	return &check, result, err
+	c.removeRuns(s, &replayed)
+	result, _, err := c.confirm(ctx, s, run, "the failure in "+relative(run.Dir), replayed)
+	return result, true, err // The replay of a shrunk run is often too small to be a pass by itself.
+}
+
+// confirm runs the similar runs of a failure that has not recurred, and fails the test unless they pass. If one fails, it
+// runs that again in order to save it, and returns its result instead of the replay's.
+func (c *checkCall) confirm(ctx context.Context, s *search, run *failedrun.Run, name string, result Result) (_ Result, failed bool, _ error) {
+	c.t.Helper()
+	var failing spec.Trial
+	check, err := run.Confirm(spec.Trial{Replay: run.Dir}, run.Similar.Best().TestRuns(), history.Never, func(t spec.Trial, _ pool.Outcome) { failing = t })
+	if err == nil && check.Failure != "" {
+		result, err = s.runEach(ctx, []spec.Trial{failing})
+	}
+	switch {
+	case err != nil:
+		return result, false, err
+	case check.Passed():
+		c.t.Logf("%s did not recur, and %s", name, check)
+		return result, false, nil
+	case result.Conformance() == checker.NotAsClaimed:
+		c.t.Errorf("%s did not recur, but %s\n%s", name, check, c.failureMessage(s, result, "still has a saved failure"))
+	case check.Failure != "": // it has not failed twice
+		c.t.Errorf("%s did not recur, but %s", name, check)
+	case check.Interrupted:
+		result.Interrupted = true
+		return result, false, fmt.Errorf("cannot replay %s: %s", relative(run.Dir), whyUndecided(ctx, result))
+	default:
+		c.t.Errorf("%s did not recur, but %s; %s", name, check, check.Advice(relative(run.Dir)))
+	}
+	return result, true, nil
 }

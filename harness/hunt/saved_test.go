@@ -10,15 +10,19 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 )
+
+const seedFile = "seed.json"
 
 func TestSeedFileVersions(t *testing.T) {
 	start := worker.StartDir
 	t.Cleanup(func() { worker.StartDir = start })
 	worker.StartDir = t.TempDir()
 	want := spec.Trial{Nemesis: "kill", Seed: 7}
-	call := &checkCall{t: t, id: checkID{Test: "TestStore", Call: 1}}
+	call := &checkCall{t: t, id: caller.Call{Name: "TestStore"}}
 	dir, err := call.save(Finding{Example: Example{Trial: want}})
 	if err != nil {
 		t.Fatal(err)
@@ -36,7 +40,11 @@ func TestSeedFileVersions(t *testing.T) {
 		if err := os.WriteFile(path, []byte(text), 0o666); err != nil {
 			t.Fatal(err)
 		}
-		trials, err := savedTrials(dir, true)
+		var trials []spec.Trial
+		saved, err := failedrun.Open(t.Context(), dir, failedrun.Options{})
+		if err == nil {
+			trials = saved.Replays()
+		}
 		if !errors.Is(err, wantErr) || err == nil && !reflect.DeepEqual(trials, []spec.Trial{want}) {
 			t.Errorf("%s: got %+v, %v; want error %v", text, trials, err, wantErr)
 		}

@@ -10,11 +10,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/trials"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/pool"
-	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/feature/diagnosis"
+	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
@@ -25,14 +24,13 @@ const defaultRepeatEvery = 100
 
 // A search is one hunt, with everything resolved.
 type search struct {
-	options       Options
-	workers       *trials.Workers
-	config        mix.Config
-	firstSeed     uint64
-	replayCommand func(dir string) string // the reproduce command of a shrunk run; may be nil
-	workload      string                  // the first one that the target supports
-	profileDir    string                  // where run writes the coverage profile; may be empty
-	savesAll      bool                    // whether runEach saves every run, whatever its result
+	options    Options
+	workers    *trials.Workers
+	config     mix.Config
+	firstSeed  uint64
+	workload   string // the first one that the target supports
+	profileDir string // where run writes the coverage profile; may be empty
+	savesAll   bool   // whether runEach saves every run, whatever its result
 }
 
 func newSearch(options Options, binary pool.Binary, config mix.Config) *search {
@@ -132,26 +130,36 @@ func (s *search) runDefault(ctx context.Context) (Result, error) {
 // examine shrinks and explains the saved run of each unexpected finding, if the options allow time for that, and adds
 // the evidence of a replay to its report.
 func (s *search) examine(ctx context.Context, findings []Finding) {
-	options := shrink.Options{For: s.options.Shrink, Parent: s.options.Dir, Command: s.replayCommand, Progress: s.options.Progress}
 	for i := range findings {
-		finding := &findings[i]
-		if finding.Expected || !finding.Checked || ctx.Err() != nil {
-			continue
-		}
-		d := trials.Diagnosis{Explain: s.options.Explain, Report: s.options.Report, Progress: s.options.Progress}
-		finding.Explanation, _ = s.workers.Diagnose(ctx, finding.Dir, d)
-		if options.For <= 0 {
-			continue
-		}
-		if finding.shrunk = s.workers.Shrink(ctx, finding.Dir, options); finding.shrunk == nil {
-			continue
-		}
-		if d.Explain, d.Neighbours = 0, options.For; finding.Trial.Replay == "" {
-			d.Origin = &finding.Trial
-		}
-		finding.ShrunkDir = finding.shrunk.Run.Dir
-		if _, finding.neighbours = s.workers.Diagnose(ctx, finding.ShrunkDir, d); !s.workers.Virtual {
-			finding.neighbours, _ = diagnosis.ReadNeighbours(finding.ShrunkDir) // from the final replays
+		if finding := &findings[i]; !finding.Expected && finding.Checked && ctx.Err() == nil {
+			failed, err := s.open(ctx, finding.Dir)
+			if err != nil {
+				oneline.Fprintf(s.options.Progress, "could not replay %s: %s\n", finding.Dir, oneline.Error(err))
+				continue
+			}
+			s.examineRun(failed, finding)
+			failed.Close()
 		}
 	}
+}
+
+func (s *search) examineRun(failed *failedrun.Run, finding *Finding) {
+	if s.options.Explain <= 0 {
+		failed.Warn("trace", failed.Trace())
+	} else if explanation, err := failed.Explain(s.options.Explain); err != nil {
+		failed.Warn("explain", err)
+	} else {
+		finding.Explanation, finding.similar = &explanation, failed.Similar
+	}
+	if s.options.Shrink > 0 {
+		shrunk, err := failed.Shrink(s.options.Shrink, s.options.Dir)
+		if failed.Warn("shrink", err); shrunk.Run != nil {
+			finding.shrunk, finding.ShrunkDir, finding.similar = &shrunk.Result, shrunk.Run.Dir, shrunk.Similar
+		}
+	}
+}
+
+// open opens a run or a saved failure that the hunt's workers replay.
+func (s *search) open(ctx context.Context, dir string) (*failedrun.Run, error) {
+	return failedrun.Open(ctx, dir, failedrun.Options{Worker: s.workers.Binary, Catalog: s.options.Catalog, Report: s.options.Report, Progress: s.options.Progress})
 }

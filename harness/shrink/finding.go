@@ -90,6 +90,7 @@ func readRun(dir string) (*history.Run, error) {
 		return nil, fmt.Errorf("%s is incomplete; only a finished run can be shrunk", dir)
 	}
 	run.Dir = path
+	run.Manifest.Source.Resolve(path, &run.Manifest.File, &run.Manifest.WorkloadFile)
 	return run, nil
 }
 

@@ -20,9 +20,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/feature/diagnosis"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/reports/runreport"
@@ -87,15 +87,12 @@ func (r Result) Recurrence() string {
 // It leaves out the test's own flags, which may hold credentials.
 func (r Result) WritePlan(dir string) error {
 	plan := *r.plan
-	plan.Manifest.TestFlags = nil
+	plan.Manifest.TestFlags, plan.Manifest.Source.Test.LDFlags, plan.Manifest.Command = nil, "", ""
 	if err := history.WriteRun(dir, &plan); err != nil {
 		return err
 	}
-	neighbours, err := diagnosis.ReadNeighbours(r.Run.Dir)
-	if neighbours == nil {
-		return err
-	}
-	return neighbours.Write(dir)
+	similar, err := fixcheck.Read(r.Run.Dir)
+	return cmp.Or(err, similar.Write(dir))
 }
 
 // Shrink searches for the smallest run that still shows the violation, and saves it. The binary must
@@ -149,13 +146,12 @@ func (f *Finding) Shrink(ctx context.Context, binary pool.Binary, options Option
 	if err := s.confirm(ctx, binary, progress, &result); err != nil || m.Virtual || result.Replays == 0 {
 		return result, err
 	}
-	// In real time, no two replays are the same, so they serve as the run's neighbours.
-	var neighbours diagnosis.Neighbours
-	neighbours.Seed, neighbours.Replayed = result.Run.Manifest.Seed, fixcheck.Tally{Failed: result.Reproduced, Runs: result.Replays}
+	// In real time, no two replays are the same, so they serve as similar runs.
+	similar := fixcheck.Record{Seed: result.Run.Manifest.Seed, Replayed: fixcheck.Tally{Failed: result.Reproduced, Runs: result.Replays}}
 	if result.Check.AsClaimed != checker.NotAsClaimed {
-		neighbours.Only = result.Violation.Anomaly
+		similar.Only = result.Violation.Anomaly
 	}
-	return result, neighbours.Write(result.Run.Dir)
+	return result, similar.Write(result.Run.Dir)
 }
 
 // A session runs the candidates of one search in worker processes.
@@ -292,7 +288,8 @@ func (s *session) violationOf(best *history.Run) (anomaly.Violation, bool) {
 
 // explainedMoments returns the jump and the other moments of a run's explanation, if it has one.
 func explainedMoments(dir string) []time.Duration {
-	e, err := diagnosis.ReadExplanation(dir)
+	var e history.Explanation
+	err := fileversion.Read(filepath.Join(dir, history.ExplanationFile), fileversion.Explanation, &e)
 	if err != nil || e.Unclear != "" { // the search does without them
 		return nil
 	}
@@ -341,7 +338,7 @@ func (s *session) save(result *Result, options Options) error {
 		return err
 	}
 	plan := *s.best
-	plan.Manifest.RecordedAnomaly = string(s.finding.Violation.Anomaly)
+	plan.Manifest.RecordedAnomaly, plan.Manifest.Source = string(s.finding.Violation.Anomaly), run.Manifest.Source
 	run.Manifest.RecordedAnomaly, run.Manifest.Command = plan.Manifest.RecordedAnomaly, ""
 	if options.Command != nil {
 		run.Manifest.Command = options.Command(dir)

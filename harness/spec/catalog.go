@@ -268,6 +268,7 @@ func (c Catalog) applySettings(t Trial, trial harness.Trial) (_ harness.Trial, e
 	case t.Replay != "": // applied last
 	case t.Nemesis != "" && isSchedule:
 		trial.Nemesis, err = c.reschedule(schedule, t, trial.Target)
+	case trial.Nemesis != nil && trial.Nemesis.Name() == t.Nemesis && t.Interval == 0: // a custom one
 	case t.Nemesis != "":
 		trial.Nemesis, err = nemesis.Parse(t.Nemesis, t.Interval, c.FamiliesOf(trial.Target)...)
 	case t.Interval != 0 && isSchedule:

@@ -39,6 +39,7 @@ func (t Trial) WithReplayed() (Trial, error) {
 	if err != nil {
 		return t, fmt.Errorf("--replay: %w", err)
 	}
+	m.Source.Resolve(filepath.Dir(path), &m.File, &m.WorkloadFile)
 	recorded := Trial{
 		Target: m.Asked(), Workload: cmp.Or(m.WorkloadFile, m.Workload), World: m.World, Nodes: len(m.Nodes), Concurrency: m.Concurrency,
 		Rate: cmp.Or(m.RatePerSecond, -1), Operations: m.Operations, Seed: m.Seed, ValueSize: m.ValueSize,

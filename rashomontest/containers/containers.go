@@ -38,14 +38,14 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
-	"github.com/rashomon-io/rashomon/internal/feature/testhooks"
+	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/rashomontest"
 )
 
 // The docker world starts the test binary again as its agent. Serving that here saves the test a TestMain.
 func init() {
 	docker.Main()
-	testhooks.Containers = docker.World
+	systemtest.Containers = docker.World
 }
 
 // Nodes returns nodes that are described by the options of testcontainers-go:

@@ -18,7 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/feature/diagnosis"
+	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
@@ -39,11 +39,11 @@ func BenchmarkExplain(b *testing.B) {
 			b.Run(m.Name, func(b *testing.B) {
 				dir := failingRun(b, command, s, m)
 				out, _ := exec.CommandContext(b.Context(), command, "explain", dir, "--for", explainFor.String()).Output() // the file has the result
-				e, err := diagnosis.ReadExplanation(dir)
+				e, err := failedrun.ReadExplanation(dir)
 				if err != nil {
 					b.Fatal(err)
 				}
-				failing, err := diagnosis.Load(dir, "")
+				failing, err := failedrun.Load(dir, "")
 				if err != nil {
 					b.Fatal(err)
 				}

@@ -7,8 +7,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/campaign"
-	"github.com/rashomon-io/rashomon/harness/internal/trials"
-	"github.com/rashomon-io/rashomon/harness/shrink"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
@@ -22,18 +22,22 @@ func (s *session) shrinkNew(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	options := shrink.Options{
-		For: s.options.Shrink, Parent: filepath.Join(s.options.Dir, s.campaign.ID), Command: trials.ReplayCommand(s.catalog.Program), Progress: s.options.Progress,
-	}
 	for _, tally := range campaign.Sum(runs, nil) {
 		run := tally.Worst
 		if ctx.Err() != nil || !s.worthShrinking(run) {
 			continue
 		}
-		workers := s.series[run.Cell].Workers
-		if result := workers.Shrink(ctx, filepath.Join(s.options.Dir, run.Dir), options); result != nil {
-			workers.Diagnose(ctx, result.Run.Dir, trials.Diagnosis{Report: runreport.Write, Progress: s.options.Progress})
-			if err := s.database.Shrunk(run, filepath.Join(s.campaign.ID, filepath.Base(result.Run.Dir))); err != nil {
+		options := failedrun.Options{Worker: s.series[run.Cell].Workers.Binary, Catalog: s.catalog, Report: runreport.Write, Progress: s.options.Progress}
+		failed, err := failedrun.Open(ctx, filepath.Join(s.options.Dir, run.Dir), options)
+		if err != nil {
+			oneline.Fprintf(s.options.Progress, "could not shrink %s: %s\n", run.Dir, oneline.Error(err))
+			continue
+		}
+		shrunk, err := failed.Shrink(s.options.Shrink, filepath.Join(s.options.Dir, s.campaign.ID))
+		failed.Warn("shrink", err)
+		failed.Close()
+		if shrunk.Run != nil {
+			if err := s.database.Shrunk(run, filepath.Join(s.campaign.ID, filepath.Base(shrunk.Run.Dir))); err != nil {
 				return err
 			}
 		}

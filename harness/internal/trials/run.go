@@ -1,16 +1,13 @@
 package trials
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
-	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 )
@@ -53,32 +50,4 @@ func (r Run) Save(dir string, report func(dir string) error) error {
 		return err
 	}
 	return report(dir)
-}
-
-// Shrink shrinks a saved run, and returns nil if it cannot. It reports errors to options.Progress, because the
-// violation stands without a shrunk run.
-func (w *Workers) Shrink(ctx context.Context, dir string, options shrink.Options) *shrink.Result {
-	var result shrink.Result
-	finding, err := shrink.Load(dir, "")
-	if err == nil {
-		result, err = finding.Shrink(ctx, w.Binary, options)
-	}
-	if errors.Is(err, shrink.ErrNotReproduced) {
-		err = fmt.Errorf("the violation did not recur within %v", options.For)
-	}
-	if err != nil {
-		oneline.Fprintf(options.Progress, "could not shrink %s: %s\n", dir, oneline.Error(err))
-	}
-	if result.Run == nil {
-		return nil
-	}
-	return &result
-}
-
-// ReplayCommand returns the Command of [shrink.Options] for a program, or nil if that has no name.
-func ReplayCommand(program string) func(dir string) string {
-	if program == "" {
-		return nil
-	}
-	return func(dir string) string { return spec.Trial{Replay: dir}.Command(program) }
 }

@@ -7,9 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"runtime"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -21,9 +19,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
-	"github.com/rashomon-io/rashomon/internal/base/testflags"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
@@ -123,33 +120,30 @@ func showBuild(progress io.Writer) (stop func()) {
 	return live.To(progress).Time("building a deterministic binary for the simulation", "%.0f s so far …")
 }
 
-// TestPattern returns the value of go test's -run flag that selects only the named test.
-func TestPattern(name string) string {
-	return "^" + strings.ReplaceAll(regexp.QuoteMeta(name), "/", "$/^") + "$"
-}
-
-// TestArguments make a test binary run only the named test, without a timeout. Flags are the test's
-// own, as [testflags.Own] returns them.
-func TestArguments(name string, flags []string) []string {
-	return append([]string{"-test.run", TestPattern(name), "-test.timeout", "0"}, flags...)
-}
-
 // StartDir is the working directory in which this process started. For a test, that is the
 // directory of its package.
 var StartDir, _ = os.Getwd()
 
-// ThisTest returns the running test binary as a worker that runs only the named test. For a virtual
+// InPackage shortens a path within a directory.
+func InPackage(dir, path string) string {
+	if short, err := filepath.Rel(dir, path); err == nil && filepath.IsLocal(short) {
+		return short
+	}
+	return path
+}
+
+// ThisTest returns the running test binary as a worker that runs only the call's test. For a virtual
 // world it is built again with the patched runtime. If that fails, unpatched is the reason, and
 // the running binary is used.
-func ThisTest(ctx context.Context, name string, world cluster.World, progress io.Writer) (binary pool.Binary, unpatched, err error) {
-	binary, err = running(world, TestArguments(name, testflags.Own()))
+func ThisTest(ctx context.Context, call caller.Call, world cluster.World, progress io.Writer) (binary pool.Binary, unpatched, err error) {
+	binary, err = running(world, call.Arguments())
 	binary.Dir = StartDir
 	if err != nil || !IsVirtual(world) {
 		return binary, nil, err
 	}
 	if !overlay.Applied() {
 		defer showBuild(progress)()
-		path, unpatched := rebuildTest(ctx)
+		path, unpatched := rebuildTest(ctx, call)
 		if unpatched != nil {
 			return binary, unpatched, context.Cause(ctx)
 		}
@@ -159,74 +153,47 @@ func ThisTest(ctx context.Context, name string, world cluster.World, progress io
 	return binary, nil, nil
 }
 
-// BuildSetting returns a setting with which the running binary was built, such as "-tags".
-func BuildSetting(key string) string {
-	if info, ok := debug.ReadBuildInfo(); ok {
-		return xslices.Find(info.Settings, func(setting debug.BuildSetting) bool { return setting.Key == key }).Value
-	}
-	return ""
-}
-
-// TestPackage returns the import path of the package whose test is running, or "." if it is unknown.
-func TestPackage() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok || info.Path == "" || strings.HasPrefix(info.Path, "command-line-arguments") {
-		return "."
-	}
-	return strings.TrimSuffix(info.Path, ".test")
-}
-
 // rebuildTest builds the running test binary with the patched runtime and the same tags and linker
 // flags. It leaves out the race detector, which randomizes the scheduler, and coverage.
-func rebuildTest(ctx context.Context) (string, error) {
+func rebuildTest(ctx context.Context, call caller.Call) (string, error) {
 	toolchain, err := overlay.Prepare(ctx, StartDir)
 	if err != nil {
 		return "", err
 	}
 	flags := append(slices.Clone(toolchain.Flags), "-vet=off", "-race=false", "-cover=false")
 	for _, flag := range []string{"-tags", "-ldflags"} {
-		if value := BuildSetting(flag); value != "" {
+		if value := caller.BuildSetting(flag); value != "" {
 			flags = append(flags, flag+"="+value)
 		}
 	}
-	return rebuild.Program{Path: TestPackage(), In: StartDir, Test: true}.Build(ctx, rebuild.Kind{
+	return rebuild.Program{Path: call.Package, In: StartDir, Test: true}.Build(ctx, rebuild.Kind{
 		GOOS: runtime.GOOS, GOARCH: runtime.GOARCH, Go: toolchain.Go, Flags: flags,
-		Env: append(toolchain.Env, "GOTOOLCHAIN=local", "CGO_ENABLED="+cmp.Or(BuildSetting("CGO_ENABLED"), "0")),
+		Env: append(toolchain.Env, "GOTOOLCHAIN=local", "CGO_ENABLED="+cmp.Or(caller.BuildSetting("CGO_ENABLED"), "0")),
 	}, nil)
 }
 
-// TestOptions identify a test that calls [harness.Check] or hunt.Check.
-type TestOptions struct {
-	Dir      string // directory of its package
-	Name     string
-	Flags    []string  // its own arguments
-	Call     int       // which of its calls of hunt.Check serves, from 1, or 0 for harness.Check
-	Build    []string  // flags of go test -c
-	Virtual  bool      // whether its trial runs in virtual time
-	Progress io.Writer // receives warnings
-}
-
-// CallVariable makes the call of hunt.Check with that number serve a trial.
-const CallVariable = "RASHOMON_HUNT_CALL"
-
-// Test builds a package's test binary as a worker that replays runs with the named test's trial.
-// Remove deletes the binary, and must be called even after an error.
-func Test(ctx context.Context, test TestOptions) (binary pool.Binary, remove func(), err error) {
+// Test builds the test binary of the package in a directory, as a worker that serves the call. Remove deletes the binary,
+// and must be called even after an error.
+func Test(ctx context.Context, call caller.Call, packageDir string, virtual bool, progress io.Writer) (binary pool.Binary, remove func(), err error) {
 	dir, err := os.MkdirTemp("", "rashomon-test-")
 	if err != nil {
 		return binary, func() {}, err
 	}
 	remove = func() { os.RemoveAll(dir) }
 	_ = gobuild.Share() // A worker that needs the cache reports why it cannot be opened.
-	binary = pool.Binary{Path: filepath.Join(dir, "test"), Arguments: TestArguments(test.Name, test.Flags), Dir: test.Dir, Env: []string{harness.ServeVariable + "=yes"}}
-	if test.Call > 0 {
-		binary.Env = []string{fmt.Sprint(CallVariable, "=", test.Call)}
+	assignment, err := call.Assign(dir, "")
+	if err != nil {
+		return binary, remove, err
 	}
-	build := gocommand.New(ctx, "go", append(os.Environ(), "GOTMPDIR="+dir), append([]string{"test", "-c", "-vet=off", "-o", binary.Path}, test.Build...)...)
-	build.Dir = test.Dir
-	if test.Virtual {
-		if toolchain, err := overlay.Prepare(ctx, test.Dir); err != nil {
-			WarnNotDeterministic(test.Progress, err)
+	binary = pool.Binary{Path: filepath.Join(dir, "test"), Arguments: call.Arguments(), Dir: packageDir, Env: []string{assignment}}
+	if call.Hunt { // for a test whose module still requires Rashomon 0.3.0
+		binary.Env = append(binary.Env, fmt.Sprint("RASHOMON_HUNT_CALL=", call.Call))
+	}
+	build := gocommand.New(ctx, "go", append(os.Environ(), "GOTMPDIR="+dir), append([]string{"test", "-c", "-vet=off", "-o", binary.Path}, call.BuildFlags()...)...)
+	build.Dir = packageDir
+	if virtual {
+		if toolchain, err := overlay.Prepare(ctx, packageDir); err != nil {
+			WarnNotDeterministic(progress, err)
 		} else {
 			build.Path, build.Args, build.Env = toolchain.Go, append(build.Args, toolchain.Flags...), append(build.Env, toolchain.Env...)
 			binary.Env, binary.Repeats = append(binary.Env, deterministicEnv...), true
@@ -235,9 +202,9 @@ func Test(ctx context.Context, test TestOptions) (binary pool.Binary, remove fun
 	output, err := build.CombinedOutput()
 	switch {
 	case ctx.Err() != nil:
-		err = fmt.Errorf("interrupted while building the test %s: %w", test.Name, context.Cause(ctx))
+		err = fmt.Errorf("interrupted while building the test %s: %w", call.Name, context.Cause(ctx))
 	case err != nil:
-		err = fmt.Errorf("cannot build the test %s in %s: %w: %s", test.Name, test.Dir, err, output)
+		err = fmt.Errorf("cannot build the test %s in %s: %w: %s", call.Name, packageDir, err, output)
 	}
 	return binary, remove, err
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/world/aging"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -44,9 +44,10 @@ func Serve(ctx context.Context, resolve Resolver, parse func(arguments []string)
 		}
 		trial.Dir, trial.Report = sent.Dir, nil
 		trial.Pack = ChecksPacked(trial.Workload)
-		ctx = inspect.With(aging.With(ctx, described.Aging), described.Inspection)
+		args := caller.ArgsOf(&trial)
+		args.Aging, args.Inspection = described.Aging, inspect.NewSession(described.Inspection)
 		_, result, err := harness.Run(ctx, trial)
-		if failed := inspect.Of(ctx).Save(sent.Dir); failed != nil {
+		if failed := args.Inspection.Save(sent.Dir); failed != nil {
 			return result, errors.Join(err, failed)
 		}
 		return result, err

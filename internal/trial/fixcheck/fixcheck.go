@@ -1,18 +1,21 @@
-// Package fixcheck decides whether a change has fixed a bug, from how often the neighbours of a failing run fail before
-// and after it.
+// Package fixcheck decides whether a change has fixed a bug, from how often runs that are similar to a failing one fail
+// before and after it.
 //
-// A neighbour of a run is the same trial with another seed. It shares no prefix with the run, not even the first
-// election, so an edit that only reorders the schedule leaves the share of failing neighbours about as it was.
+// A similar run is the same trial with another seed. It shares no prefix with the failing run, not even the first
+// election, so an edit that only reorders the schedule leaves the share of failures about as it was.
 package fixcheck
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"math"
+	"os"
 	"path/filepath"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 )
 
@@ -20,54 +23,92 @@ import (
 const File = "neighbours.json"
 
 const (
-	// MaxRuns limits the neighbours of one check.
+	// MaxRuns limits the runs of one check.
 	MaxRuns = 5000
 	// A fix is confirmed if even one in slack of the passes had less than this probability before. An edit that
 	// changes the timing can make a bug several times rarer.
 	significance = 0.01
 	slack        = 3
-	// testRunsFactor is how many times more neighbours a test may run than were counted. That can confirm the fix of a
-	// bug that four of them showed.
+	// testRunsFactor is how many times more runs a test may run than were counted. That can confirm the fix of a
+	// bug that leastFailures of them showed.
 	testRunsFactor = 8
+	leastFailures  = 4
 )
 
-// A Record says how often the neighbours of a run failed while the bug was there.
+// A Record says how often similar runs failed while the bug was there.
 type Record struct {
 	Version int `json:"version"`
 	// Only is the one anomaly that counts. If it is empty, any unexpected violation does.
 	Only anomaly.Name `json:"only,omitempty"`
-	// Seed is the run's. Those of the neighbours follow it.
+	// Seed is the run's. Those of the similar runs follow it.
 	Seed uint64 `json:"seed"`
-	// Replayed neighbours have the run's faults, on the same nodes and at the same times.
+	// Replayed runs have the run's faults, on the same nodes and at the same times.
 	Replayed Tally `json:"replayed"`
-	// Redrawn neighbours are the trial that found the run, so they choose their faults again.
+	// Redrawn runs are the trial that found the run, so they choose their faults again.
 	Redrawn Tally `json:"redrawn,omitzero"`
+	// Trial is the spec.Trial of the redrawn runs. It is nil if it is unknown.
+	Trial json.RawMessage `json:"trial,omitempty"`
 }
 
-func (r *Record) record() *Record { return r }
-
-// SeedOf returns the seed of the ith neighbour, counting from 1.
-func (r *Record) SeedOf(i int) uint64 { return max(r.Seed+uint64(i), 1) } //nolint:gosec // It is positive.
-
-// Read reads the file in a directory into a Record, or into a struct that embeds one. It reports whether there is such a file.
-func Read(dir string, into interface{ record() *Record }) (found bool, err error) {
-	path := filepath.Join(dir, File)
-	if err := fileversion.Read(path, fileversion.Neighbours, into); errors.Is(err, fs.ErrNotExist) {
-		return false, nil
-	} else if err != nil {
-		return false, err
+// RunDir returns the directory of the run or saved failure that a nemesis.jsonl belongs to, which has its record.
+func RunDir(events string) string {
+	dir := filepath.Dir(events)
+	if parent := filepath.Dir(dir); history.PlanOf(parent) == dir {
+		if _, err := os.Stat(filepath.Join(parent, history.ResultFile)); err == nil {
+			return parent
+		}
 	}
-	r := into.record()
+	return dir
+}
+
+// Read returns the record in a directory. That is zero if there is none.
+func Read(dir string) (r Record, err error) {
+	path := filepath.Join(dir, File)
+	if err := fileversion.Read(path, fileversion.Neighbours, &r); errors.Is(err, fs.ErrNotExist) {
+		return Record{}, nil
+	} else if err != nil {
+		return Record{}, err
+	}
 	for _, t := range [...]Tally{r.Replayed, r.Redrawn} {
 		if t.Failed < 0 || t.Failed > t.Runs || t.Runs > MaxRuns {
-			return false, fmt.Errorf("%s: %s runs cannot have failed", path, t)
+			return Record{}, fmt.Errorf("%s: %s runs cannot have failed", path, t)
 		}
 	}
 	if r.Version < 1 {
-		return false, fmt.Errorf("%s: it has no version", path)
+		return Record{}, fmt.Errorf("%s: it has no version", path)
 	}
-	return true, nil
+	if string(r.Trial) == "null" {
+		r.Trial = nil
+	}
+	return r, nil
 }
+
+// Write stores the record in a directory, unless it has no counts.
+func (r Record) Write(dir string) error {
+	if !r.Counted() {
+		return nil
+	}
+	r.Version = fileversion.Neighbours
+	return history.WriteJSON(filepath.Join(dir, File), r)
+}
+
+func (r Record) redrawnIsBetter() bool {
+	return r.Trial != nil && r.Redrawn.Failed*max(r.Replayed.Runs, 1) > r.Replayed.Failed*r.Redrawn.Runs
+}
+
+// Best returns the tally of the kind that has failed more often, which is the one that a check runs.
+func (r Record) Best() Tally {
+	if r.redrawnIsBetter() {
+		return r.Redrawn
+	}
+	return r.Replayed
+}
+
+// Counted reports whether the record has counts.
+func (r Record) Counted() bool { return r.Best().Runs > 0 }
+
+// Sufficient reports whether enough runs have failed for a test to confirm a fix.
+func (r Record) Sufficient() bool { return r.Best().Failed >= leastFailures }
 
 // A Tally counts runs that had a verdict.
 type Tally struct {
@@ -105,31 +146,47 @@ func (t Tally) ConfirmedBy(passes int) bool {
 	return t.chanceOfAtMost(Tally{Runs: passes / slack}) < significance
 }
 
-// TestRuns returns the most neighbours that a test runs. It is a number and not a time, so that the test's result does not
+// TestRuns returns the most similar runs that a test runs. It is a number and not a time, so that the test's result does not
 // depend on the speed of the machine.
 func (t Tally) TestRuns() int { return min(testRunsFactor*t.Runs, MaxRuns) }
 
-// A Check compares the neighbours of a run before and after a change.
+// A Check compares similar runs before and after a change.
 type Check struct {
 	Before, Now Tally
-	// Failure is the anomaly of the first neighbour that has failed, if any.
+	// Failure is the anomaly of the first run that has failed, if any.
 	Failure anomaly.Name
-	// Undecided counts the neighbours without a verdict, and Err is the first error of one.
+	// Undecided counts the runs without a verdict, and Err is the first error of one.
 	Undecided int
 	Err       error
+	// Uncounted means that nothing was counted before the change, so the check can only find the bug again.
+	Uncounted   bool
+	Interrupted bool
 }
 
-// Confirmed reports whether so many neighbours have passed that the bug is gone, or much rarer.
+// Passed reports whether the fix is confirmed or, without counts, whether all runs have passed.
+func (c Check) Passed() bool {
+	return c.Confirmed() || c.Uncounted && !c.Interrupted && c.Now.Failed == 0 && c.Undecided < c.Now.Runs
+}
+
+func (c Check) counts() string {
+	counts := fmt.Sprintf("similar runs failed in %s before, %s now", c.Before, c.Now)
+	if c.Uncounted {
+		counts = fmt.Sprintf("%s similar runs failed", c.Now)
+	}
+	if c.Undecided > 0 {
+		counts += fmt.Sprintf(", and %d had no verdict", c.Undecided)
+	}
+	return counts
+}
+
+// Confirmed reports whether enough runs have passed to show that the bug is gone, or much rarer.
 func (c Check) Confirmed() bool {
 	return c.Now.Failed == 0 && c.Undecided < c.Now.Runs && c.Before.ConfirmedBy(c.Now.Runs)
 }
 
 // String returns the conclusion in one sentence.
 func (c Check) String() string {
-	counts := fmt.Sprintf("similar runs failed in %s before, %s now", c.Before, c.Now)
-	if c.Undecided > 0 {
-		counts += fmt.Sprintf(", and %d had no verdict", c.Undecided)
-	}
+	counts := c.counts()
 	switch {
 	case c.Failure != "" && c.Before.chanceOfAtMost(c.Now) < significance:
 		return fmt.Sprintf("it is much rarer but not gone, or there is another bug (%s): %s", c.Failure, counts)
@@ -137,6 +194,10 @@ func (c Check) String() string {
 		return fmt.Sprintf("it is not fixed (%s): %s", c.Failure, counts)
 	case c.Confirmed():
 		return "the fix is confirmed: " + counts
+	case c.Passed():
+		return counts + "; none were counted before the change, so the bug may only be rare"
+	case c.Interrupted:
+		return "the check of the fix was interrupted: " + counts
 	case c.Err != nil && c.Undecided >= c.Now.Runs:
 		return fmt.Sprintf("a fix is not confirmed: %s (%v)", counts, c.Err)
 	}
@@ -144,6 +205,9 @@ func (c Check) String() string {
 }
 
 // Advice says how a test whose saved failure is in dir can pass although its check cannot decide.
-func Advice(dir string) string {
-	return "if you have fixed the bug, delete " + filepath.Join(dir, File) + ", and the test will only replay the failure"
+func (c Check) Advice(dir string) string {
+	if c.Uncounted {
+		return "if it no longer applies, delete " + dir
+	}
+	return "if you have fixed the bug, delete " + filepath.Join(dir, File) + ", and the test will pass unless a similar run fails"
 }

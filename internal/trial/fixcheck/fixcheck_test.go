@@ -50,14 +50,14 @@ func TestATestCanConfirmTheFixOfFourFailures(t *testing.T) {
 
 func TestDamagedRecordsAreRefused(t *testing.T) {
 	dir := t.TempDir()
-	if found, err := Read(dir, new(Record)); found || err != nil {
-		t.Errorf("without a file: got %v, %v", found, err)
+	if record, err := Read(dir); record.Counted() || err != nil {
+		t.Errorf("without a file: got %v, %v", record, err)
 	}
 	for _, text := range []string{"", "{}", "null", `{"version":2}`, `{"version":1,"replayed":{"failed":3,"runs":2}}`, `{"version":1,"redrawn":{"failed":-1}}`} {
 		if err := os.WriteFile(filepath.Join(dir, File), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Read(dir, new(Record)); err == nil || !strings.Contains(err.Error(), File) {
+		if _, err := Read(dir); err == nil || !strings.Contains(err.Error(), File) {
 			t.Errorf("%q: got %v", text, err)
 		}
 	}

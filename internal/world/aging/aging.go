@@ -7,7 +7,6 @@
 package aging
 
 import (
-	"context"
 	"errors"
 	"time"
 )
@@ -40,19 +39,6 @@ type Plan struct {
 	// Ages makes it the aging trial. If Until is positive, that ends after exactly that many writes.
 	Ages  bool `json:"ages,omitempty"`
 	Until int  `json:"until,omitempty"`
-}
-
-type planKey struct{}
-
-// With returns a context that passes the plan to harness.Run.
-func With(ctx context.Context, plan Plan) context.Context {
-	return context.WithValue(ctx, planKey{}, plan)
-}
-
-// Of returns the context's plan.
-func Of(ctx context.Context) Plan {
-	plan, _ := ctx.Value(planKey{}).(Plan)
-	return plan
 }
 
 // Pause is the idle time after each step, in which servers run their periodic tasks.

@@ -55,15 +55,15 @@ type Session struct {
 
 type sessionKey struct{}
 
-// With returns a context that passes a new session to harness.Run.
-func With(ctx context.Context, plan *Plan) context.Context {
+// NewSession returns a session for one trial, or nil if the plan is nil.
+func NewSession(plan *Plan) *Session {
 	if plan == nil {
-		return ctx
+		return nil
 	}
-	return Carry(ctx, &Session{plan: *plan})
+	return &Session{plan: *plan}
 }
 
-// Carry returns a context that has the given session.
+// Carry returns a context that passes the session to the simulation, through the interfaces of package cluster.
 func Carry(ctx context.Context, s *Session) context.Context {
 	return context.WithValue(ctx, sessionKey{}, s)
 }

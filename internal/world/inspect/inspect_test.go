@@ -18,7 +18,7 @@ import (
 func TestSourceChangesOnlyAtTheBranch(t *testing.T) {
 	draw := func(plan *Plan) (numbers []uint64) {
 		synctest.Test(t, func(t *testing.T) {
-			s := Of(With(t.Context(), plan))
+			s := NewSession(plan)
 			source := s.Source(rand.NewPCG(1, 2))
 			s.Begin()
 			for range 6 {
@@ -43,7 +43,7 @@ func TestSourceChangesOnlyAtTheBranch(t *testing.T) {
 func record(t *testing.T, use func(there, back *Stream)) (trace Trace) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		s := Of(With(t.Context(), &Plan{Spans: []history.Interval{{From: time.Second, To: 2 * time.Second}}}))
+		s := NewSession(&Plan{Spans: []history.Interval{{From: time.Second, To: 2 * time.Second}}})
 		s.Begin()
 		there, back := s.Connect("a", "b")
 		for _, stream := range []*Stream{there, back} {

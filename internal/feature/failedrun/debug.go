@@ -1,30 +1,42 @@
-package diagnosis
+package failedrun
 
 import (
 	"context"
 	"debug/buildinfo"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"math"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
+	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // finishBudget is how long a replay may go on after its debugger has left, which usually kills the process that it debugs.
 const finishBudget = time.Minute
 
-// Debug replays a simulated case until a node is about to run at the given time or later, and calls attach, which must
+// Debug replays a simulated run until a node is about to run at the given time or later, and calls attach, which must
 // attach a debugger to the process. When that has returned, Debug reports whether the replay has had the recorded history.
-func Debug(ctx context.Context, binary pool.Binary, c *Case, node string, at time.Duration, progress io.Writer, attach func(inspect.Stopped) error) (same bool, err error) {
+func (r *Run) Debug(node string, at time.Duration, attach func(inspect.Stopped) error) (same bool, err error) {
+	c, err := r.Case()
+	if err != nil {
+		return false, err
+	}
+	binary, err := r.debuggable(c)
+	if err != nil {
+		return false, err
+	}
+	ctx, progress := r.ctx, r.options.Progress
 	dir, err := os.MkdirTemp("", "rashomon-debug-")
 	if err != nil {
 		return false, err
@@ -33,18 +45,18 @@ func Debug(ctx context.Context, binary pool.Binary, c *Case, node string, at tim
 	// In a debugger, Ctrl-C stops the program, and must not end the replay.
 	replaying, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	r, err := start(replaying, binary, c.Run.Manifest, progress, math.MaxInt64)
+	replayers, err := start(replaying, binary, c.Run.Manifest, progress, math.MaxInt64)
 	if err != nil {
 		return false, err
 	}
-	defer r.Close()
+	defer replayers.close()
 	ended := make(chan error, 1)
 	go func() {
-		outcome, err := r.replayExactly(c, inspect.Plan{Stop: &inspect.Stop{Node: node, At: at, Dir: dir, Debugger: os.Getpid()}})
+		outcome, err := replayers.replayExactly(c, inspect.Plan{Stop: &inspect.Stop{Node: node, At: at, Dir: dir, Debugger: os.Getpid()}})
 		outcome.Discard()
 		ended <- err
 	}()
-	hide := r.progress.Time(fmt.Sprintf("replaying up to %.3f s", at.Seconds()), "%.0f s so far …")
+	hide := replayers.progress.Time(fmt.Sprintf("replaying up to %.3f s", at.Seconds()), "%.0f s so far …")
 	stopped, err := awaitStop(ctx, dir, ended)
 	if hide(); errors.Is(err, errNeverStopped) {
 		return false, fmt.Errorf("%s does not run at %.3f s or later; choose an earlier time", node, at.Seconds())
@@ -57,28 +69,44 @@ func Debug(ctx context.Context, binary pool.Binary, c *Case, node string, at tim
 	select {
 	case err := <-ended:
 		return err == nil, nil
+	case <-ctx.Done():
+		return false, context.Cause(ctx)
 	case <-time.After(finishBudget):
 		return false, nil
 	}
 }
 
-// Unoptimized returns a worker whose nodes are built for a debugger, if those are Go packages that still repeat the case.
-// They allocate differently, which changes some runs. Otherwise it returns the given worker and the reason.
-func Unoptimized(ctx context.Context, binary pool.Binary, c *Case, progress io.Writer) (pool.Binary, error) {
+// debuggable returns the worker with which a debugger can read the most. Nodes that are Go packages are built without
+// optimizations, if they still repeat the case then. They allocate differently, which changes some runs.
+func (r *Run) debuggable(c *Case) (pool.Binary, error) {
+	if err := r.Build(); err != nil {
+		return pool.Binary{}, err
+	}
+	binary, progress := r.options.Worker, r.options.Progress
+	hasPackages := slices.ContainsFunc([]string{codecoverage.File, sites.File}, func(name string) bool { // only those record their code
+		_, err := os.Stat(filepath.Join(r.Dir, history.LogsDir, name))
+		return err == nil
+	})
+	if _, ofTest := r.Test(); !hasPackages && ofTest {
+		return binary, nil
+	} else if !hasPackages {
+		return worker.WithSymbols(r.ctx, binary, progress)
+	}
 	changed := binary
 	changed.Env = append(slices.Clip(binary.Env), gobuild.UnoptimizedVariable+"=yes")
-	r, err := start(ctx, changed, c.Run.Manifest, progress, math.MaxInt64)
+	replayers, err := start(r.ctx, changed, r.Manifest, progress, math.MaxInt64)
 	if err != nil {
 		return binary, err
 	}
-	defer r.Close()
-	defer r.progress.Time("building the nodes without optimizations", "%.0f s so far …")()
-	outcome, err := r.replayExactly(c, inspect.Plan{})
-	if err != nil {
-		return binary, err
+	defer replayers.close()
+	hide := replayers.progress.Time("building the nodes without optimizations", "%.0f s so far …")
+	outcome, err := replayers.replayExactly(c, inspect.Plan{})
+	hide()
+	if outcome.Discard(); errors.Is(err, ErrDiffers) {
+		fmt.Fprintln(progress, "the run does not repeat without optimizations, so some variables and lines are not available")
+		return binary, nil
 	}
-	outcome.Discard()
-	return changed, nil
+	return changed, err
 }
 
 var errNeverStopped = errors.New("the replay has ended")

@@ -1,4 +1,4 @@
-package diagnosis
+package failedrun
 
 import (
 	"errors"
@@ -25,9 +25,9 @@ const (
 	stacksMargin = 110 * time.Millisecond
 )
 
-// Trace replays a simulated case, and adds to its directory the messages and disk operations around the witness and in
+// trace replays a simulated case, and adds to its directory the messages and disk operations around the witness and in
 // further spans, the callers of lost writes, and the stacks of nodes that seem to hang.
-func (r *Replayers) Trace(c *Case, further ...history.Interval) error {
+func (r *replayers) trace(c *Case, further ...history.Interval) error {
 	outcome, err := r.replayExactly(c, inspect.Plan{Spans: append(c.witnessSpans(), further...), StacksAt: c.stacksTime()})
 	if err != nil {
 		return err

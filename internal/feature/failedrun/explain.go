@@ -1,4 +1,4 @@
-package diagnosis
+package failedrun
 
 import (
 	"cmp"
@@ -19,7 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
-// DefaultExplainLimit is the default time limit of [Replayers.Explain].
+// DefaultExplainLimit is the default time limit of [Run.Explain].
 const DefaultExplainLimit = 5 * time.Minute
 
 // briefCatchUp is how long a continuation waits for its replicas. Those that have diverged may never catch up, and the whole
@@ -37,16 +37,16 @@ func (c *Case) withoutWaits(at time.Duration) time.Duration {
 // Slot returns the resolution with which an explanation records when code runs. What follows the violation is in the last slot.
 func (c *Case) Slot() time.Duration { return c.withoutWaits(c.At())/(codecoverage.NumSlots-2) + 1 }
 
-// Explain searches for the moment at which a simulated case's violation became likely, and writes the explanation and its
+// explain searches for the moment at which a simulated case's violation became likely, and writes the explanation and its
 // trace to the run directory. It starts no continuation that would probably end after the limit. If the context ends, it
 // concludes from what it has.
-func (r *Replayers) Explain(c *Case, limit time.Duration) (history.Explanation, error) {
+func (r *replayers) explain(c *Case, limit time.Duration) (history.Explanation, error) {
 	if _, err := r.pool.Prepare(spec.Trial{Replay: c.Run.Dir}); err != nil { // aging is outside the limit
 		return history.Explanation{}, err
 	}
 	began := time.Now()
 	x := &explainer{
-		Replayers: r, c: c, slot: c.Slot(),
+		replayers: r, c: c, slot: c.Slot(),
 		search: search{length: c.withoutWaits(c.Length()), end: c.withoutWaits(c.At()), random: rand.New(rand.NewPCG(c.Run.Manifest.Seed, 0))}, //nolint:gosec // It only varies the times.
 	}
 	outcome, err := r.replayExactly(c, inspect.Plan{Slot: x.slot})
@@ -76,7 +76,7 @@ func (r *Replayers) Explain(c *Case, limit time.Duration) (history.Explanation, 
 		x.search.setWindow(&e, e.Lines, x.slot)
 	}
 	if err = history.WriteJSON(filepath.Join(c.Run.Dir, history.ExplanationFile), e); r.ctx.Err() == nil {
-		err = errors.Join(err, r.Trace(c, e.Window()...))
+		err = errors.Join(err, r.trace(c, e.Window()...))
 	}
 	return e, err
 }
@@ -92,7 +92,7 @@ func ReadExplanation(dir string) (e history.Explanation, err error) {
 // The search gets each result exactly when it chooses the continuation that comes lag places later. An explanation that
 // finishes in time therefore does not depend on which continuations were faster.
 type explainer struct {
-	*Replayers
+	*replayers
 	c        *Case
 	planned  *history.Run // what is abridged
 	slot     time.Duration
@@ -177,11 +177,12 @@ func (x *explainer) run(next continuation, seed uint64) result {
 	defer outcome.Discard()
 	timeline, err := codecoverage.ReadTimeline(outcome.Dir)
 	r, first := result{continuation: next, err: cmp.Or(outcome.Err, err)}, history.Never
-	for _, v := range failures(outcome, x.c.only) {
+	judged := judge(outcome, x.c.only)
+	for _, v := range judged.Failures {
 		at := cmp.Or(v.At(), history.Never)
 		r.violated, first = append(r.violated, at), min(first, at)
 	}
-	r.decided = (len(r.violated) > 0 || passed(outcome)) && err == nil && x.ctx.Err() == nil
+	r.decided = judged.Decided() && err == nil && x.ctx.Err() == nil
 	r.ran = x.ranking.compact(timeline, first)
 	return r
 }

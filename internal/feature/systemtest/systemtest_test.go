@@ -1,4 +1,4 @@
-package hunt
+package systemtest
 
 import "testing"
 
@@ -8,7 +8,7 @@ func TestRewordNamesFieldsOfSystem(t *testing.T) {
 		"If the system needs longer, raise --recovery-timeout.":               "If the system needs longer, raise System.Timeouts.Recovery.",
 		"found by --workload set --start-timeout 1s":                          "found by --workload set --start-timeout 1s",
 	} {
-		if got := reword(advice); got != want {
+		if got := Reword(advice); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -1,4 +1,6 @@
-package hunt
+// Package systemtest has what package rashomontest passes to hunt.Check, and gets from package containers, without
+// adding to their APIs.
+package systemtest
 
 import (
 	"fmt"
@@ -7,41 +9,36 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/internal/feature/testhooks"
+	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
-func init() {
-	testhooks.Run = func(t testing.TB, trial harness.Trial) {
-		t.Helper()
-		check(systemTest{t}, trial, Options{}, true)
-	}
-	testhooks.Hunt = func(t testing.TB, trial harness.Trial) {
-		t.Helper()
-		check(systemTest{t}, trial, Options{}, false)
-	}
-	testhooks.Compare = func(t testing.TB, trials []harness.Trial) {
-		t.Helper()
-		compare(systemTest{t}, trials)
-	}
-}
+// Containers returns the docker world. It is nil unless the program imports rashomontest/containers, which
+// keeps Docker's modules out of other programs.
+var Containers func() cluster.World
 
-// A systemTest is a test of a rashomontest.System. Its failures name the fields of System in place of the command's
+// A T is a test of a rashomontest.System. Its failures name the fields of System in place of the command's
 // flags, which its author cannot use.
-type systemTest struct{ testing.TB }
-
-func (t systemTest) Error(args ...any) {
-	t.Helper()
-	t.TB.Error(reword(fmt.Sprint(args...)))
+type T struct {
+	testing.TB
+	// Single replaces the hunt by one trial with the defaults of the run command.
+	Single bool
+	// Compared, if not nil, replaces it by a comparison of these trials.
+	Compared []harness.Trial
 }
 
-func (t systemTest) Errorf(format string, args ...any) {
+func (t T) Error(args ...any) {
+	t.Helper()
+	t.TB.Error(Reword(fmt.Sprint(args...)))
+}
+
+func (t T) Errorf(format string, args ...any) {
 	t.Helper()
 	t.Error(fmt.Sprintf(format, args...))
 }
 
-func (t systemTest) Fatal(args ...any) {
+func (t T) Fatal(args ...any) {
 	t.Helper()
-	t.TB.Fatal(reword(strings.TrimPrefix(fmt.Sprint(args...), "hunt: ")))
+	t.TB.Fatal(Reword(strings.TrimPrefix(fmt.Sprint(args...), "hunt: ")))
 }
 
 const smallerSearch = "return rashomontest.Definite errors where possible; with a Model, also set ReadOnly, and use Draw.Key or RunKey"
@@ -61,7 +58,8 @@ var (
 	)
 )
 
-func reword(message string) string {
+// Reword replaces advice about the command's flags by the fields of System.
+func Reword(message string) string {
 	return timeoutAdvice.ReplaceAllStringFunc(otherAdvice.Replace(message), func(advice string) string {
 		parts := timeoutAdvice.FindStringSubmatch(advice)
 		return parts[1] + "System.Timeouts." + strings.ToUpper(parts[2][:1]) + parts[2][1:]

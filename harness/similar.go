@@ -1,0 +1,148 @@
+package harness
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/gotest"
+	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
+)
+
+// A replaySource is the run that a trial replays, and the trial's nemesis from before it became a replay.
+type replaySource struct {
+	dir     string
+	nemesis Nemesis
+}
+
+// A variation has the fields of a spec.Trial in which a similar run may differ from the trial of a test. Package spec
+// imports this one.
+type variation struct {
+	Replay, Nemesis                string
+	Interval                       time.Duration `json:"interval_ns"`
+	Waits                          []history.Wait
+	Nodes, Concurrency, Operations int
+	Rate                           float64
+	Warmup                         time.Duration `json:"warmup_ns"`
+	Duration                       time.Duration `json:"duration_ns"`
+	Recovery                       time.Duration `json:"recovery_ns"`
+	Timeout                        time.Duration `json:"timeout_ns"`
+	Seed                           uint64
+}
+
+// vary returns the exact replay of a run, its replay with another seed, or a trial that draws its faults again.
+func (t Trial) vary(v variation) (_ Trial, err error) {
+	if fixed, ok := t.Workload.(again); ok {
+		t.Workload = fixed.Workload
+	}
+	if t.replay.dir != "" {
+		t.Nemesis, t.ReplayOf = t.replay.nemesis, ""
+	}
+	switch {
+	case v.Replay != "" && v.Seed == 0:
+		return t.replayRun(v.Replay, false)
+	case v.Replay != "":
+		t, err = t.replayFaults(v.Replay, false)
+	default:
+		if scheduler, ok := t.Nemesis.(Scheduler); ok {
+			t.Nemesis, err = scheduler.Reschedule(cmp.Or(v.Nemesis, scheduler.Name()), v.Interval)
+		}
+		t.Nodes, t.Concurrency, t.Operations, t.Rate, t.Waits = v.Nodes, v.Concurrency, v.Operations, v.Rate, v.Waits
+		t.Quiet, t.Duration, t.Recovery, t.Timeout = v.Warmup, v.Duration, v.Recovery, v.Timeout
+	}
+	t.Seed = v.Seed
+	return t, err
+}
+
+// serve is Check in a worker process. The assigned call runs the trial that a pool sends, and ends the process.
+func serve(t testing.TB, trial Trial, assigned *caller.Assignment) (earlier checker.Result) {
+	if call := caller.ArgsOf(&trial).Call; !assigned.Is(call) {
+		assigned.Result(call, &earlier)
+		return earlier
+	}
+	err := pool.Receive(t.Context(), os.Stdin, os.Stdout, func(ctx context.Context, order pool.Order) (checker.Result, error) {
+		var described struct {
+			variation
+			Inspection *inspect.Plan
+		}
+		if len(order.Arguments) > 0 {
+			described.Replay = order.Arguments[len(order.Arguments)-1]
+		} else if err := json.Unmarshal(order.Trial, &described); err != nil {
+			return checker.Result{}, err
+		}
+		varied, err := trial.vary(described.variation)
+		if err != nil {
+			return checker.Result{}, err
+		}
+		inspection := inspect.NewSession(described.Inspection)
+		varied.Dir, varied.Report, varied.Progress, caller.ArgsOf(&varied).Inspection = order.Dir, nil, nil, inspection
+		_, result, err := Run(ctx, varied)
+		return result, errors.Join(err, inspection.Save(order.Dir))
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	os.Exit(0) // before package testing says anything
+	return earlier
+}
+
+// checkFix follows a replay that has passed. It runs similar runs in this process, and fails the test unless they pass.
+func checkFix(t testing.TB, replay Trial) {
+	t.Helper()
+	dir := replay.replay.dir
+	before, err := fixcheck.Read(dir)
+	var origin variation
+	if err == nil && before.Trial != nil {
+		err = json.Unmarshal(before.Trial, &origin)
+	}
+	if err != nil {
+		t.Fatal(oneline.Lines(err.Error()))
+	}
+	m, _ := history.ReadManifest(dir) // a list of faults has none
+	if !before.Counted() {
+		if before.Seed = m.Seed; !fixcheck.AlwaysChecked(m) {
+			return
+		}
+	}
+	var failure string
+	runner := fixcheck.Runner{Virtual: m.Virtual, Run: func(redrawn bool, seed uint64) fixcheck.Outcome {
+		v := variation{Replay: dir}
+		if redrawn {
+			v = origin
+		}
+		v.Seed = seed
+		trial, err := replay.vary(v)
+		if trial.Progress = nil; err == nil {
+			trial.Dir, err = createCheckDir(t, trial)
+		}
+		if err != nil {
+			return fixcheck.Outcome{Err: err, Release: func(bool) {}}
+		}
+		run, result, err := Run(t.Context(), trial)
+		return fixcheck.Outcome{Failures: fixcheck.Failures(result, trial.Target.Claim, before.Only), Verdict: result.Verdict, Err: err, Release: func(keep bool) {
+			if keep {
+				failure = Summary(run, result) + "\nrun directory: " + trial.Dir
+			} else {
+				gotest.RemoveRun(t, trial.Dir)
+			}
+		}}
+	}}
+	switch check := runner.Check(t.Context(), before, before.Best().TestRuns(), history.Never); {
+	case check.Passed():
+		t.Log(check)
+	case check.Failure != "":
+		t.Errorf("the replay has passed, but %s\n%s", check, failure)
+	default:
+		t.Errorf("the replay has passed, but %s; %s", oneline.Text(check.String()), check.Advice(dir))
+	}
+}

@@ -1,0 +1,107 @@
+package failedrun
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"runtime"
+	"sync"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
+)
+
+// replayers are the processes that replay a case. Their target may have changed since it was recorded.
+type replayers struct {
+	ctx      context.Context
+	pool     *worker.Pool
+	repeats  bool
+	virtual  bool
+	parallel int
+	progress *live.Display
+}
+
+// start returns replayers for runs like the manifest's, which must be closed. They stop when ctx ends.
+func start(ctx context.Context, binary pool.Binary, m history.Manifest, progress io.Writer, limit time.Duration) (_ *replayers, err error) {
+	r := &replayers{ctx: ctx, repeats: binary.Repeats, virtual: m.Virtual, parallel: 1, progress: live.To(progress)}
+	if m.Virtual {
+		r.parallel = runtime.GOMAXPROCS(0)
+	}
+	if r.pool, err = worker.NewPool(ctx, binary, r.parallel, limit); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+func (r *replayers) close() { _ = r.pool.Close() } // which fails only to remove temporary files
+
+// repeat calls step from as many goroutines as trials may run at once, until it returns false or the context ends.
+func (r *replayers) repeat(step func() bool) {
+	var all sync.WaitGroup
+	for range r.parallel {
+		all.Go(func() {
+			for r.ctx.Err() == nil && step() {
+			}
+		})
+	}
+	all.Wait()
+}
+
+// ErrDiffers means that the replay of a run has another history.
+var ErrDiffers = errors.New("the replay differs from the recorded run; if the code or Rashomon has changed, or if harness.Check " +
+	"recorded it without the deterministic runtime, shrink the run and use the result")
+
+// CanInspect returns an error unless a run can be replayed exactly.
+func CanInspect(m history.Manifest) error {
+	if !m.Virtual {
+		return fmt.Errorf("only a simulated run can be replayed exactly, and this one is of the %q world; run the trial with --world sim", m.World)
+	}
+	return nil
+}
+
+// replayExactly replays the whole case with an inspection that does not branch. Unless there is an error, the caller must
+// discard the outcome.
+func (r *replayers) replayExactly(c *Case, plan inspect.Plan) (pool.Outcome, error) {
+	if !r.repeats {
+		return pool.Outcome{}, cmp.Or(CanInspect(c.Run.Manifest), errors.New(worker.NotDeterministic))
+	}
+	outcome := r.pool.Inspect(spec.Trial{Replay: c.Run.Dir}, &plan)
+	err := outcome.Err
+	if err == nil && !sameFile(filepath.Join(c.Run.Dir, history.HistoryFile), filepath.Join(outcome.Dir, history.HistoryFile)) {
+		err = ErrDiffers
+	}
+	if err != nil {
+		outcome.Discard()
+	}
+	return outcome, err
+}
+
+// sameFile reports whether two files have the same contents.
+func sameFile(a, b string) bool {
+	var files [2]*os.File
+	for i, path := range [...]string{a, b} {
+		file, err := os.Open(path) //nolint:gosec // The user names the run directory.
+		if err != nil {
+			return false
+		}
+		defer file.Close() //nolint:errcheck // It is only read.
+		files[i] = file
+	}
+	for first, second := make([]byte, 64<<10), make([]byte, 64<<10); ; {
+		n, err := io.ReadFull(files[0], first)
+		m, _ := io.ReadFull(files[1], second)
+		if same := bytes.Equal(first[:n], second[:m]); !same || err != nil {
+			return same
+		}
+	}
+}

@@ -1,0 +1,124 @@
+package failedrun
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
+	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
+)
+
+// completeRecord checks a stored record, and gives a new one its seed and the trial that found the run.
+func (r *Run) completeRecord() (err error) {
+	if r.Similar.Trial != nil {
+		if err := json.Unmarshal(r.Similar.Trial, new(spec.Trial)); err != nil {
+			return fmt.Errorf("%s: %w", filepath.Join(r.Dir, fixcheck.File), err)
+		}
+	}
+	if r.Similar.Counted() {
+		return nil
+	}
+	origin := cmp.Or(r.seed, r.origin())
+	if r.Similar.Seed = r.Manifest.Seed; origin != nil {
+		r.Similar.Seed = cmp.Or(r.Manifest.Seed, origin.Seed)
+		r.Similar.Trial, err = json.Marshal(origin)
+	}
+	return err
+}
+
+// origin returns the trial that draws the run's faults again, or nil if the seed has not determined those.
+func (r *Run) origin() *spec.Trial {
+	asked := r.Manifest.Request
+	trial, err := spec.Trial{Replay: r.Dir}.WithReplayed()
+	if err != nil || asked == nil {
+		return nil
+	}
+	trial.Target, trial.Replay, trial.Nemesis, trial.Interval, trial.Waits = "", "", r.Manifest.Nemesis, asked.Interval, asked.Waits
+	trial.Rate, trial.Warmup, trial.Duration, trial.Timeout = asked.Rate, asked.Quiet, asked.Faults, asked.Timeout
+	return &trial
+}
+
+// similar returns a similar run of a replay.
+func (r *Run) similar(replay spec.Trial, redrawn bool, seed uint64) spec.Trial {
+	if !redrawn {
+		replay.Seed = seed
+		return replay
+	}
+	var trial spec.Trial
+	_ = json.Unmarshal(r.Similar.Trial, &trial) // completeRecord has tried
+	if trial.Seed, trial.Target = seed, cmp.Or(replay.Target, r.Manifest.Asked()); r.Manifest.Test != "" {
+		trial.Target = replay.Target
+	}
+	if yamlfile.HasExtension(trial.Workload) {
+		trial.Workload = cmp.Or(r.Manifest.WorkloadFile, trial.Workload)
+	}
+	return trial
+}
+
+// runner returns the runner of a replay's similar runs. It passes the first that fails in a check to keep.
+func (r *Run) runner(replay spec.Trial, keep func(spec.Trial, pool.Outcome)) (fixcheck.Runner, error) {
+	replayers, err := r.start()
+	if err == nil {
+		_, err = replayers.pool.Prepare(r.similar(replay, r.Manifest.Version == 0, 1)) // aging is outside the limits
+	}
+	if err != nil {
+		return fixcheck.Runner{}, err
+	}
+	return fixcheck.Runner{
+		Parallel: replayers.parallel, Virtual: replayers.virtual, OnlyRedrawn: r.Manifest.Version == 0, Show: replayers.progress.Show,
+		Run: func(redrawn bool, seed uint64) fixcheck.Outcome {
+			trial := r.similar(replay, redrawn, seed)
+			outcome := replayers.pool.Run(trial)
+			judged := judge(outcome, r.Similar.Only)
+			judged.Release = func(first bool) {
+				if first {
+					keep(trial, outcome)
+				}
+				outcome.Discard()
+			}
+			return judged
+		},
+	}, nil
+}
+
+// judge returns whether a replay counts as failing. Only is as in a [fixcheck.Record].
+func judge(outcome pool.Outcome, only anomaly.Name) fixcheck.Outcome {
+	if death, died := errors.AsType[*pool.Death](outcome.Err); died && death.OfNode && cmp.Or(only, anomaly.NodeCrashed) == anomaly.NodeCrashed {
+		return fixcheck.Outcome{Failures: []anomaly.Violation{{Anomaly: anomaly.NodeCrashed}}}
+	}
+	manifest, _ := history.ReadManifest(outcome.Dir) // without one, there is no violation either
+	return fixcheck.Outcome{Failures: fixcheck.Failures(outcome.Result, manifest.Claim, only), Verdict: outcome.Result.Verdict, Err: outcome.Err}
+}
+
+// Count adds to the counts of similar runs, as [fixcheck.Runner.Count] does, and saves them. The bug must still be there.
+func (r *Run) Count(usual, limit time.Duration) error {
+	if r.seed == nil && !r.Similar.Counted() {
+		if c, err := r.Case(); err == nil { // a saved plan has no result
+			r.Similar.Only = c.only
+		}
+	}
+	runner, err := r.runner(spec.Trial{Replay: r.Dir}, nil)
+	if err != nil {
+		return err
+	}
+	runner.Count(r.ctx, &r.Similar, usual, limit)
+	return r.Similar.Write(r.Dir)
+}
+
+// Confirm follows a replay in which the violation has not recurred, and whose target may differ from the run's. It runs
+// similar runs as [fixcheck.Runner.Check] does, and passes the first that fails to keep.
+func (r *Run) Confirm(replay spec.Trial, most int, limit time.Duration, keep func(spec.Trial, pool.Outcome)) (fixcheck.Check, error) {
+	runner, err := r.runner(replay, keep)
+	if err != nil {
+		return fixcheck.Check{}, err
+	}
+	return runner.Check(r.ctx, r.Similar, most, limit), nil
+}

@@ -1,0 +1,23 @@
+// Package caller has what Rashomon's own callers tell a trial beyond the exported fields of harness.Trial, and the
+// protocol by which a test binary runs trials for another process.
+package caller
+
+import (
+	"github.com/rashomon-io/rashomon/internal/world/aging"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
+)
+
+// Args are the arguments of harness.Run that users cannot set.
+type Args struct {
+	Aging      aging.Plan
+	Inspection *inspect.Session // may be nil
+	Call       Call             // zero unless a Go test runs the trial
+}
+
+// A Holder is embedded in harness.Trial. It adds no exported name to that.
+type Holder struct{ args Args }
+
+func (h *Holder) heldArgs() *Args { return &h.args }
+
+// ArgsOf returns the arguments in a *harness.Trial.
+func ArgsOf(trial interface{ heldArgs() *Args }) *Args { return trial.heldArgs() }

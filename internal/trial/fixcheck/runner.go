@@ -1,0 +1,166 @@
+package fixcheck
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+const (
+	// Each kind of similar run is run usualRuns times, if there is time. The better kind is then run until enoughFailures
+	// have failed, up to maxCountedRuns times.
+	usualRuns      = 50
+	enoughFailures = 10
+	maxCountedRuns = 500
+	// probeRuns is the number of runs of each kind after which only the better one continues.
+	probeRuns = 8
+	// A check that has decided goes on until it has as many runs as before, but only for moreRunsLimit, or until
+	// maxCheckFailures have failed.
+	moreRunsLimit    = 20 * time.Second
+	maxCheckFailures = 5
+	// realTimeRuns is the number of runs in a check without counts in real time. In simulation, it is usualRuns of each kind.
+	realTimeRuns = 2
+)
+
+// MaxCountTime is the longest limit of [Runner.Count].
+const MaxCountTime = 2 * time.Minute
+
+// Failures returns the violations with which a run counts as failing, the foremost first. Only is as in a [Record].
+func Failures(result checker.Result, claim history.Claim, only anomaly.Name) []anomaly.Violation {
+	if only == "" && result.AsClaimed != checker.NotAsClaimed {
+		return nil
+	}
+	return slices.DeleteFunc(result.Foremost(claim), func(v anomaly.Violation) bool { return only != "" && v.Anomaly != only })
+}
+
+// An Outcome is how a similar run has ended.
+type Outcome struct {
+	Failures []anomaly.Violation
+	Verdict  checker.Verdict
+	Err      error
+	// Release disposes of the run's files. Keep is true for the first run of a check that fails.
+	Release func(keep bool)
+}
+
+// Decided reports whether the run counts as a failure or as a pass. A shrunk run is often too small to be more than
+// vacuous, so that is a pass.
+func (o Outcome) Decided() bool {
+	return len(o.Failures) > 0 || o.Err == nil && o.Verdict != checker.Unknown
+}
+
+// A Runner runs the similar runs of one failure.
+type Runner struct {
+	// Run runs one of either kind. Parallel calls may be under way.
+	Run      func(redrawn bool, seed uint64) Outcome
+	Parallel int
+	Virtual  bool
+	// OnlyRedrawn is for a failure of which only the seed was saved.
+	OnlyRedrawn bool
+	// Show, if not nil, displays a status until hide is called.
+	Show func(status func() string) (hide func())
+}
+
+// loop starts runs for as long as next allows. It calls next, done and status one at a time. Started is the number of
+// earlier runs, which also selects the seed. Done reports whether to keep the run.
+func (r Runner) loop(ctx context.Context, record *Record, started int, next func(started int) (redrawn, more bool), done func(redrawn bool, o Outcome) bool, status func() string) {
+	var mu sync.Mutex
+	if r.Show != nil {
+		defer r.Show(func() string {
+			mu.Lock()
+			defer mu.Unlock()
+			return status()
+		})()
+	}
+	var all sync.WaitGroup
+	for range max(r.Parallel, 1) {
+		all.Go(func() {
+			mu.Lock()
+			defer mu.Unlock()
+			for ctx.Err() == nil {
+				redrawn, more := next(started)
+				if !more {
+					return
+				}
+				started++
+				seed := max(record.Seed+uint64(started), 1)
+				redrawn = record.Trial != nil && (redrawn || r.OnlyRedrawn)
+				mu.Unlock()
+				outcome := r.Run(redrawn, seed)
+				mu.Lock()
+				cutShort := ctx.Err() != nil && len(outcome.Failures) == 0
+				outcome.Release(!cutShort && done(redrawn, outcome))
+			}
+		})
+	}
+	all.Wait()
+}
+
+// Count adds runs to the record. It goes on after the usual time, until the limit at most, if too few have failed to
+// confirm a fix. It finishes the runs that have begun.
+func (r Runner) Count(ctx context.Context, record *Record, usual, limit time.Duration) {
+	began, earlier, running := time.Now(), record.Replayed.Runs+record.Redrawn.Runs, 0
+	r.loop(ctx, record, earlier, func(started int) (redrawn, more bool) {
+		best, took := record.Best(), time.Since(began)
+		hopeless := best.Failed == 0 && started >= 2*probeRuns
+		late := took > usual && record.Sufficient() || took > 4*usual && hopeless || took > min(limit, MaxCountTime)
+		if best.Runs+running >= usualRuns && best.Failed >= enoughFailures || started >= maxCountedRuns || started > earlier && late {
+			return false, false
+		}
+		if running++; started < 2*probeRuns || best.Failed < 2 {
+			return started%2 == 1, true
+		}
+		return record.redrawnIsBetter(), true
+	}, func(redrawn bool, o Outcome) bool {
+		if running--; o.Decided() && redrawn {
+			record.Redrawn.Add(len(o.Failures) > 0)
+		} else if o.Decided() {
+			record.Replayed.Add(len(o.Failures) > 0)
+		}
+		return false
+	}, func() string { return fmt.Sprintf("counting how often similar runs fail: %s", record.Best()) })
+}
+
+// Check runs similar runs until one fails, the fix is confirmed, most have run, or the limit has passed. If the record
+// has no counts, it runs a fixed number of both kinds instead.
+func (r Runner) Check(ctx context.Context, before Record, most int, limit time.Duration) Check {
+	check, began := Check{Before: before.Best(), Uncounted: !before.Counted()}, time.Now()
+	switch {
+	case check.Uncounted && r.Virtual:
+		most = 2 * usualRuns
+	case check.Uncounted:
+		most = realTimeRuns
+	case !check.Before.ConfirmedBy(most): // no number of passes would do, but a failure still decides
+		most = min(most, max(check.Before.Runs, usualRuns))
+	}
+	r.loop(ctx, &before, 0, func(started int) (redrawn, more bool) {
+		took, decided := time.Since(began), check.Failure != "" || check.Before.ConfirmedBy(started-check.Undecided)
+		done := decided && (started >= min(check.Before.Runs, usualRuns) || took > moreRunsLimit || check.Now.Failed >= maxCheckFailures)
+		done = done || started >= most || started > 0 && took > limit || check.Undecided > max(check.Now.Runs, probeRuns)
+		return before.redrawnIsBetter() || check.Uncounted && started%2 == 1, !done
+	}, func(_ bool, o Outcome) (keep bool) {
+		if !o.Decided() {
+			check.Undecided, check.Err = check.Undecided+1, cmp.Or(check.Err, o.Err)
+			return false
+		}
+		check.Now.Add(len(o.Failures) > 0)
+		if keep = len(o.Failures) > 0 && check.Failure == ""; keep {
+			check.Failure = o.Failures[0].Anomaly
+		}
+		return keep
+	}, func() string { return "checking the fix: " + check.counts() })
+	check.Interrupted = ctx.Err() != nil
+	return check
+}
+
+// AlwaysChecked reports whether the passing replay of a run is followed by a check even if nothing was counted. That is
+// so for a shrunk simulated run, whose similar runs are cheap, and which a small change in timing can make pass.
+func AlwaysChecked(m history.Manifest) bool {
+	return m.Virtual && m.Replayed && m.RecordedAnomaly != ""
+}
