@@ -17,7 +17,8 @@ import (
 
 var store = rashomontest.System{
 	Package: "./server", NoFailover: true, Nodes: 1, Workload: "register", Faults: "powerloss:all:unsynced:for=50ms:every=2s",
-	Args: func(n rashomontest.Node) []string { return []string{n.Listen, n.Data} },
+	Timeouts: rashomontest.Timeouts{Settle: 500 * time.Millisecond},
+	Args:     func(n rashomontest.Node) []string { return []string{n.Listen, n.Data} },
 	Dial: func(_ context.Context, address string) (rashomontest.Client, error) {
 		return client{&http.Client{Transport: new(http.Transport)}, address}, nil
 	},

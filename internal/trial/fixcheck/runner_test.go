@@ -1,0 +1,75 @@
+package fixcheck
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+)
+
+// scripted returns a runner whose runs fail if fails says so, and the number of runs that it has kept.
+func scripted(fails func(redrawn bool, seed uint64) bool) (Runner, *int) {
+	kept := new(int)
+	return Runner{Virtual: true, Run: func(redrawn bool, seed uint64) Outcome {
+		o := Outcome{Verdict: checker.Valid, Release: func(keep bool) {
+			if keep {
+				*kept++
+			}
+		}}
+		if fails(redrawn, seed) {
+			o.Failures = []anomaly.Violation{{Anomaly: anomaly.StaleRead}}
+		}
+		return o
+	}}, kept
+}
+
+func TestAnInterruptedCountIsContinued(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	seen := map[uint64]bool{}
+	runner, _ := scripted(func(_ bool, seed uint64) bool {
+		if seed == 6 && ctx.Err() == nil {
+			interrupt()
+			return false
+		}
+		if seen[seed] {
+			t.Errorf("seed %d is counted twice", seed)
+		}
+		seen[seed] = true
+		return seed%2 == 0
+	})
+	var record Record
+	if runner.Count(ctx, &record, time.Hour, time.Hour); record.Best() != (Tally{2, 5}) || record.Sufficient() {
+		t.Fatalf("counted %v before the interruption", record.Best())
+	}
+	if runner.Count(t.Context(), &record, time.Hour, time.Hour); record.Best() != (Tally{25, 50}) {
+		t.Errorf("counted %v", record.Best())
+	}
+}
+
+func TestCheck(t *testing.T) {
+	trial := json.RawMessage("{}")
+	counted := Record{Replayed: Tally{1, 8}, Redrawn: Tally{20, 50}, Trial: trial}
+	never, onlyRedrawn := func(bool, uint64) bool { return false }, func(redrawn bool, seed uint64) bool { return redrawn && seed > 20 }
+	for _, test := range []struct {
+		before Record
+		fails  func(bool, uint64) bool
+		passed bool
+		want   string
+	}{
+		{counted, never, true, "the fix is confirmed: similar runs failed in 20 of 50 before, 0 of 50 now"},
+		{counted, onlyRedrawn, false, "it is not fixed"},
+		{Record{Trial: trial}, never, true, "0 of 100 similar runs failed; none were counted before"},
+		{Record{Trial: trial}, onlyRedrawn, false, "it is not fixed (stale read): 1 of 22 similar runs failed"},
+	} {
+		runner, kept := scripted(test.fails)
+		check := runner.Check(t.Context(), test.before, MaxRuns, time.Hour)
+		if check.Passed() != test.passed || !strings.Contains(check.String(), test.want) || (*kept == 1) == test.passed {
+			t.Errorf("got %q and %d kept runs, want %q", check, *kept, test.want)
+		}
+	}
+}
