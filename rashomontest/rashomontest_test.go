@@ -110,7 +110,7 @@ func TestHuntPassesCorrectStore(t *testing.T) {
 }
 
 func TestHuntFindsLostCommit(t *testing.T) {
-	testtier.Full(t, "builds the test and a server for the simulation")
+	testtier.Nightly(t, "builds the test and a server for the simulation")
 	setFlag(t, "rashomon.seed", "1")
 	r, unsynced := record(t), store
 	unsynced.Faults = "powerloss:all"

@@ -82,6 +82,7 @@ func TestCheckSavesAFailureAndReplaysItUntilTheBugIsFixed(t *testing.T) {
 }
 
 func TestCheckExplainsItsFinding(t *testing.T) {
+	testtier.Nightly(t, "hunts, shrinks and explains")
 	dir, run := userModule(t)
 	run("STORE_BUG=nosync go test -run TestExplained", false, "store violated its claim", "  cause  ")
 	if found, _ := filepath.Glob(filepath.Join(dir, "rashomon-runs/*/explanation.json")); len(found) == 0 {
@@ -98,6 +99,7 @@ func TestCheckRunsProcessesWithoutTestMain(t *testing.T) {
 }
 
 func TestCheckPassesTheTestsFlagsToWorkersAndNodes(t *testing.T) {
+	testtier.Nightly(t, "is a second hunt among processes")
 	testtier.RealTime(t, "runs trials among processes")
 	_, run := userModule(t)
 	output := run("go test -run TestProcesses -args -bug forget operand", false, "store violated its claim", "world process")

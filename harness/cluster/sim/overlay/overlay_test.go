@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -76,7 +77,7 @@ func checkSimTests(t *testing.T) {
 		t.Fatal(err)
 	}
 	marked := testsThatReach(t, "..", "NeedsPatchedRuntime")
-	test := toolchain.Command(t.Context(), "test", "-vet=off", "-run=^("+strings.Join(marked, "|")+")$", "-count=1", "-v",
+	test := toolchain.Command(t.Context(), "test", "-vet=off", "-run=^("+strings.Join(marked, "|")+")$", "-count=1", "-v", "-timeout=20m",
 		"-exec=env "+strings.Join(Environment, " "), rebuild.Module+"/harness/cluster/sim")
 	test.Env = append(test.Env, "CGO_ENABLED=0")
 	output, err := test.CombinedOutput()
@@ -96,9 +97,13 @@ func testsThatReach(t *testing.T, dir, mark string) (tests []string) {
 		must(t, err)
 		for _, declaration := range file.Decls {
 			if function, ok := declaration.(*ast.FuncDecl); ok {
+				user := function.Name.Name
+				if function.Recv != nil { // Names of methods are ambiguous, so their type stands for them.
+					user = strings.TrimPrefix(types.ExprString(function.Recv.List[0].Type), "*")
+				}
 				for node := range ast.Preorder(function) {
 					if name, ok := node.(*ast.Ident); ok {
-						mentionedBy[name.Name] = append(mentionedBy[name.Name], function.Name.Name)
+						mentionedBy[name.Name] = append(mentionedBy[name.Name], user)
 					}
 				}
 			}
