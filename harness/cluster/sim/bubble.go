@@ -150,6 +150,15 @@ func (b *bubble) aside(job func()) {
 	<-b.done
 }
 
+// collect is like aside for the garbage collection. It also waits for the goroutines whose timers are due at the same
+// instant. Those would otherwise run beside the collection, and real time would decide what they find in a sync.Pool.
+func (b *bubble) collect() {
+	time.Sleep(time.Nanosecond)
+	synctest.Wait()
+	b.jobs <- collectGarbage
+	<-b.done
+}
+
 // beat shows that time passes until inner ends, which it ends soon after ctx, that is of real
 // time.
 func (b *bubble) beat(ctx, inner context.Context, cancel context.CancelCauseFunc) {
@@ -161,7 +170,7 @@ func (b *bubble) beat(ctx, inner context.Context, cancel context.CancelCauseFunc
 		case <-ticker.C:
 			if b.beats.Add(1)%collected == 0 && overlay.Repeats() || starts.Load() >= collectedAt+startsPerCollection {
 				collectedAt = starts.Load()
-				b.aside(collectGarbage)
+				b.collect()
 			}
 			if onBeat := b.onBeat.Load(); onBeat != nil {
 				(*onBeat)()
