@@ -25,7 +25,6 @@ func write(t *testing.T, path string, c Cluster) {
 // A command that fails, or does not do what it says, is told with its output; what it
 // may have done is undone.
 func TestErrorsOfCommands(t *testing.T) {
-	testtier.RealTime(t, "waits for timeouts")
 	for want, command := range map[string][]string{
 		`cannot kill n1 (db1): "sh -c echo no db1 here; exit 3": exit status 3: no db1 here`: {"sh", "-c", "echo no {name} here; exit 3"},
 		`cannot kill n1 (db1): "sh -c exit 4": exit status 4: no output`:                     {"sh", "-c", "exit 4"},
@@ -34,6 +33,9 @@ func TestErrorsOfCommands(t *testing.T) {
 		`timed out after 10s: slow`:                        {"sh", "-c", "echo slow; sleep 100"},
 	} {
 		t.Run(want, func(t *testing.T) {
+			if strings.Contains(want, "after 10s") {
+				testtier.Nightly(t, "waits for CommandTimeout")
+			}
 			t.Parallel()
 			broken := three(t, t.TempDir())
 			broken.Kill = command

@@ -61,7 +61,7 @@ func silent(t *testing.T) (host string, accepted <-chan struct{}) {
 }
 
 func TestEngineThatIsSilent(t *testing.T) {
-	testtier.RealTime(t, "waits for a timeout")
+	testtier.Nightly(t, "waits for the engine's timeout")
 	t.Parallel()
 	host, _ := silent(t)
 	executable, err := os.Executable()
