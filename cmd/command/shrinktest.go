@@ -82,6 +82,12 @@ func writeTest(out io.Writer, from *failedrun.Run, result shrink.Result) error {
 		test.Main, test.BuiltIn = build.Path, build.Path == rebuild.Command
 	}
 	call, ofTest := from.Test()
+	if test.BuiltIn = test.BuiltIn && !ofTest; test.BuiltIn && from.Manifest.File != "" {
+		test.useFile(from.Manifest)
+	}
+	if test.Admitted && !test.BuiltIn {
+		return fmt.Errorf("cannot write a test: the claim of %s allows this anomaly (%s), so the test would never fail", target, v.Anomaly)
+	}
 	if call.Hunt { // It replays its saved failures by itself.
 		name := fmt.Sprintf("%s-%d", test.Data, run.Manifest.Seed)
 		if err := result.WritePlan(filepath.Join(testDir(run), failedrun.SavedDir(call), name)); err != nil {
@@ -98,16 +104,10 @@ func writeTest(out io.Writer, from *failedrun.Run, result shrink.Result) error {
 		if err != nil {
 			return err
 		}
-		test.Test, test.BuiltIn = call.Name, false
-	}
-	if test.BuiltIn && from.Manifest.File != "" {
-		test.useFile(from.Manifest)
+		test.Test = call.Name
 	}
 	if test.Test == "" && (test.Main == "" || test.Main == "command-line-arguments") {
 		return errors.New("cannot write a test: it needs this program's import path, but the program was built from a list of files; build it as a package")
-	}
-	if test.Admitted && !test.BuiltIn {
-		return fmt.Errorf("cannot write a test: the claim of %s allows this anomaly (%s), so the test would never fail", target, v.Anomaly)
 	}
 	test.Title = fmt.Sprintf("%s: %s, with %s", test.Target, v.Anomaly, result.To)
 	source, err := test.source()

@@ -105,13 +105,12 @@ func (s *Source) Resolve(runDir string, target, workload *string) {
 
 // suffixes returns the relative paths with which a path ends, the longest first.
 func suffixes(path string) (all []string) {
-	for {
-		var found bool
-		if _, path, found = strings.Cut(path, string(filepath.Separator)); !found {
-			return all
+	for found := true; found; _, path, found = strings.Cut(path, string(filepath.Separator)) {
+		if !filepath.IsAbs(path) {
+			all = append(all, path)
 		}
-		all = append(all, path)
 	}
+	return all
 }
 
 // ancestors returns an absolute directory and those above it, the nearest first.

@@ -160,7 +160,7 @@ func (r Runner) Check(ctx context.Context, before Record, most int, limit time.D
 }
 
 // AlwaysChecked reports whether the passing replay of a run is followed by a check even if nothing was counted. That is
-// so for a shrunk simulated run, whose similar runs are cheap, and which a small change in timing can make pass.
+// so for a shrunk simulated run of a bug: its similar runs are cheap, and a small change in timing can make it pass.
 func AlwaysChecked(m history.Manifest) bool {
-	return m.Virtual && m.Replayed && m.RecordedAnomaly != ""
+	return m.Virtual && m.Replayed && m.RecordedAnomaly != "" && !slices.Contains(slices.Concat(m.Claim.Expect, m.Claim.Allow), m.RecordedAnomaly)
 }
