@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 const resultVersion = fileversion.Result
@@ -237,10 +238,7 @@ func foremost(violations []anomaly.Violation) []anomaly.Violation {
 		seen[k]++
 	}
 	slices.SortStableFunc(all, func(a, b ranked) int { return cmp.Compare(a.rank, b.rank) })
-	kept := make([]anomaly.Violation, MaxViolations)
-	for i := range kept {
-		kept[i] = all[i].Violation
-	}
+	kept := xslices.Map(all[:MaxViolations], func(r ranked) anomaly.Violation { return r.Violation })
 	slices.SortStableFunc(kept, byTime)
 	return kept
 }

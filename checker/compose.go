@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A Part is one of the named verdicts of a Result.
@@ -82,12 +83,7 @@ func (r *Result) join(part Result) {
 
 // Anomalies are those that a user's functions find, besides anomaly.All: their names.
 func (m Model) Anomalies() (own []anomaly.Name) {
-	for _, part := range append(m.parts, m) {
-		if part.function {
-			own = append(own, anomaly.Name(part.name))
-		}
-	}
-	return own
+	return xslices.FilterMap(append(m.parts, m), func(part Model) (anomaly.Name, bool) { return anomaly.Name(part.name), part.function })
 }
 
 // Function is the engine of a ModelFunc.

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/transactions"
 	"github.com/rashomon-io/rashomon/checker/internal/versions"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // judgeGuarantees holds the run against what its target claims by name. The result's
@@ -124,12 +125,10 @@ func admits(claim history.Claim, v anomaly.Violation) bool {
 
 // levelsOf is what a claim says of transactions.
 func levelsOf(claim history.Claim) (levels []string) {
-	for _, text := range claim.Guarantees {
-		if g, _ := history.ParseGuarantee(text); slices.Contains(history.Isolation, g.Name) {
-			levels = append(levels, g.Name)
-		}
-	}
-	return levels
+	return xslices.FilterMap(claim.Guarantees, func(text string) (string, bool) {
+		g, _ := history.ParseGuarantee(text)
+		return g.Name, slices.Contains(history.Isolation, g.Name)
+	})
 }
 
 // kept compares what was found of the claim's guarantees with the claim.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A Call is what a client asked for: the input of a step of a ModelOf.
@@ -181,9 +182,5 @@ func partitionByKey(operations []porcupine.Operation) [][]porcupine.Operation {
 		key := o.Input.(Call).Key
 		byKey[key] = append(byKey[key], o)
 	}
-	var parts [][]porcupine.Operation
-	for _, key := range slices.Sorted(maps.Keys(byKey)) {
-		parts = append(parts, byKey[key])
-	}
-	return parts
+	return xslices.Map(slices.Sorted(maps.Keys(byKey)), func(key string) []porcupine.Operation { return byKey[key] })
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/replicas"
 	"github.com/rashomon-io/rashomon/checker/statistics"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A Verdict answers whether one sequential history explains every story.
@@ -202,16 +203,9 @@ func foremostLosses(all []counts.Loss) []counts.Loss {
 	if len(all) <= maxLosses {
 		return all
 	}
-	slices.SortStableFunc(all, func(a, b counts.Loss) int {
-		switch {
-		case a.Certain == b.Certain:
-			return 0
-		case a.Certain:
-			return -1
-		}
-		return 1
-	})
-	all = slices.Clone(all[:maxLosses])
+	certain := xslices.Filter(all, func(l counts.Loss) bool { return l.Certain })
+	uncertain := xslices.Filter(all, func(l counts.Loss) bool { return !l.Certain })
+	all = slices.Clone(append(certain, uncertain...)[:maxLosses])
 	slices.SortStableFunc(all, byTime)
 	return all
 }

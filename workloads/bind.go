@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"strings"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/record/corrupt"
 )
 
@@ -85,11 +85,7 @@ func wanted(want reflect.Type, client harness.Client) string {
 			methods = append(methods, name)
 		}
 	}
-	list := strings.Join(methods, ", ")
-	if last := len(methods) - 1; last > 0 {
-		list = strings.Join(methods[:last], ", ") + " and " + methods[last]
-	}
-	return fmt.Sprintf("a client with %s; %T does not implement %s", list, client, want)
+	return fmt.Sprintf("a client with %s; %T does not implement %s", plural.And(methods), client, want)
 }
 
 // noOperation is the error of an operation that a workload does not have.

@@ -92,10 +92,7 @@ func keysMatching(q kv.Query) (keys []string) {
 }
 
 func readEveryKey(namespace string, q kv.Query) harness.Generator {
-	var reads []history.Operation
-	for _, key := range keysMatching(q) {
-		reads = append(reads, kvRequest(kv.Get, key, 0).Operation(namespace))
-	}
+	reads := xslices.Map(keysMatching(q), func(key string) history.Operation { return kvRequest(kv.Get, key, 0).Operation(namespace) })
 	return harness.Each(reads)
 }
 

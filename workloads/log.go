@@ -7,6 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A LogClient serves one log, which only grows.
@@ -96,10 +97,7 @@ func (Log) Bind(client harness.Client) (harness.Invoke, error) {
 			return one(log.Append(ctx, operation.Input.At(0)))
 		case history.ReadLog:
 			entries, err := log.Entries(ctx, operation.Input.At(0), int(operation.Input.At(1)))
-			var numbers []int64
-			for _, e := range entries {
-				numbers = append(numbers, e.Offset, e.Value)
-			}
+			numbers := xslices.FlatMap(entries, func(e Entry) []int64 { return []int64{e.Offset, e.Value} })
 			return history.Ints(numbers...), err
 		}
 		return history.Value{}, noOperation(operation)

@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -148,7 +148,7 @@ func (j *judge) told(key func(int32) string, operations []int32) string {
 	if more := len(operations) - most; more > 0 {
 		all = append(all, fmt.Sprintf("%d more", more))
 	}
-	return sentence.And(all)
+	return plural.And(all)
 }
 
 // confirmTime bounds the confirmation of one witness.

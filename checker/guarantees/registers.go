@@ -8,11 +8,11 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/register"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/internal/sequential"
 	"github.com/rashomon-io/rashomon/checker/internal/sessions"
 	"github.com/rashomon-io/rashomon/checker/internal/stale"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -132,7 +132,7 @@ func (j *judge) contradiction(ctx context.Context, k *key, h sessions.History, o
 			steps = append(steps, text)
 		}
 	}
-	text := fmt.Sprintf("%s; no ordering of these writes satisfies %s", strings.Join(steps, "; "), sentence.And(slices.Compact(names)))
+	text := fmt.Sprintf("%s; no ordering of these writes satisfies %s", strings.Join(steps, "; "), plural.And(slices.Compact(names)))
 	for i, g := range j.claimed {
 		switch {
 		case c.Together&sessionGuarantees[g.Name] == 0:
@@ -158,7 +158,7 @@ func (j *judge) why(k *key, h sessions.History, of []int32, step sessions.Step) 
 	case len(told) == 2 && h.Order == sessions.RealTime:
 		return told[0] + ", before " + told[1]
 	}
-	return sentence.And(told)
+	return plural.And(told)
 }
 
 // stale judges how stale reads are, and whether writes alone are linearizable, key by key.
@@ -282,10 +282,7 @@ func (j *judge) disordered(ctx context.Context, i int, of []int32, answer sequen
 		return
 	}
 	operations := xslices.Pick(of, answer.Witness)
-	keys := map[string]bool{}
-	for _, o := range operations {
-		keys[j.Run.History.Operations[o].Key] = true
-	}
+	keys := xslices.Set(operations, func(o int32) string { return j.Run.History.Operations[o].Key })
 	name := ""
 	if len(keys) == 1 {
 		name = j.Run.History.Operations[operations[0]].Key

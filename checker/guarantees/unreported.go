@@ -106,10 +106,7 @@ func (k *key) searchVersions(ctx context.Context, g history.Guarantee, bytes uin
 
 // withoutUnobserved removes those of the selected writes whose value none of the steps observes.
 func (k *key) withoutUnobserved(steps []int32, selected func(int32) bool) []int32 {
-	observed := map[register.Value]bool{}
-	for _, s := range steps {
-		observed[k.steps[s].From] = true
-	}
+	observed := xslices.Set(steps, func(s int32) register.Value { return k.steps[s].From })
 	return slices.DeleteFunc(steps, func(s int32) bool { return k.steps[s].Writes() && selected(s) && !observed[k.steps[s].To] })
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sessions"
 	"github.com/rashomon-io/rashomon/checker/internal/versions"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // staleByVersion checks what the versions of one key add to linearizable writes or a staleness
@@ -79,11 +80,7 @@ func (k *key) outdated(g history.Guarantee) []int32 {
 			return []int32{k.of[s], k.of[newest]}
 		}
 		if known-own > g.Versions {
-			witness := []int32{k.of[s], k.of[newest]}
-			for _, between := range distinct[own+1 : own+1+g.Versions] {
-				witness = append(witness, k.of[between])
-			}
-			return witness
+			return append([]int32{k.of[s], k.of[newest]}, xslices.Pick(k.of, distinct[own+1:own+1+g.Versions])...)
 		}
 	}
 	return nil

@@ -42,6 +42,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A Verdict says whether a property was kept.
@@ -157,12 +158,7 @@ func (j *judge) tell(name anomaly.Name, format string, arguments ...any) {
 func (j *judge) report() Report {
 	r := j.counted
 	r.Entries, r.Leaders = len(j.entries), len(j.leaders)
-	var cut []string
-	for _, log := range j.logs {
-		if log.cut != "" {
-			cut = append(cut, log.node+": "+log.cut)
-		}
-	}
+	cut := xslices.FilterMap(j.logs, func(l *log) (string, bool) { return l.node + ": " + l.cut, l.cut != "" })
 	r.Cut = strings.Join(cut, "; ")
 	for _, p := range []struct {
 		name  anomaly.Name
@@ -197,12 +193,7 @@ func (r Report) String() string {
 		parts = append(parts, fmt.Sprintf("acknowledged updates not stored on a majority: %d", r.Unbacked))
 	}
 	for _, verdict := range []Verdict{Broken, NotShown} {
-		var names []string
-		for _, p := range r.Properties {
-			if p.Verdict == verdict {
-				names = append(names, string(p.Name))
-			}
-		}
+		names := xslices.FilterMap(r.Properties, func(p Property) (string, bool) { return string(p.Name), p.Verdict == verdict })
 		if len(names) > 0 {
 			parts = append(parts, string(verdict)+": "+strings.Join(names, ", "))
 		}

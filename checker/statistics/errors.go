@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 const (
@@ -155,21 +156,14 @@ func isHex(word string) bool {
 // troubles are as Statistics.Troubles defines them, at most maxTroubles and one
 // that counts the rest.
 func troubles(events []history.Event) (all []string) {
-	more := 0
-	for _, e := range events {
-		if e.Type != history.Trouble {
-			continue
-		}
-		if len(all) == maxTroubles {
-			more++
-			continue
-		}
+	events = xslices.Filter(events, func(e history.Event) bool { return e.Type == history.Trouble })
+	for _, e := range events[:min(len(events), maxTroubles)] {
 		words := append([]string{"at", sentence.Seconds(e.Time) + ":", e.Family, e.Shape}, e.Nodes...)
 		words = slices.DeleteFunc(words, func(word string) bool { return word == "" })
 		what, why := strings.TrimSuffix(strings.Join(words, " "), ":"), cmp.Or(e.Reason, "no reason was given")
 		all = append(all, sentence.Clip(what, sentence.QuoteBytes)+": "+sentence.Clip(why, sentence.QuoteBytes))
 	}
-	if more > 0 {
+	if more := len(events) - maxTroubles; more > 0 {
 		all = append(all, fmt.Sprintf("and %d more", more))
 	}
 	return all

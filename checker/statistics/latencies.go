@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A cell are the operations of a group. A latency takes four bytes, if it is below
@@ -39,11 +40,8 @@ func (c *cell) answered() int { return len(c.short) + len(c.long) }
 // percentiles are of the latencies of some cells together, by nearest rank; 0 of
 // nothing.
 func percentiles(cells []*cell, percents map[int]*time.Duration) {
-	shorts, longs := 0, 0
-	for _, c := range cells {
-		shorts += len(c.short)
-		longs += len(c.long)
-	}
+	shorts := xslices.Sum(cells, func(c *cell) int { return len(c.short) })
+	longs := xslices.Sum(cells, func(c *cell) int { return len(c.long) })
 	short, long := make([]uint32, 0, shorts), make([]time.Duration, 0, longs)
 	for _, c := range cells {
 		short, long = append(short, c.short...), append(long, c.long...)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A MemberChange is that a node joined or left.
@@ -20,12 +21,9 @@ type MemberChange struct {
 type memberChanges []MemberChange
 
 func newMemberChanges(run *history.Run) (all memberChanges) {
-	for _, e := range run.Events {
-		if e.Type == history.Members {
-			all = append(all, MemberChange{What: e.Detail, At: e.Time, Took: e.Took})
-		}
-	}
-	return all
+	return xslices.FilterMap(run.Events, func(e history.Event) (MemberChange, bool) {
+		return MemberChange{What: e.Detail, At: e.Time, Took: e.Took}, e.Type == history.Members
+	})
 }
 
 // add looks at an operation; operations may be told in any order.

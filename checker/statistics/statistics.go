@@ -8,6 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // Slices are at least minSlice long, and at most maxSlices of them.
@@ -283,11 +284,7 @@ func (m *measuring) series(last int) []Slice {
 
 // service is of the operations of some cells.
 func service(cells []*cell, span time.Duration) Service {
-	var s Service
-	for _, c := range cells {
-		s.Operations += c.operations
-		s.OK += c.answered()
-	}
+	s := Service{Operations: xslices.Sum(cells, func(c *cell) int { return c.operations }), OK: xslices.Sum(cells, (*cell).answered)}
 	percentiles(cells, map[int]*time.Duration{50: &s.P50, 99: &s.P99})
 	if span > 0 {
 		s.PerSecond = float64(s.OK) / span.Seconds()

@@ -15,6 +15,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/search"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A race is between those who decide: of each object Porcupine, a search depth first, and
@@ -229,13 +230,7 @@ func (c *contest) conclude(ended error) {
 
 // reasonIn is the first that is a court.Reason.
 func reasonIn(all ...error) error {
-	for _, err := range all {
-		var reason court.Reason
-		if errors.As(err, &reason) {
-			return err
-		}
-	}
-	return nil
+	return xslices.Find(all, func(err error) bool { return errors.As(err, new(court.Reason)) })
 }
 
 // whole asks Porcupine about all operations, as they are.

@@ -1,12 +1,14 @@
 package commits
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 )
 
 // The words for decisions.
@@ -20,9 +22,7 @@ func said(t sentence.Teller, a *answer, told, what string) string {
 		of = what + " was " + did[a.decision]
 	}
 	who := a.Node
-	if who == "" {
-		who = "a node"
-	}
+	who = cmp.Or(who, "a node")
 	return fmt.Sprintf("%s %s p%d%s that %s", who, told, a.Process, t.At(a.Complete), of)
 }
 
@@ -44,7 +44,7 @@ func needless(of *transaction) func(sentence.Teller) string {
 	return func(t sentence.Teller) string {
 		a := of.first(history.DecidedAbort)
 		return fmt.Sprintf("%s, although %s could all commit it: the call returned after %.3g ms, before any timeout could expire",
-			said(t, a, "reported to", of.String()), sentence.And(of.nodes), float64(of.asked.Complete-of.asked.Invoke)/float64(time.Millisecond))
+			said(t, a, "reported to", of.String()), plural.And(of.nodes), float64(of.asked.Complete-of.asked.Invoke)/float64(time.Millisecond))
 	}
 }
 

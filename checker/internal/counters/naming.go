@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // mostSums bounds the sums of subsets of the increments that impossibleReads keeps.
@@ -56,10 +57,7 @@ func (c *Counter) review(ctx context.Context, memory *court.Memory, claim histor
 
 // without checks the counter again without some reads.
 func (c *Counter) without(ctx context.Context, memory *court.Memory, reads []*reading, operations []*history.Operation) (model.Confirmed, error) {
-	dropped := map[*history.Operation]bool{}
-	for _, r := range reads {
-		dropped[r.Operation] = true
-	}
+	dropped := xslices.Set(reads, func(r *reading) *history.Operation { return r.Operation })
 	rest, err := newCounter(c.key, c.final, slices.DeleteFunc(slices.Clone(operations), func(o *history.Operation) bool { return dropped[o] }))
 	if err != nil {
 		return model.Confirmed{}, err

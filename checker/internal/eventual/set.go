@@ -3,6 +3,7 @@
 package eventual
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -83,9 +84,7 @@ func follow(ctx context.Context, operations []*history.Operation) (elements []*e
 		switch {
 		case o.Kind == history.Add && o.Outcome != history.Fail:
 			e := of(o.Input.At(0))
-			if e.add == nil {
-				e.add = o
-			}
+			e.add = cmp.Or(e.add, o)
 			if o.Outcome == history.OK {
 				e.known, e.acked = earlier(e.known, o), true
 			}

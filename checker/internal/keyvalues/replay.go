@@ -9,9 +9,9 @@ import (
 	"sort"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
@@ -215,7 +215,7 @@ func (t *timeline) reportTest(x *test) {
 		states, parts = append(states, "the last change of "+key+" was "+kvop.EntryText(entry)), append(parts, change{by: last.by}.evidence()...)
 	}
 	if len(states) > 0 {
-		text += ", although " + sentence.And(states)
+		text += ", although " + plural.And(states)
 	}
 	if len(m.needs) == 1 && m.needs[0].value != nil {
 		if p := t.puts[*m.needs[0].value]; p.by != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/search"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
@@ -41,10 +42,7 @@ func (s *store) checkUnordered(ctx context.Context, budget court.Budget) error {
 	} else {
 		groups = s.connected()
 	}
-	problems := make([]anymodel.Problem, len(groups))
-	for i, ops := range groups {
-		problems[i] = s.problem(ops, withReads)
-	}
+	problems := xslices.Map(groups, func(ops []*op) anymodel.Problem { return s.problem(ops, withReads) })
 	var err error
 	for i, answer := range anymodel.Judge(ctx, problems, anymodel.All, anymodel.Budget{Budget: budget, Witness: witnessTime}) {
 		if answer.Verdict == search.Invalid {
@@ -209,10 +207,7 @@ func (s *store) reportDisorder(p anymodel.Problem, answer anymodel.Answer) {
 // reportTorn looks for the plainest reason why a read is no snapshot: it has an update of one key, but lacks an
 // earlier or the same update of another.
 func (s *store) reportTorn(read *op) bool {
-	var entries []kv.Entry
-	for _, result := range read.results {
-		entries = append(entries, result.Entries...)
-	}
+	entries := xslices.FlatMap(read.results, func(result kv.Result) []kv.Entry { return result.Entries })
 	for _, old := range entries {
 		for _, o := range s.ops {
 			if !o.decided || !precedes(s.puts[old.Value].by, o) ||

@@ -3,7 +3,7 @@ package keyvalues
 import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
@@ -61,7 +61,7 @@ func (u *usage) caveats(watches bool) (caveats counts.Caveats) {
 		if u.staleReads {
 			unchecked = append(unchecked, "snapshots")
 		}
-		caveats = append(caveats, counts.Caveat{Text: sentence.And(unchecked) + " could not be replayed"})
+		caveats = append(caveats, counts.Caveat{Text: plural.And(unchecked) + " could not be replayed"})
 	}
 	return caveats
 }

@@ -275,10 +275,7 @@ func (l *lock) heldTwice() []clash[*hold] {
 			longest = h
 		}
 	}
-	told := map[*hold]bool{}
-	for _, c := range found {
-		told[c.later] = true
-	}
+	told := xslices.Set(found, func(c clash[*hold]) *hold { return c.later })
 	for _, h := range l.holds {
 		if h.twice != nil && !told[h] {
 			found = append(found, clash[*hold]{h.twice, h})

@@ -145,13 +145,8 @@ func Witness(told []*history.Operation) []history.Operation {
 
 // Copies returns what the operations are, without those that are nil.
 func Copies(operations ...*history.Operation) []history.Operation {
-	var all []history.Operation
-	for _, o := range operations {
-		if o != nil {
-			all = append(all, *o)
-		}
-	}
-	return all
+	present := xslices.Filter(operations, func(o *history.Operation) bool { return o != nil })
+	return xslices.Map(present, func(o *history.Operation) history.Operation { return *o })
 }
 
 // Pointers are to each of the operations.

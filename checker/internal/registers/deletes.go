@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
@@ -129,12 +130,7 @@ func (r *rewrite) restore(c confirmed) confirmed {
 		}
 		return o
 	}
-	all := func(operations []*history.Operation) (restored []*history.Operation) {
-		for _, o := range operations {
-			restored = append(restored, recorded(o))
-		}
-		return restored
-	}
+	all := func(operations []*history.Operation) []*history.Operation { return xslices.Map(operations, recorded) }
 	isNil := func(o *history.Operation) bool { return o == nil }
 	c.told, c.witness = all(c.told), slices.DeleteFunc(all(c.witness), isNil)
 	switch {

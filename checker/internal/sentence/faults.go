@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -335,5 +336,5 @@ func peers(nodes []string) string {
 	nodes = slices.SortedFunc(slices.Values(nodes), func(a, b string) int { // n2 before n10
 		return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b))
 	})
-	return And(nodes)
+	return plural.And(nodes)
 }

@@ -197,13 +197,13 @@ func (t Teller) contents(o *history.Operation) string {
 	}
 	text := ""
 	if len(with) > 0 {
-		text = " with " + And(with)
+		text = " with " + plural.And(with)
 	}
 	if len(with) > 0 && len(without) > 0 {
 		text += " but"
 	}
 	if len(without) > 0 {
-		text += " without " + And(without)
+		text += " without " + plural.And(without)
 	}
 	return text
 }
@@ -310,13 +310,8 @@ func List(clauses []string, of int) string {
 
 // Nodes names those of the operations told, once each and in their order.
 func Nodes(told ...*history.Operation) []string {
-	var all []string
-	for _, o := range told {
-		if o != nil && o.Node != "" && !slices.Contains(all, o.Node) {
-			all = append(all, o.Node)
-		}
-	}
-	return all
+	routed := xslices.Filter(told, func(o *history.Operation) bool { return o != nil && o.Node != "" })
+	return xslices.Distinct(xslices.Map(routed, func(o *history.Operation) string { return o.Node }))
 }
 
 // Several is "1 read", "2 reads".
@@ -329,15 +324,7 @@ func Few(elements []int64) string {
 	const few = 3
 	names := xslices.Map(elements[:min(few, len(elements))], func(e int64) string { return fmt.Sprint(e) })
 	if len(elements) > few {
-		return "such as " + And(names)
+		return "such as " + plural.And(names)
 	}
-	return And(names)
-}
-
-// And joins what is listed: "a, b and c".
-func And(all []string) string {
-	if len(all) < 2 {
-		return strings.Join(all, "")
-	}
-	return strings.Join(all[:len(all)-1], ", ") + " and " + all[len(all)-1]
+	return plural.And(names)
 }

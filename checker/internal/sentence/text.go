@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // QuoteBytes bounds an error, or a reason, that is quoted.
@@ -27,11 +29,6 @@ func Clip(text string, limit int) string {
 
 // OneLine joins the lines of a text.
 func OneLine(text string) string {
-	var lines []string
-	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); line != "" {
-			lines = append(lines, line)
-		}
-	}
-	return strings.Join(lines, " | ")
+	lines := xslices.Map(strings.Split(text, "\n"), strings.TrimSpace)
+	return strings.Join(xslices.Filter(lines, func(line string) bool { return line != "" }), " | ")
 }

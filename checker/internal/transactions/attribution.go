@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // An attribution says which write each read saw. That turns a history with repeated values into one without,
@@ -139,10 +140,7 @@ const neverWritten = "-1"
 
 // unique returns the history with unique values, and without the reads that open questions are about.
 func (a *attribution) unique(open []question) []history.Operation {
-	isOpen := map[subject]bool{}
-	for _, q := range open {
-		isOpen[q.subject] = true
-	}
+	isOpen := xslices.Set(open, func(q question) subject { return q.subject })
 	return a.rewrite(a.everyone(), func(at site, s step) (value string, keep bool) {
 		if s.does != reads {
 			return at.uniqueValue(), true

@@ -9,8 +9,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -73,7 +73,7 @@ func (t target) condition() string {
 // all names each of the transactions.
 func (n *narrator) all(transactions []int32) string {
 	names := xslices.Map(transactions, n.who)
-	return sentence.And(names)
+	return plural.And(names)
 }
 
 // around returns the committed transactions invoked near one, with those that they read from

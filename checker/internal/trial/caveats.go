@@ -6,6 +6,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // Caveats returns what the trial was asked to test and did not. Every line that states a verdict
@@ -30,12 +31,8 @@ func uninjectedFamilies(run *history.Run) counts.Caveats {
 			stopped = true
 		}
 	}
-	var caveats counts.Caveats
-	for _, family := range attempted {
-		if !injected[family] {
-			caveats = append(caveats, counts.Skipped(family))
-		}
-	}
+	skipped := xslices.Filter(attempted, func(family string) bool { return !injected[family] })
+	caveats := counts.Caveats(xslices.Map(skipped, counts.Skipped))
 	requested := requestedFamilies(run.Manifest.Nemesis)
 	for _, family := range history.Families {
 		if _, found := requested[family.Name]; found && !stopped && !injected[family.Name] && !slices.Contains(attempted, family.Name) {
@@ -47,10 +44,7 @@ func uninjectedFamilies(run *history.Run) counts.Caveats {
 
 // unreachableFamilies names the families whose faults were injected, but could not have an effect.
 func unreachableFamilies(run *history.Run) (caveats counts.Caveats) {
-	for _, family := range coverFamilies(run) {
-		if family.Faults > 0 && family.Reach == counts.Unreachable {
-			caveats = append(caveats, counts.Unreached(family.Name))
-		}
-	}
-	return caveats
+	return xslices.FilterMap(coverFamilies(run), func(family *familyCoverage) (counts.Caveat, bool) {
+		return counts.Unreached(family.Name), family.Faults > 0 && family.Reach == counts.Unreachable
+	})
 }

@@ -244,10 +244,7 @@ func (f *familyCoverage) coverDisks(family history.Family) {
 }
 
 func (f *familyCoverage) coverNodes(family history.Family) {
-	var nodes int64
-	for _, e := range f.injects {
-		nodes += int64(len(e.Nodes))
-	}
+	nodes := xslices.Sum(f.injects, func(e history.Event) int64 { return int64(len(e.Nodes)) })
 	f.Reach, f.Counts["nodes"] = counts.Reached, nodes
 	if f.injects[0].Activity != nil {
 		f.coverMaintenance(family, nodes)

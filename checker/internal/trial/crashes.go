@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // crashes are the nodes that ended by themselves, one violation a node; those that did not
@@ -46,23 +47,15 @@ func neverBack(run *history.Run, crash history.Event) bool {
 }
 
 func crashesOf(run *history.Run, name anomaly.Name, crashes []history.Event) []anomaly.Violation {
-	times := map[string]int{}
-	first := map[string]history.Event{}
-	for _, e := range crashes {
-		node := e.Nodes[0]
-		if times[node]++; times[node] == 1 {
-			first[node] = e
-		}
-	}
 	var all []anomaly.Violation
 	for _, node := range run.Nodes() {
-		e, crashed := first[node]
-		if !crashed {
+		own := xslices.Filter(crashes, func(e history.Event) bool { return e.Nodes[0] == node })
+		if len(own) == 0 {
 			continue
 		}
-		often := ""
-		if times[node] > 1 {
-			often = fmt.Sprintf(" %d times, first", times[node])
+		e, often := own[0], ""
+		if len(own) > 1 {
+			often = fmt.Sprintf(" %d times, first", len(own))
 		}
 		text := fmt.Sprintf("%s crashed%s at %s", node, often, sentence.Seconds(e.Time))
 		if e.Detail != "" {

@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A removal describes the faults of one family that removed the leader and left enough nodes to
@@ -153,17 +154,10 @@ func shortFaults(run *history.Run, s statistics.Statistics) (warnings []string) 
 // unservedFaults warns of faults that were injected although the wait for service before them had not
 // succeeded. A system that is down already shows little.
 func unservedFaults(run *history.Run) []string {
-	faults, unserved, reason := 0, 0, ""
-	for _, e := range run.Events {
-		switch {
-		case e.Type == history.Inject:
-			faults++
-		case e.Type == history.Waited && e.Detail == history.ForService && e.Reason != "":
-			unserved, reason = unserved+1, e.Reason
-		}
-	}
+	waits := xslices.Filter(eventsOf(run, history.Waited), func(e history.Event) bool { return e.Detail == history.ForService && e.Reason != "" })
+	faults, unserved := len(eventsOf(run, history.Inject)), len(waits)
 	if unserved == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("Before %d of %s, the system had not recovered from the previous one: %s.", unserved, sentence.Several(max(faults, unserved), "fault"), reason)}
+	return []string{fmt.Sprintf("Before %d of %s, the system had not recovered from the previous one: %s.", unserved, sentence.Several(max(faults, unserved), "fault"), waits[unserved-1].Reason)}
 }

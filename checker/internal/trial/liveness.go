@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/record/corrupt"
 )
 
@@ -121,7 +122,7 @@ func noProgress(run *history.Run) []anomaly.Violation {
 		return nil
 	}
 	text := fmt.Sprintf("A healthy quorum made no progress: from %s on, %s ran and reached each other and their clients, but they acknowledged no %s for %s; %s",
-		sentence.Seconds(healed), sentence.And(check.Nodes), what, sentence.Seconds(check.Time-since), faultsLeft(run, check))
+		sentence.Seconds(healed), plural.And(check.Nodes), what, sentence.Seconds(check.Time-since), faultsLeft(run, check))
 	if check.Elections >= stormElections {
 		text += fmt.Sprintf("; there was an election storm, with at least %d elections", check.Elections)
 	}
@@ -138,11 +139,7 @@ func faultsLeft(run *history.Run, check history.Event) string {
 		if f.Over() || f.Type != history.Inject {
 			continue
 		}
-		if len(f.Links) > 0 {
-			left = append(left, fmt.Sprintf("%s of %s", f.Family, strings.Join(f.Links, " ")))
-		} else {
-			left = append(left, fmt.Sprintf("%s of %s", f.Family, strings.Join(f.Nodes, " ")))
-		}
+		left = append(left, f.Family+" of "+cmp.Or(strings.Join(f.Links, " "), strings.Join(f.Nodes, " ")))
 	}
 	if len(left) == 0 {
 		return "no fault was left in place"
@@ -159,10 +156,10 @@ func livenessWarnings(run *history.Run) []string {
 	case check.Reason != "":
 		return []string{fmt.Sprintf("The liveness check was skipped: %s.", sentence.OneLine(check.Reason))}
 	case check.Detail != "":
-		return []string{fmt.Sprintf("The liveness check was inconclusive: %s by %s, but they got too few requests that they had to grant.", check.Detail, sentence.And(check.Nodes))}
+		return []string{fmt.Sprintf("The liveness check was inconclusive: %s by %s, but they got too few requests that they had to grant.", check.Detail, plural.And(check.Nodes))}
 	case check.Elections >= stormElections:
 		return []string{fmt.Sprintf("Election storm: there were at least %d elections in %s while the quorum of %s was healthy; %s.",
-			check.Elections, sentence.Seconds(check.Took), sentence.And(check.Nodes), faultsLeft(run, check))}
+			check.Elections, sentence.Seconds(check.Took), plural.And(check.Nodes), faultsLeft(run, check))}
 	}
 	return nil
 }

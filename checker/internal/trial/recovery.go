@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/record/corrupt"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
@@ -58,7 +59,7 @@ func noRecovery(run *history.Run) []anomaly.Violation {
 		text += "; example error: " + sentence.OneLine(failing.example)
 	}
 	if len(e.Nodes) > 0 {
-		text += fmt.Sprintf("; %s served no requests", sentence.And(e.Nodes))
+		text += fmt.Sprintf("; %s served no requests", plural.And(e.Nodes))
 	}
 	return []anomaly.Violation{{Anomaly: anomaly.NoRecovery, Time: e.Time, Sentence: text + ". If the system needs longer, raise --recovery-timeout."}}
 }
@@ -142,7 +143,7 @@ func unserved(run *history.Run) (gaps []string) {
 	}
 	missing := slices.DeleteFunc(slices.Clone(e.Nodes), func(node string) bool { return served[node] })
 	if len(missing) > 0 {
-		gaps = append(gaps, sentence.And(missing)+" served no requests"+when+why+".")
+		gaps = append(gaps, plural.And(missing)+" served no requests"+when+why+".")
 	}
 	for _, lack := range []struct {
 		of   tally

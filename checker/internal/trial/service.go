@@ -34,20 +34,15 @@ func tooLittleService(run *history.Run, s statistics.Statistics) string {
 // servedBetweenFaults counts the injected faults, and the operations that were invoked between the
 // first and the last one and answered. It also returns the time between those two faults.
 func servedBetweenFaults(run *history.Run) (faults, answered int, span time.Duration) {
-	var first, last history.Event
-	for _, e := range run.Events {
-		if e.Type != history.Inject {
-			continue
-		}
-		if faults++; faults == 1 {
-			first = e
-		}
-		last = e
+	injects := eventsOf(run, history.Inject)
+	if len(injects) == 0 {
+		return 0, 0, 0
 	}
+	first, last := injects[0], injects[len(injects)-1]
 	for o := range run.History.Each() {
 		if o.Invoke >= first.Time && o.Invoke < last.Time && o.Answered() {
 			answered++
 		}
 	}
-	return faults, answered, last.Time - first.Time
+	return len(injects), answered, last.Time - first.Time
 }

@@ -1,7 +1,9 @@
 package trial
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -9,22 +11,14 @@ import (
 
 // stalls warns if the harness itself stood still, because that can look like a fault of the system.
 func stalls(run *history.Run) []string {
-	var count int
-	var longest history.Event
-	for _, e := range run.Events {
-		if e.Type == history.Stall {
-			count++
-			if e.Took > longest.Took {
-				longest = e
-			}
-		}
-	}
-	if count == 0 {
+	all := eventsOf(run, history.Stall)
+	if len(all) == 0 {
 		return nil
 	}
+	longest := slices.MaxFunc(all, func(a, b history.Event) int { return cmp.Compare(a.Took, b.Took) })
 	text := fmt.Sprintf("The harness itself stalled for %s, until %s", sentence.Seconds(longest.Took), sentence.Seconds(longest.Time))
-	if count > 1 {
-		text += fmt.Sprintf(", and had %s", sentence.Several(count-1, "shorter stall"))
+	if len(all) > 1 {
+		text += fmt.Sprintf(", and had %s", sentence.Several(len(all)-1, "shorter stall"))
 	}
 	return []string{text + ". Timeouts and elections around then may be due to an overloaded machine."}
 }

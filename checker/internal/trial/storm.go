@@ -6,6 +6,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 )
 
 // messageStorms returns a violation for the message storm that ended the trial, if one did.
@@ -15,7 +16,7 @@ func messageStorms(run *history.Run) (all []anomaly.Violation) {
 			all = append(all, anomaly.Violation{
 				Anomaly: anomaly.MessageStorm, Time: e.Time,
 				Sentence: fmt.Sprintf("%s were in a message storm at %s, which ended the trial: %s. Look for messages that trigger each other without end.",
-					sentence.And(e.Nodes), sentence.Seconds(e.Time), sentence.OneLine(e.Detail)),
+					plural.And(e.Nodes), sentence.Seconds(e.Time), sentence.OneLine(e.Detail)),
 			})
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // Violations are what a trial shows besides one order of its operations: that nodes
@@ -52,4 +53,9 @@ func Gaps(run *history.Run) (gaps []string, uncoveredUpdates int) {
 // Warnings say what makes a trial worth less than it seems, but change no verdict.
 func Warnings(run *history.Run, s statistics.Statistics) []string {
 	return slices.Concat(shortFaults(run, s), unservedFaults(run), fewAnswers(s), stalls(run), bypassed(run, s), neverCame(run, s), livenessWarnings(run))
+}
+
+// eventsOf returns the run's events of one type.
+func eventsOf(run *history.Run, of history.EventType) []history.Event {
+	return xslices.Filter(run.Events, func(e history.Event) bool { return e.Type == of })
 }

@@ -3,6 +3,7 @@ package trial
 import (
 	"fmt"
 	"iter"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -59,7 +60,7 @@ func uncovered(run *history.Run) (gap string, count int) {
 		return "", 0
 	}
 	where := ""
-	if key := earliestKey(keys); key != "" {
+	if key := slices.Min(slices.Collect(maps.Keys(keys))); key != "" {
 		where = fmt.Sprintf(" (including %d on %s)", keys[key], key)
 	}
 	when := "after the faults"
@@ -121,14 +122,4 @@ func singly(run *history.Run) iter.Seq[*history.Operation] {
 			}
 		}
 	}
-}
-
-func earliestKey(keys map[string]int) string {
-	least := ""
-	for key := range keys {
-		if least == "" || key < least {
-			least = key
-		}
-	}
-	return least
 }

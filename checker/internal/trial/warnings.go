@@ -13,10 +13,8 @@ import (
 // neverCame warns of phases of the workload's plan, and of kinds of operations that it
 // declares, that the load did not come to.
 func neverCame(run *history.Run, s statistics.Statistics) (all []string) {
-	for _, e := range run.Events {
-		if e.Type == history.Unbegun {
-			all = append(all, fmt.Sprintf("The load ended before %s of the workload's plan began; shorten the earlier phases or run a longer trial.", e.Reason))
-		}
+	for _, e := range eventsOf(run, history.Unbegun) {
+		all = append(all, fmt.Sprintf("The load ended before %s of the workload's plan began; shorten the earlier phases or run a longer trial.", e.Reason))
 	}
 	for _, kind := range slices.Sorted(maps.Keys(run.Manifest.Kinds)) {
 		if s.Kinds[kind].Operations == 0 && run.Manifest.Kinds[kind] != kvop.Kinds[kind] { // the kv checker lists its own

@@ -1,7 +1,10 @@
 // Package plural formats counts for packages that must not depend on package reports.
 package plural
 
-import "strconv"
+import (
+	"strconv"
+	"strings"
+)
 
 // Count formats a number with its noun: "1 seed", "2,000 seeds".
 func Count[N int | int64](n N, noun string) string { return Digits(n) + " " + Noun(n, noun) }
@@ -29,4 +32,12 @@ func Abridge(items []string, limit int) []string {
 		return append(items[:limit:limit], "…")
 	}
 	return items
+}
+
+// And joins items as in "a, b and c".
+func And(items []string) string {
+	if last := len(items) - 1; last > 0 {
+		return strings.Join(items[:last], ", ") + " and " + items[last]
+	}
+	return strings.Join(items, "")
 }

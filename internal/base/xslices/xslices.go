@@ -66,6 +66,14 @@ func Sum[T any, N ~int | ~int64 | ~uint64](s []T, f func(T) N) (sum N) {
 	return sum
 }
 
+// Total returns the sum of the elements.
+func Total[N ~int | ~int64 | ~float64](s []N) (sum N) {
+	for _, n := range s {
+		sum += n
+	}
+	return sum
+}
+
 // Count returns the number of elements that satisfy f.
 func Count[T any](s []T, f func(T) bool) (n int) {
 	for _, e := range s {
@@ -112,4 +120,13 @@ func ByKey[K comparable, T any](all *[]*T, create func(K) *T) func(K) *T {
 		}
 		return e
 	}
+}
+
+// Set returns the set of the results of f.
+func Set[T any, K comparable](s []T, f func(T) K) map[K]bool {
+	set := map[K]bool{}
+	for _, e := range s {
+		set[f(e)] = true
+	}
+	return set
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -136,11 +137,8 @@ func at(prefix string, number int64) string {
 }
 
 func list(items []string, empty string) string {
-	switch {
-	case len(items) == 0:
+	if len(items) == 0 {
 		return empty
-	case len(items) > mostListed:
-		return strings.Join(items[:mostListed], ", ") + ", …"
 	}
-	return strings.Join(items, ", ")
+	return strings.Join(plural.Abridge(items, mostListed), ", ")
 }
