@@ -12,18 +12,16 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 )
 
 // claim takes every node for this trial, until release, or until this process ends: so a lock
 // lasts until all is undone, and never longer than its owner. Nodes are told apart by their
 // addresses, whatever their cluster is called.
 func (h *hand) claim() error {
-	cache, err := os.UserCacheDir()
+	dir, err := rebuild.Cache()
 	if err != nil {
-		return err
-	}
-	dir := filepath.Join(cache, "rashomon")
-	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
 	for _, node := range h.of.Nodes {

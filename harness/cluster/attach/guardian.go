@@ -98,7 +98,7 @@ func guard(orders io.Reader, replies io.Writer) error {
 // A guardian is the process, as the harness knows it.
 type guardian struct {
 	process *exec.Cmd
-	stdin   *os.File
+	stdin   io.WriteCloser
 	log     string
 	read    chan struct{} // closed when there are no more replies
 	spare   *hand         // that undoes what the guardian does not, if it was killed
@@ -130,28 +130,23 @@ func startGuardian(of Cluster, spec cluster.Spec) (*guardian, error) {
 		return nil, err
 	}
 	defer log.Close()
-	orders, stdin, err := os.Pipe()
-	if err != nil {
-		return nil, err
-	}
-	defer orders.Close()
 	replies, answer, err := os.Pipe()
 	if err != nil {
-		stdin.Close()
 		return nil, err
 	}
 	defer answer.Close()
-	g.stdin = stdin
 	g.process.Dir = "/"
-	g.process.Stdin, g.process.Stderr, g.process.ExtraFiles = orders, log, []*os.File{answer}
+	g.process.Stderr, g.process.ExtraFiles = log, []*os.File{answer}
 	g.process.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	if err := g.process.Start(); err != nil {
-		stdin.Close()
+	if g.stdin, err = g.process.StdinPipe(); err == nil {
+		err = g.process.Start()
+	}
+	if err != nil {
 		replies.Close()
 		return nil, fmt.Errorf("cannot start the cleanup watchdog, which undoes faults if the harness is killed: %w", err)
 	}
 	go g.listen(replies)
-	if err := json.NewEncoder(stdin).Encode(charge{of, spec.Nodes, logs, os.Getpid()}); err != nil {
+	if err := json.NewEncoder(g.stdin).Encode(charge{of, spec.Nodes, logs, os.Getpid()}); err != nil {
 		return nil, errors.Join(fmt.Errorf("cannot reach the cleanup watchdog: %w", err), g.dismiss())
 	}
 	return g, nil

@@ -3,6 +3,7 @@
 package attach
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -244,10 +245,7 @@ func (h *hand) command(ctx context.Context, command []string, name cluster.Node)
 	if readErr != nil && readErr != io.EOF {
 		return readErr
 	}
-	told := strings.Join(strings.Fields(string(said[:n])), " ")
-	if told == "" {
-		told = "no output"
-	}
+	told := cmp.Or(strings.Join(strings.Fields(string(said[:n])), " "), "no output")
 	return fmt.Errorf("%q: %w: %s", strings.Join(words, " "), err, told)
 }
 

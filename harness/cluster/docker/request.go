@@ -15,6 +15,7 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // This file says what becomes of each setting of a testcontainers request. Settings that it does not
@@ -27,13 +28,8 @@ type refusal struct {
 }
 
 func refuse(refusals ...refusal) error {
-	var errs []error
-	for _, r := range refusals {
-		if r.set {
-			errs = append(errs, fmt.Errorf("a node cannot have %s: %s", r.name, r.reason))
-		}
-	}
-	return errors.Join(errs...)
+	set := xslices.Filter(refusals, func(r refusal) bool { return r.set })
+	return errors.Join(xslices.Map(set, func(r refusal) error { return fmt.Errorf("a node cannot have %s: %s", r.name, r.reason) })...)
 }
 
 // checkRequest refuses the fields on which testcontainers would act before a hook could.

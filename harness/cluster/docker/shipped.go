@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"path/filepath"
 	"runtime/debug"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // shippedBeside returns the path of the executable's build for another platform, which a release
@@ -34,11 +36,6 @@ func shippedBeside(executable, goos, goarch string) (string, error) {
 type release struct{ path, version, ldflags string }
 
 func releaseOf(info *debug.BuildInfo) release {
-	r := release{path: info.Path, version: info.Main.Version}
-	for _, setting := range info.Settings {
-		if setting.Key == "-ldflags" { // which stamp the version
-			r.ldflags = setting.Value
-		}
-	}
-	return r
+	ldflags := xslices.Find(info.Settings, func(s debug.BuildSetting) bool { return s.Key == "-ldflags" }) // which stamp the version
+	return release{info.Path, info.Main.Version, ldflags.Value}
 }

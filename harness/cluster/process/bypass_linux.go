@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/proc"
 )
 
 // A socket is a row of /proc/net/tcp or tcp6 (proc(5)).
@@ -72,28 +73,14 @@ func sockets(table string) (all []socket) {
 // owners returns which node has a socket open, by its inode.
 func owners(groups map[int]cluster.Node) map[string]cluster.Node {
 	owners := map[string]cluster.Node{}
-	processes, err := os.ReadDir("/proc")
-	if err != nil {
-		return nil
-	}
-	for _, process := range processes {
-		pid, err := strconv.Atoi(process.Name())
-		if err != nil {
-			continue // not a process
-		}
+	for _, pid := range proc.All() {
 		group, err := unix.Getpgid(pid)
 		node, ours := groups[group]
 		if err != nil || !ours {
 			continue
 		}
-		directory := "/proc/" + process.Name() + "/fd/"
-		descriptors, err := os.ReadDir(directory)
-		if err != nil {
-			continue // it has gone
-		}
-		for _, descriptor := range descriptors {
-			target, err := os.Readlink(directory + descriptor.Name())
-			if inode, is := strings.CutPrefix(target, "socket:["); err == nil && is {
+		for _, file := range openFiles(pid) {
+			if inode, is := strings.CutPrefix(file, "socket:["); is {
 				owners[strings.TrimSuffix(inode, "]")] = node
 			}
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
@@ -51,11 +52,7 @@ func (n *node) reserve() (string, error) {
 }
 
 func (n *node) release() error {
-	var errs []error
-	for _, held := range n.ports {
-		errs = append(errs, held.Close())
-	}
-	return errors.Join(errs...)
+	return errors.Join(xslices.Map(n.ports, io.Closer.Close)...)
 }
 
 func (n *node) start(ctx context.Context) error {

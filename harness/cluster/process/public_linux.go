@@ -13,6 +13,9 @@ import (
 
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/proc"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 func canIdentify() error { return nil }
@@ -29,17 +32,9 @@ func caller(conn *net.TCPConn, groups []int) (group int, err error) {
 		return 0, errors.New("the peer has closed the connection")
 	}
 	name := fmt.Sprintf("socket:[%d]", inode)
-	processes, err := os.ReadDir("/proc")
-	if err != nil {
-		return 0, err
-	}
-	for _, process := range processes {
-		pid, err := strconv.Atoi(process.Name())
-		if err != nil {
-			continue // not a process
-		}
+	for _, pid := range proc.All() {
 		group, err := unix.Getpgid(pid)
-		if err == nil && slices.Contains(groups, group) && hasOpen(pid, name) {
+		if err == nil && slices.Contains(groups, group) && slices.Contains(openFiles(pid), name) {
 			return group, nil
 		}
 	}
@@ -73,17 +68,12 @@ func inodeOf(local, remote netip.AddrPort) (uint32, error) {
 	return binary.NativeEndian.Uint32(answers[0][inode:]), nil
 }
 
-// hasOpen reports whether one of a process's descriptors is that file.
-func hasOpen(pid int, name string) bool {
+// openFiles returns what a process's descriptors refer to, such as "socket:[12345]".
+func openFiles(pid int) []string {
 	directory := "/proc/" + strconv.Itoa(pid) + "/fd/"
-	descriptors, err := os.ReadDir(directory)
-	if err != nil {
-		return false // it has gone, or is somebody else's
-	}
-	for _, descriptor := range descriptors {
-		if target, err := os.Readlink(directory + descriptor.Name()); err == nil && target == name {
-			return true
-		}
-	}
-	return false
+	descriptors, _ := os.ReadDir(directory) // none if it has gone, or is somebody else's
+	return xslices.FilterMap(descriptors, func(descriptor os.DirEntry) (string, bool) {
+		target, err := os.Readlink(directory + descriptor.Name())
+		return target, err == nil
+	})
 }

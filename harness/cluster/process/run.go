@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/quit"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/proc"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
 )
 
@@ -70,7 +70,7 @@ func (r *run) Signal(ctx context.Context, signal syscall.Signal) error {
 		return r.kill(ctx)
 	}
 	if signal == syscall.SIGQUIT {
-		return quit.Send(quit.Group(r.pid))
+		return proc.Quit(proc.Group(r.pid))
 	}
 	if signal == syscall.SIGTERM {
 		r.stopping.Store(true)

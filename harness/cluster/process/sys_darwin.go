@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // groupLeader makes a process group.
@@ -70,10 +72,7 @@ func ephemeralPorts() int { return 49152 }
 // allProcesses returns the numbers of this user's.
 func allProcesses() (pids []int) {
 	all, _ := unix.SysctlKinfoProcSlice("kern.proc.uid", unix.Geteuid())
-	for _, info := range all {
-		pids = append(pids, int(info.Proc.P_pid))
-	}
-	return pids
+	return xslices.Map(all, func(info unix.KinfoProc) int { return int(info.Proc.P_pid) })
 }
 
 // environment returns a process's arguments and variables, each between two zeros.

@@ -1,11 +1,9 @@
 package process
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/proc"
 )
 
 // groupLeader makes a process group, and dies with the thread that forks.
@@ -39,10 +39,8 @@ func awaitExit(pid int) {
 // stopped reports whether every thread of the process is stopped, or will stop before its next
 // instruction. A parent in vfork stays in state D for as long as its child is stopped.
 func stopped(pid int) bool {
-	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid))
-	return len(threads) > 0 && !slices.ContainsFunc(threads, func(path string) bool {
-		return !strings.Contains("T t D Z X", readStat(path).state)
-	})
+	states := proc.ThreadStates(pid)
+	return states != "" && strings.Trim(states, "TtDZX") == ""
 }
 
 // groupRuns reports whether a process of the group is left. A zombie does not
@@ -52,30 +50,10 @@ func groupRuns(group int) bool {
 	if unix.Kill(-group, 0) != nil {
 		return false
 	}
-	processes, _ := filepath.Glob("/proc/[0-9]*/stat")
-	return slices.ContainsFunc(processes, func(path string) bool {
-		s := readStat(path)
-		return s.group == group && (s.threads > 1 || !strings.Contains("Z X", s.state))
+	return slices.ContainsFunc(proc.All(), func(pid int) bool {
+		s := proc.StatOf(pid)
+		return s.Group == group && (s.Threads > 1 || !s.IsDead())
 	})
-}
-
-// A stat is what /proc tells of a process or thread.
-type stat struct {
-	state          string // a letter
-	group, threads int
-}
-
-// readStat returns a stat (proc(5)). One that has gone meanwhile is dead.
-func readStat(path string) stat {
-	text, err := os.ReadFile(path)
-	// "pid (name) state …", where the name may hold anything.
-	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
-	if err != nil || len(fields) < 18 {
-		return stat{state: "X"}
-	}
-	group, _ := strconv.Atoi(fields[2])
-	threads, _ := strconv.Atoi(fields[17])
-	return stat{fields[0], group, threads}
 }
 
 // reserve holds a TCP port by a socket that is bound and never listens. Bound
@@ -111,19 +89,10 @@ func ephemeralPorts() int {
 }
 
 // allProcesses returns their numbers.
-func allProcesses() (pids []int) {
-	paths, _ := filepath.Glob("/proc/[0-9]*")
-	for _, path := range paths {
-		if pid, err := strconv.Atoi(filepath.Base(path)); err == nil {
-			pids = append(pids, pid)
-		}
-	}
-	return pids
-}
+func allProcesses() []int { return proc.All() }
 
 // environment returns a process's variables, each between two zeros; nothing if it
 // is a zombie, or another user's.
 func environment(pid int) []byte {
-	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid))
-	return append([]byte{0}, text...)
+	return append([]byte{0}, proc.Read(pid, "environ")...)
 }

@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent/vdso"
 )
 
 // Main is the agent's: it answers the requests on its standard input until that
@@ -32,10 +33,10 @@ func Run(data string) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 
-	links, clocks, disk := newLinks(fail), newClocks(), newDisk(data)
+	links, clocks, disk := newLinks(fail), vdso.New(), newDisk(data)
 	return serve(ctx, os.Stdin, os.Stdout, hands{
 		links:  links.set,
-		clock:  clocks.set,
+		clock:  clocks.Set,
 		signal: signal,
 		disk:   links.withPower(disk.harm),
 		bind:   disk.bind,
@@ -45,7 +46,7 @@ func Run(data string) error {
 		hello: func() (means, lacks map[cluster.Fault]string) {
 			means, lacks = maps.Clone(links.means), maps.Clone(links.lacks)
 			means[cluster.KillFault], means[cluster.PauseFault], means[cluster.SignalFault] = "SIGKILL", "SIGSTOP", "signal"
-			if lack := clockLacks(); lack != "" {
+			if lack := vdso.Lacks(); lack != "" {
 				lacks[cluster.ClockFault] = lack
 			} else {
 				means[cluster.ClockFault] = "vDSO patch"
@@ -57,6 +58,6 @@ func Run(data string) error {
 			}
 			return means, lacks
 		},
-		undo: func() error { return errors.Join(links.undo(), clocks.undo(), disk.close()) },
+		undo: func() error { return errors.Join(links.undo(), clocks.Close(), disk.close()) },
 	})
 }

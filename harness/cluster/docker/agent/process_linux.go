@@ -4,14 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/quit"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/proc"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 const (
@@ -45,7 +44,7 @@ func signal(request SignalRequest) error {
 			return terminate(found)
 		}
 		if request.Signal == syscall.SIGQUIT {
-			return quit.Send(found)
+			return proc.Quit(found)
 		}
 		fresh := 0
 		for _, pid := range found {
@@ -77,45 +76,25 @@ func signal(request SignalRequest) error {
 
 // processes returns those that may be signalled and are not dead yet.
 func processes(name string) ([]int, error) {
-	dirs, err := filepath.Glob("/proc/[0-9]*")
-	if err != nil || len(dirs) == 0 {
+	all := proc.All()
+	if len(all) == 0 {
 		return nil, errors.New("cannot list processes: /proc is not mounted")
 	}
-	var found []int
-	for _, dir := range dirs {
-		pid, err := strconv.Atoi(filepath.Base(dir))
-		if err != nil || pid == 1 || pid == os.Getpid() || keeps(dir) {
-			continue
+	return xslices.Filter(all, func(pid int) bool {
+		if pid == 1 || pid == os.Getpid() || keeps(pid) {
+			return false
 		}
-		comm, state := readStat(dir + "/stat")
-		if isDead(state) || name != "" && comm != name[:min(len(name), maxComm)] {
-			continue
-		}
-		found = append(found, pid)
-	}
-	return found, nil
+		stat := proc.StatOf(pid)
+		return !stat.IsDead() && (name == "" || stat.Name == name[:min(len(name), maxComm)])
+	}), nil
 }
 
 // keeps reports whether a process is one of ours that are no part of the target, as a pod has several.
-func keeps(dir string) bool {
-	command, _ := os.ReadFile(dir + "/cmdline") // that of one that is gone is empty
+func keeps(pid int) bool {
+	command := proc.Read(pid, "cmdline")
 	return slices.ContainsFunc([]string{"agent", "holder", PodRole}, func(role string) bool {
-		return strings.HasPrefix(string(command), Binary+"\x00"+role+"\x00")
+		return strings.HasPrefix(command, Binary+"\x00"+role+"\x00")
 	})
-}
-
-func isDead(state byte) bool { return state == 'Z' || state == 'X' }
-
-// readStat returns the name and the state of a process or thread (proc(5)). One that is
-// gone is dead.
-func readStat(path string) (comm string, state byte) {
-	stat, err := os.ReadFile(path)
-	// PID (name) state …, where the name may contain anything.
-	begin, end := strings.IndexByte(string(stat), '('), strings.LastIndex(string(stat), ") ")
-	if err != nil || begin < 0 || end < begin {
-		return "", 'X'
-	}
-	return string(stat[begin+1 : end]), stat[end+2]
 }
 
 // settled are the states of a thread that runs no instruction any more after a signal. One
@@ -146,9 +125,5 @@ func settle(pids map[int]bool, signal syscall.Signal) error {
 
 // within returns whether all threads of a process are in one of the states.
 func within(pid int, states string) bool {
-	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid))
-	return !slices.ContainsFunc(threads, func(path string) bool {
-		_, state := readStat(path)
-		return !strings.ContainsRune(states, rune(state))
-	})
+	return strings.Trim(proc.ThreadStates(pid), states) == ""
 }

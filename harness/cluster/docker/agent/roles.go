@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 
+	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent/vdso"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 )
 
@@ -21,7 +22,7 @@ func Serve(others map[string]func(args []string) error) {
 	if len(os.Args) < 2 {
 		return
 	}
-	role := map[string]func(args []string) error{"holder": hold, "agent": Main, "gate": gate, "disk": onDisk, "listening-addresses": printListeners}[os.Args[1]]
+	role := map[string]func(args []string) error{"holder": hold, "agent": Main, "gate": vdso.Gate, "disk": onDisk, "listening-addresses": printListeners}[os.Args[1]]
 	if role == nil {
 		role = others[os.Args[1]]
 	}

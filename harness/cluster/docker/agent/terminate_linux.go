@@ -3,10 +3,9 @@ package agent
 import (
 	"errors"
 	"fmt"
-	"os"
-	"strconv"
-	"strings"
 	"syscall"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/proc"
 )
 
 // terminate sends SIGTERM once to each of the processes, except to a parent that does not handle it. That is
@@ -18,8 +17,7 @@ func terminate(pids []int) error {
 	}
 	handles, isParent := map[int]bool{}, map[int]bool{}
 	for _, pid := range pids {
-		parent, caught := readSignalStatus(pid)
-		isParent[parent], handles[pid] = true, caught&(1<<(syscall.SIGTERM-1)) != 0
+		isParent[proc.StatOf(pid).Parent], handles[pid] = true, proc.Caught(pid)&(1<<(syscall.SIGTERM-1)) != 0
 	}
 	for _, pid := range pids {
 		if isParent[pid] && !handles[pid] {
@@ -30,19 +28,4 @@ func terminate(pids []int) error {
 		}
 	}
 	return nil
-}
-
-// readSignalStatus returns a process's parent and the mask of the signals that it handles. Both are zero if the
-// process is gone.
-func readSignalStatus(pid int) (parent int, caught uint64) {
-	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	for line := range strings.Lines(string(status)) {
-		switch name, value, _ := strings.Cut(line, ":"); name {
-		case "PPid":
-			parent, _ = strconv.Atoi(strings.TrimSpace(value))
-		case "SigCgt":
-			caught, _ = strconv.ParseUint(strings.TrimSpace(value), 16, 64)
-		}
-	}
-	return parent, caught
 }

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/proc"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
@@ -266,7 +267,7 @@ func TestSignals(t *testing.T) {
 		looks := 0
 		waitFor(t, fmt.Sprintf("state %s %s", states, when), func() bool {
 			looks++
-			if !strings.Contains(states, threadState(reader.cmd.Process.Pid)) {
+			if !strings.Contains(states, proc.StatOf(reader.cmd.Process.Pid).State) {
 				looks = 0
 			}
 			return looks == 20

@@ -5,25 +5,19 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/proc"
 )
 
 // groupThreads returns the process of every thread in t.child's process group,
 // in a process that is already traced, or in a descendant of either.
 func (t *tracer) groupThreads() (map[int]int, error) {
-	entries, err := os.ReadDir("/proc")
-	if err != nil {
-		return nil, err
-	}
 	var pending []int
 	children := make(map[int][]int)
-	for _, entry := range entries {
-		pid, err := strconv.Atoi(entry.Name())
-		if err != nil {
-			continue
-		}
-		parent, group := parentAndGroup(pid)
-		children[parent] = append(children[parent], pid)
-		if pid == t.child || group == t.child || t.threads[pid] != nil {
+	for _, pid := range proc.All() {
+		stat := proc.StatOf(pid)
+		children[stat.Parent] = append(children[stat.Parent], pid)
+		if pid == t.child || stat.Group == t.child || t.threads[pid] != nil {
 			pending = append(pending, pid)
 		}
 	}
@@ -40,18 +34,6 @@ func (t *tracer) groupThreads() (map[int]int, error) {
 		}
 	}
 	return threads, nil
-}
-
-// parentAndGroup returns a process's parent and process group, or zeros if it has exited.
-func parentAndGroup(pid int) (parent, group int) {
-	stat := procFile(pid, "stat")
-	fields := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:])
-	if len(fields) < 3 {
-		return 0, 0
-	}
-	parent, _ = strconv.Atoi(fields[1])
-	group, _ = strconv.Atoi(fields[2])
-	return parent, group
 }
 
 // whyUntraceable returns the likely reason why ptrace refused a thread of a Group.

@@ -1,7 +1,6 @@
 package vdso
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,6 +10,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/proc"
 )
 
 // nodeThreads returns the process of every thread in this PID namespace, but
@@ -39,23 +40,6 @@ func nodeThreads() (map[int]int, error) {
 	return threads, nil
 }
 
-// procFile reads a file of a thread under /proc; it is empty if the thread has
-// ended.
-func procFile(tid int, file string) string {
-	b, _ := os.ReadFile(filepath.Join("/proc", strconv.Itoa(tid), file))
-	return string(bytes.TrimSpace(b))
-}
-
-// threadState returns the letter of /proc/TID/stat, such as R, S, D, T or Z,
-// and X if the thread has ended.
-func threadState(tid int) string {
-	stat := procFile(tid, "stat")
-	if behind := strings.LastIndex(stat, ") "); behind >= 0 && behind+2 < len(stat) {
-		return stat[behind+2 : behind+3]
-	}
-	return "X"
-}
-
 // alive tells whether a process still has a program, which a zombie has not.
 func alive(pid int) bool {
 	_, err := os.Readlink(filepath.Join("/proc", strconv.Itoa(pid), "exe"))
@@ -64,18 +48,13 @@ func alive(pid int) bool {
 
 // statusField returns a number of /proc/TID/status, or 0.
 func statusField(tid int, field string) int {
-	for line := range strings.Lines(procFile(tid, "status")) {
-		if value, found := strings.CutPrefix(line, field+":"); found {
-			n, _ := strconv.Atoi(strings.TrimSpace(value))
-			return n
-		}
-	}
-	return 0
+	n, _ := strconv.Atoi(proc.Status(tid, field))
+	return n
 }
 
 // programCounter returns where a thread that does not run will go on.
 func programCounter(tid int) (int64, error) {
-	fields := strings.Fields(procFile(tid, "syscall"))
+	fields := strings.Fields(proc.Read(tid, "syscall"))
 	if len(fields) == 0 {
 		return 0, fmt.Errorf("thread %d has exited", tid)
 	}
@@ -83,5 +62,5 @@ func programCounter(tid int) (int64, error) {
 }
 
 func name(pid int) string {
-	return fmt.Sprintf("process %d (%s)", pid, procFile(pid, "comm"))
+	return fmt.Sprintf("process %d (%s)", pid, proc.StatOf(pid).Name)
 }

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/proc"
 )
 
 // stopLimit bounds how long a running thread may take to stop.
@@ -250,7 +252,7 @@ func (t *tracer) running(tick <-chan time.Time) int {
 		case <-tick:
 		}
 		for tid, th := range t.threads {
-			if !th.stopped && !strings.Contains("DZX", threadState(tid)) {
+			if !th.stopped && !strings.Contains("DZX", proc.StatOf(tid).State) {
 				return tid
 			}
 		}
@@ -280,8 +282,8 @@ func (t *tracer) seize(tid, pid int) (traced bool, err error) {
 		// Just born of a traced one. Its first stop will be seen, if the container is frozen
 		// later. A new thread runs no instruction before; of a new process, the stop tells
 		// whether its vDSO is patched.
-		return tid == pid || threadState(tid) != "D", nil
-	case strings.Contains("ZX", threadState(tid)):
+		return tid == pid || proc.StatOf(tid).State != "D", nil
+	case proc.StatOf(tid).IsDead():
 		return false, nil
 	}
 	hint := "is a debugger attached, or is the SYS_PTRACE capability missing?"

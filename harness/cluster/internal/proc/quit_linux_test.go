@@ -1,4 +1,4 @@
-package quit
+package proc
 
 import (
 	"bufio"
@@ -25,7 +25,7 @@ func TestOtherProcessesAreSpared(t *testing.T) {
 		if _, err := bufio.NewReader(stdout).ReadString('\n'); err != nil {
 			t.Fatal(err)
 		}
-		if err := Send([]int{shell.Process.Pid}); !errors.Is(err, ErrNone) {
+		if err := Quit([]int{shell.Process.Pid}); !errors.Is(err, ErrNone) {
 			t.Errorf("%s: got %v", script, err)
 		}
 		_, err := stdin.Write([]byte("\n"))
