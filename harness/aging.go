@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
 
@@ -124,7 +125,7 @@ func (a *ager) run(ctx context.Context) error {
 			return fmt.Errorf("the cluster stopped serving after %d writes, with %d of its nodes down: %s", counts.Answered, len(absentNodes(a.members.Nodes())), counts.Example)
 		}
 		a.load.Stop()
-		sleep(ctx, aging.Pause)
+		concurrently.Sleep(ctx, aging.Pause)
 		a.progress.Add(writes, disks.CodeReached())
 		if err := a.save(disks, writes); err != nil {
 			return fmt.Errorf("save the aged disks: %w", err)
@@ -143,7 +144,7 @@ func (a *ager) realTime() (now time.Time) {
 // awaitWrites reports whether the total of acknowledged writes is reached in time.
 func (a *ager) awaitWrites(ctx context.Context, total int) bool {
 	for deadline := time.Now().Add(stepTimeout); a.load.Counts().Answered < int64(total); {
-		if !sleep(ctx, 5*time.Millisecond) || time.Now().After(deadline) {
+		if !concurrently.Sleep(ctx, 5*time.Millisecond) || time.Now().After(deadline) {
 			return false
 		}
 	}

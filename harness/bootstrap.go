@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 const (
@@ -52,7 +53,7 @@ func (s *starter) bootstrap(ctx context.Context) error {
 // awaitListening returns nil once the node listens on one of its ports.
 func awaitListening(ctx context.Context, c cluster.Cluster, node cluster.Node, ports []string) error {
 	for !listensOnAny(ctx, c, node, ports) {
-		if !sleep(ctx, listenPoll) {
+		if !concurrently.Sleep(ctx, listenPoll) {
 			return fmt.Errorf("%w; %s does not listen on any of its ports", context.Cause(ctx), node)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // A Sampler is a Workload that can be tried before any trial.
@@ -152,7 +153,7 @@ func (e *examiner) examine(ctx context.Context, workloads []Sampler) error {
 			}, checker.Options{})
 		}
 	}
-	sleep(ctx, lastLook)
+	concurrently.Sleep(ctx, lastLook)
 	e.Linked = e.cluster.Linked()
 	return context.Cause(ctx)
 }
@@ -312,5 +313,5 @@ func (v *visit) leave() {
 
 // rest returns false if ctx has ended.
 func rest(ctx context.Context, d time.Duration) bool {
-	return sleep(ctx, d) && ctx.Err() == nil
+	return concurrently.Sleep(ctx, d) && ctx.Err() == nil
 }

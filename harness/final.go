@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 const (
@@ -89,7 +90,7 @@ func (f finalReads) repeat(ctx context.Context, stopped time.Duration, last sett
 			announced = true
 			f.trial.tell("%s; repeating the final reads until that has not improved for %v …", amiss, timeout)
 		}
-		if !sleep(ctx, max(pause, time.Millisecond)) {
+		if !concurrently.Sleep(ctx, max(pause, time.Millisecond)) {
 			break
 		}
 		began := f.load.Recorder.Now()

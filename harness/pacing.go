@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 )
 
@@ -90,7 +91,7 @@ func (p *faultPacer) pace(ctx context.Context, next history.Event) time.Duration
 		if decision.Sleep == 0 {
 			break
 		}
-		if !sleep(ctx, decision.Sleep) {
+		if !concurrently.Sleep(ctx, decision.Sleep) {
 			p.recordAll(pacer.Abandon(p.load.Recorder.Now(), next))
 			break
 		}
@@ -117,7 +118,7 @@ func (p *faultPacer) recordFault(ctx context.Context, event history.Event, polli
 // the cost of a query.
 func pollLeaders(ctx context.Context, leaders *leaderQuery, wanted func() bool) {
 	began := time.Now()
-	for pause := minLeaderPoll; sleep(ctx, pause) && wanted(); {
+	for pause := minLeaderPoll; concurrently.Sleep(ctx, pause) && wanted(); {
 		asked := time.Now()
 		leaders.poll(ctx)
 		pause = max(minLeaderPoll, time.Since(asked), time.Since(began)/20)
@@ -130,18 +131,6 @@ func (p *faultPacer) extension() time.Duration {
 		return pacer.Postponed(p.load.Recorder.Now())
 	}
 	return 0
-}
-
-// sleep reports whether it slept for d before ctx ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // Timing is what the harness chose for a run where the [Trial] left it open. A trial that sets these

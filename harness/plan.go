@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A Plan is what the workers of a trial do together: it returns the operations of
@@ -31,13 +32,7 @@ func (p Plan) generators(workers []Worker) []Generator {
 
 // PerWorker is the plan of workers that have nothing to do with each other.
 func PerWorker(generator func(Worker) Generator) Plan {
-	return func(workers []Worker) []Generator {
-		all := make([]Generator, len(workers))
-		for i, worker := range workers {
-			all[i] = generator(worker)
-		}
-		return all
-	}
+	return func(workers []Worker) []Generator { return xslices.Map(workers, generator) }
 }
 
 // Reserve has the first so many workers follow one plan and the others the rest. The
@@ -65,11 +60,7 @@ func Phases(plans ...Plan) Plan {
 		if len(workers) > 0 && workers[0].phased != nil {
 			*workers[0].phased = append(*workers[0].phased, gates)
 		}
-		all := make([]Generator, len(workers))
-		for i := range workers {
-			all[i] = &phased{parts: parts[i], gates: gates}
-		}
-		return all
+		return xslices.Map(parts, func(own []Generator) Generator { return &phased{parts: own, gates: gates} })
 	}
 }
 

@@ -2,10 +2,10 @@ package harness
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // maxPortReports limits the progress lines of a portWatch.
@@ -19,8 +19,7 @@ type portInspector interface {
 
 // A portWatch reports nodes that listen on an unexpected port while a cluster starts.
 type portWatch struct {
-	cancel  context.CancelFunc
-	running sync.WaitGroup
+	end     func()
 	problem string
 }
 
@@ -32,10 +31,9 @@ func watchPorts(ctx context.Context, c cluster.Cluster, report func(problem stri
 		return nil
 	}
 	w := &portWatch{}
-	ctx, w.cancel = context.WithCancel(ctx)
-	w.running.Go(func() {
+	w.end = concurrently.Start(ctx, func(ctx context.Context) {
 		// Each look starts a process in a container, so the pauses grow.
-		for began, reports := time.Now(), 0; sleep(ctx, max(progressEvery, time.Since(began)/4)); {
+		for began, reports := time.Now(), 0; concurrently.Sleep(ctx, max(progressEvery, time.Since(began)/4)); {
 			problem := inspector.PortProblem(ctx)
 			if ctx.Err() != nil {
 				return
@@ -55,7 +53,6 @@ func (w *portWatch) stop() string {
 	if w == nil {
 		return ""
 	}
-	w.cancel()
-	w.running.Wait()
+	w.end()
 	return w.problem
 }

@@ -245,7 +245,7 @@ func (r *run) record(ctx context.Context) (err error) {
 
 // collect inspects the idle cluster after the final reads. The nodes are not used afterwards.
 func (r *run) collect(ctx context.Context, meter *coverage.Meter) error {
-	sleep(ctx, lastLook) // a node that the last operations bring down takes a moment to exit
+	concurrently.Sleep(ctx, lastLook) // a node that the last operations bring down takes a moment to exit
 	catchUp := r.prober.AwaitCatchUp(ctx)
 	r.compareMembers(ctx, catchUp)
 	unlinked := r.members.Linked() // needs running nodes, whereas the disks are complete only afterwards

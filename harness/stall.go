@@ -20,7 +20,7 @@ const (
 func detectStalls(now func() time.Duration, report func(count int, took time.Duration)) (stop func()) {
 	before := now()
 	return concurrently.Start(context.Background(), func(ctx context.Context) {
-		for count := 0; sleep(ctx, stallTick); {
+		for count := 0; concurrently.Sleep(ctx, stallTick); {
 			after := now()
 			if late := after - before - stallTick; late >= minStall {
 				count++

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 )
 
 // A starter brings up the cluster of a trial.
@@ -143,10 +144,8 @@ func (s *starter) startNodes(ctx context.Context, nodes []cluster.Node) error {
 		return nil
 	case 1:
 		return fmt.Errorf("start %s: %w", s.trial.Target, first)
-	case 2:
-		return fmt.Errorf("start %s: %w (and 1 more node)", s.trial.Target, first)
 	}
-	return fmt.Errorf("start %s: %w (and %d more nodes)", s.trial.Target, first, failed-1)
+	return fmt.Errorf("start %s: %w (and %s)", s.trial.Target, first, plural.Count(failed-1, "more node"))
 }
 
 // awaitReady returns nil when the stage is ready, after bootstrapping the cluster if that is due.

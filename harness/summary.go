@@ -92,10 +92,9 @@ func landed(faults map[string]int) string {
 
 // skipped says why faults did not land, the most frequent reason first.
 func skipped(reasons map[string]int) (lines []string) {
-	for _, reason := range frequency.Ranked(reasons) {
-		lines = append(lines, fmt.Sprintf("%d %s skipped: %s", reasons[reason], plural.Noun(reasons[reason], "fault"), logwatch.Clip(strings.Join(strings.Fields(reason), " "), reasonBytes)))
-	}
-	return lines
+	return xslices.Map(frequency.Ranked(reasons), func(reason string) string {
+		return fmt.Sprintf("%d %s skipped: %s", reasons[reason], plural.Noun(reasons[reason], "fault"), logwatch.Clip(strings.Join(strings.Fields(reason), " "), reasonBytes))
+	})
 }
 
 // list writes at most so many lines. Of too many, the last tells how many more

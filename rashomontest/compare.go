@@ -27,10 +27,7 @@ func Compare(t testing.TB, systems ...System) {
 	if err != nil {
 		t.Fatal(fmt.Errorf("rashomontest: %w", err))
 	}
-	trials := make([]harness.Trial, len(systems))
-	for i, system := range systems {
-		trials[i] = trialOf(t, system)
-	}
+	trials := xslices.Map(systems, func(system System) harness.Trial { return trialOf(t, system) })
 	hunt.Check(systemtest.T{TB: t, Compared: trials}, trials[0], hunt.Options{})
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A Node is what one server needs to know in order to start.
@@ -39,10 +40,7 @@ type Peer struct {
 // JoinPeers formats the name and the address of each peer, and joins the results. For example,
 // JoinPeers(",", "%s=http://%s") returns "n1=http://…,n2=http://…", and JoinPeers(",", "%[2]s") only the addresses.
 func (n Node) JoinPeers(separator, format string) string {
-	parts := make([]string, len(n.Peers))
-	for i, peer := range n.Peers {
-		parts[i] = fmt.Sprintf(format, peer.Name, peer.Address)
-	}
+	parts := xslices.Map(n.Peers, func(peer Peer) string { return fmt.Sprintf(format, peer.Name, peer.Address) })
 	return strings.Join(parts, separator)
 }
 

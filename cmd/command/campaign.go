@@ -73,7 +73,7 @@ func (f *campaignFlags) register(command *cobra.Command) {
 		return err
 	})
 	each("workload", &f.options.Workloads, "`name` or YAML file of a workload (see \"list workloads\")", func(word string) error {
-		_, err := f.of.workload(word)
+		_, err := f.of.catalog().Workload(word)
 		return err
 	})
 	each("nemesis", &f.options.Nemeses, "comma-separated `faults` to inject in one trial (see \"list faults\")", func(word string) error {

@@ -71,8 +71,7 @@ func readFlags(path string, flags *pflag.FlagSet) error {
 		}
 		for _, value := range values {
 			if err := flags.Set(name, value.text); err != nil {
-				var wrong *pflag.InvalidValueError
-				if errors.As(err, &wrong) {
+				if wrong, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 					err = valueError(wrong)
 				}
 				return at(value.at, "%s: %w", name, err)

@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -188,7 +189,7 @@ func (c Command) judge(command *cobra.Command, path string, run *history.Run, ma
 	name := workloadOf(run, asked)
 	models := map[string]checker.Model{}
 	if model, ok := checker.Named(name); ok {
-		if _, err := c.workload(name); made != nil || err != nil {
+		if _, err := c.catalog().Workload(name); made != nil || err != nil {
 			models[name] = model
 		}
 	}
@@ -203,7 +204,7 @@ func (c Command) judge(command *cobra.Command, path string, run *history.Run, ma
 	if model, special := models[name]; special {
 		return checker.Check(command.Context(), run, model, options), nil
 	}
-	workload, err := c.workload(name)
+	workload, err := c.catalog().Workload(name)
 	if err != nil && asked == "" {
 		by, _, _ := strings.Cut(run.Manifest.Command, " ")
 		err = fmt.Errorf("%w; check the run with the program that recorded it (%s), or choose a --model", err, cmp.Or(by, "a Go test"))
@@ -216,19 +217,12 @@ func (c Command) judge(command *cobra.Command, path string, run *history.Run, ma
 
 // firstTotal suggests a bank's total. It is not assumed, because the first read may be wrong.
 func firstTotal(run *history.Run) string {
-	for _, o := range run.History.Operations {
-		if o.Kind != history.ReadAll || o.Outcome != history.OK {
-			continue
-		}
-		var sum int64
-		for _, balance := range o.Output.Ints() {
-			if balance != history.NoBalance {
-				sum += balance
-			}
-		}
-		return fmt.Sprintf(" (the first read sums to %d)", sum)
+	i := slices.IndexFunc(run.History.Operations, func(o history.Operation) bool { return o.Kind == history.ReadAll && o.Outcome == history.OK })
+	if i < 0 {
+		return ""
 	}
-	return ""
+	balances := xslices.Filter(run.History.Operations[i].Output.Ints(), func(balance int64) bool { return balance != history.NoBalance })
+	return fmt.Sprintf(" (the first read sums to %d)", xslices.Total(balances))
 }
 
 var engines = []string{string(checker.Zones), string(checker.Search), string(checker.Porcupine), string(checker.Polynomial)}
@@ -314,11 +308,8 @@ func provenance(path string, made *jepsen.Import, result checker.Result) string 
 // workloadOf is the one asked for, else the run's, else what its operations
 // look like.
 func workloadOf(run *history.Run, asked string) string {
-	if asked != "" {
-		return asked
-	}
-	if run.Manifest.Workload != "" {
-		return run.Manifest.Workload
+	if name := cmp.Or(asked, run.Manifest.Workload); name != "" {
+		return name
 	}
 	name := workloads.Register{}.Name()
 	for _, operation := range run.History.Operations {

@@ -25,6 +25,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/reports"
@@ -103,7 +104,7 @@ func (c Command) run(args []string, stdout, stderr io.Writer) (code int) {
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	var result output
-	executed, err := root.ExecuteContextC(withOutput(ctx, &result))
+	executed, err := root.ExecuteContextC(context.WithValue(ctx, outputKey{}, &result))
 	code, failure := exitCode(ctx, err)
 	if failure != nil {
 		failure = commandError(root.Name(), failure)
@@ -279,11 +280,8 @@ func (c Command) example(text string) string {
 		target = c.Targets[0].Name
 	}
 	choice := target
-	for _, system := range c.Targets {
-		if len(system.Options) > 0 {
-			choice = system.Name + ":" + system.Options[0]
-			break
-		}
+	if system := xslices.Find(c.Targets, func(s harness.System) bool { return len(s.Options) > 0 }); system.Options != nil {
+		choice = system.Name + ":" + system.Options[0]
 	}
 	return strings.NewReplacer("NAME", c.Name, "TARGET", target, "CHOICE", choice).Replace(text)
 }
@@ -305,20 +303,9 @@ func (c Command) target(name string) (harness.Target, error) {
 }
 
 // workloads are the built-in ones and the command's own, made anew.
-func (c Command) workloads() []harness.Workload { return append(workloads.All(), c.ownWorkloads()...) }
-
-func (c Command) ownWorkloads() []harness.Workload {
+func (c Command) workloads() []harness.Workload {
 	if c.Workloads == nil {
-		return nil
+		return workloads.All()
 	}
-	return c.Workloads()
-}
-
-// workload returns the one of that name, or of a file with weights, for one trial.
-func (c Command) workload(name string) (harness.Workload, error) {
-	if fromfile.Names(name) {
-		workload, _, err := workloads.Weighed(name)
-		return workload, err
-	}
-	return workloads.ByName(name, c.ownWorkloads()...)
+	return append(workloads.All(), c.Workloads()...)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -74,11 +75,10 @@ func (f findings) headline(finding hunt.Finding) string {
 // lastFaults lists the faults that preceded the violations, such as "partition (9 seeds), kill (1 seed)".
 func lastFaults(finding hunt.Finding) string {
 	seeds := finding.LastFaults
-	families := frequency.Ranked(seeds)
-	for i, family := range families {
-		families[i] = fmt.Sprintf("%s (%s)", family, reports.Counted(seeds[family], "seed"))
+	describe := func(family string) string {
+		return fmt.Sprintf("%s (%s)", family, reports.Counted(seeds[family], "seed"))
 	}
-	return strings.Join(families, ", ")
+	return strings.Join(xslices.Map(frequency.Ranked(seeds), describe), ", ")
 }
 
 // shrinkCommand is empty if the finding's run cannot be shrunk.

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -26,11 +25,6 @@ type output struct {
 }
 
 type outputKey struct{}
-
-// withOutput returns a context in which commands record their result in o.
-func withOutput(ctx context.Context, o *output) context.Context {
-	return context.WithValue(ctx, outputKey{}, o)
-}
 
 // outputOf returns the place for the result of a running command.
 func outputOf(command *cobra.Command) *output {

@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/reports"
 )
@@ -147,18 +148,16 @@ func (u *unexpected) add(system string, names ...string) {
 
 // String names every system and every kind of violation.
 func (u unexpected) String() string {
-	var clauses []string
-	for _, system := range u.systems {
+	return plural.And(xslices.Map(u.systems, func(system string) string {
 		switch names := u.names[system]; len(names) {
 		case 0:
-			clauses = append(clauses, system+" contradicts its claim")
+			return system + " contradicts its claim"
 		case 1:
-			clauses = append(clauses, fmt.Sprintf("%s has an unexpected violation (%s)", system, names[0]))
+			return fmt.Sprintf("%s has an unexpected violation (%s)", system, names[0])
 		default:
-			clauses = append(clauses, fmt.Sprintf("%s has unexpected violations (%s)", system, strings.Join(names, ", ")))
+			return fmt.Sprintf("%s has unexpected violations (%s)", system, strings.Join(names, ", "))
 		}
-	}
-	return and(clauses)
+	}))
 }
 
 // onlyExpected explains why "INVALID, as claimed" is a pass.
@@ -186,15 +185,7 @@ func enumerate(items []string) string {
 	if more := len(items) - limit; more > 0 {
 		items = append(items[:limit], fmt.Sprintf("%d more", more))
 	}
-	return and(items)
-}
-
-// and joins items as in "a, b and c".
-func and(items []string) string {
-	if last := len(items) - 1; last > 0 {
-		return strings.Join(items[:last], ", ") + " and " + items[last]
-	}
-	return strings.Join(items, "")
+	return plural.And(items)
 }
 
 func runsThatAre(conformance checker.Conformance, runs []reports.Entry) []reports.Entry {

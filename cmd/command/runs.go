@@ -1,11 +1,11 @@
 package command
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/campaign/runner"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -140,16 +141,13 @@ func concludeCampaign(command *cobra.Command, result *runner.Result, metrics str
 
 // writeMetrics puts the whole file in place at once: others may be reading it.
 func writeMetrics(path string, c campaign.Campaign, tallies []campaign.Tally) error {
-	file, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path))
+	var text bytes.Buffer
+	err := reports.Metrics(&text, c, tallies)
+	if err == nil {
+		err = textfile.Replace(path, text.Bytes(), 0o644)
+	}
 	if err != nil {
 		return fmt.Errorf("--metrics: %w", err)
-	}
-	err = errors.Join(reports.Metrics(file, c, tallies), file.Chmod(0o644), file.Close())
-	if err == nil {
-		err = os.Rename(file.Name(), path)
-	}
-	if err != nil {
-		return errors.Join(fmt.Errorf("--metrics: %w", err), os.Remove(file.Name()))
 	}
 	return nil
 }

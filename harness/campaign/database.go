@@ -82,14 +82,7 @@ func Create(dir string) (*Database, error) {
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return nil, err
 	}
-	d, err := open(dir, "rwc", "foreign_keys(1)")
-	if err != nil {
-		return nil, err
-	}
-	if err := d.prepare(); err != nil {
-		return nil, errors.Join(fmt.Errorf("%s: %w", filepath.Join(dir, File), err), d.Close())
-	}
-	return d, nil
+	return open(dir, "rwc", "foreign_keys(1)", (*Database).prepare)
 }
 
 // Open opens the database of a directory for reading. If there is none, the error is
@@ -98,21 +91,17 @@ func Open(dir string) (*Database, error) {
 	if _, err := os.Stat(filepath.Join(dir, File)); err != nil {
 		return nil, err
 	}
-	d, err := open(dir, "rw", "query_only(1)") // after a campaign was killed, SQLite has to clean up
-	if err != nil {
-		return nil, err
-	}
-	version, err := d.version(d.db)
-	if err == nil && version == 0 { // its campaign was killed before it had begun
-		err = fs.ErrNotExist
-	}
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("%s: %w", filepath.Join(dir, File), err), d.Close())
-	}
-	return d, nil
+	// The mode is rw because SQLite has to clean up after a campaign was killed.
+	return open(dir, "rw", "query_only(1)", func(d *Database) error {
+		version, err := d.version(d.db)
+		if err == nil && version == 0 { // its campaign was killed before it had begun
+			err = fs.ErrNotExist
+		}
+		return err
+	})
 }
 
-func open(dir, mode, pragma string) (*Database, error) {
+func open(dir, mode, pragma string, check func(*Database) error) (*Database, error) {
 	path, err := filepath.Abs(filepath.Join(dir, File))
 	if err != nil {
 		return nil, err
@@ -125,7 +114,11 @@ func open(dir, mode, pragma string) (*Database, error) {
 		return nil, err
 	}
 	db.SetMaxOpenConns(1) // who writes waits here, and not for a lock of the file
-	return &Database{Dir: dir, db: db}, nil
+	d := &Database{Dir: dir, db: db}
+	if err := check(d); err != nil {
+		return nil, errors.Join(fmt.Errorf("%s: %w", filepath.Join(dir, File), err), d.Close())
+	}
+	return d, nil
 }
 
 // Close closes the file.

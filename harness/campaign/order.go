@@ -2,7 +2,10 @@ package campaign
 
 import (
 	"cmp"
+	"maps"
 	"slices"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A Shard is one machine's share of a campaign's trials: Index of Of, from 0 on.
@@ -106,11 +109,6 @@ func (o *Order) left(p *progress) bool {
 // Species Discovery, TOSEM 27 (2018)), where one more is assumed, so that no cell is given up. What
 // is always seen, or never, soon teaches little; what was seen once is worth another look.
 func (p *progress) worth() float64 {
-	once := 0
-	for _, times := range p.sorts {
-		if times == 1 {
-			once++
-		}
-	}
+	once := xslices.Count(slices.Collect(maps.Values(p.sorts)), func(times int) bool { return times == 1 })
 	return p.weight * float64(1+once) / float64(1+max(p.trials, len(p.begun)))
 }

@@ -389,8 +389,7 @@ func (e *LineError) Unwrap() error { return e.Err }
 // InFile says in which file an error is: "history.edn:17: …" if it names a line,
 // else "history.edn: …".
 func InFile(path string, err error) error {
-	var inLine *LineError
-	if errors.As(err, &inLine) {
+	if inLine, ok := errors.AsType[*LineError](err); ok {
 		return fmt.Errorf("%s:%d: %w", path, inLine.Line, inLine.Err)
 	}
 	return fmt.Errorf("%s: %w", path, err)

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	pods "github.com/rashomon-io/rashomon/harness/cluster/kubernetes"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 const (
@@ -65,8 +66,5 @@ func (j Job) Print(w io.Writer) error { return manifestTemplate.Execute(w, j) }
 
 // Literal are the Arguments, of which Kubernetes is to expand nothing but Index.
 func (j Job) Literal() (arguments []string) {
-	for _, argument := range j.Arguments {
-		arguments = append(arguments, strings.ReplaceAll(strings.ReplaceAll(argument, "$", "$$"), "$"+Index, Index))
-	}
-	return arguments
+	return xslices.Map(j.Arguments, strings.NewReplacer(Index, Index, "$", "$$").Replace)
 }

@@ -63,8 +63,7 @@ func (b *batch) parseMaps() {
 
 // at adds the line to an error that names none.
 func at(line int, err error) error {
-	var known *history.LineError
-	if errors.As(err, &known) {
+	if errors.As(err, new(*history.LineError)) {
 		return err
 	}
 	return &history.LineError{Line: line, Err: err}

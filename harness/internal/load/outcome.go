@@ -25,8 +25,7 @@ func (d *definite) Unwrap() error { return d.error }
 
 // IsDefinite implements harness.IsDefinite.
 func IsDefinite(err error) bool {
-	var d *definite
-	return errors.As(err, &d)
+	return errors.As(err, new(*definite))
 }
 
 // Conclude sets the operation's outcome, and its output or error.

@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // AntithesisVariable names the file to which an Antithesis SDK writes its assertions.
@@ -40,10 +42,7 @@ func (f AntithesisFile) Write(text []byte) (int, error) {
 // AntithesisFiles returns the paths of the files that exist in a node's directory of logs, in the order of its starts.
 func AntithesisFiles(dir string) (paths []string) {
 	entries, _ := os.ReadDir(dir) // a node that never started has none
-	for _, entry := range entries {
-		if strings.HasPrefix(entry.Name(), antithesisPrefix) {
-			paths = append(paths, filepath.Join(dir, entry.Name()))
-		}
-	}
-	return paths
+	return xslices.FilterMap(entries, func(entry os.DirEntry) (string, bool) {
+		return filepath.Join(dir, entry.Name()), strings.HasPrefix(entry.Name(), antithesisPrefix)
+	})
 }
