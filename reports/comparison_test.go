@@ -278,8 +278,8 @@ func scheduleLine(s Schedule) string {
 func cell(t *testing.T, s System, head string) string {
 	t.Helper()
 	for _, table := range overview(t, Comparison{Systems: []System{s}}).Tables {
-		if i := slices.Index(table.Header(), head); i > 0 {
-			return table.Rows()[0][i]
+		if i := slices.Index(table.Header, head); i > 0 {
+			return table.Rows[0][i]
 		}
 	}
 	t.Fatalf("no column %q", head)
@@ -381,7 +381,7 @@ func TestManySystems(t *testing.T) {
 	if drawn := strings.Count(string(overview(t, c).Trade), `<text x="0.00"`); drawn != maxBars {
 		t.Errorf("the chart names %d systems, want %d", drawn, maxBars)
 	}
-	if diff := cmp.Diff(100, len(overview(t, c).Tables[0].Rows())); diff != "" {
+	if diff := cmp.Diff(100, len(overview(t, c).Tables[0].Rows)); diff != "" {
 		t.Error(diff)
 	}
 }

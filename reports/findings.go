@@ -46,7 +46,7 @@ type Group struct {
 // Write makes the page: each group with the drawing of one violation, and the ways to the reports
 // of its runs.
 func (f Findings) Write(path string) error {
-	overview := view.Findings{Table: f.table, Reason: Clean(f.Reason, 1000), Mood: Mood(checker.Result{AsClaimed: f.AsClaimed})}
+	overview := view.Findings{Table: view.Table{Header: f.table.header, Rows: f.table.rows}, Reason: Clean(f.Reason, 1000), Mood: Mood(checker.Result{AsClaimed: f.AsClaimed})}
 	overview.Status = map[checker.Conformance]string{checker.AsClaimed: "PASS", checker.NotAsClaimed: "FAIL", checker.Undecided: "INCONCLUSIVE"}[f.AsClaimed]
 	overview.Lines = xslices.Map(f.Lines, func(line string) string { return Clean(line, 500) })
 	p := view.Page{Title: Clean(f.Title, 200), Policy: Policy, Style: view.Style, Findings: &overview}
@@ -115,7 +115,7 @@ func foremostOf(dir, sentence string) (view.System, error) {
 	return view.NewSystem(enter(Entry{Run: run, Result: result}), 1), nil
 }
 
-// A table is a [view.Table] of findings.
+// A table summarizes findings.
 type table struct {
 	header []string
 	rows   [][]string

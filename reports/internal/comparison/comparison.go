@@ -157,10 +157,7 @@ type Interval struct {
 
 // New sums up what each system showed.
 func New(command string, all []Tried) Comparison {
-	runs := make([][]view.Cleaned, len(all))
-	for i, tried := range all {
-		runs[i] = xslices.Map(tried.Runs, view.Enter)
-	}
+	runs := xslices.Map(all, func(tried Tried) []view.Cleaned { return xslices.Map(tried.Runs, view.Enter) })
 	c := Comparison{Version: comparisonVersion, Command: oneline.Line(command), Schedules: schedules(runs)}
 	order := xslices.Indices[int](len(all))
 	for i, tried := range all {

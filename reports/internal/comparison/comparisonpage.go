@@ -27,8 +27,7 @@ func Write(dir string, c Comparison) error {
 
 // NewPage returns the page of a comparison, with links that are relative to path.
 func NewPage(path string, c Comparison) (view.Page, error) {
-	overview := view.Comparison{Trade: tradeChart(c), Times: sideBySide(c), Hint: c.hint(), Untried: c.untried(), Command: c.Command}
-	overview.Tables = xslices.Map(tables(c), func(t table) view.Table { return t })
+	overview := view.Comparison{Trade: tradeChart(c), Times: sideBySide(c), Tables: tables(c), Hint: c.hint(), Untried: c.untried(), Command: c.Command}
 	for i, schedule := range c.Schedules {
 		if i == maxSeeds {
 			overview.More = fmt.Sprintf("… and %s in %s.", view.Counted(len(c.Schedules)-maxSeeds, "more seed"), File)

@@ -1,6 +1,10 @@
 package comparison
 
-import "math"
+import (
+	"math"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+)
 
 // Confidence intervals, at 95 %. What is independent are runs, not operations:
 // an operation is stale because the one before it was. So one run has no
@@ -98,10 +102,4 @@ func meanInterval(values []float64) (low, high float64, ok bool) {
 	return max(mean-reach, 0), mean + reach, true
 }
 
-func average(values []float64) float64 {
-	var sum float64
-	for _, v := range values {
-		sum += v
-	}
-	return sum / float64(len(values))
-}
+func average(values []float64) float64 { return xslices.Total(values) / float64(len(values)) }

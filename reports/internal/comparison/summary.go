@@ -11,7 +11,7 @@ import (
 // Summary writes the short form of the comparison.
 func (c Comparison) Summary(w io.Writer, writeTable TableWriter) {
 	main := tables(c)[0]
-	writeTable(w, main.header, main.rows)
+	writeTable(w, main.Header, main.Rows)
 	if hint := c.hint(); hint != "" {
 		fmt.Fprintln(w, hint)
 	}

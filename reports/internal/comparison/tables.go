@@ -16,14 +16,6 @@ import (
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
-// A table of a comparison has a system in each row, so that many systems make
-// it longer and not wider. A cell may have several lines.
-type table struct {
-	title  string
-	header []string
-	rows   [][]string
-}
-
 // A TableWriter formats a table as text.
 type TableWriter func(w io.Writer, header []string, rows [][]string)
 
@@ -82,11 +74,11 @@ var comparisonTables = []struct {
 	}},
 }
 
-func tables(c Comparison) []table {
-	var all []table
+func tables(c Comparison) []view.Table {
+	var all []view.Table
 	for _, of := range comparisonTables {
 		heads := xslices.Map(of.columns, func(c column) string { return c.head })
-		t := table{title: of.title, header: append([]string{"system"}, heads...)}
+		t := view.Table{Title: of.title, Header: append([]string{"system"}, heads...)}
 		for _, system := range c.Systems {
 			row := []string{system.Name}
 			for _, column := range of.columns {
@@ -96,14 +88,14 @@ func tables(c Comparison) []table {
 				}
 				row = append(row, cell)
 			}
-			t.rows = append(t.rows, row)
+			t.Rows = append(t.Rows, row)
 		}
 		all = append(all, t)
 	}
-	if t := namedVerdicts("Verdicts by check", c.Systems, Judged.parts); len(t.header) > 2 { // else it would repeat the verdicts
+	if t := namedVerdicts("Verdicts by check", c.Systems, Judged.parts); len(t.Header) > 2 { // else it would repeat the verdicts
 		all = append(all, t)
 	}
-	if t := namedVerdicts("Claimed guarantees", c.Systems, Judged.guarantees); len(t.header) > 1 {
+	if t := namedVerdicts("Claimed guarantees", c.Systems, Judged.guarantees); len(t.Header) > 1 {
 		all = append(all, t)
 	}
 	return all
@@ -111,16 +103,16 @@ func tables(c Comparison) []table {
 
 // namedVerdicts has a column for each name that runs give a verdict to: of a part of the
 // check, or of a guarantee.
-func namedVerdicts(title string, systems []System, verdicts func(Judged) [][2]string) table {
-	t := table{title: title, header: []string{"system"}}
+func namedVerdicts(title string, systems []System, verdicts func(Judged) [][2]string) view.Table {
+	t := view.Table{Title: title, Header: []string{"system"}}
 	cells := make([]map[string]map[string]int, len(systems)) // by name and verdict, how many runs
 	for i, system := range systems {
 		cells[i] = map[string]map[string]int{}
 		for _, run := range system.Runs {
 			for _, said := range verdicts(run) {
 				name, verdict := said[0], said[1]
-				if !slices.Contains(t.header[1:], name) && len(t.header) <= view.MaxParts {
-					t.header = append(t.header, name)
+				if !slices.Contains(t.Header[1:], name) && len(t.Header) <= view.MaxParts {
+					t.Header = append(t.Header, name)
 				}
 				if cells[i][name] == nil {
 					cells[i][name] = map[string]int{}
@@ -131,13 +123,13 @@ func namedVerdicts(title string, systems []System, verdicts func(Judged) [][2]st
 	}
 	for i, system := range systems {
 		row := []string{system.Name}
-		for _, name := range t.header[1:] {
+		for _, name := range t.Header[1:] {
 			runs := xslices.Map(slices.Sorted(maps.Keys(cells[i][name])), func(verdict string) string { // "2 × invalid, 1 × valid"
 				return fmt.Sprintf("%d × %s", cells[i][name][verdict], verdict)
 			})
 			row = append(row, cmp.Or(strings.Join(runs, ", "), view.Unmeasured))
 		}
-		t.rows = append(t.rows, row)
+		t.Rows = append(t.Rows, row)
 	}
 	return t
 }
@@ -155,8 +147,8 @@ func (j Judged) guarantees() (all [][2]string) {
 // reported.
 func (c Comparison) Text(w io.Writer, writeTable TableWriter) {
 	for _, t := range tables(c) {
-		fmt.Fprintf(w, "%s\n", t.title)
-		writeTable(w, t.header, t.rows)
+		fmt.Fprintf(w, "%s\n", t.Title)
+		writeTable(w, t.Header, t.Rows)
 	}
 	if hint := c.hint(); hint != "" {
 		fmt.Fprintln(w, hint)
@@ -326,7 +318,3 @@ func Interval95(i *Interval, show func(float64) string) string {
 	}
 	return "\n" + low + "–" + high
 }
-
-func (t table) Title() string    { return t.title }
-func (t table) Header() []string { return t.header }
-func (t table) Rows() [][]string { return t.rows }

@@ -127,12 +127,8 @@ func (b *markdown) faults(e Cleaned) {
 		return
 	}
 	b.printf("\n### Faults\n\n")
-	var rows [][]string
-	for _, event := range events[:min(len(events), bugEvents)] {
-		row := newEvent(event)
-		rows = append(rows, []string{row.Time, row.Type, row.Fault, row.What})
-	}
-	b.block("text", aligned(rows))
+	rows := xslices.Map(events[:min(len(events), bugEvents)], newEvent)
+	b.block("text", aligned(xslices.Map(rows, func(r eventRow) []string { return []string{r.Time, r.Type, r.Fault, r.What} })))
 	if more := len(events) - bugEvents; more > 0 {
 		b.printf("\n… and %s in nemesis.jsonl.\n", Counted(more, "more event"))
 	}

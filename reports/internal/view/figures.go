@@ -84,7 +84,7 @@ var figures = []figure{
 	{"operations", func(e Cleaned) string { return Count(e.Result.Statistics.Operations) }},
 	{"answered / failed / unknown", func(e Cleaned) string {
 		s := e.Result.Statistics
-		return Count(s.OK) + " / " + Count(s.Failed) + " / " + Count(s.Unknown)
+		return slashed(s.OK, s.Failed, s.Unknown)
 	}},
 	{"faults injected", func(e Cleaned) string {
 		if !e.Run.IsTrial() && len(e.Run.Events) == 0 { // nobody knows
@@ -204,11 +204,7 @@ func Rows(e Cleaned) [][]string {
 	table = slices.DeleteFunc(table, func(row []string) bool { return row[1] == Unmeasured })
 	table = append(table, countRows(e.Result)...)
 	for _, part := range e.Result.Parts[:min(len(e.Result.Parts), MaxParts)] {
-		verdict := string(part.Verdict)
-		if reason := part.Reason; reason != "" {
-			verdict += ": " + reason
-		}
-		table = append(table, []string{"check: " + part.Name, verdict})
+		table = append(table, []string{"check: " + part.Name, withReason(string(part.Verdict), part.Reason)})
 	}
 	if e.Result.Probes != "" {
 		table = append(table, []string{"probe", e.Result.Probes})
@@ -256,13 +252,7 @@ func Admission(e Cleaned) history.Claim {
 const mostExpected = 4
 
 func expected(e Cleaned) string {
-	var anomalies []string
-	for _, anomaly := range Admission(e).Expect {
-		if countable.MatchString(anomaly) {
-			anomaly += "s"
-		}
-		anomalies = append(anomalies, anomaly)
-	}
+	anomalies := xslices.Map(Admission(e).Expect, func(name string) string { return countable.ReplaceAllString(name, "${0}s") })
 	if n := len(anomalies) - mostExpected; n > 1 {
 		anomalies = append(anomalies[:mostExpected], fmt.Sprintf("%d more", n))
 	}
@@ -290,10 +280,7 @@ func VerdictLine(e Cleaned) string {
 	case e.Result.Verdict == checker.Invalid:
 		line += " (claims " + cmp.Or(modelPromise(e.Result), "linearizability") + ")"
 	}
-	if why := Clean(e.Result.Why(), 900); why != "" {
-		line += ": " + why
-	}
-	return line
+	return withReason(line, Clean(e.Result.Why(), 900))
 }
 
 // atLeast marks a count as a lower bound where keys were left undecided. Else it

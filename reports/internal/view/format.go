@@ -74,11 +74,9 @@ func Counted(n int, noun string) string {
 // Lines are those of the first, at most so many, and one for the rest, in which %s stands
 // for how many there are of the noun.
 func Lines[T any](all []T, most int, rest, noun string, line func(T) string) (some []string) {
-	for i, one := range all {
-		if i == most {
-			return append(some, fmt.Sprintf(rest, Counted(len(all)-most, noun)))
-		}
-		some = append(some, line(one))
+	some = xslices.Map(all[:min(len(all), most)], line)
+	if more := len(all) - most; more > 0 {
+		some = append(some, fmt.Sprintf(rest, Counted(more, noun)))
 	}
 	return some
 }
@@ -215,11 +213,14 @@ func elements(value history.Value) string {
 }
 
 // Outcome adds to an operation's outcome what the client was told.
-func Outcome(o history.Operation) string {
-	if o.Error == "" {
-		return o.Outcome.String()
+func Outcome(o history.Operation) string { return withReason(o.Outcome.String(), o.Error) }
+
+// withReason appends the reason to the text, if there is one.
+func withReason(text, reason string) string {
+	if reason == "" {
+		return text
 	}
-	return o.Outcome.String() + ": " + o.Error
+	return text + ": " + reason
 }
 
 // Span is when an operation was under way. Nobody knows when an info ends.

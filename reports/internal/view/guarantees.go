@@ -27,14 +27,9 @@ func promised(e Cleaned) []string {
 func guaranteeRows(e Cleaned) (rows [][]string) {
 	judged := e.Result.Judged(e.Run.Manifest.Claim.Guarantees)
 	for _, g := range e.Result.Guarantees {
-		if !slices.Contains(judged, g.Guarantee) {
-			continue
+		if slices.Contains(judged, g.Guarantee) {
+			rows = append(rows, []string{g.Guarantee, withReason(string(g.Verdict), g.Reason)})
 		}
-		verdict := string(g.Verdict)
-		if g.Reason != "" {
-			verdict += ": " + g.Reason
-		}
-		rows = append(rows, []string{g.Guarantee, verdict})
 	}
 	return rows
 }

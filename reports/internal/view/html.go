@@ -129,10 +129,10 @@ type Page struct {
 }
 
 // A Table is a titled table on the page of a comparison or campaign.
-type Table interface {
-	Title() string
-	Header() []string
-	Rows() [][]string
+type Table struct {
+	Title  string
+	Header []string
+	Rows   [][]string
 }
 
 type Findings struct {

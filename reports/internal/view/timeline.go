@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A timeline is the drawing of a violation: a lane a process, a bar an
@@ -175,11 +176,10 @@ func newScale(witness []history.Operation) scale {
 	at = slices.Concat([]time.Duration{first - margin}, at, []time.Duration{last + margin})
 
 	var weights []float64
-	total := 0.0
 	for i := range len(at) - 1 {
 		weights = append(weights, 4+math.Log10(float64(at[i+1]-at[i])))
-		total += weights[i]
 	}
+	total := xslices.Total(weights)
 	s := scale{at, []float64{laneLabels}}
 	for i, weight := range weights {
 		s.xs = append(s.xs, s.xs[i]+weight/total*(timelineRight-laneLabels))
@@ -213,10 +213,7 @@ func (s scale) room(o history.Operation, after []history.Operation) float64 {
 
 // nearest is how far an instant is from an end of the witness's operations.
 func (s scale) nearest(t time.Duration) time.Duration {
-	ends := s.at[1 : len(s.at)-1]
-	i, _ := slices.BinarySearch(ends, t)
-	distance := (ends[min(i, len(ends)-1)] - t).Abs()
-	return min(distance, (ends[max(i-1, 0)] - t).Abs())
+	return distance(t, s.at[1:len(s.at)-1])
 }
 
 // neighbours returns the operations on the witness's key that were under way
