@@ -62,9 +62,7 @@ func Target() harness.Target {
 			string(anomaly.OutOfOrder), string(anomaly.DequeuedTwice), string(anomaly.HeldTwice),
 			string(anomaly.DuplicateID), string(anomaly.OffsetReused), string(anomaly.OffsetWentBack),
 		)},
-		Program: func(place cluster.Place) cluster.Program {
-			return node.Program(name, "", place, run)
-		},
+		Program:  node.Program(name, "", run),
 		Ready:    ready,
 		Open:     line.OpenCoordination,
 		Leader:   leader,

@@ -18,11 +18,7 @@ import (
 func administer(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
 	return onMember(c, node, func(client *clientv3.Client) error {
 		a := administrator{client, c.Address(node)}
-		var errs []error
-		for _, task := range []func(context.Context) error{a.monitor, a.backUp, a.changeAccounts, a.manageLeases, a.updateMember, a.planDowngrade} {
-			errs = append(errs, task(ctx))
-		}
-		return errors.Join(errs...)
+		return errors.Join(a.monitor(ctx), a.backUp(ctx), a.changeAccounts(ctx), a.manageLeases(ctx), a.updateMember(ctx), a.planDowngrade(ctx))
 	})
 }
 

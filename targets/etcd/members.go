@@ -13,6 +13,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
 )
 
@@ -27,10 +28,7 @@ func initialCluster(place cluster.Place) []string {
 	if !slices.Contains(members, place.Node) {
 		members, state = append(slices.Clip(members), place.Node), "existing"
 	}
-	var named []string
-	for _, member := range members {
-		named = append(named, member+"="+peerURL(place, member))
-	}
+	named := xslices.Map(members, func(member cluster.Node) string { return member + "=" + peerURL(place, member) })
 	flags := []string{"--initial-cluster", strings.Join(named, ","), "--initial-cluster-state", state}
 	if place.Members != nil { // else changes are refused until all have been connected for 5 s
 		flags = append(flags, "--strict-reconfig-check=false")

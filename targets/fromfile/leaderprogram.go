@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
@@ -144,14 +145,10 @@ func leaderWords(value json.RawMessage) ([]string, error) {
 		return nil, nil
 	}
 	if json.Unmarshal(value, &terms) == nil && terms != nil {
-		var words []string
-		for _, shard := range slices.Sorted(maps.Keys(terms)) {
-			words = append(words, shard+"="+string(terms[shard]))
-		}
-		if len(words) == 0 {
+		if len(terms) == 0 {
 			return nil, answer{Outcome: "no"}.err()
 		}
-		return words, nil
+		return xslices.Map(slices.Sorted(maps.Keys(terms)), func(shard string) string { return shard + "=" + string(terms[shard]) }), nil
 	}
 	words, ok := wordsOf(value)
 	if ok && (len(words) == 0 || strings.Contains(words[0], "=")) {

@@ -1,6 +1,7 @@
 package fromfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -84,9 +85,7 @@ func (f *file) program(at cluster.Place, options map[string]string) (program clu
 	from.onlyMembers()
 	fill := func(t text) string {
 		said, wrong := t.fill(from)
-		if err == nil {
-			err = wrong
-		}
+		err = cmp.Or(err, wrong)
 		return said
 	}
 	for _, word := range f.Program {

@@ -11,6 +11,7 @@ import (
 	goredis "github.com/redis/go-redis/v9"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/targets/redis"
 )
 
@@ -36,10 +37,7 @@ func (a *asker) askRedis(ctx context.Context, address string, s *step, r *reply)
 		return harness.Definite(err)
 	}
 	r.sent = strings.Join(words, " ")
-	command := make([]any, len(words))
-	for i, word := range words {
-		command[i] = word
-	}
+	command := xslices.Map(words, func(word string) any { return word })
 	credentials, address := cutCredentials(address)
 	for hops, asking := 0, false; ; hops++ {
 		r.Reply, err = sendRedis(ctx, a.redisServer(credentials+address), command, asking)

@@ -62,11 +62,9 @@ func Target() harness.Target {
 		}},
 		NoFailover: true,
 		Defaults:   harness.Defaults{Timeouts: harness.Timeouts{Settle: 10 * repairEvery}},
-		Program: func(place cluster.Place) cluster.Program {
-			return node.Program(name, "", place, run)
-		},
-		Ready: line.Ready,
-		Open:  line.Open,
+		Program:    node.Program(name, "", run),
+		Ready:      line.Ready,
+		Open:       line.Open,
 	}
 }
 

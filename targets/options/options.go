@@ -59,13 +59,8 @@ func (l List) parse(text string, choices []string) error {
 
 // String is what Parse reads, without the defaults.
 func (l List) String() string {
-	var parts []string
-	for _, option := range l {
-		if value := option.get(); value != "" {
-			parts = append(parts, option.key+"="+value)
-		}
-	}
-	return strings.Join(parts, ",")
+	set := xslices.Filter(l, func(o Option) bool { return o.get() != "" })
+	return strings.Join(xslices.Map(set, func(o Option) string { return o.key + "=" + o.get() }), ",")
 }
 
 // Word is one of several. The default is nothing or the usual one, if there is one

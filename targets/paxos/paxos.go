@@ -115,12 +115,10 @@ func (o *Options) list() options.List {
 // Target returns the system. It brings no world.
 func Target(options Options) harness.Target {
 	target := harness.Target{
-		Name:    name,
-		Options: options.String(),
-		Claim:   history.Claim{CAP: "CP"},
-		Program: func(place cluster.Place) cluster.Program {
-			return node.Program(name, options.String(), place, run)
-		},
+		Name:       name,
+		Options:    options.String(),
+		Claim:      history.Claim{CAP: "CP"},
+		Program:    node.Program(name, options.String(), run),
 		Ready:      ready,
 		NoFailover: !options.Leader,
 		Open:       line.Open,

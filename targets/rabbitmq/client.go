@@ -251,8 +251,7 @@ func (s *session) furnish(ctx context.Context, lock string, arguments amqp.Table
 	}
 	defer channel.Close()
 	_, err = channel.QueueDeclare(lock, true, false, false, false, arguments)
-	var refused *amqp.Error
-	if errors.As(err, &refused) && refused.Code == amqp.PreconditionFailed {
+	if refused, ok := errors.AsType[*amqp.Error](err); ok && refused.Code == amqp.PreconditionFailed {
 		err = nil
 	} else if err == nil {
 		err = s.publish(ctx, lock, nil)

@@ -111,12 +111,10 @@ func Target(options Options) harness.Target {
 		Name:    "raft",
 		Options: options.String(),
 		Claim:   claim,
-		Program: func(place cluster.Place) cluster.Program {
-			return node.Program("raft", options.String(), place, run)
-		},
-		Ready:  ready,
-		Open:   options.open,
-		Leader: leader,
+		Program: node.Program("raft", options.String(), run),
+		Ready:   ready,
+		Open:    options.open,
+		Leader:  leader,
 
 		Join:    consensus.Changes(consensus.Joins, askLeader, tell),
 		Leave:   consensus.Changes(consensus.Leaves, askLeader, tell),

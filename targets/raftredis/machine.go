@@ -87,8 +87,7 @@ func (m *machine) Apply(log *hraft.Log) any {
 	}
 	changes := m.db.NewBatch()
 	reply, err := m.run(&transaction{state: m.db, changes: changes, now: now}, words[1:])
-	var refused refusal
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[refusal](err); ok {
 		reply, err = refuse(refused), nil
 	}
 	if err == nil {

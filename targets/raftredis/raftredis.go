@@ -83,10 +83,8 @@ func Target(options Options) harness.Target {
 		Name:    name,
 		Options: options.String(),
 		Claim:   history.Claim{CAP: "CP", Expect: expect, Available: history.WithMajority},
-		Program: func(place cluster.Place) cluster.Program {
-			return node.Program(name, options.String(), place, run)
-		},
-		Ready: ready,
+		Program: node.Program(name, options.String(), run),
+		Ready:   ready,
 		Open: func(ctx context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
 			return servers(c).Open(ctx, c, node)
 		},

@@ -92,9 +92,7 @@ func Target(options Options) harness.Target {
 		Name:    name,
 		Options: options.String(),
 		Claim:   history.Claim{CAP: "AP", Expect: slices.Concat(anomaly.OfLoss(), anomaly.OfIsolation(), []string{string(anomaly.SplitDecision)})},
-		Program: func(place cluster.Place) cluster.Program {
-			return node.Program(name, options.String(), place, run)
-		},
+		Program: node.Program(name, options.String(), run),
 		Ready:   line.Ready,
 		Open:    line.OpenCommit,
 		Moments: []*regexp.Regexp{regexp.MustCompile(`pre-commit sent`)},

@@ -122,12 +122,10 @@ func Target(options Options) harness.Target {
 		Options:    options.String(),
 		Claim:      history.Claim{CAP: "CP"},
 		NoFailover: true,
-		Program: func(place cluster.Place) cluster.Program {
-			return node.Program(name, options.String(), place, run)
-		},
-		Ready:   line.Ready,
-		Open:    line.OpenCommit,
-		Moments: []*regexp.Regexp{regexp.MustCompile(` prepared$`)},
+		Program:    node.Program(name, options.String(), run),
+		Ready:      line.Ready,
+		Open:       line.OpenCommit,
+		Moments:    []*regexp.Regexp{regexp.MustCompile(` prepared$`)},
 	}
 }
 

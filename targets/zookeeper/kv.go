@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -109,10 +110,7 @@ func (c *client) DeleteKey(ctx context.Context, key string) (kv.Result, error) {
 // RunTxn reads the keys, and runs the chosen branch in a multi that checks the versions of what it read. It starts
 // again if one has changed, so the reads need no sync. Ranges are unsupported, because no request reads several znodes.
 func (c *client) RunTxn(ctx context.Context, txn kv.Txn) (kv.Result, error) {
-	var names []string
-	for _, condition := range txn.If {
-		names = append(names, condition.Key)
-	}
+	names := xslices.Map(txn.If, func(condition kv.Condition) string { return condition.Key })
 	for _, branch := range [][]kv.Step{txn.Then, txn.Else} {
 		for _, step := range branch {
 			if step.Kind == kv.Range || step.Kind == kv.Get && len(branch) > 1 {

@@ -1,6 +1,7 @@
 package commitment
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -32,16 +33,9 @@ func (r record) String() string {
 	if !r.since.IsZero() {
 		since = r.since.UnixNano()
 	}
-	text := fmt.Sprintf("%s %s %s %s %d %d", r.state, r.Name, orNobody(r.Coordinator), orNobody(strings.Join(r.Participants, ",")), since, r.held)
+	text := fmt.Sprintf("%s %s %s %s %d %d", r.state, r.Name, cmp.Or(r.Coordinator, "-"), cmp.Or(strings.Join(r.Participants, ","), "-"), since, r.held)
 	for _, c := range r.changes {
 		text += " " + c.key + " " + c.before + " " + c.after
-	}
-	return text
-}
-
-func orNobody(text string) string {
-	if text == "" {
-		return "-"
 	}
 	return text
 }

@@ -8,6 +8,7 @@ import (
 	hraft "github.com/hashicorp/raft"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // What a leader can be asked to do with a node.
@@ -32,10 +33,7 @@ func (m *Member) Change(verb string, node cluster.Node) error {
 func (m *Member) Members() []cluster.Node { return membersOf(m.Raft) }
 
 func membersOf(r *hraft.Raft) (names []cluster.Node) {
-	for _, server := range r.GetConfiguration().Configuration().Servers {
-		names = append(names, string(server.ID))
-	}
-	return names
+	return xslices.Map(r.GetConfiguration().Configuration().Servers, func(server hraft.Server) cluster.Node { return string(server.ID) })
 }
 
 // Changes returns a harness.Target's Join or Leave, by the verb: ask says who leads, and tell has

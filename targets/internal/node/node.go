@@ -17,15 +17,13 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/env"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // Args returns the arguments of a target's node at a place: the hidden
 // subcommand, and flags for Parse. The options may be empty.
 func Args(target, options string, place cluster.Place) []string {
-	var peers []string
-	for _, node := range slices.Sorted(maps.Keys(place.Peers)) {
-		peers = append(peers, node+"="+place.Peers[node])
-	}
+	peers := xslices.Map(slices.Sorted(maps.Keys(place.Peers)), func(node cluster.Node) string { return node + "=" + place.Peers[node] })
 	args := []string{
 		"node", target,
 		"--options=" + options,
@@ -93,11 +91,13 @@ func Parse(target string, args []string) (place cluster.Place, options string, e
 // A Node serves at the listener, which is at its place's Listen, until ctx ends.
 type Node func(ctx context.Context, listener net.Listener, e cluster.Env, options string) error
 
-// Program is how a target's node is run at a place. The options may be empty.
-func Program(target, options string, place cluster.Place, run Node) cluster.Program {
-	return cluster.Program{
-		Args: Args(target, options, place),
-		Run:  func(ctx context.Context, e cluster.Env) error { return run.listen(ctx, e, options) },
+// Program returns a target's Program, which says how its node is run at a place. The options may be empty.
+func Program(target, options string, run Node) func(cluster.Place) cluster.Program {
+	return func(place cluster.Place) cluster.Program {
+		return cluster.Program{
+			Args: Args(target, options, place),
+			Run:  func(ctx context.Context, e cluster.Env) error { return run.listen(ctx, e, options) },
+		}
 	}
 }
 

@@ -278,16 +278,9 @@ func (p *Project) order(service types.ServiceConfig, called map[string]string) e
 		return nil
 	}
 	// Compose's own defaults, for 0 too.
-	interval, start, retries := 30*time.Second, time.Duration(0), uint64(3)
-	if check.Interval != nil && *check.Interval > 0 {
-		interval = time.Duration(*check.Interval)
-	}
-	if check.StartPeriod != nil {
-		start = time.Duration(*check.StartPeriod)
-	}
-	if check.Retries != nil && *check.Retries > 0 {
-		retries = *check.Retries
-	}
+	interval := cmp.Or(max(time.Duration(valueOf(check.Interval)), 0), 30*time.Second)
+	retries := cmp.Or(valueOf(check.Retries), 3)
+	start := time.Duration(valueOf(check.StartPeriod))
 	result := cluster.Check{Patience: start + interval*time.Duration(retries), Timeout: time.Duration(valueOf(check.Timeout))}
 	switch {
 	case len(check.Test) == 0: // The image has the command, and any timing that the service leaves out.

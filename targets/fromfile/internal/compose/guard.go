@@ -13,6 +13,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 	"github.com/goccy/go-yaml"
 
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
 )
 
@@ -48,10 +49,7 @@ func checkEnvText(path string) error {
 
 // checkEnvFiles applies checkEnvText to the services' env_file and to the .env of included projects.
 func (g *guard) checkEnvFiles(project *types.Project) error {
-	var paths []string
-	for _, dir := range g.dirs {
-		paths = append(paths, filepath.Join(dir, ".env"))
-	}
+	paths := xslices.Map(g.dirs, func(dir string) string { return filepath.Join(dir, ".env") })
 	for _, name := range project.ServiceNames() {
 		for _, file := range project.Services[name].EnvFiles {
 			paths = append(paths, file.Path)

@@ -11,6 +11,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // cutPorts splits each NAME:PORT in a list. A missing port is empty.
@@ -80,12 +81,7 @@ func portNumber(service types.ServiceConfig, which string) int {
 	if number, err := strconv.ParseUint(which, 10, 16); err == nil {
 		return int(number)
 	}
-	for _, port := range service.Ports {
-		if port.Name == which && isTCP(port.Protocol) {
-			return int(port.Target)
-		}
-	}
-	return 0
+	return int(xslices.Find(service.Ports, func(port types.ServicePortConfig) bool { return port.Name == which && isTCP(port.Protocol) }).Target)
 }
 
 // port is portNumber, but reports a missing port. The entry starts an example of the fix.

@@ -14,6 +14,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // Propose returns the keys of a target file for the Compose file, and notes on what a trial would ignore or reject.
@@ -83,11 +84,7 @@ client:
 }
 
 func quotedList(items []string) string {
-	quoted := make([]string, len(items))
-	for i, item := range items {
-		quoted[i] = strconv.Quote(item)
-	}
-	return "[" + strings.Join(quoted, ", ") + "]"
+	return "[" + strings.Join(xslices.Map(items, strconv.Quote), ", ") + "]"
 }
 
 // likelyNodes groups the services by system and image, and returns the group that is most likely

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A knownSystem is what Propose knows about a popular system.
@@ -83,12 +85,7 @@ type credentials struct {
 
 // setting returns the first of the environment variables that is set.
 func (c credentials) setting(names ...string) string {
-	for _, name := range names {
-		if value := valueOf(c.service.Environment[name]); value != "" {
-			return value
-		}
-	}
-	return ""
+	return cmp.Or(xslices.Map(names, func(name string) string { return valueOf(c.service.Environment[name]) })...)
 }
 
 // secret returns a password if it is written in the Compose file. One from .env or the environment
