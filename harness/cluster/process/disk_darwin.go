@@ -24,4 +24,5 @@ func newDisk(string) *disk { return nil }
 func (*disk) serve(context.Context, int, io.Writer) error { return errNoDisks }
 func (*disk) Harm(cluster.Harm) error                     { return errNoDisks }
 func (*disk) Activity() cluster.DiskActivity              { return cluster.DiskActivity{} }
+func (*disk) Lost() []string                              { return nil }
 func (*disk) Close()                                      {}
