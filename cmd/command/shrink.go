@@ -74,7 +74,7 @@ func (s *shrinkFlags) run(command *cobra.Command, dir string) error {
 	shrunk, err := failed.Shrink(s.limit, "runs")
 	interrupted := command.Context().Err() != nil
 	switch {
-	case errors.As(err, new(*failedrun.UnknownTargetError)):
+	case errors.Is(err, failedrun.ErrUnknownTarget):
 		return err
 	case interrupted && shrunk.Run == nil:
 		return errors.New("interrupted before the violation was reproduced; nothing was saved")

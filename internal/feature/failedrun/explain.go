@@ -63,7 +63,14 @@ func (r *replayers) explain(c *Case, limit time.Duration) (history.Explanation, 
 	x.ranking = newRanking(original, x.slot, x.search.end)
 	x.deadline = began.Add(limit - 2*time.Since(began)) // for the last continuation and the trace
 	hide := r.progress.Show(x.status)
-	r.repeat(x.step)
+	var all sync.WaitGroup
+	for range r.parallel {
+		all.Go(func() {
+			for r.ctx.Err() == nil && x.step() {
+			}
+		})
+	}
+	all.Wait()
 	x.takeResults(0)
 	hide()
 	if len(x.search.samples) == 0 && x.firstErr != nil {

@@ -3,6 +3,7 @@ package failedrun
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -93,6 +94,9 @@ func oldHuntCall(m history.Manifest) (call caller.Call, ok bool) {
 	return call, true
 }
 
+// ErrUnknownTarget is wrapped by the error for a run whose target this program or this checkout lacks.
+var ErrUnknownTarget = errors.New("use the program that recorded it, in a checkout of its project")
+
 // Build builds the program that replays the run, unless the options have one. Each step calls it.
 func (r *Run) Build() (err error) {
 	if r.options.Worker.Path != "" {
@@ -104,7 +108,7 @@ func (r *Run) Build() (err error) {
 	m, catalog := r.Manifest, r.options.Catalog
 	trial := harness.Trial{Nodes: len(m.Nodes), Settings: m.Settings}
 	if trial.Target, err = catalog.Target(m.Asked()); err != nil {
-		return &UnknownTargetError{r.Dir, m.File != "", err}
+		return fmt.Errorf("%s: %w; %w", r.Dir, err, ErrUnknownTarget)
 	}
 	r.NameTargetFile()
 	if trial.World, err = catalog.ChooseWorld(spec.Trial{World: m.World}, trial.Target); err != nil {
@@ -117,20 +121,6 @@ func (r *Run) Build() (err error) {
 func (r *Run) BuildFor(trial harness.Trial) (err error) {
 	r.options.Worker, err = worker.Self(r.ctx, r.options.Catalog.Program, trial, r.options.Progress)
 	return err
-}
-
-// An UnknownTargetError means that this program or this checkout lacks the target of a run.
-type UnknownTargetError struct {
-	Dir    string
-	OfFile bool
-	Err    error
-}
-
-func (e *UnknownTargetError) Error() string {
-	if e.OfFile {
-		return fmt.Sprintf("%s: %v; run this command in a checkout of the project that recorded the run", e.Dir, e.Err)
-	}
-	return fmt.Sprintf("%s: %v; use the program that recorded it", e.Dir, e.Err)
 }
 
 // NameTargetFile says which target file replays the run, if the user might expect another one.

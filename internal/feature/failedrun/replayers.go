@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -45,18 +44,6 @@ func start(ctx context.Context, binary pool.Binary, m history.Manifest, progress
 
 func (r *replayers) close() { _ = r.pool.Close() } // which fails only to remove temporary files
 
-// repeat calls step from as many goroutines as trials may run at once, until it returns false or the context ends.
-func (r *replayers) repeat(step func() bool) {
-	var all sync.WaitGroup
-	for range r.parallel {
-		all.Go(func() {
-			for r.ctx.Err() == nil && step() {
-			}
-		})
-	}
-	all.Wait()
-}
-
 // ErrDiffers means that the replay of a run has another history.
 var ErrDiffers = errors.New("the replay differs from the recorded run; if the code or Rashomon has changed, or if harness.Check " +
 	"recorded it without the deterministic runtime, shrink the run and use the result")
@@ -88,20 +75,7 @@ func (r *replayers) replayExactly(c *Case, plan inspect.Plan) (pool.Outcome, err
 
 // sameFile reports whether two files have the same contents.
 func sameFile(a, b string) bool {
-	var files [2]*os.File
-	for i, path := range [...]string{a, b} {
-		file, err := os.Open(path) //nolint:gosec // The user names the run directory.
-		if err != nil {
-			return false
-		}
-		defer file.Close() //nolint:errcheck // It is only read.
-		files[i] = file
-	}
-	for first, second := make([]byte, 64<<10), make([]byte, 64<<10); ; {
-		n, err := io.ReadFull(files[0], first)
-		m, _ := io.ReadFull(files[1], second)
-		if same := bytes.Equal(first[:n], second[:m]); !same || err != nil {
-			return same
-		}
-	}
+	first, unread := os.ReadFile(a)
+	second, err := os.ReadFile(b)
+	return unread == nil && err == nil && bytes.Equal(first, second)
 }

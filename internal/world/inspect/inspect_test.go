@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -171,4 +172,9 @@ func TestDamagedHTTP2HasShortLabels(t *testing.T) {
 			t.Fatalf("%x: the label is %q", frame, label)
 		}
 	}
+}
+
+func TestAnOrphanDoesNotWaitForItsDebugger(t *testing.T) {
+	s := NewSession(&Plan{Stop: &Stop{Dir: t.TempDir(), Debugger: os.Getpid()}}) // which is not its own parent
+	s.AwaitDebugger(os.Getpid(), "", func() { t.Fatal("it waits") })
 }

@@ -14,7 +14,7 @@ type Stop struct {
 	At   time.Duration `json:"at"`
 	// Dir is a directory in which the replay announces the process; see [ReadStopped].
 	Dir string `json:"dir"`
-	// Debugger is the process whose descendants may attach.
+	// Debugger is the parent of the replay's process, whose descendants may attach.
 	Debugger int `json:"debugger"`
 }
 
@@ -41,8 +41,8 @@ func (s *Session) StopDue(node string) (debugger int, due bool) {
 	return s.plan.Stop.Debugger, true
 }
 
-// AwaitDebugger announces a process and returns when a debugger has attached to it, or when Stop.Dir has been removed. It
-// calls sleep, which must let real time pass, between its tests.
+// AwaitDebugger announces a process and returns when a debugger has attached to it, when Stop.Dir has been removed, or when
+// Stop.Debugger has died. It calls sleep, which must let real time pass, between its tests.
 func (s *Session) AwaitDebugger(pid int, executable string, sleep func()) {
 	dir, status := s.plan.Stop.Dir, fmt.Sprintf("/proc/%d/status", pid)
 	if pid == os.Getpid() { // a debugger attaches to one thread after another
@@ -53,6 +53,9 @@ func (s *Session) AwaitDebugger(pid int, executable string, sleep func()) {
 		return
 	}
 	for ; ; sleep() {
+		if os.Getppid() != s.plan.Stop.Debugger {
+			_ = os.RemoveAll(dir) // nobody else will
+		}
 		text, err := os.ReadFile(status) //nolint:gosec // The path is in /proc.
 		if _, removed := os.Stat(dir); err != nil || removed != nil || !strings.Contains(string(text), "\nTracerPid:\t0\n") {
 			return
