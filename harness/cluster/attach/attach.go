@@ -48,10 +48,12 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 	"unicode"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 )
 
 // A Cluster is one that exists.
@@ -192,10 +194,9 @@ func (w world) Size() int { return len(w.of.Nodes) }
 func (w world) KeyPrefix() string { return w.of.Prefix }
 
 func (w world) Supports(_ context.Context, fault cluster.Fault) error {
+	commands := map[cluster.Fault][]string{cluster.KillFault: w.of.Kill, cluster.StopFault: w.of.Stop, cluster.PauseFault: w.of.Pause, cluster.CutFault: w.of.Cut}
 	switch {
-	case fault == cluster.KillFault && len(w.of.Kill) > 0, fault == cluster.PauseFault && len(w.of.Pause) > 0, fault == cluster.CutFault && len(w.of.Cut) > 0:
-		return nil
-	case fault == cluster.StopFault && len(w.of.Stop) > 0:
+	case len(commands[fault]) > 0:
 		return nil
 	case fault == cluster.StopFault:
 		return fmt.Errorf("cluster %q has no stop command", w.of.Name)
@@ -221,9 +222,9 @@ func (w world) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, e
 	if err := guardian.carryOut(ctx, claim, ""); err != nil {
 		return nil, errors.Join(fmt.Errorf("cannot attach to %q: %w", w.of.Name, err), guardian.dismiss())
 	}
-	a := &attached{of: w.of, roles: spec.Roles, nodes: map[cluster.Node]*node{}, cut: map[cluster.Link]bool{}, guardian: guardian}
+	a := &attached{of: w.of, nodes: map[cluster.Node]*node{}, cut: map[cluster.Link]bool{}, guardian: guardian, closeOnce: sync.OnceValue(guardian.dismiss)}
+	a.Directory = lifecycle.Directory{Names: spec.Nodes, Roles: spec.Roles, Direct: a.address}
 	for i, name := range spec.Nodes {
-		a.names = append(a.names, name)
 		a.nodes[name] = &node{Node: w.of.Nodes[i], state: cluster.Down}
 	}
 	return a, nil

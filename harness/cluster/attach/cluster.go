@@ -7,27 +7,24 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"sync"
 	"syscall"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/env"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 )
 
 // attached is a cluster.Cluster that was there before, and stays.
 type attached struct {
+	lifecycle.Directory
 	of       Cluster
-	names    []cluster.Node
-	roles    map[cluster.Node]string
 	nodes    map[cluster.Node]*node
 	guardian *guardian
 
 	linking sync.Mutex            // held while links change
 	cut     map[cluster.Link]bool // those that are, or may be
 
-	closing  sync.Once
-	closeErr error
+	closeOnce func() error
 }
 
 // A node is as far as this trial has brought it.
@@ -52,28 +49,16 @@ func (n *node) become(state cluster.State) {
 	n.state = state
 }
 
-func (a *attached) Nodes() []cluster.Node         { return slices.Clone(a.names) }
-func (a *attached) Role(name cluster.Node) string { return a.roles[name] }
-
-func (a *attached) Address(name cluster.Node) string {
-	if n := a.nodes[name]; n != nil {
+// address is lifecycle.Directory.Direct.
+func (a *attached) address(name cluster.Node, port string) string {
+	switch n := a.nodes[name]; {
+	case n == nil:
+		return ""
+	case port == "":
 		return n.Address
-	}
-	return ""
-}
-
-func (a *attached) PortAddress(name cluster.Node, port string) string {
-	if n := a.nodes[name]; n != nil {
+	default:
 		return n.Ports[port]
 	}
-	return ""
-}
-
-func (a *attached) ClientAddress(name cluster.Node, port string) string {
-	if port == "" {
-		return a.Address(name)
-	}
-	return a.PortAddress(name, port)
 }
 
 func (a *attached) State(name cluster.Node) cluster.State {
@@ -108,34 +93,24 @@ func (a *attached) Start(ctx context.Context, name cluster.Node) error {
 }
 
 func (a *attached) Kill(ctx context.Context, name cluster.Node) error {
-	return a.act(ctx, kill, name, func(n *node) error {
-		if n.currentState() == cluster.Down {
-			return nil
-		}
-		if err := a.guardian.carryOut(ctx, kill, name); err != nil {
-			return err
-		}
-		n.become(cluster.Down)
-		return nil
-	})
+	return a.turn(ctx, kill, name, cluster.Down)
 }
 
 func (a *attached) Pause(ctx context.Context, name cluster.Node) error {
-	return a.turn(ctx, pause, name, cluster.Running, cluster.Paused)
+	return a.turn(ctx, pause, name, cluster.Paused)
 }
 
 func (a *attached) Resume(ctx context.Context, name cluster.Node) error {
-	return a.turn(ctx, resume, name, cluster.Paused, cluster.Running)
+	return a.turn(ctx, resume, name, cluster.Running)
 }
 
-// turn has a node go from one state to another, if it is not in that already.
-func (a *attached) turn(ctx context.Context, do verb, name cluster.Node, from, to cluster.State) error {
+// turn brings a node that is not down into a state, if it is not in that already.
+func (a *attached) turn(ctx context.Context, do verb, name cluster.Node, to cluster.State) error {
 	return a.act(ctx, do, name, func(n *node) error {
 		switch n.currentState() {
 		case to:
 			return nil
-		case from:
-		default:
+		case cluster.Down:
 			return errors.New("it is not running")
 		}
 		if err := a.guardian.carryOut(ctx, do, name); err != nil {
@@ -226,10 +201,7 @@ func (a *attached) Linked() error              { return nil }
 func (a *attached) Means(cluster.Fault) string { return "" }
 
 // Close starts what was killed, and resumes what was paused.
-func (a *attached) Close() error {
-	a.closing.Do(func() { a.closeErr = a.guardian.dismiss() })
-	return a.closeErr
-}
+func (a *attached) Close() error { return a.closeOnce() }
 
 // serves returns nil if somebody accepts connections at the address.
 func serves(ctx context.Context, address string) error {
@@ -238,8 +210,4 @@ func serves(ctx context.Context, address string) error {
 		return err
 	}
 	return connection.Close()
-}
-
-func (a *attached) Dial(ctx context.Context, address string) (net.Conn, error) {
-	return env.Dial(ctx, address)
 }

@@ -177,14 +177,7 @@ func (g *guardian) carryOut(ctx context.Context, do verb, name cluster.Node) err
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	switch do {
-	case kill, stop:
-		g.spare.owesKilled(name)
-	case pause:
-		g.spare.owes(name, resume)
-	case cut:
-		g.spare.owes(name, heal)
-	}
+	g.spare.intends(do, name)
 	replies := make(chan reply, 1)
 	g.mu.Lock()
 	g.waiting[name] = replies
@@ -201,12 +194,7 @@ func (g *guardian) carryOut(ctx context.Context, do verb, name cluster.Node) err
 	case <-g.read:
 		return errGone
 	}
-	switch do {
-	case start, resume, heal:
-		g.spare.owes(name, "")
-	case kill, stop:
-		g.spare.owes(name, start)
-	}
+	g.spare.did(do, name)
 	return nil
 }
 

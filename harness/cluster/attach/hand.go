@@ -80,13 +80,30 @@ func (h *hand) owes(name cluster.Node, undo verb) {
 	h.undo[name] = undo
 }
 
-// owesKilled notes what undoes a kill that has not ended yet.
-func (h *hand) owesKilled(name cluster.Node) {
-	undo := start
-	if was := h.owed(name); was == resume || was == revive {
-		undo = revive
+// intends notes what will undo an action, whatever comes of it.
+func (h *hand) intends(do verb, name cluster.Node) {
+	switch do {
+	case pause:
+		h.owes(name, resume)
+	case cut:
+		h.owes(name, heal)
+	case kill, stop:
+		undo := start
+		if was := h.owed(name); was == resume || was == revive { // it may stay paused
+			undo = revive
+		}
+		h.owes(name, undo)
 	}
-	h.owes(name, undo)
+}
+
+// did notes what is left to undo after an action has succeeded.
+func (h *hand) did(do verb, name cluster.Node) {
+	switch do {
+	case start, resume, heal:
+		h.owes(name, "")
+	case kill, stop:
+		h.owes(name, start)
+	}
 }
 
 func (h *hand) owed(name cluster.Node) verb {
@@ -96,9 +113,11 @@ func (h *hand) owed(name cluster.Node) verb {
 }
 
 // carryOut does it to the node, and returns when it is done.
-func (h *hand) carryOut(do verb, name cluster.Node) error {
+func (h *hand) carryOut(do verb, name cluster.Node) (err error) {
 	ctx, cancel := context.WithTimeoutCause(context.Background(), CommandTimeout, fmt.Errorf("timed out after %v", CommandTimeout))
 	defer cancel()
+	commands := map[verb][]string{cut: h.of.Cut, heal: h.of.Heal, pause: h.of.Pause, resume: h.of.Resume, kill: h.of.Kill, stop: h.of.Stop, start: h.of.Start}
+	h.intends(do, name)
 	switch do {
 	case claim:
 		return h.claim()
@@ -106,53 +125,25 @@ func (h *hand) carryOut(do verb, name cluster.Node) error {
 		return h.find(ctx, name)
 	case follow:
 		return h.follow(name)
-	case cut:
-		h.owes(name, heal)
-		return h.command(ctx, h.of.Cut, name)
-	case heal:
-		if err := h.command(ctx, h.of.Heal, name); err != nil {
-			return err
-		}
-	case kill, stop:
-		command := h.of.Kill
-		if do == stop {
-			command = h.of.Stop
-		}
-		h.owesKilled(name) // whatever comes of it
-		if err := h.command(ctx, command, name); err != nil {
-			return err
-		}
-		if err := h.await(ctx, name, false); err != nil {
-			return err
-		}
-		h.owes(name, start)
-		return nil
-	case pause:
-		h.owes(name, resume)
-		return h.command(ctx, h.of.Pause, name)
-	case start:
-		if err := h.command(ctx, h.of.Start, name); err != nil {
-			return err
-		}
-		if err := h.await(ctx, name, true); err != nil {
-			return err
-		}
-	case resume:
-		if err := h.command(ctx, h.of.Resume, name); err != nil {
-			return err
+	case cut, heal, pause, resume:
+		err = h.command(ctx, commands[do], name)
+	case kill, stop, start:
+		if err = h.command(ctx, commands[do], name); err == nil {
+			err = h.await(ctx, name, do == start)
 		}
 	default:
 		return fmt.Errorf("unknown node action %q", do)
 	}
-	h.owes(name, "")
-	return nil
+	if err == nil {
+		h.did(do, name)
+	}
+	return err
 }
 
 // find returns nil if the node runs.
 func (h *hand) find(ctx context.Context, name cluster.Node) error {
-	node := h.nodes[name]
 	if len(h.of.Runs) == 0 {
-		if err := serves(ctx, node.Address); err != nil {
+		if err := serves(ctx, h.nodes[name].Address); err != nil {
 			return fmt.Errorf("the node does not accept connections and was left untouched: %w", err)
 		}
 		return nil
