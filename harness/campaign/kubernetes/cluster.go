@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	pods "github.com/rashomon-io/rashomon/harness/cluster/kubernetes"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 const (
@@ -78,8 +79,6 @@ type Status struct {
 
 // Follow tells how far the job is, until it has ended. Its error says why it has failed, or is ctx's.
 func (c *Cluster) Follow(ctx context.Context, name string, tell func(Status)) error {
-	again := time.NewTicker(poll)
-	defer again.Stop()
 	for answered := time.Now(); ; {
 		job, err := c.client.Resource(jobs).Namespace(c.Namespace).Get(ctx, name, meta.GetOptions{})
 		switch {
@@ -96,9 +95,7 @@ func (c *Cluster) Follow(ctx context.Context, name string, tell func(Status)) er
 				return status.failed
 			}
 		}
-		select {
-		case <-again.C:
-		case <-ctx.Done():
+		if !concurrently.Sleep(ctx, poll) {
 			return ctx.Err()
 		}
 	}

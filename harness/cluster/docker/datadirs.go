@@ -180,7 +180,11 @@ func (n *node) seed(ctx context.Context, dir string) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(moveArchive(buffer, packed.Content, n.stored(dir)[1:]), packed.Content.Close()); err != nil {
+	toDisk := func(name string) string { // Every name starts with that of the directory.
+		_, below, _ := strings.Cut(name, "/")
+		return path.Join(n.stored(dir)[1:], below)
+	}
+	if err := errors.Join(renameArchive(buffer, packed.Content, toDisk), packed.Content.Close()); err != nil {
 		return err
 	}
 	if _, err := buffer.Seek(0, io.SeekStart); err != nil {
@@ -189,14 +193,6 @@ func (n *node) seed(ctx context.Context, dir string) error {
 	// The request must not close the file, which a deferred call does.
 	_, err = n.engine.api.CopyToContainer(ctx, n.target, client.CopyToContainerOptions{DestinationPath: "/", Content: io.NopCloser(buffer)})
 	return err
-}
-
-// moveArchive copies a tar archive of one directory, renaming that directory to dir.
-func moveArchive(to io.Writer, from io.Reader, dir string) error {
-	return renameArchive(to, from, func(name string) string {
-		_, below, _ := strings.Cut(name, "/")
-		return path.Join(dir, below)
-	})
 }
 
 // renameArchive copies a tar archive, renaming each entry.

@@ -122,6 +122,7 @@ func (w *world) build(ctx context.Context, spec cluster.Spec, custom *nodeCode) 
 		return nil, fmt.Errorf("cannot build the Docker cluster: %w", err)
 	}
 	c := &containers{spec: spec, run: custom, session: newSession(), nodes: nodes{}, clients: proxy.NewNetwork()}
+	c.closeOnce = sync.OnceValue(c.close)
 	c.Directory = lifecycle.Directory{Names: spec.Nodes, Roles: spec.Roles, Direct: c.published}
 	c.Members, c.Links = c.nodes, agents.Links(c.nodes, c.clients, c.spec.Faults)
 	c.company = newCompany(c)
@@ -161,8 +162,7 @@ type containers struct {
 
 	reporting sync.Mutex // serializes report
 
-	closing  sync.Once
-	closeErr error
+	closeOnce func() error
 }
 
 // build makes everything that Start then only has to start.
@@ -351,10 +351,7 @@ func (c *containers) Means(fault cluster.Fault) string {
 // hello is what an agent can do. All of them have the same kernel.
 func (c *containers) hello() agent.Response { return c.nodes[c.spec.Nodes[0]].hello }
 
-func (c *containers) Close() error {
-	c.closing.Do(func() { c.closeErr = c.close() })
-	return c.closeErr
-}
+func (c *containers) Close() error { return c.closeOnce() }
 
 func (c *containers) close() error {
 	if c.engine == nil {

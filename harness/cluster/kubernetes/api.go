@@ -21,6 +21,8 @@ import (
 	_ "k8s.io/client-go/plugin/pkg/client/auth" // auth-provider: oidc, and advice for the providers that were removed
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
+
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 const (
@@ -128,8 +130,6 @@ func selector(labels map[string]string) string {
 // remove removes all jobs with these labels, and returns when their pods are gone.
 func (a *api) remove(ctx context.Context, labels map[string]string) error {
 	after := meta.DeletePropagationBackground
-	again := time.NewTicker(poll)
-	defer again.Stop()
 	for {
 		err := a.of(jobKind).DeleteCollection(ctx, meta.DeleteOptions{PropagationPolicy: &after}, meta.ListOptions{LabelSelector: selector(labels)})
 		if err == nil {
@@ -141,9 +141,7 @@ func (a *api) remove(ctx context.Context, labels map[string]string) error {
 		if refused.IsForbidden(err) {
 			return err
 		}
-		select {
-		case <-again.C:
-		case <-ctx.Done():
+		if !concurrently.Sleep(ctx, poll) {
 			return fmt.Errorf("could not remove all pods; see `kubectl get pods -n %s -l %s`: %w", a.namespace, selector(labels), errors.Join(err, ctx.Err()))
 		}
 	}

@@ -47,6 +47,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/agents"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 const (
@@ -85,6 +86,7 @@ func (w *world) Supports(ctx context.Context, fault cluster.Fault) error {
 
 func (w *world) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
 	c := &pods{spec: spec, session: strings.ToLower(rand.Text()[:12]), nodes: nodes{}, clients: proxy.NewNetwork()}
+	c.closeOnce = sync.OnceValue(c.close)
 	c.spec.Faults = slices.DeleteFunc(slices.Clone(spec.Faults), func(fault cluster.Fault) bool { return never[fault] != nil })
 	c.Directory = lifecycle.Directory{Names: spec.Nodes, Roles: spec.Roles, Direct: c.address}
 	c.Members, c.Links = c.nodes, agents.Links(c.nodes, c.clients, c.spec.Faults)
@@ -120,8 +122,7 @@ type pods struct {
 	begun   atomic.Bool    // there is something to be left behind
 	clients *proxy.Network // their links
 
-	closing  sync.Once
-	closeErr error
+	closeOnce func() error
 }
 
 // labels are those of all that the session has.
@@ -173,8 +174,6 @@ func (c *pods) await(ctx context.Context) error {
 	limited, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	defer lifecycle.Progress(c.spec.Progress, "starting pods in namespace "+c.api.namespace)()
-	again := time.NewTicker(poll)
-	defer again.Stop()
 	for {
 		all, err := c.api.pods(limited, c.labels())
 		addresses, missing := map[cluster.Node]netip.Addr{}, "no pod has been created yet"
@@ -202,9 +201,7 @@ func (c *pods) await(ctx context.Context) error {
 			c.lay(addresses)
 			return nil
 		}
-		select {
-		case <-again.C:
-		case <-limited.Done():
+		if !concurrently.Sleep(limited, poll) {
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
@@ -241,10 +238,7 @@ func (c *pods) Means(fault cluster.Fault) string {
 	return c.nodes[c.spec.Nodes[0]].hello.Means[fault]
 }
 
-func (c *pods) Close() error {
-	c.closing.Do(func() { c.closeErr = c.close() })
-	return c.closeErr
-}
+func (c *pods) Close() error { return c.closeOnce() }
 
 func (c *pods) close() error {
 	if !c.begun.Load() {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -141,8 +142,7 @@ func exitStatus(said []byte) (int, error) {
 func (s *stream) Write(all []byte) (written int, err error) {
 	s.write.Lock()
 	defer s.write.Unlock()
-	for written < len(all) {
-		next := all[written:min(len(all), written+chunkBytes)]
+	for next := range slices.Chunk(all, chunkBytes) {
 		if err := s.conn.WriteMessage(websocket.BinaryMessage, append([]byte{remotecommand.StreamStdIn}, next...)); err != nil {
 			return written, err
 		}

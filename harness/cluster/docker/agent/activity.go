@@ -2,12 +2,12 @@ package agent
 
 import (
 	"context"
-	"errors"
 	"net/netip"
 	"slices"
-	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // An ActivityRequest asks for the node's counters. The first one starts counting the packets
@@ -25,19 +25,13 @@ type NodeActivity struct {
 
 // Activity implements cluster.Metered for a cluster of these nodes.
 func (l Links) Activity(ctx context.Context, nodes []cluster.Node) (cluster.Activity, error) {
-	answers, errs := make([]Response, len(nodes)), make([]error, len(nodes))
-	var asking sync.WaitGroup
-	for i, node := range nodes {
-		var request ActivityRequest
-		for _, peer := range nodes {
-			if peer != node {
-				request.Peers = append(request.Peers, l.Address(peer))
-			}
-		}
-		asking.Go(func() { answers[i], errs[i] = l.Agent(node).Do(ctx, Request{Activity: &request}) })
-	}
-	asking.Wait()
-	if err := errors.Join(errs...); err != nil {
+	answers := make([]Response, len(nodes))
+	err := concurrently.Each(xslices.Indices[int](len(nodes)), func(i int) (err error) {
+		peers := xslices.Filter(nodes, func(peer cluster.Node) bool { return peer != nodes[i] })
+		answers[i], err = l.Agent(nodes[i]).Do(ctx, Request{Activity: &ActivityRequest{Peers: xslices.Map(peers, l.Address)}})
+		return err
+	})
+	if err != nil {
 		return cluster.Activity{}, err
 	}
 	activity := cluster.Activity{Links: l.Clients.Usage(), Disks: map[cluster.Node]cluster.DiskUsage{}}

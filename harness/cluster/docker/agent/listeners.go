@@ -29,15 +29,24 @@ func parseListeners(table string) (addresses []netip.AddrPort) {
 		if len(fields) < 4 || fields[3] != listening {
 			continue
 		}
-		hexHost, hexPort, _ := strings.Cut(fields[1], ":")
-		host, _ := hex.DecodeString(hexHost)
-		for i := 0; i+4 <= len(host); i += 4 { // The kernel prints each word of the address as a native integer.
-			binary.NativeEndian.PutUint32(host[i:], binary.BigEndian.Uint32(host[i:]))
-		}
-		ip, valid := netip.AddrFromSlice(host)
-		if port, err := strconv.ParseUint(hexPort, 16, 16); valid && err == nil {
-			addresses = append(addresses, netip.AddrPortFrom(ip.Unmap(), uint16(port)))
+		if address := parseSocketAddress(fields[1]); address.IsValid() {
+			addresses = append(addresses, address)
 		}
 	}
 	return addresses
+}
+
+// parseSocketAddress parses an address in /proc/net/tcp or tcp6. The result is invalid if the text is.
+func parseSocketAddress(text string) netip.AddrPort {
+	hexHost, hexPort, _ := strings.Cut(text, ":")
+	host, hostErr := hex.DecodeString(hexHost)
+	for i := 0; i+4 <= len(host); i += 4 { // The kernel prints each word of the address as a native integer.
+		binary.NativeEndian.PutUint32(host[i:], binary.BigEndian.Uint32(host[i:]))
+	}
+	ip, valid := netip.AddrFromSlice(host)
+	port, portErr := strconv.ParseUint(hexPort, 16, 16)
+	if !valid || hostErr != nil || portErr != nil {
+		return netip.AddrPort{}
+	}
+	return netip.AddrPortFrom(ip.Unmap(), uint16(port))
 }

@@ -1,14 +1,12 @@
 package agent
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
 	"net/netip"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -97,24 +95,4 @@ func parseConnections(table string) (open []connection) {
 		}
 	}
 	return open
-}
-
-// parseSocketAddress parses hexadecimal 32-bit words in the machine's byte order, a colon and a
-// hexadecimal port. It returns the zero value for anything else.
-func parseSocketAddress(text string) netip.AddrPort {
-	words, portText, _ := strings.Cut(text, ":")
-	var raw []byte
-	for ; len(words) >= 8; words = words[8:] {
-		word, err := strconv.ParseUint(words[:8], 16, 32)
-		if err != nil {
-			return netip.AddrPort{}
-		}
-		raw = binary.NativeEndian.AppendUint32(raw, uint32(word))
-	}
-	ip, ok := netip.AddrFromSlice(raw)
-	port, err := strconv.ParseUint(portText, 16, 16)
-	if !ok || err != nil {
-		return netip.AddrPort{}
-	}
-	return netip.AddrPortFrom(ip.Unmap(), uint16(port))
 }

@@ -9,6 +9,8 @@ import (
 	"io"
 	"strings"
 	"syscall"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // maxLine bounds a request's line: room for thousands of peers.
@@ -52,38 +54,18 @@ func parseRequest(line []byte) (Request, error) {
 }
 
 func (r Request) validate() error {
-	var err error
-	asked := 0
-	if r.Links != nil {
-		asked++
-		err = r.Links.validate()
-	}
-	if r.Clock != nil {
-		asked++ // its values are judged by who knows clocks
-	}
-	if r.Signal != nil {
-		asked++
-		err = r.Signal.validate()
-	}
-	if r.Disk != nil {
-		asked++
-	}
-	if r.Bind != nil {
-		asked++
-	}
-	if r.Activity != nil {
-		asked++
-		if len(r.Activity.Peers) > 0 {
-			err = LinksRequest{Peers: r.Activity.Peers}.validate()
-		}
-	}
-	if r.Hello != nil {
-		asked++
-	}
-	if asked != 1 {
+	actions := []bool{r.Links != nil, r.Clock != nil, r.Signal != nil, r.Disk != nil, r.Bind != nil, r.Activity != nil, r.Hello != nil}
+	switch asked := xslices.Count(actions, func(set bool) bool { return set }); {
+	case asked != 1:
 		return fmt.Errorf("the request has %d actions (want exactly one of links, clock, signal, disk, bind, activity, hello)", asked)
+	case r.Links != nil:
+		return r.Links.validate()
+	case r.Signal != nil:
+		return r.Signal.validate()
+	case r.Activity != nil && len(r.Activity.Peers) > 0:
+		return LinksRequest{Peers: r.Activity.Peers}.validate()
 	}
-	return err
+	return nil // package vdso validates a clock
 }
 
 func (r LinksRequest) validate() error {
