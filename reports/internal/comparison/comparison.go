@@ -21,8 +21,6 @@ import (
 // File is a comparison's data, in its directory.
 const File = "comparison.json"
 
-const comparisonVersion = fileversion.Comparison
-
 // The bounds of a comparison.
 const (
 	compareViolations = 3   // of one system, in a comparison
@@ -158,7 +156,7 @@ type Interval struct {
 // New sums up what each system showed.
 func New(command string, all []Tried) Comparison {
 	runs := xslices.Map(all, func(tried Tried) []view.Cleaned { return xslices.Map(tried.Runs, view.Enter) })
-	c := Comparison{Version: comparisonVersion, Command: oneline.Line(command), Schedules: schedules(runs)}
+	c := Comparison{Version: fileversion.Comparison, Command: oneline.Line(command), Schedules: schedules(runs)}
 	order := xslices.Indices[int](len(all))
 	for i, tried := range all {
 		c.Systems = append(c.Systems, newSystemOf(tried, runs[i]))
@@ -317,13 +315,10 @@ func plus(a, b counts.Sides) counts.Sides {
 }
 
 func shareOf(results []checker.Result, of func(checker.Result) part) Share {
-	var share Share
 	parts := xslices.Map(results, of)
+	share := Share{Interval: shareInterval(parts)}
 	for _, p := range parts {
 		share.Count, share.Of = share.Count+p.count, share.Of+p.of
-	}
-	if low, high, ok := shareInterval(parts); ok {
-		share.Interval = &Interval{low, high}
 	}
 	return share
 }
@@ -367,9 +362,5 @@ func meanOf(results []checker.Result, of func(checker.Result) (float64, bool)) M
 	if len(values) == 0 {
 		return Mean{}
 	}
-	mean := Mean{Mean: average(values), Runs: len(values)}
-	if low, high, ok := meanInterval(values); ok {
-		mean.Interval = &Interval{low, high}
-	}
-	return mean
+	return Mean{Mean: average(values), Runs: len(values), Interval: meanInterval(values)}
 }

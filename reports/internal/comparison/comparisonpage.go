@@ -28,12 +28,10 @@ func Write(dir string, c Comparison) error {
 // NewPage returns the page of a comparison, with links that are relative to path.
 func NewPage(path string, c Comparison) (view.Page, error) {
 	overview := view.Comparison{Trade: tradeChart(c), Times: sideBySide(c), Tables: tables(c), Hint: c.hint(), Untried: c.untried(), Command: c.Command}
-	for i, schedule := range c.Schedules {
-		if i == maxSeeds {
-			overview.More = fmt.Sprintf("… and %s in %s.", view.Counted(len(c.Schedules)-maxSeeds, "more seed"), File)
-			break
-		}
-		overview.Schedules = append(overview.Schedules, newScheduleView(schedule, c.Systems))
+	listed := c.Schedules[:min(len(c.Schedules), maxSeeds)]
+	overview.Schedules = xslices.Map(listed, func(s Schedule) view.Schedule { return newScheduleView(s, c.Systems) })
+	if more := len(c.Schedules) - len(listed); more > 0 {
+		overview.More = fmt.Sprintf("… and %s in %s.", view.Counted(more, "more seed"), File)
 	}
 	p := view.Page{Title: "Comparison", Policy: view.Policy, Style: view.Style, Comparison: &overview}
 	for _, of := range c.Systems {

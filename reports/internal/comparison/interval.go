@@ -31,24 +31,23 @@ func student(freedom int) float64 {
 // errors wide: Wilson, Probable Inference, the Law of Succession, and
 // Statistical Inference, J. Am. Stat. Assoc. 22 (1927). It stays within [0, 1],
 // and tells something of 0 of n, too.
-func wilson(p, n, z float64) (low, high float64) {
+func wilson(p, n, z float64) Interval {
 	centre := p + z*z/(2*n)
 	reach := z * math.Sqrt(p*(1-p)/n+z*z/(4*n*n))
 	scale := 1 + z*z/n
-	low, high = (centre-reach)/scale, (centre+reach)/scale
+	low, high := (centre-reach)/scale, (centre+reach)/scale
 	if p == 0 {
 		low = 0
 	}
 	if p == 1 {
 		high = 1
 	}
-	return max(low, 0), min(high, 1)
+	return Interval{max(low, 0), min(high, 1)}
 }
 
 // Wilson is the interval of count in so many independent trials, at least one.
 func Wilson(count, of int) Interval {
-	low, high := wilson(float64(count)/float64(of), float64(of), normal)
-	return Interval{low, high}
+	return wilson(float64(count)/float64(of), float64(of), normal)
 }
 
 // A part is one run's contribution to a share.
@@ -59,9 +58,9 @@ type part struct{ count, of int }
 // Student's t for the few runs (Franco, Little, Louis, Slud: Comparative Study of
 // Confidence Intervals for Proportions in Complex Sample Surveys, J. Survey Stat.
 // Methodol. 7 (2019)). Where no run has any, or each has all, the runs do not tell
-// how they vary, and operations are taken as independent: too narrow then. False
+// how they vary, and operations are taken as independent: too narrow then. Nil
 // if fewer than two runs have any trials.
-func shareInterval(parts []part) (low, high float64, ok bool) {
+func shareInterval(parts []part) *Interval {
 	var runs, count, of float64
 	for _, p := range parts {
 		if p.of > 0 {
@@ -70,7 +69,7 @@ func shareInterval(parts []part) (low, high float64, ok bool) {
 		}
 	}
 	if runs < 2 {
-		return 0, 0, false
+		return nil
 	}
 	share := count / of
 	var squares float64
@@ -82,16 +81,15 @@ func shareInterval(parts []part) (low, high float64, ok bool) {
 	if variance := squares / (of * of) * runs / (runs - 1); variance > 0 {
 		independent = min(of, share*(1-share)/variance)
 	}
-	low, high = wilson(share, independent, student(int(runs)-1))
-	return low, high, true
+	return new(wilson(share, independent, student(int(runs)-1)))
 }
 
-// meanInterval is Student's, of a figure that cannot be negative. False of fewer
+// meanInterval is Student's, of a figure that cannot be negative. Nil of fewer
 // than two values.
-func meanInterval(values []float64) (low, high float64, ok bool) {
+func meanInterval(values []float64) *Interval {
 	n := float64(len(values))
 	if n < 2 {
-		return 0, 0, false
+		return nil
 	}
 	mean := average(values)
 	var squares float64
@@ -99,7 +97,7 @@ func meanInterval(values []float64) (low, high float64, ok bool) {
 		squares += (v - mean) * (v - mean)
 	}
 	reach := student(len(values)-1) * math.Sqrt(squares/(n-1)/n)
-	return max(mean-reach, 0), mean + reach, true
+	return &Interval{max(mean-reach, 0), mean + reach}
 }
 
 func average(values []float64) float64 { return xslices.Total(values) / float64(len(values)) }

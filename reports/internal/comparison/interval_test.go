@@ -12,7 +12,8 @@ func TestWilson(t *testing.T) {
 	for _, test := range []struct{ count, of, low, high float64 }{
 		{81, 263, 0.2553, 0.3662}, {15, 148, 0.0624, 0.1605}, {0, 20, 0, 0.1611}, {1, 29, 0.0061, 0.1718}, {20, 20, 0.8389, 1},
 	} {
-		low, high := wilson(test.count/test.of, test.of, normal)
+		got := wilson(test.count/test.of, test.of, normal)
+		low, high := got.Low, got.High
 		if math.Abs(low-test.low) > 5e-5 || math.Abs(high-test.high) > 5e-5 {
 			t.Errorf("%g of %g: %.4f to %.4f, want %.4f to %.4f", test.count, test.of, low, high, test.low, test.high)
 		}
@@ -28,14 +29,14 @@ func TestStudent(t *testing.T) {
 }
 
 func TestIntervalsNeedTwoRuns(t *testing.T) {
-	if _, _, ok := meanInterval([]float64{1}); ok {
+	if meanInterval([]float64{1}) != nil {
 		t.Error("a mean of one run has an interval")
 	}
-	if _, _, ok := shareInterval([]part{{1, 2}, {0, 0}}); ok {
+	if shareInterval([]part{{1, 2}, {0, 0}}) != nil {
 		t.Error("a share of one run has an interval")
 	}
-	if low, high, ok := shareInterval([]part{{0, 1000}, {0, 1000}}); !ok || low != 0 || high <= 0 || high > 0.1 {
-		t.Errorf("none of 2,000: %g to %g, %v", low, high, ok)
+	if got := shareInterval([]part{{0, 1000}, {0, 1000}}); got == nil || got.Low != 0 || got.High <= 0 || got.High > 0.1 {
+		t.Errorf("none of 2,000: %v", got)
 	}
 }
 
@@ -64,13 +65,13 @@ func TestCoverage(t *testing.T) {
 				count, of = count+k, of+n
 				values = append(values, 50+10*random.NormFloat64())
 			}
-			if low, high, _ := shareInterval(parts); low <= 0.2 && 0.2 <= high {
+			if got := shareInterval(parts); got.Low <= 0.2 && 0.2 <= got.High {
 				share++
 			}
-			if low, high := wilson(float64(count)/float64(of), float64(of), normal); low <= 0.2 && 0.2 <= high {
+			if got := wilson(float64(count)/float64(of), float64(of), normal); got.Low <= 0.2 && 0.2 <= got.High {
 				plain++
 			}
-			if low, high, _ := meanInterval(values); low <= 50 && 50 <= high {
+			if got := meanInterval(values); got.Low <= 50 && 50 <= got.High {
 				mean++
 			}
 		}

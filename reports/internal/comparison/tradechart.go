@@ -45,10 +45,8 @@ func tradeChart(c Comparison) template.HTML {
 		root.label(alignRight, left, top+tradeTop/2, "unanswered")
 		root.label(alignLeft, right, top+tradeTop/2, "anomalies")
 		for _, share := range []float64{0, 0.25, 0.5, 0.75, 1} {
-			x := left - side*share
-			tradeMark(root, x, bottom, top, view.Percent(share))
-			x = right + side*share
-			tradeMark(root, x, bottom, top, view.Percent(share*scale))
+			tradeMark(root, left-side*share, bottom, top, view.Percent(share))
+			tradeMark(root, right+side*share, bottom, top, view.Percent(share*scale))
 		}
 		for i, s := range drawn {
 			y := top - float64(tradeRow*i)

@@ -51,14 +51,14 @@ func Enter(e Entry) Cleaned {
 func isFaultless(m history.Manifest) bool { return m.Nemesis == "none" }
 
 // Violations returns the foremost ones, at most limit, and how many there are.
-func (e Cleaned) Violations(limit int) (foremost []told, all int) {
+func (e Cleaned) Violations(limit int) (foremost []Explained, all int) {
 	unclean := e.Unclean.Result.Foremost(e.Unclean.Run.Manifest.Claim)
 	for _, v := range unclean[:min(len(unclean), limit)] {
 		shown := v
 		if shown.Witness = lastOf(marked(v)); len(shown.Witness) < len(v.Witness) {
 			shown.Edges = nil
 		}
-		foremost = append(foremost, told{CleanAll(shown), shown, len(v.Witness) - len(shown.Witness), e.Unclean.Run.History.Operations})
+		foremost = append(foremost, Explained{CleanAll(shown), shown, len(v.Witness) - len(shown.Witness), e.Unclean.Run.History.Operations})
 	}
 	return foremost, len(unclean)
 }
@@ -76,8 +76,8 @@ func lastOf(witness []history.Operation) []history.Operation {
 	return last
 }
 
-// told is a violation that is shown.
-type told struct {
+// Explained is a violation as [Cleaned.Violations] returns it.
+type Explained struct {
 	anomaly.Violation
 	unclean    anomaly.Violation
 	omitted    int // operations of the witness
@@ -85,7 +85,7 @@ type told struct {
 }
 
 // More says what of the witness is not shown; empty if all is.
-func (t told) More() string {
+func (t Explained) More() string {
 	var notes []string
 	if t.omitted > 0 {
 		notes = append(notes, fmt.Sprintf("The witness has %s, not shown here; see result.json.", Counted(t.omitted, "earlier operation")))
@@ -100,7 +100,7 @@ func (t told) More() string {
 }
 
 // neighbours are the operations around it, and how many there were.
-func (t told) neighbours() (nearest []history.Operation, total int) {
+func (t Explained) neighbours() (nearest []history.Operation, total int) {
 	nearest, total = neighbours(t.unclean.Key, t.unclean.Witness, t.operations)
 	return CleanAll(nearest), total
 }
@@ -190,6 +190,3 @@ func cleanedMap(data reflect.Value, limit int) reflect.Value {
 // beyond its first limit runes. What cannot be printed is shown as Go would escape
 // it: \x1b, \n, \u202e.
 func Clean(text string, limit int) string { return oneline.Escape(text, limit) }
-
-// Explained is a violation as [Cleaned.Violations] returns it.
-type Explained = told

@@ -14,11 +14,12 @@ import (
 
 // A Fault is a stretch of the run with one fault in force.
 type Fault struct {
-	Hue      string // one of hues
-	Lane     string // its family, or "other"
-	Label    string
-	From, To time.Duration
-	Nodes    string // with spaces between them
+	Hue   string        `json:"hue"`  // one of hues
+	Lane  string        `json:"lane"` // its family, or "other"
+	Label string        `json:"label"`
+	Nodes string        `json:"nodes"` // with spaces between them
+	From  time.Duration `json:"from"`
+	To    time.Duration `json:"to"`
 }
 
 // hues are what has a colour of its own in page.css: the built-in families, and crashes.
@@ -69,7 +70,7 @@ func Faults(events []history.Event, end time.Duration) []Fault {
 				if event.Of().On == history.OnMembers {
 					from -= event.Took
 				}
-				all = append(all, Fault{hue(event.Family), cmp.Or(event.Family, other), Describe(event), from, until, strings.Join(event.Nodes, " ")})
+				all = append(all, Fault{hue(event.Family), cmp.Or(event.Family, other), Describe(event), strings.Join(event.Nodes, " "), from, until})
 			}
 		case history.Heal:
 			if i, found := open[event.Fault]; found {
@@ -78,7 +79,7 @@ func Faults(events []history.Event, end time.Duration) []Fault {
 			}
 		case history.Crash: // a moment; when the node came back, other events tell
 			if len(all) < maxFaults {
-				all = append(all, Fault{crash, crash, Describe(event), event.Time, event.Time, strings.Join(event.Nodes, " ")})
+				all = append(all, Fault{crash, crash, Describe(event), strings.Join(event.Nodes, " "), event.Time, event.Time})
 			}
 		}
 	}

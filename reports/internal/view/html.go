@@ -220,7 +220,7 @@ func NewPage(of Entry) (Page, error) {
 	if _, err := os.Stat(filepath.Join(of.Run.Dir, history.PorcupineFile)); err == nil && of.Run.Dir != "" {
 		s.Porcupine = "./" + history.PorcupineFile
 	}
-	if s.More == "" && isCapped(entry) {
+	if s.More == "" && len(of.Result.Violations) >= checker.MaxViolations { // it may have found more
 		s.More = fmt.Sprintf("The checker lists at most %d violations.", checker.MaxViolations)
 	}
 	s.Figures, s.Counts, s.Script = Rows(entry), keyCounts(entry), template.JS(pageScript)
@@ -252,7 +252,7 @@ func NewSystem(e Cleaned, limit int) System {
 	}
 	faults := Faults(e.Run.Events, End(e))
 	violations, all := e.Violations(limit)
-	s.Violations = xslices.Map(violations, func(v told) Violation { return newViolation(v, faults) })
+	s.Violations = xslices.Map(violations, func(v Explained) Violation { return newViolation(v, faults) })
 	if more := all - len(violations); more > 0 {
 		s.More = fmt.Sprintf("%s not shown.", Counted(more, "more violation"))
 	}
@@ -304,7 +304,7 @@ func Mood(result checker.Result) string {
 	return "good"
 }
 
-func newViolation(v told, faults []Fault) Violation {
+func newViolation(v Explained, faults []Fault) Violation {
 	shown := Violation{Anomaly: v.Title(), Sentence: v.Sentence, More: v.More()}
 	if len(v.Witness) == 0 {
 		return shown

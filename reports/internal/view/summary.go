@@ -63,12 +63,9 @@ func failure(e Cleaned) string {
 func anomalyNames(e Cleaned) string {
 	const limit = 4
 	violations, _ := e.Violations(maxListed)
-	names := xslices.Distinct(xslices.Map(violations, func(v told) string { return string(v.Anomaly) }))
+	names := xslices.Distinct(xslices.Map(violations, func(v Explained) string { return string(v.Anomaly) }))
 	return strings.Join(plural.Abridge(names, limit), ", ")
 }
-
-// isCapped reports whether the checker may have found more violations than the result lists.
-func isCapped(e Cleaned) bool { return len(e.Unclean.Result.Violations) >= checker.MaxViolations }
 
 // keyCounts are the few metrics shown next to the verdict, as pairs of name and value.
 func keyCounts(e Cleaned) [][]string {

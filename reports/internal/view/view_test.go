@@ -90,7 +90,7 @@ func TestFaults(t *testing.T) {
 		{Time: 6, Type: history.Inject, Fault: 10, Family: "flush", Own: &history.Family{Instant: true}},
 		{Time: 8, Type: history.Heal, Fault: 10, Family: "flush"},
 	}
-	want := []Fault{{"kill", "kill", "kill", 1, 4, ""}, {"other", "volcano", "volcano", 2, 99, ""}, {"other", "flush", "flush", 6, 6, ""}}
+	want := []Fault{{"kill", "kill", "kill", "", 1, 4}, {"other", "volcano", "volcano", "", 2, 99}, {"other", "flush", "flush", "", 6, 6}}
 	if diff := cmp.Diff(want, Faults(events, 99)); diff != "" {
 		t.Error(diff)
 	}

@@ -61,7 +61,7 @@ type packedRun struct {
 	Nodes    []string           `json:"nodes"`
 	Lanes    []packedLane       `json:"lanes"`
 	Families []string           `json:"families"` // of faults, each with a lane of its own
-	Faults   []packedFault      `json:"faults"`
+	Faults   []Fault            `json:"faults"`
 	Phases   []Phase            `json:"phases"`
 	States   []state            `json:"states"`
 	Leaders  []leader           `json:"leaders"`
@@ -80,15 +80,6 @@ type packedWords struct {
 type packedLane struct {
 	Node       int `json:"node"`
 	Operations int `json:"operations"`
-}
-
-type packedFault struct {
-	Hue   string        `json:"hue"`
-	Lane  string        `json:"lane"`
-	Label string        `json:"label"`
-	Nodes string        `json:"nodes"`
-	From  time.Duration `json:"from"`
-	To    time.Duration `json:"to"`
 }
 
 // newWholeRun packs the run, which e shows. It is nil if no operation has a place in time.
@@ -125,14 +116,10 @@ func newWholeRun(run *history.Run, e Cleaned) (*wholeRun, error) {
 // newPackedRun has everything but operations.
 func newPackedRun(e Cleaned, moment time.Duration) packedRun {
 	packed := packedRun{
-		Moment: moment, Phases: append([]Phase{}, Phases(e.Run.Events)...), Faults: []packedFault{},
+		Moment: moment, Phases: append([]Phase{}, Phases(e.Run.Events)...), Faults: append([]Fault{}, Faults(e.Run.Events, End(e))...),
 		States: states(e.Run, End(e)), Stale: []counts.StaleRead{},
 	}
-	all := Faults(e.Run.Events, End(e))
-	packed.Families = append([]string{}, Lanes(all)...)
-	for _, f := range all {
-		packed.Faults = append(packed.Faults, packedFault{f.Hue, f.Lane, f.Label, f.Nodes, f.From, f.To})
-	}
+	packed.Families = append([]string{}, Lanes(packed.Faults)...)
 	if stale := e.Result.Staleness; stale != nil {
 		packed.Stale = append(packed.Stale, stale.Oldest...)
 	}
