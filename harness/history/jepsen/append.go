@@ -149,11 +149,8 @@ func (k *texts) unambiguous() error {
 	if len(k.pieces) > 0 && k.pieces[0] == "" {
 		k.pieces = k.pieces[1:]
 	}
-	for i, piece := range k.pieces {
-		if i == 0 {
-			continue
-		}
-		if before := k.pieces[i-1]; strings.HasPrefix(piece, before) {
+	for i := 1; i < len(k.pieces); i++ {
+		if before, piece := k.pieces[i-1], k.pieces[i]; strings.HasPrefix(piece, before) {
 			long := append(k.appends[piece], k.puts[piece]...)[0]
 			return &history.LineError{Line: long.line, Err: fmt.Errorf("%.40q begins with %.40q, so reads do not determine the order of appends; no written string may be a prefix of another", piece, before)}
 		}

@@ -99,7 +99,7 @@ func (made *Import) convert(all *calls, o Options) error {
 // o.Initial if it has applied it, and notes what the conversion changes or lacks.
 func (made *Import) adapt(c *conversion, samples []call, o *Options) (err error) {
 	switch {
-	case isCounter(made.Model) && o.Initial != "":
+	case strings.HasSuffix(made.Model, "counter") && o.Initial != "":
 		err, o.Initial = made.openCounter(c, o.Initial), ""
 	case c.functions["acquire"].kind != "":
 		err = made.chooseTokens(c)
@@ -407,12 +407,11 @@ func (c *conversion) drain(call *call) ([]history.Operation, error) {
 	if call.outcome == history.Info {
 		return nil, errors.New("has an unknown outcome, so the elements it removed are unknown and the history cannot be checked")
 	}
+	key, keyErr := c.key(call.key)
+	o := history.Operation{Node: c.intern(call.node), Kind: history.Dequeue, Key: key, Invoke: call.invoke, Complete: call.complete, Outcome: call.outcome}
 	if call.outcome == history.Fail {
-		key, err := c.key(call.key)
-		return []history.Operation{{
-			Process: call.process, Node: c.intern(call.node), Kind: history.Dequeue, Key: key,
-			Invoke: call.invoke, Complete: call.complete, Outcome: history.Fail, Error: c.intern(call.failure),
-		}}, err
+		o.Process, o.Error = call.process, c.intern(call.failure)
+		return []history.Operation{o}, keyErr
 	}
 	if call.output.kind == keyword && call.output.text == "exhausted" {
 		call.output = datum{} // its dequeues stand before it, each by itself
@@ -421,20 +420,15 @@ func (c *conversion) drain(call *call) ([]history.Operation, error) {
 	if err != nil {
 		return nil, err
 	}
-	key, err := c.key(call.key)
-	var operations []history.Operation
-	for i := range drained.Len() + 1 {
-		o := history.Operation{
-			Process: c.processes, Node: c.intern(call.node), Kind: history.Dequeue, Key: key,
-			Invoke: call.invoke, Complete: call.complete, Outcome: history.OK,
-		}
+	operations := slices.Repeat([]history.Operation{o}, drained.Len()+1)
+	for i := range operations {
+		operations[i].Process = c.processes
 		if i < drained.Len() {
-			o.Output = history.Ints(drained.At(i))
+			operations[i].Output = history.Ints(drained.At(i))
 		}
-		operations = append(operations, o)
 		c.processes++
 	}
-	return operations, err
+	return operations, keyErr
 }
 
 // key is a string's content, and EDN of anything else; but of two keys that

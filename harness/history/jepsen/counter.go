@@ -2,12 +2,9 @@ package jepsen
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 )
-
-func isCounter(model string) bool { return strings.HasSuffix(model, "counter") }
 
 // counterFrom returns the functions of a counter with an initial value. The checker's counters
 // start at 0, so reads are relative to that value. A counter that reads nil holds 0.

@@ -66,11 +66,7 @@ func (p *pairing) refuseHiddenTime(extras []*extra) error {
 // indexes order the events differently from the lines. Such a moment's time is its index plus one.
 func (p *pairing) refuseShuffledIndex() error {
 	trial, seen := pairing{calls: p.calls, unindexed: true}, map[int64]bool{}
-	for i := range p.moments.len {
-		m := *p.moments.at(i)
-		if m.nemesis {
-			continue
-		}
+	for m := range p.clientMoments {
 		if m.unit != noTime || m.time <= 0 || seen[m.time] {
 			return nil
 		}
@@ -85,8 +81,8 @@ func (p *pairing) refuseShuffledIndex() error {
 
 // refusePartialTime returns an error if times go back and some events have none, so that they cannot be sorted.
 func (p *pairing) refusePartialTime() error {
-	for i := range p.moments.len {
-		if m := p.moments.at(i); !m.nemesis && m.unit == noTime {
+	for m := range p.clientMoments {
+		if m.unit == noTime {
 			if !p.goesBack() {
 				return nil
 			}
@@ -105,11 +101,7 @@ func (p *pairing) refusePartialTime() error {
 func (p *pairing) isTimed() bool {
 	var first stamp
 	timed, events, differ := 0, 0, false
-	for i := range p.moments.len {
-		m := p.moments.at(i)
-		if m.nemesis {
-			continue
-		}
+	for m := range p.clientMoments {
 		if events++; m.unit == noTime {
 			continue
 		}
@@ -129,11 +121,7 @@ func (p *pairing) reorders(begin, end string, named bool) bool {
 	var d decoder
 	last, firsts := map[int]stamp{}, map[stamp]bool{}
 	counts := true
-	for i := range p.moments.len {
-		m := *p.moments.at(i)
-		if m.nemesis {
-			continue
-		}
+	for m := range p.clientMoments {
 		d.reuse()
 		r := p.records.at(int(m.of))
 		now, other := stampOf(d.extra(r.invocation, begin)), stampOf(d.extra(r.completion, end))

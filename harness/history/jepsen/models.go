@@ -160,8 +160,7 @@ func guess(calls []call) (model, string, error) {
 			fitting = append(fitting, m)
 		}
 	}
-	switch {
-	case len(fitting) != 1:
+	if len(fitting) != 1 {
 		return model{}, "", fmt.Errorf("cannot infer a model from the operations :%s; specify one with --model", clip(strings.Join(functions, ", :")))
 	}
 	return fitting[0], why, nil

@@ -22,10 +22,6 @@ type nemesis struct {
 	started string
 }
 
-func newNemesis() nemesis {
-	return nemesis{begun: map[string]time.Duration{}, open: map[string]int{}}
-}
-
 // An action is what an :f does.
 type action struct {
 	family string

@@ -50,6 +50,15 @@ type moment struct {
 
 func (m *moment) stamp() stamp { return stamp{m.time, m.unit} }
 
+// clientMoments yields the moments that are not the nemesis's, in order.
+func (p *pairing) clientMoments(yield func(moment) bool) {
+	for i := range p.moments.len {
+		if m := p.moments.at(i); !m.nemesis && !yield(*m) {
+			return
+		}
+	}
+}
+
 // A clock makes times of events that are in their true order. Jepsen's times
 // may be coarse, and they may go back, because they are taken before an event
 // gets its place in the history. So no event is earlier than the one before it, and
@@ -107,11 +116,7 @@ func (p *pairing) disorder() (d disorder) {
 	lowest := math.Inf(1)
 	pending := map[int32]stamp{} // the highest time up to each invocation that is completed later
 	ofProcess := map[int]stamp{}
-	for i := range p.moments.len {
-		m := p.moments.at(i)
-		if m.nemesis {
-			continue
-		}
+	for m := range p.clientMoments {
 		now, r := m.stamp(), p.records.at(int(m.of))
 		if m.unit == noTime {
 			d.unsortable = true
@@ -193,7 +198,7 @@ func (p *pairing) schedule(byTime bool) (events []history.Event, untimed bool) {
 		p.sortByTime(untimed)
 	}
 	var c clock
-	faults := newNemesis()
+	faults := nemesis{begun: map[string]time.Duration{}, open: map[string]int{}}
 	free := map[int]time.Duration{} // since when each process without invocations is idle
 	for i := range p.moments.len {
 		m := p.moments.at(i)

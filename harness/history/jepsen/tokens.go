@@ -27,9 +27,7 @@ func (made *Import) chooseTokens(c *conversion) error {
 		constant = agrees(ofProcess, call.process, call.output.String()) && constant
 	}
 	switch {
-	case acquires == 0:
-		return nil
-	case c.arguments == fromCompletion:
+	case acquires == 0, c.arguments == fromCompletion:
 		return nil
 	case c.arguments == fromInvocation:
 	case echoed && (constant || !used):

@@ -166,18 +166,11 @@ func looksLikeEDN(key string) bool { return strings.HasPrefix(key, ":") || strin
 
 // transactionDatum is what transaction reads.
 func transactionDatum(value history.Value) datum {
-	d := datum{kind: vector}
-	if value.IsNone() {
-		return d
-	}
-	for _, step := range jsonDatum(value).items {
+	steps := jsonDatum(value).items
+	for _, step := range steps {
 		if len(step.items) > 1 && step.items[0].kind == text {
-			step.items[0].kind = keyword
-			if key := &step.items[1]; key.kind == text && looksLikeEDN(key.text) {
-				key.kind = literal
-			}
+			step.items[0].kind, step.items[1] = keyword, keyDatum(step.items[1])
 		}
-		d.items = append(d.items, step)
 	}
-	return d
+	return datum{kind: vector, items: steps}
 }

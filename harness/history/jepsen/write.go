@@ -275,10 +275,8 @@ func nemesisLines(events []history.Event) []line {
 
 // victimsDatum is what victims reads.
 func victimsDatum(e history.Event) datum {
-	d := datum{kind: vector}
 	if len(e.Links) == 0 {
-		d.items = xslices.Map(e.Nodes, func(node string) datum { return datum{kind: text, text: node} })
-		return d
+		return datum{kind: vector, items: xslices.Map(e.Nodes, func(node string) datum { return datum{kind: text, text: node} })}
 	}
 	grudge := datum{kind: mapping}
 	mute := map[string]int{} // where a deaf node's set is
@@ -291,6 +289,5 @@ func victimsDatum(e history.Event) datum {
 		to := &grudge.items[mute[deaf]]
 		to.items = append(to.items, datum{kind: text, text: link.From})
 	}
-	d.items = []datum{{kind: keyword, text: "isolated"}, grudge}
-	return d
+	return datum{kind: vector, items: []datum{{kind: keyword, text: "isolated"}, grudge}}
 }
