@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // An endpoint is a port of a node.
@@ -81,12 +82,9 @@ func (s *system) published(node cluster.Node, port string) (addresses []string) 
 	if s.project == nil {
 		return nil
 	}
-	for _, p := range s.project.Services.Hosts[node].Published {
-		if strconv.Itoa(p.Node) == port {
-			addresses = append(addresses, net.JoinHostPort("127.0.0.1", strconv.Itoa(p.Host)))
-		}
-	}
-	return addresses
+	return xslices.FilterMap(s.project.Services.Hosts[node].Published, func(p cluster.PublishedPort) (string, bool) {
+		return net.JoinHostPort("127.0.0.1", strconv.Itoa(p.Host)), strconv.Itoa(p.Node) == port
+	})
 }
 
 // isolated reports whether the nodes have a network of their own, whose addresses mean nothing on the host.

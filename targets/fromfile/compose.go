@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/targets/fromfile/internal/compose"
 )
 
@@ -51,14 +50,6 @@ func (f *file) readCompose() (err error) {
 
 func expandChoices(source string, choices compose.Choices) (string, error) {
 	return expandString(source, choices, ".Options and, in a node, .Settings")
-}
-
-// service is how the node at a place is run.
-func (f *file) service(at cluster.Place, options map[string]string) (cluster.Program, error) {
-	if err := f.fits(at.World); err != nil {
-		return cluster.Program{}, err
-	}
-	return f.project.Node(at, options)
 }
 
 // servesAt reports whether clients connect to the node at that index of f.Nodes.

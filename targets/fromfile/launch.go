@@ -1,7 +1,6 @@
 package fromfile
 
 import (
-	"context"
 	"os/exec"
 	"syscall"
 
@@ -19,19 +18,6 @@ func launch(cmd *exec.Cmd, network *netns.Network) (kill func(), wait func() err
 		return nil, nil, err
 	}
 	return func() { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }, cmd.Wait, nil
-}
-
-// runIn runs a command to its end, or kills it when ctx ends.
-func runIn(ctx context.Context, cmd *exec.Cmd, network *netns.Network) error {
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	kill, wait, err := launch(cmd, network)
-	if err != nil {
-		return broken(err)
-	}
-	defer context.AfterFunc(ctx, kill)()
-	return wait()
 }
 
 // inside returns a node's addresses as a program in the network must use them. Outside the netns

@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/targets/images"
 )
 
@@ -80,6 +81,9 @@ func (f *file) program(at cluster.Place, options map[string]string) (program clu
 	if err := f.fits(at.World); err != nil {
 		return program, err
 	}
+	if f.project != nil {
+		return f.project.Node(at, options)
+	}
 	contained := cluster.Contained(at.World)
 	from := place{at, filepath.Dir(f.path), options}
 	from.onlyMembers()
@@ -88,11 +92,8 @@ func (f *file) program(at cluster.Place, options map[string]string) (program clu
 		err = cmp.Or(err, wrong)
 		return said
 	}
-	for _, word := range f.Program {
-		program.Args = append(program.Args, fill(word))
-	}
-	if len(program.Args) > 0 {
-		program.Path, program.Args = program.Args[0], program.Args[1:]
+	if command := xslices.Map(f.Program, fill); len(command) > 0 {
+		program.Path, program.Args = command[0], command[1:]
 	}
 	if !contained && filepath.Base(program.Path) != program.Path && !filepath.IsAbs(program.Path) {
 		program.Path = filepath.Join(from.Dir, program.Path)

@@ -156,9 +156,8 @@ type program struct {
 }
 
 func start(command []string, dir string, network *netns.Network, logs clientLogs) (*program, error) {
-	p := &program{name: logs.nextProgram(), requests: logs.requests, command: exec.Command(command[0], command[1:]...), network: network, started: time.Now(), ended: make(chan struct{})}
+	p := &program{name: logs.nextProgram(), requests: logs.requests, network: network, started: time.Now(), ended: make(chan struct{})}
 	p.stderr.log, p.stderr.source = logs.stderr, p.name
-	p.command.Dir, p.command.Stderr, p.command.WaitDelay = dir, &p.stderr, endPatience
 	stdin, in, err := os.Pipe()
 	if err != nil {
 		return nil, err
@@ -171,7 +170,8 @@ func start(command []string, dir string, network *netns.Network, logs clientLogs
 	}
 	defer stdout.Close()
 	p.in, p.out, p.lines, p.end = in, out, bufio.NewReader(out), sync.OnceFunc(p.finish)
-	p.command.Stdin, p.command.Stdout = stdin, stdout
+	p.command = commandIn(dir, command, stdout, &p.stderr)
+	p.command.Stdin = stdin
 	if err := p.fork(); err != nil {
 		in.Close()
 		out.Close()

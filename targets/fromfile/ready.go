@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
@@ -53,10 +54,7 @@ func (s *system) startPrograms(ctx context.Context, c cluster.Cluster) error {
 	}
 	session.checked.Store(true)
 	if s.Leader.word == byClient && runenv.Of(c) != nil {
-		var seats []request
-		for _, node := range s.serving(c) { // Other nodes may never answer open.
-			seats = append(seats, s.seat(c, node))
-		}
+		seats := xslices.Map(s.serving(c), func(node cluster.Node) request { return s.seat(c, node) }) // Other nodes may never answer open.
 		ctx, cancel := context.WithTimeout(ctx, maxAttempt)
 		defer cancel()
 		session.leaders.start(ctx, seats)

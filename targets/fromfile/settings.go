@@ -7,16 +7,14 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // settings returns the file's settings, sorted by name.
 func (f *file) settings() (settings []harness.Setting) {
 	for _, name := range slices.Sorted(maps.Keys(f.Settings)) {
-		setting := harness.Setting{Name: name}
-		for _, value := range f.Settings[name] {
-			setting.Values = append(setting.Values, string(value))
-		}
-		settings = append(settings, setting)
+		values := xslices.Map(f.Settings[name], func(value word) string { return string(value) })
+		settings = append(settings, harness.Setting{Name: name, Values: values})
 	}
 	return settings
 }

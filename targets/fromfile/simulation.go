@@ -65,19 +65,23 @@ func (f *file) fitsSimulation() error {
 }
 
 // runCommand runs a run or go step to its end, or kills it when ctx ends.
-func (a *asker) runCommand(ctx context.Context, s *step, q question, words []string, stdout, stderr io.Writer) error {
+func (a *asker) runCommand(ctx context.Context, s *step, q question, words []string, stdout, stderr io.Writer) (err error) {
 	simulation, simulated := cluster.As[launcher](a.cluster)
 	if !simulated {
-		words, err := s.source.resolve(ctx, words)
-		if err != nil {
+		if words, err = s.source.resolve(ctx, words); err != nil {
 			return broken(err)
 		}
-		return runIn(ctx, commandIn(q.Dir, words, stdout, stderr), q.network)
 	}
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	kill, wait, err := simulation.Launch(s.source.with(words), q.Dir, nil, stdout, stderr)
+	var kill func()
+	var wait func() error
+	if simulated {
+		kill, wait, err = simulation.Launch(s.source.with(words), q.Dir, nil, stdout, stderr)
+	} else {
+		kill, wait, err = launch(commandIn(q.Dir, words, stdout, stderr), q.network)
+	}
 	if err != nil {
 		return broken(err)
 	}

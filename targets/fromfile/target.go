@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/targets/options"
 )
 
@@ -56,9 +57,7 @@ func Target(word string) (harness.Target, error) {
 	if target.Faults = s.faults(); len(f.Prepare) > 0 {
 		target.Bootstrap = s.bootstrap
 	}
-	for _, p := range f.Logs.Patterns {
-		target.LogPatterns = append(target.LogPatterns, p.Regexp)
-	}
+	target.LogPatterns = xslices.Map(f.Logs.Patterns, func(p pattern) *regexp.Regexp { return p.Regexp })
 	for _, r := range f.Roles {
 		role := harness.Role{Name: r.Name, Serves: r.Serves}
 		if r.Count > 0 {
@@ -116,14 +115,10 @@ func (s *system) runs(options map[string]string) func(cluster.Place) cluster.Pro
 	return func(p cluster.Place) cluster.Program {
 		s.public.Store(p.Public)
 		s.places.Store(p.Node, p)
-		run := s.program
-		if s.project != nil {
-			run = s.service
-		}
 		var program cluster.Program
 		p, err := s.withSettings(p)
 		if err == nil {
-			program, err = run(p, options)
+			program, err = s.program(p, options)
 		}
 		if err == nil {
 			program.DataDirs, err = s.dataDirs(p, options)

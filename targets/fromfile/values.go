@@ -13,6 +13,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/corrupt"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
@@ -59,11 +60,7 @@ func encodeInput(codec harness.ValueCodec, o history.Operation) any {
 	if codec.Size() == 0 || !storesInput(o.Kind) {
 		return o.Input.Ints()
 	}
-	payloads := make([]string, o.Input.Len())
-	for i, value := range o.Input.Ints() {
-		payloads[i] = codec.Encode(value)
-	}
-	return payloads
+	return xslices.Map(o.Input.Ints(), codec.Encode)
 }
 
 // decodeOutput converts the words of an answer to an operation's output.

@@ -90,7 +90,7 @@ func load(path string) (*types.Project, error) {
 
 // loadProject is load with a project name, or with Compose's default if that is empty.
 func loadProject(path, name string) (*types.Project, error) {
-	g := newGuard()
+	g := &guard{checked: map[string]bool{}, projectDirs: map[string]bool{}}
 	if err := cmp.Or(g.check(path), checkDotEnv(filepath.Join(filepath.Dir(path), ".env"))); err != nil {
 		return nil, err
 	}

@@ -49,7 +49,7 @@ func checkEnvText(path string) error {
 
 // checkEnvFiles applies checkEnvText to the services' env_file and to the .env of included projects.
 func (g *guard) checkEnvFiles(project *types.Project) error {
-	paths := xslices.Map(g.dirs, func(dir string) string { return filepath.Join(dir, ".env") })
+	paths := g.candidates(".env")
 	for _, name := range project.ServiceNames() {
 		for _, file := range project.Services[name].EnvFiles {
 			paths = append(paths, file.Path)
@@ -74,10 +74,6 @@ type guard struct {
 	projectDirs map[string]bool
 	references  int
 	err         error
-}
-
-func newGuard() *guard {
-	return &guard{checked: map[string]bool{}, projectDirs: map[string]bool{}}
 }
 
 // watchInterpolation lets the guard see what each project_directory becomes, which depends on the
@@ -114,14 +110,11 @@ func (g *guard) Load(context.Context, string) (string, error) { return "", g.err
 
 func (g *guard) Dir(path string) string { return filepath.Dir(path) }
 
-func (g *guard) candidates(path string) (paths []string) {
+func (g *guard) candidates(path string) []string {
 	if filepath.IsAbs(path) {
 		return []string{path}
 	}
-	for _, dir := range g.dirs {
-		paths = append(paths, filepath.Join(dir, path))
-	}
-	return paths
+	return xslices.Map(g.dirs, func(dir string) string { return filepath.Join(dir, path) })
 }
 
 func (g *guard) check(path string) error {
