@@ -120,12 +120,13 @@ func (c Command) run(args []string, stdout, stderr io.Writer) (code int) {
 
 // exitCode returns the exit code of a command that returned err, and the error to print, if any.
 func exitCode(ctx context.Context, err error) (int, error) {
-	var verdict verdictError
 	switch {
 	case err == nil:
 		return exitAsClaimed, nil
-	case errors.As(err, &verdict):
-		return verdict.code(), nil
+	case errors.Is(err, ErrNotAsClaimed):
+		return exitViolation, nil
+	case errors.Is(err, ErrUndecided):
+		return exitUndecided, nil
 	case ctx.Err() != nil:
 		return exitUndecided, err
 	case errors.As(err, new(failureError)) && !errors.As(err, new(*gobuild.Error)):
@@ -186,31 +187,20 @@ func operandError(command *cobra.Command, want string) error {
 // noOperands rejects any operand.
 var noOperands = operands(0, 0, "no arguments")
 
-// verdictError is how a command ends whose results were not all as claimed.
-type verdictError struct{ worst checker.Conformance }
-
-func (v verdictError) Error() string { return string(v.worst) }
-
-func (v verdictError) code() int {
-	if v.worst == checker.NotAsClaimed {
-		return exitViolation
-	}
-	return exitUndecided
-}
-
 // These end the program as a violation does, and as what is unknown does. What it is must
 // have been told.
 var (
-	ErrNotAsClaimed error = verdictError{checker.NotAsClaimed}
-	ErrUndecided    error = verdictError{checker.Undecided}
+	ErrNotAsClaimed = errors.New(string(checker.NotAsClaimed))
+	ErrUndecided    = errors.New(string(checker.Undecided))
 )
 
 // conclude returns nil if all runs are as claimed, else the worst.
 func conclude(runs []reports.Entry) error {
-	for _, worst := range []checker.Conformance{checker.NotAsClaimed, checker.Undecided} {
-		if len(runsThatAre(worst, runs)) > 0 {
-			return verdictError{worst}
-		}
+	switch {
+	case len(runsThatAre(checker.NotAsClaimed, runs)) > 0:
+		return ErrNotAsClaimed
+	case len(runsThatAre(checker.Undecided, runs)) > 0:
+		return ErrUndecided
 	}
 	return nil
 }

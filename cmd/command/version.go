@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -35,9 +36,6 @@ func (c Command) versionCommand() *cobra.Command {
 // releaseVersion is set by the linker in release archives; see internal/release.
 var releaseVersion string
 
-// module is this one, which a user's command requires.
-const module = "github.com/rashomon-io/rashomon"
-
 // version is one line. The commit is only known to a build in a clone, and
 // "modified" says that the clone differed from it.
 func version(name string, build *debug.BuildInfo) string {
@@ -61,7 +59,7 @@ func newVersionDocument(name string, build *debug.BuildInfo) versionDocument {
 		Name: name, Version: cmp.Or(build.Main.Version, "(devel)"), Go: build.GoVersion,
 		Commit: settings["vcs.revision"], Modified: settings["vcs.modified"] == "true",
 	}
-	if required := xslices.Find(build.Deps, func(m *debug.Module) bool { return m.Path == module }); required != nil {
+	if required := xslices.Find(build.Deps, func(m *debug.Module) bool { return m.Path == rebuild.Module }); required != nil {
 		v.Rashomon = cmp.Or(required.Version, "(devel)")
 	}
 	return v

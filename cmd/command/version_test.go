@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"runtime/debug"
 	"testing"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 )
 
 func TestVersion(t *testing.T) {
@@ -23,7 +25,7 @@ func TestVersion(t *testing.T) {
 		}, ""},
 		{"run by go test", "rashomon (devel) commit unknown go1.26.8", debug.BuildInfo{GoVersion: "go1.26.8"}, ""},
 		{"a user's command", "mystore v2.0.0 commit unknown with rashomon v0.1.0 go1.26.8", debug.BuildInfo{
-			GoVersion: "go1.26.8", Main: debug.Module{Version: "v2.0.0"}, Deps: []*debug.Module{{Path: "other"}, {Path: module, Version: "v0.1.0"}},
+			GoVersion: "go1.26.8", Main: debug.Module{Version: "v2.0.0"}, Deps: []*debug.Module{{Path: "other"}, {Path: rebuild.Module, Version: "v0.1.0"}},
 		}, "mystore"},
 	} {
 		t.Run(test.what, func(t *testing.T) {

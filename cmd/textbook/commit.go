@@ -257,13 +257,8 @@ func survivorsDiffer(t *Trial) Evidence {
 var bySurvivors = regexp.MustCompile(`(commit|abort) decided by survivors`)
 
 func survivorsDecide(t *Trial) Evidence {
-	commits, aborts := 0, 0
-	for _, line := range t.allLines(bySurvivors) {
-		if strings.Contains(line.text, "commit decided") {
-			commits++
-		} else {
-			aborts++
-		}
-	}
+	decisions := t.allLines(bySurvivors)
+	commits := xslices.Count(decisions, func(l line) bool { return strings.Contains(l.text, "commit decided") })
+	aborts := len(decisions) - commits
 	return shows(commits+aborts > 0, "the survivors decided %s and %s", counted(commits, "commit"), counted(aborts, "abort"))
 }

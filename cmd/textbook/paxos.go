@@ -54,26 +54,18 @@ var roundsOf = regexp.MustCompile(`(decided|gave up) .*rounds: (\d+)`)
 // second of rounds that others have spoilt.
 func givesUp(percent int) func(*Trial) Evidence {
 	return func(t *Trial) Evidence {
-		decided, gaveUp, rounds := roundsIn(t)
-		all := decided + gaveUp
+		var all, gaveUp, rounds int
+		for _, line := range t.allLines(roundsOf) {
+			words := roundsOf.FindStringSubmatch(line.text)
+			count, _ := strconv.Atoi(words[2])
+			all, rounds = all+1, rounds+count
+			if words[1] == "gave up" {
+				gaveUp++
+			}
+		}
 		if all == 0 {
 			return misses("no proposer logged its rounds")
 		}
 		return shows(100*gaveUp >= percent*all, "%.1f rounds per request, %d of %d requests abandoned", float64(rounds)/float64(all), gaveUp, all)
 	}
-}
-
-// roundsIn counts the requests that proposers have logged, and their rounds.
-func roundsIn(t *Trial) (decided, gaveUp, rounds int) {
-	for _, line := range t.allLines(roundsOf) {
-		words := roundsOf.FindStringSubmatch(line.text)
-		count, _ := strconv.Atoi(words[2])
-		rounds += count
-		if words[1] == "decided" {
-			decided++
-		} else {
-			gaveUp++
-		}
-	}
-	return decided, gaveUp, rounds
 }

@@ -57,8 +57,7 @@ func (s Sentence) judge(exhibits []Exhibit) Finding {
 	f.Counted = xslices.Count(exhibits, func(e Exhibit) bool { return e.Counts })
 	f.Seen = xslices.Count(exhibits, func(e Exhibit) bool { return e.Counts && e.Seen })
 	if f.Counted >= 3 {
-		share := reports.Wilson(f.Seen, f.Counted)
-		f.Share = &share
+		f.Share = new(reports.Wilson(f.Seen, f.Counted))
 	}
 	switch {
 	case f.Seen > 0 && s.Never:

@@ -56,7 +56,7 @@ var zabClaims = []Claim{
 		Sentences: []Sentence{
 			{Text: "Ensembles of three or four servers tolerate one failure, and an ensemble of five tolerates two.", Seen: goesOn(1)},
 			{Text: "With one more failure, the ensemble stops acknowledging writes.", Never: true, Seen: goesOn(2)},
-			{Text: "Adding a fourth server lets an ensemble tolerate a second failure.", Never: true, False: true, Seen: ofFour(stops(2))},
+			{Text: "Adding a fourth server lets an ensemble tolerate a second failure.", Never: true, False: true, Seen: ofSize(4, stops(2))},
 		},
 		Setups: []Setup{
 			{Target: "zookeeper", Workload: writes, Nodes: 3, Faults: lossesOf("n1", "n2"), Duration: 7 * second},
@@ -75,8 +75,8 @@ var zabClaims = []Claim{
 	{
 		Name: "zab-zxid", Source: zooInner + "“Leader Activation”; the FastLeaderElection class",
 		Sentences: []Sentence{
-			{Text: "After a full restart, a server that is missing transactions is not elected, even if it has the highest ID.", Never: true, Seen: whoLacksLeads},
-			{Text: "Among servers with the same transactions, the one with the highest ID is elected.", Never: true, Seen: lesserIDLeads},
+			{Text: "After a full restart, a server that is missing transactions is not elected, even if it has the highest ID.", Never: true, Seen: ofSize(3, whoLacksLeads)},
+			{Text: "Among servers with the same transactions, the one with the highest ID is elected.", Never: true, Seen: ofSize(4, lesserIDLeads)},
 		},
 		Setups: []Setup{
 			{Target: "zookeeper", Workload: writes, Nodes: 3, Duration: 7 * second, Faults: nemesis.Script{
@@ -135,24 +135,23 @@ func readsStale(t *Trial) Evidence {
 	return t.finds(t.StaleReads.Certain > 0, "%d of %d reads were stale", t.StaleReads.Certain, t.Statistics.Reads)
 }
 
-// ofFour has the trials of four nodes asked, and no others.
-func ofFour(seen func(*Trial) Evidence) func(*Trial) Evidence {
-	return onlyIf(func(t *Trial) bool { return len(t.Manifest.Nodes) == 4 }, seen)
+// ofSize limits seen to the trials with that number of nodes.
+func ofSize(nodes int, seen func(*Trial) Evidence) func(*Trial) Evidence {
+	return onlyIf(func(t *Trial) bool { return len(t.Manifest.Nodes) == nodes }, seen)
 }
 
 // oneByOne has each server started when the one before it listens; and the fourth when
 // the first three have a leader.
 func oneByOne(target *harness.Target) {
-	ready := func(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
-		conn, err := new(net.Dialer).DialContext(ctx, "tcp", c.Address(node))
-		if err != nil {
-			return err
-		}
-		return conn.Close()
-	}
 	for _, node := range cluster.Names(5) {
 		role := harness.Role{Name: "server-" + node, Count: func(int) int { return 1 }}
-		role.Ready = func(ctx context.Context, c cluster.Cluster) error { return ready(ctx, c, node) }
+		role.Ready = func(ctx context.Context, c cluster.Cluster) error {
+			conn, err := new(net.Dialer).DialContext(ctx, "tcp", c.Address(node))
+			if err != nil {
+				return err
+			}
+			return conn.Close()
+		}
 		if node == "n3" {
 			role.Ready = func(ctx context.Context, c cluster.Cluster) error { _, err := target.Leader(ctx, c); return err }
 		}
@@ -189,9 +188,6 @@ func thirdDoesNotLead(t *Trial) Evidence {
 
 // whoLacksLeads is of the trial in which n3 was killed first, and started with the others.
 func whoLacksLeads(t *Trial) Evidence {
-	if len(t.Manifest.Nodes) != 3 {
-		return Evidence{}
-	}
 	first, away := t.fault(1)
 	others, down := t.fault(2)
 	missed, _ := t.acknowledged(span{away.from, down.from}, "")
@@ -205,9 +201,6 @@ func whoLacksLeads(t *Trial) Evidence {
 
 // lesserIDLeads is of the trial in which the leader was killed when nobody wrote.
 func lesserIDLeads(t *Trial) Evidence {
-	if len(t.Manifest.Nodes) != 4 {
-		return Evidence{}
-	}
 	killed, _ := t.fault(2)
 	all := t.elections()
 	last := -1 // election of the leader that was killed
@@ -269,14 +262,9 @@ var fromDisk = regexp.MustCompile(`LearnerHandler: (Use txnlog and committedLog|
 func syncedFromDisk(t *Trial) Evidence {
 	hit, away := t.fault(1)
 	missed, _ := t.acknowledged(away, "")
-	for _, node := range t.Manifest.Nodes {
-		for _, line := range t.lines(node, fromDisk) {
-			if node != hit.Leader || hit.Leader == "" {
-				continue
-			}
-			how := fromDisk.FindStringSubmatch(line.text)[1]
-			return shows(how != "Sending snapshot", "the follower was down for %v and missed %d writes; the leader logged %q", away, missed, how)
-		}
+	if lines := t.lines(hit.Leader, fromDisk); hit.Leader != "" && len(lines) > 0 {
+		how := fromDisk.FindStringSubmatch(lines[0].text)[1]
+		return shows(how != "Sending snapshot", "the follower was down for %v and missed %d writes; the leader logged %q", away, missed, how)
 	}
 	return misses("the leader's cache held everything the follower missed (%d writes, plus session transactions)", missed)
 }

@@ -117,9 +117,7 @@ func newComparison(systems []System, options Options) (*comparison, error) {
 		c.tried = append(c.tried, reports.Tried{Name: system.Name})
 	}
 	c.Seed, c.Repeat = cmp.Or(c.Seed, spec.RandomSeed()), max(c.Repeat, 1)
-	if c.Progress == nil {
-		c.Progress = io.Discard
-	}
+	c.Progress = cmp.Or(c.Progress, io.Discard)
 	return c, c.makeDir()
 }
 

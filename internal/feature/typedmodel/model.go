@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"github.com/anishathalye/porcupine"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A model is either of Porcupine's kinds of model. Init, Equal and DescribeOperation are set; Step and StepContext are not used.
@@ -104,13 +106,8 @@ func (m model) partition(operations []porcupine.Operation) (parts [][]int, err e
 		}
 	case m.PartitionEvent != nil:
 		for _, part := range m.PartitionEvent(eventsOf(operations)) {
-			var indices []int
-			for _, e := range part {
-				if e.Kind == porcupine.CallEvent {
-					indices = append(indices, e.Id)
-				}
-			}
-			parts = append(parts, indices)
+			calls := xslices.FilterMap(part, func(e porcupine.Event) (int, bool) { return e.Id, e.Kind == porcupine.CallEvent })
+			parts = append(parts, calls)
 		}
 	default:
 		parts = [][]int{all}
