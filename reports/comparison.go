@@ -11,9 +11,16 @@ import (
 const ComparisonFile = comparison.File
 
 // A Comparison is several systems under the same schedules of faults: plain
-// data, and the whole of comparison.json. Its Systems are ordered by what they refuse: first who
-// answers least on the minority side of partitions, or, where there were none, during the faults.
-type Comparison comparison.Comparison
+// data, and the whole of comparison.json.
+type Comparison struct {
+	// Version is of this form.
+	Version int    `json:"version"`
+	Command string `json:"command,omitempty"`
+	// Systems are ordered by what they refuse: first who answers least on the
+	// minority side of partitions, or, where there were none, during the faults.
+	Systems   []System   `json:"systems"`
+	Schedules []Schedule `json:"schedules"`
+}
 
 type (
 	// Tried is one system of a comparison: its runs, each under another seed.

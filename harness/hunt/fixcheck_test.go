@@ -4,10 +4,13 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // The saved failure has no faults, so its replay passes as if an edit had changed the schedule. Its neighbours have them.
 func TestCheckRunsTheNeighboursOfASavedFailure(t *testing.T) {
+	testtier.Nightly(t, "repeats with a Go function what package failedrun tests with a package")
 	dir, run := userModule(t)
 	run("STORE_BUG=nosync go test -run TestStore", false, "similar runs")
 	saved, _ := filepath.Glob(filepath.Join(dir, "testdata/rashomon/TestStore/*/*/neighbours.json"))

@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -41,6 +42,7 @@ func (c careless) Transact(ctx context.Context, transaction []workloads.MicroOp)
 
 // Transactions are strictly serializable, unless their client compares nothing.
 func TestTransactions(t *testing.T) {
+	testtier.Nightly(t, "runs more real servers")
 	t.Parallel()
 	nodetest.Installed(t, []string{"etcd"})
 	try := func(t *testing.T, target harness.Target) checker.Result {

@@ -98,5 +98,6 @@ func learns(t *testing.T, c *nodetest.Cluster, target harness.Target) {
 }
 
 func TestLostUpdate(t *testing.T) {
+	testtier.Nightly(t, "runs MariaDB")
 	nodetest.Admits(t, image, Target(Options{}), "txn-lock", anomaly.LostUpdate)
 }

@@ -42,6 +42,7 @@ type Run struct {
 	// Similar says how often similar runs have failed. It may have no counts.
 	Similar fixcheck.Record
 
+	name      string // of the directory, as the user gave it
 	ctx       context.Context
 	options   Options
 	seed      *spec.Trial     // the trial that found a saved failure
@@ -54,7 +55,7 @@ type Run struct {
 // Open opens a directory. The error wraps [fs.ErrNotExist] if that has neither a run nor a saved failure. Steps end early
 // when ctx does. The caller must close the result.
 func Open(ctx context.Context, dir string, options Options) (_ *Run, err error) {
-	r := &Run{ctx: ctx, options: options}
+	r := &Run{name: dir, ctx: ctx, options: options}
 	r.options.Progress = cmp.Or(options.Progress, io.Discard)
 	if r.Dir, err = filepath.Abs(dir); err == nil {
 		r.Dir, err = filepath.EvalSymlinks(r.Dir) // runs/latest will point to another run
@@ -98,7 +99,7 @@ func (r *Run) Case() (_ *Case, err error) {
 
 func (r *Run) refuseSaved() error {
 	if r.seed != nil {
-		return fmt.Errorf("%s is a failure that a test saved, not a run; run the test, and use the run that its failure message names", r.Dir)
+		return fmt.Errorf("%s is a failure that a test saved, not a run; run the test, and use the run that its failure message names", r.name)
 	}
 	return nil
 }
@@ -213,7 +214,7 @@ func (r *Run) Shrink(limit time.Duration, parent string) (shrunk Shrunk, err err
 // Finding reads the run as [Run.Shrink] does.
 func (r *Run) Finding() (_ *shrink.Finding, err error) {
 	if err = r.refuseSaved(); err == nil && r.finding == nil {
-		r.finding, err = shrink.Load(r.Dir, r.options.Anomaly)
+		r.finding, err = shrink.Load(r.name, r.options.Anomaly)
 	}
 	return r.finding, err
 }
