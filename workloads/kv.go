@@ -57,11 +57,6 @@ func (w *KV) Final(worker harness.Worker) harness.Generator {
 	return readEveryKey(kvNamespace, kv.Query{Prefix: true})
 }
 
-// Samples implements harness.Sampler.
-func (*KV) Samples(turn int) []history.Operation {
-	return []history.Operation{kvRequest(kv.Put, "a0", int64(turn)).Operation(kvNamespace), kvRequest(kv.Get, "a0", 0).Operation(kvNamespace)}
-}
-
 // Bind implements harness.Workload.
 func (w *KV) Bind(client harness.Client) (harness.Invoke, error) {
 	if err := validateKVWeights(w.Weights); err != nil {

@@ -149,12 +149,6 @@ func (l *Lease) Final(worker harness.Worker) harness.Generator {
 	})
 }
 
-// Samples implements harness.Sampler.
-func (l *Lease) Samples(turn int) []history.Operation {
-	key := fmt.Sprint("l", turn)
-	return []history.Operation{l.grant(key, int64(turn)), kvRequest(kv.Renew, key, 0).Operation(leaseNamespace), kvRequest(kv.Get, key, 0).Operation(leaseNamespace)}
-}
-
 // Bind implements harness.Workload.
 func (l *Lease) Bind(client harness.Client) (harness.Invoke, error) {
 	return bindKV[LeaseClient](l.Name(), client, &l.known)

@@ -75,14 +75,6 @@ func (w *Watch) Final(worker harness.Worker) harness.Generator {
 	return reads
 }
 
-// Samples implements harness.Sampler.
-func (*Watch) Samples(turn int) []history.Operation {
-	return []history.Operation{
-		kvRequest(kv.Watch, "a0", 0).Operation(watchNamespace), kvRequest(kv.Put, "a0", int64(turn)).Operation(watchNamespace),
-		kvRequest(kv.Events, "", 0).Operation(watchNamespace),
-	}
-}
-
 // Bind implements harness.Workload.
 func (w *Watch) Bind(client harness.Client) (harness.Invoke, error) {
 	if err := validateKVWeights(w.Weights); err != nil {
