@@ -46,13 +46,13 @@ var guaranteeCases = []struct {
 	{"written twice", stale + "p4 n1 write x 1 [0,9] ok\n", Register, []string{"sequential", "monotonic reads", "stale by at most 9s"}, []guarantees.Verdict{holds, holds, holds}, AsClaimed, 0, ""},
 
 	{"monotonic reads, and stale", stale, Register, []string{"monotonic reads"}, []guarantees.Verdict{holds}, AsClaimed, 0, ""},
-	{"back in the order of another reader", back + swapped, Register, []string{"monotonic reads"}, []guarantees.Verdict{broken}, NotAsClaimed, 6,
+	{"back in the order of another reader", strings.Replace(back, "p1", "p4", 1) + swapped, Register, []string{"monotonic reads"}, []guarantees.Verdict{broken}, NotAsClaimed, 6,
 		"no ordering of these writes satisfies monotonic reads"},
-	{"back, if writes are in any order", back, Register, []string{"monotonic reads"}, []guarantees.Verdict{holds}, AsClaimed, 0, ""},
+	{"back in the writes of different processes", "p1 n1 write x 1 [0,1] ok\n p3 n1 write x 2 [2,3] ok\n p2 n2 read x -> 2 [4,5] ok\n p2 n2 read x -> 1 [6,7] ok\n", Register, []string{"monotonic reads"}, []guarantees.Verdict{holds}, AsClaimed, 0, ""},
 	{"back in the order of real time", back, Register, []string{"monotonic reads", "linearizable writes"}, []guarantees.Verdict{broken, holds}, NotAsClaimed, 4,
 		"p1 wrote x = 1 via n1 at 1.000 s, before p1 wrote x = 2 via n1 at 3.000 s; p2 read x = 2 via n2 at 5.000 s, and then p2 read x = 1 via n2 at 7.000 s; no ordering of these writes satisfies monotonic reads."},
-	{"back in the order of the writer", back, Register, []string{"monotonic reads", "monotonic writes"}, []guarantees.Verdict{broken, broken}, NotAsClaimed, 4,
-		"no ordering of these writes satisfies monotonic reads and monotonic writes"},
+	{"back in the order of the writer", back, Register, []string{"monotonic reads", "monotonic writes"}, []guarantees.Verdict{broken, isUnknown}, NotAsClaimed, 4,
+		"p1 wrote x = 1 via n1 at 1.000 s, and then p1 wrote x = 2 via n1 at 3.000 s; p2 read x = 2"},
 	{"nothing again", "p1 n1 write x 1 [0,1] ok\n p2 n1 read x -> 1 [2,3] ok\n p2 n2 read x [4,5] ok\n", Register, []string{"monotonic reads"}, []guarantees.Verdict{broken}, NotAsClaimed, 3,
 		"p2 read x = 1 via n1 at 3.000 s, and then p2 found no x via n2 at 5.000 s"},
 
@@ -120,6 +120,68 @@ func TestGuarantees(t *testing.T) {
 		}
 		if len(first.Witness) != test.witness || !strings.Contains(reasons, test.says) {
 			t.Errorf("%s: a witness of %d, want %d\n%s\nwant %s", test.name, len(first.Witness), test.witness, reasons, test.says)
+		}
+	}
+}
+
+// Each session guarantee, claimed alone, means what its sentence in the manual says.
+func TestSessionGuaranteesAlone(t *testing.T) {
+	const ryw, mr, mw, wfr = history.ReadYourWrites, history.MonotonicReads, history.MonotonicWrites, history.WritesFollowReads
+	for _, test := range []struct {
+		claim, steps string // PROCESS OPERATION, one after another
+		model        Model
+		want         guarantees.Verdict
+	}{
+		{ryw, "p1 write x 1; p1 write x 2; p1 read x -> 1", Register, broken},
+		{ryw, "p1 write x 1; p1 write x 2; p1 read x -> 2; p2 read x -> 1", Register, holds},
+		{ryw, "p2 write x 1; p1 write x 2; p1 read x -> 1", Register, holds}, // only real time says that 1 is older
+		{ryw, "p2 write x 1; p1 read x -> 1; p1 write x 2; p1 read x -> 1", Register, broken},
+		{ryw, "p2 write x 1; p1 cas x 1 2; p1 read x -> 1", Register, broken},
+		{ryw, "p1 write x 1; p1 write x 2; p1 cas x 1 3", Register, broken},
+		{ryw, "p1 write x 1; p1 delete x; p1 read x -> 1", Register, broken},
+		{ryw, "p1 delete x; p1 write x 1; p1 read x", Register, broken},
+		{ryw, "p1 write x 1; p1 write x 2; p1 write x 1; p1 read x -> 2", Register, broken},
+		{ryw, "p1 write x 1; p1 write x 2; p2 write x 1; p1 read x -> 1", Register, holds},
+		{ryw, "p1 write x 1; p1 write x 2; p2 write x 1 info; p1 read x -> 1", Register, holds},
+		{ryw, "p1 write x 1; p1 write x 2 fail; p1 read x -> 1; p2 read x", Register, holds},
+		{ryw, "p1 write x 1 -> 7; p1 write x 2 -> 5; p1 read x -> 7 1", VersionedRegister, broken},
+		{ryw, "p1 write x 1; p1 write x 2; p1 read x -> 7 1", VersionedRegister, broken},
+
+		{mr, "p1 write x 1; p1 write x 2; p2 read x -> 2; p2 read x -> 1", Register, broken},
+		{mr, "p1 write x 1; p1 write x 2 info; p2 read x -> 2; p2 read x -> 1", Register, broken},
+		{mr, "p1 write x 1 info; p3 write x 2; p2 read x -> 2; p2 read x -> 1", Register, holds},
+		{mr, "p1 write x 1; p3 cas x 1 2; p2 read x -> 2; p2 read x -> 1", Register, broken},
+		{mr, "p1 write x 1; p1 delete x; p2 read x -> 1; p2 read x; p2 read x -> 1", Register, broken},
+		{mr, "p1 write x 1; p1 write x 2; p2 read x -> 1; p2 cas x 2 3; p2 read x -> 1", Register, holds},
+
+		{mw, "p1 write x 1; p1 write x 2; p1 cas x 1 3", Register, broken},
+		{mw, "p1 write x 1; p1 write x 2; p1 read x -> 1; p1 read x -> 2", Register, holds},
+		{mw, "p1 write x 1; p1 write x 2; p2 read x -> 2; p2 read x -> 1", Register, isUnknown},
+		{mw, "p1 write x 1; p1 write x 2; final; p2 read x -> 1; p3 read x -> 1", Register, isUnknown},
+		{mw, "p1 write x 1; p1 write x 2; p2 read x -> 1; final; p2 read x -> 2; p3 read x -> 2", Register, holds},
+
+		{wfr, "p1 write x 1; p1 write x 2; p2 read x -> 2; p2 cas x 1 3", Register, broken},
+		{wfr, "p1 read x -> 2; p1 write x 1; p2 read x -> 1; p2 write x 2", Register, broken},
+		{wfr, "p1 write x 1; p2 read x -> 1; p2 write x 2; p3 read x -> 1; p3 read x -> 2", Register, holds},
+		{wfr, "p1 write x 1; p2 read x -> 1; p2 write x 2; p3 read x -> 2; p3 read x -> 1", Register, isUnknown},
+	} {
+		var text strings.Builder
+		for i, step := range strings.Split(test.steps, "; ") {
+			process, operation, _ := strings.Cut(step, " ")
+			outcome := "ok"
+			if strings.HasSuffix(operation, " info") || strings.HasSuffix(operation, " fail") {
+				operation, outcome = operation[:len(operation)-5], operation[len(operation)-4:]
+			}
+			if step == "final" {
+				fmt.Fprintf(&text, "recovery at %d\n final at %d\n done at 99\n", 2*i, 2*i+1)
+			} else {
+				fmt.Fprintf(&text, "%s n1 %s [%d,%d] %s\n", process, operation, 2*i, 2*i+1, outcome)
+			}
+		}
+		run := script.Parse(t, text.String())
+		run.Manifest.Claim.Guarantees = []string{test.claim}
+		if got := Check(t.Context(), run, test.model, Options{}).Guarantees[0]; got.Verdict != test.want {
+			t.Errorf("%s: got %+v, want %s", test.steps, got, test.want)
 		}
 	}
 }

@@ -176,16 +176,18 @@ func (j *judge) noSessions() string {
 // sessionsOf is the key's history as the session guarantees see it, and the operation of
 // each of its.
 func (j *judge) sessionsOf(k *key, order sessions.Order) (sessions.History, []int32) {
-	h := sessions.History{Values: k.values(), Order: order}
+	h := sessions.History{Values: k.values(), Order: order, Causal: true}
 	var of []int32
 	for i, s := range k.steps {
 		o := sessions.Operation{
 			Session: j.session(j.Run.History.Operations[k.of[i]].Process), Call: s.Call, Ret: s.Ret,
-			Write: s.Writes(), Value: s.To, Replaced: register.None, Version: k.versions[i],
+			Write: s.Writes(), Value: s.To, Version: k.versions[i],
 		}
 		switch {
 		case o.Write && s.Observes() && s.Ret != register.Never:
-			o.Replaced = s.From
+			comparison := o
+			comparison.Write, comparison.Compares, comparison.Value, comparison.Version = false, true, s.From, sessions.NoVersion
+			h.Operations, of = append(h.Operations, comparison), append(of, k.of[i])
 		case !o.Write && !k.read[i]:
 			continue
 		case !o.Write:

@@ -1,6 +1,7 @@
 package guarantees
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -58,7 +59,7 @@ func (j *judge) sessions(ctx context.Context, asked sessions.Guarantee) {
 		order = sessions.Versions
 	}
 	var tested sessions.Guarantee
-	reason := ""
+	reason, doubted := "", ""
 	for n, k := range j.keys {
 		if ctx.Err() != nil {
 			reason = "the time budget ran out before all keys were checked; raise --check-time"
@@ -66,22 +67,13 @@ func (j *judge) sessions(ctx context.Context, asked sessions.Guarantee) {
 		}
 		h, of := j.sessionsOf(k, order)
 		share, cancel := court.Share(ctx, min(len(j.keys)-n, 4)) // so that a hard key leaves time for the others
-		answer := j.decideSessions(share, h, asked)
-		if answer.Disordered && order == sessions.RealTime { // so writes are not linearizable, which is another verdict
-			h.Order = sessions.Any
-			answer = j.decideSessions(share, h, asked)
+		exercised, why := j.keySessions(share, k, h, of, asked)
+		tested, reason = tested|exercised, cmp.Or(why, reason)
+		if order == sessions.Any && asked&ofWrites != 0 && doubted == "" && j.mayBeReordered(share, h) {
+			doubted = fmt.Sprintf("key %q: reads ended at or went back to an older value, and the history does not show whether writes were reordered; "+
+				"claim %s too, or record versions", k.name, history.LinearizableWrites)
 		}
 		cancel()
-		switch {
-		case answer.Err != nil:
-			reason = fmt.Sprintf("key %q: %v; write unique values, or spread the operations over more keys", k.name, answer.Err)
-		case answer.Disordered:
-			reason = fmt.Sprintf("key %q: the versions contradict each other, so they do not define a write order", k.name)
-		}
-		tested |= answer.Tested
-		for _, c := range answer.Broken {
-			j.contradiction(ctx, k, h, of, c)
-		}
 	}
 	for i, g := range j.claimed {
 		session := sessionGuarantees[g.Name]
@@ -91,8 +83,60 @@ func (j *judge) sessions(ctx context.Context, asked sessions.Guarantee) {
 			j.unknown(i, reason)
 		case tested&session == 0:
 			j.unknown(i, "no process ran the sequence of operations on one key that would test it; run longer or use fewer keys")
+		case session&ofWrites != 0 && doubted != "":
+			j.unknown(i, doubted)
 		}
 	}
+}
+
+// keySessions checks one key. It returns the guarantees that it tested, and why some are undecided.
+func (j *judge) keySessions(ctx context.Context, k *key, h sessions.History, of []int32, asked sessions.Guarantee) (tested sessions.Guarantee, reason string) {
+	answer := j.decideSessions(ctx, h, asked)
+	for _, c := range answer.Broken {
+		j.contradiction(ctx, k, h, of, c)
+	}
+	with := func(order sessions.Order, causal bool) {
+		exercised, why := j.keySessions(ctx, k, sessions.History{Operations: h.Operations, Values: h.Values, Order: order, Causal: causal}, of, asked)
+		tested, reason = tested|exercised, cmp.Or(reason, why)
+	}
+	tested = answer.Tested
+	switch {
+	case answer.Err != nil:
+		reason = fmt.Sprintf("key %q: %v; write unique values, or spread the operations over more keys", k.name, answer.Err)
+	case !answer.Disordered:
+	case h.Order == sessions.RealTime: // so writes are not linearizable, which is another verdict
+		with(sessions.Any, true)
+	case h.Order == sessions.Versions && h.Causal: // the two orders disagree, and the guarantees must hold for each
+		with(sessions.Versions, false)
+		with(sessions.Any, true)
+	case h.Causal:
+		reason = fmt.Sprintf("key %q: processes saw each other's later writes, so the writes have no order", k.name)
+		with(sessions.Any, false)
+	default:
+		reason = fmt.Sprintf("key %q: the versions contradict each other, so they do not define a write order", k.name)
+	}
+	return tested, reason
+}
+
+// ofWrites are the guarantees about the order in which writes take effect.
+const ofWrites = sessions.MonotonicWrites | sessions.WritesFollowReads
+
+// mayBeReordered reports whether reads went back, or the final reads agree on an overwritten value.
+// A system that reorders writes does that, but so does one that has stale replicas or loses writes.
+func (j *judge) mayBeReordered(ctx context.Context, h sessions.History) bool {
+	final := int64(j.Run.PhaseBegins(history.Final))
+	last := xslices.Filter(h.Operations, func(o sessions.Operation) bool { return !o.Write && o.Call >= final })
+	if len(xslices.Set(last, func(o sessions.Operation) register.Value { return o.Value })) == 1 {
+		for i, o := range h.Operations {
+			if o.Write && o.Ret < final { // Add a session that reads this value, and then the final one.
+				end := last[0]
+				o.Write, o.Session, end.Session = false, int32(-1-i), int32(-1-i)
+				h.Operations = append(h.Operations, o, end)
+			}
+		}
+	}
+	answer := j.decideSessions(ctx, h, sessions.MonotonicReads)
+	return len(answer.Broken) > 0 || answer.Err != nil
 }
 
 // decideSessions uses the fastest method that is exact for one key.
@@ -108,12 +152,13 @@ func (j *judge) decideSessions(ctx context.Context, h sessions.History, asked se
 
 // contradiction notes one for each guarantee that is part of it.
 func (j *judge) contradiction(ctx context.Context, k *key, h sessions.History, of []int32, c sessions.Contradiction) {
-	part := sessions.History{Values: h.Values, Order: h.Order}
+	part := sessions.History{Values: h.Values, Order: h.Order, Causal: h.Causal}
 	var witness []int32
 	for _, o := range c.Operations {
 		part.Operations = append(part.Operations, h.Operations[o])
 		witness = append(witness, of[o])
 	}
+	witness = slices.Compact(witness) // a compare-and-set may be there twice
 	var explained bool
 	var names, steps []string
 	if c.Cycle != nil {
@@ -150,13 +195,14 @@ func (j *judge) why(k *key, h sessions.History, of []int32, step sessions.Step) 
 	operations := slices.Clone(step.Operations)
 	slices.Sort(operations)
 	told := xslices.Map(operations, func(o int32) string { return j.Tell(k.name, &j.Run.History.Operations[of[o]]) })
+	told = slices.Compact(told)
 	switch {
-	case step.By != 0 && len(told) == 2:
+	case step.By == 0 && len(told) == 2 && h.Order == sessions.RealTime:
+		return told[0] + ", before " + told[1]
+	case len(told) == 2 && (step.By != 0 || h.Order == sessions.Any):
 		return told[0] + ", and then " + told[1]
 	case step.Older == register.Nothing:
 		return ""
-	case len(told) == 2 && h.Order == sessions.RealTime:
-		return told[0] + ", before " + told[1]
 	}
 	return plural.And(told)
 }

@@ -57,8 +57,8 @@ func Target() harness.Target {
 			string(anomaly.OffsetReused), string(anomaly.OffsetWentBack), string(anomaly.Gap),
 		}, Guarantees: []string{
 			// A client stays with its node, whose entries are on disk, and are replaced by
-			// newer ones alone.
-			history.MonotonicReads, history.ReadYourWrites, history.Converges + " within 2s",
+			// newer ones alone. It misses its own write if the node has an entry of a faster clock.
+			history.MonotonicReads, history.Converges + " within 2s",
 		}},
 		NoFailover: true,
 		Defaults:   harness.Defaults{Timeouts: harness.Timeouts{Settle: 10 * repairEvery}},

@@ -163,8 +163,8 @@ func (l local) Elements() []int64 {
 }
 
 func (l local) put(e entry) error {
-	_, err := l.merge(e)
-	if err == nil {
+	taken, err := l.merge(e)
+	if err == nil && taken > 0 { // or else a peer might show a lost write, and then the entry that it was to replace
 		l.spread(e)
 	}
 	return err

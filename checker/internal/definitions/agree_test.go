@@ -125,25 +125,35 @@ func TestSessionGuaranteesAgreeWithDefinitions(t *testing.T) {
 func compareSessions(s sample, claimed []string, result checker.Result) string {
 	writes := slices.Contains(claimed, history.LinearizableWrites)
 	realTime := writes && !s.versioned
-	if writes && (!s.linearizableWrites() || !s.sessions(nil, realTime)) {
+	inRealTime := func(s sample) bool {
+		return s.hasOrder(nil, writeOrder{realTime: realTime, versions: true, causal: true})
+	}
+	if writes && (!s.linearizableWrites() || !s.everyKey(inRealTime)) {
 		// No order of the writes is admissible, so the session guarantees have no definite verdict.
 		if !s.linearizableWrites() && result.AsClaimed != checker.NotAsClaimed {
 			return "the writes are not linearizable"
 		}
 		return ""
 	}
-	together := s.sessions(claimed, realTime)
+	together, ordered := s.sessions(claimed, realTime)
+	monotonic, _ := s.sessions([]string{history.MonotonicReads}, realTime)
 	if fails := !together || s.hasPhantom(writes); fails != (result.AsClaimed == checker.NotAsClaimed) {
 		return fmt.Sprint("want failure: ", fails)
 	}
 	for _, g := range result.Guarantees {
 		want := guarantees.Holds
+		alone, _ := s.sessions([]string{g.Guarantee}, realTime)
+		needsOrder := !writes && !s.versioned && (g.Guarantee == history.MonotonicWrites || g.Guarantee == history.WritesFollowReads)
 		switch {
 		case g.Guarantee == history.LinearizableWrites:
 		case !s.exercises(g.Guarantee, realTime):
 			want = guarantees.Unknown
-		case !s.sessions([]string{g.Guarantee}, realTime), !together && g.Verdict == guarantees.Broken:
+		case !alone, !together && g.Verdict == guarantees.Broken:
 			want = guarantees.Broken
+		case !ordered, needsOrder && !monotonic:
+			want = guarantees.Unknown
+		case needsOrder && s.final != history.Never && !s.linearizable() && g.Verdict == guarantees.Unknown:
+			want = guarantees.Unknown // if the final reads found an overwritten value
 		}
 		if g.Verdict != want {
 			return fmt.Sprintf("%s is %s, want %s", g.Guarantee, g.Verdict, want)

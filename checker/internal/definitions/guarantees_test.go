@@ -148,37 +148,86 @@ func (s sample) sequential() bool {
 	})
 }
 
-// sessionGuarantee names the guarantee that applies to two operations of one process.
-func sessionGuarantee(firstWrites, secondWrites bool) string {
-	return map[[2]bool]string{
-		{false, false}: history.MonotonicReads, {true, false}: history.ReadYourWrites,
-		{true, true}: history.MonotonicWrites, {false, true}: history.WritesFollowReads,
-	}[[2]bool{firstWrites, secondWrites}]
+// isComparison reports whether an operation of sessionSteps is the first half of a compare-and-set.
+func isComparison(o operation) bool { return o.Outcome == history.Fail }
+
+// sessionSteps keeps the reads and updates, and puts a comparison before each acknowledged compare-and-set.
+func (s sample) sessionSteps() sample {
+	var steps []operation
+	for _, o := range s.operations {
+		if o.Kind == history.CompareAndSet && acknowledged(o) && s.isUpdate(o) {
+			comparison := o
+			comparison.Outcome, comparison.Output = history.Fail, history.Ints(o.Input.At(0))
+			steps = append(steps, comparison)
+		}
+		if s.isUpdate(o) || o.Kind == history.Read && acknowledged(o) {
+			steps = append(steps, o)
+		}
+	}
+	s.operations = steps
+	return s
+}
+
+// applies reports whether a guarantee orders two steps of one process.
+func (s sample) applies(guarantee string, first, second operation) bool {
+	switch guarantee {
+	case history.MonotonicReads:
+		return first.Kind == history.Read && !s.isUpdate(second)
+	case history.ReadYourWrites:
+		return s.isUpdate(first) && !s.isUpdate(second)
+	case history.MonotonicWrites:
+		return s.isUpdate(first) && (s.isUpdate(second) || isComparison(second))
+	case history.WritesFollowReads:
+		return !s.isUpdate(first) && (s.isUpdate(second) || isComparison(second))
+	}
+	return false
 }
 
 // theInitial stands for the initial state among the indices of writes.
 const theInitial = -1
 
-// sessions reports whether each key has an order of its writes, and a write for each read, that
-// satisfy the guarantees. Phantom reads are ignored, because they fail a run anyway.
-func (s sample) sessions(guarantees []string, realTime bool) bool {
-	return s.everyKey(func(s sample) bool {
-		s = s.where(func(o operation) bool { return s.isUpdate(o) || o.Kind == history.Read && acknowledged(o) })
-		var writes []int
-		options := make([][]int, len(s.operations)) // the writes that each operation may stand for
-		for i, o := range s.operations {
-			if options[i] = s.visible(i, realTime); s.isUpdate(o) {
-				writes, options[i] = append(writes, i), []int{i}
-			}
+// A writeOrder says what makes one write newer than another.
+type writeOrder struct {
+	realTime, versions bool
+	causal             bool // a write is newer than all that its process wrote or saw before
+}
+
+// sessions reports whether the guarantees hold for each key, and whether every key's writes have an
+// order. If the sources of the order contradict each other, the guarantees must hold for each alone.
+func (s sample) sessions(guarantees []string, realTime bool) (hold, ordered bool) {
+	ordered = true
+	hold = true
+	s.everyKey(func(s sample) bool {
+		orders := []writeOrder{{realTime: realTime, versions: true, causal: true}}
+		if !s.hasOrder(nil, orders[0]) {
+			orders = []writeOrder{{causal: true}, {versions: true}}
 		}
-		rank := map[int]int{theInitial: -1}
-		return somePermutation(writes, func(order []int) bool {
-			for n, w := range order {
-				rank[w] = n
-			}
-			return (!realTime || s.followExpected(order)) &&
-				someChoice(options, func(source []int) bool { return s.satisfies(guarantees, realTime, source, rank) })
-		})
+		for _, order := range orders {
+			exists := s.hasOrder(nil, order)
+			ordered, hold = ordered && exists, hold && (!exists || s.hasOrder(guarantees, order))
+		}
+		return true
+	})
+	return hold, ordered
+}
+
+// hasOrder reports whether one key has an order of its writes, and a write for each read, that
+// satisfy the guarantees. Phantom reads are ignored, because they fail a run anyway.
+func (s sample) hasOrder(guarantees []string, by writeOrder) bool {
+	s = s.sessionSteps()
+	var writes []int
+	options := make([][]int, len(s.operations)) // the writes that each operation may stand for
+	for i, o := range s.operations {
+		if options[i] = s.visible(i, by.realTime); s.isUpdate(o) {
+			writes, options[i] = append(writes, i), []int{i}
+		}
+	}
+	rank := map[int]int{theInitial: -1}
+	return somePermutation(writes, func(order []int) bool {
+		for n, w := range order {
+			rank[w] = n
+		}
+		return someChoice(options, func(source []int) bool { return s.satisfies(guarantees, by, source, rank) })
 	})
 }
 
@@ -205,32 +254,18 @@ func (s sample) visible(i int, realTime bool) (sources []int) {
 	return sources
 }
 
-// followExpected reports whether each acknowledged compare-and-set follows a write of what it expected.
-func (s sample) followExpected(order []int) bool {
-	for n, w := range order {
-		expected, swaps := s.sees(s.operations[w])
-		wrote := func(i int) bool {
-			value, _ := s.writes(s.operations[i])
-			return value == expected
-		}
-		if swaps && acknowledged(s.operations[w]) && expected != s.initial && slices.ContainsFunc(order, wrote) && !slices.ContainsFunc(order[:n], wrote) {
-			return false
-		}
-	}
-	return true
-}
-
-func (s sample) satisfies(guarantees []string, realTime bool, source []int, rank map[int]int) bool {
+func (s sample) satisfies(guarantees []string, by writeOrder, source []int, rank map[int]int) bool {
 	for i, a := range s.operations {
 		for j, b := range s.operations {
 			if i == j || source[i] == ignored || source[j] == ignored {
 				continue
 			}
-			inSession := i < j && a.Process == b.Process && slices.Contains(guarantees, sessionGuarantee(s.isUpdate(a), s.isUpdate(b)))
+			inSession := i < j && a.Process == b.Process &&
+				(by.causal && s.isUpdate(b) || slices.ContainsFunc(guarantees, func(g string) bool { return s.applies(g, a, b) }))
 			x, reported := s.version(a)
 			y, reported2 := s.version(b)
-			byVersion := reported && reported2 && (x < y || x == y && s.isUpdate(a))
-			if !inSession && !byVersion && (!realTime || !s.isUpdate(b) || !before(a, b)) {
+			byVersion := by.versions && reported && reported2 && (x < y || x == y && s.isUpdate(a))
+			if !inSession && !byVersion && (!by.realTime || !s.isUpdate(b) || !before(a, b)) {
 				continue
 			}
 			if older, newer := rank[source[i]], rank[source[j]]; older > newer || older == newer && (s.isUpdate(b) || byVersion && x < y) {
@@ -244,13 +279,11 @@ func (s sample) satisfies(guarantees []string, realTime bool, source []int, rank
 // exercises reports whether the history has two operations to which a session guarantee applies.
 func (s sample) exercises(guarantee string, realTime bool) bool {
 	return !s.everyKey(func(s sample) bool {
-		counts := func(i int) bool {
-			o := s.operations[i]
-			return s.isUpdate(o) || o.Kind == history.Read && acknowledged(o) && s.visible(i, realTime)[0] != ignored
-		}
+		s = s.sessionSteps()
+		counts := func(i int) bool { return s.isUpdate(s.operations[i]) || s.visible(i, realTime)[0] != ignored }
 		for j, b := range s.operations {
 			for i, a := range s.operations[:j] {
-				if a.Process == b.Process && counts(i) && counts(j) && sessionGuarantee(s.isUpdate(a), s.isUpdate(b)) == guarantee {
+				if a.Process == b.Process && counts(i) && counts(j) && s.applies(guarantee, a, b) {
 					return false
 				}
 			}

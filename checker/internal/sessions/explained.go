@@ -25,9 +25,6 @@ func Explained(h History, guarantees Guarantee) bool {
 				older[b.Value][a.Value] = true
 			}
 		}
-		if o := &h.Operations[i]; h.Order == RealTime && o.Write && o.Replaced > register.Nothing {
-			older[o.Value][o.Replaced] = true
-		}
 	}
 	placed := map[register.Value]bool{}
 	for before := -1; before < len(placed); {
@@ -52,16 +49,18 @@ func (h *History) precedes(i, j int, guarantees Guarantee, writers []int32) bool
 		return false
 	}
 	switch {
-	case !a.Write && !b.Write:
-		return guarantees&MonotonicReads != 0
-	case !a.Write:
-		return guarantees&WritesFollowReads != 0
 	case a.Ret == register.Never:
 		return false
-	case !b.Write:
-		return guarantees&ReadYourWrites != 0
+	case b.Write && h.Causal:
+		return true
+	case b.Write && a.Write:
+		return guarantees&MonotonicWrites != 0
+	case b.Write:
+		return guarantees&WritesFollowReads != 0
+	case a.Write:
+		return guarantees&ReadYourWrites != 0 || b.Compares && guarantees&MonotonicWrites != 0
 	}
-	return guarantees&MonotonicWrites != 0
+	return !a.Compares && guarantees&MonotonicReads != 0 || b.Compares && guarantees&WritesFollowReads != 0
 }
 
 // admissible: every admissible order has the value of operation i before that of j.

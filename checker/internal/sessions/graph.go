@@ -50,6 +50,9 @@ func (g *graph) order() {
 	case Versions:
 		g.versions()
 	}
+	if g.Causal {
+		*g = *g.with(causal)
+	}
 }
 
 // realTime links writes to those that were called when they were over, by a node for
@@ -72,9 +75,6 @@ func (g *graph) realTime() {
 		switch {
 		case o.Write:
 			calls = append(calls, int32(i))
-			if o.Replaced > register.Nothing {
-				g.add(o.Replaced, o.Value, 0, int32(i), -1)
-			}
 		case g.phantom(i, g.writers):
 		case o.Ret < ends[o.Value].at:
 			ends[o.Value].at, ends[o.Value].shown = o.Ret, int32(i)
@@ -123,40 +123,13 @@ func (g *graph) versions() {
 func (g *graph) with(guarantees Guarantee) *graph {
 	more := *g
 	more.edges = slices.Clip(more.edges)
-	type session struct{ last, wrote, read int32 } // the last read, and nodes; -1 for none
-	sessions := map[int32]*session{}
-	for i := range g.Operations {
-		o := &g.Operations[i]
-		if g.phantom(i, g.writers) {
-			continue
-		}
-		s := sessions[o.Session]
-		if s == nil {
-			s = &session{-1, -1, -1}
-			sessions[o.Session] = s
-		}
-		ask := func(by Guarantee, from, because int32) {
-			if guarantees&by != 0 && from >= 0 {
-				more.asked |= by
-				more.add(from, o.Value, by, int32(i), because)
-			}
-		}
-		switch {
-		case o.Write:
-			ask(MonotonicWrites, s.wrote, -1)
-			ask(WritesFollowReads, s.read, -1)
-			if o.Ret != register.Never && guarantees&(ReadYourWrites|MonotonicWrites) != 0 {
-				s.wrote = more.gather(s.wrote, int32(i))
-			}
-		default:
-			if s.last >= 0 {
-				ask(MonotonicReads, g.Operations[s.last].Value, s.last)
-			}
-			ask(ReadYourWrites, s.wrote, -1)
-			s.last = int32(i)
-			if guarantees&WritesFollowReads != 0 {
-				s.read = more.gather(s.read, int32(i))
-			}
+	sessions := sessionNodes{}
+	for i := range int32(len(g.Operations)) {
+		if o := &g.Operations[i]; !g.phantom(int(i), g.writers) {
+			asked := sessions.follow(o, guarantees,
+				func(earlier int32, by Guarantee) { more.add(earlier, o.Value, by, i, -1) },
+				func(earlier int32) int32 { return more.gather(earlier, i) })
+			more.asked |= asked
 		}
 	}
 	return &more

@@ -26,7 +26,6 @@ func Search(ctx context.Context, h History, claimed Guarantee) Answer {
 		for _, i := range found.Witness {
 			c.Operations = append(c.Operations, r.of[i])
 		}
-		c.Operations = slices.Compact(c.Operations)
 		return c, found.Verdict == sequential.Invalid
 	}
 	if _, broken := refute(answer.Tested); !broken {
@@ -80,26 +79,16 @@ func newReduction(h History) *reduction {
 		}
 	}
 	for i, o := range h.Operations {
-		add := func(from, to register.Value) {
-			step := register.Step{Call: o.Call, Ret: o.Ret, From: from, To: to}
-			r.steps, r.of = append(r.steps, sequential.Operation{Step: step, Session: o.Session}), append(r.of, int32(i))
-		}
+		step := register.Step{Call: o.Call, Ret: o.Ret, From: o.Value, To: register.None}
 		switch {
 		case o.Write:
-			if h.Order == RealTime && o.Replaced > register.Nothing && len(writers[o.Replaced]) > 0 {
-				add(o.Replaced, register.None) // a read that only has to precede the write
-			}
-			add(register.None, o.Value)
-		case o.Value == register.Nothing || slices.ContainsFunc(writers[o.Value], func(w int32) bool { return h.visible(w, int32(i)) }):
-			add(o.Value, register.None)
+			step.From, step.To = register.None, o.Value
+		case o.Value != register.Nothing && !slices.ContainsFunc(writers[o.Value], func(w int32) bool { return h.visible(w, int32(i)) }):
+			continue
 		}
+		r.steps, r.of = append(r.steps, sequential.Operation{Step: step, Session: o.Session}), append(r.of, int32(i))
 	}
 	return r
-}
-
-// isCheck reports whether a step is the comparison of a compare-and-set.
-func (r *reduction) isCheck(step int32) bool {
-	return r.Operations[r.of[step]].Write && !r.steps[step].Writes()
 }
 
 func (r *reduction) history(guarantees Guarantee) sequential.History {
@@ -126,51 +115,24 @@ func (r *reduction) tested() Guarantee {
 // that required any.
 func (r *reduction) inSessions(steps []int32, guarantees Guarantee) (p sequential.Precedence, asked Guarantee) {
 	p = make(sequential.Precedence, len(steps))
-	type session struct{ reads, writes int32 } // nodes for all of them so far
-	sessions := map[int32]session{}
+	if r.Causal {
+		guarantees |= causal
+	}
+	sessions := sessionNodes{}
 	for k, step := range steps {
-		if r.isCheck(step) {
-			continue
-		}
-		i, o := int32(k), &r.steps[step]
-		s, ok := sessions[o.Session]
-		if !ok {
-			s = session{sequential.NoNode, sequential.NoNode}
-		}
-		require := func(g Guarantee, earlier int32) {
-			if guarantees&g != 0 && earlier != sequential.NoNode {
-				p.Add(earlier, i)
-				asked |= g
-			}
-		}
-		if o.Writes() {
-			require(MonotonicWrites, s.writes)
-			require(WritesFollowReads, s.reads)
-			if o.Ret != register.Never && guarantees&(MonotonicWrites|ReadYourWrites) != 0 {
-				s.writes = p.Join(s.writes, i)
-			}
-		} else {
-			require(MonotonicReads, s.reads)
-			require(ReadYourWrites, s.writes)
-			if guarantees&(MonotonicReads|WritesFollowReads) != 0 {
-				s.reads = p.Join(s.reads, i)
-			}
-		}
-		sessions[o.Session] = s
+		asked |= sessions.follow(&r.Operations[r.of[step]], guarantees,
+			func(earlier int32, _ Guarantee) { p.Add(earlier, int32(k)) },
+			func(earlier int32) int32 { return p.Join(earlier, int32(k)) })
 	}
 	return p, asked
 }
 
-// addRealTime puts each write after the steps that returned before its call, and after its own comparison.
+// addRealTime puts each write after the steps that returned before its call.
 func (r *reduction) addRealTime(p *sequential.Precedence, steps []int32) {
 	var writes, returned []int32
 	for k, step := range steps {
 		i := int32(k)
 		switch s := &r.steps[step]; {
-		case r.isCheck(step):
-			if k+1 < len(steps) && steps[k+1] == step+1 {
-				p.Add(i, i+1)
-			}
 		case s.Writes() && s.Ret == register.Never:
 			writes = append(writes, i)
 		case s.Writes():

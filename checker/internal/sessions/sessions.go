@@ -24,16 +24,19 @@
 //
 //   - Any: all. What the register holds before it is written is older than all writes.
 //   - RealTime: those in which a write that was over before another was called is
-//     older than it, as is what an acknowledged compare-and-set replaced than what it wrote.
-//     A write is over when it was acknowledged, or when a read that returned its value had
-//     completed, whichever is earlier.
+//     older than it. A write is over when it was acknowledged, or when a read that returned
+//     its value had completed, whichever is earlier.
 //   - Versions: those in which a lower version is older.
+//
+// If the history is Causal, a write must also be newer than all that its session wrote or saw
+// before. Those values did exist first, whatever order the system gave them.
 //
 // Of a write of unknown outcome, nothing later in its session has to be newer: it may take
 // effect at any time. That it has to be newer itself is harmless if it never takes effect,
-// for then nobody reads it, and nothing has to be newer than it. A compare-and-set is a
-// write; that it found what it expected is no read, for it may be served where reads are
-// not.
+// for then nobody reads it, and nothing has to be newer than it. An acknowledged
+// compare-and-set is a comparison and then a write. The comparison must find nothing older than
+// a read or a write would have to. It requires nothing of later reads, because it may be served
+// where reads are not.
 //
 // # Method
 //
@@ -58,7 +61,51 @@ const (
 	ReadYourWrites
 	MonotonicWrites
 	WritesFollowReads
+
+	causal // what History.Causal requires; it is never claimed or reported
 )
+
+// The roles of operations.
+const (
+	reads = iota
+	writes
+	compares
+	roles
+)
+
+// orders has, for the roles of an earlier and a later operation of a session, the guarantees
+// under which the later one's value is no older.
+var orders = [roles][roles]Guarantee{
+	reads:    {reads: MonotonicReads, writes: WritesFollowReads | causal, compares: MonotonicReads | WritesFollowReads},
+	writes:   {reads: ReadYourWrites, writes: MonotonicWrites | causal, compares: ReadYourWrites | MonotonicWrites},
+	compares: {writes: WritesFollowReads | causal, compares: WritesFollowReads},
+}
+
+// A session has, for each role, a node that stands for all such operations so far, or sequential.NoNode.
+type session [roles]int32
+
+// sessionNodes are by Operation.Session.
+type sessionNodes map[int32]*session
+
+// follow calls require for each node that must precede the operation, and then join for a node that
+// stands for an earlier one and the operation. It returns the guarantees that required anything.
+func (all sessionNodes) follow(o *Operation, guarantees Guarantee, require func(earlier int32, by Guarantee), join func(earlier int32) int32) (asked Guarantee) {
+	s, role := all[o.Session], o.role()
+	if s == nil {
+		s = &session{sequential.NoNode, sequential.NoNode, sequential.NoNode}
+		all[o.Session] = s
+	}
+	for earlier, node := range s {
+		if by := guarantees & orders[earlier][role]; by != 0 && node != sequential.NoNode {
+			require(node, by&^causal)
+			asked |= by &^ causal
+		}
+	}
+	if later := orders[role]; o.Ret != register.Never && guarantees&(later[reads]|later[writes]|later[compares]) != 0 {
+		s[role] = join(s[role])
+	}
+	return asked
+}
 
 // All are the four, in this order.
 var All = []Guarantee{MonotonicReads, ReadYourWrites, MonotonicWrites, WritesFollowReads}
@@ -75,14 +122,24 @@ const (
 // NoVersion is the version of an operation that did not tell one.
 const NoVersion = sequential.NoVersion
 
-// An Operation is a read that returned, or a write that did not fail.
+// An Operation is a read that returned, a write that did not fail, or a comparison that succeeded.
 type Operation struct {
 	Session   int32
 	Call, Ret int64 // nanoseconds; Ret is register.Never if nobody knows the outcome
 	Write     bool
+	Compares  bool           // it is the first half of a compare-and-set, and no Write
 	Value     register.Value // read or written
-	Replaced  register.Value // by an acknowledged compare-and-set, else register.None
 	Version   int64          // of Value, or NoVersion
+}
+
+func (o *Operation) role() int {
+	switch {
+	case o.Write:
+		return writes
+	case o.Compares:
+		return compares
+	}
+	return reads
 }
 
 // A History is what was done to one register, the operations of each session in their
@@ -91,6 +148,7 @@ type History struct {
 	Operations []Operation
 	Values     int // all are less
 	Order      Order
+	Causal     bool
 }
 
 // writers are the writes of each value, or -1. It returns false if there are two.

@@ -12,7 +12,7 @@ import (
 // random returns a small history: sessions whose operations follow one another, some
 // values that nobody wrote, writes of unknown outcome, and versions that are mostly right.
 func random(r *rand.Rand) History {
-	h := History{Order: Order(r.IntN(3))}
+	h := History{Order: Order(r.IntN(3)), Causal: r.IntN(2) == 0}
 	type client struct {
 		free int64
 		over bool
@@ -27,21 +27,16 @@ func random(r *rand.Rand) History {
 		if c.over {
 			continue
 		}
-		o := Operation{Session: int32(s), Call: c.free + r.Int64N(4), Replaced: register.None, Version: NoVersion}
+		o := Operation{Session: int32(s), Call: c.free + r.Int64N(4), Version: NoVersion}
 		o.Ret = o.Call + r.Int64N(6)
 		if o.Write = r.IntN(2) == 0 && int(next) < h.Values; o.Write {
 			o.Value = next
 			next++
 			if r.IntN(4) == 0 {
 				o.Ret, c.over = register.Never, true
-			} else if r.IntN(3) == 0 {
-				o.Replaced = register.Value(r.IntN(h.Values))
-				if o.Replaced == o.Value {
-					o.Replaced = register.None
-				}
 			}
 		} else {
-			o.Value = register.Value(r.IntN(h.Values))
+			o.Value, o.Compares = register.Value(r.IntN(h.Values)), r.IntN(4) == 0
 		}
 		if r.IntN(3) > 0 && o.Ret != register.Never {
 			o.Version = int64(o.Value)
@@ -104,9 +99,6 @@ func (h History) holds(order []register.Value, guarantees Guarantee) bool {
 		}
 	}
 	for i, a := range h.Operations {
-		if h.Order == RealTime && a.Write && a.Replaced > 0 && rank[a.Replaced] > rank[a.Value] {
-			return false
-		}
 		for j, b := range h.Operations {
 			newer := rank[a.Value] > rank[b.Value]
 			switch {
@@ -122,7 +114,13 @@ func (h History) holds(order []register.Value, guarantees Guarantee) bool {
 			asked := map[[2]bool]Guarantee{
 				{false, false}: MonotonicReads, {true, false}: ReadYourWrites, {true, true}: MonotonicWrites, {false, true}: WritesFollowReads,
 			}[[2]bool{a.Write, b.Write}]
-			if guarantees&asked != 0 {
+			if b.Compares { // it counts as a read and as a write
+				asked |= map[bool]Guarantee{true: MonotonicWrites, false: WritesFollowReads}[a.Write]
+			}
+			if a.Compares {
+				asked &^= MonotonicReads
+			}
+			if guarantees&asked != 0 || h.Causal && b.Write {
 				return false
 			}
 		}
@@ -216,7 +214,7 @@ func TestLong(t *testing.T) {
 	for i := range int64(n) {
 		v := register.Value(i + 1)
 		h.Operations = append(h.Operations,
-			Operation{Session: int32(i % sessions), Call: 2 * i, Ret: 2*i + 1, Write: true, Value: v, Replaced: register.None, Version: NoVersion},
+			Operation{Session: int32(i % sessions), Call: 2 * i, Ret: 2*i + 1, Write: true, Value: v, Version: NoVersion},
 			Operation{Session: int32((i + 1) % sessions), Call: 2 * i, Ret: 2*i + 1, Value: v, Version: NoVersion})
 	}
 	if answer := Decide(h, 15); len(answer.Broken) > 0 || answer.Tested != 15 {
