@@ -61,7 +61,7 @@ func (n *node) start(ctx context.Context) error {
 		if err := n.dir.Write(program.Files); err != nil {
 			return nil, err
 		}
-		program.Env = append([]string{output.Antithesis.Variable()}, program.Env...)
+		program.Env = append([]string{output.Antithesis.Start()}, program.Env...)
 		command, err := n.command(program)
 		if err != nil {
 			return nil, err

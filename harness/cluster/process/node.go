@@ -64,7 +64,7 @@ func (n *node) start(ctx context.Context) error {
 		if err != nil {
 			return nil, err
 		}
-		program.Env = append([]string{output.Antithesis.Variable()}, program.Env...)
+		program.Env = append([]string{output.Antithesis.Start()}, program.Env...)
 		cmd, err := n.command(program)
 		if err != nil {
 			return nil, err

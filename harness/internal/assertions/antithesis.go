@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"regexp"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 )
@@ -16,7 +17,7 @@ import (
 type antithesisEvent struct {
 	Assert *struct {
 		// Hit is false if the assertion is only declared.
-		Hit       bool   `json:"hit"`
+		Hit       *bool  `json:"hit"`
 		MustHit   bool   `json:"must_hit"`
 		Type      string `json:"assert_type"`
 		Message   string `json:"message"`
@@ -33,29 +34,56 @@ type antithesisEvent struct {
 const cgoAssertion = "Go application under test compiled with CGO enabled"
 
 // maxEvent limits the bytes of a line of the SDK's output.
-const maxEvent = 16 << 20
+const maxEvent = 256 << 20
 
-// ScanAntithesis reads what an Antithesis SDK has written during one start of a node.
+// stringOrNonFinite matches a JSON string, or a number that JSON lacks, as Python and C++ spell it.
+var stringOrNonFinite = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|-?(?i:inf(?:inity)?|nan)`)
+
+// quoteNonFinite turns infinities and NaNs into strings.
+func quoteNonFinite(line []byte) []byte {
+	return stringOrNonFinite.ReplaceAllFunc(line, func(token []byte) []byte {
+		if token[0] == '"' {
+			return token
+		}
+		return fmt.Appendf(nil, "%q", token)
+	})
+}
+
+// ScanAntithesis reads a file of an Antithesis SDK. It records an error for whatever it cannot understand.
 func (t *Tally) ScanAntithesis(node string, output io.Reader) error {
 	lines := bufio.NewScanner(output)
 	lines.Buffer(nil, maxEvent)
-	var malformed error // a kill may cut off the last line
 	for lines.Scan() {
-		if len(bytes.TrimSpace(lines.Bytes())) == 0 {
-			continue
+		line := bytes.Trim(lines.Bytes(), "\ufeff")
+		if !json.Valid(line) {
+			line = quoteNonFinite(line)
 		}
-		if malformed != nil {
-			t.AddError(fmt.Sprintf("the Antithesis SDK of %s wrote a malformed line: %v", node, malformed))
-		}
-		var event antithesisEvent
-		if malformed = json.Unmarshal(lines.Bytes(), &event); malformed == nil && event.Assert != nil {
-			t.addAntithesis(node, event)
+		if err := t.scanEvents(node, line); err != nil {
+			t.AddError(fmt.Sprintf("the Antithesis SDK of %s wrote the malformed line %.100q: %v", node, lines.Bytes(), err))
 		}
 	}
 	if errors.Is(lines.Err(), bufio.ErrTooLong) {
 		return fmt.Errorf("the Antithesis SDK of %s wrote a line of more than %d MiB", node, maxEvent>>20)
 	}
 	return lines.Err()
+}
+
+// scanEvents reads one line. It may have several events, because some SDKs write the newline separately.
+func (t *Tally) scanEvents(node string, line []byte) error {
+	for events := json.NewDecoder(bytes.NewReader(line)); ; {
+		var event antithesisEvent
+		switch err := events.Decode(&event); {
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
+			return err
+		case event.Assert == nil:
+		case event.Assert.Hit == nil:
+			return errors.New(`the assertion has no field "hit"`)
+		default:
+			t.addAntithesis(node, event)
+		}
+	}
 }
 
 func (t *Tally) addAntithesis(node string, event antithesisEvent) {
@@ -73,14 +101,14 @@ func (t *Tally) addAntithesis(node string, event antithesisEvent) {
 		t.AddError(fmt.Sprintf("the assertion %q of %s has the unknown type %q", k.name, node, clip(a.Type)))
 		return
 	}
-	if a.Message == cgoAssertion || !a.Hit && k.kind == history.Always {
+	if a.Message == cgoAssertion || !*a.Hit && k.kind == history.Always {
 		return
 	}
 	details := string(a.Details)
 	if details == "null" || details == "{}" {
 		details = ""
 	}
-	found := t.add(node, k, holds && a.Hit, clip(details))
+	found := t.add(node, k, holds && *a.Hit, clip(details))
 	if found != nil && (found.Location == "" || found.Node == node && found.Failed == 1 && !holds) {
 		dir, file := path.Split(a.Location.File)
 		found.Location = clip(fmt.Sprintf("%s:%d", path.Join(path.Base(dir), file), a.Location.Line))

@@ -15,7 +15,7 @@ const AntithesisVariable = "ANTITHESIS_SDK_LOCAL_OUTPUT"
 
 const antithesisPrefix = "antithesis-"
 
-// An AntithesisFile is the path of the SDK's output. Each start of a node has its own, because some SDKs truncate it.
+// An AntithesisFile is the path of the SDK's output. Each start of a node has its own.
 type AntithesisFile string
 
 // NewAntithesisFile returns the file for a start of the node whose logs are in dir. It does not create it.

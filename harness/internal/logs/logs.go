@@ -38,7 +38,7 @@ func (f File) Mark(title string) {
 // An Output is where one run of a program writes.
 type Output struct {
 	Stdout, Stderr File
-	Antithesis     AntithesisFile
+	Antithesis     *Rotator
 }
 
 // OpenOutput opens both logs in the directory.
@@ -56,6 +56,7 @@ func OpenOutput(dir string, node cluster.Node, title string) (o Output, err erro
 func (o Output) Close() {
 	o.Stdout.Close()
 	o.Stderr.Close()
+	o.Antithesis.close()
 }
 
 // LastLine returns the last line that is not blank of what the run has written to its standard error, shortened.

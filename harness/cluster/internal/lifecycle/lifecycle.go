@@ -117,7 +117,7 @@ func (n *Node[R]) Start(ctx context.Context, begin func(output logs.Output) (R, 
 	if err != nil {
 		return err
 	}
-	output.Antithesis = logs.NewAntithesisFile(n.Logs, n.starts)
+	output.Antithesis = &logs.Rotator{File: logs.NewAntithesisFile(n.Logs, n.starts)}
 	l := &life[R]{output: output, started: time.Now(), state: cluster.Running, gone: make(chan struct{})}
 	if l.run, err = begin(output); err != nil {
 		output.Close()
