@@ -22,7 +22,8 @@ func (r *run) assemble() {
 	r.evidence = &evidence.Collector{
 		Members: r.members, Recorder: r.recorder, Guard: r.guard, Logf: r.tell,
 		Dir: r.Dir, Files: r.files, Virtual: r.isVirtual(), Shared: r.isShared(), HarmsDisks: r.harmsDisks,
-		LogFiles: target.LogFiles, ReplicatedFiles: target.ReplicatedLog.Files, ReadReplicated: target.ReplicatedLog.Read, Logbook: r.logbook,
+		LogFiles: target.LogFiles, IgnoreLogs: target.IgnoreLogs,
+		ReplicatedFiles: target.ReplicatedLog.Files, ReadReplicated: target.ReplicatedLog.Read, Logbook: r.logbook,
 	}
 	if target.Elected != nil && target.Elected.SubexpIndex(shardGroup) <= 0 {
 		r.evidence.Elected = target.Elected

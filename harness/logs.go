@@ -9,9 +9,10 @@ import (
 )
 
 // DefaultLogPatterns match lines that no target may log: a Go panic, even a recovered one, a data
-// race, and a segmentation fault in any language.
+// race, and a segmentation fault in any language. A recovered panic is allowed if it only says that
+// a client has gone, as "broken pipe" does.
 var DefaultLogPatterns = []*regexp.Regexp{
-	regexp.MustCompile(`\bpanic(:| serving) `),
+	logwatch.Panic,
 	regexp.MustCompile(`\bfatal error: `),
 	regexp.MustCompile(`\bDATA RACE\b`),
 	regexp.MustCompile(`\bSIGSEGV\b`),

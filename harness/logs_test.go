@@ -29,6 +29,7 @@ func logged(t *testing.T, write func(*mortal), patterns ...string) (found, troub
 			trial.World = mortalWorld{built: write}
 			trial.Quiet, trial.Duration, trial.Recovery = 100*time.Millisecond, 100*time.Millisecond, 100*time.Millisecond
 			trial.Target.LogFiles = []string{"log/*.txt"}
+			trial.Target.IgnoreLogs = []*regexp.Regexp{regexp.MustCompile("known to be harmless")}
 			for _, pattern := range patterns {
 				trial.Target.LogPatterns = append(trial.Target.LogPatterns, regexp.MustCompile(pattern))
 			}
@@ -81,6 +82,34 @@ func TestLogPatterns(t *testing.T) {
 				"n1 n1/stderr.log: 2026/11/30 13:00:00 apply: recovered: panic: boom",
 				"n2 n2/stderr.log: 2026/11/30 13:00:00 http: panic serving 127.0.0.1:4711: boom",
 			},
+		},
+		"clients that have gone": {
+			write: func(c *mortal) {
+				c.log("n1", "stderr.log", strings.Join([]string{
+					"13:00:00 http: panic serving 10.0.0.9:4711: write tcp 10.0.0.1:80->10.0.0.9:4711: write: broken pipe",
+					"13:00:00 http2: panic serving 10.0.0.9:4711: client disconnected",
+					" panic: read tcp 10.0.0.1:80->10.0.0.9:4711: read: connection reset by peer",
+					`{"msg":"http: panic serving 10.0.0.9:4711: context canceled\ngoroutine 7 [running]:"}`,
+					"level=error msg=recovered panic: net/http: abort Handler path=/k",
+					"13:00:01 http: panic serving 10.0.0.9:4711: runtime error: invalid memory address or nil pointer dereference\n",
+				}, "\n"))
+				c.log("n2", "stderr.log", "panic: context canceled\n")
+				c.log("n3", "stderr.log", "http: panic serving c: broken pipe left the index corrupt\n")
+			},
+			want: []string{
+				"n1 n1/stderr.log: 13:00:01 http: panic serving 10.0.0.9:4711: runtime error: invalid memory address or nil pointer dereference",
+				"n2 n2/stderr.log: panic: context canceled",
+				"n3 n3/stderr.log: http: panic serving c: broken pipe left the index corrupt",
+			},
+		},
+		"a client that has gone, which the target forbids": {
+			write:    func(c *mortal) { c.log("n1", "stderr.log", "http: panic serving c: broken pipe\n") },
+			patterns: []string{"broken pipe"},
+			want:     []string{"n1 n1/stderr.log: http: panic serving c: broken pipe"},
+		},
+		"what the target ignores": {
+			write: func(c *mortal) { c.log("n1", "stderr.log", "panic: known to be harmless\npanic: boom\n") },
+			want:  []string{"n1 n1/stderr.log: panic: boom"},
 		},
 		"ordinary lines": {
 			write: func(c *mortal) {

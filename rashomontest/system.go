@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"sync/atomic"
 
@@ -74,6 +75,8 @@ type System struct {
 	// Guarantees are promised in place of linearizability, such as "monotonic reads" or "serializable".
 	// Allow names anomalies that do not fail the test, such as "stale read".
 	Guarantees, Allow []string
+	// IgnoreLogs are regular expressions for log lines that do not fail the test, such as a harmless recovered panic.
+	IgnoreLogs []string
 
 	// Nodes, Workload and Faults fix what a hunt would otherwise vary. They are written as in the command's flags
 	// --nodes, --workload and --nemesis, such as 3, "set" and "partition,powerloss".
@@ -136,6 +139,13 @@ func (s System) target(model *typedmodel.Workload) (harness.Target, error) {
 			}
 			return s.Setup(ctx, nodes)
 		}
+	}
+	for _, source := range s.IgnoreLogs {
+		pattern, err := regexp.Compile(source)
+		if err != nil {
+			return harness.Target{}, fmt.Errorf("rashomontest: invalid System.IgnoreLogs: %w", err)
+		}
+		target.IgnoreLogs = append(target.IgnoreLogs, pattern)
 	}
 	err := cmp.Or(s.validateProgram(), s.validate())
 	if err == nil {

@@ -100,6 +100,7 @@ type role struct {
 type logs struct {
 	Files     []string           `json:"files,omitempty" jsonschema:"glob patterns for extra log files in a node's directory, such as log/*.txt"`
 	Patterns  []pattern          `json:"patterns,omitempty" jsonschema:"regular expressions; a log line that matches one is reported as a violation"`
+	Ignore    []pattern          `json:"ignore,omitempty" jsonschema:"regular expressions; a log line that matches one is no violation, even if it reports a panic or matches patterns"`
 	Elected   pattern            `json:"elected,omitempty" jsonschema:"regular expression for the line that a node logs when it becomes leader; the first group, if any, captures the term, and a further group named shard captures the shard"`
 	Sometimes map[string]pattern `json:"sometimes,omitempty" jsonschema:"situations that a trial should reach, as a map from name to the regular expression of a log line; the coverage section lists those that never happened"`
 }

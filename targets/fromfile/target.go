@@ -57,7 +57,8 @@ func Target(word string) (harness.Target, error) {
 	if target.Faults = s.faults(); len(f.Prepare) > 0 {
 		target.Bootstrap = s.bootstrap
 	}
-	target.LogPatterns = xslices.Map(f.Logs.Patterns, func(p pattern) *regexp.Regexp { return p.Regexp })
+	compiled := func(p pattern) *regexp.Regexp { return p.Regexp }
+	target.LogPatterns, target.IgnoreLogs = xslices.Map(f.Logs.Patterns, compiled), xslices.Map(f.Logs.Ignore, compiled)
 	for _, r := range f.Roles {
 		role := harness.Role{Name: r.Name, Serves: r.Serves}
 		if r.Count > 0 {

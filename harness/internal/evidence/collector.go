@@ -33,8 +33,9 @@ type Collector struct {
 	Shared     bool                       // whether the cluster is attached, and must be left alone
 	HarmsDisks func(context.Context) bool // reports whether there may be disk faults
 
-	// LogFiles, Elected, ReplicatedFiles and ReadReplicated are from the target.
+	// LogFiles, IgnoreLogs, Elected, ReplicatedFiles and ReadReplicated are from the target.
 	LogFiles        []string
+	IgnoreLogs      []*regexp.Regexp
 	Elected         *regexp.Regexp // nil unless one term sequence covers the whole cluster
 	ReplicatedFiles []string
 	ReadReplicated  func(dir string) ([]history.Step, error)

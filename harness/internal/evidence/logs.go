@@ -27,7 +27,7 @@ func (c *Collector) SearchLogs(ctx context.Context, patterns []*regexp.Regexp, i
 			c.Logf("no log file in any node's data directory matches %s", pattern)
 		}
 	}
-	search := logwatch.Search{Dir: logs, Patterns: patterns, Spans: c.Members.Logged(), Ignore: ignore}
+	search := logwatch.Search{Dir: logs, Patterns: patterns, Harmless: c.IgnoreLogs, Spans: c.Members.Logged(), Ignore: ignore}
 	var events []history.Event
 	for _, node := range c.Members.All() {
 		found := search.Node(ctx, node)

@@ -57,6 +57,7 @@ func (s *Spans) update(d Dir, node cluster.Node, set func(part *span, size int64
 type Search struct {
 	Dir      Dir
 	Patterns []*regexp.Regexp
+	Harmless []*regexp.Regexp // a line that matches one of these is never forbidden
 	Spans    Spans
 	// Ignore, if not nil, reports whether to pass over a line that matches a pattern.
 	Ignore func(node cluster.Node, line string) bool
@@ -207,9 +208,12 @@ func (n *nodeSearch) line(f *fileSearch, line string) {
 	if n.found.FullDisk == "" && ReportsFullDisk(line) {
 		n.found.FullDisk = Clip(line, reportedBytes)
 	}
-	if !matchesAny(n.prefilters, line) || !matchesAny(f.unmatched, line) || n.Ignore != nil && n.Ignore(n.node, line) {
+	forbids := func(pattern *regexp.Regexp) bool {
+		return pattern.MatchString(line) && (pattern != Panic || !isAboutGoneClient(line))
+	}
+	if !matchesAny(n.prefilters, line) || !slices.ContainsFunc(f.unmatched, forbids) || matchesAny(n.Harmless, line) || n.Ignore != nil && n.Ignore(n.node, line) {
 		return
 	}
-	f.unmatched = slices.DeleteFunc(f.unmatched, func(pattern *regexp.Regexp) bool { return pattern.MatchString(line) })
+	f.unmatched = slices.DeleteFunc(f.unmatched, forbids)
 	n.found.Matches = append(n.found.Matches, Match{File: f.name, Line: Clip(line, reportedBytes), Started: f.started})
 }
