@@ -15,13 +15,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/jepsen"
+	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/harness/history/load"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -66,7 +69,7 @@ or --forbid is given. A truncated history is checked as far as it goes.`,
 				return errors.New("--workload is another name for --model; use only one of them")
 			}
 			if err := cmp.Or(oneOf("engine", string(options.Engine), engines), checkForeign(foreign),
-				oneOf("model", jepsen.CanonicalModel(foreign.Model), jepsen.Models()), budget.sound(command), history.Claim{Guarantees: claim.guarantees}.Validate(), claim.resolve(c.workloads())); err != nil {
+				oneOf("model", jepsen.CanonicalModel(foreign.Model), c.models()), budget.sound(command), history.Claim{Guarantees: claim.guarantees}.Validate(), claim.resolve(c.workloads())); err != nil {
 				return err
 			}
 			if first := slices.Index(args, stdinOperand); first >= 0 && slices.Contains(args[first+1:], stdinOperand) {
@@ -90,7 +93,7 @@ or --forbid is given. A truncated history is checked as far as it goes.`,
 		},
 	}
 	flags := command.Flags()
-	flags.StringVar(&foreign.Model, "model", "", "`name` of the model to check against: "+strings.Join(jepsen.Models(), ", ")+" (default: the run's workload, or detected from the operations)")
+	flags.StringVar(&foreign.Model, "model", "", "`name` of the model to check against: "+strings.Join(c.models(), ", ")+" (default: the run's workload, or detected from the operations)")
 	flags.StringVar(&foreign.Model, "workload", "", "another `name` for --model")
 	flags.StringArrayVar(&claim.guarantees, "claim", nil, "check this `guarantee` instead of the target's claim, such as "+strconv.Quote(history.MonotonicReads)+"; may be repeated")
 	group(flags, checkerFlags, "model", "workload", "claim")
@@ -104,6 +107,12 @@ or --forbid is given. A truncated history is checked as far as it goes.`,
 	group(flags, jepsenFlags, "total", "negative-balances")
 	printsVerdict(command, "the result (the contents of result.json; an array of them for several paths)")
 	return command
+}
+
+// models returns the names that --model takes: those of Jepsen's models and of the workloads.
+func (c Command) models() []string {
+	names := xslices.Map(c.workloads(), func(w harness.Workload) string { return jepsen.CanonicalModel(w.Name()) })
+	return xslices.Distinct(append(jepsen.Models(), names...))
 }
 
 func registerEngine(command *cobra.Command, engine *checker.Engine) {
@@ -212,6 +221,9 @@ func (c Command) judge(command *cobra.Command, path string, run *history.Run, ma
 	if err != nil {
 		return checker.Result{}, fmt.Errorf("%s: %w", path, err)
 	}
+	if own, ok := workload.(harness.OwnKinds); ok && run.Manifest.Kinds == nil { // a bare history has no manifest
+		run.Manifest.Kinds = own.Kinds()
+	}
 	return workload.Check(command.Context(), run, options), nil
 }
 
@@ -313,9 +325,17 @@ func workloadOf(run *history.Run, asked string) string {
 	}
 	name := workloads.Register{}.Name()
 	for _, operation := range run.History.Operations {
-		switch object := run.Manifest.Kinds.Of(operation.Kind).Object; object {
+		switch kind := operation.Kind; {
+		case kind == kv.Watch || kind == kv.Events:
+			return checker.Watch.String()
+		case kind == kv.Grant || kind == kv.Renew:
+			return checker.Lease.String()
+		case kind == history.Read && operation.Output.Len() == 2: // a version and a value
+			return checker.VersionedRegister.String()
+		}
+		switch object := cmp.Or(run.Manifest.Kinds.Of(operation.Kind).Object, kvop.Kinds[operation.Kind].Object); object {
 		case "", "register": // whose reads are a counter's, too
-		case "set": // whose reads are a bank's, too
+		case "set", "kv": // whose operations are a bank's, or those of watches and leases, too
 			name = object
 		case "ids":
 			return "unique-ids"
