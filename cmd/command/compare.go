@@ -117,7 +117,11 @@ func (f *trialFlags) compare(command *cobra.Command, described spec.Trial, names
 	if err := buildCompared(command, systems); err != nil {
 		return err
 	}
-	if err := f.prepare("compare-" + cmp.Or(described.Workload, spec.DefaultWorkload)); err != nil {
+	example, err := systems[0].Trial(described.Seed)
+	if err != nil {
+		return err
+	}
+	if err := f.prepare("compare-" + example.Workload.Name()); err != nil {
 		return err
 	}
 	described.Seed = cmp.Or(described.Seed, spec.RandomSeed())

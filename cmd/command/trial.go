@@ -66,7 +66,7 @@ func (f *trialFlags) register(command *cobra.Command, duration time.Duration) {
 	flags.IntVar(&f.given.Age, "age", 0, "start from the disks of a cluster that has stored this `number` of writes, which its last node has missed (Go packages in --world sim only)")
 	group(flags, clusterFlags, "world", "consent", "nodes", "set", "sync-time", "age")
 
-	flags.StringVar(&f.given.Workload, "workload", spec.DefaultWorkload, "`name` or YAML file of the workload (see \"list workloads\")")
+	flags.StringVar(&f.given.Workload, "workload", spec.DefaultWorkload, "`name` or YAML file of the workload (see \"list workloads\"); if not set, one that the target supports")
 	flags.IntVar(&f.given.Concurrency, "concurrency", 0, "number of clients, spread over the nodes (default: 4 per node)")
 	flags.Float64Var(&f.given.Rate, "rate", 600, "total `number` of operations per second, or -1 for no limit; if not set, it is lowered for a slow system")
 	flags.IntVar(&f.given.Operations, "operations", 0, "stop the workload after this many operations (default: no limit)")

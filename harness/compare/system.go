@@ -3,13 +3,18 @@ package compare
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"io"
+	"slices"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/internal/trials"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/reports"
+	"github.com/rashomon-io/rashomon/workloads"
 )
 
 // The settings that [Targets] and [Specs] give a trial that does not set them. With DefaultDuration, comparing
@@ -50,12 +55,17 @@ func Targets(newTrial func() harness.Trial, targets ...harness.Target) []System 
 
 // Specs returns systems that run the described trial against each of the targets, which are names in
 // the catalog. It fixes the timing as [Targets] does, and the workload and faults too, so that no
-// target's defaults apply to them. It returns an error if any of the trials cannot be resolved.
+// target's defaults apply to them. The default workload is the first that all support. It returns an error if any of the trials cannot be resolved.
 // Progress, which may be nil, becomes the trials' Progress.
 func Specs(ctx context.Context, catalog spec.Catalog, described spec.Trial, progress io.Writer, targets ...string) ([]System, error) {
 	described, err := described.WithReplayed()
 	if err != nil {
 		return nil, err
+	}
+	if described.Workload == "" {
+		if described.Workload, err = sharedWorkload(ctx, catalog, described, targets); err != nil {
+			return nil, err
+		}
 	}
 	described = trials.Comparable(described)
 	systems := make([]System, len(targets))
@@ -70,6 +80,33 @@ func Specs(ctx context.Context, catalog spec.Catalog, described spec.Trial, prog
 		}
 	}
 	return systems, nil
+}
+
+// sharedWorkload returns the first workload that all targets support: the default, one of their own defaults, or any other.
+func sharedWorkload(ctx context.Context, catalog spec.Catalog, described spec.Trial, targets []string) (string, error) {
+	names, all := []string{spec.DefaultWorkload}, workloads.All()
+	for _, target := range targets {
+		if own, err := catalog.Complete(spec.Trial{Target: target}); err == nil && own.Workload != "" { // Specs reports the error.
+			names = append(names, own.Workload)
+		}
+	}
+	if catalog.Workloads != nil {
+		all = append(all, catalog.Workloads()...)
+	}
+	var first error
+	for _, name := range append(names, xslices.Map(all, harness.Workload.Name)...) {
+		if !slices.ContainsFunc(targets, func(target string) bool {
+			_, err := catalog.Resolve(ctx, trials.Comparable(spec.Trial{Target: target, Workload: name}.Or(described)))
+			if !errors.Is(err, spec.ErrUnsupportedWorkload) {
+				return false
+			}
+			first = cmp.Or(first, err)
+			return true
+		}) {
+			return name, nil
+		}
+	}
+	return "", fmt.Errorf("the targets have no workload in common: %w", first)
 }
 
 func withFixedTiming(trial harness.Trial) harness.Trial {

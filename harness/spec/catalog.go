@@ -22,6 +22,7 @@ import (
 )
 
 // The workload and faults of a resolved trial for which neither the [Trial] nor the target names any.
+// A target that does not support DefaultWorkload gets the first workload that it does support.
 const (
 	DefaultWorkload = "register"
 	DefaultNemesis  = "partition,kill,pause"
@@ -104,7 +105,7 @@ func (c Catalog) Resolve(ctx context.Context, t Trial) (harness.Trial, error) {
 		return harness.Trial{}, err
 	}
 	t.Seed = cmp.Or(t.Seed, RandomSeed())
-	withDefaults := t.Or(Trial{Workload: DefaultWorkload, Nemesis: DefaultNemesis})
+	withDefaults := t.Or(Trial{Nemesis: DefaultNemesis})
 	trial, err := c.applyWorkload(ctx, withDefaults, harness.Trial{Target: target})
 	if err != nil {
 		return harness.Trial{}, err
@@ -129,7 +130,7 @@ func (c Catalog) Resolve(ctx context.Context, t Trial) (harness.Trial, error) {
 }
 
 // Apply returns base with the fields that t sets, except the target and the world. If t.Workload is
-// the name of base's own workload, that one is kept.
+// the name of base's own workload, that one is kept. If neither has a workload, it chooses the default.
 func (c Catalog) Apply(ctx context.Context, t Trial, base harness.Trial) (harness.Trial, error) {
 	t, err := t.WithReplayed()
 	if err != nil {
@@ -176,7 +177,12 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 			return trial, err
 		}
 	case trial.Workload == nil:
-		return trial, errors.New("the trial has no workload")
+		all := append(workloads.All(), c.customWorkloads()...)
+		first := slices.IndexFunc(all, func(workload harness.Workload) bool {
+			lack, _ := harness.Serves(ctx, trial.Target, workload)
+			return lack == nil
+		})
+		trial.Workload = all[max(first, 0)]
 	}
 	if trial.Target.Claim, err = t.applyExceptions(trial.Target.Claim, trial.Workload); err != nil {
 		return trial, err

@@ -38,7 +38,8 @@ const (
 type Options struct {
 	// Targets, Workloads, Nemeses and Worlds hold values for the fields of [spec.Trial]. The
 	// campaign tests every combination, called a cell. The defaults are [spec.DefaultWorkload],
-	// [spec.DefaultNemesis] and each target's own world.
+	// [spec.DefaultNemesis] and each target's own world. A target that does not support that workload
+	// runs the one that the run command would choose.
 	Targets, Workloads, Nemeses, Worlds []string
 	// Weights gives the relative share of trials for some of those values. The others have 1.
 	Weights map[string]float64

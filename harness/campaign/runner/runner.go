@@ -57,7 +57,14 @@ func New(ctx context.Context, catalog spec.Catalog, options Options) (*Runner, e
 	var first error
 	reported := map[string]bool{}
 	for _, c := range options.combinations() {
-		if err := c.resolve(ctx, catalog, options.Hunt); err != nil {
+		err := c.resolve(ctx, catalog, options.Hunt)
+		if errors.Is(err, spec.ErrUnsupportedWorkload) && len(options.Workloads) == 0 && !options.Hunt {
+			c.trial.Workload = "" // the target's own
+			if err = c.resolve(ctx, catalog, false); err == nil {
+				c.key.Workload = c.example.Workload.Name()
+			}
+		}
+		if err != nil {
 			if first = cmp.Or(first, err); !reported[err.Error()] {
 				reported[err.Error()] = true
 				fmt.Fprintf(options.Progress, "skipping a combination: %s\n", oneline.Error(err))

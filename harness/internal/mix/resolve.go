@@ -24,12 +24,12 @@ func Resolve(ctx context.Context, trial spec.Trial, catalog spec.Catalog) (fixed
 }
 
 // WithSupportedWorkload resolves t. If t has no workload, it uses the first one that a seed may
-// choose and the target supports.
+// choose and the target supports, or else leaves the choice to the catalog, which has the custom ones.
 func WithSupportedWorkload(t spec.Trial, resolve func(spec.Trial) (harness.Trial, error)) (trial harness.Trial, err error) {
 	if t.Workload != "" || t.Replay != "" {
 		return resolve(t)
 	}
-	for _, t.Workload = range workloadNames {
+	for _, t.Workload = range append(slices.Clip(workloadNames), "") {
 		if trial, err = resolve(t); !errors.Is(err, spec.ErrUnsupportedWorkload) {
 			break
 		}
