@@ -11,16 +11,19 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
 // A Sampler is a Workload that can be tried before any trial.
 type Sampler interface {
 	Workload
 	// Samples returns operations that do each thing of the workload once, in an order in which all
-	// succeed. They come in turns, from 1 on, each of which has values of its own.
+	// succeed. They come in turns, from 1 on, each of which has values of its own. Once those of a
+	// turn have run, it is called again, and may append operations that depend on their results.
 	Samples(turn int) []history.Operation
 }
 
@@ -120,6 +123,7 @@ type examiner struct {
 	last   time.Duration // moment that was stamped, as no two are the same
 	opened int           // so far
 	values sampledValues
+	silent bool // a watch has delivered nothing, so later ones are not waited for
 }
 
 func (e *examiner) stamp() time.Duration {
@@ -180,28 +184,41 @@ func (e *examiner) restart(ctx context.Context) error {
 func (e *examiner) sample(ctx context.Context, workload Sampler, look *Look) {
 	patience := map[history.Kind]time.Duration{}
 	for _, node := range e.Serving {
-		v := &visit{examiner: e, node: node}
-		for _, operation := range e.values.next(workload) {
-			if slices.Contains(e.Target.Lacks, operation.Kind) {
-				continue
-			}
-			allowed, known := patience[operation.Kind]
-			switch {
-			case e.opened == 0:
-				allowed = e.recoveryTimeout // a client's program may be slow to start
-			case !known:
-				allowed = samplePatience
-			}
-			done := v.carryOut(ctx, operation, allowed)
-			if patience[operation.Kind] = samplePatience; !done.Answered() {
-				patience[operation.Kind] = 0 // it will hardly be better through the others
-			}
-			look.Operations = append(look.Operations, done)
+		v, turn := &visit{examiner: e, node: node}, e.values.next(workload)
+		samples := workload.Samples(turn)
+		v.sample(ctx, samples, look, patience)
+		if all := workload.Samples(turn); len(all) > len(samples) {
+			v.sample(ctx, all[len(samples):], look, patience)
 		}
 		v.leave()
 	}
 	if look.Restart = len(look.Operations); look.Restart == 0 {
 		look.Lack = errors.New("the system supports none of this workload's operations")
+	}
+}
+
+// sample carries out samples, and adds them to the look.
+func (v *visit) sample(ctx context.Context, samples []history.Operation, look *Look, patience map[history.Kind]time.Duration) {
+	for _, operation := range samples {
+		if slices.Contains(v.Target.Lacks, operation.Kind) {
+			continue
+		}
+		if operation.Kind == kv.Events {
+			v.awaitEvent(ctx, operation, look)
+			continue
+		}
+		allowed, known := patience[operation.Kind]
+		switch {
+		case v.opened == 0:
+			allowed = v.recoveryTimeout // a client's program may be slow to start
+		case !known:
+			allowed = samplePatience
+		}
+		done := v.carryOut(ctx, operation, allowed)
+		if patience[operation.Kind] = samplePatience; !done.Answered() {
+			patience[operation.Kind] = 0 // it will hardly be better through the others
+		}
+		look.Operations = append(look.Operations, done)
 	}
 }
 
@@ -256,18 +273,21 @@ func (v *visit) carryOut(ctx context.Context, o history.Operation, patience time
 		harmless := func() bool {
 			return done.Outcome == history.Fail || meaning.Reads && !meaning.Updates && !meaning.Grants
 		}
-		for tried := 1; v.Target.LeaderOnly && !done.Answered(); tried++ {
+		for tried := 1; v.Target.LeaderOnly && !isFinal(&done); tried++ {
 			v.moveOn()
 			if tried == len(v.Serving) || !harmless() {
 				break
 			}
 			done = v.try(ctx, o)
 		}
-		if done.Answered() || !harmless() || time.Now().Add(pause).After(until) || !rest(ctx, pause) {
+		if isFinal(&done) || !harmless() || time.Now().Add(pause).After(until) || !rest(ctx, pause) {
 			return done
 		}
 	}
 }
+
+// isFinal reports whether trying the operation again would give the same result.
+func isFinal(o *history.Operation) bool { return o.Answered() || kvop.IsUnsupported(o) }
 
 // moveOn makes the client try the next node.
 func (v *visit) moveOn() {

@@ -33,8 +33,8 @@ func storedValues(operations []history.Operation) (values []int64) {
 	return xslices.FlatMap(stores, func(o history.Operation) []int64 { return o.Input.Ints() })
 }
 
-// next returns the workload's next samples, skipping the turns that would store a value of another workload.
-func (s *sampledValues) next(workload Sampler) []history.Operation {
+// next returns the workload's next turn, skipping those that would store a value of another workload.
+func (s *sampledValues) next(workload Sampler) int {
 	if s.turns == nil {
 		s.writers, s.turns = map[int64]string{}, map[string]int{}
 	}
@@ -46,12 +46,11 @@ func (s *sampledValues) next(workload Sampler) []history.Operation {
 			break
 		}
 	}
-	samples := workload.Samples(turn)
-	for _, value := range storedValues(samples) {
+	for _, value := range storedValues(workload.Samples(turn)) {
 		s.writers[value] = name
 	}
 	s.turns[name] = turn
-	return samples
+	return turn
 }
 
 func (s *sampledValues) isForeign(value int64, workload string) bool {

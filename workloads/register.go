@@ -200,7 +200,9 @@ func (r Register) Samples(turn int) []history.Operation {
 		{Kind: history.CompareAndSet, Key: key, Input: history.Ints(written, written+1)},
 	}
 	if r.DeletePercent > 0 {
-		samples = append(samples, history.Operation{Kind: history.Delete, Key: key}, history.Operation{Kind: history.Read, Key: key})
+		key = registerKey(0, 1) // the other keeps its value, to be read back
+		samples = append(samples, history.Operation{Kind: history.Write, Key: key, Input: history.Ints(written)},
+			history.Operation{Kind: history.Delete, Key: key}, history.Operation{Kind: history.Read, Key: key})
 	}
 	return samples
 }

@@ -31,8 +31,8 @@ func (c Command) checkTargetCommand() *cobra.Command {
 		Use:   "check-target FILE|TARGET[:OPTIONS]",
 		Short: "Check that a target starts and that each operation works",
 		Long: `A smoke test for a new target. It starts a cluster and runs each operation of each
-workload once on every node. Then it kills and restarts one node and reads back what
-was written.
+workload on every node, checks the answers, and lists the optional operations that the
+client lacks. Then it kills and restarts one node and reads back what was written.
 
 Exit codes: 0 if everything works, 1 if something does not, 254 for an invalid command
 line or target file, 255 if the cluster does not start.`,
@@ -83,6 +83,9 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 		if t, ok := workload.(*workloads.Transactions); ok && len(t.Mix.Shapes) > 0 {
 			continue // its operations are those of others, too
 		}
+		if _, ok := workload.(workloads.Register); ok && f.of.deletesRegisters(command.Context(), target) {
+			workload = workloads.Register{DeletePercent: 1}
+		}
 		if sampler, ok := workload.(harness.Sampler); ok {
 			samplers = append(samplers, sampler)
 		}
@@ -111,12 +114,15 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 		return failureError{err}
 	}
 	out := command.OutOrStdout()
-	p := page{found, out}
+	p := page{Examination: found, out: out}
+	for i := range p.Looks {
+		p.lacks = append(p.lacks, takeLacks(&p.Looks[i])...)
+	}
 	fmt.Fprintf(out, "%s, world %s: %s ready after %.1f s\n\n", target, found.World, reports.Counted(f.given.Nodes, "node"), found.Startup.Seconds())
 	p.table()
 	document := &checkTargetDocument{
 		Target: name, World: found.World, Nodes: f.given.Nodes, Startup: found.Startup, Leader: found.Leader, Restart: found.Return,
-		Working: orEmpty(p.working()), Unsupported: orEmpty(p.unsupported()), Problems: orEmpty(p.problems()),
+		Working: orEmpty(p.working()), Unsupported: orEmpty(p.unsupported()), Lacks: orEmpty(p.lacks), Problems: orEmpty(p.problems()),
 	}
 	result := outputOf(command)
 	result.document, result.reason = document, "every supported operation works, and a killed node recovers"
@@ -137,7 +143,8 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 // A page tells what an Examination has found.
 type page struct {
 	harness.Examination
-	out io.Writer
+	out   io.Writer
+	lacks []string // optional operations of the supported workloads
 }
 
 // table tells how each operation ended, through each node.
@@ -200,6 +207,9 @@ func (p page) conclude() bool {
 	}
 	if unsupported := p.unsupported(); len(unsupported) > 0 {
 		fmt.Fprintf(p.out, "unsupported    %s\n", strings.Join(unsupported, ", "))
+	}
+	for _, lack := range p.lacks {
+		fmt.Fprintf(p.out, "lacks          %s\n", reports.Clean(lack, 300))
 	}
 	if p.Leader != "" {
 		oneline.Fprintf(p.out, "leader         %s\n", p.Leader)

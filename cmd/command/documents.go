@@ -213,6 +213,7 @@ type checkTargetDocument struct {
 	Startup     time.Duration `json:"startup_ns"`
 	Working     []string      `json:"working"`
 	Unsupported []string      `json:"unsupported"`
+	Lacks       []string      `json:"lacks"`
 	Leader      string        `json:"leader,omitempty"`
 	Restart     time.Duration `json:"restart_ns,omitempty"`
 	Problems    []string      `json:"problems"`

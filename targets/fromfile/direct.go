@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -26,7 +27,7 @@ type direct struct {
 	end   context.CancelFunc
 }
 
-// Serves implements workloads.AnyClient. A system may have no compare-and-set.
+// Serves implements workloads.AnyClient. Some operations are optional.
 func (d *direct) Serves(workload string) error {
 	known, err := workloads.ByName(workload)
 	sampler, ok := known.(harness.Sampler)
@@ -38,12 +39,15 @@ func (d *direct) Serves(workload string) error {
 		samples = append(samples, history.Operation{Kind: kv.Get})
 	}
 	for _, o := range samples {
-		if d.steps[o.Kind] == nil && !history.Kinds(nil).Of(o.Kind).Compares {
+		if !d.Implements(o.Kind) && !slices.Contains([]history.Kind{history.CompareAndSet, kv.Delete, kv.Range, kv.Transact, kv.Compact}, o.Kind) {
 			return fmt.Errorf("the target file has no client step for %s", o.Kind)
 		}
 	}
 	return nil
 }
+
+// Implements reports whether the file has a step for the operation.
+func (d *direct) Implements(kind history.Kind) bool { return d.steps[kind] != nil }
 
 // begin returns whom to ask, and a context that ends with the client, too. Its error means that
 // nothing was asked for.

@@ -1,0 +1,79 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/workloads"
+)
+
+// deleteProbe is a workload that only clients serve that are known to delete registers.
+type deleteProbe struct{ workloads.Register }
+
+func (deleteProbe) Bind(client harness.Client) (harness.Invoke, error) {
+	_, hasMethod := client.(workloads.RegisterDeleter)
+	if steps, ok := client.(interface{ Implements(history.Kind) bool }); hasMethod || ok && steps.Implements(history.Delete) {
+		return workloads.Register{DeletePercent: 1}.Bind(client)
+	}
+	return nil, errors.ErrUnsupported
+}
+
+// deletesRegisters reports whether the target's client has a delete. A client program does not say,
+// and may not survive one, so it has one only if the target's own workload sends it.
+func (c Command) deletesRegisters(ctx context.Context, target harness.Target) bool {
+	own, _ := c.catalog().Workload(target.Defaults.Workload)
+	register, _ := own.(workloads.Register)
+	lack, known := harness.Serves(ctx, target, deleteProbe{})
+	return register.DeletePercent > 0 || lack == nil && known
+}
+
+// unsampled are the optional operations that an examination may leave out, with the reasons.
+var unsampled = []struct {
+	workload string
+	kind     history.Kind
+	reason   string
+}{
+	{"register", history.CompareAndSet, "the client has none"},
+	{"register", history.Delete, "the client declares none"},
+	{"kv", kv.Compact, "the system reports no revisions"},
+}
+
+// takeLacks removes the optional requests that the client declined from the look, and describes all that it lacks.
+func takeLacks(look *harness.Look) (lacks []string) {
+	works := func(kind history.Kind) bool {
+		return slices.ContainsFunc(look.Operations, func(o history.Operation) bool { return o.Kind == kind && o.Outcome == history.OK })
+	}
+	for _, u := range unsampled {
+		if u.workload == look.Workload && look.Works() && !slices.Contains(kinds(look.Operations), u.kind) {
+			lacks = append(lacks, fmt.Sprintf("%s: %s (%s)", u.workload, u.kind, u.reason))
+		}
+	}
+	told := map[any]bool{}
+	samples := xslices.Filter(look.Operations[:look.Restart], func(o history.Operation) bool {
+		request, err := kvop.ParseRequest(&o)
+		declined := kvop.IsUnsupported(&o) || o.Outcome == history.Fail && o.Answered()
+		if err != nil || !declined || request.Features() == 0 || o.Kind == kv.Watch && !works(kv.Watch) {
+			return true
+		}
+		what, key := string(o.Kind), any(o.Kind)
+		if works(o.Kind) {
+			what, key = request.String(), request.Features()
+		}
+		if !told[key] {
+			reason := strings.TrimSuffix(strings.TrimPrefix(o.Error, kvop.UnsupportedPrefix), ": "+errors.ErrUnsupported.Error())
+			lacks, told[key] = append(lacks, fmt.Sprintf("%s: %s (%s)", look.Workload, what, cmp.Or(reason, kv.ErrCompacted.Error()))), true
+		}
+		return false
+	})
+	look.Operations, look.Restart = append(samples, look.Operations[look.Restart:]...), len(samples)
+	return lacks
+}
