@@ -16,7 +16,7 @@ import (
 func (v *visit) awaitEvent(ctx context.Context, poll history.Operation, look *Look) {
 	var watch, put history.Operation
 	for _, o := range look.Operations {
-		switch o.Kind { //nolint:exhaustive // Only these two matter.
+		switch o.Kind {
 		case kv.Watch:
 			watch = o
 		case kv.Put:

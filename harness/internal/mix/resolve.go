@@ -29,12 +29,17 @@ func WithSupportedWorkload(t spec.Trial, resolve func(spec.Trial) (harness.Trial
 	if t.Workload != "" || t.Replay != "" {
 		return resolve(t)
 	}
-	for _, t.Workload = range append(slices.Clip(workloadNames), "") {
+	for _, t.Workload = range workloadNames {
 		if trial, err = resolve(t); !errors.Is(err, spec.ErrUnsupportedWorkload) {
-			break
+			return trial, err
 		}
 	}
-	return trial, err
+	t.Workload = ""
+	if trial, err = resolve(t); err != nil {
+		return trial, err
+	}
+	t.Workload = trial.Workload.Name() // for all targets, if resolve has several
+	return resolve(t)
 }
 
 // NewConfig returns the configuration of a hunt that may use all workloads and faults of the catalog.
