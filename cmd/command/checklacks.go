@@ -65,7 +65,9 @@ func takeLacks(look *harness.Look) (lacks []string) {
 			return true
 		}
 		what, key := string(o.Kind), any(o.Kind)
-		if works(o.Kind) {
+		if request.Progress {
+			what = "progress requests"
+		} else if works(o.Kind) {
 			what, key = request.String(), request.Features()
 		}
 		if !told[key] {

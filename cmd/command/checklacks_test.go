@@ -6,7 +6,6 @@ import (
 	"errors"
 	"strings"
 	"testing"
-	"testing/synctest"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -91,7 +90,7 @@ func TestExaminationRunsOptionalOperations(t *testing.T) {
 		"compact fails": "kv: compact failed on n1",
 		"silent watch":  "watch: watch-events failed on n1: the watch did not deliver put(a0, 11)",
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		t.Run(defect, func(t *testing.T) {
 			store, target := &mapStore{defect: defect, entries: map[string]kv.Entry{}}, lww.Target()
 			target.Claim = history.Claim{}
 			target.Open = func(context.Context, cluster.Cluster, cluster.Node) (harness.Client, error) { return store, nil }
