@@ -105,7 +105,7 @@ func TestExaminationRunsOptionalOperations(t *testing.T) {
 					t.Errorf("%s: %q is missing from\n%s", defect, lack, lacks)
 				}
 			}
-			if got := strings.Join(page{Examination: found}.problems(), "\n"); !strings.Contains(got, want) || (got == "") != (want == "") {
+			if got := strings.Join(append(failures(found.Looks[0]), failures(found.Looks[1])...), "\n"); !strings.Contains(got, want) || (got == "") != (want == "") {
 				t.Errorf("%s: got %q, want %q", defect, got, want)
 			}
 		})
