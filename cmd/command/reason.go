@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
@@ -127,7 +128,7 @@ func (f findings) outcome() string {
 	case f.Trials == frequency.Total(f.Vacuous):
 		return "every trial was vacuous: it tested too little to count as a pass"
 	case len(expected) > 0:
-		return onlyExpected([]string{f.Target}, expected)
+		return onlyExpected([]string{f.Target}, append(expected, frequency.Ranked(f.Allowed)...))
 	}
 	return "no violations found in " + trials
 }
@@ -166,6 +167,9 @@ func onlyExpected(systems, anomalies []string) string {
 	if slices.ContainsFunc(systems, func(name string) bool { return name != systems[0] }) {
 		verb = "do"
 	}
+	if slices.Index(xslices.Distinct(anomalies), string(anomaly.LostCommit)) >= maxEnumerated { // it must not be one of "2 more"
+		anomalies = append([]string{string(anomaly.LostCommit)}, anomalies...)
+	}
 	return fmt.Sprintf("the violations found (%s) are expected, because %s %s not claim to prevent them",
 		enumerate(anomalies), enumerate(systems), verb)
 }
@@ -178,12 +182,14 @@ func ofSeveral(n, all int, what string) string {
 	return fmt.Sprintf("%d of %d %s: ", n, all, what)
 }
 
+// maxEnumerated is the number of items that enumerate names.
+const maxEnumerated = 3
+
 // enumerate joins the first few distinct items and counts the others.
 func enumerate(items []string) string {
-	const limit = 3
 	items = xslices.Distinct(items)
-	if more := len(items) - limit; more > 0 {
-		items = append(items[:limit], fmt.Sprintf("%d more", more))
+	if more := len(items) - maxEnumerated; more > 0 {
+		items = append(items[:maxEnumerated], fmt.Sprintf("%d more", more))
 	}
 	return plural.And(items)
 }

@@ -27,6 +27,9 @@ type group struct {
 // if the violation appeared sooner.
 func (t *tally) addViolations(run trials.Run, violations []anomaly.Violation, expected bool) (news string, err error) {
 	foremost, seed := violations[0], run.Trial.Seed
+	if i := slices.IndexFunc(violations, func(v anomaly.Violation) bool { return v.Anomaly == anomaly.LostCommit }); expected && i >= 0 {
+		foremost = violations[i] // a loss usually begins as a stale read, and matters more
+	}
 	fault, err := lastFault(run.Dir, foremost.At())
 	if err != nil {
 		return "", err

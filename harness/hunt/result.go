@@ -34,6 +34,10 @@ type Result struct {
 	Findings []Finding
 	// Unexpected names what contradicted the claim in any seed, as [checker.Result.Unexpected] does.
 	Unexpected []string
+	// Allowed counts the seeds with each anomaly that the claim allows, by its title.
+	Allowed map[string]int
+	// LostCommits is the number of acknowledged updates that were certainly lost, in all seeds.
+	LostCommits int
 	// Caveats are what the hunt was asked to test and no seed did.
 	Caveats counts.Caveats
 
@@ -43,7 +47,8 @@ type Result struct {
 	Elapsed, TestTime time.Duration
 	// Faults counts the injected faults by family.
 	Faults map[string]int
-	// LeaderChanges counts new leaders after a fault, and Terms the terms with a known leader.
+	// LeaderChanges counts the faults that were aimed at a leader and during which another node took
+	// over. Terms counts the terms with a known leader in the replicated logs.
 	LeaderChanges, Terms int
 	// NeverHappened names the sometimes assertions that held in no seed.
 	NeverHappened []string
@@ -63,6 +68,9 @@ type Result struct {
 	Nondeterminism string
 	// Interrupted reports whether the hunt's context ended.
 	Interrupted bool
+
+	leaderFaults int  // those that LeaderChanges is a part of
+	elections    *int // nil unless the nodes log them
 
 	replaced []error  // why some sorts of seed could not be run
 	saved    []string // the directories of all runs, if the search saves them all
@@ -126,11 +134,14 @@ func (r Result) Summary() string {
 	violations := xslices.Sum(r.Findings, func(f Finding) int { return f.Seeds })
 	var b strings.Builder
 	oneline.Fprintf(&b, "%s: %s\n", r.Target, strings.TrimSpace(progressLine(r.Elapsed, r.TestTime, r.Trials, violations)))
-	oneline.Fprintf(&b, "faults injected: %s; leader changes after a fault: %d", cmp.Or(frequency.List(r.Faults), "none"), r.LeaderChanges)
-	if r.Terms > 0 {
-		oneline.Fprintf(&b, "; terms with a leader: %d", r.Terms)
+	oneline.Fprintf(&b, "faults injected: %s%s\n", cmp.Or(frequency.List(r.Faults), "none"), r.leadership())
+	if len(r.Allowed) > 0 {
+		seeds := func(title string) string { return title + " (" + plural.Count(r.Allowed[title], "seed") + ")" }
+		oneline.Fprintf(&b, "allowed by the claim: %s\n", strings.Join(xslices.Map(frequency.Ranked(r.Allowed), seeds), ", "))
 	}
-	b.WriteString("\n")
+	if r.LostCommits > 0 {
+		oneline.Fprintf(&b, "data loss: at least %s\n", plural.Count(r.LostCommits, "acknowledged update"))
+	}
 	if len(r.Unexpected) > 1 {
 		oneline.Fprintf(&b, "unexpected: %s\n", strings.Join(r.Unexpected, ", "))
 	}
@@ -165,6 +176,20 @@ func (r Result) Summary() string {
 		oneline.Fprintf(&b, "the first trial that could not be run is saved in %s\n", r.NotRunDir)
 	}
 	return b.String()
+}
+
+// leadership returns the figures about leaders that apply to the system, each after a semicolon.
+func (r Result) leadership() (text string) {
+	if r.elections != nil {
+		text += fmt.Sprintf("; elections after each trial's first: %d", *r.elections)
+	}
+	if r.leaderFaults > 0 {
+		text += fmt.Sprintf("; failovers during faults aimed at the leader: %d of %d", r.LeaderChanges, r.leaderFaults)
+	}
+	if r.Terms > 0 {
+		text += fmt.Sprintf("; terms with a leader: %d", r.Terms)
+	}
+	return text
 }
 
 // progressLine gives the speed in a unit that suits it, because a real-time seed can take minutes.

@@ -16,7 +16,10 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/logwatch"
 	"github.com/rashomon-io/rashomon/harness/internal/trials"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -43,7 +46,7 @@ func newTally(target string, firstSeed uint64, options Options) *tally {
 		options: options, began: time.Now(), sometimes: map[string]bool{},
 		Result: Result{
 			Target: target, FirstSeed: firstSeed,
-			Faults: map[string]int{}, Vacuous: map[string]int{}, Undecided: map[string]int{}, NotRun: map[string]int{},
+			Allowed: map[string]int{}, Faults: map[string]int{}, Vacuous: map[string]int{}, Undecided: map[string]int{}, NotRun: map[string]int{},
 		},
 	}
 }
@@ -81,6 +84,8 @@ func (t *tally) add(run trials.Run) (news string, err error) {
 	} else {
 		t.addCoverage(run.Result)
 		t.caveats.add(run.Result)
+		t.addAllowed(run.Result, unexpected)
+		t.addElections(run)
 	}
 	t.Unexpected = xslices.Distinct(append(t.Unexpected, unexpected...))
 	if len(violations) == 0 {
@@ -136,14 +141,43 @@ func (t *tally) copy(run trials.Run, report func(dir string) error) (string, err
 	return dir, run.Save(dir, report)
 }
 
+// addAllowed counts every anomaly of a seed that is not unexpected. A finding shows only the foremost.
+func (t *tally) addAllowed(result checker.Result, unexpected []string) {
+	t.LostCommits += result.LostCommits.Certain
+	for _, title := range xslices.Distinct(xslices.Map(result.Violations, anomaly.Violation.Title)) {
+		if !slices.Contains(unexpected, title) {
+			t.Allowed[title]++
+		}
+	}
+}
+
+// addElections counts the elections in a seed's logs, except for the first of each shard.
+func (t *tally) addElections(run trials.Run) {
+	elected, err := regexp.Compile(run.Manifest.Elected)
+	if err != nil || run.Manifest.Elected == "" {
+		return
+	}
+	t.elections = cmp.Or(t.elections, new(int))
+	logs, led := filepath.Join(run.Dir, history.LogsDir), map[string]bool{}
+	nodes, _ := os.ReadDir(logs) // logs that cannot be read only lower the count
+	for _, node := range nodes {
+		_ = logwatch.Dir(logs).Scan(node.Name(), func(line []byte) {
+			if match := elected.FindSubmatchIndex(line); match != nil {
+				shard := string(elected.Expand(nil, []byte("$shard"), line, match))
+				if led[shard] {
+					*t.elections++
+				}
+				led[shard] = true
+			}
+		})
+	}
+}
+
 func (t *tally) addCoverage(result checker.Result) {
 	s := result.Statistics
 	t.TestTime += s.SeriesStep * time.Duration(len(s.Series))
-	for _, change := range s.LeaderChanges {
-		if change.Took >= 0 {
-			t.LeaderChanges++
-		}
-	}
+	t.leaderFaults += len(s.LeaderChanges)
+	t.LeaderChanges += s.IdleLeaders + xslices.Count(s.LeaderChanges, func(c statistics.LeaderChange) bool { return c.Took >= 0 })
 	for family, injected := range s.Faults {
 		t.Faults[family] += injected
 	}

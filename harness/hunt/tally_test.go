@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/trials"
 	"github.com/rashomon-io/rashomon/harness/pool"
@@ -175,5 +177,38 @@ func TestATimeLimitLiftsTheDefaultSeedLimit(t *testing.T) {
 		if err := test.options.complete(nil); err != nil || test.options.Seeds != test.want {
 			t.Errorf("got %d seeds, %v; want %d", test.options.Seeds, err, test.want)
 		}
+	}
+}
+
+func TestAllowedDataLossIsNamed(t *testing.T) {
+	stale, lost := violating(time.Second, anomaly.StaleRead), violating(time.Second, anomaly.StaleRead, anomaly.Disorder, anomaly.LostCommit)
+	stale.AsClaimed, lost.AsClaimed, lost.LostCommits = checker.AsClaimed, checker.AsClaimed, counts.Bounds{Certain: 257, Possible: 300}
+	result := resultOf(t, recorded(t, 1, "kill", stale, nil), recorded(t, 2, "kill", stale, nil), recorded(t, 3, "kill", lost, nil))
+	const want = "allowed by the claim: stale read (3 seeds), disorder (1 seed), lost commit (1 seed)\ndata loss: at least 257 acknowledged updates\n"
+	if summary := result.Summary(); !strings.Contains(summary, want) {
+		t.Error(summary)
+	}
+	if others := result.Findings[0].Others; len(others) != 1 || others[0].Violation.Anomaly != anomaly.LostCommit {
+		t.Errorf("no run with the loss was saved: %+v", result.Findings)
+	}
+}
+
+func TestFiguresAboutLeaders(t *testing.T) {
+	if summary := resultOf(t, recorded(t, 1, "kill", pass, nil)).Summary(); !strings.Contains(summary, "faults injected: none\n") {
+		t.Errorf("a system without leaders:\n%s", summary)
+	}
+	result := pass
+	result.Statistics.LeaderChanges, result.Statistics.IdleLeaders = []statistics.LeaderChange{{Took: 1}, {Took: -1}, {Took: -1}}, 1
+	run := recorded(t, 1, "kill", result, nil)
+	run.Manifest.Elected = `leads (?P<shard>\w+)`
+	for node, text := range map[string]string{"n1": "leads a\nleads b\nleads a\n", "n2": "follows a\nleads a\nleads b\n"} {
+		dir := filepath.Join(run.Dir, history.LogsDir, node)
+		if err := errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, "stderr.log"), []byte(text), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const want = "; elections after each trial's first: 3; failovers during faults aimed at the leader: 2 of 3\n"
+	if summary := resultOf(t, run).Summary(); !strings.Contains(summary, want) {
+		t.Error(summary)
 	}
 }
