@@ -105,7 +105,12 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	}
 	result.Violations = foremost(result.Violations)
 	for i, v := range result.Violations {
-		result.Violations[i].Sentence += trial.NameRule(run, v.At())
+		result.Violations[i].Sentence += trial.NameRule(run, v.At()) + trial.FinalNote(run, v)
+	}
+	for _, g := range result.Guarantees {
+		if g.Violation != nil {
+			g.Violation.Sentence += trial.FinalNote(run, *g.Violation)
+		}
 	}
 	result.Lost = foremostLosses(result.Lost)
 	if options.Drawing != "" && ctx.Err() == nil { // else that of an older check is worth more
@@ -119,7 +124,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	result.conform(run.Manifest.Claim)
 	if run.IsTrial() {
 		result.judgeCoverage(run)
-		result.Caveats = append(trial.Caveats(run, result.Statistics), result.Caveats...)
+		result.Caveats = append(trial.Caveats(run, result.Statistics, result.firstLoss()), result.Caveats...)
 	}
 	result.Took = time.Since(began)
 	return result
@@ -128,8 +133,8 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 // judgeCoverage adds the evidence that faults reached the system. A run whose faults could not
 // is no pass, even if it shows anomalies that the claim admits. A broken claim stays broken.
 func (r *Result) judgeCoverage(run *history.Run) {
-	r.Coverage = append(trial.Coverage(run, r.Statistics), sometimesCoverage(r.Assertions)...)
-	vacuous, warnings := trial.Unreached(run)
+	r.Coverage = append(trial.Coverage(run, r.Statistics, r.firstLoss()), sometimesCoverage(r.Assertions)...)
+	vacuous, warnings := trial.Unreached(run, r.firstLoss())
 	vacuous = cmp.Or(vacuous, trial.UntestedFailover(run, r.Statistics))
 	switch {
 	case vacuous == "":

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/replicas"
 	"github.com/rashomon-io/rashomon/checker/statistics"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -208,4 +209,16 @@ func foremostLosses(all []counts.Loss) []counts.Loss {
 	all = slices.Clone(append(certain, uncertain...)[:maxLosses])
 	slices.SortStableFunc(all, byTime)
 	return all
+}
+
+// firstLoss returns when the first update that was certainly lost was acknowledged. It returns 0 if the
+// model does not name its losses, and history.Never if there are none.
+func (r *Result) firstLoss() time.Duration {
+	if i := slices.IndexFunc(r.Lost, func(l counts.Loss) bool { return l.Certain }); i >= 0 {
+		return r.Lost[i].At
+	}
+	if slices.ContainsFunc(r.Violations, func(v anomaly.Violation) bool { return v.Anomaly == anomaly.LostCommit }) {
+		return 0
+	}
+	return history.Never
 }

@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -80,6 +81,8 @@ func (a availability) awaitRecovery(ctx context.Context, healed time.Duration) {
 			limit = a.trial.describeTimeout("Recovery", a.trial.Timeouts.Recovery)
 		}
 		excuses = append(excuses, fmt.Sprintf("because %s may still be starting: no port was open within %s", strings.Join(starting, " "), limit))
+	case len(reached.Lacks) == 0 && slices.ContainsFunc(reached.Unserved, a.load.Members.MayExit):
+		excuses = append(excuses, "while a membership change had not finished")
 	}
 	event := history.Event{Type: history.Unserved, Nodes: reached.Unserved, Took: took, Reason: strings.Join(excuses, ", ")}
 	if len(reached.Lacks) > 0 {

@@ -150,7 +150,7 @@ func TestUnservedNodeThatHangsForLong(t *testing.T) {
 		if i < 0 || !slices.Equal(recorded.Events[i].Nodes, []string{"n2"}) {
 			t.Errorf("events %+v", recorded.Events)
 		}
-		if result.AsClaimed != checker.Undecided {
+		if result.AsClaimed != checker.NotAsClaimed {
 			t.Errorf("%s: %s", result.AsClaimed, result.Reason)
 		}
 	})

@@ -63,7 +63,7 @@ const (
 	DuplicateElements  Name = "duplicate elements"            // a list has an element twice that was appended once
 
 	// What only a trial can show, whatever its model.
-	NoRecovery  Name = "no recovery"  // the cluster served no read, or no update, after all faults were healed
+	NoRecovery  Name = "no recovery"  // the cluster served no read or no update, or one node nothing, after all faults were healed
 	NoProgress  Name = "no progress"  // a healthy quorum served no read, or no update, while faults remained outside it
 	NodeCrashed Name = "node crashed" // a node ended by itself
 	NoRestart   Name = "no restart"   // one did that before it served again after a power loss

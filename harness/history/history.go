@@ -245,6 +245,13 @@ const (
 	// Coverage: Activity is what the system used during the whole run. A trial with a
 	// nemesis records it once, after the final operations.
 	Coverage EventType = "coverage"
+	// Restart reports that all nodes were killed and restarted Took before Time, after the final reads,
+	// so that those could be repeated. Detail is set if the cluster did not serve again. Reason is set
+	// if the data was not checked that way, and says why.
+	Restart EventType = "restart"
+	// AgedData reports that the data which aging had stored was read through every node. Detail is set
+	// if some was missing. Reason is set if it was not checked, and says why.
+	AgedData EventType = "aged"
 	// Unbegun: the load ended before a phase of the workload's plan began: Reason, such as
 	// "phase 2 of 3".
 	Unbegun EventType = "unbegun"

@@ -53,7 +53,8 @@ type Timeouts struct {
 	// default is 20 s, or twice the start time if that is longer.
 	Membership time.Duration `json:"membership_ns,omitempty"`
 	// Settle limits how long the final reads are repeated without any progress, while acknowledged
-	// updates are missing or nodes disagree. What is still missing then is lost. The default is 10 s.
+	// updates are missing or nodes disagree. What is still missing then is lost. The default is 10 s,
+	// or 5 minutes in simulation if the claim allows updates to be late and requires them to arrive.
 	Settle time.Duration `json:"settle_ns,omitempty"`
 }
 

@@ -2,6 +2,7 @@ package trial
 
 import (
 	"slices"
+	"time"
 
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/statistics"
@@ -11,8 +12,8 @@ import (
 
 // Caveats returns what the trial was asked to test and did not. Every line that states a verdict
 // includes them.
-func Caveats(run *history.Run, s statistics.Statistics) counts.Caveats {
-	return slices.Concat(uninjectedFamilies(run), unreachableFamilies(run), failoverCaveats(run, s))
+func Caveats(run *history.Run, s statistics.Statistics, firstLoss time.Duration) counts.Caveats {
+	return slices.Concat(uninjectedFamilies(run), unreachableFamilies(run, firstLoss), failoverCaveats(run, s), notReadBack(run))
 }
 
 // uninjectedFamilies names the requested families of which no fault was injected.
@@ -43,8 +44,8 @@ func uninjectedFamilies(run *history.Run) counts.Caveats {
 }
 
 // unreachableFamilies names the families whose faults were injected, but could not have an effect.
-func unreachableFamilies(run *history.Run) (caveats counts.Caveats) {
-	return xslices.FilterMap(coverFamilies(run), func(family *familyCoverage) (counts.Caveat, bool) {
+func unreachableFamilies(run *history.Run, firstLoss time.Duration) (caveats counts.Caveats) {
+	return xslices.FilterMap(coverFamilies(run, firstLoss), func(family *familyCoverage) (counts.Caveat, bool) {
 		return counts.Unreached(family.Name), family.Faults > 0 && family.Reach == counts.Unreachable
 	})
 }

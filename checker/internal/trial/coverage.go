@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/statistics"
@@ -17,11 +18,11 @@ import (
 
 // Coverage returns a row for each fault family of the run, followed by one for leader changes.
 // It returns nil if the run has no Coverage event.
-func Coverage(run *history.Run, s statistics.Statistics) (rows []counts.Coverage) {
+func Coverage(run *history.Run, s statistics.Statistics, firstLoss time.Duration) (rows []counts.Coverage) {
 	if observed(run) == nil {
 		return nil
 	}
-	rows = xslices.Map(coverFamilies(run), func(family *familyCoverage) counts.Coverage { return family.Coverage })
+	rows = xslices.Map(coverFamilies(run, firstLoss), func(family *familyCoverage) counts.Coverage { return family.Coverage })
 	if len(s.LeaderChanges) > 0 {
 		rows = append(rows, leaderRow(s.LeaderChanges, s.IdleLeaders))
 	}
@@ -56,6 +57,7 @@ type familyCoverage struct {
 	run   *history.Run
 	total *history.Activity // of the whole run
 
+	firstLoss   time.Duration // see coverFamilies
 	injects     []history.Event
 	effects     map[history.Counter]int64 // summed over the faults
 	failure     string                    // why the first fault that was not injected was not
@@ -66,7 +68,8 @@ type familyCoverage struct {
 }
 
 // coverFamilies returns the families that the run's nemesis or events name, in the order of reports.
-func coverFamilies(run *history.Run) []*familyCoverage {
+// firstLoss is when the first update that was certainly lost was acknowledged, or history.Never.
+func coverFamilies(run *history.Run, firstLoss time.Duration) []*familyCoverage {
 	total := observed(run)
 	if total == nil {
 		return nil
@@ -75,7 +78,7 @@ func coverFamilies(run *history.Run) []*familyCoverage {
 	family := xslices.ByKey(&families, func(name string) *familyCoverage {
 		return &familyCoverage{
 			Coverage: counts.Coverage{Name: name, Counts: map[string]int64{}},
-			run:      run, total: total, effects: map[history.Counter]int64{},
+			run:      run, total: total, effects: map[history.Counter]int64{}, firstLoss: firstLoss,
 		}
 	})
 	requested := requestedFamilies(run.Manifest.Nemesis)
@@ -232,6 +235,8 @@ func (f *familyCoverage) coverDisks(family history.Family) {
 	switch {
 	case len(f.total.Outside) > 0:
 		f.unreachable(fmt.Sprintf("the %s world cannot put %s on the faulted disk", manifest.World, strings.Join(f.total.Outside, ", ")), diskAdvice(manifest))
+	case family.Name == history.FamilyPowerLoss.Name && f.firstLoss <= f.injects[len(f.injects)-1].Time:
+		// The nodes lost what they kept in memory, so an unused disk does not mean that the fault missed them.
 	case f.total.NoData && len(f.total.OtherFiles) > 0:
 		f.unreachable("the faulted disk saw no writes except to "+strings.Join(f.total.OtherFiles, ", "), diskAdvice(manifest))
 	case f.total.NoData:

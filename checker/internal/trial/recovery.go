@@ -3,6 +3,7 @@ package trial
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -62,6 +63,42 @@ func noRecovery(run *history.Run) []anomaly.Violation {
 		text += fmt.Sprintf("; %s served no requests", plural.And(e.Nodes))
 	}
 	return []anomaly.Violation{{Anomaly: anomaly.NoRecovery, Time: e.Time, Sentence: text + ". If the system needs longer, raise --recovery-timeout."}}
+}
+
+// stuckNodes has a violation for each node that did not recover, if the rest of the cluster did.
+func stuckNodes(run *history.Run) (all []anomaly.Violation) {
+	e, _ := lastUnserved(run)
+	for _, node := range e.Nodes {
+		if requests := stuck(run, e, node); requests != nil && noRecovery(run) == nil {
+			all = append(all, anomaly.Violation{Anomaly: anomaly.NoRecovery, Time: e.Time, Sentence: fmt.Sprintf(
+				"%s did not recover: it had served before, and from %s on no fault was active and all nodes were running, but in the next %s it answered none of %d requests; example error: %s. If the system needs longer, raise --recovery-timeout.",
+				node, sentence.Seconds(e.Time-e.Took), sentence.Seconds(e.Took), requests.tried, sentence.OneLine(requests.example))})
+		}
+	}
+	return all
+}
+
+// stuck returns the requests to a node of an Unserved event, if the node had served before and
+// nothing excuses its silence. A node that refuses requests promptly may do so by design, as may any
+// node of a system in which only one served before the faults.
+func stuck(run *history.Run, e history.Event, node string) *tally {
+	var requests tally
+	var late, refused bool // in the second half of the wait
+	for o := range run.History.Each() {
+		if o.Node != node || kvop.IsLocal(o.Kind) {
+			continue
+		}
+		requests.add(o, e.Time-e.Took, o.Answered() || corrupt.Marked(o))
+		if o.Complete >= e.Time-e.Took/2 {
+			prompt := o.Complete-o.Invoke < run.Manifest.Timeout/2
+			late, refused = true, refused || o.Outcome == history.Fail && prompt && !strings.Contains(o.Error, "connection refused")
+		}
+	}
+	const fewest = 2 // one request may fail on an old connection
+	if !requests.none() || requests.tried < fewest || !late || refused || e.Reason != "" || damagedBy(run, node, e.Time) || leaderOnlyAdvice(run) != "" {
+		return nil
+	}
+	return &requests
 }
 
 // Unrecovered reports whether reads or updates still failed on every node when the harness stopped
@@ -141,7 +178,7 @@ func unserved(run *history.Run) (gaps []string) {
 	if faultless(run) {
 		when = fmt.Sprintf(" for %s starting at %s", sentence.Seconds(e.Took), sentence.Seconds(healed))
 	}
-	missing := slices.DeleteFunc(slices.Clone(e.Nodes), func(node string) bool { return served[node] })
+	missing := slices.DeleteFunc(slices.Clone(e.Nodes), func(node string) bool { return served[node] || stuck(run, e, node) != nil })
 	if len(missing) > 0 {
 		gaps = append(gaps, plural.And(missing)+" served no requests"+when+why+".")
 	}

@@ -18,7 +18,7 @@ import (
 // ended by themselves, that logs have lines that they must not have, that the cluster
 // did not serve again.
 func Violations(run *history.Run) []anomaly.Violation {
-	return slices.Concat(crashes(run), forbiddenLines(run), messageStorms(run), noProgress(run), noRecovery(run))
+	return slices.Concat(crashes(run), forbiddenLines(run), messageStorms(run), noProgress(run), noRecovery(run), stuckNodes(run), readBack(run))
 }
 
 // Gaps say what a trial did not come to see: a final phase, nodes that serve again, or

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -17,8 +18,8 @@ import (
 // A family makes the run vacuous if the user named it, if the nodes are connected in a way that
 // evades it, or if no other family could reach the system either. A shrunk run may use neither
 // disks nor links, so only a bypass counts against it.
-func Unreached(run *history.Run) (vacuous string, warnings []string) {
-	families := coverFamilies(run)
+func Unreached(run *history.Run, firstLoss time.Duration) (vacuous string, warnings []string) {
+	families := coverFamilies(run, firstLoss)
 	named := requestedFamilies(run.Manifest.Nemesis)
 	anyPossible := slices.ContainsFunc(families, func(f *familyCoverage) bool { return f.Faults > 0 && f.Reach != counts.Unreachable })
 	for _, f := range families {

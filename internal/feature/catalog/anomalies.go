@@ -107,7 +107,7 @@ var anomalies = map[string]map[anomaly.Name]string{
 	},
 	"Node failures": {
 		anomaly.NoProgress:      "in a liveness check, a healthy majority served no reads or no updates within the recovery timeout",
-		anomaly.NoRecovery:      "after all faults were healed, the cluster served no reads or no updates within the recovery timeout",
+		anomaly.NoRecovery:      "after all faults were healed, the cluster served no reads or no updates within the recovery timeout, or a node that had served before no longer did",
 		anomaly.MessageStorm:    "two simulated nodes exchanged millions of packets or gigabytes without a break, which ended the trial",
 		anomaly.NodeCrashed:     "a node exited unexpectedly after the cluster was ready",
 		anomaly.NoRestart:       "a node exited after a power loss, before it had served a request again",

@@ -364,6 +364,11 @@ func newEvent(event history.Event) eventRow {
 		row.What = "message storm: " + event.Detail
 	case history.Stall:
 		row.What = "the harness stalled"
+	case history.Restart, history.AgedData:
+		row.What = cmp.Or(event.Detail, "checked the stored data")
+		if event.Reason != "" {
+			row.What = "did not check the stored data"
+		}
 	}
 	if event.Reason != "" {
 		row.What = strings.TrimPrefix(row.What+": ", ": ") + event.Reason

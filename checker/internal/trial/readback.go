@@ -1,0 +1,64 @@
+package trial
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// readBack returns the violations that the harness found when it restarted the cluster, and when it
+// read the aged data.
+func readBack(run *history.Run) (all []anomaly.Violation) {
+	for _, e := range run.Events {
+		switch {
+		case e.Detail == "" || e.Type != history.Restart && e.Type != history.AgedData || anyDamaged(run):
+		case e.Type == history.Restart:
+			all = append(all, anomaly.Violation{Anomaly: anomaly.NoRecovery, Time: e.Time, Sentence: fmt.Sprintf(
+				"The cluster did not recover when all nodes were killed and restarted at %s, after the final reads: %s later, %s. If the system needs longer, raise --recovery-timeout.",
+				sentence.Seconds(e.Time-e.Took), sentence.Seconds(e.Took), sentence.OneLine(e.Detail))})
+		default:
+			all = append(all, anomaly.Violation{Anomaly: anomaly.LostCommit, Time: e.Time, Sentence: "Data that was stored while the cluster was aged is gone: " + sentence.OneLine(e.Detail) + "."})
+		}
+	}
+	return all
+}
+
+// notReadBack says why the harness could not do either.
+func notReadBack(run *history.Run) (caveats counts.Caveats) {
+	what := map[history.EventType]string{history.Restart: "the data was not checked after a restart", history.AgedData: "the aged data was not checked"}
+	for _, e := range run.Events {
+		switch {
+		case what[e.Type] == "":
+		case e.Reason != "":
+			caveats = append(caveats, counts.Caveat{Text: what[e.Type] + ", because " + sentence.OneLine(e.Reason)})
+		case e.Detail != "" && anyDamaged(run):
+			caveats = append(caveats, counts.Caveat{Text: what[e.Type] + ", because faults had damaged files"})
+		}
+	}
+	return caveats
+}
+
+func anyDamaged(run *history.Run) bool {
+	return slices.ContainsFunc(run.Nodes(), func(node string) bool { return damagedBy(run, node, run.PhaseBegins(history.Final)) })
+}
+
+// FinalNote returns sentences, each with a leading space, that say what preceded a violation in the
+// final reads: a restart of the cluster, or a wait that reached the settle timeout.
+func FinalNote(run *history.Run, v anomaly.Violation) (note string) {
+	claim, final := run.Manifest.Claim, run.PhaseBegins(history.Final)
+	mayBeLate := !claim.Linearizable() || len(claim.Allow) > 0
+	for _, e := range slices.Backward(run.Events) {
+		switch {
+		case v.At() < max(final, e.Time) || v.Anomaly == anomaly.NoRecovery:
+		case e.Type == history.Restart && e.Reason == "" && v.Anomaly != anomaly.LogPattern:
+			note += fmt.Sprintf(" All nodes had been killed and restarted at %s, to check what they had stored.", sentence.Seconds(e.Time-e.Took))
+		case e.Phase == history.Settling && e.Detail != "" && mayBeLate && len(v.Witness) > 0:
+			note += fmt.Sprintf(" The wait for late updates reached its limit %s after the load stopped; if the system needs longer, raise --settle-timeout.", sentence.Seconds(final-e.Time))
+		}
+	}
+	return note
+}
