@@ -102,6 +102,7 @@ type ager struct {
 	dir      string // for the saved disks
 	until    int    // as in aging.Plan
 	progress aging.Progress
+	sample   *agedSample
 }
 
 // run writes in steps, and saves the disks after each. It returns aging.ErrDone unless it fails.
@@ -155,6 +156,9 @@ func (a *ager) awaitWrites(ctx context.Context, total int) bool {
 func (a *ager) save(disks aging.Cluster, writes int) error {
 	partial := filepath.Join(a.dir, "partial")
 	if err := disks.SaveDisks(partial); err != nil {
+		return err
+	}
+	if err := a.sample.save(partial); err != nil {
 		return err
 	}
 	if err := os.Rename(partial, filepath.Join(a.dir, strconv.Itoa(writes))); err != nil {

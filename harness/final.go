@@ -5,8 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
@@ -25,10 +28,34 @@ const (
 	minSettlePause = 100 * time.Millisecond
 	// finalPatience is how long a node may answer nothing before its workers move to another one.
 	finalPatience = 2 * time.Second
+	// virtualSettleTimeout is the default settle timeout in simulation, where waiting can change the verdict.
+	virtualSettleTimeout = 5 * time.Minute
 )
 
 func (t *Trial) settleTimeout() time.Duration {
 	return cmp.Or(t.Timeouts.Settle, settle.DefaultTimeout)
+}
+
+// settleLimit is the settle timeout for a system that lacks updates, and whose nodes may disagree. Idle
+// nodes cost some real time even in simulation, so it is long only if a late update would break the claim.
+func (t *Trial) settleLimit(disagree bool) time.Duration {
+	converges := slices.Contains(t.Target.Claim.Guarantees, history.Converges)
+	mayBeLate := t.admits(anomaly.StaleRead) || t.admits(anomaly.OutOfOrder) || t.admits(anomaly.WrongCount)
+	if t.isVirtual() && (converges && disagree || mayBeLate && !t.admits(anomaly.LostCommit)) {
+		return cmp.Or(t.Timeouts.Settle, virtualSettleTimeout)
+	}
+	return t.settleTimeout()
+}
+
+// admits reports whether the target's claim allows the anomaly. A claim of isolation is taken to be about transactions.
+func (t *Trial) admits(name anomaly.Name) bool {
+	v := anomaly.Violation{Anomaly: name}
+	for _, text := range t.Target.Claim.Guarantees {
+		if g, _ := history.ParseGuarantee(text); slices.Contains(history.Isolation, g.Name) {
+			v.Witness = []history.Operation{{Kind: history.Transact}}
+		}
+	}
+	return checker.Result{AsClaimed: checker.NotAsClaimed, Violations: []anomaly.Violation{v}}.Unexpected(t.Target.Claim) == nil
 }
 
 // finalReads runs the settling and final phases.
@@ -36,6 +63,8 @@ type finalReads struct {
 	trial     *Trial
 	load      *load.Load
 	generator func(worker int) load.Generator
+	// readBack is called when the wait is over. If the round that it returns has not settled, the wait begins again.
+	readBack func(ctx context.Context, f finalReads, settled, repeatable bool) settle.Result
 }
 
 // run issues the final operations, and repeats them while acknowledged updates are missing or nodes
@@ -56,6 +85,12 @@ func (f finalReads) run(ctx context.Context) bool {
 		f.load.Situation.Note(settling, stopped)
 		final.Time, settling.Detail, settling.Reason = f.repeat(ctx, stopped, first)
 	}
+	if ctx.Err() == nil {
+		if round := f.readBack(ctx, f, settling.Detail == "" && !timedOut, first.Repeatable && !first.Drains); unsettled(round) != "" {
+			repeats = true
+			final.Time, settling.Detail, settling.Reason = f.repeat(ctx, f.load.Recorder.Now(), round)
+		}
+	}
 	if ctx.Err() != nil {
 		return false
 	}
@@ -72,14 +107,18 @@ func (f finalReads) run(ctx context.Context) bool {
 // early. Rounds that only watch for progress stay out of the history, where they would count the same
 // stale reads many times. Those that drain queues cannot.
 func (f finalReads) repeat(ctx context.Context, stopped time.Duration, last settle.Result) (final time.Duration, amiss, cut string) {
-	timeout, progressed, amiss := f.trial.settleTimeout(), stopped, unsettled(last)
+	timeout, progressed, amiss := f.trial.settleLimit(last.Disagree), stopped, unsettled(last)
 	if resumed, _ := f.load.Situation.TCPResumed(); f.trial.Timeouts.Settle == 0 { // an update may wait in an old connection
 		progressed = max(stopped, resumed)
 	}
 	for announced, failures, clean := false, 0, 0; failures < maxFailedRounds; {
 		now := f.load.Recorder.Now()
 		// The pause grows with the wait, and a round begins when the timeout has passed.
-		pause := min(max(now-progressed, (now-stopped)/8, minSettlePause), timeout/4, progressed+timeout-now)
+		longest := f.trial.settleTimeout() / 4
+		if now-progressed > f.trial.settleTimeout() {
+			longest = (now - progressed) / 2
+		}
+		pause := min(max(now-progressed, (now-stopped)/8, minSettlePause), longest, progressed+timeout-now)
 		if clean > 0 { // the next round only has to confirm it
 			pause = 0
 		}
@@ -99,6 +138,9 @@ func (f finalReads) repeat(ctx context.Context, stopped time.Duration, last sett
 		round, timedOut := f.round(ctx, recorded)
 		if round.Improved {
 			progressed = max(progressed, f.load.Recorder.Now())
+		}
+		if round.Complete {
+			timeout = f.trial.settleLimit(round.Disagree)
 		}
 		if clean++; unsettled(round) != "" || !round.Complete {
 			clean = 0
@@ -124,6 +166,8 @@ func unsettled(round settle.Result) string {
 		return "some reads lacked acknowledged updates"
 	case round.Disagree:
 		return "nodes disagreed"
+	case round.Changed:
+		return "some reads differed from those before the restart"
 	}
 	return ""
 }
@@ -131,8 +175,8 @@ func unsettled(round settle.Result) string {
 // cannotSettle returns why there is no time for a pause and another round, or "". The system was
 // last seen to make progress when it had been given the time catchingUp.
 func (f finalReads) cannotSettle(catchingUp, pause time.Duration) string {
-	if catchingUp >= maxSettleTimeouts*f.trial.settleTimeout() {
-		return fmt.Sprintf("the system was still catching up after %d times %s", maxSettleTimeouts, f.trial.describeTimeout("Settle", f.trial.settleTimeout()))
+	if timeout := f.trial.settleLimit(true); catchingUp >= maxSettleTimeouts*timeout {
+		return fmt.Sprintf("the system was still catching up after %d times %s", maxSettleTimeouts, f.trial.describeTimeout("Settle", timeout))
 	}
 	if f.trial.isVirtual() {
 		return ""

@@ -111,6 +111,7 @@ type Trial struct {
 	replay     replaySource
 
 	recordedAnomaly string // of the run that Rerun repeats
+	replaysRestart  bool   // whether the replayed events include a history.Restart
 }
 
 // callerArgs keeps the name of the embedded field unexported.
@@ -317,6 +318,12 @@ type Worker struct {
 	Index, Of int          // 0 ≤ Index < Of
 	Node      cluster.Node // where its clients are pinned
 	Rand      *rand.Rand
+
+	// Stride and LoadEnd are set only for a trial's calls of Workload.Final. Stride is the distance to the
+	// previous worker at the same node, counted cyclically. The workers with (i+Index)%Of < Stride are
+	// therefore one at each node, for any i. LoadEnd is when the load stopped, on the clock of Turn.Now.
+	Stride  int
+	LoadEnd time.Duration
 
 	phased *phaseGates // nil without a trial
 }

@@ -17,6 +17,7 @@ type workers struct {
 	load   *load.Load
 	all    []Worker
 	phased phaseGates
+	ended  time.Duration // when the load stopped
 }
 
 // phaseGates holds the barriers of each plan that was made by Phases.
@@ -39,7 +40,10 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 // final returns the generator of a worker's final operations.
 func (w *workers) final(index int) load.Generator {
 	worker := w.all[index]
-	worker.Node = w.load.Node(index)
+	worker.Node, worker.LoadEnd, worker.Stride = w.load.Node(index), w.ended, 1
+	for home := w.load.Members.Home; worker.Stride < worker.Of && home((index+worker.Of-worker.Stride)%worker.Of) != home(index); {
+		worker.Stride++
+	}
 	return forLoad(without(w.trial.Target.Lacks, w.trial.Workload.Final(worker)))
 }
 

@@ -34,10 +34,14 @@ func (r *run) phases(ctx, clean context.Context) error {
 		defer detectStalls(r.recorder.Now, r.pacer.recordStall)()
 	}
 	r.begin(history.Quiet)
+	var sample *agedSample
+	if r.aging.Ages {
+		sample = newAgedSample(r.Workload, r.load.Generators)
+	}
 	r.load.Start(ctx)
 	defer r.load.Stop()
 	if r.aging.Ages {
-		a := ager{r.members, r.load, r.aside, filepath.Join(r.files, oldDisks), r.aging.Until, aging.Progress{ValueSize: r.ValueSize}}
+		a := ager{r.members, r.load, r.aside, filepath.Join(r.files, oldDisks), r.aging.Until, aging.Progress{ValueSize: r.ValueSize}, sample}
 		return a.run(ctx)
 	}
 	unanswered := r.warmUp(clean)
@@ -99,7 +103,8 @@ func (r *run) phases(ctx, clean context.Context) error {
 		return nil
 	}
 	workers.recordUnbegun()
-	if (finalReads{r.Trial, r.load, workers.final}).run(ctx) {
+	workers.ended = r.recorder.Now()
+	if (finalReads{r.Trial, r.load, workers.final, r.readBack}).run(ctx) {
 		r.phase = history.Final
 	}
 	return r.failure(ctx)

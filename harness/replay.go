@@ -154,6 +154,7 @@ func (t Trial) replayEvents(path string, reissue bool) (Trial, error) {
 	} else if slices.ContainsFunc(events, func(e history.Event) bool { return e.Type == history.Inject }) {
 		return t, fmt.Errorf("replay: %s contains faults, but the trial's Nemesis cannot replay them; use nemesis.Schedule{}, or nemesis.With for custom faults", filepath.Dir(path))
 	}
+	t.replaysRestart = slices.ContainsFunc(events, func(e history.Event) bool { return e.Type == history.Restart })
 	if len(events) > 0 {
 		t.ReplayOf = path
 	}

@@ -51,6 +51,8 @@ type run struct {
 	load         *load.Load
 	pacer        *faultPacer
 	availability availability
+	meter        *coverage.Meter
+	catchUp      func() *history.CatchUp // waits for the replicas, once
 
 	manifest  history.Manifest // as it was last written
 	startup   time.Duration    // until the cluster served
@@ -180,10 +182,15 @@ func (r *run) record(ctx context.Context) (err error) {
 		r.leaders.measure(ctx)
 	}
 	var metered cluster.Metered
-	if r.nemesisName() != "none" {
+	if r.nemesisName() != "none" || r.Age > 0 {
 		metered, _ = r.members.Cluster.(cluster.Metered)
 	}
-	meter := coverage.Start(ctx, metered, r.tell)
+	r.meter = coverage.Start(ctx, metered, r.tell)
+	r.catchUp = sync.OnceValue(func() *history.CatchUp {
+		catchUp := r.prober.AwaitCatchUp(ctx)
+		r.compareMembers(ctx, catchUp)
+		return catchUp
+	})
 	if r.recorder, err = history.NewRecorder(r.files); err != nil {
 		for _, opened := range sessions {
 			if opened != nil {
@@ -194,7 +201,7 @@ func (r *run) record(ctx context.Context) (err error) {
 	}
 	r.inspection.Begin()
 	r.assemble()
-	r.recorder.Annotate(func(e *history.Event) { meter.Annotate(ctx, e) })
+	r.recorder.Annotate(func(e *history.Event) { r.meter.Annotate(ctx, e) })
 	r.watch.recordBy(r.recorder.Event)
 	clean, endClean := context.WithCancelCause(ctx)
 	defer endClean(nil)
@@ -225,7 +232,7 @@ func (r *run) record(ctx context.Context) (err error) {
 		r.tell("%v", hung)
 	}
 	if err == nil {
-		err = r.collect(ctx, meter)
+		err = r.collect(ctx)
 	}
 	if s, stormed := stormOf(ctx); stormed {
 		err = r.recordStorm(s)
@@ -244,10 +251,9 @@ func (r *run) record(ctx context.Context) (err error) {
 }
 
 // collect inspects the idle cluster after the final reads. The nodes are not used afterwards.
-func (r *run) collect(ctx context.Context, meter *coverage.Meter) error {
+func (r *run) collect(ctx context.Context) error {
 	concurrently.Sleep(ctx, lastLook) // a node that the last operations bring down takes a moment to exit
-	catchUp := r.prober.AwaitCatchUp(ctx)
-	r.compareMembers(ctx, catchUp)
+	catchUp := r.catchUp()
 	unlinked := r.members.Linked() // needs running nodes, whereas the disks are complete only afterwards
 	var stacks evidence.Stacks
 	if r.seemsToHang(catchUp) {
@@ -255,7 +261,7 @@ func (r *run) collect(ctx context.Context, meter *coverage.Meter) error {
 	}
 	r.evidence.EndWriting(ctx)
 	if r.nemesisName() != "none" {
-		r.recorder.Event(meter.Finish(ctx, unlinked, r.Target.LogFiles))
+		r.recorder.Event(r.meter.Finish(ctx, unlinked, r.Target.LogFiles))
 	}
 	r.endDeterminism()
 	r.evidence.SearchLogs(ctx, slices.Concat(DefaultLogPatterns, r.Target.LogPatterns), func(node cluster.Node, line string) bool {

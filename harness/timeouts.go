@@ -92,6 +92,9 @@ func (t Trial) Longest() time.Duration {
 	start := t.startTimeout()
 	longest := 2*start + pacing.MaxWarmUp + t.Quiet + cmp.Or(t.Duration, DefaultDuration) + t.Recovery + maxFinalTimeout
 	longest += pacing.MaxWaits*t.failoverTimeout() + maxSettleTimeouts*t.settleTimeout() + cmp.Or(t.Timeouts.Recovery, startupFactor*start) + t.Timeouts.Membership
+	if t.restartsAtEnd() {
+		longest += cmp.Or(t.Timeouts.Recovery, startupFactor*start) + (maxSettleTimeouts+1)*t.settleTimeout()
+	}
 	if t.Target.Probe.Read != nil || t.Target.ReplicatedLog.Read != nil {
 		longest += probing.MaxTimeouts * cmp.Or(t.Timeouts.Recovery, defaultRecoveryTimeout)
 	}

@@ -60,6 +60,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -242,6 +243,15 @@ func (s Schedule) Play(ctx context.Context, stage harness.Stage) error {
 
 // Needs implements harness.Nemesis.
 func (s Schedule) Needs() []cluster.Fault { return needs(s.picks) }
+
+// KillsAll reports whether a kill or a power loss of the schedule may hit all nodes of a cluster of this
+// size at once. If so, a trial restarts all nodes at its end, and repeats the final reads.
+func (s Schedule) KillsAll(nodes int) bool {
+	return slices.ContainsFunc(s.picks, func(p pick) bool {
+		kills := p.processes == "" && (p.family.Name == history.FamilyKill.Name || p.family.Name == history.FamilyPowerLoss.Name)
+		return kills && (nodes == 1 || slices.ContainsFunc(p.shapes, func(shape Shape) bool { return shape.Name == "all" }))
+	})
+}
 
 // Possible implements harness.Nemesis.
 func (s Schedule) Possible(ctx context.Context, world cluster.World, nodes []cluster.Node, roles map[cluster.Node]string) error {

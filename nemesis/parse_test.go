@@ -184,3 +184,12 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestKillsAll(t *testing.T) {
+	for text, want := range map[string]bool{"partition,kill,pause": true, "powerloss:all": true, "kill:minority": false, "stop": false, "pause:all": false} {
+		schedule, err := Parse(text, 0)
+		if err != nil || schedule.(Schedule).KillsAll(3) != want {
+			t.Errorf("%s: want %t (error: %v)", text, want, err)
+		}
+	}
+}

@@ -80,7 +80,7 @@ func (Log) Final(worker harness.Worker) harness.Generator {
 		}
 		ended := begun && turn.Previous.Outcome == history.OK && turn.Previous.Output.Len() < 2*mostEntries
 		begun = true
-		return readLog(from), worker.Index < finalReaders && !ended
+		return readLog(from), readsFinally(worker, 0) && !ended
 	})
 }
 

@@ -53,7 +53,9 @@ func TestLogIsFollowed(t *testing.T) {
 func TestLogIsReadFinally(t *testing.T) {
 	for _, length := range []int64{0, 1, 99, 100, 1000} {
 		for index, readers := range map[int]bool{0: true, 4: true, 5: false} {
-			read, _ := follow(workloads.Log{}.Final(worker(index)), length, length)
+			reader := worker(index)
+			reader.Of = 10
+			read, _ := follow(workloads.Log{}.Final(reader), length, length)
 			if want := map[bool]int64{true: length}[readers]; int64(len(read)) != want {
 				t.Errorf("worker %d read %d of %d entries", index, len(read), length)
 			}

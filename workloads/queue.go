@@ -77,7 +77,7 @@ func (q Queue) Final(worker harness.Worker) harness.Generator {
 	return harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
 		if !begun {
 			begun = true
-			for i := range (int(turn.Now/q.QueueLife) + 1) * q.Queues {
+			for i := range (int(cmp.Or(worker.LoadEnd, turn.Now)/q.QueueLife) + 1) * q.Queues {
 				if (i+worker.Index)%worker.Of < finalDrainers {
 					queues = append(queues, history.Operation{Kind: history.Dequeue, Key: queueKey(i/q.Queues, i%q.Queues)})
 				}

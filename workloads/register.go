@@ -78,7 +78,7 @@ type Register struct {
 const (
 	oldReadPercent = 15 // reads of the last generations' keys
 	oldGenerations = 4
-	finalReaders   = 5 // workers, and so nodes, through which each key is read finally
+	finalReaders   = 5 // the fewest workers that read each key at the end
 )
 
 func (r Register) defaults() Register {
@@ -164,13 +164,13 @@ func (r Register) generator(worker harness.Worker, known *registerKnowledge) har
 }
 
 // Final implements harness.Workload: every key ever written is read through
-// several nodes.
+// every node.
 func (r Register) Final(worker harness.Worker) harness.Generator {
 	r = r.defaults()
 	var reads harness.Generator
 	return harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
 		if reads == nil {
-			reads = harness.Each(r.finalReads(worker, int(turn.Now/r.KeyLife)))
+			reads = harness.Each(r.finalReads(worker, int(cmp.Or(worker.LoadEnd, turn.Now)/r.KeyLife)))
 		}
 		return reads.Next(turn)
 	})
@@ -179,12 +179,18 @@ func (r Register) Final(worker harness.Worker) harness.Generator {
 func (r Register) finalReads(worker harness.Worker, generations int) []history.Operation {
 	var reads []history.Operation
 	for i := range (generations + 1) * r.Keys {
-		if (i+worker.Index)%worker.Of < finalReaders {
+		if readsFinally(worker, i) {
 			reads = append(reads, history.Operation{Kind: history.Read, Key: registerKey(i/r.Keys, i%r.Keys)})
 		}
 	}
 	shuffle(worker.Rand, reads)
 	return reads
+}
+
+// readsFinally reports whether the worker is one of those that read the given item at the end.
+// They include one at each node.
+func readsFinally(worker harness.Worker, item int) bool {
+	return (item+worker.Index)%worker.Of < max(finalReaders, worker.Stride)
 }
 
 func shuffle(r *rand.Rand, operations []history.Operation) {

@@ -140,7 +140,7 @@ func (t *Transactions) Final(worker harness.Worker) harness.Generator {
 	var reads []history.Operation
 	keys := (t.generation() + 1) * t.keys()
 	for i := 0; i*mostSteps < keys; i++ {
-		if (i+worker.Index)%worker.Of >= finalReaders {
+		if !readsFinally(worker, i) {
 			continue
 		}
 		var transaction []MicroOp

@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // testOldCluster finds a bug that needs more writes than a trial has, and repeats the run in a process that must
@@ -38,5 +40,18 @@ func testOldCluster(t *testing.T, binary string) {
 	}
 	if output, _ := execute(t, binary, dir, "run", target(t, correct), "--world=process", "--age=10"); !strings.Contains(output, "--age: aging needs") {
 		t.Error(output)
+	}
+}
+
+// The trial's own writes reach no snapshot, so only the aged data shows this bug.
+func TestEmptySnapshot(t *testing.T) {
+	testtier.Full(t, "builds the command and a server for the simulation")
+	binary := buildCommand(t)
+	for bug, want := range map[string]string{"empty-snapshot": "FAIL: .*lost commit", "none": `PASS: no violations found in \d+ operations$`} {
+		output, verdict := execute(t, binary, t.TempDir(), "run", target(t, "engine=compacting,bug="+bug), "--world=sim", "--age=5500", "--nemesis=none",
+			"--nodes=1", "--rate=50", "--warmup=200ms", "--duration=1s", "--recovery=200ms", "--seed=1")
+		if !regexp.MustCompile(want).MatchString(verdict) {
+			t.Error(output)
+		}
 	}
 }

@@ -29,6 +29,7 @@ options:
     - read-before-sync     # returns a value that is not durable yet
     # With the engine compacting:
     - old-log-kept-open    # appends to the replaced log
+    - empty-snapshot       # compacts the log to nothing
     # With the engine files:
     - directory-not-synced
     - rename-without-sync

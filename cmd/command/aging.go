@@ -34,5 +34,6 @@ func (c Command) ageDisks(command *cobra.Command, described spec.Trial, trial *h
 		remove()
 		return nil, err
 	}
+	caller.ArgsOf(trial).AgedBy = worker.AgingWorkload(command.Context(), *trial)
 	return remove, nil
 }

@@ -17,7 +17,7 @@ var timeoutUsage = map[string]string{
 	"failover-timeout":   "longest wait for a failover, or for the cluster to serve between faults (default: 45s)",
 	"recovery-timeout":   "timeout for all nodes to serve again after the faults (default: 1m once they listen)",
 	"membership-timeout": "timeout for a node to join or leave (default: 20s, more if the cluster starts slowly)",
-	"settle-timeout":     "how long to repeat the final reads without progress before missing updates count as lost (default: 10s)",
+	"settle-timeout":     "how long to repeat the final reads without progress before missing updates count as lost (default: 10s, and up to 5m in the simulation)",
 }
 
 // timeoutFlagNames returns the names of the flags that set harness.Timeouts.

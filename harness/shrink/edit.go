@@ -23,7 +23,7 @@ func planned(run *history.Run) *history.Run {
 			e.Type, e.Reason = history.Inject, ""
 		}
 		injected[e.Fault] = injected[e.Fault] || e.Type == history.Inject
-		if e.Type == history.PhaseBegins || e.Type == history.Unserved || e.Type == history.Quorum || e.Fault > 0 && (e.Type == history.Inject || e.Type == history.Heal) {
+		if e.Type == history.PhaseBegins || e.Type == history.Unserved || e.Type == history.Quorum || e.Type == history.Restart || e.Fault > 0 && (e.Type == history.Inject || e.Type == history.Heal) {
 			e.Time, e.Took = e.Time-e.Took, 0
 			plan.Events = append(plan.Events, e)
 		}

@@ -116,7 +116,9 @@ func (s *logStore) compact() {
 	next := must(os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC|os.O_APPEND, 0o600))
 	text := []byte(header)
 	for key, value := range s.values {
-		text = append(text, record(key, value)...)
+		if *bug != "empty-snapshot" {
+			text = append(text, record(key, value)...)
+		}
 	}
 	must(next.Write(text))
 	check(next.Sync())

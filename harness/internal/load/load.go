@@ -142,6 +142,9 @@ func (l *Load) FinalRound(ctx context.Context, generator func(worker int) Genera
 	return l.settling.End()
 }
 
+// FreezeAnswers calls [settle.Tracker.Freeze].
+func (l *Load) FreezeAnswers() bool { return l.settling.Freeze() }
+
 // run lets every worker issue its generator's operations, and returns when all have stopped.
 func (l *Load) run(ctx context.Context, generator func(worker int) Generator, tries int, patience time.Duration) {
 	ctx, stop := context.WithCancel(ctx)

@@ -13,6 +13,9 @@ type Result struct {
 	// Missing means that a read lacked an acknowledged update, and Disagree that two workers got
 	// different answers to the same read.
 	Missing, Disagree bool
+	// Changed means that a read had another answer than before Freeze, or none. Empty means that no answer
+	// after Freeze had a value other than zero.
+	Changed, Empty bool
 	// Improved means that some answer came closer to the expected one than in any earlier round.
 	Improved bool
 	// Complete means that the round read every key that was amiss in the last complete round, and that
@@ -57,6 +60,7 @@ type round struct {
 	answers map[reader]*answer
 	drained map[string]bool // queues
 	drains  bool            // it has dequeues, whatever their outcome
+	shown   bool            // some read returned a value other than zero
 	once    bool            // it must not be repeated
 }
 
@@ -69,6 +73,16 @@ func (t *Tracker) Begin() {
 		slices.Sort(b.elements)
 		b.elements = slices.Compact(b.elements)
 	}
+}
+
+// Freeze makes later rounds compare their answers with those of the last one, and reports whether that had any.
+func (t *Tracker) Freeze() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.frozen = t.latest
+	clear(t.progress)
+	clear(t.answers)
+	return len(t.frozen) > 0
 }
 
 // read adds a successful read to the current round, if there is one.
@@ -89,6 +103,7 @@ func (t *Tracker) read(worker int, o *history.Operation, values []int64, custom 
 	}
 	ordered := !who.custom && (o.Kind != history.ReadAll || len(b.elements) == 0) // balances are; a set is not
 	for i, v := range values {
+		t.round.shown = t.round.shown || v != 0
 		if a.digest += scramble(uint64(v)); ordered {
 			a.digest = scramble(a.digest)
 		}
@@ -122,7 +137,7 @@ func (t *Tracker) End() Result {
 	defer t.mu.Unlock()
 	r := t.round
 	t.round = nil
-	result := Result{Repeatable: !r.once, Complete: true, Drains: r.drains}
+	result := Result{Repeatable: !r.once, Complete: true, Drains: r.drains, Empty: t.frozen != nil && !r.shown}
 	maps.DeleteFunc(r.answers, func(_ reader, a *answer) bool { return a.partial })
 	different := map[question]map[uint64]bool{}
 	for who, a := range r.answers {
@@ -138,6 +153,11 @@ func (t *Tracker) End() Result {
 		}
 		result.Disagree = result.Disagree || len(digests) > 1
 	}
+	for q, before := range t.frozen {
+		result.Changed = result.Changed || !maps.Equal(before, different[q])
+		result.Complete = result.Complete && len(different[q]) > 0
+	}
+	t.latest = different
 	keys, nodes := map[string]bool{}, map[string]bool{} // whether each that answered is amiss
 	for who, a := range r.answers {
 		lag, disputed := t.lag(who, a), len(different[who.question]) > 1

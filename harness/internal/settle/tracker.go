@@ -31,6 +31,8 @@ type Tracker struct {
 	lagging  map[string]bool // likewise its nodes
 	progress map[reader]*progress
 	answers  map[question]int // the fewest different answers in any round
+
+	latest, frozen map[question]map[uint64]bool // the digests of the last round, and of the last before Freeze
 }
 
 // NewTracker returns a tracker for a workload whose own kinds of operations are those given. If

@@ -42,7 +42,9 @@ func appendLeaves(to []int64, tree any) []int64 {
 		return to
 	case map[string]any:
 		for _, name := range slices.Sorted(maps.Keys(tree)) {
-			to = appendLeaves(to, tree[name])
+			if name != "revision" { // a store's revision may grow while its data stays the same
+				to = appendLeaves(to, tree[name])
+			}
 		}
 		return to
 	case json.Number:

@@ -54,7 +54,7 @@ func abridge(run *history.Run, jump, end time.Duration, seed uint64) *history.Ru
 		if e.Type == history.Inject && kept && !actsAtSite(e) {
 			injected = append(injected, e.Fault)
 		}
-		if e.Type == history.PhaseBegins || (e.Type == history.Inject || e.Type == history.Heal) && slices.Contains(injected, e.Fault) {
+		if e.Type == history.PhaseBegins || e.Type == history.Restart || (e.Type == history.Inject || e.Type == history.Heal) && slices.Contains(injected, e.Fault) {
 			e.Took, e.Moment = 0, nil
 			plan.Events = append(plan.Events, e)
 		}

@@ -86,7 +86,7 @@ func (c *Case) witnessSpans() (spans []history.Interval) {
 func (c *Case) stacksTime() time.Duration {
 	at := time.Duration(0)
 	if i := slices.IndexFunc(c.Run.Events, func(e history.Event) bool {
-		return e.Type == history.Unserved || e.Type == history.Liveness && e.Detail != ""
+		return e.Type == history.Unserved || (e.Type == history.Liveness || e.Type == history.Restart) && e.Detail != ""
 	}); i >= 0 {
 		at = c.Run.Events[i].Time
 	} else if c.Violation.Anomaly == anomaly.NoCatchUp {

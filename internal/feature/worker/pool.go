@@ -170,16 +170,25 @@ func agingTrial(ctx context.Context, t harness.Trial) (harness.Trial, error) {
 	if err := CanAge(t); err != nil {
 		return t, err
 	}
+	workload := AgingWorkload(ctx, t)
+	if workload == nil {
+		return t, errors.New("aging needs a client that supports the register or the kv workload")
+	}
+	return harness.Trial{
+		Target: t.Target, World: t.World, Nodes: t.Nodes, Settings: t.Settings, ValueSize: t.ValueSize,
+		Timeouts: harness.Timeouts{Start: t.Timeouts.Start, Ready: t.Timeouts.Ready},
+		Workload: workload, Seed: 1, Concurrency: 48, Rate: 4 * float64(aging.Step.Writes(t.ValueSize)),
+		Quiet: time.Millisecond, Timeout: 2 * time.Second, SyncTime: 200 * time.Microsecond,
+	}, nil
+}
+
+// AgingWorkload returns the workload that ages the trial's cluster, or nil if its clients support none.
+func AgingWorkload(ctx context.Context, t harness.Trial) harness.Workload {
 	onlyWrites := workloads.Register{Keys: 100, KeyLife: time.Minute, ReadPercent: -1, CompareAndSetPercent: -1}
 	for _, workload := range []harness.Workload{onlyWrites, &workloads.KV{}} {
 		if lack, _ := harness.Serves(ctx, t.Target, workload); lack == nil && harness.CheckValueSize(ctx, t.Target, workload, t.ValueSize) == nil {
-			return harness.Trial{
-				Target: t.Target, World: t.World, Nodes: t.Nodes, Settings: t.Settings, ValueSize: t.ValueSize,
-				Timeouts: harness.Timeouts{Start: t.Timeouts.Start, Ready: t.Timeouts.Ready},
-				Workload: workload, Seed: 1, Concurrency: 48, Rate: 4 * float64(aging.Step.Writes(t.ValueSize)),
-				Quiet: time.Millisecond, Timeout: 2 * time.Second, SyncTime: 200 * time.Microsecond,
-			}, nil
+			return workload
 		}
 	}
-	return t, errors.New("aging needs a client that supports the register or the kv workload")
+	return nil
 }

@@ -46,6 +46,9 @@ func Serve(ctx context.Context, resolve Resolver, parse func(arguments []string)
 		trial.Pack = ChecksPacked(trial.Workload)
 		args := caller.ArgsOf(&trial)
 		args.Aging, args.Inspection = described.Aging, inspect.NewSession(described.Inspection)
+		if trial.Age > 0 {
+			args.AgedBy = AgingWorkload(ctx, trial)
+		}
 		_, result, err := harness.Run(ctx, trial)
 		if failed := args.Inspection.Save(sent.Dir); failed != nil {
 			return result, errors.Join(err, failed)

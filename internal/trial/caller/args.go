@@ -10,6 +10,7 @@ import (
 // Args are the arguments of harness.Run that users cannot set.
 type Args struct {
 	Aging      aging.Plan
+	AgedBy     any              // the harness.Workload that aged the cluster, if the trial has an age
 	Inspection *inspect.Session // may be nil
 	Call       Call             // zero unless a Go test runs the trial
 }
