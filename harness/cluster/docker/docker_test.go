@@ -183,11 +183,14 @@ func imageOf(t *testing.T, e *engine, more string) string {
 	t.Helper()
 	base, err := e.image(t.Context(), own, nil)
 	must(t, err)
-	dockerfile := fmt.Sprintf("FROM %s AS base\nFROM scratch\nCOPY --from=base %s %s\n%s", base, binary, theirs, more)
+	// The label gives the image its own layers. One from the engine's cache would disappear, in the middle of this build,
+	// when the test that made it removes its image.
+	tag := string(newSession())
+	dockerfile := fmt.Sprintf("FROM %s AS base\nFROM scratch\nLABEL test=%s\nCOPY --from=base %s %s\n%s", base, tag, binary, theirs, more)
 	sources, err := archive(map[string][]byte{"/Dockerfile": []byte(dockerfile)})
 	must(t, err)
 	image, err := e.tc.BuildImage(t.Context(), &testcontainers.ContainerRequest{FromDockerfile: testcontainers.FromDockerfile{
-		ContextArchive: bytes.NewReader(sources.Bytes()), Repo: "rashomon-test", Tag: string(newSession()), KeepImage: true,
+		ContextArchive: bytes.NewReader(sources.Bytes()), Repo: "rashomon-test", Tag: tag, KeepImage: true,
 	}})
 	must(t, err)
 	t.Cleanup(func() {
