@@ -3,8 +3,11 @@ package checker
 import (
 	"context"
 
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/keyvalues"
 	"github.com/rashomon-io/rashomon/checker/internal/leases"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 )
@@ -37,7 +40,7 @@ func kvModel(name string, watches bool) Model {
 
 // Lease is the model of keys with a TTL: grant, renew and get. A key must not disappear while its renewals are
 // acknowledged in time, must disappear within twice its TTL and 20 s of its last renewal and the last fault, and
-// must not return.
+// must not return, neither for a read nor for a renewal.
 var Lease = Model{
 	name: "lease", promise: "the deadlines of leases", json: true, engines: []Engine{Polynomial},
 	kinds: []history.Kind{kv.Grant, kv.Renew, kv.Get},
@@ -45,5 +48,8 @@ var Lease = Model{
 		answer, gaps := leases.Decide(ctx, run, options.Budget.court())
 		result.take(answer)
 		result.leave(gaps...)
+		if model.Admits(run.Manifest.Claim, anomaly.StaleRead) {
+			result.Caveats = counts.Caveats{{Text: "reads may be stale, so during faults only a refused renewal can show an early expiry"}}
+		}
 	},
 }

@@ -45,7 +45,7 @@ type WatchClient interface {
 
 // A LeaseClient serves the lease workload. A lease must outlive the client that granted it.
 type LeaseClient interface {
-	// GetKey is that of [KVClient], and must not return a stale result.
+	// GetKey is that of [KVClient]. If its result may be stale, the claim must allow that.
 	GetKey(ctx context.Context, key string) (kv.Result, error)
 	// GrantLease puts the key with the TTL. It returns the lease with the TTL that the system granted, and any ID.
 	GrantLease(ctx context.Context, lease kv.Lease) (kv.Lease, error)

@@ -3,7 +3,6 @@ package etcd
 import (
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -22,22 +21,12 @@ var (
 	_ workloads.LeaseClient = (*client)(nil)
 )
 
-// leases is part of every key of the lease workload.
-const leases = "lease."
-
 func (c *client) GetKey(ctx context.Context, key string) (kv.Result, error) {
-	if strings.Contains(key, leases) { // a stale read would look like an early expiry
-		return c.readRange(ctx, kv.Query{Key: key})
-	}
 	return c.ReadRange(ctx, kv.Query{Key: key})
 }
 
 func (c *client) ReadRange(ctx context.Context, query kv.Query) (kv.Result, error) {
-	return c.readRange(ctx, query, c.reads...)
-}
-
-func (c *client) readRange(ctx context.Context, query kv.Query, options ...clientv3.OpOption) (kv.Result, error) {
-	got, err := c.Get(ctx, query.Key, append(rangeOptions(query), options...)...)
+	got, err := c.Get(ctx, query.Key, append(rangeOptions(query), c.reads...)...)
 	if err != nil {
 		return kv.Result{}, kvOutcome(err)
 	}

@@ -3,7 +3,6 @@ package raft
 import (
 	"context"
 	"errors"
-	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
@@ -15,9 +14,6 @@ import (
 //	kv KIND INPUT    ok OUTPUT | compacted | expired
 //	kv watch INPUT   ok OUTPUT, and then see serveWatch
 const kvVerb = "kv"
-
-// leaseNamespace is part of every key of the lease workload.
-const leaseNamespace = "lease."
 
 // serveKV answers a request. It returns false if the connection is to be closed.
 func (s *server) serveKV(ctx context.Context, conn *line.Conn, words []string) bool {
@@ -33,9 +29,7 @@ func (s *server) serveKV(ctx context.Context, conn *line.Conn, words []string) b
 	case r.Kind == kv.Events:
 		return conn.Send(line.Refused("no watch is open")) == nil
 	}
-	// A stale read of a leased key would look like an early expiry, so those go through the log.
-	mayBeStale := s.options.Reads == Local || s.options.Reads == Any
-	isRead := kvop.IsRead(r.Step) && (!mayBeStale || !strings.Contains(r.Key, leaseNamespace))
+	isRead := kvop.IsRead(r.Step)
 	reply := s.answer(ctx, words, isRead)
 	if s.options.Bug == PagedRange && r.Kind == kv.Range && r.Query == (kv.Query{Key: r.Key, Prefix: true}) {
 		reply = joinPages(r, reply, s.answer(ctx, words, isRead))

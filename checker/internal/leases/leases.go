@@ -2,7 +2,8 @@
 //
 // A system starts a TTL at some moment during a grant or a renewal. The key is therefore safe until a TTL after that
 // call was invoked, provided that each renewal was acknowledged before the previous deadline. A later one may race
-// with the expiry, and promises nothing.
+// with the expiry, and promises nothing. But one that is acknowledged shows that the lease was alive after it began, as a
+// read of the key does.
 package leases
 
 import (
@@ -28,6 +29,7 @@ const tolerance = 50
 // A lease is the history of one key.
 type lease struct {
 	run            *history.Run
+	firstFault     time.Duration // history.Never if there is none
 	namespace, key string
 	grant          *history.Operation
 	value          int64
@@ -53,15 +55,17 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (answer 
 			break
 		}
 		l := leases[name]
-		violations := slices.Concat(l.phantom(), l.early(), l.returned(), l.late())
+		// A system may refuse a renewal before it has removed the key, so only a read shows that this is gone.
+		reads := xslices.Filter(l.absent, func(o *history.Operation) bool { return o.Kind == kv.Get })
+		violations := slices.Concat(l.phantom(), l.about(l.absent, l.early), l.about(reads, l.returned), l.late())
 		first := history.Never
 		for _, v := range violations {
 			first = min(first, v.At())
 		}
 		answer.Keys++
 		answer.Told(violations, first)
-		renewed = renewed || slices.ContainsFunc(l.renewals, func(o *history.Operation) bool { return o.Outcome == history.OK })
-		expired = expired || l.firstAbsence() != nil
+		renewed = renewed || slices.ContainsFunc(l.renewals, isAcknowledged)
+		expired = expired || l.firstAbsence(l.absent) != nil
 	}
 	answer.Decided(model.Polynomial, "each lease's deadlines were compared with its reads", "")
 	if run.IsTrial() && !run.Manifest.Replayed && (!renewed || !expired) {
@@ -72,6 +76,10 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (answer 
 
 func parse(run *history.Run) (map[string]*lease, error) {
 	leases := map[string]*lease{}
+	firstFault := history.Never
+	if i := slices.IndexFunc(run.Events, func(e history.Event) bool { return e.Type == history.Inject }); i >= 0 {
+		firstFault = run.Events[i].Time
+	}
 	operations := model.Pointers(run.History.Operations)
 	slices.SortStableFunc(operations, history.ByInvocation)
 	for _, o := range operations {
@@ -82,7 +90,7 @@ func parse(run *history.Run) (map[string]*lease, error) {
 		}
 		l := leases[o.Key+request.Key]
 		if l == nil {
-			l = &lease{run: run, namespace: o.Key, key: request.Key}
+			l = &lease{run: run, firstFault: firstFault, namespace: o.Key, key: request.Key}
 			leases[o.Key+request.Key] = l
 		}
 		if err == nil {
@@ -151,18 +159,40 @@ func (l *lease) created() *history.Operation {
 	return slices.MinFunc(shown, model.ByCompletion)
 }
 
-// firstAbsence returns the first operation to complete that shows that the key has expired.
-func (l *lease) firstAbsence() *history.Operation {
+// firstAbsence returns the first of some operations to complete that shows that the key has expired.
+func (l *lease) firstAbsence(absent []*history.Operation) *history.Operation {
 	created := l.created()
-	later := xslices.Filter(l.absent, func(o *history.Operation) bool { return created != nil && o.Invoke > created.Complete })
+	later := xslices.Filter(absent, func(o *history.Operation) bool { return created != nil && o.Invoke > created.Complete })
 	if len(later) == 0 {
 		return nil
 	}
 	return slices.MinFunc(later, model.ByCompletion)
 }
 
-func (l *lease) early() []anomaly.Violation {
-	gone := l.firstAbsence()
+// mayBeStale reports whether a replica that had not yet received the grant may have found the key absent. It has
+// received it if its node had shown the key and never does again. After a fault that proves nothing, because the node
+// may have restarted, or may pass requests on to another one.
+func (l *lease) mayBeStale(absent *history.Operation) bool {
+	return absent.Kind == kv.Get && (absent.Node == "" || absent.Complete >= l.firstFault ||
+		!slices.ContainsFunc(l.present, func(o *history.Operation) bool { return o.Node == absent.Node && o.Complete < absent.Invoke }) ||
+		slices.ContainsFunc(l.present, func(o *history.Operation) bool { return o.Complete > absent.Invoke }))
+}
+
+// about runs a check on some of the operations that found the key absent. If the claim allows stale reads, a violation
+// that those explain is named so, and hides no other.
+func (l *lease) about(absent []*history.Operation, check func(gone *history.Operation) []anomaly.Violation) []anomaly.Violation {
+	found := check(l.firstAbsence(absent))
+	if len(found) == 0 || model.Either(l.run.Manifest.Claim, found[0].Anomaly, anomaly.StaleRead) != anomaly.StaleRead {
+		return found
+	}
+	if certain := check(l.firstAbsence(slices.DeleteFunc(slices.Clone(absent), l.mayBeStale))); len(certain) > 0 {
+		return certain
+	}
+	found[0].Anomaly = anomaly.StaleRead
+	return found
+}
+
+func (l *lease) early(gone *history.Operation) []anomaly.Violation {
 	if gone == nil || l.grant.Outcome != history.OK { // its TTL is unknown
 		return nil
 	}
@@ -185,20 +215,35 @@ func (l *lease) early() []anomaly.Violation {
 	return l.violation(anomaly.EarlyExpiry, text, append(chain, l.created(), gone)...)
 }
 
-// returned reports a key that is read after it was read as absent. A refused renewal does not count, because a
-// system may refuse one before it has removed the key.
-func (l *lease) returned() []anomaly.Violation {
-	reads := *l
-	reads.absent = xslices.Filter(l.absent, func(o *history.Operation) bool { return o.Kind == kv.Get })
-	if gone := reads.firstAbsence(); gone != nil {
-		if back := xslices.Find(l.present, func(o *history.Operation) bool { return o.Invoke > gone.Complete }); back != nil {
-			return l.violation(anomaly.Resurrected, l.found(gone, "gone")+", and then "+l.found(back, "again"), l.created(), gone, back)
-		}
+// alive returns the first operation after a moment that read the key or renewed the lease, with a clause that says so.
+func (l *lease) alive(after time.Duration) (*history.Operation, string) {
+	later := func(o *history.Operation) bool { return isAcknowledged(o) && o.Invoke > after }
+	read, renewal := xslices.Find(l.present, later), xslices.Find(l.renewals, later)
+	switch {
+	case read != nil && (renewal == nil || read.Invoke < renewal.Invoke):
+		return read, l.found(read, "there")
+	case renewal != nil:
+		return renewal, fmt.Sprintf("p%d renewed %s%s at %s", renewal.Process, l.key, sentence.Through(renewal), sentence.Seconds(renewal.Invoke))
 	}
-	return nil
+	return nil, ""
 }
 
-// late reports a key that outlives its last renewal. A fault may restart the TTL, as a new leader of etcd does.
+func isAcknowledged(o *history.Operation) bool { return o.Outcome == history.OK }
+
+// returned reports a key that is read or renewed after it was read as absent.
+func (l *lease) returned(gone *history.Operation) []anomaly.Violation {
+	if gone == nil {
+		return nil
+	}
+	back, clause := l.alive(gone.Complete)
+	if back == nil {
+		return nil
+	}
+	return l.violation(anomaly.Resurrected, l.found(gone, "gone")+", and then "+clause, l.created(), gone, back)
+}
+
+// late reports a key that outlives its last renewal, even if it is then renewed again. A fault may restart the TTL, as
+// a new leader of etcd does.
 func (l *lease) late() []anomaly.Violation {
 	last := l.created()
 	if last == nil {
@@ -207,19 +252,19 @@ func (l *lease) late() []anomaly.Violation {
 	if l.grant.Outcome == history.OK {
 		last = l.grant
 	}
-	for _, o := range l.renewals {
-		if o.Complete > last.Complete {
-			last = o
-		}
-	}
 	since := last.Complete
 	if healed := l.run.Healed(); healed != history.Never {
 		since = max(since, healed)
 	}
-	read := xslices.Find(l.present, func(o *history.Operation) bool { return o.Invoke > since+kvop.ExpiryTime(l.ttl) })
-	if read == nil {
+	for _, o := range l.renewals {
+		if o.Invoke <= since+kvop.ExpiryTime(l.ttl) && o.Complete > last.Complete {
+			last, since = o, max(since, o.Complete)
+		}
+	}
+	overdue, clause := l.alive(since + kvop.ExpiryTime(l.ttl))
+	if overdue == nil {
 		return nil
 	}
-	text := fmt.Sprintf("%s, %s after the last renewal and the last fault, although the TTL is %v", l.found(read, "still there"), sentence.Seconds(read.Invoke-since), l.ttl)
-	return l.violation(anomaly.NoExpiry, text, l.grant, last, read)
+	text := fmt.Sprintf("%s, %s after the previous renewal and the last fault, although the TTL is %v", clause, sentence.Seconds(overdue.Invoke-since), l.ttl)
+	return l.violation(anomaly.NoExpiry, text, l.grant, last, overdue)
 }

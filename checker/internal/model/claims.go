@@ -43,6 +43,14 @@ func Admits(claim history.Claim, name anomaly.Name) bool {
 	return !claim.Linearizable() && slices.Contains(ofOrder, name)
 }
 
+// Either names a violation that has two explanations: by the first, unless the claim allows only the second.
+func Either(claim history.Claim, first, second anomaly.Name) anomaly.Name {
+	if Admits(claim, second) && !Admits(claim, first) {
+		return second
+	}
+	return first
+}
+
 // MayAdmit is like Admits, but also true if the claim allows only the phantom reads that need real time.
 func MayAdmit(claim history.Claim, name anomaly.Name) bool {
 	_, covered := Exception(claim, name)

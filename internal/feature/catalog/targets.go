@@ -51,7 +51,7 @@ var builtIn = map[string]Target{
 			{"bug=eager-progress", "a watch that is catching up reports the store's revision; exposed by watch, with no fault"},
 			{"bug=wall-clock-expiry", "TTLs are measured by the wall clock; exposed by lease, and only with clock"},
 			{"bug=restore-drops-timers", "the leases of a restored snapshot have no timers; exposed by lease with kill:all"},
-			{"bug=lazy-expiry", "reads hide expired keys, which are never deleted; exposed by lease with kill:all"},
+			{"bug=lazy-expiry", "reads hide expired keys, which are never deleted; exposed by lease"},
 		},
 	},
 	"async": {
