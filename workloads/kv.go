@@ -17,7 +17,8 @@ import (
 )
 
 // KV gets, puts and deletes twelve keys under three prefixes, reads ranges and past revisions, runs conditional
-// transactions, and compacts the history, as far as its [KVClient] can. A *KV serves one trial at a time.
+// transactions, and compacts the history, as far as its [KVClient] can. If the client reports no revisions, it moves on
+// to fresh prefixes, which keeps the check fast. A *KV serves one trial at a time.
 type KV struct {
 	// Weights, if not nil, are the relative frequencies of kv.Get, Range, Put, Delete, Transact and Compact. Get and Put
 	// need one. By default, they differ from seed to seed.
@@ -26,13 +27,7 @@ type KV struct {
 	known kvKnowledge
 }
 
-const (
-	kvNamespace  = "kv."
-	keysInPrefix = 4
-)
-
-// No request spans two prefixes, so that a search can order the operations of each prefix alone.
-var kvPrefixes = []string{"a", "b", "c"}
+const kvNamespace = "kv."
 
 // Name implements harness.Workload.
 func (*KV) Name() string { return checker.KV.String() }
@@ -51,10 +46,7 @@ func (w *KV) Generators(workers []harness.Worker) []harness.Generator {
 
 // Final implements harness.Workload: several workers read every key.
 func (w *KV) Final(worker harness.Worker) harness.Generator {
-	if worker.Index >= finalReaders {
-		return harness.Each(nil)
-	}
-	return readEveryKey(kvNamespace, kv.Query{Prefix: true})
+	return w.known.finalReads(kvNamespace, worker)
 }
 
 // Bind implements harness.Workload.
@@ -72,23 +64,6 @@ func (*KV) Check(ctx context.Context, run *history.Run, options checker.Options)
 
 func kvRequest(kind history.Kind, key string, value int64) kvop.Request {
 	return kvop.Request{Step: kv.Step{Kind: kind, Query: kv.Query{Key: key}, Value: value}}
-}
-
-// keysMatching returns the workload's keys that a query selects.
-func keysMatching(q kv.Query) (keys []string) {
-	for _, prefix := range kvPrefixes {
-		for i := range keysInPrefix {
-			if key := fmt.Sprint(prefix, i); kvop.Matches(q, key) {
-				keys = append(keys, key)
-			}
-		}
-	}
-	return keys
-}
-
-func readEveryKey(namespace string, q kv.Query) harness.Generator {
-	reads := xslices.Map(keysMatching(q), func(key string) history.Operation { return kvRequest(kv.Get, key, 0).Operation(namespace) })
-	return harness.Each(reads)
 }
 
 // kvKinds are those that have weights.
@@ -147,24 +122,28 @@ type kvGenerator struct {
 	mix       kvMix
 	// Values are unique, because each worker uses its own residue class.
 	value, stride int64
+	prefix        string // of the last request
 }
 
 func newKVGenerator(worker harness.Worker, namespace string, known *kvKnowledge, mix kvMix) *kvGenerator {
-	return &kvGenerator{worker.Rand, namespace, known, mix, int64(worker.Index), int64(worker.Of)}
+	return &kvGenerator{random: worker.Rand, namespace: namespace, known: known, mix: mix, value: int64(worker.Index), stride: int64(worker.Of)}
 }
 
 // Next implements harness.Generator.
-func (g *kvGenerator) Next(*harness.Turn) (history.Operation, bool) {
+func (g *kvGenerator) Next(turn *harness.Turn) (history.Operation, bool) {
+	if turn.Previous != nil {
+		g.known.count(g.prefix, turn.Previous)
+	}
 	for {
-		if request := g.draw(); request.Kind != "" && g.known.supports(request) {
+		g.prefix = g.known.prefix(g.random.IntN(len(firstPrefixes)))
+		if request := g.draw(g.prefix); request.Kind != "" && g.known.supports(request) {
 			return request.Operation(g.namespace), true
 		}
 	}
 }
 
 // draw returns a request, whose Kind is empty if it would need a revision and the store has none.
-func (g *kvGenerator) draw() kvop.Request {
-	prefix := kvPrefixes[g.random.IntN(len(kvPrefixes))]
+func (g *kvGenerator) draw(prefix string) kvop.Request {
 	switch kind := g.mix.draw(g.random); kind {
 	case kv.Put:
 		return kvop.Request{Step: g.put(g.key(prefix))}

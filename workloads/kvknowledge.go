@@ -27,6 +27,10 @@ type kvFacts struct {
 	compacted int64
 	deleted   int64           // the revision of the latest delete
 	refused   []kvop.Features // the combinations that clients lack
+
+	unordered bool // some answer had no place in the order of revisions, so the check must search for one
+	inUse     [len(firstPrefixes)]prefixUse
+	retired   []string // the prefixes that are no longer in use
 }
 
 // reset forgets an earlier trial.
@@ -50,6 +54,8 @@ func (k *kvKnowledge) learn(request kvop.Request, reply kvop.Reply, began time.T
 		}
 	}
 	for i, step := range steps {
+		k.unordered = k.unordered || step.Kind == kv.Delete && results[i].Count == kv.Uncounted ||
+			reply.Revision == 0 && (step.Kind == kv.Put || len(results[i].Entries) > 0)
 		switch {
 		case step.Kind == kv.Grant:
 			k.leases[step.Key] = kv.Lease{Value: step.Value, TTL: cmp.Or(reply.TTL, request.TTL), ID: reply.Lease}

@@ -65,10 +65,7 @@ func alternate(updates harness.Generator, watcher *watcher) harness.Generator {
 
 // Final implements harness.Workload: watchers catch up, and other workers read every key.
 func (w *Watch) Final(worker harness.Worker) harness.Generator {
-	reads := harness.Each(nil)
-	if worker.Index < finalReaders {
-		reads = readEveryKey(watchNamespace, kv.Query{Prefix: true})
-	}
+	reads := w.known.finalReads(watchNamespace, worker)
 	if watcher := w.watchers[worker.Index]; watcher != nil {
 		return harness.Then(&catchUp{watcher: watcher}, reads)
 	}

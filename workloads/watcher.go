@@ -74,7 +74,7 @@ func (w *watcher) note(o *history.Operation) {
 // Next implements harness.Generator. A watcher keeps its own pace, whatever the trial's rate.
 func (w *watcher) Next(turn *harness.Turn) (history.Operation, bool) {
 	w.note(turn.Previous)
-	if w.open && turn.Now < w.until {
+	if w.open && turn.Now < w.until && !w.isSpent() {
 		turn.At = turn.Now + time.Duration(w.random.Float64()*2*float64(w.pause))
 		request := kvop.Request{Step: kv.Step{Kind: kv.Events, Query: kv.Query{Limit: w.limit}}, Progress: w.random.IntN(100) < w.progressShare}
 		request.Progress = request.Progress && w.known.supports(request)
@@ -101,6 +101,18 @@ func (w *watcher) Next(turn *harness.Turn) (history.Operation, bool) {
 	return w.request().Operation(watchNamespace), true
 }
 
+// isSpent reports whether the watched keys are no longer in use, and their last changes have arrived.
+func (w *watcher) isSpent() bool {
+	if !w.known.isRetired(w.query) {
+		return false
+	}
+	last := map[string]kv.Entry{}
+	for _, key := range w.known.keys(w.query) {
+		last[key] = w.known.entry(key)
+	}
+	return !w.isBehind(last)
+}
+
 func (w *watcher) request() kvop.Request {
 	return kvop.Request{Step: kv.Step{Kind: kv.Watch, Query: w.query}}
 }
@@ -110,7 +122,7 @@ const mostQueryDraws = 50
 
 func (w *watcher) drawQuery() {
 	for range mostQueryDraws {
-		prefix := kvPrefixes[w.random.IntN(len(kvPrefixes))]
+		prefix := w.known.prefix(w.random.IntN(len(firstPrefixes)))
 		w.query = []kv.Query{{Prefix: true}, {Prefix: true}, {Key: prefix, Prefix: true}, {Key: fmt.Sprint(prefix, w.random.IntN(keysInPrefix))}}[w.random.IntN(4)]
 		switch latest := w.known.latest(); w.random.IntN(5) {
 		case 0, 1:
@@ -141,6 +153,7 @@ type catchUp struct {
 
 const (
 	mostFinalWatches = 5
+	mostFinalKeys    = 24 // the latest ones
 	// catchUpLimit leaves the other final reads time within the harness's budget of one minute.
 	catchUpLimit = 4 * kvop.CatchUpTime
 )
@@ -168,7 +181,8 @@ func (c *catchUp) Next(turn *harness.Turn) (history.Operation, bool) {
 		}
 		return c.request().Operation(watchNamespace), true
 	case c.reads == nil && (c.read == nil || c.events == before && c.events > c.readAfter): // the events have paused
-		c.reads, c.read, c.readAfter = readEveryKey(watchNamespace, c.query), map[string]kv.Entry{}, c.events
+		keys := c.known.keys(c.query)
+		c.reads, c.read, c.readAfter = readKeys(watchNamespace, keys[max(len(keys)-mostFinalKeys, 0):]), map[string]kv.Entry{}, c.events
 	}
 	if c.reads != nil {
 		if read, more := c.reads.Next(turn); more {
@@ -176,7 +190,7 @@ func (c *catchUp) Next(turn *harness.Turn) (history.Operation, bool) {
 		}
 		c.reads, c.silentSince = nil, turn.Now
 	}
-	if c.events == c.readAfter && !c.isBehind() {
+	if c.events == c.readAfter && !c.isBehind(c.read) {
 		return history.Operation{}, false
 	}
 	if c.events == c.readAfter && turn.Now-c.silentSince > kvop.CatchUpTime+margin {
@@ -188,14 +202,14 @@ func (c *catchUp) Next(turn *harness.Turn) (history.Operation, bool) {
 }
 
 // isBehind reports whether the stream still owes an event, as far as the reads and the acknowledged updates show.
-func (c *catchUp) isBehind() bool {
-	for key, now := range c.read {
-		last, seen := c.view[key]
-		changed, put := c.known.lastChange(key)
+func (w *watcher) isBehind(read map[string]kv.Entry) bool {
+	for key, now := range read {
+		last, seen := w.view[key]
+		changed, put := w.known.lastChange(key)
 		switch {
 		case seen && (last.Deleted != now.Deleted || last.Value != now.Value),
-			!seen && !now.Deleted && (c.start != 0 && now.Revision >= c.start || c.start == 0 && put.After(c.opened)),
-			!c.unrevisioned && c.query.Revision != 0 && changed >= c.query.Revision:
+			!seen && !now.Deleted && (w.start != 0 && now.Revision >= w.start || w.start == 0 && put.After(w.opened)),
+			!w.unrevisioned && w.query.Revision != 0 && changed >= w.query.Revision:
 			return true
 		}
 	}
