@@ -13,7 +13,8 @@ import (
 )
 
 // kvScript reads lines of the form "PROCESS KIND INPUT OUTPUT", which run one after another, 10 ms apart. The output
-// may be "?" for an unknown outcome, "fail" or "no". A line "wait DURATION" lets time pass.
+// may be "?" for an unknown outcome, "fail" or "no". A fifth word is how long the operation takes instead of 1 ms. A line
+// "wait DURATION" lets time pass.
 func kvScript(t *testing.T, script string) *history.Run {
 	t.Helper()
 	run, now := &history.Run{}, time.Duration(0)
@@ -32,6 +33,10 @@ func kvScript(t *testing.T, script string) *history.Run {
 		_, err := fmt.Sscan(fields[0], &o.Process)
 		if err == nil {
 			err = o.Input.UnmarshalJSON([]byte(fields[2]))
+		}
+		if len(fields) > 4 && err == nil {
+			o.Complete, err = time.ParseDuration(fields[4])
+			o.Complete += now
 		}
 		switch fields[3] {
 		case "?":
@@ -145,6 +150,7 @@ func TestMalformedKVHistoriesAreUnknown(t *testing.T) {
 		`1 get {"key":"a"} [1]`:                                               "want an object",
 		`1 del {"prefix":"a"} {}`:                                             "takes one key",
 		`1 kv-txn {"then":[{"op":"del","key":"a"}]} {"succeeded":true}`:       "has 0 results",
+		`1 watch-events {} [[["a",1,2]]]`:                                     "no acknowledged watch",
 		`1 watch {"key":"a"} {}` + "\n" + `1 watch-events {} [[["a",1.5,2]]]`: "want an integer",
 	} {
 		if result := checker.Check(t.Context(), kvScript(t, script), checker.Watch, checker.Options{}); result.Verdict != checker.Unknown || !strings.Contains(result.Reason, want) {
@@ -164,25 +170,28 @@ func TestWatchAnomalies(t *testing.T) {
 	const a, bc, deleted, events = `["a",1,2]`, `["b",2,3],["c",3,3]`, `["a",null,4]`, watched + "2 watch-events {} "
 	const silence = "\n" + `2 get {"key":"a"} {"revision":4}` + "\n2 watch-events {} []\nwait %s\n2 watch-events {} []"
 	checkKVCases(t, checker.Watch, map[string]kvCase{
-		"valid":                {script: events + `[[` + a + `],[` + bc + `,` + deleted + `],{"progress":9}]`},
-		"compaction":           {script: events + `[[` + a + `],{"compacted":4}]` + fmt.Sprintf(silence, "1m")},
-		"missed":               {events + `[[` + a + `],[` + deleted + `]]`, anomaly.MissedEvent, 3},
-		"duplicate":            {events + `[[` + a + `],[` + a + `]]`, anomaly.DuplicateEvent, 2},
-		"out of order":         {events + `[[` + bc + `],[` + a + `]]`, anomaly.EventOutOfOrder, 2},
-		"went back":            {events + `[[` + bc + `,` + deleted + `],[` + a + `]]`, anomaly.EventWentBack, 2},
-		"split":                {events + `[[` + a + `,["b",2,3]],[["c",3,3]]]`, anomaly.SplitTransaction, 2},
-		"half a transaction":   {events + `[[` + a + `,["b",2,3]]]`, anomaly.SplitTransaction, 3},
-		"overtaken":            {events + `[{"progress":2},[` + a + `]]`, anomaly.EarlyProgress, 2},
-		"progress for nothing": {events + `[{"progress":2}]`, anomaly.EarlyProgress, 3},
-		"phantom":              {events + `[[["a",7,2]]]`, anomaly.PhantomEvent, 1},
-		"phantom delete":       {watched + `3 watch {"key":"b"} {"revision":4}` + "\n" + `3 watch-events {} [[["b",null,5]]]`, anomaly.PhantomEvent, 1},
-		"before its start":     {watched + `3 watch {"key":"a","revision":9} {"revision":4}` + "\n" + `3 watch-events {} [[` + deleted + `]]`, anomaly.EarlyEvent, 2},
-		"begins early":         {script: watched + `3 watch {"key":"a"} {"revision":4}` + "\n" + `3 watch-events {} [[` + a + `],[` + deleted + `]]`},
-		"begins early, skips":  {watched + `3 watch {"prefix":""} {"revision":3}` + "\n" + `3 watch-events {} [[` + a + `],[` + deleted + `]]`, anomaly.MissedEvent, 3},
-		"returns to the past":  {watched + `3 watch {"key":"a"} {"revision":3}` + "\n" + `3 watch-events {} [[` + deleted + `],[` + a + `]]`, anomaly.EarlyEvent, 2},
-		"progress before it":   {watched + `3 watch {"key":"a","revision":9} {"revision":4}` + "\n" + `3 watch-events {} [{"progress":4}]`, anomaly.EarlyEvent, 2},
-		"slow":                 {script: events + `[[` + a + `]]` + fmt.Sprintf(silence, "9s")},
-		"stalled":              {events + `[[` + a + `]]` + fmt.Sprintf(silence, "11s"), anomaly.WatchStalled, 5},
+		"valid":                           {script: events + `[[` + a + `],[` + bc + `,` + deleted + `],{"progress":9}]`},
+		"compaction":                      {script: events + `[[` + a + `],{"compacted":4}]` + fmt.Sprintf(silence, "1m")},
+		"missed":                          {events + `[[` + a + `],[` + deleted + `]]`, anomaly.MissedEvent, 3},
+		"duplicate":                       {events + `[[` + a + `],[` + a + `]]`, anomaly.DuplicateEvent, 2},
+		"out of order":                    {events + `[[` + bc + `],[` + a + `]]`, anomaly.EventOutOfOrder, 2},
+		"went back":                       {events + `[[` + bc + `,` + deleted + `],[` + a + `]]`, anomaly.EventWentBack, 2},
+		"split":                           {events + `[[` + a + `,["b",2,3]],[["c",3,3]]]`, anomaly.SplitTransaction, 2},
+		"half a transaction":              {events + `[[` + a + `,["b",2,3]]]`, anomaly.SplitTransaction, 3},
+		"overtaken":                       {events + `[{"progress":2},[` + a + `]]`, anomaly.EarlyProgress, 2},
+		"progress for nothing":            {events + `[{"progress":2}]`, anomaly.EarlyProgress, 3},
+		"phantom":                         {events + `[[["a",7,2]]]`, anomaly.PhantomEvent, 1},
+		"phantom delete":                  {watched + `3 watch {"key":"b"} {"revision":4}` + "\n" + `3 watch-events {} [[["b",null,5]]]`, anomaly.PhantomEvent, 1},
+		"before its start":                {watched + `3 watch {"key":"a","revision":9} {"revision":4}` + "\n" + `3 watch-events {} [[` + deleted + `]]`, anomaly.EarlyEvent, 2},
+		"begins early":                    {script: watched + `3 watch {"key":"a"} {"revision":4}` + "\n" + `3 watch-events {} [[` + a + `],[` + deleted + `]]`},
+		"begins early, skips":             {watched + `3 watch {"prefix":""} {"revision":3}` + "\n" + `3 watch-events {} [[` + a + `],[` + deleted + `]]`, anomaly.MissedEvent, 3},
+		"returns to the past":             {watched + `3 watch {"key":"a"} {"revision":3}` + "\n" + `3 watch-events {} [[` + deleted + `],[` + a + `]]`, anomaly.EarlyEvent, 2},
+		"progress before it":              {watched + `3 watch {"key":"a","revision":9} {"revision":4}` + "\n" + `3 watch-events {} [{"progress":4}]`, anomaly.EarlyEvent, 2},
+		"slow":                            {script: events + `[[` + a + `]]` + fmt.Sprintf(silence, "9s")},
+		"stalled":                         {events + `[[` + a + `]]` + fmt.Sprintf(silence, "11s"), anomaly.WatchStalled, 5},
+		"the first event fixes the start": {watched + `3 watch {"prefix":""} {}` + "\n" + `3 watch-events {} [[` + a + `],[` + deleted + `]]`, anomaly.MissedEvent, 3},
+		"so does progress":                {watched + `3 watch {"prefix":""} {}` + "\n" + `3 watch-events {} [{"progress":2},[` + deleted + `]]`, anomaly.MissedEvent, 3},
+		"repeated last":                   {events + `[[` + a + `],[` + bc + `],[` + deleted + `],[` + a + `]]` + fmt.Sprintf(silence, "11s"), anomaly.DuplicateEvent, 2},
 		"an event reveals a put": {`2 watch {"key":"a"} {"revision":1}
 			1 put {"key":"a","value":1} ?
 			2 watch-events {} [[["a",1,2]]]
@@ -192,6 +201,49 @@ func TestWatchAnomalies(t *testing.T) {
 			1 put {"key":"a","value":2} {}
 			2 watch-events {} [[["a",2]]]`, anomaly.MissedEvent, 4},
 	})
+}
+
+func TestWatchAnomaliesWithoutRevisions(t *testing.T) {
+	const (
+		watch, events = `9 watch {"prefix":""} {}` + "\n", "9 watch-events {} "
+		a1, a2, b3    = `1 put {"key":"a","value":1} {}` + "\n", `1 put {"key":"a","value":2} {}` + "\n", `1 put {"key":"b","value":3} {}` + "\n"
+		slowA1        = `2 put {"key":"a","value":1} {} 15ms` + "\n"
+		del, delB     = `1 del {"key":"a"} {"count":1}` + "\n", `1 del {"key":"b"} {"count":1}` + "\n"
+		silence       = "\n" + `9 get {"key":"a"} {}` + "\n9 watch-events {} []\nwait 11s\n9 watch-events {} []"
+	)
+	checkKVCases(t, checker.Watch, map[string]kvCase{
+		"concurrent puts":           {script: watch + slowA1 + a2 + events + `[[["a",2]],[["a",1]]]`},
+		"ordered by a read":         {watch + slowA1 + a2 + `3 get {"key":"a"} {"entries":[["a",2]]}` + "\n" + events + `[[["a",2]],[["a",1]]]`, anomaly.EventWentBack, 5},
+		"ordered by another watch":  {watch + `8 watch {"key":"a"} {}` + "\n" + slowA1 + a2 + `8 watch-events {} [[["a",1],["a",2]]]` + "\n" + events + `[[["a",2]],[["a",1]]]`, anomaly.EventWentBack, 6},
+		"ordered by a condition":    {watch + slowA1 + `1 kv-txn {"if":[{"key":"a","value":1}],"then":[{"op":"put","key":"b","value":3}]} {"succeeded":true,"steps":[{}]}` + "\n" + events + `[[["b",3]],[["a",1]]]`, anomaly.EventOutOfOrder, 4},
+		"a read behind an event":    {watch + a1 + `2 put {"key":"a","value":2} {} 1s` + "\n" + events + `[[["a",1]],[["a",2]]]` + "\n" + `3 get {"key":"a"} {"entries":[["a",1]]}`, anomaly.StaleRead, 5},
+		"keys reversed":             {watch + a1 + b3 + events + `[[["b",3]],[["a",1]]]`, anomaly.EventOutOfOrder, 4},
+		"deletes reversed":          {a1 + b3 + watch + del + delB + events + `[[["b",null]],[["a",null]]]`, anomaly.EventOutOfOrder, 4},
+		"a delete overtakes":        {watch + a1 + del + events + `[[["a",null]],[["a",1]]]`, anomaly.EventWentBack, 4},
+		"a delete twice":            {watch + a1 + del + events + `[[["a",1]],[["a",null]],[["a",null]]]`, anomaly.DuplicateEvent, 3},
+		"or another one":            {script: watch + a1 + del + `2 del {"key":"a"} {}` + "\n" + events + `[[["a",1]],[["a",null]],[["a",null]]]`},
+		"another key's put skipped": {watch + a1 + b3 + events + `[[["b",3]]]`, anomaly.MissedEvent, 4},
+		"a put between deletes":     {watch + a1 + del + a2 + del + events + `[[["a",1]],[["a",null]],[["a",null]]]`, anomaly.MissedEvent, 4},
+		"a put that a read showed":  {watch + `2 put {"key":"a","value":1} ?` + "\n" + `3 get {"key":"a"} {"entries":[["a",1]]}` + "\n" + b3 + events + `[[["b",3]]]`, anomaly.MissedEvent, 5},
+		"a put that nobody saw":     {script: watch + `2 put {"key":"a","value":1} ?` + "\n" + b3 + events + `[[["b",3]]]`},
+		"a delete skipped":          {watch + a1 + del + a2 + events + `[[["a",1]],[["a",2]]]`, anomaly.MissedEvent, 4},
+		"an uncounted one":          {a1 + watch + `1 del {"key":"a"} {}` + "\n" + b3 + events + `[[["b",3]]]`, anomaly.MissedEvent, 5},
+		"one that a read showed":    {watch + a1 + `2 del {"key":"a"} ?` + "\n" + `3 get {"key":"a"} {}` + "\n" + a2 + events + `[[["a",1]],[["a",2]]]`, anomaly.MissedEvent, 5},
+		"the last one":              {a1 + watch + del + events + "[]" + silence, anomaly.MissedEvent, 5},
+		"split": {a1 + watch + `1 kv-txn {"then":[{"op":"put","key":"b","value":3},{"op":"del","key":"a"}]} {"succeeded":true,"steps":[{},{"count":1}]}` + "\n" + events + `[[["b",3]],[["a",null]]]`,
+			anomaly.SplitTransaction, 3},
+	})
+}
+
+// Events that are merely late may still come, until their watch has been silent for long enough.
+func TestAllowedDisorderHidesNoLostEvent(t *testing.T) {
+	for wait, want := range map[string]checker.Conformance{"1s": checker.AsClaimed, "11s": checker.NotAsClaimed} {
+		run := kvScript(t, watched+`2 watch-events {} [[["b",2,3],["c",3,3]]]`+"\nwait "+wait+"\n2 watch-events {} []")
+		run.Manifest.Claim.Allow = []string{string(anomaly.EventOutOfOrder)}
+		if result := checker.Check(t.Context(), run, checker.Watch, checker.Options{}); result.AsClaimed != want {
+			t.Errorf("after %s: %s %+v", wait, result.Judgement(), result.Violations)
+		}
+	}
 }
 
 func TestLeaseAnomalies(t *testing.T) {
@@ -208,6 +260,9 @@ func TestLeaseAnomalies(t *testing.T) {
 		"slow expiry":                   {script: granted + "wait 20s\n" + there},
 		"no expiry":                     {granted + "wait 25s\n" + there, anomaly.NoExpiry, 2},
 		"back":                          {granted + "wait 3s\n" + gone + there, anomaly.Resurrected, 3},
+		"renewed after it was gone":     {granted + "wait 3s\n" + gone + renewed + gone, anomaly.Resurrected, 3},
+		"renewed after a refusal":       {script: granted + "wait 3s\n" + `1 renew {"key":"l"} no` + "\n" + renewed},
+		"renewed long after its TTL":    {granted + "wait 1m\n" + renewed + there, anomaly.NoExpiry, 2},
 		"a key that nobody has granted": {there, anomaly.PhantomRead, 1},
 	})
 }

@@ -214,6 +214,9 @@ func TestKVAgreesWithBruteForce(t *testing.T) {
 func describeKV(operations []history.Operation) (text string) {
 	for _, o := range operations {
 		call, _ := kvop.Describe(&o)
+		if o.Kind == kv.Events {
+			call = o.Output.String()
+		}
 		text += fmt.Sprintf("p%d %d-%d %s %s\n", o.Process, o.Invoke, o.Complete, o.Outcome, call)
 	}
 	return text

@@ -5,12 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -56,14 +58,16 @@ func TestRaftKVBugs(t *testing.T) {
 		{"restore-drops-watches", "watch", "partition:n3:for=always", anomaly.WatchStalled},
 		{"overlapping-batches", "watch", "none", anomaly.DuplicateEvent},
 		{"batch-by-key", "watch", "none", anomaly.EventOutOfOrder},
+		{"batch-by-key,revisions=no", "watch", "kill:one", anomaly.EventOutOfOrder},
 		{"newest-first", "watch", "none", anomaly.EventWentBack},
 		{"split-batches", "watch", "kill:one", anomaly.SplitTransaction},
+		{"split-batches,revisions=no", "watch", "kill:one", anomaly.SplitTransaction},
 		{"broadcast-deletes", "watch", "none", anomaly.PhantomEvent},
 		{"future-is-now", "watch", "kill:one", anomaly.EarlyEvent},
 		{"eager-progress", "watch", "none", anomaly.EarlyProgress},
 		{"wall-clock-expiry", "lease", "clock", anomaly.EarlyExpiry},
 		{"restore-drops-timers", "lease", "kill:all", anomaly.NoExpiry},
-		{"lazy-expiry", "lease", "kill:all", anomaly.Resurrected},
+		{"lazy-expiry", "lease", "none", anomaly.Resurrected},
 	} {
 		t.Run(c.bug, func(t *testing.T) {
 			t.Parallel()
@@ -73,7 +77,7 @@ func TestRaftKVBugs(t *testing.T) {
 			}
 			_, result := nodetest.Run(t, newKVTrial(t, virtual, safeRaft+",bug="+c.bug, c.workload, c.faults, duration))
 			want := []anomaly.Name{c.want}
-			if strings.Contains(c.bug, "revisions=no") { // a torn range inside a transaction has no name of its own there
+			if c.want == anomaly.InconsistentSnapshot { // a torn range inside a transaction has no name of its own there
 				want = append(want, anomaly.Disorder)
 			}
 			if strings.HasPrefix(c.bug, "restore-") && c.workload == "watch" { // the name depends on what the watch receives after the gap
@@ -139,6 +143,23 @@ func TestRaftServesKV(t *testing.T) {
 			t.Parallel()
 			_, result := nodetest.Run(t, newKVTrial(t, virtual, safeRaft+c.options, c.workload, c.faults, 8*time.Second))
 			nodetest.WantAsClaimed(t, result)
+		})
+	}
+}
+
+// BenchmarkCheckKVWithoutRevisions checks the default workload's histories of two lengths.
+func BenchmarkCheckKVWithoutRevisions(b *testing.B) {
+	for _, duration := range []time.Duration{30 * time.Second, 300 * time.Second} {
+		trial := newTrial(b, nemesis.DefaultInterval, virtual, safeRaft+",revisions=no", "partition", &workloads.KV{})
+		trial.Duration, trial.Quiet, trial.Recovery = duration, duration/30, duration/30
+		b.Run(duration.String(), func(b *testing.B) {
+			run, _ := nodetest.Run(b, trial)
+			for b.Loop() {
+				if result := checker.Check(b.Context(), run, checker.KV, checker.Options{}); result.Verdict != checker.Valid {
+					b.Fatalf("%s: %s", result.Verdict, result.Reason)
+				}
+			}
+			b.ReportMetric(float64(len(run.History.Operations)), "operations")
 		})
 	}
 }

@@ -67,11 +67,14 @@ func (s *store) learnFromPoll(watch *stream, o *history.Operation, deletes map[k
 	}
 	latest := point{time: o.Complete}
 	for i, batch := range poll.Batches {
+		if !watch.begun && watch.start == 0 && batch.Progress != 0 {
+			watch.begun, watch.begins = true, batch.Progress+1
+		}
 		for _, event := range batch.Events {
 			watch.unrevisioned = watch.unrevisioned || event.Revision == 0
 			if !watch.begun && watch.query.Revision == 0 && event.Revision != 0 {
 				// A server may report its revision after it has registered the watch, as etcd does.
-				watch.start = min(watch.start, event.Revision)
+				watch.begins = event.Revision
 			}
 			watch.begun = true
 			if !event.Deleted {
@@ -128,7 +131,6 @@ func (s *store) observe(e kv.Entry, observer part, phantom anomaly.Name) bool {
 // listChanges takes the delete events with the first poll of each.
 func (s *store) listChanges(events map[kv.Entry]part) {
 	s.changes = make([]change, 0, len(s.ops))
-	deleters := map[string][]*op{} // that may have deleted each key without a known change, by invocation
 	for _, o := range s.ops {
 		for _, succeeded := range []bool{true, false} {
 			for i, step := range o.branch(succeeded) {
@@ -142,7 +144,7 @@ func (s *store) listChanges(events map[kv.Entry]part) {
 					}
 				}
 				if step.Kind == kv.Delete && (!o.decided || succeeded == o.succeeded && (o.results == nil || o.results[i].Count != 0)) {
-					deleters[step.Key] = append(deleters[step.Key], o)
+					s.deleters[step.Key] = append(s.deleters[step.Key], o)
 				}
 			}
 		}
@@ -156,7 +158,7 @@ func (s *store) listChanges(events map[kv.Entry]part) {
 		possible := func(o *op) bool {
 			return o.Invoke <= c.seen.Complete && (o.revision == 0 || c.Revision == 0 || o.revision == c.Revision)
 		}
-		if !slices.ContainsFunc(deleters[c.Key], possible) {
+		if !slices.ContainsFunc(s.deleters[c.Key], possible) {
 			s.reportPhantomDelete(c)
 		} else if c.Revision != 0 {
 			s.changes = append(s.changes, c)

@@ -14,9 +14,14 @@
 //
 // Without revisions, each key is checked as a register, and a search looks for an order of whole operations
 // (unordered.go). Watches are compared with the known changes in either case (watches.go, stalls.go).
+//
+// Events without revisions are placed by the real time of their updates, by the reads and conditions that saw their
+// values, and by other watches (unrevisioned.go, effects.go). The event of a delete has no value, so it is matched with
+// the updates that fit between its neighbours (deletes.go).
 package keyvalues
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -66,6 +71,9 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, watches 
 	if run.IsTrial() && !run.Manifest.Replayed {
 		report.Caveats, report.Gaps = used.caveats(watches), used.gaps(watches)
 	}
+	if used.unrevisioned {
+		report.Caveats = append(report.Caveats, unrevisionedCaveats...)
+	}
 	return report
 }
 
@@ -75,7 +83,7 @@ func (s *store) decide(ctx context.Context, budget court.Budget, answer *model.A
 	}
 	s.checkRevisions()
 	s.checkRealTime()
-	watchErr := s.checkWatches(ctx)
+	watchErr := cmp.Or(s.checkWatches(ctx), s.unwatched)
 	if s.replays = s.reportsRevisions() && !s.admits(anomaly.InconsistentSnapshot); s.replays {
 		answer.Decided(model.Polynomial, "the operations were replayed in the order of their revisions", s.name)
 		return errors.Join(watchErr, s.replay(ctx))
@@ -85,3 +93,7 @@ func (s *store) decide(ctx context.Context, budget court.Budget, answer *model.A
 }
 
 func (s *store) admits(name anomaly.Name) bool { return model.Admits(s.run.Manifest.Claim, name) }
+
+func (s *store) either(first, second anomaly.Name) anomaly.Name {
+	return model.Either(s.run.Manifest.Claim, first, second)
+}

@@ -3,7 +3,6 @@ package keyvalues
 import (
 	"math"
 	"slices"
-	"sort"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -14,17 +13,25 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
-func (s *store) firstInvokedAfter(moment time.Duration) int {
-	return sort.Search(len(s.ops), func(i int) bool { return s.ops[i].Invoke > moment })
+// afterFaults returns a moment, or the end of the faults if that is later.
+func (w *watcher) afterFaults(moment time.Duration) time.Duration {
+	if healed := w.run.Healed(); healed != history.Never {
+		return max(moment, healed)
+	}
+	return moment
+}
+
+// isSilentSince reports whether the stream has delivered all that it ever will, because its client polled for
+// kvop.CatchUpTime after a moment that follows its last event.
+func (w *watcher) isSilentSince(moment time.Duration) bool {
+	n := len(w.polls)
+	return !w.ended && n > 0 && w.polls[n-1].Invoke-w.afterFaults(moment) >= kvop.CatchUpTime && !w.mayBeDisconnected()
 }
 
 // checkCaughtUp compares what a stream has delivered with what its own client read after the faults. The read shows
 // that the node has the changes, so a stream that then stays silent for kvop.CatchUpTime has lost them.
 func (w *watcher) checkCaughtUp() {
-	since := w.lastEvent
-	if healed := w.run.Healed(); healed != history.Never {
-		since = max(since, healed)
-	}
+	since := w.afterFaults(w.lastEvent)
 	reads := xslices.Filter(w.reads, func(o *op) bool { return o.Invoke >= since && o.Then[0].Revision == 0 })
 	if w.ended || len(reads) == 0 {
 		return
@@ -36,7 +43,7 @@ func (w *watcher) checkCaughtUp() {
 			continue
 		}
 		polls := xslices.Filter(w.polls, func(o *history.Operation) bool { return o.Invoke >= read.Complete })
-		if n := len(polls); n > 0 && polls[n-1].Invoke-polls[0].Invoke >= kvop.CatchUpTime && !w.mayBeDisconnected() {
+		if n := len(polls); n > 0 && w.isSilentSince(polls[0].Invoke) {
 			w.violation(name, append(parts, whole(read.Operation), whole(polls[0]), whole(polls[n-1])),
 				"%s, although its client read from the same node at %s and then waited %s for events",
 				lacks, sentence.Seconds(read.Complete), sentence.Seconds(polls[n-1].Invoke-polls[0].Invoke))
@@ -55,9 +62,9 @@ func (w *watcher) lacks(read *op) (name anomaly.Name, parts []part, text string)
 		if !covers(query, result, key) {
 			continue
 		}
-		now := kv.Entry{Key: key, Deleted: true}
-		if i := slices.IndexFunc(result.Entries, func(e kv.Entry) bool { return e.Key == key }); i >= 0 {
-			now = result.Entries[i]
+		now := entryOf(result, key)
+		if w.first[kv.Entry{Key: key, Value: now.Value, Deleted: now.Deleted}] != nil && (!now.Deleted || w.admits(anomaly.EventWentBack)) {
+			continue // it has arrived, and checkOrder has looked at its place
 		}
 		if last, seen := w.last[key]; seen && w.supersedes(now, read, last.Entry) {
 			return anomaly.WatchStalled, []part{last.part}, "stopped at " + kvop.EntryText(last.Entry) + " and never delivered " + kvop.EntryText(now)
@@ -71,6 +78,11 @@ func (w *watcher) lacks(read *op) (name anomaly.Name, parts []part, text string)
 			if known && c.Revision > max(w.highest.Revision, w.progress.Revision) {
 				return anomaly.MissedEvent, c.evidence(), "never delivered " + kvop.EntryText(c.Entry)
 			}
+		}
+	}
+	for _, c := range w.unreached {
+		if c.until < read.Invoke {
+			return anomaly.MissedEvent, c.evidence(), "never delivered " + kvop.EntryText(c.Entry)
 		}
 	}
 	return "", nil, ""

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
@@ -69,12 +70,13 @@ type put struct {
 type stream struct {
 	opened *history.Operation
 	query  kv.Query
-	start  int64 // the first revision that it must deliver; 0 if unknown
+	start  int64 // the first revision that its request or reply promises; 0 if unknown
 	polls  []*history.Operation
 	reads  []*op // acknowledged reads of the same process meanwhile
 
-	begun        bool // learn has seen its first event
-	unrevisioned bool // some of its events have no revision
+	begun        bool  // learn has seen its first event or progress notification
+	begins       int64 // the revision that this gives a watch from now; 0 if none
+	unrevisioned bool  // some of its events have no revision
 }
 
 // A store is the history of one namespace.
@@ -87,15 +89,26 @@ type store struct {
 	streams []*stream
 	used    kvop.Features // by acknowledged operations
 
-	changes   []change // the known ones, by revision and key
-	completed []point  // by time
+	// unwatched is why some events cannot be checked, which does not prevent checking the rest.
+	unwatched error
+
+	deleters  map[string][]*op // that may have deleted each key, by invocation
+	changes   []change         // the known ones, by revision and key
+	completed []point          // by time
 	replays   bool
 	hasEvents bool
 	caughtUp  int // watches that had delivered everything at the end
+
+	// These are for streams without revisions.
+	hasUnrevisioned bool
+	effects         []*effect            // by their earliest time
+	lastSeen        map[int64]*op        // by value
+	sightings       map[int64][]sighting // by value, in the streams that have been checked
 }
 
 func parse(run *history.Run, name string, operations []*history.Operation) (*store, error) {
 	s := &store{findings: newFindings(run, name), puts: map[int64]put{}, ops: make([]*op, 0, len(operations))}
+	s.deleters, s.sightings = map[string][]*op{}, map[int64][]sighting{}
 	keys, open := map[string]string{}, map[int]*stream{}
 	for _, o := range operations {
 		if err := s.parseOne(o, keys, open); err != nil {
@@ -134,6 +147,8 @@ func (s *store) parseOne(recorded *history.Operation, keys map[string]string, op
 	case kv.Events:
 		if acknowledged && watch != nil {
 			watch.polls = append(watch.polls, recorded)
+		} else if acknowledged && s.unwatched == nil {
+			s.unwatched = s.checkUnwatched(recorded)
 		}
 	default:
 		o := newOp(recorded, request, reply.Result)
@@ -143,6 +158,14 @@ func (s *store) parseOne(recorded *history.Operation, keys map[string]string, op
 		return s.addOp(o, keys)
 	}
 	return nil
+}
+
+// checkUnwatched returns an error unless a poll that belongs to no watch is empty.
+func (s *store) checkUnwatched(o *history.Operation) error {
+	if poll, err := s.parser.Parse(o.Output); err == nil && len(poll.Batches) == 0 {
+		return nil
+	}
+	return court.Reason(fmt.Sprintf("p%d's events at %s cannot be checked, because that process has no acknowledged watch in this namespace before them", o.Process, sentence.Seconds(o.Invoke)))
 }
 
 func newOp(recorded *history.Operation, request kvop.Request, result kv.Result) *op {

@@ -204,6 +204,14 @@ func (s *store) reportDisorder(p anymodel.Problem, answer anymodel.Answer) {
 	}
 }
 
+// precedes reports whether one update certainly came before another.
+func precedes(a, b *op) bool {
+	if a.revision != 0 && b.revision != 0 {
+		return a.revision < b.revision
+	}
+	return a.Outcome == history.OK && a.Complete < b.Invoke
+}
+
 // reportTorn looks for the plainest reason why a read is no snapshot: it has an update of one key, but lacks an
 // earlier or the same update of another.
 func (s *store) reportTorn(read *op) bool {

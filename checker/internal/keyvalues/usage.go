@@ -4,6 +4,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
@@ -11,15 +12,21 @@ import (
 type usage struct {
 	features              kvop.Features
 	unordered, staleReads bool
-	events                bool
+	events, unrevisioned  bool
 	caughtUp              int
 }
 
 func (u *usage) add(s *store) {
 	u.features, u.caughtUp = u.features|s.used, u.caughtUp+s.caughtUp
 	u.unordered, u.staleReads = u.unordered || !s.replays, s.admits(anomaly.StaleRead)
-	u.events = u.events || s.hasEvents
+	u.events, u.unrevisioned = u.events || s.hasEvents, u.unrevisioned || s.hasUnrevisioned
 }
+
+// unrevisionedCaveats lists what events without revisions leave open.
+var unrevisionedCaveats = xslices.Map([]string{"where a watch starts", "the order of some concurrent updates", "updates of unknown outcome that nobody saw"},
+	func(feature string) counts.Caveat {
+		return counts.Caveat{Text: "events have no revisions, so some properties of watches were not checked", Feature: feature}
+	})
 
 // features are listed only if the one that they are part of was exercised.
 var features = []struct {

@@ -1,12 +1,13 @@
 package keyvalues
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
@@ -24,12 +25,18 @@ type watcher struct {
 	// delivered has, for each of the store's changes, the last delivery by any stream so far.
 	delivered []receipt
 
-	cursor            int      // the index of the change that is likely to come next
-	highest, progress delivery // by revision
-	last              map[string]delivery
+	cursor            int                 // the index of the change that is likely to come next
+	highest, progress delivery            // by revision
+	last              map[string]delivery // the newest of each key
 	lastEvent         time.Duration
-	values            map[int64]part // if the stream has no revisions
 	ended             bool
+
+	// The rest is for a stream without revisions. Its maps have entries without revisions as their keys.
+	events    []*event
+	first     map[kv.Entry]*event
+	inBatch   map[delivery]bool
+	batched   map[*op]bool // whose batch has been checked
+	unreached []*effect    // that it owes, and has neither delivered nor passed
 }
 
 type receipt struct {
@@ -43,7 +50,7 @@ func (s *store) checkWatches(ctx context.Context) error {
 		delivered = make([]receipt, len(s.changes))
 	}
 	for _, watch := range s.streams {
-		w := &watcher{store: s, stream: watch, delivered: delivered, last: map[string]delivery{}, values: map[int64]part{}}
+		w := &watcher{store: s, stream: watch, delivered: delivered, last: map[string]delivery{}, first: map[kv.Entry]*event{}, inBatch: map[delivery]bool{}}
 		for _, o := range watch.polls {
 			if err := ctx.Err(); err != nil {
 				return err
@@ -54,8 +61,10 @@ func (s *store) checkWatches(ctx context.Context) error {
 			}
 			w.ended = w.ended || poll.Ended != ""
 		}
+		w.unrevisioned = w.unrevisioned || len(s.changes) == 0 && len(s.puts) > 0 && w.start == 0 // a stream without events cannot say
 		if w.unrevisioned {
-			w.checkMissedValues()
+			w.hasUnrevisioned = true
+			w.checkValues()
 		} else {
 			w.checkMissed()
 		}
@@ -78,8 +87,8 @@ func (w *watcher) receive(batch kv.Batch, in part) {
 		switch {
 		case !kvop.Matches(w.query, event.Key):
 			w.violation(anomaly.PhantomEvent, []part{in}, "delivered %s, which is not among its keys", kvop.EntryText(event))
-		case event.Revision != 0 && event.Revision < w.start:
-			w.violation(anomaly.EarlyEvent, []part{in}, "starts at revision %d, but delivered %s", w.start, kvop.EntryText(event))
+		case event.Revision != 0 && event.Revision < min(w.start, w.owedFrom()):
+			w.violation(anomaly.EarlyEvent, []part{in}, "starts at revision %d, but delivered %s", w.owedFrom(), kvop.EntryText(event))
 		case w.unrevisioned:
 			w.receiveValue(d)
 		default:
@@ -87,11 +96,11 @@ func (w *watcher) receive(batch kv.Batch, in part) {
 		}
 	}
 	w.ended = w.ended || batch.Compacted != 0
-	switch reached := max(w.highest.Revision, w.progress.Revision); {
+	switch start, reached := min(w.start, w.owedFrom()), max(w.highest.Revision, w.progress.Revision); {
 	case batch.Progress == 0:
-	case batch.Progress < max(w.start-1, reached) && w.counts[anomaly.EarlyEvent] >= mostOfEach/2: // events matter more
-	case batch.Progress < w.start-1:
-		w.violation(anomaly.EarlyEvent, []part{in}, "starts at revision %d, but reported progress to %d, from which a client would resume too early", w.start, batch.Progress)
+	case batch.Progress < max(start-1, reached) && w.counts[anomaly.EarlyEvent] >= mostOfEach/2: // events matter more
+	case batch.Progress < start-1:
+		w.violation(anomaly.EarlyEvent, []part{in}, "starts at revision %d, but reported progress to %d, from which a client would resume too early", start, batch.Progress)
 	case batch.Progress < reached:
 		earlier := w.highest
 		if w.progress.Revision > earlier.Revision {
@@ -115,7 +124,9 @@ func (w *watcher) receiveChange(d delivery) {
 	switch earlier := w.delivered[i]; {
 	case earlier.by == w.stream:
 		w.violation(anomaly.DuplicateEvent, []part{earlier.part, d.part}, "delivered %s twice", kvop.EntryText(d.Entry))
-		w.last[d.Key] = d // a client that applies it again has gone back, until the rest is repeated too
+		return
+	case w.start == 0 && w.mayBeEarly(w.changes[i].by):
+		w.delivered[i] = receipt{w.stream, d.part}
 		return
 	case d.Revision < previous.Revision:
 		w.violation(anomaly.EventWentBack, []part{previous.part, d.part}, "delivered %s after the newer %s", kvop.EntryText(d.Entry), kvop.EntryText(previous.Entry))
@@ -126,32 +137,55 @@ func (w *watcher) receiveChange(d delivery) {
 	case d.Revision == w.highest.Revision && d.part != w.highest.part:
 		w.violation(anomaly.SplitTransaction, []part{w.highest.part, d.part}, "delivered %s and %s, of one transaction, in separate batches", kvop.EntryText(w.highest.Entry), kvop.EntryText(d.Entry))
 	}
-	w.delivered[i], w.cursor, w.last[d.Key] = receipt{w.stream, d.part}, i+1, d
+	w.delivered[i], w.cursor = receipt{w.stream, d.part}, i+1
+	if d.Revision > previous.Revision {
+		w.last[d.Key] = d
+	}
 	if d.Revision > w.highest.Revision {
 		w.highest = d
 	}
 }
 
-// owes reports whether the stream must deliver a change. If its start is unknown, that holds for
-// the updates that began after it was opened.
-func (w *watcher) owes(c change) bool {
+// owedFrom returns the revision from which the stream must deliver every change, or 0 if that is unknown. A watch
+// from now may begin before the revision that it reports, but must then go on from there.
+func (w *watcher) owedFrom() int64 {
 	switch {
-	case !kvop.Matches(w.query, c.Key):
-		return false
-	case w.start != 0:
-		return c.Revision >= w.start
+	case w.begins == 0 || w.admits(anomaly.EarlyEvent):
+		return w.start
+	case w.start == 0:
+		return w.begins
 	}
-	return c.by != nil && c.by.Invoke > w.opened.Complete
+	return min(w.start, w.begins)
+}
+
+// owesSpan reports whether the stream's request and reply oblige it to deliver a change of one of its keys.
+func (w *watcher) owesSpan(c span) bool {
+	if w.start != 0 && c.revision != 0 {
+		return c.revision >= w.start
+	}
+	return w.query.Revision == 0 && c.from > w.opened.Complete
+}
+
+// mayBeEarly reports whether the claim allows an event of an update at any place, because that may precede the watch.
+// The update is nil if it is unknown.
+func (w *watcher) mayBeEarly(update *op) bool {
+	return w.admits(anomaly.EarlyEvent) && (update == nil || !w.owesSpan(update.span()))
+}
+
+// owes reports whether the stream must deliver a change.
+func (w *watcher) owes(c change) bool {
+	from := w.owedFrom()
+	return kvop.Matches(w.query, c.Key) && (from != 0 && c.Revision >= from || c.by != nil && w.owesSpan(c.by.span()))
 }
 
 // undelivered yields the changes up to a revision that the stream owes and has not delivered.
 func (w *watcher) undelivered(through int64) func(func(change) bool) {
 	return func(yield func(change) bool) {
-		i, _ := w.findChange("", w.start)
+		from := w.owedFrom()
 		if w.start == 0 {
-			i, _ = w.findChange("", w.reached(w.opened.Complete).position.revision())
+			from = min(cmp.Or(from, math.MaxInt64), w.reached(w.opened.Complete).position.revision())
 		}
-		for ; i < len(w.changes) && w.changes[i].Revision <= through; i++ {
+		for i, _ := w.findChange("", from); i < len(w.changes) && w.changes[i].Revision <= through; i++ {
 			if c := w.changes[i]; w.delivered[i].by != w.stream && w.owes(c) && !yield(c) {
 				return
 			}
@@ -159,23 +193,37 @@ func (w *watcher) undelivered(through int64) func(func(change) bool) {
 	}
 }
 
+// overtaken names a change that never arrived, although a later one did. If the claim allows that order, the change
+// may still have been on its way, unless the stream had fallen silent.
+func (w *watcher) overtaken(bySameKey bool) anomaly.Name {
+	switch {
+	case w.isSilentSince(w.lastEvent):
+		return anomaly.MissedEvent
+	case bySameKey:
+		return w.either(anomaly.MissedEvent, anomaly.EventWentBack)
+	}
+	return w.either(anomaly.MissedEvent, anomaly.EventOutOfOrder)
+}
+
 // checkMissed reports the first change of each kind that the stream has passed without delivering it.
 func (w *watcher) checkMissed() {
 	reported := map[anomaly.Name]bool{}
 	for c := range w.undelivered(max(w.highest.Revision, w.progress.Revision)) {
-		name, later := anomaly.MissedEvent, w.highest
+		name := anomaly.MissedEvent
 		switch {
 		case c.Revision > w.highest.Revision:
-			name, later = anomaly.EarlyProgress, w.progress
+			name = w.either(anomaly.EarlyProgress, anomaly.MissedEvent)
 		case c.Revision == w.highest.Revision:
-			name = anomaly.SplitTransaction
+			name = w.either(anomaly.SplitTransaction, anomaly.MissedEvent)
+		case c.Revision > w.progress.Revision:
+			name = w.overtaken(w.last[c.Key].Revision > c.Revision)
 		}
 		if reported[name] || !w.wants(name) {
 			continue
 		}
 		reported[name] = true
-		what := fmt.Sprint("reported progress to revision ", later.Revision)
-		if name != anomaly.EarlyProgress {
+		later, what := w.progress, fmt.Sprint("reported progress to revision ", w.progress.Revision)
+		if c.Revision <= w.highest.Revision {
 			later = w.firstFrom(c.Revision)
 			what = "delivered " + kvop.EntryText(later.Entry)
 		}
@@ -190,49 +238,4 @@ func (w *watcher) firstFrom(revision int64) delivery {
 		i++
 	}
 	return delivery{w.changes[i].Entry, w.delivered[i].part}
-}
-
-// precedes reports whether one update certainly came before another.
-func precedes(a, b *op) bool {
-	if a.revision != 0 && b.revision != 0 {
-		return a.revision < b.revision
-	}
-	return a.Outcome == history.OK && a.Complete < b.Invoke
-}
-
-// receiveValue is for a stream without revisions, whose deletes look alike.
-func (w *watcher) receiveValue(d delivery) {
-	previous, seen := w.last[d.Key]
-	w.last[d.Key] = d
-	p := w.puts[d.Value]
-	if d.Deleted || p.by == nil {
-		return
-	}
-	if earlier, repeated := w.values[d.Value]; repeated {
-		w.violation(anomaly.DuplicateEvent, []part{earlier, d.part}, "delivered %s twice", kvop.EntryText(d.Entry))
-		return
-	}
-	w.values[d.Value] = d.part
-	if newer := w.puts[previous.Value].by; seen && !previous.Deleted && newer != nil && precedes(p.by, newer) {
-		w.violation(anomaly.EventWentBack, []part{whole(p.by.Operation), whole(newer.Operation), previous.part, d.part},
-			"delivered %s after the newer %s", kvop.EntryText(d.Entry), kvop.EntryText(previous.Entry))
-	}
-}
-
-// checkMissedValues reports the first put that a stream without revisions has skipped.
-func (w *watcher) checkMissedValues() {
-	for _, o := range w.ops[w.firstInvokedAfter(w.opened.Complete):] {
-		if o.Invoke > w.lastEvent || !w.wants(anomaly.MissedEvent) {
-			return
-		}
-		for _, step := range o.branch(o.succeeded) {
-			later, seen := w.last[step.Key]
-			_, delivered := w.values[step.Value]
-			if newer := w.puts[later.Value].by; step.Kind == kv.Put && o.decided && o.revision >= w.start && seen && !later.Deleted && !delivered && newer != nil && precedes(o, newer) {
-				w.violation(anomaly.MissedEvent, []part{whole(o.Operation), whole(newer.Operation), later.part},
-					"delivered %s without the earlier value %d", kvop.EntryText(later.Entry), step.Value)
-				return
-			}
-		}
-	}
 }
