@@ -2,6 +2,7 @@ package logs
 
 import (
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -11,20 +12,12 @@ func TestRotatorKeepsWhatEachOpenWrote(t *testing.T) {
 	dir := t.TempDir()
 	r := &Rotator{File: NewAntithesisFile(dir, 1)}
 	_, path, _ := strings.Cut(r.Start(), "=")
-	server, err := os.Create(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer server.Close()
-	for _, text := range []string{"tool", "worker"} {
-		if _, err := server.WriteString("server "); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
+	const script = `exec 3>"$0"; for text in tool worker; do printf 'server ' >&3; printf $text >"$0"; done`
+	output, err := exec.CommandContext(t.Context(), "sh", "-c", script, path).CombinedOutput()
 	r.close()
+	if err != nil {
+		t.Fatalf("%v: %s", err, output)
+	}
 	var got []string
 	for _, path := range AntithesisFiles(dir) {
 		text, err := os.ReadFile(path)
