@@ -16,6 +16,8 @@ func FuzzScan(f *testing.F) {
 		`{"time":1,"type":"ok","value":[]}`, `{"time":1,"type":"ok","value":[1,]}`, `{"time":1,"type":"ok","value":[9223372036854775808]}`, `{"time":1,"type":"ok","value":["a"]}`,
 		`{"time":1,"type":"ok","value":[["append","x",7],["r",3,[1,2]],["r","y",null]]}`, `{"time":1,"type":"ok","value":[[1],[]]}`, `{"time":1,"type":"ok","value":[[-0,[01]]]}`, `{"time":1,"type":"ok","value":[["é"],["a\\n"]]}`,
 		`{"time":1,"type":"ok","value":[[1],2}`, `{"time":1,"type":"ok","value":[[1],]}`, `{"time":1,"type":"ok","value":[[1]`,
+		`{"time":1,"type":"ok","value":[[],{"a":true,"b":{}},{"":false}]}`, `{"time":1,"type":"ok","value":[[],{"b":1,"a":2}]}`, `{"time":1,"type":"ok","value":[[],{"a":1,"a":2}]}`,
+		`{"time":1,"type":"ok","value":[[],{"a":1,"a!":2,"a":3}]}`, `{"time":1,"type":"ok","value":[[],{"a":1]]}`, `{"time":1,"type":"ok","value":[[],{"a"}]}`, `{"time":1,"type":"ok","value":[[],{1:2}]}`,
 		`{"time":1,"type":"ok","value":[1]`, `{"time":1,"type":"ok","value":[1`, `{"time":1,"type":"ok"`, `{"time":1,"type":"ok","op`, `{"time":1,"type":""}`,
 	} {
 		f.Add([]byte(seed))

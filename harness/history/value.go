@@ -186,7 +186,8 @@ func parseIntegers(text []byte) (integers []int64, ok bool) {
 }
 
 // plain returns the length of the value at the beginning of a text if it stands there as
-// appendJSON writes it, and is null, an integer, a string without escapes, or a list of such; else 0.
+// appendJSON writes it, and is null, a boolean, an integer, a string without escapes, or a list or an
+// object of such; else 0.
 func plain(text []byte, levels int) int {
 	switch {
 	case levels < 0 || len(text) == 0:
@@ -201,25 +202,37 @@ func plain(text []byte, levels int) int {
 			}
 		}
 		return 0
-	case text[0] != '[':
-		if bytes.HasPrefix(text, []byte("null")) {
-			return len("null")
+	case text[0] != '[' && text[0] != '{':
+		for _, word := range [...]string{"null", "true", "false"} {
+			if len(text) >= len(word) && string(text[:len(word)]) == word {
+				return len(word)
+			}
 		}
 		integer, length := parseInteger(text)
 		if integer == 0 && length > 1 { // -0
 			return 0
 		}
 		return length
-	case len(text) > 1 && text[1] == ']':
+	}
+	end := text[0] + (']' - '[') // or the closing brace
+	if len(text) > 1 && text[1] == end {
 		return 2
 	}
+	var previous []byte
 	for at := 1; ; at++ { // behind a bracket or a comma
+		if end == '}' { // the names must be sorted, and so distinct
+			length := plain(text[at:], 0)
+			if length == 0 || text[at] != '"' || !bytes.HasPrefix(text[at+length:], []byte(":")) || at > 1 && bytes.Compare(previous, text[at+1:at+length-1]) >= 0 {
+				return 0
+			}
+			previous, at = text[at+1:at+length-1], at+length+1
+		}
 		length := plain(text[at:], levels-1)
 		at += length
 		switch {
 		case length == 0 || at == len(text):
 			return 0
-		case text[at] == ']':
+		case text[at] == end:
 			return at + 1
 		case text[at] != ',':
 			return 0

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"bytes"
 	"encoding/json"
 	"math"
 	"reflect"
@@ -148,7 +149,7 @@ func TestRecordable(t *testing.T) {
 
 // What is read of a value is written so that it is read as the same.
 func FuzzValue(f *testing.F) {
-	for _, seed := range []string{"", `[["append","x",7],["r","x",[3,-7]],["r",1,null]]`, "null", "[1,-2]", `"a"`, `{"b":[1.5,{}],"a":null}`, "[[[]]]", `"\ud83d\ude00"`, `"\ud83d"`, " [ 9223372036854775808 ]", "1e5", "[01]", "[1", "1,2", `{"a":1,"a":2}`, "0\v"} {
+	for _, seed := range []string{"", `[["append","x",7],["r","x",[3,-7]],["r",1,null]]`, "null", "[1,-2]", `"a"`, `{"b":[1.5,{}],"a":null}`, "[[[]]]", `"\ud83d\ude00"`, `"\ud83d"`, " [ 9223372036854775808 ]", "1e5", "[01]", "[1", "1,2", `{"a":1,"a":2}`, `{"b":true,"a":false}`, `{"a":{"":[]},"a ":-0}`, "0\v"} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
@@ -158,6 +159,10 @@ func FuzzValue(f *testing.F) {
 		}
 		if !json.Valid(text) {
 			t.Fatalf("%q is not JSON, and was read as %s", text, v)
+		}
+		var indented bytes.Buffer // which is not in the form that is read fastest
+		if err := json.Indent(&indented, text, "", " "); err != nil || again.UnmarshalJSON(indented.Bytes()) != nil || !again.Equal(v) {
+			t.Fatalf("%q was read as %s, but with spaces as %s", text, v, again)
 		}
 		written, err := json.Marshal(v)
 		if err != nil {
