@@ -12,7 +12,7 @@ import (
 // A deterministic process collects garbage only when its world says so, or at its memory limit.
 const (
 	// largeHistory is the file size in bytes above which checking and reporting leave too much garbage for that.
-	largeHistory = 4 << 20
+	largeHistory = 3 << 20
 	// garbagePercent is the garbage collector's target from then on.
 	garbagePercent = 30
 )

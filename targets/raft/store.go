@@ -246,8 +246,8 @@ func (s snapshot) Persist(sink hraft.SnapshotSink) error {
 		fmt.Fprintln(buffer, "acquire", lock, holder)
 	}
 	if !s.keys.isUnused() {
-		text, _ := json.Marshal(s.keys) // strings and numbers always marshal
-		fmt.Fprintf(buffer, "%s%s\n", keyspaceLine, text)
+		fmt.Fprint(buffer, keyspaceLine)
+		_ = json.NewEncoder(buffer).Encode(s.keys) // strings and numbers always marshal, and Flush returns a write's error
 	}
 	if err := buffer.Flush(); err != nil {
 		return fmt.Errorf("write snapshot: %w", err)

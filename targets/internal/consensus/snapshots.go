@@ -109,7 +109,7 @@ func (s *sink) Close() error {
 	}
 	head, err := json.Marshal(s.meta)
 	if err == nil {
-		err = node.WriteFile(s.store.disk, snapshotFile, string(head)+"\n"+s.String())
+		err = node.WriteFile(s.store.disk, snapshotFile, string(head)+"\n"+string(s.Bytes()))
 	}
 	if err == nil {
 		s.store.latest = taken
