@@ -28,8 +28,10 @@ const (
 	minSettlePause = 100 * time.Millisecond
 	// finalPatience is how long a node may answer nothing before its workers move to another one.
 	finalPatience = 2 * time.Second
-	// virtualSettleTimeout is the default settle timeout in simulation, where waiting can change the verdict.
-	virtualSettleTimeout = 5 * time.Minute
+	// These are the default settle timeouts in simulation. Nodes that disagree may have yet to sync. If all
+	// lack an update, only a cache or a batch can still be holding it.
+	virtualSyncTimeout  = 5 * time.Minute
+	virtualCacheTimeout = 90 * time.Second
 )
 
 func (t *Trial) settleTimeout() time.Duration {
@@ -41,8 +43,11 @@ func (t *Trial) settleTimeout() time.Duration {
 func (t *Trial) settleLimit(disagree bool) time.Duration {
 	converges := slices.Contains(t.Target.Claim.Guarantees, history.Converges)
 	mayBeLate := t.admits(anomaly.StaleRead) || t.admits(anomaly.OutOfOrder) || t.admits(anomaly.WrongCount)
-	if t.isVirtual() && (converges && disagree || mayBeLate && !t.admits(anomaly.LostCommit)) {
-		return cmp.Or(t.Timeouts.Settle, virtualSettleTimeout)
+	switch mustArrive := mayBeLate && !t.admits(anomaly.LostCommit); {
+	case t.isVirtual() && disagree && (converges || mustArrive):
+		return cmp.Or(t.Timeouts.Settle, virtualSyncTimeout)
+	case t.isVirtual() && mustArrive:
+		return cmp.Or(t.Timeouts.Settle, virtualCacheTimeout)
 	}
 	return t.settleTimeout()
 }

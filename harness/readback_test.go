@@ -253,6 +253,17 @@ func TestSlowAntiEntropy(t *testing.T) {
 	}
 }
 
+func TestUpdatesThatAllNodesShowLate(t *testing.T) {
+	for late, want := range map[time.Duration]checker.Conformance{time.Minute: checker.AsClaimed, time.Hour: checker.NotAsClaimed} {
+		recorded, result := runLate(t, workloads.Set{}, delayed(late), func(trial *harness.Trial) {
+			trial.World, trial.Rate, trial.Target.Claim.Expect = virtualWorld{}, 20, []string{"stale read"}
+		})
+		if result.AsClaimed != want || recorded.PhaseBegins(history.Done) > 2*time.Minute {
+			t.Error(harness.Summary(recorded, result))
+		}
+	}
+}
+
 func TestANodeThatStopsServing(t *testing.T) {
 	notLeader := errors.New("not the leader")
 	for name, c := range map[string]struct {

@@ -54,7 +54,7 @@ type Timeouts struct {
 	Membership time.Duration `json:"membership_ns,omitempty"`
 	// Settle limits how long the final reads are repeated without any progress, while acknowledged
 	// updates are missing or nodes disagree. What is still missing then is lost. The default is 10 s,
-	// or 5 minutes in simulation if the claim allows updates to be late and requires them to arrive.
+	// or up to 5 minutes in simulation if the claim allows updates to be late and requires them to arrive.
 	Settle time.Duration `json:"settle_ns,omitempty"`
 }
 
