@@ -12,8 +12,8 @@ import (
 // A deterministic process collects garbage only when its world says so, or at its memory limit.
 const (
 	// largeHistory is the file size in bytes above which checking and reporting leave too much garbage for that.
-	largeHistory = 3 << 20
-	// garbagePercent is the garbage collector's target from then on.
+	largeHistory = 2 << 20
+	// The garbage collector's target is then 200 %, and falls to garbagePercent as the history grows.
 	garbagePercent = 30
 )
 
@@ -56,6 +56,6 @@ func (r *run) endDeterminism() {
 		r.recorder.Event(history.Event{Type: history.Trouble, Reason: notRepeatable})
 	}
 	if info, err := os.Stat(filepath.Join(r.files, history.HistoryFile)); err == nil && info.Size() > largeHistory {
-		debug.SetGCPercent(garbagePercent)
+		debug.SetGCPercent(max(garbagePercent, int(200*largeHistory/info.Size())))
 	}
 }
