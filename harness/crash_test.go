@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -287,6 +288,7 @@ func TestExitBeforeReady(t *testing.T) {
 // A node that panics at every restart is recorded as that, and does not keep the trial
 // from its verdict.
 func TestNodeThatPanicsAtEveryRestart(t *testing.T) {
+	testtier.RealTime(t, "runs a trial among processes")
 	recorded, result, err := harness.Run(t.Context(), harness.Trial{
 		Target: vanishingTarget(panicking), Workload: workloads.IDs{}, Nemesis: nemesis.Kills("one"), Nodes: 3, Rate: 100, Seed: 1,
 		Quiet: 500 * time.Millisecond, Duration: 1500 * time.Millisecond, Recovery: 500 * time.Millisecond,

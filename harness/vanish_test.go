@@ -416,6 +416,7 @@ func TestAStoreThatVanishes(t *testing.T) {
 // A partition between nodes that do not meet at the addresses where links are cut
 // tests nothing, and is no pass.
 func TestPartitionThatHitsNothing(t *testing.T) {
+	testtier.RealTime(t, "runs a trial among processes")
 	target := vanishingTarget(apart)
 	open := target.Open
 	target.Open = func(ctx context.Context, c cluster.Cluster, _ cluster.Node) (harness.Client, error) {

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -22,6 +23,7 @@ import (
 // to another and back take as long as the record says that they must, and not
 // afterwards.
 func TestLinksAreMeasured(t *testing.T) {
+	testtier.RealTime(t, "measures links between processes")
 	for _, test := range []struct {
 		faults nemesis.Schedule
 		bytes  int

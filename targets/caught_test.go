@@ -91,6 +91,7 @@ func TestCaughtByScript(t *testing.T) {
 				var world cluster.World = virtual
 				switch name {
 				case "process":
+					testtier.RealTime(t, "runs a trial among processes")
 					world = processes
 					for _, fault := range c.scenario.script.Needs {
 						if err := world.Supports(t.Context(), fault); err != nil {

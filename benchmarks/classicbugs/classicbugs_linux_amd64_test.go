@@ -88,7 +88,10 @@ func TestDiagnosis(t *testing.T) {
 		testtier.RealTime(t, "runs a trial among processes")
 		testHang(t, binary, "process", `\S+`)
 	})
-	t.Run("lost writes", func(t *testing.T) { testLostWrites(t, binary) })
+	t.Run("lost writes", func(t *testing.T) {
+		testtier.Nightly(t, "hunts, shrinks and explains, as the tutorial's test does")
+		testLostWrites(t, binary)
+	})
 }
 
 // buildCommand returns the command with the patched runtime, which all tests of this checkout share.

@@ -16,6 +16,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // A snippetChecker type-checks Go code blocks. A block is a whole file, a list of declarations, or
@@ -119,6 +121,7 @@ func (c snippetChecker) checkFile(source string, ignored []string) error {
 }
 
 func TestGoSnippets(t *testing.T) {
+	testtier.Full(t, "compiles the snippets")
 	checker := newSnippetChecker(t)
 	for _, p := range allPages(t) {
 		for _, b := range p.blocks {

@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -260,6 +261,7 @@ const opens = `read -r line; echo '{"id":1,"outcome":"ok"}'; read -r line; `
 
 // Whatever a client's program does, its operation ends, and the next client has one that works.
 func TestClientsThatAreWrong(t *testing.T) {
+	testtier.RealTime(t, "waits for client programs")
 	for name, test := range map[string]struct {
 		script, want string
 		definite     bool
@@ -354,6 +356,7 @@ func TestTimeIsOver(t *testing.T) {
 
 // An answer that comes late is taken for no other one, also if the same client is asked again.
 func TestLateAnswer(t *testing.T) {
+	testtier.RealTime(t, "waits for client programs")
 	all := &programs{command: []string{"/bin/sh", "-c", opens + `[ "$line" = "${line#*slow}" ] || sleep 10; echo '{"id":2,"outcome":"ok","value":2}'; read -r line`}}
 	c := all.open(request{Op: opening})
 	defer c.Close()

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -145,6 +146,7 @@ ready: {run: [sh, -c, "echo step {{.Settings.batch}} >&2; echo ok"]}`,
 }
 
 func TestStepsReportTheServingNode(t *testing.T) {
+	testtier.RealTime(t, "runs servers as processes")
 	t.Parallel()
 	for name, client := range map[string]string{
 		"name":     `{read: {run: [echo, ok, served_by=n2]}, write: {run: [echo, "ok served_by=n2"]}}`,
@@ -186,6 +188,7 @@ func TestClientThatAlwaysCrashesStopsTheWarmUp(t *testing.T) {
 }
 
 func TestNodesRestartUntilTheClusterIsReady(t *testing.T) {
+	testtier.RealTime(t, "runs servers as processes")
 	t.Parallel()
 	const flaky = `program: [sh, -c, 'echo >>starts; [ $(wc -l <starts) -gt 2 ] || { echo "panic: lost a race" >&2; exit 1; }; exec SELF test-advertiser $0 $0 stay', "{{.Listen}}"]
 client: {read: {http: GET /k, answer: ok}, write: {http: PUT /k}}
@@ -204,6 +207,7 @@ client: {read: {http: GET /k, answer: ok}, write: {http: PUT /k}}
 
 // The node n1 exits while n2 is being checked, after it has passed its own check.
 func TestClientProgramChecksRestartedNode(t *testing.T) {
+	testtier.RealTime(t, "runs servers as processes")
 	t.Parallel()
 	trial, dir := briefTrial(t, `start-restarts: 1
 program: [sh, -c, 'SELF test-advertiser $0 $0 stay & if [ $2 = n1 ] && [ ! -e $1/exited ]; then
@@ -223,6 +227,7 @@ ready: read`, shellClient(`*'"node":"n1"'*) node=n1;; *'"node":"n2"'*) node=n2;;
 }
 
 func TestNodeIsNotRestartedOnceReady(t *testing.T) {
+	testtier.RealTime(t, "runs servers as processes")
 	t.Parallel()
 	trial, _ := briefTrial(t, `start-restarts: 5
 program: [sh, -c, 'until [ -e "$0" ]; do sleep 0.01; done; exit 3', "{{.Dir}}/written"]
@@ -241,6 +246,7 @@ client: {read: {run: [echo, ok]}, write: {run: [sh, -c, 'touch written; sleep 0.
 }
 
 func TestExamineWorkloadsThatShareATopic(t *testing.T) {
+	testtier.RealTime(t, "waits for client programs")
 	t.Parallel()
 	for _, keys := range []string{"client: [SELF, test-topic]", "client: [SELF, test-topic, n2]\nleader-only: true\nready: read"} {
 		trial, dir := briefTrial(t, listener+keys, "")

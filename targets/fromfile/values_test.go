@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/corrupt"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -165,6 +166,7 @@ client:
 }
 
 func TestTrialsOfCorruptingStores(t *testing.T) {
+	testtier.RealTime(t, "runs servers as processes")
 	for _, test := range []struct {
 		name  string
 		size  int

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -49,6 +50,7 @@ func TestEveryNodeServes(t *testing.T) {
 // sides serve, two compare-and-sets swap from one value, reads are stale, and one
 // of the acknowledged writes is gone afterwards. The set keeps both sides'.
 func TestPartition(t *testing.T) {
+	testtier.RealTime(t, "cuts links between processes")
 	t.Parallel()
 	c := nodetest.Start(t, Target(), 3)
 	here, there := c.Client("n1"), c.Client("n3")

@@ -67,6 +67,7 @@ func TestKillOfAPausedNodeFails(t *testing.T) {
 
 // What could not be undone is told when the cluster is closed.
 func TestWhatCannotBeUndoneIsTold(t *testing.T) {
+	testtier.RealTime(t, "waits for commands that fail")
 	c := three(t, t.TempDir())
 	c.Resume = []string{"sh", "-c", "echo in vain; exit 1"}
 	a := build(t, c)

@@ -10,6 +10,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // publish has the toolchain get modules from a directory, in which there is one.
@@ -41,6 +43,7 @@ func publish(t *testing.T, module, version string, files map[string]string) {
 // A published server is built once for each version, whether its module is a program or has a
 // function for ours.
 func TestPublished(t *testing.T) {
+	testtier.Full(t, "builds a program")
 	publish(t, "example.com/server", "v1.2.3", map[string]string{
 		"go.mod":       "module example.com/server\n\ngo 1.24\n",
 		"main.go":      "package main\n\nimport \"example.com/server/run\"\n\nfunc main() { run.Main(\"root\") }\n",

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 )
@@ -93,6 +94,7 @@ func TestInterruptedBuild(t *testing.T) {
 // The toolchain is not asked again for the same executable, unless another one has built the
 // program meanwhile.
 func TestBuildsOnceForAnExecutable(t *testing.T) {
+	testtier.Full(t, "builds a program")
 	t.Setenv("GOCACHE", goCache(t))
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	root, err := Sources(t.Context())
