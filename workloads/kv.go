@@ -44,7 +44,7 @@ func (w *KV) Generators(workers []harness.Worker) []harness.Generator {
 	})(workers)
 }
 
-// Final implements harness.Workload: several workers read every key.
+// Final implements harness.Workload: every key is read through every node.
 func (w *KV) Final(worker harness.Worker) harness.Generator {
 	return w.known.finalReads(kvNamespace, worker)
 }

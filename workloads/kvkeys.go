@@ -92,12 +92,11 @@ func (k *kvKnowledge) keys(q kv.Query) (keys []string) {
 	return keys
 }
 
-// finalReads returns a worker's share of the reads that go through several nodes for every key that was ever used.
+// finalReads returns a worker's share of the reads that go through every node for every key that was ever used.
 func (k *kvKnowledge) finalReads(namespace string, worker harness.Worker) harness.Generator {
 	var own []string
 	for i, key := range k.keys(kv.Query{Prefix: true}) {
-		round := i / (keysInPrefix * len(firstPrefixes))
-		if (worker.Index+round*finalReaders)%max(worker.Of, 1) < finalReaders {
+		if readsFinally(worker, i/(keysInPrefix*len(firstPrefixes))*finalReaders) {
 			own = append(own, key)
 		}
 	}
