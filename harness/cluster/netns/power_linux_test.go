@@ -4,8 +4,12 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/power/powertest"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func init() { powertest.Main() }
 
-func TestPowerLossIsSilent(t *testing.T) { powertest.Run(t, build(t, powertest.Spec(t)).Cluster) }
+func TestPowerLossIsSilent(t *testing.T) {
+	testtier.RealTime(t, "waits to see that nothing arrives")
+	powertest.Run(t, build(t, powertest.Spec(t)).Cluster)
+}
