@@ -54,7 +54,7 @@ func FinalNote(run *history.Run, v anomaly.Violation) (note string) {
 	for _, e := range slices.Backward(run.Events) {
 		switch {
 		case v.At() < max(final, e.Time) || v.Anomaly == anomaly.NoRecovery:
-		case e.Type == history.Restart && e.Reason == "" && v.Anomaly != anomaly.LogPattern:
+		case e.Type == history.Restart && e.Reason == "" && v.Anomaly != anomaly.LogPattern && v.Anomaly != anomaly.AssertionFailed:
 			note += fmt.Sprintf(" All nodes had been killed and restarted at %s, to check what they had stored.", sentence.Seconds(e.Time-e.Took))
 		case e.Phase == history.Settling && e.Detail != "" && mayBeLate && len(v.Witness) > 0:
 			note += fmt.Sprintf(" The wait for late updates reached its limit %s after the load stopped; if the system needs longer, raise --settle-timeout.", sentence.Seconds(final-e.Time))
