@@ -45,7 +45,7 @@ func testOldCluster(t *testing.T, binary string) {
 
 // The trial's own writes reach no snapshot, so only the aged data shows this bug.
 func TestEmptySnapshot(t *testing.T) {
-	testtier.Full(t, "builds the command and a server for the simulation")
+	testtier.Nightly(t, "repeats with a whole server what the harness's tests show")
 	binary := buildCommand(t)
 	for bug, want := range map[string]string{"empty-snapshot": "FAIL: .*lost commit", "none": `PASS: no violations found in \d+ operations$`} {
 		output, verdict := execute(t, binary, t.TempDir(), "run", target(t, "engine=compacting,bug="+bug), "--world=sim", "--age=5500", "--nemesis=none",

@@ -17,6 +17,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func TestKillAndStartKeepAddressAndData(t *testing.T) {
@@ -181,12 +182,17 @@ const theirs = "/usr/bin/store"
 // long as the test runs.
 func imageOf(t *testing.T, e *engine, more string) string {
 	t.Helper()
+	defer holdImages()()
 	base, err := e.image(t.Context(), own, nil)
 	must(t, err)
-	// The label gives the image its own layers. One from the engine's cache would disappear, in the middle of this build,
-	// when the test that made it removes its image.
-	tag := string(newSession())
-	dockerfile := fmt.Sprintf("FROM %s AS base\nFROM scratch\nLABEL test=%s\nCOPY --from=base %s %s\n%s", base, tag, binary, theirs, more)
+	// Removing an image also removes its parents that have no name, even if another test's build has just found them in
+	// the engine's cache. So the layer that all tests share has a name, and the label keeps the later ones apart.
+	shared, tag := strings.Replace(base, ":", "-test:", 1), string(newSession())
+	if _, err := e.api.ImageInspect(t.Context(), shared); err != nil {
+		dockerfile := fmt.Sprintf("FROM %s AS base\nFROM scratch\nLABEL %s=test\nCOPY --from=base %s %s\n", base, imageLabel, binary, theirs)
+		must(t, e.buildImage(t.Context(), shared, map[string][]byte{"/Dockerfile": []byte(dockerfile)}))
+	}
+	dockerfile := fmt.Sprintf("FROM %s\nLABEL test=%s\n%s", shared, tag, more)
 	sources, err := archive(map[string][]byte{"/Dockerfile": []byte(dockerfile)})
 	must(t, err)
 	image, err := e.tc.BuildImage(t.Context(), &testcontainers.ContainerRequest{FromDockerfile: testcontainers.FromDockerfile{
@@ -202,6 +208,7 @@ func imageOf(t *testing.T, e *engine, more string) string {
 
 // Path takes the place of an image's ENTRYPOINT, Args that of its CMD.
 func TestEntrypoint(t *testing.T) {
+	testtier.Nightly(t, "starts six clusters")
 	needEngine(t)
 	e, err := connect(t.Context())
 	must(t, err)
@@ -271,6 +278,7 @@ func TestBuildRefusesPrograms(t *testing.T) {
 }
 
 func TestEquivalentImageTakesThePlace(t *testing.T) {
+	testtier.Nightly(t, "creates four clusters")
 	here := built(t, cluster.Spec{Nodes: cluster.Names(1), Program: echo}).own
 	const nowhere = "rashomon.invalid/nowhere:1"
 	for _, test := range []struct{ image, equivalent, want string }{
