@@ -165,13 +165,12 @@ func (r *Run) Explain(limit time.Duration) (history.Explanation, error) {
 	if !r.Similar.Sufficient() {
 		counting = limit / countingShare
 	}
-	began := time.Now()
 	explanation, err := replayers.explain(c, limit-counting)
 	if explanation.Version == 0 {
 		return explanation, err
 	}
 	if counting > 0 && err == nil {
-		err = r.Count(counting/2, max(counting, limit-time.Since(began)))
+		err = r.Count(counting/2, fixcheck.MaxCountTime)
 	}
 	return explanation, errors.Join(err, r.report())
 }
