@@ -68,8 +68,8 @@ func corruptRead(run *history.Run, o history.Operation, total int) anomaly.Viola
 	if total > 1 {
 		text += fmt.Sprintf(" (one of %d corrupt reads)", total)
 	}
-	text += sentence.Faults(run, sentence.Span{From: o.Invoke, To: o.Complete}, sentence.Nodes(&o)...)
-	return anomaly.Violation{Anomaly: anomaly.CorruptRead, Key: o.Key, Time: o.Complete, Witness: []history.Operation{o}, Sentence: text + "."}
+	faults := sentence.Faults(run, sentence.Span{From: o.Invoke, To: o.Complete}, sentence.Nodes(&o)...)
+	return anomaly.Violation{Anomaly: anomaly.CorruptRead, Key: o.Key, Time: o.Complete, Witness: []history.Operation{o}, Sentence: text + faults + ".", Circumstances: faults}
 }
 
 // A corruptionWatch finds corrupt reads for a Stream.

@@ -47,7 +47,8 @@ func (m Model) judgeGuarantees(ctx context.Context, run *history.Run, budget Bud
 	result.Guarantees = guarantees.Judge(ctx, trial)
 	for i := range result.Guarantees {
 		if v := result.Guarantees[i].Violation; v != nil {
-			v.Sentence += sentence.Faults(run, sentence.SpanOf(model.Pointers(v.Witness)...)) + "."
+			v.Circumstances = sentence.Faults(run, sentence.SpanOf(model.Pointers(v.Witness)...))
+			v.Sentence += v.Circumstances + "."
 		}
 	}
 }

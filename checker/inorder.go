@@ -112,9 +112,9 @@ func (p *partition) nameOfLate(o placed) anomaly.Name {
 
 func (p *partition) late(name anomaly.Name, earlier, o placed) anomaly.Violation {
 	witness := []history.Operation{*earlier.Operation, *o.Operation}
-	return anomaly.Violation{Anomaly: name, Key: o.Key, Witness: witness, Sentence: fmt.Sprintf(
+	faults := sentence.Faults(p.run, sentence.SpanOf(model.Pointers(witness)...), o.Node, earlier.Node)
+	return anomaly.Violation{Anomaly: name, Key: o.Key, Witness: witness, Circumstances: faults, Sentence: fmt.Sprintf(
 		"p%d's %s%s at %s has position %d, although p%d's %s%s had returned position %d before it began%s.",
 		o.Process, o.Kind, sentence.Through(o.Operation), sentence.Seconds(o.Complete), o.position,
-		earlier.Process, earlier.Kind, sentence.Through(earlier.Operation), earlier.position,
-		sentence.Faults(p.run, sentence.SpanOf(model.Pointers(witness)...), o.Node, earlier.Node))}
+		earlier.Process, earlier.Kind, sentence.Through(earlier.Operation), earlier.position, faults)}
 }

@@ -254,7 +254,8 @@ func (p *partition) violation(answer anymodel.Answer) anomaly.Violation {
 		v.Sentence += fmt.Sprintf(", regardless of the outcome of %s", sentence.Several(open, "pending operation"))
 	}
 	if o := p.recorded(answer.Last); o != nil {
-		v.Sentence += sentence.Faults(p.run, sentence.SpanOf(o), o.Node)
+		v.Circumstances = sentence.Faults(p.run, sentence.SpanOf(o), o.Node)
+		v.Sentence += v.Circumstances
 	}
 	v.Sentence += "."
 	if v.NotShortest {

@@ -7,6 +7,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
 
 // A Setting is a tuning parameter of a system, such as a batch size, a snapshot threshold or a
@@ -68,5 +71,25 @@ func (t *Trial) completeSettings() (err error) {
 	if t.Settings, err = t.Target.ResolveSettings(t.Settings); err != nil {
 		return fmt.Errorf("trial: %w", err)
 	}
+	t.selectSettings()
 	return nil
+}
+
+// selectSettings restores the defaults of the unusual settings that an inspected replay leaves out.
+func (t *Trial) selectSettings() {
+	keeps := t.inspection.KeepsSetting
+	if t.Age > 0 && !keeps("age", "disks that had stored "+plural.Count(t.Age, "write")) {
+		t.Age, t.aging = 0, aging.Plan{}
+	}
+	if t.ValueSize > 0 && !keeps("value-size", "values of "+plural.Count(t.ValueSize, "byte")) && t.Age == 0 { // old disks have that size
+		t.ValueSize = 0
+	}
+	if t.SyncTime > DefaultSyncTime && !keeps("sync-time", "syncs that take "+t.SyncTime.String()) {
+		t.SyncTime = 0
+	}
+	for _, s := range t.Target.Settings {
+		if value := t.Settings[s.Name]; value != s.Values[0] && !keeps("set "+s.Name, "the setting "+s.Name+"="+value) {
+			t.Settings[s.Name] = s.Values[0]
+		}
+	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
 const (
@@ -198,6 +199,10 @@ func (p *player) inject(ctx context.Context, f fault) {
 		if ctx.Err() == nil {
 			p.skip(f, err)
 		}
+		return
+	}
+	if !inspect.Of(ctx).KeepsFault(f.number) {
+		p.skip(f, errors.New("the replay leaves it out"))
 		return
 	}
 	if f.family.maintenance {

@@ -246,6 +246,8 @@ type Violation struct {
 	// Sentence tells it, with processes, the nodes that their clients went
 	// through, times where the history has them, and the faults meanwhile.
 	Sentence string `json:"sentence"`
+	// Circumstances is the part of Sentence that lists the faults near the violation, whether or not they caused it.
+	Circumstances string `json:"circumstances,omitempty"`
 }
 
 // An Edge says why one transaction of a Witness must come before another.

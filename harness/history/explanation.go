@@ -24,7 +24,7 @@ type Explanation struct {
 	// Curve groups the continuations by the time at which they branched off, in ascending order.
 	Curve []Continuations `json:"curve"`
 
-	// Unclear says why there is no decisive window. If it is set, the fields below are zero.
+	// Unclear says why there is no decisive window. If it is set, the fields below are zero, except for Lines with an Event.
 	Unclear string `json:"unclear,omitempty"`
 	// Before and After are the continuations on both sides of the jump, which lies between Before.To and After.From.
 	Before Continuations `json:"before,omitzero"`
@@ -61,7 +61,7 @@ type Continuations struct {
 }
 
 // A SuspectLine begins a block of code that failing continuations ran more often than passing ones, or a rare one that
-// ran shortly before the jump.
+// ran shortly before the jump, or is the place of an injected event that the violation needed.
 type SuspectLine struct {
 	Function string `json:"function"`
 	// File is the import path of the package and the name of the file. Source is the text of the line, if that was found.
@@ -76,6 +76,8 @@ type SuspectLine struct {
 	Passing float64 `json:"passing"`
 	// Occasions is set instead of those for a rare block. It counts the moments at which any node had run it by the jump.
 	Occasions int `json:"occasions,omitempty"`
+	// Event is set instead of those for a line at which the violation needed a delay, a lost write or a fault. It describes that.
+	Event string `json:"event,omitempty"`
 }
 
 // String returns the conclusion in one sentence.

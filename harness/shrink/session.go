@@ -24,6 +24,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
@@ -186,6 +187,8 @@ func (s *session) search(ctx context.Context, stop func(), search Search, repeat
 	}
 	if repeats { // in real time, attempts are too slow to retry these candidates in each pass
 		search.violationOf, search.moments = s.violationOf, explainedMoments(run.Dir)
+		found, _ := cause.Read(run.Dir).Find(s.finding.Violation)
+		search.needed = found.Faults
 	}
 	if repeated {
 		search.Better(run)

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -49,6 +50,8 @@ type Search struct {
 	violationOf func(*history.Run) (anomaly.Violation, bool)
 	// moments are those of the run that its explanation names.
 	moments []time.Duration
+	// needed, if not nil, has the numbers of faults with which the run is known to fail.
+	needed []int
 }
 
 // Run returns the smallest failing run that it finds before ctx ends, or nil if the failure never
@@ -107,7 +110,8 @@ var quick = effort{variants: 1, fewVariants: 1, parts: 8}
 
 // pass tries each kind of edit.
 func (s *search) pass() {
-	s.newCluster()
+	s.neededFaults()
+	s.usualSettings()
 	s.focus()
 	s.oneFault()
 	s.fewerFaults()
@@ -335,12 +339,41 @@ func (s *search) fewerClients() {
 	}
 }
 
-// newCluster tries to do without old disks, which every replay would have to create again.
-func (s *search) newCluster() {
-	if changed := *s.best; changed.Manifest.Age > 0 {
-		changed.Manifest.Age = 0
-		s.take(1, func(int) *history.Run { return &changed })
+// neededFaults tries the faults that replays have shown to be enough, whoever leads when they come.
+func (s *search) neededFaults() {
+	run, all := s.best, faults(s.best)
+	left := xslices.Filter(all, func(number int) bool { return slices.Contains(s.needed, number) })
+	if s.needed == nil || len(left) == len(all) || len(left) < len(s.needed) {
+		return
 	}
+	candidates := []*history.Run{withFaults(run, left)}
+	if len(left) > 0 && injection(run, left[0]).Leader != "" {
+		candidates = append(candidates, xslices.Map(run.Manifest.Nodes, func(leader string) *history.Run { return alone(run, left, leader) })...)
+	}
+	usual := s.effort
+	s.effort.variants = max(usual.variants, s.Seeds/len(candidates)) // they are worth more than any other candidate
+	s.take(len(candidates), func(i int) *history.Run { return candidates[i] })
+	s.effort = usual
+}
+
+// usualSettings tries to do without old disks, which every replay would have to create again, and without other unusual settings.
+func (s *search) usualSettings() {
+	for _, reset := range []func(*history.Manifest) (changed bool){
+		func(m *history.Manifest) bool { return exchange(&m.Age, 0) > 0 },
+		func(m *history.Manifest) bool { return m.Age == 0 && exchange(&m.ValueSize, 0) > 0 },
+		func(m *history.Manifest) bool { return exchange(&m.SyncTime, 0) > harness.DefaultSyncTime },
+		func(m *history.Manifest) bool { return m.Age == 0 && len(exchange(&m.Settings, nil)) > 0 },
+	} {
+		if changed := *s.best; reset(&changed.Manifest) {
+			s.takeOne(&changed)
+		}
+	}
+}
+
+// exchange sets a variable and returns its old value.
+func exchange[T any](variable *T, value T) (old T) {
+	old, *variable = *variable, value
+	return old
 }
 
 func (s *search) fewerNodes() {

@@ -46,7 +46,8 @@ func (f *findings) report(name anomaly.Name, text string, parts ...part) {
 	}
 	operations := xslices.DistinctPointers(xslices.Map(parts, func(p part) *history.Operation { return p.Operation })...)
 	slices.SortStableFunc(operations, history.ByInvocation)
-	v := anomaly.Violation{Anomaly: name, Sentence: text + sentence.Faults(f.run, sentence.SpanOf(operations...), sentence.Nodes(operations...)...) + "."}
+	faults := sentence.Faults(f.run, sentence.SpanOf(operations...), sentence.Nodes(operations...)...)
+	v := anomaly.Violation{Anomaly: name, Sentence: text + faults + ".", Circumstances: faults}
 	for i, o := range operations {
 		shown := *o
 		if poll, err := kvop.ParsePoll(o.Output); kvop.IsLocal(o.Kind) && err == nil {

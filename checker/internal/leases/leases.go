@@ -127,9 +127,10 @@ func (l *lease) add(o *history.Operation, request kvop.Request, reply kvop.Reply
 func (l *lease) violation(name anomaly.Name, text string, witness ...*history.Operation) []anomaly.Violation {
 	witness = xslices.DistinctPointers(witness...)
 	slices.SortStableFunc(witness, history.ByInvocation)
+	faults := sentence.Faults(l.run, sentence.SpanOf(witness...), sentence.Nodes(witness...)...)
 	return []anomaly.Violation{{
 		Anomaly: name, Key: l.namespace, Witness: xslices.Map(witness, func(o *history.Operation) history.Operation { return *o }),
-		Sentence: text + sentence.Faults(l.run, sentence.SpanOf(witness...), sentence.Nodes(witness...)...) + ".",
+		Sentence: text + faults + ".", Circumstances: faults,
 	}}
 }
 

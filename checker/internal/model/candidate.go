@@ -43,9 +43,10 @@ type Candidate struct {
 // Violation is the candidate, told.
 func (c Candidate) Violation(run *history.Run) anomaly.Violation {
 	teller := sentence.Teller{Run: run, Key: c.Key, Elements: c.Elements}
+	faults := sentence.Faults(run, c.During, c.Nodes...)
 	return anomaly.Violation{
 		Anomaly: c.Anomaly, Key: c.Key, Witness: c.Witness, Omissions: c.Omissions, Elements: c.Elements, Edges: c.Edges, ConfirmedBy: c.ConfirmedBy,
-		Sentence: c.Text(teller) + sentence.Faults(run, c.During, c.Nodes...) + ".",
+		Sentence: c.Text(teller) + faults + ".", Circumstances: faults,
 	}
 }
 

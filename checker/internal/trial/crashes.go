@@ -62,11 +62,12 @@ func crashesOf(run *history.Run, name anomaly.Name, crashes []history.Event) []a
 			text += " with " + e.Detail
 		}
 		before := e.Time - 1
-		text += sentence.Faults(run, sentence.Span{From: before, To: before}, node)
+		faults := sentence.Faults(run, sentence.Span{From: before, To: before}, node)
+		text += faults
 		if e.Reason != "" {
 			text += "; its log ends with: " + sentence.OneLine(e.Reason)
 		}
-		all = append(all, anomaly.Violation{Anomaly: name, Time: e.Time, Sentence: strings.TrimRight(text, ".") + "."})
+		all = append(all, anomaly.Violation{Anomaly: name, Time: e.Time, Sentence: strings.TrimRight(text, ".") + ".", Circumstances: faults})
 	}
 	return all
 }

@@ -56,7 +56,9 @@ func newDisk() *disk {
 }
 
 // traceTo makes the disk record its operations.
-func (d *disk) traceTo(trace inspect.Disk) { d.trace, d.meter.Caller = trace, trace.Caller }
+func (d *disk) traceTo(trace inspect.Disk) {
+	d.trace, d.meter.Caller, d.meter.Spares = trace, trace.Caller, trace.Spares
+}
 
 // maxUnsyncedNames limits disk.unsyncedNames.
 const maxUnsyncedNames = 100

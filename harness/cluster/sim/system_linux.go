@@ -171,6 +171,9 @@ func (m *machine) boot(ctx context.Context, l *life, program cluster.Program) er
 	if program.Package != "" {
 		return m.bootProgram(l, program, config)
 	}
+	if config.StallOdds > 0 && !n.simulation.inspection.KeepsMainDelays() {
+		config.StallOdds = 0
+	}
 	process := kernel.NewProcess(config)
 	l.disconnect, l.terminate = process.Kill, process.Terminate
 	belong(n.number)

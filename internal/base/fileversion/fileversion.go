@@ -29,12 +29,14 @@ const (
 	Explanation = 1
 	Neighbours  = 1
 	LogTimes    = 1
+	Cause       = 1
 )
 
 // newest maps the name of each versioned JSON file to its current version.
 var newest = map[string]int{
 	"trial.json": Run, "result.json": Result, "comparison.json": Comparison, "textbook.json": Textbook,
 	"probes.json": Probes, "seed.json": Seed, "trace.json": Trace, "explanation.json": Explanation, "neighbours.json": Neighbours,
+	"cause.json": Cause,
 }
 
 // maxRead limits how many bytes of a file are searched for its version.

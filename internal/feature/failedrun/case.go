@@ -20,6 +20,8 @@ type Case struct {
 	// only, if not empty, is the one anomaly that makes a replay count as failing. Otherwise any unexpected violation
 	// does, because one bug often causes several.
 	only anomaly.Name
+	// foremost is the violation that reports show first.
+	foremost anomaly.Violation
 }
 
 // Load reads a run directory. It selects the earliest violation with the given anomaly. An empty name selects the
@@ -49,7 +51,7 @@ func Load(dir string, name anomaly.Name) (*Case, error) {
 	case len(selected) == 0:
 		return nil, fmt.Errorf("%s has no anomaly %q; its first is %q", dir, name, violations[0].Anomaly)
 	}
-	c.Violation = slices.MinFunc(selected, func(a, b anomaly.Violation) int { return cmp.Compare(c.timeOf(a), c.timeOf(b)) })
+	c.Violation, c.foremost = slices.MinFunc(selected, func(a, b anomaly.Violation) int { return cmp.Compare(c.timeOf(a), c.timeOf(b)) }), selected[0]
 	return c, nil
 }
 

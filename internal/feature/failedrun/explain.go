@@ -2,7 +2,6 @@ package failedrun
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -15,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
@@ -22,12 +22,26 @@ import (
 // DefaultExplainLimit is the default time limit of [Run.Explain].
 const DefaultExplainLimit = 5 * time.Minute
 
+// The search for the needed events may take one part in causeShare of that time, and explainReplays.
+const causeShare, explainReplays = 3, 600
+
 // briefCatchUp is how long a continuation waits for its replicas. Those that have diverged may never catch up, and the whole
 // wait would cost more than the rest of the run.
 const briefCatchUp = 3 * time.Second
 
 // briefRecovery is how long a continuation waits for the cluster to recover, if the original has crashed or has not recovered.
 const briefRecovery = 20 * time.Second
+
+// briefPlan returns a plan with short waits at the end, unless those are what shows the violation.
+func (c *Case) briefPlan() inspect.Plan {
+	plan, name := inspect.Plan{CatchUp: briefCatchUp}, c.Violation.Anomaly
+	if name == anomaly.NoCatchUp {
+		plan.CatchUp = 0
+	} else if slices.Contains([]anomaly.Name{anomaly.NodeCrashed, anomaly.NoRestart, anomaly.NoRecovery}, name) {
+		plan.Recovery = briefRecovery
+	}
+	return plan
+}
 
 // withoutWaits returns a time of the case, but none that is later than briefRecovery after its planned recovery phase.
 func (c *Case) withoutWaits(at time.Duration) time.Duration {
@@ -62,6 +76,12 @@ func (r *replayers) explain(c *Case, limit time.Duration) (history.Explanation, 
 	}
 	x.ranking = newRanking(original, x.slot, x.search.end)
 	x.deadline = began.Add(limit - 2*time.Since(began)) // for the last continuation and the trace
+	found, known := cause.Read(c.Run.Dir).Find(c.Violation)
+	if !known || found.Undecided > 0 || slices.ContainsFunc(found.Events, func(e cause.Event) bool { return !e.Needed }) {
+		if found, err = r.examine(c, budget{explainReplays, limit / causeShare}); err != nil {
+			return history.Explanation{}, err
+		}
+	}
 	hide := r.progress.Show(x.status)
 	var all sync.WaitGroup
 	for range r.parallel {
@@ -80,10 +100,15 @@ func (r *replayers) explain(c *Case, limit time.Duration) (history.Explanation, 
 	e.Version, e.Anomaly = fileversion.Explanation, string(c.Violation.Anomaly)
 	if e.Unclear == "" {
 		e.Lines = x.ranking.rank(x.search.evidence(e))
+	}
+	if e.Lines = x.ranking.withEvents(e.Lines, found.Events); e.Unclear == "" {
 		x.search.setWindow(&e, e.Lines, x.slot)
 	}
-	if err = history.WriteJSON(filepath.Join(c.Run.Dir, history.ExplanationFile), e); r.ctx.Err() == nil {
-		err = errors.Join(err, r.trace(c, e.Window()...))
+	if earlier, err := ReadExplanation(c.Run.Dir); err == nil && earlier.Unclear == "" && r.ctx.Err() != nil {
+		return history.Explanation{}, r.ctx.Err() // an interrupted search knows less
+	}
+	if err = history.WriteJSON(filepath.Join(c.Run.Dir, history.ExplanationFile), e); err == nil && r.ctx.Err() == nil {
+		_, err = r.trace(c, e.Window()...)
 	}
 	return e, err
 }
@@ -161,13 +186,8 @@ func (x *explainer) takeResults(left int) {
 }
 
 func (x *explainer) run(next continuation, seed uint64) result {
-	name, dir := x.c.Violation.Anomaly, x.c.Run.Dir
-	plan := inspect.Plan{Slot: x.slot, CatchUp: briefCatchUp}
-	if name == anomaly.NoCatchUp {
-		plan.CatchUp = 0
-	} else if slices.Contains([]anomaly.Name{anomaly.NodeCrashed, anomaly.NoRestart, anomaly.NoRecovery}, name) {
-		plan.Recovery = briefRecovery
-	}
+	plan, dir := x.c.briefPlan(), x.c.Run.Dir
+	plan.Slot = x.slot
 	if next.abridged {
 		var err error
 		if dir, err = x.pool.TempDir(); err == nil {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
@@ -208,6 +209,49 @@ func (r *ranking) rank(all evidence) (lines []history.SuspectLine) {
 		}
 	}
 	return lines
+}
+
+// withEvents puts the lines that the events have affected before the ranked ones. If there are any, it leaves out the lines
+// that are only rare.
+func (r *ranking) withEvents(ranked []history.SuspectLine, events []cause.Event) (lines []history.SuspectLine) {
+	add := func(line history.SuspectLine) {
+		if len(lines) < maxLines && !slices.ContainsFunc(lines, func(l history.SuspectLine) bool { return l.Function == line.Function }) {
+			lines = append(lines, line)
+		}
+	}
+	for _, e := range events {
+		for _, call := range e.Calls {
+			if line, found := r.lineOf(call); found {
+				line.Node, line.Time, line.Event = e.Node, e.Time, e.Text
+				add(line)
+			}
+		}
+	}
+	hasEvents := len(lines) > 0
+	for _, line := range ranked {
+		if line.Occasions == 0 || !hasEvents {
+			add(line)
+		}
+	}
+	return lines
+}
+
+// lineOf finds the place of a call among the blocks of the original. One in a package that is not measured has no source.
+func (r *ranking) lineOf(call string) (_ history.SuspectLine, found bool) {
+	function, file, line := inspect.ParseCall(call)
+	_, name, _ := strings.Cut(function, ".") // the package of a command has two names
+	var block codecoverage.Place
+	for place := range r.indexes {
+		_, own, _ := strings.Cut(functionName(place), ".")
+		if place.File == file && int(place.Line) <= line && strings.HasPrefix(name+".", own+".") == (name != "") && place.Line > block.Line {
+			block = place
+		}
+	}
+	if block.File == "" {
+		return history.SuspectLine{Function: function, File: file, Line: line}, name != ""
+	}
+	source := readSource(filepath.Join(block.Dir, file)).line(line)
+	return history.SuspectLine{Function: functionName(block), File: path.Join(block.Package, file), Line: line, Source: source}, true
 }
 
 // functionName returns a name as in a stack trace, such as "wal.(*WAL).Save".

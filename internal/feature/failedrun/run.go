@@ -139,7 +139,8 @@ func (r *Run) Warn(step string, err error) {
 	}
 }
 
-// Trace adds the evidence of a replay to the run's report. It does nothing unless the run can be replayed exactly.
+// Trace adds the evidence of a replay to the run's report, and the events that its violation needs. It does nothing unless
+// the run can be replayed exactly.
 func (r *Run) Trace() error {
 	if err := r.Build(); err != nil || !r.options.Worker.Repeats || r.options.Report == nil {
 		return err
@@ -148,7 +149,10 @@ func (r *Run) Trace() error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(replayers.trace(c), r.report())
+	shown := *c
+	shown.Violation = c.foremost
+	_, err = replayers.examine(&shown, briefBudget)
+	return errors.Join(err, r.report())
 }
 
 // countingShare is the least part of the time of Explain that goes to similar runs, if too few of them have failed.

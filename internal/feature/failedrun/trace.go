@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/stacks"
+	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
@@ -27,19 +28,18 @@ const (
 
 // trace replays a simulated case, and adds to its directory the messages and disk operations around the witness and in
 // further spans, the callers of lost writes, and the stacks of nodes that seem to hang.
-func (r *replayers) trace(c *Case, further ...history.Interval) error {
+func (r *replayers) trace(c *Case, further ...history.Interval) (trace inspect.Trace, _ error) {
 	outcome, err := r.replayExactly(c, inspect.Plan{Spans: append(c.witnessSpans(), further...), StacksAt: c.stacksTime()})
 	if err != nil {
-		return err
+		return trace, err
 	}
 	defer outcome.Discard()
-	trace, err := inspect.ReadTrace(outcome.Dir)
-	if err != nil {
-		return err
+	if trace, err = inspect.ReadTrace(outcome.Dir); err != nil {
+		return trace, err
 	}
 	replayed, err := history.ReadOptions{Pack: true, LeaveSteps: true}.ReadRun(outcome.Dir)
 	if err != nil {
-		return err
+		return trace, err
 	}
 	trace.Lost = map[int][]string{}
 	for _, event := range replayed.Events {
@@ -47,12 +47,27 @@ func (r *replayers) trace(c *Case, further ...history.Interval) error {
 			trace.Lost[event.Fault] = event.Activity.Lost
 		}
 	}
-	errs := []error{history.WriteJSON(filepath.Join(c.Run.Dir, inspect.TraceFile), trace)}
+	saved := trace
+	saved.Injected = inspect.Injected{}
+	errs := []error{history.WriteJSON(filepath.Join(c.Run.Dir, inspect.TraceFile), saved)}
 	found, _ := fs.Glob(os.DirFS(outcome.Dir), history.LogsDir+"/*/"+stacks.File) // the pattern is valid
 	for _, name := range found {
 		errs = append(errs, copyFile(filepath.Join(c.Run.Dir, name), filepath.Join(outcome.Dir, name)))
 	}
-	return errors.Join(errs...)
+	return trace, errors.Join(errs...)
+}
+
+// examine traces a case, and saves the events that its violation needs. An interrupted search saves nothing.
+func (r *replayers) examine(c *Case, limit budget) (cause.Cause, error) {
+	trace, err := r.trace(c)
+	if err != nil {
+		return cause.Cause{}, err
+	}
+	found := r.needed(c, trace, limit)
+	if r.ctx.Err() != nil {
+		return found, nil
+	}
+	return found, found.Save(c.Run.Dir)
 }
 
 func copyFile(to, from string) error {

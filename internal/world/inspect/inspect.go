@@ -28,6 +28,8 @@ type Plan struct {
 	// ends without final reads.
 	Recovery time.Duration `json:"recovery,omitempty"`
 
+	// Only leaves out some of what the original injected.
+	Only Selection `json:"only,omitzero"`
 	// Spans are the times whose messages and disk operations go into the Trace.
 	Spans []history.Interval `json:"spans,omitempty"`
 	// StacksAt, if positive, is when the stacks of the nodes' goroutines are saved.
@@ -47,6 +49,7 @@ type Session struct {
 	messages []*Message
 	disk     []DiskOperation
 	omitted  bool
+	injected Injected
 	caller   struct{ node, text string } // of the system call that a node's process is making
 	code     codecoverage.Timeline
 

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -31,6 +32,8 @@ type Trace struct {
 	Omitted bool `json:"omitted,omitempty"`
 	// Lost has history.Activity.Lost by the number of the fault, with the calls that made the changes.
 	Lost map[int][]string `json:"lost,omitempty"`
+	// Injected passes from a worker to its parent, and is not kept in a run directory.
+	Injected Injected `json:"injected,omitzero"`
 }
 
 // A Message is one write to a socket.
@@ -166,12 +169,21 @@ func (d Disk) add(what, caller string) {
 // SetCaller names the code that makes the next system call of a node with a process of its own. The function may be empty.
 func (s *Session) SetCaller(node, function, file string, line int) {
 	if s.caller.node, s.caller.text = node, ""; function != "" {
-		s.caller.text = describeCall(function, file, line)
+		s.caller.text = DescribeCall(function, file, line)
 	}
 }
 
-func describeCall(function, file string, line int) string {
+// DescribeCall returns a text such as "main.save (state.go:31)".
+func DescribeCall(function, file string, line int) string {
 	return fmt.Sprintf("%s (%s:%d)", path.Base(function), path.Base(file), line)
+}
+
+// ParseCall returns the parts of a text from [DescribeCall]. The file has no directory.
+func ParseCall(text string) (function, file string, line int) {
+	function, place, _ := strings.Cut(strings.TrimSuffix(text, ")"), " (")
+	file, number, _ := strings.Cut(place, ":")
+	line, _ = strconv.Atoi(number) // 0 if there is none
+	return function, file, line
 }
 
 // Caller returns the innermost function of a node's own that leads to the current call, or "".
@@ -187,7 +199,7 @@ func (s *Session) Caller(node string) string {
 	for more := true; more; {
 		var frame runtime.Frame
 		if frame, more = frames.Next(); isOwn(frame.Function) {
-			return describeCall(frame.Function, frame.File, frame.Line)
+			return DescribeCall(frame.Function, frame.File, frame.Line)
 		}
 	}
 	return ""
@@ -219,7 +231,7 @@ func (s *Session) Save(dir string) (err error) {
 	if !s.Traces() {
 		return err
 	}
-	trace := Trace{Version: fileversion.Trace, Spans: s.plan.Spans, Disk: s.disk, Omitted: s.omitted}
+	trace := Trace{Version: fileversion.Trace, Spans: s.plan.Spans, Disk: s.disk, Omitted: s.omitted, Injected: s.injected}
 	for _, m := range s.messages {
 		switch {
 		case m.due == Never:

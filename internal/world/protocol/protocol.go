@@ -55,7 +55,9 @@ type Header struct {
 	// The harness sets these before the program starts.
 	DelayGap   int64 // the mean time between the delays at sites, in nanoseconds, or 0 for none
 	HarnessPID int64
-	Traces     bool // requests have a Site
+	Traces     bool // requests have a Site, and Delays are recorded
+	// SelectsDelays limits the delays to the sites whose SiteHash is a bit of DelayedSites.
+	SelectsDelays bool
 	// StopsEarly makes the program wait for a Command before it initializes its packages.
 	StopsEarly bool
 
@@ -82,6 +84,7 @@ type Header struct {
 	WallReads    int64
 	UsedSlots    int32 // the slots from here on are free
 	UsedSites    int32
+	UsedDelays   int32 // the harness resets it
 
 	// The program sets these while it starts. The offset is from Counters.
 	CounterOffset, CounterBytes, MetadataBytes uint32
@@ -94,6 +97,30 @@ type Header struct {
 	Breakpoints [MaxBreakpoints]Breakpoint
 	Slots       [MaxSlots]Slot
 	Signatures  [MaxTrap]Signature
+
+	Delays       [MaxDelays]Delay
+	DelayedSites [1 << 16 / 8]byte
+}
+
+// MaxDelays limits the recorded delays of one turn.
+const MaxDelays = 64
+
+// A Delay is a random pause of a goroutine before or after the operation of a site.
+type Delay struct {
+	Length int64
+	Site   int32 // an index from 1
+	After  bool
+}
+
+// SiteHash returns a hash (FNV-1a) of a site's file and line.
+func SiteHash(file []byte, line int32) uint16 {
+	const basis, prime = 2166136261, 16777619
+	hash := uint32(basis)
+	for _, c := range file {
+		hash = (hash ^ uint32(c)) * prime
+	}
+	hash = (hash ^ uint32(line)) * prime //nolint:gosec // Only the bits matter.
+	return uint16(hash ^ hash>>16)       //nolint:gosec // Likewise.
 }
 
 // A Command changes nothing that the program can see.
@@ -124,6 +151,7 @@ type Site struct {
 	StartingVisits, RunningVisits uint64
 	Line                          int32
 	Kind                          SiteKind
+	Undelayed                     bool // see Header.SelectsDelays
 	File, Function                FileName
 }
 

@@ -116,7 +116,10 @@ func describeCause(e history.Explanation) *cause {
 			Source: Clean(l.Source, maxLogLine), Ran: Clean(l.Node, textLimit) + " at " + seconds(l.Time),
 			Failing: fmt.Sprintf("%.0f%%", 100*l.Failing), Passing: fmt.Sprintf("%.0f%%", 100*l.Passing),
 		}
-		if l.Occasions > 0 {
+		if l.Event != "" {
+			row.Failing, row.Passing = "", ""
+			row.Ran += ", with a needed event"
+		} else if l.Occasions > 0 {
 			row.Failing, row.Passing = "", ""
 			row.Ran += ", " + plural.Count(l.Occasions, "time") + " by the jump"
 		}

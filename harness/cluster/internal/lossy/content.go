@@ -230,6 +230,7 @@ func (c *Content) Sync() { c.BeginFlush(0, End).Finish() }
 // names, and comes before data that is written beyond it. So a truncation never leaves holes in the
 // old data, and old data never mixes with what was written in its place after the truncation.
 func (c *Content) Lose(keep func() bool, keptNames int64) error {
+	c.flushSpared()
 	keepable := (c.length + sector - 1) / sector // sectors from here on cannot be kept
 	lengthMayChange := c.namesBefore <= keptNames
 	if !lengthMayChange {

@@ -229,7 +229,8 @@ func (d *Disk) record(do func() (Change, error)) error {
 		return err
 	}
 	d.meter.ChangedName()
-	change.Text += d.meter.By()
+	change.by = d.meter.By()
+	change.Text += change.by
 	d.journal.add(change, d.meter.NameChanges())
 	if change.Creates {
 		delete(d.layouts, change.File) // the host has reused the ID
@@ -292,6 +293,7 @@ func (d *Disk) forget() {
 func (d *Disk) lose(torn bool, names int64) error {
 	var errs []error
 	var lost []string
+	names = d.lastSpared(names)
 	for _, f := range d.sortedFiles() {
 		errs = append(errs, f.content.Lose(func() bool { return torn && d.random.IntN(2) == 0 }, names))
 		lost = append(lost, f.content.Losses(d.tree.Name(f.backing))...)

@@ -16,6 +16,7 @@ type Change struct {
 
 	// Text describes the change, as in "state.tmp: renamed to state".
 	Text string
+	by   string // see Meter.By
 
 	// Names are the directory entries that change.
 	Names []Name

@@ -3,6 +3,7 @@ package lossy
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 )
@@ -46,6 +47,31 @@ func (c *Content) forgetFlushed(f *Flush) {
 	if !c.hasDropped { // otherwise an earlier flush may have failed to write them
 		c.pending = slices.DeleteFunc(c.pending, func(w write) bool { return w.epoch <= f.epoch && f.from <= w.from && w.to <= f.to })
 	}
+}
+
+// flushSpared makes the writes durable that a power loss must keep.
+func (c *Content) flushSpared() {
+	for _, w := range slices.Clone(c.pending) {
+		if c.meter.spares(w.how) {
+			c.BeginFlush(w.from, w.to).Finish()
+		}
+	}
+}
+
+// lastSpared returns the number of the last change of a name that a power loss must keep, if that is after kept.
+func (d *Disk) lastSpared(kept int64) int64 {
+	last := kept
+	for _, c := range d.journal.changes {
+		if c.number > kept && d.meter.spares(c.by) {
+			last = c.number
+		}
+	}
+	return last
+}
+
+// spares takes a result of By.
+func (m *Meter) spares(by string) bool {
+	return m.Spares != nil && m.Spares(strings.TrimPrefix(by, " by "))
 }
 
 // sumUpLosses finds the writes that were in the lost sectors, which are sorted, or beyond the durable length.
@@ -120,5 +146,7 @@ func (m *Meter) Lost() []string {
 // Lost describes what the last power loss has discarded.
 func (d *Disk) Lost() []string { return d.meter.Lost() }
 
-// SetCaller sets [Meter.Caller]. It must be called before the disk is used.
-func (d *Disk) SetCaller(caller func() string) { d.meter.Caller = caller }
+// SetTrace sets [Meter.Caller] and [Meter.Spares]. It must be called before the disk is used.
+func (d *Disk) SetTrace(caller func() string, spares func(caller string) bool) {
+	d.meter.Caller, d.meter.Spares = caller, spares
+}

@@ -11,6 +11,8 @@ import (
 type Meter struct {
 	// Caller, if not nil, returns the code that makes the current change, or "".
 	Caller func() string
+	// Spares, if not nil, reports whether a power loss must keep the unsynced changes of a caller.
+	Spares func(caller string) bool
 
 	mu    sync.Mutex
 	total cluster.DiskActivity

@@ -75,7 +75,7 @@ func NewDisk(config Config) (*Disk, error) {
 	d.saved = d.newInode(dataZone, unix.S_IFDIR)
 	d.faults = lossy.NewDisk(dataTree{d})
 	d.faults.SetSource(config.Trace.Session.Source(rand.NewPCG(config.Seed, 0)))
-	d.faults.SetCaller(config.Trace.Caller)
+	d.faults.SetTrace(config.Trace.Caller, config.Trace.Spares)
 	d.changed = changed.NewListTracker(d.versions)
 	return d, nil
 }

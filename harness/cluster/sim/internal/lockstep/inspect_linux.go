@@ -2,6 +2,9 @@ package lockstep
 
 import (
 	"slices"
+	"strconv"
+	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -69,4 +72,34 @@ func (p *Process) announceCaller(request *protocol.Request) {
 		s := p.site(int(request.Site - 1))
 		session.SetCaller(node, string(s.Function.Bytes[:s.Function.Length]), string(s.File.Bytes[:s.File.Length]), int(s.Line))
 	}
+}
+
+// selectDelays limits the program's delays to the sites that the inspection keeps.
+func (p *Process) selectDelays() {
+	h, selected := p.child.header, p.config.Inspection.DelayedSites()
+	h.SelectsDelays = selected != nil
+	for _, site := range selected {
+		if colon := strings.LastIndexByte(site, ':'); colon >= 0 {
+			line, _ := strconv.ParseInt(site[colon+1:], 10, 32) // recordDelays has written it
+			hash := protocol.SiteHash([]byte(site[:colon]), int32(line))
+			h.DelayedSites[hash/8] |= 1 << (hash % 8)
+		}
+	}
+}
+
+// recordDelays passes the delays of the last turn to the inspection.
+func (p *Process) recordDelays() {
+	h := p.child.header
+	for _, delay := range h.Delays[:h.UsedDelays] {
+		s, when := p.site(int(delay.Site-1)), "before"
+		if delay.After {
+			when = "after"
+		}
+		file := string(s.File.Bytes[:s.File.Length])
+		p.config.Inspection.RecordDelay(inspect.Delay{
+			Node: p.config.Kernel.Node, Length: time.Duration(delay.Length), Site: file + ":" + strconv.Itoa(int(s.Line)),
+			Caller: inspect.DescribeCall(string(s.Function.Bytes[:s.Function.Length]), file, int(s.Line)), Where: when + " the " + string(siteKinds[s.Kind]),
+		})
+	}
+	h.UsedDelays = 0
 }

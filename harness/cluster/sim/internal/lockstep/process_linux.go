@@ -101,6 +101,7 @@ func Start(config Config) (*Process, error) {
 	p.kernel = kernel.NewProcess(config.Kernel)
 	h := child.header
 	h.Traces, h.DelayGap, h.HarnessPID, h.Signatures = config.Inspection.Traces(), int64(config.DelayGap), int64(os.Getpid()), signatureTable
+	p.selectDelays()
 	p.kernel.Go(p.run)
 	return p, nil
 }
@@ -160,6 +161,7 @@ func (p *Process) run() {
 		p.child.wake()
 	}
 	for p.child.await() {
+		p.recordDelays()
 		if p.executeRequests(true); p.child.header.Idle {
 			for p.awaitEvent(); !p.deliverEvents(); {
 				p.awaitEvent()

@@ -25,8 +25,9 @@ var simDelays struct {
 
 // simDelay sleeps with a probability that makes Header.DelayGap the mean time between the program's delays.
 func simDelay(site int32, after bool) {
-	gap := simHeader().DelayGap
-	if gap == 0 {
+	h := simHeader()
+	gap := h.DelayGap
+	if gap == 0 || simSite(site).Undelayed {
 		return
 	}
 	uptime, visited := simState.now-simState.startedAt, &simDelays.visited[site-1][bool2int(after)]
@@ -39,6 +40,11 @@ func simDelay(site int32, after bool) {
 	if float64(simOrderRandom()>>32) < chance*(1<<32) {
 		random := simOrderRandom()
 		least := int64(1) << (simShortestDelayBits + random%simDelayOctaves)
-		timeSleep(least + int64(random>>32)%least)
+		length := least + int64(random>>32)%least
+		if h.Traces && h.UsedDelays < protocol.MaxDelays {
+			h.Delays[h.UsedDelays] = protocol.Delay{Length: length, Site: site, After: after}
+			h.UsedDelays++
+		}
+		timeSleep(length)
 	}
 }

@@ -142,6 +142,8 @@ func simAddSite(function, file string, line int, kind protocol.SiteKind) int32 {
 	}
 	s.File.Length, s.Line, s.Kind = uint8(length), int32(line), kind
 	s.Function.Length = uint8(copy(s.Function.Bytes[:], function))
+	hash := protocol.SiteHash(s.File.Bytes[:length], s.Line)
+	s.Undelayed = h.SelectsDelays && h.DelayedSites[hash/8]&(1<<(hash%8)) == 0
 	return h.UsedSites
 }
 

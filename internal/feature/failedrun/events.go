@@ -1,0 +1,181 @@
+package failedrun
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/trial/cause"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
+	"github.com/rashomon-io/rashomon/internal/world/sites"
+)
+
+// An event is something that the simulation has injected, and that a replay can leave out. One of the last four fields is set.
+type event struct {
+	weight
+	fault   *cause.Fault
+	delay   *inspect.Delay // the most suspect one of its site
+	loss    string         // the caller whose unsynced changes were lost
+	setting *inspect.Setting
+}
+
+// These are the probabilities that the most suspect event of a kind is needed. They fall with an event's rank.
+const (
+	linkedFaultPrior, faultPrior = 0.6, 0.35
+	lossPrior                    = 0.4
+	settingPrior                 = 0.15
+	delayPrior                   = 0.1 // four times as much if no fault is linked to the witness
+)
+
+// events lists what was injected before the case's violation.
+func (c *Case) events(trace inspect.Trace) (events []event) {
+	faults, firstLoss := cause.Faults(c.Run, c.Violation), history.Never
+	for rank := range faults {
+		f, prior := &faults[rank], faultPrior
+		if f.Lost = trace.Lost[f.Fault]; len(f.Lost) > 0 {
+			firstLoss = min(firstLoss, f.Begin)
+		}
+		if f.Linked {
+			prior = linkedFaultPrior
+		}
+		events = append(events, event{weight: weight{prior / float64(rank+1), 1, f.Begin, f.Begin}, fault: f})
+	}
+	callers := trace.Injected.Losses
+	for _, caller := range callers {
+		rank := slices.IndexFunc(faults, func(f cause.Fault) bool { return f.Loss("", caller) != "" })
+		w := weight{lossPrior / float64(len(callers)*len(faults)+1), 1, min(firstLoss, c.At()), 0}
+		if rank >= 0 {
+			w.prior, w.acts = lossPrior/float64(rank+1)/math.Sqrt(float64(len(callers))), faults[rank].Begin
+		}
+		events = append(events, event{weight: w, loss: caller})
+	}
+	for _, setting := range xslices.Distinct(trace.Injected.Settings) {
+		events = append(events, event{weight: weight{prior: settingPrior, worth: 1}, setting: &setting})
+	}
+	delays, prior := c.suspectDelays(trace.Injected.Delays, faults), delayPrior
+	if len(faults) == 0 || !faults[0].Linked {
+		prior *= 4
+	}
+	for rank := range delays {
+		w := weight{prior: prior / math.Pow(float64(rank+1), 1.3), worth: 1 / math.Sqrt(float64(len(delays))), acts: delays[rank].Time}
+		events = append(events, event{weight: w, delay: &delays[rank]})
+	}
+	return events
+}
+
+// suspectDelays returns one delay of each site. Those come first that held up an operation of the witness for the longest,
+// or that the most suspect fault interrupted.
+func (c *Case) suspectDelays(delays []inspect.Delay, faults []cause.Fault) []inspect.Delay {
+	moments := xslices.Map(c.Violation.Witness, func(o history.Operation) history.Interval {
+		return history.Interval{From: o.Invoke, To: min(max(o.Complete, o.Invoke), o.Invoke+eventMargin)}
+	})
+	if len(moments) == 0 {
+		moments = append(moments, history.Interval{From: c.At(), To: c.At()})
+	}
+	if len(faults) > 0 {
+		moments = append(moments, history.Interval{From: faults[0].Begin, To: faults[0].Begin})
+	}
+	distance := func(d inspect.Delay) time.Duration {
+		least := history.Never
+		for _, m := range moments {
+			least = min(least, max(m.From-d.Time-d.Length, d.Time-m.To, 0))
+		}
+		return least
+	}
+	delays = xslices.Filter(delays, func(d inspect.Delay) bool { return d.Time <= c.At() })
+	slices.SortStableFunc(delays, func(a, b inspect.Delay) int {
+		return cmp.Or(cmp.Compare(distance(a), distance(b)), cmp.Compare(b.Length, a.Length))
+	})
+	seen := map[string]bool{}
+	return xslices.Filter(delays, func(d inspect.Delay) bool {
+		isNew := !seen[d.Site]
+		seen[d.Site] = true
+		return isNew
+	})
+}
+
+// selection returns what a replay with the kept events injects. A kind of which all are kept is not restricted, so that
+// the replay stays exact.
+func selection(events []event, kept []int) inspect.Selection {
+	only := inspect.Selection{Faults: []int{}}
+	var delays, losses, settings []string
+	for i, e := range events {
+		add := func(names, restricted *[]string, name string) {
+			if slices.Contains(kept, i) {
+				*names = append(*names, name)
+			} else {
+				*restricted = []string{}
+			}
+		}
+		switch {
+		case e.delay != nil:
+			add(&delays, &only.Delays, e.delay.Site)
+		case e.setting != nil:
+			add(&settings, &only.Settings, e.setting.Name)
+		case e.fault == nil:
+			add(&losses, &only.Losses, e.loss)
+		case slices.Contains(kept, i):
+			only.Faults = append(only.Faults, e.fault.Fault)
+		}
+	}
+	fill := func(restricted *[]string, names []string) {
+		if *restricted != nil {
+			*restricted = append(*restricted, names...)
+		}
+	}
+	fill(&only.Delays, delays)
+	fill(&only.Losses, losses)
+	fill(&only.Settings, settings)
+	return only
+}
+
+// describe describes an event other than a loss, which belongs to its power loss. The losses are those that are kept.
+func (c *Case) describe(e event, losses []string, trace inspect.Trace) cause.Event {
+	switch d := e.delay; {
+	case e.setting != nil:
+		return cause.Event{Text: e.setting.Text}
+	case d != nil && d.Site == "":
+		return cause.Event{Text: "random delays of goroutines before they lock a mutex"}
+	case d != nil:
+		text := fmt.Sprintf("a goroutine of %s delayed by %.1f ms at %s, %s in %s", d.Node, d.Length.Seconds()*1000, cause.Seconds(d.Time), d.Where, d.Caller)
+		return cause.Event{Text: text, Calls: []string{d.Caller}, Node: d.Node, Time: d.Time}
+	}
+	f := e.fault
+	described := cause.Event{Text: f.String(), Node: cmp.Or(f.Nodes...), Time: f.Begin}
+	if f.Moment != nil && f.Moment.Writer != "" {
+		if point, err := sites.ParsePoint(f.Moment.Site); err == nil {
+			described.Node, described.Calls = f.Moment.Writer, []string{inspect.DescribeCall("?", path.Base(point.File), point.Line)}
+		}
+	}
+	if lost := xslices.Filter(losses, func(caller string) bool { return f.Loss("", caller) != "" }); len(lost) > 0 {
+		described.Text, described.Calls = described.Text+f.Loss(c.Violation.Key, lost[0]), append(lost, described.Calls...)
+	}
+	if m, found := c.lateMessage(f, trace.Messages); found {
+		verb := map[inspect.Fate]string{inspect.Delayed: "delayed", inspect.Held: "held back", inspect.Dropped: "dropped"}[m.Fate]
+		described.Text += fmt.Sprintf(", which %s %s from %s to %s", verb, cmp.Or(m.Label, "a message"), m.From, m.To)
+		if m.Sender != "" {
+			described.Text += ", sent by " + m.Sender
+		}
+	}
+	return described
+}
+
+// lateMessage returns the message that a fault has made late during the witness, if it names the witness's key or is the first.
+func (c *Case) lateMessage(f *cause.Fault, messages []inspect.Message) (_ inspect.Message, found bool) {
+	links, witness := f.Directed(), c.Violation.Witness
+	late := xslices.Filter(messages, func(m inspect.Message) bool {
+		during := slices.ContainsFunc(witness[max(len(witness)-2, 0):], func(o history.Operation) bool { return o.Invoke <= m.Sent && m.Sent <= o.Complete })
+		return m.Fate != "" && m.Bytes > 0 && during && f.Begin <= m.Sent && m.Sent <= f.End && slices.Contains(links, history.Link{From: m.From, To: m.To})
+	})
+	if len(late) == 0 {
+		return inspect.Message{}, false
+	}
+	key := c.Violation.Key
+	return late[max(slices.IndexFunc(late, func(m inspect.Message) bool { return key != "" && strings.Contains(m.Label, key) }), 0)], true
+}

@@ -1,0 +1,125 @@
+package failedrun
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/trial/cause"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
+)
+
+// A budget limits the search for the needed events. No replay starts after its time.
+type budget struct {
+	replays int
+	time    time.Duration
+}
+
+// briefBudget is that of every reported failure.
+var briefBudget = budget{replays: 80, time: 15 * time.Second}
+
+const (
+	// maxBatch limits the replays that run at once. Each is chosen as if the others had passed, so more would help little.
+	maxBatch = 4
+	// branchMargin is how long before the first kept event a replay gets new randomness.
+	branchMargin = 100 * time.Millisecond
+	// endMargin is how long after the violation a replay heals all faults.
+	endMargin = time.Second
+	// Unless at most fewEvents are left, one is only listed from the probability likely on.
+	fewEvents, likely = 3, 0.5
+)
+
+// needed replays a case without some of the events that it injected, and returns those that it could not do without.
+func (r *replayers) needed(c *Case, trace inspect.Trace, limit budget) cause.Cause {
+	events, deadline := c.events(trace), time.Now().Add(limit.time)
+	search := newReduction(xslices.Map(events, func(e event) weight { return e.weight }))
+	var left atomic.Int64
+	left.Store(int64(len(events)))
+	defer r.progress.Show(func() string {
+		return fmt.Sprintf("looking for the cause: %d of %s left", left.Load(), plural.Count(len(events), "injected event"))
+	})()
+	failing, replays := c.briefPlan(), 0
+	failing.End = c.At() + endMargin
+	for replays < limit.replays && time.Now().Before(deadline) {
+		batch := search.next(min(r.parallel, maxBatch))
+		plans := make([]inspect.Plan, len(batch))
+		var all sync.WaitGroup
+		var broken atomic.Bool
+		for i, a := range batch {
+			kept := search.without(a)
+			if replays, plans[i] = replays+1, failing; a.exactUntil == 0 {
+				plans[i].Seed, plans[i].At = uint64(replays), branchTime(events, kept) //nolint:gosec // It is positive.
+			}
+			if plans[i].Only = selection(events, kept); plans[i].Only.Losses != nil {
+				plans[i].Spans = []history.Interval{{}} // which makes the callers known
+			}
+			all.Go(func() {
+				outcome := r.pool.Inspect(spec.Trial{Replay: c.Run.Dir}, &plans[i])
+				defer outcome.Discard()
+				judged := judge(outcome, c.Violation.Anomaly)
+				if batch[i].failed = len(judged.Failures) > 0; !batch[i].failed && judged.Verdict == "" {
+					broken.Store(true)
+				}
+			})
+		}
+		all.Wait()
+		if len(batch) == 0 || r.ctx.Err() != nil {
+			break
+		}
+		if broken.Load() && !slices.ContainsFunc(batch, func(a attempt) bool { return a.failed }) { // a replay without a verdict proves nothing
+			continue
+		}
+		if i := search.add(batch); i >= 0 {
+			failing = plans[i]
+			left.Store(int64(len(search.kept)))
+		}
+	}
+	found := c.conclude(events, search.kept, search.needs(), trace)
+	found.Replays = replays
+	return found
+}
+
+// branchTime returns a time before all kept events.
+func branchTime(events []event, kept []int) time.Duration {
+	first := history.Never
+	for _, i := range kept {
+		if events[i].loss == "" { // which needs a power loss
+			first = min(first, events[i].begins)
+		}
+	}
+	if first == history.Never {
+		return 0
+	}
+	return max(first-branchMargin, 0)
+}
+
+// conclude describes the kept events, given the probability that each is needed.
+func (c *Case) conclude(events []event, kept []int, needs []float64, trace inspect.Trace) cause.Cause {
+	found := cause.Cause{Anomaly: c.Violation.Anomaly, Time: c.Violation.At(), Injected: len(events), Faults: selection(events, kept).Faults}
+	kept = slices.SortedStableFunc(slices.Values(kept), func(a, b int) int { return cmp.Compare(min(needs[b], certain), min(needs[a], certain)) })
+	losses := xslices.FilterMap(kept, func(i int) (string, bool) { return events[i].loss, events[i].loss != "" })
+	for _, i := range kept {
+		switch e := events[i]; {
+		case e.loss != "":
+		case needs[i] < likely && len(kept)-len(losses) > fewEvents:
+			found.Undecided++
+		default:
+			described := c.describe(e, losses, trace)
+			described.Needed = needs[i] >= certain
+			found.Events = append(found.Events, described)
+		}
+	}
+	// The first violation has followed the restart of all nodes, so no earlier check could find it.
+	restart := xslices.Find(c.Run.Events, func(e history.Event) bool { return e.Type == history.Restart && e.Reason == "" })
+	if begin := restart.Time - restart.Took; restart.Type != "" && begin <= c.At() {
+		found.Events = append(found.Events, cause.Event{Text: "kill and restart of all nodes after the load, at " + cause.Seconds(begin), Needed: true, Time: begin})
+	}
+	return found
+}

@@ -1,0 +1,115 @@
+package cause
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+const ms = time.Millisecond
+
+// lostWrite has a write via n1 at 1 s, and a read via n2 at 9 s that misses it.
+var lostWrite = anomaly.Violation{
+	Anomaly: anomaly.LostCommit, Key: "k1", Sentence: "k1 is lost; n3 had been paused.", Circumstances: "; n3 had been paused",
+	Witness: []history.Operation{
+		{Node: "n1", Invoke: 1000 * ms, Complete: 1002 * ms, Outcome: history.OK},
+		{Node: "n2", Invoke: 9000 * ms, Complete: 9002 * ms, Outcome: history.OK},
+	},
+}
+
+// fault returns the events of a fault. Its number is the time at which it begins.
+func fault(family string, from, to int, node string, lost ...string) []history.Event {
+	inject := history.Event{Type: history.Inject, Fault: from, Family: family, Time: time.Duration(from) * ms, Nodes: []string{node}}
+	heal := inject
+	heal.Type, heal.Time, heal.Activity = history.Heal, time.Duration(to)*ms, &history.Activity{Lost: lost}
+	return []history.Event{inject, heal}
+}
+
+func runWith(faults ...[]history.Event) *history.Run {
+	run := &history.Run{Events: []history.Event{{Type: history.PhaseBegins, Phase: history.Quiet}}}
+	for _, events := range faults {
+		run.Events = append(run.Events, events...)
+	}
+	return run
+}
+
+func TestEvidence(t *testing.T) {
+	simulated := runWith()
+	simulated.Manifest.Virtual = true
+	for name, c := range map[string]struct {
+		run  *history.Run
+		want []Row
+	}{
+		"a lost write comes before nearer faults": {
+			runWith(fault("latency", 900, 9500, "n2"), fault("powerloss", 500, 600, "n1", "n1 k0: 1 byte written, never synced, lost"),
+				fault("powerloss", 1500, 2000, "n1", "n1 k0: 1 byte written, never synced, lost", "n1 k1: 24 bytes written, never synced, torn (3 lost)"),
+				fault("clock", 8000, 9500, "n2"), fault("kill", 9100, 9500, "n2")),
+			[]Row{
+				{likely, `power loss of n1 at 1.500 s, which tore an unsynced change to n1's file "k1": 24 bytes written`},
+				{"", `power loss of n1 at 0.500 s, which lost an unsynced change to n1's file "k0": 1 byte written`},
+				{coincident, "2 faults (latency, wrong clock), which may merely have coincided"},
+			},
+		},
+		"a fault of the reader's node is linked": {
+			runWith(fault("pause", 8000, 8990, "n3"), fault("partition", 7000, 9500, "n2")),
+			[]Row{{likely, "partition of n2 from 7.000 s to 9.500 s"}, {coincident, "pause of n3 from 8.000 s to 8.990 s, which may merely have coincided"}},
+		},
+		"no fault":                  {runWith(), []Row{{coincident, "no fault"}}},
+		"no fault in simulation":    {simulated, []Row{{coincident, "no fault, but the simulation also delays messages and goroutines at random"}}},
+		"a fault of unknown effect": {runWith([]history.Event{{Type: history.Trouble, Fault: 1}}), nil},
+	} {
+		if diff := cmp.Diff(Statement{"k1 is lost.", c.want}, Of(c.run, lostWrite)); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
+		}
+	}
+}
+
+func TestReplaysComeBeforeEvidence(t *testing.T) {
+	run := runWith(fault("partition", 7000, 9500, "n2"))
+	run.Dir = t.TempDir()
+	evidence := Of(run, lostWrite).Rows
+	for _, c := range []struct {
+		cause Cause
+		want  []Row
+	}{
+		{Cause{Events: []Event{{Text: "a", Needed: true}, {Text: "b", Needed: true}}}, []Row{{needed, "a"}, {"", "b"}}},
+		{
+			Cause{Events: []Event{{Text: "a", Needed: true}, {Text: "b"}}, Undecided: 7, Replays: 80},
+			[]Row{{needed, "a"}, {likely, "b"}, {"", "and perhaps some of 7 other events, which 80 replays did not rule out"}},
+		},
+		{Cause{}, []Row{{needed, "nothing that was injected; it also happens without faults, delays and unusual settings"}}},
+		{Cause{Undecided: 30}, evidence},
+	} {
+		c.cause.Anomaly, c.cause.Time = lostWrite.Anomaly, lostWrite.At()
+		if err := c.cause.Save(run.Dir); err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(c.want, Of(run, lostWrite).Rows); diff != "" {
+			t.Errorf("(-want +got):\n%s", diff)
+		}
+	}
+	other := lostWrite
+	other.Anomaly = anomaly.StaleRead
+	if _, found := Read(run.Dir).Find(other); found {
+		t.Error("the cause of one violation was given for another")
+	}
+}
+
+func TestNewerRecordIsKept(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, File), []byte(`{"version": 2, "causes": [{}]}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if record := Read(dir); record.Causes != nil {
+		t.Errorf("read %v from a newer format", record)
+	}
+	if err := (Cause{}).Save(dir); err == nil {
+		t.Error("a newer record was replaced")
+	}
+}

@@ -1,0 +1,114 @@
+package cause
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+)
+
+const (
+	// recently is how long a fault still coincides with a violation after its end. Leaders take seconds to come back.
+	recently = 5 * time.Second
+	// lingering is how long a node counts as affected after a partition or a pause.
+	lingering = time.Second
+)
+
+// A Fault is one that began before a violation was complete.
+type Fault struct {
+	history.Event
+	// Begin is when its injection began. End is when it was healed, or history.Never.
+	Begin, End time.Duration
+	// Lost is the [history.Activity.Lost] of a power loss.
+	Lost []string
+	// Linked reports whether it destroyed data between the last operations of the witness, or hit their nodes meanwhile.
+	Linked bool
+
+	destroys bool          // data on a disk, and is linked for that reason
+	distance time.Duration // from its end to those operations
+	gap      time.Duration // from the nearest of them to its start or end
+}
+
+// Faults returns the faults that can have caused a violation, the most suspect first.
+func Faults(run *history.Run, v anomaly.Violation) (faults []Fault) {
+	decisive, end := decisiveOperations(run, v)
+	for _, e := range run.Events {
+		if begin := e.Time - e.Took; e.Type == history.Inject && begin <= end {
+			faults = append(faults, Fault{Event: e, Begin: begin, End: history.Never})
+			if e.Of().Instant {
+				faults[len(faults)-1].End = e.Time
+			}
+		} else if e.Type == history.Heal {
+			heal(faults, e)
+		}
+	}
+	for i := range faults {
+		faults[i].relate(decisive)
+	}
+	tier := func(f Fault) int {
+		return slices.Index([]bool{f.destroys, f.Linked, true}, true)
+	}
+	slices.SortStableFunc(faults, func(a, b Fault) int {
+		return cmp.Or(cmp.Compare(tier(a), tier(b)), cmp.Compare(a.distance, b.distance), cmp.Compare(a.gap, b.gap))
+	})
+	return faults
+}
+
+func heal(faults []Fault, e history.Event) {
+	for i, f := range slices.Backward(faults) {
+		if f.Fault == e.Fault {
+			if faults[i].End = e.Time; e.Activity != nil {
+				faults[i].Lost = e.Activity.Lost
+			}
+			return
+		}
+	}
+}
+
+// decisiveOperations returns the last two operations of the witness, which usually are an update and the read that has missed
+// it, and the end of the violation. For a violation without a witness, it makes up an operation on the node that crashed then.
+func decisiveOperations(run *history.Run, v anomaly.Violation) (operations []history.Operation, end time.Duration) {
+	if end = v.At(); end == 0 && len(run.Events) > 0 {
+		end = run.Events[len(run.Events)-1].Time
+	}
+	if operations = v.Witness[max(len(v.Witness)-2, 0):]; len(operations) > 0 {
+		return xslices.Map(operations, func(o history.Operation) history.Operation {
+			if o.Outcome == history.Info {
+				o.Complete = o.Invoke
+			}
+			return o
+		}), end
+	}
+	moment := history.Operation{Invoke: end, Complete: end}
+	if crash := xslices.Find(run.Events, func(e history.Event) bool { return e.Type == history.Crash && e.Time == end }); len(crash.Nodes) > 0 {
+		moment.Node = crash.Nodes[0]
+	}
+	return []history.Operation{moment}, end
+}
+
+// relate sets the fields that depend on the decisive operations.
+func (f *Fault) relate(decisive []history.Operation) {
+	family, from := f.Of(), decisive[0].Invoke
+	f.distance, f.gap = from-min(f.End, from), history.Never
+	damages := len(f.Lost) > 0 || family.Ends && family.Exits
+	if f.destroys = damages && len(decisive) > 1 && f.Begin >= from; f.destroys {
+		f.Linked, f.gap = true, f.Begin-from // the first one has the best chance to find the update unsynced
+		return
+	}
+	for _, o := range decisive {
+		f.gap = min(f.gap, (o.Invoke - f.Begin).Abs(), (f.End - o.Invoke).Abs())
+		during := f.Begin <= o.Complete && o.Invoke-lingering <= f.End || family.Ends && f.Begin >= from
+		f.Linked = f.Linked || during && (family.Away || family.Cuts || family.Exits) && f.hits(o.Node)
+	}
+}
+
+// hits reports whether a node is a victim, or is on the smaller side of a partition.
+func (f *Fault) hits(node string) bool {
+	if len(f.Nodes) > 0 {
+		return slices.Contains(f.Nodes, node)
+	}
+	return slices.ContainsFunc(f.Directed(), func(l history.Link) bool { return l.From == node || l.To == node })
+}

@@ -1,0 +1,103 @@
+package inspect
+
+import (
+	"slices"
+	"time"
+)
+
+// A Selection lists what a replay still injects. A nil list keeps everything of its kind.
+type Selection struct {
+	Faults []int `json:"faults"` // by their numbers
+	// Delays are the sites at which goroutines may be delayed, as in [Delay.Site]. They share the delays of the other sites.
+	Delays []string `json:"delays"`
+	// Losses are the callers whose unsynced changes a power loss may discard. They need a trace.
+	Losses []string `json:"losses"`
+	// Settings are the names of those that keep a value other than their default.
+	Settings []string `json:"settings"`
+}
+
+// Injected is what a traced replay has injected besides its faults, up to the end of its spans.
+type Injected struct {
+	Delays []Delay `json:"delays,omitempty"` // the latest ones
+	// Losses are the callers that had unsynced changes at a power loss.
+	Losses   []string  `json:"losses,omitempty"`
+	Settings []Setting `json:"settings,omitempty"`
+}
+
+// A Delay is a random pause of one goroutine. One without a Site stands for all delays of a Program.Main.
+type Delay struct {
+	Node   string        `json:"node"`
+	Time   time.Duration `json:"time_ns"`
+	Length time.Duration `json:"length_ns"`
+	// Site is the file and the line, and Caller describes that place as [Session.Caller] does.
+	Site   string `json:"site"`
+	Caller string `json:"caller"`
+	// Where says at which operation the goroutine was, as in "before the sync".
+	Where string `json:"where"`
+}
+
+// A Setting is one whose value is not the default.
+type Setting struct {
+	Name string `json:"name"`
+	Text string `json:"text"`
+}
+
+func keeps[T comparable](selected []T, item T) bool {
+	return selected == nil || slices.Contains(selected, item)
+}
+
+// KeepsFault reports whether the fault with a number may be injected.
+func (s *Session) KeepsFault(number int) bool { return s == nil || keeps(s.plan.Only.Faults, number) }
+
+// KeepsSetting records that a setting does not have its default, and reports whether it stays so.
+func (s *Session) KeepsSetting(name, text string) bool {
+	if s == nil {
+		return true
+	}
+	s.injected.Settings = append(s.injected.Settings, Setting{name, text})
+	return keeps(s.plan.Only.Settings, name)
+}
+
+// DelayedSites returns the only sites at which goroutines may be delayed, or nil for all.
+func (s *Session) DelayedSites() []string {
+	if s == nil {
+		return nil
+	}
+	return s.plan.Only.Delays
+}
+
+// KeepsMainDelays records that the goroutines of a Program.Main would be delayed, and reports whether they are.
+func (s *Session) KeepsMainDelays() bool {
+	if s.Traces() && !slices.Contains(s.injected.Delays, Delay{}) {
+		s.injected.Delays = append(s.injected.Delays, Delay{})
+	}
+	return keeps(s.DelayedSites(), "")
+}
+
+// RecordDelay records a delay that has begun now.
+func (s *Session) RecordDelay(d Delay) {
+	if s.origin == 0 || s.pastSpans() {
+		return
+	}
+	if len(s.injected.Delays) == maxTraced {
+		s.injected.Delays = slices.Delete(s.injected.Delays, 0, maxTraced/2)
+	}
+	d.Time = s.now()
+	s.injected.Delays = append(s.injected.Delays, d)
+}
+
+func (s *Session) pastSpans() bool {
+	return !s.overlaps(s.origin+int64(s.now()), Never)
+}
+
+// Spares records that a power loss finds unsynced changes of a caller, and reports whether it must keep them.
+func (d Disk) Spares(caller string) bool {
+	if !d.Traces() || caller == "" {
+		return false
+	}
+	s := d.Session
+	if !s.pastSpans() && !slices.Contains(s.injected.Losses, caller) {
+		s.injected.Losses = append(s.injected.Losses, caller)
+	}
+	return !keeps(s.plan.Only.Losses, caller)
+}
