@@ -197,7 +197,7 @@ func (e *examiner) sample(ctx context.Context, workload Sampler, look *Look) {
 	}
 }
 
-// sample carries out samples, and adds them to the look.
+// sample runs the samples and adds their results to the look.
 func (v *visit) sample(ctx context.Context, samples []history.Operation, look *Look, patience map[history.Kind]time.Duration) {
 	for _, operation := range samples {
 		if slices.Contains(v.Target.Lacks, operation.Kind) {

@@ -223,7 +223,7 @@ type Target struct {
 	// system's own words for corruption. A match is a violation, "log pattern".
 	LogPatterns []*regexp.Regexp
 	// IgnoreLogs match lines that are no violation, although LogPatterns or [DefaultLogPatterns] match them.
-	// A node that exits has crashed all the same.
+	// A node that exits still counts as crashed.
 	IgnoreLogs []*regexp.Regexp
 	// Moments are of lines in the nodes' logs that tell of a step of the protocol, after which
 	// a fault may find the nodes of two minds: "prepared". Hunts have faults wait for them.

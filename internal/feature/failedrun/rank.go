@@ -19,9 +19,9 @@ import (
 
 // The weights of the ranking were chosen with mutants of benchmarks/mutation/servers.
 const (
-	// maxLines limits the lines of an explanation, and minScore is the least score of one.
+	// maxLines limits the lines of an explanation, and minScore is the least score of one. Lower ones are mostly chance.
 	maxLines = 15
-	minScore = 0.1
+	minScore = 0.25
 	// A block that runs only after the window loses latePenalty.
 	latePenalty = 0.1
 	// A block loses up to these parts of its score if passing continuations run it at other times, and if abridged runs pass
@@ -211,8 +211,7 @@ func (r *ranking) rank(all evidence) (lines []history.SuspectLine) {
 	return lines
 }
 
-// withEvents puts the lines that the events have affected before the ranked ones. If there are any, it leaves out the lines
-// that are only rare.
+// withEvents puts the lines that the events have affected before the ranked ones.
 func (r *ranking) withEvents(ranked []history.SuspectLine, events []cause.Event) (lines []history.SuspectLine) {
 	add := func(line history.SuspectLine) {
 		if len(lines) < maxLines && !slices.ContainsFunc(lines, func(l history.SuspectLine) bool { return l.Function == line.Function }) {
@@ -227,11 +226,8 @@ func (r *ranking) withEvents(ranked []history.SuspectLine, events []cause.Event)
 			}
 		}
 	}
-	hasEvents := len(lines) > 0
 	for _, line := range ranked {
-		if line.Occasions == 0 || !hasEvents {
-			add(line)
-		}
+		add(line)
 	}
 	return lines
 }
