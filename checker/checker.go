@@ -12,6 +12,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/internal/trial"
@@ -327,6 +328,9 @@ func (r *Result) take(a *model.Answer) {
 		r.Verdict, r.FirstViolation = Invalid, a.First
 	case a.KeysUnknown > 0:
 		r.Verdict = Unknown
+	case !a.Unordered: // An order explains every operation, so nothing that was only possible has happened.
+		r.StaleReads.Possible, r.LostCommits.Possible = r.StaleReads.Certain, r.LostCommits.Certain
+		r.Lost = slices.DeleteFunc(r.Lost, func(l counts.Loss) bool { return !l.Certain })
 	}
 }
 

@@ -266,7 +266,11 @@ func TestCheckQueue(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			result := Check(t.Context(), script.Parse(t, test.history), Queue, Options{})
-			if result.Verdict != test.verdict || result.LostCommits != test.queue.Lost {
+			lost := test.queue.Lost
+			if test.verdict == Valid {
+				lost = counts.Bounds{}
+			}
+			if result.Verdict != test.verdict || result.LostCommits != lost {
 				t.Errorf("%s: %s, %d lost", result.Verdict, result.Reason, result.LostCommits)
 			}
 			if diff := cmp.Diff(&test.queue, result.Queue); diff != "" {
@@ -493,7 +497,7 @@ func TestQueueAgreesWithPorcupine(t *testing.T) {
 				outnumbered++
 			}
 		}
-		if lost := lostOf(operations); got.LostCommits != lost {
+		if lost := lostOf(operations); got.Queue.Lost != lost || got.Verdict == Invalid && got.LostCommits != lost {
 			t.Fatalf("seed %d: %d lost, want %d, of\n%s", seed, got.LostCommits, lost, script.List(operations))
 		}
 		for _, v := range got.Violations {

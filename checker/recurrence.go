@@ -15,5 +15,5 @@ func (r Result) NotRecurred(m history.Manifest) string {
 	if m.RecordedAnomaly == "" || slices.ContainsFunc(r.Foremost(m.Claim), recorded) {
 		return ""
 	}
-	return fmt.Sprintf("the recorded violation (%s) did not recur in this replay, which does not show that it is fixed", m.RecordedAnomaly)
+	return fmt.Sprintf("the recorded violation (%s) did not recur in this replay", m.RecordedAnomaly)
 }

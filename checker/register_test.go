@@ -400,7 +400,7 @@ func TestCheckRegister(t *testing.T) {
 			          p1 n1 write x 2 [2,3] ok
 			          p1 n1 write x 1 [4,5] ok
 			          p2 n2 read x -> 1 [6,7] ok`,
-			verdict: Valid, staleMore: 1,
+			verdict: Valid,
 		},
 		{
 			name: "values written twice, still stale",

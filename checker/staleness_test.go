@@ -25,6 +25,22 @@ func TestStaleness(t *testing.T) {
 			          p2 n2 write x 2 [2,3] ok
 			          p3 n3 read x -> 1 [21,22] ok
 			          final at 20`,
+		},
+		{
+			name: "the same, beside a key that is not linearizable",
+			history: `p1 n1 write x 1 [0,1] info
+			          p2 n2 write x 2 [2,3] ok
+			          p4 n1 read y -> 9 [4,5] ok
+			          p3 n3 read x -> 1 [21,22] ok
+			          final at 20`,
+		},
+		{
+			name: "the same, in a key that is not linearizable",
+			history: `p1 n1 write x 1 [0,1] info
+			          p2 n2 write x 2 [2,3] ok
+			          p4 n1 read x -> 9 [4,5] ok
+			          p3 n3 read x -> 1 [21,22] ok
+			          final at 20`,
 			stale: counts.Bounds{Certain: 0, Possible: 1}, lost: counts.Bounds{Certain: 0, Possible: 1},
 			losses: []counts.Loss{{Key: "x", Value: 2, Process: 2, Node: "n2", At: second(3), Certain: false}},
 		},

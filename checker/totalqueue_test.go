@@ -51,7 +51,6 @@ func TestCheckTotalQueue(t *testing.T) {
 			history: `p1 n1 enqueue q 1 [0,1] ok
 			          p2 n1 dequeue q [4,5] info`,
 			verdict: Valid,
-			lost:    counts.Bounds{Certain: 0, Possible: 1},
 		},
 		{
 			name: "twice",

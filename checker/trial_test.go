@@ -316,7 +316,7 @@ func TestFaultsTooShort(t *testing.T) {
 				{Time: 52 * time.Second, Type: history.Heal, Fault: 1, Family: "kill", Leader: test.leader},
 			}, run.Events...)
 			result := Check(t.Context(), run, Register, Options{})
-			want := "During 1 fault on the leader (longest: 2.000 s), no other node became leader. If this system elects leaders, the faults were too short: leave --interval and --duration unset so that faults last until a failover, or run a longer trial with an interval of 8s (--interval, Schedule.Interval)."
+			want := "During 1 fault on the leader (longest: 2.000 s), no other node became leader. If this system elects leaders, the faults were too short: a failover needs a run without fixed timing, or a longer one with an interval of 8s (--interval, Schedule.Interval)."
 			if test.warns != (len(result.Warnings) == 1 && result.Warnings[0] == want) || len(result.Warnings) > 1 {
 				t.Errorf("warns %q", result.Warnings)
 			}

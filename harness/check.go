@@ -8,7 +8,9 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/internal/gotest"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 // Check runs the trial and fails the test unless the target kept what it
@@ -71,24 +73,24 @@ func Check(t testing.TB, trial Trial) checker.Result {
 	case err != nil:
 		t.Error(oneline.Lines(err.Error()))
 	}
-	summary := Summary(run, result)
+	brief := summary.Of(run, result)
+	path := brief.Path
+	if trial.replay.dir != "" && err == nil && result.AsClaimed == checker.AsClaimed {
+		brief = checkFix(t, given, brief)
+	}
 	switch {
 	case result.AsClaimed == checker.NotAsClaimed && ours:
-		t.Errorf("%s\nrun directory: %s\nto shrink it: rashomon shrink %[2]s", summary, trial.Dir)
-	case result.AsClaimed != checker.AsClaimed:
-		t.Errorf("%s\nrun directory: %s", summary, trial.Dir)
-	case ours && err == nil && !gotest.Artifacts():
+		brief.Next = summary.Row{Label: "next", Text: shellwords.Join([]string{"rashomon", "shrink", trial.Dir})}
+	case result.AsClaimed == checker.AsClaimed && ours && err == nil && !gotest.Artifacts():
 		gotest.RemoveRun(t, trial.Dir)
-		kept := "use go test -artifacts to keep it"
-		if trial.Report != nil {
-			kept += " and its report"
+		if brief.Path == path {
+			brief.Path.Text = "removed; use go test -artifacts to keep it"
 		}
-		t.Logf("%s\nthe trial passed, so its run directory was removed; %s", summary, kept)
-	default:
-		t.Log(summary)
 	}
-	if trial.replay.dir != "" && err == nil && result.AsClaimed == checker.AsClaimed {
-		checkFix(t, given)
+	if brief.Verdict == summary.Pass {
+		t.Log(brief.ForTest())
+	} else {
+		t.Errorf("%s", brief.ForTest())
 	}
 	call.Remember(result)
 	return result

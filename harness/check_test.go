@@ -69,15 +69,15 @@ func TestRunDirectoryOfAFailedTest(t *testing.T) {
 	os.RemoveAll(runs) // of a test that was killed
 	t.Cleanup(func() { os.RemoveAll(runs) })
 	pass := goTest(t, server, "TestPasses", "-count=1", "-v")
-	if !strings.Contains(pass, "the trial passed, so its run directory was removed; use go test -artifacts to keep it\n") {
+	if !strings.Contains(pass, "run directory  removed; use go test -artifacts to keep it\n") {
 		t.Errorf("a pass says\n%s", pass)
 	}
 	if _, err := os.Stat(runs); err == nil {
 		t.Error("a pass leaves its run directory")
 	}
 	failure := goTest(t, server, "TestFails")
-	named := regexp.MustCompile(`run directory: (\S+)`).FindStringSubmatch(failure)
-	if named == nil || !strings.Contains(failure, "FAIL") || !strings.Contains(failure, "to shrink it: rashomon shrink "+named[1]) {
+	named := regexp.MustCompile(`run directory  (\S+)`).FindStringSubmatch(failure)
+	if named == nil || !strings.Contains(failure, "FAIL") || !strings.Contains(failure, "next           rashomon shrink "+named[1]) {
 		t.Fatalf("the failure names no run directory:\n%s", failure)
 	}
 	if _, err := os.Stat(filepath.Join(named[1], "result.json")); err != nil || !strings.Contains(named[1], runs) {

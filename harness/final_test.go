@@ -216,7 +216,7 @@ func TestLateIsNotLost(t *testing.T) {
 			}
 
 			recorded, result = runLate(t, workload(), delayed(2*time.Second), nil)
-			summary := harness.Summary(recorded, result)
+			summary := described(recorded, result)
 			if took := result.Statistics.Settling; hasLoss(result) || took < 1500*time.Millisecond || took > 4*time.Second || !strings.Contains(summary, "The system settled") {
 				t.Errorf("updates are 2 s late:\n%s", summary)
 			}

@@ -90,7 +90,7 @@ func TestOnlyTheLeaderServes(t *testing.T) {
 				return refusingClient{primaryClient{system, node}, stale}, nil
 			}
 		})
-		if summary := harness.Summary(recorded, result); result.AsClaimed != c.want || !strings.Contains(summary, c.text) {
+		if summary := described(recorded, result); result.AsClaimed != c.want || !strings.Contains(summary, c.text) {
 			t.Errorf("%s: want %s with %q, got\n%s", name, c.want, c.text, summary)
 		}
 		if s := result.Statistics; c.declared && (s.Before.Availability() < 0.9 || s.Recovery < 0) {

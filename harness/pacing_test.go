@@ -247,7 +247,7 @@ func TestRecoveryAfterARestart(t *testing.T) {
 		recorded, result := runPrimary(t, c.system, func(trial *harness.Trial) {
 			trial.Nodes, trial.Nemesis, trial.Duration, trial.Timeouts.Recovery = 1, nemesis.Kills("all"), 2*time.Second, c.timeout
 		})
-		if summary := harness.Summary(recorded, result); result.AsClaimed != c.want || !strings.Contains(summary, c.text) {
+		if summary := described(recorded, result); result.AsClaimed != c.want || !strings.Contains(summary, c.text) {
 			t.Errorf("%s: want %s with %q, got\n%s", name, c.want, c.text, summary)
 		}
 	}
@@ -265,7 +265,7 @@ func TestSlowLeaderQuery(t *testing.T) {
 				return leader(ctx, c)
 			}
 		})
-		summary := harness.Summary(recorded, result)
+		summary := described(recorded, result)
 		if strings.Contains(summary, "the leader timeout of 1s") != skipped || (len(eventsOf(recorded, history.Failover)) == 0) != skipped {
 			t.Errorf("leader timeout %v:\n%s", timeout, summary)
 		}

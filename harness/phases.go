@@ -24,7 +24,13 @@ import (
 func (r *run) phases(ctx, clean context.Context) error {
 	// Progress runs in the trial's own time, because allocating at a moment of real time would keep a
 	// seed from repeating.
-	defer live.To(r.Progress).Show(r.load.Progress(r.Target, len(r.needs()) > 0))()
+	progress := r.load.Progress(r.Target, len(r.needs()) > 0)
+	defer live.To(r.Progress).Show(func() string {
+		if r.isVirtual() && r.recorder.Latest() < time.Minute { // which passes in a moment
+			return ""
+		}
+		return progress()
+	})()
 
 	workers := &workers{trial: r.Trial, load: r.load}
 	if err := workers.plan(r.guard); err != nil {

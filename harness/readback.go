@@ -29,7 +29,6 @@ func (t *Trial) restartsAtEnd() bool {
 // other checks, and only if the system has passed those.
 func (r *run) readBack(ctx context.Context, f finalReads, settled, repeatable bool) (round settle.Result) {
 	if r.Age == 0 && !r.restartsAtEnd() {
-		r.tell("the data is not checked after a restart, which needs a nemesis that may kill all nodes and a claim that allows no loss")
 		return round
 	}
 	if r.isShared() {
@@ -45,7 +44,6 @@ func (r *run) readBack(ctx context.Context, f finalReads, settled, repeatable bo
 	event := history.Event{Type: history.Restart}
 	switch timeout := r.recoveryTimeout() + r.settleTimeout(); {
 	case !repeatable && !kept:
-		r.tell("the data is not checked after a restart, because the workload has no final reads that can be repeated")
 		return round
 	case !stores:
 		event.Reason = inMemory
@@ -91,7 +89,6 @@ func (r *run) restart(ctx context.Context, f finalReads, repeatable bool) histor
 	if r.Age > 0 { // the nemesis may have no kills, so the nodes get as long to save their data as in aging
 		concurrently.Sleep(ctx, aging.Pause)
 	}
-	r.tell("restarting all nodes to check what they have stored …")
 	nodes, event := r.members.Nodes(), history.Event{Type: history.Restart}
 	limit := r.recoveryTimeout()
 	if r.Timeouts.Recovery == 0 && !r.isVirtual() { // a real node may need long to start

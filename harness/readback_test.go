@@ -71,7 +71,7 @@ func brief(trial *harness.Trial) {
 
 func expectOutcome(t *testing.T, recorded *history.Run, result checker.Result, want checker.Conformance, says string) {
 	t.Helper()
-	if summary := harness.Summary(recorded, result); result.AsClaimed != want || !strings.Contains(summary, says) {
+	if summary := described(recorded, result); result.AsClaimed != want || !strings.Contains(summary, says) {
 		t.Errorf("want %s and %q, got\n%s", want, says, summary)
 	}
 }

@@ -278,7 +278,6 @@ func (r *run) check(ctx context.Context) (recorded *history.Run, result checker.
 			err = &guard.Panic{What: "the workload's Check", Value: value, Stack: guard.Stack()}
 		}
 	}()
-	r.tell("checking …")
 	defer live.To(r.Progress).Time(r.Target.String(), "checking, %.0f s …")()
 	recorded, err = history.ReadOptions{Pack: r.Pack, LeaveSteps: true}.ReadRun(r.Dir)
 	if err == nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
@@ -96,8 +97,9 @@ func serve(t testing.TB, trial Trial, assigned *caller.Assignment) (earlier chec
 	return earlier
 }
 
-// checkFix follows a replay that has passed. It runs similar runs in this process, and fails the test unless they pass.
-func checkFix(t testing.TB, replay Trial) {
+// checkFix follows a replay that has passed. It runs similar runs in this process, and returns the summary
+// that replaces the replay's.
+func checkFix(t testing.TB, replay Trial, brief summary.Summary) summary.Summary {
 	t.Helper()
 	dir := replay.replay.dir
 	before, err := fixcheck.Read(dir)
@@ -111,10 +113,9 @@ func checkFix(t testing.TB, replay Trial) {
 	m, _ := history.ReadManifest(dir) // a list of faults has none
 	if !before.Counted() {
 		if before.Seed = m.Seed; !fixcheck.AlwaysChecked(m) {
-			return
+			return brief
 		}
 	}
-	var failure string
 	runner := fixcheck.Runner{Virtual: m.Virtual, Run: func(redrawn bool, seed uint64) fixcheck.Outcome {
 		v := variation{Replay: dir}
 		if redrawn {
@@ -131,18 +132,13 @@ func checkFix(t testing.TB, replay Trial) {
 		run, result, err := Run(t.Context(), trial)
 		return fixcheck.Outcome{Failures: fixcheck.Failures(result, trial.Target.Claim, before.Only), Verdict: result.Verdict, Err: err, Release: func(keep bool) {
 			if keep {
-				failure = Summary(run, result) + "\nrun directory: " + trial.Dir
+				brief = summary.Of(run, result)
 			} else {
 				gotest.RemoveRun(t, trial.Dir)
 			}
 		}}
 	}}
-	switch check := runner.Check(t.Context(), before, before.Best().TestRuns(), history.Never); {
-	case check.Passed():
-		t.Log(check)
-	case check.Failure != "":
-		t.Errorf("the replay has passed, but %s\n%s", check, failure)
-	default:
-		t.Errorf("the replay has passed, but %s; %s", oneline.Text(check.String()), check.Advice(dir))
-	}
+	check := runner.Check(t.Context(), before, before.Best().TestRuns(), history.Never)
+	brief.Conclude(check, "the replay has passed", dir)
+	return brief
 }

@@ -64,7 +64,7 @@ func TestCheckConfirmsTheFixOfASavedRun(t *testing.T) {
 				}
 				test := &fakeTB{TB: t}
 				harness.Check(test, harness.Trial{Target: s.target(), Workload: workloads.Register{}})
-				if !strings.Contains(test.failed, c.want) || (test.failed == "") != (c.want == "") {
+				if !strings.Contains(strings.Join(strings.Fields(test.failed), " "), c.want) || (test.failed == "") != (c.want == "") {
 					t.Errorf("got %q, want %q", test.failed, c.want)
 				}
 			})

@@ -79,7 +79,6 @@ func (s *starter) start(ctx context.Context) error {
 		return fmt.Errorf("start %s: %w", s.trial.Target, err)
 	}
 	s.took = time.Since(began)
-	s.trial.tell("ready after %.1f s", s.took.Seconds())
 	if !preparesFirst {
 		if err := s.prepare(starting); err != nil {
 			return fmt.Errorf("prepare %s: %w", s.trial.Target, err)

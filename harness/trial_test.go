@@ -375,7 +375,7 @@ func TestCheckFailsTheTestUnlessItIsAsClaimed(t *testing.T) {
 		want   string // in the failure; empty for none
 	}{
 		{"sound", nil, nil, ""},
-		{"loses writes", forget, nil, "memory: INVALID, not as claimed"},
+		{"loses writes", forget, nil, "FAIL: memory has "},
 		{"admits to it", forget, []string{"stale read", "lost commit", "double swap", "value resurrected", "disorder"}, ""},
 		{"refuses everything", refuse, nil, "operations in the warm-up got an answer: "},
 	} {

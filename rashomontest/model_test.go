@@ -386,7 +386,7 @@ func TestHuntWithModel(t *testing.T) {
 	if inWorker() { // of the next call
 		rashomontest.Hunt(r, buggy)
 	}
-	wantMatches(t, r.failures.String(), `(?s)violated its claim: disorder.*my words.*shrunk .* to 0 faults, \d operations.*saved in`)
+	wantMatches(t, r.failures.String(), `(?s)FAIL: .*disorder.*my words.*saved in.*shrunk .* to 0 faults, \d operations`)
 	shrunk := filepath.Dir(report(t, r.failures.String()))
 	for file, want := range map[string]string{history.PorcupineFile: "my words", history.ReportFile: "an independent search", history.ResultFile: `"engine": "porcupine"`} {
 		if text, err := os.ReadFile(filepath.Join(shrunk, file)); !strings.Contains(string(text), want) {
@@ -399,5 +399,5 @@ func TestHuntWithModel(t *testing.T) {
 		t.Fatal(err)
 	}
 	rashomontest.Hunt(r, buggy)
-	wantMatches(t, r.failures.String(), `still has a saved failure: disorder`)
+	wantMatches(t, r.failures.String(), `still has a saved failure \(disorder`)
 }

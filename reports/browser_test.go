@@ -83,10 +83,10 @@ func TestPageInChromium(t *testing.T) {
 		verdicts   []string
 		violations int
 	}{
-		{"run", []Entry{stale}, "raft reads=local: INVALID, as claimed – Rashomon", []string{view.VerdictLine(enter(stale))}, 2},
+		{"run", []Entry{stale}, "raft reads=local: PASS, with expected violations – Rashomon", []string{view.VerdictLine(enter(stale))}, 2},
 		{"comparison", append([]Entry{stale}, others()...), "Comparison – Rashomon",
-			[]string{view.VerdictLine(enter(stale)), "raft: valid, as claimed", "lww: VACUOUS, no pass", "async: unknown"}, 3},
-		{"tight", []Entry{tight}, "raft reads=local: INVALID, as claimed – Rashomon", []string{view.VerdictLine(enter(tight))}, 2},
+			[]string{view.VerdictLine(enter(stale)), "raft: PASS", "lww: INCONCLUSIVE", "async: INCONCLUSIVE"}, 3},
+		{"tight", []Entry{tight}, "raft reads=local: PASS, with expected violations – Rashomon", []string{view.VerdictLine(enter(tight))}, 2},
 		{"hostile", []Entry{spoilt}, enter(spoilt).Name() + ": " + enter(spoilt).Result.Judgement() + " – Rashomon", []string{view.VerdictLine(enter(spoilt))}, 2},
 	}
 	for _, test := range tests {

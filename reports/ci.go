@@ -94,7 +94,7 @@ func troubled(e view.Cleaned) (sentences []string) {
 	if e.Result.AsClaimed == checker.AsClaimed {
 		return nil
 	}
-	violations, all := e.Violations(textViolations)
+	violations, all := e.Violations(view.TextViolations)
 	sentences = xslices.Map(violations, func(v view.Explained) string { return v.Title() + ": " + v.Sentence })
 	if more := all - len(violations); more > 0 {
 		sentences = append(sentences, "… and "+Counted(more, "more violation"))

@@ -39,13 +39,13 @@ func TestMachinesAreTold(t *testing.T) {
 	text.Reset()
 	Annotations(&text, entries...)
 	lines := strings.Split(strings.TrimSpace(text.String()), "\n")
-	if len(lines) != 3 || !strings.HasPrefix(lines[0], "::error title=raft reads=local%3A INVALID%2C not as claimed") || !strings.HasPrefix(lines[1], "::warning title=lww%3A VACUOUS") || strings.HasPrefix(lines[2], "::error::planted") {
+	if len(lines) != 3 || !strings.HasPrefix(lines[0], "::error title=raft reads=local%3A FAIL") || !strings.HasPrefix(lines[1], "::warning title=lww%3A INCONCLUSIVE") || strings.HasPrefix(lines[2], "::error::planted") {
 		t.Errorf("annotations:\n%s", text.String())
 	}
 
 	text.Reset()
 	Markdown(&text, entries...)
-	for _, want := range []string{"### raft: valid, as claimed", "- stale read: p0 read k1 = 1007 through n1", "| availability during faults      | 77.9 %", "None of 0 operations succeeded."} {
+	for _, want := range []string{"### raft: PASS", "- stale read: p0 read k1 = 1007 through n1", "| availability during faults      | 77.9 %", "None of 0 operations succeeded."} {
 		if !strings.Contains(text.String(), want) {
 			t.Errorf("no %q in\n%s", want, text.String()[:3000])
 		}

@@ -94,7 +94,7 @@ func TestComparisonSummary(t *testing.T) {
 	systems[0].Runs[1].Result.AsClaimed = checker.NotAsClaimed
 	b.Reset()
 	ComparisonSummary(&b, NewComparison("rashomon compare", systems))
-	if text := b.String(); !strings.Contains(text, "\nseed 8: raft reads=local: INVALID, not as claimed") || strings.Count(text, "\nstale read: ") != 1 {
+	if text := b.String(); !strings.Contains(text, "\nseed 8: raft reads=local: FAIL") || strings.Count(text, "\nstale read: ") != 1 {
 		t.Errorf("want the verdict and one violation of seed 8 in\n%s", text)
 	}
 }

@@ -30,7 +30,7 @@ func TestGuarantees(t *testing.T) {
 	Text(&b, entry.Run, entry.Result)
 	text := b.String()
 	for _, want := range []string{
-		"not as claimed (expects stale reads, claims sequential, monotonic reads, converges): ", "sequential is undecided: no time\\x1b[2J",
+		"FAIL (expects stale reads, claims sequential, monotonic reads, converges): ", "sequential is undecided: no time\\x1b[2J",
 		"│ unknown: no time\\x1b[2J", "│ BROKEN ", "│ holds ", "\nbroken: monotonic reads: p1 went back.\n    p",
 	} {
 		if !strings.Contains(text, want) {

@@ -24,10 +24,7 @@ type Entry = view.Entry
 // enter cleans every text of an entry.
 func enter(e Entry) view.Cleaned { return view.Enter(e) }
 
-// textViolations bounds the violations of one run in Text.
-const textViolations = 5
-
-// Write writes report.html in a run directory. It is the same as [runreport.Write].
+// Write writes report.html and report.txt in a run directory. It is the same as [runreport.Write].
 func Write(dir string) error { return runreport.Write(dir) }
 
 // WriteRun writes report.html for a run that has already been read. It is the same as

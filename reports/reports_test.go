@@ -116,20 +116,20 @@ func TestVerdictLine(t *testing.T) {
 		expect []string
 		result checker.Result
 	}{
-		{"raft: valid, as claimed", nil, checker.Result{Verdict: checker.Valid, AsClaimed: checker.AsClaimed}},
-		{"raft: valid, as claimed (expects stale reads, and showed none)", admits, checker.Result{Verdict: checker.Valid, AsClaimed: checker.AsClaimed}},
-		{"raft: valid, as claimed", []string{"lock held twice"}, checker.Result{Model: "register", Verdict: checker.Valid, AsClaimed: checker.AsClaimed}},
-		{"raft: INVALID, as claimed (expects stale reads)", admits, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.AsClaimed}},
-		{"raft: INVALID, not as claimed (expects stale reads)", admits, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed}},
-		{"raft: INVALID, not as claimed (claims linearizability)", nil, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed}},
-		{"raft: INVALID, not as claimed (not strict serializable)", nil, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed, Transactions: &counts.Transactions{Refuted: []string{history.StrictSerializable}}}},
-		{"raft: INVALID, not as claimed", nil, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed, Transactions: &counts.Transactions{}}}, // such as a crash
-		{"raft: unknown: out of time", nil, checker.Result{Verdict: checker.Unknown, AsClaimed: checker.Undecided, Reason: "out of time"}},
-		{"raft: VACUOUS, no pass: nothing happened", nil, checker.Result{Verdict: checker.Valid, AsClaimed: checker.Undecided, Vacuous: "nothing happened"}},
-		{"raft: undecided: key k2", nil, checker.Result{Verdict: checker.Valid, AsClaimed: checker.Undecided, Reason: "key k2"}},
-		{"raft: INVALID, as claimed (expects stale reads): key k2", admits, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.AsClaimed, Reason: "key k2"}},
-		{"raft: unknown: the run was interrupted; cut off after 17 bytes", nil, checker.Result{Verdict: checker.Unknown, AsClaimed: checker.Undecided, Reason: "the run was interrupted", Torn: "cut off after 17 bytes"}},
-		{"raft: INVALID, not as claimed but VACUOUS (claims linearizability): little happened", nil, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed, Vacuous: "little happened"}},
+		{"raft: PASS", nil, checker.Result{Verdict: checker.Valid, AsClaimed: checker.AsClaimed}},
+		{"raft: PASS (expects stale reads, and showed none)", admits, checker.Result{Verdict: checker.Valid, AsClaimed: checker.AsClaimed}},
+		{"raft: PASS", []string{"lock held twice"}, checker.Result{Model: "register", Verdict: checker.Valid, AsClaimed: checker.AsClaimed}},
+		{"raft: PASS, with expected violations (expects stale reads)", admits, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.AsClaimed}},
+		{"raft: FAIL (expects stale reads)", admits, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed}},
+		{"raft: FAIL (claims linearizability)", nil, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed}},
+		{"raft: FAIL (not strict serializable)", nil, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed, Transactions: &counts.Transactions{Refuted: []string{history.StrictSerializable}}}},
+		{"raft: FAIL", nil, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed, Transactions: &counts.Transactions{}}}, // such as a crash
+		{"raft: INCONCLUSIVE: out of time", nil, checker.Result{Verdict: checker.Unknown, AsClaimed: checker.Undecided, Reason: "out of time"}},
+		{"raft: INCONCLUSIVE: nothing happened", nil, checker.Result{Verdict: checker.Valid, AsClaimed: checker.Undecided, Vacuous: "nothing happened"}},
+		{"raft: INCONCLUSIVE: key k2", nil, checker.Result{Verdict: checker.Valid, AsClaimed: checker.Undecided, Reason: "key k2"}},
+		{"raft: PASS, with expected violations (expects stale reads): key k2", admits, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.AsClaimed, Reason: "key k2"}},
+		{"raft: INCONCLUSIVE: the run was interrupted; cut off after 17 bytes", nil, checker.Result{Verdict: checker.Unknown, AsClaimed: checker.Undecided, Reason: "the run was interrupted", Torn: "cut off after 17 bytes"}},
+		{"raft: FAIL (claims linearizability): little happened", nil, checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed, Vacuous: "little happened"}},
 	} {
 		run := &history.Run{Manifest: history.Manifest{Target: "raft", Claim: history.Claim{CAP: "CP", Expect: test.expect}}}
 		if got := view.VerdictLine(enter(Entry{Run: run, Result: test.result})); got != test.want {
@@ -205,7 +205,7 @@ func TestHostileTextStaysText(t *testing.T) {
 		Text(&b, e.Run, e.Result)
 		five := compared(e, e, e, e, e)
 		five.Text(&b)
-		if b.Len() > 160_000 {
+		if b.Len() > 170_000 {
 			t.Errorf("%d bytes of text", b.Len())
 		}
 		if i := bytes.IndexFunc(b.Bytes(), func(r rune) bool { return r != '\n' && !unicode.IsPrint(r) }); i >= 0 || !utf8.Valid(b.Bytes()) {

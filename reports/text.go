@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"strings"
 
 	"github.com/fatih/color"
@@ -29,26 +28,7 @@ func Text(w io.Writer, run *history.Run, result checker.Result) {
 		line = color.New(colours[Mood(entry.Result)], color.Bold).Sprint(line)
 	}
 	fmt.Fprintf(w, "%s\n\n", line)
-	WriteTable(w, []string{"", entry.Name()}, view.Rows(entry))
-	if rows := view.CoverageRows(entry); rows != nil {
-		WriteTable(w, view.CoverageHeader, rows)
-	}
-	for _, software := range entry.Run.Manifest.Software {
-		fmt.Fprintf(w, "Tested %s.\n", software)
-	}
-	fmt.Fprintln(w, view.Decisions(entry.Result))
-	view.WriteLines(w, view.Notes(entry))
-	if rows := view.ErrorRows(entry.Result.Statistics.Errors); rows != nil {
-		WriteTable(w, view.ErrorHeader, rows)
-	}
-	view.WriteViolations(w, entry, textViolations)
-	fmt.Fprintln(w)
-	if command := entry.Run.Manifest.Command; command != "" {
-		fmt.Fprintf(w, "reproduce      %s\n", command)
-	}
-	if dir := entry.Run.Dir; dir != "" {
-		fmt.Fprintf(w, "report         %s\n", filepath.Join(dir, history.ReportFile))
-	}
+	view.WriteDetails(w, entry, WriteTable)
 }
 
 // colours of verdicts, by mood.

@@ -40,7 +40,7 @@ func TestViolationsWithoutAWitness(t *testing.T) {
 	c := compared(e, staleRaft())
 	c.Text(&compare)
 	for _, got := range []string{text.String(), compare.String()} {
-		for _, want := range []string{"\nno recovery: The cluster did not serve again.\n", "\nnode crashed: n2 ended by itself at 4.000 s with exit status 2.\n", "INVALID, not as claimed"} {
+		for _, want := range []string{"\nno recovery: The cluster did not serve again.\n", "\nnode crashed: n2 ended by itself at 4.000 s with exit status 2.\n", "FAIL"} {
 			if !strings.Contains(got, want) {
 				t.Errorf("%q is missing in\n%s", want, got)
 			}

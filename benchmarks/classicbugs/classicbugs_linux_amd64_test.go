@@ -118,7 +118,7 @@ func target(t testing.TB, options string) string {
 
 // execute returns the output of a command that runs in dir, and its last line.
 func execute(t testing.TB, binary, dir string, args ...string) (output, verdict string) {
-	command := exec.CommandContext(t.Context(), binary, args...)
+	command := exec.CommandContext(t.Context(), binary, append(args, "--verbose")...) // which ends with the verdict
 	command.Dir = dir
 	text, err := command.CombinedOutput()
 	if command.ProcessState == nil {

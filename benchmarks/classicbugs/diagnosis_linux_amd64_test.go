@@ -58,7 +58,7 @@ func testLostWrites(t *testing.T, binary string) {
 		t.Errorf("debug: %v\n%s", err, output)
 	}
 
-	if output, verdict := execute(t, binary, dir, "explain", run); !strings.HasPrefix(verdict, "CAUSE") {
+	if output, verdict := execute(t, binary, dir, "explain", run); !strings.HasPrefix(verdict, "FAIL: the violation") {
 		t.Fatal(output)
 	}
 	expectInReport(t, run, `The decisive window is`, `n1 disk log: sync begins by main.\(\*logStore\).sync`, `### Cause`)
@@ -66,7 +66,7 @@ func testLostWrites(t *testing.T, binary string) {
 		t.Error(output)
 	}
 	missTheBug(t, run)
-	if output, verdict := execute(t, binary, dir, "run", "--replay", run); !strings.HasPrefix(verdict, "FAIL: it is not fixed") {
+	if output, verdict := execute(t, binary, dir, "run", "--replay", run); !strings.HasPrefix(verdict, "FAIL: the recorded violation did not recur, but it is not fixed") {
 		t.Error(output)
 	}
 }

@@ -128,7 +128,7 @@ func TestAttach(t *testing.T) {
 		}
 	}
 	said, err := attached(t, file, runs, "--consent", "staging", "--nemesis", "pause,partition", "--duration", "4s").CombinedOutput()
-	if err != nil || !strings.Contains(string(said), "valid, as claimed") {
+	if err != nil || !strings.Contains(string(said), "PASS: no violations found") {
 		t.Errorf("%v: %s", err, said)
 	}
 	allAnswer(t, c)

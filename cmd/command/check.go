@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"math"
 	"path/filepath"
@@ -22,9 +21,11 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history/load"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -78,13 +79,15 @@ or --forbid is given. A truncated history is checked as far as it goes.`,
 			options.Budget = budget.budget()
 			var runs []reports.Entry
 			var results []checker.Result
+			var briefs []summary.Summary
 			for i := range args {
-				run, err := c.checkFirst(command, args[i:], foreign, claim, options)
+				run, brief, err := c.checkFirst(command, args[i:], foreign, claim, options)
 				if err != nil {
 					return failureError{err}
 				}
-				runs, results = append(runs, run), append(results, run.Result)
+				runs, results, briefs = append(runs, run), append(results, run.Result), append(briefs, brief)
 			}
+			outputOf(command).summarize(c.summarizeChecked(args, runs, briefs), nil)
 			outputOf(command).document = results
 			if len(results) == 1 {
 				outputOf(command).document = results[0]
@@ -105,8 +108,32 @@ or --forbid is given. A truncated history is checked as far as it goes.`,
 	flags.StringVar(&foreign.Total, "total", "", "`sum` of all bank balances, if the initial balance of each account is unknown")
 	flags.BoolVar(&foreign.NegativeBalances, "negative-balances", false, "allow negative bank balances")
 	group(flags, jepsenFlags, "total", "negative-balances")
-	printsVerdict(command, "the result (the contents of result.json; an array of them for several paths)")
+	printsSummary(command, "the result (the contents of result.json; an array of them for several paths)")
 	return command
+}
+
+// summarizeChecked returns the summary of the first run with the worst verdict. It adds the reason, the losses and the
+// caveats of all.
+func (c Command) summarizeChecked(paths []string, runs []reports.Entry, briefs []summary.Summary) summary.Summary {
+	if len(runs) == 1 {
+		return briefs[0]
+	}
+	var s summary.Summary
+	for _, verdict := range []string{summary.Inconclusive, summary.Fail} {
+		if i := slices.IndexFunc(briefs, func(b summary.Summary) bool { return b.Verdict == verdict }); i >= 0 {
+			s = briefs[i]
+			s.Rows = slices.Insert(s.Rows, 0, summary.Row{Label: "shown", Text: inputName(paths[i]) + "; -v shows all"})
+		}
+	}
+	s.Verdict, s.Reason = cmp.Or(s.Verdict, summary.Pass), summary.Reason(entries(runs))
+	s.NotTested = xslices.Distinct(xslices.FlatMap(briefs, func(b summary.Summary) []string { return b.NotTested }))
+	if n := len(runsThatAre(checker.Undecided, runs)); n > 0 && s.Verdict == summary.Fail {
+		s.NotTested = slices.Insert(s.NotTested, 0, reports.Counted(n, "other run")+" could not be decided")
+	}
+	if lost := xslices.Sum(runs, func(run reports.Entry) int { return run.Result.LostCommits.Certain }); lost > 0 {
+		s.Lost = summary.Lost(lost)
+	}
+	return s
 }
 
 // models returns the names that --model takes: those of Jepsen's models and of the workloads.
@@ -121,40 +148,65 @@ func registerEngine(command *cobra.Command, engine *checker.Engine) {
 }
 
 // checkFirst judges the first of the paths, by the claim if there is one, and tells what it found.
-func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jepsen.Options, claim claimFlags, options checker.Options) (judged reports.Entry, err error) {
+func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jepsen.Options, claim claimFlags, options checker.Options) (judged reports.Entry, brief summary.Summary, err error) {
 	name := inputName(paths[0])
 	loaded, err := loadLarge(command, paths[0], load.Options{Jepsen: foreign, MemoryBytes: options.Budget.MemoryBytes})
 	if errors.Is(err, history.ErrMemoryLimit) {
-		return tooLarge(command, name, err), nil
+		judged = tooLarge(command, name, err)
+		return judged, summary.Of(judged.Run, judged.Result), nil
 	}
 	if err != nil {
-		return judged, err
+		return judged, brief, err
 	}
 	run, made := loaded.Run, loaded.Import
 	run.Manifest.Claim = claim.apply(run.Manifest.Claim)
 	if run.Dir != "" && !claim.given() {
 		if err := fileversion.CheckDir(run.Dir); err != nil { // before any file is rewritten
-			return judged, err
+			return judged, brief, err
 		}
 		options.Drawing = filepath.Join(run.Dir, history.PorcupineFile)
 	}
 	result, err := c.judge(command, name, run, made, jepsen.CanonicalModel(foreign.Model), options)
 	if err != nil {
-		return judged, err
+		return judged, brief, err
 	}
 	if command.Context().Err() != nil { // an older result is worth more than "unknown"
-		return judged, fmt.Errorf("interrupted; these were not checked and are unchanged: %s", strings.Join(paths, " "))
+		return judged, brief, fmt.Errorf("interrupted; these were not checked and are unchanged: %s", strings.Join(paths, " "))
 	}
+	var notes []string
 	if loaded.Format == load.Plume {
-		fmt.Fprintf(command.OutOrStdout(), "%s: %s in Plume's format, which has no real-time order\nwhere pN is session N, pN.K is its Kth committed transaction, and nothing is the initial value 0\n\n",
-			reports.Clean(name, 1000), reports.Counted(len(run.History.Operations), "transaction"))
+		notes = []string{
+			fmt.Sprintf("%s: %s in Plume's format, which has no real-time order", name, reports.Counted(len(run.History.Operations), "transaction")),
+			"where pN is session N, pN.K is its Kth committed transaction, and nothing is the initial value 0",
+		}
 	}
-	if made != nil && foreign.Initial == "" && result.Verdict == checker.Invalid {
-		made.Notes = append(made.Notes, suggestInitial(made)...)
+	if made != nil {
+		if foreign.Initial == "" && result.Verdict == checker.Invalid {
+			made.Notes = append(made.Notes, suggestInitial(made)...)
+		}
+		notes = provenance(name, made, result)
 	}
-	err = tellChecked(command.OutOrStdout(), name, run, made, result, !claim.given())
+	if run.Dir != "" && !claim.given() {
+		if err := saveChecked(run, result); err != nil {
+			return judged, brief, err
+		}
+	}
+	brief = c.summarizeRun(run, result)
+	if claim.given() { // The directory has the result for another claim.
+		brief.Path, brief.Next = summary.Row{}, summary.Row{}
+	}
+	label := "read"
+	for _, note := range notes {
+		oneline.Fprintf(details(command), "%s\n", note)
+		brief.Add(label, note)
+		label = ""
+	}
+	if len(notes) > 0 {
+		fmt.Fprintln(details(command))
+	}
+	reports.Text(details(command), run, result)
 	run.History = history.History{} // which may be large
-	return reports.Entry{Run: run, Result: result}, err
+	return reports.Entry{Run: run, Result: result}, brief, nil
 }
 
 // tooLarge prints and returns the unknown verdict of a history that could not be loaded within --check-memory.
@@ -162,26 +214,16 @@ func tooLarge(command *cobra.Command, name string, err error) reports.Entry {
 	run := &history.Run{Manifest: history.Manifest{Target: name}}
 	result := checker.Check(command.Context(), run, checker.Model{}, checker.Options{}) // unknown, because it has no model
 	result.Reason, result.Vacuous = err.Error()+"; raise --check-memory", ""
-	fmt.Fprintf(command.OutOrStdout(), "unknown: %s\n", reports.Clean(result.Reason, 2000))
+	fmt.Fprintf(details(command), "unknown: %s\n", reports.Clean(result.Reason, 2000))
 	return reports.Entry{Run: run, Result: result}
 }
 
-// tellChecked tells what was found, and writes it into a run's directory, if it has one
-// and asked to.
-func tellChecked(out io.Writer, path string, run *history.Run, made *jepsen.Import, result checker.Result, write bool) error {
-	if run.Dir != "" && write {
-		if err := history.WriteJSON(filepath.Join(run.Dir, history.ResultFile), result); err != nil {
-			return err
-		}
-		if err := reports.WriteRun(run, result); err != nil {
-			return err
-		}
+// saveChecked rewrites the result and the report in a run's directory.
+func saveChecked(run *history.Run, result checker.Result) error {
+	if err := history.WriteJSON(filepath.Join(run.Dir, history.ResultFile), result); err != nil {
+		return err
 	}
-	if made != nil {
-		fmt.Fprintln(out, provenance(path, made, result))
-	}
-	reports.Text(out, run, result)
-	return nil
+	return reports.WriteRun(run, result)
 }
 
 // oneOf refuses a name, if one was given, that is none of these.
@@ -279,7 +321,7 @@ func checkForeign(foreign jepsen.Options) error {
 
 // provenance says in a line what was read, what was guessed about it, and which
 // values the numbers in the violations stand for.
-func provenance(path string, made *jepsen.Import, result checker.Result) string {
+func provenance(path string, made *jepsen.Import, result checker.Result) []string {
 	operations, _, _, _ := made.History.Span()
 	text := fmt.Sprintf("%s: %s, checked as %s", reports.Clean(path, 1000), reports.Counted(operations, "operation"), made.Model)
 	if made.Why != "" {
@@ -314,7 +356,7 @@ func provenance(path string, made *jepsen.Import, result checker.Result) string 
 	for _, note := range made.Notes {
 		text += "\n" + reports.Clean(note, 600)
 	}
-	return text + "\n"
+	return strings.Split(text, "\n")
 }
 
 // workloadOf is the one asked for, else the run's, else what its operations

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -35,7 +36,7 @@ func (c *ci) conclude(command *cobra.Command, failed error, runs ...reports.Entr
 	if failed != nil && verdict == nil {
 		return failureError{failed}
 	}
-	if failed != nil {
+	if failed != nil && !errors.Is(failed, context.Canceled) { // The verdict says that a run was interrupted.
 		fmt.Fprintf(command.ErrOrStderr(), "%s: %s\n", command.Root().Name(), oneline.Error(failed))
 	}
 	return verdict

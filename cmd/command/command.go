@@ -100,7 +100,7 @@ func (c Command) run(args []string, stdout, stderr io.Writer) (code int) {
 		return exitCrash
 	}
 	root := c.rootCommand()
-	root.SetArgs(args)
+	root.SetArgs(shortenHelp(root, args))
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	var result output
@@ -108,7 +108,9 @@ func (c Command) run(args []string, stdout, stderr io.Writer) (code int) {
 	code, failure := exitCode(ctx, err)
 	if failure != nil {
 		failure = commandError(root.Name(), failure)
-		say(failure)
+		if !result.verdict || code != exitUndecided { // or else the verdict says it
+			say(failure)
+		}
 		result.json = result.json || wantsJSON(executed, args)
 	}
 	if err := result.finish(stdout, stderr, code, failure); err != nil {

@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"path/filepath"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -51,7 +53,7 @@ The exit code is 0 if there is a decisive window and 2 if there is no clear answ
 	flags := command.Flags()
 	flags.StringVar(&name, "anomaly", "", "`name` of the only anomaly that counts as a failure (default: any unexpected one)")
 	flags.DurationVar(&limit, "for", failedrun.DefaultExplainLimit, "time limit, not counting builds")
-	printsVerdict(command, "the explanation (the contents of explanation.json)")
+	printsSummary(command, "the explanation (the contents of explanation.json)")
 	return command
 }
 
@@ -65,7 +67,7 @@ func (c Command) openSimulated(command *cobra.Command, dir string, name anomaly.
 	return failed, failing, cmp.Or(err, failedrun.CanInspect(failed.Manifest))
 }
 
-// similarRuns returns the line that says how often similar runs fail, and what to do if that cannot confirm a fix.
+// similarRuns says how often similar runs fail, and what to do if that cannot confirm a fix.
 func (c Command) similarRuns(command *cobra.Command, dir string, similar fixcheck.Record) string {
 	text := "not counted"
 	if similar.Counted() {
@@ -74,7 +76,7 @@ func (c Command) similarRuns(command *cobra.Command, dir string, similar fixchec
 	if !similar.Sufficient() && command.Context().Err() != nil {
 		text += fmt.Sprintf("; before you change the code, count more with: %s", shell([]string{c.Name, "explain", dir}))
 	}
-	return "similar runs   " + text + "\n"
+	return text
 }
 
 func (c Command) explain(command *cobra.Command, failed *failedrun.Run, failing *failedrun.Case, limit time.Duration) error {
@@ -88,14 +90,27 @@ func (c Command) explain(command *cobra.Command, failed *failedrun.Run, failing 
 	case interrupted():
 		oneline.Fprintf(command.ErrOrStderr(), "interrupted; saved what the continuations so far show in %s\n", filepath.Join(dir, history.ExplanationFile))
 	}
-	out, result := command.OutOrStdout(), outputOf(command)
+	out, result, similar := details(command), outputOf(command), c.similarRuns(command, dir, failed.Similar)
+	result.document, result.report = explanation, filepath.Join(dir, history.ReportFile)
 	oneline.Fprintf(out, "%s: %s\n\n", failing.Violation.Title(), reports.Clean(failing.Violation.Sentence, maxWhy))
 	reports.Explanation(out, explanation)
-	result.document, result.report, result.reason = explanation, filepath.Join(dir, history.ReportFile), explanation.String()
-	fmt.Fprint(out, "\n", c.similarRuns(command, dir, failed.Similar))
-	if oneline.Fprintf(out, "report         %s\n", result.report); explanation.Unclear != "" {
+	oneline.Fprintf(out, "\nsimilar runs   %s\nreport         %s\n", similar, result.report)
+
+	brief := summary.Summary{Verdict: summary.Verdict(failing.AsClaimed), Reason: explanation.String(), Path: summary.PathOf(dir), Next: c.next("run", "--replay", dir)}
+	brief.Next.Label = "after a fix"
+	label := "suspects"
+	for _, line := range explanation.Lines[:min(len(explanation.Lines), maxSuspects)] {
+		brief.Add(label, fmt.Sprintf("%s at %s:%d, on %s at %.3f s", line.Function, path.Base(line.File), line.Line, line.Node, line.Time.Seconds()))
+		label = ""
+	}
+	brief.Add("similar runs", similar)
+	brief.Show(failing.Run, failing.Violation)
+	result.summarize(brief, nil)
+	if explanation.Unclear != "" {
 		return ErrUndecided
 	}
-	result.word = "CAUSE"
 	return nil
 }
+
+// maxSuspects is the number of functions that the summary of an explanation names.
+const maxSuspects = 5

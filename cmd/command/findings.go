@@ -35,7 +35,7 @@ func (f findings) conclude() error {
 	return nil
 }
 
-// text returns the summary and all findings.
+// text returns what --verbose prints.
 func (f findings) text() string {
 	var b strings.Builder
 	b.WriteString(f.Summary())
@@ -63,9 +63,9 @@ func (f findings) text() string {
 }
 
 func (f findings) headline(finding hunt.Finding) string {
-	claimed := "NOT as claimed"
+	claimed := "unexpected"
 	if finding.Expected {
-		claimed = "as claimed"
+		claimed = "expected"
 	}
 	return fmt.Sprintf("%s, %s: %d of %d seeds", finding.Title(), claimed, finding.Seeds, f.Trials)
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -69,14 +70,22 @@ func (c Command) checkFix(command *cobra.Command, described spec.Trial, trial ha
 		}
 	})
 	if check.Failure != "" {
-		oneline.Fprintf(command.OutOrStdout(), "\nstill fails    %s\nits run        %s\n", again.Command(c.Name), filepath.Join(trial.Dir, failingNeighbourDir))
+		oneline.Fprintf(details(command), "\nstill fails    %s\nits run        %s\n", again.Command(c.Name), filepath.Join(trial.Dir, failingNeighbourDir))
 	}
 	return check, failing, errors.Join(unconfirmed, err)
 }
 
 // concludeFixCheck returns how a command ends after a check.
-func concludeFixCheck(command *cobra.Command, check fixcheck.Check) error {
-	switch outputOf(command).reason = check.String(); {
+func (c Command) concludeFixCheck(command *cobra.Command, check fixcheck.Check, replay reports.Entry, failing []reports.Entry) error {
+	brief := summary.Of(replay.Run, replay.Result)
+	if len(failing) > 0 {
+		brief = c.summarizeRun(failing[0].Run, failing[0].Result)
+	} else if check.Failure != "" { // A node's panic has left no result.
+		brief = summary.Summary{Path: summary.PathOf(filepath.Join(replay.Run.Dir, failingNeighbourDir))}
+	}
+	brief.Conclude(check, "the recorded violation did not recur", "")
+	outputOf(command).summarize(brief, nil)
+	switch {
 	case check.Failure != "":
 		return ErrNotAsClaimed
 	case !check.Passed():

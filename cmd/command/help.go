@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 )
 
 // groupAnnotation is the key of the flag annotation whose single value is the flag's heading in
@@ -39,7 +41,7 @@ var headings = []string{
 }
 
 // helpWidth is the number of columns at which the descriptions of flags wrap.
-const helpWidth = 110
+const helpWidth = 100
 
 // group lists the named flags under a heading in the help.
 func group(flags *pflag.FlagSet, heading string, names ...string) {
@@ -87,4 +89,63 @@ func addGroup(root *cobra.Command, id, title string, commands ...*cobra.Command)
 		command.GroupID = id
 	}
 	root.AddCommand(commands...)
+}
+
+// The commands and flags that the short help leaves out, and shows.
+var (
+	advancedCommands = []string{"campaign", "test", "debug", "runs", "serve", "export", "check-target", "doctor", "images", "completion", "version"}
+	commonFlags      = []string{
+		"world", "nodes", "workload", "nemesis", "duration", "seed", "replay", "seeds", "for", "keep-going", "repeat",
+		"target", "model", "claim", "initial", "dir", "json", "verbose",
+	}
+)
+
+// maxShortFlags is the number of flags up to which the short help of a command lists all.
+const maxShortFlags = 12
+
+// shortenHelp makes the help list only the common commands and flags, unless the command line is
+// "help all [COMMAND]" or has --verbose. It returns the arguments without "all".
+func shortenHelp(root *cobra.Command, args []string) []string {
+	if len(args) >= 2 && args[0] == "help" && args[1] == "all" {
+		return slices.Delete(slices.Clone(args), 1, 2)
+	}
+	full := root.HelpFunc()
+	root.SetHelpFunc(func(command *cobra.Command, args []string) {
+		hidden := 0
+		if verbose, _ := command.Flags().GetBool("verbose"); !verbose {
+			hidden = hideAdvanced(command)
+		}
+		full(command, args)
+		noun := "flag"
+		if command == root {
+			noun = "command"
+		}
+		if name := strings.TrimPrefix(command.CommandPath(), root.Name()); hidden > 0 {
+			fmt.Fprintf(command.OutOrStdout(), "\nUse \"%s help all%s\" to see %s.\n", root.Name(), name, plural.Count(hidden, "more "+noun))
+		}
+	})
+	return args
+}
+
+// hideAdvanced hides built-in commands or flags from the help, and returns their number.
+func hideAdvanced(command *cobra.Command) (hidden int) {
+	for _, sub := range command.Commands() {
+		if !command.HasParent() && sub.IsAvailableCommand() && slices.Contains(advancedCommands, sub.Name()) {
+			sub.Hidden = true
+			hidden++
+		}
+	}
+	var grouped []*pflag.Flag
+	command.Flags().VisitAll(func(flag *pflag.Flag) {
+		if !flag.Hidden && flag.Annotations[groupAnnotation] != nil {
+			grouped = append(grouped, flag)
+		}
+	})
+	for _, flag := range grouped {
+		if len(grouped) > maxShortFlags && !slices.Contains(commonFlags, flag.Name) {
+			flag.Hidden = true
+			hidden++
+		}
+	}
+	return hidden
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -70,7 +71,7 @@ the command that reproduces it. The other runs are discarded.`,
 	own.Lookup("interval").Usage = "mean time between faults"
 	own.Lookup("rate").Usage = "total `number` of operations per second, or -1 for no limit"
 	group(own, searchFlags, "seeds", "seed", "for", "parallel", "shrink", "keep-going")
-	printsVerdict(command, "the findings")
+	printsSummary(command, "the findings")
 	own.Lookup("world").DefValue = sim.World().Name()
 	for _, flag := range variedFlags {
 		own.Lookup(flag).DefValue = variesBySeed
@@ -118,16 +119,38 @@ func (f *huntFlags) hunt(command *cobra.Command, args []string) error {
 		return failureError{err}
 	}
 	found := findings{result, f.of.Name}
-	fmt.Fprint(command.OutOrStdout(), found.text())
+	fmt.Fprint(details(command), found.text())
 	path, err := found.writePage(options.Dir)
 	if err != nil {
 		return failureError{err}
 	}
 	if path != "" {
-		oneline.Fprintf(command.OutOrStdout(), "\nreport         %s\n", path)
+		oneline.Fprintf(details(command), "\nreport         %s\n", path)
 	}
 	err = found.conclude()
 	out := outputOf(command)
-	out.document, out.report, out.reason = found.document(trial.Target, path, err), path, found.reason()
+	out.document, out.report = found.document(trial.Target, path, err), path
+	out.summarize(f.of.summarizeHunt(result, worker.IsVirtual(example.World), path), result.Caveats)
 	return err
+}
+
+// summarizeHunt adds the next command and the hunt's page, if any, to the summary of a hunt.
+func (c Command) summarizeHunt(result hunt.Result, simulated bool, page string) summary.Summary {
+	s := *summary.Held(&result)
+	if s.Verdict != summary.Fail {
+		if page != "" {
+			s.Path = summary.Row{Label: "report", Text: page}
+		}
+		return s
+	}
+	s.Add("all findings", page)
+	switch finding := result.Findings[0]; {
+	case !finding.Checked:
+		s.Next = summary.Row{Label: "reproduce", Text: finding.Command}
+	case simulated:
+		s.Next = c.next("explain", cmp.Or(finding.ShrunkDir, finding.Dir))
+	default:
+		s.Next = c.next("shrink", finding.Dir)
+	}
+	return s
 }

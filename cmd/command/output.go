@@ -4,24 +4,49 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 
+	"github.com/fatih/color"
 	"github.com/spf13/cobra"
 
+	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
-// An output is the result of one invocation. A command prints its text as usual and records the
-// result here. Command.run prints the JSON document and the verdict line once it knows the exit
+// An output is the result of one invocation. A command records its result here. Command.run
+// prints the JSON document and the summary or the verdict line once it knows the exit
 // code, so neither can contradict that code.
 type output struct {
 	json     bool   // --json was given
 	verdict  bool   // the command reaches a verdict if it is not interrupted
 	document any    // what --json prints; nil if the command has no result
 	reason   string // explains the verdict; empty if there is none
-	word     string // starts the last line after a success, instead of PASS
+	verbose  bool   // --verbose was given
 	report   string // path of the HTML report, if any
+	// brief replaces the verdict line, unless json or verbose is set. Its verdict counts only if the exit code is 0,
+	// with which shrink and explain end although the run fails.
+	brief *summary.Summary
+}
+
+// summarize records a summary, and its reason for the verdict line.
+func (o *output) summarize(s summary.Summary, caveats counts.Caveats) {
+	o.brief, o.reason = &s, caveats.Qualify(s.Reason)
+}
+
+// details returns the writer for what only --verbose prints.
+func details(command *cobra.Command) io.Writer {
+	if outputOf(command).verbose {
+		return command.OutOrStdout()
+	}
+	return io.Discard
+}
+
+// next returns the row that suggests a command of this program.
+func (c Command) next(words ...string) summary.Row {
+	return summary.Row{Label: "next", Text: shell(append([]string{c.Name}, words...))}
 }
 
 type outputKey struct{}
@@ -62,6 +87,18 @@ func printsVerdict(command *cobra.Command, document string) {
 	}
 }
 
+// printsSummary is printsVerdict for a command that calls output.summarize. It adds --verbose.
+func printsSummary(command *cobra.Command, document string) {
+	printsVerdict(command, document)
+	verbose := command.Flags().BoolP("verbose", "v", false, "print all details instead of a summary, and the verdict in the last line")
+	group(command.Flags(), outputFlags, "verbose")
+	run := command.RunE
+	command.RunE = func(command *cobra.Command, args []string) error {
+		outputOf(command).verbose = *verbose
+		return run(command, args)
+	}
+}
+
 // wantsJSON reports whether the command line has our --json, even if parsing stopped before it.
 func wantsJSON(command *cobra.Command, args []string) bool {
 	if command == nil || command.Annotations[resultAnnotation] == "" {
@@ -88,27 +125,38 @@ func (o *output) finish(stdout, stderr io.Writer, code int, failure error) error
 			oneline.Fprintf(stderr, "report         %s\n", o.report)
 		}
 	}
-	reason := o.reason
+	word, reason := verdictWord(code), o.reason
 	if failure != nil && (reason != "" || o.verdict && code == exitUndecided) {
 		reason = reports.Clean(oneline.Error(failure), maxWhy)
 	}
-	if reason != "" {
-		word := verdictWord(code)
-		if code == exitAsClaimed && o.word != "" {
-			word = o.word
+	if o.brief != nil && code == exitAsClaimed {
+		word = o.brief.Verdict
+	}
+	switch {
+	case o.brief != nil && !o.json && !o.verbose:
+		if o.brief.Verdict = word; failure != nil {
+			o.brief.Reason = reason
 		}
+		brief := o.brief.String()
+		if text == io.Writer(os.Stdout) { // Package color knows whether that shows colours.
+			brief = color.New(verdictColours[word], color.Bold).Sprint(word) + brief[len(word):]
+		}
+		fmt.Fprintln(text, brief)
+	case reason != "":
 		fmt.Fprintf(text, "\n%s: %s\n", word, reports.Clean(reason, maxReason))
 	}
 	return nil
 }
 
-// verdictWord starts the last line of the output.
+var verdictColours = map[string]color.Attribute{summary.Pass: color.FgGreen, summary.Fail: color.FgRed, summary.Inconclusive: color.FgMagenta}
+
+// verdictWord returns the verdict that an exit code stands for.
 func verdictWord(code int) string {
 	switch code {
 	case exitAsClaimed:
-		return "PASS"
+		return summary.Pass
 	case exitViolation:
-		return "FAIL"
+		return summary.Fail
 	}
-	return "INCONCLUSIVE"
+	return summary.Inconclusive
 }

@@ -87,11 +87,3 @@ func TestCampaignReason(t *testing.T) {
 		}
 	}
 }
-
-func TestEnumerate(t *testing.T) {
-	for items, want := range map[string]string{"": "", "a a": "a", "a b a": "a and b", "a b c": "a, b and c", "a b c d e": "a, b, c and 2 more"} {
-		if got := enumerate(strings.Fields(items)); got != want {
-			t.Errorf("%q: got %q, want %q", items, got, want)
-		}
-	}
-}

@@ -27,7 +27,7 @@ func TestVerdictNamesEveryUnexpectedAnomaly(t *testing.T) {
 	if got := runsReason([]reports.Entry{{Run: run, Result: result}}); got != want {
 		t.Errorf("run: got %q, want %q", got, want)
 	}
-	if heading, _, _ := strings.Cut(harness.Summary(run, result), "\n"); !strings.HasSuffix(heading, "unexpected: "+names) {
+	if heading, _, _ := strings.Cut(harness.Summary(run, result), "\n"); heading != "FAIL: "+want {
 		t.Errorf("go test: got %q", heading)
 	}
 	if got := campaignReason(recorded(t, result, run.Manifest), 0); !strings.HasSuffix(got, want) {
@@ -83,7 +83,7 @@ func TestVerdictNamesFamiliesWithoutFaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	const want = "; some fault families were skipped (powerloss, slowdisk); the run ended before some fault families were due ("
-	code, stdout, stderr := Execute("check", dir)
+	code, stdout, stderr := Execute("check", "-v", dir)
 	if _, last, _ := strings.Cut(stdout, "\nPASS: "); code != 0 || !strings.Contains(last, want) {
 		t.Errorf("exit code %d, want 0 and a last line with %q:\n%s%s", code, want, stdout, stderr)
 	}

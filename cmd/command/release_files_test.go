@@ -53,6 +53,9 @@ func TestReleasedRunsKeepTheirVerdictsAndMetrics(t *testing.T) {
 			if code, _, stderr := command.Execute("check", dir); code > 1 {
 				t.Fatalf("check: exit code %d: %s", code, stderr)
 			}
+			if stored["verdict"] == "valid" { // Earlier releases counted what only might have been lost.
+				stored["lost_commits"].(map[string]any)["possible"] = 0.0
+			}
 			requireSubset(t, "result", stored, metrics(t, dir))
 		})
 	}

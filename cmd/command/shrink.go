@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -13,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -52,7 +54,7 @@ The exit code is 0 if the violation was reproduced and 2 if it was not.`,
 	flags.StringVar((*string)(&s.anomaly), "anomaly", "", "`name` of the anomaly to keep, such as \"stale read\" (default: the first unexpected one, or else the first)")
 	flags.DurationVar(&s.limit, "for", 0, "time limit of the search and the final replays (default: 1m in the simulation, otherwise 20 times the run's length)")
 	flags.BoolVar(&s.test, "test", false, "also write a Go test that fails while the violation occurs")
-	printsVerdict(command, "the shrunk run")
+	printsSummary(command, "the shrunk run")
 	return command
 }
 
@@ -92,23 +94,40 @@ func (s *shrinkFlags) run(command *cobra.Command, dir string) error {
 		output.reason = fmt.Sprintf("the violation (%s) did not recur in %s; allow more time with --for, or shrink another run", name, attempts)
 		return ErrUndecided
 	}
-	out := command.OutOrStdout()
+	out, brief := details(command), summary.Of(result.Run, result.Check)
+	brief.Rows, brief.Next = nil, s.of.next("run", "--replay", result.Run.Dir)
+	brief.Reason = fmt.Sprintf("the violation (%s) still occurs with %s", name, result.To)
+	if brief.Verdict == summary.Fail {
+		brief.Show(result.Run, result.Violation)
+	} else {
+		brief.Reason += "; the claim allows it"
+	}
+	brief.Add("shrunk from", fmt.Sprintf("%s, in %s", result.From, attempts))
+	brief.Add("reproduced", result.Recurrence())
+	brief.Add("advice", shrinkAdvice(result))
 	reports.Text(out, result.Run, result.Check)
 	fmt.Fprintf(out, "\nshrunk from    %s\nto             %s, in %s\nreproduced     %s\n", result.From, result.To, attempts, result.Recurrence())
 	if result.Run.Manifest.Virtual {
-		fmt.Fprint(out, s.of.similarRuns(command, result.Run.Dir, shrunk.Similar))
+		similar := s.of.similarRuns(command, result.Run.Dir, shrunk.Similar)
+		oneline.Fprintf(out, "similar runs   %s\n", similar)
+		brief.Add("similar runs", similar)
+		brief.Next = s.of.next("explain", result.Run.Dir)
 	}
 	fmt.Fprint(out, shrinkAdvice(result))
 	document.To, document.Replays, document.Reproduced = &result.To, result.Replays, result.Reproduced
 	document.Dir, document.Command, document.Result = result.Run.Dir, result.Run.Manifest.Command, &result.Check
 	output.report = filepath.Join(result.Run.Dir, history.ReportFile)
 	if s.test {
-		if err := writeTest(out, failed, result); err != nil {
+		advice, err := writeTest(failed, result)
+		if err != nil {
 			return err
 		}
+		test := summary.Row{Label: "test", Text: testDir(result.Run) + " (" + advice + ")"}
+		oneline.Fprintf(out, "test           %s\n", test.Text)
+		brief.Rows = slices.Insert(brief.Rows, 0, test)
 		document.TestDir = testDir(result.Run)
 	}
-	output.reason = fmt.Sprintf("shrinking finished; the violation (%s) still occurs with %s", name, result.To)
+	output.summarize(brief, nil)
 	return nil
 }
 

@@ -9,7 +9,6 @@ import (
 	"go/format"
 	"go/parser"
 	"go/token"
-	"io"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -22,7 +21,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/shrink"
-	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/reports"
 )
@@ -68,7 +66,7 @@ func (r replayTest) source() ([]byte, error) {
 func testDir(run *history.Run) string { return filepath.Join(run.Dir, "test") }
 
 // writeTest writes a Go test that replays the run, and a copy of that, into its directory.
-func writeTest(out io.Writer, from *failedrun.Run, result shrink.Result) error {
+func writeTest(from *failedrun.Run, result shrink.Result) (advice string, _ error) {
 	run, v, target := result.Run, result.Violation, from.Manifest.Asked()
 	words := strings.FieldsFunc(string(v.Anomaly), func(r rune) bool { return !unicode.IsLetter(r) })
 	test := replayTest{
@@ -86,15 +84,14 @@ func writeTest(out io.Writer, from *failedrun.Run, result shrink.Result) error {
 		test.useFile(from.Manifest)
 	}
 	if test.Admitted && !test.BuiltIn {
-		return fmt.Errorf("cannot write a test: the claim of %s allows this anomaly (%s), so the test would never fail", target, v.Anomaly)
+		return "", fmt.Errorf("cannot write a test: the claim of %s allows this anomaly (%s), so the test would never fail", target, v.Anomaly)
 	}
 	if call.Hunt { // It replays its saved failures by itself.
 		name := fmt.Sprintf("%s-%d", test.Data, run.Manifest.Seed)
 		if err := result.WritePlan(filepath.Join(testDir(run), failedrun.SavedDir(call), name)); err != nil {
-			return failureError{err}
+			return "", failureError{err}
 		}
-		oneline.Fprintf(out, "test           %s (copy its contents into the package of %s)\n", testDir(run), call.Name)
-		return nil
+		return "copy its contents into the package of " + call.Name, nil
 	}
 	if ofTest {
 		dir, err := from.PackageDir()
@@ -102,32 +99,31 @@ func writeTest(out io.Writer, from *failedrun.Run, result shrink.Result) error {
 			test.Package, err = packageOf(dir, call.Name)
 		}
 		if err != nil {
-			return err
+			return "", err
 		}
 		test.Test = call.Name
 	}
 	if test.Test == "" && (test.Main == "" || test.Main == "command-line-arguments") {
-		return errors.New("cannot write a test: it needs this program's import path, but the program was built from a list of files; build it as a package")
+		return "", errors.New("cannot write a test: it needs this program's import path, but the program was built from a list of files; build it as a package")
 	}
 	test.Title = fmt.Sprintf("%s: %s, with %s", test.Target, v.Anomaly, result.To)
 	source, err := test.source()
 	if err != nil {
-		return failureError{fmt.Errorf("cannot generate the test: %w", err)}
+		return "", failureError{fmt.Errorf("cannot generate the test: %w", err)}
 	}
 	dir := testDir(run)
 	data := filepath.Join(dir, "testdata", test.Data)
 	if err := result.WritePlan(data); err != nil {
-		return failureError{err}
+		return "", failureError{err}
 	}
 	if err := os.WriteFile(filepath.Join(dir, strings.Join(words, "_")+"_test.go"), source, 0o666); err != nil {
-		return failureError{err}
+		return "", failureError{err}
 	}
 	where := "copy this package into your module"
 	if test.Test != "" {
 		where = "copy its contents into the package of " + test.Test
 	}
-	oneline.Fprintf(out, "test           %s (%s)\n", dir, where)
-	return nil
+	return where, nil
 }
 
 // packageOf returns the name of the package, in a directory, that has the test.

@@ -29,6 +29,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/targets/fromfile"
@@ -224,6 +225,19 @@ func (f *trialFlags) asked(command *cobra.Command, args []string) (spec.Trial, e
 	return t, err
 }
 
+// summarizeRun returns the summary of a run, with the command that usually comes next.
+func (c Command) summarizeRun(run *history.Run, result checker.Result) summary.Summary {
+	s := summary.Of(run, result)
+	switch {
+	case run.Dir == "" || !run.IsTrial():
+	case s.Verdict == summary.Fail:
+		s.Next = c.next("shrink", run.Dir)
+	case s.Verdict == summary.Inconclusive:
+		s.Next = c.next("check", run.Dir, "-v")
+	}
+	return s
+}
+
 func (c Command) runCommand() *cobra.Command {
 	flags := trialFlags{of: c}
 	var confirmFor time.Duration
@@ -294,8 +308,9 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 				return failureError{err}
 			}
 			c.traceFailure(command, trial, result, time.Since(began))
-			reports.Text(command.OutOrStdout(), run, result)
+			reports.Text(details(command), run, result)
 			out := outputOf(command)
+			out.summarize(c.summarizeRun(run, result), result.Caveats)
 			out.document, out.report = result, filepath.Join(trial.Dir, history.ReportFile)
 			replay := reports.Entry{Run: run, Result: result}
 			if err != nil || !confirms || result.AsClaimed == checker.NotAsClaimed || result.Verdict == checker.Unknown || result.NotRecurred(run.Manifest) == "" {
@@ -305,13 +320,13 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 			if err = errors.Join(err, flags.ci.tell(command, append(failing, replay))); err != nil {
 				return failureError{err}
 			}
-			return concludeFixCheck(command, check)
+			return c.concludeFixCheck(command, check, replay, failing)
 		},
 	}
 	flags.register(command, runDuration)
 	flags.exceptions.register(command)
 	flags.ci.register(command)
 	command.Flags().DurationVar(&confirmFor, "confirm-for", defaultFixCheckLimit, "time limit of the similar runs that follow a passing --replay, or 0 for none")
-	printsVerdict(command, "the result (the contents of result.json)")
+	printsSummary(command, "the result (the contents of result.json)")
 	return command
 }

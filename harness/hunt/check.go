@@ -9,18 +9,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/gotest"
 	"github.com/rashomon-io/rashomon/harness/internal/mix"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
-	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
@@ -271,22 +268,20 @@ func (c *checkCall) completeOptions() (Options, error) {
 // report fails the test unless the result is a pass.
 func (c *checkCall) report(ctx context.Context, s *search, result Result) {
 	c.t.Helper()
-	switch conformance := result.Conformance(); {
-	case conformance == checker.NotAsClaimed:
-		c.t.Error(c.failureMessage(s, result, "violated its claim"))
-	case conformance == checker.AsClaimed:
-		c.t.Logf("%sfirst seed: %d", result.Summary(), result.FirstSeed)
-		if len(result.saved) > 0 {
-			c.t.Logf("report: %s", filepath.Join(result.saved[0], history.ReportFile))
-		} else {
-			c.removeRuns(s, &result)
-		}
-	case len(result.NotRun) > 0 && (c.single || result.Trials == 0):
-		c.t.Error(notRunMessage(result))
-	case c.single:
-		c.t.Error(inconclusiveMessage(ctx, result))
-	default:
-		c.t.Errorf("the hunt is inconclusive: %s\n%sfirst seed: %d", whyUndecided(ctx, result), result.Summary(), result.FirstSeed)
+	brief := c.summarize(ctx, result)
+	if brief.Verdict == summary.Pass && len(result.saved) == 0 {
+		c.removeRuns(s, &result)
+	}
+	c.print(brief)
+}
+
+// print logs a summary, and fails the test unless it is a pass.
+func (c *checkCall) print(brief summary.Summary) {
+	c.t.Helper()
+	if brief.Verdict == summary.Pass {
+		c.t.Logf("%s", brief.ForTest())
+	} else {
+		c.t.Error(brief.ForTest())
 	}
 }
 
@@ -307,16 +302,9 @@ func (c *checkCall) removeRuns(s *search, result *Result) {
 	}
 }
 
-func whyUndecided(ctx context.Context, result Result) string {
-	switch {
-	case errors.Is(context.Cause(ctx), errTestTimeout):
+func whyInterrupted(ctx context.Context) string {
+	if errors.Is(context.Cause(ctx), errTestTimeout) {
 		return errTestTimeout.Error() + "; raise it, or lower Options.Seeds or Options.For"
-	case result.Interrupted:
-		return "it was interrupted"
-	case len(result.NotRun) > 0:
-		return plural.Count(frequency.Total(result.NotRun), "trial") + " could not be run"
-	case len(result.Undecided) > 0:
-		return plural.Count(frequency.Total(result.Undecided), "trial") + " could not be decided"
 	}
-	return "no trial tested enough to count as a pass"
+	return "it was interrupted"
 }

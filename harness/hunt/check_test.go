@@ -45,7 +45,7 @@ func userModule(t *testing.T) (dir string, run func(command string, wantPass boo
 			t.Fatalf("%s: %v\n%s", command, err, output)
 		}
 		for _, text := range want {
-			if !strings.Contains(string(output), text) {
+			if !strings.Contains(string(output), text) && !strings.Contains(strings.Join(strings.Fields(string(output)), " "), text) {
 				t.Fatalf("%s: want %q in\n%s", command, text, output)
 			}
 		}
@@ -58,7 +58,7 @@ func userModule(t *testing.T) (dir string, run func(command string, wantPass boo
 
 func TestCheckSavesAFailureAndReplaysItUntilTheBugIsFixed(t *testing.T) {
 	dir, run := userModule(t)
-	output := run("STORE_BUG=nosync go test -run TestStore", false, "store violated its claim", "shrunk ", "world sim (deterministic)")
+	output := run("STORE_BUG=nosync go test -run TestStore", false, "FAIL: store has ", "shrunk ", "\n            p")
 	saved, _ := filepath.Glob(filepath.Join(dir, "testdata/rashomon/TestStore/*/*", seedFile))
 	if len(saved) == 0 {
 		t.Fatalf("no failure was saved:\n%s", output)
@@ -67,24 +67,24 @@ func TestCheckSavesAFailureAndReplaysItUntilTheBugIsFixed(t *testing.T) {
 	if strings.Contains(reproduce, "-ldflags") {
 		t.Errorf("the reproduce command has the linker flags of the rebuilt worker: %s", reproduce)
 	}
-	run("STORE_BUG=nosync "+reproduce, false, "store violated its claim", "(1 of 1 seed)")
-	run("STORE_BUG=nosync "+strings.Replace(reproduce, "{", `{"shrink":"1ms",`, 1), false, "(1 of 1 seed)", "shrunk ", "saved in")
+	run("STORE_BUG=nosync "+reproduce, false, "FAIL: store has ", "found in 1 of 1 trial")
+	run("STORE_BUG=nosync "+strings.Replace(reproduce, "{", `{"shrink":"1ms",`, 1), false, "found in 1 of 1 trial", "shrunk ", "saved in")
 	run("STORE_BUG=nosync "+strings.Replace(reproduce, "{", `{"shrink":"soon",`, 1), false, "must be a duration")
 	run("STORE_BUG=nosync go test -run TestStore", false, "store still has a saved failure")
-	run("go test -v -run TestStore", true, "did not recur", "store: ", "20 seeds")
+	run("go test -v -run TestStore", true, "did not recur", "PASS: no violations found in 20 trials")
 
 	if err := os.WriteFile(saved[0], []byte("{"), 0o666); err != nil {
 		t.Fatal(err)
 	}
 	run("go test -run TestStore", false, "is damaged")
 	run("rm -r testdata && STORE_BUG=panic go test -run TestStore", false, "node crashed", "cannot recover from a log", "store_test.go:")
-	run("STORE_BUG=panic go test -run TestStore", false, "still has a saved failure: node crashed")
+	run("STORE_BUG=panic go test -run TestStore", false, "still has a saved failure (node crashed")
 }
 
 func TestCheckExplainsItsFinding(t *testing.T) {
 	testtier.Nightly(t, "hunts, shrinks and explains")
 	dir, run := userModule(t)
-	run("STORE_BUG=nosync go test -run TestExplained", false, "store violated its claim", "  cause  ")
+	run("STORE_BUG=nosync go test -run TestExplained", false, "FAIL: store has ", " explanation  ")
 	if found, _ := filepath.Glob(filepath.Join(dir, "rashomon-runs/*/explanation.json")); len(found) == 0 {
 		t.Error("no run has an explanation")
 	}
@@ -94,15 +94,15 @@ func TestCheckRunsProcessesWithoutTestMain(t *testing.T) {
 	testtier.RealTime(t, "runs trials among processes")
 	_, run := userModule(t)
 	run("go test -run TestProcesses", true)
-	run("STORE_BUG=forget go test -run TestProcesses", false, "store violated its claim", "world process")
-	run("rm -r testdata && go test -run TestProcesses -timeout 2s", false, "inconclusive", "-timeout")
+	run("STORE_BUG=forget go test -run TestProcesses", false, "FAIL: store has ")
+	run("rm -r testdata && go test -run TestProcesses -timeout 2s", false, "INCONCLUSIVE: ", "-timeout")
 }
 
 func TestCheckPassesTheTestsFlagsToWorkersAndNodes(t *testing.T) {
 	testtier.Nightly(t, "is a second hunt among processes")
 	testtier.RealTime(t, "runs trials among processes")
 	_, run := userModule(t)
-	output := run("go test -run TestProcesses -args -bug forget operand", false, "store violated its claim", "world process")
+	output := run("go test -run TestProcesses -args -bug forget operand", false, "FAIL: store has ")
 	reproduce := regexp.MustCompile(`(?m)^ +reproduce +(.*)$`).FindStringSubmatch(output)[1]
 	if !strings.HasSuffix(reproduce, " -args -bug=forget operand") {
 		t.Errorf("the reproduce command lacks the test's arguments: %s", reproduce)

@@ -27,7 +27,7 @@ func TestCheckRunsTheNeighboursOfASavedFailure(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	run("STORE_BUG=nosync go test -run TestStore", false, "did not recur, but it is not fixed", "still has a saved failure")
+	run("STORE_BUG=nosync go test -run TestStore", false, "did not recur, but it is not fixed", "FAIL: the saved failure ")
 	run("go test -v -run TestStore -rashomon.seeds 2", true, "the fix is confirmed: similar runs failed in 10 of 10 before, 0 of ")
 
 	if err := os.WriteFile(saved[0], []byte(`{"version": 1, "seed": 1, "replayed": {"failed": 1, "runs": 2}}`), 0o600); err != nil {

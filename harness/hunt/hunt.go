@@ -24,6 +24,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 // The default and the limits of [Options].
@@ -127,7 +128,9 @@ func Run(ctx context.Context, trial spec.Trial, options Options) (Result, error)
 	}
 	s := newSearch(options, binary, mix.NewConfig(options.Catalog, fixed, base, binary.Repeats))
 	s.profileDir = options.Dir
-	return s.run(ctx)
+	result, err := s.run(ctx)
+	*summary.Held(&result) = result.summarize()
+	return result, err
 }
 
 // Resolve checks a trial as [Run] does before it starts. It returns the settings that all seeds

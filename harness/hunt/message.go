@@ -7,26 +7,27 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
-	"runtime"
-	"runtime/debug"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
-	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
+	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 // TrialVariable is the environment variable that makes [Check] run one trial instead of hunting. Its
@@ -34,8 +35,11 @@ import (
 // the call, counting from 1. The key "shrink", a duration such as "1m", shrinks a failure for that long.
 const TrialVariable = failedrun.TrialVariable
 
-// maxStackLines is how much of a panic a failure message shows.
-const maxStackLines = 14
+// maxStackCalls is how much of a panic's stack a summary shows.
+const maxStackCalls = 4
+
+// stackFrame matches the function and the position of a call in a stack trace.
+var stackFrame = regexp.MustCompile(`(?m)^(\S+)\(.*\)\n\t(.+:\d+)`)
 
 // requestedTrial returns the trial that TrialVariable or harness.ReplayVariable requests of this call,
 // if any, and how long to shrink it.
@@ -72,115 +76,152 @@ func (c *checkCall) command(trial spec.Trial) string {
 // relative shortens a path within the package's directory.
 func relative(path string) string { return worker.InPackage(worker.StartDir, path) }
 
-// failureMessage describes the unexpected findings with all that a bug report needs.
-func (c *checkCall) failureMessage(s *search, result Result, what string) string {
-	var b strings.Builder
-	row := func(label, value string) {
-		if value != "" {
-			oneline.Fprintf(&b, "  %-12s %s\n", label, value)
+// summarize describes a result for the test, with what is needed to reproduce it.
+func (c *checkCall) summarize(ctx context.Context, result Result) summary.Summary {
+	s := result.summarize()
+	if c.single && len(result.saved) == 1 && s.Verdict != summary.Fail && !result.Interrupted {
+		if run, checked, err := readRun(result.saved[0]); err == nil && len(result.NotRun) == 0 {
+			s = summary.Of(run, checked)
 		}
 	}
-	for _, finding := range result.Findings {
-		if finding.Expected {
-			continue
-		}
-		violation, dir := finding.Violation, finding.Dir
-		if finding.shrunk != nil {
-			violation, dir = finding.shrunk.Violation, finding.ShrunkDir
-		}
-		oneline.Fprintf(&b, "%s %s: %s\n\n  %s\n\n", result.Target, what, violation.Title(), oneline.Text(violation.Sentence))
-		b.WriteString(oneline.Lines(panicStack(finding.Dir)))
-		if finding.Trial.Replay == "" {
-			row("found by", fmt.Sprintf("%s (%d of %s)", shellwords.Join(finding.Trial.Flags()), finding.Seeds, plural.Count(result.Trials, "seed")))
-		}
-		for _, other := range finding.Others {
-			row("also seen as", other.Title()+", in "+relative(other.Dir))
-		}
-		if shrunk := finding.shrunk; shrunk != nil {
-			row("shrunk", fmt.Sprintf("from %v to %v; recurred %s", shrunk.From, shrunk.To, shrunk.Recurrence()))
-		}
-		if finding.similar.Counted() {
-			row("similar runs", finding.similar.Best().String()+" fail")
-		}
-		if finding.Explanation != nil {
-			row("cause", finding.Explanation.String()+"; see "+filepath.Join(finding.Dir, history.ReportFile))
-		}
-		row("faults", listFaults(dir))
-		row("run", relative(dir))
-		if _, err := os.Stat(filepath.Join(dir, history.ReportFile)); err == nil {
-			row("report", filepath.Join(dir, history.ReportFile))
-		}
+	if s.Verdict == summary.Inconclusive && errors.Is(context.Cause(ctx), errTestTimeout) {
+		s.Reason = whyInterrupted(ctx)
+	}
+	if _, ok := c.t.(systemtest.T); ok {
+		s.Reword = systemtest.Reword
+	}
+	if s.Verdict == summary.Fail {
+		finding := result.Findings[0]
+		s.Next = summary.Row{Label: "reproduce", Text: finding.Command}
 		if finding.SavedDir != "" {
-			row("saved in", relative(finding.SavedDir)+" (replayed first from now on; commit it as a regression test)")
-			row("run again", c.command(spec.Trial{}))
-		}
-		row("reproduce", finding.Command)
-		b.WriteString("\n")
-	}
-	determinism := "deterministic"
-	if !s.workers.Binary.Repeats {
-		determinism = "not deterministic"
-	}
-	fmt.Fprintf(&b, "%sworld %s (%s), %s %s/%s, rashomon %s",
-		result.Summary(), c.trial.World.Name(), determinism, runtime.Version(), runtime.GOOS, runtime.GOARCH, moduleVersion())
-	return b.String()
-}
-
-// notRunMessage describes a result whose trials could not be run, usually because the cluster did not start.
-func notRunMessage(result Result) string {
-	text := fmt.Sprintf("%s could not be tested: %s", result.Target, strings.Join(frequency.Ranked(result.NotRun), "\n"))
-	if result.NotRunDir != "" {
-		text += "\nlogs: " + filepath.Join(result.NotRunDir, history.LogsDir)
-	}
-	return text
-}
-
-// inconclusiveMessage describes trials of Run or Compare that neither passed nor violated the claim.
-func inconclusiveMessage(ctx context.Context, result Result) string {
-	reasons := slices.Concat(frequency.Ranked(result.Undecided), frequency.Ranked(result.Vacuous))
-	if errors.Is(context.Cause(ctx), errTestTimeout) {
-		reasons = append(reasons, errTestTimeout.Error()+"; raise it")
-	}
-	text := fmt.Sprintf("the trial of %s is inconclusive: %s\nseed: %d", result.Target, cmp.Or(strings.Join(reasons, "\n"), whyUndecided(ctx, result)), result.FirstSeed)
-	if len(result.saved) > 0 {
-		text += "\nreport: " + filepath.Join(cmp.Or(result.UndecidedDir, result.saved[0]), history.ReportFile)
-	}
-	return text
-}
-
-// panicStack returns the start of the stack trace that a crashed worker left, as an indented paragraph.
-func panicStack(dir string) string {
-	text, err := os.ReadFile(filepath.Join(dir, pool.CrashFile))
-	_, stack, found := strings.Cut(string(text), "\ngoroutine ")
-	if err != nil || !found {
-		return ""
-	}
-	stack, _, _ = strings.Cut("goroutine "+stack, "\n\n")
-	lines := strings.Split(strings.TrimSpace(stack), "\n")
-	return "  " + strings.Join(lines[:min(len(lines), maxStackLines)], "\n  ") + "\n\n"
-}
-
-// maxListedFaults is the number of faults that a failure message lists.
-const maxListedFaults = 6
-
-// listFaults lists the first faults of a run with their times.
-func listFaults(dir string) string {
-	events, _ := evidence.ReadEvents(filepath.Join(dir, history.NemesisFile)) // the message is useful without them
-	injected := xslices.Filter(events, func(e history.Event) bool { return e.Type == history.Inject })
-	faults := xslices.Map(injected, func(e history.Event) string {
-		return fmt.Sprintf("%s at %.3f s", strings.TrimSpace(e.Family+" "+strings.Join(e.Nodes, ",")), e.Time.Seconds())
-	})
-	if more := len(faults) - maxListedFaults; more > 0 {
-		faults = append(faults[:maxListedFaults], fmt.Sprintf("and %d more", more))
-	}
-	return cmp.Or(strings.Join(faults, "; "), "none")
-}
-
-func moduleVersion() string {
-	if info, ok := debug.ReadBuildInfo(); ok {
-		if i := slices.IndexFunc(info.Deps, func(m *debug.Module) bool { return m.Path == rebuild.Module && m.Replace == nil }); i >= 0 {
-			return info.Deps[i].Version
+			saved := summary.Row{Label: "saved in", Text: relative(finding.SavedDir) + " (replayed first from now on; commit it as a regression test)"}
+			s.Rows = slices.Insert(s.Rows, 0, saved)
 		}
 	}
-	return "(devel)"
+	return s
+}
+
+// summarize returns the summary that the command and Check print, without a next command.
+func (r Result) summarize() summary.Summary {
+	s := summary.Summary{Verdict: summary.Verdict(r.Conformance()), Reason: r.reason(), Path: summary.PathOf(cmp.Or(r.NotRunDir, r.UndecidedDir))}
+	if r.LostCommits > 0 {
+		s.Lost = summary.Lost(r.LostCommits)
+	}
+	s.NotTested = r.notTested(s.Verdict)
+	if r.Nondeterminism != "" {
+		s.Add("warning", worker.NotDeterministic+": "+r.Nondeterminism)
+	}
+	tested := plural.Count(r.Trials, "trial")
+	if s.Verdict == summary.Fail {
+		r.Findings[0].show(&s)
+		tested = fmt.Sprintf("found in %d of %s", r.Findings[0].Seeds, tested)
+		for _, other := range r.Findings[1:] {
+			if !other.Expected {
+				s.Add("also found", other.Title()+", in "+relative(other.Dir))
+			}
+		}
+	}
+	if r.FirstSeed != 0 { // A replay has none.
+		tested += fmt.Sprintf(" from seed %d", r.FirstSeed)
+	}
+	if r.Trials > 0 {
+		s.Add("tested", fmt.Sprintf("%s, with %s, in %.0f s", tested, summary.Faults(r.Faults), r.Elapsed.Seconds()))
+	}
+	if s.Verdict == summary.Inconclusive {
+		s.AddFrequent("could not run", "trial", r.NotRun)
+		s.AddFrequent("undecided", "trial", r.Undecided)
+		s.AddFrequent("too little", "trial", r.Vacuous)
+	} else if r.Code != nil && s.Verdict == summary.Pass {
+		s.Add("code reached", r.Code.headline)
+	}
+	return s
+}
+
+// reason explains the result's Conformance.
+func (r Result) reason() string {
+	trials, notRun := plural.Count(r.Trials, "trial"), frequency.Total(r.NotRun)
+	switch {
+	case r.Conformance() == checker.NotAsClaimed:
+		var found summary.Unexpected
+		found.Add(r.Target, r.Unexpected...)
+		return found.String()
+	case r.Interrupted:
+		return "interrupted after " + trials + " without an unexpected violation"
+	case notRun > 0 && r.Trials == 0:
+		return r.Target + " could not be tested"
+	case notRun > 0:
+		return fmt.Sprintf("%d of %d trials could not be run", notRun, r.Trials+notRun)
+	case r.Trials == 0:
+		return "no trial was run"
+	case len(r.Undecided) > 0:
+		return fmt.Sprintf("%d of %s could not be decided", frequency.Total(r.Undecided), trials)
+	case r.Trials <= frequency.Total(r.Vacuous):
+		return "no trial tested enough to count as a pass"
+	case len(r.Findings) > 0:
+		return summary.OnlyExpected([]string{r.Target}, append(xslices.Map(r.Findings, Finding.Title), frequency.Ranked(r.Allowed)...))
+	}
+	return "no violations found in " + trials
+}
+
+func (r Result) notTested(verdict string) (clauses []string) {
+	if len(r.Caveats) > 0 {
+		clauses = append(clauses, r.Caveats.String())
+	}
+	if verdict == summary.Fail { // The hunt may have stopped after any number of seeds.
+		return clauses
+	}
+	if len(r.NeverHappened) > 0 {
+		clauses = append(clauses, "sometimes assertions that never held: "+strings.Join(r.NeverHappened, ", "))
+	}
+	if n := frequency.Total(r.Vacuous); n > 0 && verdict == summary.Pass {
+		clauses = append(clauses, plural.Count(n, "trial")+" tested too little to count")
+	}
+	return append(clauses, r.replacements()...)
+}
+
+// show makes the finding the summary's witness. It prefers the shrunk run.
+func (f Finding) show(s *summary.Summary) {
+	if f.shrunk != nil {
+		s.Show(f.shrunk.Run, f.shrunk.Violation)
+		s.Add("shrunk", fmt.Sprintf("from %v to %v; recurred %s", f.shrunk.From, f.shrunk.To, f.shrunk.Recurrence()))
+	} else if run, _, _ := readRun(f.Dir); run != nil {
+		s.Show(run, f.Violation)
+	} else { // A panic has ended the run before it had a history.
+		s.Show(&history.Run{Dir: f.Dir}, f.Violation)
+	}
+	if stack := panicStack(f.Dir); stack != nil {
+		s.Witness = stack
+	}
+	if f.Explanation != nil {
+		s.Add("explanation", f.Explanation.String()+"; see "+filepath.Join(relative(f.Dir), history.ReportFile))
+	}
+	if f.similar.Counted() {
+		s.Add("similar runs", f.similar.Best().String()+" fail")
+	}
+	s.Path = summary.PathOf(cmp.Or(f.ShrunkDir, f.Dir))
+}
+
+// readRun returns the run also if only its result cannot be read.
+func readRun(dir string) (run *history.Run, result checker.Result, err error) {
+	if run, err = (history.ReadOptions{Pack: true, LeaveSteps: true}).ReadRun(dir); err != nil {
+		return nil, result, err
+	}
+	err = fileversion.Read(filepath.Join(dir, history.ResultFile), fileversion.Result, &result)
+	return run, result, err
+}
+
+// panicStack returns the innermost calls of the stack trace that a crashed worker left, one in each line.
+func panicStack(dir string) (calls []string) {
+	text, _ := os.ReadFile(filepath.Join(dir, pool.CrashFile)) // most runs have none
+	_, stack, _ := strings.Cut(string(text), "\ngoroutine ")
+	stack, _, _ = strings.Cut(stack, "\n\n")
+	for _, frame := range stackFrame.FindAllStringSubmatch(stack, -1) {
+		if len(calls) == maxStackCalls {
+			return append(calls, "[… the rest is in "+pool.CrashFile+"]")
+		}
+		if frame[1] != "panic" && !strings.HasPrefix(frame[1], "runtime.") {
+			calls = append(calls, path.Base(frame[1])+"  "+path.Base(frame[2]))
+		}
+	}
+	return calls
 }

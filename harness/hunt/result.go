@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 // maxReasons is the number of reasons of each kind that a summary lists.
@@ -69,12 +70,16 @@ type Result struct {
 	// Interrupted reports whether the hunt's context ended.
 	Interrupted bool
 
+	holder // of the summary, once Run returns
+
 	leaderFaults int  // those that LeaderChanges is a part of
 	elections    *int // nil unless the nodes log them
 
 	replaced []error  // why some sorts of seed could not be run
 	saved    []string // the directories of all runs, if the search saves them all
 }
+
+type holder = summary.Holder
 
 // A Finding is a group of violations that probably have one cause: they show the same anomaly, or
 // anomalies that some run showed together.
@@ -151,11 +156,8 @@ func (r Result) Summary() string {
 	if len(r.NeverHappened) > 0 {
 		oneline.Fprintf(&b, "sometimes assertions that never held: %s\n", strings.Join(r.NeverHappened, ", "))
 	}
-	for _, reason := range r.replaced {
-		if !errors.Is(reason, context.Canceled) {
-			text, _, _ := strings.Cut(oneline.Error(reason), "; the partial run is in ") // which has been discarded
-			oneline.Fprintf(&b, "%s\n", text)
-		}
+	for _, text := range r.replacements() {
+		oneline.Fprintf(&b, "%s\n", text)
 	}
 	if r.Code != nil {
 		r.Code.writeSummary(&b)
@@ -166,7 +168,7 @@ func (r Result) Summary() string {
 	case r.RunTwice > 0:
 		oneline.Fprintf(&b, "determinism check: %s run twice, with identical histories\n", plural.Count(r.RunTwice, "seed"))
 	}
-	writeReasons(&b, "vacuous", r.Vacuous)
+	writeReasons(&b, "tested too little", r.Vacuous)
 	writeReasons(&b, "inconclusive", r.Undecided)
 	if r.UndecidedDir != "" {
 		oneline.Fprintf(&b, "the first inconclusive trial is saved in %s\n", r.UndecidedDir)
@@ -176,6 +178,14 @@ func (r Result) Summary() string {
 		oneline.Fprintf(&b, "the first trial that could not be run is saved in %s\n", r.NotRunDir)
 	}
 	return b.String()
+}
+
+// replacements says why some sorts of seed could not be run.
+func (r Result) replacements() []string {
+	return xslices.FilterMap(r.replaced, func(reason error) (string, bool) {
+		text, _, _ := strings.Cut(oneline.Error(reason), "; the partial run is in ") // which has been discarded
+		return text, !errors.Is(reason, context.Canceled)
+	})
 }
 
 // leadership returns the figures about leaders that apply to the system, each after a semicolon.

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 // savedDir returns the directory of this call's saved failures.
@@ -105,12 +106,16 @@ func (c *checkCall) replayOne(ctx context.Context, s *search, saved *failedrun.R
 		if !saved.Similar.Sufficient() && s.workers.Virtual { // while the bug is there to be counted
 			saved.Warn("count the similar runs of", saved.Count(checkShrink/2, checkShrink))
 		}
-		c.t.Error(c.failureMessage(s, result, "still has a saved failure"))
+		brief := c.summarize(ctx, result)
+		brief.Reason = fmt.Sprintf("%s still has a saved failure (%s)", result.Target, strings.Join(result.Unexpected, ", "))
+		c.print(brief)
 		return result, true, nil
 	case result.Interrupted:
-		return result, false, fmt.Errorf("cannot replay %s: %s", relative(dir), whyUndecided(ctx, result))
+		return result, false, fmt.Errorf("cannot replay %s: %s", relative(dir), whyInterrupted(ctx))
 	case len(result.NotRun) > 0:
-		c.t.Errorf("cannot replay %s; delete it if it no longer applies\n%s", relative(dir), result.Summary())
+		brief := c.summarize(ctx, result)
+		brief.Reason = fmt.Sprintf("cannot replay %s; delete it if it no longer applies", relative(dir))
+		c.print(brief)
 		return result, true, nil
 	}
 	c.removeRuns(s, &result)
@@ -146,18 +151,15 @@ func (c *checkCall) confirm(ctx context.Context, s *search, run *failedrun.Run, 
 	switch {
 	case err != nil:
 		return result, false, err
-	case check.Passed():
-		c.t.Logf("%s did not recur, and %s", name, check)
-		return result, false, nil
-	case result.Conformance() == checker.NotAsClaimed:
-		c.t.Errorf("%s did not recur, but %s\n%s", name, check, c.failureMessage(s, result, "still has a saved failure"))
-	case check.Failure != "": // it has not failed twice
-		c.t.Errorf("%s did not recur, but %s", name, check)
-	case check.Interrupted:
+	case check.Interrupted && check.Failure == "" && !check.Passed():
 		result.Interrupted = true
-		return result, false, fmt.Errorf("cannot replay %s: %s", relative(run.Dir), whyUndecided(ctx, result))
-	default:
-		c.t.Errorf("%s did not recur, but %s; %s", name, check, check.Advice(relative(run.Dir)))
+		return result, false, fmt.Errorf("cannot replay %s: %s", relative(run.Dir), whyInterrupted(ctx))
 	}
-	return result, true, nil
+	var brief summary.Summary
+	if result.Conformance() == checker.NotAsClaimed { // A similar run may not fail twice.
+		brief = c.summarize(ctx, result)
+	}
+	brief.Conclude(check, name+" did not recur", relative(run.Dir))
+	c.print(brief)
+	return result, !check.Passed(), nil
 }

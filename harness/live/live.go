@@ -93,8 +93,8 @@ func Columns(out io.Writer, most int) int {
 func (d *Display) draw() error {
 	width, _, _ := d.terminal.GetTermSize()
 	lines := 0
-	for _, line := range d.shown {
-		if line.text != "" {
+	for _, line := range slices.Backward(d.shown) {
+		if line.text != "" && lines == 0 { // The latest notice hides the others.
 			fmt.Fprintln(d.terminal, runewidth.Truncate(line.text, cmp.Or(width, 80)-1, "…"))
 			lines++
 		}

@@ -82,7 +82,7 @@ func TestReplay(t *testing.T) {
 		var text strings.Builder
 		reports.Text(&text, again, result)
 		for _, output := range []string{text.String(), harness.Summary(again, result)} {
-			if !strings.HasPrefix(output, "raft: the recorded violation (stale read) did not recur") {
+			if !strings.Contains(strings.SplitN(output, "\n", 2)[0], ": the recorded violation (stale read) did not recur") {
 				t.Errorf("output:\n%s", output)
 			}
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
-// Write reads a run directory, including its result.json, and writes report.html there.
+// Write reads a run directory, including its result.json, and writes report.html and report.txt there.
 // An existing report is replaced atomically.
 func Write(dir string) error {
 	entry, err := readEntry(dir)
@@ -24,4 +24,9 @@ func Write(dir string) error {
 
 // WriteRun is like Write for a run and result that have already been read. It writes the
 // report in run.Dir.
-func WriteRun(run *history.Run, result checker.Result) error { return view.WriteRun(run, result) }
+func WriteRun(run *history.Run, result checker.Result) error {
+	if err := view.WriteRun(run, result); err != nil {
+		return err
+	}
+	return view.WriteText(view.Enter(view.Entry{Run: run, Result: result}))
+}

@@ -196,7 +196,7 @@ func TestSiteInChromium(t *testing.T) {
 			}
 		}
 	}
-	see("4 of 4 runs", "raft reads=any", "valid, as claimed", "</option><script>alert(1)</script>", "INVALID, not as claimed", "stale read")
+	see("4 of 4 runs", "raft reads=any", "PASS", "</option><script>alert(1)</script>", "FAIL", "stale read")
 	if bars := chromium.Evaluate[int](t, browser, `document.querySelectorAll(".trend rect.bad").length`); bars != 3 {
 		t.Errorf("%d bars over time, want 3", bars)
 	}

@@ -248,6 +248,7 @@ func (c *Counter) decide(ctx context.Context, memory *court.Memory, engine strin
 	case engine == model.Polynomial:
 		return model.Confirmed{}, court.Reason("increments are unequal and no read is out of bounds, so only the porcupine engine can check this; leave the engine unset")
 	case c.boundsOnly:
+		answer.Unordered = true
 		answer.Decided(model.Polynomial, "bounds hold, as claimed; orderings were not searched", c.key)
 		return model.Confirmed{}, ctx.Err()
 	}

@@ -43,6 +43,7 @@ type Answer struct {
 	Violations                     []anomaly.Violation
 	First                          time.Duration // when the earliest violation was complete; history.Never if there is none
 	Reason                         string        // why the first of KeysUnknown is
+	Unordered                      bool          // a key may be valid although no order was found
 	StaleReads, LostCommits        counts.Bounds
 	Majority, Minority             counts.Sides // by the side of a partition
 	Lost                           []counts.Loss

@@ -165,7 +165,7 @@ func findings(run *history.Run, objects []*object, verdicts []verdict, restore f
 	sides := statistics.SidesOf(run)
 	for i, v := range verdicts {
 		f := finding{verdict: v, key: objects[i].key, operations: objects[i].operations}
-		if c := v.counts; c != nil {
+		if c := v.counts; c != nil && (len(v.found) > 0 || v.err != nil) { // A linearizable key has lost nothing.
 			f.stale, f.lost, f.losses, f.staleReads = c.Stale, c.Lost, c.Losses, c.Measured()
 			f.majority.StaleReads, f.minority.StaleReads = sides.Count(slices.Values(c.StaleReads))
 			f.majority.LostCommits, f.minority.LostCommits = sides.Count(maps.Keys(c.CertainlyLost))

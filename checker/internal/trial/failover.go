@@ -145,7 +145,7 @@ func shortFaults(run *history.Run, s statistics.Statistics) (warnings []string) 
 			warnings = append(warnings, fmt.Sprintf("%s, so failover was not tested: %s. %s", r, r.limit, declareNoFailover))
 			continue
 		}
-		warnings = append(warnings, fmt.Sprintf("%s. If this system elects leaders, the faults were too short: leave --interval and --duration unset so that faults last until a failover, or run a longer trial with an interval of %v (--interval, Schedule.Interval).",
+		warnings = append(warnings, fmt.Sprintf("%s. If this system elects leaders, the faults were too short: a failover needs a run without fixed timing, or a longer one with an interval of %v (--interval, Schedule.Interval).",
 			r, max(4*r.longest, 6*time.Second).Round(time.Second)))
 	}
 	return warnings

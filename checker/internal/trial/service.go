@@ -26,7 +26,7 @@ func tooLittleService(run *history.Run, s statistics.Statistics) string {
 	case s.Before.Operations >= few && before < enoughShare:
 		return fmt.Sprintf("Only %d of %d operations succeeded before any fault; make the readiness check wait until the system can serve requests.", s.Before.OK, s.Before.Operations)
 	case faults >= minFaults && span >= minSpan && between == 0 && s.During.Operations >= few:
-		return fmt.Sprintf("No operation succeeded between the first and the last of %d faults; leave --interval and --duration unset so that the nemesis waits for the system to recover.", faults)
+		return fmt.Sprintf("No operation succeeded between the first and the last of %d faults; the system needs more time between faults to recover (--interval, Schedule.Interval).", faults)
 	}
 	return ""
 }

@@ -17,6 +17,7 @@ import (
 type Case struct {
 	Run       *history.Run
 	Violation anomaly.Violation
+	AsClaimed checker.Conformance
 	// only, if not empty, is the one anomaly that makes a replay count as failing. Otherwise any unexpected violation
 	// does, because one bug often causes several.
 	only anomaly.Name
@@ -36,7 +37,7 @@ func Load(dir string, name anomaly.Name) (*Case, error) {
 	if err := fileversion.Read(filepath.Join(dir, history.ResultFile), fileversion.Result, &result); err != nil {
 		return nil, fmt.Errorf("the run has no result: %w", err)
 	}
-	c, claim := &Case{Run: run, only: name}, run.Manifest.Claim
+	c, claim := &Case{Run: run, AsClaimed: result.AsClaimed, only: name}, run.Manifest.Claim
 	violations := result.Foremost(claim)
 	if name == "" && result.AsClaimed != checker.NotAsClaimed && len(violations) > 0 {
 		c.only = violations[0].Anomaly

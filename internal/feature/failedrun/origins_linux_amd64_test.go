@@ -211,12 +211,12 @@ func (o origin) actOnSavedFailure(t *testing.T, c checkout, shrunk string) {
 	// Now the bug shows in one start of four, as after an edit that changes the timing.
 	c.edit(t, "server/main.go", "const syncs = false", "var syncs = rand.IntN(4) > 0")
 	c.edit(t, "server/main.go", `"net/http"`, `"math/rand/v2"; "net/http"`)
-	for seed, output := 1001, ""; !strings.Contains(output, "did not recur, but it is not fixed"); seed++ {
+	for seed, output := 1001, ""; !strings.Contains(strings.Join(strings.Fields(output), " "), "did not recur, but it is not fixed"); seed++ {
 		if seed > 1010 {
 			t.Fatalf("no replay has missed the bug:\n%s", output)
 		}
 		c.edit(t, saved+"/trial.json", `"seed": \d+`, fmt.Sprint(`"seed": `, seed))
-		output = c.run(t, 1, "rm -f "+saved+"/neighbours.json "+saved+"/seed.json; "+test, "still has a saved failure")
+		output = c.run(t, 1, "rm -f "+saved+"/neighbours.json "+saved+"/seed.json; "+test, "FAIL: .*saved failure")
 	}
 
 	c.edit(t, "server/main.go", `rand.IntN\(4\) > 0`, "rand.IntN(4) >= 0")

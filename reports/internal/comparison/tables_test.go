@@ -11,7 +11,7 @@ import (
 // A vacuous run proves no less what it proves.
 func TestComparisonVerdicts(t *testing.T) {
 	s := System{Runs: []Judged{{Verdict: checker.Invalid, Vacuous: true}, {Verdict: checker.Valid, Vacuous: true}, {Verdict: checker.Invalid, Vacuous: true}}}
-	if diff := cmp.Diff("INVALID, VACUOUS × 2\nVACUOUS × 1", verdicts(s)); diff != "" {
+	if diff := cmp.Diff("INCONCLUSIVE, VACUOUS × 2\nVACUOUS × 1", verdicts(s)); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -26,7 +26,7 @@ func TestBugReport(t *testing.T) {
 	e.Run.Manifest.Options = strings.Repeat("a=b,", 30) + "last=option"
 	report := bugReportOf(t, e)
 	for _, want := range []string{
-		"## FAIL: `raft a=b,", "- **Target:** `raft`\n", ",last=option`\n", "- **Seed:** `42`\n", "INVALID, not as claimed",
+		"## FAIL: `raft a=b,", "- **Target:** `raft`\n", ",last=option`\n", "- **Seed:** `42`\n", "FAIL",
 		"#### `stale read` (5 listed)\n\n`p0 read k1 = 1007", "```text\np1048579 on n4  write(k1, -7)", "… and 3 more in result.json.",
 		"#1  partition majority-minority n1 n2", "- **Rashomon:** ", runtime.Version(), "```sh\nrashomon run raft reads=local --seed 42\n```\n",
 	} {
@@ -86,14 +86,14 @@ func TestConclusion(t *testing.T) {
 	}
 	others := fixture.Others()
 	for want, e := range map[string]Entry{
-		"PASS: no violations found in 3,000 operations":                     others[0],
-		"PASS: the violations found (stale read, lost commit) are expected": staleRaft(),
-		"INCONCLUSIVE: the run tested too little":                           others[1],
-		"INCONCLUSIVE: no violations found, but":                            changed(checker.Undecided, func(e *Entry) { e.Result.Verdict, e.Result.Violations = checker.Unknown, nil }),
-		"INCONCLUSIVE: the violations found are expected, but":              changed(checker.Undecided, func(*Entry) {}),
-		"FAIL: the run has unexpected violations (stale read, lost commit)": changed(checker.NotAsClaimed, func(e *Entry) { e.Run.Manifest.Claim = history.Claim{} }),
-		"FAIL: the run has an unexpected violation (lost commit)":           changed(checker.NotAsClaimed, func(e *Entry) { e.Run.Manifest.Claim.Expect = []string{"stale read"} }),
-		"FAIL: the run breaks 1 claimed guarantee (monotonic reads)": changed(checker.NotAsClaimed, func(e *Entry) {
+		"PASS: no violations found in 3,000 operations":                              others[0],
+		"PASS: the violations found (stale read and lost commit) are expected":       staleRaft(),
+		"INCONCLUSIVE: the run tested too little":                                    others[1],
+		"INCONCLUSIVE: the checker reached no verdict":                               changed(checker.Undecided, func(e *Entry) { e.Result.Verdict, e.Result.Violations = checker.Unknown, nil }),
+		"INCONCLUSIVE: k2 is too hard":                                               changed(checker.Undecided, func(e *Entry) { e.Result.Reason = "k2 is too hard" }),
+		"FAIL: raft reads=local has unexpected violations (stale read, lost commit)": changed(checker.NotAsClaimed, func(e *Entry) { e.Run.Manifest.Claim = history.Claim{} }),
+		"FAIL: raft reads=local has an unexpected violation (lost commit)":           changed(checker.NotAsClaimed, func(e *Entry) { e.Run.Manifest.Claim.Expect = []string{"stale read"} }),
+		`FAIL: raft reads=local has an unexpected violation (the guarantee "monotonic reads" is broken)`: changed(checker.NotAsClaimed, func(e *Entry) {
 			e.Result.Guarantees = []guarantees.Result{{Guarantee: "converges", Verdict: guarantees.Holds}, {Guarantee: "monotonic reads", Verdict: guarantees.Broken}}
 		}),
 	} {

@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 // A Cleaned is an Entry that has come in: every text in it is clean. Its operations and
@@ -55,7 +55,7 @@ func (e Cleaned) Violations(limit int) (foremost []Explained, all int) {
 	unclean := e.Unclean.Result.Foremost(e.Unclean.Run.Manifest.Claim)
 	for _, v := range unclean[:min(len(unclean), limit)] {
 		shown := v
-		if shown.Witness = lastOf(marked(v)); len(shown.Witness) < len(v.Witness) {
+		if shown.Witness = lastOf(summary.Marked(v)); len(shown.Witness) < len(v.Witness) {
 			shown.Edges = nil
 		}
 		foremost = append(foremost, Explained{CleanAll(shown), shown, len(v.Witness) - len(shown.Witness), e.Unclean.Run.History.Operations})
@@ -90,13 +90,7 @@ func (t Explained) More() string {
 	if t.omitted > 0 {
 		notes = append(notes, fmt.Sprintf("The witness has %s, not shown here; see result.json.", Counted(t.omitted, "earlier operation")))
 	}
-	if len(t.Omissions) > 0 && !slices.ContainsFunc(t.Witness, func(o history.Operation) bool { return o.Kind == history.ReadAll }) {
-		notes = append(notes, ellipsis+" marks what is left out because the violation does not depend on it.")
-	}
-	if i := slices.IndexFunc(t.Witness, func(o history.Operation) bool { return o.Kind == history.Write && o.Complete == 0 }); i >= 0 && len(marks.InitialWrites(history.History{Operations: t.operations})) > 0 {
-		notes = append(notes, fmt.Sprintf("The write of p%d stands for the initial value; no client made it.", t.Witness[i].Process))
-	}
-	return strings.Join(notes, " ")
+	return strings.Join(append(notes, summary.WitnessNotes(t.Violation, t.operations)...), " ")
 }
 
 // neighbours are the operations around it, and how many there were.

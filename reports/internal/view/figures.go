@@ -289,6 +289,7 @@ func atLeast(result checker.Result, n counts.Bounds) string {
 	switch {
 	case result.Verdict == checker.Unknown || result.KeysUnknown > 0:
 		return "≥ " + Count(n.Certain)
+	case result.Verdict == checker.Valid && result.Counter == nil: // Earlier releases stored an upper bound.
 	case n.Certain == 0 && n.Possible > 0:
 		return "none certain, at most " + Count(n.Possible)
 	case n.Certain < n.Possible:

@@ -5,11 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
-	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 // A conclusion is a run's result in plain words. It agrees with the exit code.
@@ -19,52 +17,8 @@ type conclusion struct {
 }
 
 func conclude(e Cleaned) conclusion {
-	c := verdictOf(e)
-	c.Reason = e.Result.Caveats.Qualify(c.Reason)
-	return c
-}
-
-func verdictOf(e Cleaned) conclusion {
-	r := e.Result
-	switch {
-	case r.AsClaimed == checker.NotAsClaimed:
-		return conclusion{"FAIL", failure(e)}
-	case r.AsClaimed == checker.AsClaimed && r.Verdict == checker.Invalid:
-		return conclusion{"PASS", "the violations found (" + anomalyNames(e) + ") are expected, because the target does not claim to prevent them"}
-	case r.AsClaimed == checker.AsClaimed:
-		return conclusion{"PASS", "no violations found in " + Counted(r.Statistics.Operations, "operation")}
-	case r.Vacuous != "":
-		return conclusion{"INCONCLUSIVE", "the run tested too little to count as a pass"}
-	case r.Verdict == checker.Invalid:
-		return conclusion{"INCONCLUSIVE", "the violations found are expected, but part of the run could not be checked"}
-	}
-	return conclusion{"INCONCLUSIVE", "no violations found, but the run could not be checked completely"}
-}
-
-// failure explains why a run is not as claimed.
-func failure(e Cleaned) string {
-	var clauses []string
-	broken := xslices.FilterMap(e.Result.Guarantees, func(g guarantees.Result) (string, bool) { return g.Guarantee, g.Verdict == guarantees.Broken })
-	if len(broken) > 0 {
-		clauses = append(clauses, "breaks "+Counted(len(broken), "claimed guarantee")+" ("+strings.Join(broken, ", ")+")")
-	}
-	result := e.Unclean.Result
-	result.Guarantees = nil
-	switch names := result.Unexpected(e.Unclean.Run.Manifest.Claim); {
-	case len(names) == 1:
-		clauses = append(clauses, "has an unexpected violation ("+Clean(names[0], 200)+")")
-	case len(names) > 1:
-		clauses = append(clauses, "has unexpected violations ("+Clean(strings.Join(names, ", "), 1000)+")")
-	}
-	return "the run " + cmp.Or(strings.Join(clauses, " and "), "contradicts the target's claim")
-}
-
-// anomalyNames lists the anomalies of a run, or the first few if there are many.
-func anomalyNames(e Cleaned) string {
-	const limit = 4
-	violations, _ := e.Violations(maxListed)
-	names := xslices.Distinct(xslices.Map(violations, func(v Explained) string { return string(v.Anomaly) }))
-	return strings.Join(plural.Abridge(names, limit), ", ")
+	reason := summary.Reason([]summary.Entry{summary.Entry(e.Unclean)})
+	return conclusion{summary.Verdict(e.Result.AsClaimed), e.Result.Caveats.Qualify(Clean(reason, 1200))}
 }
 
 // keyCounts are the few metrics shown next to the verdict, as pairs of name and value.

@@ -1,20 +1,68 @@
 package view
 
 import (
+	"bytes"
 	"fmt"
 	"io"
-	"slices"
-	"strings"
-	"text/tabwriter"
+	"path/filepath"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
+	statement "github.com/rashomon-io/rashomon/internal/trial/cause"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
+
+// TextViolations bounds the violations of one run in text.
+const TextViolations = 5
+
+// textFile, in a run directory, has what the commands print with --verbose.
+const textFile = "report.txt"
+
+// WriteText writes the text report in the run's directory.
+func WriteText(entry Cleaned) error {
+	text := bytes.NewBufferString(VerdictLine(entry) + "\n\n")
+	WriteDetails(text, entry, func(w io.Writer, header []string, rows [][]string) {
+		fmt.Fprintln(w, aligned(append([][]string{header}, rows...)))
+	})
+	return textfile.Replace(filepath.Join(entry.Run.Dir, textFile), text.Bytes(), 0o644)
+}
+
+// WriteDetails writes the tables, notes and violations of a run, and how to repeat it.
+func WriteDetails(w io.Writer, entry Cleaned, writeTable func(w io.Writer, header []string, rows [][]string)) {
+	writeTable(w, []string{"", entry.Name()}, Rows(entry))
+	if rows := CoverageRows(entry); rows != nil {
+		writeTable(w, CoverageHeader, rows)
+	}
+	for _, software := range entry.Run.Manifest.Software {
+		fmt.Fprintf(w, "Tested %s.\n", software)
+	}
+	fmt.Fprintln(w, Decisions(entry.Result))
+	WriteLines(w, Notes(entry))
+	if rows := ErrorRows(entry.Result.Statistics.Errors); rows != nil {
+		writeTable(w, ErrorHeader, rows)
+	}
+	WriteViolations(w, entry, TextViolations)
+	fmt.Fprintln(w)
+	if command := entry.Run.Manifest.Command; command != "" {
+		fmt.Fprintf(w, "reproduce      %s\n", command)
+	}
+	if dir := entry.Run.Dir; dir != "" {
+		fmt.Fprintf(w, "report         %s\n", filepath.Join(dir, history.ReportFile))
+	}
+}
 
 // WriteViolations writes up to limit violations: a sentence, then the
 // operations that prove it, which some do not need: a node that ended by itself.
 func WriteViolations(w io.Writer, entry Cleaned, limit int) {
 	violations, all := entry.Violations(limit)
-	for _, violation := range violations {
+	for i, violation := range violations {
 		fmt.Fprintln(w)
 		WriteViolation(w, entry, violation)
+		if i == 0 {
+			for _, row := range statement.Of(entry.Unclean.Run, violation.unclean).Rows {
+				fmt.Fprintf(w, "%-14s %s\n", row.Label, Clean(row.Text, 400))
+			}
+		}
 	}
 	if more := all - len(violations); more > 0 {
 		fmt.Fprintf(w, "\n… and %s in the HTML report\n", Counted(more, "more violation"))
@@ -24,15 +72,9 @@ func WriteViolations(w io.Writer, entry Cleaned, limit int) {
 // WriteViolation writes one violation.
 func WriteViolation(w io.Writer, entry Cleaned, violation Explained) {
 	fmt.Fprintf(w, "%s: %s\n", violation.Title(), violation.Sentence)
-	columns := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	for _, o := range violation.Witness {
-		cells := []string{Client(o), Call(o, violation.Elements), Span(o), Outcome(o)}
-		if entry.Run.History.Untimed {
-			cells = slices.Delete(cells, 2, 3)
-		}
-		fmt.Fprintf(columns, "    %s\n", strings.Join(cells, "\t"))
+	for _, line := range summary.WitnessLines(violation.Witness, violation.Elements, entry.Run.History.Untimed) {
+		fmt.Fprintf(w, "    %s\n", line)
 	}
-	columns.Flush()
 	if more := violation.More(); more != "" {
 		fmt.Fprintf(w, "    %s\n", more)
 	}

@@ -1,0 +1,223 @@
+// Package summary prints the result of a run or a hunt in a few lines, for the command line and for
+// go test alike: the verdict, one witness, its cause, what was not tested, the report and one command.
+//
+// A summary has at most 20 lines of 100 columns, and a pass at most 8 lines. Only a path or a command
+// can be wider, because it must survive being pasted. All texts are escaped.
+package summary
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/mattn/go-runewidth"
+
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/trial/cause"
+)
+
+// The verdicts.
+const (
+	Pass         = "PASS"
+	Fail         = "FAIL"
+	Inconclusive = "INCONCLUSIVE"
+)
+
+const (
+	maxLines     = 20
+	maxPassLines = 8
+	maxColumns   = 100
+	labelColumns = 15
+	testIndent   = 8 // of the lines of a message, by package testing
+)
+
+// A Summary is a result in words. Its texts need not be escaped, and may be of any length.
+type Summary struct {
+	Verdict, Reason string
+	// Sentence describes a violation, and Witness has the operations or the stack that prove it.
+	Sentence string
+	Witness  []string
+	Cause    []Row
+	// Lost and NotTested may be shortened, but are never left out.
+	Lost      string
+	NotTested []string
+	// Rows are left out from the end if there is no room.
+	Rows []Row
+	// Path and Next are printed whole: the report or directory, and the command to run next.
+	Path, Next Row
+	// Reword, if not nil, rewrites prose before it is wrapped.
+	Reword func(string) string
+}
+
+// A Row is a text with a label of at most 14 columns. A row without a text is not printed.
+type Row = cause.Row
+
+// Add appends a row.
+func (s *Summary) Add(label, text string) { s.Rows = append(s.Rows, Row{Label: label, Text: text}) }
+
+// String returns the lines, without a final line break.
+func (s Summary) String() string { return s.render(maxColumns) }
+
+// ForTest is like String, but leaves room for the indentation of a test's log.
+func (s Summary) ForTest() string { return s.render(maxColumns - testIndent) }
+
+// A Holder is embedded in hunt.Result, to which it adds no exported name.
+type Holder struct{ summary Summary }
+
+func (h *Holder) held() *Summary { return &h.summary }
+
+// Held returns the summary in a *hunt.Result.
+func Held(result interface{ held() *Summary }) *Summary { return result.held() }
+
+// A block is a part of a summary.
+type block struct {
+	label     string // names the block if it is left out
+	lines     []string
+	shown     int
+	want      int  // lines that it gets before a less important block gets any
+	essential bool // it gets one line in any case
+}
+
+func (s Summary) render(columns int) string {
+	prose := func(label, first, rest, text string, want int) *block {
+		if s.Reword != nil {
+			text = s.Reword(text)
+		}
+		return &block{label: label, lines: wrap(first, rest, text, columns), want: want}
+	}
+	row := func(r Row) *block { return prose(r.Label, pad(r.Label), pad(""), r.Text, 2) }
+	whole := func(r Row) *block {
+		if r.Text == "" {
+			return &block{}
+		}
+		return &block{lines: []string{pad(r.Label) + oneline.Line(r.Text)}}
+	}
+	verdict, sentence := prose("", "", "  ", s.Verdict+": "+s.Reason, 3), prose("", "  ", "  ", s.Sentence, 4)
+	witness, causes, rows := witnessBlock(s.Witness, columns), xslices.Map(s.Cause, row), xslices.Map(s.Rows, row)
+	lost, untested := row(Row{Label: "data loss", Text: s.Lost}), row(Row{Label: "not tested", Text: strings.Join(s.NotTested, "; ")})
+	path, next, above, below := whole(s.Path), whole(s.Next), &block{}, &block{}
+	if len(sentence.lines) > 0 {
+		above, below = &block{lines: []string{""}, want: 1}, &block{lines: []string{""}, want: 1}
+	}
+	for _, b := range []*block{verdict, sentence, lost, untested, path, next} {
+		b.essential = true
+	}
+	limit := maxLines
+	if s.Verdict == Pass {
+		limit, untested.want = maxPassLines, 3
+	}
+	ranked := slices.Concat([]*block{verdict, sentence, witness}, causes, []*block{untested, lost, path, next, below, above}, rows)
+	left := &block{}
+	if len(allot(ranked, limit)) > 0 {
+		left = row(Row{Label: "not shown", Text: strings.Join(allot(ranked, limit-1), ", ")})
+		left.shown = 1
+	}
+	if cut := len(witness.lines) - witness.shown; cut > 0 && witness.shown > 0 { // The contradiction is at the end.
+		witness.lines = append([]string{"    [… " + plural.Count(cut+1, "earlier line") + "]"}, witness.lines[cut+1:]...)
+	}
+	blocks := slices.Concat([]*block{verdict, above, sentence, witness, below}, causes, []*block{lost}, rows, []*block{untested, left, path, next})
+	lines := xslices.FlatMap(blocks, func(b *block) []string { return b.cut(columns) })
+	return strings.TrimRight(strings.Join(lines, "\n"), "\n")
+}
+
+func pad(label string) string {
+	return runewidth.FillRight(runewidth.Truncate(oneline.Text(label), labelColumns-1, "…"), labelColumns)
+}
+
+// witnessBlock keeps the alignment of the lines that fit, and gives each of the others two lines.
+func witnessBlock(lines []string, columns int) *block {
+	b := &block{label: "witness", want: 5}
+	for _, text := range lines {
+		if line := "    " + oneline.Line(text); runewidth.StringWidth(line) <= columns {
+			b.lines = append(b.lines, line)
+			continue
+		}
+		long := block{lines: wrap("    ", "      ", text, columns)}
+		long.shown = min(len(long.lines), 2)
+		b.lines = append(b.lines, long.cut(columns)...)
+	}
+	return b
+}
+
+// allot shares lines among blocks, of which the most important comes first. It returns the labels of
+// those that get none.
+func allot(blocks []*block, lines int) (omitted []string) {
+	grow := func(b *block, to int) {
+		more := min(max(min(to, len(b.lines))-b.shown, 0), lines)
+		b.shown, lines = b.shown+more, lines-more
+	}
+	for _, b := range blocks {
+		if b.shown = 0; b.essential {
+			grow(b, 1)
+		}
+	}
+	for _, b := range blocks {
+		grow(b, b.want)
+	}
+	label := ""
+	for _, b := range blocks {
+		grow(b, len(b.lines))
+		if len(b.lines) == 0 || b.lines[0] == "" {
+			continue
+		}
+		if b.label != "" {
+			label = b.label
+		}
+		if b.shown == 0 {
+			omitted = append(omitted, label)
+		}
+	}
+	return xslices.Distinct(omitted)
+}
+
+// cut returns the lines that are shown, with a mark at the end if there are more.
+func (b *block) cut(columns int) []string {
+	const mark = " […]"
+	lines := slices.Clone(b.lines[:b.shown])
+	if b.shown == 0 || b.shown == len(b.lines) {
+		return lines
+	}
+	last := lines[b.shown-1]
+	for room := columns - runewidth.StringWidth(mark); runewidth.StringWidth(last) > room; {
+		if space := strings.LastIndexByte(last, ' '); space > labelColumns {
+			last = last[:space]
+		} else {
+			last = runewidth.Truncate(last, room, "")
+		}
+	}
+	lines[b.shown-1] = last + mark
+	return lines
+}
+
+// unbroken matches what stays on one line: a quoted command, a time with its unit, or a word.
+var unbroken = regexp.MustCompile(`"[^" ][^"]{0,60}"\S{0,3}(?: |$)|[\d.]{1,12} m?s[,.;:)]*(?: |$)|\S+`)
+
+// wrap breaks a text into lines, which begin with first and then with rest. It does not split a path.
+func wrap(first, rest, text string, columns int) (lines []string) {
+	line, empty := first, true
+	for _, word := range unbroken.FindAllString(oneline.Text(text), -1) {
+		word = strings.TrimSuffix(word, " ")
+		parts := []string{word}
+		if room := columns - len(rest); runewidth.StringWidth(word) > room && !isPath(word) {
+			parts = strings.Split(runewidth.Wrap(word, room), "\n")
+		}
+		for _, part := range parts {
+			switch {
+			case empty:
+				line, empty = line+part, false
+			case runewidth.StringWidth(line+" "+part) <= columns:
+				line += " " + part
+			default:
+				lines, line = append(lines, line), rest+part
+			}
+		}
+	}
+	if empty {
+		return nil
+	}
+	return append(lines, line)
+}
+
+func isPath(word string) bool { return strings.Contains(word, "/") && !strings.Contains(word, " ") }
