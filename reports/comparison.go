@@ -70,9 +70,9 @@ func (c Comparison) Page(w io.Writer) error {
 // reported.
 func (c Comparison) Text(w io.Writer) { comparison.Comparison(c).Text(w, WriteTable) }
 
-// ComparisonSummary writes the short form of a comparison for a terminal: the main table, the
-// trials that could not be run, and the verdict line and one violation of each system that has a
-// run that is not simply valid. [Comparison.Text] writes the long form. Write errors are ignored.
+// ComparisonSummary writes the short form of a comparison for a terminal: a verdict and a sentence for
+// each system, the main table, the trials that could not be run, and one violation of each system that
+// failed. [Comparison.Text] writes the long form. Write errors are ignored.
 func ComparisonSummary(w io.Writer, c Comparison) { comparison.Comparison(c).Summary(w, WriteTable) }
 
 // Wilson is the interval of count in so many independent trials, at least one.

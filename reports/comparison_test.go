@@ -3,6 +3,7 @@ package reports
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"math"
 	"os"
 	"path/filepath"
@@ -94,7 +95,7 @@ func TestComparisonSummary(t *testing.T) {
 	systems[0].Runs[1].Result.AsClaimed = checker.NotAsClaimed
 	b.Reset()
 	ComparisonSummary(&b, NewComparison("rashomon compare", systems))
-	if text := b.String(); !strings.Contains(text, "\nseed 8: raft reads=local: FAIL") || strings.Count(text, "\nstale read: ") != 1 {
+	if text := b.String(); !strings.Contains(text, "\nraft reads=local, seed 8:\n") || strings.Count(text, "\nstale read: ") != 1 {
 		t.Errorf("want the verdict and one violation of seed 8 in\n%s", text)
 	}
 }
@@ -347,7 +348,7 @@ func TestWriteComparison(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"unanswered operations and anomalies of each system", "4 systems compared", "no image", "2 of 2", "nearby operations on the same key", ">seed 8<"} {
+	for _, want := range []string{"<b>INCONCLUSIVE:</b> there is no verdict for lww, etcd", "4 systems compared", "no image", "PASS × 2", "nearby operations on the same key", ">seed 8<"} {
 		if !bytes.Contains(page, []byte(want)) {
 			t.Errorf("%q is missing", want)
 		}
@@ -378,7 +379,7 @@ func TestManySystems(t *testing.T) {
 		t.Errorf("wider than a terminal: %s", longest)
 	}
 	const maxBars = 40
-	if drawn := strings.Count(string(overview(t, c).Trade), `<text x="0.00"`); drawn != maxBars {
+	if drawn := len(overview(t, c).Charts[0].Bars); drawn != maxBars {
 		t.Errorf("the chart names %d systems, want %d", drawn, maxBars)
 	}
 	if diff := cmp.Diff(100, len(overview(t, c).Tables[0].Rows)); diff != "" {
@@ -398,12 +399,47 @@ func TestNothingCompared(t *testing.T) {
 	}
 }
 
-func TestChartMarksUncountedViolations(t *testing.T) {
-	for model, want := range map[string]bool{checker.Register.String(): false, "own": true} {
-		e := staleRaft()
-		e.Result.Model = model
-		if got := strings.Contains(string(overview(t, compared(e)).Trade), "not counted"); got != want {
-			t.Errorf("%s: marked is %t", model, got)
+func TestComparisonSentences(t *testing.T) {
+	sound := func(r *checker.Result) { *r = others()[0].Result }
+	minority := func(ok, of int) func(*checker.Result) {
+		return func(r *checker.Result) {
+			sound(r)
+			r.Statistics.Minority = statistics.Service{Operations: of, OK: ok}
 		}
+	}
+	for want, change := range map[string]func(*checker.Result){
+		"PASS stopped answering on the minority side, and showed no violations.":           minority(0, 100),
+		"PASS answered 40.0 % of requests on the minority side, and showed no violations.": minority(40, 100),
+		"PASS answered 77.9 % of requests during faults, and showed no violations.":        minority(0, 0),
+		"PASS kept answering on the minority side, and lost 4.8 % of writes, as its claim allows.": func(r *checker.Result) {
+			r.Statistics.Minority.OK, r.Statistics.Writes, r.LostCommits.Certain, r.StaleReads = 180, 1000, 48, counts.Bounds{}
+		},
+		"PASS had violations (stale read, lost commit), as its claim allows.": func(r *checker.Result) { r.Model, r.Statistics = "own", statistics.Statistics{} },
+		"FAIL returned stale data in ≥ 12.0 % of reads. It broke its claim: disorder.": func(r *checker.Result) {
+			r.AsClaimed, r.KeysUnknown, r.Statistics, r.Violations[1].Anomaly = checker.NotAsClaimed, 1, statistics.Statistics{Reads: 100}, anomaly.Disorder
+		},
+		"INCONCLUSIVE showed no violations, but that is not conclusive: None of 0 operations succeeded.": func(r *checker.Result) { *r = others()[1].Result },
+	} {
+		shown := overview(t, Comparison{Systems: []System{variants(change)}})
+		if s := shown.Sentences[0]; s.Status+" "+s.Reason != want || shown.Banner.Status != s.Status {
+			t.Errorf("under %s, got %s %s\nwant %s", shown.Banner.Status, s.Status, s.Reason, want)
+		}
+	}
+}
+
+func TestComparisonBarsHaveValues(t *testing.T) {
+	var got []string
+	for _, chart := range overview(t, NewComparison("", fourSystems(7))).Charts {
+		for _, bar := range chart.Bars[:3] {
+			got = append(got, fmt.Sprintf("%s: %.0f", bar.Value, bar.Length))
+		}
+	}
+	want := []string{
+		"18.8 %: 19", "95.0 %: 95", "not measured: 0",
+		"0 %: 0", "0.1 %: 0", "not measured: 0",
+		"0 %: 0", "1.4 %: 1", "not measured: 0",
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
 	}
 }

@@ -42,7 +42,7 @@ func TestGuarantees(t *testing.T) {
 	}
 	b.Reset()
 	NewComparison("rashomon compare", []Tried{{Name: "raft", Runs: []Entry{entry, entry}}, {Name: "etcd", Runs: others()[:1]}}).Text(&b)
-	for _, want := range []string{"Claimed guarantees\n", "│ monotonic reads ", "│ 2 × BROKEN ", "│ 2 × holds "} {
+	for _, want := range []string{"Claimed guarantees\n", "│ monotonic reads ", "│ violations in 2 runs ", "│ no violations in 2 runs "} {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("%q is missing in\n%s", want, &b)
 		}

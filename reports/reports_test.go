@@ -89,7 +89,7 @@ func TestNamedVerdicts(t *testing.T) {
 	}{
 		"text":       {text.String(), []string{"check: linearizable             │ valid", "check: no lost <append>         │ invalid", "check: bounded                  │ unknown: out of time", "\nstale read (no lost <append>): p0 read"}},
 		"page":       {page.String(), []string{"<dt>check: no lost &lt;append&gt;</dt><dd>invalid</dd>", "<b>stale read (no lost &lt;append&gt;)</b>"}},
-		"comparison": {compared.String(), []string{"Verdicts by check", "no lost <append>", "1 × invalid, 1 × valid"}},
+		"comparison": {compared.String(), []string{"Results by check", "no lost <append>", "│ no violations in 1 run,"}},
 	} {
 		for _, want := range c.want {
 			if !strings.Contains(c.in, want) {

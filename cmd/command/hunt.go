@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -120,13 +121,8 @@ func (f *huntFlags) hunt(command *cobra.Command, args []string) error {
 	}
 	found := findings{result, f.of.Name}
 	fmt.Fprint(details(command), found.text())
-	path, err := found.writePage(options.Dir)
-	if err != nil {
-		return failureError{err}
-	}
-	if path != "" {
-		oneline.Fprintf(details(command), "\nreport         %s\n", path)
-	}
+	path := filepath.Join(options.Dir, reports.HuntFile)
+	oneline.Fprintf(details(command), "\nreport         %s\n", path)
 	err = found.conclude()
 	out := outputOf(command)
 	out.document, out.report = found.document(trial.Target, path, err), path
@@ -134,13 +130,11 @@ func (f *huntFlags) hunt(command *cobra.Command, args []string) error {
 	return err
 }
 
-// summarizeHunt adds the next command and the hunt's page, if any, to the summary of a hunt.
+// summarizeHunt adds the next command and the hunt's page to the summary of a hunt.
 func (c Command) summarizeHunt(result hunt.Result, simulated bool, page string) summary.Summary {
 	s := *summary.Held(&result)
 	if s.Verdict != summary.Fail {
-		if page != "" {
-			s.Path = summary.Row{Label: "report", Text: page}
-		}
+		s.Path = summary.Row{Label: "report", Text: page}
 		return s
 	}
 	s.Add("all findings", page)

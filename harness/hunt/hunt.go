@@ -60,6 +60,7 @@ type Options struct {
 	// Progress receives a line now and then. It may be nil.
 	Progress io.Writer
 	// Report, if not nil, is called with the directory of each saved run, as in [harness.Trial].
+	// The hunt then also writes its own page, hunt.html, in Dir.
 	Report func(dir string) error
 }
 

@@ -90,6 +90,9 @@ func (c *checkCall) summarize(ctx context.Context, result Result) summary.Summar
 	if _, ok := c.t.(systemtest.T); ok {
 		s.Reword = systemtest.Reword
 	}
+	if result.page != "" && s.Verdict != summary.Pass {
+		s.Add("all seeds", result.page)
+	}
 	if s.Verdict == summary.Fail {
 		finding := result.Findings[0]
 		s.Next = summary.Row{Label: "reproduce", Text: finding.Command}

@@ -76,6 +76,7 @@ type Result struct {
 	elections    *int // nil unless the nodes log them
 
 	replaced []error  // why some sorts of seed could not be run
+	page     string   // the path of hunt.html, if it was written
 	saved    []string // the directories of all runs, if the search saves them all
 }
 

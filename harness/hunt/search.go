@@ -83,6 +83,9 @@ func (s *search) run(ctx context.Context) (Result, error) {
 		s.examine(ctx, result.Findings)
 	}
 	result.Interrupted = ctx.Err() != nil
+	if err == nil {
+		result.page, err = s.writePage(result, totals.seeds)
+	}
 	return result, err
 }
 

@@ -23,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/trials"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/trial/findings"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 )
 
@@ -39,6 +40,7 @@ type tally struct {
 	sometimes map[string]bool // whether each sometimes assertion has held
 	caveats   caveatTally
 	code      codecoverage.Tally
+	seeds     findings.Tally
 }
 
 func newTally(target string, firstSeed uint64, options Options) *tally {
@@ -69,8 +71,13 @@ func (t *tally) add(run trials.Run) (news string, err error) {
 	}
 	manifest, crash := run.Manifest, run.Crash
 	violated := crash != nil || run.Result.AsClaimed == checker.NotAsClaimed // whatever failed afterwards
+	seed := findings.Seed{
+		Seed: run.Trial.Seed, Verdict: checker.Undecided, Workload: manifest.Workload, Command: manifest.Command,
+		Nodes: len(manifest.Nodes), Operations: run.Result.Statistics.Operations, Faults: run.Result.Statistics.Faults,
+	}
+	defer func() { t.seeds.Add(seed) }()
 	if run.Err != nil && !violated {
-		return "", t.addFailure(run)
+		return "", t.addFailure(run, &seed)
 	}
 	if run.NoManifest != nil {
 		return "", run.NoManifest
@@ -88,20 +95,38 @@ func (t *tally) add(run trials.Run) (news string, err error) {
 		t.addElections(run)
 	}
 	t.Unexpected = xslices.Distinct(append(t.Unexpected, unexpected...))
+	seed.Verdict, seed.Outcome = outcomeOf(run.Result, violations, violated)
 	if len(violations) == 0 {
 		if violated { // it must not pass for lack of a violation to show
-			countReason(t.Undecided, "the claim was broken, but no violation was recorded")
+			countReason(t.Undecided, seed.Outcome)
 		}
 		if t.UndecidedDir == "" && isUndecided(run.Result) {
-			t.UndecidedDir, err = t.save(run, nil)
+			t.UndecidedDir, err = t.save(run, t.options.Report)
+			seed.Dir = t.UndecidedDir
 		}
 		return "", err
 	}
 	return t.addViolations(run, violations, !violated)
 }
 
+// outcomeOf returns the verdict of a seed that ran, with its anomalies or the reason that it is inconclusive.
+func outcomeOf(result checker.Result, violations []anomaly.Violation, violated bool) (checker.Conformance, string) {
+	titles := strings.Join(xslices.Distinct(xslices.Map(violations, anomaly.Violation.Title)), ", ")
+	switch {
+	case violated && titles == "":
+		return checker.Undecided, "the claim was broken, but no violation was recorded"
+	case violated:
+		return checker.NotAsClaimed, titles
+	case isVacuous(result) || isUndecided(result):
+		return checker.Undecided, cmp.Or(result.Why(), "the checker reached no verdict")
+	case titles != "":
+		return checker.AsClaimed, "allowed: " + titles
+	}
+	return checker.AsClaimed, "no violations"
+}
+
 // addFailure counts a seed that could not be run, and saves the first one that had started.
-func (t *tally) addFailure(run trials.Run) (err error) {
+func (t *tally) addFailure(run trials.Run, seed *findings.Seed) (err error) {
 	reason, started := oneline.Error(run.Err), run.NoManifest == nil
 	if started { // the directory is temporary, and differs from seed to seed
 		reason = regexp.MustCompile(`; (see|the partial run is in) `+regexp.QuoteMeta(run.Dir)+`(/logs)?($|;)`).ReplaceAllString(reason, "$3")
@@ -111,6 +136,7 @@ func (t *tally) addFailure(run trials.Run) (err error) {
 		reason = strings.ReplaceAll(reason, run.Dir, t.NotRunDir)
 	}
 	countReason(t.NotRun, reason)
+	seed.Outcome = "could not be run: " + reason
 	return err
 }
 

@@ -9,6 +9,7 @@ package runreport
 import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/trial/findings"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
@@ -30,3 +31,6 @@ func WriteRun(run *history.Run, result checker.Result) error {
 	}
 	return view.WriteText(view.Enter(view.Entry{Run: run, Result: result}))
 }
+
+// WriteHunt writes the page of a hunt. It is for package hunt, which calls it if its Options.Report is set.
+func WriteHunt(path string, hunt findings.Hunt) error { return view.WriteHunt(path, hunt) }

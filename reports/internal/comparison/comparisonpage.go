@@ -27,7 +27,10 @@ func Write(dir string, c Comparison) error {
 
 // NewPage returns the page of a comparison, with links that are relative to path.
 func NewPage(path string, c Comparison) (view.Page, error) {
-	overview := view.Comparison{Trade: tradeChart(c), Times: sideBySide(c), Tables: tables(c), Hint: c.hint(), Untried: c.untried(), Command: c.Command}
+	overview := view.Comparison{
+		Banner: c.banner(), Sentences: c.sentences(), Charts: c.charts(), Times: sideBySide(c),
+		Tables: tables(c), Hint: c.hint(), Untried: c.untried(), Command: c.Command,
+	}
 	listed := c.Schedules[:min(len(c.Schedules), maxSeeds)]
 	overview.Schedules = xslices.Map(listed, func(s Schedule) view.Schedule { return newScheduleView(s, c.Systems) })
 	if more := len(c.Schedules) - len(listed); more > 0 {

@@ -88,15 +88,11 @@ func drawSchedule(root *canvas, axis timeAxis, families []string, planned []view
 	}
 }
 
-// drawServed draws one system below top: from above what it refused, on the ground when it was
-// wrong, and its own faults behind.
+// drawServed draws one system below top: from above what it refused, and on the ground when it was wrong.
 func drawServed(root *canvas, axis timeAxis, e view.Cleaned, top float64) {
 	const ground = 6
 	bottom := top - sideRow
 	root.label(alignLeft, 0, (top+bottom)/2, view.Clean(e.Name(), 26))
-	for _, f := range view.Faults(e.Run.Events, view.End(e)) {
-		root.fill(paint(f.Hue+"-shade"), axis.x(f.From), bottom, max(axis.x(f.To), axis.x(f.From)+1.5), top)
-	}
 	series, step := view.Thin(e.Result.Statistics.Series, e.Result.Statistics.SeriesStep, maxPoints)
 	for _, s := range series {
 		if all := s.OK + s.Failed + s.Unknown; s.OK < all {

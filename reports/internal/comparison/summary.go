@@ -3,13 +3,24 @@ package comparison
 import (
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
+// writeSentences writes each system's verdict and sentence, and an empty line.
+func (c Comparison) writeSentences(w io.Writer) {
+	for _, s := range c.sentences() {
+		fmt.Fprintln(w, strings.TrimSpace(summary.Summary{Verdict: s.Status, Reason: s.Name + " " + s.Reason}.String()))
+	}
+	fmt.Fprintln(w)
+}
+
 // Summary writes the short form of the comparison.
 func (c Comparison) Summary(w io.Writer, writeTable TableWriter) {
+	c.writeSentences(w)
 	main := tables(c)[0]
 	writeTable(w, main.Header, main.Rows)
 	if hint := c.hint(); hint != "" {
@@ -17,14 +28,10 @@ func (c Comparison) Summary(w io.Writer, writeTable TableWriter) {
 	}
 	view.WriteLines(w, c.untried())
 	for _, system := range c.Systems {
-		if len(system.Runs) == 0 || severity(system.worst.Result) == 0 {
+		if system.verdict() != checker.NotAsClaimed {
 			continue
 		}
-		line := view.VerdictLine(system.worst)
-		if len(system.Runs) > 1 {
-			line = fmt.Sprintf("seed %d: %s", system.worst.Run.Manifest.Seed, line)
-		}
-		fmt.Fprintf(w, "\n%s\n", line)
+		fmt.Fprintf(w, "\n%s, seed %d:\n", system.Name, system.worst.Run.Manifest.Seed)
 		violations, _ := system.worst.Violations(1)
 		for _, violation := range violations {
 			view.WriteViolation(w, system.worst, violation)

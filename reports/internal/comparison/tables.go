@@ -43,7 +43,6 @@ var comparisonTables = []struct {
 			return strings.TrimPrefix(s.Claim.CAP+", "+claim, ", ")
 		}},
 		{"verdict", verdicts},
-		{"as claimed", func(s System) string { return runs(s.AsClaimed) }},
 		{"majority side availability", func(s System) string { return share(s.Majority) }},
 		{"minority side availability", func(s System) string { return share(s.Minority) }},
 		{"lost commits", func(s System) string { return withCount(s.LostCommits) }},
@@ -92,7 +91,7 @@ func tables(c Comparison) []view.Table {
 		}
 		all = append(all, t)
 	}
-	if t := namedVerdicts("Verdicts by check", c.Systems, Judged.parts); len(t.Header) > 2 { // else it would repeat the verdicts
+	if t := namedVerdicts("Results by check", c.Systems, Judged.parts); len(t.Header) > 2 { // else it would repeat the verdicts
 		all = append(all, t)
 	}
 	if t := namedVerdicts("Claimed guarantees", c.Systems, Judged.guarantees); len(t.Header) > 1 {
@@ -110,7 +109,7 @@ func namedVerdicts(title string, systems []System, verdicts func(Judged) [][2]st
 		cells[i] = map[string]map[string]int{}
 		for _, run := range system.Runs {
 			for _, said := range verdicts(run) {
-				name, verdict := said[0], said[1]
+				name, verdict := said[0], cmp.Or(plainWords[said[1]], said[1])
 				if !slices.Contains(t.Header[1:], name) && len(t.Header) <= view.MaxParts {
 					t.Header = append(t.Header, name)
 				}
@@ -124,14 +123,20 @@ func namedVerdicts(title string, systems []System, verdicts func(Judged) [][2]st
 	for i, system := range systems {
 		row := []string{system.Name}
 		for _, name := range t.Header[1:] {
-			runs := xslices.Map(slices.Sorted(maps.Keys(cells[i][name])), func(verdict string) string { // "2 × invalid, 1 × valid"
-				return fmt.Sprintf("%d × %s", cells[i][name][verdict], verdict)
+			runs := xslices.Map(slices.Sorted(maps.Keys(cells[i][name])), func(verdict string) string {
+				return verdict + " in " + view.Counted(cells[i][name][verdict], "run")
 			})
 			row = append(row, cmp.Or(strings.Join(runs, ", "), view.Unmeasured))
 		}
 		t.Rows = append(t.Rows, row)
 	}
 	return t
+}
+
+// plainWords replace the verdicts of checks and guarantees. These describe a history, and a claim may allow what they found.
+var plainWords = map[string]string{
+	string(checker.Valid): "no violations", string(checker.Invalid): "violations", string(checker.Unknown): "INCONCLUSIVE",
+	string(guarantees.Holds): "no violations", string(guarantees.Broken): "violations", string(guarantees.NotJudged): "not checked",
 }
 
 func (j Judged) parts() (all [][2]string) {
@@ -146,6 +151,7 @@ func (j Judged) guarantees() (all [][2]string) {
 // system's verdicts with the first violations of one run. An error of w is not
 // reported.
 func (c Comparison) Text(w io.Writer, writeTable TableWriter) {
+	c.writeSentences(w)
 	for _, t := range tables(c) {
 		fmt.Fprintf(w, "%s\n", t.Title)
 		writeTable(w, t.Header, t.Rows)
@@ -205,30 +211,15 @@ func (s System) verdictLines() []string {
 	return view.Lines(s.Runs, maxSeeds, "… and %s.", "more run", func(run Judged) string { return fmt.Sprintf("seed %d: %s", run.Seed, run.line) })
 }
 
+// verdicts is the verdict of a single run, or how many runs had each verdict.
 func verdicts(s System) string {
-	tally := map[string]int{}
-	for _, run := range s.Runs {
-		name, _, _ := strings.Cut(checker.Result{Verdict: run.Verdict, AsClaimed: run.AsClaimed}.Judgement(), ",")
-		switch {
-		case run.Vacuous && run.Verdict == checker.Valid:
-			name = "VACUOUS"
-		case run.Vacuous:
-			name += ", VACUOUS"
-		}
-		tally[name]++
+	all := xslices.Map(s.Runs, func(run Judged) string { return view.NewBanner(run.AsClaimed, "").Status })
+	if len(all) == 1 {
+		return all[0]
 	}
-	var parts []string
-	for _, name := range slices.Sorted(maps.Keys(tally)) {
-		if len(s.Runs) > 1 {
-			name += fmt.Sprintf(" × %d", tally[name])
-		}
-		parts = append(parts, name)
-	}
-	return strings.Join(parts, "\n")
-}
-
-func runs(s Share) string {
-	return fmt.Sprintf("%d of %d", s.Count, s.Of) + Interval95(s.Interval, view.Percent)
+	return strings.Join(xslices.Map(xslices.Distinct(slices.Sorted(slices.Values(all))), func(status string) string {
+		return fmt.Sprintf("%s × %d", status, xslices.Count(all, func(other string) bool { return other == status }))
+	}), "\n")
 }
 
 func share(s Share) string {

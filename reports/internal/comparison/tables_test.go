@@ -8,10 +8,12 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 )
 
-// A vacuous run proves no less what it proves.
 func TestComparisonVerdicts(t *testing.T) {
-	s := System{Runs: []Judged{{Verdict: checker.Invalid, Vacuous: true}, {Verdict: checker.Valid, Vacuous: true}, {Verdict: checker.Invalid, Vacuous: true}}}
-	if diff := cmp.Diff("INCONCLUSIVE, VACUOUS × 2\nVACUOUS × 1", verdicts(s)); diff != "" {
+	s := System{Runs: []Judged{
+		{Verdict: checker.Invalid, AsClaimed: checker.AsClaimed}, {Verdict: checker.Valid, AsClaimed: checker.AsClaimed},
+		{Verdict: checker.Valid, Vacuous: true, AsClaimed: checker.Undecided}, {Verdict: checker.Invalid, Vacuous: true, AsClaimed: checker.NotAsClaimed},
+	}}
+	if diff := cmp.Diff("FAIL × 1\nINCONCLUSIVE × 1\nPASS × 2", verdicts(s)); diff != "" {
 		t.Error(diff)
 	}
 }

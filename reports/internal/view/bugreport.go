@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	statement "github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 
 // These limits keep a bug report short enough to paste into an issue.
@@ -106,6 +107,10 @@ func (b *markdown) violations(s System) {
 		all := slices.Concat([]Violation{g.First}, g.Others)
 		for _, v := range all[:min(len(all), examples)] {
 			b.printf("\n%s\n", code(v.Sentence))
+			if len(v.Cause) > 0 {
+				b.printf("\n")
+				b.block("text", aligned(xslices.Map(v.Cause, func(r statement.Row) []string { return []string{r.Label, r.Text} })))
+			}
 			rows := xslices.Map(v.Witness, func(o operationRow) []string { return []string{o.Client, o.Call, o.Interval, o.Outcome} })
 			if rows != nil {
 				b.printf("\n")

@@ -46,7 +46,7 @@ func TestBugReportQuotesUserText(t *testing.T) {
 	m.Target, m.Options, m.Command, v.Sentence, v.Witness[0].Error = text, text, text, text, text
 	e.Run.Events[2].Reason, e.Result.Warnings = text, []string{text}
 	report := bugReportOf(t, e)
-	for _, want := range []string{"- **Target:** ```` " + cleaned + " ````\n", "\n\n```` " + cleaned + " ````\n\n````text\n", "````sh\n" + cleaned + "\n````\n"} {
+	for _, want := range []string{"- **Target:** ```` " + cleaned + " ````\n", "\n\n```` " + cleaned + " ````\n\n", "\n\n````text\np3 on n4", "````sh\n" + cleaned + "\n````\n"} {
 		if !strings.Contains(report, want) {
 			t.Errorf("%q is missing in\n%s", want, report)
 		}

@@ -45,7 +45,7 @@ func hue(family string) string {
 func tints() string {
 	var b strings.Builder
 	for _, name := range hues {
-		fmt.Fprintf(&b, ":root { --%s-shade: color-mix(in srgb, var(--%[1]s) 12%%, transparent); }\n", name)
+		fmt.Fprintf(&b, ":root { --%s-shade: color-mix(in srgb, var(--%[1]s) 16%%, transparent); }\n", name)
 		fmt.Fprintf(&b, ".%s { --hue: var(--%[1]s); --tint: var(--%[1]s-shade); }\n", name)
 	}
 	return b.String()

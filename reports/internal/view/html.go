@@ -25,6 +25,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	statement "github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 
 //go:embed page.html
@@ -125,7 +126,35 @@ type Page struct {
 	Style      template.CSS
 	Comparison *Comparison // nil on other pages
 	Findings   *Findings   // nil on other pages
+	Hunt       *huntPage   // nil on other pages
 	Systems    []System
+}
+
+// A Banner is a verdict, its class of Style, and its reason.
+type Banner struct{ Status, Mood, Reason string }
+
+// NewBanner returns the banner of a verdict. The reason must be clean.
+func NewBanner(verdict checker.Conformance, reason string) Banner {
+	switch verdict {
+	case checker.AsClaimed:
+		return Banner{"PASS", "good", reason}
+	case checker.NotAsClaimed:
+		return Banner{"FAIL", "bad", reason}
+	}
+	return Banner{"INCONCLUSIVE", "undecided", reason}
+}
+
+// A Chart is a list of labelled bars.
+type Chart struct {
+	Title  string
+	Colour string // a variable of Style; grey if empty
+	Bars   []ChartBar
+}
+
+// A ChartBar has lengths in percent of the chart's width. Failed is a part of Length, and Low to High an interval.
+type ChartBar struct {
+	Label, Value              string
+	Length, Failed, Low, High float64
 }
 
 // A Table is a titled table on the page of a comparison or campaign.
@@ -136,20 +165,28 @@ type Table struct {
 }
 
 type Findings struct {
-	Status, Reason, Mood string // of the banner, if there is one
-	Lines                []string
-	Table                Table
+	Banner Banner // may be zero
+	Lines  []string
+	Table  Table
 }
 
 type Comparison struct {
-	Trade     template.HTML // a chart, as Times is
-	Times     template.HTML
+	Banner    Banner
+	Sentences []Sentence
+	Charts    []Chart
+	Times     template.HTML // a chart
 	Tables    []Table
 	Hint      string
 	Untried   []string
 	Schedules []Schedule
 	More      string
 	Command   string
+}
+
+// A Sentence describes one system of a comparison. Its Reason continues the Name.
+type Sentence struct {
+	Banner
+	Name string
 }
 
 type Schedule struct {
@@ -190,6 +227,7 @@ type ReportLink struct{ Name, Link string }
 
 type Violation struct {
 	Anomaly, Sentence string
+	Cause             []statement.Row
 	Open              bool
 	Timeline          *timeline
 	Witness           []operationRow
@@ -199,7 +237,10 @@ type Violation struct {
 	Places            string // of the witness, as wholerun.js finds it
 }
 
-type operationRow struct{ Interval, Client, Call, Outcome string }
+type operationRow struct {
+	Interval, Client, Call, Outcome string
+	Impossible                      bool
+}
 
 type eventRow struct {
 	Time, Type, Hue, Fault, What, Links, Took string
@@ -252,7 +293,11 @@ func NewSystem(e Cleaned, limit int) System {
 	}
 	faults := Faults(e.Run.Events, End(e))
 	violations, all := e.Violations(limit)
-	s.Violations = xslices.Map(violations, func(v Explained) Violation { return newViolation(v, faults) })
+	recorded := e.Unclean.Result.Foremost(e.Unclean.Run.Manifest.Claim)
+	for i, v := range violations {
+		suspects := mostSuspect(faults, statement.Faults(e.Unclean.Run, recorded[i]))
+		s.Violations = append(s.Violations, newViolation(v, statement.Of(e.Unclean.Run, recorded[i]), suspects))
+	}
 	if more := all - len(violations); more > 0 {
 		s.More = fmt.Sprintf("%s not shown.", Counted(more, "more violation"))
 	}
@@ -304,8 +349,11 @@ func Mood(result checker.Result) string {
 	return "good"
 }
 
-func newViolation(v Explained, faults []Fault) Violation {
-	shown := Violation{Anomaly: v.Title(), Sentence: v.Sentence, More: v.More()}
+func newViolation(v Explained, said statement.Statement, faults []Fault) Violation {
+	shown := Violation{Anomaly: v.Title(), Sentence: Clean(said.Sentence, 1000), More: v.More()}
+	for _, row := range said.Rows {
+		shown.Cause = append(shown.Cause, statement.Row{Label: Clean(row.Label, textLimit), Text: Clean(row.Text, 500)})
+	}
 	if len(v.Witness) == 0 {
 		return shown
 	}
@@ -313,6 +361,9 @@ func newViolation(v Explained, faults []Fault) Violation {
 	drawn := newTimeline(v.Witness, near, v.Elements, v.Edges, faults)
 	shown.Timeline = &drawn
 	shown.Witness, shown.Neighbours = operationRows(v.Witness, v.Elements), operationRows(near, v.Elements)
+	if i := impossible(v.Witness, v.Edges); i >= 0 {
+		shown.Witness[i].Impossible = true
+	}
 	places := xslices.Map(v.unclean.Witness, func(o history.Operation) string { return fmt.Sprintf("%d:%d", o.Process, o.Invoke) })
 	shown.Places = strings.Join(places, " ")
 	shown.Around = Counted(total, "nearby operation") + " on the same key"
@@ -324,7 +375,7 @@ func newViolation(v Explained, faults []Fault) Violation {
 
 func operationRows(operations []history.Operation, about []int64) []operationRow {
 	return xslices.Map(operations, func(o history.Operation) operationRow {
-		return operationRow{Span(o), Client(o), Call(o, about), Outcome(o)}
+		return operationRow{Interval: Span(o), Client: Client(o), Call: Call(o, about), Outcome: Outcome(o)}
 	})
 }
 

@@ -2,7 +2,10 @@ package view
 
 import (
 	"context"
+	"math"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -10,6 +13,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	statement "github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/reports/internal/chromium"
 )
 
@@ -58,15 +62,16 @@ func visible(t *testing.T, browser context.Context, selector string) []string {
 
 func testFirstScreen(t *testing.T, browser context.Context) {
 	shown(t, browser)
-	outside := chromium.Evaluate[[]string](t, browser, `["#copy", ".conclusion", ".counts", ".tab:last-of-type", ".violation[open]", "#timeline h2"].filter(selector => {
+	outside := chromium.Evaluate[[]string](t, browser, `["#copy", ".conclusion", ".counts", ".tab:last-of-type", ".violation[open]"].filter(selector => {
 		const box = document.querySelector(selector).getBoundingClientRect()
 		return box.height === 0 || box.top < 0 || box.bottom > innerHeight
 	})`)
 	if len(outside) > 0 {
 		t.Errorf("not on the first screen: %q", outside)
 	}
-	if height := chromium.Evaluate[float64](t, browser, `innerHeight - document.querySelector("canvas").getBoundingClientRect().top`); height < 100 {
-		t.Errorf("the first screen shows %.0f pixels of the timeline, want at least 100", height)
+	if height := chromium.Evaluate[float64](t, browser, `innerHeight - document.querySelector("canvas").getBoundingClientRect().top +
+		(document.querySelector(".because")?.offsetHeight ?? 0)`); height < 100 {
+		t.Errorf("the first screen has %.0f pixels for the cause and the timeline, want at least 100", height)
 	}
 	if tabs := visible(t, browser, ".tab"); len(tabs) != 4 || !slices.Contains(tabs, "stale read 5") {
 		t.Errorf("the tabs are %q", tabs)
@@ -132,6 +137,50 @@ func testCopy(t *testing.T, browser context.Context, e Entry) {
 		}
 		if got := chromium.Evaluate[string](t, browser, test.result); got != page.Systems[0].BugReport {
 			t.Errorf("%s: got\n%s", test.name, got)
+		}
+	}
+}
+
+func TestCauseIsShownAndEscaped(t *testing.T) {
+	e := Enter(staleRaft())
+	violations, _ := e.Violations(1)
+	s := NewSystem(e, 1)
+	s.Violations[0] = newViolation(violations[0], statement.Statement{Sentence: "a read\x1b", Rows: []statement.Row{
+		{Label: "needed", Text: "power loss of <n1>"}, {Text: "a delay\n"},
+	}}, nil)
+	var page strings.Builder
+	if err := (Page{Systems: []System{s}}).Render(&page); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{`</b> a read\x1b</summary>`, `<dt>needed</dt><dd>power loss of &lt;n1&gt;</dd><dd>a delay\n</dd>`, "✕ impossible"} {
+		if !strings.Contains(page.String(), want) {
+			t.Errorf("the page lacks %q", want)
+		}
+	}
+	if report, want := bugReport(e, s), "```text\nneeded  power loss of <n1>\n        a delay\\n\n```"; !strings.Contains(report, want) {
+		t.Errorf("the bug report lacks %q:\n%s", want, report)
+	}
+}
+
+func TestCommonFaultsHaveDistinctColours(t *testing.T) {
+	light, dark, _ := strings.Cut(styleSource, "prefers-color-scheme: dark")
+	families := []string{"partition", "kill", "pause", "latency", "loss", "clock", "powerloss"}
+	for _, style := range []string{light, dark} {
+		colour := func(family string) []string {
+			return regexp.MustCompile(`--` + family + `: #(..)(..)(..)`).FindStringSubmatch(style)[1:]
+		}
+		for i, a := range families {
+			for _, b := range families[:i] {
+				distance := 0.0
+				for channel := range 3 {
+					x, _ := strconv.ParseInt(colour(a)[channel], 16, 0)
+					y, _ := strconv.ParseInt(colour(b)[channel], 16, 0)
+					distance = math.Hypot(distance, float64(x-y))
+				}
+				if distance < 70 {
+					t.Errorf("%s %v and %s %v are only %.0f apart", a, colour(a), b, colour(b), distance)
+				}
+			}
 		}
 	}
 }

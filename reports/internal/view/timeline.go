@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	statement "github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 
 // A timeline is the drawing of a violation: a lane a process, a bar an
@@ -27,7 +28,9 @@ type timeline struct {
 	WitnessHeight int     // down to the last lane of the witness, after scaling
 	Marks         []mark
 	Lanes         []lane
-	Faults        []shade
+	Faults        []faultBar
+	MoreFaults    int  // in the drawn time, but without a row
+	Impossible    bool // whether one of the bars is
 	Bars          []bar
 	Arrows        []arrow
 }
@@ -42,64 +45,65 @@ type lane struct {
 	Label string
 }
 
-type shade struct {
-	Fault
-	X, Y, Width, Height float64
-	LabelX, LabelY      float64
+// A faultBar is a fault in a row of its own.
+type faultBar struct {
+	Hue, Family, Title string
+	X, Y, Width        float64
+	Label              label
 }
 
 type bar struct {
 	X, Y, Width, Height float64
 	Rest                float64 // of an info: to the edge, for nobody knows its end
-	Witness             bool
+	Witness, Impossible bool
 	Outcome             history.Outcome
-	Label               string // of the witness alone
-	LabelX              float64
+	Label               label // of the witness alone
 	Title               string
+}
+
+// A label is the text of a bar. Its Side is "inside", "before" or "after".
+type label struct {
+	Text, Side string
+	X          float64
 }
 
 const (
 	timelineWidth = 960
-	laneLabels    = 150
+	laneLabels    = 120
 	timelineRight = timelineWidth - 10
 	markLabel     = 14
-	shadeLabel    = 16
+	faultLane     = 18
 	witnessLane   = 34
+	impossibleTag = 10 // below the lane of the impossible operation
 	otherLane     = 16
-	maxShades     = 8   // faults drawn around one violation
+	maxFaultBars  = 6   // faults drawn around one violation
 	visibleHeight = 272 // largest max-height of .diagram in page.css
 	minScale      = 0.8 // keeps labels legible
 )
 
 // newTimeline lays out a witness, which must not be empty, and its neighbours. What
-// is shown of a set's reads is as call does it.
+// is shown of a set's reads is as call does it. If there are too many faults, it draws the first.
 func newTimeline(witness, neighbours []history.Operation, about []int64, edges []anomaly.Edge, faults []Fault) timeline {
-	scale := newScale(witness)
-	t := timeline{Width: timelineWidth, Left: laneLabels, Scale: 1}
+	window := newScale(witness).at
+	faults = xslices.Filter(faults, func(f Fault) bool { return f.To >= window[0] && f.From <= window[len(window)-1] })
+	drawn := faults[:min(len(faults), maxFaultBars)]
+	slices.SortStableFunc(drawn, func(a, b Fault) int { return cmp.Compare(a.From, b.From) })
+	scale, culprit := newScale(witness, drawn...), impossible(witness, edges)
+	t := timeline{Width: timelineWidth, Left: laneLabels, Scale: 1, MoreFaults: len(faults) - len(drawn), Impossible: culprit >= 0}
 
 	// Labels of neighbouring marks take turns on two lines, where there is room.
 	var free [2]float64
-	for i, at := range scale.at[1 : len(scale.at)-1] {
+	for i, at := range scale.ends {
 		m := mark{X: scale.x(at), LabelY: float64(markLabel * (1 + i%2))}
 		if end := m.X + letter*float64(len(instant(at))+1); free[i%2] <= m.X && end <= timelineWidth {
 			m.Label, free[i%2] = instant(at), end
 		}
 		t.Marks = append(t.Marks, m)
 	}
-	y := 2.0*markLabel + 4
-	for _, f := range faults {
-		from, to := scale.x(f.From), scale.x(f.To)
-		if f.From == f.To && scale.covers(f.From) {
-			to = from + 3
-		}
-		if to > from && len(t.Faults) < maxShades {
-			labelX := min(from, timelineRight-220) + 4
-			f.Label = fitting(f.Label, timelineRight-labelX)
-			t.Faults = append(t.Faults, shade{Fault: f, X: from, Y: y, Width: to - from, LabelX: labelX, LabelY: y + 12})
-			y += shadeLabel
-		}
+	y := 2.0*markLabel + 6
+	for _, f := range drawn {
+		t.Faults, y = append(t.Faults, newFaultBar(f, scale, y)), y+faultLane
 	}
-	y += 6
 
 	// The witness comes first, so its lanes are the uppermost.
 	all := slices.Concat(witness, neighbours)
@@ -115,24 +119,25 @@ func newTimeline(witness, neighbours []history.Operation, about []int64, edges [
 				height += arrowRoom
 			}
 			t.Scale = min(max(math.Floor(100*visibleHeight/(y+height))/100, minScale), 1)
-			t.WitnessHeight = int(t.Scale * (y + height + 4))
+			t.WitnessHeight = int(t.Scale * (y + height + impossibleTag + 4))
 		}
 		lanes[o.Process] = lane{y + height/2, fitting(Client(o), laneLabels-8)}
 		t.Lanes = append(t.Lanes, lanes[o.Process])
 		y += height
+		if t.Impossible && o.Process == witness[culprit].Process {
+			y += impossibleTag
+		}
 	}
 	t.Height = y + 4
-	for i := range t.Faults {
-		t.Faults[i].Height = y - t.Faults[i].Y
-	}
 
 	for i, o := range all {
 		from, to := scale.x(o.Invoke), scale.x(o.Complete)
 		b := bar{X: from, Width: max(to-from, 3), Height: otherLane - 8, Outcome: o.Outcome,
 			Title: strings.Join([]string{Client(o), Call(o, about), o.Outcome.String(), Span(o)}, " · ")}
 		if i < len(witness) {
-			b.Witness, b.Height = true, witnessLane-12
-			b.Label, b.LabelX = fitting(Call(o, about), min(scale.room(o, witness[i+1:])-5, 40*letter)), from+5
+			b.Witness, b.Impossible, b.Height = true, i == culprit, witnessLane-12
+			left, right := scale.room(i, witness)
+			b.Label = newLabel(Call(o, about), left, from, from+b.Width, right)
 		}
 		if o.Outcome == history.Info {
 			b.Rest = timelineRight - b.X
@@ -143,6 +148,61 @@ func newTimeline(witness, neighbours []history.Operation, about []int64, edges [
 	t.Arrows = newArrows(t.Bars, edges)
 	slices.Reverse(t.Bars) // what is drawn last lies on top
 	return t
+}
+
+// impossible returns the index of the operation whose result contradicts the rest of a witness: the last to
+// complete that observed something. It returns -1 if there is none, as in a cycle of transactions.
+func impossible(witness []history.Operation, edges []anomaly.Edge) int {
+	blind := []history.Kind{history.Write, history.Add, history.Increment, history.Enqueue}
+	last := -1
+	for i, o := range witness {
+		if len(edges) == 0 && o.Outcome != history.Info && !slices.Contains(blind, o.Kind) && (last < 0 || o.Complete >= witness[last].Complete) {
+			last = i
+		}
+	}
+	return last
+}
+
+// mostSuspect orders faults like suspects. Crashes come first, and faults that cannot have mattered last.
+func mostSuspect(faults []Fault, suspects []statement.Fault) []Fault {
+	rank := map[time.Duration]int{} // negative, by the fault's start
+	for i, suspect := range slices.Backward(suspects) {
+		rank[suspect.Begin], rank[suspect.Time] = i-len(suspects), i-len(suspects)
+	}
+	for _, f := range faults {
+		if f.Hue == crash {
+			rank[f.From] = math.MinInt
+		}
+	}
+	return slices.SortedStableFunc(slices.Values(faults), func(a, b Fault) int { return cmp.Compare(rank[a.From], rank[b.From]) })
+}
+
+func newFaultBar(f Fault, scale scale, y float64) faultBar {
+	when := seconds(f.From)
+	if f.To > f.From {
+		when += " to " + seconds(f.To)
+	}
+	short, _, _ := strings.Cut(f.Label, " (")
+	from := min(scale.x(f.From), timelineRight-4)
+	to := max(scale.x(f.To), from+4)
+	return faultBar{
+		Hue: f.Hue, Family: fitting(f.Lane, laneLabels-8), Title: f.Label + ", " + when, X: from, Y: y, Width: to - from,
+		Label: newLabel(strings.TrimPrefix(short+", "+when, f.Lane+" "), laneLabels, from, to, timelineRight),
+	}
+}
+
+// newLabel puts text inside the bar between from and to if it fits. Otherwise it shortens it to the widest
+// space, which may be beside the bar, as far as left or right.
+func newLabel(text string, left, from, to, right float64) label {
+	const padding = 5
+	inside, before, after := to-from, from-left, right-to
+	switch whole := func(room float64) bool { return fitting(text, room-padding) == text }; {
+	case whole(inside) || inside >= max(before, after):
+		return label{fitting(text, inside-padding), "inside", from + padding}
+	case whole(after) || after >= before:
+		return label{fitting(text, after-padding), "after", to + padding}
+	}
+	return label{fitting(text, before-padding), "before", from - padding}
 }
 
 // letter is the width of most, where a browser's font is wide.
@@ -156,38 +216,48 @@ func fitting(text string, room float64) string {
 	return Clean(text, int(room/letter)-1) // and "…"
 }
 
-// A scale maps time to pixels: linear between the ends of the witness's
-// operations, each stretch wide enough to see, and longer ones wider.
+// A scale maps time to pixels: linear between the ends of the witness's operations and of the
+// faults, each stretch wide enough to see, and longer ones wider.
 type scale struct {
-	at []time.Duration // ascending, at least three
-	xs []float64
+	ends []time.Duration // of the operations, ascending
+	at   []time.Duration // ascending, at least three
+	xs   []float64
 }
 
-func newScale(witness []history.Operation) scale {
+func newScale(witness []history.Operation, faults ...Fault) scale {
 	const longest = 365 * 24 * time.Hour // keeps hostile times from overflowing
-	var at []time.Duration
+	var ends []time.Duration
 	for _, o := range witness {
-		at = append(at, min(max(o.Invoke, 0), longest), min(max(o.Complete, 0), longest))
+		ends = append(ends, min(max(o.Invoke, 0), longest), min(max(o.Complete, 0), longest))
+	}
+	slices.Sort(ends)
+	ends = slices.Compact(ends)
+	margin := max((ends[len(ends)-1]-ends[0])/5, 5*time.Millisecond)
+	first, last := ends[0]-margin, ends[len(ends)-1]+margin
+	at := append([]time.Duration{first, last}, ends...)
+	for _, f := range faults {
+		if first < f.From && f.To < last { // the others reach an edge, and are wide enough
+			at = append(at, f.From, f.To)
+		}
 	}
 	slices.Sort(at)
 	at = slices.Compact(at)
-	first, last := at[0], at[len(at)-1]
-	margin := max((last-first)/5, 5*time.Millisecond)
-	at = slices.Concat([]time.Duration{first - margin}, at, []time.Duration{last + margin})
 
 	var weights []float64
 	for i := range len(at) - 1 {
-		weights = append(weights, 4+math.Log10(float64(at[i+1]-at[i])))
+		weight := 4 + math.Log10(float64(at[i+1]-at[i]))
+		if !slices.ContainsFunc(witness, func(o history.Operation) bool { return o.Invoke <= at[i] && at[i] < o.Complete }) {
+			weight /= 2 // leaves more room for the labels of operations
+		}
+		weights = append(weights, weight)
 	}
 	total := xslices.Total(weights)
-	s := scale{at, []float64{laneLabels}}
+	s := scale{ends, at, []float64{laneLabels}}
 	for i, weight := range weights {
 		s.xs = append(s.xs, s.xs[i]+weight/total*(timelineRight-laneLabels))
 	}
 	return s
 }
-
-func (s scale) covers(t time.Duration) bool { return s.at[0] <= t && t <= s.at[len(s.at)-1] }
 
 // x puts what lies outside on the edge.
 func (s scale) x(t time.Duration) float64 {
@@ -200,20 +270,25 @@ func (s scale) x(t time.Duration) float64 {
 	return s.xs[i-1] + share*(s.xs[i]-s.xs[i-1])
 }
 
-// room is how far an operation is from the next one of its process, of those after it.
-func (s scale) room(o history.Operation, after []history.Operation) float64 {
-	end := float64(timelineRight)
-	for _, next := range after {
-		if next.Process == o.Process {
-			end = min(end, s.x(next.Invoke))
+// room returns the part of its lane that witness[i] may use for its label. The space between two
+// operations belongs to the earlier one.
+func (s scale) room(i int, witness []history.Operation) (left, right float64) {
+	left, right = laneLabels, timelineRight
+	for j, other := range witness {
+		switch {
+		case other.Process != witness[i].Process:
+		case j < i:
+			left = s.x(witness[i].Invoke)
+		case j > i:
+			right = min(right, s.x(other.Invoke))
 		}
 	}
-	return end - s.x(o.Invoke)
+	return left, right
 }
 
 // nearest is how far an instant is from an end of the witness's operations.
 func (s scale) nearest(t time.Duration) time.Duration {
-	return distance(t, s.at[1:len(s.at)-1])
+	return distance(t, s.ends)
 }
 
 // neighbours returns the operations on the witness's key that were under way

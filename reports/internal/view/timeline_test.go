@@ -107,3 +107,77 @@ func TestTransactionsInWords(t *testing.T) {
 		t.Errorf("of 100,000 micro-operations: %s", got)
 	}
 }
+
+func TestImpossibleOperation(t *testing.T) {
+	op := func(kind history.Kind, complete time.Duration, outcome history.Outcome) history.Operation {
+		return history.Operation{Kind: kind, Complete: complete, Outcome: outcome}
+	}
+	for name, test := range map[string]struct {
+		witness []history.Operation
+		edges   []anomaly.Edge
+		want    int
+	}{
+		"stale read":       {witness: staleRaft().Result.Violations[0].Witness, want: 2},
+		"read from future": {witness: []history.Operation{op(history.Read, 1, history.OK), op(history.Write, 2, history.OK)}, want: 0},
+		"unknown outcome":  {witness: []history.Operation{op(history.Read, 1, history.OK), op(history.CompareAndSet, 2, history.Info)}, want: 0},
+		"cycle":            {witness: []history.Operation{op(history.Transact, 1, history.OK), op(history.Transact, 2, history.OK)}, edges: []anomaly.Edge{{To: 1}}, want: -1},
+	} {
+		if got := impossible(test.witness, test.edges); got != test.want {
+			t.Errorf("%s: got %d, want %d", name, got, test.want)
+		}
+	}
+}
+
+// A label lies wholly inside its bar or wholly beside it, and is shortened only if it fits nowhere.
+func TestLabelsDoNotCrossBars(t *testing.T) {
+	const text = "read(k1) = 1007"
+	for _, test := range []struct {
+		left, from, to, right float64
+		want                  label
+	}{
+		{0, 200, 400, 900, label{text, "inside", 205}},
+		{0, 200, 250, 900, label{text, "after", 255}},
+		{0, 800, 850, 900, label{text, "before", 795}},
+		{800, 800, 880, 900, label{"read(k1) …", "inside", 805}},
+	} {
+		if got := newLabel(text, test.left, test.from, test.to, test.right); got != test.want {
+			t.Errorf("got %+v, want %+v", got, test.want)
+		}
+	}
+}
+
+// Short faults between a write and a much later read each get a labelled row that is wide enough to see.
+func TestFaultsHaveRows(t *testing.T) {
+	witness := staleRaft().Result.Violations[1].Witness
+	var faults []Fault
+	for i := range time.Duration(20) {
+		from := 9320*ms + i*100*ms
+		faults = append(faults, Fault{Hue: "kill", Lane: "kill", Label: "kill n1", From: from, To: from + 10*ms})
+	}
+	drawn := newTimeline(witness, nil, nil, nil, faults)
+	if len(drawn.Faults) != maxFaultBars || drawn.MoreFaults != 20-maxFaultBars || drawn.Faults[0].Label.Text != "n1, 9.320 s to 9.330 s" {
+		t.Fatalf("got %+v and %d more", drawn.Faults, drawn.MoreFaults)
+	}
+	for i, f := range drawn.Faults {
+		if f.Width < 15 || f.Label.Text == "" || i > 0 && f.Y < drawn.Faults[i-1].Y+faultLane {
+			t.Errorf("fault %d is drawn as %+v", i, f)
+		}
+	}
+}
+
+// Of many faults, the diagram has the one that the cause names.
+func TestLikelyCauseIsDrawn(t *testing.T) {
+	e := staleRaft()
+	e.Run.Events, e.Result.Violations = nil, e.Result.Violations[1:]
+	for i := range 20 {
+		event := history.Event{Type: history.Inject, Fault: i + 1, Family: "pause", Nodes: []string{"n2"}, Time: 9400*ms + time.Duration(i)*100*ms}
+		if i == 10 {
+			event.Family, event.Nodes = "powerloss", []string{"n5"}
+		}
+		e.Run.Events = append(e.Run.Events, event, history.Event{Type: history.Heal, Fault: i + 1, Time: event.Time + 10*ms})
+	}
+	drawn := NewSystem(Enter(e), 1).Violations[0].Timeline.Faults
+	if !slices.ContainsFunc(drawn, func(f faultBar) bool { return f.Family == "powerloss" }) {
+		t.Errorf("the power loss is not among %+v", drawn)
+	}
+}
