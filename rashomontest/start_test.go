@@ -37,7 +37,7 @@ func TestClusterThatDoesNotStart(t *testing.T) {
 			if wrong := regexp.MustCompile(`hunt|<run directory>|--[a-z]|Trial\.|rashomon-trials-`).FindString(failure); wrong != "" {
 				t.Errorf("the failure mentions %q", wrong)
 			}
-			_, logs, _ := strings.Cut(strings.TrimSpace(failure), "\nlogs: ")
+			_, logs, _ := strings.Cut(strings.TrimSpace(failure), "\nlogs           ")
 			files, _ := filepath.Glob(filepath.Join(logs, "n1/*.log"))
 			if len(files) == 0 {
 				t.Fatalf("%s has no log of n1", logs)

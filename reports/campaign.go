@@ -37,7 +37,7 @@ const belowFigures = "The range below a count is the 95 % confidence interval of
 
 // campaignTable has a row for each cell, and returns those whose worst run is no pass.
 func campaignTable(tallies []campaign.Tally) (t table, worst []campaign.Tally) {
-	t.header = []string{"target", "workload, nemesis, world", "trials", "invalid", "not as claimed", "runs per anomaly", "median time to first violation"}
+	t.header = []string{"target", "workload, nemesis, world", "trials", "with violations", "FAIL", "runs per anomaly", "median time to first violation"}
 	t.rows = xslices.Map(tallies, campaignRow)
 	return t, xslices.Filter(tallies, func(tally campaign.Tally) bool { return tally.Worst.AsClaimed != checker.AsClaimed })
 }

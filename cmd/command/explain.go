@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/reports"
@@ -96,7 +97,8 @@ func (c Command) explain(command *cobra.Command, failed *failedrun.Run, failing 
 	reports.Explanation(out, explanation)
 	oneline.Fprintf(out, "\nsimilar runs   %s\nreport         %s\n", similar, result.report)
 
-	brief := summary.Summary{Verdict: summary.Verdict(failing.AsClaimed), Reason: explanation.String(), Path: summary.PathOf(dir), Next: c.next("run", "--replay", dir)}
+	short := worker.InPackage(worker.StartDir, dir)
+	brief := summary.Summary{Verdict: summary.Verdict(failing.AsClaimed), Reason: explanation.String(), Path: summary.PathOf(short), Next: c.next("run", "--replay", short)}
 	brief.Next.Label = "after a fix"
 	label := "suspects"
 	for _, line := range explanation.Lines[:min(len(explanation.Lines), maxSuspects)] {

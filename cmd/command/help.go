@@ -91,12 +91,12 @@ func addGroup(root *cobra.Command, id, title string, commands ...*cobra.Command)
 	root.AddCommand(commands...)
 }
 
-// The commands and flags that the short help leaves out, and shows.
+// The short help leaves out advancedCommands, and shows only commonFlags.
 var (
 	advancedCommands = []string{"campaign", "test", "debug", "runs", "serve", "export", "check-target", "doctor", "images", "completion", "version"}
 	commonFlags      = []string{
 		"world", "nodes", "workload", "nemesis", "duration", "seed", "replay", "seeds", "for", "keep-going", "repeat",
-		"target", "model", "claim", "initial", "dir", "json", "verbose",
+		"target", "model", "claim", "initial", "dir", "json", "verbose", "help",
 	}
 )
 
@@ -116,12 +116,12 @@ func shortenHelp(root *cobra.Command, args []string) []string {
 			hidden = hideAdvanced(command)
 		}
 		full(command, args)
-		noun := "flag"
+		gap, noun := "\n", "flag"
 		if command == root {
-			noun = "command"
+			gap, noun = "", "command"
 		}
 		if name := strings.TrimPrefix(command.CommandPath(), root.Name()); hidden > 0 {
-			fmt.Fprintf(command.OutOrStdout(), "\nUse \"%s help all%s\" to see %s.\n", root.Name(), name, plural.Count(hidden, "more "+noun))
+			fmt.Fprintf(command.OutOrStdout(), "%sUse \"%s help all%s\" to see %s.\n", gap, root.Name(), name, plural.Count(hidden, "more "+noun))
 		}
 	})
 	return args
@@ -135,14 +135,13 @@ func hideAdvanced(command *cobra.Command) (hidden int) {
 			hidden++
 		}
 	}
-	var grouped []*pflag.Flag
-	command.Flags().VisitAll(func(flag *pflag.Flag) {
-		if !flag.Hidden && flag.Annotations[groupAnnotation] != nil {
-			grouped = append(grouped, flag)
-		}
-	})
-	for _, flag := range grouped {
-		if len(grouped) > maxShortFlags && !slices.Contains(commonFlags, flag.Name) {
+	var flags []*pflag.Flag
+	command.Flags().VisitAll(func(flag *pflag.Flag) { flags = append(flags, flag) })
+	if len(flags) <= maxShortFlags || command.Annotations[resultAnnotation] == "" { // A custom command has none.
+		return hidden
+	}
+	for _, flag := range flags {
+		if !flag.Hidden && !slices.Contains(commonFlags, flag.Name) {
 			flag.Hidden = true
 			hidden++
 		}

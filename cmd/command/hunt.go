@@ -121,6 +121,9 @@ func (f *huntFlags) hunt(command *cobra.Command, args []string) error {
 	}
 	found := findings{result, f.of.Name}
 	fmt.Fprint(details(command), found.text())
+	for _, row := range summary.Held(&result).Cause {
+		oneline.Fprintf(details(command), "%-14s %s\n", row.Label, row.Text)
+	}
 	path := filepath.Join(options.Dir, reports.HuntFile)
 	oneline.Fprintf(details(command), "\nreport         %s\n", path)
 	err = found.conclude()

@@ -67,9 +67,6 @@ func campaignOutcome(tallies []campaign.Tally, missing int) string {
 	return "no violations found in " + reports.Counted(trials, "trial")
 }
 
-// reason explains the outcome that conclude returns.
-func (f findings) reason() string { return f.Caveats.Qualify(summary.Held(&f.Result).Reason) }
-
 func runsThatAre(conformance checker.Conformance, runs []reports.Entry) []reports.Entry {
 	return xslices.Filter(runs, func(run reports.Entry) bool { return run.Result.AsClaimed == conformance })
 }

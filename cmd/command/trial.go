@@ -311,6 +311,9 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 			reports.Text(details(command), run, result)
 			out := outputOf(command)
 			out.summarize(c.summarizeRun(run, result), result.Caveats)
+			if result.AsClaimed == checker.AsClaimed && described.Replay == "" && !strings.HasPrefix(described.World, attachWord) {
+				out.brief.Next = c.next("hunt", described.Target)
+			}
 			out.document, out.report = result, filepath.Join(trial.Dir, history.ReportFile)
 			replay := reports.Entry{Run: run, Result: result}
 			if err != nil || !confirms || result.AsClaimed == checker.NotAsClaimed || result.Verdict == checker.Unknown || result.NotRecurred(run.Manifest) == "" {

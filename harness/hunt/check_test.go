@@ -58,7 +58,7 @@ func userModule(t *testing.T) (dir string, run func(command string, wantPass boo
 
 func TestCheckSavesAFailureAndReplaysItUntilTheBugIsFixed(t *testing.T) {
 	dir, run := userModule(t)
-	output := run("STORE_BUG=nosync go test -run TestStore", false, "FAIL: store has ", "shrunk ", "\n            p")
+	output := run("STORE_BUG=nosync go test -run TestStore", false, "FAIL: store has ", "shrunk ", " s  ok\n")
 	saved, _ := filepath.Glob(filepath.Join(dir, "testdata/rashomon/TestStore/*/*", seedFile))
 	if len(saved) == 0 {
 		t.Fatalf("no failure was saved:\n%s", output)

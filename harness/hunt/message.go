@@ -106,7 +106,10 @@ func (c *checkCall) summarize(ctx context.Context, result Result) summary.Summar
 
 // summarize returns the summary that the command and Check print, without a next command.
 func (r Result) summarize() summary.Summary {
-	s := summary.Summary{Verdict: summary.Verdict(r.Conformance()), Reason: r.reason(), Path: summary.PathOf(cmp.Or(r.NotRunDir, r.UndecidedDir))}
+	s := summary.Summary{Verdict: summary.Verdict(r.Conformance()), Reason: r.reason(), Path: summary.PathOf(r.UndecidedDir)}
+	if r.NotRunDir != "" {
+		s.Path = summary.Row{Label: "logs", Text: filepath.Join(r.NotRunDir, history.LogsDir)}
+	}
 	if r.LostCommits > 0 {
 		s.Lost = summary.Lost(r.LostCommits)
 	}
@@ -167,7 +170,7 @@ func (r Result) reason() string {
 }
 
 func (r Result) notTested(verdict string) (clauses []string) {
-	if len(r.Caveats) > 0 {
+	if len(r.Caveats) > 0 && r.Trials > 0 {
 		clauses = append(clauses, r.Caveats.String())
 	}
 	if verdict == summary.Fail { // The hunt may have stopped after any number of seeds.

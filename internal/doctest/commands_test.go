@@ -80,7 +80,7 @@ func TestCommandsMatchHelp(t *testing.T) {
 		for _, match := range commandPattern.FindAllStringSubmatch(strings.Join(code, "\n"), -1) {
 			name := match[1]
 			if _, ok := helps[name]; !ok {
-				stdout, stderr, status := shell.run("rashomon " + name + " --help")
+				stdout, stderr, status := shell.run("rashomon " + name + " --help && rashomon help all " + name)
 				if status != 0 {
 					t.Errorf("%s: rashomon %s: %s", p.path, name, stderr)
 				}

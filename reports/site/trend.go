@@ -20,7 +20,7 @@ var steps = []time.Duration{time.Minute, 10 * time.Minute, time.Hour, 6 * time.H
 // moods are those of reports.Mood, in the order in which bars are stacked: what matters stands on
 // the ground, where it is compared best.
 var moods = []struct{ Class, Name string }{
-	{"bad", "not as claimed"}, {"undecided", "inconclusive"}, {"expected", "invalid, as claimed"}, {"good", "valid"},
+	{"bad", "FAIL"}, {"undecided", "INCONCLUSIVE"}, {"expected", "PASS, with expected violations"}, {"good", "PASS"},
 }
 
 // A trend is how many runs turned out how, over time.

@@ -55,7 +55,7 @@ func (c *Collector) KeepData(ctx context.Context) {
 	if _, err := os.Stat(dir); err == nil || ctx.Err() != nil || c.Shared {
 		return
 	}
-	c.Logf("not as claimed: copying the nodes' data to %s …", dir)
+	c.Logf("found a violation; copying the nodes' data …")
 	c.copyData(ctx, nil)
 }
 
