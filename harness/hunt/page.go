@@ -67,6 +67,9 @@ func newPage(r Result, seeds findings.Tally) findings.Hunt {
 	if unused := xslices.FilterMap(history.Families, func(f history.Family) (string, bool) { return f.Name, r.Faults[f.Name] == 0 }); len(unused) > 0 {
 		page.NotTested = append(page.NotTested, "faults that no seed injected: "+strings.Join(unused, ", "))
 	}
+	if r.NotRunDir != "" {
+		page.NotTested = append(page.NotTested, "the logs of the first trial that could not be run are in "+filepath.Join(r.NotRunDir, history.LogsDir))
+	}
 	page.Coverage = strings.Split(r.leadership(), "; ")[1:]
 	if r.RunTwice > 0 {
 		page.Coverage = append(page.Coverage, "determinism check: "+cmp.Or(r.Nondeterminism, plural.Count(r.RunTwice, "seed")+" run twice, with identical histories"))

@@ -123,7 +123,7 @@ func percent(s Share) string {
 func (c Comparison) charts() []view.Chart {
 	answered := c.chart("Requests answered during faults", "ok", func(s System) Share { return s.During })
 	if slices.ContainsFunc(c.Systems, func(s System) bool { return s.Minority.Of > 0 }) {
-		answered = c.chart("Requests answered on a partition's minority side", "ok", func(s System) Share { return s.Minority })
+		answered = c.chart("Requests answered on the minority side", "ok", func(s System) Share { return s.Minority })
 	}
 	return []view.Chart{
 		answered,

@@ -179,7 +179,7 @@ func mostSuspect(faults []Fault, suspects []statement.Fault) []Fault {
 
 func newFaultBar(f Fault, scale scale, y float64) faultBar {
 	when := seconds(f.From)
-	if f.To > f.From {
+	if seconds(f.To) != when {
 		when += " to " + seconds(f.To)
 	}
 	short, _, _ := strings.Cut(f.Label, " (")
