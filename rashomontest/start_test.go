@@ -34,7 +34,7 @@ func TestClusterThatDoesNotStart(t *testing.T) {
 			t.Log(failure)
 			wantMatches(t, failure, `(?s)^INCONCLUSIVE: sleep could not be tested\n.* start sleep: .* 300ms\s+\(System.Timeouts.Start\)`)
 			wantMatches(t, r.progress.String(), `sleep: starting a 1-node cluster`)
-			if wrong := regexp.MustCompile(`hunt|<run directory>|--[a-z]|Trial\.|rashomon-trials-`).FindString(failure); wrong != "" {
+			if wrong := regexp.MustCompile(`hunt[^.]|<run directory>|--[a-z]|Trial\.|rashomon-trials-`).FindString(failure); wrong != "" {
 				t.Errorf("the failure mentions %q", wrong)
 			}
 			_, logs, _ := strings.Cut(strings.TrimSpace(failure), "\nlogs           ")

@@ -95,7 +95,7 @@ func TestComparisonSummary(t *testing.T) {
 	systems[0].Runs[1].Result.AsClaimed = checker.NotAsClaimed
 	b.Reset()
 	ComparisonSummary(&b, NewComparison("rashomon compare", systems))
-	if text := b.String(); !strings.Contains(text, "\nraft reads=local, seed 8:\n") || strings.Count(text, "\nstale read: ") != 1 {
+	if text := b.String(); !strings.Contains(text, "\nraft reads=local, seed 8:\n") || strings.Count(text, "\n  stale read: ") != 1 {
 		t.Errorf("want the verdict and one violation of seed 8 in\n%s", text)
 	}
 }

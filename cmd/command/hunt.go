@@ -140,7 +140,7 @@ func (c Command) summarizeHunt(result hunt.Result, simulated bool, page string) 
 		s.Path = summary.Row{Label: "report", Text: page}
 		return s
 	}
-	s.Add("all findings", page)
+	s.Add("all seeds", page)
 	switch finding := result.Findings[0]; {
 	case !finding.Checked:
 		s.Next = summary.Row{Label: "reproduce", Text: finding.Command}

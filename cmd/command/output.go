@@ -25,8 +25,9 @@ type output struct {
 	document any    // what --json prints; nil if the command has no result
 	reason   string // explains the verdict; empty if there is none
 	verbose  bool   // --verbose was given
+	short    bool   // the command prints a summary, and neither of those flags was given
 	report   string // path of the HTML report, if any
-	// brief replaces the verdict line, unless json or verbose is set. Its verdict counts only if the exit code is 0,
+	// brief replaces the verdict line, if short is set. Its verdict counts only if the exit code is 0,
 	// with which shrink and explain end although the run fails.
 	brief *summary.Summary
 }
@@ -94,7 +95,8 @@ func printsSummary(command *cobra.Command, document string) {
 	group(command.Flags(), outputFlags, "verbose")
 	run := command.RunE
 	command.RunE = func(command *cobra.Command, args []string) error {
-		outputOf(command).verbose = *verbose
+		asJSON, _ := command.Flags().GetBool("json") // printsVerdict has added it
+		outputOf(command).verbose, outputOf(command).short = *verbose, !*verbose && !asJSON
 		return run(command, args)
 	}
 }
@@ -133,7 +135,10 @@ func (o *output) finish(stdout, stderr io.Writer, code int, failure error) error
 		word = o.brief.Verdict
 	}
 	switch {
-	case o.brief != nil && !o.json && !o.verbose:
+	case o.short && reason != "":
+		if o.brief == nil {
+			o.brief = &summary.Summary{Reason: reason}
+		}
 		if o.brief.Verdict = word; failure != nil {
 			o.brief.Reason = reason
 		}

@@ -32,9 +32,12 @@ func (c Comparison) Summary(w io.Writer, writeTable TableWriter) {
 			continue
 		}
 		fmt.Fprintf(w, "\n%s, seed %d:\n", system.Name, system.worst.Run.Manifest.Seed)
-		violations, _ := system.worst.Violations(1)
-		for _, violation := range violations {
-			view.WriteViolation(w, system.worst, violation)
+		worst := system.worst.Unclean
+		if violations := worst.Result.Foremost(worst.Run.Manifest.Claim); len(violations) > 0 {
+			var brief summary.Summary
+			brief.Show(worst.Run, violations[0])
+			_, witness, _ := strings.Cut(brief.String(), "\n\n") // The verdict is above the table.
+			fmt.Fprintln(w, witness)
 		}
 	}
 }
