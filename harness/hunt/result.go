@@ -70,7 +70,8 @@ type Result struct {
 	// Interrupted reports whether the hunt's context ended.
 	Interrupted bool
 
-	holder // of the summary, once Run returns
+	// The holder has the summary once Run returns.
+	holder //nolint:unused // summary.Held uses it.
 
 	leaderFaults int  // those that LeaderChanges is a part of
 	elections    *int // nil unless the nodes log them
@@ -80,7 +81,7 @@ type Result struct {
 	saved    []string // the directories of all runs, if the search saves them all
 }
 
-type holder = summary.Holder
+type holder = summary.Holder //nolint:unused // Result embeds it.
 
 // A Finding is a group of violations that probably have one cause: they show the same anomaly, or
 // anomalies that some run showed together.
