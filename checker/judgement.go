@@ -10,22 +10,32 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// Judgement returns the verdict on the claim: "PASS", "FAIL" or "INCONCLUSIVE". If the claim allows all
-// violations that were found, ", with expected violations" follows. A result that is empty is "not judged".
+// Judgement is what the result is worth, in the fewest words: "INVALID, not as
+// claimed". What is no pass never begins with "valid".
 func (r Result) Judgement() string {
-	word := "INCONCLUSIVE"
+	decided := r.AsClaimed == AsClaimed || r.AsClaimed == NotAsClaimed
 	switch {
 	case r.Verdict == "":
 		return "not judged"
-	case r.AsClaimed == NotAsClaimed:
-		return "FAIL"
-	case r.AsClaimed == AsClaimed && r.Verdict != Unknown && r.Vacuous == "":
-		word = "PASS"
+	case r.Verdict == Unknown && r.Vacuous != "":
+		return "unknown and VACUOUS"
+	case r.Verdict == Unknown:
+		return "unknown"
+	case r.Verdict == Valid && r.Vacuous != "":
+		return "VACUOUS, no pass"
+	case r.Verdict == Valid && decided:
+		return "valid, " + string(r.AsClaimed)
+	case r.Verdict == Valid:
+		return "undecided"
 	}
-	if r.Verdict == Invalid {
-		word += ", with expected violations"
+	words := "INVALID, " + string(r.AsClaimed)
+	if !decided {
+		words = "INVALID, undecided"
 	}
-	return word
+	if r.Vacuous != "" {
+		words += " but VACUOUS"
+	}
+	return words
 }
 
 // Judged are those of the claimed guarantees that the result says something of: the others are

@@ -14,15 +14,16 @@ func TestJudgement(t *testing.T) {
 		want   string
 		result Result
 	}{
-		{"PASS", Result{Verdict: Valid, AsClaimed: AsClaimed}},
-		{"PASS, with expected violations", Result{Verdict: Invalid, AsClaimed: AsClaimed}},
-		{"FAIL", Result{Verdict: Invalid, AsClaimed: NotAsClaimed}},
-		{"INCONCLUSIVE, with expected violations", Result{Verdict: Invalid, AsClaimed: Undecided}},
-		{"FAIL", Result{Verdict: Invalid, AsClaimed: NotAsClaimed, Vacuous: "little happened."}},
-		{"INCONCLUSIVE", Result{Verdict: Unknown, AsClaimed: Undecided}},
-		{"INCONCLUSIVE", Result{Verdict: Valid, AsClaimed: Undecided, Vacuous: "little happened."}},
-		{"INCONCLUSIVE", Result{Verdict: Valid, AsClaimed: Undecided}},
-		{"INCONCLUSIVE", Result{Verdict: Valid}},
+		{"valid, as claimed", Result{Verdict: Valid, AsClaimed: AsClaimed}},
+		{"INVALID, as claimed", Result{Verdict: Invalid, AsClaimed: AsClaimed}},
+		{"INVALID, not as claimed", Result{Verdict: Invalid, AsClaimed: NotAsClaimed}},
+		{"INVALID, undecided", Result{Verdict: Invalid, AsClaimed: Undecided}},
+		{"INVALID, not as claimed but VACUOUS", Result{Verdict: Invalid, AsClaimed: NotAsClaimed, Vacuous: "little happened."}},
+		{"unknown", Result{Verdict: Unknown, AsClaimed: Undecided}},
+		{"unknown and VACUOUS", Result{Verdict: Unknown, AsClaimed: Undecided, Vacuous: "little happened."}},
+		{"VACUOUS, no pass", Result{Verdict: Valid, AsClaimed: Undecided, Vacuous: "little happened."}},
+		{"undecided", Result{Verdict: Valid, AsClaimed: Undecided}},
+		{"undecided", Result{Verdict: Valid}},
 		{"not judged", Result{}},
 	} {
 		if got := test.result.Judgement(); got != test.want {
@@ -31,14 +32,14 @@ func TestJudgement(t *testing.T) {
 	}
 }
 
-// Only a pass begins with "PASS".
-func TestOnlyAPassBeginsWithPass(t *testing.T) {
+// Only a pass begins with "valid".
+func TestOnlyAPassIsHeadedValid(t *testing.T) {
 	for _, verdict := range []Verdict{Valid, Invalid, Unknown} {
 		for _, conformance := range []Conformance{AsClaimed, Undecided, ""} {
 			for _, vacuous := range []string{"", "little happened."} {
 				result := Result{Verdict: verdict, AsClaimed: conformance, Vacuous: vacuous}
-				pass := verdict != Unknown && conformance == AsClaimed && vacuous == ""
-				if got := result.Judgement(); strings.HasPrefix(got, "PASS") != pass {
+				pass := verdict == Valid && conformance == AsClaimed && vacuous == ""
+				if got := result.Judgement(); strings.HasPrefix(got, "valid") != pass {
 					t.Errorf("%+v: %q", result, got)
 				}
 			}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/reports/internal/chromium"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
@@ -87,7 +88,7 @@ func TestPageInChromium(t *testing.T) {
 		{"comparison", append([]Entry{stale}, others()...), "Comparison – Rashomon",
 			[]string{view.VerdictLine(enter(stale)), "raft: PASS", "lww: INCONCLUSIVE", "async: INCONCLUSIVE"}, 3},
 		{"tight", []Entry{tight}, "raft reads=local: PASS, with expected violations – Rashomon", []string{view.VerdictLine(enter(tight))}, 2},
-		{"hostile", []Entry{spoilt}, enter(spoilt).Name() + ": " + enter(spoilt).Result.Judgement() + " – Rashomon", []string{view.VerdictLine(enter(spoilt))}, 2},
+		{"hostile", []Entry{spoilt}, enter(spoilt).Name() + ": " + summary.Judgement(enter(spoilt).Result) + " – Rashomon", []string{view.VerdictLine(enter(spoilt))}, 2},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 	"github.com/rashomon-io/rashomon/reports/internal/comparison"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
@@ -54,7 +55,7 @@ func WriteCampaign(dir string, c campaign.Campaign, tallies []campaign.Tally) (p
 		result := checker.Result{Verdict: r.Verdict, AsClaimed: r.AsClaimed}
 		g := Group{
 			Title: r.Cell.Target, Subtitle: fmt.Sprintf("%s %s %s seed %d", r.Cell.Workload, r.Cell.Nemesis, r.Cell.World, r.Seed),
-			Verdict: result.Judgement(), Mood: Mood(result), Sentence: cmp.Or(r.Sentence, r.Why), Commands: []string{r.Command},
+			Verdict: summary.Judgement(result), Mood: Mood(result), Sentence: cmp.Or(r.Sentence, r.Why), Commands: []string{r.Command},
 		}
 		if r.Dir != "" {
 			g.Dir = filepath.Join(dir, r.Dir)
@@ -140,7 +141,7 @@ func campaignRow(t campaign.Tally) []string {
 
 // worstRun tells of a run that is no pass.
 func worstRun(dir string, r campaign.Run) string {
-	judged := checker.Result{Verdict: r.Verdict, AsClaimed: r.AsClaimed}.Judgement()
+	judged := summary.Judgement(checker.Result{Verdict: r.Verdict, AsClaimed: r.AsClaimed})
 	text := "\n" + oneline.Line(fmt.Sprintf("%s %s %s seed %d: %s", r.Cell.Target, r.Cell.Workload, r.Cell.Nemesis, r.Seed, judged)) + "\n"
 	for _, line := range [][2]string{{"", Clean(cmp.Or(r.Sentence, r.Why), 2000)}, {"run directory  ", r.Dir}, {"shrunk run     ", r.Smaller}, {"reproduce      ", r.Command}} {
 		if line[1] == "" {

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
@@ -100,7 +101,7 @@ func troubled(e view.Cleaned) (sentences []string) {
 		sentences = append(sentences, "… and "+Counted(more, "more violation"))
 	}
 	if sentences == nil {
-		sentences = []string{cmp.Or(e.Result.Vacuous, e.Result.Reason, e.Result.Judgement())}
+		sentences = []string{cmp.Or(e.Result.Vacuous, e.Result.Reason, summary.Judgement(e.Result))}
 	}
 	return sentences
 }

@@ -54,7 +54,7 @@ func (c Command) testCommand() *cobra.Command {
 		Long: `Runs go test with a patched Go runtime, so that a seed always produces the same
 history. This applies to simulated trials and to any other code in a testing/synctest
 bubble. Each deterministic test needs its own process, so select one with -run. The
-first run compiles the patched runtime, which can take a minute.
+first run compiles the patched runtime, which takes a few minutes.
 
 All arguments are passed to go test, and the exit code is that of go test.`,
 		Example:            c.example("  NAME test ./mystore -run TestInVirtualTime -v"),

@@ -67,7 +67,7 @@ var errTestTimeout = errors.New("go test is about to reach its -timeout")
 // These processes get the test's environment, its own flags and arguments, and -short.
 //
 // For the simulation, the Go toolchain builds the test binary again with a deterministic runtime, with
-// the same -tags and -ldflags but without -race and -cover. The first build can take a minute. If
+// the same -tags and -ldflags but without -race and -cover. The first build takes a few minutes. If
 // there is no toolchain or source, Check logs a warning and continues without determinism.
 //
 // Check stops before go test's -timeout, and fails if the hunt is not done by then. A pass is not cached.

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 // ErrUnchecked is wrapped by the error for a run whose result.json is missing or damaged.
@@ -51,7 +52,7 @@ func Load(dir string, name anomaly.Name) (*Finding, error) {
 	}
 	violations := result.Foremost(run.Manifest.Claim)
 	if len(violations) == 0 {
-		return nil, fmt.Errorf("%s has no violation to shrink (verdict: %s)", dir, result.Judgement())
+		return nil, fmt.Errorf("%s has no violation to shrink (verdict: %s)", dir, summary.Judgement(result))
 	}
 	var names []string
 	for _, v := range violations {

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -89,7 +90,7 @@ func ofCampaign(run campaign.Run) trial {
 	result := checker.Result{Verdict: run.Verdict, AsClaimed: run.AsClaimed}
 	t := trial{
 		System: reports.Clean(strings.Replace(run.Cell.Target, ":", " ", 1), 80), Workload: reports.Clean(run.Cell.Workload, 40), Nemesis: reports.Clean(run.Cell.Nemesis, 80), World: reports.Clean(run.Cell.World, 40),
-		Seed: run.Seed, Began: run.Started.UTC(), Judgement: result.Judgement(), Mood: reports.Mood(result), Explain: reports.Clean(cmp.Or(run.Sentence, run.Why), 200),
+		Seed: run.Seed, Began: run.Started.UTC(), Judgement: summary.Judgement(result), Mood: reports.Mood(result), Explain: reports.Clean(cmp.Or(run.Sentence, run.Why), 200),
 	}
 	if len(run.Anomalies) > 0 {
 		t.Anomaly = reports.Clean(run.Anomalies[0], 60)
@@ -144,7 +145,7 @@ func (s *Site) look(dir string) trial {
 func newTrial(dir string, m history.Manifest, result checker.Result) trial {
 	t := trial{
 		Dir: dir, System: reports.Clean(m.System(), 80), Workload: reports.Clean(m.Workload, 40), Nemesis: reports.Clean(m.Nemesis, 80), World: reports.Clean(m.World, 40),
-		Seed: m.Seed, Began: m.Started.UTC(), Judgement: result.Judgement(), Mood: reports.Mood(result), Explain: reports.Clean(result.Why(), 200),
+		Seed: m.Seed, Began: m.Started.UTC(), Judgement: summary.Judgement(result), Mood: reports.Mood(result), Explain: reports.Clean(result.Why(), 200),
 	}
 	if foremost := result.Foremost(m.Claim); len(foremost) > 0 {
 		t.Anomaly, t.Explain = reports.Clean(foremost[0].Title(), 60), reports.Clean(foremost[0].Sentence, 200)

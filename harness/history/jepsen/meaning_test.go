@@ -17,18 +17,18 @@ func TestArguments(t *testing.T) {
 	none := jepsen.Options{}
 	runImportTests(t, map[string]importTest{
 		"add":            {total, none, "error", "completes with 5, but was invoked with 3"},
-		"invocation":     {total, jepsen.Options{Arguments: "invocation"}, "FAIL", ""},
-		"completion":     {total, jepsen.Options{Arguments: "completion"}, "PASS: ", ""},
+		"invocation":     {total, jepsen.Options{Arguments: "invocation"}, "INVALID", ""},
+		"completion":     {total, jepsen.Options{Arguments: "completion"}, "valid", ""},
 		"bad option":     {total, jepsen.Options{Arguments: "both"}, "error", "want invocation or completion"},
 		"write":          {called(0, "write", "1", "ok", "2"), none, "error", "--arguments"},
 		"cas":            {called(0, "cas", "[1 2]", "ok", "[1 3]"), none, "error", "--arguments"},
 		"enqueue":        {called(0, "enqueue", "1", "ok", "2"), none, "error", "--arguments"},
 		"transfer":       {called(0, "transfer", "{:from 0, :to 1, :amount 3}", "ok", "{:from 0, :to 1, :amount 2}"), none, "error", "--arguments"},
-		"filled in":      {called(0, "write", "nil", "ok", "2") + called(0, "cas", "[nil 3]", "ok", "[2 3]"), none, "PASS: ", ""},
-		"client numbers": {hold(0, "2", "2") + hold(1, "1", "1"), none, "PASS: ", "not fencing tokens"},
-		"own processes":  {hold(2, "nil", "2") + hold(1, "nil", "1") + hold(2, "nil", "2"), none, "PASS: ", "own process number"},
-		"tokens":         {hold(0, "2", "2") + hold(1, "3", "1"), none, "FAIL", ""},
-		"echoed tokens":  {hold(0, "2", "2") + hold(1, "1", "1"), jepsen.Options{Arguments: "completion"}, "FAIL", ""},
+		"filled in":      {called(0, "write", "nil", "ok", "2") + called(0, "cas", "[nil 3]", "ok", "[2 3]"), none, "valid", ""},
+		"client numbers": {hold(0, "2", "2") + hold(1, "1", "1"), none, "valid", "not fencing tokens"},
+		"own processes":  {hold(2, "nil", "2") + hold(1, "nil", "1") + hold(2, "nil", "2"), none, "valid", "own process number"},
+		"tokens":         {hold(0, "2", "2") + hold(1, "3", "1"), none, "INVALID", ""},
+		"echoed tokens":  {hold(0, "2", "2") + hold(1, "1", "1"), jepsen.Options{Arguments: "completion"}, "INVALID", ""},
 	})
 }
 
@@ -39,20 +39,20 @@ func TestWhatJepsenAccepts(t *testing.T) {
 	}
 	none, total := jepsen.Options{}, jepsen.Options{Total: "100"}
 	runImportTests(t, map[string]importTest{
-		"empty account":     {readOf(0, "{0 100}") + transfer, total, "PASS: ", ""},
-		"known balances":    {readOf(0, "{0 100}") + transfer, jepsen.Options{Initial: "{0 100, 1 0}"}, "PASS: ", ""},
-		"stale, but whole":  {transfer + readOf(0, "{0 100}"), jepsen.Options{Initial: "{0 100, 1 0}"}, "FAIL", ""},
-		"funded account":    {transfer + readOf(0, "{0 70}"), total, "FAIL", ""},
-		"nil balance":       {readOf(0, "{0 100, 1 nil}") + transfer, total, "FAIL", ""},
-		"counter reads nil": {readOf(0, "nil") + acked(0, "add", "2") + readOf(1, "2"), none, "PASS: ", ""},
-		"nil after an add":  {acked(0, "add", "2") + readOf(0, "nil") + readOf(1, "2"), jepsen.Options{Initial: "0"}, "FAIL", ""},
-		"only nil was read": {readOf(0, "nil") + acked(0, "add", "2") + readOf(0, "nil"), jepsen.Options{Initial: "0"}, "FAIL", ""},
-		"counter from 10":   {acked(0, "add", "2") + readOf(1, "12"), jepsen.Options{Initial: "10"}, "PASS: ", "minus the initial value 10"},
+		"empty account":     {readOf(0, "{0 100}") + transfer, total, "valid", ""},
+		"known balances":    {readOf(0, "{0 100}") + transfer, jepsen.Options{Initial: "{0 100, 1 0}"}, "valid", ""},
+		"stale, but whole":  {transfer + readOf(0, "{0 100}"), jepsen.Options{Initial: "{0 100, 1 0}"}, "INVALID", ""},
+		"funded account":    {transfer + readOf(0, "{0 70}"), total, "INVALID", ""},
+		"nil balance":       {readOf(0, "{0 100, 1 nil}") + transfer, total, "INVALID", ""},
+		"counter reads nil": {readOf(0, "nil") + acked(0, "add", "2") + readOf(1, "2"), none, "valid", ""},
+		"nil after an add":  {acked(0, "add", "2") + readOf(0, "nil") + readOf(1, "2"), jepsen.Options{Initial: "0"}, "INVALID", ""},
+		"only nil was read": {readOf(0, "nil") + acked(0, "add", "2") + readOf(0, "nil"), jepsen.Options{Initial: "0"}, "INVALID", ""},
+		"counter from 10":   {acked(0, "add", "2") + readOf(1, "12"), jepsen.Options{Initial: "10"}, "valid", "minus the initial value 10"},
 		"counter from text": {acked(0, "add", "2") + readOf(1, "12"), jepsen.Options{Initial: ":a"}, "error", "starts at an integer"},
-		"keyed txn":         {keyed("7"), none, "PASS: ", ""},
-		"txn of other key":  {keyed("8"), none, "FAIL", ""},
-		"repeated element":  {acked(0, "add", "1") + readOf(1, "[1 1]"), none, "PASS: ", "returned 1 twice"},
-		"in a g-set":        {acked(0, "add", "1") + readOf(1, "[1 1]"), jepsen.Options{Model: "g-set"}, "PASS: ", "returned 1 twice"},
+		"keyed txn":         {keyed("7"), none, "valid", ""},
+		"txn of other key":  {keyed("8"), none, "INVALID", ""},
+		"repeated element":  {acked(0, "add", "1") + readOf(1, "[1 1]"), none, "valid", "returned 1 twice"},
+		"in a g-set":        {acked(0, "add", "1") + readOf(1, "[1 1]"), jepsen.Options{Model: "g-set"}, "valid", "returned 1 twice"},
 	})
 }
 
@@ -63,14 +63,14 @@ func TestOneSidedHistories(t *testing.T) {
 	}
 	none := jepsen.Options{}
 	runImportTests(t, map[string]importTest{
-		"writes":       {failed("write", "1") + readOf(1, "nil"), none, "INCONCLUSIVE: ", updates},
-		"initial":      {failed("write", "1") + readOf(1, "0"), jepsen.Options{Initial: "0"}, "INCONCLUSIVE: ", updates},
-		"reads":        {acked(0, "write", "1") + failed("read", "nil"), none, "INCONCLUSIVE: ", reads},
-		"adds":         {failed("add", "1") + readOf(1, "[]"), none, "INCONCLUSIVE: ", updates},
-		"drain":        {acked(0, "enqueue", "1") + called(1, "drain", "nil", "fail", "nil"), none, "INCONCLUSIVE: ", reads},
-		"transactions": {failed("txn", "[[:w 1 1]]") + acked(1, "txn", "[[:r 1 nil]]"), none, "INCONCLUSIVE: ", updates},
-		"sends":        {failed("send", `[[:send "a" 7]]`) + pollOf(1, ""), none, "INCONCLUSIVE: ", updates},
-		"invalid":      {failed("write", "1") + readOf(1, "2"), none, "FAIL", ""},
+		"writes":       {failed("write", "1") + readOf(1, "nil"), none, "VACUOUS", updates},
+		"initial":      {failed("write", "1") + readOf(1, "0"), jepsen.Options{Initial: "0"}, "VACUOUS", updates},
+		"reads":        {acked(0, "write", "1") + failed("read", "nil"), none, "VACUOUS", reads},
+		"adds":         {failed("add", "1") + readOf(1, "[]"), none, "VACUOUS", updates},
+		"drain":        {acked(0, "enqueue", "1") + called(1, "drain", "nil", "fail", "nil"), none, "VACUOUS", reads},
+		"transactions": {failed("txn", "[[:w 1 1]]") + acked(1, "txn", "[[:r 1 nil]]"), none, "VACUOUS", updates},
+		"sends":        {failed("send", `[[:send "a" 7]]`) + pollOf(1, ""), none, "VACUOUS", updates},
+		"invalid":      {failed("write", "1") + readOf(1, "2"), none, "INVALID", ""},
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 // A Case is a recorded run with a violation.
@@ -48,7 +49,7 @@ func Load(dir string, name anomaly.Name) (*Case, error) {
 	})
 	switch {
 	case len(violations) == 0:
-		return nil, fmt.Errorf("%s has no violation (verdict: %s)", dir, result.Judgement())
+		return nil, fmt.Errorf("%s has no violation (verdict: %s)", dir, summary.Judgement(result))
 	case len(selected) == 0:
 		return nil, fmt.Errorf("%s has no anomaly %q; its first is %q", dir, name, violations[0].Anomaly)
 	}

@@ -33,6 +33,23 @@ func Verdict(c checker.Conformance) string {
 	return Inconclusive
 }
 
+// Judgement returns the verdict of a result, and says if it has only violations that the claim allows.
+func Judgement(r checker.Result) string {
+	word := Inconclusive
+	switch {
+	case r.Verdict == "":
+		return "not judged"
+	case r.AsClaimed == checker.NotAsClaimed:
+		return Fail
+	case r.AsClaimed == checker.AsClaimed && r.Verdict != checker.Unknown && r.Vacuous == "":
+		word = Pass
+	}
+	if r.Verdict == checker.Invalid {
+		word += ", with expected violations"
+	}
+	return word
+}
+
 // Of summarizes a run. It leaves Next to the caller.
 func Of(run *history.Run, result checker.Result) Summary {
 	s := Summary{Verdict: Verdict(result.AsClaimed), Reason: Reason([]Entry{{run, result}}), Path: PathOf(run.Dir)}

@@ -163,3 +163,17 @@ func TestEnumerate(t *testing.T) {
 		}
 	}
 }
+
+func TestJudgement(t *testing.T) {
+	for want, result := range map[string]checker.Result{
+		"PASS":                                   {Verdict: checker.Valid, AsClaimed: checker.AsClaimed},
+		"PASS, with expected violations":         {Verdict: checker.Invalid, AsClaimed: checker.AsClaimed},
+		"FAIL":                                   {Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed},
+		"INCONCLUSIVE":                           {Verdict: checker.Valid, AsClaimed: checker.AsClaimed, Vacuous: "No read succeeded."},
+		"INCONCLUSIVE, with expected violations": {Verdict: checker.Invalid, AsClaimed: checker.Undecided},
+	} {
+		if got := Judgement(result); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

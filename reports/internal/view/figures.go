@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 // A figure is one line of every summary, in text and in HTML.
@@ -26,7 +27,7 @@ type figure struct {
 
 var figures = []figure{
 	{"claims", claim},
-	{"verdict", func(e Cleaned) string { return e.Result.Judgement() }},
+	{"verdict", func(e Cleaned) string { return summary.Judgement(e.Result) }},
 	{"stale reads", func(e Cleaned) string {
 		if !CountsStaleReads(e.Result) {
 			return Unmeasured
@@ -261,9 +262,9 @@ func expected(e Cleaned) string {
 
 // VerdictLine is the judgement in one line, with its reasons.
 func VerdictLine(e Cleaned) string {
-	line := e.Name() + ": " + e.Result.Judgement()
+	line := e.Name() + ": " + summary.Judgement(e.Result)
 	if missing := e.Unclean.Result.NotRecurred(e.Run.Manifest); missing != "" {
-		line = e.Name() + ": " + Clean(missing, 300) + "; the replay itself is " + e.Result.Judgement()
+		line = e.Name() + ": " + Clean(missing, 300) + "; the replay itself is " + summary.Judgement(e.Result)
 	}
 	promises := promised(e)
 	if len(Admission(e).Expect) > 0 && e.Result.Verdict == checker.Valid {

@@ -26,6 +26,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	statement "github.com/rashomon-io/rashomon/internal/trial/cause"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 //go:embed page.html
@@ -269,7 +270,7 @@ func NewPage(of Entry) (Page, error) {
 	s.Evidence, around = newEvidence(entry)
 	s.Cause = newCause(around)
 	s.BugReport = bugReport(entry, s)
-	return Page{Title: entry.Name() + ": " + entry.Result.Judgement(), Policy: Policy, Style: Style, Systems: []System{s}}, nil
+	return Page{Title: entry.Name() + ": " + summary.Judgement(entry.Result), Policy: Policy, Style: Style, Systems: []System{s}}, nil
 }
 
 // Link leads from the page at path to the report of a run directory.
