@@ -182,7 +182,12 @@ func (r Result) notTested(verdict string) (clauses []string) {
 	if n := frequency.Total(r.Vacuous); n > 0 && verdict == summary.Pass {
 		clauses = append(clauses, plural.Count(n, "trial")+" tested too little to count")
 	}
-	return append(clauses, r.replacements()...)
+	clauses = append(clauses, r.replacements()...)
+	unused := xslices.FilterMap(history.Families, func(f history.Family) (string, bool) { return f.Name, r.Faults[f.Name] == 0 })
+	if len(unused) > 0 && verdict == summary.Pass && r.FirstSeed != 0 { // A replay has no seed.
+		clauses = append(clauses, "faults that no seed injected: "+strings.Join(unused, ", "))
+	}
+	return clauses
 }
 
 // show makes the finding the summary's witness. It prefers the shrunk run.

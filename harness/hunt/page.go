@@ -13,7 +13,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/trial/findings"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/reports/runreport"
@@ -64,9 +63,6 @@ func newPage(r Result, seeds findings.Tally) findings.Hunt {
 		page.Groups = append(page.Groups, group)
 	}
 	page.NotTested = r.notTested(summary.Pass) // which lists the most
-	if unused := xslices.FilterMap(history.Families, func(f history.Family) (string, bool) { return f.Name, r.Faults[f.Name] == 0 }); len(unused) > 0 {
-		page.NotTested = append(page.NotTested, "faults that no seed injected: "+strings.Join(unused, ", "))
-	}
 	if r.NotRunDir != "" {
 		page.NotTested = append(page.NotTested, "the logs of the first trial that could not be run are in "+filepath.Join(r.NotRunDir, history.LogsDir))
 	}
