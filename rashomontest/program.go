@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"path"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
+	"github.com/rashomon-io/rashomon/internal/world/choice"
 )
 
 // Containers describes a system's nodes in the terms of testcontainers-go. Create it with package
@@ -52,20 +52,22 @@ func (s System) name() string {
 	return cmp.Or(s.Name, strings.Trim(name, "./"), "system")
 }
 
-func (s System) world() (cluster.World, error) {
+// world returns the system's world, and the reason if that should have been the simulation.
+func (s System) world() (cluster.World, string, error) {
+	world, reason, err := choice.Host.Choose(choice.Target{Package: s.Package != "", Main: s.Main != nil, Simulate: s.Command == ""}, "")
 	switch {
 	case s.Containers != nil:
-		return s.Containers(nodeAt), nil
+		return s.Containers(nodeAt), "", nil
 	case s.World != nil:
-		return s.World, nil
+		return s.World, "", nil
 	case s.Image != "" && systemtest.Containers == nil:
-		return nil, errors.New(`a System with an Image needs: import _ "github.com/rashomon-io/rashomon/rashomontest/containers"`)
+		return nil, "", errors.New(`a System with an Image needs: import _ "github.com/rashomon-io/rashomon/rashomontest/containers"`)
 	case s.Image != "":
-		return systemtest.Containers(), nil
-	case runtime.GOOS == "linux" && (s.Main != nil || s.Package != "" && runtime.GOARCH == "amd64"):
-		return sim.World(), nil
+		return systemtest.Containers(), "", nil
+	case world == choice.Sim:
+		return sim.World(), "", nil
 	}
-	return process.World(), nil
+	return process.World(), reason, err
 }
 
 func (s System) program(place cluster.Place) cluster.Program {

@@ -27,8 +27,8 @@ type System struct {
 	Name string
 
 	// Package is a Go main package: a directory such as "./cmd/store", or a path with a version such as
-	// "example.com/store@v1.2.0". It is built with its own go.mod. On linux/amd64 it runs in the simulation, and
-	// elsewhere as local processes.
+	// "example.com/store@v1.2.0". It is built with its own go.mod. On Linux (amd64 or arm64) it runs in the simulation,
+	// and elsewhere as local processes.
 	Package string
 	// Command is an executable, which runs as local processes and must stay in the foreground. With an Image, it
 	// replaces the entrypoint.
@@ -149,7 +149,7 @@ func (s System) target(model *typedmodel.Workload) (harness.Target, error) {
 	}
 	err := cmp.Or(s.validateProgram(), s.validate())
 	if err == nil {
-		target.World, err = s.world()
+		target.World, target.WorldReason, err = s.world()
 	}
 	if err == nil {
 		target.Claim, err = s.claim()

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/mix"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
@@ -103,6 +104,9 @@ func newCheckCall(t testing.TB, trial harness.Trial, options Options, single boo
 		var err error
 		if c.trial.World, err = (spec.Catalog{PreferSimulation: true}).ChooseWorld(spec.Trial{}, trial.Target); err != nil {
 			t.Fatalf("hunt: set the trial's World: %v", err)
+		}
+		if _, reason, _ := programs.World(trial.Target, "", true); reason != "" {
+			c.trial.Target.World, c.trial.Target.WorldReason = c.trial.World, reason // so that the trial prints it
 		}
 	}
 	c.options.Catalog = spec.Catalog{Workloads: options.Catalog.Workloads, Families: options.Catalog.Families}

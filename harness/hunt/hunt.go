@@ -23,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
@@ -110,7 +111,7 @@ func Run(ctx context.Context, trial spec.Trial, options Options) (Result, error)
 	if err := options.complete(base.World); err != nil {
 		return Result{}, err
 	}
-	if reason := base.Target.WorldReason; trial.World == "" && reason != "" {
+	if _, reason, _ := programs.World(base.Target, "", true); trial.World == "" && reason != "" {
 		oneline.Fprintf(options.Progress, "%s: using the %s world, because %s\n", base.Target, base.World.Name(), reason)
 	}
 	probe := base

@@ -10,57 +10,45 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
+	"github.com/rashomon-io/rashomon/internal/world/choice"
 )
 
-// These worlds are named rather than imported, which would add their modules to those of every user.
-const (
-	namespacesWorld = "netns"
-	containerWorld  = "docker"
-)
-
-// ChooseWorld returns the world that t names, or an error if the target cannot run there. The default is the
-// target's own world, or else containers if the target needs them, or else local processes.
+// ChooseWorld returns the world that t names, or an error if the target cannot run there on this platform. The default
+// is the target's own world, or else containers if the target needs them, or else local processes.
 func (c Catalog) ChooseWorld(t Trial, target harness.Target) (world cluster.World, err error) {
 	if c.World != nil {
 		if world, err = c.World(t, target); err != nil {
 			return nil, err
 		}
 	}
-	program, unknown := programs.First(target, containerWorld)
-	own := target.World != nil && (t.World == "" || t.World == target.World.Name())
+	asked := t.World
+	if _, attached := world.(cluster.Standing); attached {
+		return world, nil
+	} else if world != nil && (asked != "" || world.Name() != choice.Process || target.World != nil) {
+		asked = world.Name()
+	}
+	name, _, err := programs.World(target, asked, c.PreferSimulation)
+	if err != nil {
+		return nil, err
+	}
+	for _, known := range []cluster.World{world, target.World} {
+		if known != nil && known.Name() == name {
+			return known, nil
+		}
+	}
 	switch {
-	case world != nil:
-	case own:
-		world = target.World
-	case t.World == "" && c.World != nil && (program.Container.Only || len(target.Services.Names) > 0):
-		return c.ChooseWorld(Trial{World: containerWorld}, target)
 	case t.World == "":
-		if world, err = c.ChooseWorld(Trial{World: process.World().Name()}, target); err != nil {
-			return nil, err
+		// The catalog may refuse the simulation, or have no containers.
+		if world, err = c.ChooseWorld(Trial{World: name}, target); err != nil && (name == choice.Sim || c.World == nil) {
+			return c.ChooseWorld(Trial{World: choice.Process}, target)
 		}
-	case t.World == process.World().Name():
-		world = process.World()
-	case t.World == sim.World().Name():
-		world = sim.World()
-	default:
-		return nil, fmt.Errorf("unknown world %q; set Catalog.World to use it", t.World)
+		return world, err
+	case name == choice.Process:
+		return process.World(), nil
+	case name == choice.Sim:
+		return sim.World(), nil
 	}
-	_, virtual := world.(cluster.Virtual)
-	_, attached := world.(cluster.Standing)
-	switch name := world.Name(); {
-	case own || attached:
-	case program.Container.Only && !cluster.Contained(name):
-		return nil, fmt.Errorf("--world %s: %s runs only in containers; use --world docker, or omit the flag", name, target)
-	case cluster.Contained(name) && len(programs.Packages(harness.Trial{Target: target}, namespacesWorld)) > 0:
-		return nil, fmt.Errorf("--world %s: %s is built from a Go package, which cannot run in a container; use --world sim, process or netns", name, target)
-	case virtual && unknown == nil && !program.IsFunction() && !programs.UsesPackages(target):
-		return nil, fmt.Errorf("--world %s: %s runs as separate programs, and the simulation can only run Go functions and packages; use --world process or docker", name, target)
-	case c.PreferSimulation && t.World == "" && name == process.World().Name():
-		if simulation, err := c.ChooseWorld(Trial{World: sim.World().Name()}, target); err == nil {
-			return simulation, nil
-		}
-	}
-	return world, nil
+	return nil, fmt.Errorf("unknown world %q; set Catalog.World to use it", name)
 }
 
 // AdaptWorld is for a trial whose world the user did not choose. If the trial runs a target file in the
@@ -79,8 +67,8 @@ func (c Catalog) AdaptWorld(ctx context.Context, trial harness.Trial) harness.Tr
 	if trial.Nemesis != nil {
 		needs = trial.Nemesis.Needs()
 	}
-	namespaces, err := c.ChooseWorld(Trial{World: namespacesWorld}, trial.Target)
-	if err != nil || namespaces.Name() != namespacesWorld {
+	namespaces, err := c.ChooseWorld(Trial{World: choice.Netns}, trial.Target)
+	if err != nil || namespaces.Name() != choice.Netns {
 		return trial
 	}
 	for _, fault := range needs {

@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/world/choice"
 )
 
 var (
@@ -28,8 +28,8 @@ var (
 //   - The workflow's rashomon commands are run and must succeed.
 func TestTutorial(t *testing.T) {
 	testtier.Full(t, "builds a store for the simulation")
-	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
-		t.Skip("the simulation runs packages only on linux/amd64")
+	if !choice.Host.SimulatesPackages() {
+		t.Skip("this platform cannot simulate packages")
 	}
 	shell := shell{t: t, bin: t.TempDir(), dir: t.TempDir()}
 	binary, err := overlay.Binary(t.Context(), rebuild.Command, nil) // A test binary cannot build itself again for the simulation.

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -117,7 +118,7 @@ func TestGoKeyErrors(t *testing.T) {
 
 func TestGoDefaultWorld(t *testing.T) {
 	simulated, withAddresses := "sim", "sim"
-	if platformObstacle() != "" {
+	if !choice.Host.SimulatesPackages() {
 		simulated, withAddresses = "", "netns"
 	}
 	for file, want := range map[string]string{

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"runtime"
 	"sync"
 	"time"
 
@@ -20,14 +19,6 @@ import (
 // clients' host. The streams must be in memory, and created inside the simulation.
 type launcher interface {
 	Launch(program cluster.Program, dir string, stdin io.Reader, stdout, stderr io.Writer) (kill func(), wait func() error, err error)
-}
-
-// platformObstacle returns why this machine cannot simulate Go packages, or "".
-func platformObstacle() string {
-	if runtime.GOOS == "linux" && runtime.GOARCH == "amd64" {
-		return ""
-	}
-	return "Go packages are simulated by default only on linux/amd64"
 }
 
 // commandObstacle returns which command of the file cannot run in the simulation, or "".

@@ -1,7 +1,6 @@
 package fromfile
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,7 +9,6 @@ import (
 	"net"
 	"os/exec"
 	"slices"
-	"strings"
 	tree "text/template/parse"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -18,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/internal/world/choice"
 )
 
 // addressFields are the fields of a place that need a world in which each node has its own address.
@@ -58,18 +57,18 @@ func (f *file) world() (cluster.World, string) {
 	if missing := f.onlyInImage(); missing != "" {
 		return docker.World(), "the target file has an image, and " + missing + " is not on this machine"
 	}
-	var reasons []string
-	if !f.Go.isEmpty() {
-		obstacle := cmp.Or(platformObstacle(), f.commandObstacle())
-		if obstacle == "" {
-			return sim.World(), "the nodes are Go packages (--world " + f.realWorld() + " runs them as real processes)"
-		}
-		reasons = append(reasons, obstacle)
-	}
+	t := choice.Target{Package: !f.Go.isEmpty(), Simulate: !f.Go.isEmpty(), Obstacle: f.commandObstacle()}
 	if need := f.needsAddresses(); need != "" && f.runsOnHost() && f.Compose == "" {
-		return netns.World(), strings.Join(append(reasons, "the target file "+need), ", and ")
+		t.Addresses = "the target file " + need
 	}
-	return nil, strings.Join(reasons, "")
+	switch world, reason, _ := choice.Host.Choose(t, ""); world { // a default is never an error
+	case choice.Sim:
+		return sim.World(), "the nodes are Go packages (--world " + f.realWorld() + " runs them as real processes)"
+	case choice.Netns:
+		return netns.World(), reason
+	default:
+		return nil, reason
+	}
 }
 
 // onlyInImage returns the program's executable if the file has an image and this machine lacks the

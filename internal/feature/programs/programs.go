@@ -8,6 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/world/choice"
 )
 
 // First returns the program of the only node of a cluster in the named world.
@@ -23,6 +24,25 @@ func First(target harness.Target, world string) (cluster.Program, error) {
 func UsesPackages(target harness.Target) bool {
 	// A target may refuse either world.
 	return slices.ContainsFunc([]string{"sim", "netns"}, func(world string) bool { return len(Packages(harness.Trial{Target: target}, world)) > 0 })
+}
+
+// World applies [choice.Platform.Choose] to a target on this machine. Simulate makes the simulation the default, if
+// the target has no world of its own.
+func World(target harness.Target, asked string, simulate bool) (world, reason string, err error) {
+	program, unknown := First(target, choice.Docker)
+	t := choice.Target{
+		Name: target.String(), Package: UsesPackages(target), Main: program.Main != nil && program.Run == nil,
+		ImageOnly: program.Container.Only, Simulate: simulate, Contain: len(target.Services.Names) > 0, Obstacle: target.WorldReason,
+	}
+	t.Separate = unknown == nil && !program.IsFunction() && !t.Package
+	if asked != "" && asked != choice.Sim { // a target may be a package only in the simulation
+		t.Package = len(Packages(harness.Trial{Target: target}, choice.Netns)) > 0
+	}
+	if target.World != nil {
+		t.Own = target.World.Name()
+	}
+	world, reason, err = choice.Host.Choose(t, asked)
+	return world, cmp.Or(target.WorldReason, reason), err
 }
 
 // Packages returns the programs with a Package among those of the trial's nodes, their upgrades, and

@@ -1,0 +1,66 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/hunt"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/feature/programs"
+	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/rashomontest"
+	"github.com/rashomon-io/rashomon/targets/fromfile"
+)
+
+// A Go package gets the same world however it is described, and whether it is run or hunted.
+func TestWorldOfPackageByPlatform(t *testing.T) {
+	host := choice.Host
+	t.Cleanup(func() { choice.Host = host })
+	file := filepath.Join(t.TempDir(), "store.yaml")
+	text := "name: store\ngo: example.com/store@v1.0.0\nclient:\n  read: {http: 'GET /{{.Key}}'}\n  write: {http: 'PUT /{{.Key}}', body: '{{.Value}}'}\n"
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	catalog := spec.Catalog{World: namedWorld, Target: func(name string) (harness.Target, error) {
+		if name == "system" {
+			return rashomontest.System{Package: "./store", Dial: dialNothing}.Target()
+		}
+		target, err := fromfile.Target(file)
+		if name == "plain" {
+			target = harness.Target{Name: name, Open: target.Open, Program: func(cluster.Place) cluster.Program { return cluster.Program{Package: "./store"} }}
+		}
+		return target, err
+	}}
+	for platform, want := range map[choice.Platform]string{
+		{OS: "linux", Arch: "amd64"}: "sim", {OS: "linux", Arch: "arm64"}: "sim", {OS: "linux", Arch: "s390x"}: "process", {OS: "darwin", Arch: "arm64"}: "process",
+	} {
+		choice.Host = platform
+		for _, name := range []string{"file", "system", "plain"} {
+			trial := spec.Trial{Target: name, Workload: "register", Nemesis: "kill"}
+			_, hunted, err := hunt.Resolve(t.Context(), trial, catalog)
+			if err != nil || hunted.World.Name() != want {
+				t.Fatalf("%v: a hunt of %s got %v, %v; want %s", platform, name, hunted.World, err, want)
+			}
+			if _, reason, _ := programs.World(hunted.Target, "", true); strings.Contains(reason, "cannot simulate") != (want != "sim") {
+				t.Errorf("%v: the reason for %s is %q", platform, name, reason)
+			}
+			if run, err := catalog.Resolve(t.Context(), trial); err != nil || name != "plain" && run.World.Name() != want {
+				t.Errorf("%v: a run of %s got %v, %v; want %s", platform, name, run.World, err, want)
+			}
+			trial.World = "sim"
+			if _, err := catalog.Resolve(t.Context(), trial); (err == nil) != (want == "sim") || err != nil && !strings.Contains(err.Error(), "cannot simulate") {
+				t.Errorf("%v: --world sim for %s: %v", platform, name, err)
+			}
+		}
+	}
+}
+
+func dialNothing(context.Context, string) (rashomontest.Client, error) {
+	return nil, errors.ErrUnsupported
+}
