@@ -22,6 +22,7 @@ type Containers func(nodeAt func(cluster.Place) Node) cluster.World
 
 // validateProgram checks the fields that say how a node runs.
 func (s System) validateProgram() error {
+	_, attached := s.World.(cluster.Standing)
 	kinds := []bool{s.Package != "", s.Command != "" || s.Image != "", s.Containers != nil, s.Main != nil}
 	switch {
 	case len(slices.DeleteFunc(kinds, func(set bool) bool { return !set })) != 1:
@@ -30,6 +31,8 @@ func (s System) validateProgram() error {
 		return errors.New("System.Args and Env do not apply to Main; use the Node that it is given")
 	case s.Containers != nil && (s.Args != nil || s.Env != nil):
 		return errors.New("System.Args and Env do not apply to Containers; use testcontainers.WithCmd and WithEnv")
+	case s.Init != nil && (s.Containers != nil || attached):
+		return errors.New("System.Init does not apply to Containers or to an attached cluster")
 	case s.Containers != nil && s.World != nil:
 		return errors.New("System.World does not apply to Containers, which always run in Docker")
 	case s.Port < 0 || s.Port > math.MaxUint16:
@@ -84,6 +87,9 @@ func (s System) program(place cluster.Place) cluster.Program {
 	}
 	if s.Files != nil {
 		program.Files = s.Files(node)
+	}
+	if s.Init != nil {
+		program.Init = s.Init(node)
 	}
 	return program
 }

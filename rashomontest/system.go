@@ -46,6 +46,9 @@ type System struct {
 	Args  func(Node) []string
 	Env   func(Node) []string
 	Files func(Node) map[string][]byte
+	// Init returns what is done once, before a node's first start: files that the server then owns, and a command such
+	// as "mystore format". Main can have only the files, and Containers neither.
+	Init func(Node) Init
 	// Port is the port on which a node in a container serves clients. The default is the one that the container
 	// exposes, or 7000 if it exposes none.
 	Port int
@@ -89,6 +92,9 @@ type System struct {
 	// harness/cluster/process runs a Package as local processes.
 	World cluster.World
 }
+
+// An Init prepares a node's empty disk. Its Args replace the node's in a run of the same program.
+type Init = cluster.Init
 
 // Timeouts limit the waits for a system to start, fail over and recover. A zero field means the default.
 type Timeouts = harness.Timeouts

@@ -6,10 +6,12 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -298,6 +300,8 @@ type Program struct {
 	// relative one such as "conf/store.conf" in Place.Data, an absolute one in the
 	// container. Worlds without containers refuse absolute ones.
 	Files map[string][]byte
+	// Init is done once, before the node's first start.
+	Init Init
 	// DataDirs are the absolute paths of the directories in which the node keeps its data,
 	// besides Place.Data; at most MaxDataDirs. The docker world puts them on the disk that
 	// faults act on, with the contents and owners that they have in the image. There, nil means
@@ -387,7 +391,7 @@ type Spec struct {
 	// Nil if nobody wants to know.
 	Exited func(node Node, status string)
 	// Lost is called, perhaps again, when a companion has failed, a node that others wait for is
-	// not healthy in time, or nobody knows any more whether a node runs: with its name, and how, such
+	// not healthy in time, the command of a Program.Init has failed, or nobody knows any more whether a node runs: with its name, and how, such
 	// as "has ended: exit status 1". Its logs are there by then. Who waits for it does not start. It is never called after Close has
 	// returned. Nil if nobody wants to know.
 	Lost func(name, how string)
@@ -411,10 +415,10 @@ func (s Spec) ProgramAt(place Place) (program Program, err error) {
 		}
 	}()
 	program = s.Program(place).withContainer()
-	if err := program.checkPackage(place.World); err != nil {
+	if err := cmp.Or(program.checkPackage(place.World), program.checkInit()); err != nil {
 		return Program{}, err
 	}
-	for name := range program.Files {
+	for _, name := range slices.Concat(slices.Collect(maps.Keys(program.Files)), slices.Collect(maps.Keys(program.Init.Files))) {
 		if within := strings.TrimPrefix(name, "/"); !fs.ValidPath(within) || within == "." {
 			return Program{}, fmt.Errorf("invalid file name %q: want a path relative to the data directory, such as conf/store.conf, or an absolute path, such as /etc/store.conf", name)
 		}
@@ -476,7 +480,10 @@ func (s Spec) Validate() error {
 	if len(s.Ports) > MaxPorts {
 		return fmt.Errorf("too many extra ports: %d (want at most %d)", len(s.Ports), MaxPorts)
 	}
-	for name := range s.Services.Companions {
+	for name, program := range s.Services.Companions {
+		if !program.Init.IsZero() {
+			return fmt.Errorf("the auxiliary service %s cannot have an Init; only nodes can", name)
+		}
 		if slices.Contains(s.Nodes, name) || name == Clients {
 			return fmt.Errorf("an auxiliary service cannot be named %q; a node or the clients already use that name", name)
 		}

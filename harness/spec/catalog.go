@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
+	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/nemesis"
@@ -115,6 +116,8 @@ func (c Catalog) Resolve(ctx context.Context, t Trial) (harness.Trial, error) {
 	}
 	if _, attached := trial.World.(cluster.Standing); !attached {
 		trial.Nodes = cmp.Or(len(target.Services.Names), target.Defaults.Nodes, 5)
+	} else if program, err := programs.First(target, ""); err == nil && !program.Init.IsZero() {
+		return harness.Trial{}, fmt.Errorf("%s has an init step, which cannot be applied to an attached cluster; remove it, or choose another world", target)
 	}
 	if trial, err = c.applySettings(withDefaults, trial); err != nil {
 		return harness.Trial{}, err

@@ -53,6 +53,7 @@ type file struct {
 	Lacks         []history.Kind    `json:"lacks,omitempty" jsonschema:"operations that the client program does not support; only cas is allowed"`
 	Environment   map[string]text   `json:"environment,omitempty" jsonschema:"environment variables of each node"`
 	Files         map[string]text   `json:"files,omitempty" jsonschema:"files to write into a node's directory before each start, as a map from name to content"`
+	Init          initialization    `json:"init,omitzero" jsonschema:"files to write and a command to run once for each node, before its first start"`
 	Data          []text            `json:"data,omitempty" jsonschema:"absolute paths of container directories that disk faults affect, in addition to .Data (default: the volumes of the image and the Compose service)"`
 	Port          *int              `json:"port,omitempty" jsonschema:"main port of every node, which the extra ports follow; each node then needs its own IP address, so the default world of a program is netns (default in docker: the image's only exposed TCP port, or else 7000)"`
 	Ports         []string          `json:"ports,omitempty" jsonschema:"names of the extra ports that each node needs; with compose, NAME:NUMBER or the name of a port in the Compose file"`
@@ -221,7 +222,7 @@ func (f *file) validate() error {
 	case f.StartRestarts < 0 || f.StartRestarts > harness.MaxStartRestarts:
 		return fmt.Errorf("start-restarts: %d is out of range (want 0 to %d)", f.StartRestarts, harness.MaxStartRestarts)
 	}
-	if err := f.validateGo(); err != nil {
+	if err := cmp.Or(f.validateGo(), f.validateInit()); err != nil {
 		return err
 	}
 	if err := f.Claims.Validate(); err != nil {

@@ -84,7 +84,6 @@ func (f *file) program(at cluster.Place, options map[string]string) (program clu
 	if f.project != nil {
 		return f.project.Node(at, options)
 	}
-	contained := cluster.Contained(at.World)
 	from := place{at, filepath.Dir(f.path), options}
 	from.onlyMembers()
 	fill := func(t text) string {
@@ -93,10 +92,7 @@ func (f *file) program(at cluster.Place, options map[string]string) (program clu
 		return said
 	}
 	if command := xslices.Map(f.Program, fill); len(command) > 0 {
-		program.Path, program.Args = command[0], command[1:]
-	}
-	if !contained && filepath.Base(program.Path) != program.Path && !filepath.IsAbs(program.Path) {
-		program.Path = filepath.Join(from.Dir, program.Path)
+		program.Path, program.Args = from.executable(command[0]), command[1:]
 	}
 	if !f.Go.isEmpty() {
 		if program, err = f.goNode(from); err != nil {
@@ -108,9 +104,11 @@ func (f *file) program(at cluster.Place, options map[string]string) (program clu
 	for _, name := range slices.Sorted(maps.Keys(f.Environment)) {
 		program.Env = append(program.Env, name+"="+fill(f.Environment[name]))
 	}
-	program.Files = map[string][]byte{}
-	for name, content := range f.Files {
-		program.Files[name] = []byte(fill(content))
+	if err == nil {
+		program.Files, err = fillFiles(f.Files, from)
+	}
+	if err == nil {
+		program.Init, err = f.Init.fill(from)
 	}
 	image := fill(f.Image)
 	program.Container = cluster.Container{Image: image, Equivalent: images.Equivalent(image), Only: !f.runsOnHost()}

@@ -123,7 +123,7 @@ func (f *file) needsAddresses() string {
 		return fmt.Sprintf("gives every node the port %d", *f.Port)
 	}
 	var used []string
-	for _, t := range slices.Concat(f.Program, f.Args, f.Data, slices.Collect(maps.Values(f.Environment)), slices.Collect(maps.Values(f.Files))) {
+	for _, t := range slices.Concat(f.Program, f.Args, f.Data, f.Init.texts(), slices.Collect(maps.Values(f.Environment)), slices.Collect(maps.Values(f.Files))) {
 		if !t.isEmpty() {
 			for _, defined := range t.template.Templates() {
 				used = append(used, fieldsIn(defined.Root)...)

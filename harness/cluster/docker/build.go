@@ -183,10 +183,15 @@ func configureHost(host *container.HostConfig, program cluster.Program) {
 // write writes files into the container, by name: an absolute one, or one within
 // the data directory.
 func (e *engine) write(ctx context.Context, container string, files map[string][]byte) error {
+	return e.writeMode(ctx, container, files, 0o755)
+}
+
+// writeMode is like write, with the given permissions.
+func (e *engine) writeMode(ctx context.Context, container string, files map[string][]byte, mode int64) error {
 	if len(files) == 0 {
 		return nil
 	}
-	content, err := archive(files)
+	content, err := archive(files, mode)
 	if err != nil {
 		return err
 	}
@@ -222,17 +227,20 @@ func (c *containers) gateMount(readOnly bool) mount.Mount {
 
 // fillGate makes the volume of the gate. An empty volume is filled from the
 // image when a container that mounts it is created; this one never starts.
+// Only the first call does that.
 func (c *containers) fillGate(ctx context.Context) error {
-	_, err := c.create(ctx, "gate", testcontainers.ContainerRequest{
-		Image:              c.image,
-		HostConfigModifier: func(host *container.HostConfig) { host.Mounts = []mount.Mount{c.gateMount(false)} },
+	c.gateOnce.Do(func() {
+		_, c.gateErr = c.create(ctx, "gate", testcontainers.ContainerRequest{
+			Image:              c.image,
+			HostConfigModifier: func(host *container.HostConfig) { host.Mounts = []mount.Mount{c.gateMount(false)} },
+		})
 	})
-	return err
+	return c.gateErr
 }
 
 // archive is a tar of files, by name, from the root; relative names are of the data
 // directory. A name that ends in a slash is a directory's.
-func archive(files map[string][]byte) (*bytes.Buffer, error) {
+func archive(files map[string][]byte, mode int64) (*bytes.Buffer, error) {
 	var buffer bytes.Buffer
 	writer := tar.NewWriter(&buffer)
 	for _, name := range slices.Sorted(maps.Keys(files)) {
@@ -240,7 +248,7 @@ func archive(files map[string][]byte) (*bytes.Buffer, error) {
 		if !path.IsAbs(name) {
 			within = path.Join(data[1:], name)
 		}
-		header := &tar.Header{Name: within, Mode: 0o755, Size: int64(len(files[name]))}
+		header := &tar.Header{Name: within, Mode: mode, Size: int64(len(files[name]))}
 		if strings.HasSuffix(name, "/") {
 			header.Typeflag, header.Mode = tar.TypeDir, 0o777
 		}

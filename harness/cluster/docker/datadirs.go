@@ -141,14 +141,28 @@ func (n *node) stored(name string) string {
 	return absolute
 }
 
-// writeFiles writes Program.Files.
-func (n *node) writeFiles(ctx context.Context, files map[string][]byte) error {
-	stored := map[string][]byte{}
-	for name, content := range files {
+// writeFiles writes the files of the program that runs next, and its command if the container reads that
+// from a file. Any user can change Init.Files, and their directories within Place.Data.
+func (n *node) writeFiles(ctx context.Context, next cluster.Program) error {
+	once, stored := map[string][]byte{}, map[string][]byte{}
+	for name, content := range next.Init.Files {
+		once[n.stored(name)] = content
+		for dir := path.Dir(name); dir != "." && !path.IsAbs(dir); dir = path.Dir(dir) {
+			once[n.stored(dir)+"/"] = nil
+		}
+	}
+	for name, content := range next.Files {
 		stored[n.stored(name)] = content
 		n.given.Store(n.stored(name), true)
 	}
-	return n.engine.write(ctx, n.target, stored)
+	if n.program.Init.HasCommand() {
+		var entrypoint []string // nil means the image's
+		if next.Path != "" {
+			entrypoint = []string{next.Path}
+		}
+		stored[agent.CommandFile] = []byte(strings.Join(n.defaults.commandLine(entrypoint, next.Args), "\x00"))
+	}
+	return errors.Join(n.engine.writeMode(ctx, n.target, once, 0o777), n.engine.write(ctx, n.target, stored))
 }
 
 // seedDataDirs copies what a new container has in its data directories to the node's volume,

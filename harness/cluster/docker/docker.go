@@ -149,11 +149,15 @@ type containers struct {
 	session session
 	engine  *engine
 	reaper  *reaper
-	image   string         // of holder, agent and gate
-	own     string         // of nodes that are this very binary; empty if there are none
-	network string         // the name
-	clocks  bool           // may be wrong, so targets start through the gate
-	disks   bool           // may be harmed, likewise
+	image   string // of holder, agent and gate
+	own     string // of nodes that are this very binary; empty if there are none
+	network string // the name
+	clocks  bool   // may be wrong, so targets start through the gate
+	disks   bool   // may be harmed, likewise
+
+	gateOnce sync.Once // see fillGate
+	gateErr  error
+
 	clients *proxy.Network // their links
 	company *company
 	shared  map[string]bool       // volumes that containers may use at the same time

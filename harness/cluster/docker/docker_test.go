@@ -193,7 +193,7 @@ func imageOf(t *testing.T, e *engine, more string) string {
 		must(t, e.buildImage(t.Context(), shared, map[string][]byte{"/Dockerfile": []byte(dockerfile)}))
 	}
 	dockerfile := fmt.Sprintf("FROM %s\nLABEL test=%s\n%s", shared, tag, more)
-	sources, err := archive(map[string][]byte{"/Dockerfile": []byte(dockerfile)})
+	sources, err := archive(map[string][]byte{"/Dockerfile": []byte(dockerfile)}, 0o755)
 	must(t, err)
 	image, err := e.tc.BuildImage(t.Context(), &testcontainers.ContainerRequest{FromDockerfile: testcontainers.FromDockerfile{
 		ContextArchive: bytes.NewReader(sources.Bytes()), Repo: "rashomon-test", Tag: tag, KeepImage: true,

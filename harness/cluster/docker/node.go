@@ -51,6 +51,7 @@ type node struct {
 	target     string          // the container's ID
 	program    cluster.Program // that the container was created for
 	stopSignal string          // its STOPSIGNAL, or empty
+	defaults   imageConfig     // of its image
 	stale      bool            // jobs may have written to the data directories since they were copied to the disk
 }
 
@@ -62,12 +63,12 @@ func (n *node) Agent() *agent.Client { return n.agent }
 func (n *node) IP() netip.Addr       { return n.ip }
 
 func (n *node) start(ctx context.Context) error {
-	return n.life.Start(ctx, func(output logs.Output) (*run, error) {
-		program, err := n.spec.ProgramAt(n.place)
-		if err != nil {
-			return nil, err
-		}
-		program.Run, program.Main = nil, nil // is for worlds of goroutines, and functions are never equal
+	program, err := n.spec.ProgramAt(n.place)
+	if err != nil {
+		return err
+	}
+	program.Run, program.Main = nil, nil // is for worlds of goroutines, and functions are never equal
+	return n.life.Start(ctx, program, func(next cluster.Program, output logs.Output) (*run, error) {
 		if n.custom == nil && !reflect.DeepEqual(program, n.program) {
 			output.Stderr.Mark("runs a different program in a new container; only the data directory is kept")
 			if _, err := n.engine.api.ContainerRemove(ctx, n.target, client.ContainerRemoveOptions{RemoveVolumes: true}); unlessGone(err) != nil {
@@ -83,15 +84,18 @@ func (n *node) start(ctx context.Context) error {
 			}
 			n.stale = false
 		}
-		if err := n.writeFiles(ctx, program.Files); err != nil {
+		if err := n.writeFiles(ctx, next); err != nil {
 			return nil, err
 		}
 		if err := n.power.Restore(ctx, agents.Disk(n)); err != nil {
 			return nil, fmt.Errorf("restore the power: %w", err)
 		}
 		return n.engine.run(ctx, n.target, output, n)
-	})
+	}, agents.Sync(ctx, n, n.onDisk()))
 }
+
+// onDisk reports whether the node has a disk that faults act on.
+func (n *node) onDisk() bool { return n.disks && n.hello.Lacks[cluster.DiskFault] == "" }
 
 // container is that of the target, which may be another one after the next start.
 func (n *node) container() string {

@@ -77,8 +77,8 @@ func (n *node) defaultPort(ctx context.Context) (int, error) {
 	if err != nil || len(image.ports) == 0 {
 		return usualPort, err
 	}
-	texts := slices.Concat(program.Args, program.Env, image.entrypoint, image.cmd, image.env)
-	for _, files := range []map[string][]byte{program.Files, program.Container.Files} {
+	texts := slices.Concat(program.Args, program.Init.Args, program.Env, image.entrypoint, image.cmd, image.env)
+	for _, files := range []map[string][]byte{program.Files, program.Init.Files, program.Container.Files} {
 		for _, content := range files {
 			texts = append(texts, string(content))
 		}

@@ -81,7 +81,7 @@ type offlineBuild struct {
 }
 
 func (b offlineBuild) BuildOptions() (client.ImageBuildOptions, error) {
-	sources, err := archive(b.files)
+	sources, err := archive(b.files, 0o755)
 	return client.ImageBuildOptions{Context: sources, Tags: []string{b.name}, Remove: true, ForceRemove: true}, err
 }
 

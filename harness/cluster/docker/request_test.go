@@ -257,7 +257,7 @@ func TestFromDockerfile(t *testing.T) {
 	dockerfile := []byte("FROM " + serverImage(t, e, "EXPOSE 8080") + " AS first\nENV COLOR=first\nFROM first\nARG COLOR\nENV SHADE=$COLOR\n")
 	dir, repo, output := t.TempDir(), "rashomon-test-"+string(newSession()), &journal{}
 	must(t, os.WriteFile(filepath.Join(dir, "Other"), bytes.Replace(dockerfile, []byte("ENV COLOR=first\n"), nil, 1), 0o644))
-	sources, err := archive(map[string][]byte{"/Dockerfile": dockerfile})
+	sources, err := archive(map[string][]byte{"/Dockerfile": dockerfile}, 0o755)
 	must(t, err)
 	c, err := buildCustom(t, cluster.Spec{Nodes: cluster.Names(2)}, fromRequest(func(place cluster.Place, r *tcRequest) {
 		r.FromDockerfile = dockerfileRequests(dir, sources.Bytes(), repo, output)[slices.Index(cluster.Names(2), place.Node)]

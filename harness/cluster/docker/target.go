@@ -118,12 +118,12 @@ func (n *node) makeTarget(ctx context.Context, config *container.Config, host *c
 	if err != nil {
 		return err
 	}
-	n.stopSignal = cmp.Or(config.StopSignal, image.stopSignal)
+	n.stopSignal, n.defaults = cmp.Or(config.StopSignal, image.stopSignal), image
 	whole := image.commandLine(config.Entrypoint, config.Cmd)
 	if len(whole) == 0 {
 		return fmt.Errorf("image %s has no default command; set the program that nodes run", config.Image)
 	}
-	onDisk := n.disks && n.hello.Lacks[cluster.DiskFault] == ""
+	onDisk := n.onDisk()
 	if onDisk && n.target == "" {
 		if err := n.chooseDataDirs(ctx, image.volumes, program); err != nil {
 			return err
@@ -133,7 +133,12 @@ func (n *node) makeTarget(ctx context.Context, config *container.Config, host *c
 	if !isMounted(program, n.volumeDir()) {
 		host.Mounts = slices.Concat(host.Mounts, []mount.Mount{n.volume(n.name+"-data", n.volumeDir())})
 	}
-	if !n.clocks && !onDisk {
+	if program.Init.HasCommand() {
+		whole = []string{binary, "command"} // see writeFiles
+		if err := n.fillGate(ctx); err != nil {
+			return err
+		}
+	} else if !n.clocks && !onDisk {
 		return nil
 	}
 	if onDisk {

@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/collect"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
 )
@@ -123,22 +124,22 @@ func (n *node) open(context.Context) (err error) {
 }
 
 func (n *node) start(ctx context.Context) error {
-	return n.life.Start(ctx, func(output logs.Output) (*run, error) {
-		program, err := n.spec.ProgramAt(n.place)
-		if err != nil {
-			return nil, err
-		}
+	program, err := n.spec.ProgramAt(n.place)
+	if err != nil {
+		return err
+	}
+	return n.life.Start(ctx, program, func(program cluster.Program, output logs.Output) (*run, error) {
 		o, err := n.order(program)
 		if err != nil {
 			return nil, err
 		}
 		return n.run(ctx, o, output)
-	})
+	}, func() error { return nil }) // no fault loses what a pod has written
 }
 
 // order is what a supervisor needs to know to run the program.
 func (n *node) order(program cluster.Program) (o order, err error) {
-	o = order{Command: append([]string{program.Path}, program.Args...), Env: program.Env, Files: program.Files}
+	o = order{Command: append([]string{program.Path}, program.Args...), Env: program.Env, Files: datadir.Files(program)}
 	switch {
 	case program.Container.Image != n.image:
 		return o, fmt.Errorf("cannot change the image from %s to %s: %w", n.image, program.Container.Image, never[cluster.VersionFault])

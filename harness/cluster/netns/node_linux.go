@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/agents"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/power"
@@ -50,15 +51,15 @@ func (n *node) program() (cluster.Program, error) {
 }
 
 func (n *node) start(ctx context.Context) error {
-	return n.life.Start(ctx, func(output logs.Output) (*run, error) {
-		program, err := n.program()
-		if err == nil && program.Package != "" {
-			program.Path, err = gobuild.Executable(ctx, program, false, nil)
-		}
-		if err != nil {
-			return nil, err
-		}
-		if err := n.dir.Write(program.Files); err != nil {
+	program, err := n.program()
+	if err == nil && program.Package != "" {
+		program.Path, err = gobuild.Executable(ctx, program, false, nil)
+	}
+	if err != nil {
+		return err
+	}
+	return n.life.Start(ctx, program, func(program cluster.Program, output logs.Output) (*run, error) {
+		if err := n.dir.Write(datadir.Files(program)); err != nil {
 			return nil, err
 		}
 		program.Env = append([]string{output.Antithesis.Start()}, program.Env...)
@@ -86,7 +87,7 @@ func (n *node) start(ctx context.Context) error {
 			door.Open()
 		}
 		return &run{node: n, process: process, stdin: keep, gone: make(chan struct{})}, nil
-	})
+	}, agents.Sync(ctx, n, n.injects(cluster.DiskFault)))
 }
 
 // command returns how to run a program. Its nested user namespace leaves it without privileges over the

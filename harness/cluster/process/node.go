@@ -56,24 +56,29 @@ func (n *node) release() error {
 }
 
 func (n *node) start(ctx context.Context) error {
-	return n.life.Start(ctx, func(output logs.Output) (*run, error) {
-		program, err := n.program()
-		if err == nil && program.Package != "" {
-			program.Path, err = gobuild.Executable(ctx, program, false, nil)
-		}
-		if err != nil {
-			return nil, err
-		}
+	program, err := n.program()
+	if err == nil && program.Package != "" {
+		program.Path, err = gobuild.Executable(ctx, program, false, nil)
+	}
+	if err != nil {
+		return err
+	}
+	return n.life.Start(ctx, program, func(program cluster.Program, output logs.Output) (*run, error) {
 		program.Env = append([]string{output.Antithesis.Start()}, program.Env...)
 		cmd, err := n.command(program)
 		if err != nil {
 			return nil, err
 		}
-		if err := n.dir.Write(program.Files); err != nil {
+		if err := n.dir.Write(datadir.Files(program)); err != nil {
 			return nil, err
 		}
 		n.restorePower()
 		return n.run(ctx, cmd, output)
+	}, func() error {
+		if n.disk == nil {
+			return nil
+		}
+		return n.disk.Harm(cluster.Synced)
 	})
 }
 
@@ -109,7 +114,11 @@ func (n *node) harm(_ context.Context, harm cluster.Harm) error {
 	if err := n.life.AtRest(); harm.AtRest() && err != nil {
 		return err
 	}
-	return n.disk.Harm(harm)
+	if err := n.disk.Harm(harm); err != nil {
+		return err
+	}
+	n.life.Disk.Note(harm)
+	return nil
 }
 
 func (n *node) closeDoors() {

@@ -175,7 +175,7 @@ func (l *loopback) build(ctx context.Context, spec cluster.Spec) error {
 		return err
 	}
 	for _, name := range l.Names {
-		n := &node{spec: spec, life: lifecycle.Node[*run]{Name: name, Logs: filepath.Join(logs, name), Exited: spec.Exited}, guardian: l.guardian, power: l.network.Power(name)}
+		n := &node{spec: spec, life: lifecycle.Node[*run]{Name: name, Logs: filepath.Join(logs, name), Exited: spec.Exited, Lost: spec.Lost}, guardian: l.guardian, power: l.network.Power(name)}
 		n.place = cluster.Place{World: worldName, Node: name, Data: filepath.Join(data, name), Peers: map[cluster.Node]string{}, Roles: maps.Clone(spec.Roles)}
 		if n.place.Listen, err = n.reserve(); err != nil {
 			return fmt.Errorf("%s: %w", name, err)

@@ -36,7 +36,8 @@ func (s *simulation) SaveDisks(dir string) error {
 			return err
 		}
 	}
-	text, err := json.Marshal(savedDisks{now(), s.spec.Nodes})
+	used := slices.DeleteFunc(s.Nodes(), func(name cluster.Node) bool { return !s.nodes[name].contents.Initialized })
+	text, err := json.Marshal(savedDisks{now(), used})
 	if err != nil {
 		return err
 	}
@@ -61,6 +62,7 @@ func (s *simulation) LoadDisks(dir string) error {
 		if err := s.act("load the disk of", name, func(n *node) error { return n.machine.disk.Import(filepath.Join(dir, name)) }); err != nil {
 			return err
 		}
+		s.nodes[name].contents.Initialized = true
 	}
 	return nil
 }

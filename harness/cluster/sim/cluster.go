@@ -165,6 +165,9 @@ func (s *simulation) act(verb string, name cluster.Node, action func(*node) erro
 	if n == nil {
 		return fmt.Errorf("cannot %s %q: no such node", verb, name)
 	}
+	if n.initEnded != nil { // as in other worlds, nothing interrupts a start
+		<-n.initEnded
+	}
 	if err := action(n); err != nil {
 		return fmt.Errorf("cannot %s %s: %w", verb, name, err)
 	}

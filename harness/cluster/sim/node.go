@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
 	"github.com/rashomon-io/rashomon/internal/record/logtimes"
@@ -33,6 +34,9 @@ type node struct {
 	starts int
 	state  cluster.State
 	life   *life // the present or last one; nil before the first
+
+	contents  lifecycle.Disk
+	initEnded chan struct{} // closed at the end of the last init command; nil before the first
 }
 
 // A life is one run of a node's program.
@@ -87,6 +91,8 @@ func (n *node) program() (cluster.Program, error) {
 		err = errors.New("either all simulated nodes must use Program.Main or Program.Package, or all Program.Run")
 	case program.Package == "" && program.Path == "" && (n.machine != nil || program.Run == nil) && len(program.Args)+len(program.Env) > 0:
 		err = errors.New("Program.Args and Program.Env cannot apply to a simulated Program.Main, because all nodes share one process; use Program.Package")
+	case program.Package == "" && (program.Init.HasCommand() || n.machine == nil && program.Run != nil && !program.Init.IsZero()):
+		err = errors.New("in a simulation, Init.Args require Program.Package, and Init.Files require Program.Package or Program.Main")
 	}
 	return program, err
 }
@@ -124,13 +130,16 @@ func (n *node) start() error {
 		return fmt.Errorf("it is already %s; kill it first", n.state)
 	}
 	n.starts++
-	file, err := logs.Open(filepath.Join(n.simulation.spec.Logs, n.place.Node), "stderr.log", n.place.Node, fmt.Sprint("start ", n.starts))
+	n.simulation.network.setPower(n.place.Node, true)
+	if program, err = n.contents.Initialize(program, n.machine.runInit); err != nil {
+		return err
+	}
+	log, err := n.openJournal(fmt.Sprint("start ", n.starts))
 	if err != nil {
 		return err
 	}
-	n.simulation.network.setPower(n.place.Node, true)
 	ctx, cancel := context.WithCancel(pprof.WithLabels(context.Background(), pprof.Labels(cluster.NodeLabel, n.place.Node)))
-	l := &life{log: &journal{node: n.place.Node, file: &file, times: logtimes.Append(file.Name())}, cancel: cancel, terminate: cancel}
+	l := &life{log: log, cancel: cancel, terminate: cancel}
 	if n.machine == nil {
 		n.run(ctx, l, program)
 	} else if err := n.machine.boot(ctx, l, program); err != nil {
@@ -138,8 +147,16 @@ func (n *node) start() error {
 		cancel()
 		return err
 	}
-	n.life, n.state = l, cluster.Running
+	n.life, n.state, n.contents.Initialized = l, cluster.Running, true
 	return nil
+}
+
+func (n *node) openJournal(title string) (*journal, error) {
+	file, err := logs.Open(filepath.Join(n.simulation.spec.Logs, n.place.Node), "stderr.log", n.place.Node, title)
+	if err != nil {
+		return nil, err
+	}
+	return &journal{node: n.place.Node, file: &file, times: logtimes.Append(file.Name())}, nil
 }
 
 // run starts a life of Program.Run. The caller holds mu.
@@ -223,11 +240,14 @@ func (n *node) harm(harm cluster.Harm) error {
 	if n.alive() && harm.AtRest() {
 		return errors.New("it is running; kill it first")
 	}
-	err := n.storage().Harm(harm)
-	if err == nil && isPowerLoss(harm) {
+	if err := n.storage().Harm(harm); err != nil {
+		return err
+	}
+	if isPowerLoss(harm) {
 		n.simulation.network.cutPower(n.place.Node)
 	}
-	return err
+	n.contents.Note(harm)
+	return nil
 }
 
 // leave has whatever the life still does reach nobody. It returns false if that was so before.

@@ -125,14 +125,14 @@ func (s *simulation) CountVisits(on bool) {
 	}
 }
 
-// launches are the programs that clients run.
+// launches are the programs that clients run, and the init commands of nodes.
 type launches struct {
 	disk    *files.Disk // nil before the first
 	count   int
 	running []*launch
 }
 
-// A launch is one start of a client's program.
+// A launch is one start of such a program.
 type launch struct {
 	process *lockstep.Process
 	ended   chan struct{}
@@ -164,15 +164,24 @@ func (s *simulation) Launch(program cluster.Program, dir string, stdin io.Reader
 		Node: cluster.Clients, PID: 100_000 + sys.launches.count, TempDir: home, Stack: sys.stack, Files: table, Stderr: stderr,
 		Wall: func(now int64) int64 { return now + programsAhead }, Escaped: func(what string) { sys.escape(cluster.Clients, what) },
 	}, home)
-	l := &launch{ended: make(chan struct{})}
 	config.Wall = func(now, _ int64) int64 { return now + programsAhead }
-	config.Exited = func(exit lockstep.Exit) { sys.launches.end(l, exit) }
-	if l.process, err = lockstep.Start(config); err != nil {
-		table.Release()
+	l, err := sys.launches.start(config)
+	if err != nil {
 		return nil, nil, err
 	}
-	sys.launches.running = append(sys.launches.running, l)
 	return func() { sys.launches.end(l, lockstep.Exit{Signal: syscall.SIGKILL}) }, l.wait, nil
+}
+
+// start starts a program. If that fails, it releases the program's files.
+func (all *launches) start(config lockstep.Config) (_ *launch, err error) {
+	started := &launch{ended: make(chan struct{})}
+	config.Exited = func(exit lockstep.Exit) { all.end(started, exit) }
+	if started.process, err = lockstep.Start(config); err != nil {
+		config.Kernel.Files.Release()
+		return nil, err
+	}
+	all.running = append(all.running, started)
+	return started, nil
 }
 
 // startLaunch returns the files of a client's program.

@@ -21,6 +21,7 @@ type (
 func (*simulation) startSystem(uint64) error                        { return errNeedsLinux }
 func (*system) close() error                                        { return nil }
 func (*machine) prepare() (cluster.Program, error)                  { return cluster.Program{}, errNeedsLinux }
+func (*machine) runInit(cluster.Program) error                      { return errNeedsLinux }
 func (*machine) storage() storage                                   { return nil }
 func (*machine) boot(context.Context, *life, cluster.Program) error { return errNeedsLinux }
 

@@ -6,8 +6,6 @@ import (
 	"io"
 	"net"
 	"os"
-	"os/exec"
-	"syscall"
 )
 
 // Data is where the target and the agent of a node have its volume.
@@ -46,9 +44,5 @@ func onDisk(args []string) error {
 	if err != nil {
 		return err
 	}
-	path, err := exec.LookPath(args[0])
-	if err != nil {
-		return err
-	}
-	return fmt.Errorf("start %s: %w", path, syscall.Exec(path, args, os.Environ()))
+	return become(args)
 }

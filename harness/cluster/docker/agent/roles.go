@@ -22,7 +22,7 @@ func Serve(others map[string]func(args []string) error) {
 	if len(os.Args) < 2 {
 		return
 	}
-	role := map[string]func(args []string) error{"holder": hold, "agent": Main, "gate": vdso.Gate, "disk": onDisk, "listening-addresses": printListeners}[os.Args[1]]
+	role := map[string]func(args []string) error{"holder": hold, "agent": Main, "gate": vdso.Gate, "disk": onDisk, "command": runCommandFile, "listening-addresses": printListeners}[os.Args[1]]
 	if role == nil {
 		role = others[os.Args[1]]
 	}
@@ -31,7 +31,7 @@ func Serve(others map[string]func(args []string) error) {
 	}
 	if err := role(os.Args[2:]); err != nil {
 		before := ""
-		if os.Args[1] == "gate" || os.Args[1] == "disk" { // which come before a target
+		if os.Args[1] == "gate" || os.Args[1] == "disk" || os.Args[1] == "command" { // which come before a target
 			before = lifecycle.NotBegun
 		}
 		fmt.Fprintf(os.Stderr, "%s%s: %v\n", before, os.Args[1], err)

@@ -82,7 +82,11 @@ func (i Injector[R, N]) HarmDisk(ctx context.Context, name cluster.Node, harm cl
 		if err := n.Life().AtRest(); harm.AtRest() && err != nil {
 			return err
 		}
-		return Disk(n)(ctx, harm)
+		if err := Disk(n)(ctx, harm); err != nil {
+			return err
+		}
+		n.Life().Disk.Note(harm)
+		return nil
 	})
 }
 
@@ -94,6 +98,16 @@ func (i Injector[R, N]) Signal(ctx context.Context, name cluster.Node, process s
 		}
 		return n.Agent().Signal(ctx, process, signal)
 	})
+}
+
+// Sync returns a function that makes the host's disk durable, or does nothing if disk faults are not enabled.
+func Sync(ctx context.Context, host Host, enabled bool) func() error {
+	return func() error {
+		if !enabled {
+			return nil
+		}
+		return Disk(host)(ctx, cluster.Synced)
+	}
 }
 
 // Disk returns a function that sends a disk fault, or a step of a power loss, to the host's agent.

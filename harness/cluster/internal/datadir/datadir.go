@@ -35,11 +35,11 @@ func New(path string) *Dir { return &Dir{path: path, given: map[string]bool{}} }
 func (d *Dir) Note(program cluster.Program) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for name := range program.Files {
+	for name := range Files(program) {
 		if path.IsAbs(name) {
 			return fmt.Errorf("file %s: absolute paths work only in containers; use a path relative to the data directory, or --world docker", name)
 		}
-		d.given[name] = true
+		_, d.given[name] = program.Files[name]
 	}
 	for _, dir := range program.DataDirs {
 		relative, err := filepath.Rel(d.path, dir)
@@ -58,7 +58,15 @@ func (d *Dir) Usage(activity cluster.DiskActivity, changed map[string]int64, los
 	return cluster.DiskUsage{DiskActivity: activity, Changed: changed, Outside: slices.Clone(d.outside), Lost: lost}
 }
 
-// Write writes Program.Files.
+// Files returns the files to write before a program runs: its Init.Files and its Files.
+func Files(program cluster.Program) map[string][]byte {
+	files := map[string][]byte{}
+	maps.Copy(files, program.Init.Files)
+	maps.Copy(files, program.Files)
+	return files
+}
+
+// Write writes files, by name.
 func (d *Dir) Write(files map[string][]byte) error {
 	root, err := os.OpenRoot(d.path)
 	if err != nil {

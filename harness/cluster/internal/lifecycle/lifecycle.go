@@ -36,6 +36,7 @@ type Node[R Run] struct {
 	Logs   string                                 // the directory of its logs
 	Exited func(node cluster.Node, status string) // a Spec's, as Lost is; may be nil
 	Lost   func(name, how string)
+	Disk   Disk // guarded by Hold
 
 	acting sync.Mutex // held by all that changes the node
 	starts int
@@ -99,8 +100,12 @@ func (n *Node[R]) AtRest() error {
 	return nil
 }
 
-// Start has the world begin a run, which writes to output, once the run before has ended.
-func (n *Node[R]) Start(ctx context.Context, begin func(output logs.Output) (R, error)) error {
+// A Begin writes the Init.Files and the Files of a program, and begins a run of it that writes to output.
+type Begin[R Run] func(program cluster.Program, output logs.Output) (R, error)
+
+// Start has the world begin a run, once the run before has ended. If the init command is due, it runs
+// first, and then sync makes the disk durable.
+func (n *Node[R]) Start(ctx context.Context, program cluster.Program, begin Begin[R], sync func() error) error {
 	defer n.Hold()()
 	if n.closed {
 		return ErrClosed
@@ -113,16 +118,22 @@ func (n *Node[R]) Start(ctx context.Context, begin func(output logs.Output) (R, 
 	}
 	n.telling.Wait() // who is told looks for the end in the logs
 	n.starts++
-	output, err := logs.OpenOutput(n.Logs, n.Name, fmt.Sprintf("start %d", n.starts))
+	program, err := n.Disk.Initialize(program, func(command cluster.Program) error {
+		return cmp.Or(n.runInit(ctx, command, begin), sync())
+	})
 	if err != nil {
 		return err
 	}
-	output.Antithesis = &logs.Rotator{File: logs.NewAntithesisFile(n.Logs, n.starts)}
+	output, err := n.openOutput(fmt.Sprintf("start %d", n.starts), n.starts)
+	if err != nil {
+		return err
+	}
 	l := &life[R]{output: output, started: time.Now(), state: cluster.Running, gone: make(chan struct{})}
-	if l.run, err = begin(output); err != nil {
+	if l.run, err = begin(program, output); err != nil {
 		output.Close()
 		return err
 	}
+	n.Disk.Initialized = true
 	n.mu.Lock()
 	n.last = l
 	n.mu.Unlock()

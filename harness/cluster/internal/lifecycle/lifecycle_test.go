@@ -49,10 +49,10 @@ func start(t *testing.T, n *Node[*fake]) *fake {
 	t.Helper()
 	f := &fake{ended: make(chan struct{})}
 	f.end = sync.OnceFunc(func() { close(f.ended) })
-	if err := n.Start(t.Context(), func(output logs.Output) (*fake, error) {
+	if err := n.Start(t.Context(), cluster.Program{}, func(_ cluster.Program, output logs.Output) (*fake, error) {
 		f.log = output.Stderr
 		return f, nil
-	}); err != nil {
+	}, nil); err != nil {
 		t.Fatal(err)
 	}
 	return f
@@ -159,7 +159,7 @@ func TestKillThatFails(t *testing.T) {
 		t.Error("it was killed")
 	}
 	expect(t, n, cluster.Running)
-	err := n.Start(t.Context(), func(logs.Output) (*fake, error) { panic("it was started") })
+	err := n.Start(t.Context(), cluster.Program{}, func(cluster.Program, logs.Output) (*fake, error) { panic("it was started") }, nil)
 	if err == nil || !strings.Contains(err.Error(), "it is running; kill it first") {
 		t.Errorf("error %v", err)
 	}
@@ -169,7 +169,7 @@ func TestKillThatFails(t *testing.T) {
 		t.Error(err)
 	}
 	n.Wait()
-	if err := n.Start(t.Context(), nil); !errors.Is(err, ErrClosed) {
+	if err := n.Start(t.Context(), cluster.Program{}, nil, nil); !errors.Is(err, ErrClosed) {
 		t.Errorf("error %v", err)
 	}
 }

@@ -150,7 +150,7 @@ func (d *Disk) Close() {
 	d.backing = -1
 }
 
-// Start writes the program's Files and returns the descriptor table of a new process. Writes to
+// Start writes the program's Init.Files and Files, and returns the descriptor table of a new process. Writes to
 // descriptors 1 and 2 go to stdout and stderr.
 func (d *Disk) Start(program cluster.Program, stdout, stderr io.Writer) (*Table, error) {
 	if err := errors.Join(d.failure, d.programs.Note(program)); err != nil {
@@ -158,8 +158,9 @@ func (d *Disk) Start(program cluster.Program, stdout, stderr io.Writer) (*Table,
 	}
 	d.faults.CloseFiles() // the syncs of a killed process never finish
 	d.temp.removeChildren(func(string) bool { return true })
-	for _, name := range slices.Sorted(maps.Keys(program.Files)) {
-		if err := d.install(path.Clean(name), program.Files[name]); err != nil {
+	files := datadir.Files(program)
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if err := d.install(path.Clean(name), files[name]); err != nil {
 			return nil, fmt.Errorf("file %s: %w", name, err)
 		}
 	}

@@ -12,6 +12,7 @@ var behaviors = map[string]func(){
 	"unix": unixSockets, "bulk": bulk, "gossip": gossip, "echo": echo, "client": client, "clock": clock, "stamps": stamps,
 	"poll": poll, "yield": yield, "spin": spin, "logspin": logSpin, "callspin": callSpin,
 	"panic": func() { panic("planted") }, "exit": func() { os.Exit(3) }, "child": child, "epoll": epoll, "outside": outside,
+	"format": format, "formatted": formatted,
 }
 
 func main() {

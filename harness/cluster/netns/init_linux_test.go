@@ -1,0 +1,13 @@
+package netns
+
+import (
+	"testing"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle/inittest"
+)
+
+func TestInit(t *testing.T) {
+	inittest.Run(t, func(t *testing.T, spec cluster.Spec) cluster.Cluster { return build(t, spec).Cluster },
+		[]cluster.Harm{cluster.Unsynced, "", cluster.RolledBack}, "0s0cc", "0s0cc", "10cc", "0s0cc")
+}
