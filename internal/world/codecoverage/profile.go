@@ -44,6 +44,12 @@ type Function struct {
 	Blocks []Block `json:"blocks"`
 }
 
+// hasLineDirectives reports whether a generator such as goyacc has mapped the function's positions to other files. The
+// compiler records only the mapped positions, usually without columns, so the function cannot be found in its Go source.
+func (f Function) hasLineDirectives() bool {
+	return path.Ext(f.File) != ".go" || slices.ContainsFunc(f.Blocks, func(b Block) bool { return b[startColumn] == 0 || b[endColumn] == 0 })
+}
+
 // A Block is a sequence of statements without a branch. It is an array to keep the file small.
 type Block [6]uint32
 
@@ -112,6 +118,9 @@ func (p *Profile) WriteText(w io.Writer) error {
 			dir = pkg.Dir
 		}
 		for _, f := range pkg.Functions {
+			if f.hasLineDirectives() {
+				continue
+			}
 			for _, b := range f.Blocks {
 				fmt.Fprintf(out, "%s:%d.%d,%d.%d %d %d\n", path.Join(dir, f.File), b[startLine], b[startColumn], b[endLine], b[endColumn], b[statements], min(b[firstTrial], 1))
 			}

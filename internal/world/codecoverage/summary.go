@@ -44,6 +44,9 @@ func (p *Profile) Summarize(trials uint32) Summary {
 	for _, pkg := range p.Packages {
 		sources := map[string]source{}
 		for _, f := range pkg.Functions {
+			if f.hasLineDirectives() {
+				continue
+			}
 			file, seen := sources[f.File]
 			if !seen {
 				var err error
