@@ -19,11 +19,13 @@ const (
 	firstTimeout = 208 * time.Millisecond
 	// maxTimeout is TCP_RTO_MAX.
 	maxTimeout = 120 * time.Second
-	// openingTimeout is TCP_TIMEOUT_INIT, the first timeout of a SYN.
+	// openingTimeout is TCP_TIMEOUT_INIT, the first timeout of a SYN. Since Linux 6.5, it is used another
+	// linearTimeouts times before it doubles (tcp_syn_linear_timeouts).
 	openingTimeout = time.Second
+	linearTimeouts = 4
 	// With the defaults of tcp_syn_retries and tcp_retries2, Linux gives up on a SYN and on data after these
 	// times (Documentation/networking/ip-sysctl.rst).
-	openingLimit = 127 * time.Second
+	openingLimit = 131 * time.Second
 	dataLimit    = 924600 * time.Millisecond
 )
 
@@ -65,7 +67,7 @@ func (s *tcpState) nextRetransmission(at moment) moment {
 	var offset time.Duration
 	for s.unacked+int64(offset) < at {
 		if s.opening {
-			offset += min(offset+openingTimeout, maxTimeout)
+			offset += min(max(offset-(linearTimeouts-1)*openingTimeout, openingTimeout), maxTimeout)
 		} else {
 			offset += min(max(offset, firstTimeout), maxTimeout)
 		}

@@ -213,8 +213,8 @@ func TestPowerLossIsSilent(t *testing.T) {
 func TestDialOutlastsPowerLoss(t *testing.T) {
 	simulate(t, 1, serve, func(t *testing.T, c *simulation, _ string) {
 		cutPower(t, c, "n1")
-		time.AfterFunc(2*time.Second, func() { must(t, c.Start(t.Context(), "n1")) })
-		wantTime(t, 3*time.Second, func() { // SYNs are sent at 0, 1 and 3 s
+		time.AfterFunc(5500*time.Millisecond, func() { must(t, c.Start(t.Context(), "n1")) })
+		wantTime(t, 7*time.Second, func() { // SYNs are sent each second until 5 s, and then at 7 s
 			conn, err := c.Dial(t.Context(), c.Address("n1"))
 			must(t, err)
 			_, err = ask(conn)
