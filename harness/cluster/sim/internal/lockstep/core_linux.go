@@ -2,8 +2,10 @@ package lockstep
 
 import (
 	"fmt"
+	"iter"
 	"os"
 	"strconv"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -12,17 +14,16 @@ import (
 // They never run at the same time, and waking a process on another core takes several times as long.
 //
 // Parallel trials take different cores, by locking the cores' directories in /sys. If none is free,
-// UseOneCore does nothing.
+// UseOneCore does nothing. Each container has its own /sys, so the search begins at the core that the
+// kernel has chosen for the caller, which is likely to be idle.
 func UseOneCore() (release func()) {
 	var allowed, one unix.CPUSet
+	var current uint32
 	if unix.SchedGetaffinity(0, &allowed) != nil {
 		return func() {}
 	}
-	for cpu, left := 0, allowed.Count(); left > 0; cpu++ {
-		if !allowed.IsSet(cpu) {
-			continue
-		}
-		left--
+	_, _, _ = unix.RawSyscall(unix.SYS_GETCPU, uintptr(unsafe.Pointer(&current)), 0, 0) // otherwise it begins at 0
+	for cpu := range coresFrom(&allowed, int(current)) {
 		lock, err := unix.Open(fmt.Sprint("/sys/devices/system/cpu/cpu", cpu), unix.O_RDONLY|unix.O_CLOEXEC, 0)
 		if err != nil {
 			continue
@@ -38,6 +39,18 @@ func UseOneCore() (release func()) {
 		closeAll([]int{lock})
 	}
 	return func() {}
+}
+
+// coresFrom yields each core of a set, from first on, and then those before it.
+func coresFrom(set *unix.CPUSet, first int) iter.Seq[int] {
+	const size = 8 * int(unsafe.Sizeof(*set))
+	return func(yield func(int) bool) {
+		for i := range size {
+			if cpu := (first + i) % size; set.IsSet(cpu) && !yield(cpu) {
+				return
+			}
+		}
+	}
 }
 
 // setAffinity applies to all threads of this process. A failure costs only speed.
