@@ -44,7 +44,7 @@ func (w *watch) exited(node cluster.Node, status string) {
 		return
 	}
 	if !w.trial.harmsDisks(context.Background()) && slices.ContainsFunc(w.logs.LastLines(node), logwatch.ReportsFullDisk) {
-		w.lost(node, "exited and reported a full disk, but no disk fault was injected")
+		w.lost(node, "exited and reported a full disk, but no disk fault was injected: "+status)
 		return
 	}
 	if !w.restartEarly(node, status) {
@@ -71,7 +71,7 @@ func (w *watch) crashed(node cluster.Node, status string) {
 		return
 	case !w.serves:
 		select {
-		case w.early <- tooEarly(w.logs, node, status):
+		case w.early <- tooEarly(w.logs, node, status, lastRefusal(w.members.Cluster, node)):
 		default:
 		}
 		return
@@ -95,11 +95,11 @@ func (w *watch) sawCrash() bool {
 }
 
 // tooEarly is the error of a node that ended before the cluster served.
-func tooEarly(logs logwatch.Dir, node cluster.Node, status string) error {
+func tooEarly(logs logwatch.Dir, node cluster.Node, status, remark string) error {
 	if strings.HasSuffix(status, "status 0") {
 		status += " (a node must run in the foreground)"
 	}
-	return fmt.Errorf("%s exited before the cluster was ready: %s: %s", node, status, logs.Excerpt(node))
+	return fmt.Errorf("%s exited before the cluster was ready: %s%s: %s", node, status, remark, logs.Excerpt(node))
 }
 
 // begin says that the cluster serves now. It returns the error of a node that ended

@@ -21,7 +21,7 @@ type repeatingWorld struct{ cluster.Virtual }
 
 func (repeatingWorld) Repeats() bool { return true }
 
-// runWithoutCollector runs a trial as a deterministic process does, and returns its troubles.
+// runWithoutCollector runs a trial as a deterministic process does, and returns its caveats.
 func runWithoutCollector(t *testing.T, memoryLimit int64, duration time.Duration, report func(string) error) []string {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	runtime.GC()
@@ -36,7 +36,7 @@ func runWithoutCollector(t *testing.T, memoryLimit int64, duration time.Duration
 	if percent := debug.SetGCPercent(-1); percent != -1 {
 		t.Errorf("the trial left GOGC at %d", percent)
 	}
-	return result.Statistics.Troubles
+	return []string{result.Caveats.String()}
 }
 
 func TestUnscheduledCollectionIsReported(t *testing.T) {

@@ -263,6 +263,7 @@ func (r *run) collect(ctx context.Context) error {
 	if r.nemesisName() != "none" {
 		r.recorder.Event(r.meter.Finish(ctx, unlinked, r.Target.LogFiles))
 	}
+	recordUntested(r.members.Cluster, r.recorder)
 	r.endDeterminism()
 	r.evidence.SearchLogs(ctx, slices.Concat(DefaultLogPatterns, r.Target.LogPatterns), func(node cluster.Node, line string) bool {
 		return r.watch.quotes(node, line) || stacks.Has(node, line)

@@ -156,7 +156,9 @@ func isHex(word string) bool {
 // troubles are as Statistics.Troubles defines them, at most maxTroubles and one
 // that counts the rest.
 func troubles(events []history.Event) (all []string) {
-	events = xslices.Filter(events, func(e history.Event) bool { return e.Type == history.Trouble })
+	events = xslices.Filter(events, func(e history.Event) bool { // the others are caveats
+		return e.Type == history.Trouble && (e.Family != "" || len(e.Nodes) > 0 || e.Reason == "")
+	})
 	for _, e := range events[:min(len(events), maxTroubles)] {
 		words := append([]string{"at", sentence.Seconds(e.Time) + ":", e.Family, e.Shape}, e.Nodes...)
 		words = slices.DeleteFunc(words, func(word string) bool { return word == "" })

@@ -309,6 +309,10 @@ type Program struct {
 	// shares. The process world faults only Place.Data, and reports other directories as out
 	// of reach. EvidenceSuffix has no effect in a container with further data directories.
 	DataDirs []string
+	// SimulatedMemory and SimulatedDisk are the size of the node's machine in the simulation, in bytes; 0 means
+	// 2 GiB of memory and 1 GiB of disk. A Package that uses more memory is killed. A Package or Main that
+	// writes more data finds its disk full. Other worlds use the real machine.
+	SimulatedMemory, SimulatedDisk int64
 
 	// Deprecated: Use Container.Image.
 	Image string

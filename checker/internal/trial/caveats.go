@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -13,8 +14,17 @@ import (
 // Caveats returns what the trial was asked to test and did not. Every line that states a verdict
 // includes them.
 func Caveats(run *history.Run, s statistics.Statistics, firstLoss time.Duration) counts.Caveats {
-	return slices.Concat(uninjectedFamilies(run), unreachableFamilies(run, firstLoss), failoverCaveats(run, s), notReadBack(run))
+	return slices.Concat(uninjectedFamilies(run), unreachableFamilies(run, firstLoss), failoverCaveats(run, s), notReadBack(run), worldLimits(run))
 }
+
+// worldLimits quotes the errors that concern neither a fault nor a node, but what the world could not provide.
+func worldLimits(run *history.Run) counts.Caveats {
+	return xslices.FilterMap(eventsOf(run, history.Trouble), func(e history.Event) (counts.Caveat, bool) {
+		return counts.Caveat{Text: sentence.Clip(sentence.OneLine(e.Reason), maxLimitBytes)}, e.Family == "" && len(e.Nodes) == 0 && e.Reason != ""
+	})
+}
+
+const maxLimitBytes = 200
 
 // uninjectedFamilies names the requested families of which no fault was injected.
 func uninjectedFamilies(run *history.Run) counts.Caveats {

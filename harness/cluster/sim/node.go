@@ -20,6 +20,9 @@ import (
 // endBudget is for the goroutines of nodes to end, in virtual time.
 const endBudget = 30 * time.Second
 
+// leastLimit is the smallest memory or disk of a node, in bytes.
+const leastLimit = 16 << 20
+
 // A node has one life at a time, in one place.
 type node struct {
 	simulation *simulation
@@ -93,6 +96,10 @@ func (n *node) program() (cluster.Program, error) {
 		err = errors.New("Program.Args and Program.Env cannot apply to a simulated Program.Main, because all nodes share one process; use Program.Package")
 	case program.Package == "" && (program.Init.HasCommand() || n.machine == nil && program.Run != nil && !program.Init.IsZero()):
 		err = errors.New("in a simulation, Init.Args require Program.Package, and Init.Files require Program.Package or Program.Main")
+	case program.SimulatedMemory != 0 && (program.SimulatedMemory < leastLimit || program.Package == ""):
+		err = errors.New("Program.SimulatedMemory must be at least 16 MiB, and requires Program.Package")
+	case program.SimulatedDisk != 0 && (program.SimulatedDisk < leastLimit || program.Package == "" && program.Run != nil):
+		err = errors.New("Program.SimulatedDisk must be at least 16 MiB, and requires Program.Package or Program.Main")
 	}
 	return program, err
 }

@@ -64,9 +64,12 @@ func (sys *system) configure(program cluster.Program, executable, start string, 
 			env = append(env, variable)
 		}
 	}
-	seed := streamKey(sys.seed, start)
+	seed, args := streamKey(sys.seed, start), append([]string{gobuild.Name(program.Package)}, program.Args...)
+	if process.Memory = memoryOf(program); process.Node != cluster.Clients { // whose programs share one disk, and so get no /proc
+		process.Args = args
+	}
 	return lockstep.Config{
-		Kernel: process, Path: executable, Args: append([]string{gobuild.Name(program.Package)}, program.Args...), Env: env,
+		Kernel: process, Path: executable, Args: args, Env: env, DiskLimit: diskOf(program),
 		Seed: seed, Delay: time.Duration(splitMix(seed) % uint64(maxStartDelay)), DelayGap: sys.delays.gap, Sites: new(lockstep.Sites),
 	}
 }
@@ -79,7 +82,9 @@ func (m *machine) bootProgram(l *life, program cluster.Program, process kernel.C
 	config.Covered, config.Sites, config.Inspection = m.system.coverage.Record, &m.system.sites, n.simulation.inspection
 	process.Files.SetAntithesis(logs.NewAntithesisFile(filepath.Join(n.simulation.spec.Logs, n.place.Node), n.starts))
 	config.Exited = func(exit lockstep.Exit) {
-		if !exit.Escaped {
+		if exit.OutOfMemory {
+			m.exited(l, outOfMemory(config.Kernel.Memory))
+		} else if !exit.Escaped {
 			m.exited(l, exit.Error())
 		} else if n.leave(l, cluster.Down, "was stopped by the simulation") { // which is no crash of the server
 			l.cancel()
@@ -93,7 +98,7 @@ func (m *machine) bootProgram(l *life, program cluster.Program, process kernel.C
 		return err
 	}
 	l.disconnect, l.signal, l.recordCoverage, l.name = started.Kill, started.Signal, started.RecordCoverage, config.Args[0]
-	l.terminate, l.stacks = func() { started.Signal(syscall.SIGTERM) }, started.Stacks
+	m.process, l.terminate, l.stacks = started, func() { started.Signal(syscall.SIGTERM) }, started.Stacks
 	return nil
 }
 
@@ -201,6 +206,7 @@ func (sys *system) startLaunch(home, dir string, stdout, stderr io.Writer) (*fil
 		if err != nil {
 			return nil, err
 		}
+		sys.launches.disk.Limit(defaultDisk)
 	}
 	table, err := sys.launches.disk.Start(cluster.Program{}, stdout, stderr)
 	if err != nil || dir == "" {

@@ -21,9 +21,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 )
 
-// nodeRoot is the parent of the directories that nodes see. Nothing can be created there for real,
-// so code outside a node that uses Place.Data fails and leaves nothing behind.
-const nodeRoot = "/proc/rashomon"
+// nodeRoot is the parent of the directories that nodes see.
+const nodeRoot = kernel.Root
 
 // A delayLevel says how often the goroutines of nodes are delayed.
 type delayLevel struct {
@@ -60,7 +59,8 @@ type machine struct {
 	system     *system
 	node       *node
 	disk       *files.Disk
-	executable string // of the next start, if that is of a Program.Package
+	process    interface{ Refused() string } // the latest, or nil
+	executable string                        // of the next start, if that is of a Program.Package
 }
 
 // startSystem gives the nodes machines, IP addresses and data directories, and connects the clients'
@@ -147,6 +147,7 @@ func (m *machine) prepare() (program cluster.Program, err error) {
 	if program, err = n.program(); err == nil && program.Package != "" {
 		m.executable, err = m.system.builder.executable(program, n.simulation.outside)
 	}
+	m.disk.Limit(diskOf(program))
 	return program, err
 }
 
@@ -164,7 +165,7 @@ func (m *machine) boot(ctx context.Context, l *life, program cluster.Program) er
 	}
 	config := kernel.Config{
 		Node: name, PID: 1000*n.number + n.starts, TempDir: tempDir(name), Stack: m.system.stack, Files: table, Stderr: log,
-		StallOdds: m.system.delays.stallOdds, Wall: n.clock.readDistinct,
+		Args: []string{"node"}, Memory: memoryOf(program), StallOdds: m.system.delays.stallOdds, Wall: n.clock.readDistinct,
 		Exited:  func(status string) { m.exited(l, recent.explain(status)) },
 		Escaped: func(what string) { m.system.escape(name, what) },
 	}
@@ -175,7 +176,7 @@ func (m *machine) boot(ctx context.Context, l *life, program cluster.Program) er
 		config.StallOdds = 0
 	}
 	process := kernel.NewProcess(config)
-	l.disconnect, l.terminate = process.Kill, process.Terminate
+	m.process, l.disconnect, l.terminate = process, process.Kill, process.Terminate
 	belong(n.number)
 	go func() {
 		pprof.SetGoroutineLabels(ctx)
@@ -187,7 +188,7 @@ func (m *machine) boot(ctx context.Context, l *life, program cluster.Program) er
 
 // exited ends a life whose process has exited or crashed.
 func (m *machine) exited(l *life, status string) {
-	n := m.node
+	n, status := m.node, m.explain(status)
 	pprof.SetGoroutineLabels(context.Background())
 	belong(0)
 	if n.exit(l, status) && n.simulation.spec.Exited != nil {

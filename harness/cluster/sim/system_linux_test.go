@@ -156,7 +156,6 @@ func TestMainEscapes(t *testing.T) {
 			_ = unix.Sendmsg(pair[0], []byte{0}, unix.UnixRights(1), nil, 0)
 		},
 		"system call timerfd_create": func(cluster.Place) { _, _ = unix.TimerfdCreate(unix.CLOCK_MONOTONIC, 0) },
-		"prctl with option":          func(cluster.Place) { _, _ = unix.PrctlRetInt(unix.PR_GET_SECCOMP, 0, 0, 0, 0) },
 		outside:                      func(cluster.Place) { _ = os.WriteFile(outside, nil, 0o666) },
 	} {
 		simulateMain(t, 1, func(p cluster.Place) error { escape(p); select {} }, func(t *testing.T, c *mainCluster) {
@@ -240,11 +239,11 @@ func TestMainMachine(t *testing.T) {
 		fmt.Fprint(w, "piped")
 		w.Close()
 		piped, _ := io.ReadAll(r)
-		_, proc := os.ReadFile("/proc/self/stat")
+		_, proc := os.ReadFile("/proc/self/maps")
 		fmt.Println(os.IsNotExist(proc), runtime.NumCPU(), name, os.Getpid(), addresses, err, device.Name, filepath.Dir(temporary.Name()) == tempDir(p.Node), string(piped))
 		select {}
 	}, func(t *testing.T, c *mainCluster) {
-		if want := "true 4 n2 2001 [127.0.0.1/32 127.77.0.2/24] <nil> eth0 true piped\n"; !strings.HasSuffix(c.log(t, "n2"), want) {
+		if want := "true 4 n2 2001 [127.0.0.1/8 10.77.0.2/24] <nil> eth0 true piped\n"; !strings.HasSuffix(c.log(t, "n2"), want) {
 			t.Errorf("got %q, want %q", c.log(t, "n2"), want)
 		}
 	})

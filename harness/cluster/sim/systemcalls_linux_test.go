@@ -31,8 +31,8 @@ func TestMainIdentity(t *testing.T) {
 		if _, _, errno := unix.Syscall(unix.SYS_GETRLIMIT, unix.RLIMIT_NOFILE, uintptr(unsafe.Pointer(&limit)), 0); limit.Cur != 1<<20 {
 			t.Errorf("the limit of open files is %d, %v", limit.Cur, errno)
 		}
-		if _, err := unix.InotifyInit1(0); err != unix.ENOSYS {
-			t.Errorf("inotify_init1 returned %v", err)
+		if _, err := unix.MemfdCreate("", 0); err != unix.ENOSYS {
+			t.Errorf("memfd_create returned %v", err)
 		}
 		return unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0)
 	})

@@ -207,9 +207,9 @@ func TestMainStalls(t *testing.T) {
 			began := time.Now()
 			for range 10_000 {
 				mutex.Lock()
-				took = time.Since(began)
-				mutex.Unlock()
+				mutex.Unlock() //nolint:staticcheck // Only the locking matters.
 			}
+			took = time.Since(began)
 			select {}
 		}, func(*testing.T, *mainCluster) { stalled[took > 0]++ })
 	}

@@ -58,7 +58,7 @@ func TestMainTCP(t *testing.T) {
 		for _, address := range []string{c.Address("n1"), c.ClientAddress("n2", ""), "n2:7000"} {
 			must(t, echo(address))
 		}
-		for address, want := range map[string]string{"n1:7001": "connection refused", "localhost:7000": "connection refused", "n9:7000": "no such host", "127.77.0.99:7000": "network is unreachable"} {
+		for address, want := range map[string]string{"n1:7001": "connection refused", "localhost:7000": "connection refused", "n9:7000": "no such host", "10.77.0.99:7000": "network is unreachable"} {
 			if err := echo(address); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: got %v, want %s", address, err, want)
 			}
@@ -169,7 +169,7 @@ func TestMainUDP(t *testing.T) {
 			return true
 		}
 		for condition, holds := range map[cluster.Condition]func() bool{
-			{}:                              func() bool { return len(received) == sent && inOrder() && from.String() == "127.77.0.1:7000" },
+			{}:                              func() bool { return len(received) == sent && inOrder() && from.String() == "10.77.0.1:7000" },
 			{Cut: cluster.Silent}:           func() bool { return len(received) == 0 },
 			{Loss: 0.5}:                     func() bool { return len(received) > sent/4 && len(received) < sent*3/4 },
 			{Duplicate: 1}:                  func() bool { return len(received) == 2*sent },
@@ -212,7 +212,7 @@ func TestMainDefaultHTTPClient(t *testing.T) {
 		}))
 	}, func(t *testing.T, c *mainCluster) {
 		for range 2 {
-			if got := get("http://"+c.Address("n1")) + " " + get("http://"+c.Address("n2")); got != "127.77.0.1 127.77.0.2" {
+			if got := get("http://"+c.Address("n1")) + " " + get("http://"+c.Address("n2")); got != "10.77.0.1 10.77.0.2" {
 				t.Errorf("n3 saw %s", got)
 			}
 			c.restart(t, "n1")

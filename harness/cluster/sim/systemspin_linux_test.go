@@ -1,7 +1,10 @@
 package sim
 
 import (
+	"context"
+	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -22,7 +25,27 @@ func TestMainPollsTheClock(t *testing.T) {
 	})
 }
 
-// If delays kept letting virtual time advance, the watchdog would never report a loop that locks.
+// Like etcd when it publishes a member, this loop retries at once, and logs some of its failures.
+func TestMainRetries(t *testing.T) {
+	var ready, ended atomic.Bool
+	simulateMain(t, 1, func(cluster.Place) error {
+		time.AfterFunc(20*time.Second, func() { ready.Store(true) })
+		for i := 0; !ready.Load(); i++ {
+			_, cancel := context.WithTimeout(context.Background(), time.Second)
+			if cancel(); i%100 == 0 {
+				fmt.Println("failed")
+			}
+		}
+		ended.Store(true)
+		select {}
+	}, func(t *testing.T, _ *mainCluster) {
+		if time.Sleep(20 * time.Second); !ended.Load() {
+			t.Error("the loop has not ended")
+		}
+	})
+}
+
+// Delays and pauses must not turn a long computation into a slow one.
 func TestMainLockDelaysAreBounded(t *testing.T) {
 	for seed := uint64(1); seed <= 8; seed++ {
 		ended := false

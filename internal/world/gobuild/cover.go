@@ -1,7 +1,6 @@
 package gobuild
 
 import (
-	"context"
 	"encoding/json"
 	"os"
 	"slices"
@@ -32,34 +31,13 @@ func splitCoverFlags(flags []string) (rest []string, patterns string, enabled bo
 	return rest, patterns, enabled
 }
 
-// A listed is a package as go list describes it.
-type listed struct {
-	ImportPath, Dir string
-	Standard        bool
-	Module          struct{ Path string }
-}
-
-// withCoverage returns the flags with which pkg measures its coverage, and writes the directories of the sources
+// withCoverage returns the flags with which the last of the packages measures its coverage, and writes the directories of the sources
 // beside output. The default is to cover the packages of its own module. The pattern "all" leaves out the standard
 // library, because the cover tool cannot read the files of an overlay.
-func withCoverage(ctx context.Context, g goTool, flags []string, pkg, output string) ([]string, error) {
+func withCoverage(flags []string, packages []listed, output string) ([]string, error) {
 	flags, patterns, enabled := splitCoverFlags(flags)
 	if !enabled {
 		return append(flags, "-cover=false"), nil
-	}
-	text, err := g.run(ctx, slices.Concat([]string{"list", "-deps", "-json=ImportPath,Dir,Standard,Module"}, flags, []string{pkg})...)
-	if err != nil {
-		return nil, err
-	}
-	var packages []listed // pkg is last
-	for decoder := json.NewDecoder(strings.NewReader(string(text))); decoder.More(); {
-		var p listed
-		if err := decoder.Decode(&p); err != nil {
-			return nil, err
-		}
-		if !p.Standard {
-			packages = append(packages, p)
-		}
 	}
 	covered := strings.FieldsFunc(patterns, func(r rune) bool { return r == ',' })
 	all := slices.Contains(covered, "all")
@@ -73,7 +51,8 @@ func withCoverage(ctx context.Context, g goTool, flags []string, pkg, output str
 	if len(covered) == 0 {
 		return flags, nil
 	}
-	if text, err = json.Marshal(dirs); err != nil {
+	text, err := json.Marshal(dirs)
+	if err != nil {
 		return nil, err
 	}
 	return append(flags, "-coverpkg="+strings.Join(covered, ",")), os.WriteFile(output+codecoverage.SourcesSuffix, text, 0o600)

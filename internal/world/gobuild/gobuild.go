@@ -51,6 +51,9 @@ type build struct {
 // UnoptimizedVariable, if not empty, turns off optimizations in simulated programs, except in the standard library.
 const UnoptimizedVariable = "RASHOMON_UNOPTIMIZED"
 
+// architecture is the GOARCH of the binaries. Only a test changes it.
+var architecture = runtime.GOARCH
+
 // built holds the executables that this process has built or looked up, by key.
 var built = struct {
 	sync.Mutex
@@ -137,7 +140,7 @@ func (b build) compile(ctx context.Context, work, output string) error {
 		return err
 	}
 	defer gocommand.RemoveWork(tmp)
-	g := goTool{path: "go", dir: b.dir, env: append(runenv.ForChildren(), "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH, "GOTMPDIR="+tmp)}
+	g := goTool{path: "go", dir: b.dir, env: append(runenv.ForChildren(), "GOOS="+runtime.GOOS, "GOARCH="+architecture, "GOTMPDIR="+tmp)}
 	pkg, version, versioned := strings.Cut(b.pkg, "@")
 	flags := b.flags
 	if versioned {
@@ -162,7 +165,16 @@ func (b build) compile(ctx context.Context, work, output string) error {
 			return err
 		}
 		g.path, g.env = toolchain.Go, slices.Concat(g.env, toolchain.Env, []string{"GOTOOLCHAIN=local"})
-		if flags, err = withCoverage(ctx, g, slices.Concat(toolchain.Flags, flags), pkg, output); err != nil {
+		flags = slices.Concat(toolchain.Flags, flags)
+		packages, err := g.list(ctx, flags, pkg)
+		if err == nil && onlySDKUsesCgo(packages) {
+			g.env = append(g.env, "CGO_ENABLED=0")
+			packages, err = g.list(ctx, flags, pkg)
+		}
+		if err == nil {
+			flags, err = withCoverage(flags, packages, output)
+		}
+		if err != nil {
 			return b.explain(err)
 		}
 	}

@@ -51,6 +51,9 @@ var systemEdits = []edit{
 	prologue("net/lookup.go", "func (r *Resolver) lookupIPAddr(ctx context.Context, network, host string) ([]IPAddr, error)", "if err := simResolve(&host); err != nil { return nil, err }"),
 	// Virtual time starts in the year 2000, before the user's certificates were issued.
 	{"crypto/x509/verify.go", "if now.Before(c.NotBefore) {", "if now.Before(c.NotBefore) && simIdentity() == nil {"},
+	{"crypto/x509/verify.go", "if ip.Equal(candidate) {", "if ip.Equal(candidate) || simSameHost(ip, candidate) {"},
+	// FIPS 140 mode takes its entropy from the jitter of a clock.
+	prologue("crypto/internal/entropy/v1.0.0/entropy.go", "func Seed(memory *ScratchBuffer) ([48]byte, error)", "if seed := [48]byte{}; simEntropy(seed[:]) { return seed, nil }"),
 	prologue("syscall/exec_unix.go", "func forkExec(argv0 string, argv []string, attr *ProcAttr) (pid int, err error)", `if simEscape("started the child process " + argv0) { return 0, EPERM }`),
 }
 
@@ -96,6 +99,8 @@ var processEdits = slices.Concat(systemEdits, []edit{
 	{"runtime/panic.go", "\n	preprintpanics(&p)\n", "\n	simCrash(\"panic\", p.arg); preprintpanics(&p)\n"},
 	prologue("runtime/panic.go", "func sync_fatal(s string)", `simCrash("fatal error", s)`),
 	prologue("runtime/panic.go", "func internal_sync_fatal(s string)", `simCrash("fatal error", s)`),
+	prologue("syscall/syscall_unix.go", "func Connect(fd int, sa Sockaddr) (err error)", "if simStrays(fd, sa) { return ECONNREFUSED }"),
+	prologue("syscall/syscall_unix.go", "func sendtoInet4(fd int, p []byte, flags int, to *SockaddrInet4) (err error)", "if simStrays(fd, to) { return ENETUNREACH }"),
 	prologue("runtime/cgocall.go", "func cgocall(fn, arg unsafe.Pointer) int32", `if simCurrent() != nil { simEscape("called C code (cgo; CGO_ENABLED=0 may avoid that)") }`),
 
 	// A killed node releases its locks.

@@ -5,10 +5,10 @@ import (
 	"embed"
 	"fmt"
 	"io/fs"
-	"runtime"
 	"slices"
 	"strings"
 
+	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/internal/world/protocol"
 )
 
@@ -18,11 +18,16 @@ import (
 //go:embed all:_program
 var programFiles embed.FS
 
+// sharedFiles are those of processFiles that a program needs too, mostly for systemEdits.
+var sharedFiles = []string{
+	"syscall/simulated.go", "net/simulated.go", "crypto/x509/simulated.go", "crypto/internal/entropy/v1.0.0/simulated.go", "runtime/simloops.go",
+}
+
 // ForProgram is like [ForHarness], but its overlay turns a main package into a node of the simulation,
-// as for cluster.Program.Package. The result runs only under the harness. It requires linux/amd64.
+// as for cluster.Program.Package. The result runs only under the harness. It requires linux/amd64 or linux/arm64.
 func ForProgram(ctx context.Context, dir string) (Toolchain, error) {
-	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
-		return Toolchain{}, fmt.Errorf("programs can be simulated only on linux/amd64, not %s/%s; use the process world", runtime.GOOS, runtime.GOARCH)
+	if host := choice.Host; !host.SimulatesPackages() {
+		return Toolchain{}, fmt.Errorf("programs can be simulated only on linux/amd64 and linux/arm64, not %s/%s; use the process world", host.OS, host.Arch)
 	}
 	selected, err := selectedIn(ctx, dir)
 	if err != nil {
@@ -32,7 +37,7 @@ func ForProgram(ctx context.Context, dir string) (Toolchain, error) {
 	if err := apply(files, programEdits, selected.GOROOT); err != nil {
 		return Toolchain{}, selected.cannotPatch(err)
 	}
-	for _, name := range []string{"syscall/simulated.go", "net/simulated.go", "crypto/x509/simulated.go"} { // for systemEdits
+	for _, name := range sharedFiles {
 		text, err := processFiles.ReadFile("_std/" + name)
 		if err != nil {
 			return Toolchain{}, err
@@ -93,7 +98,7 @@ var programEdits = slices.Concat(systemEdits, []edit{
 	{"runtime/mgc.go", "return lastgc != 0 && t.now-lastgc > forcegcperiod", "return lastgc >= 0"},
 	instead("runtime/mgcscavenge.go", "func (s *scavengerState) wake()", "return"),
 	{"runtime/malloc.go", "randomizeHeapBase = goexperiment.", "randomizeHeapBase = false && goexperiment."},
-	epilogue("runtime/mheap.go", `	sysMap(unsafe.Pointer(v), nBase-v, &gcController.heapReleased, "heap")`, "sysHugePage(unsafe.Pointer(v), nBase-v)"),
+	epilogue("runtime/mheap.go", `	sysMap(unsafe.Pointer(v), nBase-v, &gcController.heapReleased, "heap")`, "sysHugePage(unsafe.Pointer(v), nBase-v); simHeapGrew()"),
 
 	// Goroutines start with the largest pooled stack, because a server's handlers would otherwise grow theirs several times.
 	{"runtime/stack.go", "var startingStackSize uint32 = fixedStack", "var startingStackSize uint32 = fixedStack << (_NumStackOrders - 1)"},
@@ -122,6 +127,9 @@ var programEdits = slices.Concat(systemEdits, []edit{
 	{"runtime/cputicks.go", "func cputicks() int64", "//go:nosplit\nfunc cputicks() int64 { return simTicks() }; func simHostTicks() int64"},
 	{"runtime/asm_amd64.s", "TEXT runtime·cputicks(SB)", "TEXT runtime·simHostTicks(SB)"},
 	{"runtime/vdso_linux_amd64.go", "&vdsoGetrandomSym},", `&vdsoGetrandomSym}, {"__vdso_time", 0xa33c485, 0x821e8e0d, &simVDSOTime},`},
+	instead("runtime/timestub.go", "func time_now() (sec int64, nsec int32, mono int64)", "return simNow()"),
+	instead("runtime/os_linux_arm64.go", "func cputicks() int64", "return simTicks()"),
+	{"runtime/vdso_linux_arm64.go", "&vdsoGetrandomSym},", `&vdsoGetrandomSym}, {"__kernel_gettimeofday", 0x7b05f09, 0x2026a045, &vdsoGettimeofdaySym},`},
 	prologue("runtime/time.go", "func time_runtimeNow() (sec int64, nsec int32, mono int64)", "simReadClock()"),
 	prologue("runtime/time.go", "func time_runtimeNano() int64", "simPoll(simClockCost)"),
 	prologue("runtime/proc.go", "func Gosched()", "if simGosched != nil { simGosched() }"),

@@ -55,7 +55,9 @@ type Header struct {
 	// The harness sets these before the program starts.
 	DelayGap   int64 // the mean time between the delays at sites, in nanoseconds, or 0 for none
 	HarnessPID int64
-	Traces     bool // requests have a Site, and Delays are recorded
+	// MemoryLimit and DiskLimit are in bytes.
+	MemoryLimit, DiskLimit uint64
+	Traces                 bool // requests have a Site, and Delays are recorded
 	// SelectsDelays limits the delays to the sites whose SiteHash is a bit of DelayedSites.
 	SelectsDelays bool
 	// StopsEarly makes the program wait for a Command before it initializes its packages.
@@ -82,15 +84,19 @@ type Header struct {
 	Deadline     int64 // when its next timer is due, or 0
 	RequestBytes uint64
 	WallReads    int64
-	UsedSlots    int32 // the slots from here on are free
+	Allocated    uint64 // the bytes that its Go heap has handed out so far
+	UsedSlots    int32  // the slots from here on are free
 	UsedSites    int32
 	UsedDelays   int32 // the harness resets it
 
 	// The program sets these while it starts. The offset is from Counters.
 	CounterOffset, CounterBytes, MetadataBytes uint32
+	// RandomAddresses says that the program needs fixed addresses in order to repeat, and that the machine refused them.
+	RandomAddresses bool
 
 	// The program sets these before it exits, if it does not exit by its own choice.
 	FatalSignal int32
+	OutOfMemory bool
 	Problem     Text // completes the sentence "the node ...", or is empty if a reply said Escaped
 	Traceback   Text
 
@@ -273,7 +279,7 @@ type Signature struct {
 // An Arg describes one argument.
 type Arg struct {
 	Class Class
-	Size  uint16 // of an Input, an Output or a Lock
+	Size  uint16 // of an Input, an Output or a Commanded
 }
 
 // A Class is a way in which a system call uses an argument.
@@ -287,5 +293,5 @@ const (
 	Input                  // a struct that is read
 	Output                 // a struct that is read and written
 	Address                // like Output, but the next argument points to its size
-	Lock                   // an Output if the previous argument is a locking command of fcntl, else a Value
+	Commanded              // an Output or a Value, depending on the previous argument of fcntl or prctl
 )

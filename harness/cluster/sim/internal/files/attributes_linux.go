@@ -37,6 +37,8 @@ func (n *inode) statfs(out *unix.Statfs_t) error {
 	}
 	if free, limited := n.disk.faults.FreeBlocks(); limited && n.zone == dataZone {
 		out.Bfree, out.Bavail = uint64(free), uint64(free)
+	} else if n.disk.quota.reached && n.disk.quota.free() < roomSize && n.zone != hostZone {
+		out.Bfree, out.Bavail = 0, 0
 	}
 	return nil
 }
@@ -65,6 +67,7 @@ func (n *inode) beginChange() error {
 		}
 	}
 	n.changed = n.disk.now()
+	n.notify(unix.IN_ATTRIB)
 	return nil
 }
 

@@ -20,6 +20,7 @@ type backing struct {
 
 	length int64
 	extent int64  // there are only zeros from here on
+	stored int64  // its share of the quota
 	writes int64  // counts modifications
 	shadow shadow // nil unless the file can change through a mapping; extent then describes the shadow
 
@@ -55,6 +56,7 @@ func (b *backing) reap() {
 	if b.created && b.node.links == 0 && b.users == 0 && b.holds == 0 {
 		_ = unix.Unlinkat(b.node.disk.backing, b.realName(), 0) // at worst it stays until Config.Backing is removed
 		b.created = false
+		b.setStored(0)
 	}
 }
 
@@ -161,6 +163,7 @@ func (b *backing) Truncate(length int64) error {
 		b.shadow.cut(length)
 	}
 	b.length, b.extent = length, min(b.extent, length)
+	b.setStored(min(b.stored, length))
 	b.writes++
 	return nil
 }

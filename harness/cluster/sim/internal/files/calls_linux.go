@@ -25,6 +25,8 @@ func (t *Table) Do(c *syscalls.Call) (uintptr, error) {
 		return t.mremap(c)
 	case unix.SYS_MSYNC:
 		return 0, t.msync(pages(c.Args[0], c.Args[1]), c.Int(2))
+	case unix.SYS_MINCORE:
+		return 0, markResident(c)
 	case unix.SYS_MLOCK, unix.SYS_MLOCK2, unix.SYS_MUNLOCK, unix.SYS_MLOCKALL, unix.SYS_MUNLOCKALL:
 		return 0, nil
 	case unix.SYS_SYNC:

@@ -50,6 +50,10 @@ type Disk struct {
 	root, data, temp *inode
 	saved            *inode // the copy of data for cluster.RolledBack
 
+	quota     quota
+	watches   []*watch
+	renamings uint32 // the last cookie of inotify
+
 	shadowed []*inode // the files that can change through a mapping
 	scan     []byte   // the buffer of updateShadow
 	failure  error    // see absorbAll

@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"path"
 	"slices"
-	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -24,6 +23,7 @@ const (
 	zero
 	random
 	antithesis
+	generated // see Table.Publish
 )
 
 // AntithesisDevice is where a program's Antithesis SDK writes. Unlike a file, it is not affected by faults.
@@ -50,16 +50,8 @@ func (d *Disk) mountRoot() {
 
 // mount creates the top directory of a zone, and its ancestors.
 func (d *Disk) mount(at string, z zone) *inode {
-	dir := d.root
-	parents, name := path.Split(path.Clean(at))
-	for _, part := range strings.FieldsFunc(parents, func(r rune) bool { return r == '/' }) {
-		if dir.child(part) == nil {
-			dir.link(part, d.newInode(hostZone, unix.S_IFDIR|0o755))
-		}
-		dir = dir.child(part)
-	}
 	top := d.newInode(z, unix.S_IFDIR|0o700)
-	dir.link(name, top)
+	d.hostDir(path.Dir(path.Clean(at))).link(path.Base(at), top)
 	return top
 }
 
@@ -83,7 +75,7 @@ func (n *inode) lookUpReal(name string) (*inode, error) {
 		return child, nil
 	}
 	realPath := path.Join(n.path(), name)
-	if top, _, _ := strings.Cut(realPath[1:], "/"); top == "proc" || top == "sys" { // their contents vary between runs
+	if isHidden(realPath) {
 		return nil, nil
 	}
 	var stat unix.Stat_t

@@ -33,12 +33,13 @@ type inode struct {
 	parent *inode
 	name   string
 
-	entries  []entry  // of a directory, sorted by name
-	target   string   // of a symbolic link
-	backing  *backing // of a regular file
-	device   device   // of a simulated device or standard stream
-	real     bool     // it mirrors a file of the real file system
-	evidence bool     // see cluster.IsEvidence
+	entries  []entry       // of a directory, sorted by name
+	target   string        // of a symbolic link
+	backing  *backing      // of a regular file
+	device   device        // of a simulated device or standard stream
+	text     func() string // of a generated file
+	real     bool          // it mirrors a file of the real file system
+	evidence bool          // see cluster.IsEvidence
 
 	locks  []lock
 	mapped *mappedFile // nil unless it has mappings

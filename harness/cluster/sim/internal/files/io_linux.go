@@ -47,6 +47,8 @@ func (f *openFile) read(p []byte, at int64) (int, error) {
 		return 0, unix.EISDIR
 	case len(p) == 0:
 		return 0, nil
+	case n.device == generated:
+		return f.readGenerated(p, at), nil
 	case n.device != noDevice:
 		return f.readDevice(p)
 	}
@@ -68,6 +70,9 @@ func (f *openFile) read(p []byte, at int64) (int, error) {
 	}
 	if err == io.EOF {
 		err = nil
+	}
+	if count > 0 {
+		n.notify(unix.IN_ACCESS)
 	}
 	return count, err
 }
@@ -120,11 +125,17 @@ func (t *Table) writeAs(f *openFile, flags int, p []byte, at int64) (int, error)
 	} else if f.misaligned(position, len(p)) && !f.hasRoom {
 		return 0, unix.EINVAL
 	}
+	b := f.node.backing
+	if promised := f.hasRoom && len(p) <= roomSize; !promised && !f.node.disk.quota.admits(b.growth(position, len(p))) {
+		return 0, unix.ENOSPC
+	}
 	count, err := f.contents.Write(p, position)
 	if err != nil {
 		return 0, err
 	}
+	b.setStored(b.stored + b.growth(position, count))
 	f.node.touch()
+	f.node.notify(unix.IN_MODIFY)
 	f.node.trace("%d bytes written at offset %d", count, position)
 	if at == atOffset {
 		f.offset = position + int64(count)
@@ -265,6 +276,7 @@ func (f *openFile) resize(length int64) error {
 	if err == nil {
 		f.node.trace("length set to %d", length)
 		f.node.touch()
+		f.node.notify(unix.IN_MODIFY)
 	}
 	return err
 }

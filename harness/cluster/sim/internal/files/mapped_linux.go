@@ -78,6 +78,7 @@ func (n *inode) absorb(from, to int64) error {
 				return err
 			}
 		}
+		b.setStored(b.stored + b.growth(from, int(to-from)))
 		b.extent = max(b.extent, to)
 		b.writes++
 		n.touch()

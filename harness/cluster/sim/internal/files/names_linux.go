@@ -14,6 +14,8 @@ func (l location) checkFree() error {
 		return unix.EEXIST
 	case l.dir.links == 0:
 		return unix.ENOENT
+	case l.dir.zone == hostZone && isHidden(l.path()) && !l.dir.contains(l.dir.disk.data): // as in a container; servers that tune the kernel go on
+		return unix.EROFS
 	case l.dir.zone == hostZone:
 		return outside(l.path())
 	}
@@ -27,6 +29,10 @@ func (l location) add(n *inode) error {
 	add := func() (lossy.Change, error) {
 		l.dir.link(l.name, n)
 		l.dir.touch()
+		if n.links > 1 {
+			n.announce(unix.IN_ATTRIB, 0, "")
+		}
+		l.dir.announce(n.withKind(unix.IN_CREATE), 0, l.name)
 		return lossy.Change{
 			Names: []lossy.Name{l.entry()}, File: n.number, Creates: n.links == 1, Text: l.describe("created"),
 			Undo: func() error { l.dir.remove(l.name); return nil },
@@ -58,6 +64,7 @@ func (l location) replace(from *location) error {
 			from.dir.move(from.name, l.dir, l.name)
 			from.dir.touch()
 		}
+		l.notifyReplaced(from)
 		c.Undo = func() error {
 			if from != nil {
 				l.dir.move(l.name, from.dir, from.name)
@@ -80,6 +87,8 @@ func (l location) exchange(other location) error {
 	return l.change(func() lossy.Change {
 		l.dir.swap(l.name, other.dir, other.name)
 		other.dir.touch()
+		other.notifyMoved(l)
+		l.notifyMoved(other)
 		return lossy.Change{
 			Names: []lossy.Name{l.entry(), other.entry()}, File: l.node.number, Removed: other.node.number,
 			MovesDir: l.node.isDir() || other.node.isDir(), Undo: swap, Text: l.describe("exchanged with " + l.dir.disk.relative(other.path())),

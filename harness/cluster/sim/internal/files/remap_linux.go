@@ -1,7 +1,9 @@
 package files
 
 import (
+	"os"
 	"slices"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 
@@ -119,4 +121,17 @@ func (t *Table) remapHere(old, to mapping, flags int) (uintptr, error) {
 		_, _, _ = unix.Syscall(unix.SYS_MUNMAP, to.start, length, 0) // cannot fail for a whole mapping
 	}
 	return 0, errno
+}
+
+// markResident implements mincore. All pages count as resident.
+func markResident(c *syscalls.Call) error {
+	area := pages(c.Args[0], c.Args[1])
+	if !isPageAligned(area.start) {
+		return unix.EINVAL
+	}
+	vector := unsafe.Slice((*byte)(c.Pointer(2)), (area.end-area.start)/uintptr(os.Getpagesize()))
+	for i := range vector {
+		vector[i] = 1
+	}
+	return nil
 }

@@ -52,7 +52,7 @@ func (f *openFile) room() int {
 		return 0
 	case f.offset >= roomOffset || n.size() >= roomOffset: // O_APPEND writes at the end
 		return 0
-	case n.faulty() && !n.disk.faults.Writable():
+	case n.faulty() && !n.disk.faults.Writable(), n.disk.quota.free() < roomSize:
 		return 0
 	}
 	return roomSize

@@ -23,6 +23,7 @@ type Table struct {
 	standard       [3]*openFile // descriptors 0 to 2
 	files          []*openFile  // descriptors from syscalls.FirstFile; nil if free
 	mappings       []mapping
+	lastWatch      int32
 	remote         bool // see SetRemote
 }
 
@@ -36,6 +37,7 @@ type openFile struct {
 	contents    writable  // of a regular file, unless it was opened with O_PATH
 	source      io.Reader // the process's standard input, which only that device reads
 	listing     []entry   // of a directory, as of the first read
+	text        string    // of a generated file, likewise
 }
 
 // SetAntithesis sets the destination of what is written to [AntithesisDevice].
@@ -129,6 +131,11 @@ func (t *Table) drop(f *openFile) {
 		return
 	}
 	f.node.unlockAll(f)
+	if f.canWrite() {
+		f.node.notify(unix.IN_CLOSE_WRITE)
+	} else if f.canRead() {
+		f.node.notify(unix.IN_CLOSE_NOWRITE)
+	}
 	if f.contents != nil {
 		f.contents.Close()
 	}
@@ -189,6 +196,9 @@ func (t *Table) open(dirfd int, name string, flags int, mode uint32) (int, error
 		return 0, err
 	}
 	f := &openFile{node: n, source: t.stdin, flags: flags &^ (unix.O_CREAT | unix.O_EXCL | unix.O_TRUNC | unix.O_NOCTTY | unix.O_CLOEXEC)}
+	if flags&unix.O_PATH == 0 {
+		n.notify(unix.IN_OPEN)
+	}
 	if err := f.prepare(flags&unix.O_TRUNC != 0 && !created); err != nil {
 		return 0, err
 	}
@@ -236,6 +246,8 @@ func (f *openFile) prepare(truncate bool) (err error) {
 		return unix.ENOTDIR
 	case n.isDir() && modifies:
 		return unix.EISDIR
+	case n.device == generated && modifies:
+		return unix.EROFS
 	case f.flags&unix.O_PATH != 0 || n.isDir() || n.device != noDevice:
 		return nil
 	case n.kind() == unix.S_IFLNK:

@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -26,6 +28,9 @@ type Config struct {
 	Stack   *sockets.Stack
 	Files   *files.Table
 	Stderr  io.Writer
+	// Args is the command line, and Memory is the size of the node's machine in bytes. Without Args, there is no /proc.
+	Args   []string
+	Memory int64
 	// StallOdds is passed to hooks.NewNode.
 	StallOdds uint64
 	// Wall implements hooks.Handler's Wall.
@@ -44,6 +49,10 @@ type Process struct {
 	config     Config
 	sockets    *sockets.Table
 	goroutines hooks.Process
+
+	started time.Time
+	name    [16]byte // see PR_SET_NAME
+	refused string   // see Refused
 }
 
 // InterceptClients connects the goroutines of the bubble that belong to no node to the simulated network.
@@ -56,7 +65,11 @@ func InterceptClients(config Config) *Process {
 
 // NewProcess returns a node's process, which Run starts.
 func NewProcess(config Config) *Process {
-	p := &Process{config: config, sockets: config.Stack.NewTable(config.Node)}
+	p := &Process{config: config, sockets: config.Stack.NewTable(config.Node), started: time.Now()}
+	if len(config.Args) > 0 {
+		copy(p.name[:len(p.name)-1], config.Args[0])
+		p.publishProc()
+	}
 	p.sockets.AllowUnix(config.Files, config.PID)
 	p.goroutines = hooks.NewNode(p, config.StallOdds)
 	return p
@@ -77,6 +90,9 @@ func (p *Process) Kill() {
 	p.goroutines.Kill()
 	p.sockets.Release()
 	p.config.Files.Release()
+	if len(p.config.Args) > 0 {
+		p.config.Files.Unpublish(p.procLink())
+	}
 }
 
 // Terminate delivers SIGTERM, which ends a process that neither handles nor ignores it.
@@ -99,7 +115,10 @@ func (p *Process) Syscall(trap uintptr, args [6]uintptr, stackLow, stackHigh uin
 // Execute executes a system call, and blocks if that does. If the call is not simulated, it fails with
 // EPERM, and escape says what the process tried to do.
 func (p *Process) Execute(c *syscalls.Call) (result uintptr, errno syscall.Errno, escape syscalls.Escape) {
-	result, err := p.sockets.Do(c)
+	result, err := p.inotify(c)
+	if err == syscalls.ErrNotHandled {
+		result, err = p.sockets.Do(c)
+	}
 	if err == syscalls.ErrNotHandled {
 		result, err = p.config.Files.Do(c)
 	}
@@ -115,7 +134,48 @@ func (p *Process) Execute(c *syscalls.Call) (result uintptr, errno syscall.Errno
 	} else if !isErrno && !errors.As(err, &errno) {
 		errno = unix.EIO
 	}
+	p.noteRefusal(c, errno)
 	return ^uintptr(0), errno, escape
+}
+
+// noteRefusal remembers a call that has failed, if it might have succeeded on a real machine.
+func (p *Process) noteRefusal(c *syscalls.Call, errno syscall.Errno) {
+	switch opens := c.Trap == unix.SYS_OPENAT; {
+	case c.Trap == unix.SYS_PIPE2: // Go asks for a pipe only in order to splice
+	case errno == unix.ENOSYS, errno == unix.ENOTSUP, errno == unix.EINVAL && c.Trap == unix.SYS_PRCTL:
+		p.refused = "the system call " + syscalls.Name(c.Trap)
+	case errno == unix.ENETUNREACH:
+		p.refused = "a packet for a host outside the cluster"
+	case opens && (errno == unix.ENOENT || errno == unix.EROFS):
+		if name := c.String(1); strings.HasPrefix(name, "/sys/") || strings.HasPrefix(name, "/proc/") && !strings.HasPrefix(name, Root) {
+			p.refused = "to open " + name
+		}
+	}
+}
+
+// Refused describes the last thing that the simulation has refused the process, as in "the system call statx". It may be empty.
+func (p *Process) Refused() string { return p.refused }
+
+// inotify executes the calls of inotify(7), whose descriptors can be polled like sockets.
+func (p *Process) inotify(c *syscalls.Call) (uintptr, error) {
+	switch c.Trap {
+	case syscalls.InotifyInit:
+		c.Args[0] = 0
+		fallthrough
+	case unix.SYS_INOTIFY_INIT1:
+		_, fd := p.sockets.NewQueue(c.Int(0))
+		return fd, nil
+	case unix.SYS_INOTIFY_ADD_WATCH, unix.SYS_INOTIFY_RM_WATCH:
+		queue, found := p.sockets.Queue(c.Int(0))
+		if !found {
+			return 0, unix.EBADF
+		} else if c.Trap == unix.SYS_INOTIFY_RM_WATCH {
+			return 0, p.config.Files.RemoveWatch(queue, c.Int(1))
+		}
+		number, err := p.config.Files.AddWatch(queue, c.String(1), uint32(c.Args[2]))
+		return uintptr(number), err
+	}
+	return 0, syscalls.ErrNotHandled
 }
 
 // Go calls f in a goroutine that ends with the process, and that may call Execute.

@@ -2,7 +2,7 @@ package kernel
 
 import (
 	"crypto/rand"
-	"fmt"
+	"runtime"
 	"slices"
 	"time"
 	"unsafe"
@@ -14,12 +14,14 @@ import (
 
 // The machine that a node sees is the same in every run.
 const (
-	memorySize    = 16 << 30
+	cpus          = 4 // as runtime.NumCPU reports
 	maxOpenFiles  = 1 << 20
-	kernelRelease = "6.1.0"
+	kernelRelease = "6.12.0"
 	parentPID     = 2 // not 1, which some servers take to mean that their parent has died
 	clockTick     = 10 * time.Millisecond
 )
+
+var machines = map[string]string{"amd64": "x86_64", "arm64": "aarch64"}
 
 // system executes the calls that concern neither sockets nor files.
 func (p *Process) system(c *syscalls.Call) (uintptr, error) {
@@ -39,8 +41,42 @@ func (p *Process) system(c *syscalls.Call) (uintptr, error) {
 		copy(name.Sysname[:], "Linux")
 		copy(name.Nodename[:], p.config.Node)
 		copy(name.Release[:], kernelRelease)
+		copy(name.Machine[:], machines[runtime.GOARCH])
 	case unix.SYS_SYSINFO:
-		*(*unix.Sysinfo_t)(c.Pointer(0)) = unix.Sysinfo_t{Totalram: memorySize >> 10, Freeram: memorySize >> 10, Unit: 1 << 10}
+		info := (*unix.Sysinfo_t)(c.Pointer(0))
+		*info = unix.Sysinfo_t{Procs: 1, Unit: 1}
+		set(&info.Uptime, int64(p.uptime()/time.Second))
+		set(&info.Totalram, p.config.Memory)
+		set(&info.Freeram, max(p.config.Memory-residentKiB<<10, 0))
+	case unix.SYS_SCHED_GETAFFINITY:
+		if c.Int(1) < 8 {
+			return 0, unix.EINVAL
+		}
+		store(c.Pointer(2), uint64(1<<cpus-1))
+		return 8, nil
+	case unix.SYS_ADJTIMEX:
+		return 0, p.readTimex((*unix.Timex)(c.Pointer(0)))
+	case unix.SYS_CLOCK_ADJTIME:
+		return 0, p.readTimex((*unix.Timex)(c.Pointer(1)))
+	case unix.SYS_SCHED_GETPARAM:
+		store(c.Pointer(1), int32(0))
+	case unix.SYS_GETPRIORITY:
+		return 20, nil // a niceness of 0
+	case unix.SYS_CAPGET:
+		store(c.Pointer(0), unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3})
+		store(c.Pointer(1), [2]unix.CapUserData{})
+	case unix.SYS_GETRESUID, unix.SYS_GETRESGID:
+		id, gid := p.config.Files.Owner()
+		if c.Trap == unix.SYS_GETRESGID {
+			id = gid
+		}
+		for i := range 3 {
+			store(c.Pointer(i), id)
+		}
+	case unix.SYS_RT_SIGPROCMASK:
+		store(c.Pointer(2), uint64(0))
+	case unix.SYS_TGKILL:
+		return 0, p.signal(c.Int(0), unix.Signal(c.Int(2)))
 	case unix.SYS_GETRUSAGE:
 		*(*unix.Rusage)(c.Pointer(1)) = unix.Rusage{}
 	case unix.SYS_PRLIMIT64:
@@ -66,16 +102,17 @@ func (p *Process) system(c *syscalls.Call) (uintptr, error) {
 		_, gid := p.config.Files.Owner()
 		return uintptr(gid), nil
 	case unix.SYS_PRCTL:
-		return 0, prctl(c.Int(0))
+		return p.prctl(c)
 	case unix.SYS_KILL:
 		return 0, p.signal(c.Int(0), unix.Signal(c.Int(1)))
 	case unix.SYS_RT_SIGACTION:
 		return 0, sigaction(c)
-	case unix.SYS_PIDFD_OPEN, unix.SYS_SCHED_GETAFFINITY, unix.SYS_ADJTIMEX, unix.SYS_CAPGET, unix.SYS_INOTIFY_INIT1, syscalls.InotifyInit:
-		return 0, unix.ENOSYS // callers have a fallback
-	case unix.SYS_SCHED_YIELD, unix.SYS_SCHED_SETAFFINITY, unix.SYS_GETPRIORITY, unix.SYS_SETPRIORITY, unix.SYS_GETGROUPS, unix.SYS_MLOCKALL,
-		unix.SYS_SETRLIMIT:
+	case unix.SYS_SCHED_YIELD, unix.SYS_SCHED_SETAFFINITY, unix.SYS_SCHED_GETSCHEDULER, unix.SYS_SCHED_SETSCHEDULER, unix.SYS_SETPRIORITY,
+		unix.SYS_IOPRIO_GET, unix.SYS_IOPRIO_SET, unix.SYS_GETGROUPS, unix.SYS_SETPGID, unix.SYS_SETRLIMIT:
 	default:
+		if slices.Contains(syscalls.Absent[:], c.Trap) {
+			return 0, unix.ENOSYS
+		}
 		return 0, syscalls.Unsupported(c.Trap)
 	}
 	return 0, nil
@@ -86,6 +123,20 @@ func store[T any](into unsafe.Pointer, value T) {
 	if into != nil {
 		*(*T)(into) = value
 	}
+}
+
+// set assigns to a field whose type depends on the architecture.
+func set[T int32 | int64 | uint32 | uint64](field *T, value int64) { *field = T(value) }
+
+// readTimex implements adjtimex. The clock claims to be synchronized, even during a clock fault, and cannot be set.
+func (p *Process) readTimex(state *unix.Timex) error {
+	if state == nil {
+		return unix.EFAULT
+	} else if state.Modes != 0 {
+		return unix.EPERM
+	}
+	*state = unix.Timex{Maxerror: 1000, Esterror: 100, Precision: 1, Tick: 10000, Time: unix.NsecToTimeval(p.clock(unix.CLOCK_REALTIME))}
+	return nil
 }
 
 // clock returns the time of a POSIX clock, in nanoseconds.
@@ -145,16 +196,25 @@ func limit(resource int) unix.Rlimit {
 	return unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}
 }
 
-// prctl accepts the options that change nothing that a node can observe.
-func prctl(option int) error {
-	switch option {
-	case unix.PR_SET_NAME, unix.PR_SET_DUMPABLE, unix.PR_SET_PDEATHSIG, unix.PR_SET_PTRACER, unix.PR_SET_VMA, unix.PR_SET_TIMERSLACK,
-		unix.PR_SET_THP_DISABLE, unix.PR_SET_NO_NEW_PRIVS, unix.PR_SET_KEEPCAPS, unix.PR_SET_CHILD_SUBREAPER:
-		return nil
-	case unix.PR_CAPBSET_READ: // libcap counts the capabilities this way when it is loaded
-		return unix.EINVAL
+// prctl accepts the options that read state, or that change nothing that a node can observe. Others fail as on an old kernel.
+func (p *Process) prctl(c *syscalls.Call) (uintptr, error) {
+	switch c.Int(0) {
+	case unix.PR_SET_NAME:
+		p.name = [16]byte{}
+		copy(p.name[:len(p.name)-1], c.String(1))
+	case unix.PR_GET_NAME:
+		store(c.Pointer(1), p.name)
+	case unix.PR_GET_PDEATHSIG, unix.PR_GET_CHILD_SUBREAPER:
+		store(c.Pointer(1), int32(0))
+	case unix.PR_GET_DUMPABLE:
+		return 1, nil
+	case unix.PR_SET_DUMPABLE, unix.PR_SET_PDEATHSIG, unix.PR_SET_PTRACER, unix.PR_SET_VMA, unix.PR_SET_TIMERSLACK, unix.PR_GET_TIMERSLACK,
+		unix.PR_SET_THP_DISABLE, unix.PR_GET_THP_DISABLE, unix.PR_SET_NO_NEW_PRIVS, unix.PR_GET_NO_NEW_PRIVS, unix.PR_SET_KEEPCAPS,
+		unix.PR_GET_KEEPCAPS, unix.PR_SET_CHILD_SUBREAPER, unix.PR_GET_SECCOMP, unix.PR_GET_SECUREBITS:
+	default:
+		return 0, unix.EINVAL
 	}
-	return syscalls.Escape(fmt.Sprint("made the system call prctl with option ", option))
+	return 0, nil
 }
 
 // fatalSignals end a Go program that does not handle them; see package os/signal.

@@ -39,6 +39,8 @@ func signatureOf(trap uintptr) *protocol.Signature {
 func (p *Process) executeRequests(alive bool) {
 	h := p.child.header
 	requests := p.child.memory[protocol.Requests:][:h.RequestBytes]
+	p.work += turnCost + int64(h.RequestBytes)*byteCost + int64(h.Allocated-p.allocated)*byteCost
+	p.allocated = h.Allocated
 	for h.RequestBytes = 0; len(requests) > 0; {
 		c := p.newCall()
 		switch requests = c.decode(requests); {
@@ -129,7 +131,7 @@ func (p *Process) execute(c *call) {
 	signature := signatureOf(c.request.Trap)
 	system := syscalls.Call{Trap: c.request.Trap, Args: c.request.Args}
 	for i, arg := range signature.Args {
-		if isValue := arg.Class == protocol.Value || arg.Class == protocol.Lock && len(c.parts[i]) == 0; !isValue && system.Args[i] != 0 {
+		if isValue := arg.Class == protocol.Value || arg.Class == protocol.Commanded && len(c.parts[i]) == 0; !isValue && system.Args[i] != 0 {
 			system.Args[i] = uintptr(unsafe.Pointer(unsafe.SliceData(c.parts[i])))
 		}
 	}
@@ -162,7 +164,7 @@ func (p *Process) execute(c *call) {
 		switch size := uintptr(len(c.parts[i])); signature.Args[i].Class {
 		case protocol.OutBuffer:
 			c.reply.Sizes[i] = uint32(min(size, c.reply.Result))
-		case protocol.Output, protocol.Address, protocol.Lock:
+		case protocol.Output, protocol.Address, protocol.Commanded:
 			c.reply.Sizes[i] = uint32(size)
 		default:
 		}

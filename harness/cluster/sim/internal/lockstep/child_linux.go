@@ -61,6 +61,23 @@ func newChild() (*child, error) {
 	return c, nil
 }
 
+// checkAddressSpace returns an error if a limit on virtual memory leaves no room for another program. Each has a large
+// area of shared memory, which both processes map, and of which they touch little.
+func checkAddressSpace(memory int64) error {
+	var limit unix.Rlimit
+	if unix.Getrlimit(unix.RLIMIT_AS, &limit) != nil || limit.Cur == unix.RLIM_INFINITY {
+		return nil
+	}
+	var pages uint64
+	text, _ := os.ReadFile("/proc/self/statm") // without it, the estimate is too low
+	_, _ = fmt.Sscan(string(text), &pages)
+	if pages*uint64(os.Getpagesize())+protocol.Size+uint64(memory) > limit.Cur {
+		return fmt.Errorf("ulimit -v limits virtual memory to %d MiB, but the simulation reserves 2 GiB of addresses for each node and uses few of them; "+
+			"run ulimit -v unlimited, and limit real memory with simulated-memory or a cgroup", limit.Cur>>20)
+	}
+	return nil
+}
+
 // start starts the process, which takes its first turn at once.
 func (c *child) start(path string, args, env []string) (err error) {
 	files := []uintptr{uintptr(c.output), uintptr(c.output), uintptr(c.output)}

@@ -26,6 +26,8 @@ type Config struct {
 	Path      string
 	Args, Env []string
 	Seed      uint64
+	// DiskLimit bounds the files that it maps, as Kernel.Memory does the rest of its memory.
+	DiskLimit int64
 	// Delay is the virtual time before the program's first instruction.
 	Delay time.Duration
 	// DelayGap is the mean time between the random delays of its goroutines, or 0 for none.
@@ -48,6 +50,8 @@ type Exit struct {
 	Signal syscall.Signal // not 0 if that ended it
 	// Escaped is set if the simulation ended it, and has reported why to Kernel.Escaped.
 	Escaped bool
+	// OutOfMemory is set if it was killed because it exceeded Kernel.Memory.
+	OutOfMemory bool
 }
 
 func (e Exit) Error() string {
@@ -83,24 +87,41 @@ type Process struct {
 	stalls      []<-chan struct{}
 
 	slot int // of the last turn; see inspect.Session.Slot
+
+	work            int64  // see Work
+	allocated       uint64 // protocol.Header.Allocated, as of the last turn
+	randomAddresses bool
 }
 
-// uptime is the monotonic clock of a program that starts.
-const uptime = time.Hour
+// The estimates of Work, in nanoseconds. Bytes are those that the program allocates, or passes in system calls.
+const turnCost, byteCost = 10_000, 3
+
+// Work estimates the processor time that the program has taken, in nanoseconds. Unlike a measurement, it repeats.
+func (p *Process) Work() int64 { return p.work }
+
+// Refused is that of kernel.Process.
+func (p *Process) Refused() string { return p.kernel.Refused() }
+
+// HasRandomAddresses reports whether the program may not repeat, because the machine did not let it fix its addresses.
+func (p *Process) HasRandomAddresses() bool { return p.randomAddresses }
 
 // Start starts a program. The caller's goroutine determines the node that pauses act on.
 func Start(config Config) (*Process, error) {
+	if err := checkAddressSpace(config.Kernel.Memory); err != nil {
+		return nil, err
+	}
 	child, err := newChild()
 	if err != nil {
 		child.release()
 		return nil, err
 	}
-	p := &Process{config: config, child: child, origin: now() - int64(uptime)}
+	p := &Process{config: config, child: child, origin: now() - int64(kernel.Uptime)}
 	config.Kernel.Signal = p.Signal
 	config.Kernel.Files.SetRemote()
 	p.kernel = kernel.NewProcess(config.Kernel)
 	h := child.header
 	h.Traces, h.DelayGap, h.HarnessPID, h.Signatures = config.Inspection.Traces(), int64(config.DelayGap), int64(os.Getpid()), signatureTable
+	h.MemoryLimit, h.DiskLimit = uint64(config.Kernel.Memory), uint64(config.DiskLimit)
 	p.selectDelays()
 	p.kernel.Go(p.run)
 	return p, nil
@@ -161,6 +182,7 @@ func (p *Process) run() {
 		p.child.wake()
 	}
 	for p.child.await() {
+		p.randomAddresses = p.child.header.RandomAddresses
 		p.recordDelays()
 		if p.executeRequests(true); p.child.header.Idle {
 			for p.awaitEvent(); !p.deliverEvents(); {
@@ -286,7 +308,7 @@ func (p *Process) diagnose(status unix.WaitStatus) Exit {
 	case status.Signaled():
 		return Exit{Signal: status.Signal()}
 	}
-	return Exit{Code: status.ExitStatus(), Signal: syscall.Signal(h.FatalSignal)}
+	return Exit{Code: status.ExitStatus(), Signal: syscall.Signal(h.FatalSignal), OutOfMemory: h.OutOfMemory}
 }
 
 func (p *Process) escaped(what string) Exit {

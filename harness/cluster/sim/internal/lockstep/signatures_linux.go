@@ -41,7 +41,7 @@ var signatures = map[uintptr]arguments{
 	unix.SYS_FSYNC: {}, unix.SYS_FDATASYNC: {}, unix.SYS_SYNC: {}, unix.SYS_SYNCFS: {}, unix.SYS_SYNC_FILE_RANGE: {},
 	unix.SYS_FADVISE64: {}, unix.SYS_READAHEAD: {}, unix.SYS_FALLOCATE: {}, unix.SYS_FTRUNCATE: {},
 	unix.SYS_FCHMOD: {}, unix.SYS_FCHOWN: {}, unix.SYS_FCHDIR: {}, unix.SYS_UMASK: {},
-	unix.SYS_FCNTL:   {2: {Class: protocol.Lock, Size: input[unix.Flock_t]().Size}},
+	unix.SYS_FCNTL:   {2: {Class: protocol.Commanded, Size: input[unix.Flock_t]().Size}},
 	unix.SYS_FSTAT:   {value, output[unix.Stat_t]()},
 	unix.SYS_FSTATFS: {value, output[unix.Statfs_t]()},
 
@@ -84,12 +84,18 @@ var signatures = map[uintptr]arguments{
 	unix.SYS_SETRLIMIT:       {value, input[unix.Rlimit]()},
 	unix.SYS_GETCPU:          {length, length},
 	unix.SYS_GETPID:          {}, unix.SYS_GETPPID: {}, unix.SYS_GETTID: {}, unix.SYS_GETPGID: {}, unix.SYS_GETSID: {}, unix.SYS_SETSID: {}, unix.SYS_KILL: {},
-	unix.SYS_GETUID: {}, unix.SYS_GETEUID: {}, unix.SYS_GETGID: {}, unix.SYS_GETEGID: {}, unix.SYS_GETGROUPS: {}, unix.SYS_PRCTL: {},
-	unix.SYS_SCHED_YIELD: {}, unix.SYS_SCHED_SETAFFINITY: {}, unix.SYS_GETPRIORITY: {}, unix.SYS_SETPRIORITY: {},
+	unix.SYS_GETUID: {}, unix.SYS_GETEUID: {}, unix.SYS_GETGID: {}, unix.SYS_GETEGID: {}, unix.SYS_GETGROUPS: {},
+	unix.SYS_SCHED_YIELD: {}, unix.SYS_SCHED_SETAFFINITY: {}, unix.SYS_GETPRIORITY: {}, unix.SYS_SETPRIORITY: {}, unix.SYS_SETPGID: {},
+	unix.SYS_SCHED_GETSCHEDULER: {}, unix.SYS_SCHED_SETSCHEDULER: {}, unix.SYS_IOPRIO_GET: {}, unix.SYS_IOPRIO_SET: {}, unix.SYS_TGKILL: {},
+	unix.SYS_PRCTL:             {value, {Class: protocol.Commanded, Size: 16}},
+	unix.SYS_SCHED_GETAFFINITY: {2: output[uint64]()}, unix.SYS_SCHED_GETPARAM: {value, length}, unix.SYS_RT_SIGPROCMASK: {2: output[uint64]()},
+	unix.SYS_GETRESUID: {length, length, length}, unix.SYS_GETRESGID: {length, length, length},
+	unix.SYS_CAPGET:   {output[unix.CapUserHeader](), output[[2]unix.CapUserData]()},
+	unix.SYS_ADJTIMEX: {output[unix.Timex]()}, unix.SYS_CLOCK_ADJTIME: {value, output[unix.Timex]()},
+	unix.SYS_INOTIFY_INIT1: {}, unix.SYS_INOTIFY_ADD_WATCH: {value, name}, unix.SYS_INOTIFY_RM_WATCH: {},
 
-	// The kernel fails these without looking at their arguments, and callers fall back to others.
-	unix.SYS_SENDFILE: {}, unix.SYS_SPLICE: {}, unix.SYS_COPY_FILE_RANGE: {}, unix.SYS_STATX: {}, unix.SYS_OPENAT2: {},
-	unix.SYS_PIDFD_OPEN: {}, unix.SYS_SCHED_GETAFFINITY: {}, unix.SYS_ADJTIMEX: {}, unix.SYS_CAPGET: {}, unix.SYS_INOTIFY_INIT1: {},
+	// The kernel fails these without looking at their arguments, like syscalls.Absent, and callers fall back to others.
+	unix.SYS_SENDFILE: {}, unix.SYS_SPLICE: {}, unix.SYS_COPY_FILE_RANGE: {},
 	unix.SYS_GETXATTR: {}, unix.SYS_LGETXATTR: {}, unix.SYS_FGETXATTR: {}, unix.SYS_SETXATTR: {}, unix.SYS_LSETXATTR: {}, unix.SYS_FSETXATTR: {},
 	unix.SYS_LISTXATTR: {}, unix.SYS_LLISTXATTR: {}, unix.SYS_FLISTXATTR: {}, unix.SYS_REMOVEXATTR: {}, unix.SYS_LREMOVEXATTR: {}, unix.SYS_FREMOVEXATTR: {},
 }
@@ -100,6 +106,9 @@ var signatureTable = func() (table [protocol.MaxTrap]protocol.Signature) {
 		for trap, args := range calls {
 			table[trap] = protocol.Signature{Known: true, Args: args}
 		}
+	}
+	for _, trap := range syscalls.Absent {
+		table[trap].Known = true
 	}
 	return table
 }()

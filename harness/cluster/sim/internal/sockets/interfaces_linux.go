@@ -2,6 +2,7 @@ package sockets
 
 import (
 	"encoding/binary"
+	"fmt"
 	"net/netip"
 
 	"golang.org/x/sys/unix"
@@ -9,42 +10,68 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
 )
 
-// listInterfaces answers the netlink requests of net.Interfaces and net.InterfaceAddrs.
+// An attribute follows the fixed part of a netlink message; see rtnetlink(7). Its value has a fixed size.
+type attribute struct {
+	kind  uint16
+	value any
+}
+
+// A dump is the reply to a netlink request.
+type dump struct {
+	sequence uint32
+	bytes    []byte
+}
+
+func (d *dump) add(kind uint16, body any, attributes ...attribute) {
+	start := len(d.bytes)
+	parts := []any{unix.NlMsghdr{Type: kind, Flags: unix.NLM_F_MULTI, Seq: d.sequence}, body}
+	for _, a := range attributes {
+		size := unix.SizeofRtAttr + binary.Size(a.value)
+		parts = append(parts, unix.RtAttr{Len: uint16(size), Type: a.kind}, a.value, make([]byte, -size&3))
+	}
+	for _, part := range parts {
+		d.bytes, _ = binary.Append(d.bytes, binary.NativeEndian, part) // all parts have a fixed size
+	}
+	binary.NativeEndian.PutUint32(d.bytes[start:], uint32(len(d.bytes)-start))
+}
+
+// listInterfaces answers the netlink requests for interfaces, addresses and routes. A host has lo and eth0, as in a container.
 func (s *socket) listInterfaces(request []byte) error {
 	var header unix.NlMsghdr
 	if _, err := binary.Decode(request, binary.NativeEndian, &header); err != nil {
 		return unix.EINVAL
 	}
-	var reply []byte
-	message := func(kind uint16, body any, attribute uint16, value []byte) {
-		attributeSize := unix.SizeofRtAttr + len(value)
-		padding := make([]byte, -attributeSize&3)
-		size := unix.SizeofNlMsghdr + binary.Size(body) + attributeSize + len(padding)
-		for _, part := range []any{unix.NlMsghdr{Len: uint32(size), Type: kind, Seq: header.Seq}, body, unix.RtAttr{Len: uint16(attributeSize), Type: attribute}, value, padding} {
-			reply, _ = binary.Append(reply, binary.NativeEndian, part) // all parts have a fixed size
-		}
+	const lo, eth0, up = 1, 2, unix.IFF_UP | unix.IFF_RUNNING
+	reply, own, bits := dump{sequence: header.Seq}, s.owner.host.address.As4(), uint8(subnet.Bits())
+	switch header.Type {
+	case unix.RTM_GETLINK:
+		reply.add(unix.RTM_NEWLINK, unix.IfInfomsg{Type: unix.ARPHRD_LOOPBACK, Index: lo, Flags: up | unix.IFF_LOOPBACK},
+			attribute{unix.IFLA_IFNAME, []byte("lo\x00")}, attribute{unix.IFLA_MTU, uint32(65536)}, attribute{unix.IFLA_ADDRESS, [6]byte{}})
+		reply.add(unix.RTM_NEWLINK, unix.IfInfomsg{Type: unix.ARPHRD_ETHER, Index: eth0, Flags: up | unix.IFF_BROADCAST | unix.IFF_MULTICAST},
+			attribute{unix.IFLA_IFNAME, []byte("eth0\x00")}, attribute{unix.IFLA_MTU, uint32(1500)}, attribute{unix.IFLA_ADDRESS, append([]byte{2, 0}, own[:]...)})
+	case unix.RTM_GETADDR:
+		reply.add(unix.RTM_NEWADDR, unix.IfAddrmsg{Family: unix.AF_INET, Prefixlen: 8, Scope: unix.RT_SCOPE_HOST, Index: lo},
+			attribute{unix.IFA_ADDRESS, loopback.As4()}, attribute{unix.IFA_LOCAL, loopback.As4()})
+		reply.add(unix.RTM_NEWADDR, unix.IfAddrmsg{Family: unix.AF_INET, Prefixlen: bits, Index: eth0},
+			attribute{unix.IFA_ADDRESS, own}, attribute{unix.IFA_LOCAL, own})
+	case unix.RTM_GETROUTE:
+		route, device := unix.RtMsg{Family: unix.AF_INET, Table: unix.RT_TABLE_MAIN, Type: unix.RTN_UNICAST}, attribute{unix.RTA_OIF, uint32(eth0)}
+		reply.add(unix.RTM_NEWROUTE, route, attribute{unix.RTA_GATEWAY, Address(gatewayNumber).As4()}, device)
+		route.Dst_len, route.Scope = bits, unix.RT_SCOPE_LINK
+		reply.add(unix.RTM_NEWROUTE, route, attribute{unix.RTA_DST, subnet.Addr().As4()}, attribute{unix.RTA_PREFSRC, own}, device)
+	case unix.RTM_GETNEIGH:
+	default:
+		return syscalls.Escape("sent a netlink request")
 	}
-	for i, device := range []struct {
-		name    string
-		flags   uint32
-		address netip.Prefix
-	}{
-		{"lo", unix.IFF_LOOPBACK, netip.PrefixFrom(loopback, 32)},
-		{"eth0", 0, netip.PrefixFrom(s.owner.host.address, subnet.Bits())},
-	} {
-		switch header.Type {
-		case unix.RTM_GETLINK:
-			link := unix.IfInfomsg{Index: int32(i + 1), Flags: unix.IFF_UP | unix.IFF_RUNNING | device.flags}
-			message(unix.RTM_NEWLINK, link, unix.IFLA_IFNAME, []byte(device.name+"\x00"))
-		case unix.RTM_GETADDR:
-			address := unix.IfAddrmsg{Family: unix.AF_INET, Prefixlen: uint8(device.address.Bits()), Index: uint32(i + 1)}
-			message(unix.RTM_NEWADDR, address, unix.IFA_ADDRESS, device.address.Addr().AsSlice())
-		case unix.RTM_GETROUTE:
-		default:
-			return syscalls.Escape("sent a netlink request")
-		}
-	}
-	message(unix.NLMSG_DONE, int32(0), 0, nil)
-	s.enqueue(datagram{payload: reply})
+	reply.add(unix.NLMSG_DONE, int32(0))
+	s.enqueue(datagram{payload: reply.bytes})
 	return nil
+}
+
+// Routes returns the text of /proc/net/route.
+func Routes() string {
+	hex := func(a netip.Addr) uint32 { return binary.NativeEndian.Uint32(a.AsSlice()) }
+	return fmt.Sprintf("Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT\n"+
+		"eth0\t00000000\t%08X\t0003\t0\t0\t0\t00000000\t0\t0\t0\neth0\t%08X\t00000000\t0001\t0\t0\t0\t00FFFFFF\t0\t0\t0\n",
+		hex(Address(gatewayNumber)), hex(subnet.Addr()))
 }

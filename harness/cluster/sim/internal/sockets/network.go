@@ -57,8 +57,16 @@ type Timeouts struct {
 	User time.Duration
 }
 
-// Hosts have loopback addresses, so that traffic could not leave the machine even if it escaped.
-var subnet = netip.MustParsePrefix("127.77.0.0/24")
+var (
+	// Hosts have private addresses, because many servers refuse to advertise a loopback one. The patched runtime keeps
+	// real sockets from reaching them.
+	subnet = netip.MustParsePrefix("10.77.0.0/24")
+	// aliases are the hosts' addresses in releases up to 0.3.0, which users' configurations and certificates may name.
+	aliases = netip.MustParsePrefix("127.77.0.0/24")
+)
+
+// gatewayNumber is the last byte of the address of the default route, at which nothing answers.
+const gatewayNumber = 253
 
 // Address returns the IP address of the node with the given number, starting at 1.
 func Address(number int) netip.Addr {

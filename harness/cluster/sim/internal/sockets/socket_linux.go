@@ -22,8 +22,8 @@ type socket struct {
 	unblocked      bool // package net is closing it
 }
 
-// An endpoint is a TCP, UDP or Unix domain socket, a netlink socket that lists interfaces, or one end
-// of a pipe.
+// An endpoint is a TCP, UDP or Unix domain socket, a netlink socket that lists interfaces, a [Queue], or
+// one end of a pipe.
 type endpoint struct {
 	owner        *Table
 	family, kind int // such as AF_INET and SOCK_STREAM
@@ -236,6 +236,8 @@ func (s *socket) send(p []byte, to address) (int, error) {
 	switch {
 	case s.family == unix.AF_NETLINK:
 		return len(p), s.listInterfaces(p)
+	case s.family == unix.AF_UNSPEC:
+		return 0, unix.EBADF
 	case s.kind == unix.SOCK_DGRAM && s.family == unix.AF_UNIX:
 		return len(p), s.sendUnix(p, to.name)
 	case s.kind == unix.SOCK_DGRAM:

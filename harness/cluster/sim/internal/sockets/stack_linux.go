@@ -80,5 +80,5 @@ func (s *Stack) route(from *host, to netip.Addr) (*host, netip.Addr) {
 }
 
 func (h *host) isLocal(address netip.Addr) bool {
-	return address == h.address || address.IsLoopback() && !subnet.Contains(address)
+	return address == h.address || address.IsLoopback()
 }

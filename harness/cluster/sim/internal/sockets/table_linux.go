@@ -131,6 +131,8 @@ func (t *Table) onSocket(s *socket, c *syscalls.Call) (result uintptr, mode int,
 	case unix.SYS_WRITE, unix.SYS_WRITEV, unix.SYS_SENDTO, unix.SYS_SENDMSG:
 		result, err = s.sendCall(c)
 		return result, 'w', err
+	case unix.SYS_RECVMMSG, unix.SYS_SENDMMSG:
+		return t.firstMessage(s, c)
 	case unix.SYS_ACCEPT, unix.SYS_ACCEPT4:
 		accepted, err := s.accept()
 		if err != nil {

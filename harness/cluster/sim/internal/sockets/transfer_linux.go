@@ -87,10 +87,26 @@ func (s *socket) sendCall(c *syscalls.Call) (uintptr, error) {
 	return uintptr(n), err
 }
 
+// firstMessage executes recvmmsg or sendmmsg, which may transfer fewer messages than they are given.
+func (t *Table) firstMessage(s *socket, c *syscalls.Call) (count uintptr, mode int, err error) {
+	if c.Int(2) == 0 {
+		return 0, 0, nil
+	}
+	one := syscalls.Call{Trap: unix.SYS_SENDMSG, Args: [6]uintptr{c.Args[0], c.Args[1], c.Args[3]}, Stack: c.Stack}
+	if c.Trap == unix.SYS_RECVMMSG {
+		one.Trap = unix.SYS_RECVMSG
+	}
+	size, mode, err := t.onSocket(s, &one)
+	if err == nil {
+		*(*uint32)(unsafe.Add(c.Pointer(1), unix.SizeofMsghdr)) = uint32(size) // the other field of struct mmsghdr
+	}
+	return 1, mode, err
+}
+
 // messageFlags returns a call's MSG_ flags, if it has any.
 func messageFlags(c *syscalls.Call) int {
 	switch c.Trap {
-	case unix.SYS_RECVFROM, unix.SYS_SENDTO:
+	case unix.SYS_RECVFROM, unix.SYS_SENDTO, unix.SYS_RECVMMSG, unix.SYS_SENDMMSG:
 		return c.Int(3)
 	case unix.SYS_RECVMSG, unix.SYS_SENDMSG:
 		return c.Int(2)

@@ -10,7 +10,8 @@ import (
 var behaviors = map[string]func(){
 	"process": process, "signals": signals, "finalizer": finalizer, "mapped": mapped, "durable": durable, "full": full, "offsets": offsets, "filecalls": fileCalls,
 	"unix": unixSockets, "bulk": bulk, "gossip": gossip, "echo": echo, "client": client, "clock": clock, "stamps": stamps,
-	"poll": poll, "yield": yield, "spin": spin, "logspin": logSpin, "callspin": callSpin,
+	"poll": poll, "yield": yield, "spin": spin, "retry": retry, "callspin": callSpin,
+	"machine": machine, "watch": watch, "secrets": secrets, "addresses": addresses, "hoard": hoard, "hoardmapped": hoardMapped, "ballast": ballast, "fill": fill, "picky": picky,
 	"panic": func() { panic("planted") }, "exit": func() { os.Exit(3) }, "child": child, "epoll": epoll, "outside": outside,
 	"format": format, "formatted": formatted,
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"flag"
 	"fmt"
-	"io"
 	"log"
 	"os"
 	"os/exec"
@@ -78,20 +77,31 @@ func yield() {
 }
 
 func spin() {
-	var ready atomic.Bool
-	for !ready.Load() {
-	}
-}
-
-func logSpin() {
 	for {
-		log.Print(io.EOF)
 	}
 }
 
 func callSpin() {
 	for {
-		_, _ = os.Stat("absent")
+		_, _ = os.Stat(".")
+	}
+}
+
+// retry waits for two seconds in each of several loops that never block.
+func retry() {
+	var mu sync.Mutex
+	file, logger := must(os.Create("log")), log.New(os.Stderr, "", 0)
+	for _, attempt := range []func(){
+		func() { logger.Print(".") },
+		func() { _, _ = os.Stat("absent") },
+		func() { mu.Lock(); defer mu.Unlock() },
+		func() { must(file.WriteString(".")) },
+	} {
+		var ready atomic.Bool
+		time.AfterFunc(2*time.Second, func() { ready.Store(true) })
+		for !ready.Load() {
+			attempt()
+		}
 	}
 }
 

@@ -48,6 +48,7 @@ func simSyscall(trap, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2, errno uintptr) {
 	gp := getg()
 	c := simCall{trap: trap, args: [6]uintptr{a1, a2, a3, a4, a5, a6}, low: gp.stack.lo, high: gp.stack.hi, immediate: !simCanPark()}
 	result := c.doAtSite()
+	c.pace(result)
 	if result < 0 {
 		return ^uintptr(0), 0, uintptr(-result)
 	}
@@ -90,6 +91,10 @@ func (c *simCall) do() int {
 		return c.forward()
 	case simSendmsg, simRecvmsg:
 		return c.message()
+	case simSendmmsg, simRecvmmsg:
+		return c.firstMessage()
+	case simMincore:
+		return c.residentPages()
 	case simRead, simRecvfrom, simAccept4:
 		return c.read()
 	case simWrite, simPwrite:
@@ -144,6 +149,24 @@ func (c *simCall) message() int {
 	return c.withVectors(simRecvfrom, vectors, m.count)
 }
 
+// firstMessage executes sendmmsg or recvmmsg, which may transfer fewer messages than they are given.
+func (c *simCall) firstMessage() int {
+	const waitForOne = 0x10000 // MSG_WAITFORONE
+	if c.args[2] == 0 {
+		return 0
+	}
+	length := c.args[1] + unsafe.Sizeof(simMessage{}) // the other field of struct mmsghdr
+	if c.args[2] = c.args[3] &^ waitForOne; c.trap == simSendmmsg {
+		c.trap = simSendmsg
+	}
+	result := c.message()
+	if result < 0 {
+		return result
+	}
+	*(*uint32)(c.pointer(length)) = uint32(result)
+	return 1
+}
+
 // transfer copies size bytes between shared memory and what argument i points to.
 func (c *simCall) transfer(i int, shared, size uintptr, toShared bool) {
 	gathers := i == 1 && c.vectors != 0
@@ -183,9 +206,13 @@ func (c *simCall) size(i int, arg protocol.Arg) uintptr {
 		size := (*uint32)(c.pointer(c.args[i+1]))
 		*size = min(*size, maxAddress)
 		return uintptr(*size)
-	case protocol.Lock:
-		switch c.args[i-1] {
-		case 5, 6, 7, 36, 37, 38: // F_GETLK, F_SETLK and F_SETLKW, and the same with F_OFD_
+	case protocol.Commanded:
+		switch [2]uintptr{c.trap, c.args[i-1]} {
+		case [2]uintptr{simFcntl, 5}, [2]uintptr{simFcntl, 6}, [2]uintptr{simFcntl, 7}: // F_GETLK, F_SETLK and F_SETLKW
+		case [2]uintptr{simFcntl, 36}, [2]uintptr{simFcntl, 37}, [2]uintptr{simFcntl, 38}: // the same with F_OFD_
+		case [2]uintptr{simPrctl, 15}, [2]uintptr{simPrctl, 16}: // PR_SET_NAME and PR_GET_NAME
+		case [2]uintptr{simPrctl, 2}, [2]uintptr{simPrctl, 37}: // PR_GET_PDEATHSIG and PR_GET_CHILD_SUBREAPER
+			return 4
 		default:
 			return 0
 		}
@@ -241,7 +268,7 @@ var (
 
 // forward has the harness execute the call.
 func (c *simCall) forward() int {
-	simPolls += simCallCost
+	simLoop.polls += simCallCost
 	if c.immediate {
 		mp := acquirem()
 		c.send(protocol.Immediate, 0)

@@ -1,63 +1,23 @@
 package runtime
 
 import (
-	"internal/abi"
 	"internal/runtime/protocol"
-	"internal/runtime/syscall/linux"
 	"unsafe"
 )
 
 // This file keeps C code and assembly inside the simulation. A seccomp filter turns their system calls into
 // signals, whose handler passes them to the harness like any other.
 
-// The numbers of system calls on amd64.
+// simHostOpen opens a real file. Its name must end with a zero byte.
+//
+//go:nosplit
+func simHostOpen(name string, flags uintptr) int {
+	return simHostCall(simOpenat, simWorkingDirectory, uintptr(noescape(unsafe.Pointer(unsafe.StringData(name)))), flags, 0, 0, 0)
+}
+
 const (
-	simRead         = 0
-	simWrite        = 1
-	simOpen         = 2
-	simClose        = 3
-	simStat         = 4
-	simLseek        = 8
-	simMmap         = 9
-	simMprotect     = 10
-	simMunmap       = 11
-	simBrk          = 12
-	simSigaction    = 13
-	simSigprocmask  = 14
-	simSigreturn    = 15
-	simPread        = 17
-	simPwrite       = 18
-	simReadv        = 19
-	simWritev       = 20
-	simSchedYield   = 24
-	simMremap       = 25
-	simMadvise      = 28
-	simDup2         = 33
-	simNanosleep    = 35
-	simSetitimer    = 38
-	simSendto       = 44
-	simRecvfrom     = 45
-	simSendmsg      = 46
-	simRecvmsg      = 47
-	simSetsockopt   = 54
-	simExecve       = 59
-	simFcntl        = 72
-	simGettimeofday = 96
-	simGetpid       = 39
-	simPersonality  = 135
-	simPrctl        = 157
-	simTime         = 201
-	simFutex        = 202
-	simClockGettime = 228
-	simExitGroup    = 231
-	simTgkill       = 234
-	simAccept4      = 288
-	simDup3         = 292
-	simPreadv       = 295
-	simPwritev      = 296
-	simGetrandom    = 318
-	simPreadv2      = 327
-	simPwritev2     = 328
+	simWorkingDirectory = ^uintptr(99) // AT_FDCWD
+	simReadWrite        = 2            // O_RDWR
 )
 
 // simDieWithHarness has the kernel kill the program when the harness's end of the lifeline is closed.
@@ -74,7 +34,7 @@ func simDieWithHarness() {
 }
 
 // simFixAddresses starts the program again without address space randomization, because Go code can see
-// the addresses that malloc returns.
+// the addresses that malloc returns, and those of the globals of a position-independent executable.
 func simFixAddresses() {
 	const query, noRandomize = 0xffffffff, 0x40000
 	old := simHostCall(simPersonality, query, 0, 0, 0, 0, 0)
@@ -85,21 +45,20 @@ func simFixAddresses() {
 		args := uintptr(unsafe.Pointer(argv))
 		simHostCall(simExecve, uintptr(unsafe.Pointer(unsafe.StringData("/proc/self/exe\x00"))), args, args+uintptr(argc+1)*8, 0, 0, 0)
 	}
-	simFail("uses cgo on a machine that does not let it turn off address space randomization (CGO_ENABLED=0 may avoid that)", nil)
+	simHeader().RandomAddresses = true
 }
 
-// simVDSOTime is the address of the vDSO's function time, which Go does not use.
+// simVDSOTime is the address of the vDSO's function time, which Go does not use and arm64 lacks.
 var simVDSOTime uintptr
 
 // simRedirectVDSO replaces the functions through which C reads clocks and random numbers by system calls.
 func simRedirectVDSO() {
-	const readWrite = 2 // O_RDWR
-	memory := simHostCall(simOpen, uintptr(unsafe.Pointer(unsafe.StringData("/proc/self/mem\x00"))), readWrite, 0, 0, 0, 0)
+	memory := simHostOpen("/proc/self/mem\x00", simReadWrite)
 	for _, function := range [...]struct{ address, trap uintptr }{
 		{vdsoGettimeofdaySym, simGettimeofday}, {vdsoClockgettimeSym, simClockGettime}, {simVDSOTime, simTime}, {vdsoGetrandomSym, simGetrandom},
 	} {
-		code := [...]byte{0xb8, byte(function.trap), byte(function.trap >> 8), 0, 0, 0x0f, 0x05, 0xc3} // mov eax, trap; syscall; ret
-		if function.address != 0 && simHostCall(simPwrite, uintptr(memory), uintptr(noescape(unsafe.Pointer(&code))), uintptr(len(code)), function.address, 0, 0) != len(code) {
+		code := simStub(function.trap)
+		if function.address != 0 && simHostCall(simPwrite, uintptr(memory), uintptr(noescape(unsafe.Pointer(&code))), unsafe.Sizeof(code), function.address, 0, 0) < 0 {
 			simFail("uses cgo on a machine that does not let it replace the vDSO's clocks (CGO_ENABLED=0 may avoid that)", nil)
 		}
 	}
@@ -149,16 +108,14 @@ func (f *simFilter) allowFrom(start, end uintptr, ranges ...simRange) {
 
 // simThreads returns the number of threads, or less than 1 if it is unknown.
 func simThreads() int {
-	const links = 2 // the index of st_nlink, which counts . and .. too
-	var stat [18]int
-	simHostCall(simStat, uintptr(unsafe.Pointer(unsafe.StringData("/proc/self/task\x00"))), uintptr(noescape(unsafe.Pointer(&stat))), 0, 0, 0, 0)
-	return stat[links] - 2
+	var stat [36]uint32
+	simHostCall(simFstatat, simWorkingDirectory, uintptr(unsafe.Pointer(unsafe.StringData("/proc/self/task\x00"))), uintptr(noescape(unsafe.Pointer(&stat))), 0, 0, 0)
+	return int(stat[simLinksOffset/4]) - 2 // . and .. are links too
 }
 
 // simConfine installs the filter and starts the watch for spins. It runs before packages are initialized.
 func simConfine() {
 	const (
-		amd64                      = 0xc000003e // AUDIT_ARCH_X86_64
 		result, trap               = 0x06, 0x30000
 		setSeccomp, noNewPrivilege = 22, 38 // options of prctl
 		filterMode                 = 2
@@ -171,14 +128,14 @@ func simConfine() {
 	}
 	simHandleSignal = simSignal
 	var f simFilter
-	own := abi.FuncPCABIInternal(linux.Syscall6)
+	own := simHostCallEntry()
 	end := own
 	for findfunc(end).entry() == own { // the wrapper of simHostCall
 		end++
 	}
 	f.allowFrom(own, end)
 	call := func(trap uint32, more ...simRange) []simRange {
-		return append([]simRange{simIs(simDataArch, amd64), simIs(simDataTrap, trap)}, more...)
+		return append([]simRange{simIs(simDataArch, simAuditArch), simIs(simDataTrap, trap)}, more...)
 	}
 	for _, trap := range [...]uint32{simSigreturn, simExitGroup, simBrk, simSchedYield} {
 		f.allow(call(trap)...)
@@ -208,11 +165,10 @@ func simConfine() {
 
 // simTrapped executes the system call that the filter has stopped.
 func simTrapped(context *sigctxt) {
-	r := context.regs()
-	c := simCall{trap: uintptr(r.rax), immediate: true, context: (*sigctxt)(noescape(unsafe.Pointer(context)))}
-	c.args = [6]uintptr{uintptr(r.rdi), uintptr(r.rsi), uintptr(r.rdx), uintptr(r.r10), uintptr(r.r8), uintptr(r.r9)}
+	trap, args, result := context.simRegisters()
+	c := simCall{trap: trap, args: args, immediate: true, context: (*sigctxt)(noescape(unsafe.Pointer(context)))}
 	const futexWake, futexCommand = 1, 0x7f
-	r.rax = 0
+	*result = 0
 	switch {
 	case c.trap == simSigprocmask || c.trap == simSigaction: // C code sees no signals
 		if old := unsafe.Pointer(c.args[2]); old != nil && c.trap == simSigaction {
@@ -227,13 +183,13 @@ func simTrapped(context *sigctxt) {
 		simPollImmediately()
 		fallthrough
 	default:
-		r.rax = uint64(c.do())
+		*result = uint64(c.do())
 	}
 }
 
 // simPollImmediately is simPoll for C code, which makes the whole program sleep.
 func simPollImmediately() {
-	if simPolls > simPollLimit {
+	if simLoop.polls > simPollLimit {
 		duration := timespec{tv_nsec: simPollSleep}
 		c := simCall{trap: simNanosleep, args: [6]uintptr{uintptr(noescape(unsafe.Pointer(&duration)))}, immediate: true}
 		c.forward()

@@ -9,8 +9,8 @@ import (
 // harness can read them however the program ends. No counter has been set yet, but the first and the last page
 // also have other variables.
 func simShareCounters() {
-	const page, mapShared = 4096, 1
-	first, last := firstmoduledata.covctrs, firstmoduledata.ecovctrs
+	const mapShared = 1
+	page, first, last := physPageSize, firstmoduledata.covctrs, firstmoduledata.ecovctrs
 	start, end := alignDown(first, page), alignUp(last, page)
 	if first == last || end-start > protocol.CoverageSize {
 		return

@@ -76,10 +76,9 @@ func (c *simCall) mapFile() int {
 	var path [64]byte
 	name := strconv.AppendInt(append(path[:0], "/proc/"...), simHeader().HarnessPID, 10)
 	_ = strconv.AppendInt(append(name, "/fd/"...), int64(theirs), 10)
-	const readWrite = 2 // O_RDWR
-	fd := simHostCall(simOpen, uintptr(noescape(unsafe.Pointer(&path))), readWrite, 0, 0, 0, 0)
+	fd := simHostOpen(unsafe.String(&path[0], len(path)), simReadWrite)
 	if fd < 0 { // a file of the host, which the harness does not let the program write to
-		fd = simHostCall(simOpen, uintptr(noescape(unsafe.Pointer(&path))), _O_RDONLY, 0, 0, 0, 0)
+		fd = simHostOpen(unsafe.String(&path[0], len(path)), _O_RDONLY)
 	}
 	if fd < 0 {
 		simFail("tried to map a file, but /proc does not show the harness's descriptors", c.context)
@@ -91,4 +90,55 @@ func (c *simCall) mapFile() int {
 		simFail("mapped more memory than the simulation has addresses for", c.context)
 	}
 	return address
+}
+
+// residentPages executes mincore. All pages count as resident.
+func (c *simCall) residentPages() int {
+	const invalid = 22 // EINVAL
+	if c.args[0]%physPageSize != 0 {
+		return -invalid
+	}
+	for i := range divRoundUp(c.args[1], physPageSize) {
+		*(*byte)(c.pointer(c.args[2] + i)) = 1
+	}
+	return 0
+}
+
+// The limit on memory concerns resident pages, because programs may reserve much more than they use. Their number
+// varies a little between runs. So that a seed repeats, a program is normally ended when its heap grows past the limit,
+// if it has used most of that. Ticks of processor time catch the rest, such as the memory of C code.
+
+// simHeapGrew is called when the heap has been given more addresses.
+func simHeapGrew() {
+	if limit := simHeader().MemoryLimit; gcController.mappedReady.Load()+gcController.heapReleased.load() > limit {
+		simLimitMemory(limit - limit/8)
+	}
+}
+
+// simLimitMemory ends the program if it uses more than the given number of bytes. Mapped files may take as much again as
+// the disk has room for.
+func simLimitMemory(most uint64) {
+	var text [128]byte
+	fd := uintptr(simHostOpen("/proc/self/statm\x00", _O_RDONLY))
+	length := simHostCall(simRead, fd, uintptr(noescape(unsafe.Pointer(&text))), uintptr(len(text)), 0, 0, 0)
+	simHostCall(simClose, fd, 0, 0, 0, 0, 0)
+	var sizes [3]uint64 // the whole address space, the resident part, and the part of that which belongs to files
+	for i, field := 0, 0; i < length && field < len(sizes); i++ {
+		if text[i] == ' ' {
+			field++
+		} else {
+			sizes[field] = sizes[field]*10 + uint64(text[i]-'0')*uint64(physPageSize)
+		}
+	}
+	if h := simHeader(); sizes[1]-sizes[2] > most || sizes[1] > most+h.DiskLimit {
+		h.OutOfMemory = true
+		simDie(_SIGKILL)
+	}
+}
+
+// simDieFirst makes the kernel kill the program before other processes, if the machine runs out of memory.
+func simDieFirst() {
+	fd := uintptr(simHostOpen("/proc/self/oom_score_adj\x00", simReadWrite))
+	simHostCall(simWrite, fd, uintptr(unsafe.Pointer(unsafe.StringData("1000"))), 4, 0, 0, 0)
+	simHostCall(simClose, fd, 0, 0, 0, 0, 0)
 }

@@ -69,6 +69,7 @@ func simWatch(c *sigctxt) {
 		simWatched.since, simWatched.ticks = simState.now, 0
 	}
 	simWatched.ticks++
+	simLimitMemory(simHeader().MemoryLimit + simHeader().MemoryLimit/8)
 	gp := getg().m.curg
 	if simWatched.ticks > simSpinTicks && gp != nil && !isSystemGoroutine(gp, false) || simWatched.ticks > simSpinTicks*3/2 {
 		simFail(simSpinProblem, c)
@@ -90,11 +91,21 @@ func simFail(problem string, c *sigctxt) {
 		pc, sp := sys.GetCallerPC(), sys.GetCallerSP()
 		systemstack(func() { traceback(pc, sp, 0, gp) })
 	case c != nil && gp.stack.lo <= c.sigsp() && c.sigsp() < gp.stack.hi:
-		tracebacktrap(c.sigpc(), c.sigsp(), c.siglr(), gp)
+		tracebacktrap(simWithLine(c.sigpc()), c.sigsp(), c.siglr(), gp)
 	default:
 		traceback(^uintptr(0), ^uintptr(0), 0, gp)
 	}
 	exit(2)
+}
+
+// simWithLine returns the nearest program counter, at or before pc, that belongs to a line. The jump of an empty loop does not.
+func simWithLine(pc uintptr) uintptr {
+	for f := findfunc(pc); f.valid() && pc > f.entry(); pc -= sys.PCQuantum {
+		if _, line := funcline(f, pc); line != 0 {
+			break
+		}
+	}
+	return pc
 }
 
 // simEscape is simFail for the standard library.

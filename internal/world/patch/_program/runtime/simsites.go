@@ -169,6 +169,7 @@ func simEnterSites(kind protocol.SiteKind, found []int32) (sites []int32, fail b
 
 // simEnter is called before an operation that has one site and cannot fail. It returns the site, or simNoSite.
 func simEnter(kind protocol.SiteKind) int32 {
+	simPoll(simLockCost)
 	found := [1]int32{simNoSite}
 	simEnterSites(kind, found[:])
 	return found[0]
@@ -256,24 +257,19 @@ func (c *simCall) doAtSite() int {
 
 // siteKind returns 0 if the call is not a site.
 func (c *simCall) siteKind() protocol.SiteKind {
-	const (
-		msync, connect, fsync, fdatasync, truncate, ftruncate  = 26, 42, 74, 75, 76, 77
-		openat, mkdirat, unlinkat, renameat, linkat, symlinkat = 257, 258, 263, 264, 265, 266
-		fallocate, renameat2                                   = 285, 316
-	)
 	isSocket, isFile := c.args[0] >= protocol.FirstSocket, c.args[0] > 2 && c.args[0] < protocol.FirstSocket
 	switch c.trap {
-	case fsync, fdatasync, msync:
+	case simFsync, simFdatasync, simMsync:
 		return protocol.SyncSite
-	case truncate, ftruncate, mkdirat, unlinkat, renameat, renameat2, linkat, symlinkat, fallocate:
+	case simTruncate, simFtruncate, simMkdirat, simUnlinkat, simRenameat, simRenameat2, simLinkat, simSymlinkat, simFallocate:
 		return protocol.WriteSite
-	case openat:
+	case simOpenat:
 		return protocol.ReadSite
 	case simRead, simPread, simReadv, simPreadv:
 		if isFile {
 			return protocol.ReadSite
 		}
-	case simWrite, simPwrite, simWritev, simPwritev, simSendto, simSendmsg, connect, simAccept4:
+	case simWrite, simPwrite, simWritev, simPwritev, simSendto, simSendmsg, simSendmmsg, simConnect, simAccept4:
 		if isFile {
 			return protocol.WriteSite
 		} else if isSocket {

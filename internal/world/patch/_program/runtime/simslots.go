@@ -124,10 +124,6 @@ func (c *simCall) write() int {
 	} else {
 		result = c.forward()
 	}
-	simPolls = 0
-	if c.args[0] <= 2 && !c.immediate {
-		simPaceLog()
-	}
 	return result
 }
 

@@ -1,21 +1,11 @@
 package runtime
 
-import "unsafe"
-
-// Computation takes no virtual time, so a goroutine that waits for the clock in a loop would wait forever.
-// It therefore sleeps for simPollSleep whenever the program has done simPollLimit units of polling at one
-// virtual time. Writing starts the count again, so that a loop which only reads the clock for its log
-// lines is reported as a spin.
-const (
-	simPollLimit = 1000
-	simPollSleep = 1e6
-
-	simClockCost   = 1
-	simGoschedCost = 5
-	simCallCost    = 30
+import (
+	"internal/runtime/protocol"
+	"unsafe"
 )
 
-var simPolls int
+var simLoop simLoopState
 
 // simCanPark reports whether the caller is a goroutine of the program that may block.
 //
@@ -25,39 +15,26 @@ func simCanPark() bool {
 	return gp == gp.m.curg && gp.m.locks == 0 && gp.m.preemptoff == "" && gp.m.dying == 0 && gp.syscallsp == 0
 }
 
+// simPoll records work that a loop might do while it waits, and sleeps if there has been too much.
 func simPoll(cost int) {
-	if simPolls += cost; simPolls > simPollLimit && simCanPark() && !isSystemGoroutine(getg(), false) {
-		simPolls = 0
-		timeSleep(simPollSleep)
+	if simLoop.polls += cost; simLoop.polls > simPollLimit && mainStarted && simCanPark() && !isSystemGoroutine(getg(), false) {
+		simLoop.pause(simState.now)
 	}
 }
 
-// A goroutine that retries at once and logs each failure would keep the others from ever removing the cause. After
-// simLogBurst lines at one virtual time it therefore sleeps, twice as long each time. If it still goes on after
-// simMaxLogPauses, which add up to four seconds, it is left to be reported as a spin.
-const (
-	simLogBurst     = 500
-	simMaxLogPauses = 12
-)
-
-var simLog struct {
-	at            int64 // the virtual time of the last line
-	pausedUntil   int64
-	lines, pauses int
-}
-
-// simPaceLog is called after a write to standard output or error.
-func simPaceLog() {
-	if simLog.at != simState.now {
-		simLog.at, simLog.lines = simState.now, 0
-		if simState.now > simLog.pausedUntil+1e9 { // more than the delays of simDelay add up to
-			simLog.pauses = 0
-		}
-	}
-	if simLog.lines++; simLog.lines > simLogBurst && simLog.pauses < simMaxLogPauses {
-		pause := int64(simPollSleep) << simLog.pauses
-		simLog.lines, simLog.pauses, simLog.pausedUntil = 0, simLog.pauses+1, simState.now+pause
-		timeSleep(pause)
+// pace is called after each call that Go code makes.
+func (c *simCall) pace(result int) {
+	switch writes := c.trap == simWrite || c.trap == simSendto; {
+	case result == -_EAGAIN:
+	case result < 0:
+		simPoll(0) // forward has counted it
+	case writes && c.args[0] < protocol.FirstSocket: // perhaps a log
+		simPoll(simLogCost)
+	case writes:
+		simLoop.polls = 0
+		fallthrough
+	default:
+		simLoop.progress()
 	}
 }
 
@@ -122,4 +99,14 @@ func simSetProcs(n int) (old int) {
 		simProcs = n
 	}
 	return old
+}
+
+// simEntropy fills the seed of FIPS 140 mode.
+//
+//go:linkname simEntropy
+func simEntropy(seed []byte) bool {
+	for i := range seed {
+		seed[i] = byte(rand())
+	}
+	return true
 }

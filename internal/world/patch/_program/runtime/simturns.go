@@ -45,15 +45,18 @@ func simHostCall(trap, a1, a2, a3, a4, a5, a6 uintptr) int {
 func simAttach() {
 	const mapShared = 1
 	if simHostCall(simMmap, simMemory, protocol.Size, _PROT_READ|_PROT_WRITE, mapShared|simMapNoReplace, protocol.MemoryFD, 0) != simMemory {
-		print("this program was built for rashomon's simulation, and runs only there\n")
+		print("this program was built for rashomon's simulation, and runs only there, with addresses of 48 bits\n")
 		exit(2)
 	}
 	simState.attached, simState.now, simState.seed = true, simHeader().Now, simHeader().Seed
 	simState.startedAt, simState.collectedAt = simState.now, simState.now
 	numCPUStartup = 1
 	simDieWithHarness()
-	if iscgo {
+	simDieFirst()
+	if isPIE := firstmoduledata.text >= 1<<32; iscgo || isPIE {
 		simFixAddresses()
+	}
+	if iscgo {
 		simRedirectVDSO()
 	}
 	simShareCounters()
@@ -63,10 +66,10 @@ func simAttach() {
 // simYield ends the program's turn, and returns when the next one begins.
 func simYield(idle bool) {
 	h := simHeader()
-	h.Idle = idle
+	h.Idle, h.Allocated = idle, gcController.totalAlloc.Load()
 	simAwaitHarness()
 	if simState.turns++; h.Now != simState.now {
-		simState.now, simState.turns, simState.calls, simPolls = h.Now, 0, 0, 0
+		simState.now, simState.turns, simState.calls, simLoop.polls = h.Now, 0, 0, 0
 	}
 	// The order of goroutines, select cases and map entries depends only on the seed and the time, so that
 	// a small change to the program leaves the rest of a trial as it was.

@@ -14,12 +14,8 @@ type simProcess struct {
 	// socketTrap is the number of the socket system call, the only one that starts interception for clients.
 	socketTrap uintptr
 	semaphores []simSemaphore
-	// spins counts the calls of Gosched at the virtual time spunAt.
-	spins  int
-	spunAt int64
-	// clockReads counts the calls of time.Now at the virtual time readAt, since the last system call.
-	clockReads int
-	readAt     int64
+	loop       simLoopState
+	polledAt   int64 // the virtual time to which loop.polls refers
 	// stalls counts the delays of locks that followed each other, the last of which ended at stalledUntil.
 	stalls       int
 	stalledUntil int64
@@ -142,7 +138,7 @@ func simUnhook(p *simProcess) simHandler {
 	if p.dead { // simKill could not remove this goroutine
 		goexit1()
 	}
-	getg().unhooked, p.clockReads = true, 0
+	getg().unhooked = true
 	return p.handler
 }
 
@@ -177,8 +173,10 @@ func simIntercepts(trap, a1 uintptr) bool {
 func simSyscall(trap, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2, errno uintptr) {
 	gp := getg()
 	low, high := gp.stack.lo, gp.stack.hi
-	r1, errno = simUnhook(simCurrent()).Syscall(trap, [6]uintptr{a1, a2, a3, a4, a5, a6}, low, high)
+	p := simCurrent()
+	r1, errno = simUnhook(p).Syscall(trap, [6]uintptr{a1, a2, a3, a4, a5, a6}, low, high)
 	simRehook()
+	p.countCall(a1, errno)
 	if GOARCH == "amd64" && errno == 0 { // Linux leaves the third argument in the second result's register
 		r2 = a3
 	}
@@ -283,28 +281,50 @@ var simSpinVar func()
 
 func init() { simSpinVar = simSpin }
 
-// simSpin lets virtual time pass if the caller's process keeps calling Gosched. It is probably waiting
-// for a goroutine that sleeps or syncs.
-func simSpin() {
-	p, now := simCurrent(), getg().bubble.now
-	if p.spunAt != now {
-		p.spins, p.spunAt = 0, now
+// simSpin is called by Gosched.
+func simSpin() { simCurrent().poll(simGoschedCost) }
+
+// count records work that a loop might do while it waits, and reports whether there has been too much.
+func (p *simProcess) count(cost int) bool {
+	if now := getg().bubble.now; p.polledAt != now {
+		p.loop.polls, p.polledAt = 0, now
 	}
-	if p.spins++; p.spins > 200 {
-		timeSleep(200e3)
+	p.loop.polls += cost
+	return p.loop.polls > simPollLimit
+}
+
+// poll is like count, but then sleeps.
+func (p *simProcess) poll(cost int) {
+	if gp := getg(); p.count(cost) && gp == gp.m.curg && gp.m.locks == 0 {
+		p.loop.pause(gp.bubble.now)
 	}
 }
 
-// simPollClock lets virtual time pass if a node keeps reading the clock and does nothing else.
-func simPollClock(gp *g) {
-	p := gp.process
-	if p.readAt != gp.bubble.now {
-		p.clockReads, p.readAt = 0, gp.bubble.now
-	}
-	if p.clockReads++; p.clockReads > 20_000 && gp == gp.m.curg && gp.m.locks == 0 {
-		timeSleep(1e6) // about as long as those calls take
+// countCall records a system call with its first argument. It never sleeps, because a kill would then leave
+// os.Stderr locked for all nodes.
+func (p *simProcess) countCall(fd, errno uintptr) {
+	const again = 11 // EAGAIN
+	switch {
+	case errno == again:
+	case errno != 0:
+		p.count(simCallCost)
+	case fd == 1 || fd == 2:
+		p.count(simLogCost)
+	default:
+		p.loop.polls = 0
+		p.loop.progress()
 	}
 }
+
+// simEntropy fills the seed of FIPS 140 mode, if the caller is simulated.
+//
+//go:linkname simEntropy
+func simEntropy(seed []byte) bool { return bubbleRead(seed) }
+
+// simRunning reports whether any goroutine of the process is in a simulation.
+//
+//go:linkname simRunning
+func simRunning() bool { return simBubbles > 0 }
 
 // simEpoch is the virtual time at which a bubble starts.
 const simEpoch = 946684800e9
@@ -316,7 +336,7 @@ func simNow() (sec int64, nsec int32, mono int64) {
 	if gp.bubble == nil {
 		return simEpoch / 1e9, 0, -1
 	}
-	simPollClock(gp)
+	gp.process.poll(simClockCost)
 	wall := gp.process.handler.Wall(gp.bubble.now)
 	if sec, nsec = wall/1e9, int32(wall%1e9); nsec < 0 {
 		sec, nsec = sec-1, nsec+1e9

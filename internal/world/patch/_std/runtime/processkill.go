@@ -166,6 +166,9 @@ func simBeginLock() bool {
 	if p.stallOdds != 0 && instantRandom(gp, false)%p.stallOdds == 0 {
 		simStall(p, gp)
 	}
+	if p.node && p.count(simLockCost) && !simHoldsLock(gp) {
+		p.loop.pause(gp.bubble.now)
+	}
 	gp.unhooked, gp.locking = true, true
 	return true
 }
@@ -173,24 +176,29 @@ func simBeginLock() bool {
 // simStall delays a goroutine by 8 µs to 16 ms, as a busy machine might. Otherwise no timer could
 // fire between two steps of a computation. Goroutines that hold a lock are spared, so that a stall
 // never makes a kill land in a critical section. Only a few delays follow each other without a wait in
-// between, or a spin would let virtual time advance and never be reported.
+// between, so that a long computation stays short.
 func simStall(p *simProcess, gp *g) {
 	const maxInARow = 16
 	if gp.bubble.now != p.stalledUntil {
 		p.stalls = 0
-	} else if p.stalls >= maxInARow {
-		return
 	}
-	for _, held := range gp.bubble.held {
-		if held.locker == gp.goid {
-			return
-		}
+	if p.stalls >= maxInARow || simHoldsLock(gp) {
+		return
 	}
 	random := instantRandom(gp, false)
 	least := int64(1) << (13 + random%11)
 	p.stalls++
 	timeSleep(least + int64(random>>32)%least)
 	p.stalledUntil = gp.bubble.now
+}
+
+func simHoldsLock(gp *g) bool {
+	for _, held := range gp.bubble.held {
+		if held.locker == gp.goid {
+			return true
+		}
+	}
+	return false
 }
 
 // simEndLock records a lock. A mutex counts its waiters, so simKill leaves those alone, and they exit here.

@@ -1,3 +1,5 @@
+//go:build amd64 || arm64
+
 package sim
 
 import (
@@ -33,6 +35,8 @@ type programTest struct {
 	pkg, behavior string
 	nodes         int    // 0 means 1
 	seed          uint64 // 0 means 1
+	// edit changes each node's program. It may be nil.
+	edit func(*cluster.Program)
 	// act is called when the nodes have run for two seconds. It may be nil.
 	act func(ctx context.Context, s *simulation) error
 }
@@ -47,7 +51,11 @@ func (p programTest) run(t *testing.T) programRun {
 	spec := cluster.Spec{
 		Nodes: cluster.Names(max(p.nodes, 1)), Logs: dir, SyncTime: time.Millisecond,
 		Program: func(at cluster.Place) cluster.Program {
-			return cluster.Program{Package: p.pkg, Args: []string{p.behavior, "-id", at.Node}, Env: []string{"NODE=" + at.Node}}
+			program := cluster.Program{Package: p.pkg, Args: []string{p.behavior, "-id", at.Node}, Env: []string{"NODE=" + at.Node}}
+			if p.edit != nil {
+				p.edit(&program)
+			}
+			return program
 		},
 		Exited: func(node cluster.Node, status string) { run.exits = append(run.exits, node+" "+status) },
 		Lost:   func(name, how string) { run.escapes = append(run.escapes, name+" "+how) },
@@ -144,7 +152,7 @@ func TestProgramBehaviors(t *testing.T) {
 		{programTest{pkg: goProgram, behavior: "poll"}, []string{"done"}},
 		{programTest{pkg: goProgram, behavior: "yield"}, []string{"done"}},
 		{programTest{pkg: goProgram, behavior: "unix"}, []string{"done"}},
-		{programTest{pkg: goProgram, behavior: "bulk", nodes: 2}, []string{"timeout true", "datagram ping 7000 <nil>", "own address 127.77.0.1", "unknown host true"}},
+		{programTest{pkg: goProgram, behavior: "bulk", nodes: 2}, []string{"timeout true", "datagram ping 7000 <nil>", "own address 10.77.0.1", "unknown host true"}},
 		{programTest{pkg: goProgram, behavior: "durable", act: restart(cluster.Unharmed, cluster.Unsynced)}, []string{`found ""`, `found "su"`, `found "sus"`}},
 		{programTest{pkg: cProgram, behavior: "durable", act: restart(cluster.Unharmed, cluster.Unsynced)}, []string{`found ""`, `found "su"`, `found "sus"`}},
 		{programTest{pkg: goProgram, behavior: "mapped", act: restart(cluster.Unharmed, cluster.Unsynced)}, []string{"found 0 0", "found 1 1", "found 2 0", "done"}},
@@ -214,8 +222,7 @@ func TestProgramEscapes(t *testing.T) {
 		{cProgram, "thread", `system call clone3? in the C function startThread, called from main.main`},
 		{cProgram, "constructor", `started a thread in a constructor`},
 		{cProgram, "wait", `system call read in C code, which blocked`},
-		{goProgram, "spin", `without blocking .* in main.spin`},
-		{goProgram, "logspin", `without blocking .* in main.logSpin`},
+		{goProgram, "spin", `without blocking .* in main.spin \(process.go:[1-9]`},
 		{goProgram, "callspin", `without blocking .* in main.callSpin`},
 	} {
 		t.Run(test.behavior, func(t *testing.T) {
@@ -227,13 +234,9 @@ func TestProgramEscapes(t *testing.T) {
 	}
 }
 
-// The delays at sites let virtual time advance, which must not hide a spin that logs.
-func TestProgramSpinsDespiteDelays(t *testing.T) {
-	seed := seedWith(delayLevels[len(delayLevels)-1])
-	run := programTest{pkg: goProgram, behavior: "logspin", seed: seed, act: sleep(30 * time.Second)}.run(t)
-	if len(run.escapes) != 1 || !strings.Contains(run.escapes[0], "main.logSpin") {
-		t.Errorf("escapes %q", run.escapes)
-	}
+// A loop that retries at once must let the cause of its failures go away, however long that takes.
+func TestProgramRetries(t *testing.T) {
+	programTest{pkg: goProgram, behavior: "retry", seed: seedWith(delayLevels[0]), act: sleep(5 * time.Second)}.run(t).want(t, "done")
 }
 
 func TestProgramRepeats(t *testing.T) {
@@ -241,6 +244,7 @@ func TestProgramRepeats(t *testing.T) {
 	for _, test := range []programTest{
 		{pkg: goProgram, behavior: "gossip", nodes: 3, act: restart(cluster.Unharmed, cluster.Unharmed)},
 		{pkg: cProgram, behavior: "observe"},
+		{pkg: goProgram, behavior: "secrets", edit: func(p *cluster.Program) { p.Env = []string{"GODEBUG=fips140=on"} }},
 	} {
 		logs := func(seed uint64) string {
 			test.seed = seed

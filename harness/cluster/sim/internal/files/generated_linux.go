@@ -1,0 +1,58 @@
+package files
+
+import (
+	"path"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// Publish adds a read-only file, such as one in /proc, whose contents come from text whenever it is read from its
+// start. It replaces the file of an earlier process.
+func (t *Table) Publish(name string, text func() string) {
+	n := t.disk.newInode(hostZone, unix.S_IFREG|0o444)
+	n.device, n.text = generated, text
+	t.disk.hostDir(path.Dir(name)).link(path.Base(name), n)
+}
+
+// PublishLink is like Publish for a symbolic link.
+func (t *Table) PublishLink(name, target string) {
+	n := t.disk.newInode(hostZone, unix.S_IFLNK|0o777)
+	n.target = target
+	t.disk.hostDir(path.Dir(name)).link(path.Base(name), n)
+}
+
+// Unpublish removes what Publish or PublishLink has added.
+func (t *Table) Unpublish(name string) { t.disk.hostDir(path.Dir(name)).remove(path.Base(name)) }
+
+// hostDir returns a simulated directory of the host zone, and creates it if necessary.
+func (d *Disk) hostDir(name string) *inode {
+	dir := d.root
+	for part := range strings.FieldsFuncSeq(name, func(r rune) bool { return r == '/' }) {
+		if dir.child(part) == nil {
+			dir.link(part, d.newInode(hostZone, unix.S_IFDIR|0o755))
+		}
+		dir = dir.child(part)
+	}
+	return dir
+}
+
+func (f *openFile) readGenerated(p []byte, at int64) int {
+	position := at
+	if at == atOffset {
+		position = f.offset
+	}
+	if position == 0 || f.text == "" {
+		f.text = f.node.text()
+	}
+	count := copy(p, f.text[min(position, int64(len(f.text))):])
+	if at == atOffset {
+		f.offset += int64(count)
+	}
+	return count
+}
+
+// isHidden reports whether a path is in a real directory whose contents vary between runs.
+func isHidden(name string) bool {
+	return strings.HasPrefix(name+"/", "/proc/") || strings.HasPrefix(name+"/", "/sys/")
+}

@@ -1,0 +1,72 @@
+package sim
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+)
+
+// The defaults of Program.SimulatedMemory and Program.SimulatedDisk.
+const defaultMemory, defaultDisk = 2 << 30, 1 << 30
+
+func memoryOf(program cluster.Program) int64 { return cmp.Or(program.SimulatedMemory, defaultMemory) }
+
+func diskOf(program cluster.Program) int64 { return cmp.Or(program.SimulatedDisk, defaultDisk) }
+
+// Refused describes the last thing that the simulation has refused a node's latest process, or returns "".
+func (s *simulation) Refused(name cluster.Node) string {
+	if n := s.nodes[name]; n != nil && n.machine != nil && n.machine.process != nil {
+		return n.machine.process.Refused()
+	}
+	return ""
+}
+
+// Untested returns what the trial could not test because of the simulation's limits.
+func (s *simulation) Untested() (all []string) {
+	var full []string
+	var limit int64
+	random := false
+	for _, name := range s.spec.Nodes {
+		m := s.nodes[name].machine
+		if m == nil {
+			return nil
+		}
+		if reached := m.disk.ReachedLimit(); reached > 0 {
+			full, limit = append(full, name), reached
+		}
+		if p, ok := m.process.(*lockstep.Process); ok && p.HasRandomAddresses() {
+			random = true
+		}
+	}
+	if len(full) > 0 {
+		all = append(all, fmt.Sprintf("more than %s of data, at which %s had a full disk; raise simulated-disk", sizeText(limit), plural.And(full)))
+	}
+	if random {
+		all = append(all, "exact replay, because this machine randomizes the addresses of a cgo or PIE server; "+
+			"in Docker, use --security-opt seccomp=unconfined")
+	}
+	return all
+}
+
+// explain adds the limit that a node has reached to its exit status.
+func (m *machine) explain(status string) string {
+	if limit := m.disk.ReachedLimit(); limit > 0 && status != "exit status 0" {
+		return fmt.Sprintf("%s (its disk was full at %s; see simulated-disk)", status, sizeText(limit))
+	}
+	return status
+}
+
+// outOfMemory returns the exit status of a node that has exceeded its memory. It begins like that of a container.
+func outOfMemory(limit int64) string {
+	return fmt.Sprintf("signal: killed, out of memory at %s (see simulated-memory)", sizeText(limit))
+}
+
+func sizeText(bytes int64) string {
+	if bytes%(1<<30) == 0 {
+		return fmt.Sprint(bytes>>30, " GiB")
+	}
+	return fmt.Sprint(bytes>>20, " MiB")
+}

@@ -1,0 +1,7 @@
+package entropy
+
+import _ "unsafe"
+
+//go:linkname simEntropy runtime.simEntropy
+//go:noescape
+func simEntropy(seed []byte) bool
