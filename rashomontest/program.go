@@ -33,6 +33,8 @@ func (s System) validateProgram() error {
 		return errors.New("System.Args and Env do not apply to Containers; use testcontainers.WithCmd and WithEnv")
 	case s.Init != nil && (s.Containers != nil || attached):
 		return errors.New("System.Init does not apply to Containers or to an attached cluster")
+	case s.Package == "" && (s.SimulatedMemory != 0 || s.SimulatedDisk != 0 && s.Main == nil):
+		return errors.New("System.SimulatedMemory applies only to Package, and SimulatedDisk only to Package and Main")
 	case s.Containers != nil && s.World != nil:
 		return errors.New("System.World does not apply to Containers, which always run in Docker")
 	case s.Port < 0 || s.Port > math.MaxUint16:
@@ -76,6 +78,7 @@ func (s System) world() (cluster.World, string, error) {
 func (s System) program(place cluster.Place) cluster.Program {
 	node := nodeAt(place)
 	program := cluster.Program{Package: s.Package, Path: s.Command, Container: cluster.Container{Image: s.Image, Only: s.Image != ""}}
+	program.SimulatedMemory, program.SimulatedDisk = s.SimulatedMemory, s.SimulatedDisk
 	if s.Main != nil {
 		program.Main = func(place cluster.Place) error { return s.Main(nodeAt(place)) }
 	}

@@ -49,6 +49,9 @@ type System struct {
 	// Init returns what is done once, before a node's first start: files that the server then owns, and a command such
 	// as "mystore format". Main can have only the files, and Containers neither.
 	Init func(Node) Init
+	// SimulatedMemory and SimulatedDisk limit each node in the simulation, in bytes. The defaults are 2 GiB and 1 GiB.
+	// The first applies to a Package, and the second also to Main.
+	SimulatedMemory, SimulatedDisk int64
 	// Port is the port on which a node in a container serves clients. The default is the one that the container
 	// exposes, or 7000 if it exposes none.
 	Port int

@@ -36,47 +36,50 @@ type file struct {
 	project *compose.Project // of the compose file; nil if there is none
 
 	clientPackage goPackage         // of the client program, if it has one
+	memory, disk  int64             // SimulatedMemory and SimulatedDisk, in bytes
 	steps         []*step           // all of them, sorted by key
 	notes         []string          // on keys that have no effect
 	chosen        map[string]string // the value of each option
 	canonical     string            // the options that differ from their default, as a command line has them
 
-	Name          string            `json:"name" jsonschema:"name of the system, as shown in reports"`
-	Program       []text            `json:"program,omitempty" jsonschema:"command that runs one node, as a list; the executable's path may be relative to this file"`
-	Go            text              `json:"go,omitempty" jsonschema:"Go main package that runs one node: a directory such as ./cmd/store, an import path, or PATH@VERSION; replaces program, and makes the simulation the default world"`
-	Args          []text            `json:"args,omitempty" jsonschema:"arguments of the go package, or those that replace the CMD of an image without program; an entry whose template expands to nothing is dropped"`
-	BuildFlags    []text            `json:"build-flags,omitempty" jsonschema:"flags of go build for the go package, such as -tags=debug"`
-	Client        clients           `json:"client,omitempty" jsonschema:"a step for each operation, or the command or Go package of a client program that reads and writes JSON lines"`
-	Database      *database         `json:"database,omitempty" jsonschema:"connection settings for a PostgreSQL- or MySQL-compatible database; makes client optional"`
-	Workloads     []string          `json:"workloads,omitempty" jsonschema:"workloads that the client program supports (default: all except kv, watch and lease)"`
-	RequestFields []string          `json:"request-fields,omitempty" jsonschema:"optional input fields of kv and watch that the client program implements: limit, count_only, revision, progress (default: none)"`
-	Lacks         []history.Kind    `json:"lacks,omitempty" jsonschema:"operations that the client program does not support; only cas is allowed"`
-	Environment   map[string]text   `json:"environment,omitempty" jsonschema:"environment variables of each node"`
-	Files         map[string]text   `json:"files,omitempty" jsonschema:"files to write into a node's directory before each start, as a map from name to content"`
-	Init          initialization    `json:"init,omitzero" jsonschema:"files to write and a command to run once for each node, before its first start"`
-	Data          []text            `json:"data,omitempty" jsonschema:"absolute paths of container directories that disk faults affect, in addition to .Data (default: the volumes of the image and the Compose service)"`
-	Port          *int              `json:"port,omitempty" jsonschema:"main port of every node, which the extra ports follow; each node then needs its own IP address, so the default world of a program is netns (default in docker: the image's only exposed TCP port, or else 7000)"`
-	Ports         []string          `json:"ports,omitempty" jsonschema:"names of the extra ports that each node needs; with compose, NAME:NUMBER or the name of a port in the Compose file"`
-	Image         text              `json:"image,omitempty" jsonschema:"container image; the nodes run in containers if there is no program, or if this machine lacks its executable"`
-	StartRestarts int               `json:"start-restarts,omitempty" jsonschema:"how many times each node may exit and be restarted before the cluster is first ready (default: 0)"`
-	Prepare       actions           `json:"prepare,omitempty" jsonschema:"step or steps that form the cluster; they run once, after the nodes listen and before the readiness check"`
-	Ready         inquiry           `json:"ready,omitempty" jsonschema:"readiness check that each node must pass before a trial starts: read, write, or a step"`
-	Claims        history.Claim     `json:"claims,omitempty" jsonschema:"guarantees that the system claims and anomalies to expect (default: linearizability)"`
-	Options       map[string][]word `json:"options,omitempty" jsonschema:"options and their values, default first; select one with FILE:NAME=VALUE; an option named version enables upgrades"`
-	Settings      map[string][]word `json:"settings,omitempty" jsonschema:"tuning parameters and their values, default first; hunt varies them by seed, and templates read .Settings.NAME"`
-	Compose       string            `json:"compose,omitempty" jsonschema:"path of a Compose file that defines the nodes; replaces program and image"`
-	Nodes         []string          `json:"nodes,omitempty" jsonschema:"Compose services to use as nodes n1, n2 and so on, each as SERVICE or SERVICE:CLIENT_PORT"`
-	Roles         []role            `json:"roles,omitempty" jsonschema:"node roles, in start order, for clusters whose nodes are not all alike"`
-	Leader        inquiry           `json:"leader,omitempty" jsonschema:"step that asks a node whether it is the leader (answer ok, ok TERM, ok SHARD=TERM for each of its shards, or no), or client to ask the client program"`
-	Downgrade     *bool             `json:"downgrade,omitempty" jsonschema:"false if nodes cannot return to the old version once all have run the new one (default: true)"`
-	Failover      *bool             `json:"failover,omitempty" jsonschema:"false if no node takes over from another, so that faults never wait for a failover (default: true)"`
-	LeaderOnly    bool              `json:"leader-only,omitempty" jsonschema:"whether only the leader serves clients; the harness then moves clients from node to node until they find it"`
-	Members       *members          `json:"members,omitempty" jsonschema:"steps that add, remove and list cluster members"`
-	Faults        map[string]fault  `json:"faults,omitempty" jsonschema:"custom faults for --nemesis, as a map from name to the steps that inject and heal each"`
-	Maintenance   maintenance       `json:"maintenance,omitempty" jsonschema:"steps for the faults transfer, snapshot, compact, defrag and admin; {{.Previous}} is the answer of the step before"`
-	Probe         *probe            `json:"probe,omitempty" jsonschema:"how to read a node's term, applied index and state hash, to check the replicas against each other"`
-	Trial         trialDefaults     `json:"trial,omitempty" jsonschema:"defaults for the flags of run, by flag name"`
-	Logs          logs              `json:"logs,omitempty" jsonschema:"extra log files to read and patterns to look for in the logs"`
+	Name            string            `json:"name" jsonschema:"name of the system, as shown in reports"`
+	Program         []text            `json:"program,omitempty" jsonschema:"command that runs one node, as a list; the executable's path may be relative to this file"`
+	Go              text              `json:"go,omitempty" jsonschema:"Go main package that runs one node: a directory such as ./cmd/store, an import path, or PATH@VERSION; replaces program, and makes the simulation the default world"`
+	Args            []text            `json:"args,omitempty" jsonschema:"arguments of the go package, or those that replace the CMD of an image without program; an entry whose template expands to nothing is dropped"`
+	BuildFlags      []text            `json:"build-flags,omitempty" jsonschema:"flags of go build for the go package, such as -tags=debug"`
+	SimulatedMemory word              `json:"simulated-memory,omitempty" jsonschema:"memory of each node of a go package in the simulation, such as 4GiB; a node that uses more is killed (default: 2GiB)"`
+	SimulatedDisk   word              `json:"simulated-disk,omitempty" jsonschema:"data that each node of a go package can write in the simulation before its disk is full, such as 8GiB (default: 1GiB)"`
+	Client          clients           `json:"client,omitempty" jsonschema:"a step for each operation, or the command or Go package of a client program that reads and writes JSON lines"`
+	Database        *database         `json:"database,omitempty" jsonschema:"connection settings for a PostgreSQL- or MySQL-compatible database; makes client optional"`
+	Workloads       []string          `json:"workloads,omitempty" jsonschema:"workloads that the client program supports (default: all except kv, watch and lease)"`
+	RequestFields   []string          `json:"request-fields,omitempty" jsonschema:"optional input fields of kv and watch that the client program implements: limit, count_only, revision, progress (default: none)"`
+	Lacks           []history.Kind    `json:"lacks,omitempty" jsonschema:"operations that the client program does not support; only cas is allowed"`
+	Environment     map[string]text   `json:"environment,omitempty" jsonschema:"environment variables of each node"`
+	Files           map[string]text   `json:"files,omitempty" jsonschema:"files to write into a node's directory before each start, as a map from name to content"`
+	Init            initialization    `json:"init,omitzero" jsonschema:"files to write and a command to run once for each node, before its first start"`
+	Data            []text            `json:"data,omitempty" jsonschema:"absolute paths of container directories that disk faults affect, in addition to .Data (default: the volumes of the image and the Compose service)"`
+	Port            *int              `json:"port,omitempty" jsonschema:"main port of every node, which the extra ports follow; each node then needs its own IP address, so the default world of a program is netns (default in docker: the image's only exposed TCP port, or else 7000)"`
+	Ports           []string          `json:"ports,omitempty" jsonschema:"names of the extra ports that each node needs; with compose, NAME:NUMBER or the name of a port in the Compose file"`
+	Image           text              `json:"image,omitempty" jsonschema:"container image; the nodes run in containers if there is no program, or if this machine lacks its executable"`
+	StartRestarts   int               `json:"start-restarts,omitempty" jsonschema:"how many times each node may exit and be restarted before the cluster is first ready (default: 0)"`
+	Prepare         actions           `json:"prepare,omitempty" jsonschema:"step or steps that form the cluster; they run once, after the nodes listen and before the readiness check"`
+	Ready           inquiry           `json:"ready,omitempty" jsonschema:"readiness check that each node must pass before a trial starts: read, write, or a step"`
+	Claims          history.Claim     `json:"claims,omitempty" jsonschema:"guarantees that the system claims and anomalies to expect (default: linearizability)"`
+	Options         map[string][]word `json:"options,omitempty" jsonschema:"options and their values, default first; select one with FILE:NAME=VALUE; an option named version enables upgrades"`
+	Settings        map[string][]word `json:"settings,omitempty" jsonschema:"tuning parameters and their values, default first; hunt varies them by seed, and templates read .Settings.NAME"`
+	Compose         string            `json:"compose,omitempty" jsonschema:"path of a Compose file that defines the nodes; replaces program and image"`
+	Nodes           []string          `json:"nodes,omitempty" jsonschema:"Compose services to use as nodes n1, n2 and so on, each as SERVICE or SERVICE:CLIENT_PORT"`
+	Roles           []role            `json:"roles,omitempty" jsonschema:"node roles, in start order, for clusters whose nodes are not all alike"`
+	Leader          inquiry           `json:"leader,omitempty" jsonschema:"step that asks a node whether it is the leader (answer ok, ok TERM, ok SHARD=TERM for each of its shards, or no), or client to ask the client program"`
+	Downgrade       *bool             `json:"downgrade,omitempty" jsonschema:"false if nodes cannot return to the old version once all have run the new one (default: true)"`
+	Failover        *bool             `json:"failover,omitempty" jsonschema:"false if no node takes over from another, so that faults never wait for a failover (default: true)"`
+	LeaderOnly      bool              `json:"leader-only,omitempty" jsonschema:"whether only the leader serves clients; the harness then moves clients from node to node until they find it"`
+	Members         *members          `json:"members,omitempty" jsonschema:"steps that add, remove and list cluster members"`
+	Faults          map[string]fault  `json:"faults,omitempty" jsonschema:"custom faults for --nemesis, as a map from name to the steps that inject and heal each"`
+	Maintenance     maintenance       `json:"maintenance,omitempty" jsonschema:"steps for the faults transfer, snapshot, compact, defrag and admin; {{.Previous}} is the answer of the step before"`
+	Probe           *probe            `json:"probe,omitempty" jsonschema:"how to read a node's term, applied index and state hash, to check the replicas against each other"`
+	Trial           trialDefaults     `json:"trial,omitempty" jsonschema:"defaults for the flags of run, by flag name"`
+	Logs            logs              `json:"logs,omitempty" jsonschema:"extra log files to read and patterns to look for in the logs"`
 }
 
 // Fields are the names of what stands in a file, and what each of them says.
@@ -222,7 +225,7 @@ func (f *file) validate() error {
 	case f.StartRestarts < 0 || f.StartRestarts > harness.MaxStartRestarts:
 		return fmt.Errorf("start-restarts: %d is out of range (want 0 to %d)", f.StartRestarts, harness.MaxStartRestarts)
 	}
-	if err := cmp.Or(f.validateGo(), f.validateInit()); err != nil {
+	if err := cmp.Or(f.validateGo(), f.validateLimits(), f.validateInit()); err != nil {
 		return err
 	}
 	if err := f.Claims.Validate(); err != nil {

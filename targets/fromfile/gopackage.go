@@ -1,11 +1,14 @@
 package fromfile
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"path/filepath"
 	"slices"
 
+	"github.com/docker/go-units"
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 
@@ -122,8 +125,26 @@ func (f *file) goNode(at place) (program cluster.Program, err error) {
 		return program, err
 	}
 	program = programIn(at.Dir, pkg, flags)
+	program.SimulatedMemory, program.SimulatedDisk = f.memory, f.disk
 	program.Args, err = fillArguments(f.Args, at)
 	return program, err
+}
+
+// validateLimits parses the sizes of a simulated node's machine.
+func (f *file) validateLimits() (err error) {
+	parse := func(key string, size word) (bytes int64) {
+		bytes, invalid := units.RAMInBytes(cmp.Or(string(size), "0"))
+		switch {
+		case size == "":
+		case f.Go.isEmpty():
+			err = fmt.Errorf("%s: applies only to go", key)
+		case invalid != nil || bytes < 16<<20 || bytes > 1<<40:
+			err = fmt.Errorf("%s: invalid size %q (want 16MiB to 1TiB, such as 4GiB)", key, size)
+		}
+		return bytes
+	}
+	f.memory, f.disk = parse("simulated-memory", f.SimulatedMemory), parse("simulated-disk", f.SimulatedDisk)
+	return err
 }
 
 // fillArguments is like fill, but drops templates that expand to nothing. A literal "" stays.
