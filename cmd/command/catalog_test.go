@@ -175,7 +175,7 @@ func TestCatalogKeepsCustomTargetsApart(t *testing.T) {
 func TestCatalogMatchesWorlds(t *testing.T) {
 	t.Setenv(kubernetes.Image, "")
 	nowhere := t.TempDir()
-	doctor := exec.CommandContext(t.Context(), os.Args[0], "doctor", "--json")
+	doctor := exec.CommandContext(t.Context(), os.Args[0], "doctor", "--quick", "--json")
 	doctor.Env = append(os.Environ(), "RASHOMON_TEST_COMMAND=yes",
 		"DOCKER_HOST=unix://"+filepath.Join(nowhere, "d"), "KUBECONFIG="+filepath.Join(nowhere, "k"))
 	text, err := doctor.Output()

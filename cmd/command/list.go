@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
+	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -133,6 +134,8 @@ func (c Command) listing(ctx context.Context, withTargets bool) (listing, error)
 type worldDiagnosis struct {
 	World  string           `json:"world"`
 	Faults []faultDiagnosis `json:"faults"`
+	// Package says whether the simulation has run a Go package: "yes", "no: REASON" or "not tried".
+	Package string `json:"package,omitempty"`
 }
 
 type faultDiagnosis struct {
@@ -142,6 +145,7 @@ type faultDiagnosis struct {
 }
 
 func doctorCommand() *cobra.Command {
+	var quick bool
 	command := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check which faults this machine can inject",
@@ -155,7 +159,11 @@ set, a pod. An unavailable fault does not change the exit code.
   kill, pause        kill or pause a whole node
   signal             kill or pause one process of a node
   clock, disk        inject clock or disk faults
-  version            restart a node with another version`,
+  version            restart a node with another version
+  package            run a Go main package as a node of the simulation
+
+For the last, it builds a small server and runs a trial of it. The first time, that
+compiles for minutes, which the first simulated run then need not do.`,
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
 			ctx, out, progress := command.Context(), command.OutOrStdout(), command.ErrOrStderr()
@@ -165,12 +173,19 @@ set, a pod. An unavailable fault does not change the exit code.
 				if err != nil {
 					return err
 				}
+				if world.Name() == choice.Sim {
+					if diagnosis.Package = diagnosePackage(ctx, quick, progress); ctx.Err() != nil {
+						return context.Cause(ctx)
+					}
+					fmt.Fprintf(out, "  package  %s\n", diagnosis.Package)
+				}
 				all = append(all, diagnosis)
 			}
 			outputOf(command).document = all
 			return nil
 		},
 	}
+	command.Flags().BoolVar(&quick, "quick", false, "compile nothing, and so do not try a simulated package")
 	printsResult(command, "the results")
 	return command
 }
