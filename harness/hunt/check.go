@@ -222,6 +222,9 @@ func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 	} else if binary.Repeats && caller.BuildSetting("-race") == "true" {
 		c.t.Log("simulated trials run without the race detector; use harness.Check to look for data races")
 	}
+	if warning := worker.HiddenFlags(); binary.Repeats && warning != "" {
+		c.t.Log(warning)
+	}
 	if err := c.relayProgress(options.Progress); err != nil {
 		return nil, err
 	}

@@ -15,8 +15,10 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
+	"testing"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
@@ -56,7 +58,9 @@ func Own(ctx context.Context, command string) (Program, error) {
 		root, err := Sources(ctx)
 		return Program{Path: command, In: root}, err
 	}
-	return ownOf(info.Path)
+	program, err := ownOf(info.Path)
+	program.Test = program.Test || testing.Testing() // the path of a main package's test has no suffix
+	return program, err
 }
 
 // ownOf is Own, of a binary that says that it was built from that.
@@ -77,9 +81,18 @@ var builds = struct {
 // Build builds the program, into the user's cache, and returns its path. For one executable it
 // does so once: the toolchain takes a second to find that there is nothing to do. Who changes the
 // sources has another executable. Progress is told if that takes seconds; it may be nil.
+//
+// If p is the running program, it keeps its -tags, its -ldflags, and variables such as GOEXPERIMENT and
+// CGO_CFLAGS. The kind's -ldflags=VALUE is added to those. The toolchain records no -ldflags for a
+// binary that was built with -trimpath, so then only those in GOFLAGS apply.
 func (p Program) Build(ctx context.Context, kind Kind, progress func(string)) (string, error) {
 	builds.Lock()
 	defer builds.Unlock()
+	var settings []debug.BuildSetting
+	if info, known := debug.ReadBuildInfo(); known && (p.Path == strings.TrimSuffix(info.Path, ".test") || p.Test && p.Path == ".") {
+		settings = info.Settings
+	}
+	kind = kind.inherit(settings)
 	// Another checkout of the module may build at the same time.
 	which := fnv.New64a()
 	fmt.Fprintf(which, "%s %s %v %q", p.Path, p.In, p.Test, kind.Flags)
@@ -102,6 +115,7 @@ func (p Program) Build(ctx context.Context, kind Kind, progress func(string)) (s
 		builds.paths[name] = path
 		return path, nil
 	}
+	dir = cmp.Or(gocommand.Env(ctx, "GOTMPDIR"), dir)
 	removeAbandoned(dir)
 	work, err := os.MkdirTemp(dir, name+workInfix)
 	if err != nil {
@@ -115,12 +129,46 @@ func (p Program) Build(ctx context.Context, kind Kind, progress func(string)) (s
 	return path, os.WriteFile(path+pairSuffix, []byte(pair(path)), 0o644)
 }
 
+// inherit returns k with all its flags and variables, given the settings of the binary that is built again.
+func (k Kind) inherit(settings []debug.BuildSetting) Kind {
+	var flags, env []string
+	own, added, hidden := "", "-s -w", false // symbols take long to link
+	for _, s := range settings {
+		switch {
+		case s.Key == "-tags":
+			flags = append(flags, "-tags="+s.Value)
+		case s.Key == "-ldflags":
+			own = s.Value
+		case s.Key == "-trimpath":
+			hidden = true
+		case strings.HasPrefix(s.Key, "GO"), strings.HasPrefix(s.Key, "CGO_"):
+			env = append(env, s.Key+"="+s.Value)
+		}
+	}
+	for _, flag := range k.Flags {
+		if value, found := strings.CutPrefix(flag, "-ldflags="); found {
+			added = value
+		} else {
+			flags = append(flags, flag)
+		}
+	}
+	k.Env = slices.Concat(env, []string{"CGO_ENABLED=0", "GOOS=" + k.GOOS, "GOARCH=" + k.GOARCH}, k.Env)
+	if strings.Contains(own, "-linkmode") && !slices.Contains(k.Env[len(env):], "CGO_ENABLED=1") {
+		added += " -linkmode=internal"
+	}
+	if !hidden { // or else it would replace the one in GOFLAGS
+		flags = slices.Insert(flags, 0, "-ldflags="+own+" "+added)
+	}
+	k.Flags = flags
+	return k
+}
+
 // workInfix is in the names of directories in which the toolchain builds.
 const workInfix = ".work-"
 
 // removeAbandoned removes what harnesses left that were killed as they built. No build takes a day.
 func removeAbandoned(dir string) {
-	left, _ := filepath.Glob(filepath.Join(dir, "*"+workInfix+"*"))
+	left, _ := filepath.Glob(filepath.Join(dir, "rashomon-*"+workInfix+"*"))
 	for _, work := range left {
 		if info, err := os.Stat(work); err == nil && time.Since(info.ModTime()) > 24*time.Hour {
 			os.RemoveAll(work)
@@ -151,13 +199,13 @@ func (p Program) compile(ctx context.Context, kind Kind, path, work string) erro
 	if p.Test {
 		args = []string{"test", "-C", p.In, "-c"}
 	}
-	env := append(os.Environ(), "CGO_ENABLED=0", "GOOS="+kind.GOOS, "GOARCH="+kind.GOARCH, "GOTMPDIR="+work)
+	env := append(os.Environ(), "GOTMPDIR="+work)
 	if strings.HasPrefix(p.Path, Module+"/") {
 		// These sources are a module of their own, whatever module or workspace this
 		// program is of: what it requires for itself is not what they need.
 		args, env = append(args, "-mod=readonly"), append(env, "GOWORK=off")
 	}
-	args = append(append(append(args, "-ldflags=-s -w"), kind.Flags...), "-buildvcs=false", "-o", path, p.Path)
+	args = append(append(args, kind.Flags...), "-buildvcs=false", "-o", path, p.Path)
 	if err := toolchain(ctx, cmp.Or(kind.Go, "go"), append(env, kind.Env...), args...); err != nil {
 		return p.failed(ctx, fmt.Errorf("go %s %s: %w", args[0], p.Path, err))
 	}

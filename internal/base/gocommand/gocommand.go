@@ -5,6 +5,7 @@ import (
 	"context"
 	"os"
 	"os/exec"
+	"strings"
 	"syscall"
 	"time"
 
@@ -19,6 +20,12 @@ func New(ctx context.Context, goCommand string, env []string, args ...string) *e
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	command.Cancel = func() error { return syscall.Kill(-command.Process.Pid, syscall.SIGKILL) }
 	return command
+}
+
+// Env returns a variable of the go command, or "".
+func Env(ctx context.Context, name string) string {
+	value, _ := New(ctx, "go", os.Environ(), "env", name).Output()
+	return strings.TrimSpace(string(value))
 }
 
 // RemoveWork removes a directory in which the go command has built. After an interrupted build,

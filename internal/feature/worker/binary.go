@@ -81,6 +81,9 @@ func Deterministic(ctx context.Context, trial harness.Trial, progress io.Writer)
 	}
 	path, err := os.Executable()
 	if !overlay.Applied() {
+		if warning := HiddenFlags(); warning != "" {
+			fmt.Fprintln(progress, warning)
+		}
 		stop := showBuild(progress)
 		path, err = overlay.Binary(ctx, rebuild.Command, nil)
 		stop()
@@ -111,9 +114,17 @@ func WithSymbols(ctx context.Context, binary pool.Binary, progress io.Writer) (p
 	}
 	binary.Path, err = program.Build(ctx, rebuild.Kind{
 		GOOS: runtime.GOOS, GOARCH: runtime.GOARCH, Go: toolchain.Go,
-		Env: append(toolchain.Env, "GOTOOLCHAIN=local"), Flags: append(toolchain.Flags, "-ldflags="),
+		Env: append(toolchain.Env, "GOTOOLCHAIN=local"), Flags: append(toolchain.Flags, "-ldflags=-s=false -w=false"),
 	}, nil)
 	return binary, err
+}
+
+// HiddenFlags returns a warning if the running program's linker flags cannot be known to its rebuild, or "".
+func HiddenFlags() string {
+	if overlay.Applied() || caller.BuildSetting("-trimpath") == "" || strings.Contains(os.Getenv("GOFLAGS"), "-ldflags") {
+		return ""
+	}
+	return "warning: -trimpath hides any -ldflags from the rebuild for the simulation; omit it, or put the -ldflags in GOFLAGS"
 }
 
 func showBuild(progress io.Writer) (stop func()) {
@@ -161,11 +172,6 @@ func rebuildTest(ctx context.Context, call caller.Call) (string, error) {
 		return "", err
 	}
 	flags := append(slices.Clone(toolchain.Flags), "-vet=off", "-race=false", "-cover=false")
-	for _, flag := range []string{"-tags", "-ldflags"} {
-		if value := caller.BuildSetting(flag); value != "" {
-			flags = append(flags, flag+"="+value)
-		}
-	}
 	return rebuild.Program{Path: call.Package, In: StartDir, Test: true}.Build(ctx, rebuild.Kind{
 		GOOS: runtime.GOOS, GOARCH: runtime.GOARCH, Go: toolchain.Go, Flags: flags,
 		Env: append(toolchain.Env, "GOTOOLCHAIN=local", "CGO_ENABLED="+cmp.Or(caller.BuildSetting("CGO_ENABLED"), "0")),
@@ -175,7 +181,7 @@ func rebuildTest(ctx context.Context, call caller.Call) (string, error) {
 // Test builds the test binary of the package in a directory, as a worker that serves the call. Remove deletes the binary,
 // and must be called even after an error.
 func Test(ctx context.Context, call caller.Call, packageDir string, virtual bool, progress io.Writer) (binary pool.Binary, remove func(), err error) {
-	dir, err := os.MkdirTemp("", "rashomon-test-")
+	dir, err := os.MkdirTemp(gocommand.Env(ctx, "GOTMPDIR"), "rashomon-test-")
 	if err != nil {
 		return binary, func() {}, err
 	}
