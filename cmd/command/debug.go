@@ -121,18 +121,12 @@ func (f *debugFlags) complete(command *cobra.Command, failing *failedrun.Case) e
 	return nil
 }
 
-// goEnv returns a variable of the go command, or "".
-func goEnv(command *cobra.Command, name string) string {
-	value, _ := gocommand.New(command.Context(), "go", os.Environ(), "env", name).Output()
-	return strings.TrimSpace(string(value))
-}
-
 // findDelve looks for dlv in PATH, and where go install puts it.
 func findDelve(command *cobra.Command) (string, error) {
 	path, err := exec.LookPath("dlv")
 	if err != nil {
-		first, _, _ := strings.Cut(goEnv(command, "GOPATH"), string(filepath.ListSeparator))
-		path, err = exec.LookPath(filepath.Join(cmp.Or(goEnv(command, "GOBIN"), filepath.Join(first, "bin")), "dlv"))
+		first, _, _ := strings.Cut(gocommand.Env(command.Context(), "GOPATH"), string(filepath.ListSeparator))
+		path, err = exec.LookPath(filepath.Join(cmp.Or(gocommand.Env(command.Context(), "GOBIN"), filepath.Join(first, "bin")), "dlv"))
 	}
 	if err != nil {
 		return "", errors.New("debug needs Delve; install it with: go install github.com/go-delve/delve/cmd/dlv@latest")
@@ -148,7 +142,7 @@ func (f *debugFlags) attach(command *cobra.Command, delve string, stopped inspec
 	if stopped.Executable == "" {
 		fmt.Fprintf(out, "all nodes run in this process; limit a breakpoint to this one with the condition runtime.curg.valgrindStackID == %d\n", number)
 	} else {
-		rules = append(failedrun.PathRules(stopped.Executable), failedrun.PathRule{Dir: filepath.Join(goEnv(command, "GOROOT"), "src")})
+		rules = append(failedrun.PathRules(stopped.Executable), failedrun.PathRule{Dir: filepath.Join(gocommand.Env(command.Context(), "GOROOT"), "src")})
 	}
 	args := []string{"attach", strconv.Itoa(stopped.PID)}
 	if f.listen != "" {
@@ -199,17 +193,20 @@ func (f *debugFlags) launchConfiguration(rules []failedrun.PathRule) []byte {
 		From string `json:"from"`
 		To   string `json:"to"`
 	}
-	paths, cache := []substitution{}, ""
+	paths := []substitution{}
 	for _, rule := range rules {
-		// One rule serves the whole module cache.
-		if root, inCache := strings.CutSuffix(rule.Dir, "/"+rule.Prefix); inCache && strings.Contains(rule.Prefix, "@") {
-			cache = root
-		} else {
-			paths = append(paths, substitution{rule.Dir, rule.Prefix})
+		// One rule serves all of a host's modules in the module cache, unless another overlaps it in either direction.
+		host, _, _ := strings.Cut(rule.Prefix, "/")
+		root, inCache := strings.CutSuffix(rule.Dir, "/"+rule.Prefix)
+		overlaps := func(other failedrun.PathRule) bool {
+			return other.Dir != root+"/"+other.Prefix && (strings.HasPrefix(other.Prefix, host) || strings.HasPrefix(other.Dir, root+"/"+host))
 		}
-	}
-	if cache != "" {
-		paths = slices.Insert(paths, len(paths)-1, substitution{cache, ""})
+		if inCache && strings.Contains(rule.Prefix, "@") && !slices.ContainsFunc(rules, overlaps) {
+			rule = failedrun.PathRule{Prefix: host, Dir: root + "/" + host}
+		}
+		if path := (substitution{rule.Dir, rule.Prefix}); !slices.Contains(paths, path) {
+			paths = append(paths, path)
+		}
 	}
 	host, port, _ := net.SplitHostPort(f.listen) // complete has tried
 	number, _ := strconv.Atoi(port)
