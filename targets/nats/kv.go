@@ -1,6 +1,7 @@
 package nats
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -82,8 +83,10 @@ const (
 // A watch is the ordered consumer of NATS' KV watchers: a push consumer without acknowledgements, in the memory of one
 // server. Like the library, it notices a lost message by the consumer's sequence, and a lost consumer by its
 // heartbeats. Unlike the library, it then ends instead of resuming, so that the history shows that.
+// It answers flow control once the earlier messages have been read, so the server waits for a slow watch.
 type watch struct {
 	client    *client
+	conn      *nats.Conn
 	messages  *nats.Subscription
 	start     int64
 	delivered uint64 // the consumer's sequence
@@ -102,16 +105,15 @@ func (c *client) WatchKeys(ctx context.Context, query kv.Query) (kv.Stream, int6
 	if query.Prefix {
 		filter += ".>"
 	}
-	conn, err := c.connection(ctx)
-	if err == nil {
-		w.messages, err = conn.SubscribeSync(conn.NewInbox())
+	if w.conn, err = c.connection(ctx); err == nil {
+		w.messages, err = w.conn.SubscribeSync(w.conn.NewInbox())
 	}
 	if err != nil {
 		return nil, 0, harness.Definite(err)
 	}
 	if _, err := c.ask(ctx, "CONSUMER.CREATE."+keys, map[string]any{"stream_name": keys, "config": map[string]any{
 		"deliver_subject": w.messages.Subject, "filter_subject": filter, "deliver_policy": "by_start_sequence", "opt_start_seq": w.start,
-		"ack_policy": "none", "max_deliver": 1, "idle_heartbeat": heartbeat, "num_replicas": 1, "mem_storage": true,
+		"ack_policy": "none", "max_deliver": 1, "idle_heartbeat": heartbeat, "flow_control": true, "num_replicas": 1, "mem_storage": true,
 	}}); err != nil {
 		return nil, 0, harness.Definite(errors.Join(err, w.Close()))
 	}
@@ -129,8 +131,15 @@ func (w *watch) Next(ctx context.Context) (kv.Batch, error) {
 			return kv.Batch{}, err
 		}
 		if w.heard = time.Now(); message.Header.Get("Status") != "" {
-			if message.Header.Get("Nats-Last-Consumer") != strconv.FormatUint(w.delivered, 10) {
+			// A request for flow control has a reply subject. Anything else must be a heartbeat, which names that
+			// subject again while the consumer waits for the answer.
+			if message.Reply == "" && message.Header.Get("Nats-Last-Consumer") != strconv.FormatUint(w.delivered, 10) {
 				return kv.Batch{}, fmt.Errorf("after %d messages, the consumer sent %v", w.delivered, message.Header)
+			}
+			if reply := cmp.Or(message.Reply, message.Header.Get("Nats-Consumer-Stalled")); reply != "" {
+				if err := w.conn.Publish(reply, nil); err != nil {
+					return kv.Batch{}, err
+				}
 			}
 			continue
 		}
