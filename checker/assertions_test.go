@@ -23,3 +23,18 @@ func TestDiskErrorsExcuseOnlyAntithesisAssertions(t *testing.T) {
 		}
 	}
 }
+
+func TestAssertionWithoutLocation(t *testing.T) {
+	for _, a := range []history.Assertion{{Unlocated: true}, {Location: "file:0"}} {
+		a.Kind, a.Name, a.Failed, a.Node = history.Always, "m", 1, "n1"
+		run := &history.Run{Manifest: history.Manifest{Version: 2}, Probes: &history.Probes{Assertions: []history.Assertion{a}}}
+		found := checker.Check(t.Context(), run, checker.Register, checker.Options{}).Violations
+		if len(found) != 1 || found[0].Sentence != `The assertion "m" failed on n1.` {
+			t.Errorf("%+v: got %+v", a, found)
+		}
+		run.Events = []history.Event{{Type: history.Inject, Fault: 1, Family: "eio", Nodes: []string{"n1"}}}
+		if found := checker.Check(t.Context(), run, checker.Register, checker.Options{}).Violations; len(found) > 0 {
+			t.Errorf("%+v: a disk error did not excuse %+v", a, found)
+		}
+	}
+}

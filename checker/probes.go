@@ -28,7 +28,7 @@ func (r *Result) checkProbes(run *history.Run) {
 		r.Assertions = append(r.Assertions, counts.Assertion{Kind: a.Kind, Name: a.Name, Held: a.Held, Failed: a.Failed})
 		switch {
 		case a.Kind != history.Always || a.Failed == 0:
-		case a.Location != "" && slices.ContainsFunc(run.Events, func(e history.Event) bool { return e.Type == history.Inject && e.Of().Exits }):
+		case (a.Location != "" || a.Unlocated) && slices.ContainsFunc(run.Events, func(e history.Event) bool { return e.Type == history.Inject && e.Of().Exits }):
 			// Servers use the SDK to assert that their disk works.
 			r.Warnings = append(r.Warnings, failedAssertion(run, a).Sentence+" That is no violation, because a disk had errors or was damaged in this run.")
 		default:
@@ -43,7 +43,7 @@ func (r *Result) checkProbes(run *history.Run) {
 
 func failedAssertion(run *history.Run, a history.Assertion) anomaly.Violation {
 	v := anomaly.Violation{Anomaly: anomaly.AssertionFailed, Sentence: fmt.Sprintf("The assertion %q failed on %s", a.Name, a.Node)}
-	if a.Location != "" {
+	if a.Location != "" && !strings.HasSuffix(a.Location, ":0") { // as 0.3.0 recorded an unknown one
 		v.Sentence += " at " + sentence.OneLine(a.Location)
 	}
 	if a.Details != "" {

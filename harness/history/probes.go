@@ -123,8 +123,10 @@ type Assertion struct {
 	// Node and Details are from the first line found that reports an Always as false.
 	Node    string `json:"node,omitempty"`
 	Details string `json:"details,omitempty"`
-	// Location is the file and line of an assertion of an Antithesis SDK, and empty for others.
+	// Location is the file and line, or else the function, of an assertion of an Antithesis SDK, and empty for others.
 	Location string `json:"location,omitempty"`
+	// Unlocated marks an assertion of an Antithesis SDK that gave no Location.
+	Unlocated bool `json:"unlocated,omitempty"`
 }
 
 // WriteProbes writes the ProbesFile of a run directory. It does not replace one that a newer

@@ -9,6 +9,7 @@ import (
 	"io"
 	"path"
 	"regexp"
+	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 )
@@ -23,8 +24,10 @@ type antithesisEvent struct {
 		Message   string `json:"message"`
 		Condition bool   `json:"condition"`
 		Location  struct {
-			File string `json:"file"`
-			Line int    `json:"begin_line"`
+			File     string `json:"file"`
+			Line     int    `json:"begin_line"`
+			Class    string `json:"class"`
+			Function string `json:"function"`
 		} `json:"location"`
 		Details json.RawMessage `json:"details"`
 	} `json:"antithesis_assert"`
@@ -110,7 +113,15 @@ func (t *Tally) addAntithesis(node string, event antithesisEvent) {
 	}
 	found := t.add(node, k, holds && *a.Hit, clip(details))
 	if found != nil && (found.Location == "" || found.Node == node && found.Failed == 1 && !holds) {
-		dir, file := path.Split(a.Location.File)
-		found.Location = clip(fmt.Sprintf("%s:%d", path.Join(path.Base(dir), file), a.Location.Line))
+		switch at := a.Location; {
+		case at.File != "" && at.Line > 0:
+			dir, file := path.Split(at.File)
+			found.Location = clip(fmt.Sprintf("%s:%d", path.Join(path.Base(dir), file), at.Line))
+		case at.Function != "function": // Without its instrumentor, Java's SDK gives each field its own name as the value.
+			found.Location = clip(strings.Trim(at.Class+"."+at.Function, "."))
+		default:
+			found.Location = ""
+		}
+		found.Unlocated = found.Location == ""
 	}
 }
