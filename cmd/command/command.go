@@ -244,7 +244,7 @@ Exit codes:
 		return fmt.Errorf("%w (see %s --help)", flagError(err), command.CommandPath())
 	})
 	groupFlagsInHelp(root)
-	setup := []*cobra.Command{c.checkTargetCommand(), c.listCommand(), doctorCommand(), c.imagesCommand()}
+	setup := []*cobra.Command{c.checkTargetCommand(), c.listCommand(), c.doctorCommand(), c.imagesCommand()}
 	setup = append(setup, c.unlessOwn(c.initCommand())...)
 	addGroup(root, "test", "Run tests", c.runCommand(), c.huntCommand(), c.compareCommand(), c.campaignCommand(), c.testCommand())
 	results := slices.Concat([]*cobra.Command{c.checkCommand(), c.shrinkCommand()}, c.unlessOwn(c.explainCommand(), c.debugCommand()))

@@ -144,7 +144,7 @@ type faultDiagnosis struct {
 	Reason    string        `json:"reason,omitempty"`
 }
 
-func doctorCommand() *cobra.Command {
+func (c Command) doctorCommand() *cobra.Command {
 	var quick bool
 	command := &cobra.Command{
 		Use:   "doctor",
@@ -164,7 +164,8 @@ set, a pod. An unavailable fault does not change the exit code.
 
 For the last, it builds a small server and runs a trial of it. The first time, that
 compiles for minutes, which the first simulated run then need not do.`,
-		Args: cobra.NoArgs,
+		Example: c.example("  NAME doctor\n  NAME doctor --quick --json"),
+		Args:    cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
 			ctx, out, progress := command.Context(), command.OutOrStdout(), command.ErrOrStderr()
 			var all []worldDiagnosis
