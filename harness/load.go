@@ -18,6 +18,8 @@ type workers struct {
 	all    []Worker
 	phased phaseGates
 	ended  time.Duration // when the load stopped
+
+	adaptRate func() // called before each operation is planned
 }
 
 // phaseGates holds the barriers of each plan that was made by Phases.
@@ -30,7 +32,10 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 	for i := range t.Concurrency {
 		w.all = append(w.all, Worker{Index: i, Of: t.Concurrency, Node: l.Node(i), Rand: rand.New(t.inspection.Source(rand.NewPCG(t.Seed, uint64(i)+1))), phased: &w.phased})
 	}
-	rate := func() float64 { return l.Calibration.OfferedRate() / float64(t.Concurrency) }
+	rate := func() float64 {
+		w.adaptRate()
+		return l.Calibration.OfferedRate() / float64(t.Concurrency)
+	}
 	for i, generator := range Plan(t.Workload.Generators).generators(slices.Clone(w.all)) {
 		l.Generators = append(l.Generators, forLoad(throttled(l, variableRate(w.all[i].Rand, rate, without(t.Target.Lacks, generator)))))
 	}

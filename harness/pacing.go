@@ -54,6 +54,21 @@ func (p *faultPacer) observe(o *history.Operation) {
 	}
 }
 
+// limitExpense lowers the default rate if the nodes are expensive to simulate. It uses no timer, which would
+// change the trials of all other systems.
+func (r *run) limitExpense() {
+	simulation, ok := cluster.As[interface{ Work() time.Duration }](r.members)
+	if !ok || !r.automatic.rate || simulation.Work() == 0 {
+		return
+	}
+	now := r.recorder.Now()
+	if expense := r.load.Calibration.Afford(now, simulation.Work()); expense > 0 {
+		r.Rate = r.load.Calibration.Rate()
+		r.manifest.RatePerSecond, r.manifest.Derived.Expensive = r.Rate, true
+		r.tell("the system is expensive to simulate (an estimated %.1f s of CPU time for each second); using a rate of %g operations/s from %.1f s on", expense, r.Rate, now.Seconds())
+	}
+}
+
 // recordStall passes a stall to the pacer, and records it unless there have been too many.
 func (p *faultPacer) recordStall(count int, took time.Duration) {
 	if pacer := p.current.Load(); pacer != nil {

@@ -32,7 +32,7 @@ func (r *run) phases(ctx, clean context.Context) error {
 		return progress()
 	})()
 
-	workers := &workers{trial: r.Trial, load: r.load}
+	workers := &workers{trial: r.Trial, load: r.load, adaptRate: r.limitExpense}
 	if err := workers.plan(r.guard); err != nil {
 		return err
 	}

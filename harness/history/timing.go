@@ -62,6 +62,9 @@ type Timeouts struct {
 type Derived struct {
 	Timeout bool `json:"timeout,omitempty"`
 	Rate    bool `json:"rate,omitempty"`
+	// Expensive means that the rate was lowered during the run, because the nodes were expensive to simulate.
+	// The manifest has the last rate.
+	Expensive bool `json:"expensive,omitempty"`
 	// Faults means that the lengths of the faults, and of their phase, followed the system.
 	Faults bool `json:"faults,omitempty"`
 }
@@ -131,7 +134,9 @@ func (r *Run) chosenTiming() string {
 	if m := r.Manifest; m.Derived.Timeout {
 		chosen = append(chosen, fmt.Sprintf("a timeout of %v", m.Timeout))
 	}
-	if m := r.Manifest; m.Derived.Rate {
+	if m := r.Manifest; m.Derived.Expensive {
+		sentences = append(sentences, fmt.Sprintf("Lowered the rate to %g operations/s, because the system was expensive to simulate.", m.RatePerSecond))
+	} else if m.Derived.Rate {
 		chosen = append(chosen, fmt.Sprintf("a rate of %g operations/s", m.RatePerSecond))
 	}
 	if len(chosen) > 0 {

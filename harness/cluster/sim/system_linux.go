@@ -60,6 +60,7 @@ type machine struct {
 	node       *node
 	disk       *files.Disk
 	process    interface{ Refused() string } // the latest, or nil
+	pastWork   time.Duration                 // of the starts before that; see Work
 	executable string                        // of the next start, if that is of a Program.Package
 }
 

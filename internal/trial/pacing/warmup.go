@@ -56,6 +56,7 @@ type Calibration struct {
 	mu      sync.Mutex
 	raised  time.Duration // when the timeout was last raised
 	kinds   map[history.Kind]*samples
+	spent   spending // when the nodes were last within maxExpense, or the rate was lowered
 }
 
 // samples describe the operations of one kind.
