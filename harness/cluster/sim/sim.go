@@ -7,7 +7,7 @@
 //
 // Package is a main package, which is built with the runtime of package overlay. Each start is a process
 // of its own that runs only while the harness waits for it. Its system calls, including those of C code,
-// go to a simulated operating system. A kill is a real SIGKILL. It requires linux/amd64.
+// go to a simulated operating system. A kill is a real SIGKILL. It requires Linux on amd64 or arm64.
 //
 // Main is ordinary code that uses packages net, os and time. It runs in the harness's process, so all
 // nodes share their globals. The runtime of package overlay passes its system calls, and the sockets of
