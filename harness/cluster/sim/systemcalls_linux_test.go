@@ -1,12 +1,15 @@
 package sim
 
 import (
+	"fmt"
 	"os"
 	"testing"
 	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
 func TestMainIdentity(t *testing.T) {
@@ -64,5 +67,27 @@ func TestMainClockNanosleep(t *testing.T) {
 			t.Errorf("an invalid sleep returned %v", err)
 		}
 		return nil
+	})
+}
+
+// Nodes that keep many files open must not use up the descriptors of the harness.
+func TestMainOpensManyFiles(t *testing.T) {
+	var files []*os.File
+	before := len(orPanic(os.ReadDir("/proc/self/fd")))
+	simulateMain(t, 1, func(cluster.Place) error {
+		for i := range 1000 {
+			files = append(files, orPanic(os.Create(fmt.Sprint(i))))
+			orPanic(fmt.Fprintf(files[i], "%04d", i))
+		}
+		for i, file := range files {
+			if text := make([]byte, 4); orPanic(file.ReadAt(text, 0)) != 4 || string(text) != fmt.Sprintf("%04d", i) {
+				return fmt.Errorf("file %d has %q", i, text)
+			}
+		}
+		select {}
+	}, func(t *testing.T, _ *mainCluster) {
+		if added := len(orPanic(os.ReadDir("/proc/self/fd"))) - before; len(files) != 1000 || added > 150 {
+			t.Errorf("%d files take %d real descriptors", len(files), added)
+		}
 	})
 }

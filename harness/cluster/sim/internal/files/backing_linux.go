@@ -2,6 +2,7 @@ package files
 
 import (
 	"io"
+	"slices"
 	"strconv"
 
 	"golang.org/x/sys/unix"
@@ -43,12 +44,32 @@ func (b *backing) open() *backing {
 }
 
 func (b *backing) Close() error {
-	if b.users--; b.users == 0 && b.fd >= 0 {
-		unix.Close(b.fd)
-		b.fd = -1
+	if b.users--; b.users == 0 {
+		b.closeReal()
 	}
 	b.reap()
 	return nil
+}
+
+func (b *backing) closeReal() {
+	if d := b.node.disk; b.fd >= 0 {
+		unix.Close(b.fd)
+		b.fd, d.opened = -1, slices.DeleteFunc(d.opened, func(other *backing) bool { return other == b })
+	}
+}
+
+// maxRealFiles bounds the real descriptors of a disk, apart from those of mapped files. Otherwise the nodes would share the
+// host's limit on open files.
+const maxRealFiles = 128
+
+// noteOpened records that b has a real descriptor, and closes the oldest if there are too many.
+func (d *Disk) noteOpened(b *backing) {
+	if len(d.opened) >= maxRealFiles {
+		if i := slices.IndexFunc(d.opened, func(old *backing) bool { return old.node.mapped == nil }); i >= 0 {
+			d.opened[i].closeReal()
+		}
+	}
+	d.opened = append(d.opened, b)
 }
 
 // reap removes the real file if it cannot be reached any more.
@@ -60,7 +81,7 @@ func (b *backing) reap() {
 	}
 }
 
-// descriptor returns the real descriptor, which is valid until Close.
+// descriptor returns the real descriptor, which is valid while the file is mapped, or else until another is opened.
 func (b *backing) descriptor() (int, error) {
 	if b.fd >= 0 {
 		return b.fd, nil
@@ -76,6 +97,7 @@ func (b *backing) descriptor() (int, error) {
 		}
 	}
 	b.fd, b.created = fd, true
+	b.node.disk.noteOpened(b)
 	return fd, nil
 }
 

@@ -50,6 +50,7 @@ type Disk struct {
 	root, data, temp *inode
 	saved            *inode // the copy of data for cluster.RolledBack
 
+	opened    []*backing // those with a real descriptor, oldest first
 	quota     quota
 	watches   []*watch
 	renamings uint32 // the last cookie of inotify
