@@ -121,6 +121,7 @@ func (f finalReads) awaitService(ctx context.Context, restarted time.Duration) (
 		}
 	}
 	for {
+		f.load.Reconnect()
 		f.load.FinalRound(ctx, firstRead, false, 0)
 		switch reached := f.load.Recovery(restarted); {
 		case len(reached.Down) > 0: // the crash is recorded

@@ -297,3 +297,33 @@ func TestANodeThatStopsServing(t *testing.T) {
 		})
 	}
 }
+
+// A oneConnection client never connects again after its node was killed.
+type oneConnection struct {
+	*storeClient
+	world *restartWorld
+	kills int
+}
+
+func (c oneConnection) Read(ctx context.Context, key string) (value int64, found bool, err error) {
+	if c.world.kills != c.kills {
+		return 0, false, harness.Definite(errors.New("connection closed"))
+	}
+	return c.storeClient.Read(ctx, key)
+}
+
+func TestClientsAreReplacedAfterTheRestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &restartWorld{store: &store{}}
+		recorded, result := run(t, w.store, func(trial *harness.Trial) {
+			brief(trial)
+			trial.World, trial.Nemesis = w, killsAll{}
+			trial.Target.Open = func(_ context.Context, _ cluster.Cluster, node cluster.Node) (harness.Client, error) {
+				return oneConnection{&storeClient{w.store, node}, w, w.kills}, nil
+			}
+		})
+		if expectOutcome(t, recorded, result, checker.AsClaimed, ""); w.kills == 0 {
+			t.Error("the nodes were not restarted")
+		}
+	})
+}

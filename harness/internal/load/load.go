@@ -124,6 +124,13 @@ func (l *Load) Stop() {
 	<-l.done
 }
 
+// Reconnect closes all clients between two rounds. A client whose reads merely fail is otherwise never replaced.
+func (l *Load) Reconnect() {
+	for _, seat := range l.seats {
+		seat.leave()
+	}
+}
+
 // FinalRound runs one round of final operations, which stay out of the history unless recorded is set.
 // A worker moves to another node if its own answers nothing for as long as patience.
 func (l *Load) FinalRound(ctx context.Context, generator func(worker int) Generator, recorded bool, patience time.Duration) settle.Result {
