@@ -159,6 +159,7 @@ func TestExcerpt(t *testing.T) {
 		"stdout":     {startMarker, "a\n\nb\r\n", "a | b"},
 		"restarted":  {"old\nunfinished" + startMarker + "new\n", "ignored\n", "new"},
 		"long":       {numbered.String(), "", "0 | 1 | 2 | 3 | 4 | … | 16 | 17 | 18 | 19"},
+		"buried":     {numbered.String() + "ERR no\n" + numbered.String(), "", "0 | 1 | 2 | 3 | 4 | … | ERR no | … | 16 | 17 | 18 | 19"},
 		"panic":      {"a\npanic: boom\n" + numbered.String(), "", "panic: boom | 0 | 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8"},
 		"wide":       {"x" + strings.Repeat("é", quotedBytes), "", "x" + strings.Repeat("é", quotedBytes/2-1)},
 		"not UTF-8":  {"a\xffb\n", "", "a�b"},

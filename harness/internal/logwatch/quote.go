@@ -26,6 +26,9 @@ const (
 // goPanic matches the first line that a panicking Go program prints.
 var goPanic = regexp.MustCompile(`^(panic|fatal error): `)
 
+// severe matches the level of an error in common log formats.
+var severe = regexp.MustCompile(`\b(ERR|ERROR|FATAL)\b|^Error: |level_?"?[=:]"?(error|fatal)`)
+
 // A stack frame is two lines in Go, of which goFrame matches the second, and one line on the JVM.
 var (
 	goFrame  = regexp.MustCompile(`^\t.+:\d+( \+0x[0-9a-f]+)?$`)
@@ -62,7 +65,8 @@ func findCause(lines []string) (first int, traced bool) {
 
 // Excerpt returns one line of text for an error message about a node that failed. Unless the node
 // printed a stack trace, it quotes both the first and the last lines, because a program that cannot
-// start often prints the cause followed by a long usage text.
+// start often prints the cause followed by a long usage text. Of the lines between them, it
+// quotes the last that reports an error.
 func (d Dir) Excerpt(node cluster.Node) string {
 	first, last := d.window(node, readStart), d.window(node, readEnd)
 	var lines []string
@@ -70,7 +74,13 @@ func (d Dir) Excerpt(node cluster.Node) string {
 		lines = Shorten(d.LastLines(node))
 	} else {
 		const half = quotedLines / 2
-		lines = slices.Concat(shorten(first[:half], quotedBytes/2), []string{"…"}, shorten(last[len(last)-half+1:], quotedBytes/2))
+		between := []string{"…"}
+		for _, line := range last[:len(last)-half+1] {
+			if severe.MatchString(line) && !slices.Contains(first[:half], line) {
+				between = []string{"…", Clip(line, quotedBytes/4), "…"}
+			}
+		}
+		lines = slices.Concat(shorten(first[:half], quotedBytes/2), between, shorten(last[len(last)-half+1:], quotedBytes/2))
 	}
 	if len(lines) == 0 {
 		return "its log is empty"
