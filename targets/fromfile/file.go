@@ -99,6 +99,7 @@ type role struct {
 	Name   string `json:"name" jsonschema:"name of the role, such as router"`
 	Count  int    `json:"count,omitempty" jsonschema:"number of nodes with this role (default: all remaining nodes)"`
 	Serves bool   `json:"serves,omitempty" jsonschema:"whether clients connect to these nodes; if no role sets it, clients connect to all nodes"`
+	Ready  *step  `json:"ready,omitempty" jsonschema:"step that each of these nodes must pass before the nodes of the next role start"`
 }
 
 type logs struct {
@@ -265,6 +266,9 @@ func (f *file) validateSteps() error {
 	example := question{Node: "n1", Address: address, Ports: ports, Dir: filepath.Dir(f.path), Options: f.defaults(), Settings: f.example().Settings,
 		Key: "k0.1", place: place{Place: f.example()}, Values: []int64{1, 2, 3}, Member: member{Node: "n2", Ports: ports}}
 	steps := map[string]*step{"leader": f.Leader.step, "ready": f.Ready.step}
+	for _, r := range f.Roles {
+		steps["roles: "+r.Name+": ready"] = r.Ready
+	}
 	if f.Database != nil {
 		if err := f.Database.validate(example); err != nil {
 			return err

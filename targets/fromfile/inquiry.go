@@ -46,10 +46,10 @@ func termOf(said string) (int, error) {
 }
 
 // allAnswer returns nil if every node that clients ask answers the step with ok.
-func (s *system) allAnswer(ctx context.Context, c cluster.Cluster, step *step) error {
+func (s *system) allAnswer(ctx context.Context, c cluster.Cluster, step *step, nodes []cluster.Node) error {
 	a := s.newAsker(c)
 	defer a.close()
-	for _, node := range s.serving(c) {
+	for _, node := range nodes {
 		r := reply{question: s.question(c, node)}
 		_, err := a.exchange(ctx, step, &r)
 		if errors.Is(err, harness.ErrPrecondition) {

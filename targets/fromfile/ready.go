@@ -121,7 +121,7 @@ func (f *file) prepare(ctx context.Context, c cluster.Cluster, clients *programs
 // ready is harness.Target.Ready for clients that are steps, and for a step that asks.
 func (s *system) ready(ctx context.Context, c cluster.Cluster) error {
 	if s.Ready.step != nil {
-		return s.allAnswer(ctx, c, s.Ready.step)
+		return s.allAnswer(ctx, c, s.Ready.step, s.serving(c))
 	}
 	kind := cmp.Or(s.Ready.word, history.Read)
 	if s.Ready.word == "" && s.Client.steps[kind] == nil {

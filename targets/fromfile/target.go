@@ -64,6 +64,11 @@ func Target(word string) (harness.Target, error) {
 		if r.Count > 0 {
 			role.Count = func(int) int { return r.Count }
 		}
+		if r.Ready != nil {
+			role.Ready = func(ctx context.Context, c cluster.Cluster) error {
+				return s.allAnswer(ctx, c, r.Ready, slices.DeleteFunc(c.Nodes(), func(node cluster.Node) bool { return c.Role(node) != r.Name }))
+			}
+		}
 		target.Roles = append(target.Roles, role)
 	}
 	if to := chosen[upgrade]; to != "" {
