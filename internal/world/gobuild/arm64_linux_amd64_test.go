@@ -69,6 +69,8 @@ func (a *initramfs) addPrograms(t *testing.T, sim string) {
 			t.Fatal(err)
 		}
 		a.copy(t, binary, binary)
+		source := filepath.Join(program.Package, "main.go") // in which the tests look for lines
+		a.copy(t, source, source)
 		for key, path := range built.paths {
 			if path == binary {
 				a.add(filepath.Join(opened.Load().invocation, key), 0o120777, []byte(binary))
@@ -119,6 +121,7 @@ func TestSimulationOnARM64(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	root.add("/etc", 0o040755, nil)
 	root.add("/command.json", 0o100644, command)
 	root.add("TRAILER!!!", 0, nil)
 	archive := filepath.Join(scratch, "initramfs")
