@@ -1,0 +1,3 @@
+module example.com/paxosstore
+
+go 1.26

@@ -1,0 +1,3 @@
+module example.com/raftstore
+
+go 1.26

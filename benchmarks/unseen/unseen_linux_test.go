@@ -1,0 +1,122 @@
+package unseen
+
+import (
+	"bytes"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/goccy/go-yaml"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
+	"github.com/rashomon-io/rashomon/internal/testtier"
+)
+
+var (
+	commandPath = flag.String("command", "", "the rashomon binary to measure, which must have the patched runtime (default: this checkout's)")
+	budget      = flag.Duration("budget", 90*time.Second, "processor time for each bug")
+	firstSeed   = flag.Int("seed", 1, "first seed")
+)
+
+var stores = []string{"raft", "paxos"}
+
+// bugsOf returns the path of a store's target file, and the names of its bugs.
+func bugsOf(t testing.TB, store string) (file string, bugs []string) {
+	t.Helper()
+	var target struct{ Options struct{ Bug []string } }
+	file, err := filepath.Abs(filepath.Join("testdata", store, "store.yaml"))
+	text, readErr := os.ReadFile(file) //nolint:gosec // It is in testdata.
+	if err := errors.Join(err, readErr, yaml.Unmarshal(text, &target)); err != nil || len(target.Options.Bug) < 2 {
+		t.Fatalf("%s has the bugs %q: %v", file, target.Options.Bug, err)
+	}
+	return file, target.Options.Bug[1:] // the first is none
+}
+
+// Each store's own tests show that its bugs do harm, and that it does none without them.
+func TestBugsAreHarmful(t *testing.T) {
+	testtier.Nightly(t, "runs the tests of two modules")
+	for _, store := range stores {
+		output, err := exec.CommandContext(t.Context(), "go", "test", "-C", filepath.Join("testdata", store), "-count=1", ".").CombinedOutput() //nolint:gosec // The names are fixed.
+		if _, bugs := bugsOf(t, store); err != nil || len(bugs) != 12 {
+			t.Errorf("%s has %d bugs, and its tests give %v:\n%s", store, len(bugs), err, output)
+		}
+	}
+}
+
+// processorTime returns what a process and the children that it has waited for have used; see proc_pid_stat(5).
+func processorTime(pid int) (total time.Duration) {
+	const firstTime, tick = 11, 10 * time.Millisecond // after the name
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
+	for i := firstTime; i < min(firstTime+4, len(fields)); i++ {
+		var ticks time.Duration
+		_, _ = fmt.Sscan(fields[i], &ticks)
+		total += ticks * tick
+	}
+	return total
+}
+
+var finding = regexp.MustCompile(`(?m)^\s*seed \d+: .*`)
+
+// hunt returns the first finding of a default hunt within the budget, or "", and the processor time until then.
+func hunt(b *testing.B, binary, target string) (found string, took time.Duration) {
+	b.Helper()
+	command := exec.CommandContext(b.Context(), binary, "hunt", target, fmt.Sprint("--seed=", *firstSeed), "--parallel=1") //nolint:gosec // The user has chosen it.
+	command.Dir = b.TempDir()
+	output, err := os.Create(filepath.Join(command.Dir, "output"))
+	command.Stdout, command.Stderr = output, output
+	if err := errors.Join(err, command.Start(), output.Close()); err != nil {
+		b.Fatal(err)
+	}
+	ended := make(chan error, 1)
+	go func() { ended <- command.Wait() }()
+	var text []byte
+	for found == "" && took < *budget {
+		time.Sleep(200 * time.Millisecond)
+		over := len(ended) > 0
+		took = max(took, processorTime(command.Process.Pid))
+		text, _ = os.ReadFile(output.Name())
+		if found = strings.TrimSpace(string(finding.Find(text))); over && found == "" {
+			b.Fatalf("the hunt has ended early:\n%s", text)
+		}
+	}
+	_ = command.Process.Signal(os.Interrupt) // it may have ended
+	<-ended
+	return found, took
+}
+
+// BenchmarkHunt hunts each bug once. Run it with -benchtime 1x -timeout 0.
+func BenchmarkHunt(b *testing.B) {
+	binary, err := *commandPath, error(nil)
+	if binary == "" {
+		if binary, err = overlay.Binary(b.Context(), rebuild.Command, nil); err != nil {
+			b.Fatal(err)
+		}
+	}
+	for _, store := range stores {
+		file, bugs := bugsOf(b, store)
+		b.Run(store, func(b *testing.B) {
+			// The first run compiles the store, which does not count.
+			warm := exec.CommandContext(b.Context(), binary, "run", file, "--nemesis=none", "--duration=1s", "--dir="+filepath.Join(b.TempDir(), "run")) //nolint:gosec // Likewise.
+			if output, err := warm.CombinedOutput(); err != nil {
+				b.Fatalf("%v:\n%s", err, output)
+			}
+			for _, bug := range bugs {
+				b.Run(bug, func(b *testing.B) {
+					found, took := hunt(b, binary, file+":bug="+bug)
+					b.Log(found)
+					b.ReportMetric(float64(min(len(found), 1)), "found")
+					b.ReportMetric(took.Seconds(), "cpu-s")
+				})
+			}
+		})
+	}
+}
