@@ -84,6 +84,9 @@ func coverageGroups(campaignDir string) []Group {
 		for _, function := range r.Functions {
 			g.Notes = append(g.Notes, "Function that never ran: "+function)
 		}
+		for _, function := range r.Rare {
+			g.Notes = append(g.Notes, "Function that only one or two trials reached: "+function)
+		}
 		for _, path := range r.ErrorPaths {
 			g.Notes = append(g.Notes, "Error path that never ran: "+path)
 		}

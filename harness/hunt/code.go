@@ -19,15 +19,19 @@ const unreachedInSummary = 3
 type CodeCoverage struct {
 	Statements int `json:"statements"`
 	Reached    int `json:"reached"`
-	// Functions describes the 20 largest that never ran, and ErrorPaths does so for the bodies of
-	// "if err != nil" in the other functions.
+	// Functions describes 20 that never ran: first those that code which ran can call, and then the largest.
+	// ErrorPaths describes the largest bodies of "if err != nil" that never ran in the other functions.
 	Functions  []string `json:"unreached_functions,omitempty"`
 	ErrorPaths []string `json:"unreached_error_paths,omitempty"`
+	// Rare describes the 20 largest functions that only one or two of many seeds reached.
+	Rare []string `json:"rare_functions,omitempty"`
 	// Profile is the path of a file for go tool cover, if one was written.
 	Profile string `json:"profile,omitempty"`
 
-	headline string
-	problem  error // why the figures or the profile may be incomplete
+	headline     string
+	dependencies []string
+	rareCount    int
+	problem      error // why the figures or the profile may be incomplete
 }
 
 // codeCoverage returns nil if nothing was measured. It writes the profile unless dir is empty.
@@ -41,19 +45,23 @@ func codeCoverage(tally *codecoverage.Tally, dir string) *CodeCoverage {
 	r := tally.Report(dir)
 	return &CodeCoverage{
 		Statements: r.Statements, Reached: r.Reached, Functions: r.Functions, ErrorPaths: r.ErrorPaths, Profile: r.Profile,
-		headline: r.Headline, problem: r.Problem,
+		Rare: r.Rare, rareCount: r.RareCount, dependencies: r.Dependencies, headline: r.Headline, problem: r.Problem,
 	}
 }
 
 func (c *CodeCoverage) writeSummary(b *strings.Builder) {
 	oneline.Fprintf(b, "code reached: %s\n", c.headline)
+	if len(c.dependencies) > 0 {
+		oneline.Fprintf(b, "dependencies reached: %s\n", strings.Join(c.dependencies, ", "))
+	}
 	list := func(what string, all []string) {
 		if len(all) > 0 {
-			oneline.Fprintf(b, "largest %s that never ran: %s\n", what, strings.Join(all[:min(len(all), unreachedInSummary)], ", "))
+			oneline.Fprintf(b, "%s: %s\n", what, strings.Join(all[:min(len(all), unreachedInSummary)], ", "))
 		}
 	}
-	list("functions", c.Functions)
-	list("error paths", c.ErrorPaths)
+	list("functions that never ran", c.Functions)
+	list("largest error paths that never ran", c.ErrorPaths)
+	list("largest functions that only one or two seeds reached", c.Rare)
 	if c.Profile != "" {
 		oneline.Fprintf(b, "coverage profile: %s\n", c.Profile)
 	}

@@ -139,6 +139,10 @@ func (r Result) summarize() summary.Summary {
 		s.AddFrequent("too little", "trial", r.Vacuous)
 	} else if r.Code != nil && s.Verdict == summary.Pass {
 		s.Add("code reached", r.Code.headline)
+		if n := r.Code.rareCount; n > 0 {
+			name, _, _ := strings.Cut(r.Code.Rare[0], " ")
+			s.Add("barely tested", fmt.Sprintf("%s ran in only one or two seeds, such as %s; hunt longer", plural.Count(n, "function"), name))
+		}
 	}
 	return s
 }

@@ -72,6 +72,10 @@ func newPage(r Result, seeds findings.Tally) findings.Hunt {
 	}
 	if code := r.Code; code != nil {
 		page.Coverage, page.Functions, page.ErrorPaths = slices.Insert(page.Coverage, 0, "code reached: "+code.headline), code.Functions, code.ErrorPaths
+		page.Rare = code.Rare
+		if len(code.dependencies) > 0 {
+			page.Coverage = slices.Insert(page.Coverage, 1, "dependencies reached: "+strings.Join(code.dependencies, ", "))
+		}
 		if code.problem != nil {
 			page.NotTested = append(page.NotTested, "the code coverage is incomplete: "+oneline.Error(code.problem))
 		}

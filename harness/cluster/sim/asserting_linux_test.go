@@ -88,7 +88,7 @@ func TestProgramCoverageSurvivesKills(t *testing.T) {
 	profile, err := codecoverage.Read(filepath.Join(dir, history.LogsDir))
 	must(t, err)
 	s := profile.Summarize(1)
-	const want = "[failed (asserting/main.go:36, 1 statement)] [main (asserting/main.go:17, 1 statement)] 1 0"
+	const want = "[failed (asserting/main.go:36, 1 statement, called by main)] [main (asserting/main.go:17, 1 statement)] 1 0"
 	if got := fmt.Sprint(s.Functions, s.Paths, s.ErrorPaths, s.Unread); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

@@ -113,7 +113,7 @@ func (sys *system) writeCoverage() error {
 	if err == nil && len(profile.Packages) > 0 {
 		err = profile.Write(logs)
 	}
-	return errors.Join(err, sys.sites.Visits.Write(logs, xslices.Map(profile.Packages, func(p codecoverage.Package) string { return p.Path })))
+	return errors.Join(err, sys.sites.Visits.Write(logs, xslices.FilterMap(profile.Packages, func(p codecoverage.Package) (string, bool) { return p.Path, !p.Dependency })))
 }
 
 // Break implements sites.Breaker.

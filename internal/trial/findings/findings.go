@@ -20,8 +20,8 @@ type Hunt struct {
 	Groups           []Group
 	Tally
 	NotTested []string
-	// Coverage has sentences about what the trials reached. Functions and ErrorPaths never ran.
-	Coverage, Functions, ErrorPaths []string
+	// Coverage has sentences about what the trials reached. Functions and ErrorPaths never ran, and Rare are functions that seldom did.
+	Coverage, Functions, ErrorPaths, Rare []string
 }
 
 // A Group is one finding. Its fields are those of reports.Group.

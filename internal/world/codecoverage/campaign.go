@@ -48,6 +48,7 @@ func readTally(path string) (*Tally, error) {
 	if err := fileversion.Read(path, fileversion.Coverage, t); err != nil {
 		return nil, fmt.Errorf("read the coverage: %w", err)
 	}
+	t.assumeTrials(t.Trials) // earlier releases did not count them
 	return t, nil
 }
 

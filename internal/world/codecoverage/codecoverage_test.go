@@ -15,7 +15,7 @@ func sample(dir string, ran ...int) Profile {
 		blocks[i][firstTrial] = 1
 	}
 	return Profile{Packages: []Package{{Path: "example.com/store", Hash: "h", Dir: dir, Functions: []Function{
-		{"*DB.f", "a.go", blocks[:2]}, {"g", "a.go", blocks[2:3]}, {"h", "a.pb.go", blocks[3:]},
+		{"*DB.f", "a.go", blocks[:2], 0}, {"g", "a.go", blocks[2:3], 0}, {"h", "a.pb.go", blocks[3:], 0},
 	}}}}
 }
 

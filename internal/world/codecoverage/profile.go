@@ -33,8 +33,10 @@ type Package struct {
 	// Hash identifies the functions and blocks.
 	Hash string `json:"hash"`
 	// Dir is where the sources were at build time.
-	Dir       string     `json:"dir,omitempty"`
-	Functions []Function `json:"functions"`
+	Dir string `json:"dir,omitempty"`
+	// Dependency is set for a package of another module that the user did not ask to measure.
+	Dependency bool       `json:"dependency,omitempty"`
+	Functions  []Function `json:"functions"`
 }
 
 // A Function includes the function literals in its body.
@@ -42,6 +44,24 @@ type Function struct {
 	Name   string  `json:"name"`
 	File   string  `json:"file"` // without its directory
 	Blocks []Block `json:"blocks"`
+	// Trials is the number of trials that ran the function. Only a [Tally] has it.
+	Trials uint32 `json:"trials,omitempty"`
+}
+
+// ran reports whether any of the blocks ran.
+func ran(blocks []Block) bool {
+	return slices.ContainsFunc(blocks, func(b Block) bool { return b[firstTrial] != 0 })
+}
+
+// assumeTrials sets the number of trials of the functions that ran and have none.
+func (p *Profile) assumeTrials(trials uint32) {
+	for _, pkg := range p.Packages {
+		for i, f := range pkg.Functions {
+			if f.Trials == 0 && ran(f.Blocks) {
+				pkg.Functions[i].Trials = trials
+			}
+		}
+	}
 }
 
 // hasLineDirectives reports whether a generator such as goyacc has mapped the function's positions to other files. The
@@ -94,6 +114,9 @@ func (p *Profile) merge(other Profile, convert func(trial uint32) uint32) {
 			i, p.Packages = len(p.Packages), append(p.Packages, added)
 		}
 		for j, f := range added.Functions {
+			if !isNew {
+				p.Packages[i].Functions[j].Trials += f.Trials
+			}
 			for k, b := range f.Blocks {
 				if known := &p.Packages[i].Functions[j].Blocks[k]; b[firstTrial] != 0 && (isNew || known[firstTrial] == 0 || convert(b[firstTrial]) < known[firstTrial]) {
 					known[firstTrial] = convert(b[firstTrial])

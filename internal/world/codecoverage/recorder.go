@@ -9,10 +9,14 @@ import (
 	"os"
 	"path"
 	"slices"
+	"strings"
 )
 
 // SourcesSuffix is added to the path of an executable to name a JSON object that maps its packages to their directories.
 const SourcesSuffix = ".sources"
+
+// DependenciesSuffix likewise names a file with the path of each package that is a [Package.Dependency], one in each line.
+const DependenciesSuffix = ".dependencies"
 
 // A Recorder merges the counters of the programs of one trial.
 type Recorder struct{ programs []*program }
@@ -70,8 +74,9 @@ func (p *program) packages() ([]Package, error) {
 		return nil, fmt.Errorf("read the coverage of %s: %w", path.Base(p.executable), err)
 	}
 	dirs := SourceDirs(p.executable)
+	dependencies, _ := os.ReadFile(p.executable + DependenciesSuffix) // without it, all packages count as the user's
 	for i := range packages {
-		packages[i].Dir = dirs[packages[i].Path]
+		packages[i].Dir, packages[i].Dependency = dirs[packages[i].Path], slices.Contains(strings.Fields(string(dependencies)), packages[i].Path)
 	}
 	return packages, nil
 }

@@ -15,15 +15,21 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 )
 
-// A Summary describes a profile without its generated files.
+// A function is rare if at most rareTrials ran it, and at most one trial in rareShare.
+const rareTrials, rareShare = 2, 10
+
+// A Summary describes a profile without its generated files. Its numbers leave out dependencies.
 type Summary struct {
 	Trials                        uint32
 	Statements, Reached           int
 	ErrorPaths, ErrorPathsReached int
 	// Late counts the statements that only the second half of the trials reached.
 	Late int
-	// Functions never ran, and Paths are the error paths that never ran in the other functions. The largest are first.
-	Functions, Paths []Unreached
+	// Functions never ran, Paths are the error paths that never ran in the other functions, and Rare are the functions
+	// that few trials ran. Those with a Caller are first, and then the largest.
+	Functions, Paths, Rare []Unreached
+	// Dependencies has the share that was reached of each.
+	Dependencies []string
 	// Unread counts the files whose source could not be parsed. They are taken to be handwritten and without error paths.
 	Unread int
 }
@@ -32,17 +38,30 @@ type Summary struct {
 type Unreached struct {
 	Function, File   string
 	Line, Statements int
+	// Caller, if not empty, is a function that ran, and has a call of this one in a branch that did not.
+	Caller string
+
+	callee     callee
+	receiver   string // with its package's path; empty unless it is a method
+	dependency bool
 }
 
 func (u Unreached) String() string {
-	return fmt.Sprintf("%s (%s:%d, %s)", u.Function, u.File, u.Line, plural.Count(u.Statements, "statement"))
+	text := fmt.Sprintf("%s (%s:%d, %s", u.Function, u.File, u.Line, plural.Count(u.Statements, "statement"))
+	if u.Caller != "" {
+		text += ", called by " + u.Caller
+	}
+	return text + ")"
 }
 
 // Summarize reads the sources of a profile to which that number of trials was added.
 func (p *Profile) Summarize(trials uint32) Summary {
-	s := Summary{Trials: trials}
+	s, edge := Summary{Trials: trials}, border{callers: map[callee]string{}, receivers: map[string]bool{}}
 	for _, pkg := range p.Packages {
-		sources := map[string]source{}
+		sources, totals := map[string]source{}, &s
+		if pkg.Dependency {
+			totals = new(Summary)
+		}
 		for _, f := range pkg.Functions {
 			if f.hasLineDirectives() {
 				continue
@@ -51,29 +70,51 @@ func (p *Profile) Summarize(trials uint32) Summary {
 			if !seen {
 				var err error
 				if file, err = parseSource(filepath.Join(cmp.Or(pkg.Dir, "/"), f.File)); err != nil {
-					s.Unread++
+					totals.Unread++
 				}
 				sources[f.File] = file
 			}
 			if !file.generated && len(f.Blocks) > 0 {
-				s.addFunction(f, path.Join(path.Base(pkg.Path), f.File), file.errorPaths)
+				u := describeFunction(pkg, f, file)
+				totals.addStatements(f, u, file.errorPaths)
+				edge.add(f, u, file.calls)
+				if !ran(f.Blocks) && u.Statements > 0 {
+					s.Functions = append(s.Functions, u)
+				} else if 0 < f.Trials && f.Trials <= min(rareTrials, trials/rareShare) {
+					s.Rare = append(s.Rare, u)
+				}
 			}
 		}
+		if pkg.Dependency && totals.Statements > 0 {
+			s.Dependencies = append(s.Dependencies, fmt.Sprintf("%d %% of %s", 100*totals.Reached/totals.Statements, pkg.Path))
+		}
 	}
-	for _, list := range [][]Unreached{s.Functions, s.Paths} {
-		slices.SortStableFunc(list, func(a, b Unreached) int { return cmp.Compare(b.Statements, a.Statements) })
+	s.Functions = edge.link(s.Functions)
+	for _, list := range [][]Unreached{s.Functions, s.Paths, s.Rare} {
+		slices.SortStableFunc(list, func(a, b Unreached) int {
+			return cmp.Or(cmp.Compare(min(len(b.Caller), 1), min(len(a.Caller), 1)), cmp.Compare(b.Statements, a.Statements))
+		})
 	}
 	return s
 }
 
-func (s *Summary) addFunction(f Function, file string, errorPaths []span) {
+func describeFunction(pkg Package, f Function, file source) Unreached {
 	name := strings.TrimPrefix(f.Name, "*")
+	u := Unreached{
+		Function: name, File: path.Join(path.Base(pkg.Path), f.File), Line: int(f.Blocks[0][startLine]),
+		callee: callee{file.pkg, name}, dependency: pkg.Dependency,
+	}
+	u.Statements, _ = count(f.Blocks, func(Block) bool { return true })
+	if receiver, method, ok := strings.Cut(name, "."); ok {
+		u.callee, u.receiver = methodOf(file.pkg, method), pkg.Path+"."+receiver
+	}
+	return u
+}
+
+func (s *Summary) addStatements(f Function, u Unreached, errorPaths []span) {
 	all, reached := count(f.Blocks, func(Block) bool { return true })
 	_, late := count(f.Blocks, func(b Block) bool { return b[firstTrial] > (s.Trials+1)/2 })
 	s.Statements, s.Reached, s.Late = s.Statements+all, s.Reached+reached, s.Late+late
-	if all > 0 && reached == 0 {
-		s.Functions = append(s.Functions, Unreached{name, file, int(f.Blocks[0][startLine]), all})
-	}
 	for _, body := range errorPaths {
 		size, ran := count(f.Blocks, body.contains)
 		if size == 0 { // it is empty, or in another function
@@ -82,7 +123,7 @@ func (s *Summary) addFunction(f Function, file string, errorPaths []span) {
 		if s.ErrorPaths++; ran > 0 {
 			s.ErrorPathsReached++
 		} else if reached > 0 {
-			s.Paths = append(s.Paths, Unreached{name, file, body.start.Line, size})
+			s.Paths = append(s.Paths, Unreached{Function: u.Function, File: u.File, Line: body.start.Line, Statements: size})
 		}
 	}
 }
@@ -120,12 +161,18 @@ func (s Summary) String() string {
 
 // A source is what the metadata does not say about a file.
 type source struct {
+	pkg       string // its name
 	generated bool
+	calls     []call
 	// errorPaths are the bodies of statements such as "if err != nil".
 	errorPaths []span
 }
 
 type span struct{ start, end token.Position }
+
+func spanOf(body *ast.BlockStmt, positions *token.FileSet) span {
+	return span{positions.PositionFor(body.Lbrace, false), positions.PositionFor(body.Rbrace, false)}
+}
 
 func (s span) contains(b Block) bool {
 	compare := func(p token.Position) int {
@@ -143,10 +190,10 @@ func parseSource(name string) (source, error) {
 	if err != nil {
 		return source{}, err
 	}
-	s := source{generated: ast.IsGenerated(file)}
+	s := source{pkg: file.Name.Name, generated: ast.IsGenerated(file), calls: callsIn(file, positions)}
 	for node := range ast.Preorder(file) {
 		if statement, ok := node.(*ast.IfStmt); ok && testsError(statement.Cond) {
-			s.errorPaths = append(s.errorPaths, span{positions.PositionFor(statement.Body.Lbrace, false), positions.PositionFor(statement.Body.Rbrace, false)})
+			s.errorPaths = append(s.errorPaths, spanOf(statement.Body, positions))
 		}
 	}
 	return s, nil

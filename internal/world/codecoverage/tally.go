@@ -24,6 +24,7 @@ func (t *Tally) AddTrial(logs string) {
 	switch profile, err := Read(logs); {
 	case err == nil:
 		t.Trials++
+		profile.assumeTrials(1)
 		t.Add(profile, t.Trials)
 	case !errors.Is(err, fs.ErrNotExist):
 		t.problem = cmp.Or(t.problem, err)
@@ -41,8 +42,10 @@ type Report struct {
 	Target              string
 	Headline            string
 	Statements, Reached int
-	// Functions and ErrorPaths describe the largest that never ran.
-	Functions, ErrorPaths []string
+	// These describe the first entries of the lists in a [Summary].
+	Functions, ErrorPaths, Rare, Dependencies []string
+	// RareCount is the number of all rare functions.
+	RareCount int
 	// Profile is the path of the file for go tool cover, if one was written.
 	Profile string
 	// Problem is why the figures or the file may be incomplete.
@@ -56,6 +59,7 @@ func (t *Tally) Report(path string) Report {
 	r := Report{
 		Target: t.Target, Headline: s.String(), Statements: s.Statements, Reached: s.Reached,
 		Functions: describe(s.Functions), ErrorPaths: describe(s.Paths), Problem: t.problem,
+		Rare: describe(s.Rare), RareCount: len(s.Rare), Dependencies: s.Dependencies,
 	}
 	if path == "" {
 		return r

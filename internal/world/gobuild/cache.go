@@ -158,8 +158,10 @@ func (c *cache) add(ctx context.Context, key, name string, compile func(work, ou
 	if err != nil {
 		return "", err
 	}
-	if err := os.Rename(output+codecoverage.SourcesSuffix, path+codecoverage.SourcesSuffix); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return "", err
+	for _, suffix := range []string{codecoverage.SourcesSuffix, codecoverage.DependenciesSuffix} {
+		if err := os.Rename(output+suffix, path+suffix); err != nil && !errors.Is(err, os.ErrNotExist) {
+			return "", err
+		}
 	}
 	for _, link := range []string{last, filepath.Join(c.invocation, key)} {
 		os.Remove(link)

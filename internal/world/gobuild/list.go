@@ -11,16 +11,16 @@ import (
 
 // A listed is a package as go list describes it.
 type listed struct {
-	ImportPath, Dir string
-	Standard        bool
-	CgoFiles        []string
-	Module          struct{ Path string }
+	ImportPath, Dir            string
+	Standard                   bool
+	GoFiles, CgoFiles, Imports []string
+	Module                     struct{ Path string }
 }
 
 // list returns the packages that pkg depends on, except the standard library, followed by pkg itself.
 func (g goTool) list(ctx context.Context, flags []string, pkg string) (packages []listed, err error) {
 	flags, _, _ = splitCoverFlags(flags)
-	text, err := g.run(ctx, slices.Concat([]string{"list", "-deps", "-json=ImportPath,Dir,Standard,CgoFiles,Module"}, flags, []string{pkg})...)
+	text, err := g.run(ctx, slices.Concat([]string{"list", "-deps", "-json=ImportPath,Dir,Standard,GoFiles,CgoFiles,Imports,Module"}, flags, []string{pkg})...)
 	if err != nil {
 		return nil, err
 	}

@@ -20,13 +20,13 @@ import (
 const openSeeds = 12
 
 type huntPage struct {
-	Name, Subtitle                             string
-	Banner                                     Banner
-	Counts                                     [][]string
-	Seeds, FoldedSeeds                         []seedRow
-	LeftOut                                    string
-	Tried                                      []Chart
-	NotTested, Coverage, Functions, ErrorPaths []string
+	Name, Subtitle                                   string
+	Banner                                           Banner
+	Counts                                           [][]string
+	Seeds, FoldedSeeds                               []seedRow
+	LeftOut                                          string
+	Tried                                            []Chart
+	NotTested, Coverage, Functions, ErrorPaths, Rare []string
 }
 
 type seedRow struct {
@@ -43,7 +43,7 @@ func WriteHunt(path string, h findings.Hunt) error {
 	shown := huntPage{
 		Name: Clean(h.Target, 200), Subtitle: Clean(h.Subtitle, 200), Banner: NewBanner(h.Verdict, Clean(h.Reason, 1000)), Counts: CleanAll(h.Counts),
 		Tried:     []Chart{triedChart("Faults", h.Faults, h.All), triedChart("Workloads", h.Workloads, h.All)},
-		NotTested: clean(h.NotTested), Coverage: clean(h.Coverage), Functions: clean(h.Functions), ErrorPaths: clean(h.ErrorPaths),
+		NotTested: clean(h.NotTested), Coverage: clean(h.Coverage), Functions: clean(h.Functions), ErrorPaths: clean(h.ErrorPaths), Rare: clean(h.Rare),
 	}
 	rows := xslices.Map(h.Seeds, func(s findings.Seed) seedRow {
 		row := seedRow{

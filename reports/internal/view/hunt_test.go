@@ -18,7 +18,7 @@ func TestHuntPageInChromium(t *testing.T) {
 	hunt := findings.Hunt{
 		Target: hostile, Subtitle: hostile, Verdict: checker.NotAsClaimed, Reason: hostile, Counts: [][]string{{hostile, hostile}},
 		Groups:    []findings.Group{{Title: hostile, Sentence: hostile, Notes: lines, Commands: lines}},
-		NotTested: lines, Coverage: lines, Functions: lines, ErrorPaths: lines,
+		NotTested: lines, Coverage: lines, Functions: lines, ErrorPaths: lines, Rare: lines,
 	}
 	for seed := range uint64(findings.MaxSeeds + 7) {
 		hunt.Add(findings.Seed{Seed: seed, Verdict: checker.AsClaimed, Outcome: hostile, Workload: hostile, Command: hostile, Faults: map[string]int{hostile: 1}})
