@@ -30,6 +30,9 @@ func (f fault) inject(ctx context.Context, p *player) (note string, err error) {
 
 func (f fault) heal(ctx context.Context, p *player) (note string, err error) {
 	switch {
+	case f.holds:
+		f.release()
+		return "", nil
 	case f.family.On == history.OnLinks:
 		return "", p.setLinks(ctx, f.hit.Links, f.number)
 	case f.family.On == history.OnClocks:

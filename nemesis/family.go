@@ -78,6 +78,7 @@ type Mode struct {
 	Draw func(*rand.Rand) Effect
 
 	byName bool // it is used only if it is named
+	holds  bool // it acts on one connection
 }
 
 // An Effect is what a fault does to each of its links, or to the clock of each of its

@@ -22,6 +22,7 @@ type injection struct {
 	clients   bool           // links between clients and nodes are hit
 	moment    history.Moment // that is waited for; or noMoment
 	optional  bool           // the word has ifSupported
+	holds     bool           // its mode acts on one connection
 	options
 }
 
@@ -30,6 +31,10 @@ func (i injection) requires() []cluster.Fault {
 	if i.moment.Site != "" {
 		i.moment = noMoment
 		return append([]cluster.Fault{sites.Fault}, i.requires()...)
+	}
+	if i.holds {
+		i.holds = false
+		return append([]cluster.Fault{sites.HoldFault}, i.requires()...)
 	}
 	if i.processes != "" {
 		return []cluster.Fault{cluster.SignalFault}
@@ -45,6 +50,8 @@ func (i injection) unsupported(ctx context.Context, world cluster.World) error {
 	for _, need := range i.requires() {
 		if err := world.Supports(ctx, need); err != nil && need == sites.Fault {
 			return sites.ErrUnsupported
+		} else if err != nil && need == sites.HoldFault {
+			return sites.ErrNoHolds
 		} else if err != nil {
 			return errors.New(oneLine(err))
 		}
@@ -138,6 +145,11 @@ type fault struct {
 	Effect
 
 	counts map[history.Counter]int64 // see Hit.counts
+
+	// These are for a fault that holds a connection.
+	write   history.HeldWrite // what it waits for; Bytes is set once that has come
+	linger  time.Duration     // after a failover
+	release func()
 }
 
 // event describes the fault, and what of it happened.
@@ -166,6 +178,7 @@ func (f fault) event(what history.EventType) history.Event {
 		event.Moment = &moment
 	}
 	f.Effect.record(&event)
+	f.describeWrite(&event)
 	return event
 }
 

@@ -25,5 +25,5 @@ var latency = Family{
 			Jitter: time.Duration(uniform(rng, 0, 0.5) * float64(delay)).Round(time.Millisecond),
 			Normal: rng.IntN(2) == 0,
 		}}
-	}}},
+	}}, stallMode},
 }

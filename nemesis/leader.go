@@ -21,10 +21,15 @@ const (
 
 // leaderNow returns the leader, or "" if one query finds none. The end of ctx does not stop the query.
 func (p *player) leaderNow(ctx context.Context) cluster.Node {
+	return p.queryLeader(context.WithoutCancel(ctx))
+}
+
+// queryLeader is like leaderNow, but ends with ctx.
+func (p *player) queryLeader(ctx context.Context) cluster.Node {
 	if p.stage.Leader == nil {
 		return ""
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(leaderGlance, p.stage.LeaderTimeout))
+	ctx, cancel := context.WithTimeout(ctx, max(leaderGlance, p.stage.LeaderTimeout))
 	defer cancel()
 	leader, err := p.stage.Leader(ctx)
 	if err != nil {

@@ -34,6 +34,9 @@ func List(own ...Family) []Entry {
 		Entry{"kill:for=10ms", "heal each fault after about this long; for=always injects one fault that lasts the whole phase"},
 		Entry{"kill:every=500ms", "inject at random times, this far apart on average, independently of the other faults"},
 		Entry{"latency:all:delay=5ms", "delay traffic by this much on average"},
+		Entry{"latency:stall:writes=8", "stall or cut at one of the next 8 writes, instead of the next"},
+		Entry{"latency:stall:quiet=300ms", "stall or cut only a connection that is new, or has sent nothing for this long"},
+		Entry{"latency:stall:for=5s:failover=200ms", "heal a stall up to 200 ms after the next change of leader, if that comes first"},
 		Entry{"clock:" + ifSupported, "go on without the fault, and say so, where the world cannot inject it; works with other faults too"},
 		Entry{"all", "every fault that the world supports, except eio, enospc, bitflip, truncate, rollback, upgrade, members, stop, transfer, snapshot, compact, defrag and admin"},
 		Entry{"overlap", "let a fault start before the previous one is healed, as in all,overlap"},
@@ -102,6 +105,9 @@ func (f *Family) listModes() (list []Entry) {
 		}
 	}
 	last := len(names) - 1
+	if last == 0 { // the usual mode has no name
+		return list
+	}
 	return append(list, Entry{
 		f.Name + ":" + f.Shapes[0].Name + ":" + names[last],
 		"add a mode to any " + f.Name + " variant: " + strings.Join(names[:last], ", ") + " or " + names[last] + " (default: random)",

@@ -17,5 +17,5 @@ var loss = Family{
 	Shapes: Paths(),
 	Modes: []Mode{{Draw: func(rng *rand.Rand) Effect {
 		return Effect{Condition: cluster.Condition{Loss: percent(rng, 5, 40)}}
-	}}},
+	}}, cutMode},
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -16,23 +17,33 @@ import (
 // maxOption is the largest duration that an option accepts.
 const maxOption = 24 * time.Hour
 
-// options are the KEY=DURATION parts of a word, as in kill:one:for=10ms:every=1s. Zero means not set.
+// options are the KEY=VALUE parts of a word, as in kill:one:for=10ms:every=1s. Zero means not set.
 type options struct {
 	length time.Duration // for=: the mean length of a fault, or forever
 	every  time.Duration // every=: the mean time between faults, apart from the schedule's interval
 	after  time.Duration // after=: the longest wait after a log trigger; in a fault, the actual wait
 	delay  time.Duration // delay=: the mean delay of a latency fault
+
+	writes   int           // writes=: a stall or cut begins at one of this many writes
+	quiet    time.Duration // quiet=: only writes after this much silence on their connection count
+	failover time.Duration // failover=: the longest time that a stall outlasts the next change of leader
 }
 
 // cutOptions removes the options from FAMILY[:SHAPE][:MODE][:OPTION…][@PROCESS].
 func cutOptions(word string) (rest string, o options, err error) {
 	head, process, hasProcess := strings.Cut(word, "@")
-	fields := map[string]*time.Duration{"for": &o.length, "every": &o.every, "after": &o.after, "delay": &o.delay}
+	fields := map[string]*time.Duration{"for": &o.length, "every": &o.every, "after": &o.after, "delay": &o.delay, "quiet": &o.quiet, "failover": &o.failover}
 	var kept []string
 	for i, part := range strings.Split(head, ":") {
 		key, value, isPair := strings.Cut(part, "=")
 		field := fields[key]
 		switch {
+		case i > 0 && key == "writes" && o.writes != 0:
+			return "", o, errors.New("writes= is given twice")
+		case i > 0 && key == "writes" && isPair:
+			if o.writes, err = strconv.Atoi(value); err != nil || o.writes < 1 {
+				return "", o, errors.New("writes= needs a positive number, such as 8")
+			}
 		case i == 0 || !isPair || field == nil:
 			kept = append(kept, part)
 		case *field != 0:
@@ -62,18 +73,24 @@ func (i injection) validateOptions() error {
 	case i.length == forever && i.every != 0:
 		return errors.New("for=always cannot be combined with every=")
 	}
-	return nil
+	return i.validateHold()
 }
 
 // independent reports whether the faults are planned apart from those of the other words.
 func (o options) independent() bool { return o.every != 0 || o.length == forever }
 
-// applyOptions chooses the fault's wait and delay.
+// applyOptions chooses the fault's waits, write and delay.
 func (f *fault) applyOptions(rng *rand.Rand) {
 	if f.after != 0 {
 		// The next protocol step may follow at once or after some round trips, so short waits are likelier.
 		share := max(0, uniform(rng, -0.3, 1))
 		f.after = time.Duration(share * share * float64(f.after)).Truncate(time.Microsecond)
+	}
+	if f.writes != 0 {
+		f.write.Skipped = rng.IntN(f.writes)
+	}
+	if f.failover != 0 {
+		f.linger = time.Duration(rng.Int64N(int64(f.failover)))
 	}
 	if f.delay != 0 {
 		f.Condition.Delay = f.delay

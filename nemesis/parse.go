@@ -169,7 +169,7 @@ func parseFault(word string, known []*Family) (pick, error) {
 			continue
 		}
 		if without, found := strings.CutSuffix(":"+rest, ":"+m.Name); found {
-			p.modes = []Mode{m}
+			p.modes, p.holds = []Mode{m}, m.holds
 			rest = strings.TrimPrefix(without, ":")
 			chosen = without != ""
 			break

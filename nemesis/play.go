@@ -205,6 +205,10 @@ func (p *player) inject(ctx context.Context, f fault) {
 		p.skip(f, errors.New("the replay leaves it out"))
 		return
 	}
+	if f.holds {
+		p.hold(ctx, f)
+		return
+	}
 	if f.family.maintenance {
 		f.counts = map[history.Counter]int64{}
 	}

@@ -37,7 +37,7 @@ func Replay(events []history.Event, own ...Family) (harness.Nemesis, error) {
 	began := events[start].Time
 	var faults replay
 	index := map[int]int{}          // of faults, by number
-	late := map[int]time.Duration{} // those that waited for a moment, likewise
+	late := map[int]time.Duration{} // those that waited for a moment or a write, likewise
 	for _, e := range events[start:] {
 		at := max(0, e.Time-e.Took-began) - late[e.Fault]
 		i, known := index[e.Fault]
@@ -54,8 +54,10 @@ func Replay(events []history.Event, own ...Family) (harness.Nemesis, error) {
 			f.begin, f.end = at, forever
 			if f.moment != noMoment {
 				f.begin = min(max(0, e.Planned), at)
-				late[e.Fault] = at - f.begin
+			} else if f.holds {
+				f.begin = max(0, at-f.write.Waited)
 			}
+			late[e.Fault] = at - f.begin
 			index[e.Fault] = len(faults)
 			faults = append(faults, f)
 		case e.Type == history.Heal && known && faults[i].end == forever:
@@ -125,6 +127,10 @@ func recorded(e history.Event, known []*Family) (fault, error) {
 			}
 		}
 	}
+	f.holds = slices.ContainsFunc(family.Modes, func(m Mode) bool { return m.holds && m.Name == e.Mode })
+	if w := e.Write; w != nil && f.holds {
+		f.quiet, f.write = w.Quiet, history.HeldWrite{Skipped: w.Skipped, Waited: min(max(0, w.Waited), maxOption)}
+	}
 	if family.Cuts {
 		f.Condition.Cut = cluster.Cut(e.Mode)
 	}
@@ -134,12 +140,12 @@ func recorded(e history.Event, known []*Family) (fault, error) {
 		return f, fmt.Errorf("invalid %s fault: %d links with mode %q", e.Family, len(hit.Links), e.Mode)
 	case !onLinks && (len(hit.Nodes) == 0 && family.On != history.OnMembers || len(hit.Links) > 0):
 		return f, fmt.Errorf("invalid %s fault: %d nodes and %d links", e.Family, len(hit.Nodes), len(hit.Links))
-	case (onLinks && !family.Cuts) != (e.Condition != nil), (family.On == history.OnClocks) != (e.Clock != nil):
+	case (onLinks && !family.Cuts && !f.holds) != (e.Condition != nil), (family.On == history.OnClocks) != (e.Clock != nil):
 		return f, fmt.Errorf("invalid %s fault: its condition or clock field is missing or not allowed", e.Family)
 	}
 	f.shape.Choose = func([]cluster.Node) Victims { return hit }
 	atSite := slices.ContainsFunc(family.Shapes, func(s Shape) bool { return s.atSite && s.Name == e.Shape })
-	if e.Shape == writer && e.Moment != nil || atSite { // whoever that is then
+	if e.Shape == writer && e.Moment != nil && !f.holds || atSite { // whoever that is then
 		p := everything(family)
 		if err := p.choose(e.Shape); err != nil || len(p.shapes) == 0 {
 			return f, fmt.Errorf("a %s fault does not support the writer variant", e.Family)

@@ -106,7 +106,7 @@ func (s Step) validate() error {
 			return errors.New("a step cannot use for= or every=; set At and For")
 		}
 		links, clocks := s.Effect.Condition != cluster.Condition{}, s.Effect.Clock != cluster.Clock{}
-		if links && (p.family.On != history.OnLinks || p.family.Cuts) || clocks && p.family.On != history.OnClocks {
+		if links && (p.family.On != history.OnLinks || p.family.Cuts || p.holds) || clocks && p.family.On != history.OnClocks {
 			return fmt.Errorf("this Effect does not apply to a %s fault", p.family.Name)
 		}
 	}

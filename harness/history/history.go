@@ -310,6 +310,8 @@ type Event struct {
 	Condition *Condition `json:"condition,omitempty"`
 	// Clock is what the fault did to its nodes' clocks.
 	Clock *Clock `json:"clock,omitempty"`
+	// Write is set if the fault stalled or cut one connection, instead of changing its link.
+	Write *HeldWrite `json:"write,omitempty"`
 	// Detail is Condition or Clock in words, and what the world did it with:
 	// "50ms ± 20ms by nfqueue".
 	Detail string `json:"detail,omitempty"`
@@ -324,6 +326,16 @@ type Event struct {
 	// with a Moment, since when it was to wait.
 	Planned time.Duration `json:"planned_ns,omitempty"`
 	Reason  string        `json:"reason,omitempty"`
+}
+
+// A HeldWrite is the write at which a fault stalled or cut one connection.
+type HeldWrite struct {
+	Bytes int `json:"bytes"`
+	// Waited is how long the fault waited for the write. In that time it let Skipped writes on the same link pass,
+	// counting only those whose connection had sent nothing for Quiet.
+	Waited  time.Duration `json:"waited_ns,omitempty"`
+	Skipped int           `json:"skipped,omitempty"`
+	Quiet   time.Duration `json:"quiet_ns,omitempty"`
 }
 
 // A Moment is that a node writes a line to its standard output or error that matches, or

@@ -173,8 +173,10 @@ func (f *familyCoverage) unreachable(detail, advice string) {
 }
 
 func (f *familyCoverage) coverLinks(family history.Family) {
-	verb := "affected"
+	noun, verb := "packet", "affected"
 	switch {
+	case !slices.ContainsFunc(f.injects, func(e history.Event) bool { return e.Write == nil }):
+		noun, verb = "write", "lost or held back on single connections"
 	case family.Cuts:
 		verb = "blocked"
 	case family.Name == history.FamilyLatency.Name, family.Name == history.FamilySlow.Name:
@@ -182,7 +184,7 @@ func (f *familyCoverage) coverLinks(family history.Family) {
 	case family.Name == history.FamilyLoss.Name, family.Name == history.FamilyFlaky.Name:
 		verb = "sent over lossy links"
 	}
-	f.measured("packet", verb, history.Packets, history.ClientPackets)
+	f.measured(noun, verb, history.Packets, history.ClientPackets)
 
 	manifest := f.run.Manifest
 	betweenNodes := slices.ContainsFunc(f.injects, func(e history.Event) bool { return !e.OnlyClients() })

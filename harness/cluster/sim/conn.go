@@ -43,6 +43,9 @@ type conn struct {
 	tcpState
 	unborn bool // the SYN that creates this end has not been accepted
 	aborts bool // Close resets the connection
+
+	stalled bool   // a hold keeps what this end sends from arriving
+	wrote   moment // when this end last wrote; see beginWrite
 }
 
 // A packet is some bytes of a conn's text, or the last word of the other end.
@@ -149,6 +152,9 @@ func (c *conn) Write(p []byte) (n int, err error) {
 		if c.underWay() >= maxUnderWay {
 			c.writer.wait(c.nextEvent())
 			continue
+		}
+		if n == 0 && c.beginWrite(p) {
+			return len(p), nil
 		}
 		size := min(len(p)-n, packetSize)
 		c.send(p[n:n+size], nil)

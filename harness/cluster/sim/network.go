@@ -27,6 +27,7 @@ type network struct {
 	healthy map[cluster.Link]*link
 	hosts   []cluster.Node // the nodes, cluster.Clients, and "" for the clients that bypass the links
 	storms  stormDetector
+	holds   holds
 
 	inspection *inspect.Session // may be nil
 	onPacket   func()           // likewise

@@ -133,7 +133,7 @@ func (c *conn) predict() {
 
 // predictOwn predicts this end's next event at the given time. Probes before from have been sent.
 func (c *conn) predictOwn(at, from moment) {
-	reachable, wasSilent := c.out.passes() && c.other.out.passes(), c.silent
+	reachable, wasSilent := c.out.passes() && c.other.out.passes() && !c.stalled, c.silent
 	c.answeredAt, c.expiresAt = never, never
 	if c.forgotten() {
 		c.silent, c.resetAt = false, never
@@ -169,11 +169,12 @@ func (c *conn) setTimeouts(timeouts sockets.Timeouts) {
 	c.predict()
 }
 
-// transmit returns when a packet leaves the machine, and when it arrives. Both are never if the link is cut.
+// transmit returns when a packet leaves the machine, and when it arrives. Both are never if the link is cut
+// or this end is stalled.
 func (c *conn) transmit(text []byte) (left, due moment) {
 	at := now()
 	switch due = c.out.cross(text); {
-	case due == never || c.departs == never:
+	case due == never || c.departs == never || c.stalled:
 		c.departs, c.unacked = never, min(c.unacked, at)
 		return never, never
 	case due-at <= int64(mostHop) && c.departs <= at:

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -162,5 +163,24 @@ func TestProgramCountsVisits(t *testing.T) {
 	i := slices.IndexFunc(visits, func(v sites.Visits) bool { return v.Line == line && v.Kind == sites.Channel })
 	if i < 0 || visits[i].Starting+visits[i].Running != visit {
 		t.Errorf("got the visits %+v, want %d at line %d before the stall", visits, visit, line)
+	}
+}
+
+func TestProgramHoldsAtASite(t *testing.T) {
+	wantProcesses(t)
+	testtier.Nightly(t, "builds another program")
+	const pkg = "./testdata/forwarder"
+	source, err := os.ReadFile(pkg + "/tally/tally.go")
+	must(t, err)
+	before, _, _ := strings.Cut(string(source), "// request")
+	text := fmt.Sprintf("latency:writer-out:stall:for=1500ms@before:tally.go:%d", 1+strings.Count(before, "\n"))
+	checkForwarder(t, pkg, 500*time.Millisecond, text)
+	checkForwarder(t, pkg, 0, "loss:all:cut:writes=4")
+
+	run, _ := tryForwarder(t, pkg, time.Hour, parsed(t, "%s", text), t.TempDir())
+	for _, e := range eventsOf(run, history.Inject) {
+		if !slices.Equal(e.Links, []string{"n2>n1"}) || e.Write.Waited != 0 {
+			t.Errorf("the fault is not at the site's write: %+v, %+v", e, e.Write)
+		}
 	}
 }

@@ -115,6 +115,9 @@ func (s *stream) TryWrite(p []byte) (n int, err error) {
 	if err := s.refusal(); err != nil {
 		return 0, err
 	}
+	if s.underWay() < maxUnderWay && s.beginWrite(p) {
+		return len(p), nil
+	}
 	for n < len(p) && s.underWay() < maxUnderWay {
 		size := min(len(p)-n, packetSize)
 		s.send(p[n:n+size], nil)

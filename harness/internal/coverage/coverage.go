@@ -88,7 +88,9 @@ func (m *Meter) Annotate(ctx context.Context, e *history.Event) {
 func affected(inject history.Event, before, after *cluster.Activity) map[history.Counter]int64 {
 	counts := map[history.Counter]int64{}
 	for _, link := range inject.Directed() {
-		if usage, observed := after.Links[link]; observed {
+		if inject.Write != nil { // which left the link as it was
+			counts[packetCounter(link)]++
+		} else if usage, observed := after.Links[link]; observed {
 			counts[packetCounter(link)] += usage.Faulted - before.Links[link].Faulted
 		}
 	}

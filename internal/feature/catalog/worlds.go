@@ -81,6 +81,7 @@ var Worlds = []World{
 		conditions: map[cluster.Fault]string{
 			cluster.PauseFault: "the patched Go runtime, which plain \"go test\" does not use",
 			sites.Fault:        "nodes that are a Go package",
+			sites.HoldFault:    "nodes that communicate over TCP",
 		},
 	},
 	{

@@ -28,6 +28,11 @@ func (f Fault) noun() string {
 	if f.Shape == sites.StalledGoroutine && f.Moment != nil {
 		return "goroutine stall"
 	}
+	if f.Write != nil && f.Mode == sites.Cut {
+		return "lost message"
+	} else if f.Write != nil {
+		return "late message"
+	}
 	return cmp.Or(nouns[f.Family], f.Family, "fault")
 }
 
@@ -41,7 +46,7 @@ func (f Fault) String() string {
 		text += " (" + strings.TrimSpace(detail) + ")"
 	}
 	switch {
-	case family.Ends || family.Instant:
+	case family.Ends || family.Instant || f.Write != nil && f.Mode == sites.Cut:
 		text += " at " + Seconds(f.Begin)
 	case f.End == history.Never:
 		text += " since " + Seconds(f.Begin)
