@@ -21,8 +21,8 @@ type replay []fault
 // same faults, as bad, to the same nodes and links, at the same times since the
 // faults phase began. A fault whose healing was not recorded lasts to the end of the
 // phase; one that was skipped or failed is not repeated. A fault that began at a moment
-// waits for it again, and one of its writer hits who writes the line then. A user's own
-// families are found among those given, by their names.
+// waits for it again, and one of its writer hits who writes the line then, unless it is a fault
+// of links. A user's own families are found among those given, by their names.
 func Replay(events []history.Event, own ...Family) (harness.Nemesis, error) {
 	all, err := families(own)
 	if err != nil {
@@ -145,7 +145,7 @@ func recorded(e history.Event, known []*Family) (fault, error) {
 	}
 	f.shape.Choose = func([]cluster.Node) Victims { return hit }
 	atSite := slices.ContainsFunc(family.Shapes, func(s Shape) bool { return s.atSite && s.Name == e.Shape })
-	if e.Shape == writer && e.Moment != nil && !f.holds || atSite { // whoever that is then
+	if e.Shape == writer && e.Moment != nil && family.On != history.OnLinks || atSite { // whoever that is then
 		p := everything(family)
 		if err := p.choose(e.Shape); err != nil || len(p.shapes) == 0 {
 			return f, fmt.Errorf("a %s fault does not support the writer variant", e.Family)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
@@ -194,5 +195,24 @@ func TestReplayIsNotDelayedByLeaderQueries(t *testing.T) {
 		if diff := cmp.Diff([]string{"1s inject n2", "2s heal n2"}, got); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
 		}
+	})
+}
+
+func TestReplayRepeatsTheLinksOfAWriter(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		played := func(faults harness.Nemesis) *fake {
+			f := newFake(3)
+			f.says = []said{{time.Second, "n2", "won"}}
+			if err := faults.Play(t.Context(), f.stage(5*time.Second, 1)); err != nil {
+				t.Fatal(err)
+			}
+			return f
+		}
+		original := played(parse(t, `partition:writer:for=1s@log:"won"`, time.Minute))
+		replay, err := Replay(original.events)
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantEvents(t, played(replay), original.told()...)
 	})
 }
