@@ -55,6 +55,7 @@ type huntDocument struct {
 	Unexpected []string           `json:"unexpected,omitempty"`
 	Caveats    counts.Caveats     `json:"caveats,omitempty"`
 	Code       *hunt.CodeCoverage `json:"code,omitempty"`
+	Leak       string             `json:"leak,omitempty"`
 	// Allowed counts the seeds with each anomaly that the claim allows. LostCommits counts the updates that were certainly lost.
 	Allowed     map[string]int `json:"allowed,omitempty"`
 	LostCommits int            `json:"lost_commits,omitempty"`
@@ -87,7 +88,7 @@ func (f findings) document(target, report string, outcome error) huntDocument {
 		Target: target, AsClaimed: conformanceOf(outcome), Trials: f.Trials, Faults: f.Faults, Findings: []findingDocument{},
 		Vacuous: f.Vacuous, Undecided: f.Undecided, NotRun: f.NotRun, Nondeterminism: f.Nondeterminism, Report: report,
 		FirstSeed: f.FirstSeed, NeverHappened: f.NeverHappened, Unexpected: f.Unexpected, Caveats: f.Caveats, Code: f.Code,
-		Allowed: f.Allowed, LostCommits: f.LostCommits,
+		Allowed: f.Allowed, LostCommits: f.LostCommits, Leak: f.Leak,
 	}
 	for _, s := range f.Findings {
 		finding := findingDocument{

@@ -129,7 +129,7 @@ func Run(ctx context.Context, trial spec.Trial, options Options) (Result, error)
 		return Result{}, err
 	}
 	s := newSearch(options, binary, mix.NewConfig(options.Catalog, fixed, base, binary.Repeats))
-	s.profileDir = options.Dir
+	s.profileDir, s.workload = options.Dir, base.Workload.Name()
 	result, err := s.run(ctx)
 	*summary.Held(&result) = result.summarize()
 	return result, err

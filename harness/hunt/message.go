@@ -117,6 +117,9 @@ func (r Result) summarize() summary.Summary {
 	if r.Nondeterminism != "" {
 		s.Add("warning", worker.NotDeterministic+": "+r.Nondeterminism)
 	}
+	if r.Leak != "" {
+		s.Add("warning", r.Leak)
+	}
 	tested := plural.Count(r.Trials, "trial")
 	if s.Verdict == summary.Fail {
 		r.Findings[0].show(&s)
@@ -186,7 +189,7 @@ func (r Result) notTested(verdict string) (clauses []string) {
 	if n := frequency.Total(r.Vacuous); n > 0 && verdict == summary.Pass {
 		clauses = append(clauses, plural.Count(n, "trial")+" tested too little to count")
 	}
-	clauses = append(clauses, r.replacements()...)
+	clauses = slices.Concat(clauses, r.replacements(), r.skipped)
 	unused := xslices.FilterMap(history.Families, func(f history.Family) (string, bool) { return f.Name, r.Faults[f.Name] == 0 })
 	if len(unused) > 0 && verdict == summary.Pass && r.FirstSeed != 0 { // A replay has no seed.
 		clauses = append(clauses, "faults that no seed injected: "+strings.Join(unused, ", "))

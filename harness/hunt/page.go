@@ -70,6 +70,9 @@ func newPage(r Result, seeds findings.Tally) findings.Hunt {
 	if r.RunTwice > 0 {
 		page.Coverage = append(page.Coverage, "determinism check: "+cmp.Or(r.Nondeterminism, plural.Count(r.RunTwice, "seed")+" run twice, with identical histories"))
 	}
+	if r.Leak != "" {
+		page.Groups = append(page.Groups, findings.Group{Title: "Warning", Sentence: r.Leak})
+	}
 	if code := r.Code; code != nil {
 		page.Coverage, page.Functions, page.ErrorPaths = slices.Insert(page.Coverage, 0, "code reached: "+code.headline), code.Functions, code.ErrorPaths
 		page.Rare = code.Rare

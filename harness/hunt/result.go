@@ -55,6 +55,8 @@ type Result struct {
 	NeverHappened []string
 	// Code is nil unless the nodes are Go packages in the simulation.
 	Code *CodeCoverage
+	// Leak, if not empty, describes goroutines that faults left behind in such nodes. It is only a warning.
+	Leak string
 
 	// These count seeds by reason: those that tested nothing, those without a verdict, and those
 	// that could not be run. Beyond 1,000 distinct reasons, the rest are counted together.
@@ -77,6 +79,7 @@ type Result struct {
 	elections    *int // nil unless the nodes log them
 
 	replaced []error  // why some sorts of seed could not be run
+	skipped  []string // what the trials after the seeds could not test, and why
 	page     string   // the path of hunt.html, if it was written
 	saved    []string // the directories of all runs, if the search saves them all
 }
@@ -155,11 +158,17 @@ func (r Result) Summary() string {
 	if len(r.Caveats) > 0 {
 		oneline.Fprintf(&b, "not tested: %s\n", r.Caveats)
 	}
+	for _, text := range r.skipped {
+		oneline.Fprintf(&b, "not tested: %s\n", text)
+	}
 	if len(r.NeverHappened) > 0 {
 		oneline.Fprintf(&b, "sometimes assertions that never held: %s\n", strings.Join(r.NeverHappened, ", "))
 	}
 	for _, text := range r.replacements() {
 		oneline.Fprintf(&b, "%s\n", text)
+	}
+	if r.Leak != "" {
+		oneline.Fprintf(&b, "warning: %s\n", r.Leak)
 	}
 	if r.Code != nil {
 		r.Code.writeSummary(&b)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/internal/mix"
 	"github.com/rashomon-io/rashomon/harness/internal/trials"
@@ -79,6 +80,11 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	result := totals.result()
 	result.Code, result.replaced = codeCoverage(&totals.code, s.profileDir), series.Mix.Replaced()
 	result.accountFor(series.Mix.Requested())
+	if err == nil && result.Code != nil && result.Trials >= leastSeedsForExtras && result.Conformance() == checker.AsClaimed && ctx.Err() == nil {
+		hideProgress = live.To(s.options.Progress).Time("looking for leaks", "%.0f s so far …")
+		s.checkLeaks(ctx, &result)
+		hideProgress()
+	}
 	if err == nil {
 		s.examine(ctx, result.Findings)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/stacks"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
 // setBranch makes the runtime mix a salt into its random numbers from a virtual time on. It is nil without the patched runtime.
@@ -35,6 +36,9 @@ func (s *simulation) inspectAtBeats(ctx context.Context) {
 		}
 		if s.inspection.StacksDue() {
 			s.saveStacks()
+		}
+		if s.inspection.CensusDue() {
+			s.takeCensus()
 		}
 	}))
 }
@@ -63,6 +67,15 @@ func (s *simulation) saveStacks() {
 		}
 		if len(text) > 0 {
 			_ = os.WriteFile(filepath.Join(s.spec.Logs, name, stacks.File), text, 0o666) //nolint:gosec // The report does without it.
+		}
+	}
+}
+
+func (s *simulation) takeCensus() {
+	for _, name := range s.spec.Nodes {
+		if n := s.nodes[name]; n.alive() && n.life.stacks != nil {
+			n.life.census = append(append(n.life.census, n.life.stacks()...), '\f')
+			_ = os.WriteFile(filepath.Join(s.spec.Logs, name, fmt.Sprint(inspect.CensusFile, n.starts)), n.life.census, 0o666) //nolint:gosec // The hunt says if it has none.
 		}
 	}
 }

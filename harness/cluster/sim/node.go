@@ -51,6 +51,7 @@ type life struct {
 	// These are set if the life is a process of its own.
 	recordCoverage func()
 	stacks         func() []byte
+	census         []byte // see inspect.CensusFile
 	name           string
 	signal         func(syscall.Signal)
 

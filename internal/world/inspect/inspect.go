@@ -34,6 +34,8 @@ type Plan struct {
 	Spans []history.Interval `json:"spans,omitempty"`
 	// StacksAt, if positive, is when the stacks of the nodes' goroutines are saved.
 	StacksAt time.Duration `json:"stacks_at,omitempty"`
+	// Census has ascending times at which each node that is a Go package adds its stacks to a file; see [CensusFile].
+	Census []time.Duration `json:"census,omitempty"`
 	// Slot, if positive, is the resolution with which the replay records when each block of code runs.
 	Slot time.Duration `json:"slot,omitempty"`
 
@@ -162,6 +164,18 @@ func (s *Session) StacksDue() bool {
 		return false
 	}
 	s.stacksTaken = true
+	return true
+}
+
+// CensusFile starts the name of a file in a node's directory of logs, one for each life. A form feed ends each census in it.
+const CensusFile = "census-"
+
+// CensusDue reports, once for each time of Plan.Census, that it has come.
+func (s *Session) CensusDue() bool {
+	if s == nil || len(s.plan.Census) == 0 || !s.reached(s.plan.Census[0]) {
+		return false
+	}
+	s.plan.Census = s.plan.Census[1:]
 	return true
 }
 

@@ -1,0 +1,31 @@
+package classicbugs
+
+import (
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
+)
+
+// huntCareless runs the shortest hunt that is followed by the trials for leaks and data races.
+func huntCareless(t *testing.T, mistake string, flags ...string) (output, verdict string) {
+	file, err := filepath.Abs("testdata/careless/careless.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	args := []string{"hunt", file + ":mistake=" + mistake, "--seed=1", "--seeds=20", "--nodes=3", "--duration=2s", "--rate=20", "--nemesis=partition,pause"}
+	return execute(t, buildCommand(t), t.TempDir(), append(args, flags...)...)
+}
+
+func TestGoroutineLeak(t *testing.T) {
+	testtier.Nightly(t, "hunts, and then simulates six minutes")
+	warning := regexp.MustCompile(`warning: goroutines leak: .* created by main.watch \(main.go:\d+\)`)
+	for mistake, want := range map[string]bool{"goroutine": true, "timeout": false} {
+		output, verdict := huntCareless(t, mistake, "--world=sim")
+		if !strings.HasPrefix(verdict, "PASS") || warning.MatchString(output) != want || strings.Contains(output, "not tested: goroutine leaks") {
+			t.Errorf("%s:\n%s", mistake, output)
+		}
+	}
+}

@@ -1,0 +1,101 @@
+package hunt
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/trials"
+	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
+)
+
+// leastSeedsForExtras is the length from which a passing hunt of a simulated Go package runs further trials.
+const leastSeedsForExtras = 20
+
+// censusSeconds are when the trial for leaks lists the goroutines: before a minute of faults, after each of its
+// faultPeriods, after recovery, after a minute of load without faults, and after most timeouts have expired.
+var censusSeconds = []time.Duration{2, 12, 22, 32, 42, 52, 62, 80, 140, 380}
+
+const faultPeriods = 6
+
+// goroutine matches a stack trace, and captures its ID, its state, and the function, goroutine and line that created it.
+var goroutine = regexp.MustCompile(`(?m)^goroutine (\d+) \[(.*)\n(?:.+\n)*?created by (\S+) in goroutine (\d+)\n\t(\S+)`)
+
+// runExtra runs a trial that is none of the seeds. The plan may be nil. The run's directory lasts until release is called.
+func (s *search) runExtra(ctx context.Context, binary pool.Binary, trial spec.Trial, plan *inspect.Plan) (run trials.Run, release func() error) {
+	const longest = 5 * time.Minute // for a build, or for minutes of virtual time
+	fixed := s.config.Fixed
+	trial = trial.Or(spec.Trial{Target: fixed.Target, Workload: fixed.Workload, World: fixed.World, Nodes: fixed.Nodes, Settings: fixed.Settings, Seed: s.firstSeed})
+	workers, err := worker.NewPool(ctx, binary, 1, s.workers.Limit+longest)
+	if err != nil {
+		return trials.Run{Outcome: pool.Outcome{Err: err}}, func() error { return nil }
+	}
+	return trials.NewRun(trial, workers.Inspect(trial.Or(spec.Trial{Workload: s.workload}), plan)), workers.Close
+}
+
+// checkLeaks warns of goroutines that the faults leave behind. It kills only one node, so that the others keep theirs.
+func (s *search) checkLeaks(ctx context.Context, r *Result) {
+	faults := xslices.Filter([]string{"partition", "pause", "kill:n1"}, func(f string) bool { return r.Faults[strings.TrimSuffix(f, ":n1")] > 0 })
+	if len(faults) == 0 {
+		return
+	}
+	plan := inspect.Plan{Census: xslices.Map(censusSeconds, func(n time.Duration) time.Duration { return n * time.Second })}
+	run, release := s.runExtra(ctx, s.workers.Binary, spec.Trial{
+		Nemesis: strings.Join(faults, ","), Interval: time.Second, Rate: 10, Warmup: 2 * time.Second, Duration: time.Minute, Recovery: 320 * time.Second,
+	}, &plan)
+	defer release()                                                                                 //nolint:errcheck // It removes a temporary directory.
+	names, _ := fs.Glob(os.DirFS(run.Dir), path.Join(history.LogsDir, "*", inspect.CensusFile+"*")) // the pattern is valid
+	if run.Err != nil || run.Result.AsClaimed == checker.NotAsClaimed || len(names) == 0 {
+		r.skipped = append(r.skipped, "goroutine leaks, because this trial failed: "+run.Manifest.Command)
+		return
+	}
+	for _, name := range names {
+		text, _ := fs.ReadFile(os.DirFS(run.Dir), name)
+		if creator, count := leakIn(string(text)); count > 0 && r.Leak == "" {
+			r.Leak = fmt.Sprintf("goroutines leak: the faults added %d on %s that remained 5 minutes later, created by %s", count, path.Base(path.Dir(name)), creator)
+		}
+	}
+}
+
+// leakIn returns the creator of goroutines that most periods of faults added to, and that the load alone did not. It
+// ignores those of open connections, which a pool may keep for good.
+func leakIn(censuses string) (creator string, count int) {
+	const leastPeriods, leastCount, control = 4, 8, faultPeriods + 2
+	all := strings.Split(strings.TrimSuffix(censuses, "\f"), "\f")
+	if len(all) != len(censusSeconds) { // the life was too short
+		return "", 0
+	}
+	births, found := map[string][]int{}, goroutine.FindAllStringSubmatch(all[len(all)-1], -1)
+	readers := xslices.Filter(found, func(g []string) bool {
+		return strings.HasPrefix(g[2], "IO wait") && !strings.Contains(g[0], ".Accept(")
+	})
+	for _, g := range found {
+		// A connection's other goroutines have the reader's parent and another line, or are its parent or its children.
+		if !slices.ContainsFunc(readers, func(r []string) bool {
+			return r[1] == g[1] || r[1] == g[4] || r[4] == g[1] || r[4] == g[4] && r[5] != g[5] && g[4] != "1"
+		}) {
+			origin := fmt.Sprintf("%s (%s)", path.Base(g[3]), path.Base(g[5]))
+			births[origin] = append(births[origin], slices.IndexFunc(all, func(census string) bool { return strings.Contains(census, "goroutine "+g[1]+" [") }))
+		}
+	}
+	for _, origin := range slices.Sorted(maps.Keys(births)) {
+		added := xslices.Filter(births[origin], func(period int) bool { return 0 < period && period <= faultPeriods })
+		if len(added) >= max(leastCount, count+1) && len(xslices.Distinct(added)) >= leastPeriods && !slices.Contains(births[origin], control) {
+			creator, count = origin, len(added)
+		}
+	}
+	return creator, count
+}
