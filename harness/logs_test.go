@@ -256,7 +256,7 @@ func TestFullDisk(t *testing.T) {
 			time.AfterFunc(2*time.Second, func() { c.exit("n2", "exit status 1", line+"\n") })
 		}}
 		_, _, err := harness.Run(t.Context(), harness.Trial{Target: (&store{}).target(), World: world, Workload: workloads.Register{}, Nodes: 3, Seed: 1, Dir: t.TempDir()})
-		if err == nil || !strings.Contains(err.Error(), "n2 exited and reported a full disk, but no disk fault was injected: "+line) {
+		if err == nil || !strings.Contains(err.Error(), "n2 exited and reported a full disk, but no disk fault was injected: exit status 1: "+line) {
 			t.Errorf("%v", err)
 		}
 	})

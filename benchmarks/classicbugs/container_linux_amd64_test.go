@@ -77,7 +77,7 @@ func TestHuntInDefaultContainer(t *testing.T) {
 		t.Fatal(err)
 	}
 	const script = `set -e
-		cp -r /src/gostore /src/gostore.yaml /tmp && cd /tmp && go mod init example.com/store
+		mkdir /tmp/store && cd /tmp/store && cp -r /src/gostore /src/gostore.yaml . && go mod init example.com/store
 		hunt() { /rashomon hunt gostore.yaml --seed 1 --seeds 1 --nodes 3 --duration 3s --rate 50 --nemesis kill; }
 		hunt
 		echo '== cgo'
