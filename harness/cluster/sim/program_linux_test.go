@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 const (
@@ -223,7 +224,6 @@ func TestProgramEscapes(t *testing.T) {
 		{cProgram, "constructor", `started a thread in a constructor`},
 		{cProgram, "wait", `system call read in C code, which blocked`},
 		{goProgram, "spin", `without blocking .* in main.spin \(process.go:[1-9]`},
-		{goProgram, "callspin", `without blocking .* in main.callSpin`},
 	} {
 		t.Run(test.behavior, func(t *testing.T) {
 			run := programTest{pkg: test.pkg, behavior: test.behavior, act: sleep(10 * time.Second)}.run(t)
@@ -231,6 +231,15 @@ func TestProgramEscapes(t *testing.T) {
 				t.Errorf("escapes %q and exits %q, want only an escape like %q", run.escapes, run.exits, test.want)
 			}
 		})
+	}
+}
+
+func TestProgramSpinsOnCallsThatSucceed(t *testing.T) {
+	wantProcesses(t)
+	testtier.Nightly(t, "makes a million system calls")
+	run := programTest{pkg: goProgram, behavior: "callspin", act: sleep(10 * time.Second)}.run(t)
+	if len(run.escapes) != 1 || !regexp.MustCompile(`without blocking .* in main.callSpin`).MatchString(run.escapes[0]) {
+		t.Errorf("escapes %q", run.escapes)
 	}
 }
 

@@ -61,7 +61,7 @@ func (a *initramfs) addPrograms(t *testing.T, sim string) {
 	architecture = "arm64"
 	t.Cleanup(func() { architecture = "amd64" })
 	t.Setenv("CC", arm64Compiler)
-	for _, dir := range []string{"testdata/program", "testdata/cprogram", "testdata/cachedstore", "testdata/asserting", "../../../examples/files/gostore"} {
+	for _, dir := range []string{"testdata/program", "testdata/cprogram", "testdata/cachedstore", "testdata/asserting", "testdata/forwarder", "../../../examples/files/gostore"} {
 		t.Setenv("CGO_ENABLED", map[bool]string{false: "0", true: "1"}[dir == "testdata/cprogram"])
 		program := cluster.Program{Package: filepath.Join(sim, dir)}
 		binary, err := Executable(t.Context(), program, true, nil)
@@ -116,7 +116,7 @@ func TestSimulationOnARM64(t *testing.T) {
 	root.addPrograms(t, sim)
 	command, err := json.Marshal(map[string]any{
 		"Dir": sim, "Args": []string{"/test", "-test.v", "-test.run=^TestProgram", "-test.timeout=20m"},
-		"Env": slices.Concat(runenv.Deterministic, Environment(), []string{"XDG_CACHE_HOME=" + filepath.Dir(cache)}),
+		"Env": slices.Concat(runenv.Deterministic, Environment(), []string{"XDG_CACHE_HOME=" + filepath.Dir(cache), testtier.NightlyVariable + "=1"}),
 	})
 	if err != nil {
 		t.Fatal(err)

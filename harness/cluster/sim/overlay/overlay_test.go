@@ -71,18 +71,29 @@ func TestSimWithPatchedRuntime(t *testing.T) {
 	checkSimTests(t)
 }
 
+func TestSlowSimWithPatchedRuntime(t *testing.T) {
+	testtier.Nightly(t, "runs the slow tests of package sim with the overlay")
+	runSimTests(t, true, "TestPositionIndependentProgramRepeats")
+}
+
 func checkSimTests(t *testing.T) {
+	runSimTests(t, false, "TestMainKill")
+}
+
+// runSimTests runs those of the nightly tier, or the others. On Linux, they must include the given one.
+func runSimTests(t *testing.T, nightly bool, example string) {
 	toolchain, err := Prepare(t.Context(), ".")
 	if err != nil {
 		t.Fatal(err)
 	}
-	marked := testsThatReach(t, "..", "NeedsPatchedRuntime")
+	slow := testsThatReach(t, "..", "Nightly")
+	marked := slices.DeleteFunc(testsThatReach(t, "..", "NeedsPatchedRuntime"), func(name string) bool { return slices.Contains(slow, name) != nightly })
 	test := toolchain.Command(t.Context(), "test", "-vet=off", "-run=^("+strings.Join(marked, "|")+")$", "-count=1", "-v", "-timeout=20m",
 		"-exec=env "+strings.Join(Environment, " "), rebuild.Module+"/harness/cluster/sim")
 	test.Env = append(test.Env, "CGO_ENABLED=0")
 	output, err := test.CombinedOutput()
-	if text := string(output); err != nil || strings.Contains(text, "--- SKIP") || !strings.Contains(text, "--- PASS: TestPause") ||
-		runtime.GOOS == "linux" && !strings.Contains(text, "--- PASS: TestMainKill") {
+	if text := string(output); err != nil || strings.Contains(text, "--- SKIP") || !nightly && !strings.Contains(text, "--- PASS: TestPause") ||
+		runtime.GOOS == "linux" && !strings.Contains(text, "--- PASS: "+example) {
 		t.Errorf("%v:\n%s", err, text)
 	}
 }

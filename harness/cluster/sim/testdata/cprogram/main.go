@@ -27,7 +27,7 @@ static void observe(void) {
 	getrandom(&random, sizeof random, 0);
 	printf("clocks %ld %ld %ld %ld\n", wall.tv_sec, coarse.tv_sec, day.tv_sec, time(NULL));
 	printf("values %lx %p %p %d\n", random, malloc(10), malloc(1 << 20), getpid());
-	for (time_t began = time(NULL); time(NULL) == began;) {}
+	for (long began = day.tv_usec; day.tv_usec - began < 50000;) gettimeofday(&day, NULL);
 	fflush(stdout);
 }
 
