@@ -29,3 +29,17 @@ func TestGoroutineLeak(t *testing.T) {
 		}
 	}
 }
+
+func TestDataRace(t *testing.T) {
+	testtier.Nightly(t, "builds a server with -race, and runs it in real time")
+	buildCommand(t)
+	for _, test := range []struct{ cgo, verdict, want string }{
+		{"1", "FAIL", `n1 has a data race between the \w+ in main.serve \(main.go:\d+\) and the \w+ in main.serve \(main.go:\d+\)`},
+		{"0", "PASS", `not tested: data races: .*cgo`},
+	} {
+		t.Setenv("CGO_ENABLED", test.cgo)
+		if output, verdict := huntCareless(t, "race"); !strings.HasPrefix(verdict, test.verdict) || !regexp.MustCompile(test.want).MatchString(output) {
+			t.Errorf("CGO_ENABLED=%s:\n%s", test.cgo, output)
+		}
+	}
+}

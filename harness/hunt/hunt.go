@@ -93,7 +93,8 @@ func (o *Options) complete(world cluster.World) error {
 }
 
 // Run hunts the trial's target, starting at trial.Seed or at a random seed. Fields that the trial
-// sets apply to every seed. Without a world, the hunt uses the simulation if the target supports it.
+// sets apply to every seed. Without a world, the hunt uses the simulation if the target supports it. If such a
+// hunt of a Go package passes with 20 seeds or more, one trial with the race detector follows, whose nodes are real processes.
 //
 // Workers are copies of the running program, so main must call [Main] first. A program that uses
 // rashomon.Command.Main need not.
@@ -129,7 +130,7 @@ func Run(ctx context.Context, trial spec.Trial, options Options) (Result, error)
 		return Result{}, err
 	}
 	s := newSearch(options, binary, mix.NewConfig(options.Catalog, fixed, base, binary.Repeats))
-	s.profileDir, s.workload = options.Dir, base.Workload.Name()
+	s.profileDir, s.workload, s.races = options.Dir, base.Workload.Name(), trial.World == ""
 	result, err := s.run(ctx)
 	*summary.Held(&result) = result.summarize()
 	return result, err

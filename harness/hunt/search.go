@@ -32,6 +32,7 @@ type search struct {
 	workload   string // the first one that the target supports
 	profileDir string // where run writes the coverage profile; may be empty
 	savesAll   bool   // whether runEach saves every run, whatever its result
+	races      bool   // whether run may start real processes to look for data races
 }
 
 func newSearch(options Options, binary pool.Binary, config mix.Config) *search {
@@ -84,6 +85,9 @@ func (s *search) run(ctx context.Context) (Result, error) {
 		hideProgress = live.To(s.options.Progress).Time("looking for leaks", "%.0f s so far …")
 		s.checkLeaks(ctx, &result)
 		hideProgress()
+		if s.races {
+			err = s.checkRaces(ctx, &result, totals)
+		}
 	}
 	if err == nil {
 		s.examine(ctx, result.Findings)
