@@ -69,8 +69,12 @@ func (a *initramfs) addPrograms(t *testing.T, sim string) {
 			t.Fatal(err)
 		}
 		a.copy(t, binary, binary)
-		source := filepath.Join(program.Package, "main.go") // in which the tests look for lines
-		a.copy(t, source, source)
+		for _, pattern := range []string{"*.go", "*/*.go"} { // in which the tests look for lines
+			sources, _ := filepath.Glob(filepath.Join(program.Package, pattern))
+			for _, source := range sources {
+				a.copy(t, source, source)
+			}
+		}
 		for key, path := range built.paths {
 			if path == binary {
 				a.add(filepath.Join(opened.Load().invocation, key), 0o120777, []byte(binary))
