@@ -7,9 +7,9 @@ import (
 
 const (
 	// maxExpense is the processor time that simulated nodes may take for each second of virtual time.
-	maxExpense = 2
+	maxExpense = 1
 	// maxExcess is by how much they may exceed that, as in a restart, before the rate is lowered.
-	maxExcess = 3 * time.Second
+	maxExcess = 2 * time.Second
 	// maxLowering is the largest factor of one step, because a single burst says little about the cost of operations.
 	maxLowering = 4
 	// minAffordableRate is the limit of all steps, which do not help if the nodes are expensive even when idle.

@@ -24,8 +24,8 @@ func TestAfford(t *testing.T) {
 		chosen      bool // by the user
 		least, most float64
 	}{
-		{"cheap", fixed(3 * ms), false, 600, 600},
-		{"expensive", fixed(20 * ms), false, 50, 100},
+		{"cheap", fixed(1500 * us), false, 600, 600},
+		{"expensive", fixed(20 * ms), false, 25, 50},
 		{"expensive at a chosen rate", fixed(20 * ms), true, 600, 600},
 		{"very expensive", fixed(time.Second), false, 10, 10},
 		{"growing", func(operation int) time.Duration { return time.Duration(operation) * 10 * us }, false, 20, 80},

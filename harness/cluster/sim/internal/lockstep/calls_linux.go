@@ -43,7 +43,11 @@ func (p *Process) executeRequests(alive bool) {
 	p.allocated = h.Allocated
 	for h.RequestBytes = 0; len(requests) > 0; {
 		c := p.newCall()
-		switch requests = c.decode(requests); {
+		requests = c.decode(requests)
+		if r := &c.request; (r.Trap == unix.SYS_WRITE || r.Trap == unix.SYS_SENDTO) && r.Args[0] >= syscalls.FirstSocket {
+			p.work += int64(r.Sizes[1]) * sentByteCost
+		}
+		switch {
 		case c.request.Kind == protocol.Posted:
 			p.execute(c)
 			p.checkPosted(c)

@@ -93,8 +93,9 @@ type Process struct {
 	randomAddresses bool
 }
 
-// The estimates of Work, in nanoseconds. Bytes are those that the program allocates, or passes in system calls.
-const turnCost, byteCost = 10_000, 3
+// The estimates of Work, in nanoseconds. Bytes are those that the program allocates, or passes in system calls. Those
+// that it sends cost more, because they are encoded, and then decoded by a peer or a client.
+const turnCost, byteCost, sentByteCost = 10_000, 3, 40
 
 // Work estimates the processor time that the program has taken, in nanoseconds. Unlike a measurement, it repeats.
 func (p *Process) Work() int64 { return p.work }
