@@ -68,11 +68,10 @@ func (a *initramfs) addPrograms(t *testing.T, sim string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		a.copy(t, binary, binary)
-		for _, pattern := range []string{"*.go", "*/*.go"} { // in which the tests look for lines
-			sources, _ := filepath.Glob(filepath.Join(program.Package, pattern))
-			for _, source := range sources {
-				a.copy(t, source, source)
+		for _, pattern := range []string{binary + "*", program.Package + "/*.go", program.Package + "/*/*.go"} { // tests read the sources
+			names, _ := filepath.Glob(pattern)
+			for _, name := range names {
+				a.copy(t, name, name)
 			}
 		}
 		for key, path := range built.paths {
