@@ -95,8 +95,9 @@ func hunt(b *testing.B, binary, target string) (found string, took time.Duration
 
 // BenchmarkHunt hunts each bug once. Run it with -benchtime 1x -timeout 0.
 func BenchmarkHunt(b *testing.B) {
-	binary, err := *commandPath, error(nil)
+	binary := *commandPath
 	if binary == "" {
+		var err error
 		if binary, err = overlay.Binary(b.Context(), rebuild.Command, nil); err != nil {
 			b.Fatal(err)
 		}
