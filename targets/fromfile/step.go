@@ -375,7 +375,7 @@ func (s *step) read(received *reply) ([]string, error) {
 // parseOutcome returns the words of an answer after ok or no. A bare fail or unknown takes errorReply
 // as its message.
 func parseOutcome(said, errorReply string) ([]string, error) {
-	said = strings.NewReplacer("<no value>", "", "<nil>", "").Replace(said)
+	said = strings.ReplaceAll(strings.ReplaceAll(said, "<no value>", ""), "<nil>", "")
 	words := strings.FieldsFunc(said, func(r rune) bool { return strings.ContainsRune(" \t\r\n[],", r) })
 	if len(words) == 0 {
 		return nil, errors.New("the step's answer is empty (want ok, no, fail or unknown)")

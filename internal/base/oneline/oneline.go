@@ -69,6 +69,9 @@ func Fprintf(w io.Writer, format string, arguments ...any) {
 
 // Escape cuts the text after limit runes, and escapes what cannot be printed as Go would.
 func Escape(text string, limit int) string {
+	if len(text) <= limit && !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' }) {
+		return text
+	}
 	var b strings.Builder
 	for n := 0; text != ""; n++ {
 		if n == limit {

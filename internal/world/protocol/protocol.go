@@ -1,7 +1,7 @@
 // Package protocol describes the memory that the harness shares with a simulated program.
 //
 // The two take turns. The program runs until all its goroutines are blocked, and collects its system
-// calls as requests meanwhile. It then writes a byte to a pipe and waits for one on another. The harness
+// calls as requests meanwhile. It then ends its turn, and waits for a byte on a pipe. The harness
 // executes the requests, and resumes the program when there is a reply, a ready socket, a signal or a due
 // timer. Virtual time does not advance during a turn.
 //
@@ -12,7 +12,7 @@ package protocol
 const (
 	MemoryFD   = 3 // the shared memory
 	ResumeFD   = 4 // the program reads a byte when its turn begins
-	YieldFD    = 5 // the program writes a byte when its turn ends
+	YieldFD    = 5 // the program writes a byte when its turn ends, if the harness waits for that
 	LifelineFD = 6 // a pipe without data; the kernel kills the program when the harness's end is closed
 )
 
@@ -52,6 +52,9 @@ const (
 
 // A Header holds the state of the exchange.
 type Header struct {
+	// Turn is Running, Watched or Ended. Both sides change it atomically.
+	Turn uint32
+
 	// The harness sets these before the program starts.
 	DelayGap   int64 // the mean time between the delays at sites, in nanoseconds, or 0 for none
 	HarnessPID int64
@@ -103,9 +106,29 @@ type Header struct {
 	Breakpoints [MaxBreakpoints]Breakpoint
 	Slots       [MaxSlots]Slot
 	Signatures  [MaxTrap]Signature
+	Connections [MaxConnections]Connection // by the remainder of the descriptor
 
 	Delays       [MaxDelays]Delay
 	DelayedSites [1 << 16 / 8]byte
+}
+
+// The values of Header.Turn. The kernel usually runs the program as soon as the harness wakes it. The turn has then
+// ended before the harness waits, and both save a system call.
+const (
+	Running = iota
+	Watched // the harness waits on YieldFD
+	Ended
+)
+
+// MaxConnections limits the connections that the harness describes at a time.
+const MaxConnections = 64
+
+// A Connection describes a TCP connection that has just been established. Package net asks for its error and its addresses,
+// and each question would otherwise take a turn.
+type Connection struct {
+	FD          int32 // or 0
+	Size        uint32
+	Local, Peer [28]byte // struct sockaddr_in or sockaddr_in6
 }
 
 // MaxDelays limits the recorded delays of one turn.
@@ -204,6 +227,8 @@ type Slot struct {
 	// The program sets a bit of Wants when it waits for the socket, or has emptied the buffer. When the
 	// socket is ready, the harness moves the bit to Ready, and fills the buffer if it can.
 	Wants, Ready uint8
+	// AtEOF says that the stream ends after the buffer. It is valid for one turn.
+	AtEOF bool
 	// Offset is what lseek would return for a file, if HasOffset is set. Posted writes advance it.
 	HasOffset bool
 	Offset    int64

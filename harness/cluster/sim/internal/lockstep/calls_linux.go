@@ -190,8 +190,12 @@ func (c *call) encodeReply(area []byte) int {
 func (p *Process) deliverReplies() {
 	length, count := 0, 0
 	for ; count < len(p.replies) && length < protocol.Batch; count++ {
-		length += p.replies[count].encodeReply(p.child.memory[protocol.Replies+length:])
-		p.recycle(p.replies[count])
+		c := p.replies[count]
+		if c.request.Trap == unix.SYS_ACCEPT4 && c.reply.Errno == 0 {
+			p.describeConnection(int(c.reply.Result))
+		}
+		length += c.encodeReply(p.child.memory[protocol.Replies+length:])
+		p.recycle(c)
 	}
 	p.child.header.ReplyBytes, p.replies = uint64(length), slices.Delete(p.replies, 0, count)
 }

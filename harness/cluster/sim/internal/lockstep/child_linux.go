@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"unsafe"
 
@@ -95,12 +96,16 @@ func (c *child) start(path string, args, env []string) (err error) {
 
 // wake begins the process's next turn. If the process has exited, await says so.
 func (c *child) wake() {
+	atomic.StoreUint32(&c.header.Turn, protocol.Running)
 	for transferByte(unix.SYS_WRITE, c.resume) == unix.EINTR {
 	}
 }
 
 // await waits for the end of the process's turn, and returns false if it exits instead.
 func (c *child) await() bool {
+	if !atomic.CompareAndSwapUint32(&c.header.Turn, protocol.Running, protocol.Watched) && atomic.LoadUint32(&c.header.Turn) == protocol.Ended {
+		return true
+	}
 	for {
 		if errno := transferByte(unix.SYS_READ, c.yield); errno != unix.EINTR {
 			return errno == 0

@@ -284,12 +284,23 @@ func (p *Process) deliverEvents() (found bool) {
 				s.Wants, s.Ready, found = s.Wants&^direction, s.Ready|direction, true
 			}
 		}
-		if s.Ready&protocol.Read != 0 && s.Start == s.End {
-			buffer := p.child.memory[protocol.Buffers+i*protocol.BufferSize:][:protocol.BufferSize]
-			s.Start, s.End = 0, int32(p.kernel.Sockets().ReadAhead(int(s.FD), buffer))
+		if s.AtEOF = false; s.Ready&protocol.Read != 0 && s.Start == s.End {
+			n, atEOF := p.kernel.Sockets().ReadAhead(int(s.FD), p.child.memory[protocol.Buffers+i*protocol.BufferSize:][:protocol.BufferSize])
+			s.Start, s.End, s.AtEOF = 0, int32(n), atEOF
+		}
+		if s.Ready&protocol.Write != 0 {
+			p.describeConnection(int(s.FD))
 		}
 	}
 	return found
+}
+
+// describeConnection answers the usual questions about a socket in advance, if that is an established TCP connection.
+func (p *Process) describeConnection(fd int) {
+	c := protocol.Connection{FD: int32(fd)}
+	if c.Size = p.kernel.Sockets().Addresses(fd, c.Local[:], c.Peer[:]); c.Size > 0 {
+		p.child.header.Connections[fd%protocol.MaxConnections] = c
+	}
 }
 
 // diagnose returns how the program ended, and reports an escape if that was the reason.

@@ -1,5 +1,10 @@
 package sockets
 
+import (
+	"io"
+	"unsafe"
+)
+
 // An Alarm lets one goroutine wait for many sockets, on behalf of a process that has its own poller.
 type Alarm struct{ waiter waiter }
 
@@ -28,15 +33,27 @@ func (t *Table) Watch(fd, mode int, at Moment, alarm *Alarm) Moment {
 	return w.watchedUntil
 }
 
-// ReadAhead moves what has arrived on a connection to p, and returns its length. The end of the stream
-// and errors are left for the next read.
-func (t *Table) ReadAhead(fd int, p []byte) int {
+// ReadAhead moves what has arrived on a connection to p, and returns its length. Errors are left for the next read.
+func (t *Table) ReadAhead(fd int, p []byte) (n int, atEOF bool) {
 	s := t.own(fd)
 	if s == nil || s.stream == nil {
+		return 0, false
+	}
+	n, err := s.stream.TryRead(p, false)
+	return n, err == io.EOF
+}
+
+// Addresses encodes both addresses of an established TCP connection, and returns the size of each. It returns 0 for any
+// other descriptor. The buffers must have the same length.
+func (t *Table) Addresses(fd int, local, peer []byte) uint32 {
+	s := t.own(fd)
+	if s == nil || s.stream == nil || !s.isTCP() || s.failure != 0 {
 		return 0
 	}
-	n, _ := s.stream.TryRead(p, false)
-	return n
+	size := uint32(len(local))
+	encodeAddress(unsafe.Pointer(&local[0]), &size, s.family, address{AddrPort: s.local})
+	encodeAddress(unsafe.Pointer(&peer[0]), &size, s.family, address{AddrPort: s.remote})
+	return size
 }
 
 // LeaveUnread records that the process will never use some of what ReadAhead has returned. Closing the

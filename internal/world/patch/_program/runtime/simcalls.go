@@ -99,6 +99,8 @@ func (c *simCall) do() int {
 		return c.read()
 	case simWrite, simPwrite:
 		return c.write()
+	case simGetsockname, simGetpeername, simGetsockopt:
+		return c.query()
 	case simLseek:
 		return c.seek()
 	case simClose, simSetsockopt, simFcntl, simDup2, simDup3:

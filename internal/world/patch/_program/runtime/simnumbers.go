@@ -36,7 +36,10 @@ const (
 	simRecvfrom     = 45*simAMD64 + 207*simARM64
 	simSendmsg      = 46*simAMD64 + 211*simARM64
 	simRecvmsg      = 47*simAMD64 + 212*simARM64
+	simGetsockname  = 51*simAMD64 + 204*simARM64
+	simGetpeername  = 52*simAMD64 + 205*simARM64
 	simSetsockopt   = 54*simAMD64 + 208*simARM64
+	simGetsockopt   = 55*simAMD64 + 209*simARM64
 	simExecve       = 59*simAMD64 + 221*simARM64
 	simFcntl        = 72*simAMD64 + 25*simARM64
 	simFsync        = 74*simAMD64 + 82*simARM64

@@ -1,6 +1,9 @@
 package runtime
 
-import "internal/runtime/protocol"
+import (
+	"internal/runtime/protocol"
+	"unsafe"
+)
 
 // simSlots has what the program alone knows about each protocol.Slot.
 var simSlots [protocol.MaxSlots]simSlot
@@ -73,6 +76,9 @@ func (c *simCall) read() int {
 		return -_EAGAIN
 	} else if c.trap == simAccept4 {
 		return c.accept()
+	} else if s.Start == s.End && s.AtEOF && c.trap == simRead {
+		s.AtEOF = false // so that a loop of such reads counts as a spin
+		return 0
 	} else if s.Start == s.End {
 		return c.forward()
 	}
@@ -96,6 +102,34 @@ func (c *simCall) accept() int {
 		simHeader().Slots[i].Wants |= protocol.Read
 	}
 	return result
+}
+
+// simConnection returns the entry of Header.Connections that may describe a descriptor.
+func simConnection(fd uintptr) *protocol.Connection {
+	return &simHeader().Connections[fd%protocol.MaxConnections]
+}
+
+// query executes getsockname, getpeername or getsockopt.
+func (c *simCall) query() int {
+	const socketLevel, pendingError = 1, 4 // SOL_SOCKET and SO_ERROR
+	known := simConnection(c.args[0])
+	answer, out := known.Local[:known.Size], 1
+	switch {
+	case c.args[0] < protocol.FirstSocket || uintptr(known.FD) != c.args[0]:
+		return c.forward()
+	case c.trap == simGetpeername:
+		answer = known.Peer[:known.Size]
+	case c.trap == simGetsockopt && c.args[1] == socketLevel && c.args[2] == pendingError:
+		answer, out = zeroVal[:4], 3
+	case c.trap == simGetsockopt:
+		return c.forward()
+	}
+	if c.args[out] == 0 || c.args[out+1] == 0 || *(*uint32)(c.pointer(c.args[out+1])) < uint32(len(answer)) {
+		return c.forward()
+	}
+	memmove(c.pointer(c.args[out]), unsafe.Pointer(&answer[0]), uintptr(len(answer)))
+	*(*uint32)(c.pointer(c.args[out+1])) = uint32(len(answer))
+	return 0
 }
 
 // seek executes lseek. Write-ahead logs ask for their offset after each record.
@@ -132,9 +166,10 @@ func (c *simCall) changeDescriptor() int {
 	const setFlags = 4 // F_SETFL
 	i := c.slot()
 	if c.trap == simDup2 || c.trap == simDup3 {
-		i = simFindSlot(int32(c.args[1]))
+		i, simConnection(c.args[1]).FD = simFindSlot(int32(c.args[1])), 0
 	}
 	if c.trap == simClose { // see protocol.UnreadArg
+		simConnection(c.args[0]).FD = 0
 		if c.args[protocol.UnreadArg] = 0; i >= 0 {
 			c.args[protocol.UnreadArg] = uintptr(simHeader().Slots[i].End - simHeader().Slots[i].Start)
 		}

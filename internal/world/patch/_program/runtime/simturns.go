@@ -1,6 +1,7 @@
 package runtime
 
 import (
+	"internal/runtime/atomic"
 	"internal/runtime/protocol"
 	"internal/runtime/syscall/linux"
 	"unsafe"
@@ -80,7 +81,8 @@ func simYield(idle bool) {
 func simAwaitHarness() {
 	for {
 		var token byte
-		for simHostCall(simWrite, protocol.YieldFD, uintptr(noescape(unsafe.Pointer(&token))), 1, 0, 0, 0) == -_EINTR {
+		watched := atomic.Xchg(&simHeader().Turn, protocol.Ended) == protocol.Watched
+		for watched && simHostCall(simWrite, protocol.YieldFD, uintptr(noescape(unsafe.Pointer(&token))), 1, 0, 0, 0) == -_EINTR {
 		}
 		n := -_EINTR
 		for n == -_EINTR {
