@@ -37,13 +37,17 @@ func initialCluster(place cluster.Place) []string {
 }
 
 // A registry maps the peers' URLs, by which members know each other, to the nodes' names.
-type registry struct{ nodes sync.Map }
+type registry struct {
+	nodes sync.Map
+	urls  sync.Map // the latest of each node, because Program is also called with placeholders before a trial
+}
 
 // program is Target.Program, which learns of all URLs.
 func (r *registry) program(of func(cluster.Place) cluster.Program) func(cluster.Place) cluster.Program {
 	return func(place cluster.Place) cluster.Program {
 		for node := range place.Public {
 			r.nodes.Store(peerURL(place, node), node)
+			r.urls.Store(node, peerURL(place, node))
 		}
 		return of(place)
 	}
@@ -60,13 +64,9 @@ func (r *registry) nodeOf(member *etcdserverpb.Member) (node cluster.Node) {
 }
 
 // urlOf is the inverse of nodeOf.
-func (r *registry) urlOf(node cluster.Node) (url string) {
-	r.nodes.Range(func(key, value any) bool {
-		if value == node {
-			url = key.(string)
-		}
-		return url == ""
-	})
+func (r *registry) urlOf(node cluster.Node) string {
+	latest, _ := r.urls.Load(node)
+	url, _ := latest.(string)
 	return url
 }
 
