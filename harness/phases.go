@@ -214,7 +214,11 @@ func (r *run) play(trial, clean context.Context) (heal func() error) {
 	stage := Stage{
 		Cluster: r.gated, World: changeable{r.World, r.Trial}, Duration: r.Duration, Rand: random(r.Seed, 0),
 		Lines: func(ctx context.Context, visit func(cluster.Node, string)) {
-			logsIn(r.files).Follow(ctx, r.members.Nodes, visit)
+			var written func() int64
+			if counter, ok := cluster.As[interface{ LogWrites() int64 }](r.members); ok {
+				written = counter.LogWrites
+			}
+			logsIn(r.files).Follow(ctx, r.members.Nodes, written, visit)
 		},
 		Spares: r.members.Spares(), Versions: r.versions, Pace: r.pacer.pace, Liveness: r.availability.liveness(clean),
 		Record: func(event history.Event) { r.pacer.recordFault(ctx, event, &polling) },

@@ -35,6 +35,8 @@ type simulation struct {
 	closing sync.Once
 	failure error
 
+	logWrites atomic.Int64 // see LogWrites
+
 	inspection *inspect.Session // may be nil
 
 	seedOfStarts uint64

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"runtime/pprof"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -51,6 +52,7 @@ type life struct {
 	// These are set if the life is a process of its own.
 	recordCoverage func()
 	stacks         func() []byte
+	takeCensus     func() []byte
 	census         []byte // see inspect.CensusFile
 	name           string
 	signal         func(syscall.Signal)
@@ -164,7 +166,7 @@ func (n *node) openJournal(title string) (*journal, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &journal{node: n.place.Node, file: &file, times: logtimes.Append(file.Name())}, nil
+	return &journal{node: n.place.Node, file: &file, times: logtimes.Append(file.Name()), writes: &n.simulation.logWrites}, nil
 }
 
 // run starts a life of Program.Run. The caller holds mu.
@@ -284,7 +286,12 @@ type journal struct {
 	file  *logs.File // nil after the end
 	times *logtimes.Writer
 	grown int // bytes since its length was looked at
+
+	writes *atomic.Int64 // to all journals
 }
+
+// LogWrites returns the number of writes to the nodes' logs so far. A real read in each virtual millisecond would take much longer.
+func (s *simulation) LogWrites() int64 { return s.logWrites.Load() }
 
 // unlooked is how many bytes a journal may grow until its length is looked at.
 const unlooked = 1 << 20
@@ -302,6 +309,7 @@ func (j *journal) Write(text []byte) (int, error) {
 		}
 	}
 	j.times.Add(len(text), time.Now())
+	defer j.writes.Add(1)
 	return j.file.Write(text)
 }
 

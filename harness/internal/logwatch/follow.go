@@ -16,8 +16,9 @@ const followInterval = time.Millisecond
 
 // Follow calls visit for each line that a node writes to its standard error or output, until ctx
 // ends. It calls nodes before every poll, and follows a node's logs from where they end when the
-// node first appears there. Lines are cut to 64 KiB.
-func (d Dir) Follow(ctx context.Context, nodes func() []cluster.Node, visit func(node cluster.Node, line string)) {
+// node first appears there. Lines are cut to 64 KiB. If written is not nil, it returns a number that
+// grows with the logs, and they are read only when it has.
+func (d Dir) Follow(ctx context.Context, nodes func() []cluster.Node, written func() int64, visit func(node cluster.Node, line string)) {
 	var tails []*tail
 	defer func() {
 		for _, t := range tails {
@@ -28,15 +29,21 @@ func (d Dir) Follow(ctx context.Context, nodes func() []cluster.Node, visit func
 	poll := time.NewTicker(followInterval)
 	defer poll.Stop()
 	chunk := make([]byte, maxLine)
-	for {
+	var seen int64
+	for more := false; ; {
 		for _, node := range nodes() {
 			if !known[node] {
 				known[node] = true
 				tails = append(tails, d.openTails(node)...)
 			}
 		}
-		for _, t := range tails {
-			t.read(chunk, visit)
+		if written == nil || more || written() != seen {
+			if more = false; written != nil {
+				seen = written()
+			}
+			for _, t := range tails {
+				more = t.read(chunk, visit) || more
+			}
 		}
 		select {
 		case <-ctx.Done():
@@ -72,8 +79,8 @@ type tail struct {
 }
 
 // read visits the lines that end in the next chunk. It reads only one chunk, so that a node that
-// writes quickly delays neither the other nodes' lines nor cancellation.
-func (t *tail) read(chunk []byte, visit func(node cluster.Node, line string)) {
+// writes quickly delays neither the other nodes' lines nor cancellation. It reports whether there may be more.
+func (t *tail) read(chunk []byte, visit func(node cluster.Node, line string)) bool {
 	n, _ := t.file.Read(chunk) // an error means that there is nothing to read yet
 	t.offset += int64(n)
 	if n == 0 && t.offset > logs.Kept {
@@ -89,6 +96,7 @@ func (t *tail) read(chunk []byte, visit func(node cluster.Node, line string)) {
 		}
 		t.partial = t.partial[:0]
 	}
+	return n == len(chunk) || t.offset > logs.Kept
 }
 
 // seekAfterTrim moves to the new position of the unread lines if the log has been trimmed.

@@ -79,7 +79,7 @@ func TestFollow(t *testing.T) {
 	lines, ended := make(chan string, 10), make(chan struct{})
 	go func() {
 		defer close(ended)
-		Dir(root).Follow(ctx, func() []cluster.Node { return cluster.Names(2) }, func(node cluster.Node, line string) { lines <- node + " " + line })
+		Dir(root).Follow(ctx, func() []cluster.Node { return cluster.Names(2) }, nil, func(node cluster.Node, line string) { lines <- node + " " + line })
 	}()
 	next := func(want string) {
 		t.Helper()
