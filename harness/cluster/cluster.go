@@ -394,10 +394,10 @@ type Spec struct {
 	// Kill, Stop and Close. Start, of the same node, and Close wait until it has returned.
 	// Nil if nobody wants to know.
 	Exited func(node Node, status string)
-	// Lost is called, perhaps again, when a companion has failed, a node that others wait for is
-	// not healthy in time, the command of a Program.Init has failed, or nobody knows any more whether a node runs: with its name, and how, such
-	// as "has ended: exit status 1". Its logs are there by then. Who waits for it does not start. It is never called after Close has
-	// returned. Nil if nobody wants to know.
+	// Lost, if not nil, reports a failure that the run cannot go on from: a companion has failed, a node that others
+	// wait for is not healthy in time, the command of a Program.Init has failed, or it is unknown whether a node runs.
+	// It gets the name and a text such as "has ended: exit status 1". The logs are complete by then, and whatever
+	// waits for that node does not start. It may be called several times, but never after Close has returned.
 	Lost func(name, how string)
 	// Stormed is called at most once, by a simulation, when two nodes exchange packets so fast and for
 	// so long that the trial would not finish. No packet between nodes arrives afterwards. It must
