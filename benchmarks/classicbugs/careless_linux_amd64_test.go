@@ -19,12 +19,12 @@ func huntCareless(t *testing.T, mistake string, flags ...string) (output, verdic
 	return execute(t, buildCommand(t), t.TempDir(), append(args, flags...)...)
 }
 
-func TestGoroutineLeak(t *testing.T) {
+func TestLeaks(t *testing.T) {
 	testtier.Nightly(t, "hunts, and then simulates six minutes")
-	warning := regexp.MustCompile(`warning: goroutines leak: .* created by main.watch \(main.go:\d+\)`)
-	for mistake, want := range map[string]bool{"goroutine": true, "timeout": false} {
+	warning := regexp.MustCompile(`warning: (\w+) leak: .* by main.watch \(main.go:\d+\)|$`)
+	for mistake, want := range map[string]string{"goroutine": "goroutines", "descriptor": "descriptors", "timeout": ""} {
 		output, verdict := huntCareless(t, mistake, "--world=sim")
-		if !strings.HasPrefix(verdict, "PASS") || warning.MatchString(output) != want || strings.Contains(output, "not tested: goroutine leaks") {
+		if !strings.HasPrefix(verdict, "PASS") || warning.FindStringSubmatch(output)[1] != want || strings.Contains(output, "not tested: leaks") {
 			t.Errorf("%s:\n%s", mistake, output)
 		}
 	}

@@ -37,8 +37,33 @@ func TestLeakIn(t *testing.T) {
 			}
 			text.WriteString("\f")
 		}
-		if creator, count := leakIn(text.String()); count != test.want || count > 0 && creator != "m.start (a.go:7)" {
-			t.Errorf("%s: got %d of %q, want %d", name, count, creator, test.want)
+		want := fmt.Sprintf("goroutines leak: the faults added %d on n1 that remained 5 minutes later, created by m.start (a.go:7)", test.want)
+		if got := describeLeak("n1", text.String()); got != want && (got != "" || test.want > 0) {
+			t.Errorf("%s: got %q, want %d", name, got, test.want)
+		}
+	}
+}
+
+func TestDescriptorLeak(t *testing.T) {
+	const each = 2 // are opened in each period of faults
+	for name, test := range map[string]struct {
+		closed func(serial, census int) bool
+		want   string
+	}{
+		"leak": {func(int, int) bool { return false }, "descriptors leak: the faults added 12 on n1 that remained 5 minutes later, opened by m.dial (a.go:7)"},
+		"pool": {closed: func(serial, census int) bool { return serial <= each*min(census, faultPeriods) }},
+	} {
+		var text strings.Builder
+		for census := range censusSeconds {
+			for serial := 1; serial <= 10+each*min(census, faultPeriods); serial++ {
+				if !test.closed(serial, census) {
+					fmt.Fprintf(&text, "descriptor %d [opened by m.dial (a.go:7)]\n", serial)
+				}
+			}
+			text.WriteString("\f")
+		}
+		if got := describeLeak("n1", text.String()); got != test.want {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
 		}
 	}
 }

@@ -73,8 +73,8 @@ func (s *simulation) saveStacks() {
 
 func (s *simulation) takeCensus() {
 	for _, name := range s.spec.Nodes {
-		if n := s.nodes[name]; n.alive() && n.life.stacks != nil {
-			n.life.census = append(append(n.life.census, n.life.stacks()...), '\f')
+		if n := s.nodes[name]; n.alive() && n.life.takeCensus != nil {
+			n.life.census = append(append(n.life.census, n.life.takeCensus()...), '\f')
 			_ = os.WriteFile(filepath.Join(s.spec.Logs, name, fmt.Sprint(inspect.CensusFile, n.starts)), n.life.census, 0o666) //nolint:gosec // The hunt says if it has none.
 		}
 	}

@@ -100,6 +100,7 @@ func (m *machine) bootProgram(l *life, program cluster.Program, process kernel.C
 	l.disconnect, l.signal, l.recordCoverage, l.name = started.Kill, started.Signal, started.RecordCoverage, config.Args[0]
 	m.pastWork = m.work()
 	m.process, l.terminate, l.stacks = started, func() { started.Signal(syscall.SIGTERM) }, started.Stacks
+	l.takeCensus = started.Census
 	return nil
 }
 

@@ -34,7 +34,7 @@ type Plan struct {
 	Spans []history.Interval `json:"spans,omitempty"`
 	// StacksAt, if positive, is when the stacks of the nodes' goroutines are saved.
 	StacksAt time.Duration `json:"stacks_at,omitempty"`
-	// Census has ascending times at which each node that is a Go package adds its stacks to a file; see [CensusFile].
+	// Census has ascending times at which each node that is a Go package adds its stacks and descriptors to a file; see [CensusFile].
 	Census []time.Duration `json:"census,omitempty"`
 	// Slot, if positive, is the resolution with which the replay records when each block of code runs.
 	Slot time.Duration `json:"slot,omitempty"`
@@ -170,9 +170,12 @@ func (s *Session) StacksDue() bool {
 // CensusFile starts the name of a file in a node's directory of logs, one for each life. A form feed ends each census in it.
 const CensusFile = "census-"
 
+// TakesCensus reports whether a time of Plan.Census is still to come.
+func (s *Session) TakesCensus() bool { return s != nil && len(s.plan.Census) > 0 }
+
 // CensusDue reports, once for each time of Plan.Census, that it has come.
 func (s *Session) CensusDue() bool {
-	if s == nil || len(s.plan.Census) == 0 || !s.reached(s.plan.Census[0]) {
+	if !s.TakesCensus() || !s.reached(s.plan.Census[0]) {
 		return false
 	}
 	s.plan.Census = s.plan.Census[1:]

@@ -1,5 +1,5 @@
 // Careless is a register whose first node has the data. The other nodes forward requests, and watch the first one.
-// An option adds a goroutine for each broken connection, or a data race.
+// An option adds a goroutine or a descriptor for each broken connection, or a data race.
 package main
 
 import (
@@ -17,6 +17,7 @@ import (
 var (
 	values   sync.Map
 	requests int
+	broken   []net.Conn
 )
 
 func main() {
@@ -61,6 +62,9 @@ func watch(first, mistake string) {
 		switch mistake {
 		case "goroutine":
 			go func() { select {} }()
+		case "descriptor":
+			broken = append(broken, conn)
+			continue
 		case "timeout":
 			go func() { <-time.After(2 * time.Minute) }()
 		}

@@ -157,6 +157,7 @@ func (p *Process) execute(c *call) {
 		p.announceCaller(&c.request)
 		result, errno, refused := p.kernel.Execute(&system)
 		c.reply.Result, c.reply.Errno, escape = result, uint32(errno), refused
+		p.trackDescriptors(c)
 	}
 	if escape != "" {
 		p.escape, c.reply.Errno = cmp.Or(p.escape, escape), protocol.Escaped

@@ -86,6 +86,9 @@ type Process struct {
 	breakpoints [protocol.MaxBreakpoints]*sites.Breakpoint // as the program knows them
 	stalls      []<-chan struct{}
 
+	descriptors map[uintptr]opening // nil unless the inspection takes a census
+	opened      int
+
 	slot int // of the last turn; see inspect.Session.Slot
 
 	work            int64  // see Work
@@ -123,6 +126,9 @@ func Start(config Config) (*Process, error) {
 	h := child.header
 	h.Traces, h.DelayGap, h.HarnessPID, h.Signatures = config.Inspection.Traces(), int64(config.DelayGap), int64(os.Getpid()), signatureTable
 	h.MemoryLimit, h.DiskLimit = uint64(config.Kernel.Memory), uint64(config.DiskLimit)
+	if config.Inspection.TakesCensus() {
+		h.Traces, p.descriptors = true, map[uintptr]opening{}
+	}
 	p.selectDelays()
 	p.kernel.Go(p.run)
 	return p, nil
