@@ -43,12 +43,8 @@ func (c Counter) generator(worker harness.Worker) harness.Generator {
 
 // withReads mixes a read into updates.
 func withReads(worker harness.Worker, percent int, read history.Operation, updates harness.Generator) harness.Generator {
-	reads := harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
-		turn.Elsewhere = followsUp(worker.Rand, turn)
-		return read, true
-	})
 	return harness.Mix(worker.Rand,
-		harness.Weighted{Weight: percent, Generator: reads},
+		harness.Weighted{Weight: percent, Generator: always(read)},
 		harness.Weighted{Weight: 100 - percent, Generator: updates})
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -94,11 +93,6 @@ func (r Register) defaults() Register {
 // Name implements harness.Workload.
 func (Register) Name() string { return checker.Register.String() }
 
-// isActive reports whether the key is one of the generation's.
-func isActive(key string, generation int) bool {
-	return strings.HasPrefix(key, fmt.Sprintf("k%d.", generation))
-}
-
 func registerKey(generation, index int) string { return fmt.Sprintf("k%d.%d", generation, index) }
 
 // Generators implements harness.Workload.
@@ -119,9 +113,6 @@ func (r Register) generator(worker harness.Worker, known *registerKnowledge) har
 	active := func(turn *harness.Turn) string { return registerKey(generation(turn), random.IntN(r.Keys)) }
 
 	read := harness.OnKeys(func(turn *harness.Turn) string {
-		if turn.Elsewhere = followsUp(random, turn) && isActive(turn.Previous.Key, generation(turn)); turn.Elsewhere {
-			return turn.Previous.Key
-		}
 		old := generation(turn)
 		if random.IntN(100) < oldReadPercent {
 			old = max(0, old-1-random.IntN(oldGenerations))
@@ -135,9 +126,6 @@ func (r Register) generator(worker harness.Worker, known *registerKnowledge) har
 	}))
 	compareAndSet := harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
 		key := active(turn)
-		if followsUp(random, turn) && isActive(turn.Previous.Key, generation(turn)) {
-			key, turn.Elsewhere = turn.Previous.Key, true
-		}
 		old, ok := known.value(key)
 		if !ok {
 			return history.Operation{Kind: history.Read, Key: key}, true // to have something to expect

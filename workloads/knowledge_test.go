@@ -47,7 +47,7 @@ func (c laggingClient) Write(_ context.Context, key string, value int64) error {
 
 func (c laggingClient) store(key string, value int64) {
 	c.values[key], c.copies[c.node][key] = value, value
-	time.AfterFunc(200*time.Microsecond, func() {
+	time.AfterFunc(50*time.Millisecond, func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		for _, values := range c.copies {
@@ -76,11 +76,11 @@ func (c slowReplies) Write(ctx context.Context, key string, value int64) error {
 	return c.laggingClient.Write(ctx, key, value)
 }
 
-func TestFollowUpsExposeAStaleFailure(t *testing.T) {
+func TestSharedKnowledgeExposesAStaleFailure(t *testing.T) {
 	for trustsCopy, want := range map[bool]checker.Conformance{false: checker.AsClaimed, true: checker.NotAsClaimed} {
 		store := &laggingStore{trustsCopy: trustsCopy, values: map[string]int64{}, copies: map[cluster.Node]map[string]int64{"n1": {}, "n2": {}, "n3": {}}}
 		_, result, err := harness.Run(t.Context(), harness.Trial{
-			World: sim.World(), Workload: workloads.Register{}, Nodes: 3, Rate: 100, Duration: 20 * time.Second, Seed: 1, Dir: filepath.Join(t.TempDir(), "run"),
+			World: sim.World(), Workload: workloads.Register{}, Nodes: 3, Rate: 600, Duration: 20 * time.Second, Seed: 1, Dir: filepath.Join(t.TempDir(), "run"),
 			Target: harness.Target{
 				Name: "lagging", NoFailover: true,
 				Program: func(cluster.Place) cluster.Program {

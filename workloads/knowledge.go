@@ -1,21 +1,10 @@
 package workloads
 
 import (
-	"math/rand/v2"
 	"sync"
 
-	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
-
-// followUpPercent is the share of reads and conditional updates that test the worker's last answer at another node.
-const followUpPercent = 33
-
-// followsUp decides whether the next operation is one of them.
-func followsUp(random *rand.Rand, turn *harness.Turn) bool {
-	// The number is always drawn, so that the worker's later choices do not depend on the answer.
-	return random.IntN(100) < followUpPercent && turn.Previous != nil && turn.Previous.Answered()
-}
 
 // registerKnowledge is the value that any client last saw under each active key. A compare-and-set that expects
 // only what its own node has shown could always fail legally at a node that lags behind.
