@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -28,8 +29,10 @@ import (
 const (
 	// sampleEvery is the number of a worker's operations for each one that writes a key of the sample.
 	sampleEvery = 16
+	// lastWrites is the number of writes at the end of each step that all go to the sample.
+	lastWrites = 3 * aging.Stride
 	// maxSampled limits the keys that a trial reads through each node.
-	maxSampled = 256
+	maxSampled = 128
 	// sampleFile is saved with the aged disks. Each line has a key and its value.
 	sampleFile = "sample.txt"
 )
@@ -37,6 +40,8 @@ const (
 // An agedSample is the keys of an aging trial whose values are known. The workload's own keys would show
 // little, because it overwrites them all the time: the end of the log restores them without any snapshot.
 type agedSample struct {
+	takesAll atomic.Bool // see lastWrites
+
 	mu     sync.Mutex
 	values map[string]int64 // 0 once a write had an unknown outcome
 }
@@ -49,12 +54,14 @@ func newAgedSample(workload Workload, generators []load.Generator) *agedSample {
 		generators[worker] = func(round *load.Round, now time.Duration, previous *history.Operation) (load.Step, bool) {
 			step, ok := next(round, now, previous)
 			turns++
-			if turns%sampleEvery != 1 {
+			if turns%sampleEvery != 1 && !s.takesAll.Load() {
 				return step, ok
 			}
 			n := turns/sampleEvery + 1
 			key, value := fmt.Sprintf("s%d.%d", n, worker), n*MaxConcurrency+int64(worker)
-			if n%3 == 0 {
+			if turns%sampleEvery != 1 {
+				key = fmt.Sprintf("t%d.%d", turns, worker)
+			} else if n%3 == 0 {
 				key = fmt.Sprintf("s%d.%d", n/3, worker)
 			}
 			round.AfterOperation(func(o *history.Operation) { s.note(key, value, o) })

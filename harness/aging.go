@@ -1,16 +1,17 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
@@ -105,8 +106,9 @@ type ager struct {
 	sample   *agedSample
 }
 
-// run writes in steps, and saves the disks after each. It returns aging.ErrDone unless it fails.
-func (a *ager) run(ctx context.Context) error {
+// run writes in steps, and saves the disks at the end. It returns aging.ErrDone unless it fails. Even then it saves
+// the starts, because a trial that begins just before the failure may show why.
+func (a *ager) run(ctx context.Context) (err error) {
 	disks, ok := a.members.Cluster.(aging.Cluster)
 	if !ok {
 		return aging.ErrUnsupported
@@ -116,23 +118,30 @@ func (a *ager) run(ctx context.Context) error {
 			return err
 		}
 	}
+	defer func() {
+		if failed := history.WriteJSON(filepath.Join(a.dir, aging.StartsFile), a.progress.Starts()); failed != nil {
+			err = failed
+		}
+	}()
 	began := a.realTime()
 	for writes := 0; ; a.load.Start(ctx) {
-		if writes += aging.Step.Writes(a.progress.ValueSize); a.until > 0 {
-			writes = min(writes, a.until)
+		end := writes + aging.Step.Writes(a.progress.ValueSize)
+		if a.until > 0 {
+			end = min(end, a.until)
 		}
-		if !a.awaitWrites(ctx, writes) {
-			counts := a.load.Counts()
-			return fmt.Errorf("the cluster stopped serving after %d writes, with %d of its nodes down: %s", counts.Answered, len(absentNodes(a.members.Nodes())), counts.Example)
+		for deadline := time.Now().Add(stepTimeout); writes < end; a.progress.Add(writes, disks.CodeReached()) {
+			a.sample.takesAll.Store(end-writes <= lastWrites)
+			if writes = min(writes+aging.Stride, end); !a.awaitWrites(ctx, writes, deadline) {
+				a.progress.Stop()
+				counts := a.load.Counts()
+				return fmt.Errorf("the cluster stopped serving after %d writes, with %d of its nodes down: %s", counts.Answered, len(absentNodes(a.members.Nodes())), counts.Example)
+			}
 		}
 		a.load.Stop()
 		concurrently.Sleep(ctx, aging.Pause)
 		a.progress.Add(writes, disks.CodeReached())
-		if err := a.save(disks, writes); err != nil {
-			return fmt.Errorf("save the aged disks: %w", err)
-		}
 		if late := a.realTime().Sub(began) > agingBudget; writes == a.until || a.until == 0 && (late || a.progress.Done()) {
-			return aging.ErrDone
+			return cmp.Or(a.save(disks, writes), aging.ErrDone)
 		}
 	}
 }
@@ -143,32 +152,20 @@ func (a *ager) realTime() (now time.Time) {
 }
 
 // awaitWrites reports whether the total of acknowledged writes is reached in time.
-func (a *ager) awaitWrites(ctx context.Context, total int) bool {
-	for deadline := time.Now().Add(stepTimeout); a.load.Counts().Answered < int64(total); {
-		if !concurrently.Sleep(ctx, 5*time.Millisecond) || time.Now().After(deadline) {
+func (a *ager) awaitWrites(ctx context.Context, total int, deadline time.Time) bool {
+	for a.load.Counts().Answered < int64(total) {
+		if !concurrently.Sleep(ctx, 2*time.Millisecond) || time.Now().After(deadline) {
 			return false
 		}
 	}
 	return true
 }
 
-// save saves the disks atomically, and removes the earlier ones that are not to be kept.
+// save saves the disks atomically.
 func (a *ager) save(disks aging.Cluster, writes int) error {
 	partial := filepath.Join(a.dir, "partial")
-	if err := disks.SaveDisks(partial); err != nil {
-		return err
+	if err := cmp.Or(disks.SaveDisks(partial), a.sample.save(partial)); err != nil {
+		return fmt.Errorf("save the aged disks: %w", err)
 	}
-	if err := a.sample.save(partial); err != nil {
-		return err
-	}
-	if err := os.Rename(partial, filepath.Join(a.dir, strconv.Itoa(writes))); err != nil {
-		return err
-	}
-	entries, err := os.ReadDir(a.dir)
-	for _, entry := range entries {
-		if writes, _ := strconv.Atoi(entry.Name()); !slices.Contains(a.progress.Kept(), writes) {
-			err = errors.Join(err, os.RemoveAll(filepath.Join(a.dir, entry.Name())))
-		}
-	}
-	return err
+	return os.Rename(partial, filepath.Join(a.dir, strconv.Itoa(writes)))
 }

@@ -29,6 +29,9 @@ type Claim struct {
 	Forbid []string `json:"forbid,omitempty"`
 	// Available names the faults under which the target keeps serving. The liveness check needs it.
 	Available Availability `json:"available,omitempty"`
+	// POSIX promises durability on every file system that follows POSIX, and not only on ext4. A hunt then
+	// fails, instead of warning, if a violation needs a file name that was not synced to be lost.
+	POSIX bool `json:"posix,omitempty"`
 }
 
 // Admits reports whether the target admits to the anomaly by its name.

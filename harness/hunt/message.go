@@ -117,8 +117,8 @@ func (r Result) summarize() summary.Summary {
 	if r.Nondeterminism != "" {
 		s.Add("warning", worker.NotDeterministic+": "+r.Nondeterminism)
 	}
-	if r.Leak != "" {
-		s.Add("warning", r.Leak)
+	for _, warning := range r.warnings() {
+		s.Add("warning", warning)
 	}
 	tested := plural.Count(r.Trials, "trial")
 	if s.Verdict == summary.Fail {

@@ -70,6 +70,10 @@ func newPage(r Result, seeds findings.Tally) findings.Hunt {
 	if r.RunTwice > 0 {
 		page.Coverage = append(page.Coverage, "determinism check: "+cmp.Or(r.Nondeterminism, plural.Count(r.RunTwice, "seed")+" run twice, with identical histories"))
 	}
+	if e := r.NeedsPOSIX; e != nil {
+		title := "Warning: " + e.Title() + ", if the file system is not ext4"
+		page.Groups = append(page.Groups, findings.Group{Title: title, Sentence: e.Violation.Sentence, Dir: e.Dir, Commands: []string{e.Command}})
+	}
 	if r.Leak != "" {
 		page.Groups = append(page.Groups, findings.Group{Title: "Warning", Sentence: r.Leak})
 	}

@@ -55,8 +55,11 @@ type Result struct {
 	NeverHappened []string
 	// Code is nil unless the nodes are Go packages in the simulation.
 	Code *CodeCoverage
-	// Leak, if not empty, describes goroutines that faults left behind in such nodes. It is only a warning.
+	// Leak, if not empty, describes goroutines or descriptors that faults left behind in such nodes. It is only a warning.
 	Leak string
+	// NeedsPOSIX, if not nil, is the first violation that occurred under the POSIX rule for file names, but not under
+	// that of ext4. It is only a warning. With [history.Claim.POSIX], such violations are findings instead.
+	NeedsPOSIX *Example
 
 	// These count seeds by reason: those that tested nothing, those without a verdict, and those
 	// that could not be run. Beyond 1,000 distinct reasons, the rest are counted together.
@@ -167,8 +170,8 @@ func (r Result) Summary() string {
 	for _, text := range r.replacements() {
 		oneline.Fprintf(&b, "%s\n", text)
 	}
-	if r.Leak != "" {
-		oneline.Fprintf(&b, "warning: %s\n", r.Leak)
+	for _, warning := range r.warnings() {
+		oneline.Fprintf(&b, "warning: %s\n", warning)
 	}
 	if r.Code != nil {
 		r.Code.writeSummary(&b)
@@ -189,6 +192,18 @@ func (r Result) Summary() string {
 		oneline.Fprintf(&b, "the first trial that could not be run is saved in %s\n", r.NotRunDir)
 	}
 	return b.String()
+}
+
+// warnings describes what the hunt found that does not change its verdict.
+func (r Result) warnings() (texts []string) {
+	if e := r.NeedsPOSIX; e != nil {
+		texts = append(texts, fmt.Sprintf("%s after a power loss, if the file system is not ext4: a directory was not synced; see %s. "+
+			"To fail on this, claim posix: true", e.Title(), relative(e.Dir)))
+	}
+	if r.Leak != "" {
+		texts = append(texts, r.Leak)
+	}
+	return texts
 }
 
 // replacements says why some sorts of seed could not be run.

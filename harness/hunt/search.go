@@ -41,7 +41,7 @@ func newSearch(options Options, binary pool.Binary, config mix.Config) *search {
 }
 
 func (s *search) run(ctx context.Context) (Result, error) {
-	s.config.Ages, s.config.Run = s.workers.Ages, s.workers.Run
+	s.config.Ages, s.config.Run, s.config.TriesPOSIX = s.workers.Ages, s.workers.Run, true
 	if _, own := s.config.Trial.Workload.(*typedmodel.Workload); own { // its initial state is that of a new cluster
 		s.config.Ages = nil
 	}

@@ -69,6 +69,14 @@ func (t *tally) add(run trials.Run) (news string, err error) {
 		}
 		t.saved = append(t.saved, dir)
 	}
+	if strict := run.OnlyPOSIX; strict != nil && t.NeedsPOSIX == nil {
+		if err := t.addPOSIX(*strict); err != nil {
+			return "", err
+		}
+		defer func() {
+			news = cmp.Or(news, fmt.Sprintf("seed %d: %s, but not on ext4", run.Trial.Seed, t.NeedsPOSIX.Title()))
+		}()
+	}
 	manifest, crash := run.Manifest, run.Crash
 	violated := crash != nil || run.Result.AsClaimed == checker.NotAsClaimed // whatever failed afterwards
 	seed := findings.Seed{

@@ -1,11 +1,10 @@
 package mix
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/sim"
-	"github.com/rashomon-io/rashomon/nemesis"
 )
 
 func TestUnmodifiedServersGetDiskErrors(t *testing.T) {
@@ -14,14 +13,28 @@ func TestUnmodifiedServersGetDiskErrors(t *testing.T) {
 		return cluster.Program{Main: func(cluster.Place) error { return nil }}
 	}
 	trials := drawAll(t, c, 1000, 1, nil)
-	for _, trial := range trials {
-		faults, err := nemesis.Parse(trial.Nemesis, trial.Interval)
-		if err == nil {
-			err = faults.Possible(t.Context(), trialWorld{sim.World(), c}, cluster.Names(trial.Nodes), nil)
+	wantPossible(t, c, trials)
+	wantDrawn(t, trials, []string{"eio:one:sync-errors", "eio:n1,n2,n3:sync-errors", "enospc:one", "enospc:n1,n2,n3,n4,n5", "powerloss:all"}, []string{"posix"})
+}
+
+func TestPOSIX(t *testing.T) {
+	for _, claimed := range []bool{false, true} {
+		c := packageConfig()
+		c.TriesPOSIX, c.Trial.Target.Claim.POSIX = !claimed, claimed
+		m, failed, strict := New(t.Context(), c), runWithResult(t, `{"as_claimed": "not as claimed"}`), 0
+		for index := range uint64(200) {
+			trial, _ := m.Draw(t.Context(), index, 1+index)
+			isStrict := strings.Contains(trial.Nemesis, ":posix")
+			other, retried := m.OnExt4(index, trial)
+			if retried != (isStrict && !claimed) || retried && other.Nemesis != strings.ReplaceAll(trial.Nemesis, ":posix", "") {
+				t.Fatalf("claimed: %t: %s is tried again as %s: %t", claimed, trial.Nemesis, other.Nemesis, retried)
+			}
+			if m.Learn(index, failed); isStrict && index >= 100 {
+				strict++
+			}
 		}
-		if err != nil {
-			t.Fatalf("%v: %v", trial.Flags(), err)
+		if (strict > 0) != claimed {
+			t.Errorf("claimed: %t: after failures, %d seeds still have the POSIX rule", claimed, strict)
 		}
 	}
-	wantDrawn(t, trials, []string{"eio:one:sync-errors", "eio:n1,n2,n3:sync-errors", "enospc:one", "enospc:n1,n2,n3,n4,n5", "powerloss:n1,n2,n3"}, []string{"posix"})
 }

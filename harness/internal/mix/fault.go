@@ -1,35 +1,30 @@
 package mix
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/internal/triggers"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // A fault is one word of a nemesis expression. The zero value is no fault, and zero fields are not printed.
 type fault struct {
-	family, shape, mode         string
-	length, every, after, delay time.Duration
-	always                      bool        // it lasts for the whole phase
-	trigger                     string      // the pattern of the log line that it waits for
-	point                       sites.Point // or the site
+	family, shape, mode                          string
+	delay, length, every, after, quiet, failover time.Duration
+	writes                                       int
+	always                                       bool        // it lasts for the whole phase
+	trigger                                      string      // the pattern of the log line that it waits for
+	point                                        sites.Point // or the site
 }
 
-// The words that change how the other faults are scheduled.
-var (
-	overlap  = fault{family: "overlap"}
-	liveness = fault{family: "liveness"}
-)
-
-// named returns the fault FAMILY[:SHAPE].
+// named returns the fault FAMILY[:SHAPE[:MODE]].
 func named(name string) fault {
-	family, shape, _ := strings.Cut(name, ":")
-	return fault{family: family, shape: shape}
+	parts := append(strings.SplitN(name, ":", 3), "", "")
+	return fault{family: parts[0], shape: parts[1], mode: parts[2]}
 }
 
 // timed returns the fault with a mean length and a mean gap.
@@ -44,13 +39,6 @@ func (f fault) waiting(after time.Duration, trigger string) fault {
 	return f
 }
 
-func (f fault) inMode(mode string) fault {
-	f.mode = mode
-	return f
-}
-
-func (f fault) isNone() bool { return f.family == "" }
-
 // restarts reports whether the victims lose their memory.
 func (f fault) restarts() bool { return f.family == "kill" || f.family == "powerloss" }
 
@@ -59,51 +47,63 @@ func (f fault) hitsQuorum() bool {
 	return slices.Contains([]string{"all", "majority", "isolated"}, f.shape)
 }
 
-// A plan is a drawn trial with the faults that its Nemesis was printed from.
-type plan struct {
-	spec.Trial
-	faults []fault
+// durations returns the fault's options that are durations, in the order of durationNames.
+func (f *fault) durations() []*time.Duration {
+	return []*time.Duration{&f.delay, &f.length, &f.every, &f.after, &f.quiet, &f.failover}
 }
 
-// add appends faults to the nemesis. It does not modify copies of the plan.
-func (p *plan) add(faults []fault) {
-	if len(p.faults) == 0 {
-		p.Nemesis = expression(faults, 1)
-	} else {
-		p.Nemesis += "," + expression(faults, 1)
+var durationNames = []string{"delay", "for", "every", "after", "quiet", "failover"}
+
+// String returns the fault in the syntax of nemesis.Parse.
+func (f fault) String() string {
+	text := strings.Join(xslices.Filter([]string{f.family, f.shape, f.mode}, func(part string) bool { return part != "" }), ":")
+	for i, d := range f.durations() {
+		if *d != 0 {
+			text += fmt.Sprintf(":%s=%v", durationNames[i], *d)
+		}
 	}
-	p.faults = slices.Concat(p.faults, faults)
+	if f.writes > 0 {
+		text += fmt.Sprint(":writes=", f.writes)
+	}
+	if f.always {
+		text += ":for=always"
+	}
+	if f.trigger != "" {
+		return text + triggers.Suffix(f.trigger)
+	} else if f.point != (sites.Point{}) {
+		return text + "@" + f.point.String()
+	}
+	return text
 }
 
-func (p plan) has(family string) bool {
-	return slices.ContainsFunc(p.faults, func(f fault) bool { return f.family == family })
+// faults are the words of a nemesis expression.
+type faults []fault
+
+// add adds a fault, unless it is none, has been added or is not allowed. It does not modify copies of the list.
+func (list *faults) add(f fault) {
+	if f.family != "" && !slices.Contains(*list, f) && list.allow(f) {
+		*list = append(slices.Clip(*list), f)
+	}
 }
 
-func (p plan) siteTriggers() int {
-	return xslices.Count(p.faults, func(f fault) bool { return f.point != sites.Point{} })
+// allow reports whether a correct system must survive one more fault. After a failed sync, a restarted server may read
+// pages that are not on the disk, and that a power loss then takes away. Only O_DIRECT or rewriting all recovered data
+// avoids that, so a hunt does not demand it.
+func (list faults) allow(f fault) bool {
+	return (f.family != "eio" || !list.has("powerloss")) && (f.family != "powerloss" || !list.has("eio"))
 }
 
-// expression prints faults in the syntax of nemesis.Parse, with all their durations multiplied by the factor.
-func expression(faults []fault, factor tempo) string {
-	if len(faults) == 0 {
+func (list faults) has(family string) bool {
+	return slices.ContainsFunc(list, func(f fault) bool { return f.family == family })
+}
+
+func (list faults) siteTriggers() int {
+	return xslices.Count(list, func(f fault) bool { return f.point != sites.Point{} })
+}
+
+func (list faults) String() string {
+	if len(list) == 0 {
 		return "none"
 	}
-	words := make([]string, len(faults))
-	for i, f := range faults {
-		parts := slices.DeleteFunc([]string{f.family, f.shape, f.mode}, func(part string) bool { return part == "" })
-		for j, d := range []time.Duration{f.delay, f.length, f.every, f.after} {
-			if d != 0 {
-				parts = append(parts, []string{"delay=", "for=", "every=", "after="}[j]+(d*time.Duration(factor)).String())
-			}
-		}
-		if f.always {
-			parts = append(parts, "for=always")
-		}
-		if words[i] = strings.Join(parts, ":"); f.trigger != "" {
-			words[i] += triggers.Suffix(f.trigger)
-		} else if f.point != (sites.Point{}) {
-			words[i] += "@" + f.point.String()
-		}
-	}
-	return strings.Join(words, ",")
+	return strings.Join(xslices.Map(list, fault.String), ",")
 }

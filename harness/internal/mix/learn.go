@@ -1,75 +1,52 @@
 package mix
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"math/bits"
-	"os"
-	"path/filepath"
+	"slices"
 	"sync"
+	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/counts"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/triggers"
-	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
-const (
-	firstStage = 2  // earlier stages know too little to be worth waiting for
-	lastStage  = 10 // a hunt learns from its first 1,024 trials
-)
+// A hunt learns from at least and at most this many of its first trials. Fewer are not worth waiting for.
+const leastKnown, mostKnown = 4, 1024
+
+// maxStates limits the states that a learner distinguishes. It ignores further ones.
+const maxStates = 1 << 16
 
 // knowledge is what some trials have shown about the system.
 type knowledge struct {
+	favor    map[choice]float64
 	triggers triggers.Set
-	sites    siteSet
-	// workloads are weighted by the code that only they reach.
-	workloads []option[string]
-	// unreachable has the families that were injected but never reached the system, such as clock
-	// faults if no node reads its clock.
+	started  string // as in triggerSource
+	sites    []option[knownSite]
+	failover time.Duration // the lowest decile, because other faults and waiting clients prolong most; or 0
+	// unreachable has the families that were injected but never reached the system.
 	unreachable map[string]bool
+	// failsPOSIX means that a trial with the POSIX rule for names has failed.
+	failsPOSIX bool
 }
 
-// An observation is what one trial has shown.
-type observation struct {
-	templates triggers.Counts
-	coverage  []counts.Coverage
-	visits    []sites.Visits
-	failed    bool // it had a violation
-}
-
-// observe reads a run directory. A trial that failed may have left only a part of it.
-func observe(runDir string) observation {
-	if runDir == "" {
-		return observation{}
-	}
-	var result struct {
-		Coverage  []counts.Coverage   `json:"coverage"`
-		AsClaimed checker.Conformance `json:"as_claimed"`
-	}
-	if text, err := os.ReadFile(filepath.Join(runDir, history.ResultFile)); err != nil || json.Unmarshal(text, &result) != nil {
-		result.Coverage = nil
-	}
-	seen := observation{templates: triggers.Read(runDir), coverage: result.Coverage, failed: result.AsClaimed == checker.NotAsClaimed}
-	seen.visits, _ = sites.ReadVisits(filepath.Join(runDir, history.LogsDir)) // only simulated packages have any
-	return seen
-}
-
-// A learner adds up observations in the order of their seeds. Stage k is the knowledge from the first
-// 2^k trials. Each trial uses a fixed stage, so what it does is independent of the order in which
-// earlier trials finished.
+// A learner adds up observations in the order of their seeds, and publishes its knowledge in stages. Each trial uses
+// a fixed stage, so what it does is independent of the order in which earlier trials finished.
 type learner struct {
-	stages [lastStage + 1]stage
+	stages map[uint64]*stage // by their number of trials
 
 	mu        sync.Mutex
+	drawn     map[uint64]plan        // trials that have not been added, by index
+	pending   map[uint64]observation // finished trials that wait for earlier ones, by index
+	latest    knowledge              // the fields that need no other state
+	yields    []yield                // of the trials so far
+	states    map[string]int32
 	templates triggers.Table
 	sites     siteTable
-	reach     reachTable
-	drawn     map[uint64]plan        // trials that have not been added, by index
-	reachable map[string]bool        // by injected family
-	added     uint64                 // number of trials so far
-	pending   map[uint64]observation // finished trials that wait for earlier ones, by index
+	failovers []time.Duration
+	reachable map[string]bool // by injected family
 }
 
 type stage struct {
@@ -77,11 +54,24 @@ type stage struct {
 	knowledge
 }
 
+// knownAt returns the number of trials that the one with the given index learns from. That is at most three quarters of
+// the earlier ones, so that parallel workers seldom wait, and one of 4, 6, 8, 12, 16 and so on.
+func knownAt(index uint64) uint64 {
+	n := min(index, 2*mostKnown) * 3 / 4
+	if n < leastKnown {
+		return 0
+	}
+	low := bits.Len64(n) - 2
+	return min(n>>low<<low, mostKnown)
+}
+
 func newLearner() *learner {
-	l := &learner{reachable: map[string]bool{}, pending: map[uint64]observation{}, sites: siteTable{sites: map[sites.Site]knownSite{}}, drawn: map[uint64]plan{}}
-	l.reach = newReachTable()
-	for i := range l.stages {
-		l.stages[i].ready = make(chan struct{})
+	l := &learner{
+		stages: map[uint64]*stage{}, drawn: map[uint64]plan{}, pending: map[uint64]observation{},
+		states: map[string]int32{}, sites: siteTable{}, reachable: map[string]bool{},
+	}
+	for n := uint64(leastKnown); n <= mostKnown; n *= 2 {
+		l.stages[n], l.stages[n+n/2] = &stage{ready: make(chan struct{})}, &stage{ready: make(chan struct{})}
 	}
 	return l
 }
@@ -90,65 +80,80 @@ func newLearner() *learner {
 func (l *learner) expect(index uint64, trial plan) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.added <= index && index < 1<<lastStage {
+	if index < mostKnown {
 		l.drawn[index] = trial
 	}
 }
 
 // learn records the trial with the given index. An empty runDir means that it left nothing.
 func (l *learner) learn(index uint64, runDir string) {
-	if index >= 1<<lastStage {
+	if index >= mostKnown {
 		return
 	}
 	seen := observe(runDir)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if index >= l.added {
-		l.pending[index] = seen
-	}
-	for {
-		next, finished := l.pending[l.added]
+	l.pending[index] = seen
+	for next := uint64(len(l.yields)); ; next++ {
+		seen, finished := l.pending[next]
 		if !finished {
 			return
 		}
-		delete(l.pending, l.added)
-		l.add(next)
+		l.add(l.drawn[next], seen)
+		delete(l.pending, next)
+		delete(l.drawn, next)
 	}
 }
 
 // add adds the next trial, and publishes the stage that it completes.
-func (l *learner) add(seen observation) {
+func (l *learner) add(trial plan, seen observation) {
+	failed, result := seen.AsClaimed == checker.NotAsClaimed, yield{choices: trial.choices, cost: seen.cost(trial)}
+	for _, state := range seen.states {
+		if _, known := l.states[state]; !known && len(l.states) < maxStates {
+			l.states[state] = int32(len(l.states)) //nolint:gosec // It is bounded.
+		}
+		if number, known := l.states[state]; known {
+			result.states = append(result.states, number)
+		}
+	}
+	l.yields = append(l.yields, result)
 	l.templates.Add(seen.templates)
-	l.sites.add(l.drawn[l.added], seen.visits, seen.failed)
-	l.reach.add(l.drawn[l.added].Workload, seen.visits)
-	delete(l.drawn, l.added)
-	for _, row := range seen.coverage {
+	l.sites.add(trial, seen.visits, result.cost, failed)
+	for _, change := range seen.Statistics.LeaderChanges {
+		if change.Took > 0 {
+			l.failovers = append(l.failovers, change.Took)
+		}
+	}
+	for _, row := range seen.Coverage {
 		if row.Faults > 0 {
 			l.reachable[row.Name] = l.reachable[row.Name] || row.Reach != counts.Unreachable
 		}
 	}
-	if l.added++; bits.OnesCount64(l.added) > 1 {
+	l.latest.failsPOSIX, l.latest.started = l.latest.failsPOSIX || failed && trial.posix, cmp.Or(l.latest.started, seen.started)
+	s := l.stages[uint64(len(l.yields))]
+	if s == nil {
 		return
 	}
-	s := &l.stages[bits.TrailingZeros64(l.added)]
-	s.triggers, s.sites, s.unreachable = l.templates.Triggers(), l.sites.set(), map[string]bool{}
-	s.workloads = l.reach.weights()
+	s.knowledge = l.latest
+	s.favor, s.triggers, s.sites, s.unreachable = favors(l.yields, len(l.states)), l.templates.Triggers(), l.sites.weighted(l.yields), map[string]bool{}
+	if slices.Sort(l.failovers); len(l.failovers) > 1 {
+		s.failover = l.failovers[len(l.failovers)/10]
+	}
 	for family, reachable := range l.reachable {
 		s.unreachable[family] = !reachable
 	}
 	close(s.ready)
 }
 
-// await returns the knowledge for the trial with the given index. It comes from at most the first
-// half of the earlier trials, so that parallel workers seldom wait.
+// await returns the knowledge for the trial with the given index.
 func (l *learner) await(ctx context.Context, index uint64) (knowledge, error) {
-	k := min(bits.Len64(index)-2, lastStage)
-	if k < firstStage {
+	s := l.stages[knownAt(index)]
+	if s == nil {
 		return knowledge{}, nil
 	}
 	select {
-	case <-l.stages[k].ready:
-		return l.stages[k].knowledge, nil
+	case <-s.ready:
+		return s.knowledge, nil
 	case <-ctx.Done():
 		return knowledge{}, ctx.Err()
 	}

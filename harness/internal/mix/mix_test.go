@@ -66,6 +66,29 @@ func flagsOf(trials []spec.Trial) string {
 	return text.String()
 }
 
+// runWithResult returns a run directory that has only a result.
+func runWithResult(t *testing.T, result string) string {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, history.ResultFile), []byte(result), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// wantPossible requires that each trial's faults can be injected.
+func wantPossible(t *testing.T, c Config, trials []spec.Trial) {
+	t.Helper()
+	for _, trial := range trials {
+		faults, err := nemesis.Parse(trial.Nemesis, trial.Interval, c.Families...)
+		if err == nil {
+			err = faults.Possible(t.Context(), trialWorld{sim.World(), c}, cluster.Names(trial.Nodes), nil)
+		}
+		if err != nil {
+			t.Fatalf("%v: %v", trial.Flags(), err)
+		}
+	}
+}
+
 func wantDrawn(t *testing.T, trials []spec.Trial, present, absent []string) {
 	t.Helper()
 	text := flagsOf(trials)
@@ -84,21 +107,19 @@ func TestEverythingSupportedIsDrawn(t *testing.T) {
 		{Family: history.Family{Name: "flush", On: history.OnNodes}, Inject: inject},
 		{Family: history.Family{Name: "wipe", On: history.OnNodes}, Inject: inject, ByName: true},
 	}
-	trials := drawAll(t, c, 3000, 1, nil)
-	for _, trial := range trials {
-		faults, err := nemesis.Parse(trial.Nemesis, trial.Interval, c.Families...)
-		if err == nil {
-			err = faults.Possible(t.Context(), trialWorld{sim.World(), c}, cluster.Names(trial.Nodes), nil)
-		}
-		if err != nil {
-			t.Fatalf("%v: %v", trial.Flags(), err)
-		}
-	}
-	present := []string{"flush:writer", `@log:"votes, \x22yes\x22$"`, "--nodes 4", "--duration 30s", "--rate 1000", "--sync-time", "--set ", "--workload queue", "liveness", "kill:n2:for="}
-	for _, w := range slices.Concat(outageWords, degraderWords, memberWords, simulatedMemberWords, triggeredWords) {
+	trials := drawAll(t, c, 6000, 1, nil)
+	wantPossible(t, c, trials)
+	present := []string{"flush:writer", `@log:"votes, \x22yes\x22$"`, "--nodes 4", "--duration 30s", "--rate 1000", "--sync-time", "--set ", "--workload queue", "liveness", "kill:n2:for=", "stop:rolling", "transfer:every=", "snapshot:one"}
+	for _, w := range slices.Concat(outageWords, degraderWords, clockWords, holdWords, memberWords, simulatedMemberWords, triggeredWords) {
 		present = append(present, w.value)
 	}
-	wantDrawn(t, trials, present, []string{"wipe", "atomic-commit", "bitflip", "eio", "upgrade"})
+	wantDrawn(t, trials, present, []string{"wipe", "atomic-commit", "bitflip", "eio", "upgrade", "compact", "defrag", "posix"})
+}
+
+func TestNoFamilyIsStarved(t *testing.T) {
+	c := packageConfig()
+	c.TriesPOSIX = true
+	wantDrawn(t, drawAll(t, c, deckSize, 1, nil), []string{"partition", "kill", "pause", "powerloss", "clock", ":stall", "members", ":posix"}, nil)
 }
 
 func TestFixedFieldsStay(t *testing.T) {
@@ -185,7 +206,7 @@ func TestUnreachableFaultsBecomeRare(t *testing.T) {
 	}
 	usual := strings.Count(flagsOf(drawAll(t, raftConfig(), 2000, 1, nil)), "clock")
 	rare := strings.Count(flagsOf(drawAll(t, raftConfig(), 2000, 1, func(int) string { return dir })), "clock")
-	if rare == 0 || rare > usual/3 {
+	if rare == 0 || rare > usual/5 {
 		t.Errorf("%d seeds have clock faults, and usually %d", rare, usual)
 	}
 }

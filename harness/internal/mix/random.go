@@ -6,25 +6,7 @@ import (
 	"time"
 )
 
-// A stream is an independent sequence of a seed's random numbers. Each mechanism has its own, so that it
-// changes nothing in the seeds that it leaves alone. Reordering the constants changes what every seed draws.
-type stream uint64
-
-const (
-	ordinaryStream stream = iota
-	diskStream
-	maintenanceStream
-	siteStream
-	oneNodeStream
-	siteTableStream
-	heavyStream
-	agedStream
-	valueSizeStream
-	reachStream
-	clientStream
-)
-
-func (s stream) of(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, uint64(s))) }
+func newRandom(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, 0)) } //nolint:gosec // It must repeat.
 
 // An option is a value and its weight relative to the other options in its list.
 type option[T any] struct {
@@ -43,7 +25,11 @@ func choose[T any](random *rand.Rand, options []option[T]) (value T) {
 	return value
 }
 
-func percent(random *rand.Rand, share int) bool { return random.IntN(100) < share }
+// either is true for half of the seeds.
+func either(random *rand.Rand) bool { return random.IntN(2) == 0 }
+
+// usually is true for three quarters of the seeds.
+func usually(random *rand.Rand) bool { return random.IntN(4) > 0 }
 
 // A span is a range of durations.
 type span struct{ low, high time.Duration }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -57,8 +58,11 @@ func requestedFaults(c Config, fixed spec.Trial) (r request) {
 // leaves r.mixed false, if seeds must keep the request's words.
 func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
 	all := newVocabulary(ctx, c, size)
-	known := slices.Concat(all.outages, all.degraders, all.members)
-	optional := r.optionalFamilies()
+	known := slices.Concat(all[outages], all[degraders], all[clocks], all[members])
+	optional := strings.Split(spec.DefaultNemesis, ",") // which a trial may skip and still pass
+	if r.isAll() {
+		optional = allFamilies()
+	}
 	var families, skipped, required []string
 	for _, name := range r.words {
 		family, ifSupported := strings.CutSuffix(name, ":if-supported")
@@ -66,7 +70,7 @@ func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
 		supported := slices.ContainsFunc(known, func(w option[word]) bool { return w.value.family == family })
 		switch {
 		case !supported && !slices.Contains(optional, family) && (!ifSupported || !slices.Contains(allFamilies(), family)):
-			return vocabulary{} // if it cannot be injected, each trial says why
+			return nil // if it cannot be injected, each trial says why
 		case !supported:
 			skipped = append(skipped, family)
 		case !r.isAll():
@@ -74,14 +78,14 @@ func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
 		}
 	}
 	if len(skipped) == len(r.words) {
-		return vocabulary{}
+		return nil
 	}
 	r.mixed, r.words, r.skipped, r.required = true, families, skipped, required
-	for _, words := range []*[]option[word]{&all.outages, &all.degraders, &all.members, &all.triggered, &all.disks} {
-		*words = slices.DeleteFunc(*words, func(w option[word]) bool { return !slices.Contains(r.words, w.value.family) })
+	for g, words := range all {
+		if g != liveness {
+			all[g] = xslices.Filter(words, func(w option[word]) bool { return slices.Contains(r.words, w.value.family) })
+		}
 	}
-	all.upgrades, all.maintenance = nil, nil
-	all.canLatency = all.canLatency && slices.Contains(r.words, "latency")
 	return all
 }
 
@@ -96,45 +100,29 @@ func (r request) isAll() bool {
 	return !slices.ContainsFunc(allFamilies(), func(family string) bool { return !slices.Contains(r.words, family) })
 }
 
-// optionalFamilies returns those that a trial may skip and still pass.
-func (r request) optionalFamilies() []string {
-	if r.isAll() {
-		return allFamilies()
-	}
-	return strings.Split(spec.DefaultNemesis, ",")
-}
-
 // drawRequested chooses the faults of a seed that keeps the request's words. Some seeds inject
 // only one of them, after a log line.
-func (s *schedule) drawRequested(r request) {
-	words, trigger := r.words, ""
-	if s.triggers.available() && percent(s.random, s.triggers.share()/2) {
-		words, trigger = []string{words[s.random.IntN(len(words))]}, s.triggers.choose(s.random)
+func (s *schedule) drawRequested(d *draw, r request) {
+	if s.usesInterval = true; s.triggers.available() && deal(d, "log line", []option[bool]{{false, 2}, {true, 1}}) {
+		s.words.add(named(r.words[s.random.IntN(len(r.words))]).waiting(0, s.triggers.choose(s.random, 5, 1)))
+		return
 	}
-	for _, word := range words {
-		s.add(named(word).waiting(0, trigger))
-	}
-	s.usesInterval = true
+	s.words = xslices.Map(r.words, named)
 }
 
 // drawMixed chooses the faults of a seed that draws from the restricted mix.
-func (s *schedule) drawMixed(r request, virtual bool) {
-	if s.draw(virtual, false); len(s.words) == 0 { // the request may have no outages
-		for _, family := range r.words {
-			if !slices.Contains(r.skipped, family) {
-				s.add(named(family))
-			}
-		}
-		s.usesInterval = true
+func (s *schedule) drawMixed(d *draw, r request) {
+	if len(s.vocabulary[outages]) == 0 {
+		s.words, s.usesInterval = xslices.FilterMap(r.words, func(family string) (fault, bool) { return named(family), !slices.Contains(r.skipped, family) }), true
+		return
 	}
 	// A wrong clock matters together with other faults and takes no time from them, so every seed has one.
-	if slices.Contains(r.required, "clock") && !slices.ContainsFunc(s.words, func(f fault) bool { return f.family == "clock" }) {
-		s.add(named("clock"))
-		s.usesInterval = true
+	if s.draw(d); slices.Contains(r.required, "clock") && !s.words.has("clock") {
+		s.skewClocks()
 	}
 	// In real time, the default mix rarely changes members because that is slow. This user asked for it.
-	if !virtual && slices.Contains(r.required, "members") && !slices.ContainsFunc(s.words, func(f fault) bool { return f.family == "members" }) {
-		s.add(named("members"))
+	if s.untimed && slices.Contains(r.required, "members") && !s.words.has("members") {
+		s.words.add(named("members"))
 	}
 }
 

@@ -23,7 +23,7 @@ func TestANemesisRestrictsTheMixAndKeepsTheRest(t *testing.T) {
 		"no outage": {func(c *Config) { c.Fixed.Nemesis = "clock" }, []string{stretched, "clock"}, []string{"none", "kill"}},
 		"variants": {
 			func(c *Config) { c.Fixed.Nemesis = "kill:minority,pause:n1,n2" },
-			[]string{stretched, "--nemesis kill:minority,pause:n1,n2 ", "pause:n1,n2" + trigger, "--interval 14.4s"},
+			[]string{stretched, "--nemesis kill:minority,pause:n1,n2 ", "pause:n1,n2" + trigger, "--interval 14s"},
 			append(others, "overlap", "every=", "kill:all"),
 		},
 		"length":   {func(c *Config) { c.Fixed.Nemesis = "kill:for=10ms" }, []string{"--nemesis kill:for=10ms "}, []string{stretched, trigger, "for=40ms"}},

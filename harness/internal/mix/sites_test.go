@@ -5,7 +5,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/world/aging"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
@@ -49,7 +49,7 @@ func TestSeedsAimAtVisitedSites(t *testing.T) {
 	if diff := cmp.Diff(flagsOf(trials), flagsOf(drawAll(t, packageConfig(), 500, 16, runDir))); diff != "" {
 		t.Error(diff)
 	}
-	wantDrawn(t, trials, []string{"pause:goroutine", "eio:call", "powerloss:writer", "@before:wal/wal.go:", "@after:snap/snap.go:", "#2", "--nodes 1 ", trials[rareIndex].Nemesis + ",pause:goroutine"}, nil)
+	wantDrawn(t, trials, []string{"pause:goroutine", "eio:call", "powerloss:writer", "@before:wal/wal.go:", "@after:snap/snap.go:", "#2", "--nodes 1 ", "kill:all:for=", ":stall", trials[rareIndex].Nemesis + ","}, nil)
 	for _, trial := range trials {
 		if _, err := nemesis.Parse(trial.Nemesis, trial.Interval); err != nil || strings.Count(trial.Nemesis, "@before:")+strings.Count(trial.Nemesis, "@after:") > sites.MaxBreakpoints {
 			t.Fatalf("%v: %v", trial.Flags(), err)
@@ -84,16 +84,22 @@ func TestSeedsAimAtTheSitesOfAFailedTrialWithOtherFaults(t *testing.T) {
 
 func TestOldClusters(t *testing.T) {
 	c := packageConfig()
-	c.Ages = func(spec.Trial) ([]int, error) { return []int{8000, 32000}, nil }
-	trials := drawAll(t, c, 400, 1, nil)
-	wantDrawn(t, trials[:firstAged], nil, []string{"--age"})
-	wantDrawn(t, trials, []string{"--age 8000", "--age 32000"}, nil)
-	if !slices.ContainsFunc(trials, isHeavy) {
-		t.Error("no seed is heavy")
+	c.Ages = func(_ spec.Trial, writes int) ([]aging.Start, error) {
+		if writes == 0 {
+			return []aging.Start{{Writes: 32000}}, nil
+		}
+		return []aging.Start{{Writes: 8000, Ahead: 150}, {Writes: writes}}, nil
 	}
+	trials := drawAll(t, c, 400, 1, nil)
+	wantDrawn(t, trials[:8], nil, []string{"--age"})
+	wantDrawn(t, trials[:deckSize], []string{"--age 8000"}, []string{"--age 32000"})
+	wantDrawn(t, trials, []string{"--age 12000", "--age 32000"}, nil)
 	for _, trial := range trials {
 		if trial.Age > 0 && (trial.Nodes != 3 || len(trial.Settings) > 0 || strings.Contains(trial.Nemesis, "members")) {
 			t.Errorf("%v needs another cluster", trial.Flags())
+		}
+		if trial.Age == 8000 && trial.Rate*trial.Duration.Seconds() < 750 {
+			t.Errorf("%v may not cross the threshold", trial.Flags())
 		}
 	}
 
@@ -105,7 +111,7 @@ func TestOldClusters(t *testing.T) {
 
 func TestOnlyOptionalTrialsAreReplaced(t *testing.T) {
 	c, failure := packageConfig(), errors.New("failure")
-	c.Ages = func(spec.Trial) ([]int, error) { return nil, failure }
+	c.Ages = func(spec.Trial, int) ([]aging.Start, error) { return nil, failure }
 	wantDrawn(t, drawAll(t, c, 200, 1, nil), nil, []string{"--age"})
 	m := New(t.Context(), c)
 	if _, replaced := m.Replace(0, spec.Trial{Nodes: 3}, failure); replaced {

@@ -12,31 +12,21 @@ type triggerSource struct {
 	moments []*regexp.Regexp // the target's hints
 	elected *regexp.Regexp   // may be nil
 	learned triggers.Set
+	started string // the first line of a node that has started; may be empty
 }
 
 func (s triggerSource) available() bool {
 	return len(s.moments) > 0 || s.elected != nil || s.learned.Len() > 0
 }
 
-// share returns the percentage of seeds without a scenario that use triggers.
-func (s triggerSource) share() int {
-	switch {
-	case len(s.moments) > 0:
-		return 80
-	case s.available():
-		return 65
-	}
-	return 0
-}
-
-// choose returns the pattern of a random trigger. One must be available.
-func (s triggerSource) choose(random *rand.Rand) string {
-	sources := make([]option[string], 0, 3)
+// choose returns the pattern of a random trigger, or "" if there is none. The learned lines together have the weight 5.
+func (s triggerSource) choose(random *rand.Rand, momentsWeight, electedWeight int) string {
+	var sources []option[string]
 	if len(s.moments) > 0 {
-		sources = append(sources, option[string]{s.moments[random.IntN(len(s.moments))].String(), 5})
+		sources = append(sources, option[string]{s.moments[random.IntN(len(s.moments))].String(), momentsWeight})
 	}
 	if s.elected != nil {
-		sources = append(sources, option[string]{s.elected.String(), 1})
+		sources = append(sources, option[string]{s.elected.String(), electedWeight})
 	}
 	if s.learned.Len() > 0 {
 		sources = append(sources, option[string]{s.learned.Choose(random), 5})
@@ -44,18 +34,16 @@ func (s triggerSource) choose(random *rand.Rand) string {
 	return choose(random, sources)
 }
 
-// election is like choose, but prefers the line that reports an election.
-func (s triggerSource) election(random *rand.Rand) string {
-	if s.elected != nil && percent(random, 85) {
-		return s.elected.String()
-	}
-	return s.choose(random)
-}
+// leadership matches log lines that may report an election.
+var leadership = regexp.MustCompile(`(?i)lead|elect|primary|master|ballot`)
 
-// step is like choose, but prefers the protocol steps that the target names.
-func (s triggerSource) step(random *rand.Rand) string {
-	if len(s.moments) > 0 && percent(random, 85) {
-		return s.moments[random.IntN(len(s.moments))].String()
+// election returns the line that reports an election, or else a guess at it, or "".
+func (s triggerSource) election(random *rand.Rand) string {
+	const attempts = 8
+	for range attempts {
+		if line := s.choose(random, 5, 60); s.elected != nil || leadership.MatchString(line) {
+			return line
+		}
 	}
-	return s.choose(random)
+	return ""
 }

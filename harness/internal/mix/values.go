@@ -5,26 +5,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
-// largeValueShare is the percentage of the ordinary seeds of an unmodified server that store payloads instead of
-// integers, if their workload can. A record that holds an integer seldom spans two sectors, pages or blocks.
-const largeValueShare = 50
+const mostValueBytes = 16 << 20 // in the values of all operations of a seed
 
-const mostValueBytes = 96 << 20 // in the values of all operations of such a seed
-
-// With the largest size, a few hundred writes pass the thresholds in bytes at which servers rotate and compact files.
-var valueSizes = []option[int]{{1 << 10, 1}, {8 << 10, 1}, {agedValueSize, 1}, {128 << 10, 1}}
+// A record that holds an integer seldom spans two sectors, pages or blocks. With the largest size, a few hundred writes
+// pass the thresholds in bytes at which servers rotate and compact files.
+var valueSizes = []option[int]{{0, 28}, {1 << 10, 6}, {8 << 10, 4}, {agedValueSize, 2}, {128 << 10, 3}}
 
 // A valueSupport finds out which values a system can store. That its client can send payloads proves little: a
 // target file does not say whether the server expects integers, or limits their length.
@@ -32,8 +28,7 @@ type valueSupport struct {
 	run      func(spec.Trial) (checker.Result, error)
 	sendable map[string]bool // by workload
 
-	checks sync.Map              // from a sizedWorkload to its func() error, which runs once
-	reason atomic.Pointer[error] // the first for which a size was refused
+	checks sync.Map // from a sizedWorkload to its func() error, which runs once
 }
 
 type sizedWorkload struct {
@@ -63,7 +58,7 @@ func (m *Mix) stores(workload string, size int) bool {
 	check, _ := v.checks.LoadOrStore(sizedWorkload{workload, size}, sync.OnceValue(func() error { return m.tryValues(workload, size) }))
 	err := check.(func() error)()
 	if err != nil {
-		v.reason.CompareAndSwap(nil, &err)
+		m.replaced[largeValueSeeds].CompareAndSwap(nil, &err)
 	}
 	return err == nil
 }
@@ -99,19 +94,14 @@ func (v *valueSupport) failsWithIntegers(t spec.Trial, result checker.Result) bo
 	})
 }
 
-// withValueSize gives some trials a value size.
-func (m *Mix) withValueSize(seed uint64, t spec.Trial) spec.Trial {
-	random := valueSizeStream.of(seed)
+// drawValueSize may give a trial a value size. It lowers the rate to make room for it, unless that is fixed.
+func (m *Mix) drawValueSize(d *draw, t *spec.Trial) {
 	readsEverything := t.Workload == "set" || t.Workload == "log" // so their traffic would grow with the square of the volume
-	if readsEverything || !percent(random, largeValueShare) {
-		return t
+	if m.values == nil || readsEverything || t.Rate <= 0 || t.Age > 0 || t.ValueSize > 0 {
+		return
 	}
-	operations := t.Rate * t.Duration.Seconds()
-	size := cmp.Or(choose(random, xslices.Filter(valueSizes, func(size option[int]) bool {
-		return operations*float64(size.value) <= mostValueBytes
-	})), valueSizes[0].value)
-	if t.Rate > 0 && m.stores(t.Workload, size) {
-		t.ValueSize = size
+	size := deal(d, "value size", valueSizes)
+	if most := math.Ceil(mostValueBytes / float64(size) / t.Duration.Seconds()); size > 0 && m.fixed.Rate <= most && m.stores(t.Workload, size) {
+		t.ValueSize, t.Rate = size, min(t.Rate, most)
 	}
-	return t
 }

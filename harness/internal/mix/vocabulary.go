@@ -6,21 +6,30 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/internal/triggers"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
 // A vocabulary has the words of a nemesis expression that seeds choose from.
-type vocabulary struct {
-	outages     []option[word] // take nodes or links out of service
-	degraders   []option[word] // slow the system down or mislead it
-	disks       []option[word] // for the seeds that test storage code
-	maintenance []option[word] // added to some seeds; see addMaintenance
-	members     []option[word]
-	upgrades    []option[word] // empty unless the target has another version
-	triggered   []option[word] // outages for log triggers
-	canLatency  bool
-	canLiveness bool // the target claims to be available with a quorum
-}
+type vocabulary map[group][]option[word]
+
+// A group is a list of words that serve one purpose.
+type group int
+
+const (
+	outages    group = iota // take nodes or links out of service
+	degraders               // slow the system down
+	clocks                  // mislead it
+	members                 // change its members
+	holds                   // stall or cut one connection
+	triggered               // outages for log triggers
+	namedSteps              // the same, if the target names its protocol steps
+	diskErrors
+	maintenance
+	upgrades // if the target has another version
+	liveness // if it claims to be available with a quorum
+	noFaults // unless faults were requested
+)
 
 // A word is a fault without timing, and the smallest cluster that it can be injected into.
 type word struct {
@@ -39,9 +48,18 @@ var (
 	}
 	degraderWords = []option[string]{
 		{"latency", 5}, {"latency:all", 2}, {"latency:one", 3}, {"loss", 4}, {"loss:all", 3}, {"flaky", 3}, {"slow", 2},
-		{"slowdisk", 4}, {"slowdisk:all", 1}, {"clock", 4}, {"partition:clients", 1}, {"latency:clients", 1},
+		{"slowdisk", 4}, {"slowdisk:all", 1}, {"partition:clients", 1}, {"latency:clients", 1},
 	}
-	diskWords   = []option[string]{{"eio:one:sync-errors", 8}, {"eio:one", 3}, {"enospc:one", 8}, {"powerloss:one", 12}}
+	clockWords = []option[string]{{"clock", 2}, {"clock:all", 2}, {"clock:all:jump", 3}}
+	holdWords  = []option[string]{
+		{"latency:all:stall", 8}, {"latency:leader-out:stall", 1}, {"latency:leader-in:stall", 1}, {"loss:all:cut", 2}, {"loss:leader-in:cut", 1},
+	}
+	diskWords        = []option[string]{{"eio:one", 1}, {"enospc:one", 1}}
+	maintenanceWords = []option[string]{
+		{"stop", 3}, {"stop:one", 2}, {"stop:leader", 3}, {"stop:all", 2}, {"stop:rolling", 4}, {"transfer", 14},
+		{"snapshot", 4}, {"snapshot:one", 3}, {"snapshot:all", 1}, {"compact", 4}, {"compact:one", 6},
+		{"defrag", 4}, {"defrag:one", 3}, {"defrag:all", 1}, {"admin", 4}, {"admin:one", 6},
+	}
 	memberWords = []option[string]{
 		{"members", 6}, {"members:leader", 5}, {"members:grow", 1}, {"members:shrink", 1}, {"members:replace", 1}, {"members:renew", 1},
 	}
@@ -67,7 +85,7 @@ func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
 	world := &cachedWorld{World: trialWorld{c.Trial.World, c}, answers: map[cluster.Fault]error{}}
 	sizes := []int{size}
 	if size == 0 {
-		sizes = []int{3, 4, 5}
+		sizes = []int{1, 3, 4, 5}
 	}
 	supported := func(texts []option[string], suffix string) (words []option[word]) {
 		for _, text := range texts {
@@ -82,28 +100,48 @@ func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
 		}
 		return words
 	}
-	outages, triggered := slices.Clone(outageWords), slices.Clone(triggeredWords)
-	maintenance := slices.Clone(maintenanceWords)
+	down, afterLine, routine := slices.Clone(outageWords), slices.Clone(triggeredWords), slices.Clone(maintenanceWords)
 	for _, family := range c.Families {
-		maintenance = slices.DeleteFunc(maintenance, func(w option[string]) bool { return named(w.value).family == family.Name })
+		routine = slices.DeleteFunc(routine, func(w option[string]) bool { return named(w.value).family == family.Name })
 		if !family.ByName {
-			outages = append(outages, option[string]{family.Name, customFamilyWeight})
-			triggered = append(triggered, option[string]{family.Name + ":writer", customFamilyWeight / 2})
+			down = append(down, option[string]{family.Name, customFamilyWeight})
+			afterLine = append(afterLine, option[string]{family.Name + ":writer", customFamilyWeight / 2})
 		}
 	}
-	members := memberWords
-	if _, virtual := c.Trial.World.(cluster.Virtual); virtual {
-		members = slices.Concat(memberWords, simulatedMemberWords)
+	v := vocabulary{
+		outages: supported(down, ""), degraders: supported(degraderWords, ""), clocks: supported(clockWords, ""), members: supported(memberWords, ""),
+		triggered: supported(afterLine, triggers.Suffix(".")), maintenance: supported(routine, ""), upgrades: supported([]option[string]{{"upgrade", 1}}, ""),
+		holds: supported(holdWords, ""), noFaults: {{}},
 	}
-	return vocabulary{
-		outages: supported(outages, ""), degraders: supported(degraderWords, ""), members: supported(members, ""),
-		disks:       supported(diskWords, ""),
-		maintenance: supported(maintenance, ""),
-		upgrades:    supported([]option[string]{{"upgrade", 1}}, ""),
-		triggered:   supported(triggered, triggers.Suffix(".")),
-		canLiveness: c.Trial.Target.Claim.Available != "" && len(c.Trial.Target.Roles) == 0,
-		canLatency:  len(supported([]option[string]{{"latency:all", 1}}, "")) > 0,
+	_, virtual := c.Trial.World.(cluster.Virtual)
+	if virtual {
+		v[members] = append(v[members], supported(simulatedMemberWords, "")...)
 	}
+	if !virtual || isUnmodified(c.Trial.Target) { // a Program.Run gets them only by name
+		v[diskErrors] = supported(diskWords, "")
+	}
+	if len(c.Trial.Target.Moments) > 0 {
+		v[namedSteps] = v[triggered]
+	}
+	if c.Trial.Target.Claim.Available != "" && len(c.Trial.Target.Roles) == 0 {
+		v[liveness] = []option[word]{{word{named("liveness"), 2}, 1}}
+	}
+	return v
+}
+
+// forSize returns the words of a group that suit a cluster of the given size, which is 0 if it is unknown.
+func (v vocabulary) forSize(g group, nodes int) []option[word] {
+	return xslices.Filter(v[g], func(w option[word]) bool { return nodes == 0 || w.value.nodes <= nodes })
+}
+
+// has reports whether a word that suits the size passes the test.
+func (v vocabulary) has(nodes int, test func(fault) bool) bool {
+	for _, words := range v {
+		if slices.ContainsFunc(words, func(w option[word]) bool { return (nodes == 0 || w.value.nodes <= nodes) && test(w.value.fault) }) {
+			return true
+		}
+	}
+	return false
 }
 
 // A trialWorld supports the faults that the hunt's trials can inject, which depend on the target

@@ -2,7 +2,6 @@ package mix
 
 import (
 	"context"
-	"math/rand/v2"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness"
@@ -46,10 +45,7 @@ func servedWorkloads(ctx context.Context, c Config) (served []option[string]) {
 	return served
 }
 
-// chooseWorkload returns a random workload, most often the preferred one if the target serves it.
-func chooseWorkload(random *rand.Rand, served []option[string], preferred string) string {
-	if percent(random, 75) && slices.ContainsFunc(served, func(w option[string]) bool { return w.value == preferred }) {
-		return preferred
-	}
-	return choose(random, served)
+// serves reports whether seeds may run the workload.
+func (m *Mix) serves(name string) bool {
+	return name != "" && m.fixed.Workload == name || slices.ContainsFunc(m.workloads, func(w option[string]) bool { return w.value == name })
 }

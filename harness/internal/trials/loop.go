@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
 
 // Workers are the processes that run the trials of one or more series.
@@ -28,7 +29,9 @@ type Workers struct {
 }
 
 // Ages implements the field of [mix.Config], while a [Loop] runs.
-func (w *Workers) Ages(trial spec.Trial) ([]int, error) { return w.pool.Ages(trial) }
+func (w *Workers) Ages(trial spec.Trial, writes int) ([]aging.Start, error) {
+	return w.pool.Ages(trial, writes)
+}
 
 // Run implements the field of [mix.Config], while a [Loop] runs.
 func (w *Workers) Run(trial spec.Trial) (checker.Result, error) {
@@ -136,8 +139,18 @@ func (l *Loop) run(ctx context.Context, series *Series, index, seed uint64) erro
 		}
 	}
 	defer run.Discard()
-	run.Series, run.Began, run.Took = series, began, time.Since(began)
 	learn(run.Dir)
+	if series.Mix != nil {
+		if other, ok := series.Mix.OnExt4(index, trial); ok && run.mayNeedPOSIX() && ctx.Err() == nil {
+			strict := run
+			trial, run = other, NewRun(other, workers.pool.Run(other))
+			defer run.Discard()
+			if strict.Result.AsClaimed == checker.NotAsClaimed && run.Result.AsClaimed != checker.NotAsClaimed {
+				run.OnlyPOSIX = &strict
+			}
+		}
+	}
+	run.Series, run.Began, run.Took = series, began, time.Since(began)
 	if workers.Virtual && l.RepeatEvery > 0 && index%uint64(l.RepeatEvery) == 0 && run.Err == nil {
 		run.Second = new(workers.pool.Run(trial))
 		defer run.Second.Discard()

@@ -2,10 +2,12 @@ package trials
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
@@ -20,6 +22,8 @@ type Run struct {
 	Began  time.Time
 	Took   time.Duration
 	Second *pool.Outcome // of the same trial, if it ran twice
+	// OnlyPOSIX is the same trial under the POSIX rule for file names, if that violated the claim and this one does not.
+	OnlyPOSIX *Run
 
 	// NoManifest is the error of a trial that did not get far enough to write its Manifest.
 	Manifest   history.Manifest
@@ -42,6 +46,16 @@ func NewRun(trial spec.Trial, outcome pool.Outcome) Run {
 // cutShort reports whether the end of the loop may have interrupted the trial or its check.
 func (r Run) cutShort(ended error) bool {
 	return errors.Is(r.Err, ended) || r.Err == nil && r.Result.Verdict == checker.Unknown
+}
+
+// mayNeedPOSIX reports whether a trial has not passed, and a power loss may have undone a change of a name that ext4
+// would have kept.
+func (r Run) mayNeedPOSIX() bool {
+	i := slices.IndexFunc(r.Result.Coverage, func(row counts.Coverage) bool { return row.Name == history.FamilyPowerLoss.Name })
+	if r.Err == nil && r.Result.AsClaimed == checker.AsClaimed {
+		return false
+	}
+	return i < 0 || len(r.Result.Coverage[i].Counts) == 0 || r.Result.Coverage[i].Counts[string(history.CommittedNamesLost)] > 0
 }
 
 // Save copies the run to dir. If the run was checked and report is not nil, it calls that with dir.

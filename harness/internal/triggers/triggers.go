@@ -6,7 +6,6 @@
 package triggers
 
 import (
-	"bufio"
 	"io"
 	"maps"
 	"math"
@@ -15,9 +14,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
+	"github.com/rashomon-io/rashomon/internal/record/logtimes"
 )
 
 const (
@@ -27,40 +28,72 @@ const (
 	maxTemplates      = 2048
 )
 
-// Counts are the numbers of lines in one trial's logs, by template.
-type Counts map[string]int
+// A Line is a line of a node's log. Its Time is zero if it was not recorded.
+type Line struct {
+	Template string
+	Time     time.Time
+}
 
-// Read counts the templates in the standard output and error of the nodes of a run. It ignores logs
-// that it cannot read, and new templates once it has 256.
-func Read(runDir string) Counts {
-	counts := Counts{}
-	dir := filepath.Join(runDir, history.LogsDir)
+// Read returns the first lines of the standard error and then of the standard output of each node of a run. It ignores
+// logs that it cannot read.
+func Read(runDir string) map[string][]Line {
+	lines, dir := map[string][]Line{}, filepath.Join(runDir, history.LogsDir)
 	nodes, _ := os.ReadDir(dir)
 	for _, node := range nodes {
 		for _, name := range []string{"stderr.log", "stdout.log"} {
-			if file, err := os.Open(filepath.Join(dir, node.Name(), name)); err == nil {
-				counts.read(io.LimitReader(file, maxLogBytes), node.Name())
-				file.Close()
+			lines[node.Name()] = append(lines[node.Name()], readLog(filepath.Join(dir, node.Name(), name), node.Name())...)
+		}
+	}
+	return lines
+}
+
+func readLog(path, node string) (lines []Line) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil
+	}
+	defer file.Close()
+	text, _ := io.ReadAll(io.LimitReader(file, maxLogBytes))
+	times, offset := logtimes.Open(path), 0
+	defer times.Close()
+	for whole := range strings.Lines(string(text)) {
+		line := strings.TrimSpace(whole[:min(len(whole), maxLineBytes)])
+		at, _ := times.At(int64(offset))
+		if offset += len(whole); logs.IsMark(line, node) {
+			continue
+		}
+		if template := Template(line); template != "" {
+			lines = append(lines, Line{template, at})
+		}
+	}
+	return lines
+}
+
+// Before returns the template of the latest line before a time, or "".
+func Before(lines []Line, at time.Time) string {
+	var latest Line
+	for _, line := range lines {
+		if !line.Time.IsZero() && !line.Time.After(at) && !line.Time.Before(latest.Time) {
+			latest = line
+		}
+	}
+	return latest.Template
+}
+
+// Counts are the numbers of lines in one trial's logs, by template.
+type Counts map[string]int
+
+// Count counts the lines of all nodes. It ignores new templates once it has 256.
+func Count(lines map[string][]Line) Counts {
+	counts := Counts{}
+	for _, node := range slices.Sorted(maps.Keys(lines)) {
+		for _, line := range lines[node] {
+			if counts[line.Template] > 0 || len(counts) < maxTrialTemplates {
+				counts[line.Template]++
 			}
 		}
 	}
 	return counts
-}
-
-func (c Counts) read(log io.Reader, node string) {
-	lines := bufio.NewReaderSize(log, maxLineBytes)
-	for continued := false; ; {
-		part, more, err := lines.ReadLine()
-		if err != nil {
-			return
-		}
-		if line := strings.TrimSpace(string(part)); !continued && !logs.IsMark(line, node) {
-			if template := Template(line); template != "" && (c[template] > 0 || len(c) < maxTrialTemplates) {
-				c[template]++
-			}
-		}
-		continued = more
-	}
 }
 
 // A Table sums the Counts of many trials. The zero Table is empty. It holds at most 2,048

@@ -66,7 +66,7 @@ func TestRead(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(node, "stderr.log"), []byte(log), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(Counts{"voted for": 2, "long": 1, "saved": 1}, Read(dir)); diff != "" {
+	if diff := cmp.Diff(Counts{"voted for": 2, "long": 1, "saved": 1}, Count(Read(dir))); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -59,7 +59,7 @@ func FlatMap[T, U any](s []T, f func(T) []U) (all []U) {
 }
 
 // Sum returns the sum of the results of f.
-func Sum[T any, N ~int | ~int64 | ~uint64](s []T, f func(T) N) (sum N) {
+func Sum[T any, N ~int | ~int64 | ~uint64 | ~float64](s []T, f func(T) N) (sum N) {
 	for _, e := range s {
 		sum += f(e)
 	}

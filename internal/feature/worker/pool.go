@@ -3,12 +3,12 @@ package worker
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -45,8 +45,12 @@ type agingKey struct {
 	until   int // as in aging.Plan
 }
 
-// agedDisks are the directories of saved disks, by their number of writes.
-type agedDisks map[int]string
+// agedDisks are what an aging trial has left.
+type agedDisks struct {
+	dir    string // empty if it has failed
+	writes int
+	starts []aging.Start
+}
 
 // NewPool is like [pool.New].
 func NewPool(ctx context.Context, binary pool.Binary, ahead int, limit time.Duration) (*Pool, error) {
@@ -86,24 +90,23 @@ func (p *Pool) Prepare(trial spec.Trial) (aging.Plan, error) {
 	if search != nil {
 		disks, _ = search()
 	}
-	if disks[whole.Age] == "" {
+	if disks.writes != whole.Age {
 		disks, err = p.age(whole, whole.Age)
 	}
-	if disks[whole.Age] == "" {
+	if disks.dir == "" {
 		return aging.Plan{}, fmt.Errorf("age a cluster by %d writes: %w", whole.Age, err)
 	}
-	return aging.Plan{Disks: disks[whole.Age]}, nil
+	return aging.Plan{Disks: disks.dir}, nil
 }
 
-// Ages ages the trial's cluster, once, until its coverage stops growing. It returns the ages that are worth starting
-// from in ascending order, or why there are none.
-func (p *Pool) Ages(trial spec.Trial) (ages []int, err error) {
-	disks, err := p.age(trial, 0)
-	for writes := range disks {
-		ages, err = append(ages, writes), nil
+// Ages ages the trial's cluster, once, by a number of writes or, if that is 0, until its coverage stops growing. It
+// returns the ages that are worth starting from, or why there are none.
+func (p *Pool) Ages(trial spec.Trial, writes int) ([]aging.Start, error) {
+	disks, err := p.age(trial, writes)
+	if len(disks.starts) == 0 {
+		return nil, err
 	}
-	slices.Sort(ages)
-	return ages, err
+	return disks.starts, nil
 }
 
 // clusterOf describes everything in a trial that agingTrial keeps.
@@ -129,7 +132,7 @@ func (p *Pool) age(trial spec.Trial, until int) (agedDisks, error) {
 func (p *Pool) runAging(trial spec.Trial, until int) (agedDisks, error) {
 	dir, err := claimed.Temp("", "rashomon-aged-") // the run directories may be in memory, which is too small
 	if err != nil {
-		return nil, err
+		return agedDisks{}, err
 	}
 	p.mu.Lock()
 	p.dirs = append(p.dirs, dir)
@@ -137,10 +140,12 @@ func (p *Pool) runAging(trial spec.Trial, until int) (agedDisks, error) {
 	outcome := p.Send(order{Trial: trial, Aging: aging.Plan{Disks: dir.Path, Ages: true, Until: until}})
 	outcome.Discard()
 	entries, err := os.ReadDir(dir.Path)
-	disks := agedDisks{}
+	var disks agedDisks
+	text, _ := os.ReadFile(filepath.Join(dir.Path, aging.StartsFile)) // the outcome says why there is none
+	_ = json.Unmarshal(text, &disks.starts)
 	for _, entry := range entries {
 		if writes, err := strconv.Atoi(entry.Name()); err == nil {
-			disks[writes] = filepath.Join(dir.Path, entry.Name())
+			disks = agedDisks{filepath.Join(dir.Path, entry.Name()), writes, append(disks.starts, aging.Start{Writes: writes})}
 		}
 	}
 	return disks, cmp.Or(outcome.Err, err, errors.New("the worker saved no disks"))

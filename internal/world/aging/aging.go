@@ -1,7 +1,7 @@
 // Package aging lets simulated trials start from the disks of a cluster that has already stored many writes.
 //
 // Servers take snapshots, rotate logs and compact only after thresholds that a short trial never reaches. An aging
-// trial writes until its code coverage stops growing, and saves the disks at regular steps. It is deterministic, so a
+// trial writes until its code coverage stops growing, notes where it grew, and saves the disks. It is deterministic, so a
 // number of writes identifies the disks, and no run directory needs to contain them. It must have a process of its
 // own, because a trial repeats only in a process that has run no other.
 package aging
@@ -33,8 +33,8 @@ type Cluster interface {
 
 // A Plan is the part that a trial has in aging. In the zero Plan it has none.
 type Plan struct {
-	// Disks is the directory of the saved disks from which the trial starts. The aging trial creates its
-	// subdirectories instead, and names each after its number of writes.
+	// Disks is the directory of the saved disks from which the trial starts. The aging trial creates StartsFile there
+	// instead, and a subdirectory that it names after its number of writes.
 	Disks string `json:"disks,omitempty"`
 	// Ages makes it the aging trial. If Until is positive, that ends after exactly that many writes.
 	Ages  bool `json:"ages,omitempty"`
@@ -43,3 +43,6 @@ type Plan struct {
 
 // Pause is the idle time after each step, in which servers run their periodic tasks.
 const Pause = 15 * time.Second
+
+// StartsFile has a list of [Start] in JSON. It lasts only as long as the process that has asked for the aging.
+const StartsFile = "starts.json"

@@ -2,6 +2,7 @@ package aging
 
 import (
 	"cmp"
+	"math"
 	"slices"
 )
 
@@ -19,58 +20,77 @@ var (
 func (s Size) Writes(valueSize int) int { return min(s.writes, s.bytes/max(valueSize, 1)) }
 
 const (
+	// Stride is the number of writes between two samples of the coverage.
+	Stride = 50
+	// margin is how far below a threshold's sample a start is. Writes that are under way when aging ends, and those of
+	// a trial's warm-up, take about that much.
+	margin = Stride
+
 	// leastGrowth separates new behavior from a rare branch that a step has taken by chance. Only that prolongs aging.
 	leastGrowth = 12
-	// leastKeptGrowth is that of the smallest function. Disks are kept for less, because that costs no time.
-	leastKeptGrowth = 4
-	// mostKept limits the disks that are kept for the growth that followed them.
-	mostKept = 3
+	// leastThresholdGrowth is that of the smallest function.
+	leastThresholdGrowth = 4
+	// mostThresholds limits the starts below thresholds, for each of which a cluster is aged again.
+	mostThresholds = 3
 )
 
-// Progress decides when aging ends, and which of the saved disks are worth starting from.
+// A Start is an age that is worth starting from.
+type Start struct {
+	Writes int
+	// Ahead is the number of further writes within which new code ran, or 0 if none did.
+	Ahead int
+}
+
+// Progress finds the thresholds at which new code runs, and decides when aging ends.
 type Progress struct {
 	ValueSize int
 
-	steps []step
+	writes, reached int // at the last sample
+	thresholds      []threshold
 }
 
-type step struct{ writes, reached, growth int } // growth is that of the next step
+// A threshold lies between two numbers of writes.
+type threshold struct{ from, to, growth int }
 
-// Add notes a finished step: the total of writes, and Cluster.CodeReached.
+// Add notes a sample: the total of writes, and Cluster.CodeReached. After a pause the writes stay the same, and new code
+// may be due to any of the step before it.
 func (p *Progress) Add(writes, reached int) {
-	if n := len(p.steps); n > 0 {
-		p.steps[n-1].growth = reached - p.steps[n-1].reached
+	next := threshold{p.writes, writes, reached - p.reached}
+	if writes == p.writes {
+		next.from = max(writes-Step.Writes(p.ValueSize), 0)
 	}
-	p.steps = append(p.steps, step{writes: writes, reached: reached})
+	p.writes, p.reached = writes, reached
+	switch last := len(p.thresholds) - 1; {
+	case next.growth == 0:
+	case last >= 0 && p.thresholds[last].to >= next.from-2*Stride && p.thresholds[last].growth >= leastThresholdGrowth:
+		p.thresholds[last].growth += next.growth // the rest of the same event
+	default:
+		p.thresholds = append(p.thresholds, next)
+	}
 }
 
-// lastGrowth returns the index of the last step that reached new code. The first one always has.
-func (p *Progress) lastGrowth() int {
-	for i, s := range slices.Backward(p.steps) {
-		if s.growth >= leastGrowth {
-			return i + 1
-		}
-	}
-	return 0
+// Stop notes that the cluster has stopped serving since the last sample, which counts as the greatest threshold.
+func (p *Progress) Stop() {
+	p.thresholds = append(p.thresholds, threshold{p.writes, p.writes + Stride, math.MaxInt})
 }
 
 // Done reports whether the second half of the writes has reached no new code, or aging is at its limit.
 func (p *Progress) Done() bool {
-	writes := p.steps[len(p.steps)-1].writes
-	return writes >= Most.Writes(p.ValueSize) || writes >= max(Least.Writes(p.ValueSize), 2*p.steps[p.lastGrowth()].writes)
+	recent := slices.ContainsFunc(p.thresholds, func(t threshold) bool { return t.growth >= leastGrowth && 2*t.to > p.writes })
+	return p.writes >= Most.Writes(p.ValueSize) || p.writes >= Least.Writes(p.ValueSize) && !recent
 }
 
-// Kept returns the numbers of writes of the disks to keep. A trial that starts just before a step with new code
-// crosses that step's threshold itself. The latest disks have passed all thresholds.
-func (p *Progress) Kept() (writes []int) {
-	if len(p.steps) == 0 {
-		return nil
-	}
-	byGrowth := slices.SortedStableFunc(slices.Values(p.steps), func(a, b step) int { return cmp.Compare(b.growth, a.growth) })
-	for _, s := range byGrowth[:min(len(byGrowth), mostKept)] {
-		if s.growth >= leastKeptGrowth {
-			writes = append(writes, s.writes)
+// Starts returns the starts below the thresholds that added most code. A trial crosses those itself. It needs no old
+// cluster for a threshold among the first writes. One more start is just above the greatest, which aging crosses with
+// many more writes under way than a trial has.
+func (p *Progress) Starts() (starts []Start) {
+	for _, t := range slices.SortedStableFunc(slices.Values(p.thresholds), func(a, b threshold) int { return cmp.Compare(b.growth, a.growth) }) {
+		if t.growth >= leastThresholdGrowth && t.from > margin && len(starts) < mostThresholds {
+			starts = append(starts, Start{t.from - margin, t.to - t.from + margin})
 		}
 	}
-	return append(writes, p.steps[len(p.steps)-1].writes)
+	if len(starts) > 0 && starts[0].Writes+starts[0].Ahead+Stride < p.writes {
+		starts = append(starts, Start{Writes: starts[0].Writes + starts[0].Ahead + Stride})
+	}
+	return starts
 }

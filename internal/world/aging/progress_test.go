@@ -7,30 +7,39 @@ import (
 
 func TestProgress(t *testing.T) {
 	for name, test := range map[string]struct {
-		valueSize int
-		growth    func(writes int) int // in the step that ends there
-		want      []int
+		valueSize       int
+		writing, paused map[int]int // the growth until a sample, and in the pause after it
+		end             int
+		want            []Start
 	}{
-		"no thresholds":  {0, func(int) int { return 0 }, []int{32_000}},
-		"chance":         {0, func(int) int { return 1 }, []int{32_000}},
-		"early":          {0, func(w int) int { return map[int]int{10_000: 5}[w] }, []int{8_000, 32_000}},
-		"late":           {0, func(w int) int { return map[int]int{10_000: 20, 30_000: 200}[w] }, []int{28_000, 8_000, 60_000}},
-		"always growing": {0, func(w int) int { return w }, []int{248_000, 246_000, 244_000, 250_000}},
-		"large values":   {32 << 10, func(w int) int { return map[int]int{2_048: 50}[w] }, []int{1_536, 4_096}},
+		"no thresholds": {end: 32_000},
+		"chance":        {writing: map[int]int{500: 1, 7000: 3, 30_000: 2}, end: 32_000},
+		"early":         {writing: map[int]int{1050: 5}, end: 32_000, want: []Start{{950, 100}, {1100, 0}}},
+		"one event":     {writing: map[int]int{8200: 5, 8250: 5}, paused: map[int]int{10_000: 9}, end: 32_000, want: []Start{{8100, 100}, {8250, 0}}},
+		"periodic":      {paused: map[int]int{10_000: 9}, end: 32_000, want: []Start{{7950, 2050}, {10050, 0}}},
+		"late":          {writing: map[int]int{10_000: 20, 30_000: 200}, end: 60_000, want: []Start{{29900, 100}, {9900, 100}, {30050, 0}}},
+		"large values":  {valueSize: 32 << 10, writing: map[int]int{2048: 50}, end: 4096, want: []Start{{1986, 62}, {2098, 0}}},
 	} {
-		p, reached := Progress{ValueSize: test.valueSize}, 1000
-		saved := map[int]bool{}
-		for writes := 0; writes == 0 || !p.Done(); {
-			writes += Step.Writes(test.valueSize)
-			reached += test.growth(writes)
-			p.Add(writes, reached)
-			saved[writes] = true
-			for earlier := range saved {
-				saved[earlier] = saved[earlier] && slices.Contains(p.Kept(), earlier)
+		p, writes, reached := Progress{ValueSize: test.valueSize}, 0, 1000
+		for writes == 0 || !p.Done() {
+			for end := writes + Step.Writes(test.valueSize); writes < end; p.Add(writes, reached) {
+				writes = min(writes+Stride, end)
+				reached += test.writing[writes]
 			}
+			reached += test.paused[writes]
+			p.Add(writes, reached)
 		}
-		if got := p.Kept(); !slices.Equal(got, test.want) || slices.ContainsFunc(got, func(w int) bool { return !saved[w] }) {
-			t.Errorf("%s: kept %v of %v, want %v", name, got, saved, test.want)
+		if got := p.Starts(); writes != test.end || !slices.Equal(got, test.want) {
+			t.Errorf("%s: ended at %d with %v, want %d and %v", name, writes, got, test.end, test.want)
 		}
+	}
+}
+
+func TestAFailureIsAThreshold(t *testing.T) {
+	var p Progress
+	p.Add(Stride, 1000)
+	p.Add(5000, 1000)
+	if p.Stop(); !slices.Equal(p.Starts(), []Start{{4950, 100}}) {
+		t.Errorf("got %v", p.Starts())
 	}
 }

@@ -1,0 +1,71 @@
+package mix
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/spec"
+)
+
+func TestNumberOfClientsVaries(t *testing.T) {
+	c := packageConfig()
+	c.Fixed.Nodes = 3
+	const few, many = "--concurrency 3 ", "--concurrency 36 "
+	wantDrawn(t, drawAll(t, c, 200, 1, nil), []string{few, many}, nil)
+
+	c.Fixed.Concurrency = 7
+	wantDrawn(t, drawAll(t, c, 200, 1, nil), []string{"--concurrency 7 "}, []string{few, many})
+}
+
+func TestSlowCheckersGetFewClients(t *testing.T) {
+	c := packageConfig()
+	c.Fixed.Nodes, c.Fixed.Workload = 3, "counter"
+	wantDrawn(t, drawAll(t, c, 200, 1, nil), []string{"--concurrency 3 "}, []string{"--concurrency 36 "})
+}
+
+func TestPlainLoadComesEarly(t *testing.T) {
+	wantDrawn(t, drawAll(t, packageConfig(), len(patterns), 1, nil), []string{"--nemesis none ", "--rate 1000 "}, nil)
+	c := raftConfig()
+	c.Trial.World, c.Repeats = killingWorld{}, false
+	wantDrawn(t, drawAll(t, c, len(untimedPatterns), 1, nil), []string{"--nemesis none ", "--rate 1000 "}, nil)
+	c.Fixed.Nemesis = "kill"
+	wantDrawn(t, drawAll(t, c, 100, 1, nil), nil, []string{"none"})
+}
+
+func TestStretch(t *testing.T) {
+	for want, f := range map[string]fault{
+		"kill:n2":                               named("kill:n2"),
+		"partition:link:reset:for=8ms:every=6s": named("partition:link:reset").timed(2*ms, 1500*ms),
+		"latency:all:delay=20ms:for=always":     {family: "latency", shape: "all", delay: 5 * ms, always: true},
+		"loss:all:cut:quiet=400ms:writes=3":     {family: "loss", shape: "all", mode: "cut", quiet: 100 * ms, writes: 3},
+		`kill:after=1.2s@log:"a:for=1s"`:        named("kill").waiting(300*ms, "a:for=1s"),
+	} {
+		p := plan{faults: faults{f}}
+		if p.stretch(4, spec.Trial{}); p.faults.String() != want {
+			t.Errorf("got %s, want %s", p.faults, want)
+		}
+	}
+}
+
+func TestOnlyUnmodifiedServersAreStretched(t *testing.T) {
+	stretched := []string{"--duration 16s", "--duration 48s", "--timeout 4s"}
+	wantDrawn(t, drawAll(t, raftConfig(), 500, 1, nil), nil, stretched)
+	c := packageConfig()
+	wantDrawn(t, drawAll(t, c, 500, 1, nil), append(stretched, "--duration 4s"), nil)
+
+	c.Fixed = spec.Trial{Rate: 7, Duration: time.Second, Timeout: time.Minute}
+	for _, trial := range drawAll(t, c, 100, 1, nil) {
+		if trial.Rate != c.Fixed.Rate || trial.Duration != c.Fixed.Duration || trial.Timeout != c.Fixed.Timeout {
+			t.Errorf("a fixed field changed: %v", trial.Flags())
+		}
+	}
+}
+
+func TestTheTempoFollowsTheFailoverTime(t *testing.T) {
+	dir := runWithResult(t, `{"statistics": {"leader_changes": [{"took_ns": 3000000000}, {"took_ns": -1}]}}`)
+	text := flagsOf(drawAll(t, packageConfig(), 100, 1, func(int) string { return dir })[2*leastKnown:])
+	if !strings.Contains(text, "--timeout 2.5s") || strings.Contains(text, "--timeout 3s") || strings.Contains(text, "--duration 4s") {
+		t.Errorf("after failovers of 3 s, the seeds are:\n%s", text)
+	}
+}

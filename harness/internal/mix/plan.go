@@ -1,0 +1,90 @@
+package mix
+
+import (
+	"cmp"
+	"maps"
+	"math"
+
+	"github.com/rashomon-io/rashomon/harness/spec"
+)
+
+// A plan is a drawn trial. Its Nemesis is printed from its faults, unless that is fixed.
+type plan struct {
+	spec.Trial
+	faults  faults
+	posix   bool // its power losses have that mode
+	choices map[string]string
+}
+
+// draw returns a trial with the fixed fields. Ahead is as in [aging.Start].
+func (m *Mix) draw(d *draw, fixed spec.Trial, ahead int) plan {
+	p := plan{Trial: fixed.Or(spec.Trial{Warmup: warmup, Recovery: m.recovery()})}
+	chosen, interval := choose(d.random, realLoads), choose(d.random, realIntervals)
+	if m.virtual {
+		chosen, interval = deal(d, "load", loads), choose(d.random, intervals)
+		p.Trial = p.Or(spec.Trial{SyncTime: deal(d, "sync time", syncTimes), Timeout: deal(d, "timeout", clientTimeouts)})
+	}
+	if p.Age == 0 {
+		p.Trial = p.Or(spec.Trial{Nodes: deal(d, "nodes", m.nodes), Settings: m.drawSettings(d)})
+	}
+	s := m.drawFaults(d, p.Or(spec.Trial{Duration: chosen.duration}))
+	if p.faults = s.words; s.prefer.fewestNodes && fixed.Nodes == 0 && p.Nodes > 1 {
+		p.Nodes = m.fewestNodes()
+	}
+	if s.usesInterval && len(p.Waits) == 0 {
+		p.Interval = cmp.Or(p.Interval, s.prefer.interval, interval)
+	}
+	// Each workload has its turn before any is preferred, because it may reach code that no other does.
+	p.Workload = cmp.Or(p.Workload, deal(d, "workload", m.workloads))
+	if fixed.Workload == "" && d.index >= uint64(len(m.workloads)) && m.serves(s.prefer.workload) && usually(d.random) {
+		p.Workload, d.choices["workload"] = s.prefer.workload, s.prefer.workload
+	}
+	chosen = chosen.prefer(s.prefer, m.virtual)
+	p.Trial = p.Or(spec.Trial{Duration: chosen.duration, Rate: chosen.rate})
+	if m.freeServer || s.prefer.clientsPerNode > 0 {
+		p.Concurrency = cmp.Or(p.Concurrency, chosen.clients(p.Workload, cmp.Or(p.Nodes, s.nodes)))
+	}
+	tempo := 1.0
+	if m.freeServer && !s.prefer.noFaults {
+		tempo = drawTempo(d)
+		p.stretch(tempo, fixed)
+	}
+	if s.prefer.clientsPerNode > 0 && p.SyncTime > 5*ms { // or a store that syncs each write alone would answer almost nothing
+		s.prefer.syncTime = ms
+	}
+	if m.virtual { // The tempo stretches long syncs too, so that as many requests overlap one.
+		p.SyncTime = cmp.Or(fixed.SyncTime, min(stretched(s.prefer.syncTime, tempo), longestSync), p.SyncTime)
+	}
+	// Under faults, about one operation in five is a write that succeeds. Some faults should follow the threshold.
+	p.Rate = max(p.Rate, math.Ceil(7*float64(ahead)/p.Duration.Seconds()))
+	m.drawValueSize(d, &p.Trial)
+	return p
+}
+
+// drawFaults chooses the faults of a trial, unless they are fixed.
+func (m *Mix) drawFaults(d *draw, t spec.Trial) *schedule {
+	target := &m.target
+	s := &schedule{
+		vocabulary: vocabulary{}, triggers: triggerSource{target.Moments, target.Elected, d.learned.triggers, d.learned.started}, random: d.random,
+		nodes: cmp.Or(t.Nodes, len(target.Services.Names)), duration: t.Duration, untimed: !m.virtual || t.Interval != 0 || len(t.Waits) > 0,
+		aged: t.Age > 0, knowsLeader: target.Leader != nil || target.Leaderships != nil || target.Elected != nil,
+	}
+	maps.Copy(s.vocabulary, m.faults)
+	if t.Age > 0 || t.Nodes == 1 { // the nodes stay as they were aged, or as few
+		s.vocabulary[members], s.vocabulary[upgrades] = nil, nil
+	}
+	switch {
+	case t.Nemesis == "":
+		s.draw(d)
+	case m.request.mixed:
+		s.drawMixed(d, m.request)
+	case len(m.request.words) > 0:
+		s.drawRequested(d, m.request)
+	default:
+		s.usesInterval = true
+	}
+	for _, modifier := range m.request.modifiers {
+		s.words.add(named(modifier))
+	}
+	return s
+}
