@@ -22,6 +22,7 @@ import (
 
 var (
 	commandPath = flag.String("command", "", "the rashomon binary to measure, which must have the patched runtime (default: this checkout's)")
+	baseline    = flag.String("baseline", "", "another such binary, with which BenchmarkSpeed compares")
 	budget      = flag.Duration("budget", 90*time.Second, "processor time for each bug")
 	firstSeed   = flag.Int("seed", 1, "first seed")
 )
@@ -69,46 +70,64 @@ var finding = regexp.MustCompile(`(?m)^\s*seed \d+: .*`)
 // hunt returns the first finding of a default hunt within the budget, or "", and the processor time until then.
 func hunt(b *testing.B, binary, target string) (found string, took time.Duration) {
 	b.Helper()
-	command := exec.CommandContext(b.Context(), binary, "hunt", target, fmt.Sprint("--seed=", *firstSeed), "--parallel=1") //nolint:gosec // The user has chosen it.
-	command.Dir = b.TempDir()
-	output, err := os.Create(filepath.Join(command.Dir, "output"))
-	command.Stdout, command.Stderr = output, output
-	if err := errors.Join(err, command.Start(), output.Close()); err != nil {
+	run := exec.CommandContext(b.Context(), binary, "hunt", target, fmt.Sprint("--seed=", *firstSeed), "--parallel=1") //nolint:gosec // The user has chosen it.
+	run.Dir = b.TempDir()
+	output, err := os.Create(filepath.Join(run.Dir, "output"))
+	run.Stdout, run.Stderr = output, output
+	if err := errors.Join(err, run.Start(), output.Close()); err != nil {
 		b.Fatal(err)
 	}
 	ended := make(chan error, 1)
-	go func() { ended <- command.Wait() }()
+	go func() { ended <- run.Wait() }()
 	var text []byte
 	for found == "" && took < *budget {
 		time.Sleep(200 * time.Millisecond)
 		over := len(ended) > 0
-		took = max(took, processorTime(command.Process.Pid))
+		took = max(took, processorTime(run.Process.Pid))
 		text, _ = os.ReadFile(output.Name())
 		if found = strings.TrimSpace(string(finding.Find(text))); over && found == "" {
 			b.Fatalf("the hunt has ended early:\n%s", text)
 		}
 	}
-	_ = command.Process.Signal(os.Interrupt) // it may have ended
+	_ = run.Process.Signal(os.Interrupt) // it may have ended
 	<-ended
 	return found, took
 }
 
+// command returns the binary to measure.
+func command(t testing.TB) string {
+	t.Helper()
+	if *commandPath != "" {
+		return *commandPath
+	}
+	binary, err := overlay.Binary(t.Context(), rebuild.Command, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return binary
+}
+
+// execute runs the binary to its end, and returns its output and its processor time.
+func execute(t testing.TB, binary string, args ...string) (output string, took time.Duration) {
+	t.Helper()
+	run := exec.CommandContext(t.Context(), binary, args...) //nolint:gosec // The user has chosen it.
+	run.Dir = t.TempDir()
+	text, err := run.CombinedOutput()
+	if run.ProcessState == nil {
+		t.Fatal(err)
+	}
+	return string(text), run.ProcessState.UserTime() + run.ProcessState.SystemTime()
+}
+
 // BenchmarkHunt hunts each bug once. Run it with -benchtime 1x -timeout 0.
 func BenchmarkHunt(b *testing.B) {
-	binary := *commandPath
-	if binary == "" {
-		var err error
-		if binary, err = overlay.Binary(b.Context(), rebuild.Command, nil); err != nil {
-			b.Fatal(err)
-		}
-	}
+	binary := command(b)
 	for _, store := range stores {
 		file, bugs := bugsOf(b, store)
 		b.Run(store, func(b *testing.B) {
 			// The first run compiles the store, which does not count.
-			warm := exec.CommandContext(b.Context(), binary, "run", file, "--nemesis=none", "--duration=1s", "--dir="+filepath.Join(b.TempDir(), "run")) //nolint:gosec // Likewise.
-			if output, err := warm.CombinedOutput(); err != nil {
-				b.Fatalf("%v:\n%s", err, output)
+			if output, _ := execute(b, binary, "run", file, "--nemesis=none", "--duration=1s"); !strings.Contains(output, "PASS: ") {
+				b.Fatal(output)
 			}
 			for _, bug := range bugs {
 				b.Run(bug, func(b *testing.B) {
