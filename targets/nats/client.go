@@ -32,6 +32,7 @@ type client struct {
 	address string
 	get     string // the request that reads a message: throughLeader or direct
 	codec   harness.ValueCodec
+	acks    *acknowledgments // nil outside a trial
 
 	mu     sync.Mutex
 	conn   *nats.Conn // nil until the first request
@@ -53,9 +54,9 @@ var (
 // open is the Target's Open. It does not connect.
 func (o Options) open(_ context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
 	if o.DirectReads {
-		return &client{address: c.Address(node), get: direct}, nil
+		return &client{address: c.Address(node), get: direct, acks: acknowledgmentsOf(c)}, nil
 	}
-	return &client{address: c.Address(node), get: throughLeader}, nil
+	return &client{address: c.Address(node), get: throughLeader, acks: acknowledgmentsOf(c)}, nil
 }
 
 // connection is to one server alone, and to no other that it names. One that is lost is made

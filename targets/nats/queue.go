@@ -29,7 +29,7 @@ func (c *client) Enqueue(ctx context.Context, name string, element int64) error 
 // documentation says for exactly-once consumption. If that fails, another client may get the
 // message.
 func (c *client) Dequeue(ctx context.Context, name string) (element int64, found bool, err error) {
-	consumer := strings.ReplaceAll(name, ".", "_")
+	consumer, began := strings.ReplaceAll(name, ".", "_"), time.Now()
 	taken, err := c.next(ctx, consumer)
 	if errors.Is(err, nats.ErrNoResponders) {
 		if err := c.consume(ctx, name, consumer); err != nil {
@@ -44,6 +44,9 @@ func (c *client) Dequeue(ctx context.Context, name string) (element int64, found
 	}
 	if _, err := c.request(ctx, &nats.Msg{Subject: taken.Reply, Data: []byte("+ACK")}); err != nil {
 		return 0, false, fmt.Errorf("acknowledge: %s", err) // whatever it says: the message was taken
+	}
+	if about, err := taken.Metadata(); err == nil && !c.acks.claim(about.Sequence.Stream, began, time.Now()) {
+		return 0, false, harness.Definite(errors.New("another client acknowledged the same message meanwhile"))
 	}
 	element, err = c.codec.Decode(string(taken.Data))
 	return element, err == nil, err
