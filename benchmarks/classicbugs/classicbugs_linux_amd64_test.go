@@ -63,7 +63,7 @@ func TestAimedFaults(t *testing.T) {
 	testtier.Full(t, "builds the command and a server for the simulation")
 	binary := buildCommand(t)
 	for bug, faults := range map[string]string{
-		"fsync-error-ignored": "eio:one:sync-errors,powerloss:all:unsynced,overlap",
+		"fsync-error-ignored": "eio:one:sync-errors",
 		"short-write":         "enospc:one",
 		"torn-tail-kept":      "powerloss:all:torn",
 	} {
