@@ -41,13 +41,13 @@ func seedWith(level delayLevel) (seed uint64) {
 // tryCachedStore runs a trial without random delays.
 func tryCachedStore(t *testing.T, bug string, faults harness.Nemesis) (*history.Run, checker.Result) {
 	t.Helper()
-	return tryCachedStoreSeed(t, bug, faults, seedWith(delayLevel{}))
+	return tryCachedStoreSeed(t, bug, faults, seedWith(delayLevel{}), 200)
 }
 
-func tryCachedStoreSeed(t *testing.T, bug string, faults harness.Nemesis, seed uint64) (*history.Run, checker.Result) {
+func tryCachedStoreSeed(t *testing.T, bug string, faults harness.Nemesis, seed uint64, rate float64) (*history.Run, checker.Result) {
 	t.Helper()
 	run, result, err := harness.Run(t.Context(), harness.Trial{
-		World: World(), Workload: workloads.Register{Keys: 2}, Nemesis: faults, Nodes: 1, Concurrency: 5, Rate: 200, Duration: 3 * time.Second, Seed: seed,
+		World: World(), Workload: workloads.Register{Keys: 2}, Nemesis: faults, Nodes: 1, Concurrency: 5, Rate: rate, Duration: 3 * time.Second, Seed: seed,
 		Dir: filepath.Join(t.TempDir(), "run"),
 		Target: harness.Target{
 			Name: "cachedstore", Lacks: []history.Kind{history.CompareAndSet}, NoFailover: true,
@@ -137,7 +137,8 @@ func TestProgramDelaysExposeARace(t *testing.T) {
 	}{
 		{"late-fill", most, checker.NotAsClaimed}, {"late-fill", delayLevel{}, checker.AsClaimed}, {"none", most, checker.AsClaimed},
 	} {
-		if _, result := tryCachedStoreSeed(t, test.bug, parsed(t, "none"), seedWith(test.delays)); result.AsClaimed != test.want {
+		// A write must arrive within one short delay, which takes a high rate.
+		if _, result := tryCachedStoreSeed(t, test.bug, parsed(t, "none"), seedWith(test.delays), 1000); result.AsClaimed != test.want {
 			t.Errorf("bug %s with delays every %v: %s, want %s", test.bug, test.delays.gap, result.AsClaimed, test.want)
 		}
 	}

@@ -97,7 +97,8 @@ func TestPauseInTrials(t *testing.T) {
 		t.Run(c.target.String(), func(t *testing.T) {
 			_, result, err := harness.Run(t.Context(), harness.Trial{
 				Target: c.target, World: sim.World(), Workload: c.workload, Nemesis: faults,
-				Rate: 150, Recovery: 3 * time.Second, Seed: 1, Dir: filepath.Join(t.TempDir(), "run"),
+				Concurrency: 40, // so that a paused leader has reads waiting that began after its successor's writes
+				Rate:        150, Recovery: 3 * time.Second, Seed: 1, Dir: filepath.Join(t.TempDir(), "run"),
 			})
 			runtime.GC() // there is none in a trial
 			if err != nil || result.Verdict != c.want || result.AsClaimed != checker.AsClaimed {
