@@ -71,11 +71,11 @@ func newPage(r Result, seeds findings.Tally) findings.Hunt {
 		page.Coverage = append(page.Coverage, "determinism check: "+cmp.Or(r.Nondeterminism, plural.Count(r.RunTwice, "seed")+" run twice, with identical histories"))
 	}
 	if e := r.NeedsPOSIX; e != nil {
-		title := "Warning: " + e.Title() + ", if the file system is not ext4"
+		title := e.Title() + ", if the file system is not ext4 (only a warning)"
 		page.Groups = append(page.Groups, findings.Group{Title: title, Sentence: e.Violation.Sentence, Dir: e.Dir, Commands: []string{e.Command}})
 	}
 	if r.Leak != "" {
-		page.Groups = append(page.Groups, findings.Group{Title: "Warning", Sentence: r.Leak})
+		page.Groups = append(page.Groups, findings.Group{Title: "a leak (only a warning)", Sentence: r.Leak})
 	}
 	if code := r.Code; code != nil {
 		page.Coverage, page.Functions, page.ErrorPaths = slices.Insert(page.Coverage, 0, "code reached: "+code.headline), code.Functions, code.ErrorPaths
