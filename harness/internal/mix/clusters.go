@@ -7,7 +7,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/world/aging"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -84,7 +83,7 @@ var oldClusters = []option[oldCluster]{
 const agedValueSize = 32 << 10
 
 // drawAge returns the fixed fields of a seed, together with those of the old cluster that it starts from, if any. All
-// such seeds have the same size and settings, so that one cluster serves them. Ahead is as in [aging.Start].
+// such seeds have the same size and settings, so that one cluster serves them. Ahead is as in aging.Start.
 func (m *Mix) drawAge(d *draw) (t spec.Trial, ahead int) {
 	if m.ages == nil {
 		return m.fixed, 0
@@ -102,8 +101,10 @@ func (m *Mix) drawAge(d *draw) (t spec.Trial, ahead int) {
 		m.replaced[oldClusterSeeds].CompareAndSwap(nil, &err)
 		return m.fixed, 0
 	}
-	// A trial that crosses a threshold also runs the code that follows it.
-	start := choose(d.random, xslices.Map(starts, func(s aging.Start) option[aging.Start] { return option[aging.Start]{s, 1 + 4*min(s.Ahead, 1)} }))
+	start := starts[0] // below the threshold with most new code, if there is one
+	if either(d.random) {
+		start = starts[d.random.IntN(len(starts))]
+	}
 	t.Age = start.Writes
 	return t, start.Ahead
 }

@@ -47,19 +47,17 @@ func (f fault) hitsQuorum() bool {
 	return slices.Contains([]string{"all", "majority", "isolated"}, f.shape)
 }
 
-// durations returns the fault's options that are durations, in the order of durationNames.
+// durations returns the fault's options that are durations.
 func (f *fault) durations() []*time.Duration {
 	return []*time.Duration{&f.delay, &f.length, &f.every, &f.after, &f.quiet, &f.failover}
 }
-
-var durationNames = []string{"delay", "for", "every", "after", "quiet", "failover"}
 
 // String returns the fault in the syntax of nemesis.Parse.
 func (f fault) String() string {
 	text := strings.Join(xslices.Filter([]string{f.family, f.shape, f.mode}, func(part string) bool { return part != "" }), ":")
 	for i, d := range f.durations() {
 		if *d != 0 {
-			text += fmt.Sprintf(":%s=%v", durationNames[i], *d)
+			text += fmt.Sprintf(":%s=%v", []string{"delay", "for", "every", "after", "quiet", "failover"}[i], *d)
 		}
 	}
 	if f.writes > 0 {

@@ -136,7 +136,7 @@ func (l *learner) add(trial plan, seen observation) {
 	}
 	s.knowledge = l.latest
 	s.favor, s.triggers, s.sites, s.unreachable = favors(l.yields, len(l.states)), l.templates.Triggers(), l.sites.weighted(l.yields), map[string]bool{}
-	if slices.Sort(l.failovers); len(l.failovers) > 1 {
+	if slices.Sort(l.failovers); len(l.failovers) >= 10 { // a few may all come from trials that were far too slow
 		s.failover = l.failovers[len(l.failovers)/10]
 	}
 	for family, reachable := range l.reachable {

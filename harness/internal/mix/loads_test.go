@@ -63,7 +63,7 @@ func TestOnlyUnmodifiedServersAreStretched(t *testing.T) {
 }
 
 func TestTheTempoFollowsTheFailoverTime(t *testing.T) {
-	dir := runWithResult(t, `{"statistics": {"leader_changes": [{"took_ns": 3000000000}, {"took_ns": -1}]}}`)
+	dir := runWithResult(t, `{"statistics": {"leader_changes": [{"took_ns": 3000000000}, {"took_ns": 9000000000}, {"took_ns": 3000000000}, {"took_ns": -1}]}}`)
 	text := flagsOf(drawAll(t, packageConfig(), 100, 1, func(int) string { return dir })[2*leastKnown:])
 	if !strings.Contains(text, "--timeout 2.5s") || strings.Contains(text, "--timeout 3s") || strings.Contains(text, "--duration 4s") {
 		t.Errorf("after failovers of 3 s, the seeds are:\n%s", text)

@@ -16,7 +16,7 @@ type plan struct {
 	choices map[string]string
 }
 
-// draw returns a trial with the fixed fields. Ahead is as in [aging.Start].
+// draw returns a trial with the fixed fields. Ahead is as in aging.Start.
 func (m *Mix) draw(d *draw, fixed spec.Trial, ahead int) plan {
 	p := plan{Trial: fixed.Or(spec.Trial{Warmup: warmup, Recovery: m.recovery()})}
 	chosen, interval := choose(d.random, realLoads), choose(d.random, realIntervals)

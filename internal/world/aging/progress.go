@@ -80,12 +80,12 @@ func (p *Progress) Done() bool {
 	return p.writes >= Most.Writes(p.ValueSize) || p.writes >= Least.Writes(p.ValueSize) && !recent
 }
 
-// Starts returns the starts below the thresholds that added most code. A trial crosses those itself. It needs no old
+// Starts returns the starts below the thresholds that added most code, in that order. A trial crosses those itself. It needs no old
 // cluster for a threshold among the first writes. One more start is just above the greatest, which aging crosses with
 // many more writes under way than a trial has.
 func (p *Progress) Starts() (starts []Start) {
 	for _, t := range slices.SortedStableFunc(slices.Values(p.thresholds), func(a, b threshold) int { return cmp.Compare(b.growth, a.growth) }) {
-		if t.growth >= leastThresholdGrowth && t.from > margin && len(starts) < mostThresholds {
+		if t.growth >= leastThresholdGrowth && t.from > Step.Writes(p.ValueSize)/10+margin && len(starts) < mostThresholds {
 			starts = append(starts, Start{t.from - margin, t.to - t.from + margin})
 		}
 	}
