@@ -103,6 +103,9 @@ func (c *child) wake() {
 
 // await waits for the end of the process's turn, and returns false if it exits instead.
 func (c *child) await() bool {
+	if atomic.LoadUint32(&c.header.Turn) == protocol.Running { // on one core, yielding is cheaper than waiting for a byte
+		_, _, _ = unix.RawSyscall(unix.SYS_SCHED_YIELD, 0, 0, 0)
+	}
 	if !atomic.CompareAndSwapUint32(&c.header.Turn, protocol.Running, protocol.Watched) && atomic.LoadUint32(&c.header.Turn) == protocol.Ended {
 		return true
 	}
