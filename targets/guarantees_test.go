@@ -14,18 +14,21 @@ import (
 func TestGuarantees(t *testing.T) {
 	for _, c := range []struct {
 		target, faults string
+		keys           int
 		kept, broken   []string
 	}{
-		{"raft:reads=any", "partition,kill", []string{"linearizable writes", "converges"},
+		// These trials do not repeat, so each violation must be frequent. With few keys and slow links, a client
+		// often reads what it has just written before its own node has heard of that.
+		{"raft:reads=any", "partition,kill,latency:all:delay=15ms:for=always", 2, []string{"linearizable writes", "converges"},
 			[]string{"read your writes", "sequential", "stale by at most 1ms", "stale by at most 1 version"}},
-		{"lww", "partition,kill", []string{"monotonic reads", "read your writes", "converges"},
+		{"lww", "partition,kill", 10, []string{"monotonic reads", "read your writes", "converges"},
 			[]string{"linearizable writes", "stale by at most 100ms", "stale by at most 3 versions"}},
-		{"async", "partition:leader,kill:leader", []string{"converges"}, []string{"monotonic reads", "read your writes", "sequential"}},
+		{"async", "partition:leader,kill:leader", 10, []string{"converges"}, []string{"monotonic reads", "read your writes", "sequential"}},
 	} {
 		t.Run(c.target, func(t *testing.T) {
 			t.Parallel()
 			missing := slices.Clone(c.broken)
-			run, _ := tryIn(t, virtual, c.target, c.faults, workloads.Register{Keys: 10, KeyLife: time.Second})
+			run, _ := tryIn(t, virtual, c.target, c.faults, workloads.Register{Keys: c.keys, KeyLife: time.Second})
 			run.Manifest.Claim.Guarantees = slices.Concat(c.kept, c.broken)
 			for _, g := range (workloads.Register{}).Check(t.Context(), run, checker.Options{}).Guarantees {
 				switch {
