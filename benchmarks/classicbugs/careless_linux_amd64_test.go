@@ -30,6 +30,13 @@ func TestLeaks(t *testing.T) {
 	}
 }
 
+func TestViolationInTheTrialForLeaksFailsTheHunt(t *testing.T) {
+	testtier.Nightly(t, "hunts, and then simulates six minutes")
+	if output, verdict := huntCareless(t, "uptime", "--world=sim"); !strings.HasPrefix(verdict, "FAIL") || !strings.Contains(output, "--recovery 5m20s") {
+		t.Error(output)
+	}
+}
+
 func TestDataRace(t *testing.T) {
 	testtier.Nightly(t, "builds a server with -race, and runs it in real time")
 	buildCommand(t)

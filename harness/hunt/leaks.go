@@ -15,16 +15,11 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/trials"
-	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
-
-// leastSeedsForExtras is the length from which a passing hunt of a simulated Go package runs further trials.
-const leastSeedsForExtras = 20
 
 // censusSeconds are when the trial for leaks lists the goroutines and descriptors: before a minute of faults, after each of its
 // faultPeriods, after recovery, after a minute of load without faults, and after most timeouts have expired.
@@ -38,38 +33,34 @@ var goroutine = regexp.MustCompile(`(?m)^goroutine (\d+) \[(.*)\n(?:.+\n)*?creat
 // descriptor matches the line of an open file or connection, and captures its ID and the call that opened it.
 var descriptor = regexp.MustCompile(`(?m)^descriptor (\d+) \[opened by (.*)\]$`)
 
-// runExtra runs a trial that is none of the seeds. The plan may be nil. The run's directory lasts until release is called.
-func (s *search) runExtra(ctx context.Context, binary pool.Binary, trial spec.Trial, plan *inspect.Plan) (run trials.Run, release func() error) {
-	const longest = 5 * time.Minute // for a build, or for minutes of virtual time
-	fixed := s.config.Fixed
-	trial = trial.Or(spec.Trial{Target: fixed.Target, Workload: fixed.Workload, World: fixed.World, Nodes: fixed.Nodes, Settings: fixed.Settings, Seed: s.firstSeed})
-	workers, err := worker.NewPool(ctx, binary, 1, s.workers.Limit+longest)
-	if err != nil {
-		return trials.Run{Outcome: pool.Outcome{Err: err}}, func() error { return nil }
-	}
-	return trials.NewRun(trial, workers.Inspect(trial.Or(spec.Trial{Workload: s.workload}), plan)), workers.Close
-}
-
 // checkLeaks warns of goroutines and descriptors that the faults leave behind. It kills only one node, so that the others keep theirs.
-func (s *search) checkLeaks(ctx context.Context, r *Result) {
+// If the system must survive these faults, a violation is a finding like that of a seed.
+func (s *search) checkLeaks(ctx context.Context, totals *tally, mustSurvive bool) error {
+	defer live.To(s.options.Progress).Time("looking for leaks", "%.0f s so far …")()
+	r := &totals.Result
 	faults := xslices.Filter([]string{"partition", "pause", "kill:n1"}, func(f string) bool { return r.Faults[strings.TrimSuffix(f, ":n1")] > 0 })
 	if len(faults) == 0 {
-		return
+		return nil
 	}
 	plan := inspect.Plan{Census: xslices.Map(censusSeconds, func(n time.Duration) time.Duration { return n * time.Second })}
 	run, release := s.runExtra(ctx, s.workers.Binary, spec.Trial{
 		Nemesis: strings.Join(faults, ","), Interval: time.Second, Rate: 10, Warmup: 2 * time.Second, Duration: time.Minute, Recovery: 320 * time.Second,
 	}, &plan)
-	defer release()                                                                                 //nolint:errcheck // It removes a temporary directory.
+	defer release() //nolint:errcheck // It removes a temporary directory.
+	if mustSurvive && run.Result.AsClaimed == checker.NotAsClaimed {
+		_, err := totals.add(run)
+		return err
+	}
 	names, _ := fs.Glob(os.DirFS(run.Dir), path.Join(history.LogsDir, "*", inspect.CensusFile+"*")) // the pattern is valid
 	if run.Err != nil || run.Result.AsClaimed == checker.NotAsClaimed || len(names) == 0 {
 		r.skipped = append(r.skipped, "leaks, because this trial failed: "+run.Manifest.Command)
-		return
+		return nil
 	}
 	for _, name := range names {
 		text, _ := fs.ReadFile(os.DirFS(run.Dir), name)
 		r.Leak = cmp.Or(r.Leak, describeLeak(path.Base(path.Dir(name)), string(text)))
 	}
+	return nil
 }
 
 // describeLeak returns the warning about one life of a node, or "".

@@ -28,7 +28,7 @@ const access = `(?i:previous )?(.+) at 0x.*\n(?:  (?:runtime\.|internal/|sync/).
 var raceReport = regexp.MustCompile(`WARNING: DATA RACE\n` + access + access)
 
 // checkRaces runs the nodes as real processes with the race detector. Nothing else that happens in that trial is a finding.
-func (s *search) checkRaces(ctx context.Context, r *Result, totals *tally) error {
+func (s *search) checkRaces(ctx context.Context, totals *tally) error {
 	defer live.To(s.options.Progress).Time("looking for data races with real processes", "%.0f s so far …")()
 	goflags, _ := exec.CommandContext(ctx, "go", "env", "GOFLAGS").Output() // the build reports a broken toolchain
 	binary, err := worker.Self(ctx, s.options.Catalog.Program, harness.Trial{World: process.World()}, s.options.Progress)
@@ -50,13 +50,13 @@ func (s *search) checkRaces(ctx context.Context, r *Result, totals *tally) error
 		race := Example{Trial: run.Trial, Command: "GOFLAGS=-race " + run.Manifest.Command, Violation: anomaly.Violation{Anomaly: anomaly.LogPattern}}
 		race.Violation.Sentence = fmt.Sprintf("%s has a data race between the %s and the %s.", node, side(found[1:]), side(found[4:]))
 		race.Dir, err = totals.copy(run, s.options.Report)
-		r.Findings = slices.Insert(r.Findings, 0, Finding{Example: race, Seeds: 1, FirstSeed: run.Trial.Seed, FoundAfter: time.Since(totals.began)})
-		r.Unexpected = append(r.Unexpected, race.Title())
+		totals.races = append(totals.races, Finding{Example: race, Seeds: 1, FirstSeed: run.Trial.Seed, FoundAfter: time.Since(totals.began)})
+		totals.Unexpected = append(totals.Unexpected, race.Title())
 		return err
 	}
 	if run.Err != nil {
 		reason, _, _ := strings.Cut(oneline.Error(run.Err), "; the partial run is in ")
-		r.skipped = append(r.skipped, "data races: "+reason)
+		totals.skipped = append(totals.skipped, "data races: "+reason)
 	}
 	return nil
 }

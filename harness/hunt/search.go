@@ -5,7 +5,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/internal/mix"
 	"github.com/rashomon-io/rashomon/harness/internal/trials"
@@ -15,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
+	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
@@ -78,17 +78,12 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	hideProgress := live.To(s.options.Progress).Show(totals.progress)
 	err := loop.Run(running)
 	hideProgress()
+	if err == nil && totals.Trials >= leastSeedsForExtras && s.workers.Virtual && programs.UsesPackages(s.config.Trial.Target) {
+		err = s.runExtras(ctx, totals, series.Mix.ChoosesVictims())
+	}
 	result := totals.result()
 	result.Code, result.replaced = codeCoverage(&totals.code, s.profileDir), series.Mix.Replaced()
 	result.accountFor(series.Mix.Requested())
-	if err == nil && result.Code != nil && result.Trials >= leastSeedsForExtras && result.Conformance() == checker.AsClaimed && ctx.Err() == nil {
-		hideProgress = live.To(s.options.Progress).Time("looking for leaks", "%.0f s so far …")
-		s.checkLeaks(ctx, &result)
-		hideProgress()
-		if s.races {
-			err = s.checkRaces(ctx, &result, totals)
-		}
-	}
 	if err == nil {
 		s.examine(ctx, result.Findings)
 	}

@@ -37,6 +37,7 @@ type tally struct {
 	mu sync.Mutex // add changes the fields below while progress reads them
 	Result
 	groups    []*group
+	races     []Finding       // from the race detector, and so from no seed
 	sometimes map[string]bool // whether each sometimes assertion has held
 	caveats   caveatTally
 	code      codecoverage.Tally
@@ -276,7 +277,7 @@ func (t *tally) progress() string {
 
 func (t *tally) result() Result {
 	result := t.Result
-	result.Elapsed, result.Findings = time.Since(t.began), mergeGroups(t.groups)
+	result.Elapsed, result.Findings = time.Since(t.began), slices.Concat(t.races, mergeGroups(t.groups))
 	if !t.violated() { // otherwise the hunt may have stopped after any number of seeds
 		result.Caveats = t.caveats.standing()
 	}

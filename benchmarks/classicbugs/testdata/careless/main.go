@@ -1,5 +1,5 @@
 // Careless is a register whose first node has the data. The other nodes forward requests, and watch the first one.
-// An option adds a goroutine or a descriptor for each broken connection, or a data race.
+// An option adds a goroutine or a descriptor for each broken connection, a data race, or a crash after some minutes.
 package main
 
 import (
@@ -27,6 +27,9 @@ func main() {
 		handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { serve(w, r, mistake) })
 	} else {
 		go watch(first, mistake)
+	}
+	if mistake == "uptime" {
+		time.AfterFunc(5*time.Minute, func() { panic("the uptime has overflowed") })
 	}
 	log.Fatal(http.ListenAndServe(listen, handler))
 }
