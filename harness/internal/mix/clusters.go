@@ -48,9 +48,6 @@ func (m *Mix) fewestNodes() int {
 // first value after the default.
 func (m *Mix) drawSettings(d *draw) map[string]string {
 	ways := []option[string]{{"independent", 11}, {"default", 3}, {"demanding", 6}}
-	if !m.freeServer {
-		ways = ways[:2]
-	}
 	way, settings := deal(d, "settings", ways), map[string]string{}
 	for _, setting := range m.target.Settings {
 		if len(setting.Values) < 2 || way == "default" {

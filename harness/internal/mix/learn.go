@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"math/bits"
-	"slices"
 	"sync"
-	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/counts"
@@ -23,9 +21,9 @@ const maxStates = 1 << 16
 type knowledge struct {
 	favor    map[choice]float64
 	triggers triggers.Set
-	started  string // as in triggerSource
+	started  string   // as in triggerSource
+	takeover []string // likewise
 	sites    []option[knownSite]
-	failover time.Duration // the lowest decile, because other faults and waiting clients prolong most; or 0
 	// unreachable has the families that were injected but never reached the system.
 	unreachable map[string]bool
 	// failsPOSIX means that a trial with the POSIX rule for names has failed.
@@ -44,8 +42,8 @@ type learner struct {
 	yields    []yield                // of the trials so far
 	states    map[string]int32
 	templates triggers.Table
+	takeovers triggers.Takeovers
 	sites     siteTable
-	failovers []time.Duration
 	reachable map[string]bool // by injected family
 }
 
@@ -118,12 +116,8 @@ func (l *learner) add(trial plan, seen observation) {
 	}
 	l.yields = append(l.yields, result)
 	l.templates.Add(seen.templates)
+	l.takeovers.Add(seen.takeovers)
 	l.sites.add(trial, seen.visits, result.cost, failed)
-	for _, change := range seen.Statistics.LeaderChanges {
-		if change.Took > 0 {
-			l.failovers = append(l.failovers, change.Took)
-		}
-	}
 	for _, row := range seen.Coverage {
 		if row.Faults > 0 {
 			l.reachable[row.Name] = l.reachable[row.Name] || row.Reach != counts.Unreachable
@@ -135,10 +129,8 @@ func (l *learner) add(trial plan, seen observation) {
 		return
 	}
 	s.knowledge = l.latest
+	s.takeover = l.takeovers.Lines()
 	s.favor, s.triggers, s.sites, s.unreachable = favors(l.yields, len(l.states)), l.templates.Triggers(), l.sites.weighted(l.yields), map[string]bool{}
-	if slices.Sort(l.failovers); len(l.failovers) >= 10 { // a few may all come from trials that were far too slow
-		s.failover = l.failovers[len(l.failovers)/10]
-	}
 	for family, reachable := range l.reachable {
 		s.unreachable[family] = !reachable
 	}

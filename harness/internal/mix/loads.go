@@ -28,7 +28,7 @@ var (
 	}
 	syncTimes = []option[time.Duration]{{0, 3}, {time.Microsecond, 2}, {200 * time.Microsecond, 1}, {5 * ms, 3}, {20 * ms, 2}}
 	// A longer timeout lets clients see the replies that a fault has held back.
-	clientTimeouts = []option[time.Duration]{{0, 3}, {time.Second, 1}}
+	clientTimeouts = []option[time.Duration]{{0, 3}, {patientTimeout, 2}}
 	intervals      = []option[time.Duration]{{150 * ms, 1}, {300 * ms, 2}, {600 * ms, 3}, {1200 * ms, 2}}
 	// Real nodes take seconds to start and to elect a leader.
 	realIntervals = []option[time.Duration]{{600 * ms, 1}, {1200 * ms, 2}, {2400 * ms, 2}}
@@ -41,13 +41,14 @@ const (
 	warmup           = 500 * ms
 	recovery         = 500 * ms
 	longestDuration  = 30 * time.Second
+	manyElections    = 12 * time.Second // a chain of several elections is far likelier in one such trial than in three short ones
 	longestStretched = time.Minute
-	longestSync      = 40 * ms  // or a store that syncs each write alone could not work off its backlog
-	usualTimeout     = 250 * ms // what a trial derives for a fast system
-	usualFailover    = 300 * ms // a fast one, with election timeouts of about 250 ms
+	longestSync      = 40 * ms   // or a store that syncs each write alone could not work off its backlog
+	patientTimeout   = 1500 * ms // for a failover and a retry
+	usualTimeout     = 250 * ms  // what a trial derives for a fast system
 )
 
-// prefer adapts the load to a pattern. If it raises the rate, it shortens a simulated trial.
+// prefer adapts the load to a pattern. If it raises the rate, it shortens a simulated trial, and the reverse.
 func (l load) prefer(p preference, virtual bool) load {
 	const mostOperations, shortest = 1000, 3 * time.Second
 	if l.clientsPerNode = cmp.Or(p.clientsPerNode, l.clientsPerNode); l.rate < p.leastRate {
@@ -55,6 +56,9 @@ func (l load) prefer(p preference, virtual bool) load {
 		if virtual {
 			l.duration = min(l.duration, max(shortest, time.Duration(mostOperations/l.rate)*time.Second))
 		}
+	}
+	if l.duration < p.leastDuration {
+		l.duration, l.rate = p.leastDuration, max(p.leastRate, math.Round(l.rate*l.duration.Seconds()/p.leastDuration.Seconds()))
 	}
 	return l
 }
@@ -68,17 +72,6 @@ func (l load) clients(workload string, nodes int) int {
 		return l.clientsPerNode * max(nodes, 3)
 	}
 	return 0
-}
-
-// drawTempo returns the factor by which a seed stretches its schedule. An unmodified server usually has its production
-// timeouts, of one to ten seconds, and would not notice most faults of the schedule's own lengths.
-func drawTempo(d *draw) float64 {
-	const least, most = 0.5, 40
-	if d.learned.failover == 0 {
-		return deal(d, "tempo", []option[float64]{{1, 5}, {4, 4}, {12, 2}})
-	}
-	fitting := float64(d.learned.failover) / float64(usualFailover)
-	return min(max(fitting*deal(d, "share of the failover time", []option[float64]{{1, 6}, {0.6, 2}, {2, 2}}), least), most)
 }
 
 func stretched(d time.Duration, tempo float64) time.Duration {

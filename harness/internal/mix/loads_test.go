@@ -49,7 +49,7 @@ func TestStretch(t *testing.T) {
 }
 
 func TestOnlyUnmodifiedServersAreStretched(t *testing.T) {
-	stretched := []string{"--duration 16s", "--duration 48s", "--timeout 4s"}
+	stretched := []string{"--duration 16s", "--duration 48s", "--timeout 6s"}
 	wantDrawn(t, drawAll(t, raftConfig(), 500, 1, nil), nil, stretched)
 	c := packageConfig()
 	wantDrawn(t, drawAll(t, c, 500, 1, nil), append(stretched, "--duration 4s"), nil)
@@ -62,10 +62,19 @@ func TestOnlyUnmodifiedServersAreStretched(t *testing.T) {
 	}
 }
 
-func TestTheTempoFollowsTheFailoverTime(t *testing.T) {
-	dir := runWithResult(t, `{"statistics": {"leader_changes": [{"took_ns": 3000000000}, {"took_ns": 9000000000}, {"took_ns": 3000000000}, {"took_ns": -1}]}}`)
-	text := flagsOf(drawAll(t, packageConfig(), 100, 1, func(int) string { return dir })[2*leastKnown:])
-	if !strings.Contains(text, "--timeout 2.5s") || strings.Contains(text, "--timeout 3s") || strings.Contains(text, "--duration 4s") {
-		t.Errorf("after failovers of 3 s, the seeds are:\n%s", text)
+func TestClientsOutwaitSlowLinks(t *testing.T) {
+	slow := 0
+	for _, trial := range drawAll(t, packageConfig(), 200, 1, nil) {
+		_, rest, _ := strings.Cut(trial.Nemesis, ":delay=")
+		text, _, _ := strings.Cut(rest, ":")
+		if delay, _ := time.ParseDuration(text); 6*delay > usualTimeout {
+			slow++
+			if trial.Timeout < 6*delay {
+				t.Errorf("three round trips time out in %v", trial.Flags())
+			}
+		}
+	}
+	if slow == 0 {
+		t.Error("no seed has slow links")
 	}
 }

@@ -53,7 +53,8 @@ type Config struct {
 	Ages func(t spec.Trial, writes int) ([]aging.Start, error)
 	// TriesPOSIX lets seeds apply the POSIX rule for file names although the target does not claim it. See [Mix.OnExt4].
 	TriesPOSIX bool
-	// Run, if not nil, runs a trial that is none of the seeds. Without it, no seed chooses a value size.
+	// Run, if not nil, runs a trial that is none of the seeds. Without it, no seed chooses a value size, and
+	// the failover time stays unknown.
 	Run func(spec.Trial) (checker.Result, error)
 }
 
@@ -66,6 +67,7 @@ type Mix struct {
 	nodes     []option[int]
 	workloads []option[string]
 	request   request
+	dealer    dealer
 	faults    vocabulary
 	posix     bool                                         // power losses may have that mode
 	values    *valueSupport                                // nil if no seed chooses a value size
@@ -75,6 +77,8 @@ type Mix struct {
 	// freeServer means that the target is an unmodified server in simulation, and that seeds choose
 	// its faults and their timing. Only then do they vary the tempo, the values and the sites.
 	freeServer bool
+	run        func(spec.Trial) (checker.Result, error)
+	failover   failoverTrial
 
 	replaced [len(optionalSorts)]atomic.Pointer[error] // the first reason for each
 	onExt4   sync.Map                                  // see OnExt4
@@ -82,7 +86,7 @@ type Mix struct {
 
 // New returns the mix of a hunt.
 func New(ctx context.Context, c Config) *Mix {
-	m := &Mix{fixed: c.Fixed, target: c.Trial.Target}
+	m := &Mix{fixed: c.Fixed, target: c.Trial.Target, run: c.Run, dealer: dealer{dealt: map[string]uint64{}}}
 	if c.Fixed.Replay != "" {
 		return m
 	}
@@ -159,12 +163,17 @@ func fieldsOf(t harness.Trial) spec.Trial {
 	return fields
 }
 
-// Draw returns the trial of a seed. Index counts the hunt's trials from 0. Draw waits until Learn has been called for
-// the trials that this one learns from, which are at most the first three quarters of the earlier ones. It fails only if ctx ends.
+// Draw returns the trial of a seed. Index counts the hunt's trials from 0. Draw waits until the earlier ones have
+// been drawn, and Learn has been called for those that this one learns from: at most the first three quarters.
+// It fails only if ctx ends.
 func (m *Mix) Draw(ctx context.Context, index, seed uint64) (spec.Trial, error) {
+	done, err := m.dealer.await(ctx, index)
+	if err != nil {
+		return spec.Trial{}, err
+	}
+	defer done()
 	var learned knowledge
 	if m.learner != nil {
-		var err error
 		if learned, err = m.learner.await(ctx, index); err != nil {
 			return spec.Trial{}, err
 		}
@@ -173,9 +182,14 @@ func (m *Mix) Draw(ctx context.Context, index, seed uint64) (spec.Trial, error) 
 		t.Seed = seed
 		return t, nil
 	}
-	d := newDraw(index, seed, learned)
+	d := newDraw(index, seed, learned, m.dealer.dealt)
+	if m.freeServer && index == 0 {
+		if m.failover = m.measureFailover(seed); m.failover.failed {
+			return m.finish(d, m.failover.plan), nil
+		}
+	}
 	p := m.drawWithSites(d)
-	p.posix = m.posix && p.faults.has("powerloss") && (m.target.Claim.POSIX || !learned.failsPOSIX) && deal(d, "posix", []option[bool]{{true, 2}, {false, 1}})
+	p.posix = m.posix && p.faults.has("powerloss") && (m.target.Claim.POSIX || !learned.failsPOSIX) && deal(d, "posix", []option[bool]{{true, 3}, {false, 1}})
 	return m.finish(d, p), nil
 }
 
@@ -224,7 +238,7 @@ func (m *Mix) Replace(index uint64, failed spec.Trial, reason error) (spec.Trial
 	}
 	m.replaced[sort].CompareAndSwap(nil, &reason)
 	m.onExt4.Delete(index)
-	d := newDraw(index, failed.Seed, knowledge{})
+	d := newDraw(index, failed.Seed, knowledge{}, map[string]uint64{}) // out of turn, so with decks of its own
 	p := m.draw(d, m.fixed.Or(spec.Trial{Nodes: m.fewestNodes()}), 0)
 	p.ValueSize = m.fixed.ValueSize
 	return m.finish(d, p), true

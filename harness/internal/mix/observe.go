@@ -12,7 +12,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/counts"
-	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/harness/internal/triggers"
@@ -24,12 +23,12 @@ type observation struct {
 	Coverage   []counts.Coverage   `json:"coverage"`
 	AsClaimed  checker.Conformance `json:"as_claimed"`
 	Statistics struct {
-		Operations    int                       `json:"operations"`
-		LeaderChanges []statistics.LeaderChange `json:"leader_changes"`
+		Operations int `json:"operations"`
 	} `json:"statistics"`
 
 	templates triggers.Counts
-	started   string // the template of a node's first line
+	takeovers [][]string // see triggers.OnlyOf
+	started   string     // the template of a node's first line
 	visits    []sites.Visits
 	states    []string // in order
 	starts    int      // of nodes after faults
@@ -65,9 +64,15 @@ func observe(runDir string) (seen observation) {
 	}
 	events, _ := evidence.ReadEvents(filepath.Join(runDir, history.NemesisFile))
 	var began time.Time
+	deposed := map[int]history.Event{} // by fault
 	for _, e := range events {
 		if !e.Wall.IsZero() {
 			began = e.Wall.Add(-e.Time)
+		}
+		if cause, ok := deposed[e.Fault]; e.TakesLeader() != "" {
+			deposed[e.Fault] = e
+		} else if ok && e.Type == history.Heal && e.Leader != "" && e.Leader != cause.TakesLeader() {
+			seen.takeovers = append(seen.takeovers, triggers.OnlyOf(lines, e.Leader, began.Add(cause.Time), began.Add(e.Time)))
 		}
 		for _, node := range e.Nodes {
 			if e.Type == history.Inject {
@@ -93,7 +98,7 @@ func observe(runDir string) (seen observation) {
 
 // cost estimates the time that a trial has taken, in operations. Unlike a measurement, it repeats.
 func (seen observation) cost(trial plan) float64 {
-	const perTrial, perSecond, perStart, bytesPerOperation = 400, 30, 30, 16 << 10
+	const perTrial, perSecond, perStart, bytesPerOperation = 400, 30, 30, 8 << 10
 	operations := float64(seen.Statistics.Operations) * (1 + float64(trial.ValueSize)/bytesPerOperation)
 	return (perTrial+perSecond*trial.Duration.Seconds()+operations)*float64(2+trial.Nodes)/5 + perStart*float64(seen.starts)
 }

@@ -1,6 +1,7 @@
 package mix
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -28,54 +29,78 @@ var (
 		{pattern{"full disks", diskErrors, (*schedule).fullDisks}, 1},
 		{pattern{"plain load", noFaults, (*schedule).plainLoad}, 1},
 	}
-	patterns = []option[pattern]{
-		{pattern{"unrelated", outages, (*schedule).unrelated}, 14},
+	// These need no links.
+	localPatterns = []option[pattern]{
+		{pattern{"unrelated", outages, (*schedule).unrelated}, 12},
 		turns,
 		{pattern{"unsynced writes", outages, (*schedule).unsyncedWrites}, 12},
 		{pattern{"failing disks", diskErrors, (*schedule).failingDisks}, 7},
 		{pattern{"full disks", diskErrors, (*schedule).fullDisks}, 6},
 		{pattern{"plain load", noFaults, (*schedule).plainLoad}, 2},
-		{pattern{"contested elections", outages, (*schedule).contestedElections}, 8},
-		{pattern{"elections after restarts", outages, (*schedule).electionsAfterRestarts}, 7},
-		{pattern{"short-lived leaders", outages, (*schedule).shortLivedLeaders}, 6},
-		{pattern{"leader churn", outages, (*schedule).leaderChurn}, 10},
-		{pattern{"stale leaders", outages, (*schedule).staleLeaders}, 10},
-		{pattern{"lagging followers", outages, (*schedule).laggingFollowers}, 7},
-		{pattern{"late messages", outages, (*schedule).lateMessages}, 6},
-		{pattern{"held messages", holds, (*schedule).heldMessages}, 8},
-		{pattern{"broken connections", outages, (*schedule).brokenConnections}, 7},
 		{pattern{"interrupted steps", triggered, (*schedule).interruptedSteps}, 4},
+	}
+	patterns = slices.Concat(localPatterns, []option[pattern]{
+		{pattern{"contested elections", outages, (*schedule).contestedElections}, 4},
+		{pattern{"rival leaders", outages, (*schedule).rivalLeaders}, 6},
+		{pattern{"elections after restarts", outages, (*schedule).electionsAfterRestarts}, 5},
+		{pattern{"short-lived leaders", outages, (*schedule).shortLivedLeaders}, 6},
+		{pattern{"leader churn", outages, (*schedule).leaderChurn}, 12},
+		{pattern{"stale leaders", outages, (*schedule).staleLeaders}, 10},
+		{pattern{"lagging followers", outages, (*schedule).laggingFollowers}, 9},
+		{pattern{"late messages", outages, (*schedule).lateMessages}, 4},
+		{pattern{"asynchronous links", outages, (*schedule).asynchronousLinks}, 9},
+		{pattern{"held messages", holds, (*schedule).heldMessages}, 5},
+		{pattern{"broken connections", outages, (*schedule).brokenConnections}, 9},
 		{pattern{"named steps", namedSteps, (*schedule).interruptedSteps}, 100},
 		{pattern{"interrupted changes", members, (*schedule).interruptedChanges}, 18},
+	})
+	// What a node stores at a threshold shows when it restarts, sends that to another node, or serves from it as the leader.
+	agedPatterns = []option[pattern]{
+		{pattern{"only restarts", outages, (*schedule).onlyRestarts}, 5},
+		{pattern{"unrelated", outages, (*schedule).unrelated}, 3},
+		{pattern{"lagging followers", outages, (*schedule).laggingFollowers}, 3},
+		{pattern{"broken connections", outages, (*schedule).brokenConnections}, 3},
+		{pattern{"stale leaders", outages, (*schedule).staleLeaders}, 2},
+		{pattern{"unsynced writes", outages, (*schedule).unsyncedWrites}, 2},
+		{pattern{"failing disks", diskErrors, (*schedule).failingDisks}, 1},
 	}
 	// additions run beside a pattern, so that each family meets each class of bugs.
 	additions = []option[pattern]{
-		{pattern{"none", outages, func(*schedule) {}}, 11},
+		{pattern{"none", outages, func(*schedule) {}}, 14},
 		{pattern{"held message", holds, (*schedule).holdMessage}, 3},
 		{pattern{"degradation", degraders, (*schedule).degrade}, 2},
 		{pattern{"restart", outages, (*schedule).restart}, 2},
 		{pattern{"log line", triggered, (*schedule).afterLogLine}, 3},
-		{pattern{"maintenance", maintenance, (*schedule).maintain}, 5},
+		{pattern{"maintenance", maintenance, (*schedule).maintain}, 2},
+		{pattern{"own operations", operations, (*schedule).maintain}, 10},
 		{pattern{"members", members, (*schedule).changeMembers}, 1},
 	}
 	// A wrong clock seldom does harm alone, and takes no time from other faults.
-	clockAdditions = []option[pattern]{{pattern{"none", outages, func(*schedule) {}}, 3}, {pattern{"skewed", clocks, (*schedule).skewClocks}, 2}}
+	clockAdditions = []option[pattern]{{pattern{"none", outages, func(*schedule) {}}, 2}, {pattern{"skewed", clocks, (*schedule).skewClocks}, 3}}
 )
 
 // A preference is what a pattern asks of the rest of the trial. Zero fields ask nothing.
 type preference struct {
 	workload       string
 	leastRate      float64
+	leastDuration  time.Duration
 	clientsPerNode int
 	fewestNodes    bool // only for patterns whose faults suit any size
-	noFaults       bool
+	noAdditions    bool
 	syncTime       time.Duration
 	interval       time.Duration
+	timeout        time.Duration
 }
 
 // plainLoad injects nothing. Faults slow a system down, and so hide what goes wrong when its queues are full.
 func (s *schedule) plainLoad() {
-	s.prefer = preference{workload: "register", leastRate: 1000, clientsPerNode: 6, noFaults: true}
+	s.prefer = preference{workload: "register", leastRate: 1000, clientsPerNode: 6, noAdditions: true}
+}
+
+// onlyRestarts has no other faults, because those may repair what a node has stored before it reads that again.
+func (s *schedule) onlyRestarts() {
+	s.repeat(s.oneOf("powerloss:all", "powerloss:all", "powerloss:all", "kill:all"), instant, span{1000 * ms, 2000 * ms})
+	s.prefer.noAdditions = len(s.words) > 0
 }
 
 // unsyncedWrites cuts the power while syncs are slower than the network, so that an acknowledgment can arrive before
@@ -124,6 +149,18 @@ func (s *schedule) contestedElections() {
 	s.addLatency(span{8 * ms, 70 * ms})
 }
 
+// rivalLeaders cuts one link for the whole phase, so that two nodes learn of each other's elections only through a
+// third. New leaders are cut off before they can spread the news, and nodes restart with only what they have stored.
+func (s *schedule) rivalLeaders() {
+	s.prefer = preference{fewestNodes: true, leastRate: 50}
+	link := s.oneOf("partition:link")
+	link.always = true
+	s.words.add(link)
+	s.repeat(s.oneOf("kill:leader", "powerloss:leader"), instant, span{800 * ms, 1500 * ms})
+	s.repeat(s.oneOf("kill:one", "powerloss:one"), span{ms, 3 * ms}, span{150 * ms, 400 * ms})
+	s.repeat(s.atNewLeader(s.oneOf("partition:writer:reset"), 0), span{400 * ms, 800 * ms}, span{400 * ms, 900 * ms})
+}
+
 // electionsAfterRestarts follows each restart with a burst of elections, in which the node must vote or lead with
 // only what it has stored.
 func (s *schedule) electionsAfterRestarts() {
@@ -142,7 +179,7 @@ func (s *schedule) electionsAfterRestarts() {
 // shortLivedLeaders interrupts most leaders within a few round trips of their election, which leaves
 // logs with entries of many terms, as in figure 8 of the Raft paper.
 func (s *schedule) shortLivedLeaders() {
-	s.prefer = preference{leastRate: 50}
+	s.prefer = preference{leastRate: 50, leastDuration: manyElections}
 	delay := s.addLatency(span{4 * ms, 40 * ms})
 	s.repeat(s.oneOf("partition:leader", "partition:leader-minority", "partition:leader-mute", "kill:leader"), span{300 * ms, 700 * ms}, span{1000 * ms, 2000 * ms})
 	if either(s.random) {
@@ -156,8 +193,8 @@ func (s *schedule) shortLivedLeaders() {
 // cluster the same nodes lead in turn, each with a log that no other node has. A reset discards what the leader has
 // sent, whereas a silent cut would deliver it later.
 func (s *schedule) leaderChurn() {
-	s.prefer = preference{leastRate: 150, fewestNodes: true}
-	delay, length := s.addLatency(span{15 * ms, 45 * ms}), span{500 * ms, 1100 * ms}.choose(s.random)
+	s.prefer = preference{leastRate: choose(s.random, []option[float64]{{150, 2}, {0, 1}}), fewestNodes: true, timeout: usualTimeout, leastDuration: manyElections}
+	delay, length := s.addLatency(choose(s.random, []option[span]{{span{15 * ms, 45 * ms}, 2}, {span{2 * ms, 15 * ms}, 1}})), span{500 * ms, 1100 * ms}.choose(s.random)
 	s.words.add(s.oneOf("partition:leader:reset").timed(length, 3*time.Second))
 	each := s.atNewLeader(s.oneOf("partition:writer:reset"), delay*time.Duration(8+s.random.IntN(10)))
 	if each = each.timed(length, s.limited(0)); each.trigger == "" {
@@ -168,13 +205,10 @@ func (s *schedule) leaderChurn() {
 
 // staleLeaders replaces the leader under many reads, which reach both the old and the new one.
 func (s *schedule) staleLeaders() {
-	s.prefer = preference{workload: "register", leastRate: 200, clientsPerNode: 16}
-	s.repeat(s.oneOf("partition:leader", "partition:leader", "partition:leader-minority", "partition:leader", "partition:leader-deaf", "pause:leader"), span{550 * ms, 1000 * ms}, span{700 * ms, 1200 * ms})
-	if either(s.random) { // a new leader commits late if its quorum has a lagging follower
+	s.prefer = preference{workload: "register", leastRate: 150, clientsPerNode: 12}
+	s.alternate(span{600 * ms, 1100 * ms}, s.oneOf("partition:leader", "partition:leader", "partition:leader-minority"), s.oneOf("partition:leader", "partition:leader-deaf", "pause:leader", "pause:leader"))
+	if !usually(s.random) { // a new leader commits late if its quorum has a lagging follower
 		s.repeat(s.oneOf("pause:leader", "partition:follower", "kill:follower", "kill:leader", "partition:link", "latency:one"), span{200 * ms, 800 * ms}, span{500 * ms, 1200 * ms})
-	}
-	if usually(s.random) { // a lease may depend on the clock
-		s.skewClocks()
 	}
 	if either(s.random) {
 		s.addLatency(span{3 * ms, 40 * ms})
@@ -185,7 +219,7 @@ func (s *schedule) staleLeaders() {
 func (s *schedule) laggingFollowers() {
 	s.prefer = preference{leastRate: 150}
 	s.repeat(s.oneOf("partition:follower", "kill:follower", "partition:one", "pause:one"), span{400 * ms, 1500 * ms}, span{700 * ms, 1500 * ms})
-	s.repeat(s.oneOf("partition:link", "partition:one", "kill:one", "powerloss:one"), instant, span{60 * ms, 400 * ms})
+	s.repeat(s.oneOf("partition:link:reset", "partition:one:reset", "kill:follower", "kill:one", "powerloss:one"), instant, span{60 * ms, 400 * ms})
 	if either(s.random) {
 		s.repeat(s.oneOf("slow", "loss", "partition:leader"), outage, span{800 * ms, 2000 * ms})
 	}
@@ -203,6 +237,13 @@ func (s *schedule) lateMessages() {
 	}
 }
 
+// asynchronousLinks holds back each direction of each link by itself, for about an election timeout. That is the
+// network which consensus protocols assume: a message may arrive after any that was sent on another link.
+func (s *schedule) asynchronousLinks() {
+	s.prefer = preference{fewestNodes: true, leastRate: 50, leastDuration: manyElections}
+	s.repeat(s.oneOf("partition:link-one-way:silent"), span{350 * ms, 700 * ms}, span{140 * ms, 280 * ms})
+}
+
 // heldMessages causes elections, and lets single messages of one arrive during a later one. A cut link keeps a node
 // that acts on such a message from being corrected at once.
 func (s *schedule) heldMessages() {
@@ -217,11 +258,11 @@ func (s *schedule) heldMessages() {
 }
 
 // brokenConnections resets connections while requests and replies are in flight, so that senders
-// repeat what has arrived and transfers end halfway.
+// repeat what has arrived and transfers end halfway. Clients wait for the outcome of those retries.
 func (s *schedule) brokenConnections() {
-	s.prefer = preference{leastRate: 150}
+	s.prefer = preference{leastRate: 150, clientsPerNode: 12, timeout: patientTimeout}
 	s.repeat(s.oneOf("partition:link:reset", "partition:link:reset", "partition:one:reset"), span{ms, 5 * ms}, span{20 * ms, 150 * ms})
-	s.repeat(s.oneOf("partition:leader", "kill:leader", "kill:follower", "kill:one"), span{300 * ms, 900 * ms}, span{700 * ms, 1500 * ms})
+	s.repeat(s.oneOf("partition:leader-deaf", "partition:leader-deaf", "kill:leader", "kill:follower", "kill:one"), span{300 * ms, 900 * ms}, span{700 * ms, 1500 * ms})
 	s.addLatency(span{5 * ms, 50 * ms})
 }
 
@@ -237,6 +278,9 @@ func (s *schedule) interruptedSteps() {
 		s.prefer.syncTime = time.Microsecond
 	}
 	s.words.add(f.waiting(0, s.triggers.choose(s.random, 30, 1)))
+	if len(s.triggers.moments) == 0 { // a healthy system may log nothing
+		s.repeat(s.oneOf("kill:leader", "partition:leader", "kill:one"), outage, span{1000 * ms, 2000 * ms})
+	}
 	s.words.add(s.oneOf("latency:all"))
 	s.words.add(named("overlap"))
 }

@@ -39,15 +39,21 @@ func (m *Mix) draw(d *draw, fixed spec.Trial, ahead int) plan {
 	if fixed.Workload == "" && d.index >= uint64(len(m.workloads)) && m.serves(s.prefer.workload) && usually(d.random) {
 		p.Workload, d.choices["workload"] = s.prefer.workload, s.prefer.workload
 	}
+	p.Timeout = cmp.Or(fixed.Timeout, s.prefer.timeout, p.Timeout)
 	chosen = chosen.prefer(s.prefer, m.virtual)
 	p.Trial = p.Or(spec.Trial{Duration: chosen.duration, Rate: chosen.rate})
 	if m.freeServer || s.prefer.clientsPerNode > 0 {
 		p.Concurrency = cmp.Or(p.Concurrency, chosen.clients(p.Workload, cmp.Or(p.Nodes, s.nodes)))
 	}
 	tempo := 1.0
-	if m.freeServer && !s.prefer.noFaults {
-		tempo = drawTempo(d)
+	if m.freeServer && len(p.faults) > 0 {
+		tempo = drawTempo(d, m.failover.median)
 		p.stretch(tempo, fixed)
+	}
+	for _, f := range p.faults { // A request that is forwarded and replicated crosses several links, and tests little if it times out.
+		if least := 10 * f.delay; least > cmp.Or(p.Timeout, usualTimeout) {
+			p.Timeout = cmp.Or(fixed.Timeout, least)
+		}
 	}
 	if s.prefer.clientsPerNode > 0 && p.SyncTime > 5*ms { // or a store that syncs each write alone would answer almost nothing
 		s.prefer.syncTime = ms
@@ -65,9 +71,9 @@ func (m *Mix) draw(d *draw, fixed spec.Trial, ahead int) plan {
 func (m *Mix) drawFaults(d *draw, t spec.Trial) *schedule {
 	target := &m.target
 	s := &schedule{
-		vocabulary: vocabulary{}, triggers: triggerSource{target.Moments, target.Elected, d.learned.triggers, d.learned.started}, random: d.random,
+		vocabulary: vocabulary{}, triggers: triggerSource{target.Moments, target.Elected, d.learned.triggers, d.learned.started, d.learned.takeover}, random: d.random,
 		nodes: cmp.Or(t.Nodes, len(target.Services.Names)), duration: t.Duration, untimed: !m.virtual || t.Interval != 0 || len(t.Waits) > 0,
-		aged: t.Age > 0, knowsLeader: target.Leader != nil || target.Leaderships != nil || target.Elected != nil,
+		aged: t.Age > 0, knowsLeader: m.knowsLeader(),
 	}
 	maps.Copy(s.vocabulary, m.faults)
 	if t.Age > 0 || t.Nodes == 1 { // the nodes stay as they were aged, or as few

@@ -126,6 +126,9 @@ func (s *schedule) drawMixed(d *draw, r request) {
 	}
 }
 
+// ChoosesVictims reports whether seeds may inject any variant of the families that they use.
+func (m *Mix) ChoosesVictims() bool { return m.faults != nil }
+
 // Requested returns the families that the user or the target listed, if each seed injects only some
 // of them. Skipped are those that cannot be injected, and required those that were named and must reach
 // the system.

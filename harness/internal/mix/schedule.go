@@ -34,18 +34,16 @@ var (
 
 // draw chooses a pattern and an addition to it.
 func (s *schedule) draw(d *draw) {
-	options, fallback := patterns, s.unrelated
-	if s.untimed {
+	dimension, options, fallback := "pattern", patterns, s.unrelated
+	switch {
+	case s.untimed:
 		options, fallback = untimedPatterns, s.takeTurns
+	case s.aged:
+		dimension, options = "pattern of an old cluster", agedPatterns
+	case s.nodes == 1:
+		dimension, options = "pattern of one node", localPatterns
 	}
-	// What a node stores at a threshold shows when it restarts, and other faults may repair it before that.
-	if s.aged && deal(d, "only restarts", []option[bool]{{true, 1}, {false, 2}}) {
-		s.repeat(s.oneOf("powerloss:all", "powerloss:all", "powerloss:all", "kill:all"), instant, span{1000 * ms, 2000 * ms})
-		if len(s.words) > 0 {
-			return
-		}
-	}
-	if s.apply(d, "pattern", options); s.prefer.noFaults {
+	if s.apply(d, dimension, options); s.prefer.noAdditions {
 		return
 	}
 	if !slices.ContainsFunc(s.words, func(f fault) bool { return f.delay == 0 }) { // the vocabulary lacks its outages
@@ -94,6 +92,15 @@ func (s *schedule) repeat(f fault, length, gap span) {
 	default:
 		s.words.add(f.timed(length.choose(s.random), s.limited(gap.choose(s.random))))
 	}
+}
+
+// alternate adds faults that take turns at an interval from the range. Unlike those of repeat, they never overlap, so
+// the system recovers from each one.
+func (s *schedule) alternate(interval span, each ...fault) {
+	for _, f := range each {
+		s.words.add(f)
+	}
+	s.prefer.interval, s.usesInterval = interval.choose(s.random), true
 }
 
 // addLatency delays all links for the whole phase, if it can, and returns the delay or 1 ms. Without latency,

@@ -2,16 +2,18 @@ package mix
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"hash/crc32"
 	"math"
 	"math/rand/v2"
 	"slices"
+	"sync"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
-// deckSize is the number of consecutive seeds in which each option of a dimension is chosen at least once.
+// deckSize is the number of choices in a dimension among which each option occurs at least once.
 const deckSize = 48
 
 // A draw holds what the choices of one seed depend on, and records them.
@@ -20,10 +22,35 @@ type draw struct {
 	random           *rand.Rand // for the details, which the scheduler does not track
 	learned          knowledge
 	choices          map[string]string // the option of each dimension
+	dealt            map[string]uint64 // the cards that the hunt has used in each dimension
 }
 
-func newDraw(index, seed uint64, learned knowledge) *draw {
-	return &draw{index, seed - index, newRandom(seed), learned, map[string]string{}}
+func newDraw(index, seed uint64, learned knowledge, dealt map[string]uint64) *draw {
+	return &draw{index, seed - index, newRandom(seed), learned, map[string]string{}, dealt}
+}
+
+// A dealer lets the seeds draw in their order, so that each gets the same cards however many run in parallel.
+type dealer struct {
+	dealt map[string]uint64 // as in draw
+	turns sync.Map          // from an index to a channel that is closed when the seed before it has drawn
+}
+
+func (d *dealer) turn(index uint64) chan struct{} {
+	turn, _ := d.turns.LoadOrStore(index, make(chan struct{}))
+	return turn.(chan struct{})
+}
+
+// await waits for a seed's turn, which lasts until done is called.
+func (d *dealer) await(ctx context.Context, index uint64) (done func(), err error) {
+	if index > 0 {
+		select {
+		case <-d.turn(index):
+			d.turns.Delete(index)
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+	return func() { close(d.turn(index + 1)) }, nil
 }
 
 // A choice is one option of one dimension.
@@ -31,7 +58,7 @@ type choice struct{ dimension, option string }
 
 // deal returns the seed's option in a dimension, or the zero value if there are no options.
 //
-// Consecutive seeds take their options from a shuffled deck, so that chance starves none of them. The deck has one card
+// The seeds that have this dimension take their options from a shuffled deck, so that chance starves none. It has one card
 // of each option, and the rest is shared by weight and by what earlier trials have gained. The hunt's first deck
 // begins with the heaviest option, followed by all the others.
 func deal[T any](d *draw, dimension string, options []option[T]) (value T) {
@@ -39,7 +66,8 @@ func deal[T any](d *draw, dimension string, options []option[T]) (value T) {
 		return value
 	}
 	size := max(deckSize, len(options))
-	round, position := d.index/uint64(size), d.index%uint64(size)
+	round, position := d.dealt[dimension]/uint64(size), d.dealt[dimension]%uint64(size)
+	d.dealt[dimension]++
 	random := rand.New(rand.NewPCG(d.firstSeed+round*deckSize, 1+uint64(crc32.ChecksumIEEE([]byte(dimension))))) //nolint:gosec // It must repeat.
 	deck, order, owed := make([]int, len(options), size), make([]float64, len(options)), make([]float64, len(options))
 	for i, o := range options {
@@ -53,14 +81,34 @@ func deal[T any](d *draw, dimension string, options []option[T]) (value T) {
 		most := slices.Index(owed, slices.Max(owed))
 		deck, owed[most] = append(deck, most), owed[most]-card
 	}
-	shuffled := deck
 	if round == 0 {
-		shuffled = deck[len(options):]
+		spread(random, deck[len(options):])
+	} else {
+		spread(random, deck)
 	}
-	random.Shuffle(len(shuffled), func(i, j int) { shuffled[i], shuffled[j] = shuffled[j], shuffled[i] })
 	value = options[deck[position]].value
 	d.choices[dimension] = fmt.Sprint(value)
 	return value
+}
+
+// spread shuffles cards so that those of each option are about evenly spaced, because many hunts end within a deck.
+func spread(random *rand.Rand, cards []int) {
+	type placed struct {
+		card int
+		at   float64
+	}
+	total, seen := map[int]float64{}, map[int]float64{}
+	for _, card := range cards {
+		total[card]++
+	}
+	places := xslices.Map(cards, func(card int) placed {
+		seen[card]++
+		return placed{card, (seen[card] - random.Float64()) / total[card]}
+	})
+	slices.SortStableFunc(places, func(a, b placed) int { return cmp.Compare(a.at, b.at) })
+	for i, p := range places {
+		cards[i] = p.card
+	}
 }
 
 // A yield is what one trial has chosen, reached and cost.

@@ -11,8 +11,9 @@ var letters = []option[string]{{"rare", 1}, {"usual", 80}, {"other", 19}, {"none
 
 // dealAll returns the options of consecutive seeds.
 func dealAll(firstSeed uint64, seeds int, learned knowledge) (dealt []string) {
+	used := map[string]uint64{}
 	for index := range uint64(seeds) { //nolint:gosec // It is positive.
-		dealt = append(dealt, deal(newDraw(index, firstSeed+index, learned), "letter", letters))
+		dealt = append(dealt, deal(newDraw(index, firstSeed+index, learned, used), "letter", letters))
 	}
 	return dealt
 }
@@ -37,10 +38,26 @@ func TestEveryOptionHasItsTurn(t *testing.T) {
 				t.Fatalf("from seed %d, a deck has %v, want %v", firstSeed, got, want)
 			}
 		}
+		for half := range slices.Chunk(dealt[deckSize:], deckSize/2) {
+			if got := count(half)["other"]; got < 3 || got > 5 {
+				t.Fatalf("from seed %d, half a deck has %d of an option's 8 cards", firstSeed, got)
+			}
+		}
 		orders[strings.Join(dealt, " ")] = true
 	}
 	if len(orders) < 99 {
 		t.Errorf("99 hunts have only %d different orders", len(orders))
+	}
+}
+
+func TestSeedsWithoutADimensionUseNoneOfItsCards(t *testing.T) {
+	options, used := []option[string]{{"a", 50}, {"b", 1}, {"c", 1}}, map[string]uint64{}
+	var dealt []string
+	for _, index := range []uint64{7, 20, 90} {
+		dealt = append(dealt, deal(newDraw(index, 1+index, knowledge{}, used), "rare", options))
+	}
+	if len(count(dealt)) != len(options) {
+		t.Errorf("got %q, want each option", dealt)
 	}
 }
 

@@ -121,7 +121,7 @@ func (m *Mix) drawWithSites(d *draw) plan {
 	var a attack
 	if aged { // it is there to run rare code
 		a = deal(d, "sites of an old cluster", []option[attack]{{follow, 4}, {crash, 1}, {stall, 1}, {attacks[0].value, 2}})
-	} else if m.freeServer {
+	} else if m.freeServer && len(d.learned.sites) > 0 {
 		a = deal(d, "sites", attacks)
 	}
 	first, found := a.chooseSite(d, func(k knownSite) bool { return k.trial.Age > m.fixed.Age == aged && (!a.rare || !k.common) })

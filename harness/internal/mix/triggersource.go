@@ -9,10 +9,11 @@ import (
 
 // A triggerSource has the log patterns that faults can wait for.
 type triggerSource struct {
-	moments []*regexp.Regexp // the target's hints
-	elected *regexp.Regexp   // may be nil
-	learned triggers.Set
-	started string // the first line of a node that has started; may be empty
+	moments  []*regexp.Regexp // the target's hints
+	elected  *regexp.Regexp   // may be nil
+	learned  triggers.Set
+	started  string   // the first line of a node that has started; may be empty
+	takeover []string // lines that only new leaders have logged
 }
 
 func (s triggerSource) available() bool {
@@ -39,6 +40,9 @@ var leadership = regexp.MustCompile(`(?i)lead|elect|primary|master|ballot`)
 
 // election returns the line that reports an election, or else a guess at it, or "".
 func (s triggerSource) election(random *rand.Rand) string {
+	if s.elected == nil && len(s.takeover) > 0 {
+		return s.takeover[random.IntN(len(s.takeover))]
+	}
 	const attempts = 8
 	for range attempts {
 		if line := s.choose(random, 5, 60); s.elected != nil || leadership.MatchString(line) {

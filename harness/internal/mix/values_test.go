@@ -29,6 +29,7 @@ func TestValueSizes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var tried sync.Map
 			c := packageConfig()
+			c.Trial.Target.NoFailover = true
 			c.Run = func(trial spec.Trial) (checker.Result, error) {
 				if _, again := tried.LoadOrStore(sizedWorkload{trial.Workload, trial.ValueSize}, true); again || trial.Nemesis != "none" {
 					t.Errorf("tried %v; again: %t", trial.Flags(), again)

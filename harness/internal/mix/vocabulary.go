@@ -26,9 +26,10 @@ const (
 	namedSteps              // the same, if the target names its protocol steps
 	diskErrors
 	maintenance
-	upgrades // if the target has another version
-	liveness // if it claims to be available with a quorum
-	noFaults // unless faults were requested
+	operations // the part of that which the target implements
+	upgrades   // if the target has another version
+	liveness   // if it claims to be available with a quorum
+	noFaults   // unless faults were requested
 )
 
 // A word is a fault without timing, and the smallest cluster that it can be injected into.
@@ -41,7 +42,7 @@ var (
 	outageWords = []option[string]{
 		{"partition", 14}, {"partition:leader", 10}, {"partition:leader-minority", 6}, {"partition:leader-mute", 3}, {"partition:leader-deaf", 3},
 		{"partition:one", 4}, {"partition:follower", 4}, {"partition:majority-minority", 2}, {"partition:halves", 3}, {"partition:bridge", 2},
-		{"partition:majorities-ring", 1}, {"partition:one-way", 1}, {"partition:isolated", 1}, {"partition:link", 5}, {"partition:link-one-way", 5},
+		{"partition:majorities-ring", 3}, {"partition:one-way", 1}, {"partition:isolated", 1}, {"partition:link", 5}, {"partition:link-one-way", 5},
 		{"kill", 5}, {"kill:one", 5}, {"kill:leader", 4}, {"kill:follower", 2}, {"kill:majority", 2}, {"kill:all", 4},
 		{"pause", 4}, {"pause:leader", 5}, {"pause:one", 2}, {"pause:all", 1},
 		{"powerloss", 4}, {"powerloss:one", 5}, {"powerloss:leader", 2}, {"powerloss:majority", 4}, {"powerloss:all", 7},
@@ -50,7 +51,7 @@ var (
 		{"latency", 5}, {"latency:all", 2}, {"latency:one", 3}, {"loss", 4}, {"loss:all", 3}, {"flaky", 3}, {"slow", 2},
 		{"slowdisk", 4}, {"slowdisk:all", 1}, {"partition:clients", 1}, {"latency:clients", 1},
 	}
-	clockWords = []option[string]{{"clock", 2}, {"clock:all", 2}, {"clock:all:jump", 3}}
+	clockWords = []option[string]{{"clock", 1}, {"clock:all", 2}, {"clock:all:jump", 3}}
 	holdWords  = []option[string]{
 		{"latency:all:stall", 8}, {"latency:leader-out:stall", 1}, {"latency:leader-in:stall", 1}, {"loss:all:cut", 2}, {"loss:leader-in:cut", 1},
 	}
@@ -113,6 +114,7 @@ func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
 		triggered: supported(afterLine, triggers.Suffix(".")), maintenance: supported(routine, ""), upgrades: supported([]option[string]{{"upgrade", 1}}, ""),
 		holds: supported(holdWords, ""), noFaults: {{}},
 	}
+	v[operations] = xslices.Filter(v[maintenance], func(w option[word]) bool { return w.value.family != "stop" })
 	_, virtual := c.Trial.World.(cluster.Virtual)
 	if virtual {
 		v[members] = append(v[members], supported(simulatedMemberWords, "")...)
