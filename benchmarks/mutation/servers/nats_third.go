@@ -2,7 +2,7 @@ package main
 
 import "github.com/rashomon-io/rashomon/benchmarks/mutation/mutant"
 
-// natsThird is a second set written without knowledge of the search. Do not read this file if you work on the search.
+// natsThird is a second set written without knowledge of the search. It is no longer held out.
 var natsThird = []mutant.Mutant{
 	{
 		Name:   "nats-c1",
