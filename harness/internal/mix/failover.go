@@ -33,7 +33,10 @@ func (m *Mix) measureFailover(seed uint64) (f failoverTrial) {
 	}
 	f.faults = candidates[:1]
 	f.Nemesis, f.Seed = f.faults.String(), seed
-	result, _ := m.run(m.withoutKept(f.Trial)) // if no trial can be run, the seeds report why
+	result, err := m.run(m.withoutKept(f.Trial))
+	if err != nil {
+		m.replaced[pacedSeeds].Store(&err)
+	}
 	took := xslices.FilterMap(result.Statistics.LeaderChanges, func(c statistics.LeaderChange) (time.Duration, bool) { return c.Took, c.Took > 0 })
 	if slices.Sort(took); len(took) > 0 {
 		f.median = took[len(took)/2]

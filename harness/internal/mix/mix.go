@@ -226,9 +226,10 @@ const (
 	oldClusterSeeds = iota
 	singleNodeSeeds
 	largeValueSeeds
+	pacedSeeds
 )
 
-var optionalSorts = [...]string{"start from an old cluster", "run on a single node", "use large values"}
+var optionalSorts = [...]string{"start from an old cluster", "run on a single node", "use large values", "fit their faults to the failover time"}
 
 // Replace returns another trial for a seed whose first one could not be run, or false if the failure stands.
 func (m *Mix) Replace(index uint64, failed spec.Trial, reason error) (spec.Trial, bool) {

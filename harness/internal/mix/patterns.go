@@ -41,13 +41,10 @@ var (
 	}
 	patterns = slices.Concat(localPatterns, []option[pattern]{
 		{pattern{"contested elections", outages, (*schedule).contestedElections}, 4},
-		{pattern{"rival leaders", outages, (*schedule).rivalLeaders}, 6},
 		{pattern{"elections after restarts", outages, (*schedule).electionsAfterRestarts}, 5},
-		{pattern{"short-lived leaders", outages, (*schedule).shortLivedLeaders}, 6},
-		{pattern{"leader churn", outages, (*schedule).leaderChurn}, 12},
+		{pattern{"leader churn", outages, (*schedule).leaderChurn}, 15},
 		{pattern{"stale leaders", outages, (*schedule).staleLeaders}, 10},
 		{pattern{"lagging followers", outages, (*schedule).laggingFollowers}, 9},
-		{pattern{"late messages", outages, (*schedule).lateMessages}, 4},
 		{pattern{"asynchronous links", outages, (*schedule).asynchronousLinks}, 9},
 		{pattern{"held messages", holds, (*schedule).heldMessages}, 5},
 		{pattern{"broken connections", outages, (*schedule).brokenConnections}, 9},
@@ -149,18 +146,6 @@ func (s *schedule) contestedElections() {
 	s.addLatency(span{8 * ms, 70 * ms})
 }
 
-// rivalLeaders cuts one link for the whole phase, so that two nodes learn of each other's elections only through a
-// third. New leaders are cut off before they can spread the news, and nodes restart with only what they have stored.
-func (s *schedule) rivalLeaders() {
-	s.prefer = preference{fewestNodes: true, leastRate: 50}
-	link := s.oneOf("partition:link")
-	link.always = true
-	s.words.add(link)
-	s.repeat(s.oneOf("kill:leader", "powerloss:leader"), instant, span{800 * ms, 1500 * ms})
-	s.repeat(s.oneOf("kill:one", "powerloss:one"), span{ms, 3 * ms}, span{150 * ms, 400 * ms})
-	s.repeat(s.atNewLeader(s.oneOf("partition:writer:reset"), 0), span{400 * ms, 800 * ms}, span{400 * ms, 900 * ms})
-}
-
 // electionsAfterRestarts follows each restart with a burst of elections, in which the node must vote or lead with
 // only what it has stored.
 func (s *schedule) electionsAfterRestarts() {
@@ -176,19 +161,6 @@ func (s *schedule) electionsAfterRestarts() {
 	s.addLatency(linkDelay)
 }
 
-// shortLivedLeaders interrupts most leaders within a few round trips of their election, which leaves
-// logs with entries of many terms, as in figure 8 of the Raft paper.
-func (s *schedule) shortLivedLeaders() {
-	s.prefer = preference{leastRate: 50, leastDuration: manyElections}
-	delay := s.addLatency(span{4 * ms, 40 * ms})
-	s.repeat(s.oneOf("partition:leader", "partition:leader-minority", "partition:leader-mute", "kill:leader"), span{300 * ms, 700 * ms}, span{1000 * ms, 2000 * ms})
-	if either(s.random) {
-		s.repeat(s.oneOf("kill:follower", "partition:follower"), span{200 * ms, 700 * ms}, span{800 * ms, 1600 * ms})
-	}
-	f := s.oneOf("partition:writer", "partition:writer", "partition:writer-minority", "partition:writer-mute", "kill:writer")
-	s.repeat(s.atNewLeader(f, delay*time.Duration(4+s.random.IntN(10))), span{250 * ms, 700 * ms}, span{100 * ms, 400 * ms})
-}
-
 // leaderChurn isolates every new leader, at once or while it repairs its followers' logs. In a small
 // cluster the same nodes lead in turn, each with a log that no other node has. A reset discards what the leader has
 // sent, whereas a silent cut would deliver it later.
@@ -196,11 +168,11 @@ func (s *schedule) leaderChurn() {
 	s.prefer = preference{leastRate: choose(s.random, []option[float64]{{150, 2}, {0, 1}}), fewestNodes: true, timeout: usualTimeout, leastDuration: manyElections}
 	delay, length := s.addLatency(choose(s.random, []option[span]{{span{15 * ms, 45 * ms}, 2}, {span{2 * ms, 15 * ms}, 1}})), span{500 * ms, 1100 * ms}.choose(s.random)
 	s.words.add(s.oneOf("partition:leader:reset").timed(length, 3*time.Second))
-	each := s.atNewLeader(s.oneOf("partition:writer:reset"), delay*time.Duration(8+s.random.IntN(10)))
-	if each = each.timed(length, s.limited(0)); each.trigger == "" {
-		each.every = length / 2
+	if line := s.triggers.election(s.random); line != "" {
+		s.words.add(s.oneOf("partition:writer:reset").timed(length, s.limited(0)).waiting(delay*time.Duration(8+s.random.IntN(10)), line))
+	} else { // the fault waits until the target names a leader
+		s.words.add(s.oneOf("partition:leader:reset").timed(length, length/2))
 	}
-	s.words.add(each)
 }
 
 // staleLeaders replaces the leader under many reads, which reach both the old and the new one.
@@ -224,17 +196,6 @@ func (s *schedule) laggingFollowers() {
 		s.repeat(s.oneOf("slow", "loss", "partition:leader"), outage, span{800 * ms, 2000 * ms})
 	}
 	s.addLatency(linkDelay)
-}
-
-// lateMessages holds back the traffic of some connections until their senders have retried on others.
-func (s *schedule) lateMessages() {
-	s.prefer = preference{leastRate: 150}
-	s.repeat(s.oneOf("loss:all", "loss", "flaky"), span{1000 * ms, 3000 * ms}, span{1000 * ms, 2000 * ms})
-	s.repeat(s.oneOf("partition:link", "partition:link-one-way", "pause:one", "partition:follower"), span{200 * ms, 800 * ms}, span{300 * ms, 900 * ms})
-	s.repeat(s.oneOf("partition:leader", "kill:leader"), span{300 * ms, 700 * ms}, span{1000 * ms, 2000 * ms})
-	if either(s.random) {
-		s.addLatency(linkDelay)
-	}
 }
 
 // asynchronousLinks holds back each direction of each link by itself, for about an election timeout. That is the
@@ -277,7 +238,7 @@ func (s *schedule) interruptedSteps() {
 	if usually(s.random) { // so that the write that follows the line is over before the fault
 		s.prefer.syncTime = time.Microsecond
 	}
-	s.words.add(f.waiting(0, s.triggers.choose(s.random, 30, 1)))
+	s.words.add(f.waiting(0, s.triggers.choose(s.random, 30)))
 	if len(s.triggers.moments) == 0 { // a healthy system may log nothing
 		s.repeat(s.oneOf("kill:leader", "partition:leader", "kill:one"), outage, span{1000 * ms, 2000 * ms})
 	}
@@ -358,7 +319,7 @@ func (s *schedule) afterLogLine() {
 		if !s.untimed && either(s.random) {
 			wait = span{2 * ms, 200 * ms}.choose(s.random) // up to a few round trips
 		}
-		s.repeat(f.waiting(wait, s.triggers.choose(s.random, 5, 1)), span{length, length}, span{100 * ms, 1000 * ms})
+		s.repeat(f.waiting(wait, s.triggers.choose(s.random, 5)), span{length, length}, span{100 * ms, 1000 * ms})
 	}
 }
 

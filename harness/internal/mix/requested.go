@@ -104,7 +104,7 @@ func (r request) isAll() bool {
 // only one of them, after a log line.
 func (s *schedule) drawRequested(d *draw, r request) {
 	if s.usesInterval = true; s.triggers.available() && deal(d, "log line", []option[bool]{{false, 2}, {true, 1}}) {
-		s.words.add(named(r.words[s.random.IntN(len(r.words))]).waiting(0, s.triggers.choose(s.random, 5, 1)))
+		s.words.add(named(r.words[s.random.IntN(len(r.words))]).waiting(0, s.triggers.choose(s.random, 5)))
 		return
 	}
 	s.words = xslices.Map(r.words, named)

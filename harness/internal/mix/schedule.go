@@ -115,16 +115,6 @@ func (s *schedule) addLatency(delays span) time.Duration {
 	return f.delay
 }
 
-// atNewLeader aims a fault of the writer at each new leader, up to the given time after its election. Without a log
-// line to wait for, the fault waits until the target names a leader.
-func (s *schedule) atNewLeader(f fault, after time.Duration) fault {
-	if line := s.triggers.election(s.random); line != "" {
-		return f.waiting(after, line)
-	}
-	f.shape = strings.Replace(f.shape, "writer", "leader", 1)
-	return f
-}
-
 // length returns the mean length of a word's faults.
 func (s *schedule) length(f fault) time.Duration {
 	lengths := []option[span]{{instant, 1}, {outage, 9}, {span{outage.high, 4 * time.Second}, 1}} // the last for long timeouts

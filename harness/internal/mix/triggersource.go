@@ -21,13 +21,13 @@ func (s triggerSource) available() bool {
 }
 
 // choose returns the pattern of a random trigger, or "" if there is none. The learned lines together have the weight 5.
-func (s triggerSource) choose(random *rand.Rand, momentsWeight, electedWeight int) string {
+func (s triggerSource) choose(random *rand.Rand, momentsWeight int) string {
 	var sources []option[string]
 	if len(s.moments) > 0 {
 		sources = append(sources, option[string]{s.moments[random.IntN(len(s.moments))].String(), momentsWeight})
 	}
 	if s.elected != nil {
-		sources = append(sources, option[string]{s.elected.String(), electedWeight})
+		sources = append(sources, option[string]{s.elected.String(), 1})
 	}
 	if s.learned.Len() > 0 {
 		sources = append(sources, option[string]{s.learned.Choose(random), 5})
@@ -35,19 +35,12 @@ func (s triggerSource) choose(random *rand.Rand, momentsWeight, electedWeight in
 	return choose(random, sources)
 }
 
-// leadership matches log lines that may report an election.
-var leadership = regexp.MustCompile(`(?i)lead|elect|primary|master|ballot`)
-
-// election returns the line that reports an election, or else a guess at it, or "".
+// election returns the pattern of a line that a new leader logs, or "" if none is known.
 func (s triggerSource) election(random *rand.Rand) string {
-	if s.elected == nil && len(s.takeover) > 0 {
+	if s.elected != nil {
+		return s.elected.String()
+	} else if len(s.takeover) > 0 {
 		return s.takeover[random.IntN(len(s.takeover))]
-	}
-	const attempts = 8
-	for range attempts {
-		if line := s.choose(random, 5, 60); s.elected != nil || leadership.MatchString(line) {
-			return line
-		}
 	}
 	return ""
 }
