@@ -1,6 +1,7 @@
 package classicbugs
 
 import (
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -48,5 +49,14 @@ func TestDataRace(t *testing.T) {
 		if output, verdict := huntCareless(t, "race"); !strings.HasPrefix(verdict, test.verdict) || !regexp.MustCompile(test.want).MatchString(output) {
 			t.Errorf("CGO_ENABLED=%s:\n%s", test.cgo, output)
 		}
+	}
+}
+
+func TestDataRaceFromAGoTest(t *testing.T) {
+	testtier.Nightly(t, "builds a test and a server with -race")
+	t.Setenv("CGO_ENABLED", "1")
+	output, err := exec.CommandContext(t.Context(), "go", "test", "-race", "-vet=off", "./testdata/careless").CombinedOutput()
+	if saved, _ := filepath.Glob("testdata/careless/testdata/*"); err == nil || len(saved) > 0 || !strings.Contains(string(output), "n1 has a data race between") {
+		t.Errorf("the test ended with %v and saved %q:\n%s", err, saved, output)
 	}
 }

@@ -10,8 +10,10 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/internal/gotest"
 	"github.com/rashomon-io/rashomon/harness/internal/mix"
+	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
@@ -219,7 +221,7 @@ func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 	}
 	if unpatched != nil {
 		c.t.Logf("warning: %s, so failures may not reproduce: %v", worker.NotDeterministic, unpatched)
-	} else if binary.Repeats && caller.BuildSetting("-race") == "true" {
+	} else if binary.Repeats && caller.BuildSetting("-race") == "true" && !programs.UsesPackages(c.trial.Target) {
 		c.t.Log("simulated trials run without the race detector; use harness.Check to look for data races")
 	}
 	if warning := worker.HiddenFlags(); binary.Repeats && warning != "" {
@@ -235,6 +237,13 @@ func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 	binary.Env = append(binary.Env, assignment)
 	s := newSearch(options, binary, mix.NewConfig(c.options.Catalog, fixed, c.trial, binary.Repeats))
 	s.config.KeepTrial, s.workload = true, resolved.Workload.Name()
+	if caller.BuildSetting("-race") == "true" {
+		s.raceWorker = func(ctx context.Context) (pool.Binary, error) {
+			binary, _, err := worker.ThisTest(ctx, c.id, process.World(), options.Progress)
+			binary.Env = append(binary.Env, assignment)
+			return binary, err
+		}
+	}
 	if options.Dir != filepath.Join(worker.StartDir, gotest.RunsDir) { // a passing test leaves nothing there
 		s.profileDir = options.Dir
 	}

@@ -41,13 +41,22 @@ func (c *checkCall) asWorker() (result Result, isWorker bool) {
 
 // resolve lays a seed's choices over the user's trial.
 func (c *checkCall) resolve(ctx context.Context, described spec.Trial) (harness.Trial, error) {
-	trial, err := c.options.Catalog.Apply(ctx, described.Or(spec.Trial{Engine: c.trial.Options.Engine}), c.trial) // not a replayed run's engine
-	trial.Command, trial.Repeat, trial.Progress = c.command(described), nil, c.workerProgress()
+	base, command := c.trial, c.command(described)
+	if c.looksForRaces(described) {
+		base.World, command = process.World(), c.command(spec.Trial{})
+	}
+	trial, err := c.options.Catalog.Apply(ctx, described.Or(spec.Trial{Engine: c.trial.Options.Engine}), base) // not a replayed run's engine
+	trial.Command, trial.Repeat, trial.Progress = command, nil, c.workerProgress()
 	caller.ArgsOf(&trial).Call = c.id
 	if program := trial.Target.Program; program != nil && (trial.World.Name() == process.World().Name() || trial.World.Name() == "netns") {
 		trial.Target.Program = func(place cluster.Place) cluster.Program { return c.asTest(program(place), place) }
 	}
 	return trial, err
+}
+
+// looksForRaces reports whether a trial is the one in real time with which a simulated hunt ends. It has no seed to save.
+func (c *checkCall) looksForRaces(t spec.Trial) bool {
+	return t.World == process.World().Name() && t.Replay == "" && worker.IsVirtual(c.trial.World)
 }
 
 // asTest makes a node that is only a Go function start as this test, which needs no TestMain.

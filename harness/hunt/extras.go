@@ -25,8 +25,8 @@ func (s *search) runExtras(ctx context.Context, totals *tally, mustSurvive bool)
 	case !passes():
 	case ctx.Err() != nil:
 		totals.skipped = []string{"leaks and data races, because the hunt was interrupted"}
-	case !s.races:
-		totals.skipped = append(totals.skipped, "data races, which only rashomon hunt without --world looks for")
+	case s.raceWorker == nil:
+		totals.skipped = append(totals.skipped, "data races, which only go test -race and rashomon hunt without --world look for")
 	default:
 		err = s.checkRaces(ctx, totals)
 	}

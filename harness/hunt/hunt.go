@@ -19,8 +19,10 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/internal/mix"
 	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
@@ -130,7 +132,12 @@ func Run(ctx context.Context, trial spec.Trial, options Options) (Result, error)
 		return Result{}, err
 	}
 	s := newSearch(options, binary, mix.NewConfig(options.Catalog, fixed, base, binary.Repeats))
-	s.profileDir, s.workload, s.races = options.Dir, base.Workload.Name(), trial.World == ""
+	s.profileDir, s.workload = options.Dir, base.Workload.Name()
+	if trial.World == "" {
+		s.raceWorker = func(ctx context.Context) (pool.Binary, error) {
+			return worker.Self(ctx, options.Catalog.Program, harness.Trial{World: process.World()}, options.Progress)
+		}
+	}
 	result, err := s.run(ctx)
 	*summary.Held(&result) = result.summarize()
 	return result, err

@@ -13,13 +13,11 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
-	"github.com/rashomon-io/rashomon/internal/feature/worker"
 )
 
 // access matches one side of a data race, and captures its kind, and the innermost function and line outside the runtime.
@@ -31,7 +29,7 @@ var raceReport = regexp.MustCompile(`WARNING: DATA RACE\n` + access + access)
 func (s *search) checkRaces(ctx context.Context, totals *tally) error {
 	defer live.To(s.options.Progress).Time("looking for data races with real processes", "%.0f s so far …")()
 	goflags, _ := exec.CommandContext(ctx, "go", "env", "GOFLAGS").Output() // the build reports a broken toolchain
-	binary, err := worker.Self(ctx, s.options.Catalog.Program, harness.Trial{World: process.World()}, s.options.Progress)
+	binary, err := s.raceWorker(ctx)
 	if err != nil {
 		return err
 	}

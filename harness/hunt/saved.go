@@ -34,7 +34,7 @@ var notInName = regexp.MustCompile(`[^a-z0-9]+`)
 func (c *checkCall) saveFindings(findings []Finding) {
 	c.t.Helper()
 	for i := range findings {
-		if finding := &findings[i]; !finding.Expected && finding.Trial.Replay == "" {
+		if finding := &findings[i]; !finding.Expected && finding.Trial.Replay == "" && !c.looksForRaces(finding.Trial) {
 			var err error
 			if finding.SavedDir, err = c.save(*finding); err != nil {
 				c.t.Errorf("cannot save the failure: %v", err)

@@ -32,7 +32,8 @@ type search struct {
 	workload   string // the first one that the target supports
 	profileDir string // where run writes the coverage profile; may be empty
 	savesAll   bool   // whether runEach saves every run, whatever its result
-	races      bool   // whether run may start real processes to look for data races
+	// raceWorker returns the worker for real processes. It is nil if run must not start any to look for data races.
+	raceWorker func(context.Context) (pool.Binary, error)
 }
 
 func newSearch(options Options, binary pool.Binary, config mix.Config) *search {
