@@ -1,0 +1,104 @@
+package docker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/network"
+	"github.com/moby/moby/client"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
+)
+
+func init() {
+	imagefiles.Register(func(ctx context.Context, progress func(string)) (imagefiles.Engine, error) {
+		e, err := connect(ctx)
+		return exporter{e, progress}, err
+	})
+}
+
+// An exporter supplies the images of the simulation. Its connection ends with its process.
+type exporter struct {
+	*engine
+	progress func(string)
+}
+
+func (e exporter) Resolve(ctx context.Context, wanted cluster.Container, builds map[string]cluster.Build) (image imagefiles.Image, built bool, err error) {
+	c := &containers{engine: e.engine, spec: cluster.Spec{Progress: e.progress, Services: cluster.Services{Builds: builds}}}
+	if err := c.buildImages(ctx); err != nil {
+		return image, false, err
+	}
+	name, err := c.imageOf(ctx, wanted, e.progress)
+	if err != nil {
+		return image, false, err
+	}
+	if name == wanted.Equivalent {
+		c.report("image %s is not available locally; using %s instead", wanted.Image, name)
+	}
+	image, err = e.configuration(ctx, name)
+	return image, c.built[wanted.Image] != "", err
+}
+
+func (e exporter) configuration(ctx context.Context, name string) (imagefiles.Image, error) {
+	inspected, err := e.api.ImageInspect(ctx, name)
+	config := inspected.Config
+	if err != nil || config == nil {
+		return imagefiles.Image{ID: inspected.ID}, err
+	}
+	image := imagefiles.Image{
+		ID: inspected.ID, Entrypoint: config.Entrypoint, Cmd: config.Cmd, Env: config.Env,
+		User: config.User, WorkDir: config.WorkingDir, Volumes: slices.Sorted(maps.Keys(config.Volumes)),
+	}
+	for exposed := range config.ExposedPorts {
+		if port, err := network.ParsePort(exposed); err == nil && port.Proto() == network.TCP {
+			image.Ports = append(image.Ports, int(port.Num()))
+		}
+	}
+	slices.Sort(image.Ports)
+	if health := config.Healthcheck; health != nil && len(health.Test) > 1 {
+		image.Health = health.Test[1:]
+		if health.Test[0] == "CMD-SHELL" {
+			image.Health = slices.Concat([]string{"/bin/sh", "-c"}, image.Health)
+		}
+	}
+	return image, nil
+}
+
+// Export uses a container that never starts. The engine exports it without mounting its volumes, so the
+// archive has the image's own files at their paths.
+func (e exporter) Export(ctx context.Context, id string, read func(io.Reader) error) (err error) {
+	defer lifecycle.Progress(e.progress, "copying the image's files")()
+	creating, cancel := uninterrupted(ctx)
+	defer cancel()
+	if err := e.sweep(creating); err != nil {
+		return fmt.Errorf("clean up after earlier trials: %w", err)
+	}
+	s := newSession()
+	created, err := e.api.ContainerCreate(creating, client.ContainerCreateOptions{
+		Name:       s.name("export"),
+		Config:     &container.Config{Image: id, Entrypoint: []string{"/never-started"}, Labels: s.labels()},
+		HostConfig: &container.HostConfig{NetworkMode: "none"},
+	})
+	if err != nil {
+		return err
+	}
+	defer func() {
+		ctx, cancel := uninterrupted(ctx)
+		defer cancel()
+		_, failed := e.api.ContainerRemove(ctx, created.ID, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
+		err = errors.Join(err, unlessGone(failed))
+	}()
+	files, err := e.api.ContainerExport(ctx, created.ID, client.ContainerExportOptions{})
+	if err != nil {
+		return err
+	}
+	defer files.Close()
+	return read(files)
+}
