@@ -20,13 +20,14 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
 )
 
 const (
 	// usualPort is what every node serves, at an address of its own; further ports
 	// follow it.
-	usualPort = 7000
+	usualPort = services.UsualPort
 	// data is where a node's own volume is mounted.
 	data = agent.Data
 )

@@ -81,7 +81,7 @@ func (n *customNode) awaitReady(ctx context.Context, s *startup) error {
 			return s.err
 		case <-ctx.Done():
 			return fmt.Errorf("its wait strategy and hooks have not finished: %w", context.Cause(ctx))
-		case <-time.After(settlePoll):
+		case <-time.After(50 * time.Millisecond):
 		}
 	}
 	return nil

@@ -6,10 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/containerd/errdefs"
@@ -17,6 +15,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
 )
 
 // # Data directories
@@ -27,88 +26,14 @@ import (
 // under its absolute path. The agent binds them into place at every start. This keeps
 // Place.Data empty for programs that require it.
 
-// notData are the places where an image's volumes hold logs or runtime state.
-var notData = []string{"/logs", "/var/log", "/run", "/var/run"}
-
-// within reports whether name is dir or lies below it. Both are clean absolute paths.
-func within(name, dir string) bool { return name == dir || strings.HasPrefix(name, dir+"/") }
-
-func withinAny(name string, dirs []string) bool {
-	return slices.ContainsFunc(dirs, func(dir string) bool { return within(name, dir) })
-}
-
-// sharedVolumes returns the names of the volumes that more than one program mounts.
-func sharedVolumes(groups ...map[string]cluster.Program) map[string]bool {
-	seen, shared := map[string]bool{}, map[string]bool{}
-	for _, programs := range groups {
-		for _, program := range programs {
-			for _, volume := range program.Container.Volumes {
-				shared[volume], seen[volume] = seen[volume], true
-			}
-		}
-	}
-	return shared
-}
-
-// concurrentVolumes returns the names of the volumes that programs may use at the same time. A volume
-// that one node shares only with jobs that complete before it starts is that node's own.
-func concurrentVolumes(nodes map[cluster.Node]cluster.Program, services cluster.Services) map[string]bool {
-	shared := sharedVolumes(nodes, services.Companions)
-	for node, program := range nodes {
-		others := maps.Clone(services.Companions)
-		maps.DeleteFunc(others, func(name string, _ cluster.Program) bool { return services.After[node][name] == cluster.Completed })
-		concurrent := sharedVolumes(nodes, others)
-		for _, volume := range program.Container.Volumes {
-			shared[volume] = concurrent[volume]
-		}
-	}
-	return shared
-}
-
-// dataDirs returns the directories to put on a node's disk: Place.Data and those that the
-// program names, or else the volumes of the program and its image. None lies within another.
-// It returns nil if Place.Data is the only one, and the program mounts no volume of its own there.
+// dataDirs returns the directories to put on a node's disk, or nil if Place.Data is the only one and the program
+// mounts no volume of its own there.
 func dataDirs(program cluster.Program, imageVolumes []string, shared map[string]bool) ([]string, error) {
-	// Binding a directory would hide these mounts, or replace them with something durable and private.
-	reserved := map[string]string{path.Dir(binary): "rashomon's own directory", agent.DiskRoot: "rashomon's own directory"}
-	for dir := range program.Container.Settings.Tmpfs {
-		reserved[path.Clean(dir)] = "a tmpfs"
-	}
-	for dir, volume := range program.Container.Volumes {
-		if shared[volume] {
-			reserved[path.Clean(dir)] = "a volume that is shared with another container or with the host"
-		}
-	}
-	if why := reserved[data]; why != "" {
-		return nil, fmt.Errorf("cannot inject disk faults into the data directory %s, which is %s; give each node its own volume, or run without disk faults", data, why)
-	}
-	candidates, named := program.DataDirs, program.DataDirs != nil
-	if !named {
-		candidates = slices.Concat(imageVolumes, slices.Collect(maps.Keys(program.Container.Volumes)))
-	}
-	dirs, mounts := []string{data}, slices.Sorted(maps.Keys(reserved))
-	for _, dir := range candidates {
-		dir = path.Join("/", dir)
-		i := slices.IndexFunc(mounts, func(mount string) bool { return within(dir, mount) || within(mount, dir) })
-		switch {
-		case within(dir, data):
-		case i >= 0 && named:
-			return nil, fmt.Errorf("cannot inject disk faults into the data directory %s: %s is %s", dir, mounts[i], reserved[mounts[i]])
-		case named || i < 0 && dir != "/" && !withinAny(dir, notData):
-			dirs = append(dirs, dir)
-		}
-	}
-	slices.Sort(dirs)
-	var outermost []string
-	for _, dir := range dirs {
-		if !withinAny(dir, outermost) {
-			outermost = append(outermost, dir)
-		}
-	}
-	if len(outermost) == 1 && program.Container.Volumes[data] == "" {
+	dirs, err := services.DataDirs(program, imageVolumes, shared, path.Dir(binary), agent.DiskRoot)
+	if len(dirs) == 1 && program.Container.Volumes[data] == "" {
 		return nil, nil
 	}
-	return outermost, nil
+	return dirs, err
 }
 
 // chooseDataDirs sets the node's data directories, and passes them to its agent.
@@ -135,7 +60,7 @@ func (n *node) stored(name string) string {
 	if !path.IsAbs(name) {
 		absolute = data + "/" + name
 	}
-	if withinAny(absolute, n.dataDirs) {
+	if services.WithinAny(absolute, n.dataDirs) {
 		return agent.DiskRoot + absolute
 	}
 	return absolute
@@ -160,7 +85,7 @@ func (n *node) writeFiles(ctx context.Context, next cluster.Program) error {
 		if next.Path != "" {
 			entrypoint = []string{next.Path}
 		}
-		stored[agent.CommandFile] = []byte(strings.Join(n.defaults.commandLine(entrypoint, next.Args), "\x00"))
+		stored[agent.CommandFile] = []byte(strings.Join(n.defaults.CommandLine(entrypoint, next.Args), "\x00"))
 	}
 	return errors.Join(n.engine.writeMode(ctx, n.target, once, 0o777), n.engine.write(ctx, n.target, stored))
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
 )
 
 func TestDataDirs(t *testing.T) {
@@ -20,7 +21,7 @@ func TestDataDirs(t *testing.T) {
 		Volumes:  map[string]string{"/state": "own", "/srv/certs": "certs"},
 		Settings: cluster.Settings{Tmpfs: map[string]string{"/cache": ""}},
 	}
-	shared := sharedVolumes(
+	shared := services.SharedVolumes(
 		map[string]cluster.Program{"n1": {Container: container}},
 		map[string]cluster.Program{"setup": {Container: cluster.Container{Volumes: map[string]string{"/out": "certs"}}}})
 	image := []string{"/data", "/data/wal", "/var/lib/db/", "/var/lib/db-2", "/var/lib/db/wal", "/var/log/db", "/cache", "/srv"}

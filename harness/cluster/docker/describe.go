@@ -18,6 +18,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
 )
 
 // WorldOf returns a docker world whose nodes are containers of testcontainers-go. Package
@@ -73,7 +74,7 @@ func (c *containers) describeNodes(ctx context.Context) error {
 		}
 		c.network, storage[name] = described.network.Network, cluster.Program{Container: described.storage}
 	}
-	c.shared = sharedVolumes(storage)
+	c.shared = services.SharedVolumes(storage)
 	c.shared[hostMount], c.shared[anonymousVolume] = true, false
 	if c.network == "" {
 		return nil
@@ -114,7 +115,7 @@ func (n *node) describe(ctx context.Context) (described description, err error) 
 		if err != nil {
 			return err
 		}
-		described.port = cmp.Or(d.firstPort(), cmp.Or(image.ports...))
+		described.port = cmp.Or(d.firstPort(), cmp.Or(image.Ports...))
 		described.storage, _ = d.storage()
 		complete = true
 		runtime.Goexit() // An error would reach the user's code, which might fail the test.

@@ -89,6 +89,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/agents"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
 )
 
 // closeTimeout bounds how long Close tries to remove everything.
@@ -125,9 +126,9 @@ func (w *world) build(ctx context.Context, spec cluster.Spec, custom *nodeCode) 
 	c.closeOnce = sync.OnceValue(c.close)
 	c.Directory = lifecycle.Directory{Names: spec.Nodes, Roles: spec.Roles, Direct: c.published}
 	c.Members, c.Links = c.nodes, agents.Links(c.nodes, c.clients, c.spec.Faults)
-	c.company = newCompany(c)
+	c.startup, c.companions = c.newStartup(), map[string]string{}
 	for _, name := range spec.Nodes {
-		c.nodes[name] = &node{containers: c, name: name, life: lifecycle.Node[*run]{Name: name, Logs: filepath.Join(spec.Logs, name), Exited: c.company.nodeExited, Lost: spec.Lost}}
+		c.nodes[name] = &node{containers: c, name: name, life: lifecycle.Node[*run]{Name: name, Logs: filepath.Join(spec.Logs, name), Exited: c.startup.NodeExited, Lost: spec.Lost}}
 	}
 	if err := c.build(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("cannot build the Docker cluster: %w", err), c.Close())
@@ -159,10 +160,12 @@ type containers struct {
 	gateErr  error
 
 	clients *proxy.Network // their links
-	company *company
+	startup *services.Startup
 	shared  map[string]bool       // volumes that containers may use at the same time
 	built   map[string]string     // the IDs of Services.Builds, by name
 	static  map[string]netip.Addr // the addresses of nodes and companions; nil if the engine chooses
+
+	companions map[string]string // the IDs of their containers, by name
 
 	reporting sync.Mutex // serializes report
 
@@ -282,7 +285,7 @@ func (c *containers) createTargets(ctx context.Context) error {
 			}
 		}
 	}
-	c.shared = concurrentVolumes(programs, c.spec.Services)
+	c.shared = services.ConcurrentVolumes(programs, c.spec.Services)
 	// A pull takes its time, and leaves nothing of ours when interrupted.
 	pulled := map[string]bool{"": true}
 	for _, program := range programs {
@@ -320,7 +323,7 @@ func (c *containers) published(name cluster.Node, port string) string {
 }
 
 func (c *containers) Start(ctx context.Context, name cluster.Node) error {
-	if err := c.company.await(ctx, name); err != nil {
+	if err := c.startup.Await(ctx, name); err != nil {
 		return fmt.Errorf("cannot start %s: %w", name, err)
 	}
 	if n := c.nodes[name]; n != nil && n.custom != nil {
@@ -330,7 +333,7 @@ func (c *containers) Start(ctx context.Context, name cluster.Node) error {
 	} else if err := c.Act(ctx, "start", name, (*node).start); err != nil {
 		return err
 	}
-	c.company.started(name, c.nodes[name].container)
+	c.startup.Started(name)
 	return nil
 }
 
@@ -343,7 +346,9 @@ func (c *containers) Stop(ctx context.Context, name cluster.Node, timeout time.D
 }
 
 // AwaitCompanions implements cluster.Accompanied.
-func (c *containers) AwaitCompanions(ctx context.Context) error { return c.company.awaitAll(ctx) }
+func (c *containers) AwaitCompanions(ctx context.Context) error {
+	return c.startup.AwaitCompanions(ctx)
+}
 
 func (c *containers) Means(fault cluster.Fault) string {
 	if fault == cluster.ClientFault {
@@ -366,7 +371,7 @@ func (c *containers) close() error {
 	for _, n := range c.nodes {
 		n.life.Retire()
 	}
-	c.company.dismiss()
+	c.startup.Dismiss()
 	var terminating sync.WaitGroup
 	for _, n := range c.nodes {
 		if n.custom != nil {
@@ -381,7 +386,7 @@ func (c *containers) close() error {
 	for _, n := range c.nodes {
 		n.close()
 	}
-	c.company.running.Wait()
+	c.startup.Wait()
 	c.clients.Close()
 	if c.reaper != nil {
 		if err == nil {

@@ -2,7 +2,6 @@ package docker
 
 import (
 	"encoding/json"
-	"errors"
 	"net/http"
 	"path/filepath"
 	"reflect"
@@ -15,7 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
-func TestImageCheckTakesOverrides(t *testing.T) {
+func TestImageCheck(t *testing.T) {
 	t.Setenv("DOCKER_HOST", serveEngine(t, filepath.Join(shortTempDir(t), "docker.sock"), func(w http.ResponseWriter, r *http.Request) {
 		config := &container.Config{}
 		if strings.Contains(r.URL.Path, "/checked/") {
@@ -26,20 +25,12 @@ func TestImageCheckTakesOverrides(t *testing.T) {
 	e, err := connect(t.Context())
 	must(t, err)
 	defer e.close()
-	for _, test := range []struct {
-		overrides         cluster.Check
-		patience, timeout time.Duration
-	}{
-		{cluster.Check{}, 9 * time.Second, time.Second},
-		{cluster.Check{StartPeriod: time.Minute, Retries: 30}, 2 * time.Minute, time.Second},
-		{cluster.Check{Interval: time.Second, Timeout: time.Minute}, 5 * time.Second, time.Minute},
+	for id, want := range map[string]cluster.Check{
+		"checked": {Command: []string{"ping"}, Interval: 2 * time.Second, Timeout: time.Second, StartPeriod: time.Second, Retries: 4},
+		"plain":   {},
 	} {
-		want := cluster.Check{Command: []string{"ping"}, Patience: test.patience, Timeout: test.timeout}
-		if got, err := e.imageCheck(t.Context(), "checked", test.overrides); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("with %+v: got %+v, %v; want %+v", test.overrides, got, err, want)
+		if got, err := e.imageCheck(t.Context(), id); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: got %+v, %v; want %+v", id, got, err, want)
 		}
-	}
-	if _, err := e.imageCheck(t.Context(), "plain", cluster.Check{Retries: 1}); !errors.Is(err, errNoCheck) {
-		t.Errorf("an image without a check: %v", err)
 	}
 }

@@ -5,11 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 
 	"github.com/moby/moby/api/types/container"
-	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -42,33 +39,8 @@ func (e exporter) Resolve(ctx context.Context, wanted cluster.Container, builds 
 	if name == wanted.Equivalent {
 		c.report("image %s is not available locally; using %s instead", wanted.Image, name)
 	}
-	image, err = e.configuration(ctx, name)
+	image, err = e.imageConfig(ctx, name)
 	return image, c.built[wanted.Image] != "", err
-}
-
-func (e exporter) configuration(ctx context.Context, name string) (imagefiles.Image, error) {
-	inspected, err := e.api.ImageInspect(ctx, name)
-	config := inspected.Config
-	if err != nil || config == nil {
-		return imagefiles.Image{ID: inspected.ID}, err
-	}
-	image := imagefiles.Image{
-		ID: inspected.ID, Entrypoint: config.Entrypoint, Cmd: config.Cmd, Env: config.Env,
-		User: config.User, WorkDir: config.WorkingDir, Volumes: slices.Sorted(maps.Keys(config.Volumes)),
-	}
-	for exposed := range config.ExposedPorts {
-		if port, err := network.ParsePort(exposed); err == nil && port.Proto() == network.TCP {
-			image.Ports = append(image.Ports, int(port.Num()))
-		}
-	}
-	slices.Sort(image.Ports)
-	if health := config.Healthcheck; health != nil && len(health.Test) > 1 {
-		image.Health = health.Test[1:]
-		if health.Test[0] == "CMD-SHELL" {
-			image.Health = slices.Concat([]string{"/bin/sh", "-c"}, image.Health)
-		}
-	}
-	return image, nil
 }
 
 // Export uses a container that never starts. The engine exports it without mounting its volumes, so the

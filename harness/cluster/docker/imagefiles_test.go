@@ -35,7 +35,7 @@ CMD ["serve"]`}
 	}()
 	want := &imagefiles.Image{
 		ID: image.ID, Cmd: []string{"serve"}, Env: []string{"PATH=/bin"}, User: "7", WorkDir: "/work",
-		Volumes: []string{"/absent", "/data"}, Ports: []int{90, 100}, Health: []string{"/bin/sh", "-c", "check it"}, Files: image.Files,
+		Volumes: []string{"/absent", "/data"}, Ports: []int{90, 100}, Health: cluster.Check{Command: []string{"/bin/sh", "-c", "check it"}}, Files: image.Files,
 	}
 	if !reflect.DeepEqual(image, want) {
 		t.Errorf("got %+v, want %+v", image, want)

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/power"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
+	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 )
 
 // outputTimeout bounds the wait for a dead container's last words.
@@ -48,11 +49,11 @@ type node struct {
 	power    power.Switch
 
 	// Guarded by life's Hold.
-	target     string          // the container's ID
-	program    cluster.Program // that the container was created for
-	stopSignal string          // its STOPSIGNAL, or empty
-	defaults   imageConfig     // of its image
-	stale      bool            // jobs may have written to the data directories since they were copied to the disk
+	target     string           // the container's ID
+	program    cluster.Program  // that the container was created for
+	stopSignal string           // its STOPSIGNAL, or empty
+	defaults   imagefiles.Image // of its image
+	stale      bool             // jobs may have written to the data directories since they were copied to the disk
 }
 
 // Life is what lifecycle.Nodes wants.

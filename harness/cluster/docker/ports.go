@@ -7,33 +7,32 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
+	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 )
-
-// peersPort is the port of the peers in a provisional place. It differs from the node's own ports, so
-// that defaultPort can see which of them a program uses.
-const peersPort = usualPort - 1
 
 // choosePorts sets the numbers of the node's ports.
 func (n *node) choosePorts(ctx context.Context) (err error) {
-	n.ports = map[string]int{}
-	chosen := n.spec.Services.Hosts[n.name].Ports
-	for i, name := range slices.Concat([]string{""}, n.spec.Ports) {
-		n.ports[name] = cmp.Or(chosen[name], n.port()+i)
-		if n.ports[name] != cluster.ExposedPort {
-			continue
-		}
-		if n.ports[name], err = n.exposedPort(ctx); err != nil {
-			return err
-		}
+	describedPort := 0
+	if n.custom != nil {
+		describedPort = cmp.Or(n.custom.described.port, usualPort)
 	}
-	if n.spec.Services.Port == 0 && chosen[""] == 0 {
-		n.ports[""], err = n.defaultPort(ctx)
-	}
+	n.ports, err = services.Ports(n.spec, n.name, describedPort, func() (program cluster.Program, image imagefiles.Image, err error) {
+		if program, err = n.spec.ProgramAt(n.provisionalPlace(services.PeersPort)); err != nil {
+			return program, image, fmt.Errorf("%s: %w", n.name, err)
+		}
+		if program.Container.Image == "" {
+			return program, image, nil
+		}
+		name, err := n.imageOf(ctx, program.Container, n.spec.Progress)
+		if err == nil {
+			image, err = n.engine.imageConfig(ctx, name)
+		}
+		return program, image, err
+	})
 	return err
 }
 
@@ -49,68 +48,6 @@ func (n *node) provisionalPlace(portOfPeers int) cluster.Place {
 		place.Peers[name] = netip.AddrPortFrom(address, uint16(portOfPeers)).String()
 	}
 	return place
-}
-
-// provisionalProgram returns the node's program at a provisional place, and the configuration of its
-// image. That is empty if the program has no image.
-func (n *node) provisionalProgram(ctx context.Context) (program cluster.Program, config imageConfig, err error) {
-	if program, err = n.spec.ProgramAt(n.provisionalPlace(peersPort)); err != nil {
-		return program, config, fmt.Errorf("%s: %w", n.name, err)
-	}
-	if program.Container.Image == "" {
-		return program, config, nil
-	}
-	image, err := n.imageOf(ctx, program.Container, n.spec.Progress)
-	if err == nil {
-		config, err = n.engine.imageConfig(ctx, image)
-	}
-	return program, config, err
-}
-
-// defaultPort returns the main port of a node whose target names none: the lowest TCP port that its
-// image exposes, unless its program refers to the usual ports.
-func (n *node) defaultPort(ctx context.Context) (int, error) {
-	if n.custom != nil {
-		return cmp.Or(n.custom.described.port, usualPort), nil
-	}
-	program, image, err := n.provisionalProgram(ctx)
-	if err != nil || len(image.ports) == 0 {
-		return usualPort, err
-	}
-	texts := slices.Concat(program.Args, program.Init.Args, program.Env, image.entrypoint, image.cmd, image.env)
-	for _, files := range []map[string][]byte{program.Files, program.Init.Files, program.Container.Files} {
-		for _, content := range files {
-			texts = append(texts, string(content))
-		}
-	}
-	numbers := strings.FieldsFunc(strings.Join(texts, " "), func(r rune) bool { return r < '0' || r > '9' })
-	for _, port := range n.ports {
-		if slices.Contains(numbers, strconv.Itoa(port)) || slices.Contains(image.ports, port) {
-			return usualPort, nil
-		}
-	}
-	if len(image.ports) > 1 && slices.Contains(numbers, strconv.Itoa(peersPort)) { // It may look up its own address among the peers.
-		return usualPort, nil
-	}
-	return image.ports[0], nil
-}
-
-// exposedPort returns the only TCP port that the node's image exposes.
-func (n *node) exposedPort(ctx context.Context) (int, error) {
-	_, image, err := n.provisionalProgram(ctx)
-	if err != nil {
-		return 0, err
-	}
-	ports := image.ports
-	if len(ports) == 1 {
-		return ports[0], nil
-	}
-	found := "no TCP port"
-	if len(ports) > 0 {
-		found = fmt.Sprint("the ports ", ports)
-	}
-	return 0, fmt.Errorf("service %s lists no port, and its image exposes %s; name the client port in the target file, as in \"nodes: [%[1]s:PORT]\"",
-		cmp.Or(n.spec.Services.Names[n.name], n.name), found)
 }
 
 // portNumbers returns the ports of the node that this machine must reach.

@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
 )
 
 func dirWith(t *testing.T, files map[string]string) string {
@@ -105,7 +106,7 @@ EXPOSE 7101`})
 	})
 	wantError(t, e.collision(t.Context(), subnet), "another trial")
 	must(t, c.Start(ctx, "n1"))
-	eventually.Holds(t, "the early job has failed", func() bool { return c.company.lastFailure("early") != "" })
+	eventually.Holds(t, "the early job has failed", func() bool { return c.startup.LastFailure("early") != "" })
 	must(t, c.Start(ctx, "n2"))
 	awaitServing(t, c, "n2")
 	if said, err := request(c.Address("n2"), "exit 1", time.Minute); err == nil {
@@ -113,7 +114,7 @@ EXPOSE 7101`})
 	}
 	awaitServing(t, c, "n2")
 	must(t, c.AwaitCompanions(ctx))
-	must(t, c.company.awaitOne(ctx, milestone{"early", cluster.Completed}))
+	must(t, c.startup.AwaitStage(ctx, "early", cluster.Completed))
 
 	expect(t, c, "n1", "ask n2", "pong from n2")
 	expect(t, c, "n1", "cat /src/kept", "yes")
@@ -204,7 +205,7 @@ func TestVolumeSharedWithCompletedJobsIsPrivate(t *testing.T) {
 		return program
 	}
 	programs := map[cluster.Node]cluster.Program{"n1": mounts("data", "socket", "certs"), "n2": mounts("certs")}
-	shared := concurrentVolumes(programs, cluster.Services{
+	shared := services.ConcurrentVolumes(programs, cluster.Services{
 		Companions: map[string]cluster.Program{"job": mounts("data", "certs"), "sidecar": mounts("socket")},
 		After:      map[string]map[string]cluster.Stage{"n1": {"job": cluster.Completed, "sidecar": cluster.Started}},
 	})

@@ -13,44 +13,27 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 )
 
-// An imageConfig is what an image says about its containers.
-type imageConfig struct {
-	entrypoint, cmd, env []string
-	volumes              []string
-	ports                []int // TCP only, in ascending order
-	stopSignal           string
-}
-
-func (e *engine) imageConfig(ctx context.Context, image string) (imageConfig, error) {
-	inspected, err := e.api.ImageInspect(ctx, image)
-	if err != nil || inspected.Config == nil {
-		return imageConfig{}, err
+// imageConfig returns what an image says about its containers, without its files.
+func (e *engine) imageConfig(ctx context.Context, name string) (imagefiles.Image, error) {
+	inspected, err := e.api.ImageInspect(ctx, name)
+	config := inspected.Config
+	if err != nil || config == nil {
+		return imagefiles.Image{ID: inspected.ID}, err
 	}
-	c := inspected.Config
-	config := imageConfig{entrypoint: c.Entrypoint, cmd: c.Cmd, env: c.Env, volumes: slices.Collect(maps.Keys(c.Volumes)), stopSignal: c.StopSignal}
-	for text := range c.ExposedPorts {
-		if port, err := network.ParsePort(text); err == nil && port.Proto() == network.TCP {
-			config.ports = append(config.ports, int(port.Num()))
+	image := imagefiles.Image{
+		ID: inspected.ID, Entrypoint: config.Entrypoint, Cmd: config.Cmd, Env: config.Env, StopSignal: config.StopSignal,
+		User: config.User, WorkDir: config.WorkingDir, Volumes: slices.Sorted(maps.Keys(config.Volumes)), Health: checkOf(config.Healthcheck),
+	}
+	for exposed := range config.ExposedPorts {
+		if port, err := network.ParsePort(exposed); err == nil && port.Proto() == network.TCP {
+			image.Ports = append(image.Ports, int(port.Num()))
 		}
 	}
-	slices.Sort(config.ports)
-	return config, nil
-}
-
-// commandLine returns what the image runs, given an entrypoint or nil, and a command or none.
-func (c imageConfig) commandLine(entrypoint, command []string) []string {
-	if entrypoint == nil {
-		entrypoint = c.entrypoint
-		if len(command) == 0 {
-			command = c.cmd
-		}
-	}
-	if slices.Equal(entrypoint, []string{""}) { // Docker's way to clear the image's entrypoint
-		entrypoint = nil
-	}
-	return slices.Concat(entrypoint, command)
+	slices.Sort(image.Ports)
+	return image, nil
 }
 
 // createTarget creates the container of a node that a Program describes. It does not start it.
@@ -118,14 +101,14 @@ func (n *node) makeTarget(ctx context.Context, config *container.Config, host *c
 	if err != nil {
 		return err
 	}
-	n.stopSignal, n.defaults = cmp.Or(config.StopSignal, image.stopSignal), image
-	whole := image.commandLine(config.Entrypoint, config.Cmd)
+	n.stopSignal, n.defaults = cmp.Or(config.StopSignal, image.StopSignal), image
+	whole := image.CommandLine(config.Entrypoint, config.Cmd)
 	if len(whole) == 0 {
 		return fmt.Errorf("image %s has no default command; set the program that nodes run", config.Image)
 	}
 	onDisk := n.onDisk()
 	if onDisk && n.target == "" {
-		if err := n.chooseDataDirs(ctx, image.volumes, program); err != nil {
+		if err := n.chooseDataDirs(ctx, image.Volumes, program); err != nil {
 			return err
 		}
 	}

@@ -28,10 +28,25 @@ type Image struct {
 	ID                   string
 	Entrypoint, Cmd, Env []string
 	User, WorkDir        string
-	Volumes              []string // sorted
-	Ports                []int    // the exposed TCP ports, sorted
-	Health               []string // the HEALTHCHECK's command and arguments, or nil
-	Files                []File   // sorted by path, with every parent except the root
+	Volumes              []string      // sorted
+	Ports                []int         // the exposed TCP ports, sorted
+	StopSignal           string        // a name or a number; empty means SIGTERM
+	Health               cluster.Check // the HEALTHCHECK, without a Patience; zero if there is none
+	Files                []File        // sorted by path, with every parent except the root
+}
+
+// CommandLine returns what the image runs, given an entrypoint or nil, and a command or none.
+func (i *Image) CommandLine(entrypoint, command []string) []string {
+	if entrypoint == nil {
+		entrypoint = i.Entrypoint
+		if len(command) == 0 {
+			command = i.Cmd
+		}
+	}
+	if slices.Equal(entrypoint, []string{""}) { // Docker's way to clear the image's entrypoint
+		entrypoint = nil
+	}
+	return slices.Concat(entrypoint, command)
 }
 
 // A File is a directory, a regular file or a symbolic link.

@@ -3,11 +3,12 @@ package imagefiles
 import (
 	"strconv"
 	"strings"
+	"time"
 )
 
 // An index is indexVersion, a line with the digest of the rest, and fields: NUMBER: or LENGTH:BYTES.
 // JSON would take several times as long to read, and would change names that are not UTF-8.
-const indexVersion = "rashomon image 1\n"
+const indexVersion = "rashomon image 2\n"
 
 func encode(image *Image) []byte {
 	c := codec{output: &strings.Builder{}}
@@ -37,12 +38,16 @@ type codec struct {
 }
 
 func (c *codec) image(i *Image) {
-	for _, field := range []*string{&i.ID, &i.User, &i.WorkDir} {
+	for _, field := range []*string{&i.ID, &i.User, &i.WorkDir, &i.StopSignal} {
 		text(c, field)
 	}
-	for _, field := range []*[]string{&i.Entrypoint, &i.Cmd, &i.Env, &i.Volumes, &i.Health} {
+	for _, field := range []*[]string{&i.Entrypoint, &i.Cmd, &i.Env, &i.Volumes, &i.Health.Command} {
 		list(c, field, text)
 	}
+	for _, field := range []*time.Duration{&i.Health.Timeout, &i.Health.StartPeriod, &i.Health.Interval} {
+		number(c, field)
+	}
+	number(c, &i.Health.Retries)
 	list(c, &i.Ports, number)
 	list(c, &i.Files, func(c *codec, f *File) {
 		text(c, &f.Path)
@@ -56,7 +61,7 @@ func (c *codec) image(i *Image) {
 	})
 }
 
-func number[T int | int64 | uint32](c *codec, n *T) {
+func number[T int | ~int64 | uint32](c *codec, n *T) {
 	if c.output != nil {
 		c.output.WriteString(strconv.FormatInt(int64(*n), 10) + ":")
 		return
