@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -30,6 +31,7 @@ type restartWorld struct {
 	store *store
 	lost  func(key string) bool // may be nil
 	kills int
+	dying time.Duration // how long a kill takes
 }
 
 func (*restartWorld) Name() string                                  { return "memory" }
@@ -42,6 +44,7 @@ func (w *restartWorld) Build(_ context.Context, spec cluster.Spec) (cluster.Clus
 }
 
 func (w *restartWorld) Kill(_ context.Context, node cluster.Node) error {
+	time.Sleep(w.dying)
 	w.store.mu.Lock()
 	defer w.store.mu.Unlock()
 	if node == "n1" {
@@ -321,6 +324,28 @@ func TestClientsAreReplacedAfterTheRestart(t *testing.T) {
 			trial.Target.Open = func(_ context.Context, _ cluster.Cluster, node cluster.Node) (harness.Client, error) {
 				return oneConnection{&storeClient{w.store, node}, w, w.kills}, nil
 			}
+		})
+		if expectOutcome(t, recorded, result, checker.AsClaimed, ""); w.kills == 0 {
+			t.Error("the nodes were not restarted")
+		}
+	})
+}
+
+func TestARequestThatIsDroppedAfterTheRestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &restartWorld{store: &store{}, dying: time.Millisecond}
+		serves := sync.OnceValue(func() time.Time { return time.Now().Add(time.Second) })
+		w.store.around = func(ctx context.Context, _, _ string, do func()) error {
+			if w.kills > 0 && time.Now().Before(serves()) {
+				<-ctx.Done()
+				return ctx.Err()
+			}
+			do()
+			return nil
+		}
+		recorded, result := run(t, w.store, func(trial *harness.Trial) {
+			brief(trial)
+			trial.World, trial.Nemesis, trial.Timeout, trial.Timeouts.Recovery = w, killsAll{}, 5*time.Minute, 0
 		})
 		if expectOutcome(t, recorded, result, checker.AsClaimed, ""); w.kills == 0 {
 			t.Error("the nodes were not restarted")

@@ -49,6 +49,9 @@ const (
 
 	// startupFactor scales the measured start time to a limit for recovery or a membership change.
 	startupFactor = 2
+	// recoveryAttempts is how many client timeouts fit into the default limit for recovery. A system may drop the
+	// requests that reach it before it has recovered.
+	recoveryAttempts = 3
 )
 
 // automatic records which settings the user left to the harness.
@@ -91,7 +94,7 @@ func (t Trial) Longest() time.Duration {
 	_ = t.applyDefaults() // Run reports invalid settings
 	start := t.startTimeout()
 	longest := 2*start + pacing.MaxWarmUp + t.Quiet + cmp.Or(t.Duration, DefaultDuration) + t.Recovery + maxFinalTimeout
-	longest += pacing.MaxWaits*t.failoverTimeout() + maxSettleTimeouts*t.settleTimeout() + cmp.Or(t.Timeouts.Recovery, startupFactor*start) + t.Timeouts.Membership
+	longest += pacing.MaxWaits*t.failoverTimeout() + maxSettleTimeouts*t.settleTimeout() + cmp.Or(t.Timeouts.Recovery, max(startupFactor*start, recoveryAttempts*t.Timeout)) + t.Timeouts.Membership
 	if t.restartsAtEnd() {
 		longest += cmp.Or(t.Timeouts.Recovery, startupFactor*start) + (maxSettleTimeouts+1)*t.settleTimeout()
 	}
@@ -115,7 +118,7 @@ func (r *run) recoveryTimeout() time.Duration {
 	if r.load != nil {
 		_, backoff = r.load.Situation.TCPResumed()
 	}
-	return r.inspection.RecoveryLimit(cmp.Or(r.Timeouts.Recovery, max(defaultRecoveryTimeout, startupFactor*r.startup)+backoff))
+	return r.inspection.RecoveryLimit(cmp.Or(r.Timeouts.Recovery, max(defaultRecoveryTimeout, startupFactor*r.startup, recoveryAttempts*r.Timeout)+backoff))
 }
 
 // finalTimeout limits the final operations. It grows with a client timeout above one second.
