@@ -281,7 +281,8 @@ type Program struct {
 	// Args are the arguments.
 	Args []string
 	// Env is added to the harness's own environment, as KEY=value; in a
-	// container, to the image's. A simulated Package inherits nothing from the harness.
+	// container, to the image's. A simulated Package inherits nothing from the harness, and a
+	// simulated Path only PATH and the variables by which runtimes find their code.
 	Env []string
 	// Run is the node as a function. Worlds whose nodes are goroutines ignore all else;
 	// others, if there is nothing else, run it by this very binary, which then must call
@@ -310,8 +311,8 @@ type Program struct {
 	// of reach. EvidenceSuffix has no effect in a container with further data directories.
 	DataDirs []string
 	// SimulatedMemory and SimulatedDisk are the size of the node's machine in the simulation, in bytes; 0 means
-	// 2 GiB of memory and 1 GiB of disk. A Package that uses more memory is killed. A Package or Main that
-	// writes more data finds its disk full. Other worlds use the real machine.
+	// 2 GiB of memory and 1 GiB of disk. A Package that uses more memory is killed, and another program
+	// ends the trial. A node that writes more data finds its disk full. Other worlds use the real machine.
 	SimulatedMemory, SimulatedDisk int64
 
 	// Deprecated: Use Container.Image.
@@ -341,7 +342,7 @@ type Container struct {
 	// Settings are what else the world docker can give to a container; others refuse.
 	Settings Settings
 	// Only says that no program of Path's name but the image's will do, so that a
-	// world without containers refuses.
+	// world without containers refuses, and the simulation uses the image's files.
 	Only bool
 }
 

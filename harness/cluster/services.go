@@ -7,7 +7,7 @@ import (
 )
 
 // Services are how programs know each other that choose host names and port themselves, and who
-// runs beside them. Only a world of containers has them.
+// runs beside them. Only a world of containers has them, and the simulation if the nodes run images.
 type Services struct {
 	Names map[Node]string // further host names, such as db1
 	Port  int             // the main one of every node; 0 means the world's choice, which in docker follows the image's EXPOSE

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
@@ -28,10 +29,12 @@ import (
 type simulation struct {
 	spec    cluster.Spec
 	network *network
-	nodes   map[cluster.Node]*node
-	system  *system        // nil if the nodes use Run
-	outside outside        // where packages are built
-	lives   sync.WaitGroup // that have not ended, and calls of Spec.Exited
+	nodes   map[cluster.Node]*node // including the companions
+	hosts   []string               // the names of the nodes, and then those of the companions
+	startup *services.Startup      // nil unless the nodes run images
+	system  *system                // nil if the nodes use Run
+	outside outside                // where packages are built
+	lives   sync.WaitGroup         // that have not ended, and calls of Spec.Exited
 	closing sync.Once
 	failure error
 
@@ -39,48 +42,83 @@ type simulation struct {
 
 	inspection *inspect.Session // may be nil
 
+	usesRun, contained bool // the nodes use Program.Run; they run images
+
 	seedOfStarts uint64
 	lastStart    atomic.Int64 // when a function last started
 }
 
 // mainPort is the number of each node's main port; the further ones follow.
-const mainPort = 7000
+const mainPort = services.UsualPort
 
 // past begins the addresses that lead past all links.
 const past = "past-links."
 
 func address(node cluster.Node, port int) string { return fmt.Sprint(node, ":", mainPort+port) }
 
-func build(spec cluster.Spec, seed uint64, inspection *inspect.Session) (*simulation, error) {
-	s := &simulation{spec: spec, inspection: inspection, network: newNetwork(spec.Nodes, slices.Contains(spec.Faults, cluster.ClientFault)), nodes: map[cluster.Node]*node{}}
+func build(spec cluster.Spec, seed uint64, inspection *inspect.Session, outside outside) (*simulation, error) {
+	s := &simulation{spec: spec, inspection: inspection, outside: outside, nodes: map[cluster.Node]*node{}}
+	for _, place := range placesOf(spec, address) {
+		s.addNode(place)
+	}
+	programs, err := s.identifyPrograms()
+	s.network = newNetwork(spec.Nodes, s.hosts[len(spec.Nodes):], slices.Contains(spec.Faults, cluster.ClientFault))
 	s.network.inspection = inspection
 	s.network.watchForStorms(spec.Nodes, spec.Stormed)
-	for i, place := range placesOf(spec, address) {
-		name := place.Node
-		n := &node{simulation: s, number: i + 1, place: place, disk: newDisk(), state: cluster.Down}
-		n.disk.traceTo(inspect.Disk{Session: inspection, Node: name})
-		if overlay.Repeats() { // Otherwise time stops while a goroutine waits for a mutex that is held during a sync.
-			n.disk.syncTime = spec.SyncTime
-		}
-		if err := os.MkdirAll(filepath.Join(spec.Logs, name), 0o777); err != nil {
-			return nil, err
-		}
-		s.nodes[name] = n
-	}
 	s.seed(seed)
-	for i, name := range spec.Nodes {
-		program, err := s.nodes[name].program()
-		if s.nodes[name].inProcess = program.Package == ""; program.Package != "" {
-			s.nodes[name].clock.ahead = programsAhead
-		}
-		if i == 0 && err == nil && (program.Package != "" || program.Run == nil) {
-			err = s.startSystem(seed)
-		}
-		if err != nil {
-			return nil, errors.Join(fmt.Errorf("cannot build the simulated cluster: %s: %w", name, err), s.Close())
-		}
+	for _, name := range s.hosts {
+		err = cmp.Or(err, os.MkdirAll(filepath.Join(spec.Logs, name), 0o777))
+	}
+	if err == nil && !s.usesRun {
+		err = s.startSystem(seed, programs)
+	}
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("cannot build the simulated cluster: %w", err), s.Close())
 	}
 	return s, nil
+}
+
+func (s *simulation) addNode(place cluster.Place) *node {
+	n := &node{simulation: s, number: len(s.hosts) + 1, place: place, disk: newDisk(), state: cluster.Down, onCrash: s.spec.Exited}
+	for i := range len(s.spec.Ports) + 1 {
+		n.ports = append(n.ports, uint16(cmp.Or(s.spec.Services.Port, mainPort)+i))
+	}
+	n.disk.traceTo(inspect.Disk{Session: s.inspection, Node: place.Node})
+	if overlay.Repeats() { // Otherwise time stops while a goroutine waits for a mutex that is held during a sync.
+		n.disk.syncTime = s.spec.SyncTime
+	}
+	s.nodes[place.Node], s.hosts = n, append(s.hosts, place.Node)
+	return n
+}
+
+// identifyPrograms finds out what the nodes run. The first decides how all are simulated. If they run images, it
+// adds the companions.
+func (s *simulation) identifyPrograms() (map[string]cluster.Program, error) {
+	programs := map[string]cluster.Program{}
+	for i := 0; i < len(s.hosts); i++ {
+		name := s.hosts[i]
+		n := s.nodes[name]
+		program, err := n.program()
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		programs[name], n.isPackage = program, program.Package != ""
+		if n.inProcess = !n.isPackage && program.IsFunction(); !n.inProcess {
+			n.clock.ahead = programsAhead
+		}
+		if i > 0 {
+			continue
+		}
+		if s.usesRun, s.contained = n.inProcess && program.Run != nil, runsImage(program); s.contained {
+			for _, name := range slices.Sorted(maps.Keys(s.spec.Services.Companions)) {
+				s.addNode(cluster.Place{World: world{}.Name(), Node: name}).companion = true
+			}
+		}
+	}
+	if len(s.hosts) > cluster.MaxNodes {
+		return nil, fmt.Errorf("%d nodes and auxiliary services are too many (the limit is %d)", len(s.hosts), cluster.MaxNodes)
+	}
+	return programs, nil
 }
 
 // placesOf returns the place of each node. Port 0 is the main port, and the spec's ports follow.
@@ -110,14 +148,14 @@ func (s *simulation) Address(name cluster.Node) string { return s.PortAddress(na
 
 func (s *simulation) PortAddress(name cluster.Node, port string) string {
 	if s.system != nil {
-		return s.ipAddress(name, directPort(s.port(s.portIndex(port))))
+		return s.ipAddress(name, directPort(s.port(name, port)))
 	}
 	return past + s.ClientAddress(name, port)
 }
 
 func (s *simulation) ClientAddress(name cluster.Node, port string) string {
 	if s.system != nil {
-		return s.ipAddress(name, s.port(s.portIndex(port)))
+		return s.ipAddress(name, s.port(name, port))
 	}
 	return address(name, s.portIndex(port))
 }
@@ -125,9 +163,12 @@ func (s *simulation) ClientAddress(name cluster.Node, port string) string {
 // portIndex returns 0 for the main port, whose name is empty, and counts the others from 1.
 func (s *simulation) portIndex(port string) int { return slices.Index(s.spec.Ports, port) + 1 }
 
-// port returns the number of the port with an index, for nodes that use package net.
-func (s *simulation) port(index int) uint16 {
-	return uint16(cmp.Or(s.spec.Services.Port, mainPort) + index)
+// port returns the number of a node's port, for nodes that do not use Program.Run. It is 0 for an unknown node.
+func (s *simulation) port(name cluster.Node, port string) uint16 {
+	if n := s.nodes[name]; n != nil {
+		return n.ports[s.portIndex(port)]
+	}
+	return 0
 }
 
 // directPort returns the port at which clients reach the given one and bypass the links. The host is the
@@ -176,8 +217,18 @@ func (s *simulation) act(verb string, name cluster.Node, action func(*node) erro
 	return nil
 }
 
-func (s *simulation) Start(_ context.Context, name cluster.Node) error {
-	return s.act("start", name, (*node).start)
+func (s *simulation) Start(ctx context.Context, name cluster.Node) error {
+	if s.startup == nil {
+		return s.act("start", name, (*node).start)
+	}
+	if err := s.startup.Await(ctx, name); err != nil {
+		return fmt.Errorf("cannot start %s: %w", name, err)
+	}
+	if err := s.act("start", name, (*node).start); err != nil {
+		return err
+	}
+	s.startup.Started(name)
+	return nil
 }
 
 func (s *simulation) Kill(_ context.Context, name cluster.Node) error {
@@ -195,11 +246,11 @@ func (s *simulation) Resume(_ context.Context, name cluster.Node) error {
 	return s.act("resume", name, func(n *node) error { return n.pause(false) })
 }
 
-func (s *simulation) Signal(ctx context.Context, name cluster.Node, process string, signal syscall.Signal) error {
+func (s *simulation) Signal(_ context.Context, name cluster.Node, process string, signal syscall.Signal) error {
 	if n := s.nodes[name]; n != nil && !n.inProcess {
 		return s.act("signal", name, func(n *node) error { return n.send(process, signal) })
 	}
-	return fmt.Errorf("%s: cannot signal only %s: %w: %w", name, process, world{}.Supports(ctx, cluster.SignalFault), errors.ErrUnsupported)
+	return fmt.Errorf("%s: cannot signal only %s: a simulated Go function has no processes; kill or pause the whole node: %w", name, process, errors.ErrUnsupported)
 }
 
 func (s *simulation) SetLinks(_ context.Context, links []cluster.Link, condition cluster.Condition) error {
@@ -224,7 +275,11 @@ func (s *simulation) Collect(ctx context.Context, name cluster.Node, dir string,
 // Close returns when every node's Run has returned, unless that takes longer than endBudget.
 func (s *simulation) Close() error {
 	s.closing.Do(func() {
-		for _, name := range s.spec.Nodes {
+		if s.startup != nil {
+			s.startup.Dismiss()
+			defer s.startup.Wait()
+		}
+		for _, name := range s.hosts {
 			s.nodes[name].kill()
 		}
 		ended := make(chan struct{})

@@ -8,7 +8,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
-	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
 )
 
 // runInit runs an init command to its end, and syncs the disk. The caller holds the node's mu, which is
@@ -21,20 +20,11 @@ func (m *machine) runInit(command cluster.Program) error {
 	}
 	path := log.file.Name()
 	defer log.end("init ended")
-	table, err := m.disk.Start(command, log, log)
+	l, err := m.launchInit(command, m.configure(1000*n.number, log))
 	if err != nil {
 		return err
 	}
-	config := sys.configure(command, m.executable, fmt.Sprint(name, " init ", n.starts), kernel.Config{
-		Node: name, PID: 1000 * n.number, TempDir: tempDir(name), Stack: sys.stack, Files: table, Stderr: log,
-		Wall: n.clock.readDistinct, Escaped: func(what string) { sys.escape(name, what) },
-	}, n.place.Data)
-	config.Wall = n.clock.showAfter
-	l, err := sys.launches.start(config)
-	if err != nil {
-		return err
-	}
-	limit := time.AfterFunc(cluster.InitTimeout, func() { sys.launches.end(l, lockstep.Exit{Signal: syscall.SIGKILL}) })
+	limit := time.AfterFunc(cluster.InitTimeout, func() { sys.launches.end(l, kernel.Exit{Signal: syscall.SIGKILL}) })
 	n.initEnded = make(chan struct{})
 	n.mu.Unlock()
 	err = l.wait()
@@ -49,4 +39,22 @@ func (m *machine) runInit(command cluster.Program) error {
 		return lifecycle.InitFailed(n.simulation.spec.Lost, name, "ended with "+err.Error(), path)
 	}
 	return m.disk.Harm(cluster.Synced)
+}
+
+func (m *machine) launchInit(command cluster.Program, process kernel.Config) (_ *launch, err error) {
+	n, sys := m.node, m.system
+	start := fmt.Sprint(n.place.Node, " init ", n.starts)
+	if isTraced(command) {
+		config, err := m.configureTraced(command, start, process)
+		if err != nil {
+			return nil, fmt.Errorf("its init command: %w", err)
+		}
+		return sys.launches.startTraced(config)
+	}
+	if process.Files, err = m.disk.Start(command, process.Stderr, process.Stderr); err != nil {
+		return nil, err
+	}
+	config := sys.configure(command, m.executable, start, process, n.place.Data)
+	config.Wall = n.clock.showAfter
+	return sys.launches.start(config)
 }

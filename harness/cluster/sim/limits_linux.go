@@ -12,7 +12,9 @@ import (
 // The defaults of Program.SimulatedMemory and Program.SimulatedDisk.
 const defaultMemory, defaultDisk = 2 << 30, 1 << 30
 
-func memoryOf(program cluster.Program) int64 { return cmp.Or(program.SimulatedMemory, defaultMemory) }
+func memoryOf(program cluster.Program) int64 {
+	return cmp.Or(program.SimulatedMemory, program.Container.Settings.Memory, defaultMemory)
+}
 
 func diskOf(program cluster.Program) int64 { return cmp.Or(program.SimulatedDisk, defaultDisk) }
 
@@ -44,6 +46,7 @@ func (s *simulation) Untested() (all []string) {
 	if len(full) > 0 {
 		all = append(all, fmt.Sprintf("more than %s of data, at which %s had a full disk; raise simulated-disk", sizeText(limit), plural.And(full)))
 	}
+	all = append(all, s.system.untested...)
 	if random {
 		all = append(all, "exact replay, because this machine randomizes the addresses of a cgo or PIE server; "+
 			"in Docker, use --security-opt seccomp=unconfined")

@@ -32,7 +32,8 @@ func now() moment { return time.Now().UnixNano() }
 
 // A link is one direction between two hosts.
 type link struct {
-	random *rand.Rand // nil means unseeded
+	random  *rand.Rand // nil means unseeded
+	instant bool       // packets take no time
 
 	exchange      *exchange     // nil unless the link is between two nodes
 	sender        int           // the index of the sending node in exchange
@@ -126,6 +127,8 @@ func (l *link) cross(packet []byte) moment {
 	defer l.mu.Unlock()
 	if l.exchange.cut() || l.unpowered {
 		return never
+	} else if l.instant {
+		return now()
 	}
 	c, now, random := &l.condition, now(), cmp.Or(l.random, unseeded)
 	takes := leastHop + below(random, mostHop-leastHop)

@@ -61,8 +61,8 @@ func TestLimitsAreAppliedOrRefused(t *testing.T) {
 		{Main: main, SimulatedMemory: 1 << 30}, {Run: run, SimulatedDisk: 1 << 30},
 		{Package: goProgram, SimulatedMemory: 512}, {Package: goProgram, SimulatedDisk: -1},
 	} {
-		_, err := build(cluster.Spec{Nodes: cluster.Names(1), Logs: t.TempDir(), Program: func(cluster.Place) cluster.Program { return program }}, 1, nil)
-		if err == nil || !strings.Contains(err.Error(), "must be at least 16 MiB, and requires") {
+		_, err := build(cluster.Spec{Nodes: cluster.Names(1), Logs: t.TempDir(), Program: func(cluster.Place) cluster.Program { return program }}, 1, nil, nil)
+		if err == nil || !strings.Contains(err.Error(), "must be at least 16 MiB, and does not apply") {
 			t.Errorf("%+v: got %v", program, err)
 		}
 	}

@@ -22,10 +22,10 @@ const backlog = 1024
 // A network is links, and who listens.
 type network struct {
 	links map[cluster.Link]*link
-	// healthy has the links that link faults cannot change: from a host to itself, and those of clients that
+	// healthy has the links that link faults cannot change: from a host to itself, those of companions, and those of clients that
 	// bypass the others.
 	healthy map[cluster.Link]*link
-	hosts   []cluster.Node // the nodes, cluster.Clients, and "" for the clients that bypass the links
+	hosts   []cluster.Node // the nodes, their companions, cluster.Clients, and "" for the clients that bypass the links
 	storms  stormDetector
 	holds   holds
 
@@ -36,10 +36,10 @@ type network struct {
 	listeners map[string]*listener // by address
 }
 
-func newNetwork(nodes []cluster.Node, clientLinks bool) *network {
+func newNetwork(nodes, companions []cluster.Node, clientLinks bool) *network {
 	n := &network{
 		links: linksOf(nodes, clientLinks), healthy: map[cluster.Link]*link{},
-		hosts: append([]cluster.Node{"", cluster.Clients}, nodes...), listeners: map[string]*listener{},
+		hosts: slices.Concat([]cluster.Node{"", cluster.Clients}, nodes, companions), listeners: map[string]*listener{},
 	}
 	for _, from := range n.hosts {
 		for _, to := range n.hosts {

@@ -32,6 +32,10 @@ type node struct {
 	disk       *disk    // for Program.Run
 	machine    *machine // nil if the nodes use Run
 	inProcess  bool     // its program is a function
+	isPackage  bool
+	companion  bool                                   // it is one of Services.Companions
+	ports      []uint16                               // the main one, and those of Spec.Ports
+	onCrash    func(name cluster.Node, status string) // may be nil
 	clock      clock
 
 	mu     sync.Mutex
@@ -56,6 +60,8 @@ type life struct {
 	census         []byte // see inspect.CensusFile
 	name           string
 	signal         func(syscall.Signal)
+	// signalNamed is set in place of name and signal if the life may have several processes.
+	signalNamed func(process string, signal syscall.Signal) error
 
 	terminate func()        // delivers SIGTERM, or cancels the context of Program.Run
 	stopped   chan struct{} // nil until the life is asked to stop; closed when it has ended
@@ -85,24 +91,41 @@ func (n *node) currentState() cluster.State {
 // alive returns whether the present life goes on. The caller holds mu.
 func (n *node) alive() bool { return n.state == cluster.Running || n.state == cluster.Paused }
 
+// isTraced reports whether a program is neither a Go package nor a function.
+func isTraced(program cluster.Program) bool { return program.Package == "" && !program.IsFunction() }
+
+// runsImage reports whether a program needs its image. Otherwise it uses this machine's files, as in the process world.
+func runsImage(program cluster.Program) bool {
+	return isTraced(program) && program.Container.Image != "" && (program.Container.Only || program.Path == "")
+}
+
 func (n *node) program() (cluster.Program, error) {
-	program, err := n.simulation.spec.ProgramAt(n.place)
+	spec := n.simulation.spec
+	if n.companion {
+		spec.Program = func(cluster.Place) cluster.Program {
+			program := spec.Services.Companions[n.place.Node]
+			program.Container.Only = true
+			return program
+		}
+	}
+	program, err := spec.ProgramAt(n.place)
+	isFunction := program.Package == "" && program.IsFunction()
 	switch {
 	case err != nil:
-	case program.Package == "" && !program.IsFunction():
-		err = errors.New("simulation requires a node written as a Go function (Program.Run or Program.Main) or a Go package (Program.Package); choose another world")
+	case n.machine != nil && runsImage(program) != n.simulation.contained:
+		err = errors.New("in the simulation, either all nodes must run images, or none")
 	case program.Package != "" && program.Path != "":
 		err = errors.New("a program cannot have both a Package and a Path")
-	case n.machine != nil && program.Main == nil && program.Package == "", n.machine == nil && n.number > 1 && (program.Run == nil || program.Package != ""):
-		err = errors.New("either all simulated nodes must use Program.Main or Program.Package, or all Program.Run")
-	case program.Package == "" && program.Path == "" && (n.machine != nil || program.Run == nil) && len(program.Args)+len(program.Env) > 0:
+	case n.machine != nil && isFunction && program.Main == nil, n.simulation.usesRun && (program.Run == nil || program.Package != ""):
+		err = errors.New("either all simulated nodes must use Program.Run, or none")
+	case isFunction && program.Path == "" && (n.machine != nil || program.Run == nil) && len(program.Args)+len(program.Env) > 0:
 		err = errors.New("Program.Args and Program.Env cannot apply to a simulated Program.Main, because all nodes share one process; use Program.Package")
-	case program.Package == "" && (program.Init.HasCommand() || n.machine == nil && program.Run != nil && !program.Init.IsZero()):
-		err = errors.New("in a simulation, Init.Args require Program.Package, and Init.Files require Program.Package or Program.Main")
-	case program.SimulatedMemory != 0 && (program.SimulatedMemory < leastLimit || program.Package == ""):
-		err = errors.New("Program.SimulatedMemory must be at least 16 MiB, and requires Program.Package")
-	case program.SimulatedDisk != 0 && (program.SimulatedDisk < leastLimit || program.Package == "" && program.Run != nil):
-		err = errors.New("Program.SimulatedDisk must be at least 16 MiB, and requires Program.Package or Program.Main")
+	case isFunction && (program.Init.HasCommand() || n.machine == nil && program.Run != nil && !program.Init.IsZero()):
+		err = errors.New("in a simulation, Init.Args do not apply to a Go function, and Init.Files do not apply to Program.Run")
+	case program.SimulatedMemory != 0 && (program.SimulatedMemory < leastLimit || isFunction):
+		err = errors.New("Program.SimulatedMemory must be at least 16 MiB, and does not apply to a Go function")
+	case program.SimulatedDisk != 0 && (program.SimulatedDisk < leastLimit || isFunction && program.Run != nil):
+		err = errors.New("Program.SimulatedDisk must be at least 16 MiB, and does not apply to Program.Run")
 	}
 	return program, err
 }
@@ -196,8 +219,8 @@ func (n *node) exited(l *life, err error) {
 		fmt.Fprintln(l.log, err)
 		status = "exit status 1"
 	}
-	if n.exit(l, status) && n.simulation.spec.Exited != nil {
-		n.simulation.spec.Exited(n.place.Node, status)
+	if n.exit(l, status) && n.onCrash != nil {
+		n.onCrash(n.place.Node, status)
 	}
 }
 
@@ -214,7 +237,7 @@ func (n *node) kill() {
 // maxProcessName is how much of a process's name Linux keeps.
 const maxProcessName = 15
 
-// send sends a signal to the node's process, if that has the given name or the name is empty.
+// send sends a signal to the node's processes with the given name, or to all if that is empty.
 func (n *node) send(process string, signal syscall.Signal) error {
 	n.mu.Lock()
 	l, alive, state := n.life, n.alive(), n.state
@@ -222,12 +245,14 @@ func (n *node) send(process string, signal syscall.Signal) error {
 	switch {
 	case !alive:
 		return fmt.Errorf("it is %s", state)
+	case signal < 1 || signal > 64:
+		return fmt.Errorf("there is no signal %d", signal)
+	case l.signalNamed != nil:
+		return l.signalNamed(process, signal)
 	case l.signal == nil:
 		return fmt.Errorf("it has no process of its own: %w", errors.ErrUnsupported)
 	case process != "" && process != l.name && process != l.name[:min(len(l.name), maxProcessName)]:
 		return fmt.Errorf("it has no process named %q, only %q", process, l.name)
-	case signal < 1 || signal > 64:
-		return fmt.Errorf("there is no signal %d", signal)
 	case signal == syscall.SIGKILL:
 		n.kill()
 	case signal == syscall.SIGSTOP:

@@ -4,9 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -48,17 +45,26 @@ func (b *builder) executable(program cluster.Program, outside outside) (path str
 	return b.paths[key], err
 }
 
-// configure returns what the starts of all programs have in common. The start names the random numbers.
-// A program inherits nothing from the harness's environment, which differs between machines.
-func (sys *system) configure(program cluster.Program, executable, start string, process kernel.Config, home string) lockstep.Config {
+// defaultEnv returns the variables that a program has unless it sets them.
+func defaultEnv(home string, process kernel.Config) []string {
+	return []string{
+		"HOME=" + home, "TMPDIR=" + process.TempDir, "HOSTNAME=" + process.Node, "USER=root", "PATH=/usr/local/bin:/usr/bin:/bin", "TZ=UTC",
+		logs.AntithesisFile(files.AntithesisDevice).Variable(),
+	}
+}
+
+func (sys *system) useOneCore() {
 	if sys.releaseCore == nil {
 		sys.releaseCore = lockstep.UseOneCore()
 	}
+}
+
+// configure returns what the starts of all packages have in common. The start names the random numbers.
+// A program inherits nothing from the harness's environment, which differs between machines.
+func (sys *system) configure(program cluster.Program, executable, start string, process kernel.Config, home string) lockstep.Config {
+	sys.useOneCore()
 	env := slices.Clone(program.Env)
-	for _, variable := range []string{
-		"HOME=" + home, "TMPDIR=" + process.TempDir, "HOSTNAME=" + process.Node, "USER=root", "PATH=/usr/local/bin:/usr/bin:/bin", "TZ=UTC",
-		logs.AntithesisFile(files.AntithesisDevice).Variable(),
-	} {
+	for _, variable := range defaultEnv(home, process) {
 		name, _, _ := strings.Cut(variable, "=")
 		if !slices.ContainsFunc(program.Env, func(own string) bool { return strings.HasPrefix(own, name+"=") }) {
 			env = append(env, variable)
@@ -81,15 +87,7 @@ func (m *machine) bootProgram(l *life, program cluster.Program, process kernel.C
 	config.Wall = n.clock.showAfter
 	config.Covered, config.Sites, config.Inspection = m.system.coverage.Record, &m.system.sites, n.simulation.inspection
 	process.Files.SetAntithesis(logs.NewAntithesisFile(filepath.Join(n.simulation.spec.Logs, n.place.Node), n.starts))
-	config.Exited = func(exit lockstep.Exit) {
-		if exit.OutOfMemory {
-			m.exited(l, outOfMemory(config.Kernel.Memory))
-		} else if !exit.Escaped {
-			m.exited(l, exit.Error())
-		} else if n.leave(l, cluster.Down, "was stopped by the simulation") { // which is no crash of the server
-			l.cancel()
-		}
-	}
+	config.Exited = m.onExit(l, config.Kernel.Memory)
 	belong(n.number)
 	defer belong(0)
 	started, err := lockstep.Start(config)
@@ -102,6 +100,19 @@ func (m *machine) bootProgram(l *life, program cluster.Program, process kernel.C
 	m.process, l.terminate, l.stacks = started, func() { started.Signal(syscall.SIGTERM) }, started.Stacks
 	l.takeCensus = started.Census
 	return nil
+}
+
+// onExit returns the function that ends a life whose program has ended by itself, on a machine with that much memory.
+func (m *machine) onExit(l *life, memory int64) func(kernel.Exit) {
+	return func(exit kernel.Exit) {
+		if exit.OutOfMemory {
+			m.exited(l, outOfMemory(memory))
+		} else if !exit.Escaped {
+			m.exited(l, exit.Error())
+		} else if m.node.leave(l, cluster.Down, "was stopped by the simulation") { // which is no crash of the server
+			l.cancel()
+		}
+	}
 }
 
 // awaitDebugger returns when a debugger has attached to the harness's process.
@@ -119,7 +130,7 @@ func (sys *system) writeCoverage() error {
 
 // Break implements sites.Breaker.
 func (s *simulation) Break(b sites.Breakpoint) (cancel func(), err error) {
-	if !slices.ContainsFunc(s.spec.Nodes, func(name cluster.Node) bool { return !s.nodes[name].inProcess }) {
+	if !slices.ContainsFunc(s.spec.Nodes, func(name cluster.Node) bool { return s.nodes[name].isPackage }) {
 		return nil, sites.ErrUnsupported
 	}
 	return s.system.sites.Break(b)
@@ -129,119 +140,5 @@ func (s *simulation) Break(b sites.Breakpoint) (cancel func(), err error) {
 func (s *simulation) CountVisits(on bool) {
 	if s.system != nil {
 		s.system.sites.Counting = on
-	}
-}
-
-// launches are the programs that clients run, and the init commands of nodes.
-type launches struct {
-	disk    *files.Disk // nil before the first
-	count   int
-	running []*launch
-}
-
-// A launch is one start of such a program.
-type launch struct {
-	process *lockstep.Process
-	ended   chan struct{}
-	exit    lockstep.Exit
-}
-
-// Launch starts program.Package on the clients' host. Its working directory is dir, a real one that it can
-// only read, and its home directory is simulated. Stdin may be nil. The error of wait has a method ExitCode.
-func (s *simulation) Launch(program cluster.Program, dir string, stdin io.Reader, stdout, stderr io.Writer) (kill func(), wait func() error, err error) {
-	sys := s.system
-	if sys == nil {
-		return nil, nil, errors.New("a simulated client program requires nodes that use Program.Package or Program.Main")
-	}
-	executable, err := sys.builder.executable(program, s.outside)
-	if err != nil {
-		return nil, nil, err
-	}
-	home := path.Join(nodeRoot, cluster.Clients, "data")
-	table, err := sys.startLaunch(home, dir, stdout, stderr)
-	if err != nil {
-		return nil, nil, err
-	}
-	if stdin == nil {
-		stdin = strings.NewReader("")
-	}
-	table.SetStdin(stdin)
-	sys.launches.count++
-	config := sys.configure(program, executable, fmt.Sprint("client ", sys.launches.count), kernel.Config{
-		Node: cluster.Clients, PID: 100_000 + sys.launches.count, TempDir: home, Stack: sys.stack, Files: table, Stderr: stderr,
-		Wall: func(now int64) int64 { return now + programsAhead }, Escaped: func(what string) { sys.escape(cluster.Clients, what) },
-	}, home)
-	config.Wall = func(now, _ int64) int64 { return now + programsAhead }
-	l, err := sys.launches.start(config)
-	if err != nil {
-		return nil, nil, err
-	}
-	return func() { sys.launches.end(l, lockstep.Exit{Signal: syscall.SIGKILL}) }, l.wait, nil
-}
-
-// start starts a program. If that fails, it releases the program's files.
-func (all *launches) start(config lockstep.Config) (_ *launch, err error) {
-	started := &launch{ended: make(chan struct{})}
-	config.Exited = func(exit lockstep.Exit) { all.end(started, exit) }
-	if started.process, err = lockstep.Start(config); err != nil {
-		config.Kernel.Files.Release()
-		return nil, err
-	}
-	all.running = append(all.running, started)
-	return started, nil
-}
-
-// startLaunch returns the files of a client's program.
-func (sys *system) startLaunch(home, dir string, stdout, stderr io.Writer) (*files.Table, error) {
-	if sys.closed {
-		return nil, errors.New("the cluster is closed")
-	}
-	if sys.launches.disk == nil {
-		backing := filepath.Join(sys.backing, cluster.Clients)
-		err := os.MkdirAll(backing, 0o700)
-		if err == nil {
-			sys.launches.disk, err = files.NewDisk(files.Config{
-				Backing: backing, Data: home, Temp: tempDir(cluster.Clients), SyncTime: func() time.Duration { return 0 },
-				Now: func() time.Time { return time.Unix(0, now()+programsAhead) },
-			})
-		}
-		if err != nil {
-			return nil, err
-		}
-		sys.launches.disk.Limit(defaultDisk)
-	}
-	table, err := sys.launches.disk.Start(cluster.Program{}, stdout, stderr)
-	if err != nil || dir == "" {
-		return table, err
-	}
-	if err := table.Chdir(dir); err != nil {
-		table.Release()
-		return nil, &os.PathError{Op: "chdir", Path: dir, Err: err}
-	}
-	return table, nil
-}
-
-func (l *launch) wait() error {
-	if <-l.ended; l.exit != (lockstep.Exit{}) {
-		return l.exit
-	}
-	return nil
-}
-
-// end kills a program, unless it has ended.
-func (all *launches) end(l *launch, exit lockstep.Exit) {
-	if i := slices.Index(all.running, l); i >= 0 {
-		all.running, l.exit = slices.Delete(all.running, i, i+1), exit
-		l.process.Kill()
-		close(l.ended)
-	}
-}
-
-func (all *launches) close() {
-	for len(all.running) > 0 {
-		all.end(all.running[0], lockstep.Exit{Signal: syscall.SIGKILL})
-	}
-	if all.disk != nil {
-		all.disk.Close()
 	}
 }

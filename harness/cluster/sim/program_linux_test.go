@@ -314,7 +314,7 @@ func TestMainSuspectsSharedGlobals(t *testing.T) {
 func TestMainRefusesArgsAndEnv(t *testing.T) {
 	main := func(cluster.Place) error { return nil }
 	for _, program := range []cluster.Program{{Main: main, Args: []string{"-v"}}, {Main: main, Env: []string{"A=b"}}} {
-		_, err := build(cluster.Spec{Nodes: cluster.Names(1), Logs: t.TempDir(), Program: func(cluster.Place) cluster.Program { return program }}, 1, nil)
+		_, err := build(cluster.Spec{Nodes: cluster.Names(1), Logs: t.TempDir(), Program: func(cluster.Place) cluster.Program { return program }}, 1, nil, nil)
 		if err == nil || !strings.Contains(err.Error(), "use Program.Package") {
 			t.Errorf("got %v", err)
 		}

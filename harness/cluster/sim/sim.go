@@ -3,11 +3,14 @@
 //
 // # Nodes
 //
-// A node is its [cluster.Program]'s Package, or its Main or Run function.
+// A node is its [cluster.Program]'s Package, its Main or Run function, its image, or the executable at its Path.
 //
 // Package is a main package, which is built with the runtime of package overlay. Each start is a process
 // of its own that runs only while the harness waits for it. Its system calls, including those of C code,
 // go to a simulated operating system. A kill is a real SIGKILL. It requires Linux on amd64 or arm64.
+//
+// An executable or an image runs under ptrace, one thread at a time, and its system calls go to the same operating
+// system. It requires Linux on amd64. The image is used if Container.Only is set or Path is empty.
 //
 // Main is ordinary code that uses packages net, os and time. It runs in the harness's process, so all
 // nodes share their globals. The runtime of package overlay passes its system calls, and the sockets of
@@ -43,7 +46,6 @@ package sim
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -60,12 +62,10 @@ func (world) Name() string { return "sim" }
 
 func (world) Supports(_ context.Context, fault cluster.Fault) error {
 	switch fault {
-	case cluster.CutFault, cluster.DelayFault, cluster.RateFault, cluster.LossFault, cluster.ClientFault, cluster.KillFault, cluster.StopFault, cluster.ClockFault, cluster.DiskFault, cluster.VersionFault, sites.Fault, sites.HoldFault:
+	case cluster.CutFault, cluster.DelayFault, cluster.RateFault, cluster.LossFault, cluster.ClientFault, cluster.KillFault, cluster.StopFault, cluster.SignalFault, cluster.ClockFault, cluster.DiskFault, cluster.VersionFault, sites.Fault, sites.HoldFault:
 		return nil
 	case cluster.PauseFault:
 		return canPause()
-	case cluster.SignalFault:
-		return errors.New("a simulated node has at most one process; kill or pause the whole node")
 	}
 	return fmt.Errorf("the simulation does not support the fault %q", fault)
 }
@@ -74,11 +74,12 @@ func (world) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, err
 	if err := spec.Validate(); err != nil {
 		return nil, fmt.Errorf("cannot build the simulated cluster: %w", err)
 	}
-	s, err := build(spec, seedOf(ctx), inspect.Of(ctx))
+	s, err := build(spec, seedOf(ctx), inspect.Of(ctx), outsideOf(ctx))
 	if err != nil {
 		return nil, err
 	}
-	s.outside = outsideOf(ctx)
-	s.inspectAtBeats(ctx)
+	if s.inspectAtBeats(ctx); s.contained {
+		return s.startServices(), nil
+	}
 	return s, nil
 }

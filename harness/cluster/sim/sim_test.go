@@ -21,7 +21,7 @@ import (
 
 // What cannot be injected is refused with a reason, not passed over.
 func TestSupports(t *testing.T) {
-	cannot := []cluster.Fault{cluster.SignalFault, "earthquake"}
+	cannot := []cluster.Fault{"earthquake"}
 	if canPause() != nil {
 		cannot = append(cannot, cluster.PauseFault)
 	}
@@ -32,14 +32,11 @@ func TestSupports(t *testing.T) {
 	}
 }
 
-func TestBuildRefuses(t *testing.T) {
-	for want, program := range map[string]cluster.Program{
-		"requires a node written as a Go function": {Path: "redis-server"},
-	} {
-		_, err := World().Build(t.Context(), cluster.Spec{Nodes: cluster.Names(1), Logs: t.TempDir(), Program: func(cluster.Place) cluster.Program { return program }})
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("error %v does not say %q", err, want)
-		}
+func TestBuildRefusesToMixRunWithProcesses(t *testing.T) {
+	programs := map[cluster.Node]cluster.Program{"n1": {Run: func(context.Context, cluster.Env) error { return nil }}, "n2": {Path: "redis-server"}}
+	_, err := World().Build(t.Context(), cluster.Spec{Nodes: cluster.Names(2), Logs: t.TempDir(), Program: func(at cluster.Place) cluster.Program { return programs[at.Node] }})
+	if want := "n2: either all simulated nodes must use Program.Run"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("error %v does not say %q", err, want)
 	}
 }
 
@@ -47,7 +44,7 @@ func TestBuildRefuses(t *testing.T) {
 func simulate(t *testing.T, nodes int, run func(context.Context, cluster.Env) error, test func(t *testing.T, c *simulation, logs string), faults ...cluster.Fault) {
 	logs := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		c, err := build(cluster.Spec{Nodes: cluster.Names(nodes), Logs: logs, Faults: faults, Program: func(cluster.Place) cluster.Program { return cluster.Program{Run: run} }}, 1, nil)
+		c, err := build(cluster.Spec{Nodes: cluster.Names(nodes), Logs: logs, Faults: faults, Program: func(cluster.Place) cluster.Program { return cluster.Program{Run: run} }}, 1, nil, nil)
 		must(t, err)
 		defer func() { must(t, c.Close()) }()
 		for _, node := range c.Nodes() {
@@ -215,7 +212,7 @@ func TestExited(t *testing.T) {
 				return cluster.Program{Run: func(context.Context, cluster.Env) error { return errors.New("out of luck") }}
 			},
 			Exited: func(node cluster.Node, status string) { told = append(told, node+" "+status) },
-		}, 1, nil)
+		}, 1, nil, nil)
 		must(t, err)
 		for range 2 {
 			must(t, c.Start(t.Context(), "n1"))

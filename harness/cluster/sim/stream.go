@@ -31,7 +31,7 @@ func (s *simulation) seed(seed uint64) {
 			l.random = rand.New(&instantSource{key: streamKey(seed, way.String()), inspection: s.inspection})
 		}
 	}
-	for _, to := range s.spec.Nodes {
+	for _, to := range s.hosts {
 		disk := s.nodes[to].disk
 		disk.syncs = rand.New(&instantSource{key: streamKey(seed, to+" syncs"), inspection: s.inspection})
 		disk.losses = rand.New(s.inspection.Source(rand.NewPCG(seed, streamKey(seed, to+" losses"))))

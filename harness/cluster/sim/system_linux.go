@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/files"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
@@ -19,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
+	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 )
 
 // nodeRoot is the parent of the directories that nodes see.
@@ -37,12 +39,17 @@ func delayLevelOf(seed uint64) delayLevel {
 	return delayLevels[streamKey(seed, "stalls")%uint64(len(delayLevels))]
 }
 
-// A system is the simulated operating system of nodes that use Program.Package or Program.Main.
+// A system is the simulated operating system of nodes that do not use Program.Run.
 type system struct {
 	simulation      *simulation
 	stack           *sockets.Stack
 	clients         *kernel.Process
+	clientDisk      *files.Disk // nil before their first program
 	launches        launches
+	launched        int // how many programs other than nodes have started
+	host            hostView
+	images          imageStore
+	untested        []string // see Untested
 	builder         builder
 	coverage        codecoverage.Recorder
 	sites           lockstep.Sites
@@ -62,30 +69,53 @@ type machine struct {
 	process    interface{ Refused() string } // the latest, or nil
 	pastWork   time.Duration                 // of the starts before that; see Work
 	executable string                        // of the next start, if that is of a Program.Package
+	container  *container                    // nil unless it runs an image
+	commands   launches                      // see containers.Execute
 }
 
 // startSystem gives the nodes machines, IP addresses and data directories, and connects the clients'
-// sockets to them.
-func (s *simulation) startSystem(seed uint64) error {
+// sockets to them. The programs are those of the nodes and companions at provisional places.
+func (s *simulation) startSystem(seed uint64, programs map[string]cluster.Program) error {
 	if err := hooks.Available(); err != nil {
 		return err
 	}
 	if !overlay.Repeats() {
 		return hooks.ErrUnpatched
 	}
-	direct := map[uint16]uint16{}
-	for i := range len(s.spec.Ports) + 1 {
-		direct[directPort(s.port(i))] = s.port(i)
-	}
 	sys := &system{
-		simulation: s, stack: sockets.NewStack(s.network, s.spec.Nodes, direct), backing: filepath.Join(s.spec.Logs, ".disks"),
-		builder: builder{paths: map[string]string{}}, seed: seed, delays: delayLevelOf(seed),
+		simulation: s, backing: filepath.Join(s.spec.Logs, ".disks"), builder: builder{paths: map[string]string{}},
+		images: imageStore{byName: map[string]*imagefiles.Image{}}, seed: seed, delays: delayLevelOf(seed),
 	}
+	places := func() []cluster.Place {
+		return placesOf(s.spec, func(node cluster.Node, i int) string { return s.ipAddress(node, s.nodes[node].ports[i]) })
+	}
+	if s.contained {
+		if err := checkServices(s.spec.Services, programs); err != nil {
+			return err
+		}
+		for _, usual := range places() {
+			if err := sys.chooseImagePorts(s.nodes[usual.Node], usual); err != nil {
+				return err
+			}
+		}
+	}
+	direct := map[uint16]uint16{}
+	for _, place := range places() {
+		n := s.nodes[place.Node]
+		n.place = place
+		for _, port := range n.ports {
+			direct[directPort(port)] = port
+		}
+	}
+	sys.stack = sockets.NewStack(s.network, s.hosts, direct)
 	sys.clients = kernel.InterceptClients(kernel.Config{Stack: sys.stack, Escaped: func(what string) { sys.escape(cluster.Clients, what) }})
 	s.system = sys
-	for _, place := range placesOf(s.spec, func(node cluster.Node, i int) string { return s.ipAddress(node, s.port(i)) }) {
-		n, backing := s.nodes[place.Node], filepath.Join(sys.backing, place.Node)
-		place.Data = path.Join(nodeRoot, place.Node, "data")
+	for _, name := range s.hosts {
+		n, backing := s.nodes[name], filepath.Join(sys.backing, name)
+		place := n.place
+		if place.Data = path.Join(nodeRoot, name, "data"); s.contained {
+			place.Data = services.Data
+		}
 		if err := os.MkdirAll(backing, 0o700); err != nil {
 			return err
 		}
@@ -97,7 +127,12 @@ func (s *simulation) startSystem(seed uint64) error {
 		if err != nil {
 			return err
 		}
-		n.place, n.machine = place, &machine{system: sys, node: n, disk: disk}
+		if n.place, n.machine = place, (&machine{system: sys, node: n, disk: disk}); s.contained {
+			n.machine.contain()
+			if _, err := n.machine.prepare(); err != nil { // so that no start waits for an image
+				return fmt.Errorf("%s: %w", name, err)
+			}
+		}
 	}
 	return nil
 }
@@ -110,7 +145,11 @@ func (sys *system) escape(name cluster.Node, what string) {
 		return
 	}
 	sys.escaped = true
-	how := what + ", which the simulation cannot control (the process world can run it)"
+	other := "process"
+	if sys.simulation.contained {
+		other = "docker"
+	}
+	how := what + ", which the simulation cannot control (the " + other + " world can run it)"
 	if lost := sys.simulation.spec.Lost; lost != nil {
 		lost(name, how)
 	} else {
@@ -121,22 +160,24 @@ func (sys *system) escape(name cluster.Node, what string) {
 // close must be called after all nodes have been killed.
 func (sys *system) close() error {
 	sys.closed = true
-	sys.launches.close()
+	if sys.launches.close(); sys.clientDisk != nil {
+		sys.clientDisk.Close()
+	}
 	if sys.releaseCore != nil {
 		sys.releaseCore()
 	}
 	sys.clients.CloseSockets()
-	for _, name := range sys.simulation.spec.Nodes {
+	for _, name := range sys.simulation.hosts {
 		if m := sys.simulation.nodes[name].machine; m != nil {
 			m.disk.Close()
 		}
 	}
-	return errors.Join(sys.unreported, sys.writeCoverage(), os.RemoveAll(sys.backing))
+	return errors.Join(sys.unreported, sys.writeCoverage(), sys.host.inputs.Write(sys.simulation.spec.Logs), os.RemoveAll(sys.backing))
 }
 
 func (m *machine) storage() storage { return m.disk }
 
-// prepare returns the program of the next start, and builds its package.
+// prepare returns the program of the next start, and builds its package or gets its image.
 //
 // For Program.Main, it gives the data directory a new path first. Pebble, for one, keeps the paths that it
 // has locked in a global variable, which survives a kill.
@@ -147,29 +188,38 @@ func (m *machine) prepare() (program cluster.Program, err error) {
 	}
 	if program, err = n.program(); err == nil && program.Package != "" {
 		m.executable, err = m.system.builder.executable(program, n.simulation.outside)
+	} else if err == nil && m.container != nil {
+		m.container.image, err = m.system.image(program)
 	}
 	m.disk.Limit(diskOf(program))
 	return program, err
 }
 
-// boot starts a life of Program.Package or Program.Main. The caller holds the node's mu.
-func (m *machine) boot(ctx context.Context, l *life, program cluster.Program) error {
-	n, name, place := m.node, m.node.place.Node, m.node.place
-	var log io.Writer = l.log
-	var recent recentLog
-	if program.Package == "" {
-		log = io.MultiWriter(&recent, l.log)
-	}
-	table, err := m.disk.Start(program, log, log)
-	if err != nil {
-		return err
-	}
-	config := kernel.Config{
-		Node: name, PID: 1000*n.number + n.starts, TempDir: tempDir(name), Stack: m.system.stack, Files: table, Stderr: log,
-		Args: []string{"node"}, Memory: memoryOf(program), StallOdds: m.system.delays.stallOdds, Wall: n.clock.readDistinct,
-		Exited:  func(status string) { m.exited(l, recent.explain(status)) },
+// configure returns what all processes of the node have in common.
+func (m *machine) configure(pid int, stderr io.Writer) kernel.Config {
+	name := m.node.place.Node
+	return kernel.Config{
+		Node: name, PID: pid, TempDir: tempDir(name), Stack: m.system.stack, Stderr: stderr, Wall: m.node.clock.readDistinct,
 		Escaped: func(what string) { m.system.escape(name, what) },
 	}
+}
+
+// boot starts a life of the node. The caller holds its mu.
+func (m *machine) boot(ctx context.Context, l *life, program cluster.Program) (err error) {
+	n, place := m.node, m.node.place
+	config := m.configure(1000*n.number+n.starts, l.log)
+	if isTraced(program) {
+		return m.bootTraced(l, program, config)
+	}
+	var recent recentLog
+	if program.Package == "" {
+		config.Stderr = io.MultiWriter(&recent, l.log)
+	}
+	if config.Files, err = m.disk.Start(program, config.Stderr, config.Stderr); err != nil {
+		return err
+	}
+	config.Args, config.Memory, config.StallOdds = []string{"node"}, memoryOf(program), m.system.delays.stallOdds
+	config.Exited = func(status string) { m.exited(l, recent.explain(status)) }
 	if program.Package != "" {
 		return m.bootProgram(l, program, config)
 	}
@@ -192,8 +242,8 @@ func (m *machine) exited(l *life, status string) {
 	n, status := m.node, m.explain(status)
 	pprof.SetGoroutineLabels(context.Background())
 	belong(0)
-	if n.exit(l, status) && n.simulation.spec.Exited != nil {
-		n.simulation.lives.Go(func() { n.simulation.spec.Exited(n.place.Node, status) })
+	if n.exit(l, status) && n.onCrash != nil {
+		n.simulation.lives.Go(func() { n.onCrash(n.place.Node, status) })
 	}
 	l.cancel()
 }

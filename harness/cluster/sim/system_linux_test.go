@@ -55,7 +55,7 @@ func simulateMainSeed(t *testing.T, seed uint64, nodes int, main func(cluster.Pl
 			Program: func(cluster.Place) cluster.Program { return cluster.Program{Main: main} },
 			Exited:  func(node cluster.Node, status string) { c.exits = append(c.exits, node+" "+status) },
 			Lost:    func(name, how string) { c.escapes = append(c.escapes, name+" "+how) },
-		}, seed, nil)
+		}, seed, nil, nil)
 		must(t, err)
 		defer time.Sleep(time.Second) // for the clients' goroutines to end
 		defer func() { must(t, c.Close()) }()

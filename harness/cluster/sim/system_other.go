@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
-var errNeedsLinux = errors.New("Program.Package and Program.Main can be simulated only on Linux; use the process world, or a Linux container")
+var errNeedsLinux = errors.New("only Linux can simulate nodes that do not use Program.Run; use the process world, or a Linux container")
 
 // There are no systems and machines here.
 type (
@@ -18,11 +18,12 @@ type (
 	machine struct{}
 )
 
-func (*simulation) startSystem(uint64) error                        { return errNeedsLinux }
-func (*system) close() error                                        { return nil }
-func (*machine) prepare() (cluster.Program, error)                  { return cluster.Program{}, errNeedsLinux }
-func (*machine) runInit(cluster.Program) error                      { return errNeedsLinux }
-func (*machine) storage() storage                                   { return nil }
-func (*machine) boot(context.Context, *life, cluster.Program) error { return errNeedsLinux }
+func (*simulation) startSystem(uint64, map[string]cluster.Program) error { return errNeedsLinux }
+func (s *simulation) startServices() cluster.Cluster                     { return s }
+func (*system) close() error                                             { return nil }
+func (*machine) prepare() (cluster.Program, error)                       { return cluster.Program{}, errNeedsLinux }
+func (*machine) runInit(cluster.Program) error                           { return errNeedsLinux }
+func (*machine) storage() storage                                        { return nil }
+func (*machine) boot(context.Context, *life, cluster.Program) error      { return errNeedsLinux }
 
 func awaitDebugger(*inspect.Session, int) {}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"slices"
 	"syscall"
 	"time"
 
@@ -27,8 +28,12 @@ func (n *network) Connect(ctx context.Context, from, to cluster.Node, accept fun
 }
 
 // Pair implements sockets.Network.
-func (n *network) Pair(host cluster.Node) (near, far sockets.Stream) {
-	a, b := connect(addr(host), addr(host), n.way(host, host), n.way(host, host))
+func (n *network) Pair(host cluster.Node, instant bool) (near, far sockets.Stream) {
+	way := n.way(host, host)
+	if instant {
+		way = &link{instant: true}
+	}
+	a, b := connect(addr(host), addr(host), way, way)
 	return &stream{conn: a}, &stream{conn: b}
 }
 
@@ -104,6 +109,18 @@ func (s *stream) ReadableAt() moment {
 		return min(s.packets[s.read].due, s.nextEvent())
 	}
 	return s.nextEvent()
+}
+
+func (s *stream) State() sockets.StreamState {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.settle()
+	state, at := sockets.StreamState{WritesShut: s.writesShut, Failure: cmp.Or(s.over, s.failure), Until: s.nextEvent()}, now()
+	state.Unread, state.Ended = s.arrived()
+	if i := slices.IndexFunc(s.packets[s.read:], func(p packet) bool { return p.due > at }); i >= 0 {
+		state.Until = min(state.Until, s.packets[s.read+i].due)
+	}
+	return state
 }
 
 func (s *stream) TryWrite(p []byte) (n int, err error) {

@@ -1,12 +1,8 @@
 package sim
 
-import (
-	"time"
+import "time"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
-)
-
-// Work estimates the processor time that all starts of the nodes' packages have taken. It repeats with the seed.
+// Work estimates the processor time that all starts of the nodes' programs have taken. It repeats with the seed.
 func (s *simulation) Work() (total time.Duration) {
 	for _, name := range s.spec.Nodes {
 		if m := s.nodes[name].machine; m != nil {
@@ -17,7 +13,7 @@ func (s *simulation) Work() (total time.Duration) {
 }
 
 func (m *machine) work() time.Duration {
-	if p, ok := m.process.(*lockstep.Process); ok {
+	if p, ok := m.process.(interface{ Work() int64 }); ok {
 		return m.pastWork + time.Duration(p.Work())
 	}
 	return m.pastWork

@@ -143,7 +143,11 @@ func (c *Case) describe(e event, losses []string, trace inspect.Trace) cause.Eve
 	case d != nil && d.Site == "":
 		return cause.Event{Text: "random delays of goroutines before they lock a mutex"}
 	case d != nil:
-		text := fmt.Sprintf("a goroutine of %s delayed by %.1f ms at %s, %s in %s", d.Node, d.Length.Seconds()*1000, cause.Seconds(d.Time), d.Where, d.Caller)
+		who := "a goroutine"
+		if d.Thread != "" {
+			who = "the thread " + d.Thread
+		}
+		text := fmt.Sprintf("%s of %s delayed by %.1f ms at %s, %s in %s", who, d.Node, d.Length.Seconds()*1000, cause.Seconds(d.Time), d.Where, d.Caller)
 		return cause.Event{Text: text, Calls: []string{d.Caller}, Node: d.Node, Time: d.Time}
 	}
 	f := e.fault

@@ -209,7 +209,8 @@ func TestUnpack(t *testing.T) {
 }
 
 func TestIndex(t *testing.T) {
-	image := &Image{"id", []string{"a", ""}, []string{"1:"}, []string{"A=\n"}, "u", "/w", []string{"/v"}, []int{1, 2}, []string{"h"}, []File{{"/\xff", 1, 2, 3, 4, -5, "t", "6"}}}
+	image := &Image{"id", []string{"a", ""}, []string{"1:"}, []string{"A=\n"}, "u", "/w", []string{"/v"}, []int{1, 2}, "INT",
+		cluster.Check{Command: []string{"h"}, Timeout: 1, StartPeriod: 2, Interval: 3, Retries: 4}, []File{{"/\xff", 1, 2, 3, 4, -5, "t", "6"}}}
 	index := string(encode(image))
 	if got, err := decode(index); !reflect.DeepEqual(got, image) {
 		t.Errorf("got %v, %v", got, err)

@@ -34,6 +34,8 @@ type Delay struct {
 	Caller string `json:"caller"`
 	// Where says at which operation the goroutine was, as in "before the sync".
 	Where string `json:"where"`
+	// Thread is the name of the delayed thread, if the node is not a Go package. Its Site has that name and a system call.
+	Thread string `json:"thread,omitempty"`
 }
 
 // A Setting is one whose value is not the default.

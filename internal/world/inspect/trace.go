@@ -173,8 +173,11 @@ func (s *Session) SetCaller(node, function, file string, line int) {
 	}
 }
 
-// DescribeCall returns a text such as "main.save (state.go:31)".
+// DescribeCall returns a text such as "main.save (state.go:31)". Without a line, the file is an executable or a library.
 func DescribeCall(function, file string, line int) string {
+	if line == 0 {
+		return function + " (" + path.Base(file) + ")"
+	}
 	return fmt.Sprintf("%s (%s:%d)", path.Base(function), path.Base(file), line)
 }
 

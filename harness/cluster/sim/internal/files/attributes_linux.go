@@ -59,7 +59,7 @@ func (n *inode) access(mode uint32) error {
 // beginChange is called before an attribute changes. Attributes are durable at once.
 func (n *inode) beginChange() error {
 	if n.zone == hostZone {
-		return outside(n.path())
+		return n.disk.outside(n.path())
 	}
 	if n.faulty() {
 		if err := n.disk.faults.ChangeAttributes(n.number); err != nil {

@@ -18,6 +18,8 @@ type backing struct {
 	node    *inode
 	fd      int // the real descriptor, or -1
 	created bool
+	// original is the path of the real file of the host or of an image, which is only read. It is empty for other files.
+	original string
 
 	length int64
 	extent int64  // there are only zeros from here on
@@ -86,6 +88,12 @@ func (b *backing) descriptor() (int, error) {
 	if b.fd >= 0 {
 		return b.fd, nil
 	}
+	if b.original != "" {
+		if err := b.openOriginal(); err != nil {
+			return -1, b.hostFailure(err)
+		}
+		return b.fd, nil
+	}
 	fd, err := unix.Openat(b.node.disk.backing, b.realName(), unix.O_RDWR|unix.O_CREAT|unix.O_CLOEXEC, 0o600)
 	if err != nil {
 		return -1, b.hostFailure(err)
@@ -99,6 +107,15 @@ func (b *backing) descriptor() (int, error) {
 	b.fd, b.created = fd, true
 	b.node.disk.noteOpened(b)
 	return fd, nil
+}
+
+func (b *backing) openOriginal() error {
+	fd, err := unix.Open(b.original, unix.O_RDONLY|unix.O_CLOEXEC, 0)
+	if err == nil {
+		b.fd = fd
+		b.node.disk.noteOpened(b)
+	}
+	return err
 }
 
 func (b *backing) Status() (length int64, linked bool, err error) {

@@ -24,8 +24,11 @@ func (d dataTree) OpenAll(match func(path string) bool) ([]lossy.Backing, error)
 
 func (d dataTree) Name(open lossy.Backing) string { return d.relative(open.(*backing).node.path()) }
 
-// relative returns a path without the data directory.
+// relative returns a path without the data directory. A file in another volume gets its path in the container.
 func (d *Disk) relative(name string) string {
+	if inVolume, ok := strings.CutPrefix(name, d.data.path()+"/"+volumesDir+"/"); ok && d.root.zone == imageZone {
+		return "/" + inVolume
+	}
 	return cmp.Or(strings.TrimPrefix(strings.TrimPrefix(name, d.data.path()), "/"), ".")
 }
 

@@ -59,6 +59,9 @@ type Disk struct {
 	scan     []byte   // the buffer of updateShadow
 	failure  error    // see absorbAll
 
+	visible func(path string) bool // nil without Isolate
+	input   func(path string)      // likewise
+
 	faults   *lossy.Disk
 	programs *datadir.Dir
 	changed  *changed.Tracker
@@ -172,6 +175,9 @@ func (d *Disk) Start(program cluster.Program, stdout, stderr io.Writer) (*Table,
 	return newTable(d, stdout, stderr), nil
 }
 
+// Join returns the descriptor table of a new process that runs beside those that the disk has already.
+func (d *Disk) Join(stdout, stderr io.Writer) *Table { return newTable(d, stdout, stderr) }
+
 // install writes a file to the data directory. It is durable at once, and faults do not apply.
 func (d *Disk) install(name string, content []byte) error {
 	dir, parts := d.data, strings.Split(name, "/")
@@ -186,11 +192,15 @@ func (d *Disk) install(name string, content []byte) error {
 			return unix.ENOTDIR
 		}
 	}
-	at := location{dir: dir, name: parts[len(parts)-1]}
+	return d.installIn(dir, parts[len(parts)-1], content)
+}
+
+func (d *Disk) installIn(dir *inode, name string, content []byte) error {
+	at := location{dir: dir, name: name}
 	if old := dir.child(at.name); old != nil && old.isDir() {
 		return unix.EISDIR
 	}
-	n := d.newInode(dataZone, unix.S_IFREG|0o755)
+	n := d.newInode(dir.zone, unix.S_IFREG|0o755)
 	n.evidence = at.isEvidence()
 	dir.link(at.name, n)
 	b := n.backing.open()

@@ -62,20 +62,31 @@ func (n *inode) isSharedTemp() bool {
 	return n.zone == hostZone && n.name == "tmp" && n.isDir() && (n.parent == root || n.parent.name == "var" && n.parent.parent == root)
 }
 
-// outside returns the error for an attempt to modify a path in the host zone.
-func outside(path string) error {
+// outside returns the error for an attempt to modify a path in the host zone. After Isolate, the process may go on, because
+// interpreters try to write caches beside their sources.
+func (d *Disk) outside(path string) error {
+	if d.visible != nil {
+		return ReadOnlyError(path)
+	}
 	return syscalls.Escape("tried to modify " + path + ", which is outside the simulated disk; keep files under Place.Data")
 }
+
+// A ReadOnlyError is the path of a file of the host that a process could not modify.
+type ReadOnlyError string
+
+func (e ReadOnlyError) Error() string { return string(e) + " is outside the simulated disk" }
+
+func (ReadOnlyError) Unwrap() error { return unix.EROFS }
 
 // lookUpReal returns the file that a name in a directory of the host zone refers to, or nil. Only the
 // type, permissions and contents of a real file are visible.
 func (n *inode) lookUpReal(name string) (*inode, error) {
-	child := n.child(name)
-	if child != nil && !child.real {
+	child, isolated := n.child(name), n.disk.visible != nil
+	if child != nil && (!child.real || isolated) || n.disk.root.zone == imageZone {
 		return child, nil
 	}
 	realPath := path.Join(n.path(), name)
-	if isHidden(realPath) {
+	if isHidden(realPath) || isolated && (n.path() == "/dev" || n.isSharedTemp() && !n.disk.visible(realPath)) {
 		return nil, nil
 	}
 	var stat unix.Stat_t
@@ -92,6 +103,9 @@ func (n *inode) lookUpReal(name string) (*inode, error) {
 	switch child.kind() {
 	case unix.S_IFREG:
 		child.backing.length, child.backing.extent = stat.Size, stat.Size
+		if isolated {
+			child.modified = stat.Mtim
+		}
 	case unix.S_IFLNK:
 		var target [unix.PathMax]byte
 		length, err := unix.Readlink(realPath, target[:])
@@ -108,11 +122,12 @@ func (n *inode) openReal() error {
 	if n.backing.fd >= 0 {
 		return nil
 	}
-	fd, err := unix.Open(n.path(), unix.O_RDONLY|unix.O_CLOEXEC, 0)
-	if err == nil {
-		n.backing.fd = fd
+	if n.backing.original == "" {
+		if n.backing.original = n.path(); n.disk.input != nil {
+			n.disk.input(n.backing.original)
+		}
 	}
-	return err
+	return n.backing.openOriginal()
 }
 
 // listReal returns the entries of a real directory, sorted by name. Its allocations do not depend on

@@ -13,9 +13,10 @@ import (
 type zone uint64
 
 const (
-	hostZone zone = iota + 1 // everything outside the other zones; read-only
-	dataZone                 // Config.Data
-	tempZone                 // Config.Temp
+	hostZone  zone = iota + 1 // everything outside the other zones; read-only
+	dataZone                  // Config.Data
+	tempZone                  // Config.Temp
+	imageZone                 // see Disk.MountImage
 )
 
 // An inode is a file of any type.
@@ -39,6 +40,7 @@ type inode struct {
 	device   device        // of a simulated device or standard stream
 	text     func() string // of a generated file
 	real     bool          // it mirrors a file of the real file system
+	bound    bool          // it is a symbolic link that is always followed; see Disk.bind
 	evidence bool          // see cluster.IsEvidence
 
 	locks  []lock

@@ -370,5 +370,7 @@ func (n *inode) list() ([]entry, error) {
 	case n.real:
 		return n.listReal()
 	}
-	return slices.DeleteFunc(slices.Clone(n.entries), func(e entry) bool { return e.node.real }), nil
+	return slices.DeleteFunc(slices.Clone(n.entries), func(e entry) bool {
+		return e.node.real || n == n.disk.data && e.name == volumesDir
+	}), nil
 }

@@ -14,7 +14,7 @@ const lockInterval = time.Millisecond
 // A lock is an advisory lock on the bytes from start up to end. Locks of flock cover the imaginary
 // byte -1, so they do not interact with those of fcntl.
 type lock struct {
-	owner      *openFile // nil for a POSIX lock, which belongs to the node's only process
+	owner      any // an *openFile, or the *Table of the process that has a POSIX lock
 	start, end int64
 	kind       int16 // F_RDLCK, F_WRLCK or, in a request, F_UNLCK
 }
@@ -53,7 +53,7 @@ func (n *inode) setLock(request lock) {
 	n.locks = locks
 }
 
-func (n *inode) unlockAll(owner *openFile) {
+func (n *inode) unlockAll(owner any) {
 	n.locks = slices.DeleteFunc(n.locks, func(l lock) bool { return l.owner == owner })
 }
 
@@ -87,11 +87,12 @@ func (f *openFile) flock(how int) error {
 }
 
 // lockRange executes the locking commands of fcntl.
-func (f *openFile) lockRange(command int, arg *unix.Flock_t) error {
+func (f *openFile) lockRange(process *Table, command int, arg *unix.Flock_t) error {
 	request, err := f.parseLock(arg)
 	if err != nil {
 		return err
 	}
+	request.owner = process
 	if command == unix.F_OFD_GETLK || command == unix.F_OFD_SETLK || command == unix.F_OFD_SETLKW {
 		request.owner = f
 	}
@@ -100,6 +101,9 @@ func (f *openFile) lockRange(command int, arg *unix.Flock_t) error {
 		arg.Type = unix.F_UNLCK
 		if held := f.node.conflict(request); held != nil {
 			*arg = unix.Flock_t{Type: held.kind, Start: held.start, Pid: -1}
+			if holder, ok := held.owner.(*Table); ok {
+				arg.Pid = holder.pid
+			}
 			if held.end != math.MaxInt64 {
 				arg.Len = held.end - held.start
 			}

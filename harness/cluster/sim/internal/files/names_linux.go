@@ -17,7 +17,7 @@ func (l location) checkFree() error {
 	case l.dir.zone == hostZone && isHidden(l.path()) && !l.dir.contains(l.dir.disk.data): // as in a container; servers that tune the kernel go on
 		return unix.EROFS
 	case l.dir.zone == hostZone:
-		return outside(l.path())
+		return l.dir.disk.outside(l.path())
 	}
 	return nil
 }
@@ -131,7 +131,7 @@ func (t *Table) create(dirfd int, name string, mode uint32, target string) error
 	if at.isEvidence() { // only open creates evidence files
 		return unix.EPERM
 	}
-	n := t.disk.newInode(at.dir.zone, mode)
+	n := t.newInode(at.dir.zone, mode)
 	n.target = target
 	return at.add(n)
 }
@@ -197,7 +197,7 @@ func (t *Table) unlink(dirfd int, name string, flags int) error {
 	case at.isMountPoint():
 		return unix.EBUSY
 	case at.dir.zone == hostZone:
-		return outside(at.path())
+		return at.dir.disk.outside(at.path())
 	case len(at.node.entries) > 0:
 		return unix.ENOTEMPTY
 	}
@@ -235,9 +235,9 @@ func checkRename(from, to location, flags int) error {
 	case from.node == nil || to.dir.links == 0:
 		return unix.ENOENT
 	case from.dir.zone == hostZone:
-		return outside(from.path())
+		return from.dir.disk.outside(from.path())
 	case to.dir.zone == hostZone:
-		return outside(to.path())
+		return to.dir.disk.outside(to.path())
 	case from.dir.zone != to.dir.zone || from.isEvidence() || to.isEvidence():
 		return unix.EXDEV
 	case to.node != nil && flags == unix.RENAME_NOREPLACE:

@@ -110,7 +110,7 @@ func (n *inode) resolve(rest string, follow following) (location, error) {
 		switch {
 		case err != nil:
 			return location{}, err
-		case child != nil && child.kind() == unix.S_IFLNK && (after != "" || follow.applies(slash)):
+		case child != nil && child.kind() == unix.S_IFLNK && (after != "" || child.bound || follow.applies(slash)):
 			if symlinks++; symlinks > maxSymlinks {
 				return location{}, unix.ELOOP
 			}

@@ -16,4 +16,4 @@ func (t *Table) FindSocket(path string) (file any, err error) {
 }
 
 // Owner returns the user and group of the process, which own the files that it creates.
-func (t *Table) Owner() (uid, gid uint32) { return t.disk.uid, t.disk.gid }
+func (t *Table) Owner() (uid, gid uint32) { return t.uid, t.gid }

@@ -20,11 +20,18 @@ type Table struct {
 	antithesis     io.Writer
 	cwd            *inode
 	umask          uint32
-	standard       [3]*openFile // descriptors 0 to 2
-	files          []*openFile  // descriptors from syscalls.FirstFile; nil if free
+	uid, gid       uint32
+	pid            int32
 	mappings       []mapping
-	lastWatch      int32
 	remote         bool // see SetRemote
+	*descriptors
+}
+
+// descriptors are shared by a table and those from its Fork.
+type descriptors struct {
+	standard  [3]*openFile // descriptors 0 to 2
+	files     []*openFile  // descriptors from syscalls.FirstFile; nil if free
+	lastWatch int32
 }
 
 // An openFile is an open file description, which duplicated descriptors share.
@@ -44,7 +51,7 @@ type openFile struct {
 func (t *Table) SetAntithesis(w io.Writer) { t.antithesis = w }
 
 func newTable(d *Disk, stdout, stderr io.Writer) *Table {
-	t := &Table{disk: d, stdout: stdout, stderr: stderr, antithesis: io.Discard, cwd: d.data, umask: 0o022}
+	t := &Table{disk: d, stdout: stdout, stderr: stderr, antithesis: io.Discard, cwd: d.data, umask: 0o022, uid: d.uid, gid: d.gid, pid: -1, descriptors: new(descriptors)}
 	dev := d.root.child("dev")
 	t.standard = [3]*openFile{
 		{node: dev.child("stdin"), flags: unix.O_RDONLY, descriptors: 1},
@@ -126,7 +133,7 @@ func (t *Table) drop(f *openFile) {
 	if f == nil {
 		return
 	}
-	f.node.unlockAll(nil)
+	f.node.unlockAll(t)
 	if f.descriptors--; f.descriptors > 0 {
 		return
 	}
@@ -175,7 +182,7 @@ func (t *Table) fcntl(f *openFile, c *syscalls.Call) (int, error) {
 		f.flags = f.flags&^settable | c.Int(2)&settable
 		return 0, nil
 	case unix.F_GETLK, unix.F_SETLK, unix.F_SETLKW, unix.F_OFD_GETLK, unix.F_OFD_SETLK, unix.F_OFD_SETLKW:
-		return 0, f.lockRange(command, (*unix.Flock_t)(c.Pointer(2)))
+		return 0, f.lockRange(t, command, (*unix.Flock_t)(c.Pointer(2)))
 	}
 	return 0, unix.EINVAL
 }
@@ -233,7 +240,7 @@ func (t *Table) findOrCreate(dirfd int, name string, flags int, mode uint32) (n 
 	if err := at.checkFree(); err != nil {
 		return nil, false, err
 	}
-	n = t.disk.newInode(at.dir.zone, unix.S_IFREG|mode&0o7777&^t.umask)
+	n = t.newInode(at.dir.zone, unix.S_IFREG|mode&0o7777&^t.umask)
 	n.evidence = at.isEvidence()
 	return n, true, at.add(n)
 }
@@ -257,7 +264,11 @@ func (f *openFile) prepare(truncate bool) (err error) {
 	case n.backing == nil:
 		return syscalls.Escape("tried to open the real device, pipe or socket " + n.path())
 	case n.zone == hostZone && modifies:
-		return outside(n.path())
+		return n.disk.outside(n.path())
+	case modifies:
+		if err := n.backing.detach(); err != nil {
+			return err
+		}
 	}
 	if f.contents, err = n.openRegular(); err != nil || !truncate {
 		return err

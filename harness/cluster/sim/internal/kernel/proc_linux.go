@@ -1,6 +1,7 @@
 package kernel
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"strings"
@@ -71,14 +72,16 @@ const residentKiB = 16384
 
 func (p *Process) procLink() string { return fmt.Sprint("/proc/", p.config.PID) }
 
-// publishProc creates the process's files in /proc and /sys.
-func (p *Process) publishProc() {
+// PublishProc creates the files in /proc and /sys, with this process as /proc/self.
+func (p *Process) PublishProc(name string, args []string) {
+	p.name, p.config.Args = [16]byte{}, args
+	copy(p.name[:len(p.name)-1], name)
 	files := p.config.Files
 	for _, file := range procFiles {
 		files.Publish(file[0], func() string { return p.expand(file[1]) })
 	}
 	for _, link := range [...][2]string{
-		{p.procLink(), "self"}, {"/proc/mounts", "self/mounts"}, {"/proc/net", "self/net"}, {"/proc/self/exe", "/usr/local/bin/" + p.config.Args[0]},
+		{p.procLink(), "self"}, {"/proc/mounts", "self/mounts"}, {"/proc/net", "self/net"}, {"/proc/self/exe", "/usr/local/bin/" + name},
 		{"/proc/self/fd/0", "/dev/stdin"}, {"/proc/self/fd/1", "/dev/stdout"}, {"/proc/self/fd/2", "/dev/stderr"},
 	} {
 		files.PublishLink(link[0], link[1])
@@ -100,7 +103,7 @@ func (p *Process) expand(text string) string {
 	return strings.NewReplacer(
 		"{pid}", fmt.Sprint(p.config.PID), "{name}", unix.ByteSliceToString(p.name[:]), "{args}", strings.Join(p.config.Args, "\x00")+"\x00",
 		"{uids}", strings.Repeat(fmt.Sprint("\t", uid), 4), "{gids}", strings.Repeat(fmt.Sprint("\t", gid), 4),
-		"{host}", p.config.Node, "{processors}", processors, "{times}", times, "{routes}", sockets.Routes(),
+		"{host}", cmp.Or(p.config.Host, p.config.Node), "{processors}", processors, "{times}", times, "{routes}", sockets.Routes(),
 		"{memory}", fmt.Sprint(p.config.Memory), "{total}", fmt.Sprint(p.config.Memory>>10), "{free}", fmt.Sprint(max(p.config.Memory>>10-residentKiB, 0)),
 		"{uptime}", fmt.Sprintf("%.2f", uptime.Seconds()), "{boot}", fmt.Sprint((p.clock(unix.CLOCK_REALTIME)-int64(uptime))/int64(time.Second)),
 		"{boot_id}", fmt.Sprintf("%x-%x-%x-%x-%x", id[:4], id[4:6], id[6:8], id[8:10], id[10:16]),

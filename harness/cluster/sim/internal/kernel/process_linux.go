@@ -23,6 +23,7 @@ import (
 // A Config describes a process. The clients need only Stack and Escaped.
 type Config struct {
 	Node    cluster.Node
+	Host    string // the host name, if that is not Node
 	PID     int
 	TempDir string
 	Stack   *sockets.Stack
@@ -52,28 +53,37 @@ type Process struct {
 
 	started time.Time
 	name    [16]byte // see PR_SET_NAME
-	refused string   // see Refused
+	refused *string  // see Refused; shared with the children
 }
 
 // InterceptClients connects the goroutines of the bubble that belong to no node to the simulated network.
 func InterceptClients(config Config) *Process {
 	config.Node = cluster.Clients
-	p := &Process{config: config, sockets: config.Stack.NewTable(cluster.Clients)}
+	p := &Process{config: config, sockets: config.Stack.NewTable(cluster.Clients), refused: new(string)}
 	hooks.InterceptClients(p, unix.SYS_SOCKET)
 	return p
 }
 
 // NewProcess returns a node's process, which Run starts.
 func NewProcess(config Config) *Process {
-	p := &Process{config: config, sockets: config.Stack.NewTable(config.Node), started: time.Now()}
+	p := &Process{config: config, sockets: config.Stack.NewTable(config.Node), started: time.Now(), refused: new(string)}
 	if len(config.Args) > 0 {
-		copy(p.name[:len(p.name)-1], config.Args[0])
-		p.publishProc()
+		p.PublishProc(config.Args[0], config.Args)
 	}
-	p.sockets.AllowUnix(config.Files, config.PID)
 	p.goroutines = hooks.NewNode(p, config.StallOdds)
 	return p
 }
+
+// Fork returns a child process, which shares the descriptors and the goroutines. Only the first process is killed.
+func (p *Process) Fork(pid int) *Process {
+	child := *p
+	child.config.PID, child.config.Files = pid, p.config.Files.Fork()
+	child.config.Files.SetPID(pid)
+	return &child
+}
+
+// Files returns the process's files.
+func (p *Process) Files() *files.Table { return p.config.Files }
 
 // Run makes the calling goroutine the process's main goroutine. It never returns.
 func (p *Process) Run(main func() error) {
@@ -115,6 +125,9 @@ func (p *Process) Syscall(trap uintptr, args [6]uintptr, stackLow, stackHigh uin
 // Execute executes a system call, and blocks if that does. If the call is not simulated, it fails with
 // EPERM, and escape says what the process tried to do.
 func (p *Process) Execute(c *syscalls.Call) (result uintptr, errno syscall.Errno, escape syscalls.Escape) {
+	if p.config.Files != nil { // processes that share their sockets have different working directories
+		p.sockets.AllowUnix(p.config.Files, p.config.PID)
+	}
 	result, err := p.inotify(c)
 	if err == syscalls.ErrNotHandled {
 		result, err = p.sockets.Do(c)
@@ -134,6 +147,9 @@ func (p *Process) Execute(c *syscalls.Call) (result uintptr, errno syscall.Errno
 	} else if !isErrno && !errors.As(err, &errno) {
 		errno = unix.EIO
 	}
+	if name, ok := err.(files.ReadOnlyError); ok {
+		p.Refuse("to modify " + string(name) + ", which is outside the data directory")
+	}
 	p.noteRefusal(c, errno)
 	return ^uintptr(0), errno, escape
 }
@@ -143,18 +159,21 @@ func (p *Process) noteRefusal(c *syscalls.Call, errno syscall.Errno) {
 	switch opens := c.Trap == unix.SYS_OPENAT; {
 	case c.Trap == unix.SYS_PIPE2: // Go asks for a pipe only in order to splice
 	case errno == unix.ENOSYS, errno == unix.ENOTSUP, errno == unix.EINVAL && c.Trap == unix.SYS_PRCTL:
-		p.refused = "the system call " + syscalls.Name(c.Trap)
+		p.Refuse("the system call " + syscalls.Name(c.Trap))
 	case errno == unix.ENETUNREACH:
-		p.refused = "a packet for a host outside the cluster"
+		p.Refuse("a packet for a host outside the cluster")
 	case opens && (errno == unix.ENOENT || errno == unix.EROFS):
 		if name := c.String(1); strings.HasPrefix(name, "/sys/") || strings.HasPrefix(name, "/proc/") && !strings.HasPrefix(name, Root) {
-			p.refused = "to open " + name
+			p.Refuse("to open " + name)
 		}
 	}
 }
 
 // Refused describes the last thing that the simulation has refused the process, as in "the system call statx". It may be empty.
-func (p *Process) Refused() string { return p.refused }
+func (p *Process) Refused() string { return *p.refused }
+
+// Refuse sets what Refused returns.
+func (p *Process) Refuse(what string) { *p.refused = what }
 
 // inotify executes the calls of inotify(7), whose descriptors can be polled like sockets.
 func (p *Process) inotify(c *syscalls.Call) (uintptr, error) {
@@ -180,6 +199,9 @@ func (p *Process) inotify(c *syscalls.Call) (uintptr, error) {
 
 // Go calls f in a goroutine that ends with the process, and that may call Execute.
 func (p *Process) Go(f func()) { p.goroutines.Go(f) }
+
+// GoDetached is like Go, but Kill does not end the goroutine.
+func (p *Process) GoDetached(f func()) { hooks.NewNode(p, 0).Go(f) }
 
 // Sockets returns the process's sockets.
 func (p *Process) Sockets() *sockets.Table { return p.sockets }

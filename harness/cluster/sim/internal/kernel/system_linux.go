@@ -1,6 +1,7 @@
 package kernel
 
 import (
+	"cmp"
 	"crypto/rand"
 	"runtime"
 	"slices"
@@ -39,7 +40,7 @@ func (p *Process) system(c *syscalls.Call) (uintptr, error) {
 		name := (*unix.Utsname)(c.Pointer(0))
 		*name = unix.Utsname{}
 		copy(name.Sysname[:], "Linux")
-		copy(name.Nodename[:], p.config.Node)
+		copy(name.Nodename[:], cmp.Or(p.config.Host, p.config.Node))
 		copy(name.Release[:], kernelRelease)
 		copy(name.Machine[:], machines[runtime.GOARCH])
 	case unix.SYS_SYSINFO:

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
 	"github.com/rashomon-io/rashomon/internal/world/protocol"
 )
@@ -31,7 +32,7 @@ func signatureOf(trap uintptr) *protocol.Signature {
 	if trap >= protocol.MaxTrap {
 		return &protocol.Signature{}
 	}
-	return &signatureTable[trap]
+	return &kernel.Signatures[trap]
 }
 
 // executeRequests executes the requests of the turn that has ended. If the program has exited, only

@@ -35,38 +35,13 @@ type Config struct {
 	// Wall converts virtual time to the program's wall clock, which it has read that often since the last call.
 	Wall func(now, reads int64) int64
 	// Exited is called when the program ends by itself or escapes, and must call Kill.
-	Exited func(Exit)
+	Exited func(kernel.Exit)
 	// Covered, if not nil, is called by Kill with Path and with the coverage data, which it must not keep.
 	Covered func(path string, metadata, counters []byte)
 	// Sites has the breakpoints that apply to the program, and receives its visits.
 	Sites *Sites
 	// Inspection may be nil.
 	Inspection *inspect.Session
-}
-
-// An Exit is how a program ended. As an error, it reads like that of package os/exec.
-type Exit struct {
-	Code   int
-	Signal syscall.Signal // not 0 if that ended it
-	// Escaped is set if the simulation ended it, and has reported why to Kernel.Escaped.
-	Escaped bool
-	// OutOfMemory is set if it was killed because it exceeded Kernel.Memory.
-	OutOfMemory bool
-}
-
-func (e Exit) Error() string {
-	if e.Signal != 0 {
-		return "signal: " + e.Signal.String()
-	}
-	return fmt.Sprint("exit status ", e.Code)
-}
-
-// ExitCode returns the exit status, or -1 after a signal.
-func (e Exit) ExitCode() int {
-	if e.Signal != 0 {
-		return -1
-	}
-	return e.Code
 }
 
 // A Process is one start of a program.
@@ -124,7 +99,7 @@ func Start(config Config) (*Process, error) {
 	config.Kernel.Files.SetRemote()
 	p.kernel = kernel.NewProcess(config.Kernel)
 	h := child.header
-	h.Traces, h.DelayGap, h.HarnessPID, h.Signatures = config.Inspection.Traces(), int64(config.DelayGap), int64(os.Getpid()), signatureTable
+	h.Traces, h.DelayGap, h.HarnessPID, h.Signatures = config.Inspection.Traces(), int64(config.DelayGap), int64(os.Getpid()), kernel.Signatures
 	h.MemoryLimit, h.DiskLimit = uint64(config.Kernel.Memory), uint64(config.DiskLimit)
 	if config.Inspection.TakesCensus() {
 		h.Traces, p.descriptors = true, map[uintptr]opening{}
@@ -196,7 +171,7 @@ func (p *Process) run() {
 				p.awaitEvent()
 			}
 			if p.child.header.Signals&(1<<(unix.SIGKILL-1)) != 0 {
-				p.config.Exited(Exit{Signal: unix.SIGKILL})
+				p.config.Exited(kernel.Exit{Signal: unix.SIGKILL})
 				return
 			}
 		}
@@ -310,7 +285,7 @@ func (p *Process) describeConnection(fd int) {
 }
 
 // diagnose returns how the program ended, and reports an escape if that was the reason.
-func (p *Process) diagnose(status unix.WaitStatus) Exit {
+func (p *Process) diagnose(status unix.WaitStatus) kernel.Exit {
 	h := p.child.header
 	traceback := string(h.Traceback.Bytes[:h.Traceback.Length])
 	switch problem := cmp.Or(string(h.Problem.Bytes[:h.Problem.Length]), string(p.escape)); {
@@ -324,12 +299,12 @@ func (p *Process) diagnose(status unix.WaitStatus) Exit {
 	case p.child.earlyOutput() != "":
 		return p.escaped(fmt.Sprintf("ended before its runtime started, with the message %q", p.child.earlyOutput()))
 	case status.Signaled():
-		return Exit{Signal: status.Signal()}
+		return kernel.Exit{Signal: status.Signal()}
 	}
-	return Exit{Code: status.ExitStatus(), Signal: syscall.Signal(h.FatalSignal), OutOfMemory: h.OutOfMemory}
+	return kernel.Exit{Code: status.ExitStatus(), Signal: syscall.Signal(h.FatalSignal), OutOfMemory: h.OutOfMemory}
 }
 
-func (p *Process) escaped(what string) Exit {
+func (p *Process) escaped(what string) kernel.Exit {
 	p.config.Kernel.Escaped(what)
-	return Exit{Signal: unix.SIGKILL, Escaped: true}
+	return kernel.Exit{Signal: unix.SIGKILL, Escaped: true}
 }

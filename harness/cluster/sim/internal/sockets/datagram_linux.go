@@ -125,6 +125,7 @@ func (s *socket) receiveDatagram(p []byte, peek bool) (size int, from address, e
 	}
 	first := s.inbox[0]
 	if !peek {
+		s.received++
 		s.inbox, s.admitted, s.buffered = slices.Delete(s.inbox, 0, 1), s.admitted-1, s.buffered-first.cost()
 	}
 	copy(p, first.payload)

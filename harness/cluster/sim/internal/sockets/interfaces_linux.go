@@ -35,20 +35,64 @@ func (d *dump) add(kind uint16, body any, attributes ...attribute) {
 	binary.NativeEndian.PutUint32(d.bytes[start:], uint32(len(d.bytes)-start))
 }
 
-// listInterfaces answers the netlink requests for interfaces, addresses and routes. A host has lo and eth0, as in a container.
+// A host has two interfaces, as in a container. These are their indexes.
+const lo, eth0 = 1, 2
+
+// An Interface is a network device.
+type Interface struct {
+	Name     string
+	link     unix.IfInfomsg
+	mtu      uint32
+	hardware []byte
+	address  netip.Prefix
+}
+
+// Interfaces returns those of the table's host.
+func (t *Table) Interfaces() []Interface {
+	const up = unix.IFF_UP | unix.IFF_RUNNING
+	own := t.host.address
+	return []Interface{
+		{"lo", unix.IfInfomsg{Type: unix.ARPHRD_LOOPBACK, Index: lo, Flags: up | unix.IFF_LOOPBACK}, 65536, make([]byte, 6), netip.PrefixFrom(loopback, 8)},
+		{"eth0", unix.IfInfomsg{Type: unix.ARPHRD_ETHER, Index: eth0, Flags: up | unix.IFF_BROADCAST | unix.IFF_MULTICAST}, 1500, append([]byte{2, 0}, own.AsSlice()...), netip.PrefixFrom(own, subnet.Bits())},
+	}
+}
+
+// Describe returns what an ioctl of netdevice(7) stores after the name in struct ifreq, or nil for an unknown request.
+func (i Interface) Describe(request uint32) []byte {
+	number := func(n uint32) []byte { return binary.NativeEndian.AppendUint32(nil, n) }
+	address, hostBits := binary.BigEndian.Uint32(i.address.Addr().AsSlice()), ^uint32(0)>>i.address.Bits()
+	switch request {
+	case unix.SIOCGIFINDEX, unix.SIOCGIFNAME:
+		return number(uint32(i.link.Index))
+	case unix.SIOCGIFFLAGS:
+		return number(i.link.Flags)
+	case unix.SIOCGIFMTU:
+		return number(i.mtu)
+	case unix.SIOCGIFHWADDR:
+		return append(binary.NativeEndian.AppendUint16(nil, i.link.Type), i.hardware...)
+	case unix.SIOCGIFNETMASK:
+		address = ^hostBits
+	case unix.SIOCGIFBRDADDR:
+		address |= hostBits
+	case unix.SIOCGIFADDR:
+	default:
+		return nil
+	}
+	return binary.BigEndian.AppendUint32(number(unix.AF_INET), address)
+}
+
+// listInterfaces answers the netlink requests for interfaces, addresses and routes.
 func (s *socket) listInterfaces(request []byte) error {
 	var header unix.NlMsghdr
 	if _, err := binary.Decode(request, binary.NativeEndian, &header); err != nil {
 		return unix.EINVAL
 	}
-	const lo, eth0, up = 1, 2, unix.IFF_UP | unix.IFF_RUNNING
 	reply, own, bits := dump{sequence: header.Seq}, s.owner.host.address.As4(), uint8(subnet.Bits())
 	switch header.Type {
 	case unix.RTM_GETLINK:
-		reply.add(unix.RTM_NEWLINK, unix.IfInfomsg{Type: unix.ARPHRD_LOOPBACK, Index: lo, Flags: up | unix.IFF_LOOPBACK},
-			attribute{unix.IFLA_IFNAME, []byte("lo\x00")}, attribute{unix.IFLA_MTU, uint32(65536)}, attribute{unix.IFLA_ADDRESS, [6]byte{}})
-		reply.add(unix.RTM_NEWLINK, unix.IfInfomsg{Type: unix.ARPHRD_ETHER, Index: eth0, Flags: up | unix.IFF_BROADCAST | unix.IFF_MULTICAST},
-			attribute{unix.IFLA_IFNAME, []byte("eth0\x00")}, attribute{unix.IFLA_MTU, uint32(1500)}, attribute{unix.IFLA_ADDRESS, append([]byte{2, 0}, own[:]...)})
+		for _, i := range s.owner.Interfaces() {
+			reply.add(unix.RTM_NEWLINK, i.link, attribute{unix.IFLA_IFNAME, []byte(i.Name + "\x00")}, attribute{unix.IFLA_MTU, i.mtu}, attribute{unix.IFLA_ADDRESS, i.hardware})
+		}
 	case unix.RTM_GETADDR:
 		reply.add(unix.RTM_NEWADDR, unix.IfAddrmsg{Family: unix.AF_INET, Prefixlen: 8, Scope: unix.RT_SCOPE_HOST, Index: lo},
 			attribute{unix.IFA_ADDRESS, loopback.As4()}, attribute{unix.IFA_LOCAL, loopback.As4()})

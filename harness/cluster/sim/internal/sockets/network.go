@@ -22,8 +22,8 @@ type Network interface {
 	// Connect opens a stream. When the request arrives, it calls accept with the far end; if that
 	// returns false, the error is ECONNREFUSED.
 	Connect(ctx context.Context, from, to cluster.Node, accept func(Stream) bool) (Stream, error)
-	// Pair returns both ends of a stream within one host.
-	Pair(host cluster.Node) (near, far Stream)
+	// Pair returns both ends of a stream within one host. If it is instant, data takes no time to arrive.
+	Pair(host cluster.Node, instant bool) (near, far Stream)
 	// Send returns when a datagram arrives: never, once or twice. It may corrupt the payload.
 	Send(from, to cluster.Node, payload []byte) []Moment
 }
@@ -37,6 +37,7 @@ type Stream interface {
 	ReadableAt() Moment
 	// WritableAt is the same for TryWrite.
 	WritableAt() Moment
+	State() StreamState
 	// Notify sets the functions that are called with the time at which those answers may change.
 	Notify(read, write func(Moment))
 	CloseWrite()
@@ -45,6 +46,14 @@ type Stream interface {
 	// Abort resets the connection.
 	Abort()
 	SetTimeouts(Timeouts)
+}
+
+// A StreamState is what has arrived at a Stream.
+type StreamState struct {
+	Unread            int
+	Ended, WritesShut bool   // the peer, and this end, have finished writing
+	Failure           error  // such as ECONNRESET
+	Until             Moment // when that will change, as far as is known
 }
 
 // Timeouts say when a stream gives up on a peer that does not answer; see tcp(7).

@@ -21,6 +21,7 @@ const (
 // inherits them. Others are accepted and ignored.
 type options struct {
 	reuseAddress, reusePort, v6Only, keepAlive int32 // 0 or 1
+	noDelay                                    int32 // likewise, and only for getsockopt
 	keepIdle, keepInterval                     int32 // seconds
 	keepCount                                  int32
 	userTimeout                                int32 // milliseconds
@@ -42,6 +43,8 @@ func (o *options) find(level, name int) (value *int32, least, most int32) {
 		return &o.keepAlive, 0, 0
 	case [2]int{unix.IPPROTO_IPV6, unix.IPV6_V6ONLY}:
 		return &o.v6Only, 0, 0
+	case [2]int{unix.IPPROTO_TCP, unix.TCP_NODELAY}:
+		return &o.noDelay, 0, 0
 	case [2]int{unix.IPPROTO_TCP, unix.TCP_KEEPIDLE}:
 		return &o.keepIdle, 1, maxKeepTime
 	case [2]int{unix.IPPROTO_TCP, unix.TCP_KEEPINTVL}:
@@ -109,6 +112,9 @@ func (s *socket) option(c *syscalls.Call) error {
 	switch value := (*int32)(c.Pointer(3)); c.Int(2) {
 	case unix.SO_ERROR:
 		s.admitDatagrams()
+		if s.owner.traced && s.stream != nil && !s.broken && s.stream.State().Failure != nil { // poll has reported it
+			s.failure, s.broken = errnoOf(s.stream.State().Failure), true
+		}
 		*value = int32(s.takeFailure(0))
 	case unix.SO_TYPE:
 		*value = int32(s.kind)
@@ -123,8 +129,8 @@ func (s *socket) option(c *syscalls.Call) error {
 			*(*unix.Linger)(c.Pointer(3)) = s.options.linger
 		}
 	case unix.SO_PEERCRED:
-		if s.peer != nil && size >= unix.SizeofUcred {
-			*(*unix.Ucred)(c.Pointer(3)) = s.peer.owner.credentials
+		if s.peer != nil {
+			copy(unsafe.Slice((*byte)(c.Pointer(3)), size), (*[unix.SizeofUcred]byte)(unsafe.Pointer(&s.peer.credentials))[:])
 		}
 	case unix.SO_RCVBUF, unix.SO_SNDBUF:
 		if *value = streamBuffer; s.kind == unix.SOCK_DGRAM && c.Int(2) == unix.SO_RCVBUF {

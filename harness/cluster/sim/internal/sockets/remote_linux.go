@@ -2,17 +2,29 @@ package sockets
 
 import (
 	"io"
+	"time"
 	"unsafe"
 )
 
 // An Alarm lets one goroutine wait for many sockets, on behalf of a process that has its own poller.
-type Alarm struct{ waiter waiter }
+type Alarm struct {
+	// Latency is how long it takes to notice an event.
+	Latency time.Duration
+	waiter  waiter
+}
 
 // Wait sleeps until the given time, or an earlier one that is passed to RingBy meanwhile.
-func (a *Alarm) Wait(until Moment) { a.waiter.wait(until) }
+func (a *Alarm) Wait(until Moment) { a.waiter.wait(a.noticed(until)) }
 
 // RingBy makes a pending Wait return at the given time, if that is earlier.
-func (a *Alarm) RingBy(at Moment) { a.waiter.wakeBy(at) }
+func (a *Alarm) RingBy(at Moment) { a.waiter.wakeBy(a.noticed(at)) }
+
+func (a *Alarm) noticed(at Moment) Moment {
+	if a.Latency == 0 || at > Never-int64(a.Latency) {
+		return at
+	}
+	return max(at, now()) + int64(a.Latency)
+}
 
 // Watch returns when a call on a socket will not return EAGAIN, as far as is known at the time at. The mode
 // is 'r' or 'w'. Until the returned time has come, the alarm rings whenever the answer may change.

@@ -47,6 +47,10 @@ type endpoint struct {
 	inbox []datagram // in order of arrival
 	// The first of them have been admitted to the receive buffer, where they take buffered bytes.
 	admitted, buffered int
+
+	received    int64 // how many bytes, datagrams or connections the process has taken
+	shortWrites int64
+	readiness   Readiness // the last one that was computed
 }
 
 func (t *Table) newSocket(family, kind int) *socket {
@@ -61,12 +65,14 @@ func (e *endpoint) open() *socket {
 }
 
 func (e *endpoint) wakeReaders(at Moment) {
+	e.readiness.Until = 0
 	for _, s := range e.descriptors {
 		s.reader.wakeBy(at)
 	}
 }
 
 func (e *endpoint) wakeWriters(at Moment) {
+	e.readiness.Until = 0
 	for _, s := range e.descriptors {
 		s.writer.wakeBy(at)
 	}
@@ -84,7 +90,7 @@ func (s *socket) listen() error {
 		if s.name == "" || s.stream != nil {
 			return unix.EINVAL
 		}
-		s.listening = true
+		s.listening, s.credentials = true, s.owner.credentials
 		return nil
 	}
 	if s.local.IsValid() && s.conflicts(s.local, true) {
@@ -102,6 +108,7 @@ func (s *socket) accept() (*socket, error) {
 		return nil, unix.EAGAIN
 	}
 	first := s.incoming[0]
+	s.received++
 	s.incoming = slices.Delete(s.incoming, 0, 1)
 	return first, nil
 }
@@ -213,6 +220,9 @@ func (s *socket) receive(p []byte, peek bool) (size int, from address, err error
 		return 0, from, s.takeFailure(unix.ENOTCONN)
 	}
 	size, err = s.stream.TryRead(p, peek)
+	if !peek {
+		s.received += int64(size)
+	}
 	if err == nil || err == io.EOF || err == unix.EAGAIN && s.readsShut {
 		return size, from, nil
 	}
@@ -246,8 +256,13 @@ func (s *socket) send(p []byte, to address) (int, error) {
 		return 0, unix.EAGAIN
 	case s.stream == nil:
 		return 0, s.takeFailure(unix.EPIPE)
+	case s.peer != nil && len(s.peer.descriptors) == 0:
+		return 0, unix.EPIPE
 	}
 	n, err := s.stream.TryWrite(p)
+	if n < len(p) {
+		s.shortWrites++
+	}
 	switch {
 	case err == nil:
 		return n, nil
@@ -288,6 +303,9 @@ func (e *endpoint) release(reset bool) {
 	h.bound = slices.DeleteFunc(h.bound, func(other *socket) bool { return other.endpoint == e })
 	if e.key != nil {
 		delete(h.unix, e.key)
+	}
+	if e.peer != nil {
+		e.peer.readiness.Until = 0
 	}
 	for _, unaccepted := range e.incoming {
 		unaccepted.close(true)

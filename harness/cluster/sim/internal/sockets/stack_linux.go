@@ -1,6 +1,7 @@
 package sockets
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -29,6 +30,7 @@ type Stack struct {
 // A host is a node or the clients. It outlives processes.
 type host struct {
 	name      cluster.Node
+	aliases   []string
 	address   netip.Addr
 	bound     []*socket
 	unix      map[any]*endpoint // the bound Unix domain sockets, by file or abstractName
@@ -55,10 +57,28 @@ func (s *Stack) Lookup(name string) string {
 	if name == "localhost" {
 		return loopback.String()
 	}
-	if h := s.named(name); h != nil {
-		return h.address.String()
+	for _, h := range s.hosts {
+		if h.name == name || slices.Contains(h.aliases, name) {
+			return h.address.String()
+		}
 	}
 	return ""
+}
+
+// AddAlias gives a host another name.
+func (s *Stack) AddAlias(name cluster.Node, alias string) {
+	if h, alias := s.named(name), strings.ToLower(alias); alias != "" && alias != name && !slices.Contains(h.aliases, alias) {
+		h.aliases = append(h.aliases, alias)
+	}
+}
+
+// Hosts returns the text of /etc/hosts.
+func (s *Stack) Hosts() string {
+	text := "127.0.0.1 localhost\n"
+	for _, h := range s.hosts {
+		text += fmt.Sprintln(h.address, strings.Join(append(slices.Clip(h.aliases), h.name), " "))
+	}
+	return text
 }
 
 func (s *Stack) named(name cluster.Node) *host {

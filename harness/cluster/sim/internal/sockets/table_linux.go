@@ -14,9 +14,10 @@ import (
 
 // A Table holds the sockets of one process.
 type Table struct {
-	stack *Stack
-	host  *host
-	node  bool
+	stack  *Stack
+	host   *host
+	node   bool
+	traced bool // see SetTraced
 
 	files       FileSystem // nil until AllowUnix
 	credentials unix.Ucred
@@ -85,7 +86,8 @@ func (t *Table) Do(c *syscalls.Call) (uintptr, error) {
 	}
 	for {
 		result, mode, err := t.onSocket(s, c)
-		if err != unix.EAGAIN && err != unix.EINPROGRESS || s.nonblocking || messageFlags(c)&unix.MSG_DONTWAIT != 0 {
+		s.readiness.Until = 0
+		if err != unix.EAGAIN && err != unix.EINPROGRESS || s.nonblocking || t.traced || messageFlags(c)&unix.MSG_DONTWAIT != 0 {
 			return result, err
 		}
 		if s.poll(mode, true) != hooks.PollOK {

@@ -33,6 +33,9 @@ func (s *socket) receiveCall(c *syscalls.Call) (uintptr, error) {
 	if err == nil && c.Trap == unix.SYS_RECVFROM {
 		s.encodeSender(c.Pointer(4), (*uint32)(c.Pointer(5)), from)
 	}
+	if flags&unix.MSG_TRUNC != 0 && s.owner.traced {
+		return uintptr(size), err
+	}
 	return uintptr(min(size, c.Int(2))), err
 }
 

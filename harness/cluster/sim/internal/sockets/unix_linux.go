@@ -31,8 +31,9 @@ func (t *Table) AllowUnix(files FileSystem, pid int) {
 type unixState struct {
 	// name and peerName are paths, or abstract names that start with a zero byte, or empty.
 	name, peerName string
-	key            any       // its key in host.unix, if it is bound
-	peer           *endpoint // nil until it is connected
+	key            any        // its key in host.unix, if it is bound
+	peer           *endpoint  // nil until it is connected
+	credentials    unix.Ucred // of the process that has connected it, or that listens
 }
 
 func (t *Table) checkUnix(kind, protocol int) error {
@@ -61,6 +62,7 @@ func (t *Table) socketpair(family, flags, protocol int, fds *[2]int32) error {
 // pair stores the descriptors of two connected Unix domain sockets, which also serve as a pipe.
 func (t *Table) pair(flags int, fds *[2]int32) {
 	near, far := t.newSocket(unix.AF_UNIX, kindOf(flags)), t.newSocket(unix.AF_UNIX, kindOf(flags))
+	near.credentials, far.credentials = t.credentials, t.credentials
 	near.join(far)
 	fds[0], fds[1] = int32(t.add(near, flags)), int32(t.add(far, flags))
 }
@@ -69,7 +71,7 @@ func (t *Table) pair(flags int, fds *[2]int32) {
 func (s *socket) join(far *socket) {
 	s.peer, s.peerName, far.peer, far.peerName = far.endpoint, far.name, s.endpoint, s.name
 	if s.kind == unix.SOCK_STREAM {
-		a, b := s.owner.stack.network.Pair(s.owner.host.name)
+		a, b := s.owner.stack.network.Pair(s.owner.host.name, s.owner.traced)
 		s.attach(a)
 		far.attach(b)
 	}
@@ -145,6 +147,7 @@ func (s *socket) connectUnix(name string) error {
 	}
 	accepted := found.owner.newSocket(unix.AF_UNIX, unix.SOCK_STREAM)
 	accepted.name = found.name
+	s.credentials, accepted.credentials = s.owner.credentials, found.credentials
 	s.join(accepted)
 	found.incoming = append(found.incoming, accepted)
 	found.wakeReaders(0)

@@ -1,4 +1,4 @@
-package lockstep
+package kernel
 
 import "golang.org/x/sys/unix"
 

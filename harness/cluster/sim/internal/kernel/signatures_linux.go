@@ -1,4 +1,4 @@
-package lockstep
+package kernel
 
 import (
 	"unsafe"
@@ -100,8 +100,8 @@ var signatures = map[uintptr]arguments{
 	unix.SYS_LISTXATTR: {}, unix.SYS_LLISTXATTR: {}, unix.SYS_FLISTXATTR: {}, unix.SYS_REMOVEXATTR: {}, unix.SYS_LREMOVEXATTR: {}, unix.SYS_FREMOVEXATTR: {},
 }
 
-// signatureTable is what each program finds in its protocol.Header.
-var signatureTable = func() (table [protocol.MaxTrap]protocol.Signature) {
+// Signatures has the signature of each call, by its number.
+var Signatures = func() (table [protocol.MaxTrap]protocol.Signature) {
 	for _, calls := range []map[uintptr]arguments{signatures, architectureSignatures} {
 		for trap, args := range calls {
 			table[trap] = protocol.Signature{Known: true, Args: args}

@@ -1,5 +1,5 @@
 //go:build !amd64
 
-package lockstep
+package kernel
 
 var architectureSignatures map[uintptr]arguments

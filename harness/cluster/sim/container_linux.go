@@ -1,0 +1,200 @@
+package sim
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/files"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/tracer"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/logs"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
+)
+
+// containerPath is Docker's PATH for an image that sets none.
+const containerPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+// An imageStore has the images that a simulation has used.
+type imageStore struct {
+	byName   map[string]*imagefiles.Image
+	software []history.Software
+}
+
+// image returns the image of a program. Getting it takes real time.
+func (sys *system) image(program cluster.Program) (image *imagefiles.Image, err error) {
+	sys.builder.mu.Lock()
+	defer sys.builder.mu.Unlock()
+	spec, name := sys.simulation.spec, program.Container.Image
+	if image = sys.images.byName[name]; image != nil {
+		return image, nil
+	}
+	sys.simulation.outside(func(ctx context.Context) {
+		image, err = imagefiles.Get(ctx, program.Container, spec.Services.Builds, spec.Progress)
+	})
+	if err != nil {
+		return nil, err
+	}
+	sys.images.byName[name], sys.images.software = image, append(sys.images.software, history.Software{Image: name, Digest: image.ID})
+	sys.host.inputs.AddValue("the image "+name, image.ID)
+	return image, nil
+}
+
+// A container is the state of a machine that runs an image.
+type container struct {
+	disk     *files.Disk
+	host     cluster.Host
+	untested func(what string)
+
+	image   *imagefiles.Image // of the next start
+	mounted *imagefiles.Image
+	// These apply to each process of the present start.
+	env      []string
+	workDir  string
+	uid, gid uint32
+}
+
+// mount replaces the machine's files by those of the image. The data directories keep their contents.
+func (c *container) mount(program cluster.Program) error {
+	dirs, err := services.DataDirs(program, c.image.Volumes, nil)
+	if err == nil {
+		err = c.disk.MountImage(c.image.Files, dirs)
+	}
+	if err != nil {
+		return err
+	}
+	c.mounted = c.image
+	settings := program.Container.Settings
+	var ignored []string
+	for _, setting := range []struct {
+		name  string
+		given bool
+	}{{"cap_drop", len(settings.CapDrop) > 0}, {"group_add", len(settings.GroupAdd) > 0}, {"shm_size", settings.ShmSize > 0}, {"ulimits", len(settings.Ulimits) > 0}} {
+		if setting.given {
+			ignored = append(ignored, setting.name)
+		}
+	}
+	if len(ignored) > 0 {
+		c.untested("the containers' " + plural.And(ignored) + ", which the simulation does not enforce")
+	}
+	return c.disk.AddFiles(program.Container.Files)
+}
+
+// prepareStart writes the files of a program, and completes its configuration.
+func (c *container) prepareStart(config *tracer.Config, program cluster.Program) (err error) {
+	if c.mounted != c.image {
+		if err := c.mount(program); err != nil {
+			return err
+		}
+	}
+	var entrypoint []string // nil means the image's
+	if program.Path != "" {
+		entrypoint = []string{program.Path}
+	}
+	if config.Args = c.image.CommandLine(entrypoint, program.Args); len(config.Args) == 0 {
+		return fmt.Errorf("image %s has no default command; set the program that nodes run", program.Container.Image)
+	}
+	if config.StopSignal = parseSignal(cmp.Or(c.image.StopSignal, "TERM")); config.StopSignal == 0 {
+		return fmt.Errorf("image %s has the unknown STOPSIGNAL %q", program.Container.Image, c.image.StopSignal)
+	}
+	settings := program.Container.Settings
+	var home string
+	if c.uid, c.gid, home, err = c.image.LookUpUser(cmp.Or(settings.User, c.image.User)); err != nil {
+		return err
+	}
+	defaults := []string{containerPath, "HOSTNAME=" + c.host.Name, "HOME=" + home, logs.AntithesisFile(files.AntithesisDevice).Variable()}
+	c.env, c.workDir = tracedEnv(defaults, c.image.Env, program.Env), path.Join("/", cmp.Or(settings.WorkDir, c.image.WorkDir))
+
+	absolute := datadir.Files(program)
+	maps.DeleteFunc(absolute, func(name string, _ []byte) bool { return !path.IsAbs(name) })
+	relative := cluster.Program{Files: maps.Clone(program.Files), Init: cluster.Init{Files: maps.Clone(program.Init.Files)}}
+	for _, given := range []map[string][]byte{relative.Files, relative.Init.Files} {
+		maps.DeleteFunc(given, func(name string, _ []byte) bool { return path.IsAbs(name) })
+	}
+	absolute[c.workDir+"/"] = nil
+	if err := errors.Join(c.disk.MountEmpty(slices.Sorted(maps.Keys(settings.Tmpfs))), c.disk.AddFiles(absolute)); err != nil {
+		return err
+	}
+	if config.Kernel.Files, err = c.disk.Start(relative, config.Kernel.Stderr, config.Kernel.Stderr); err != nil {
+		return err
+	}
+	return c.enter(config)
+}
+
+// enter gives a program the container's names, user, environment and working directory. After an error, its files are released.
+func (c *container) enter(config *tracer.Config) error {
+	config.Env, config.Contained, config.Kernel.Host = c.env, true, c.host.Name
+	for _, known := range c.host.Knows {
+		name, address, _ := strings.Cut(known, ":")
+		config.ExtraHosts += address + " " + name + "\n"
+	}
+	config.Kernel.Files.SetOwner(c.uid, c.gid)
+	return enterDir(config.Kernel.Files, c.workDir)
+}
+
+// parseSignal returns the signal with a name or a number, or 0.
+func parseSignal(text string) syscall.Signal {
+	if number, err := strconv.ParseUint(text, 10, 6); err == nil {
+		return syscall.Signal(number)
+	}
+	return unix.SignalNum("SIG" + strings.TrimPrefix(strings.ToUpper(text), "SIG"))
+}
+
+// containers is a simulation whose nodes run images.
+type containers struct{ *simulation }
+
+var (
+	_ cluster.Executor    = containers{}
+	_ cluster.Accompanied = containers{}
+)
+
+// Images returns the images that the nodes and companions have run.
+func (c containers) Images() []history.Software { return slices.Clone(c.system.images.software) }
+
+// AwaitCompanions implements cluster.Accompanied.
+func (c containers) AwaitCompanions(ctx context.Context) error { return c.startup.AwaitCompanions(ctx) }
+
+// Execute implements cluster.Executor. The command ends with the node, and stops while that is paused.
+func (c containers) Execute(ctx context.Context, name cluster.Node, command []string, stdout, stderr io.Writer) error {
+	n, sys := c.nodes[name], c.system
+	switch {
+	case n == nil:
+		return fmt.Errorf("unknown node %q", name)
+	case !n.alive():
+		return fmt.Errorf("%s is not running", name)
+	case len(command) == 0:
+		return errors.New("the command is empty")
+	}
+	m := n.machine
+	process := m.configure(sys.nextLaunchPID(), stderr)
+	process.Files = m.disk.Join(stdout, stderr)
+	config := sys.configureTraced(cluster.Program{}, fmt.Sprint(name, " command ", process.PID), process)
+	config.Args, config.Wall, config.Stdin = command, n.clock.showAfter, bytes.NewReader(nil)
+	if err := m.container.enter(&config); err != nil {
+		return err
+	}
+	belong(n.number)
+	l, err := m.commands.startTraced(config)
+	belong(0)
+	if err != nil {
+		return err
+	}
+	defer context.AfterFunc(ctx, func() { m.commands.end(l, kernel.Exit{Signal: syscall.SIGKILL}) })()
+	return errors.Join(l.wait(), ctx.Err())
+}

@@ -1,0 +1,143 @@
+package files
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
+)
+
+// volumesDir is the directory of the data zone that holds a container's other data directories. Listings omit it.
+const volumesDir = ".volumes"
+
+// MountImage replaces the host's files, or those of an earlier image, by the files of a container image. Processes may change
+// them, but faults apply only to the data directories. Each of those starts with what the image has there. Config.Data must be
+// directly in the root.
+func (d *Disk) MountImage(files []imagefiles.File, dataDirs []string) error {
+	data, first := d.data.name, d.root.zone != imageZone
+	provided := func(name string) bool { return name == "dev" || name == "proc" || name == "sys" }
+	d.root.unlink(data) // so that the image's own directory can take its place for a moment
+	d.root.removeChildren(func(name string) bool { return !provided(name) })
+	if first {
+		d.root.zone, d.data.mode, d.temp.mode = imageZone, unix.S_IFDIR|0o777, unix.S_IFDIR|0o1777
+		d.uid, d.gid, d.data.uid, d.data.gid = 0, 0, 0, 0
+		d.hostDir("/sys")
+		d.Isolate(func(string) bool { return false }, nil)
+	}
+	for _, f := range files {
+		if top, _, _ := strings.Cut(f.Path[1:], "/"); provided(top) {
+			continue
+		}
+		n := d.newInode(imageZone, f.Mode)
+		n.uid, n.gid, n.target, n.modified = f.UID, f.GID, f.Target, unix.Timespec{Sec: f.Modified}
+		if b := n.backing; b != nil {
+			b.original, b.length, b.extent = f.Contents, f.Size, f.Size
+		}
+		d.hostDir(path.Dir(f.Path)).link(path.Base(f.Path), n)
+	}
+	if own := d.root.child(data); first && own != nil && own.isDir() {
+		d.data.uid, d.data.gid = own.uid, own.gid
+		if err := (dataTree{d}).replace(d.data, own); err != nil {
+			return err
+		}
+	}
+	d.root.link(data, d.data)
+	for _, dir := range slices.Sorted(slices.Values(dataDirs)) {
+		if err := d.mountVolume(dir); err != nil {
+			return fmt.Errorf("data directory %s: %w", dir, err)
+		}
+	}
+	return nil
+}
+
+func (d *Disk) mountVolume(name string) error {
+	made := d.inodes
+	old, err := d.makeDirs(name)
+	if err != nil || old.zone == dataZone {
+		return err
+	} else if old == d.root {
+		return unix.EBUSY
+	}
+	before := d.inodes
+	volume, err := d.makeDirs(path.Join(d.data.path(), volumesDir, old.path()))
+	if err == nil && volume.number > before {
+		if old.number > made { // the image lacks it
+			old.mode |= 0o777
+		}
+		volume.mode, volume.uid, volume.gid = old.mode, old.uid, old.gid
+		err = dataTree{d}.replace(volume, old)
+	}
+	if err == nil {
+		d.bind(old.parent, old.name, volume)
+	}
+	return err
+}
+
+// makeDirs returns the directory at an absolute path, and creates what is missing. That is durable at once.
+func (d *Disk) makeDirs(name string) (*inode, error) {
+	dir := d.root
+	for part := range strings.FieldsFuncSeq(name, func(r rune) bool { return r == '/' }) {
+		at, err := dir.resolve(part, always)
+		if err != nil {
+			return nil, err
+		}
+		if dir = at.node; dir == nil {
+			if at.dir.zone == hostZone {
+				return nil, unix.EROFS
+			}
+			dir = d.newInode(at.dir.zone, unix.S_IFDIR|0o755)
+			at.dir.link(at.name, dir)
+		} else if !dir.isDir() {
+			return nil, unix.ENOTDIR
+		}
+	}
+	return dir, nil
+}
+
+// MountEmpty empties or creates directories after MountImage, as mounting a tmpfs does.
+func (d *Disk) MountEmpty(names []string) error {
+	for _, name := range names {
+		dir, err := d.makeDirs(name)
+		if err == nil && (dir.zone != imageZone || dir == d.root) {
+			err = errors.New("it is a data directory, or belongs to the simulation")
+		}
+		if err != nil && dir != d.temp {
+			return fmt.Errorf("tmpfs %s: %w", name, err)
+		}
+		dir.removeChildren(func(string) bool { return true })
+		dir.mode = unix.S_IFDIR | 0o1777
+	}
+	return nil
+}
+
+// AddFiles writes files with absolute names after MountImage. A name that ends in a slash is that of a directory.
+func (d *Disk) AddFiles(files map[string][]byte) error {
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		parent, base := path.Split(name)
+		dir, err := d.makeDirs(parent)
+		if err == nil && base != "" {
+			err = d.installIn(dir, base, files[name])
+		}
+		if err != nil {
+			return fmt.Errorf("file %s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+// detach gives a file of an image its own copy of the contents, before they change.
+func (b *backing) detach() error {
+	if b.original == "" {
+		return nil
+	}
+	b.closeReal()
+	source := &backing{node: b.node, fd: -1, original: b.original, length: b.length, extent: b.extent}
+	b.original, b.length, b.extent = "", 0, 0
+	return b.copyFrom(source)
+}

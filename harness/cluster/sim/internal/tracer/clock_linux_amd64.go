@@ -1,0 +1,138 @@
+package tracer
+
+import (
+	"math"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
+)
+
+const (
+	// Each read of the clock advances it by readTime nanoseconds, so that no two are equal. Once it is maxLead ahead of virtual
+	// time, the vDSO makes a system call, in which time can pass.
+	readTime, maxLead = 50, 200_000
+
+	// These are sets of clock IDs. The others measure processor time.
+	wallClocks      = 1<<unix.CLOCK_REALTIME | 1<<unix.CLOCK_REALTIME_COARSE | 1<<unix.CLOCK_REALTIME_ALARM | 1<<unix.CLOCK_TAI
+	monotonicClocks = 1<<unix.CLOCK_MONOTONIC | 1<<unix.CLOCK_MONOTONIC_RAW | 1<<unix.CLOCK_MONOTONIC_COARSE | 1<<unix.CLOCK_BOOTTIME | 1<<unix.CLOCK_BOOTTIME_ALARM
+
+	// relative takes the place of a clock ID for a time that counts from now.
+	relative = math.MaxInt32
+)
+
+// A sharedClock is the state of the vDSO, in nanoseconds.
+type sharedClock struct{ monotonic, limit, wallOffset, wallReads int64 }
+
+// A clock is that of a program.
+type clock struct {
+	shared *sharedClock
+	now    moment
+	origin moment // when the monotonic clock would show 0
+}
+
+// update is called when virtual time has passed.
+func (c *clock) update(wall func(now, reads int64) int64) {
+	c.now = time.Now().UnixNano()
+	s, monotonic := c.shared, c.now-c.origin
+	*s = sharedClock{monotonic: max(s.monotonic, monotonic), limit: monotonic + maxLead, wallOffset: wall(c.now, s.wallReads) - monotonic}
+}
+
+func isWall(id int) bool { return uint32(wallClocks)>>uint(id)&1 != 0 }
+
+func isProcessorTime(id int) bool { return uint32(wallClocks|monotonicClocks)>>uint(id)&1 == 0 }
+
+func (c *clock) read(id int) int64 {
+	const idleness = 100 // a program seems to be busy for this fraction of the time
+	s := c.shared
+	switch s.monotonic += readTime; {
+	case isWall(id):
+		s.wallReads++
+		return s.monotonic + s.wallOffset
+	case isProcessorTime(id):
+		return (s.monotonic - int64(kernel.Uptime)) / idleness
+	}
+	return s.monotonic
+}
+
+// when returns the virtual time at which a clock will show a value. A later jump of the clock does not move it.
+func (c *clock) when(value int64, id int) moment {
+	if id == relative {
+		value += c.shared.monotonic
+	} else if isWall(id) {
+		value -= c.shared.wallOffset
+	}
+	if value <= c.shared.monotonic {
+		return min(value+c.origin, c.now)
+	}
+	return value + c.origin
+}
+
+// until returns the nanoseconds that are left before a time.
+func (c *clock) until(at moment) int64 { return max(at-c.origin-c.shared.monotonic, 0) }
+
+// nanoseconds converts a time, or fails the call if that is invalid.
+func nanoseconds(t unix.Timespec) int64 {
+	const longest = 1 << 32 // seconds, so that sums do not overflow
+	require(t.Sec >= 0 && t.Nsec >= 0 && t.Nsec < 1e9, unix.EINVAL)
+	return min(t.Sec, longest)*1e9 + t.Nsec
+}
+
+func timespecOf(t unix.Timeval) unix.Timespec {
+	return unix.Timespec{Sec: t.Sec + t.Usec/1e6, Nsec: t.Usec % 1e6 * 1e3}
+}
+
+// deadline returns the time of the struct timespec at an address, or never if that is 0.
+func (t *thread) deadline(address uintptr, clock int) moment {
+	if address == 0 {
+		return never
+	}
+	return t.program.clock.when(nanoseconds(load[unix.Timespec](t, address)), clock)
+}
+
+// clockFor returns the clock by which a call with the given flags measures its time.
+func clockFor(id int, flags uintptr) int {
+	if flags&unix.TIMER_ABSTIME == 0 {
+		return relative
+	}
+	return id
+}
+
+func (t *thread) timeCall(a arguments) result {
+	c, r := &t.program.clock, result(0)
+	switch t.trap {
+	case unix.SYS_NANOSLEEP:
+		return t.sleep(relative, a[0], a[1])
+	case unix.SYS_CLOCK_NANOSLEEP:
+		return t.sleep(clockFor(a.int(0), a[1]), a[2], a[3])
+	case unix.SYS_CLOCK_SETTIME, unix.SYS_SETTIMEOFDAY:
+		return fail(unix.EPERM)
+	case unix.SYS_CLOCK_GETTIME:
+		require(a.int(0) <= unix.CLOCK_TAI, unix.EINVAL)
+		store(t, a[1], unix.NsecToTimespec(c.read(a.int(0))))
+	case unix.SYS_GETTIMEOFDAY:
+		store(t, a[0], unix.NsecToTimeval(c.read(unix.CLOCK_REALTIME)/1e3*1e3))
+		store(t, a[1], uint64(0))
+	case unix.SYS_TIME:
+		r = result(c.read(unix.CLOCK_REALTIME) / 1e9)
+		store(t, a[0], r)
+	default:
+		return notMine
+	}
+	if c.shared.monotonic < c.shared.limit {
+		return r
+	}
+	return t.await(condition{deadline: c.now + maxLead, timeout: r, signals: uninterruptible})
+}
+
+func (t *thread) sleep(clock int, requestAt, restAt uintptr) result {
+	require(requestAt != 0, unix.EFAULT)
+	deadline := t.deadline(requestAt, clock)
+	return t.await(condition{deadline: deadline, end: func(r result) result {
+		if r != 0 && clock == relative {
+			store(t, restAt, unix.NsecToTimespec(t.program.clock.until(deadline)))
+		}
+		return r
+	}})
+}

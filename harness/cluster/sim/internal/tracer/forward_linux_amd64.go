@@ -1,0 +1,174 @@
+package tracer
+
+import (
+	"cmp"
+	"runtime"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
+	"github.com/rashomon-io/rashomon/internal/world/protocol"
+)
+
+// execute passes a call to the kernel. Its descriptors are the kernel's, its pointers are to the harness's heap, and it must not block.
+func (t *thread) execute(trap uintptr, a arguments) result {
+	t.program.call = syscalls.Call{Trap: trap, Args: a}
+	return t.resultOf(t.process.kernel.Execute(&t.program.call))
+}
+
+func (t *thread) resultOf(value uintptr, errno unix.Errno, escape syscalls.Escape) result {
+	if escape != "" {
+		t.refuse(string(escape))
+	} else if errno != 0 {
+		return fail(errno)
+	}
+	return result(value)
+}
+
+func addressOf(p []byte) uintptr { return uintptr(unsafe.Pointer(unsafe.SliceData(p))) }
+
+// announcement returns a function that names the thread's present function as the caller in the trace of the disk.
+func (t *thread) announcement() func() {
+	session := t.program.config.Inspection
+	if !session.Traces() {
+		return func() {}
+	}
+	function, file := t.caller()
+	return func() { session.SetCaller(t.program.config.Kernel.Node, function, file, 0) }
+}
+
+// executeAside is like execute for a call that takes virtual time. It keeps a file, which may be nil, and a buffer alive meanwhile.
+func (t *thread) executeAside(trap uintptr, a arguments, f *openFile, buffer []byte) result {
+	m, announce := t.program, t.announcement()
+	var finish func() result
+	if f != nil {
+		f.users++
+	}
+	m.kernel.Go(func() {
+		announce()
+		value, errno, escape := t.process.kernel.Execute(&syscalls.Call{Trap: trap, Args: a})
+		runtime.KeepAlive(buffer)
+		if f != nil {
+			m.release(f)
+		}
+		finish = func() result { return t.resultOf(value, errno, escape) }
+		m.alarm.RingBy(0)
+	})
+	return t.await(condition{deadline: never, signals: uninterruptible, try: func() result {
+		if finish == nil {
+			return blocked
+		}
+		return finish()
+	}})
+}
+
+// forward passes a call of the program to the kernel.
+func (t *thread) forward(trap uintptr, a arguments) result {
+	if trap == unix.SYS_IO_URING_SETUP || trap == unix.SYS_IO_SETUP {
+		t.program.config.Untested("the code of " + t.process.name + " that uses io_uring or AIO, which the simulation lacks")
+	}
+	if trap >= protocol.Stall || !kernel.Signatures[trap].Known {
+		t.refuse(string(syscalls.Unsupported(trap)))
+	}
+	p := t.process
+	var f *openFile
+	switch trap {
+	case unix.SYS_NEWFSTATAT:
+		if f := p.lookUp(a.int(0)); f != nil && !f.isFile() && a[3]&unix.AT_EMPTY_PATH != 0 {
+			return t.callOnNonFile(f, unix.SYS_FSTAT, a[2])
+		}
+	case unix.SYS_FSTAT, unix.SYS_FSTATFS, unix.SYS_LSEEK, unix.SYS_GETDENTS64, unix.SYS_FCNTL, unix.SYS_FLOCK, unix.SYS_FSYNC, unix.SYS_FDATASYNC,
+		unix.SYS_SYNCFS, unix.SYS_SYNC_FILE_RANGE, unix.SYS_FADVISE64, unix.SYS_READAHEAD, unix.SYS_FALLOCATE, unix.SYS_FTRUNCATE,
+		unix.SYS_FCHMOD, unix.SYS_FCHOWN, unix.SYS_FCHDIR:
+		if f = p.file(a.int(0)); !f.isFile() {
+			return t.callOnNonFile(f, trap, a[1])
+		}
+	case unix.SYS_BIND, unix.SYS_LISTEN, unix.SYS_CONNECT, unix.SYS_ACCEPT4, unix.SYS_SHUTDOWN, unix.SYS_GETSOCKNAME, unix.SYS_GETPEERNAME,
+		unix.SYS_SETSOCKOPT, unix.SYS_GETSOCKOPT, unix.SYS_INOTIFY_RM_WATCH:
+		f = p.socket(a.int(0))
+	}
+	if f != nil {
+		a[0] = uintptr(f.fd)
+	}
+	switch trap {
+	case unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_SYNCFS, unix.SYS_SYNC, unix.SYS_MSYNC:
+		return t.executeAside(trap, a, f, nil)
+	}
+	return t.copyAndExecute(trap, a)
+}
+
+// callOnNonFile executes a call for files on a socket or a special file.
+func (t *thread) callOnNonFile(f *openFile, trap, statAt uintptr) result {
+	switch trap {
+	case unix.SYS_FSTAT:
+		mode := cmp.Or(bitsIf(f.isSocket(), unix.S_IFSOCK|0o777), bitsIf(f.stream, unix.S_IFIFO)|0o600)
+		store(t, statAt, unix.Stat_t{Mode: mode, Nlink: 1, Blksize: pageSize, Uid: t.process.users[1], Gid: t.process.groups[1]})
+		return 0
+	case unix.SYS_FCHMOD, unix.SYS_FCHOWN:
+		return 0
+	case unix.SYS_LSEEK, unix.SYS_FADVISE64:
+		return fail(unix.ESPIPE)
+	}
+	return fail(unix.EINVAL)
+}
+
+// maxForwarded limits a buffer of a call that does not read or write a file's contents.
+const maxForwarded = 64 << 10
+
+// copyAndExecute executes a call with copies of the memory that its signature describes.
+func (t *thread) copyAndExecute(trap uintptr, given arguments) result {
+	signature, a := &kernel.Signatures[trap].Args, given
+	memory := t.program.scratch(uintptr(len(a)) * maxForwarded)
+	var parts [len(a)][]byte
+	for i, arg := range signature {
+		if arg.Class == protocol.Path && i > 0 && signature[i-1].Class == protocol.Value && a.int(i-1) != unix.AT_FDCWD {
+			a[i-1] = uintptr(cmp.Or(t.process.lookUp(a.int(i-1)), &openFile{fd: -1}).fd) // what precedes a path is a descriptor
+		}
+		if arg.Class == protocol.Value || a[i] == 0 {
+			continue
+		}
+		part, size := memory[i*maxForwarded:][:maxForwarded], uintptr(arg.Size)
+		switch arg.Class {
+		case protocol.Path:
+			name := t.readString(a[i], unix.PathMax)
+			t.process.prepareProc(name)
+			part[copy(part, name)] = 0
+		case protocol.InBuffer, protocol.OutBuffer:
+			size = min(uintptr(uint32(a[i+1])), maxForwarded)
+			a[i+1] = size
+		case protocol.Address:
+			size = uintptr(load[uint32](t, a[i+1]))
+			require(size <= maxForwarded, unix.EINVAL)
+		default:
+		}
+		if parts[i], a[i] = part[:size], addressOf(part); arg.Class != protocol.OutBuffer {
+			t.read(given[i], parts[i])
+		}
+	}
+	t.announcement()()
+	r := t.executeChecked(trap, a)
+	for i := 0; i < len(parts) && r >= 0; i++ {
+		switch class := signature[i].Class; {
+		case class == protocol.OutBuffer:
+			t.write(given[i], parts[i][:min(int(r), len(parts[i]))])
+		case class == protocol.Output, class == protocol.Address, class == protocol.Commanded && (a.int(1) == unix.F_GETLK || a.int(1) == unix.F_OFD_GETLK):
+			t.write(given[i], parts[i])
+		}
+	}
+	return r
+}
+
+// executeChecked is like execute, but fails the call if it lacks a pointer that the kernel uses without a check.
+func (t *thread) executeChecked(trap uintptr, a arguments) result {
+	switch trap {
+	case unix.SYS_UNAME, unix.SYS_SYSINFO:
+		require(a[0] != 0, unix.EFAULT)
+	case unix.SYS_GETRUSAGE:
+		require(a[1] != 0, unix.EFAULT)
+	case unix.SYS_GETSOCKOPT, unix.SYS_SOCKETPAIR:
+		require(a[3] != 0, unix.EFAULT)
+	}
+	return t.execute(trap, a)
+}

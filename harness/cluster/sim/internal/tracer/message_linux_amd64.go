@@ -1,0 +1,162 @@
+package tracer
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+)
+
+// A messageHeader is a struct msghdr in the program's memory.
+type messageHeader struct {
+	name                   uintptr
+	nameLength, _          uint32
+	spans, count           uintptr
+	control, controlLength uintptr
+	flags, _               uint32
+}
+
+// passedFiles are on their way through a Unix domain socket, with the data from a position up to an end.
+type passedFiles struct {
+	sockets.Position
+	end   int64
+	files []*openFile
+}
+
+// messageCall executes sendmsg, recvmsg, sendmmsg or recvmmsg.
+func (t *thread) messageCall(a arguments, way direction) result {
+	f := t.process.socket(a.int(0))
+	if t.trap == unix.SYS_SENDMSG || t.trap == unix.SYS_RECVMSG {
+		x, finish := t.loadMessage(f, way, a[1], a.int(2))
+		return t.transfer(x, way, finish)
+	}
+	var done result
+	return t.awaitFile(f, way, a.int(3), func() result {
+		for ; done < result(uint32(a[2])); done++ {
+			address := a[1] + uintptr(done)*(unix.SizeofMsghdr+8) // struct mmsghdr adds the length
+			x, finish := t.loadMessage(f, way, address, a.int(3))
+			r := t.attempt(x, way)
+			if r < 0 && x.done == 0 {
+				if done > 0 && a[3]&unix.MSG_WAITFORONE != 0 {
+					break
+				}
+				return r
+			}
+			if store(t, address+unix.SizeofMsghdr, uint32(finish(x.done))); r < 0 { // only a part fitted
+				done++
+				break
+			}
+		}
+		return done
+	}, func(r result) result { return cmp.Or(done, r) })
+}
+
+// loadMessage returns the transfer that a header describes, and the function that updates the header afterwards.
+func (t *thread) loadMessage(f *openFile, way direction, address uintptr, flags int) (*transfer, func(result) result) {
+	h := load[messageHeader](t, address)
+	x := &transfer{file: f, spans: t.loadSpans(h.spans, h.count), flags: flags}
+	if way == writing {
+		x.peer, x.passed = t.loadAddress(h.name, h.nameLength), t.loadRights(h)
+		return x, func(r result) result { return r }
+	}
+	x.takesFiles = true
+	return x, func(r result) result {
+		defer t.program.releaseAll(x.passed)
+		room := max(int(h.controlLength)-unix.SizeofCmsghdr, 0) / 4
+		h.flags = bitsIf(x.truncated, unix.MSG_TRUNC) | bitsIf(len(x.passed) > room, unix.MSG_CTRUNC) | uint32(flags&unix.MSG_CMSG_CLOEXEC)
+		var control []byte
+		if accepted := x.passed[:min(room, len(x.passed))]; len(accepted) > 0 {
+			control = unix.UnixRights(xslices.Map(accepted, func(f *openFile) int {
+				return int(t.process.add(f, 0, int(bitsIf(flags&unix.MSG_CMSG_CLOEXEC != 0, unix.O_CLOEXEC))))
+			})...)
+		}
+		h.controlLength = min(h.controlLength, uintptr(len(control)))
+		t.write(h.control, control[:h.controlLength])
+		store(t, address, h)
+		t.storeSized(h.name, address+unsafe.Offsetof(h.nameLength), x.peer)
+		return r
+	}
+}
+
+// loadRights returns the files of a message's SCM_RIGHTS.
+func (t *thread) loadRights(h messageHeader) (files []*openFile) {
+	require(h.controlLength <= maxForwarded, unix.ENOBUFS)
+	messages, err := unix.ParseSocketControlMessage(loadArray[byte](t, h.control, int(h.controlLength)))
+	require(err == nil, unix.EINVAL)
+	for _, message := range messages {
+		if message.Header.Level == unix.SOL_UDP {
+			t.refuse("sent with UDP_SEGMENT")
+		}
+		message.Data = message.Data[:len(message.Data)&^3]
+		fds, _ := unix.ParseUnixRights(&message) // other messages have no effect here
+		files = append(files, xslices.Map(fds, t.process.file)...)
+	}
+	return files
+}
+
+func (t *thread) sendToSocket(x *transfer, p []byte) result {
+	m, f := t.program, x.file
+	if x.flags&unix.MSG_OOB != 0 {
+		t.refuse("sent urgent data with MSG_OOB")
+	}
+	_, start, connected := m.kernel.Sockets().Positions(f.fd)
+	if len(x.passed) > 0 && !connected {
+		t.refuse("passed descriptors over a socket that is not connected")
+	}
+	length := copy(m.address[:], x.peer)
+	r := t.execute(unix.SYS_SENDTO, arguments{uintptr(f.fd), addressOf(p), uintptr(len(p)), 0, addressOf(m.address[:]), uintptr(length)})
+	if r >= 0 && len(x.passed) > 0 {
+		for _, passed := range x.passed {
+			passed.users++
+		}
+		_, end, _ := m.kernel.Sockets().Positions(f.fd)
+		m.inFlight, x.passed = append(m.inFlight, passedFiles{start, end.Offset, x.passed}), nil
+	}
+	return r
+}
+
+func (t *thread) receiveFromSocket(x *transfer, p []byte) result {
+	m, f := t.program, x.file
+	require(x.flags&unix.MSG_OOB == 0, unix.EINVAL)
+	require(x.flags&unix.MSG_ERRQUEUE == 0, unix.EAGAIN)
+	at, _, _ := m.kernel.Sockets().Positions(f.fd)
+	for _, passed := range m.inFlight { // a read ends with the first data that has descriptors
+		if f.stream && passed.Receiver == at.Receiver {
+			p = p[:min(int64(len(p)), max(passed.end-at.Offset, 1))]
+		}
+	}
+	m.addressLength = maxAddress
+	r := t.execute(unix.SYS_RECVFROM, arguments{
+		uintptr(f.fd), addressOf(p), uintptr(len(p)), uintptr(x.flags&unix.MSG_PEEK | unix.MSG_TRUNC), addressOf(m.address[:]), uintptr(unsafe.Pointer(&m.addressLength)),
+	})
+	if r >= 0 && !f.stream {
+		x.peer, x.truncated = bytes.Clone(m.address[:m.addressLength]), int(r) > len(p)
+	}
+	if passed := m.takePassed(f, false); x.takesFiles {
+		x.passed = append(x.passed, passed...)
+	} else {
+		m.releaseAll(passed)
+	}
+	if x.flags&unix.MSG_TRUNC == 0 {
+		return min(r, result(len(p)))
+	}
+	return r
+}
+
+// takePassed returns the files that were sent to a socket: all of them, or those whose data it has begun to read.
+func (m *program) takePassed(f *openFile, all bool) (files []*openFile) {
+	m.inFlight = slices.DeleteFunc(m.inFlight, func(passed passedFiles) bool {
+		at, _, _ := m.kernel.Sockets().Positions(f.fd)
+		taken := passed.Receiver == at.Receiver && (all || passed.Offset < at.Offset)
+		if taken {
+			files = append(files, passed.files...)
+		}
+		return taken
+	})
+	return files
+}

@@ -1,0 +1,171 @@
+package tracer
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"math"
+	"math/bits"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
+)
+
+// A special is a file that this package implements. Its methods return EAGAIN instead of blocking.
+type special interface {
+	readiness(t *thread) sockets.Readiness
+	read(t *thread, p []byte) result
+	write(p []byte) result
+	close()
+}
+
+// inert has the methods of a special file that can only be polled.
+type inert struct{}
+
+func (inert) read(*thread, []byte) result { return fail(unix.EINVAL) }
+func (inert) write([]byte) result         { return fail(unix.EINVAL) }
+func (inert) close()                      {}
+
+// A pipe holds pipeSize bytes. Writes of up to pipeAtom bytes are not split; see pipe(7).
+const pipeSize, pipeAtom = 64 << 10, 4096
+
+type pipe struct {
+	data             bytes.Buffer
+	writes, fillings int64
+	ended, broken    bool // the writing end, and the reading end, is closed
+}
+
+type pipeEnd struct {
+	*pipe
+	writing bool
+}
+
+func (e pipeEnd) readiness(*thread) sockets.Readiness {
+	r := sockets.Readiness{Reads: e.writes, Writes: e.fillings, Unread: e.data.Len()}
+	if r.Events = bitsIf(r.Unread > 0, unix.EPOLLIN) | bitsIf(e.ended, unix.EPOLLHUP); e.writing {
+		r.Events = bitsIf(r.Unread <= pipeSize-pipeAtom, unix.EPOLLOUT) | bitsIf(e.broken, unix.EPOLLERR)
+	}
+	return r
+}
+
+func (e pipeEnd) read(_ *thread, p []byte) result {
+	n, err := e.data.Read(p)
+	if err != nil && !e.ended {
+		return fail(unix.EAGAIN)
+	}
+	return result(n)
+}
+
+func (e pipeEnd) write(p []byte) result {
+	n := min(len(p), pipeSize-e.data.Len())
+	if e.data.Len()+len(p) > pipeSize-pipeAtom {
+		e.fillings++
+	}
+	switch {
+	case len(p) == 0:
+		return 0
+	case e.broken:
+		return fail(unix.EPIPE)
+	case n < min(len(p), pipeAtom):
+		return fail(unix.EAGAIN)
+	}
+	e.data.Write(p[:n])
+	e.writes++
+	return result(n)
+}
+
+func (e pipeEnd) close() { e.ended, e.broken = e.ended || e.writing, e.broken || !e.writing }
+
+// readCount reads the counter of an eventfd or a timerfd.
+func readCount(p []byte, count uint64) result {
+	if len(p) < 8 {
+		return fail(unix.EINVAL)
+	} else if count == 0 {
+		return fail(unix.EAGAIN)
+	}
+	return result(copy(p, bytesOf(count)))
+}
+
+// An eventFile is an eventfd.
+type eventFile struct {
+	inert
+	count         uint64
+	semaphore     bool
+	reads, writes int64
+}
+
+func (e *eventFile) readiness(*thread) sockets.Readiness {
+	return sockets.Readiness{Events: bitsIf(e.count > 0, unix.EPOLLIN) | bitsIf(e.count < math.MaxUint64-1, unix.EPOLLOUT), Reads: e.writes, Writes: e.reads}
+}
+
+func (e *eventFile) read(_ *thread, p []byte) result {
+	taken := e.count
+	if e.semaphore {
+		taken = min(taken, 1)
+	}
+	r := readCount(p, taken)
+	if r > 0 {
+		e.count, e.reads = e.count-taken, e.reads+1
+	}
+	return r
+}
+
+func (e *eventFile) write(p []byte) result {
+	if len(p) < 8 || binary.NativeEndian.Uint64(p) == math.MaxUint64 {
+		return fail(unix.EINVAL)
+	} else if binary.NativeEndian.Uint64(p) >= math.MaxUint64-e.count {
+		return fail(unix.EAGAIN)
+	}
+	e.count, e.writes = e.count+binary.NativeEndian.Uint64(p), e.writes+1
+	return 8
+}
+
+// A timerFile is a timerfd.
+type timerFile struct {
+	inert
+	timer
+	edges int64
+}
+
+func (f *timerFile) readiness(t *thread) sockets.Readiness {
+	if wasEmpty := f.expired == 0; f.advance(t.program) && wasEmpty {
+		f.edges++
+	}
+	return sockets.Readiness{Events: bitsIf(f.expired > 0, unix.EPOLLIN), Reads: f.edges}
+}
+
+func (f *timerFile) read(t *thread, p []byte) result {
+	f.readiness(t)
+	r := readCount(p, uint64(f.expired))
+	if r > 0 {
+		f.expired = 0
+	}
+	return r
+}
+
+// A signalFile is a signalfd. It has the signals of the thread that uses it.
+type signalFile struct {
+	inert
+	set   sigSet
+	taken int64
+}
+
+func (f *signalFile) readiness(t *thread) sockets.Readiness {
+	count := bits.OnesCount64(uint64(t.pendingSet() & f.set))
+	return sockets.Readiness{Events: bitsIf(count > 0, unix.EPOLLIN), Reads: f.taken + int64(count)}
+}
+
+func (f *signalFile) read(t *thread, p []byte) result {
+	const size = int(unsafe.Sizeof(unix.SignalfdSiginfo{}))
+	require(len(p) >= size, unix.EINVAL)
+	n := 0
+	for ; n+size <= len(p) && t.pendingSet()&f.set != 0; f.taken++ {
+		info, _ := t.takeSignal(f.set)
+		n += copy(p[n:], bytesOf(unix.SignalfdSiginfo{
+			Signo: uint32(info.signal), Code: info.code, Pid: uint32(info.pid), Uid: info.uid, Status: int32(info.value), Int: int32(info.value), Ptr: info.value,
+		}))
+	}
+	return cmp.Or(result(n), fail(unix.EAGAIN))
+}

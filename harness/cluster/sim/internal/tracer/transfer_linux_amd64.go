@@ -1,0 +1,236 @@
+package tracer
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/rand"
+
+	"golang.org/x/sys/unix"
+)
+
+// These limit the bytes of one call on a file, and of one attempt on a socket or pipe.
+const maxFileTransfer, maxStreamTransfer = 0x7ffff000, 2 << 20
+
+// A direction is an index of openFile.timeouts.
+type direction int
+
+const (
+	reading direction = iota
+	writing
+)
+
+// A transfer is a read or a write in progress.
+type transfer struct {
+	file  *openFile
+	spans []span // what is left of the buffers
+	done  result
+	flags int // such as MSG_PEEK
+
+	peer                  []byte      // the struct sockaddr of the receiver or sender
+	passed                []*openFile // by SCM_RIGHTS
+	takesFiles, truncated bool
+}
+
+func totalLength(spans []span) (total uintptr) {
+	for _, s := range spans {
+		require(int(s.length) >= 0, unix.EINVAL)
+		total = min(total+s.length, maxFileTransfer)
+	}
+	return total
+}
+
+func (x *transfer) advance(n result) {
+	x.done += n
+	for left := uintptr(n); len(x.spans) > 0; x.spans = x.spans[1:] {
+		if first := &x.spans[0]; left < first.length {
+			first.address, first.length = first.address+left, first.length-left
+			return
+		}
+		left -= x.spans[0].length
+	}
+}
+
+func (t *thread) loadSpans(address, count uintptr) []span {
+	const most = 1024 // IOV_MAX
+	require(uint32(count) <= most, unix.EINVAL)
+	return loadArray[span](t, address, int(uint32(count)))
+}
+
+func (t *thread) transferCall(a arguments) result {
+	way, offset, flags := reading, int64(-1), 0
+	switch t.trap {
+	case unix.SYS_READ, unix.SYS_READV, unix.SYS_PREAD64, unix.SYS_PREADV, unix.SYS_PREADV2:
+	case unix.SYS_WRITE, unix.SYS_WRITEV, unix.SYS_PWRITE64, unix.SYS_PWRITEV, unix.SYS_PWRITEV2:
+		way = writing
+	case unix.SYS_SENDFILE:
+		return t.sendFile(t.process.file(a.int(0)), t.process.file(a.int(1)), a[2], a[3])
+	case unix.SYS_GETRANDOM:
+		p := t.program.scratch(min(a[1], maxStreamTransfer))
+		_, _ = rand.Read(p) // it cannot fail
+		t.write(a[0], p)
+		return result(len(p))
+	default:
+		return notMine
+	}
+	f, spans := t.process.file(a.int(0)), []span{{a[1], a[2]}}
+	if t.trap != unix.SYS_READ && t.trap != unix.SYS_WRITE && t.trap != unix.SYS_PREAD64 && t.trap != unix.SYS_PWRITE64 {
+		spans = t.loadSpans(a[1], a[2])
+	}
+	switch t.trap {
+	case unix.SYS_PREADV2, unix.SYS_PWRITEV2:
+		offset, flags = int64(a[3]), a.int(5)
+	case unix.SYS_PREAD64, unix.SYS_PWRITE64, unix.SYS_PREADV, unix.SYS_PWRITEV:
+		offset = int64(a[3])
+		require(offset >= 0, unix.EINVAL)
+	}
+	if !f.isFile() {
+		require(offset == -1, unix.ESPIPE)
+		return t.transfer(&transfer{file: f, spans: spans}, way, nil)
+	}
+	p := t.program.scratch(totalLength(spans))
+	if way == writing {
+		t.gather(p, spans...)
+		return t.writeFile(f, p, offset, flags)
+	}
+	r := t.execute(fileCall(reading, f, p, offset, flags))
+	t.scatter(p[:max(r, 0)], spans...)
+	return r
+}
+
+// fileCall returns the kernel's simplest call that reads or writes as preadv2 or pwritev2 would.
+func fileCall(way direction, f *openFile, p []byte, offset int64, flags int) (trap uintptr, a arguments) {
+	if trap = unix.SYS_READ; flags != 0 {
+		trap = unix.SYS_PREADV2
+	} else if offset != -1 {
+		trap = unix.SYS_PREAD64
+	}
+	return trap + uintptr(way), arguments{uintptr(f.fd), addressOf(p), uintptr(len(p)), uintptr(offset), 0, uintptr(flags)}
+}
+
+// writeBlocks reports whether a write to a file may take virtual time.
+func (t *thread) writeBlocks(f *openFile) bool {
+	return t.process.kernel.Files().WritesSynchronously(f.fd) || f.isOutput() && t.program.config.Stdin != nil
+}
+
+func (t *thread) writeFile(f *openFile, p []byte, offset int64, flags int) result {
+	if flags&(unix.RWF_DSYNC|unix.RWF_SYNC) != 0 || t.writeBlocks(f) {
+		p = bytes.Clone(p)
+		trap, a := fileCall(writing, f, p, offset, flags)
+		return t.executeAside(trap, a, f, p)
+	}
+	t.announcement()()
+	return t.execute(fileCall(writing, f, p, offset, flags))
+}
+
+// awaitFile repeats an attempt on a socket or special file while it fails with EAGAIN, unless the call must not block. End may be nil.
+func (t *thread) awaitFile(f *openFile, way direction, flags int, attempt func() result, end func(result) result) result {
+	deadline, tried := never, false
+	if f.flags&unix.O_NONBLOCK != 0 || flags&unix.MSG_DONTWAIT != 0 {
+		deadline = 0
+	} else if f.timeouts[way] != 0 {
+		deadline = t.program.clock.when(f.timeouts[way], relative)
+	}
+	t.usedFile = f // another thread may close its descriptor
+	f.users++
+	return t.await(condition{deadline: deadline, timeout: fail(unix.EAGAIN), signals: restartsWithout(deadline), end: end, try: func() result {
+		if tried && t.readiness(f).Events&([...]uint32{unix.EPOLLIN, unix.EPOLLOUT}[way]|failureEvents) == 0 {
+			return blocked
+		}
+		tried = true
+		if r := attempt(); r != fail(unix.EAGAIN) {
+			t.polls = 0
+			return r
+		} else if deadline != 0 {
+			t.readiness(f)
+		}
+		return blocked
+	}})
+}
+
+// releaseFile is called at the end of each wait.
+func (t *thread) releaseFile() {
+	if t.usedFile != nil {
+		t.program.release(t.usedFile)
+		t.usedFile = nil
+	}
+}
+
+// transfer reads or writes a socket or special file. Finish, if not nil, is called after a success, and returns the call's result.
+func (t *thread) transfer(x *transfer, way direction, finish func(result) result) result {
+	require(x.file.flags&unix.O_ACCMODE != [...]int{unix.O_WRONLY, unix.O_RDONLY}[way], unix.EBADF)
+	return t.awaitFile(x.file, way, x.flags, func() result { return t.attempt(x, way) }, func(r result) result {
+		if r = cmp.Or(x.done, r); r >= 0 && finish != nil {
+			return finish(r)
+		}
+		return r
+	})
+}
+
+// attempt goes on with a transfer as far as it can without blocking.
+func (t *thread) attempt(x *transfer, way direction) result {
+	whole := x.file.stream && (way == writing || x.flags&(unix.MSG_WAITALL|unix.MSG_PEEK) == unix.MSG_WAITALL)
+	for {
+		var r result
+		if p := t.program.scratch(min(totalLength(x.spans), maxStreamTransfer)); way == writing {
+			t.gather(p, x.spans...)
+			r = t.send(x, p)
+		} else {
+			r = t.receive(x, p)
+			t.scatter(p[:min(max(int(r), 0), len(p))], x.spans...)
+		}
+		if r <= 0 {
+			return r
+		}
+		if x.advance(r); !whole || len(x.spans) == 0 {
+			return x.done
+		}
+		t.program.wakeBy(0) // the other end may go on
+	}
+}
+
+func (t *thread) send(x *transfer, p []byte) (r result) {
+	if f := x.file; f.special != nil {
+		r = f.special.write(p)
+	} else {
+		r = t.sendToSocket(x, p)
+	}
+	if r == fail(unix.EPIPE) && x.flags&unix.MSG_NOSIGNAL == 0 {
+		t.signal(t.process.sent(unix.SIGPIPE, siUser))
+	}
+	return r
+}
+
+func (t *thread) receive(x *transfer, p []byte) result {
+	if x.file.special != nil {
+		return x.file.special.read(t, p)
+	}
+	return t.receiveFromSocket(x, p)
+}
+
+func (t *thread) sendFile(to, from *openFile, offsetAt, count uintptr) result {
+	require(from.isFile() && !t.writeBlocks(to), unix.EINVAL)
+	offset, sent := must(t.execute(unix.SYS_LSEEK, arguments{uintptr(from.fd), 0, unix.SEEK_CUR})), result(0)
+	if offsetAt != 0 {
+		offset = load[result](t, offsetAt)
+		require(offset >= 0, unix.EINVAL)
+	}
+	return t.awaitFile(to, writing, 0, func() (r result) {
+		for ; ; sent += r {
+			p := t.program.scratch(min(count-uintptr(sent), pipeSize))
+			if r = t.execute(fileCall(reading, from, p, int64(offset+sent), 0)); r > 0 && to.isFile() {
+				r = t.writeFile(to, p[:r], -1, 0)
+			} else if r > 0 {
+				r = t.send(&transfer{file: to}, p[:r])
+			}
+			if r <= 0 {
+				return r
+			}
+			t.program.wakeBy(0)
+		}
+	}, func(r result) result {
+		if store(t, offsetAt, offset+sent); offsetAt == 0 {
+			t.execute(unix.SYS_LSEEK, arguments{uintptr(from.fd), uintptr(offset + sent), unix.SEEK_SET})
+		}
+		return cmp.Or(sent, r)
+	})
+}

@@ -1,0 +1,120 @@
+package sim
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
+	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
+)
+
+// checkServices returns an error if the simulation cannot give the containers what their description requires.
+func checkServices(all cluster.Services, programs map[string]cluster.Program) error {
+	const advice = "; use --world docker"
+	shared := services.SharedVolumes(programs)
+	for _, name := range slices.Sorted(maps.Keys(programs)) {
+		program, service := programs[name], cmp.Or(all.Names[name], name)
+		if !runsImage(program) {
+			return fmt.Errorf("%s runs no image, but other nodes do; in the simulation, either all or none must", service)
+		}
+		for _, volume := range slices.Sorted(maps.Values(program.Container.Volumes)) {
+			if shared[volume] {
+				return fmt.Errorf("service %s shares the volume %s with another, and simulated machines cannot share files"+advice, service, volume)
+			}
+		}
+		for _, port := range all.Hosts[name].Published {
+			if port.Required {
+				return fmt.Errorf("service %s advertises the published port %d to clients, and the simulation publishes no ports"+advice, service, port.Host)
+			}
+		}
+	}
+	if all.Subnet.Required {
+		return fmt.Errorf("the services refer to addresses in %s, and the simulation chooses its own; use host names, or --world docker", all.Subnet.Prefix)
+	}
+	return nil
+}
+
+// chooseImagePorts sets the numbers of a node's ports as the docker world does.
+func (sys *system) chooseImagePorts(n *node, usual cluster.Place) error {
+	s := sys.simulation
+	usual.Data, usual.Peers = services.Data, maps.Clone(usual.Peers)
+	for name := range usual.Peers {
+		usual.Peers[name] = s.ipAddress(name, services.PeersPort)
+	}
+	ports, err := services.Ports(s.spec, usual.Node, 0, func() (cluster.Program, imagefiles.Image, error) {
+		program, err := s.spec.ProgramAt(usual)
+		if err != nil {
+			return program, imagefiles.Image{}, err
+		}
+		image, err := sys.image(program)
+		return program, *cmp.Or(image, new(imagefiles.Image)), err
+	})
+	for i, name := range slices.Concat([]string{""}, s.spec.Ports) {
+		n.ports[i] = uint16(ports[name]) //nolint:gosec // They are port numbers.
+	}
+	return err
+}
+
+// contain makes a machine a container, and gives it the host names of its service.
+func (m *machine) contain() {
+	name, all := m.node.place.Node, m.node.simulation.spec.Services
+	service, host := cmp.Or(all.Names[name], name), all.Hosts[name]
+	host.Name = cmp.Or(host.Name, service)
+	for _, alias := range slices.Concat([]string{host.Name, service}, host.Aliases) {
+		m.system.stack.AddAlias(name, alias)
+	}
+	m.container = &container{disk: m.disk, host: host, untested: m.system.noteUntested}
+}
+
+// startServices starts the companions, and returns the cluster of a simulation whose nodes run images.
+func (s *simulation) startServices() cluster.Cluster {
+	c := containers{s}
+	s.startup = services.NewStartup(s.spec, services.World{
+		StartNode: s.Start, RunCompanion: s.runCompanion,
+		Execute: func(ctx context.Context, name string, command []string) error {
+			var output bytes.Buffer
+			if err := c.Execute(ctx, name, command, &output, &output); err != nil {
+				return fmt.Errorf("%q: %w: %.200s", command, err, bytes.TrimSpace(output.Bytes()))
+			}
+			return nil
+		},
+		ImageCheck: func(_ context.Context, name string) (cluster.Check, error) {
+			return s.nodes[name].machine.container.image.Health, nil
+		},
+		Report: func(format string, args ...any) {
+			if s.spec.Progress != nil {
+				s.spec.Progress(fmt.Sprintf(format, args...))
+			}
+		},
+	})
+	for _, name := range s.spec.Nodes {
+		s.nodes[name].onCrash = s.startup.NodeExited
+	}
+	s.startup.StartCompanions()
+	return c
+}
+
+// runCompanion implements services.World's RunCompanion.
+func (s *simulation) runCompanion(ctx context.Context, name string, _ int, started func()) (failure string, exited bool) {
+	n, ended := s.nodes[name], make(chan string, 1)
+	n.onCrash = func(_ cluster.Node, status string) { ended <- status }
+	if err := n.start(); err != nil {
+		return "failed to start: " + err.Error(), false
+	}
+	started()
+	select {
+	case status := <-ended:
+		if status == lifecycle.Status(0) {
+			return "", true
+		}
+		return "exited: " + status, true
+	case <-ctx.Done():
+		return "was stopped with the cluster", false
+	}
+}
