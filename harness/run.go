@@ -22,6 +22,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/record/logtimes"
+	"github.com/rashomon-io/rashomon/internal/world/inputs"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
@@ -97,6 +98,11 @@ func (r *run) execute(ctx context.Context) (_ *history.Run, _ checker.Result, le
 	})
 	if errors.As(err, new(unfinished)) { // the function above may still set recorded and result
 		return &history.Run{Dir: r.Dir}, checker.Result{}, nil, fmt.Errorf("%w; the partial run is in %s", err, r.Dir)
+	}
+	if r.replay.dir != "" {
+		if changes := inputs.Changes(filepath.Join(r.replay.dir, history.LogsDir), filepath.Join(r.Dir, history.LogsDir)); changes != "" {
+			r.tell("the replay may differ, because %s", changes)
+		}
 	}
 	return recorded, result, left, err
 }

@@ -33,8 +33,8 @@ func (s System) validateProgram() error {
 		return errors.New("System.Args and Env do not apply to Containers; use testcontainers.WithCmd and WithEnv")
 	case s.Init != nil && (s.Containers != nil || attached):
 		return errors.New("System.Init does not apply to Containers or to an attached cluster")
-	case s.Package == "" && (s.SimulatedMemory != 0 || s.SimulatedDisk != 0 && s.Main == nil):
-		return errors.New("System.SimulatedMemory applies only to Package, and SimulatedDisk only to Package and Main")
+	case s.SimulatedMemory != 0 && (s.Main != nil || s.Containers != nil), s.SimulatedDisk != 0 && s.Containers != nil:
+		return errors.New("System.SimulatedMemory does not apply to Main, and neither it nor SimulatedDisk applies to Containers")
 	case s.Containers != nil && s.World != nil:
 		return errors.New("System.World does not apply to Containers, which always run in Docker")
 	case s.Port < 0 || s.Port > math.MaxUint16:

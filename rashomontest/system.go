@@ -50,7 +50,7 @@ type System struct {
 	// as "mystore format". Main can have only the files, and Containers neither.
 	Init func(Node) Init
 	// SimulatedMemory and SimulatedDisk limit each node in the simulation, in bytes. The defaults are 2 GiB and 1 GiB.
-	// The first applies to a Package, and the second also to Main.
+	// The first does not apply to Main.
 	SimulatedMemory, SimulatedDisk int64
 	// Port is the port on which a node in a container serves clients. The default is the one that the container
 	// exposes, or 7000 if it exposes none.

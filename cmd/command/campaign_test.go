@@ -94,7 +94,7 @@ weight: {lww: 2, "kill:all,pause": 3}
 		"target: lww\nkubernetes: true\nbucket: b":  "--bucket: invalid bucket URL: want https://HOST/BUCKET",
 		"target: lww\nnemesis: earthquake\n":        "f.yaml:2:10: nemesis: ",
 		"target: lww\nweight: {lww: heavy}":         "f.yaml:2:10: weight: the weight must be a number",
-		"target: etcd\nworld: sim":                  "etcd runs as separate programs",
+		"target: postgres\nworld: process":          "postgres runs only in containers",
 		"target: {raft: {reads: [local, whatever]}": `f.yaml:1:`,
 	} {
 		if _, err := asked(t, text); err == nil || !strings.Contains(err.Error(), want) {

@@ -93,7 +93,7 @@ func buildCompared(command *cobra.Command, systems []compare.System) error {
 			return err
 		case !worker.IsVirtual(trial.World):
 			other = &trial
-		case programs.UsesPackages(trial.Target):
+		case programs.UsesProcesses(trial.Target):
 			simulated = &trial
 		}
 	}

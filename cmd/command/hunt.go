@@ -39,7 +39,7 @@ func (c Command) huntCommand() *cobra.Command {
 the default), a trial takes a fraction of a second and several run in parallel.
 That includes a YAML target file whose nodes are a Go main package ("go: ./cmd/store"),
 which is built and runs unmodified. Targets that run other programs are tested in real
-time, one trial at a time unless --parallel is given.
+time, one trial at a time unless --parallel is given; --world sim simulates them too.
 
 Each seed picks its own workload, faults, timing, request rate, cluster size and
 target settings at random. Setting one of those flags fixes the value for all seeds,

@@ -2,11 +2,13 @@ package hunt
 
 import (
 	"cmp"
+	"errors"
 	"flag"
 	"testing"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 )
 
 // testFlags are the flags of go test that override the arguments of [Check]. Zero means that one is not set.
@@ -15,6 +17,7 @@ var testFlags struct {
 	seeds, repeatEvery int
 	length             time.Duration
 	keepGoing          bool
+	simulate           bool
 }
 
 func init() {
@@ -26,12 +29,21 @@ func init() {
 	flag.DurationVar(&testFlags.length, "rashomon.for", 0, "hunt for this long")
 	flag.BoolVar(&testFlags.keepGoing, "rashomon.keep-going", false, "continue a hunt after the first failure")
 	flag.IntVar(&testFlags.repeatEvery, "rashomon.repeat-every", 0, "run one in `n` simulated seeds twice, to check determinism")
+	flag.Func("rashomon.world", "sim runs the nodes in the simulation, instead of the system's own `world`", func(name string) error {
+		if testFlags.simulate = name == sim.World().Name(); !testFlags.simulate {
+			return errors.New("want sim; set other worlds in the test")
+		}
+		return nil
+	})
 }
 
 // applyTestFlags overrides the trial and the options. A flag for the length of the hunt replaces both of its limits.
 func applyTestFlags(trial *harness.Trial, options *Options) {
 	if testFlags.seeds != 0 || testFlags.length != 0 {
 		options.Seeds, options.For = testFlags.seeds, testFlags.length
+	}
+	if testFlags.simulate {
+		trial.World, trial.Target.World, trial.Target.WorldReason = sim.World(), nil, ""
 	}
 	trial.Seed = cmp.Or(testFlags.seed, trial.Seed)
 	options.RepeatEvery = cmp.Or(testFlags.repeatEvery, options.RepeatEvery)

@@ -37,6 +37,7 @@ type file struct {
 
 	clientPackage goPackage         // of the client program, if it has one
 	memory, disk  int64             // SimulatedMemory and SimulatedDisk, in bytes
+	lacksProgram  bool              // this machine lacks the program, so it runs in its image
 	steps         []*step           // all of them, sorted by key
 	notes         []string          // on keys that have no effect
 	chosen        map[string]string // the value of each option
@@ -47,8 +48,8 @@ type file struct {
 	Go              text              `json:"go,omitempty" jsonschema:"Go main package that runs one node: a directory such as ./cmd/store, an import path, or PATH@VERSION; replaces program, and makes the simulation the default world"`
 	Args            []text            `json:"args,omitempty" jsonschema:"arguments of the go package, or those that replace the CMD of an image without program; an entry whose template expands to nothing is dropped"`
 	BuildFlags      []text            `json:"build-flags,omitempty" jsonschema:"flags of go build for the go package, such as -tags=debug"`
-	SimulatedMemory word              `json:"simulated-memory,omitempty" jsonschema:"memory of each node of a go package in the simulation, such as 4GiB; a node that uses more is killed (default: 2GiB)"`
-	SimulatedDisk   word              `json:"simulated-disk,omitempty" jsonschema:"data that each node of a go package can write in the simulation before its disk is full, such as 8GiB (default: 1GiB)"`
+	SimulatedMemory word              `json:"simulated-memory,omitempty" jsonschema:"memory of each node in the simulation, such as 4GiB; a node that uses more is killed (default: 2GiB)"`
+	SimulatedDisk   word              `json:"simulated-disk,omitempty" jsonschema:"data that each node can write in the simulation before its disk is full, such as 8GiB (default: 1GiB)"`
 	Client          clients           `json:"client,omitempty" jsonschema:"a step for each operation, or the command or Go package of a client program that reads and writes JSON lines"`
 	Database        *database         `json:"database,omitempty" jsonschema:"connection settings for a PostgreSQL- or MySQL-compatible database; makes client optional"`
 	Workloads       []string          `json:"workloads,omitempty" jsonschema:"workloads that the client program supports (default: all except kv, watch and lease)"`

@@ -39,10 +39,12 @@ func programIn(dir, pkg string, flags []string) cluster.Program {
 	return cluster.Program{Package: pkg, BuildFlags: slices.Concat([]string{"-C", dir}, flags)}
 }
 
-// with returns the program with the arguments of a command.
+// with returns the program of a command. If there is a package, it replaces the first word.
 func (g goPackage) with(command []string) cluster.Program {
 	program := g.program
-	program.Args = command[1:]
+	if program.Args = command[1:]; program.Package == "" {
+		program.Path = command[0]
+	}
 	return program
 }
 
@@ -125,7 +127,6 @@ func (f *file) goNode(at place) (program cluster.Program, err error) {
 		return program, err
 	}
 	program = programIn(at.Dir, pkg, flags)
-	program.SimulatedMemory, program.SimulatedDisk = f.memory, f.disk
 	program.Args, err = fillArguments(f.Args, at)
 	return program, err
 }
@@ -136,8 +137,6 @@ func (f *file) validateLimits() (err error) {
 		bytes, invalid := units.RAMInBytes(cmp.Or(string(size), "0"))
 		switch {
 		case size == "":
-		case f.Go.isEmpty():
-			err = fmt.Errorf("%s: applies only to go", key)
 		case invalid != nil || bytes < 16<<20 || bytes > 1<<40:
 			err = fmt.Errorf("%s: invalid size %q (want 16MiB to 1TiB, such as 4GiB)", key, size)
 		}

@@ -104,11 +104,8 @@ func TestGoKeyErrors(t *testing.T) {
 		{"go: .\nready: {run: [a], args: [b]}", "", "apply only to a go step"},
 		{"go: .\nready: {run: [a], go: .}", "", "exactly one of"},
 		{"go: .\nready: {go: ., args: ['{{.Nod}}']}", "", "Nod"},
-		{"go: .\nprepare: {run: [a]}\ntrial: {world: sim}", "", `the command of "prepare"`},
-		{"go: .\nclient: [python3, c.py]", "sim", "client: {go: PACKAGE}); change that, or use --world process"},
 		{"go: .", "docker", "cannot run in a container"},
 		{"go: .\nargs: ['{{.IP}}']", "process", "uses .IP"},
-		{"program: [s]", "sim", "replace program with go and args"},
 	} {
 		if err := Fits(writeGoFile(t, test.file), test.world); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%q in world %q: got %v, want %q", test.file, test.world, err, test.want)
@@ -122,13 +119,15 @@ func TestGoDefaultWorld(t *testing.T) {
 		simulated, withAddresses = "", "netns"
 	}
 	for file, want := range map[string]string{
-		"go: .":                              simulated,
-		"go: .\nclient: {go: ./c}":           simulated,
-		"go: .\nport: 80\nargs: ['{{.IP}}']": withAddresses,
-		"go: .\ntrial: {world: process}":     "process",
-		"go: .\ntrial: {world: sim}":         "sim",
-		"go: .\nready: {run: [a]}":           "",
-		"go: .\nport: 80\nclient: [a]":       "netns",
+		"go: .":                                           simulated,
+		"go: .\nclient: {go: ./c}":                        simulated,
+		"go: .\nport: 80\nargs: ['{{.IP}}']":              withAddresses,
+		"go: .\ntrial: {world: process}":                  "process",
+		"go: .\nprepare: {run: [a]}\ntrial: {world: sim}": "sim",
+		"image: store\ntrial: {world: sim}":               "sim",
+		"go: .\ntrial: {world: sim}":                      "sim",
+		"go: .\nready: {run: [a]}":                        "",
+		"go: .\nport: 80\nclient: [a]":                    "netns",
 	} {
 		target, err := Target(writeGoFile(t, file))
 		if err != nil {

@@ -39,12 +39,12 @@ func (f *file) validateInit() error {
 }
 
 // fill returns the Init of the node at a place.
-func (i initialization) fill(at place) (filled cluster.Init, err error) {
+func (i initialization) fill(at place, contained bool) (filled cluster.Init, err error) {
 	if filled.Args, err = fillArguments(slices.Concat(i.Program, i.Args), at); err != nil {
 		return filled, err
 	}
 	if len(i.Program) > 0 && len(filled.Args) > 0 {
-		filled.Path, filled.Args = at.executable(filled.Args[0]), filled.Args[1:]
+		filled.Path, filled.Args = at.executable(filled.Args[0], contained), filled.Args[1:]
 	}
 	if len(i.Files) > 0 {
 		filled.Files, err = fillFiles(i.Files, at)
@@ -53,8 +53,8 @@ func (i initialization) fill(at place) (filled cluster.Init, err error) {
 }
 
 // executable resolves a relative path in the target file's directory, unless the node runs in a container.
-func (p place) executable(path string) string {
-	if cluster.Contained(p.World) || filepath.Base(path) == path || filepath.IsAbs(path) {
+func (p place) executable(path string, contained bool) string {
+	if contained || filepath.Base(path) == path || filepath.IsAbs(path) {
 		return path
 	}
 	return filepath.Join(p.Dir, path)

@@ -17,11 +17,10 @@ func TestSimulatedLimits(t *testing.T) {
 		t.Errorf("got %d bytes of memory and %d of disk", p.SimulatedMemory, p.SimulatedDisk)
 	}
 	for file, want := range map[string]string{
-		"go: .\nsimulated-memory: 512":         `simulated-memory: invalid size "512"`,
-		"go: .\nsimulated-disk: plenty":        `simulated-disk: invalid size "plenty"`,
-		"go: .\nsimulated-disk: -1GiB":         `simulated-disk: invalid size "-1GiB"`,
-		"go: .\nsimulated-disk: 1e30GiB":       `simulated-disk: invalid size`,
-		"program: [s]\nsimulated-memory: 4GiB": "simulated-memory: applies only to go",
+		"go: .\nsimulated-memory: 512":   `simulated-memory: invalid size "512"`,
+		"go: .\nsimulated-disk: plenty":  `simulated-disk: invalid size "plenty"`,
+		"go: .\nsimulated-disk: -1GiB":   `simulated-disk: invalid size "-1GiB"`,
+		"go: .\nsimulated-disk: 1e30GiB": `simulated-disk: invalid size`,
 	} {
 		if err := Fits(writeGoFile(t, file), "process"); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%q: got %v, want %q", file, err, want)

@@ -63,15 +63,14 @@ func (p place) At(port string) (map[cluster.Node]string, error) {
 func (f *file) fits(world string) error {
 	switch {
 	case world == sim.World().Name():
-		return f.fitsSimulation()
 	case cluster.Contained(world) && !f.Go.isEmpty():
 		return errors.New("go: a Go package cannot run in a container; use --world sim, process or netns, or replace go with image")
 	case cluster.Contained(world) && f.Image.isEmpty() && f.project == nil:
 		return errors.New("missing key \"image\", which is required to run nodes in containers; add it, or use --world process")
 	case world != docker.World().Name() && f.project != nil:
-		return errors.New("a target that uses a Compose file requires --world docker")
+		return errors.New("a target that uses a Compose file requires --world docker or sim")
 	case world != "" && world != netns.World().Name() && world != docker.World().Name() && f.needsAddresses() != "":
-		return fmt.Errorf("the target file %s, which requires --world netns or docker", f.needsAddresses())
+		return fmt.Errorf("the target file %s, which requires --world netns, docker or sim", f.needsAddresses())
 	}
 	return nil
 }
@@ -85,6 +84,7 @@ func (f *file) program(at cluster.Place, options map[string]string) (program clu
 		return f.project.Node(at, options)
 	}
 	from := place{at, filepath.Dir(f.path), options}
+	contained := cluster.Contained(at.World) || at.World == sim.World().Name() && f.simulatesImage()
 	from.onlyMembers()
 	fill := func(t text) string {
 		said, wrong := t.fill(from)
@@ -92,7 +92,7 @@ func (f *file) program(at cluster.Place, options map[string]string) (program clu
 		return said
 	}
 	if command := xslices.Map(f.Program, fill); len(command) > 0 {
-		program.Path, program.Args = from.executable(command[0]), command[1:]
+		program.Path, program.Args = from.executable(command[0], contained), command[1:]
 	}
 	if !f.Go.isEmpty() {
 		if program, err = f.goNode(from); err != nil {
@@ -108,10 +108,10 @@ func (f *file) program(at cluster.Place, options map[string]string) (program clu
 		program.Files, err = fillFiles(f.Files, from)
 	}
 	if err == nil {
-		program.Init, err = f.Init.fill(from)
+		program.Init, err = f.Init.fill(from, contained)
 	}
 	image := fill(f.Image)
-	program.Container = cluster.Container{Image: image, Equivalent: images.Equivalent(image), Only: !f.runsOnHost()}
+	program.Container = cluster.Container{Image: image, Equivalent: images.Equivalent(image), Only: !f.runsOnHost() || contained && at.World == sim.World().Name()}
 	return program, err
 }
 

@@ -3,7 +3,6 @@ package fromfile
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -11,24 +10,25 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 )
 
-// A launcher is a simulated cluster. Launch starts a Go package as a deterministic process on the
+// A launcher is a simulated cluster. Launch starts a program as a deterministic process on the
 // clients' host. The streams must be in memory, and created inside the simulation.
 type launcher interface {
 	Launch(program cluster.Program, dir string, stdin io.Reader, stdout, stderr io.Writer) (kill func(), wait func() error, err error)
 }
 
-// commandObstacle returns which command of the file cannot run in the simulation, or "".
+// commandObstacle returns which command of the file keeps the simulation from being the default, or "".
 func (f *file) commandObstacle() string {
 	if f.Client.program != nil && f.Client.source == nil {
-		return "the simulation cannot run the client's command (a Go client can be given as client: {go: PACKAGE})"
+		return "the client's command is simulated only with --world sim"
 	}
 	for _, s := range f.steps {
 		if len(s.Run) > 0 {
-			return fmt.Sprintf("the simulation cannot run the command of %q (a Go program can be given as {go: PACKAGE, args: [...]})", s.key)
+			return fmt.Sprintf("the command of %q is simulated only with --world sim", s.key)
 		}
 	}
 	return ""
@@ -42,17 +42,9 @@ func (f *file) realWorld() string {
 	return process.World().Name()
 }
 
-// fitsSimulation returns nil, or why the file cannot run in the simulation.
-func (f *file) fitsSimulation() error {
-	switch obstacle := f.commandObstacle(); {
-	case !f.runsOnHost():
-		return errors.New("the simulation runs only Go packages, not containers; describe the nodes with go and args, or use --world docker")
-	case f.Go.isEmpty():
-		return fmt.Errorf("the simulation runs only Go packages; replace program with go and args, or use --world %s", f.realWorld())
-	case obstacle != "":
-		return fmt.Errorf("%s; change that, or use --world %s", obstacle, f.realWorld())
-	}
-	return nil
+// simulatesImage reports whether the nodes use their image in the simulation. They do if they would in their default world.
+func (f *file) simulatesImage() bool {
+	return f.project != nil || !f.runsOnHost() || !f.Image.isEmpty() && f.Trial.World == docker.World().Name() || f.lacksProgram
 }
 
 // runCommand runs a run or go step to its end, or kills it when ctx ends.

@@ -49,6 +49,7 @@ func Target(word string) (harness.Target, error) {
 		Program: s.runs(chosen), Settings: f.settings(), Defaults: f.Trial.defaults(filepath.Dir(f.path)),
 	}
 	target.World, target.WorldReason = f.world()
+	f.lacksProgram = f.onlyInImage() != ""
 	target.Install = f.install()
 	target.Services.Port, target.StartRestarts = valueOf(f.Port), f.StartRestarts
 	target.NoFailover, target.LeaderOnly = f.Failover != nil && !*f.Failover, f.LeaderOnly
@@ -129,6 +130,7 @@ func (s *system) runs(options map[string]string) func(cluster.Place) cluster.Pro
 		if err == nil {
 			program.DataDirs, err = s.dataDirs(p, options)
 		}
+		program.SimulatedMemory, program.SimulatedDisk = s.memory, s.disk
 		if err != nil {
 			panic(inFile(s.path, err)) // which is told as the error of the place
 		}

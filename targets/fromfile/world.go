@@ -105,8 +105,8 @@ func (f *file) validateWorld() error {
 	if world, _ := f.world(); world == nil || world.Name() != f.Trial.World {
 		return fmt.Errorf("trial: world: invalid value %q (want sim, process, netns or docker)", f.Trial.World)
 	}
-	if f.Trial.World != docker.World().Name() && !f.runsOnHost() {
-		return errors.New("trial: world: a target without program runs only in docker")
+	if f.Trial.World != docker.World().Name() && f.Trial.World != choice.Sim && !f.runsOnHost() {
+		return errors.New("trial: world: a target without program runs only in docker or sim")
 	}
 	if f.Compose != "" {
 		return nil

@@ -114,8 +114,8 @@ func TestDefaultWorld(t *testing.T) {
 		{"program: [s]", spec.Trial{Nemesis: "kill,loss"}, "netns: the process world cannot inject loss faults"},
 		{"program: [s]", spec.Trial{Nemesis: "kill,loss", World: "process"}, "process: "},
 		{"program: [s]\nport: 0", spec.Trial{}, "port: 0 is out of range"},
-		{"program: [s]\ntrial: {world: sim}", spec.Trial{}, "replace program with go and args"},
-		{"program: [s]\nport: 80\ntrial: {world: process}", spec.Trial{}, "requires --world netns or docker"},
+		{"program: [s]\ntrial: {world: sim}", spec.Trial{}, "sim: the target file names it"},
+		{"program: [s]\nport: 80\ntrial: {world: process}", spec.Trial{}, "requires --world netns, docker or sim"},
 	} {
 		trial, err := resolveFile(t, test.file, test.trial)
 		switch {

@@ -133,7 +133,7 @@ func (c *cell) resolve(ctx context.Context, catalog spec.Catalog, hunt bool) (er
 	}
 	c.key.World = cmp.Or(c.key.World, c.example.World.Name())
 	c.trial.World = c.key.World
-	c.workers = workerKind{c.key.World, worker.IsVirtual(c.example.World) && programs.UsesPackages(c.example.Target)}
+	c.workers = workerKind{c.key.World, worker.IsVirtual(c.example.World) && programs.UsesProcesses(c.example.Target)}
 	return nil
 }
 

@@ -139,10 +139,10 @@ func New(ctx context.Context, c Config) *Mix {
 	return m
 }
 
-// isUnmodified reports whether the target's nodes are given as [cluster.Program.Main] or Package.
+// isUnmodified reports whether the target's nodes use the simulation's operating system, unlike a [cluster.Program.Run].
 func isUnmodified(target harness.Target) bool {
 	program, err := programs.First(target, sim.World().Name())
-	return err == nil && program.Main != nil || programs.UsesPackages(target)
+	return err == nil && program.Main != nil || programs.UsesProcesses(target)
 }
 
 // fieldsOf returns the fields of t that a seed could vary.

@@ -76,12 +76,12 @@ var Worlds = []World{
 	{
 		Name:        "sim",
 		Description: "a deterministic simulation, with virtual time and in-memory networks and disks",
-		Needs:       "nodes that are Go packages or functions; for repeatable seeds, a release binary or a supported Go toolchain; for unmodified servers, Linux",
-		lacks:       []cluster.Fault{cluster.SignalFault},
+		Needs:       "for repeatable seeds, a release binary or a supported Go toolchain; for unmodified Go servers, Linux; for other programs and images, linux/amd64",
 		conditions: map[cluster.Fault]string{
-			cluster.PauseFault: "the patched Go runtime, which plain \"go test\" does not use",
-			sites.Fault:        "nodes that are a Go package",
-			sites.HoldFault:    "nodes that communicate over TCP",
+			cluster.PauseFault:  "the patched Go runtime, which plain \"go test\" does not use",
+			cluster.SignalFault: "nodes that are not Go functions",
+			sites.Fault:         "nodes that are a Go package",
+			sites.HoldFault:     "nodes that communicate over TCP",
 		},
 	},
 	{

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/world/inputs"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
@@ -66,6 +67,9 @@ func (r *replayers) replayExactly(c *Case, plan inspect.Plan) (pool.Outcome, err
 	err := outcome.Err
 	if err == nil && !sameFile(filepath.Join(c.Run.Dir, history.HistoryFile), filepath.Join(outcome.Dir, history.HistoryFile)) {
 		err = ErrDiffers
+		if changes := inputs.Changes(filepath.Join(c.Run.Dir, history.LogsDir), filepath.Join(outcome.Dir, history.LogsDir)); changes != "" {
+			err = fmt.Errorf("%s: %w", changes, err)
+		}
 	}
 	if err != nil {
 		outcome.Discard()

@@ -26,6 +26,12 @@ func UsesPackages(target harness.Target) bool {
 	return slices.ContainsFunc([]string{"sim", "netns"}, func(world string) bool { return len(Packages(harness.Trial{Target: target}, world)) > 0 })
 }
 
+// UsesProcesses reports whether the simulation runs the target's nodes as processes of their own, which needs the patched runtime.
+func UsesProcesses(target harness.Target) bool {
+	program, err := First(target, choice.Sim)
+	return err == nil && !program.IsFunction() || UsesPackages(target)
+}
+
 // World applies [choice.Platform.Choose] to a target on this machine. Simulate makes the simulation the default, if
 // the target has no world of its own.
 func World(target harness.Target, asked string, simulate bool) (world, reason string, err error) {
@@ -33,6 +39,9 @@ func World(target harness.Target, asked string, simulate bool) (world, reason st
 	t := choice.Target{
 		Name: target.String(), Package: UsesPackages(target), Main: program.Main != nil && program.Run == nil,
 		ImageOnly: program.Container.Only, Simulate: simulate, Contain: len(target.Services.Names) > 0, Obstacle: target.WorldReason,
+	}
+	if unknown != nil && asked == choice.Sim { // a target file without an image refuses containers
+		program, unknown = First(target, choice.Sim)
 	}
 	t.Separate = unknown == nil && !program.IsFunction() && !t.Package
 	if asked != "" && asked != choice.Sim { // a target may be a package only in the simulation

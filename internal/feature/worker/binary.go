@@ -73,7 +73,7 @@ func running(world cluster.World, arguments []string) (pool.Binary, error) {
 
 // Deterministic returns the path of the running program with the patched runtime, and builds it
 // if necessary. The path is empty if the world is not virtual, or if this process is deterministic
-// already or is a test. If the build fails, that is an error for nodes that are Go packages. For
+// already or is a test. If the build fails, that is an error for nodes that are processes. For
 // others it is reported to progress, and the path is empty.
 func Deterministic(ctx context.Context, trial harness.Trial, progress io.Writer) (string, error) {
 	if !IsVirtual(trial.World) || overlay.Repeats() || testing.Testing() {
@@ -91,7 +91,7 @@ func Deterministic(ctx context.Context, trial harness.Trial, progress io.Writer)
 	switch {
 	case err == nil:
 		return path, nil
-	case programs.UsesPackages(trial.Target):
+	case programs.UsesProcesses(trial.Target):
 		return "", fmt.Errorf("cannot build this program for the simulation (--world process does not need that): %w", err)
 	}
 	WarnNotDeterministic(progress, err)

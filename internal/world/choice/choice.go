@@ -45,17 +45,17 @@ func (p Platform) Choose(t Target, asked string) (world, reason string, err erro
 	switch world = cmp.Or(asked, t.Own); {
 	case world == Sim && unfit != "":
 		return "", "", fmt.Errorf("the sim world cannot run %s, because %s; use the process world for real processes", t.Name, unfit)
+	case world == Sim && t.Separate && p != Platform{"linux", "amd64"}:
+		return "", "", fmt.Errorf("the sim world cannot run %s, because only linux/amd64 simulates programs other than Go packages; use --world process or docker", t.Name)
 	case world == Netns && p.OS != "linux" && unfit != "":
 		return "", "", fmt.Errorf("the netns world cannot run %s, because it requires Linux, and %s", t.Name, unfit)
 	case world == "":
 	case world == t.Own:
 		return world, "", nil
-	case t.ImageOnly && !cluster.Contained(world):
-		return "", "", fmt.Errorf("--world %s: %s runs only in containers; use --world docker, or omit the flag", world, t.Name)
+	case t.ImageOnly && !cluster.Contained(world) && world != Sim:
+		return "", "", fmt.Errorf("--world %s: %s runs only in containers; use --world docker or sim, or omit the flag", world, t.Name)
 	case t.Package && cluster.Contained(world):
 		return "", "", fmt.Errorf("--world %s: %s is built from a Go package, which cannot run in a container; use --world sim, process or netns", world, t.Name)
-	case t.Separate && world == Sim:
-		return "", "", fmt.Errorf("--world sim: %s runs as separate programs, and the simulation can only run Go functions and packages; use --world process or docker", t.Name)
 	default:
 		return world, "", nil
 	}

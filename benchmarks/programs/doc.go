@@ -1,0 +1,2 @@
+// Package programs tests and measures the simulation of programs that are not Go packages, through the command.
+package programs
