@@ -28,6 +28,7 @@ type huntFlags struct {
 	seeds, parallel int
 	length, shrink  time.Duration
 	keepGoing       bool
+	repeatEvery     int
 }
 
 func (c Command) huntCommand() *cobra.Command {
@@ -66,12 +67,13 @@ the command that reproduces it. The other runs are discarded.`,
 	own.IntVar(&flags.parallel, "parallel", 0, "number of concurrent trials (default: one per CPU in the simulation, otherwise 1)")
 	own.DurationVar(&flags.shrink, "shrink", 0, "time to spend shrinking one run of each unexpected violation (--world sim only)")
 	own.BoolVar(&flags.keepGoing, "keep-going", false, "continue after the first unexpected violation")
+	own.IntVar(&flags.repeatEvery, "repeat-every", 0, "run one in `n` simulated seeds twice, to check that they repeat (default: 100)")
 	own.Lookup("seed").Usage = "`number` of the first seed (default: random, and printed)"
 	own.Lookup("dir").Usage = "`directory` for the saved runs (default: runs)"
 	own.Lookup("duration").Usage = "how long to inject faults"
 	own.Lookup("interval").Usage = "mean time between faults"
 	own.Lookup("rate").Usage = "total `number` of operations per second, or -1 for no limit"
-	group(own, searchFlags, "seeds", "seed", "for", "parallel", "shrink", "keep-going")
+	group(own, searchFlags, "seeds", "seed", "for", "parallel", "shrink", "keep-going", "repeat-every")
 	printsSummary(command, "the findings")
 	own.Lookup("world").DefValue = sim.World().Name()
 	for _, flag := range variedFlags {
@@ -92,6 +94,8 @@ func (f *huntFlags) validate(command *cobra.Command) error {
 		return badFlag("parallel", f.parallel, "must be between 1 and %d", hunt.MaxParallel)
 	case f.shrink < 0:
 		return badFlag("shrink", f.shrink, "must not be negative")
+	case given("repeat-every") && f.repeatEvery < 1:
+		return badFlag("repeat-every", f.repeatEvery, "must be positive")
 	}
 	return nil
 }
@@ -102,7 +106,7 @@ func (f *huntFlags) hunt(command *cobra.Command, args []string) error {
 		return err
 	}
 	options := hunt.Options{
-		Catalog: f.of.catalog(), For: f.length, Parallel: f.parallel, KeepGoing: f.keepGoing, Shrink: f.shrink,
+		Catalog: f.of.catalog(), For: f.length, Parallel: f.parallel, KeepGoing: f.keepGoing, Shrink: f.shrink, RepeatEvery: f.repeatEvery,
 		Dir: cmp.Or(f.dir, "runs"), Progress: command.ErrOrStderr(), Report: reports.Write,
 	}
 	if command.Flags().Changed("seeds") {
@@ -114,6 +118,8 @@ func (f *huntFlags) hunt(command *cobra.Command, args []string) error {
 	}
 	if f.shrink > 0 && !worker.IsVirtual(example.World) {
 		return fmt.Errorf(`--shrink requires --world sim, not %s; run "%s shrink DIR" on a saved run instead`, example.World.Name(), f.of.Name)
+	} else if f.repeatEvery > 0 && !worker.IsVirtual(example.World) {
+		return fmt.Errorf("--repeat-every requires --world sim, not %s", example.World.Name())
 	}
 	result, err := hunt.Run(command.Context(), trial, options)
 	if err != nil {

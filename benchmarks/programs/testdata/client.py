@@ -17,6 +17,8 @@ def execute(request: dict) -> dict:
         with socket.create_connection(address, request["timeout"] * 0.9) as connection:
             connection.sendall(" ".join([request["key"], *map(str, request["value"]), "\n"]).encode())
             answer = connection.makefile().readline()
+    except ConnectionRefusedError as error:
+        return {"outcome": "fail", "error": str(error)}
     except OSError as error:
         return {"outcome": "unknown", "error": str(error)}
     if not answer:

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
+	"github.com/rashomon-io/rashomon/internal/world/inputs"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
@@ -87,6 +88,9 @@ func (r *Run) debuggable(c *Case) (pool.Binary, error) {
 		_, err := os.Stat(filepath.Join(r.Dir, history.LogsDir, name))
 		return err == nil
 	})
+	if _, err := os.Stat(filepath.Join(r.Dir, history.LogsDir, inputs.File)); err == nil && !hasPackages {
+		return binary, errors.New("a debugger can attach only to nodes that are Go packages or functions, because the simulation itself traces other programs")
+	}
 	if _, ofTest := r.Test(); !hasPackages && ofTest {
 		return binary, nil
 	} else if !hasPackages {

@@ -17,7 +17,7 @@ type Config struct {
 	Args, Env []string
 	// Stdin is nil for a node. Otherwise, writes to standard output and error may block too.
 	Stdin io.Reader
-	// Contained makes the program end as a container does: only its first process gets StopSignal, and the others die with that.
+	// Contained makes the program stop as a node of the docker world does, and end with its first process.
 	Contained bool
 	// StopSignal is what Terminate sends.
 	StopSignal syscall.Signal

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // maxThreads limits the threads and unreaped processes of a program.
@@ -133,7 +134,17 @@ func (m *program) Kill() {
 
 func (m *program) Terminate() {
 	m.terminating = true
-	m.signalFromOutside(m.config.StopSignal, func(p *process) bool { return p == m.first || !m.config.Contained && p.pgid == m.first.pgid })
+	parents := xslices.FilterMap(m.processes, func(p *process) (*process, bool) { return p.parent, !p.exited })
+	m.signalFromOutside(m.config.StopSignal, func(p *process) bool {
+		switch {
+		case !m.config.Contained:
+			return p == m.first || p.pgid == m.first.pgid
+		case m.config.StopSignal != unix.SIGTERM:
+			return p == m.first
+		}
+		// A parent without a handler is usually a shell, whose death would end the container before its server has shut down.
+		return p.actions[unix.SIGTERM].handler != sigDefault || !slices.Contains(parents, p)
+	})
 }
 
 func (m *program) SignalNamed(name string, signal syscall.Signal) error {
