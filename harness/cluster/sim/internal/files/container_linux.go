@@ -75,8 +75,23 @@ func (d *Disk) mountVolume(name string) error {
 	}
 	if err == nil {
 		d.bind(old.parent, old.name, volume)
+		d.volumes = append(d.volumes, volume.path())
 	}
 	return err
+}
+
+// restoreVolumes creates the volumes again if a rollback has returned to before they were mounted.
+func (d *Disk) restoreVolumes() error {
+	for _, name := range d.volumes {
+		made := d.inodes
+		volume, err := d.makeDirs(name)
+		if err != nil {
+			return err
+		} else if volume.number > made {
+			volume.mode |= 0o777
+		}
+	}
+	return nil
 }
 
 // makeDirs returns the directory at an absolute path, and creates what is missing. That is durable at once.

@@ -2,6 +2,7 @@ package files
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -51,7 +52,9 @@ func (l location) describe(change string) string {
 
 func (d dataTree) Save() error { return d.replace(d.saved, d.data) }
 
-func (d dataTree) RollBack() error { return d.replace(d.data, d.saved) }
+func (d dataTree) RollBack() error {
+	return errors.Join(d.replace(d.data, d.saved), d.restoreVolumes())
+}
 
 // replace makes the entries of dir copies of those of source. It skips evidence files in both.
 func (d dataTree) replace(dir, source *inode) error {

@@ -59,6 +59,7 @@ type Disk struct {
 	scan     []byte   // the buffer of updateShadow
 	failure  error    // see absorbAll
 
+	volumes []string               // the paths of the directories in volumesDir that MountImage has bound
 	visible func(path string) bool // nil without Isolate
 	input   func(path string)      // likewise
 

@@ -53,9 +53,9 @@ type stubFile struct {
 
 // A versionDefinition is an Elf64_Verdef, followed by its Elf64_Verdaux.
 type versionDefinition struct {
-	format, flags, index, count uint16
-	hash, auxiliary, next       uint32
-	name, nextName, _           uint32
+	format, _, index, count uint16
+	hash, auxiliary, _      uint32
+	name, _, _              uint32
 }
 
 // A vdsoFunction is machine code, followed by whatever the linker has put there.
