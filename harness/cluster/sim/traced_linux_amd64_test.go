@@ -130,6 +130,18 @@ func TestTracedProgramStaysInside(t *testing.T) {
 	}
 }
 
+func TestTracedProgramHasLocalClients(t *testing.T) {
+	test := traced(compile(t, "testdata/traced.c"), "serve")
+	test.act = func(ctx context.Context, s *simulation) error {
+		conn, err := s.Dial(ctx, s.Address("n1"))
+		if err != nil {
+			return err
+		}
+		return conn.Close()
+	}
+	test.run(t).want(t, "client 127.0.0.1")
+}
+
 func TestTracedProgramEscapes(t *testing.T) {
 	guest := compile(t, "testdata/traced.c")
 	for behavior, want := range map[string]string{"unknown": "swapoff in main (guest)", "spin": "without a system call in main (guest)"} {

@@ -68,6 +68,16 @@ static void tick(void) {
 	for (int second = 0;; second++, sleep(1)) printf("%s %d %d\n", name, second, 1900 + gmtime(&(time_t){time(NULL)})->tm_year);
 }
 
+// serve listens on the loopback interface, and prints where a client comes from.
+static void serve(void) {
+	struct sockaddr_in at = {.sin_family = AF_INET, .sin_port = htons(7000), .sin_addr.s_addr = inet_addr("127.0.0.1")};
+	int fd = socket(AF_INET, SOCK_STREAM, 0);
+	bind(fd, (struct sockaddr *)&at, sizeof at);
+	listen(fd, 1);
+	accept(fd, (struct sockaddr *)&at, &(socklen_t){sizeof at});
+	printf("client %s\n", inet_ntoa(at.sin_addr));
+}
+
 int main(int argc, char **argv) {
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	if (!strcmp(argv[1], "varying")) varying();
@@ -75,6 +85,7 @@ int main(int argc, char **argv) {
 	if (!strcmp(argv[1], "durable")) durable();
 	if (!strcmp(argv[1], "outside")) outside(getenv("FILE"));
 	if (!strcmp(argv[1], "tick")) tick();
+	if (!strcmp(argv[1], "serve")) serve();
 	if (!strcmp(argv[1], "crash")) *(volatile int *)0 = 1;
 	if (!strcmp(argv[1], "uring")) syscall(SYS_io_uring_setup, 1, NULL);
 	if (!strcmp(argv[1], "unknown")) syscall(SYS_swapoff, NULL);

@@ -8,6 +8,8 @@ import (
 	"slices"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
 // backlog bounds the connections that wait to be accepted.
@@ -161,12 +163,19 @@ func (s *socket) handshake(ctx context.Context, target *host) {
 		from, to = "", netip.AddrPortFrom(to.Addr(), port)
 	}
 	stream, err := stack.network.Connect(ctx, from, target.name, func(far Stream) bool {
-		listener := target.receiver(unix.SOCK_STREAM, s.local, to)
+		source := s.local
+		listener := target.receiver(unix.SOCK_STREAM, source, to)
+		if target.localClients && s.owner.host.name == cluster.Clients {
+			if source = netip.AddrPortFrom(loopback, source.Port()); listener == nil {
+				to = netip.AddrPortFrom(loopback, to.Port())
+				listener = target.receiver(unix.SOCK_STREAM, source, to)
+			}
+		}
 		if listener == nil || len(listener.incoming) >= backlog {
 			return false
 		}
 		accepted := listener.owner.newSocket(listener.family, unix.SOCK_STREAM)
-		accepted.local, accepted.remote, accepted.options = to, s.local, listener.options
+		accepted.local, accepted.remote, accepted.options = to, source, listener.options
 		accepted.attach(far)
 		listener.incoming = append(listener.incoming, accepted)
 		listener.wakeReaders(0)

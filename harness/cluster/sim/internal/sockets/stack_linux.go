@@ -35,6 +35,8 @@ type host struct {
 	bound     []*socket
 	unix      map[any]*endpoint // the bound Unix domain sockets, by file or abstractName
 	ephemeral int               // how many ports it has chosen
+
+	localClients bool // see TreatClientsAsLocal
 }
 
 // NewStack returns a stack for the nodes and their clients. A client that connects to a port that is
@@ -71,6 +73,9 @@ func (s *Stack) AddAlias(name cluster.Node, alias string) {
 		h.aliases = append(h.aliases, alias)
 	}
 }
+
+// TreatClientsAsLocal makes the TCP connections of clients reach a host from 127.0.0.1, even if it listens only there.
+func (s *Stack) TreatClientsAsLocal(name cluster.Node) { s.named(name).localClients = true }
 
 // Hosts returns the text of /etc/hosts.
 func (s *Stack) Hosts() string {
