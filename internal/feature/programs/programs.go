@@ -29,7 +29,7 @@ func UsesPackages(target harness.Target) bool {
 // UsesProcesses reports whether the simulation runs the target's nodes as processes of their own, which needs the patched runtime.
 func UsesProcesses(target harness.Target) bool {
 	program, err := First(target, choice.Sim)
-	return err == nil && !program.IsFunction() || UsesPackages(target)
+	return target.File != "" || err == nil && !program.IsFunction() || UsesPackages(target)
 }
 
 // World applies [choice.Platform.Choose] to a target on this machine. Simulate makes the simulation the default, if
@@ -40,10 +40,8 @@ func World(target harness.Target, asked string, simulate bool) (world, reason st
 		Name: target.String(), Package: UsesPackages(target), Main: program.Main != nil && program.Run == nil,
 		ImageOnly: program.Container.Only, Simulate: simulate, Contain: len(target.Services.Names) > 0, Obstacle: target.WorldReason,
 	}
-	if unknown != nil && asked == choice.Sim { // a target file without an image refuses containers
-		program, unknown = First(target, choice.Sim)
-	}
-	t.Separate = unknown == nil && !program.IsFunction() && !t.Package
+	// A target file has no functions. It may refuse containers, or a single node.
+	t.Separate = (target.File != "" || unknown == nil && !program.IsFunction()) && !t.Package
 	if asked != "" && asked != choice.Sim { // a target may be a package only in the simulation
 		t.Package = len(Packages(harness.Trial{Target: target}, choice.Netns)) > 0
 	}
