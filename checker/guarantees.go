@@ -106,6 +106,19 @@ func (r *Result) isolation(level string) (guarantees.Verdict, string) {
 // A level of isolation allows every anomaly of transactions that does not refute it. That what
 // they committed may be lost is no matter of isolation, and must be expected by its name.
 func admits(claim history.Claim, v anomaly.Violation) bool {
+	admitted := false
+	for _, name := range append([]anomaly.Name{v.Anomaly}, v.Also...) {
+		if allowed, covered := model.Exception(claim, name); covered && !allowed {
+			return false
+		}
+		v.Anomaly = name
+		admitted = admitted || admitsByName(claim, v)
+	}
+	return admitted
+}
+
+// admitsByName is like admits, but ignores the violation's other names.
+func admitsByName(claim history.Claim, v anomaly.Violation) bool {
 	if allowed, covered := model.Exception(claim, v.Anomaly); covered {
 		return allowed
 	}

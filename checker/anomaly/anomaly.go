@@ -89,6 +89,9 @@ const (
 	AssertionFailed Name = "assertion failed" // a node logged that an always assertion was false
 )
 
+// Diverged means that a replica still lacked an acknowledged update after settling, which another replica had.
+const Diverged Name = "replica diverged"
+
 // The anomalies of key-value stores with revisions and range reads.
 const (
 	WrongResult          Name = "wrong result"          // a result contradicts the updates up to its revision
@@ -124,7 +127,7 @@ var (
 
 // All of them: what a claim can admit.
 var All = slices.Concat([]Name{
-	StaleRead, DirtyRead, LostCommit, PhantomRead, CorruptRead, DoubleSwap, Resurrected, Disorder,
+	StaleRead, DirtyRead, LostCommit, Diverged, PhantomRead, CorruptRead, DoubleSwap, Resurrected, Disorder,
 	WrongCount, OutOfOrder, DequeuedTwice, HeldTwice, NotHeld, TokenWentBack, FenceBroken, DuplicateID,
 	OffsetWentBack, OffsetReused, AppendedTwice, Gap, PollSkipped, PollWentBack,
 	SplitDecision, DecisionReversed, ForcedCommit, NeedlessAbort, Undecided,
@@ -214,6 +217,9 @@ func (n Name) Of() string {
 type Violation struct {
 	Anomaly Name   `json:"anomaly"`
 	Key     string `json:"key,omitempty"`
+	// Also has other names that fit the violation. For example, deleted data that returned is also a lost
+	// commit. A claim admits the violation if it admits any of its names and forbids none.
+	Also []Name `json:"also,omitempty"`
 	// Part is the name of the model that says so, where several judge a run.
 	Part string `json:"part,omitempty"`
 	// Time is of a violation without a Witness, such as those of a trial: a crash, a line

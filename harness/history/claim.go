@@ -57,6 +57,15 @@ const (
 	CounterBounds      = "counter bounds"
 )
 
+// The guarantees of systems that may lose or reorder updates.
+const (
+	LastWriterWins          = "last writer wins"
+	AddWins                 = "add wins"
+	LinearizableWhenHealthy = "linearizable when healthy"
+	// LosesAtMost is followed by a duration in a claim, as in "loses at most 3s".
+	LosesAtMost = "loses at most"
+)
+
 // The levels of isolation of transactions, which are guarantees, too. docs/workloads.md#transactions
 // says what each means.
 const (
@@ -86,7 +95,7 @@ const MaxVersions = 15
 // A Guarantee is one of the names above, with its bound if it has one.
 type Guarantee struct {
 	Name     string
-	Time     time.Duration // of StaleByTime, positive; of Converges, or 0
+	Time     time.Duration // of StaleByTime and LosesAtMost, positive; of Converges and LastWriterWins, or 0
 	Versions int           // of StaleByVersions, 1 to MaxVersions
 }
 
@@ -99,7 +108,13 @@ const (
 var guaranteeForms = append([]string{
 	Linearizable, Sequential, LinearizableWrites, MonotonicReads, ReadYourWrites, MonotonicWrites, WritesFollowReads,
 	staleBy + "500ms", staleBy + "2 versions", Converges, within + "2s", CounterBounds,
+	LastWriterWins, LastWriterWins + " within 1s", AddWins, LinearizableWhenHealthy, LosesAtMost + " 3s",
 }, Isolation...)
+
+// timedForms are the guarantees that end with a duration, and the text before it.
+var timedForms = []struct{ name, prefix string }{
+	{Converges, within}, {LastWriterWins, LastWriterWins + " within "}, {LosesAtMost, LosesAtMost + " "},
+}
 
 // levelAliases are other names that Elle has for isolation levels, in the form that spelled compares.
 var levelAliases = map[string]string{
@@ -126,16 +141,21 @@ func spelled(text string) string {
 // ParseGuarantee reads a guarantee as a claim names it: "linearizable", "sequential",
 // "linearizable writes", "monotonic reads", "read your writes", "monotonic writes",
 // "writes follow reads", "stale by at most 500ms", "stale by at most 2 versions",
-// "converges", "converges within 2s", "counter bounds", or a level of Isolation. A name without a bound may also be
+// "converges", "converges within 2s", "counter bounds", "last writer wins", "last writer wins within 1s",
+// "add wins", "linearizable when healthy", "loses at most 3s", or a level of Isolation. A name without a bound may also be
 // spelled as in Elle, such as "snapshot-isolation" or ":PL-2".
 func ParseGuarantee(text string) (Guarantee, error) {
 	text = spelled(text)
-	if bound, timed := strings.CutPrefix(text, within); timed {
+	for _, form := range timedForms {
+		bound, timed := strings.CutPrefix(text, form.prefix)
+		if !timed {
+			continue
+		}
 		limit, err := time.ParseDuration(bound)
 		if err != nil || limit <= 0 {
-			return Guarantee{}, fmt.Errorf("invalid guarantee %q: want a positive duration, as in %q", text, within+"2s")
+			return Guarantee{}, fmt.Errorf("invalid guarantee %q: want a positive duration, as in %q", text, form.prefix+"2s")
 		}
-		return Guarantee{Name: Converges, Time: limit}, nil
+		return Guarantee{Name: form.name, Time: limit}, nil
 	}
 	bound, stale := strings.CutPrefix(text, staleBy)
 	if !stale {

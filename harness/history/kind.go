@@ -9,6 +9,9 @@ import (
 // also succeeds if there is no value.
 const Delete Kind = "delete"
 
+// Remove takes the element in its Input out of a set. It also succeeds if the set does not have it.
+const Remove Kind = "remove"
+
 // The operations of Kafka-style logs. They have no Key, because one call may involve several. A
 // message is [key, offset, value]: a string or an integer, an integer or null, and an integer.
 // In a batch, [key, null, null] means that the key was rebalanced during the operation.

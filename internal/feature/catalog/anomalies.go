@@ -34,6 +34,7 @@ var anomalies = map[string]map[anomaly.Name]string{
 		anomaly.StaleRead:   "a read missed a write that was already acknowledged or visible when the read began",
 		anomaly.DirtyRead:   "a read returned an unacknowledged write that was later rolled back",
 		anomaly.LostCommit:  "an acknowledged write disappeared",
+		anomaly.Diverged:    "after settling, a replica still lacked an acknowledged update that another one had",
 		anomaly.PhantomRead: "a read returned a value that no client had written yet, or whose write failed",
 		anomaly.CorruptRead: "a successful response contained garbage, or a torn or truncated payload",
 		anomaly.DoubleSwap:  "two compare-and-sets from the same value both succeeded",
