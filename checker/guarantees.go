@@ -124,7 +124,7 @@ func admitsByName(claim history.Claim, v anomaly.Violation) bool {
 	}
 	levels := levelsOf(claim)
 	switch {
-	case len(claim.Expect) > 0:
+	case len(claim.Expect) > 0, model.Bounded(claim, v.Anomaly):
 	case (v.NeedsRealTime || strings.HasSuffix(string(v.Anomaly), string(anomaly.Name("").InRealTime()))) && model.IgnoresRealTime(claim):
 		return true
 	case v.Anomaly == anomaly.LostCommit && slices.ContainsFunc(v.Witness, func(o history.Operation) bool { return o.Kind == history.Transact }):

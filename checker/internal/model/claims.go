@@ -5,6 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
 // broader maps an anomaly to the one that it is a special case of.
@@ -32,10 +33,43 @@ func Exception(claim history.Claim, name anomaly.Name) (allowed, covered bool) {
 // are about which value was seen when, and not about one that nobody wrote.
 var ofOrder = []anomaly.Name{anomaly.StaleRead, anomaly.DirtyRead, anomaly.LostCommit, anomaly.DoubleSwap, anomaly.Resurrected, anomaly.Disorder}
 
+// ofFailover are the anomalies of a system that has two primaries for a while, or that continues
+// from an earlier state. Neither invents data or reveals an aborted transaction.
+var ofFailover = slices.Concat(ofOrder, []anomaly.Name{
+	anomaly.OutOfOrder, anomaly.DequeuedTwice,
+	anomaly.HeldTwice, anomaly.NotHeld, anomaly.TokenWentBack, anomaly.FenceBroken, anomaly.DuplicateID,
+	anomaly.OffsetWentBack, anomaly.OffsetReused, anomaly.PollSkipped, anomaly.PollWentBack,
+	anomaly.SplitDecision, anomaly.DecisionReversed,
+	anomaly.WrongResult, anomaly.RevisionReused, anomaly.RevisionWentBack, anomaly.InconsistentSnapshot,
+	anomaly.MissedEvent, anomaly.DuplicateEvent, anomaly.EventOutOfOrder, anomaly.EventWentBack,
+	anomaly.EarlyEvent, anomaly.EarlyProgress, anomaly.WatchStalled, anomaly.EarlyExpiry,
+	anomaly.LostUpdate, anomaly.FracturedRead, anomaly.Vanished, anomaly.CausalityViolation, anomaly.IncompatibleOrder,
+}, cycles())
+
+// cycles returns the names of all dependency cycles.
+func cycles() (names []anomaly.Name) {
+	for _, name := range []anomaly.Name{anomaly.G0, anomaly.G1c, anomaly.GSingle, anomaly.GNonadjacent, anomaly.G2Item} {
+		names = append(names, name, name.InSessions(), name.InRealTime())
+	}
+	return names
+}
+
+// Bounded reports whether one of the claim's guarantees allows the anomaly within limits, which
+// the check of that guarantee enforces.
+func Bounded(claim history.Claim, name anomaly.Name) bool {
+	if claims.Has(claim, history.LinearizableWhenHealthy, history.LosesAtMost) {
+		return slices.Contains(ofFailover, name)
+	}
+	return claims.Has(claim, history.LastWriterWins, history.AddWins) && slices.Contains(ofOrder, name)
+}
+
 // Admits reports whether the claim allows every instance of an anomaly of single operations.
 func Admits(claim history.Claim, name anomaly.Name) bool {
 	if allowed, covered := Exception(claim, name); covered {
 		return allowed
+	}
+	if Bounded(claim, name) {
+		return true
 	}
 	if len(claim.Expect) > 0 {
 		return claim.Admits(string(name)) || name == anomaly.DirtyRead && claim.Admits(string(anomaly.StaleRead))
