@@ -201,7 +201,7 @@ func (p *player) affectedOutside(quorum []cluster.Node) int {
 func (p *player) remainders(quorum []cluster.Node) map[int]Victims {
 	outside := without(p.stage.Cluster.Nodes(), quorum)
 	faults := slices.DeleteFunc(p.others(0), func(f fault) bool { return !f.mayStay() })
-	if p.stage.Liveness.Claim != history.WithPartialPartitions {
+	if claim := p.stage.Liveness.Claim; claim != history.WithPartialPartitions && claim != history.OnEveryNode {
 		outside = separated(p.stage.Cluster.Nodes(), outside, faults)
 	}
 	stays := map[int]Victims{}

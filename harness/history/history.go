@@ -230,7 +230,7 @@ const (
 	// when the node had run that wrote it.
 	Logged EventType = "log"
 	// Unserved: Took after the faults were healed, Nodes did not run, or had still not
-	// answered an operation that was invoked since. Detail, if not empty, says that no
+	// answered the reads or the updates that were invoked since. Detail, if not empty, says that no
 	// update, or no read, was acknowledged through any node; then Nodes may be empty.
 	// Reason is empty if all nodes ran then and all links were whole, as had been
 	// verified; else it says what was not.
@@ -318,6 +318,9 @@ type Event struct {
 	// Activity is set on Coverage, on the Heal of a fault whose effect the world counts, and on the
 	// Inject of a maintenance fault.
 	Activity *Activity `json:"activity,omitempty"`
+	// Listening says, for the nodes of an Unserved event, whether their ports were open. A node has no
+	// entry if that is unknown.
+	Listening map[string]bool `json:"listening,omitempty"`
 	// Elections is how many elections were seen during a Liveness check.
 	Elections int `json:"elections,omitempty"`
 	// Took is how long the action needed, ending at Time.

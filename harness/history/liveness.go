@@ -2,8 +2,8 @@ package history
 
 import "fmt"
 
-// An Availability names the faults under which a system promises to keep serving. Only the liveness
-// check uses it. The zero value promises nothing.
+// An Availability names the faults under which a system promises to keep serving.
+// The zero value promises nothing.
 type Availability string
 
 const (
@@ -13,11 +13,14 @@ const (
 	// WithPartialPartitions also promises service while any links of the other members are cut, in
 	// one direction or both. Raft needs its PreVote and CheckQuorum extensions for this.
 	WithPartialPartitions Availability = "partial-partitions"
+	// OnEveryNode promises that every running node answers reads and updates, even if it reaches no other
+	// node. Every trial checks this, whereas the other values need the liveness check.
+	OnEveryNode Availability = "every-node"
 )
 
 func (a Availability) validate() error {
-	if a != "" && a != WithMajority && a != WithPartialPartitions {
-		return fmt.Errorf("unknown availability %q (want %q or %q)", a, WithMajority, WithPartialPartitions)
+	if a != "" && a != WithMajority && a != WithPartialPartitions && a != OnEveryNode {
+		return fmt.Errorf("unknown availability %q (want %q, %q or %q)", a, WithMajority, WithPartialPartitions, OnEveryNode)
 	}
 	return nil
 }

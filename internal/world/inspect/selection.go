@@ -14,6 +14,8 @@ type Selection struct {
 	Losses []string `json:"losses"`
 	// Settings are the names of those that keep a value other than their default.
 	Settings []string `json:"settings"`
+	// NoRestart leaves out the restart of all nodes that follows the final reads.
+	NoRestart bool `json:"no_restart,omitempty"`
 }
 
 // Injected is what a traced replay has injected besides its faults, up to the end of its spans.
@@ -50,6 +52,9 @@ func keeps[T comparable](selected []T, item T) bool {
 
 // KeepsFault reports whether the fault with a number may be injected.
 func (s *Session) KeepsFault(number int) bool { return s == nil || keeps(s.plan.Only.Faults, number) }
+
+// KeepsRestart reports whether all nodes may be restarted after the final reads.
+func (s *Session) KeepsRestart() bool { return s == nil || !s.plan.Only.NoRestart }
 
 // KeepsSetting records that a setting does not have its default, and reports whether it stays so.
 func (s *Session) KeepsSetting(name, text string) bool {
