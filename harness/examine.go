@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -15,6 +16,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
@@ -84,6 +87,11 @@ func Examine(ctx context.Context, trial Trial, workloads []Sampler) (found Exami
 	if trial.Workload == nil {
 		return found, cmp.Or(lacks, errors.New("no workload to run"))
 	}
+	claim := trial.Target.Claim
+	if err := claims.Validate(claim, xslices.Map(workloads, Sampler.Name)...); err != nil {
+		return found, fmt.Errorf("invalid claim for %s: %w", trial.Target, err)
+	}
+	trial.Target.Claim = claim.For(trial.Workload.Name())
 	if err := trial.complete(ctx); err != nil {
 		return found, err
 	}
@@ -97,7 +105,7 @@ func Examine(ctx context.Context, trial Trial, workloads []Sampler) (found Exami
 		found.Serving, found.Startup = r.layout.serving, r.startup
 		e := examiner{
 			Trial: r.Trial, Examination: &found, cluster: r.members, clients: r.clients, guard: r.guard, leaders: r.leaders,
-			recoveryTimeout: r.recoveryTimeout(), began: time.Now(),
+			claim: claim, recoveryTimeout: r.recoveryTimeout(), began: time.Now(),
 		}
 		return whyNot(ctx, e.examine(ctx, workloads))
 	}
@@ -118,6 +126,7 @@ type examiner struct {
 	guard           *guard.Guard
 	leaders         *leaderQuery
 	recoveryTimeout time.Duration
+	claim           history.Claim // for all workloads
 
 	began  time.Time
 	last   time.Duration // moment that was stamped, as no two are the same
@@ -152,7 +161,7 @@ func (e *examiner) examine(ctx context.Context, workloads []Sampler) error {
 			e.Workload = workload
 			e.readBack(ctx, look, restarted)
 			look.Result = workload.Check(ctx, &history.Run{
-				Manifest: history.Manifest{Claim: e.Target.Claim, Nodes: e.cluster.Nodes(), Workload: workload.Name()},
+				Manifest: history.Manifest{Claim: e.claim.For(workload.Name()), Nodes: e.cluster.Nodes(), Workload: workload.Name()},
 				History:  history.History{Operations: e.values.toCheck(look)},
 			}, checker.Options{})
 		}

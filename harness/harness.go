@@ -135,6 +135,9 @@ type Target struct {
 	// Lacks are operations that the system does not have, such as history.CompareAndSet. No
 	// workload asks for them.
 	Lacks []history.Kind
+	// TombstoneLifetime, if positive, is how long the system remembers a delete. A node that is away for longer
+	// may bring the data back, so hunts keep absences shorter.
+	TombstoneLifetime time.Duration
 	// World is where the target runs unless the Trial says otherwise.
 	World cluster.World
 	// WorldReason, if set, says why World was chosen. A trial in that world prints it.

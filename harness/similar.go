@@ -130,7 +130,7 @@ func checkFix(t testing.TB, replay Trial, brief summary.Summary) summary.Summary
 			return fixcheck.Outcome{Err: err, Release: func(bool) {}}
 		}
 		run, result, err := Run(t.Context(), trial)
-		return fixcheck.Outcome{Failures: fixcheck.Failures(result, trial.Target.Claim, before.Only), Verdict: result.Verdict, Err: err, Release: func(keep bool) {
+		return fixcheck.Outcome{Failures: fixcheck.Failures(result, trial.Target.Claim.For(trial.Workload.Name()), before.Only), Verdict: result.Verdict, Err: err, Release: func(keep bool) {
 			if keep {
 				brief = summary.Of(run, result)
 			} else {

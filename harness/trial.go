@@ -23,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
@@ -105,7 +106,7 @@ func (t *Trial) complete(ctx context.Context) error {
 	if err := capability.CheckEngine(ctx, t.Workload, t.Options.Engine); err != nil {
 		return fmt.Errorf("trial: %w", err)
 	}
-	if err := t.validateClaim(); err != nil {
+	if err := t.resolveClaim(); err != nil {
 		return err
 	}
 	if err := t.Target.Probe.validate(); err != nil {
@@ -188,11 +189,12 @@ func (t *Trial) canInject(ctx context.Context, progress *live.Display) error {
 	return nil
 }
 
-// validateClaim refuses a claim of what nobody can judge.
-func (t *Trial) validateClaim() error {
-	if err := t.Target.Claim.Validate(); err != nil {
+// resolveClaim selects the workload's claim, and refuses one that cannot be checked.
+func (t *Trial) resolveClaim() error {
+	if err := claims.Validate(t.Target.Claim, t.Workload.Name()); err != nil {
 		return fmt.Errorf("trial: invalid claim for %s: %w", t.Target, err)
 	}
+	t.Target.Claim = t.Target.Claim.For(t.Workload.Name())
 	anomalies := anomaly.All
 	if own, ok := t.Workload.(OwnAnomalies); ok {
 		anomalies = slices.Concat(anomalies, own.Anomalies())

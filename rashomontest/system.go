@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
@@ -16,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -81,6 +83,10 @@ type System struct {
 	// Guarantees are promised in place of linearizability, such as "monotonic reads" or "serializable".
 	// Allow names anomalies that do not fail the test, such as "stale read".
 	Guarantees, Allow []string
+	// Claims replace Guarantees and Allow for some workloads, by name.
+	Claims map[string]Claim
+	// TombstoneLifetime, if positive, is how long the system remembers a delete. No node is kept away for longer.
+	TombstoneLifetime time.Duration
 	// IgnoreLogs are regular expressions for log lines that do not fail the test, such as a harmless recovered panic.
 	IgnoreLogs []string
 
@@ -95,6 +101,9 @@ type System struct {
 	// harness/cluster/process runs a Package as local processes, and sim.World() simulates any system.
 	World cluster.World
 }
+
+// A Claim is what a system promises for one workload. The zero value is linearizability.
+type Claim = history.Claim
 
 // An Init prepares a node's empty disk. Its Args replace the node's in a run of the same program.
 type Init = cluster.Init
@@ -132,7 +141,7 @@ func (s System) target(model *typedmodel.Workload) (harness.Target, error) {
 	target := harness.Target{
 		Name: s.name(), Ports: s.Ports, Services: s.services(), Program: s.program, Open: s.open,
 		Ready:      func(ctx context.Context, c cluster.Cluster) error { return s.ready(ctx, c, model) },
-		LeaderOnly: s.LeaderOnly, NoFailover: s.NoFailover,
+		LeaderOnly: s.LeaderOnly, NoFailover: s.NoFailover, TombstoneLifetime: s.TombstoneLifetime,
 		Defaults: harness.Defaults{Nodes: s.Nodes, Workload: s.Workload, Nemesis: s.Faults, Timeouts: s.Timeouts},
 	}
 	if s.Setup != nil {
@@ -175,6 +184,8 @@ func (s System) validate() error {
 		return errors.New("a System needs Dial")
 	case s.Model != nil && (s.Workload != "" || s.Guarantees != nil):
 		return errors.New(`System.Workload and Guarantees do not apply to a Model; to allow its violations, add "disorder" to Allow`)
+	case s.Model != nil && len(s.Claims) > 0:
+		return errors.New("System.Claims does not apply to a Model")
 	case !slices.Contains([]checker.Engine{"", checker.Porcupine, checker.Search, checker.Zones, checker.Polynomial}, checker.Engine(s.Engine)):
 		return fmt.Errorf("invalid System.Engine %q (want porcupine, search, zones or polynomial)", s.Engine)
 	case s.Nodes < 0 || s.Nodes > harness.MaxNodes:
@@ -188,8 +199,8 @@ func (s System) claim() (history.Claim, error) {
 	if err != nil {
 		return history.Claim{}, err
 	}
-	claim := history.Claim{Guarantees: s.Guarantees, Allow: allow}
-	return claim, claim.Validate()
+	claim := history.Claim{Guarantees: s.Guarantees, Allow: allow, Workloads: s.Claims}
+	return claim, claims.Validate(claim)
 }
 
 func (s System) open(ctx context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {

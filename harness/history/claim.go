@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,6 +33,23 @@ type Claim struct {
 	// POSIX promises durability on every file system that follows POSIX, and not only on ext4. A hunt then
 	// fails, instead of warning, if a violation needs a file name that was not synced to be lost.
 	POSIX bool `json:"posix,omitempty"`
+	// Workloads has claims that replace this one for some workloads, by name. A run records only the claim
+	// that applies to it.
+	Workloads map[string]Claim `json:"workloads,omitempty"`
+}
+
+// For returns the claim that applies to a workload. CAP, Available and POSIX describe the whole system, so
+// a workload's claim inherits those that it does not set.
+func (c Claim) For(workload string) Claim {
+	own, found := c.Workloads[workload]
+	if !found {
+		own = c
+	}
+	own.CAP = cmp.Or(own.CAP, c.CAP)
+	own.Available = cmp.Or(own.Available, c.Available)
+	own.POSIX = own.POSIX || c.POSIX
+	own.Workloads = nil
+	return own
 }
 
 // Admits reports whether the target admits to the anomaly by its name.
@@ -189,6 +207,15 @@ func (c Claim) Validate() error {
 	for _, name := range c.Allow {
 		if slices.Contains(c.Forbid, name) {
 			return fmt.Errorf("the anomaly %q is both allowed and forbidden; choose one", name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Workloads)) {
+		own := c.Workloads[name]
+		if len(own.Workloads) > 0 {
+			return fmt.Errorf("the claim for the %s workload cannot have workloads of its own", name)
+		}
+		if err := own.Validate(); err != nil {
+			return fmt.Errorf("the claim for the %s workload: %w", name, err)
 		}
 	}
 	return c.Available.validate()

@@ -93,6 +93,8 @@ var builtIn = Kinds{
 	Describe:  {Object: "kafka", Jepsen: "debug-topic-partitions", Words: Words{Did: "fetched metadata"}},
 	Add: {Object: "set", Updates: true, Input: 1, Output: 1,
 		Words: Words{Did: "added {input} to {object}", Had: "element {input}", Asked: "add of {input}"}},
+	Remove: {Object: "set", Updates: true, Input: 1, Output: 1,
+		Words: Words{Did: "removed {input} from {object}", Bare: "removed {object}", Had: "the remove of {input}", Asked: "remove of {input}"}},
 	ReadAll: {Object: "set", Reads: true, Output: Any, Jepsen: "read",
 		Words: Words{Did: "read {object}", Made: "added"}},
 	Increment: {Object: "counter", Updates: true, Input: 1, Output: 1, Jepsen: "add",
@@ -129,6 +131,9 @@ func (k Kinds) Of(kind Kind) Meaning {
 // OfOperation is Of, but that a transaction means no more than its micro-operations: some only
 // read, and some only write.
 func (k Kinds) OfOperation(o *Operation) Meaning {
+	if o.Kind == Remove && (!o.Input.IsInts() || o.Input.Len() != 1) {
+		return k[Remove] // a custom kind with the same name
+	}
 	m := k.Of(o.Kind)
 	if o.Kind != Transact {
 		return m

@@ -53,6 +53,11 @@ type Manifest struct {
 	// ValueSize is the length in bytes of the payload that stood for each written integer; 0
 	// means that clients wrote the integers themselves.
 	ValueSize int `json:"value_size,omitempty"`
+	// Deletes is the percentage of updates that were requested to be deletes or removes; -1 means none, and
+	// 0 the workload's default.
+	Deletes int `json:"deletes,omitempty"`
+	// Optional lists the workload's optional operations that the client has, such as Delete.
+	Optional []Kind `json:"optional,omitempty"`
 	// Settings are the values of the target's settings, by name.
 	Settings map[string]string `json:"settings,omitempty"`
 	// SyncTime is the typical duration of a simulated fsync; 0 means the default.

@@ -13,10 +13,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -187,17 +189,21 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 		})
 		trial.Workload = all[max(first, 0)]
 	}
-	if trial.Target.Claim, err = t.applyExceptions(trial.Target.Claim, trial.Workload); err != nil {
+	custom := xslices.Map(c.customWorkloads(), harness.Workload.Name)
+	if err := claims.Validate(trial.Target.Claim, append(custom, trial.Workload.Name())...); err != nil {
+		return trial, fmt.Errorf("invalid claim for %s: %w", trial.Target, err)
+	}
+	if trial.Target.Claim, err = t.applyExceptions(trial.Target.Claim.For(trial.Workload.Name()), trial.Workload); err != nil {
 		return trial, err
+	}
+	override(&trial.Options.Engine, t.Engine)
+	if lack, _ := harness.Serves(ctx, trial.Target, trial.Workload); lack != nil {
+		return trial, c.unsupported(ctx, trial, cmp.Or(t.Workload, trial.Workload.Name()), lack)
 	}
 	if t.Replay == "" { // A stored run keeps the claim that it was recorded with.
 		if err := requirePromise(trial.Target); err != nil {
 			return trial, err
 		}
-	}
-	override(&trial.Options.Engine, t.Engine)
-	if lack, _ := harness.Serves(ctx, trial.Target, trial.Workload); lack != nil {
-		return trial, c.unsupported(ctx, trial, cmp.Or(t.Workload, trial.Workload.Name()), lack)
 	}
 	if err := capability.CheckEngine(ctx, trial.Workload, trial.Options.Engine); err != nil {
 		return trial, fmt.Errorf("%w, or %w", err, ErrUnsupportedWorkload)

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -58,6 +59,7 @@ func Target(word string) (harness.Target, error) {
 	}
 	target.NoFailover, target.LeaderOnly = f.Failover != nil && !*f.Failover, f.LeaderOnly
 	target.Probe, target.Sometimes = s.probe(), f.Logs.sometimes()
+	target.TombstoneLifetime = time.Duration(f.Tombstones)
 	target.Maintenance = s.maintenance()
 	if target.Faults = s.faults(); len(f.Prepare) > 0 {
 		target.Bootstrap = s.bootstrap
