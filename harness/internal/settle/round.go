@@ -2,10 +2,10 @@ package settle
 
 import (
 	"maps"
-	"math/big"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/account"
 )
 
 // A Result describes one round of final reads.
@@ -23,15 +23,16 @@ type Result struct {
 	Complete bool
 	// Repeatable means that the round only read, or drained queues.
 	Repeatable bool
-	// Drains means that it took elements from queues, or tried to.
+	// Drains means that it took elements from queues or events from watches, or tried to.
 	Drains bool
 }
 
 // A question is a read to which all nodes should give the same answer.
 type question struct {
-	kind       history.Kind
-	key, input string
-	custom     bool
+	kind   history.Kind
+	key    account.Name
+	input  string
+	custom bool
 }
 
 // A reader is one worker's question.
@@ -40,14 +41,11 @@ type reader struct {
 	worker int
 }
 
-// An answer is what a reader got in one round. That of a log is the sum of several reads.
+// An answer is what a reader got in one round.
 type answer struct {
-	node    string
-	digest  uint64
-	shown   big.Int // a bit for each of the object's elements
-	found   int     // the number of those bits
-	partial bool    // the reads have not reached the end of the log
-	behind  int64   // how far a register or a counter is from what it should show
+	node   string
+	digest uint64
+	lag    int64 // the number of updates that it lacks
 }
 
 // progress is what a reader got in earlier rounds.
@@ -58,21 +56,17 @@ type progress struct {
 
 type round struct {
 	answers map[reader]*answer
-	drained map[string]bool // queues
-	drains  bool            // it has dequeues, whatever their outcome
-	shown   bool            // some read returned a value other than zero
-	once    bool            // it must not be repeated
+	drained map[account.Name]*account.Read // the last dequeue of each queue
+	drains  bool                           // it has dequeues, whatever their outcome
+	shown   bool                           // some read returned a value other than zero
+	once    bool                           // it must not be repeated
 }
 
 // Begin starts a round of final reads. No operation may be in progress.
 func (t *Tracker) Begin() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.round = &round{answers: map[reader]*answer{}, drained: map[string]bool{}}
-	for _, b := range t.objects {
-		slices.Sort(b.elements)
-		b.elements = slices.Compact(b.elements)
-	}
+	t.round = &round{answers: map[reader]*answer{}, drained: map[account.Name]*account.Read{}}
 }
 
 // Freeze makes later rounds compare their answers with those of the last one, and reports whether that had any.
@@ -85,50 +79,52 @@ func (t *Tracker) Freeze() bool {
 	return len(t.frozen) > 0
 }
 
-// read adds a successful read to the current round, if there is one.
-func (t *Tracker) read(worker int, o *history.Operation, values []int64, custom bool) {
+// read adds a read to the current round, if there is one.
+func (t *Tracker) read(worker int, r *account.Read) {
+	q := question{kind: r.Op.Kind, key: r.Object.Name}
+	switch {
+	case t.round == nil:
+	case r.Op.Kind == history.Dequeue:
+		dequeue := *r.Op // the worker reuses the operation
+		r.Op = &dequeue
+		t.round.drained[q.key] = r
+	case !r.Partial:
+		t.round.add(reader{q, worker}, r.Op.Node, r.Contents(), r.Lacks(history.Never).Count)
+	case r.Op.Kind != history.ReadLog:
+		q.input = r.Op.Input.String()
+		t.round.add(reader{q, worker}, r.Op.Node, r.Contents(), 0)
+	}
+}
+
+// readCustom is like read for a workload's own kinds of operations.
+func (t *Tracker) readCustom(worker int, o *history.Operation, values []int64) {
 	if t.round == nil {
 		return
 	}
-	b := t.object(o.Key)
-	who := reader{question{kind: o.Kind, key: o.Key, custom: custom || b.custom}, worker}
-	paged := o.Kind == history.ReadLog && !custom
-	if !paged && !o.Input.IsNone() {
-		who.input = o.Input.String()
+	q, lag := question{kind: o.Kind, key: account.Name{Key: o.Key}, custom: true}, 0
+	if !o.Input.IsNone() { // it may be about a part of the object
+		q.input = o.Input.String()
+	} else if b := t.objects[o.Key]; b != nil && t.custom.areShown() && !b.showsWrite(values) {
+		lag = 1
 	}
-	a := t.round.answers[who]
-	if a == nil || !paged {
-		a = &answer{node: o.Node}
-		t.round.answers[who] = a
+	t.round.add(reader{q, worker}, o.Node, slices.Sorted(slices.Values(values)), lag)
+}
+
+func (r *round) add(who reader, node string, values []int64, lag int) {
+	a := &answer{node: node, lag: int64(lag)}
+	for _, v := range values {
+		r.shown = r.shown || v != 0
+		a.digest = scramble(a.digest + uint64(v))
 	}
-	ordered := !who.custom && (o.Kind != history.ReadAll || len(b.elements) == 0) // balances are; a set is not
-	for i, v := range values {
-		t.round.shown = t.round.shown || v != 0
-		if a.digest += scramble(uint64(v)); ordered {
-			a.digest = scramble(a.digest)
-		}
-		if paged && i%2 == 0 { // an offset
-			continue
-		}
-		if at, expected := slices.BinarySearch(b.elements, v); expected && a.shown.Bit(at) == 0 {
-			a.shown.SetBit(&a.shown, at, 1)
-			a.found++
-		}
-	}
-	a.partial = paged && o.Input.Len() == 2 && int64(len(values)/2) >= o.Input.At(1)
-	last := lastOf(values).number
-	switch {
-	case who.input != "": // it may be about a part of the object
-	case b.counts && !who.custom:
-		a.behind = max(b.least-last, last-b.most, 0)
-	case !who.custom && len(values) > 1: // a version comes first
-		values = values[len(values)-1:]
-		fallthrough
-	default:
-		if !b.showsWrite(values) {
-			a.behind = 1
-		}
-	}
+	r.answers[who] = a
+}
+
+// scramble is the finalizer of SplitMix64.
+func scramble(x uint64) uint64 {
+	x += 0x9e3779b97f4a7c15
+	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
+	x = (x ^ x>>27) * 0x94d049bb133111eb
+	return x ^ x>>31
 }
 
 // End finishes the round. No operation may be in progress.
@@ -138,7 +134,6 @@ func (t *Tracker) End() Result {
 	r := t.round
 	t.round = nil
 	result := Result{Repeatable: !r.once, Complete: true, Drains: r.drains, Empty: t.frozen != nil && !r.shown}
-	maps.DeleteFunc(r.answers, func(_ reader, a *answer) bool { return a.partial })
 	different := map[question]map[uint64]bool{}
 	for who, a := range r.answers {
 		if different[who.question] == nil {
@@ -158,15 +153,16 @@ func (t *Tracker) End() Result {
 		result.Complete = result.Complete && len(different[q]) > 0
 	}
 	t.latest = different
-	keys, nodes := map[string]bool{}, map[string]bool{} // whether each that answered is amiss
+	keys, nodes := map[account.Name]bool{}, map[string]bool{} // whether each that answered is amiss
 	for who, a := range r.answers {
-		lag, disputed := t.lag(who, a), len(different[who.question]) > 1
+		lag, disputed := a.lag, len(different[who.question]) > 1
 		keys[who.key], nodes[a.node] = keys[who.key] || lag > 0 || disputed, nodes[a.node] || lag > 0
 		t.compare(who, lag, a.digest, disputed, &result)
 	}
-	for key := range r.drained {
-		keys[key] = t.objects[key].undelivered() > 0
-		t.compare(reader{question: question{kind: history.Dequeue, key: key}}, t.objects[key].undelivered(), 0, false, &result)
+	for key, last := range r.drained {
+		lag := int64(last.Lacks(history.Never).Count)
+		keys[key] = lag > 0
+		t.compare(reader{question: question{kind: history.Dequeue, key: key}}, lag, 0, false, &result)
 	}
 	for key, amiss := range t.covered {
 		_, answered := keys[key]
@@ -180,17 +176,6 @@ func (t *Tracker) End() Result {
 		t.covered, t.lagging = keys, nodes
 	}
 	return result
-}
-
-// lag returns how much an answer lacks.
-func (t *Tracker) lag(who reader, a *answer) int64 {
-	switch {
-	case who.custom && !t.custom.areShown():
-		return 0
-	case who.custom || who.input != "":
-		return a.behind
-	}
-	return a.behind + int64(len(t.objects[who.key].elements)-a.found)
 }
 
 // compare adds one answer to the result. A register that is catching up stays behind until it has the

@@ -1,34 +1,36 @@
 // Package settle decides whether a system has settled after a trial's load has stopped: whether the
 // final reads show every acknowledged update, and whether the nodes agree.
 //
-// The result only decides how long the harness repeats the final reads. Verdicts come from the
-// checker, so the rules here need not be exact: to wait in vain costs time, and nothing else.
+// Package account says what a read lacks, as it does for the checker. Only a workload's own kinds of
+// operations have a rule here, which need not be exact: to wait in vain costs time, and nothing else.
 package settle
 
 import (
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/record/account"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
 // DefaultTimeout is how long the final reads are repeated without progress, unless the trial sets that.
 const DefaultTimeout = 10 * time.Second
 
-// A Tracker follows the operations of a trial. It keeps 8 bytes for each element of a set, log or
-// list, and a few values for each other key. Its methods may be called concurrently.
+// A Tracker follows the operations of a trial. Its methods may be called concurrently.
 type Tracker struct {
 	kinds  history.Kinds
 	pinned bool
 
 	mu      sync.Mutex
-	objects map[string]*object
+	account *account.Account
+	objects map[string]*customObject
 	custom  customValues
 
-	round    *round          // nil between rounds
-	covered  map[string]bool // the keys that the last complete round read, and whether each was amiss
-	lagging  map[string]bool // likewise its nodes
+	round    *round                // nil between rounds
+	covered  map[account.Name]bool // the keys that the last complete round read, and whether each was amiss
+	lagging  map[string]bool       // likewise its nodes
 	progress map[reader]*progress
 	answers  map[question]int // the fewest different answers in any round
 
@@ -38,75 +40,48 @@ type Tracker struct {
 // NewTracker returns a tracker for a workload whose own kinds of operations are those given. If
 // pinned is set, every round goes through the same nodes, unless one of them does not answer.
 func NewTracker(kinds history.Kinds, pinned bool) *Tracker {
-	return &Tracker{kinds: kinds, pinned: pinned, objects: map[string]*object{}, progress: map[reader]*progress{}, answers: map[question]int{}}
+	return &Tracker{kinds: kinds, pinned: pinned, account: account.NewLive(), objects: map[string]*customObject{}, progress: map[reader]*progress{}, answers: map[question]int{}}
 }
 
 // Observe takes note of a completed operation of a worker.
 func (t *Tracker) Observe(worker int, o *history.Operation) {
 	meaning := t.kinds.OfOperation(o)
-	_, custom := t.kinds[o.Kind]
+	own, custom := t.kinds[o.Kind]
+	custom = custom && o.Kind != history.Transact && own != kvop.Kinds[o.Kind]
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if r := t.round; r != nil {
-		r.once, r.drains = r.once || !repeatable(o.Kind, meaning), r.drains || o.Kind == history.Dequeue
+		r.once = r.once || !consumes(o.Kind, custom) && !repeatable(o.Kind, meaning)
+		r.drains = r.drains || consumes(o.Kind, custom)
 	}
 	switch {
 	case o.Outcome == history.Fail:
-	case o.Kind == history.Transact:
-		t.transact(worker, o)
-	case custom && (meaning.Updates || meaning.Grants):
-		t.object(o.Key).update(o, t.custom.written(o))
-	case o.Kind == history.Dequeue:
-		t.object(o.Key).dequeue(o)
-		if t.round != nil && o.Outcome == history.OK {
-			t.round.drained[o.Key] = true
+	case !custom && t.objects[o.Key] == nil:
+		for _, read := range t.account.Add(worker, o) {
+			t.read(worker, read)
 		}
-	case meaning.Updates && !meaning.Grants:
-		t.object(o.Key).apply(o)
-	case meaning.Reads && o.Outcome == history.OK && (custom || t.round != nil || o.Kind == history.Read):
-		values := leaves(o.Output)
-		if custom {
-			t.custom.read(values)
-		} else if b := t.objects[o.Key]; b != nil && o.Kind == history.Read {
-			b.saw(lastOf(values), o.Complete)
+	case meaning.Updates || meaning.Grants:
+		if t.objects[o.Key] == nil {
+			t.objects[o.Key] = &customObject{}
 		}
-		t.read(worker, o, values, custom)
+		t.objects[o.Key].update(o, t.custom.written(o))
+	case meaning.Reads && o.Outcome == history.OK:
+		values := account.Scalars(o.Output)
+		t.custom.read(values)
+		t.readCustom(worker, o, values)
 	}
+}
+
+// consumes reports whether a final operation takes elements or events, so that it may be repeated but must be recorded.
+func consumes(kind history.Kind, custom bool) bool {
+	return kind == history.Dequeue || !custom && (kind == kv.Watch || kind == kv.Events)
 }
 
 // repeatable reports whether a final operation may be issued again, and its result be compared
 // with those of other nodes.
 func repeatable(kind history.Kind, meaning history.Meaning) bool {
-	switch kind {
-	case history.Dequeue:
-		return true
-	case history.Decisions, history.Poll: // each node or consumer has its own
+	if kind == history.Decisions || kind == history.Poll { // each node or consumer has its own
 		return false
 	}
 	return meaning.Reads && !meaning.Updates && !meaning.Grants
-}
-
-func (t *Tracker) object(key string) *object {
-	o := t.objects[key]
-	if o == nil {
-		o = &object{}
-		t.objects[key] = o
-	}
-	return o
-}
-
-// transact splits a transaction into its reads, appends and writes.
-func (t *Tracker) transact(worker int, o *history.Operation) {
-	all := steps(o)
-	for i, s := range all {
-		overwritten := slices.ContainsFunc(all[i+1:], func(later step) bool { return later.does == "w" && later.key == s.key })
-		switch {
-		case s.does == "r" && o.Outcome == history.OK:
-			t.read(worker, &history.Operation{Kind: history.Transact, Key: s.key, Node: o.Node}, s.values, false)
-		case s.does == "append" && o.Outcome == history.OK:
-			t.object(s.key).elements = append(t.object(s.key).elements, s.values...)
-		case s.does == "w" && !overwritten:
-			t.object(s.key).overwrite(o, lastOf(s.values))
-		}
-	}
 }

@@ -1,4 +1,4 @@
-package settle
+package account
 
 import (
 	"encoding/json"
@@ -11,9 +11,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// leaves returns the scalars in a value, in order. Those that are not integers are hashed. The caller
+// Scalars returns the scalars in a value, in order. Those that are not integers are hashed. The caller
 // must not change the result.
-func leaves(v history.Value) []int64 {
+func Scalars(v history.Value) []int64 {
 	if v.IsInts() {
 		return v.Ints()
 	}
@@ -69,22 +69,26 @@ func steps(o *history.Operation) []step {
 	if recorded.IsNone() {
 		recorded = o.Input
 	}
-	var triples [][3]any
-	if decode(recorded, &triples) != nil {
+	var triples [][3]json.RawMessage
+	if recorded.Decode(&triples) != nil {
 		return nil // the checker reports it
 	}
 	all := make([]step, len(triples))
 	for i, triple := range triples {
-		does, _ := triple[0].(string)
-		all[i] = step{does, fmt.Sprint(triple[1]), appendLeaves(nil, triple[2])}
+		var value history.Value
+		if value.UnmarshalJSON(triple[2]) != nil {
+			return nil
+		}
+		all[i] = step{strings.Trim(string(triple[0]), `"`), keyOf(triple[1]), Scalars(value)}
 	}
 	return all
 }
 
-// scramble is the finalizer of SplitMix64. Sums of its results compare collections regardless of order.
-func scramble(x uint64) uint64 {
-	x += 0x9e3779b97f4a7c15
-	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
-	x = (x ^ x>>27) * 0x94d049bb133111eb
-	return x ^ x>>31
+// keyOf returns a micro-operation's key without quotes, unless it would then look like an integer key.
+func keyOf(text json.RawMessage) string {
+	bare := strings.Trim(string(text), `"`)
+	if strings.Trim(bare, "-0123456789") == "" {
+		return string(text)
+	}
+	return bare
 }
