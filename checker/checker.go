@@ -39,6 +39,8 @@ type Model struct {
 	ignores []anomaly.Name
 	// versioned: a read outputs a version, too.
 	versioned bool
+	// balances are those with which a bank starts, if they are known.
+	balances []int64
 	// json: operations carry any values, which judge looks at itself.
 	json bool
 	// packed: judge takes a packed history.
@@ -91,6 +93,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	model.decide(bounded, run, options, &result)
 	measuring.Wait()
 	result.Statistics = measured
+	data := model.checkData(bounded, run, &result)
 	model.judgeGuarantees(bounded, run, options.Budget, &result)
 	result.checkSums(bounded, run, options.Budget)
 	model.limitGuarantees(run.Manifest.Claim, &result)
@@ -99,8 +102,9 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 		result.withdrawRealTime()
 	}
 	result.checkAnswers(run)
+	var gaps trial.Gaps
 	if run.IsTrial() {
-		result.judgeTrial(run)
+		gaps = result.judgeTrial(run)
 	} else if run.History.Torn != "" {
 		result.leave("The history is truncated, and the missing part may contain a violation.")
 	}
@@ -119,13 +123,16 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 			result.Warnings = append(result.Warnings, fmt.Sprintf("Could not write the Porcupine visualization: %v.", err))
 		}
 	}
-	if result.Verdict != Invalid { // a proven violation is one, however little else was tested
+	result.conclude(run, data, gaps)
+	if result.Verdict != Invalid || run.IsTrial() && result.AsClaimed != NotAsClaimed { // a proven violation is one, however little else was tested
 		result.Vacuous = trial.Vacuous(run, result.Statistics)
 	}
-	result.conform(run.Manifest.Claim)
 	if run.IsTrial() {
 		result.judgeCoverage(run)
 		result.Caveats = append(trial.Caveats(run, result.Statistics, result.firstLoss()), result.Caveats...)
+	}
+	if result.Vacuous != "" {
+		result.conclude(run, data, gaps)
 	}
 	result.Took = time.Since(began)
 	return result
@@ -142,7 +149,7 @@ func (r *Result) judgeCoverage(run *history.Run) {
 	case r.AsClaimed == NotAsClaimed || r.Vacuous != "":
 		warnings = slices.Insert(warnings, 0, vacuous)
 	default:
-		r.Vacuous, r.AsClaimed = vacuous, Undecided
+		r.Vacuous = vacuous
 	}
 	r.Warnings = append(warnings, r.Warnings...)
 }
@@ -235,11 +242,12 @@ func foremost(violations []anomaly.Violation) []anomaly.Violation {
 	type kind struct {
 		name     anomaly.Name
 		realTime bool
+		also     string
 	}
 	seen := map[kind]int{}
 	all := make([]ranked, len(violations))
 	for i, v := range violations {
-		k := kind{v.Anomaly, v.NeedsRealTime}
+		k := kind{v.Anomaly, v.NeedsRealTime, fmt.Sprint(v.Also)}
 		all[i] = ranked{seen[k], v}
 		seen[k]++
 	}
@@ -247,27 +255,6 @@ func foremost(violations []anomaly.Violation) []anomaly.Violation {
 	kept := xslices.Map(all[:MaxViolations], func(r ranked) anomaly.Violation { return r.Violation })
 	slices.SortStableFunc(kept, byTime)
 	return kept
-}
-
-// conformance compares a result with a claim. A proven breach of the claim is
-// one however little else was tested; short of that, a run that is vacuous, or
-// unknown in any key, decides nothing: what is hidden may be what was not admitted.
-func conformance(claim history.Claim, result *Result) Conformance {
-	if result.Verdict == Invalid {
-		for _, v := range result.Violations {
-			if !admits(claim, v) {
-				return NotAsClaimed
-			}
-		}
-	}
-	conforms := kept(claim, result.Guarantees)
-	if conforms == NotAsClaimed {
-		return NotAsClaimed
-	}
-	if conforms == Undecided || result.Verdict == Unknown || result.KeysUnknown > 0 || result.Vacuous != "" || len(result.Gaps) > 0 {
-		return Undecided
-	}
-	return AsClaimed
 }
 
 // LogsPart is the name of the Part that tells of the nodes' own logs.
@@ -296,7 +283,7 @@ func (r *Result) judgeLogs(run *history.Run) {
 }
 
 // judgeTrial adds what a trial shows besides one order of its operations.
-func (r *Result) judgeTrial(run *history.Run) {
+func (r *Result) judgeTrial(run *history.Run) trial.Gaps {
 	if run.Steps != nil {
 		r.judgeLogs(run)
 	}
@@ -307,11 +294,12 @@ func (r *Result) judgeTrial(run *history.Run) {
 	if trial.Unrecovered(run) {
 		r.Statistics.Recovery = -1
 	}
-	gaps, uncovered := trial.Gaps(run)
+	gaps, uncovered := trial.GapsOf(run)
 	r.Uncovered = uncovered
-	r.leave(gaps...)
+	r.leave(gaps.All()...)
 	r.Warnings = append(r.Warnings, trial.Warnings(run, r.Statistics)...)
 	r.checkProbes(run)
+	return gaps
 }
 
 // take enters what was found about the keys.

@@ -5,42 +5,21 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/guarantees"
-	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/transactions"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// conform sets r.AsClaimed, taking Claim.Allow and Claim.Forbid into account.
-func (r *Result) conform(claim history.Claim) {
-	if len(claim.Allow)+len(claim.Forbid) == 0 {
-		r.AsClaimed = conformance(claim, r)
-		return
-	}
-	excused := *r
-	excused.Guarantees = slices.Clone(r.Guarantees)
-	for i, g := range excused.Guarantees {
-		if g.Verdict == guarantees.Broken && r.brokenOnlyByAllowed(claim, g.Guarantee) {
-			excused.Guarantees[i].Verdict = guarantees.Holds
-		}
-	}
-	if r.AsClaimed = conformance(claim, &excused); r.AsClaimed != AsClaimed {
-		return
-	}
-	if doubt := r.hiddenAnomaly(claim); doubt != "" {
-		r.leave(doubt)
-		r.AsClaimed = Undecided
-	}
-}
-
-// brokenOnlyByAllowed applies to linearizability and isolation levels, which anomalies refute.
+// brokenOnlyByAllowed applies to linearizability, convergence and isolation levels, which anomalies refute.
 // Other guarantees are checked on their own and have no exceptions.
 func (r *Result) brokenOnlyByAllowed(claim history.Claim, guarantee string) bool {
 	g, _ := history.ParseGuarantee(guarantee)
+	if g.Name == history.Converges {
+		return slices.Contains(claim.Allow, string(anomaly.Diverged))
+	}
 	found := false
 	for _, v := range r.Violations {
 		if g.Name == history.Linearizable || v.Anomaly == anomaly.CorruptRead || slices.Contains(history.Isolation, g.Name) && transactions.Refutes(v.Anomaly, g.Name) {
-			if allowed, _ := model.Exception(claim, v.Anomaly); !allowed {
+			if !admits(history.Claim{Allow: claim.Allow, Forbid: claim.Forbid}, v) {
 				return false
 			}
 			found = found || v.Anomaly != anomaly.CorruptRead || g.Name == history.Linearizable
@@ -55,20 +34,22 @@ var foundDirectly = []anomaly.Name{
 	anomaly.IncompatibleOrder, anomaly.DuplicateElements, anomaly.PhantomRead,
 }
 
-// hiddenAnomaly explains why transactions may have an anomaly that the claim does not allow,
-// although none was reported. One cycle can hide another, so only a proven level rules a cycle out.
-func (r *Result) hiddenAnomaly(claim history.Claim) string {
-	t := r.Transactions
-	if t == nil {
-		return ""
+// hiddenCycle explains why transactions may have a forbidden anomaly, although none was reported. One cycle can hide
+// another, so only a proven level rules a cycle out.
+func (r *Result) hiddenCycle(name anomaly.Name) string {
+	refutes := func(level string) bool { return transactions.Refutes(name, level) }
+	searched := slices.Contains(foundDirectly, name) && r.Verdict != Unknown && r.KeysUnknown == 0
+	if t := r.Transactions; t != nil && refutes(history.StrictSerializable) && !searched && !slices.ContainsFunc(t.Held, refutes) {
+		return fmt.Sprintf("The check could neither find nor rule out %s, which is forbidden.", name)
 	}
-	for _, text := range claim.Forbid {
-		name := anomaly.Name(text)
-		refutes := func(level string) bool { return transactions.Refutes(name, level) }
-		searched := slices.Contains(foundDirectly, name) && r.Verdict != Unknown && r.KeysUnknown == 0
-		if refutes(history.StrictSerializable) && !searched && !slices.ContainsFunc(t.Held, refutes) {
-			return fmt.Sprintf("The check could neither find nor rule out %s, which is forbidden.", name)
-		}
+	return ""
+}
+
+// hiddenByAllowed explains why transactions may have more anomalies than the allowed ones that were reported.
+func (r *Result) hiddenByAllowed(claim history.Claim) string {
+	t := r.Transactions
+	if t == nil || len(claim.Allow)+len(claim.Forbid) == 0 {
+		return ""
 	}
 	claimed := levelsOf(claim)
 	if claim.Linearizable() {

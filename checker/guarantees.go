@@ -35,7 +35,7 @@ func (m Model) judgeGuarantees(ctx context.Context, run *history.Run, budget Bud
 	}
 	trial := guarantees.Trial{
 		Run: run, Model: name, Reason: reason, MemoryBytes: budget.MemoryBytes, Linearizable: linearizable,
-		Isolation: result.isolation,
+		Isolation: result.isolation, Balances: m.builtIn().balances,
 		Tell: func(key string, o *history.Operation) string {
 			teller := sentence.Teller{Run: run, Key: key}
 			if name == VersionedRegister.name {
@@ -129,6 +129,8 @@ func admitsByName(claim history.Claim, v anomaly.Violation) bool {
 		return true
 	case v.Anomaly == anomaly.LostCommit && slices.ContainsFunc(v.Witness, func(o history.Operation) bool { return o.Kind == history.Transact }):
 		return false
+	case v.Anomaly == anomaly.LostCommit && len(levels) > 0 && len(v.Elements) == 0 && slices.ContainsFunc(v.Witness, func(o history.Operation) bool { return o.Kind == history.ReadAll }):
+		return false
 	case len(levels) > 0 && v.Anomaly == anomaly.WrongCount && slices.ContainsFunc(v.Witness, func(o history.Operation) bool { return o.Kind == history.ReadAll }):
 		return !claim.Linearizable() && !slices.ContainsFunc(levels, keepsTotals)
 	case len(levels) > 0 && transactions.Refutes(v.Anomaly, history.StrictSerializable):
@@ -143,23 +145,4 @@ func levelsOf(claim history.Claim) (levels []string) {
 		g, _ := history.ParseGuarantee(text)
 		return g.Name, slices.Contains(history.Isolation, g.Name)
 	})
-}
-
-// kept compares what was found of the claim's guarantees with the claim.
-func kept(claim history.Claim, found []guarantees.Result) Conformance {
-	judged, conforms := 0, AsClaimed
-	for _, g := range found {
-		switch g.Verdict {
-		case guarantees.Broken:
-			return NotAsClaimed
-		case guarantees.Unknown:
-			conforms = Undecided
-		case guarantees.Holds:
-			judged++
-		}
-	}
-	if judged == 0 && len(claim.Guarantees) > 0 && len(claim.Expect) == 0 { // nothing else is claimed
-		return Undecided
-	}
-	return conforms
 }

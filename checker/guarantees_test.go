@@ -76,17 +76,17 @@ var guaranteeCases = []struct {
 
 	{"a value twice, and a refusal", "p1 n1 write x 1 [0,1] ok\n p2 n1 write x 1 [0,1] ok\n p1 n1 cas x 1 2 [2,3] fail\n", Register, []string{"stale by at most 1 version", "stale by at most 2 versions"}, []guarantees.Verdict{broken, holds}, NotAsClaimed, 3, "even with the claimed staleness allowed"},
 
-	{"diverged", twoWrites + "p2 n1 read x -> 2 [51,52] ok\n p3 n2 read x -> 1 [51,52] ok\n" + finally, Register, []string{"converges"}, []guarantees.Verdict{broken}, NotAsClaimed, 2,
-		"the final reads still disagree about updates that are at least 10.000 s old: p2 read x = 2"},
+	{"diverged", twoWrites + "p2 n1 read x -> 2 [51,52] ok\n p3 n2 read x -> 1 [51,52] ok\n" + finally, Register, []string{"converges"}, []guarantees.Verdict{broken}, NotAsClaimed, 4,
+		"n2 lacks 1 of 2 acknowledged updates"},
 	{"agreed on what is older", twoWrites + "p2 n1 read x -> 1 [51,52] ok\n p3 n2 read x -> 1 [51,52] ok\n" + finally, Register, []string{"converges"}, []guarantees.Verdict{holds}, AsClaimed, 0, ""},
 	{"what nobody knows may come later", twoWrites + "p4 n1 write x 3 [4,5] info\n p2 n1 read x -> 3 [51,52] ok\n p3 n2 read x -> 2 [51,52] ok\n" + finally, Register, []string{"converges"}, []guarantees.Verdict{holds}, AsClaimed, 0, ""},
-	{"diverged in what is new", twoWrites + "p4 n1 write x 3 [44,45] ok\n p2 n1 read x -> 3 [51,52] ok\n p3 n2 read x -> 2 [51,52] ok\n" + finally, Register, []string{"converges", "converges within 5s", "converges within 6s", "converges within 11s"}, []guarantees.Verdict{holds, broken, holds, isUnknown}, NotAsClaimed, 2, "updates that are at least 5.000 s old"},
+	{"diverged in what is new", twoWrites + "p4 n1 write x 3 [44,45] ok\n p2 n1 read x -> 3 [51,52] ok\n p3 n2 read x -> 2 [51,52] ok\n" + finally, Register, []string{"converges", "converges within 5s", "converges within 6s", "converges within 11s"}, []guarantees.Verdict{holds, broken, holds, isUnknown}, NotAsClaimed, 4, "at least 5s old"},
 	{"one node alone", twoWrites + "p2 n1 read x -> 2 [51,52] ok\n p3 n1 read x -> 2 [51,52] ok\n" + finally, Register, []string{"converges"}, []guarantees.Verdict{isUnknown}, Undecided, 0, "no key was read via two different nodes"},
 	{"no final phase", stale, Register, []string{"converges"}, []guarantees.Verdict{isUnknown}, Undecided, 0, "no final phase"},
-	{"sets diverged", "p1 n1 add s 1 [0,1] ok\n p1 n1 add s 2 [2,3] ok\n p2 n1 read-all s -> 2 1 [51,52] ok\n p3 n2 read-all s -> 1 [51,52] ok\n" + finally, Set, []string{"converges"}, []guarantees.Verdict{broken}, NotAsClaimed, 2, "still disagree"},
-	{"counters diverged by more than nobody knows", "p1 n1 increment c 9 [0,1] ok\n p4 n1 increment c 1 [0,1] info\n p2 n1 read c -> 10 [51,52] ok\n p3 n2 read c -> 1 [51,52] ok\n" + finally, Counter, []string{"converges"}, []guarantees.Verdict{broken}, NotAsClaimed, 2, "still disagree"},
+	{"sets diverged", "p1 n1 add s 1 [0,1] ok\n p1 n1 add s 2 [2,3] ok\n p2 n1 read-all s -> 2 1 [51,52] ok\n p3 n2 read-all s -> 1 [51,52] ok\n" + finally, Set, []string{"converges"}, []guarantees.Verdict{broken}, NotAsClaimed, 3, "read set s without 2 via n2"},
+	{"counters diverged by more than nobody knows", "p1 n1 increment c 9 [0,1] ok\n p4 n1 increment c 1 [0,1] info\n p2 n1 read c -> 10 [51,52] ok\n p3 n2 read c -> 1 [51,52] ok\n" + finally, Counter, []string{"converges"}, []guarantees.Verdict{broken}, NotAsClaimed, 3, "n2 lacks 1 of 1"},
 	{"counters diverged by what nobody knows", "p1 n1 increment c 9 [0,1] ok\n p4 n1 increment c 1 [0,1] info\n p2 n1 read c -> 10 [51,52] ok\n p3 n2 read c -> 9 [51,52] ok\n" + finally, Counter, []string{"converges"}, []guarantees.Verdict{holds}, AsClaimed, 0, ""},
-	{"counters agree", "p1 n1 increment c 1 [0,1] ok\n p2 n1 read c -> 1 [51,52] ok\n p3 n2 read c -> 1 [51,52] ok\n" + finally, Counter, []string{"converges", "monotonic reads"}, []guarantees.Verdict{holds, unjudged}, AsClaimed, 0, "needs a register"},
+	{"counters agree", "p1 n1 increment c 1 [0,1] ok\n p2 n1 read c -> 1 [51,52] ok\n p3 n2 read c -> 1 [51,52] ok\n" + finally, Counter, []string{"converges", "sequential"}, []guarantees.Verdict{holds, unjudged}, AsClaimed, 0, "needs a register"},
 
 	{"not of locks", "p1 n1 acquire l [0,1] ok\n p1 n1 release l [2,3] ok\n", Lock, []string{"monotonic reads", "converges"}, []guarantees.Verdict{unjudged, unjudged}, Undecided, 0, "needs a register"},
 	{"but for linearizability", "p1 n1 acquire l [0,1] ok\n p1 n1 release l [2,3] ok\n", Lock, []string{"monotonic reads", "linearizable"}, []guarantees.Verdict{unjudged, holds}, AsClaimed, 0, "needs a register"},

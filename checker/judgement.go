@@ -68,6 +68,11 @@ func (r Result) Why() string {
 	for _, reason := range slices.Sorted(maps.Keys(unjudged)) {
 		all = append(all, "cannot check "+strings.Join(unjudged[reason], ", ")+": "+reason)
 	}
+	for _, p := range r.Promises {
+		if p.Required && p.Status == NotChecked && r.AsClaimed == Undecided {
+			all = append(all, p.Detail)
+		}
+	}
 	for _, reason := range all {
 		if reason = strings.TrimSuffix(reason, "."); reason != "" && !strings.Contains(strings.Join(reasons, "; "), reason) {
 			reasons = append(reasons, reason)

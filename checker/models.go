@@ -39,7 +39,7 @@ var Register = Model{
 // One order must explain values, as those of Register, and versions: each update
 // has a greater version than all before it, and a read shows that of the last
 // update. Versions may have gaps, for some stores count all their updates alike.
-// Result.StaleReads are those that versions tell; lost commits are not counted.
+// Result.StaleReads are those that versions tell.
 var VersionedRegister = Model{
 	name:      "versioned-register",
 	versioned: true,
@@ -214,7 +214,7 @@ func lockModel(reentrant bool) Model {
 // subset of the transfers gives. A balance out of its bounds is a stale read. What
 // only a search finds out is a stale read too, and counts as one, if another search
 // orders all operations once each read may be of any moment before it completed. Lost
-// commits are not counted: balances do not tell which transfers they miss.
+// commits are the fewest transfers that explain the final balances.
 func Bank(accounts int, balance int64) Model {
 	bank := BankRules{Accounts: accounts}
 	if accounts <= banks.MaxAccounts { // else it is refused
@@ -239,10 +239,11 @@ type BankRules struct {
 // BankOf is the model of a bank by its rules; see Bank.
 func BankOf(rules BankRules) Model {
 	return Model{
-		name:    "bank",
-		kinds:   []history.Kind{history.Transfer, history.ReadAll},
-		engines: []Engine{Polynomial, Porcupine},
-		ask:     func(witness []history.Operation) []model.Form { return banks.Forms(banks.Rules(rules), witness) },
+		name:     "bank",
+		balances: rules.Balances,
+		kinds:    []history.Kind{history.Transfer, history.ReadAll},
+		engines:  []Engine{Polynomial, Porcupine},
+		ask:      func(witness []history.Operation) []model.Form { return banks.Forms(banks.Rules(rules), witness) },
 		judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
 			answer, bank := banks.Decide(ctx, run, options.Budget.court(), string(options.Engine), banks.Rules(rules))
 			result.take(answer)

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/search"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/checker/internal/trial"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -126,7 +127,7 @@ func checkPartitions(ctx context.Context, model porcupine.Model, count int, opti
 	if count == 0 {
 		result.Vacuous = "The history has no operations."
 	}
-	result.AsClaimed = conformance(history.Claim{}, &result)
+	result.conclude(&history.Run{}, dataCheck{unchecked: noFinalReads}, trial.Gaps{})
 	result.Took = time.Since(began)
 	return result
 }

@@ -156,7 +156,7 @@ func TestCheckRegister(t *testing.T) {
 			          p1 n1 read x -> 1 [21,22] ok
 			          p2 n2 read x -> 2 [22,23] ok
 			          final at 20`,
-			verdict: Invalid, anomaly: anomaly.StaleRead, stale: 1, lost: 0,
+			verdict: Invalid, anomaly: anomaly.StaleRead, stale: 1, lost: 0, further: 1, // n1 has diverged
 			witness: []string{"write 1", "write 2", "read -> 1"},
 		},
 		{

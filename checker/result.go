@@ -107,8 +107,7 @@ type Result struct {
 	// acknowledgement was of.
 	Uncovered int `json:"uncovered,omitempty"`
 	// Vacuous says why the run tested nothing: a valid but vacuous run is not a
-	// pass. An invalid one is vacuous only if the claim admits all its violations and
-	// a fault family could not reach the system.
+	// pass. An invalid one is vacuous only if the claim admits all its violations.
 	Vacuous string `json:"vacuous,omitempty"`
 	// Coverage is the evidence that each fault family reached the system. It is absent for
 	// runs without faults, interrupted runs and runs of earlier releases. Rows named "sometimes"
@@ -118,6 +117,9 @@ type Result struct {
 	// the claim does not admit breaks it, and so does a broken guarantee, however vacuous
 	// the rest of the run; gaps and unknown guarantees leave it undecided.
 	AsClaimed Conformance `json:"as_claimed"`
+	// Promises are everything that the claim says, explicitly or not. AsClaimed is their Conformance. Results of
+	// earlier releases have none.
+	Promises Promises `json:"promises,omitempty"`
 	// Guarantees are those that the claim names, in its order, with what was found of each.
 	Guarantees []guarantees.Result `json:"guarantees,omitempty"`
 	// Caveats are what the trial was asked to test and did not, such as a fault family that was
@@ -141,6 +143,9 @@ type Result struct {
 	// StaleReads and LostCommits are counted as package anomaly defines.
 	StaleReads  counts.Bounds `json:"stale_reads"`
 	LostCommits counts.Bounds `json:"lost_commits"`
+	// Diverged has, for each replica that ended behind another one, how many acknowledged updates it lacks at least.
+	// Those that every replica lacks are LostCommits instead.
+	Diverged map[string]int `json:"diverged,omitempty"`
 	// Staleness is of registers; nil if no read was certainly stale.
 	Staleness *counts.Staleness `json:"staleness,omitempty"`
 	// Lost names at most 100 of the lost commits, ordered by time; where there

@@ -401,7 +401,7 @@ func TestTransactionsThatAreLost(t *testing.T) {
 		{history: `p1 1 2 ok [["append","x",1]]
 		           p2 31 32 ok [["r","x",null]]
 		           p3 33 34 ok [["r","x",null]]`, lost: 1, want: NotAsClaimed,
-			says: "p3 (via n1 at 34.000 s) did not see the 1 that p1 (via n1 at 2.000 s) wrote to x, and no other final read did: the write is lost"},
+			says: "every final read of x lacks 1 acknowledged update: p1 added 1"},
 		{history: `p1 1 2 ok [["append","x",1]]
 		           p1 3 4 ok [["append","x",2]]
 		           p2 31 32 ok [["r","x",[1]]]`, expect: append(anomaly.OfIsolation(), string(anomaly.LostCommit)), lost: 1, want: AsClaimed},

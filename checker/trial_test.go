@@ -306,7 +306,7 @@ func TestFaultsTooShort(t *testing.T) {
 		{name: "nobody else led", history: text, leader: "n1", warns: true},
 		{name: "nobody knows who led", history: text, warns: true},
 		{name: "another led", history: text, leader: "n2"},
-		{name: "another shard served", history: text + "p7 n2 write x 50 [50.5,51] ok\n p7 n1 read x -> 50 [320,321] ok\n", warns: true},
+		{name: "another shard served", history: text + "p7 n2 write y 50 [50.5,51] ok\n p7 n1 read y -> 50 [320,321] ok\n", warns: true},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			run := script.Parse(t, test.history)

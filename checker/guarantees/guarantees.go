@@ -4,7 +4,7 @@
 //
 // Each guarantee is decided in a room of its own, whose package comment defines it and
 // proves the method: internal/sessions, internal/sequential, internal/stale,
-// internal/convergence. Here a history is turned into what they take, and their answers
+// internal/loss. Here a history is turned into what they take, and their answers
 // into sentences. What they find is confirmed before it is told, on the witness alone and
 // by other means: by Porcupine, or by going through the definition.
 //
@@ -16,6 +16,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -40,6 +41,11 @@ type Result struct {
 	Verdict   Verdict `json:"verdict"`
 	// Reason says why a verdict is Unknown or NotJudged; empty otherwise.
 	Reason string `json:"reason,omitempty"`
+	// Unexercised means that the verdict is Unknown because nothing in the run could have broken the guarantee.
+	Unexercised bool `json:"unexercised,omitempty"`
+	// Evidence counts the operations that could have broken it, if the check counts them. Detail says by what margin it held.
+	Evidence int    `json:"evidence,omitempty"`
+	Detail   string `json:"detail,omitempty"`
 	// Violation proves that it was broken: the operations of its witness contradict the
 	// guarantee, whatever else happened. Nil for linearizability, whose violations
 	// are the history's.
@@ -51,6 +57,8 @@ type Trial struct {
 	Run *history.Run
 	// Model is the name of what the history was held against.
 	Model string
+	// Balances are those with which a bank starts, if they are known.
+	Balances []int64
 	// Linearizable is the checker's verdict on that, and Reason says why it is Unknown.
 	Linearizable Verdict
 	Reason       string
@@ -82,22 +90,38 @@ func Judge(ctx context.Context, t Trial) []Result {
 		case g.Name == history.Linearizable:
 			j.results[i].Verdict, j.results[i].Reason = t.Linearizable, t.Reason
 		case g.Name == history.Converges:
-			j.converges(i, g.Time)
+			j.converges(ctx, i, g.Time)
+		case g.Name == history.LastWriterWins:
+			j.lastWriterWins(ctx, i, g.Time)
+		case g.Name == history.LosesAtMost:
+			j.losesAtMost(ctx, i, g.Time)
 		case slices.Contains(history.Isolation, g.Name):
 			j.results[i].Verdict, j.results[i].Reason = t.Isolation(g.Name)
+		case ofReads(g) && !registers(t.Model) && !growing(t.Model) && !keyValues(t.Model):
+			j.notJudged(i, fmt.Sprintf("the check needs a register, set, counter or kv workload, not a %s workload", t.Model))
+		case g.Name == history.AddWins, g.Name == history.LinearizableWhenHealthy, g.Name == history.CounterBounds:
+			j.notJudged(i, "only checker.Check can check it")
+		case g.Name != "" && !ofReads(g) && !registers(t.Model):
+			j.notJudged(i, fmt.Sprintf("the check needs a register workload, not a %s workload", t.Model))
 		}
 	}
-	if registers(t.Model) {
-		j.registers(ctx)
-		return j.results
-	}
-	for i, g := range j.claimed {
-		if g.Name != "" && g.Name != history.Linearizable && g.Name != history.Converges && !slices.Contains(history.Isolation, g.Name) {
-			j.results[i].Verdict, j.results[i].Reason = NotJudged, fmt.Sprintf("the check needs a register workload, not a %s workload", t.Model)
-		}
+	switch {
+	case registers(t.Model):
+		j.registers(ctx, j.noSessions())
+	case !slices.ContainsFunc(j.claimed, ofReads):
+	case growing(t.Model):
+		j.growing(ctx)
+	case keyValues(t.Model):
+		j.keyValues(ctx)
 	}
 	return j.results
 }
+
+func growing(model string) bool { return model == "set" || model == "g-set" || isCounter(model) }
+
+func isCounter(model string) bool { return model == "counter" || model == "pn-counter" }
+
+func keyValues(model string) bool { return model == "kv" || model == "watch" }
 
 func registers(model string) bool { return model == "register" || model == "versioned-register" }
 
@@ -120,6 +144,28 @@ func (j *judge) unknown(i int, reason string) {
 	if r := &j.results[i]; r.Verdict == Holds {
 		r.Verdict, r.Reason = Unknown, reason
 	}
+}
+
+// unexercised is like unknown, for a guarantee that nothing in the run could have broken.
+func (j *judge) unexercised(i int, reason string) {
+	if r := &j.results[i]; r.Verdict == Holds {
+		r.Verdict, r.Reason, r.Unexercised = Unknown, reason, true
+	}
+}
+
+func (j *judge) notJudged(i int, reason string) {
+	j.results[i].Verdict, j.results[i].Reason = NotJudged, reason
+}
+
+// refute notes a violation from package loss, and reports whether there is one. The caller of Judge ends its sentence.
+func (j *judge) refute(i int, v *anomaly.Violation) bool {
+	if v == nil {
+		return false
+	}
+	name := j.results[i].Guarantee
+	v.Anomaly, v.Sentence = anomaly.Name("broken: "+name), strings.TrimSuffix(v.Sentence, v.Circumstances+".")
+	j.results[i] = Result{Guarantee: name, Verdict: Broken, Violation: v}
+	return true
 }
 
 // broken notes a violation, if none was noted that was complete earlier.

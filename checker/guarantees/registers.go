@@ -23,9 +23,8 @@ var sessionGuarantees = map[string]sessions.Guarantee{
 }
 
 // registers judges what is claimed of registers.
-func (j *judge) registers(ctx context.Context) {
+func (j *judge) registers(ctx context.Context, noSessions string) {
 	j.split()
-	noSessions := j.noSessions()
 	var asked sessions.Guarantee
 	for i, g := range j.claimed {
 		session := sessionGuarantees[g.Name]
@@ -82,7 +81,7 @@ func (j *judge) sessions(ctx context.Context, asked sessions.Guarantee) {
 		case reason != "":
 			j.unknown(i, reason)
 		case tested&session == 0:
-			j.unknown(i, "no process ran the sequence of operations on one key that would test it; run longer or use fewer keys")
+			j.unexercised(i, "no process ran the sequence of operations on one key that would test it; run longer or use fewer keys")
 		case session&ofWrites != 0 && doubted != "":
 			j.unknown(i, doubted)
 		}

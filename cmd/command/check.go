@@ -214,6 +214,7 @@ func tooLarge(command *cobra.Command, name string, err error) reports.Entry {
 	run := &history.Run{Manifest: history.Manifest{Target: name}}
 	result := checker.Check(command.Context(), run, checker.Model{}, checker.Options{}) // unknown, because it has no model
 	result.Reason, result.Vacuous = err.Error()+"; raise --check-memory", ""
+	result.Promises = nil
 	fmt.Fprintf(details(command), "unknown: %s\n", reports.Clean(result.Reason, 2000))
 	return reports.Entry{Run: run, Result: result}
 }

@@ -53,6 +53,9 @@ type Fault struct {
 // Over reports whether it was healed by then.
 func (f Fault) Over() bool { return f.until != history.Never }
 
+// Until returns when it was healed, or history.Never.
+func (f Fault) Until() time.Duration { return f.until }
+
 // Before reports whether its healing had begun by then, so that a node that was started later
 // has not met it.
 func (f Fault) Before(t time.Duration) bool { return f.Over() && f.healing <= t }

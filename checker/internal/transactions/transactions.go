@@ -55,7 +55,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
@@ -90,7 +89,6 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 		}
 		h.claimed, h.needed, h.memory = claimed, needed, memory
 		h.exceptions = len(run.Manifest.Claim.Allow)+len(run.Manifest.Claim.Expect) > 0
-		h.lost(model.FinalBegins(run))
 		searching, cancel := beforeConfirming(ctx)
 		err = h.judge(searching, part)
 		cancel()
@@ -99,7 +97,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 		switch {
 		case part.undecided()&claimed != 0:
 			err = cmp.Or(err, error(court.ErrUnconfirmed))
-		case (part.open|part.refuted)&claimed == 0 && !h.refuted[anomaly.LostCommit] && !errors.Is(unconfirmed, court.ErrDisagree):
+		case (part.open|part.refuted)&claimed == 0 && !errors.Is(unconfirmed, court.ErrDisagree):
 			unconfirmed = nil // the claim holds, and allows whatever was not confirmed
 		}
 		return confirmed, cmp.Or(unconfirmed, err)

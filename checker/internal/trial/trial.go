@@ -21,30 +21,44 @@ func Violations(run *history.Run) []anomaly.Violation {
 	return slices.Concat(crashes(run), forbiddenLines(run), messageStorms(run), noProgress(run), noRecovery(run), stuckNodes(run), readBack(run))
 }
 
-// Gaps say what a trial did not come to see: a final phase, nodes that serve again, or
-// what became of acknowledged updates, of which so many were not looked for.
-func Gaps(run *history.Run) (gaps []string, uncoveredUpdates int) {
+// Gaps are sentences on what a trial did not observe: what became of the acknowledged updates, and whether the nodes
+// served again.
+type Gaps struct{ Data, Service []string }
+
+// All returns each sentence once.
+func (g Gaps) All() []string { return xslices.Distinct(slices.Concat(g.Data, g.Service)) }
+
+func cutShort(text string) Gaps { return Gaps{Data: []string{text}, Service: []string{text}} }
+
+// GapsOf returns a trial's gaps, and the number of acknowledged updates that nothing read back.
+func GapsOf(run *history.Run) (gaps Gaps, uncoveredUpdates int) {
 	if run.PhaseBegins(history.Done) == history.Never {
-		return []string{"The trial stopped before its final reads finished, so lost writes could go undetected. Run it again."}, 0
+		return cutShort("The trial stopped before its final reads finished, so lost writes could go undetected. Run it again."), 0
 	}
 	if len(messageStorms(run)) > 0 {
-		return []string{"A message storm ended the trial early, so lost writes could go undetected."}, 0
+		return cutShort("A message storm ended the trial early, so lost writes could go undetected."), 0
 	}
 	for _, e := range run.Events {
 		if e.Type == history.PhaseBegins && e.Phase == history.Settling && e.Reason != "" {
-			return []string{fmt.Sprintf("When the final reads had to stop, %s, so updates may be late or lost: %s.", sentence.OneLine(e.Detail), sentence.OneLine(e.Reason))}, 0
+			return Gaps{Data: []string{fmt.Sprintf("When the final reads had to stop, %s, so updates may be late or lost: %s. The wait (--settle-timeout) lasted about %.0f s.",
+				sentence.OneLine(e.Detail), sentence.OneLine(e.Reason), (run.PhaseBegins(history.Done) - e.Time).Seconds())}}, 0
 		}
 	}
 	if run.Manifest.Replayed || len(noRecovery(run)) > 0 { // which says that nothing could be read
-		return nil, 0
+		return Gaps{}, 0
 	}
 	gap, count := uncovered(run)
 	if gap != "" {
-		gaps = append(gaps, gap)
+		gaps.Data = []string{gap}
 	}
-	if gaps = append(gaps, unserved(run)...); len(gaps) > 0 {
+	gaps.Service = unserved(run)
+	first := &gaps.Data
+	if gap == "" {
+		first = &gaps.Service
+	}
+	if len(*first) > 0 {
 		if advice := leaderOnlyAdvice(run); advice != "" {
-			gaps = slices.Insert(gaps, 0, advice)
+			*first = slices.Insert(*first, 0, advice)
 		}
 	}
 	return gaps, count

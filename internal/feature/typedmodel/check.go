@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
 // recorded is the state of one check. It translates a checker.Call or Answer to the model's own types.
@@ -66,14 +67,14 @@ func (w *Workload) Check(ctx context.Context, run *history.Run, options checker.
 			result.KeysUnknown += strict.KeysInvalid - result.KeysInvalid
 			result.Reason = "No ordering was found, but operations with unknown outcome may explain that: " + doubt +
 				". Set the model's Unknown to an output that its Step accepts in place of any other."
-			withholdPass(&result)
+			withholdPass(&result, claims.Consistent, result.Reason)
 			if result.Verdict == checker.Valid {
 				result.Verdict = checker.Unknown
 			}
 		}
 	case result.Verdict == checker.Valid && len(updates) == 0 && run.IsTrial() && !run.Manifest.Replayed:
 		result.Vacuous = cmp.Or(result.Vacuous, "No acknowledged operation changed the model's state, so there was nothing to lose. Check the client errors.")
-		withholdPass(&result)
+		withholdPass(&result, claims.TestedEnough, result.Vacuous)
 	}
 	if result.KeysInvalid > 0 && len(updates) == 0 {
 		result.Warnings = append(result.Warnings, "The model accepted no update. Check that Input and Run return the types that it expects.")
@@ -83,7 +84,7 @@ func (w *Workload) Check(ctx context.Context, run *history.Run, options checker.
 	}
 	// An undecided partition can hide only what the claim allows.
 	if result.KeysInvalid > 0 && result.AsClaimed == checker.Undecided && result.Vacuous == "" && len(result.Gaps) == 0 && len(result.Guarantees) == 0 {
-		result.AsClaimed = checker.AsClaimed
+		revise(&result, checker.Promise{Name: claims.Consistent, Status: checker.Held, Required: true, Evidence: result.Statistics.OK, Unit: "operation"})
 	}
 	return result
 }
@@ -99,10 +100,18 @@ func (r *recorded) label(v *anomaly.Violation) {
 	}
 }
 
-func withholdPass(result *checker.Result) {
-	if result.AsClaimed == checker.AsClaimed {
-		result.AsClaimed = checker.Undecided
+func withholdPass(result *checker.Result, promise, reason string) {
+	revise(result, checker.Promise{Name: promise, Status: checker.NotChecked, Required: true, Detail: reason})
+}
+
+// revise replaces the promise of the same name, unless that is broken, and derives the verdict again.
+func revise(result *checker.Result, revised checker.Promise) {
+	for i, p := range result.Promises {
+		if p.Name == revised.Name && p.Status != checker.Broken {
+			result.Promises[i] = revised
+		}
 	}
+	result.AsClaimed = result.Promises.Conformance()
 }
 
 func (r *recorded) decode(operations []porcupine.Operation) (err error) {

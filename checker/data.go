@@ -1,0 +1,193 @@
+package checker
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/checker/internal/loss"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
+	"github.com/rashomon-io/rashomon/checker/statistics"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/account"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
+)
+
+// ofLoss are the anomalies that may show only in the final reads.
+var ofLoss = []anomaly.Name{anomaly.LostCommit, anomaly.Resurrected, anomaly.Diverged}
+
+// A dataCheck is what the promises need to know about the acknowledged updates, besides the violations.
+type dataCheck struct {
+	allowsLoss         bool   // the claim admits lost commits
+	readBack, compared int    // as in loss.Report
+	difference         string // between the replicas, if any
+	unchecked          string // why there is no evidence
+	mayHideLoss        string // why the violations that were found may really be losses
+}
+
+// checkData compares the final reads with the acknowledged updates, and adds what is lost or diverged to the result,
+// which must so far have only the model's findings.
+func (m Model) checkData(ctx context.Context, run *history.Run, r *Result) dataCheck {
+	claim := run.Manifest.Claim
+	m = m.builtIn()
+	transactional := m.name == Transactions.name || m.balances != nil && len(levelsOf(claim)) > 0
+	data := dataCheck{allowsLoss: admitsLoss(claim, transactional)}
+	rules, covered := loss.RulesOf(m.name, m.balances)
+	covered = covered && m.kinds != nil
+	round, final := loss.FinalRound(run)
+	ordered := r.Verdict == Valid && (r.Transactions == nil || slices.Contains(r.Transactions.Held, history.StrictSerializable))
+	switch {
+	case ordered || m.promise != "": // the model's own verdict covers the final reads
+		data.countFinalReads(run, round.From)
+	case !covered || m.malformed(run.History.Operations) != "":
+		data.unchecked = fmt.Sprintf("the reads of this %s workload do not show which updates they contain", m.name)
+		if m.kinds == nil || r.Bank != nil {
+			data.mayHideLoss = data.unchecked
+		}
+	case !final:
+		data.unchecked = noFinalReads
+		forbids := slices.ContainsFunc(ofLoss, func(name anomaly.Name) bool { return slices.Contains(claim.Forbid, string(name)) })
+		if forbids && loss.LastReadsLack(ctx, run, rules) {
+			data.mayHideLoss = "the last reads lack updates, which may be late or lost, because " + noFinalReads
+		}
+	default:
+		report := loss.Compare(ctx, run, rules, round, nil)
+		data.readBack, data.compared = report.ReadBack, report.Compared
+		if report.ReadBack == 0 {
+			data.unchecked, data.mayHideLoss = noReadBack, noReadBack
+		}
+		r.addLosses(run, report)
+		data.difference = r.addDivergence(ctx, claim, data.allowsLoss, report)
+		if data.allowsLoss && !boundsLoss(claim) {
+			r.warnOfSevereLoss(ctx, report)
+		}
+		if ctx.Err() != nil && r.KeysUnknown == 0 {
+			r.leave("The time ran out while the final reads were compared; raise --check-time.")
+		}
+	}
+	return data
+}
+
+const (
+	noFinalReads = "the history has no final reads"
+	noReadBack   = "no final read followed an acknowledged update"
+)
+
+// builtIn returns the first part of a composed model that is not a user's, or else the model.
+func (m Model) builtIn() Model {
+	if i := slices.IndexFunc(m.parts, func(part Model) bool { return part.kinds != nil }); i >= 0 {
+		return m.parts[i]
+	}
+	return m
+}
+
+// admitsLoss reports whether the claim admits lost commits, which an isolation level alone does not.
+func admitsLoss(claim history.Claim, transactional bool) bool {
+	v := anomaly.Violation{Anomaly: anomaly.LostCommit}
+	if transactional {
+		v.Witness = []history.Operation{{Kind: history.Transact}}
+	}
+	return admits(claim, v)
+}
+
+// boundsLoss reports whether the claim has a guarantee that says which updates may be lost.
+func boundsLoss(claim history.Claim) bool {
+	return claims.Has(claim, history.LastWriterWins, history.AddWins, history.LosesAtMost)
+}
+
+// countFinalReads counts the evidence in a history that is already known to have lost nothing.
+func (d *dataCheck) countFinalReads(run *history.Run, final time.Duration) {
+	if final == history.Never {
+		d.unchecked = noFinalReads
+		return
+	}
+	updates, reader, compared := map[string]int{}, map[string]string{}, map[string]bool{}
+	for o := range run.History.Each() {
+		switch m := run.Manifest.Kinds.OfOperation(o); {
+		case o.Outcome != history.OK:
+		case o.Invoke >= final:
+			reader[o.Key] = cmp.Or(reader[o.Key], loss.Replica(o))
+			compared[o.Key] = compared[o.Key] || reader[o.Key] != loss.Replica(o)
+		case m.Changed(o) || m == history.Meaning{}:
+			updates[o.Key]++
+		}
+	}
+	for key := range reader {
+		d.readBack += updates[key]
+		if compared[key] {
+			d.compared += updates[key]
+		}
+	}
+	if d.readBack == 0 {
+		d.unchecked = noReadBack
+	}
+}
+
+// addLosses adds the updates that every final read lacks. A model may have found these already, with a smaller witness,
+// and may have proved others that later updates then covered up.
+func (r *Result) addLosses(run *history.Run, report *loss.Report) {
+	lost, resurrected := report.Losses()
+	for _, found := range [][]anomaly.Violation{lost, resurrected} {
+		if len(found) > 0 && !slices.ContainsFunc(r.Violations, func(v anomaly.Violation) bool { return v.Anomaly == found[0].Anomaly }) {
+			r.addViolations(found...)
+		}
+	}
+	count, known := report.Lost()
+	if count <= r.LostCommits.Certain {
+		return
+	}
+	r.LostCommits = counts.Bounds{Certain: count, Possible: max(count, r.LostCommits.Possible)}
+	r.Lost = xslices.FilterMap(known, func(u *account.Update) (counts.Loss, bool) {
+		return counts.Loss{Key: u.Op.Key, Value: u.Value, Process: u.Op.Process, Node: u.Op.Node, At: u.Complete, Certain: true}, !u.Removes
+	})
+	operations := xslices.Map(known, func(u *account.Update) *history.Operation { return u.Op })
+	r.Majority.LostCommits, r.Minority.LostCommits = statistics.SidesOf(run).Count(slices.Values(operations))
+}
+
+func (r *Result) addViolations(found ...anomaly.Violation) {
+	r.Verdict = Invalid
+	r.Violations = append(r.Violations, found...)
+	r.FirstViolation = cmp.Or(r.FirstViolation, found[0].At())
+}
+
+// addDivergence reports how the replicas differ, and returns that. Some correct systems repair a replica only on
+// request, so a gap that a fault explains is only a warning, unless the claim rules it out.
+func (r *Result) addDivergence(ctx context.Context, claim history.Claim, allowsLoss bool, report *loss.Report) (difference string) {
+	difference = report.Difference()
+	if difference == "" {
+		return ""
+	}
+	r.Diverged = report.Lacking()
+	_, named := model.Exception(claim, anomaly.Diverged)
+	var v *anomaly.Violation
+	switch {
+	case named || model.Admits(claim, anomaly.Diverged) || claims.Has(claim, history.Converges):
+		v = report.Disagreement()
+	case slices.Contains(claim.Forbid, string(anomaly.LostCommit)):
+		v = report.Divergence()
+	case claims.Has(claim, history.LosesAtMost): // a failover may take back what a replica had shown
+		v = report.Unexplained(ctx)
+	case !allowsLoss || boundsLoss(claim):
+		v = cmp.Or(report.Forgotten(), report.Unexplained(ctx))
+	}
+	if waited := report.Waited(); waited > 0 {
+		difference += fmt.Sprintf(" after a wait of %.1f s (--settle-timeout)", waited.Seconds())
+	}
+	if v != nil {
+		r.addViolations(*v)
+	} else {
+		r.Warnings = append(r.Warnings, "Diverged: "+difference+`. To fail on this, claim "converges".`)
+	}
+	return difference
+}
+
+func (r *Result) warnOfSevereLoss(ctx context.Context, report *loss.Report) {
+	if severe := report.Severe(ctx); severe != "" {
+		r.Warnings = append(r.Warnings, severe+`. To fail on this, claim a guarantee such as "loses at most 3s" or "last writer wins".`)
+	}
+}

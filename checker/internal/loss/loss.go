@@ -1,0 +1,184 @@
+// Package loss compares a run's final reads with its acknowledged updates, by the rules of package account. It reports
+// what is lost and which replica lacks what, and checks the guarantees that limit both.
+package loss
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/internal/model"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/account"
+)
+
+// RulesOf returns the rules for the built-in model of that name, or false if the account does not cover the model.
+// Balances are those with which a bank starts.
+func RulesOf(model string, balances []int64) (account.Rules, bool) {
+	switch model {
+	case "register", "set", "counter", "queue", "log", "transactions", "kv", "watch":
+		return account.Rules{}, true
+	case "versioned-register":
+		return account.Rules{Versioned: true}, true
+	case "bank":
+		return account.Rules{Balances: balances}, balances != nil
+	}
+	return account.Rules{}, false
+}
+
+// partOperations is about how many operations of a packed history are unpacked at a time.
+const partOperations = 1 << 16
+
+// Objects yields the objects of a run, with their updates and reads in the order of invocation. It stops if ctx ends.
+func Objects(ctx context.Context, run *history.Run, rules account.Rules) iter.Seq[*account.Object] {
+	return func(yield func(*account.Object) bool) {
+		packed := run.History.Packed
+		parts := [][]string{nil}
+		if packed != nil {
+			parts = packed.Parts(partOperations)
+		}
+		for _, keys := range parts {
+			operations := run.History.Operations
+			if packed != nil {
+				operations = packed.Of(keys)
+			}
+			ordered := model.Pointers(operations)
+			slices.SortStableFunc(ordered, history.ByInvocation)
+			a := account.New(rules)
+			for _, o := range ordered {
+				if ctx.Err() != nil {
+					return
+				}
+				a.Add(client(run, o), o)
+			}
+			for _, object := range a.Objects {
+				if ctx.Err() != nil || !yield(object) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// client returns a number that stays the same when a worker continues as a new process.
+func client(run *history.Run, o *history.Operation) int {
+	if run.Manifest.Concurrency > 0 {
+		return o.Process % run.Manifest.Concurrency
+	}
+	return o.Process
+}
+
+// Replica names the node that answered an operation. An imported history may name only processes.
+func Replica(o *history.Operation) string {
+	if node := o.Server(); node != "" {
+		return node
+	}
+	return fmt.Sprintf("p%d", o.Process)
+}
+
+// A Round selects the reads to compare: each client's last one of those invoked from From on and before Until. Every
+// replica should have the updates that were acknowledged before Deadline.
+type Round struct{ From, Until, Deadline time.Duration }
+
+// FinalRound returns the round of the final phase, or false if the run has none.
+func FinalRound(run *history.Run) (Round, bool) {
+	final := run.PhaseBegins(history.Final)
+	round := Round{From: final, Until: history.Never, Deadline: final}
+	if run.PhaseBegins(history.Settling) == history.Never {
+		// Either nothing was missing, or an early release did not wait for it.
+		round.Deadline = min(final, run.PhaseBegins(history.Recovery))
+	}
+	return round, final != history.Never
+}
+
+// A Report says what became of a run's updates.
+type Report struct {
+	// ReadBack counts the acknowledged updates of the objects that the round read, and Compared those of the objects
+	// that it read through several replicas.
+	ReadBack, Compared int
+
+	run     *history.Run
+	rules   account.Rules
+	round   Round
+	amiss   []account.Comparison // of the objects whose reads lack something or differ
+	longest time.Duration        // the longest time over which one register was written
+}
+
+// Compare compares the reads of a round. The report is incomplete if ctx has ended. Visit, if not nil, is called for
+// each update that ReadBack counts.
+func Compare(ctx context.Context, run *history.Run, rules account.Rules, round Round, visit func(*account.Update)) *Report {
+	r := &Report{run: run, rules: rules, round: round}
+	for object := range Objects(ctx, run, rules) {
+		reads := r.lastReads(object)
+		if len(reads) == 0 {
+			continue
+		}
+		owed := xslices.Filter(object.Updates, func(u *account.Update) bool { return u.Owed(round.From) })
+		for i := 0; visit != nil && i < len(owed); i++ {
+			visit(owed[i])
+		}
+		if object.Shape == account.Register && len(owed) > 0 {
+			r.longest = max(r.longest, owed[len(owed)-1].Invoke-owed[0].Complete)
+		}
+		r.ReadBack += len(owed)
+		if slices.ContainsFunc(reads, func(read *account.Read) bool { return Replica(read.Op) != Replica(reads[0].Op) }) {
+			r.Compared += len(owed)
+		}
+		c := account.Compare(reads, round.From)
+		if round.Deadline < round.From && c.Different != nil {
+			c.Behind = account.Compare(reads, round.Deadline).Behind
+		}
+		if len(c.Behind) > 0 && r.Waited() == 0 {
+			c.Behind = stillBehind(c.Behind, reads)
+		}
+		if c.Lost.Count > 0 || c.Different != nil {
+			r.amiss = append(r.amiss, c)
+		}
+	}
+	return r
+}
+
+// stillBehind leaves out the reads whose replica caught up afterwards. That cannot be assumed after a long wait, when it is
+// more likely that the node passes each read to another replica.
+func stillBehind(behind []account.Behind, reads []*account.Read) []account.Behind {
+	lacking := xslices.Set(behind, func(b account.Behind) *account.Read { return b.Read })
+	return xslices.Filter(behind, func(b account.Behind) bool {
+		return !slices.ContainsFunc(reads, func(later *account.Read) bool {
+			return !lacking[later] && Replica(later.Op) == Replica(b.Read.Op) && later.Op.Complete >= b.Read.Op.Invoke
+		})
+	})
+}
+
+func (r *Report) lastReads(object *account.Object) (reads []*account.Read) {
+	type reader struct {
+		client  int
+		replica string
+	}
+	known := map[reader]bool{}
+	for _, read := range slices.Backward(object.Reads) {
+		if read.Op.Invoke < r.round.From {
+			break
+		}
+		who := reader{client(r.run, read.Op), Replica(read.Op)}
+		if read.Op.Invoke < r.round.Until && !read.Partial && !known[who] {
+			known[who] = true
+			reads = append(reads, read)
+		}
+	}
+	slices.Reverse(reads)
+	return reads
+}
+
+// LastReadsLack reports whether the last read of any object lacks an update, or ctx ended. Without a final phase, such
+// an update may be either late or lost.
+func LastReadsLack(ctx context.Context, run *history.Run, rules account.Rules) bool {
+	for object := range Objects(ctx, run, rules) {
+		if n := len(object.Reads); n > 0 && object.Reads[n-1].Lacks(history.Never).Count > 0 {
+			return true
+		}
+	}
+	return ctx.Err() != nil
+}

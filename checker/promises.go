@@ -1,0 +1,75 @@
+package checker
+
+// A Promise is one thing that a claim says of a system, explicitly or not, and what a run showed of it.
+type Promise struct {
+	// Name is a guarantee as the claim spells it, "no" and a forbidden anomaly, or a clause such as
+	// "acknowledged updates are kept".
+	Name   string        `json:"name"`
+	Status PromiseStatus `json:"status"`
+	// Named means that the claim names it, as a guarantee or as a forbidden anomaly.
+	Named bool `json:"named,omitempty"`
+	// Required means that the run passes only if it held. Other promises are only reported.
+	Required bool `json:"required"`
+	// Unexercised means that it was not checked because nothing in this run could have broken it. Another trial of a
+	// hunt can make up for that.
+	Unexercised bool `json:"unexercised,omitempty"`
+	// Evidence counts what could have broken a promise that held. Unit is a noun for that, such as "update".
+	Evidence int    `json:"evidence,omitempty"`
+	Unit     string `json:"unit,omitempty"`
+	// Detail says what broke it, why it was not checked, or by what margin it held.
+	Detail string `json:"detail,omitempty"`
+}
+
+// A PromiseStatus is what a run showed of a promise.
+type PromiseStatus string
+
+// The statuses of a promise.
+const (
+	Held       PromiseStatus = "held"
+	Broken     PromiseStatus = "broken"
+	NotChecked PromiseStatus = "not checked"
+)
+
+// Promises are all the promises of a claim.
+type Promises []Promise
+
+// Conformance returns NotAsClaimed if a required promise is broken, and AsClaimed if there are promises and all the
+// required ones held. Otherwise it returns Undecided.
+func (promises Promises) Conformance() Conformance {
+	verdict := AsClaimed
+	if len(promises) == 0 {
+		verdict = Undecided
+	}
+	for _, p := range promises {
+		switch {
+		case !p.Required || p.Status == Held:
+		case p.Status == Broken:
+			return NotAsClaimed
+		default:
+			verdict = Undecided
+		}
+	}
+	return verdict
+}
+
+// doubt marks a promise that is not broken as not checked, unless the reason is empty.
+func (p *Promise) doubt(reason string) {
+	if reason != "" && p.Status == Held {
+		p.Status, p.Detail, p.Evidence, p.Unit = NotChecked, reason, 0, ""
+	}
+}
+
+// waive is like doubt, for a reason that does not prevent a pass.
+func (p *Promise) waive(reason string) {
+	if reason != "" && p.Status == Held {
+		p.doubt(reason)
+		p.Required, p.Unexercised = false, true
+	}
+}
+
+// refute marks the promise as broken, unless the detail is empty.
+func (p *Promise) refute(detail string) {
+	if detail != "" {
+		*p = Promise{Name: p.Name, Status: Broken, Named: p.Named, Required: true, Detail: detail}
+	}
+}

@@ -1,0 +1,178 @@
+package checker
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/guarantees"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
+	"github.com/rashomon-io/rashomon/checker/internal/trial"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
+)
+
+// conclude lists the promises of the run's claim, and derives r.AsClaimed from them. Gaps are those of a trial.
+func (r *Result) conclude(run *history.Run, data dataCheck, gaps trial.Gaps) {
+	claim := run.Manifest.Claim
+	r.Promises = slices.Concat(r.guaranteed(claim), r.forbidden(claim, data), r.implicit(run, data, gaps))
+	broken := map[string][]string{}
+	for _, v := range r.Violations {
+		if !admits(claim, v) {
+			name := promiseOf(run, v)
+			if !slices.ContainsFunc(r.Promises, func(p Promise) bool { return p.Name == name }) {
+				name = claims.Consistent
+			}
+			broken[name] = xslices.Distinct(append(broken[name], v.Title()))
+		}
+	}
+	for i := range r.Promises {
+		p := &r.Promises[i]
+		p.refute(strings.Join(broken[p.Name], ", "))
+	}
+	r.AsClaimed = r.Promises.Conformance()
+}
+
+// promiseOf returns the name of the implicit promise that a violation breaks.
+func promiseOf(run *history.Run, v anomaly.Violation) string {
+	switch {
+	case hasName(v, anomaly.LostCommit) && trial.AfterRestart(run, v):
+		return claims.Durable
+	case hasName(v, anomaly.LostCommit):
+		return claims.Kept
+	case v.Anomaly == anomaly.Diverged || v.Anomaly == anomaly.NoCatchUp:
+		return claims.Replicated
+	case v.Anomaly == anomaly.NoRecovery || v.Anomaly == anomaly.NoProgress:
+		return claims.Serves
+	case len(v.Witness) == 0 && slices.Contains(anomaly.All, v.Anomaly):
+		return claims.Healthy
+	}
+	return claims.Consistent
+}
+
+func hasName(v anomaly.Violation, name anomaly.Name) bool {
+	return v.Anomaly == name || slices.Contains(v.Also, name)
+}
+
+func held(name string, evidence int, unit string) Promise {
+	return Promise{Name: name, Status: Held, Required: true, Evidence: evidence, Unit: unit}
+}
+
+// guaranteed returns a promise for each guarantee. One that the workload cannot check is required only if the claim
+// has nothing else to check.
+func (r *Result) guaranteed(claim history.Claim) (promises Promises) {
+	found := r.Guarantees
+	for _, text := range claim.Guarantees[min(len(found), len(claim.Guarantees)):] {
+		found = append(slices.Clip(found), guarantees.Result{Guarantee: text, Verdict: guarantees.NotJudged, Reason: "no model could check the history"})
+	}
+	checksOthers := len(claim.Expect) > 0 || slices.ContainsFunc(found, func(g guarantees.Result) bool { return g.Verdict != guarantees.NotJudged })
+	for _, g := range found {
+		p := held(g.Guarantee, cmp.Or(g.Evidence, r.Statistics.OK), "operation")
+		p.Named, p.Detail = true, g.Detail
+		switch {
+		case g.Verdict == guarantees.Broken && r.brokenOnlyByAllowed(claim, g.Guarantee):
+			p.Detail = "apart from the allowed anomalies"
+		case g.Verdict == guarantees.Broken:
+			p = Promise{Name: p.Name, Status: Broken, Named: true, Required: true}
+		case g.Verdict == guarantees.Unknown:
+			p.doubt(cmp.Or(g.Reason, noVerdict))
+			p.Unexercised = g.Unexercised
+		case g.Verdict == guarantees.NotJudged:
+			p.waive(cmp.Or(g.Reason, noVerdict))
+			p.Required = !checksOthers
+		}
+		promises = append(promises, p)
+	}
+	return promises
+}
+
+const noVerdict = "the checker reached no verdict"
+
+// forbidden returns a promise for each anomaly that the claim forbids by name.
+func (r *Result) forbidden(claim history.Claim, data dataCheck) (promises Promises) {
+	for _, text := range claim.Forbid {
+		name := anomaly.Name(text)
+		p := held("no "+text, r.Statistics.OK, "operation")
+		p.Named = true
+		for _, v := range r.Violations {
+			_, covered := model.Exception(history.Claim{Forbid: []string{text}}, v.Anomaly)
+			if (covered || hasName(v, name) || name == anomaly.LostCommit && v.Anomaly == anomaly.Diverged) && !admits(claim, v) {
+				p.refute(v.Title())
+			}
+		}
+		if !canShow(r.Model, name) && len(r.Parts) == 0 {
+			p.waive(fmt.Sprintf("it needs the %s workload", name.Of()))
+		}
+		p.doubt(cmp.Or(r.hiddenCycle(name), r.undecided(nil)))
+		if slices.Contains(ofLoss, name) {
+			p.doubt(data.mayHideLoss)
+			p.waive(data.unchecked)
+		}
+		if name == anomaly.Diverged && data.compared == 0 {
+			p.waive(oneReplica)
+		}
+		promises = append(promises, p)
+	}
+	return promises
+}
+
+// canShow reports whether histories of the named model can have the anomaly.
+func canShow(model string, name anomaly.Name) bool {
+	related := map[string]string{"total-queue": "queue", "mutex": "lock", "kafka": "log", "watch": "kv"}
+	return name.Of() == "" || name.Of() == model || name.Of() == related[model] ||
+		name == anomaly.DuplicateElements && strings.HasSuffix(model, "set") || name == anomaly.G1c && model == "kafka"
+}
+
+// undecided returns why the history may have violations that were not found, apart from the given gaps.
+func (r *Result) undecided(except []string) string {
+	if r.KeysUnknown > 0 || r.Verdict == Unknown && len(r.Gaps) == 0 {
+		return cmp.Or(r.Reason, noVerdict)
+	}
+	return strings.Join(xslices.Filter(r.Gaps, func(gap string) bool { return !slices.Contains(except, gap) }), " ")
+}
+
+const oneReplica = "no data was read back through two different nodes"
+
+// implicit returns the promises that the claim makes without naming them, as they stand if no violation breaks them.
+func (r *Result) implicit(run *history.Run, data dataCheck, gaps trial.Gaps) Promises {
+	claim := run.Manifest.Claim
+	consistent := held(claims.Consistent, r.Statistics.OK, "operation")
+	consistent.doubt(cmp.Or(r.undecided(gaps.All()), r.hiddenByAllowed(claim)))
+	promises := Promises{consistent}
+	unread := strings.Join(gaps.Data, " ")
+
+	if !data.allowsLoss {
+		kept := held(claims.Kept, data.readBack, "update")
+		kept.doubt(unread)
+		kept.waive(data.unchecked)
+		promises = append(promises, kept)
+	}
+	if !model.Admits(claim, anomaly.Diverged) {
+		replicated := held(claims.Replicated, data.compared, "update")
+		if data.difference != "" {
+			replicated = Promise{Name: claims.Replicated, Status: Broken, Detail: data.difference}
+		}
+		replicated.doubt(unread)
+		replicated.waive(data.unchecked)
+		if data.compared == 0 {
+			replicated.waive(oneReplica)
+		}
+		promises = append(promises, replicated)
+	}
+	if run.IsTrial() && (!data.allowsLoss || claims.Has(claim, history.LastWriterWins, history.AddWins)) {
+		durable := held(claims.Durable, data.readBack, "update")
+		durable.waive(cmp.Or(trial.NotRestarted(run), unread))
+		promises = append(promises, durable)
+	}
+	if run.IsTrial() {
+		serves := held(claims.Serves, len(run.Members(history.Never)), "node")
+		serves.doubt(strings.Join(gaps.Service, " "))
+		promises = append(promises, serves, held(claims.Healthy, len(run.Nodes()), "node"))
+	}
+	enough := held(claims.TestedEnough, r.Statistics.OK, "operation")
+	enough.doubt(cmp.Or(r.Vacuous, unread))
+	return append(promises, enough)
+}

@@ -1,0 +1,12 @@
+package claims
+
+// The names of the promises that a claim makes without naming them. Stored results have these texts.
+const (
+	Consistent   = "operations show only allowed anomalies"
+	Kept         = "acknowledged updates are kept"
+	Replicated   = "every replica gets every update"
+	Durable      = "the data survives a restart of all nodes"
+	Serves       = "every node serves after the faults"
+	Healthy      = "no node crashes or breaks an invariant"
+	TestedEnough = "the run tested enough"
+)
