@@ -49,7 +49,8 @@ func (c Command) checkCommand() *cobra.Command {
 A file may be compressed with gzip or encoded in UTF-16. The path - is standard input.
 
 Checking a run directory rewrites its result.json and report, unless --claim, --allow
-or --forbid is given. A truncated history is checked as far as it goes.`,
+or --forbid is given, and says so if that changes the stored verdict. A truncated
+history is checked as far as it goes.`,
 		Example: c.example(`  NAME check runs/latest
   NAME check store/latest/history.edn                       # detect the model
   NAME check history.edn --model set
@@ -122,9 +123,10 @@ func (c Command) summarizeChecked(paths []string, runs []reports.Entry, briefs [
 	for _, verdict := range []string{summary.Inconclusive, summary.Fail} {
 		if i := slices.IndexFunc(briefs, func(b summary.Summary) bool { return b.Verdict == verdict }); i >= 0 {
 			s = briefs[i]
-			s.Rows = slices.Insert(s.Rows, 0, summary.Row{Label: "shown", Text: inputName(paths[i]) + "; -v shows all"})
+			s.Rows = slices.Insert(slices.Clone(s.Rows), 0, summary.Row{Label: "shown", Text: inputName(paths[i]) + "; -v shows all"})
 		}
 	}
+	s.Rows = withCorrections(s.Rows, paths, briefs)
 	s.Verdict, s.Reason = cmp.Or(s.Verdict, summary.Pass), summary.Reason(entries(runs))
 	s.NotTested = xslices.Distinct(xslices.FlatMap(briefs, func(b summary.Summary) []string { return b.NotTested }))
 	if n := len(runsThatAre(checker.Undecided, runs)); n > 0 && s.Verdict == summary.Fail {
@@ -186,7 +188,9 @@ func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jeps
 		}
 		notes = provenance(name, made, result)
 	}
+	var corrected string
 	if run.Dir != "" && !claim.given() {
+		corrected = correction(run.Dir, result)
 		if err := saveChecked(run, result); err != nil {
 			return judged, brief, err
 		}
@@ -194,6 +198,10 @@ func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jeps
 	brief = c.summarizeRun(run, result)
 	if claim.given() { // The directory has the result for another claim.
 		brief.Path, brief.Next = summary.Row{}, summary.Row{}
+	}
+	if corrected != "" {
+		brief.Rows = slices.Insert(brief.Rows, 0, summary.Row{Label: correctedLabel, Text: corrected})
+		oneline.Fprintf(details(command), "%s: %s\n\n", name, corrected)
 	}
 	label := "read"
 	for _, note := range notes {
