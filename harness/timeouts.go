@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"strings"
 	"time"
 
@@ -88,12 +89,27 @@ func withDefaults(t, defaults Timeouts) Timeouts {
 	}
 }
 
+// faultsForClaim returns the nemesis and the length of the faults phase, adapted to the target's claim.
+func (t *Trial) faultsForClaim() (Nemesis, time.Duration) {
+	adaptable, ok := t.Nemesis.(interface {
+		ForClaim(history.Claim) (Nemesis, time.Duration)
+	})
+	if ok && t.Workload != nil {
+		adapted, extra := adaptable.ForClaim(t.Target.Claim.For(t.Workload.Name()))
+		if reflect.TypeOf(adapted) == reflect.TypeOf(t.Nemesis) { // a custom nemesis may only embed the method
+			return adapted, cmp.Or(t.Duration, DefaultDuration+extra)
+		}
+	}
+	return t.Nemesis, cmp.Or(t.Duration, DefaultDuration)
+}
+
 // Longest returns an upper bound on the time that the trial spends on its phases and on waiting
 // for the system. It does not include installing the target or checking the history.
 func (t Trial) Longest() time.Duration {
 	_ = t.applyDefaults() // Run reports invalid settings
 	start := t.startTimeout()
-	longest := 2*start + pacing.MaxWarmUp + t.Quiet + cmp.Or(t.Duration, DefaultDuration) + t.Recovery + maxFinalTimeout
+	_, duration := t.faultsForClaim()
+	longest := 2*start + pacing.MaxWarmUp + t.Quiet + duration + t.Recovery + maxFinalTimeout
 	longest += pacing.MaxWaits*t.failoverTimeout() + maxSettleTimeouts*t.settleTimeout() + cmp.Or(t.Timeouts.Recovery, max(startupFactor*start, recoveryAttempts*t.Timeout)) + t.Timeouts.Membership
 	if t.restartsAtEnd() {
 		longest += cmp.Or(t.Timeouts.Recovery, startupFactor*start) + (maxSettleTimeouts+1)*t.settleTimeout()

@@ -142,6 +142,7 @@ type fault struct {
 	sighting   sighting       // with which its moment has come
 	leaderless bool           // the shape would have aimed at the leader, or spared it, and there is none, ever
 	background bool           // it runs beside the faults that take turns; see pick.inBackground
+	quick      bool           // nothing may delay its heal
 	Effect
 
 	counts map[history.Counter]int64 // see Hit.counts

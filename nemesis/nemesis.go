@@ -83,7 +83,8 @@ type Schedule struct {
 	// majority of the members, which must then serve. The target must set Claim.Available.
 	Liveness bool
 
-	picks []pick
+	picks     []pick
+	lossBound time.Duration // see ForClaim
 }
 
 // None injects nothing.
@@ -224,7 +225,7 @@ func (s Schedule) Name() string {
 func (s Schedule) Play(ctx context.Context, stage harness.Stage) error {
 	refused := refusal(ctx, stage)
 	s.picks = slices.DeleteFunc(slices.Clone(s.picks), func(p pick) bool { return refused(p.injection) })
-	faults, skipped, err := s.plan(stage.Cluster.Nodes(), rolesOf(stage.Cluster), stage.Duration, stage.Rand)
+	faults, skipped, err := s.planWithOpening(stage.Cluster.Nodes(), rolesOf(stage.Cluster), stage.Duration, stage.Rand)
 	if err != nil {
 		return err
 	}

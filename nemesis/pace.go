@@ -14,7 +14,8 @@ func (p *player) pace(ctx context.Context, s *step) bool {
 	if !p.paced {
 		return true
 	}
-	if !s.fault.background && (len(p.busy) == 0 || s.heal && len(p.busy) == 1 && p.changing) {
+	unpaced := s.fault.background || s.heal && s.fault.quick
+	if !unpaced && (len(p.busy) == 0 || s.heal && len(p.busy) == 1 && p.changing) {
 		next := history.Event{Type: history.Inject, Fault: s.fault.number, Family: s.fault.family.Name, Own: s.fault.family.own(), Planned: s.at + p.postponed}
 		if s.heal {
 			next.Type = history.Heal

@@ -334,7 +334,7 @@ func (p *player) heal(ctx context.Context, number int) {
 		return
 	}
 	leader := ""
-	if f.shape.Leader && !f.background || f.event(history.Inject).TakesLeader() != "" { // which shows whether it was replaced
+	if !f.quick && (f.shape.Leader && !f.background || f.event(history.Inject).TakesLeader() != "") { // which shows whether it was replaced
 		leader = p.leaderNow(ctx)
 	}
 	p.act(ctx, f, f.heal, func(took time.Duration, _ string, err error) {

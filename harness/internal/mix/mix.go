@@ -67,6 +67,7 @@ type Mix struct {
 	nodes     []option[int]
 	workloads []option[string]
 	request   request
+	families  []nemesis.Family
 	dealer    dealer
 	faults    vocabulary
 	posix     bool                                         // power losses may have that mode
@@ -86,7 +87,7 @@ type Mix struct {
 
 // New returns the mix of a hunt.
 func New(ctx context.Context, c Config) *Mix {
-	m := &Mix{fixed: c.Fixed, target: c.Trial.Target, run: c.Run, dealer: dealer{dealt: map[string]uint64{}}}
+	m := &Mix{fixed: c.Fixed, target: c.Trial.Target, families: c.Families, run: c.Run, dealer: dealer{dealt: map[string]uint64{}}}
 	if c.Fixed.Replay != "" {
 		return m
 	}
@@ -188,6 +189,9 @@ func (m *Mix) Draw(ctx context.Context, index, seed uint64) (spec.Trial, error) 
 			return m.finish(d, m.failover.plan), nil
 		}
 	}
+	if p, ok := m.drawLossBound(d); ok {
+		return m.finish(d, p), nil
+	}
 	p := m.drawWithSites(d)
 	p.posix = m.posix && p.faults.has("powerloss") && (m.target.Claim.POSIX || !learned.failsPOSIX) && deal(d, "posix", []option[bool]{{true, 3}, {false, 1}})
 	return m.finish(d, p), nil
@@ -265,7 +269,8 @@ func (m *Mix) Learn(index uint64, runDir string) {
 
 // Longest returns the largest sum of warm-up, faults phase and recovery that Draw can return.
 func (m *Mix) Longest() time.Duration {
-	return cmp.Or(m.fixed.Warmup, warmup) + cmp.Or(m.fixed.Duration, longestStretched) + cmp.Or(m.fixed.Recovery, m.recovery())
+	_, opening := m.lossBoundFaults()
+	return cmp.Or(m.fixed.Warmup, warmup) + cmp.Or(m.fixed.Duration, longestStretched+opening) + cmp.Or(m.fixed.Recovery, m.recovery())
 }
 
 // recovery returns a recovery phase that is long enough to check a claim of convergence.

@@ -1,0 +1,114 @@
+package nemesis
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
+)
+
+const (
+	// maxExtendedBound is the largest bound on loss for which a default duration grows.
+	maxExtendedBound = time.Minute
+	// boundMargin is the least period in which updates are further than the bound from every fault.
+	boundMargin = time.Second
+	// quickRestart is shorter than any failure detector's timeout.
+	quickRestart = time.Millisecond
+	// openingRest follows each opening fault, so that the replicas can synchronize.
+	openingRest = 3 * time.Second
+)
+
+// ForClaim returns the schedule that tests a claim, and how much longer its faults phase should be. A
+// trial calls it.
+//
+// Ordinary faults are too close together to break "loses at most D". Under that guarantee, the schedule
+// opens with no fault for longer than D, a restart of the leader that is too quick for a failover, and
+// a partition of the leader for at least three times D. It uses only faults that it has, and does
+// without the opening if it has its own timing or the phase is too short.
+func (s Schedule) ForClaim(claim history.Claim) (adapted harness.Nemesis, extra time.Duration) {
+	guarantee, _ := claims.Find(claim, history.LosesAtMost)
+	s.lossBound = min(guarantee.Time, maxOption)
+	if s.lossBound <= maxExtendedBound {
+		_, extra = s.opening()
+	}
+	return s, extra
+}
+
+// An openingFault is drawn from picks, and has fixed times.
+type openingFault struct {
+	picks      []pick
+	begin, end time.Duration
+}
+
+// opening returns the faults that test the bound on loss, and when the ordinary faults may begin.
+func (s Schedule) opening() (faults []openingFault, length time.Duration) {
+	// The command that repeats a paced run may name the default interval.
+	ownInterval := s.Interval != 0 && s.Interval != DefaultInterval
+	ownTimes := slices.ContainsFunc(s.picks, func(p pick) bool { return p.independent() || p.moment != noMoment })
+	if s.lossBound == 0 || len(s.picks) == 0 || ownInterval || ownTimes {
+		return nil, 0
+	}
+	length = s.lossBound + boundMargin
+	add := func(picks []pick, lasts time.Duration) {
+		if len(picks) > 0 {
+			faults = append(faults, openingFault{picks, length, length + lasts})
+			length += lasts + openingRest
+		}
+	}
+	add(s.atLeader(&kill, &powerLoss, &stop), quickRestart)
+	add(s.atLeader(&partition), 2*s.lossBound+max(s.lossBound, boundMargin))
+	return faults, length
+}
+
+// atLeader returns the untimed picks of the families, with those of their shapes that come closest to
+// hitting only the leader.
+func (s Schedule) atLeader(families ...*Family) []pick {
+	for _, suits := range []func(Shape) bool{
+		func(shape Shape) bool { return shape.Name == "leader" },
+		func(shape Shape) bool { return shape.Leader },
+		func(shape Shape) bool { return !shape.Follower && !shape.rolls },
+	} {
+		picks := xslices.FilterMap(s.picks, func(p pick) (pick, bool) {
+			p.shapes = xslices.Filter(p.shapes, func(shape Shape) bool { return suits(shape) && !shape.clients })
+			return p, slices.Contains(families, p.family) && p.options == options{} && len(p.shapes) > 0
+		})
+		if len(picks) > 0 {
+			return picks
+		}
+	}
+	return nil
+}
+
+// planWithOpening is like plan, but begins with the opening if the duration allows.
+func (s Schedule) planWithOpening(nodes []cluster.Node, roles map[cluster.Node]string, duration time.Duration, rng *rand.Rand) ([]fault, []history.Event, error) {
+	opening, length := s.opening()
+	if length == 0 || duration < length+DefaultInterval {
+		return s.plan(nodes, roles, duration, rng)
+	}
+	faults, skipped, err := s.plan(nodes, roles, duration-length, rng)
+	if err != nil {
+		return nil, nil, err
+	}
+	for i := range faults {
+		faults[i].begin += length
+		faults[i].end += length
+	}
+	for _, o := range opening {
+		decks, _ := Schedule{picks: o.picks}.decks(nodes, roles) // plan has reported the impossible shapes
+		if len(decks) == 0 {
+			continue
+		}
+		f := decks[0].deal(rng)
+		f.order = slices.Clone(nodes)
+		rng.Shuffle(len(nodes), func(i, j int) { f.order[i], f.order[j] = f.order[j], f.order[i] })
+		f.begin, f.end = o.begin, o.end
+		f.quick = f.family.Ends
+		faults = append(faults, f)
+	}
+	return inOrder(faults), skipped, nil
+}
