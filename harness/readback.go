@@ -3,6 +3,8 @@ package harness
 import (
 	"cmp"
 	"context"
+	"os"
+	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -11,17 +13,19 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
 
 // inMemory is the reason for not checking a system that has lost everything, and may do so by design.
 const inMemory = "the system seems to keep its data only in memory"
 
-// restartsAtEnd reports whether the system must keep its data when all nodes are killed: the claim allows
-// no loss, and the nemesis may kill them all or the cluster has started from old disks.
+// restartsAtEnd reports whether the system must keep its data when all nodes are killed: the claim lets
+// no data vanish, and the nemesis may kill them all or the cluster has started from old disks.
 func (t *Trial) restartsAtEnd() bool {
 	schedule, ok := t.Nemesis.(interface{ KillsAll(nodes int) bool })
-	return (t.Age > 0 || t.replaysRestart || ok && schedule.KillsAll(t.Nodes)) && !t.admits(anomaly.LostCommit)
+	keepsData := !t.admits(anomaly.LostCommit) || claims.Has(t.Target.Claim, history.LastWriterWins, history.AddWins)
+	return (t.Age > 0 || t.replaysRestart || ok && schedule.KillsAll(t.Nodes)) && keepsData && t.inspection.KeepsRestart()
 }
 
 // readBack checks the aged data, restarts all nodes, and reads everything again. It returns the last round of
@@ -35,12 +39,15 @@ func (r *run) readBack(ctx context.Context, f finalReads, settled, repeatable bo
 		r.recorder.Event(history.Event{Type: history.Restart, Reason: "the cluster is attached"})
 		return round
 	}
-	stores, syncs := r.diskUse(ctx)
+	stores, syncs, counted := r.diskUse(ctx)
 	kept := r.Age > 0 && r.checkAgedData(ctx, syncs)
 	if !r.restartsAtEnd() || !settled || r.Age > 0 && !kept || r.watch.sawCrash() || r.World.Supports(ctx, cluster.KillFault) != nil || r.seemsToHang(r.catchUp()) {
 		return round
 	}
 	repeatable = repeatable && r.load.FreezeAnswers()
+	// A node may erase its files when it starts, so one is examined beforehand. Copying all would take too long.
+	nodes := r.members.Nodes()
+	durable := kept || syncs || !counted && repeatable && r.wroteLatestUpdates(ctx, nodes[:1])
 	event := history.Event{Type: history.Restart}
 	switch timeout := r.recoveryTimeout() + r.settleTimeout(); {
 	case !repeatable && !kept:
@@ -57,7 +64,7 @@ func (r *run) readBack(ctx context.Context, f finalReads, settled, repeatable bo
 	if event.Reason+event.Detail == "" && repeatable {
 		round = f.awaitSame(ctx)
 	}
-	if round.Empty && round.Changed && !kept && !syncs {
+	if round.Empty && round.Changed && !durable && (counted || !r.wroteLatestUpdates(ctx, nodes[1:])) {
 		event.Reason, round = inMemory, settle.Result{}
 	}
 	if ctx.Err() != nil {
@@ -75,12 +82,30 @@ func (r *run) readBack(ctx context.Context, f finalReads, settled, repeatable bo
 
 // diskUse reports whether the nodes may have written data to their disks, and whether they were seen to sync
 // it as often as a durable system does. A system that keeps its data in memory may still sync its votes.
-func (r *run) diskUse(ctx context.Context) (stores, syncs bool) {
+// Counted is false if the world cannot observe disks.
+func (r *run) diskUse(ctx context.Context) (stores, syncs, counted bool) {
 	const operationsPerSync = 100
 	activity := r.meter.Finish(ctx, nil, r.Target.LogFiles).Activity
 	writes, counted := activity.Counts[history.DiskWrites]
 	stores = !counted || writes > 0 && !activity.NoData
-	return stores, stores && operationsPerSync*activity.Counts[history.DiskSyncs] > r.load.Counts().Answered
+	return stores, stores && operationsPerSync*activity.Counts[history.DiskSyncs] > r.load.Counts().Answered, counted
+}
+
+// wroteLatestUpdates reports whether the files of one of the nodes hold the latest acknowledged updates.
+func (r *run) wroteLatestUpdates(ctx context.Context, nodes []cluster.Node) bool {
+	const copyTimeout = 10 * time.Second
+	return !r.isVirtual() && slices.ContainsFunc(nodes, func(node cluster.Node) bool {
+		dir, err := os.MkdirTemp(r.files, history.DataDir+"-")
+		if err != nil {
+			r.tell("cannot examine the files of %s: %v", node, err)
+			return false
+		}
+		defer os.RemoveAll(dir)
+		ctx, cancel := context.WithTimeout(ctx, copyTimeout)
+		defer cancel()
+		_ = r.members.Collect(ctx, node, dir) // a partial copy may still have the updates
+		return r.load.LatestUpdates.StoredIn(dir, r.Target.LogFiles)
+	})
 }
 
 // restart kills all nodes and starts them again. If the final reads are repeatable, it waits for each node

@@ -42,7 +42,7 @@ func (a availability) awaitRecovery(ctx context.Context, healed time.Duration) {
 	var starting []cluster.Node
 	for {
 		now := a.load.Recorder.Now()
-		if reached = a.load.Recovery(healed); !reached.Waits {
+		if reached = a.load.FullRecovery(healed); !reached.Waits {
 			starting = nil
 			break
 		}
@@ -87,6 +87,10 @@ func (a availability) awaitRecovery(ctx context.Context, healed time.Duration) {
 	event := history.Event{Type: history.Unserved, Nodes: reached.Unserved, Took: took, Reason: strings.Join(excuses, ", ")}
 	if len(reached.Lacks) > 0 {
 		event.Detail = "no " + strings.Join(reached.Lacks, " and no ") + " was acknowledged"
+	}
+	if event.Reason+event.Detail == "" {
+		event.Time = healed + took // the probes take time
+		event.Listening = listening(ctx, a.load.Members, event.Nodes, a.trial.Target.Ports)
 	}
 	a.unserved.Store(true)
 	a.load.Recorder.Event(event)

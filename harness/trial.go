@@ -153,7 +153,7 @@ func (t *Trial) complete(ctx context.Context) error {
 		return fmt.Errorf("trial: invalid rate %v (want operations per second, or a negative number for no limit)", t.Rate)
 	}
 	t.Quiet = cmp.Or(t.Quiet, 2*time.Second)
-	t.Duration = cmp.Or(t.Duration, DefaultDuration)
+	t.Nemesis, t.Duration = t.faultsForClaim()
 	t.Recovery = cmp.Or(t.Recovery, 3*time.Second)
 	t.Timeout = cmp.Or(t.Timeout, defaultTimeout)
 	if min(t.Quiet, t.Duration, t.Recovery, t.Timeout) < 0 {
@@ -195,6 +195,9 @@ func (t *Trial) resolveClaim() error {
 		return fmt.Errorf("trial: invalid claim for %s: %w", t.Target, err)
 	}
 	t.Target.Claim = t.Target.Claim.For(t.Workload.Name())
+	if t.Target.LeaderOnly && t.Target.Claim.Available == history.OnEveryNode {
+		return fmt.Errorf("trial: %s claims that every node answers, but also that only the leader does; remove one of the two", t.Target)
+	}
 	anomalies := anomaly.All
 	if own, ok := t.Workload.(OwnAnomalies); ok {
 		anomalies = slices.Concat(anomalies, own.Anomalies())

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/record/corrupt"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 // noRecovery is a violation if the cluster had its time to serve again, all nodes
@@ -67,6 +68,7 @@ func noRecovery(run *history.Run) []anomaly.Violation {
 
 // stuckNodes has a violation for each node that did not recover, if the rest of the cluster did.
 func stuckNodes(run *history.Run) (all []anomaly.Violation) {
+	all, _ = lapses(run)
 	e, _ := lastUnserved(run)
 	for _, node := range e.Nodes {
 		if requests := stuck(run, e, node); requests != nil && noRecovery(run) == nil {
@@ -90,8 +92,8 @@ func stuck(run *history.Run, e history.Event, node string) *tally {
 		}
 		requests.add(o, e.Time-e.Took, o.Answered() || corrupt.Marked(o))
 		if o.Complete >= e.Time-e.Took/2 {
-			prompt := o.Complete-o.Invoke < run.Manifest.Timeout/2
-			late, refused = true, refused || o.Outcome == history.Fail && prompt && !strings.Contains(o.Error, "connection refused")
+			late = true
+			refused = refused || serving.ReplyTo(o, run.Manifest.Timeout) == serving.Refused && reachedNode(e, o)
 		}
 	}
 	const fewest = 2 // one request may fail on an old connection
@@ -99,6 +101,15 @@ func stuck(run *history.Run, e history.Event, node string) *tally {
 		return nil
 	}
 	return &requests
+}
+
+// reachedNode reports whether the node of a failed operation accepted connections. The harness probes
+// that. Only for a run without a probe, as from an earlier release, is the error's text the evidence.
+func reachedNode(unserved history.Event, o *history.Operation) bool {
+	if listening, probed := unserved.Listening[o.Node]; probed {
+		return listening
+	}
+	return !strings.Contains(strings.ToLower(o.Error), "connection refused")
 }
 
 // Unrecovered reports whether reads or updates still failed on every node when the harness stopped
@@ -150,9 +161,10 @@ func lastUnserved(run *history.Run) (history.Event, bool) {
 // whether no read or no update was acknowledged. That is no violation where something
 // excuses it, or locks were only refused: they may be held.
 func unserved(run *history.Run) (gaps []string) {
+	_, gaps = lapses(run)
 	e, found := lastUnserved(run)
 	if !found {
-		return askedInVain(run)
+		return append(gaps, askedInVain(run)...)
 	}
 	healed := e.Time - e.Took
 	served := crashed(run)

@@ -18,7 +18,8 @@ import (
 // ended by themselves, that logs have lines that they must not have, that the cluster
 // did not serve again.
 func Violations(run *history.Run) []anomaly.Violation {
-	return slices.Concat(crashes(run), forbiddenLines(run), messageStorms(run), noProgress(run), noRecovery(run), stuckNodes(run), readBack(run))
+	outages, _ := EveryNodeAnswers(run)
+	return slices.Concat(crashes(run), forbiddenLines(run), messageStorms(run), noProgress(run), outages, noRecovery(run), stuckNodes(run), readBack(run))
 }
 
 // Gaps are sentences on what a trial did not observe: what became of the acknowledged updates, and whether the nodes

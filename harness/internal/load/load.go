@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/backoff"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
+	"github.com/rashomon-io/rashomon/harness/internal/persistence"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 )
@@ -54,12 +55,14 @@ type Load struct {
 	Config
 	// Generators has one generator for each worker. The caller sets it before Start. They outlive
 	// Stop, so that no value is written twice.
-	Generators []Generator
-	Situation  Situation
+	Generators    []Generator
+	Situation     Situation
+	LatestUpdates persistence.Sample
 
 	seats      []*seat
 	counts     counts
 	waiting    waiters
+	replies    replies
 	settling   *settle.Tracker
 	unrecorded atomic.Bool    // whether operations stay out of the history; it changes only between rounds
 	withheld   atomic.Uint64  // the bits of the share of the rate that is not offered for now
@@ -97,6 +100,9 @@ func (l *Load) Serving() []cluster.Node {
 
 // Note records an event and updates the Situation.
 func (l *Load) Note(event history.Event) {
+	if event.Phase == history.Faults {
+		l.replies.endWarmUp()
+	}
 	l.Recorder.Event(event)
 	l.Situation.Note(event, l.Recorder.Now())
 }

@@ -173,7 +173,12 @@ func (s *seat) complete(operation *history.Operation) {
 	}
 	s.refused = !operation.Answered()
 	s.lately.open.Store(false)
-	s.lately.note(operation, s.load.Kinds())
+	kinds := s.load.Kinds()
+	s.lately.note(operation, kinds)
+	s.load.replies.observe(operation, kinds, s.load.Calibration.Timeout())
+	if kinds.OfOperation(operation).Changed(operation) {
+		s.load.LatestUpdates.Add(operation)
+	}
 	s.load.Completed(operation)
 	s.load.settling.Observe(s.index, operation)
 	switch {

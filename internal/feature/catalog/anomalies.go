@@ -107,7 +107,7 @@ var anomalies = map[string]map[anomaly.Name]string{
 		anomaly.DuplicateElements:  "an element that was appended once appears twice in a list",
 	},
 	"Node failures": {
-		anomaly.NoProgress:      "in a liveness check, a healthy majority served no reads or no updates within the recovery timeout",
+		anomaly.NoProgress:      "in a liveness check, a healthy majority served no reads or no updates within the recovery timeout; or a running node stopped answering, although the claim is that every node answers",
 		anomaly.NoRecovery:      "after all faults were healed, the cluster served no reads or no updates within the recovery timeout, or a node that had served before no longer did",
 		anomaly.MessageStorm:    "two simulated nodes exchanged millions of packets or gigabytes without a break, which ended the trial",
 		anomaly.NodeCrashed:     "a node exited unexpectedly after the cluster was ready",

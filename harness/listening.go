@@ -1,0 +1,51 @@
+package harness
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+)
+
+// listening returns the value of [history.Event.Listening] for the unserved nodes. It distinguishes a
+// node that rejects requests from one that accepts no connections. A node may leave some of its ports
+// unused, so only those count that are open on all serving nodes of its role.
+func listening(ctx context.Context, c cluster.Cluster, unserved []cluster.Node, named []string) map[cluster.Node]bool {
+	closed := func(node cluster.Node, port string) bool {
+		if port == "" {
+			return !listens(ctx, c, c.Address(node))
+		}
+		return !listens(ctx, c, c.PortAddress(node, port))
+	}
+	open := map[cluster.Node]bool{}
+	for _, node := range unserved {
+		peers := xslices.Filter(c.Nodes(), func(peer cluster.Node) bool { return c.Role(peer) == c.Role(node) && !slices.Contains(unserved, peer) })
+		if c.State(node) != cluster.Running || !canDial(ctx, c, node) {
+			continue
+		}
+		if len(peers) == 0 {
+			open[node] = listensOnAny(ctx, c, node, named)
+			continue
+		}
+		used := xslices.Filter(append([]string{""}, named...), func(port string) bool {
+			return !slices.ContainsFunc(peers, func(peer cluster.Node) bool { return closed(peer, port) })
+		})
+		if len(used) > 0 {
+			open[node] = !slices.ContainsFunc(used, func(port string) bool { return closed(node, port) })
+		}
+	}
+	return open
+}
+
+// canDial reports whether the world supports connections to the node.
+func canDial(ctx context.Context, c cluster.Cluster, node cluster.Node) bool {
+	ctx, cancel := context.WithTimeout(ctx, listenProbe)
+	defer cancel()
+	conn, err := c.Dial(ctx, c.Address(node))
+	if err == nil {
+		_ = conn.Close() // nothing was sent
+	}
+	return !errors.Is(err, errors.ErrUnsupported)
+}
