@@ -16,18 +16,20 @@ import (
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
-// An event is something that the simulation has injected, and that a replay can leave out. One of the last four fields is set.
+// An event is something that the simulation has injected, and that a replay can leave out. One of the last five fields is set.
 type event struct {
 	weight
 	fault   *cause.Fault
 	delay   *inspect.Delay // the most suspect one of its site
 	loss    string         // the caller whose unsynced changes were lost
 	setting *inspect.Setting
+	restart bool // of all nodes, after the final reads
 }
 
 // These are the probabilities that the most suspect event of a kind is needed. They fall with an event's rank.
 const (
 	linkedFaultPrior, faultPrior = 0.6, 0.35
+	restartPrior                 = 0.6
 	lossPrior                    = 0.4
 	settingPrior                 = 0.15
 	delayPrior                   = 0.1 // four times as much if no fault is linked to the witness
@@ -66,6 +68,10 @@ func (c *Case) events(trace inspect.Trace) (events []event) {
 		w := weight{prior: prior / math.Pow(float64(rank+1), 1.3), worth: 1 / math.Sqrt(float64(len(delays))), acts: delays[rank].Time}
 		events = append(events, event{weight: w, delay: &delays[rank]})
 	}
+	restart := xslices.Find(c.Run.Events, func(e history.Event) bool { return e.Type == history.Restart && e.Reason == "" })
+	if begin := restart.Time - restart.Took; restart.Type != "" && begin <= c.At() {
+		events = append(events, event{weight: weight{restartPrior, 1, begin, begin}, restart: true})
+	}
 	return events
 }
 
@@ -103,7 +109,7 @@ func (c *Case) suspectDelays(delays []inspect.Delay, faults []cause.Fault) []ins
 // selection returns what a replay with the kept events injects. A kind of which all are kept is not restricted, so that
 // the replay stays exact.
 func selection(events []event, kept []int) inspect.Selection {
-	only := inspect.Selection{Faults: []int{}}
+	only := inspect.Selection{Faults: []int{}, NoRestart: true}
 	var delays, losses, settings []string
 	for i, e := range events {
 		add := func(names, restricted *[]string, name string) {
@@ -114,6 +120,8 @@ func selection(events []event, kept []int) inspect.Selection {
 			}
 		}
 		switch {
+		case e.restart:
+			only.NoRestart = !slices.Contains(kept, i)
 		case e.delay != nil:
 			add(&delays, &only.Delays, e.delay.Site)
 		case e.setting != nil:
@@ -138,6 +146,8 @@ func selection(events []event, kept []int) inspect.Selection {
 // describe describes an event other than a loss, which belongs to its power loss. The losses are those that are kept.
 func (c *Case) describe(e event, losses []string, trace inspect.Trace) cause.Event {
 	switch d := e.delay; {
+	case e.restart:
+		return cause.Event{Text: "kill and restart of all nodes after the load, at " + cause.Seconds(e.begins), Time: e.begins}
 	case e.setting != nil:
 		return cause.Event{Text: e.setting.Text}
 	case d != nil && d.Site == "":

@@ -44,9 +44,9 @@ func TestEventsAreSelectedAndDescribed(t *testing.T) {
 		kept []int
 		want inspect.Selection
 	}{
-		{[]int{0, 1, 2, 3, 4, 5}, inspect.Selection{Faults: []int{2, 1}}},
-		{[]int{0, 2, 4}, inspect.Selection{Faults: []int{2}, Delays: []string{"b.go:2"}, Settings: []string{}}},
-		{nil, inspect.Selection{Faults: []int{}, Delays: []string{}, Losses: []string{}, Settings: []string{}}},
+		{[]int{0, 1, 2, 3, 4, 5}, inspect.Selection{Faults: []int{2, 1}, NoRestart: true}},
+		{[]int{0, 2, 4}, inspect.Selection{Faults: []int{2}, Delays: []string{"b.go:2"}, Settings: []string{}, NoRestart: true}},
+		{nil, inspect.Selection{Faults: []int{}, Delays: []string{}, Losses: []string{}, Settings: []string{}, NoRestart: true}},
 	} {
 		if diff := cmp.Diff(s.want, selection(events, s.kept)); diff != "" {
 			t.Errorf("keeping %v (-want +got):\n%s", s.kept, diff)
@@ -70,5 +70,19 @@ func TestEventsAreSelectedAndDescribed(t *testing.T) {
 	got = xslices.Map(lines, func(l history.SuspectLine) string { return fmt.Sprint(l.Function, ":", l.Line) })
 	if diff := cmp.Diff([]string{"kv.save:7", "main.put:2", "kv.rare:0"}, got); diff != "" {
 		t.Errorf("suspect lines (-want +got):\n%s", diff)
+	}
+}
+
+func TestReplaysCanLeaveOutTheFinalRestart(t *testing.T) {
+	c := &Case{
+		Run:       &history.Run{Events: []history.Event{{Type: history.Restart, Time: 5 * time.Second, Took: time.Second}}},
+		Violation: anomaly.Violation{Time: 6 * time.Second},
+	}
+	events := c.events(inspect.Trace{})
+	if len(events) != 1 || selection(events, []int{0}).NoRestart || !selection(events, nil).NoRestart {
+		t.Fatalf("the restart cannot be selected among %+v", events)
+	}
+	if found := c.conclude(events, nil, []float64{1}, inspect.Trace{}); len(found.Events) > 0 {
+		t.Errorf("a replay failed without the restart, but the cause is %+v", found.Events)
 	}
 }

@@ -116,10 +116,5 @@ func (c *Case) conclude(events []event, kept []int, needs []float64, trace inspe
 			found.Events = append(found.Events, described)
 		}
 	}
-	// The first violation has followed the restart of all nodes, so no earlier check could find it.
-	restart := xslices.Find(c.Run.Events, func(e history.Event) bool { return e.Type == history.Restart && e.Reason == "" })
-	if begin := restart.Time - restart.Took; restart.Type != "" && begin <= c.At() {
-		found.Events = append(found.Events, cause.Event{Text: "kill and restart of all nodes after the load, at " + cause.Seconds(begin), Needed: true, Time: begin})
-	}
 	return found
 }
