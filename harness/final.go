@@ -14,6 +14,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
 const (
@@ -26,6 +28,8 @@ const (
 	maxFailedRounds = 3
 	// minSettlePause is the shortest pause between two rounds of final reads.
 	minSettlePause = 100 * time.Millisecond
+	// settleReportEvery is the time between two lines about a long wait.
+	settleReportEvery = 15 * time.Second
 	// finalPatience is how long a node may answer nothing before its workers move to another one.
 	finalPatience = 2 * time.Second
 	// These are the default settle timeouts in simulation. Nodes that disagree may have yet to sync. If all
@@ -41,7 +45,7 @@ func (t *Trial) settleTimeout() time.Duration {
 // settleLimit is the settle timeout for a system that lacks updates, and whose nodes may disagree. Idle
 // nodes cost some real time even in simulation, so it is long only if a late update would break the claim.
 func (t *Trial) settleLimit(disagree bool) time.Duration {
-	converges := slices.Contains(t.Target.Claim.Guarantees, history.Converges)
+	converges := claims.Has(t.Target.Claim, history.Converges, history.LastWriterWins, history.AddWins)
 	mayBeLate := t.admits(anomaly.StaleRead) || t.admits(anomaly.OutOfOrder) || t.admits(anomaly.WrongCount)
 	switch mustArrive := mayBeLate && !t.admits(anomaly.LostCommit); {
 	case t.isVirtual() && disagree && (converges || mustArrive):
@@ -91,7 +95,9 @@ func (f finalReads) run(ctx context.Context) bool {
 		final.Time, settling.Detail, settling.Reason = f.repeat(ctx, stopped, first)
 	}
 	if ctx.Err() == nil {
-		if round := f.readBack(ctx, f, settling.Detail == "" && !timedOut, first.Repeatable && !first.Drains); unsettled(round) != "" {
+		// Under these guarantees, an update that all nodes lack may have lost to another one.
+		resolved := claims.Has(f.trial.Target.Claim, history.LastWriterWins, history.AddWins) && settling.Reason == "" && f.load.NodesAgree()
+		if round := f.readBack(ctx, f, (settling.Detail == "" || resolved) && !timedOut, first.Repeatable && !first.Drains); unsettled(round) != "" {
 			repeats = true
 			final.Time, settling.Detail, settling.Reason = f.repeat(ctx, f.load.Recorder.Now(), round)
 		}
@@ -116,12 +122,16 @@ func (f finalReads) repeat(ctx context.Context, stopped time.Duration, last sett
 	if resumed, _ := f.load.Situation.TCPResumed(); f.trial.Timeouts.Settle == 0 { // an update may wait in an old connection
 		progressed = max(stopped, resumed)
 	}
-	for announced, failures, clean := false, 0, 0; failures < maxFailedRounds; {
+	reportAt := progressEvery
+	for failures, clean := 0, 0; failures < maxFailedRounds; {
 		now := f.load.Recorder.Now()
 		// The pause grows with the wait, and a round begins when the timeout has passed.
 		longest := f.trial.settleTimeout() / 4
 		if now-progressed > f.trial.settleTimeout() {
 			longest = (now - progressed) / 2
+		}
+		if !f.trial.isVirtual() {
+			longest = min(longest, settleReportEvery)
 		}
 		pause := min(max(now-progressed, (now-stopped)/8, minSettlePause), longest, progressed+timeout-now)
 		if clean > 0 { // the next round only has to confirm it
@@ -130,9 +140,8 @@ func (f finalReads) repeat(ctx context.Context, stopped time.Duration, last sett
 		if cut := f.cannotSettle(progressed-stopped, pause); cut != "" {
 			return 0, amiss, cut
 		}
-		if !announced && now+pause-stopped > progressEvery {
-			announced = true
-			f.trial.tell("%s; repeating the final reads until that has not improved for %v …", amiss, timeout)
+		if now+pause-stopped > reportAt {
+			reportAt = f.reportWait(now-stopped, reportAt, amiss, last, timeout)
 		}
 		if !concurrently.Sleep(ctx, max(pause, time.Millisecond)) {
 			break
@@ -162,6 +171,20 @@ func (f finalReads) repeat(ctx context.Context, stopped time.Duration, last sett
 		}
 	}
 	return 0, amiss, "the repeated reads failed"
+}
+
+// reportWait prints a line about a wait that has reached the length due, and returns when the next line is due.
+func (f finalReads) reportWait(waited, due time.Duration, amiss string, last settle.Result, timeout time.Duration) time.Duration {
+	switch {
+	case due == progressEvery:
+		f.trial.tell("%s; repeating the final reads until that has not improved for %v …", amiss, timeout)
+	case f.trial.isVirtual(): // the wait passes in a moment
+	case last.Lacking > 0:
+		f.trial.tell("still settling after %.0f s: a node lacks at least %s …", waited.Seconds(), plural.Count(last.Lacking, "acknowledged update"))
+	default:
+		f.trial.tell("still settling after %.0f s: %s …", waited.Seconds(), amiss)
+	}
+	return max(due, waited) + settleReportEvery
 }
 
 // unsettled describes what a round found amiss. It is empty if the system has settled.

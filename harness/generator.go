@@ -80,10 +80,15 @@ const mostDraws = 100
 
 // without leaves out the operations of some kinds. A phase that has no others lasts as long as it would.
 func without(kinds []history.Kind, generator Generator) Generator {
+	return except(func(o history.Operation) bool { return slices.Contains(kinds, o.Kind) }, generator)
+}
+
+// except is like without, for the operations that skips selects.
+func except(skips func(history.Operation) bool, generator Generator) Generator {
 	return GeneratorFunc(func(turn *Turn) (history.Operation, bool) {
 		for drawn := 1; ; drawn++ {
 			operation, ok := generator.Next(turn)
-			if !ok || !slices.Contains(kinds, operation.Kind) {
+			if !ok || !skips(operation) {
 				return operation, ok
 			}
 			operation.Outcome, turn.Elsewhere = history.OK, false // or UntilOK would repeat it

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/harness/internal/settle"
 )
 
 // workers connects a workload's generators to the load.
@@ -17,6 +18,7 @@ type workers struct {
 	load   *load.Load
 	all    []Worker
 	phased phaseGates
+	unread settle.Unread
 	ended  time.Duration // when the load stopped
 
 	adaptRate func() // called before each operation is planned
@@ -37,6 +39,9 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 		return l.Calibration.OfferedRate() / float64(t.Concurrency)
 	}
 	for i, generator := range Plan(t.Workload.Generators).generators(slices.Clone(w.all)) {
+		if t.leavesKeysUnread() {
+			generator = except(w.unread.Skips, generator)
+		}
 		l.Generators = append(l.Generators, forLoad(throttled(l, variableRate(w.all[i].Rand, rate, without(t.Target.Lacks, generator)))))
 	}
 	return nil

@@ -110,7 +110,9 @@ func (r *run) phases(ctx, clean context.Context) error {
 	}
 	workers.recordUnbegun()
 	workers.ended = r.recorder.Now()
-	if (finalReads{r.Trial, r.load, workers.final, r.readBack}).run(ctx) {
+	final := finalReads{r.Trial, r.load, workers.final, r.readBack}
+	final.detectReadRepair(ctx, workers.unread.Keys())
+	if final.run(ctx) {
 		r.phase = history.Final
 	}
 	return r.failure(ctx)

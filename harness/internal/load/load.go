@@ -155,6 +155,9 @@ func (l *Load) FinalRound(ctx context.Context, generator func(worker int) Genera
 	return l.settling.End()
 }
 
+// NodesAgree calls [settle.Tracker.Agreed].
+func (l *Load) NodesAgree() bool { return l.settling.Agreed() }
+
 // FreezeAnswers calls [settle.Tracker.Freeze].
 func (l *Load) FreezeAnswers() bool { return l.settling.Freeze() }
 

@@ -13,6 +13,8 @@ type Result struct {
 	// Missing means that a read lacked an acknowledged update, and Disagree that two workers got
 	// different answers to the same read.
 	Missing, Disagree bool
+	// Lacking is a lower bound on the updates that were missing from the reads of one worker.
+	Lacking int64
 	// Changed means that a read had another answer than before Freeze, or none. Empty means that no answer
 	// after Freeze had a value other than zero.
 	Changed, Empty bool
@@ -67,6 +69,18 @@ func (t *Tracker) Begin() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.round = &round{answers: map[reader]*answer{}, drained: map[account.Name]*account.Read{}}
+}
+
+// Agreed reports whether all workers got the same answers in the last round.
+func (t *Tracker) Agreed() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, digests := range t.latest {
+		if len(digests) > 1 {
+			return false
+		}
+	}
+	return true
 }
 
 // Freeze makes later rounds compare their answers with those of the last one, and reports whether that had any.
@@ -154,7 +168,10 @@ func (t *Tracker) End() Result {
 	}
 	t.latest = different
 	keys, nodes := map[account.Name]bool{}, map[string]bool{} // whether each that answered is amiss
+	lacking := map[int]int64{}
 	for who, a := range r.answers {
+		lacking[who.worker] += a.lag
+		result.Lacking = max(result.Lacking, lacking[who.worker])
 		lag, disputed := a.lag, len(different[who.question]) > 1
 		keys[who.key], nodes[a.node] = keys[who.key] || lag > 0 || disputed, nodes[a.node] || lag > 0
 		t.compare(who, lag, a.digest, disputed, &result)

@@ -5,6 +5,7 @@ const (
 	Consistent   = "operations show only allowed anomalies"
 	Kept         = "acknowledged updates are kept"
 	Replicated   = "every replica gets every update"
+	Repaired     = "replicas catch up without being read"
 	Durable      = "the data survives a restart of all nodes"
 	Serves       = "every node serves after the faults"
 	Healthy      = "no node crashes or breaks an invariant"
