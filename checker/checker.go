@@ -134,6 +134,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	if result.Vacuous != "" {
 		result.conclude(run, data, gaps)
 	}
+	result.flagPromises()
 	result.Took = time.Since(began)
 	return result
 }

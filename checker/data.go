@@ -25,7 +25,8 @@ var ofLoss = []anomaly.Name{anomaly.LostCommit, anomaly.Resurrected, anomaly.Div
 type dataCheck struct {
 	allowsLoss         bool   // the claim admits lost commits
 	readBack, compared int    // as in loss.Report
-	difference         string // between the replicas, if any
+	holdsNone          bool   // the workload stores nothing, as with locks
+	diverged, severe   string // warnings about the replicas, and about a loss that the claim allows
 	unchecked          string // why there is no evidence
 	mayHideLoss        string // why the violations that were found may really be losses
 }
@@ -36,7 +37,7 @@ func (m Model) checkData(ctx context.Context, run *history.Run, r *Result) dataC
 	claim := run.Manifest.Claim
 	m = m.builtIn()
 	transactional := m.name == Transactions.name || m.balances != nil && len(levelsOf(claim)) > 0
-	data := dataCheck{allowsLoss: admitsLoss(claim, transactional)}
+	data := dataCheck{allowsLoss: admitsLoss(claim, transactional), holdsNone: r.Lock != nil || r.IDs != nil}
 	rules, covered := loss.RulesOf(m.name, m.balances)
 	covered = covered && m.kinds != nil
 	round, final := loss.FinalRound(run)
@@ -62,9 +63,9 @@ func (m Model) checkData(ctx context.Context, run *history.Run, r *Result) dataC
 			data.unchecked, data.mayHideLoss = noReadBack, noReadBack
 		}
 		r.addLosses(run, report)
-		data.difference = r.addDivergence(ctx, claim, data.allowsLoss, report)
+		data.diverged = r.addDivergence(ctx, claim, data.allowsLoss, report)
 		if data.allowsLoss && !boundsLoss(claim) {
-			r.warnOfSevereLoss(ctx, report)
+			data.severe = report.Severe(ctx)
 		}
 		if ctx.Err() != nil && r.KeysUnknown == 0 {
 			r.leave("The time ran out while the final reads were compared; raise --check-time.")
@@ -155,10 +156,10 @@ func (r *Result) addViolations(found ...anomaly.Violation) {
 	r.FirstViolation = cmp.Or(r.FirstViolation, found[0].At())
 }
 
-// addDivergence reports how the replicas differ, and returns that. Some correct systems repair a replica only on
+// addDivergence adds a violation or returns a warning if the replicas differ. Some correct systems repair a replica only on
 // request, so a gap that a fault explains is only a warning, unless the claim rules it out.
-func (r *Result) addDivergence(ctx context.Context, claim history.Claim, allowsLoss bool, report *loss.Report) (difference string) {
-	difference = report.Difference()
+func (r *Result) addDivergence(ctx context.Context, claim history.Claim, allowsLoss bool, report *loss.Report) (warning string) {
+	difference := report.Difference()
 	if difference == "" {
 		return ""
 	}
@@ -175,19 +176,12 @@ func (r *Result) addDivergence(ctx context.Context, claim history.Claim, allowsL
 	case !allowsLoss || boundsLoss(claim):
 		v = cmp.Or(report.Forgotten(), report.Unexplained(ctx))
 	}
+	if v != nil {
+		r.addViolations(*v)
+		return ""
+	}
 	if waited := report.Waited(); waited > 0 {
 		difference += fmt.Sprintf(" after a wait of %.1f s (--settle-timeout)", waited.Seconds())
 	}
-	if v != nil {
-		r.addViolations(*v)
-	} else {
-		r.Warnings = append(r.Warnings, "Diverged: "+difference+`. To fail on this, claim "converges".`)
-	}
-	return difference
-}
-
-func (r *Result) warnOfSevereLoss(ctx context.Context, report *loss.Report) {
-	if severe := report.Severe(ctx); severe != "" {
-		r.Warnings = append(r.Warnings, severe+`. To fail on this, claim a guarantee such as "loses at most 3s" or "last writer wins".`)
-	}
+	return difference + `; to fail on this, claim "converges"`
 }

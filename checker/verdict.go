@@ -7,12 +7,14 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/trial"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // conclude lists the promises of the run's claim, and derives r.AsClaimed from them. Gaps are those of a trial.
@@ -144,28 +146,8 @@ func (r *Result) implicit(run *history.Run, data dataCheck, gaps trial.Gaps) Pro
 	promises := Promises{consistent}
 	unread := strings.Join(gaps.Data, " ")
 
-	if !data.allowsLoss {
-		kept := held(claims.Kept, data.readBack, "update")
-		kept.doubt(unread)
-		kept.waive(data.unchecked)
-		promises = append(promises, kept)
-	}
-	if !model.Admits(claim, anomaly.Diverged) {
-		replicated := held(claims.Replicated, data.compared, "update")
-		if data.difference != "" {
-			replicated = Promise{Name: claims.Replicated, Status: Broken, Detail: data.difference}
-		}
-		replicated.doubt(unread)
-		replicated.waive(data.unchecked)
-		if data.compared == 0 {
-			replicated.waive(oneReplica)
-		}
-		promises = append(promises, replicated)
-	}
-	if run.IsTrial() && (!data.allowsLoss || claims.Has(claim, history.LastWriterWins, history.AddWins)) {
-		durable := held(claims.Durable, data.readBack, "update")
-		durable.waive(cmp.Or(trial.NotRestarted(run), unread))
-		promises = append(promises, durable)
+	if !data.holdsNone {
+		promises = append(promises, data.promises(run, unread)...)
 	}
 	if run.IsTrial() {
 		serves := held(claims.Serves, len(run.Members(history.Never)), "node")
@@ -175,4 +157,58 @@ func (r *Result) implicit(run *history.Run, data dataCheck, gaps trial.Gaps) Pro
 	enough := held(claims.TestedEnough, r.Statistics.OK, "operation")
 	enough.doubt(cmp.Or(r.Vacuous, unread))
 	return append(promises, enough)
+}
+
+// tolerated returns a promise that the run broke, although the claim does not make it.
+func tolerated(name, detail string) Promise {
+	return Promise{Name: name, Status: Broken, Detail: detail}
+}
+
+// promises returns the implicit promises about acknowledged updates. Unread says why a trial did not read them all back.
+func (d dataCheck) promises(run *history.Run, unread string) (promises Promises) {
+	claim := run.Manifest.Claim
+	if d.severe != "" {
+		promises = append(promises, tolerated(claims.Kept, d.severe+`; to fail on this, claim a guarantee such as "loses at most 3s" or "last writer wins"`))
+	} else if !d.allowsLoss {
+		kept := held(claims.Kept, d.readBack, "update")
+		kept.doubt(unread)
+		kept.waive(d.unchecked)
+		promises = append(promises, kept)
+	}
+	if d.diverged != "" {
+		promises = append(promises, tolerated(claims.Replicated, d.diverged))
+	} else if !model.Admits(claim, anomaly.Diverged) {
+		replicated := held(claims.Replicated, d.compared, "update")
+		replicated.doubt(unread)
+		replicated.waive(d.unchecked)
+		if d.compared == 0 {
+			replicated.waive(oneReplica)
+		}
+		promises = append(promises, replicated)
+	}
+	for _, e := range run.Events {
+		if e.Type == marks.ReadRepair {
+			promises = append(promises, tolerated(claims.Repaired, fmt.Sprintf(
+				"only reading repaired %s: the replicas still disagreed about it after a wait of %v (--settle-timeout), so anti-entropy may be broken", e.Detail, e.Took)))
+		}
+	}
+	if run.IsTrial() && (!d.allowsLoss || claims.Has(claim, history.LastWriterWins, history.AddWins)) {
+		durable := held(claims.Durable, d.readBack, "update")
+		durable.waive(cmp.Or(trial.NotRestarted(run), unread))
+		promises = append(promises, durable)
+	}
+	return promises
+}
+
+// flagPromises adds a caveat for each named promise that was not checked, and a warning for each promise that broke
+// without failing the run, so that they appear wherever the verdict does.
+func (r *Result) flagPromises() {
+	for _, p := range slices.Backward(r.Promises) {
+		if p.Named && p.Status == NotChecked {
+			r.Caveats = slices.Insert(r.Caveats, 0, counts.Caveat{Text: "some promises were not checked", Feature: p.Name})
+		}
+		if !p.Required && p.Status == Broken {
+			r.Warnings = slices.Insert(r.Warnings, 0, p.Detail)
+		}
+	}
 }

@@ -58,14 +58,14 @@ func (j *judge) lastWriterWins(ctx context.Context, i int, tolerance time.Durati
 		j.unknown(i, untimed)
 	}
 	var details []string
+	if found.UntestedFrom != history.Never {
+		details = append(details, "after "+sentence.Seconds(found.UntestedFrom)+", the clock errors were too large to test the order of writes")
+	}
 	if found.Excused > 0 {
 		details = append(details, "clock errors excuse "+plural.Count(found.Excused, "lost update"))
 	}
 	if found.Tolerated > 0 {
 		details = append(details, "the tolerance excuses "+plural.Count(found.Tolerated, "lost update"))
-	}
-	if found.UntestedFrom != history.Never {
-		details = append(details, "the order of writes was not tested after "+sentence.Seconds(found.UntestedFrom)+", when the clock errors became too large")
 	}
 	j.results[i].Evidence, j.results[i].Detail = report.ReadBack, strings.Join(details, "; ")
 }

@@ -53,6 +53,7 @@ type huntDocument struct {
 	NeverHappened []string `json:"never_happened,omitempty"`
 	// Unexpected names every kind of violation that the claim does not allow.
 	Unexpected []string           `json:"unexpected,omitempty"`
+	Promises   checker.Promises   `json:"promises,omitempty"`
 	Caveats    counts.Caveats     `json:"caveats,omitempty"`
 	Code       *hunt.CodeCoverage `json:"code,omitempty"`
 	Leak       string             `json:"leak,omitempty"`
@@ -87,7 +88,7 @@ func (f findings) document(target, report string, outcome error) huntDocument {
 	document := huntDocument{
 		Target: target, AsClaimed: conformanceOf(outcome), Trials: f.Trials, Faults: f.Faults, Findings: []findingDocument{},
 		Vacuous: f.Vacuous, Undecided: f.Undecided, NotRun: f.NotRun, Nondeterminism: f.Nondeterminism, Report: report,
-		FirstSeed: f.FirstSeed, NeverHappened: f.NeverHappened, Unexpected: f.Unexpected, Caveats: f.Caveats, Code: f.Code,
+		FirstSeed: f.FirstSeed, NeverHappened: f.NeverHappened, Unexpected: f.Unexpected, Promises: f.Promises, Caveats: f.Caveats, Code: f.Code,
 		Allowed: f.Allowed, LostCommits: f.LostCommits, Leak: f.Leak,
 	}
 	for _, s := range f.Findings {

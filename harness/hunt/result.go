@@ -39,6 +39,8 @@ type Result struct {
 	Allowed map[string]int
 	// LostCommits is the number of acknowledged updates that were certainly lost, in all seeds.
 	LostCommits int
+	// Promises are those of all seeds. One is broken if any seed broke it, and otherwise held if it held in any.
+	Promises checker.Promises
 	// Caveats are what the hunt was asked to test and no seed did.
 	Caveats counts.Caveats
 
@@ -81,10 +83,11 @@ type Result struct {
 	leaderFaults int  // those that LeaderChanges is a part of
 	elections    *int // nil unless the nodes log them
 
-	replaced []error  // why some sorts of seed could not be run
-	skipped  []string // what the trials after the seeds could not test, and why
-	page     string   // the path of hunt.html, if it was written
-	saved    []string // the directories of all runs, if the search saves them all
+	tolerated []string // the promises that seeds broke without failing
+	replaced  []error  // why some sorts of seed could not be run
+	skipped   []string // what the trials after the seeds could not test, and why
+	page      string   // the path of hunt.html, if it was written
+	saved     []string // the directories of all runs, if the search saves them all
 }
 
 type holder = summary.Holder //nolint:unused // Result embeds it.
@@ -196,6 +199,7 @@ func (r Result) Summary() string {
 
 // warnings describes what the hunt found that does not change its verdict.
 func (r Result) warnings() (texts []string) {
+	texts = slices.Clone(r.tolerated)
 	if e := r.NeedsPOSIX; e != nil {
 		texts = append(texts, fmt.Sprintf("%s after a power loss, if the file system is not ext4: a directory was not synced; see %s. "+
 			"To fail on this, claim posix: true", e.Title(), relative(e.Dir)))

@@ -77,7 +77,7 @@ func (r *Report) Severe(ctx context.Context) string {
 	}
 	edges := EdgesOf(r.run)
 	if len(edges) == 0 {
-		return "The system lost " + amount(account.Gap{Count: lost}) + " without any fault"
+		return "the system lost " + amount(account.Gap{Count: lost}) + " without any fault"
 	}
 	held, gone, early := make([]int, len(edges)), make([]int, len(edges)), 0
 	for object := range Objects(ctx, r.run, r.rules) {
@@ -93,11 +93,11 @@ func (r *Report) Severe(ctx context.Context) string {
 		}
 	}
 	if early > 0 {
-		return "The system lost " + amount(account.Gap{Count: early}) + " before any fault"
+		return "the system lost " + amount(account.Gap{Count: early}) + " before any fault"
 	}
 	for i := range slices.Backward(edges) {
 		if held[i] >= minSevere && float64(gone[i]) >= nearlyAll*float64(held[i]) {
-			return fmt.Sprintf("The system lost %s of the %s that it held at %s",
+			return fmt.Sprintf("the system lost %s of the %s that it held at %s",
 				plural.Digits(gone[i]), plural.Count(held[i], "update"), sentence.Seconds(edges[i].From))
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 )
@@ -63,6 +64,7 @@ func Of(run *history.Run, result checker.Result) Summary {
 	if why := result.Why(); why != "" && s.Verdict != Inconclusive {
 		s.NotTested = append(s.NotTested, why)
 	}
+	warned := s.addPromises(result)
 	if run.IsTrial() {
 		s.Add("tested", fmt.Sprintf("%s (%s answered), %s, seed %d",
 			plural.Count(figures.Operations, "operation"), plural.Digits(figures.OK), Faults(figures.Faults), run.Manifest.Seed))
@@ -80,7 +82,7 @@ func Of(run *history.Run, result checker.Result) Summary {
 	if s.Verdict == Pass && run.IsTrial() && !restarted && s.Lost == "" {
 		s.NotTested = append(s.NotTested, "whether the data survives a restart of all nodes")
 	}
-	s.AddSome("warning", result.Warnings)
+	s.AddSome("warning", xslices.Filter(result.Warnings, func(text string) bool { return !slices.Contains(warned, text) }))
 	s.AddSome("fault error", figures.Troubles)
 	if s.Verdict == Inconclusive || len(result.Caveats) > 0 {
 		s.AddFrequent("skipped", "fault", figures.Skipped)

@@ -210,7 +210,7 @@ func Rows(e Cleaned) [][]string {
 	if e.Result.Probes != "" {
 		table = append(table, []string{"probe", e.Result.Probes})
 	}
-	return append(table, guaranteeRows(e)...)
+	return append(table, promiseRows(e)...)
 }
 
 // claim is what the system promises: "CP, linearizable". A history alone tells

@@ -3,6 +3,9 @@ package view
 import (
 	"slices"
 	"strings"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 )
 
 // promised is what a claim admits, or promises in place of linearizability alone: "expects
@@ -21,6 +24,26 @@ func promised(e Cleaned) []string {
 	add("allows", e.Run.Manifest.Claim.Allow)
 	add("forbids", e.Run.Manifest.Claim.Forbid)
 	return parts
+}
+
+// promiseRows has a line for each promise. A result of an earlier release has only guarantees.
+func promiseRows(e Cleaned) (rows [][]string) {
+	if e.Result.Promises == nil {
+		return guaranteeRows(e)
+	}
+	for _, p := range e.Result.Promises {
+		status := string(p.Status)
+		switch {
+		case p.Status == checker.Broken && p.Required:
+			status = "BROKEN"
+		case p.Status == checker.Broken:
+			status = "broken, but not required"
+		case p.Evidence > 0:
+			status += " for " + plural.Count(p.Evidence, p.Unit)
+		}
+		rows = append(rows, []string{p.Name, withReason(status, p.Detail)})
+	}
+	return rows
 }
 
 // guaranteeRows has a line for each guarantee that is claimed, but none for those of other workloads.

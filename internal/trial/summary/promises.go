@@ -1,0 +1,32 @@
+package summary
+
+import (
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
+)
+
+// addPromises adds what the verdict does not say about the promises: those that broke without failing the run, the
+// margins of those that held, and why others were not checked. It returns the warnings that it has added.
+func (s *Summary) addPromises(result checker.Result) (warnings []string) {
+	var margins []string
+	for _, p := range result.Promises {
+		switch {
+		case p.Status == checker.Broken && !p.Required:
+			warnings = append(warnings, p.Detail)
+		case p.Status == checker.Held && p.Detail != "":
+			margins = append(margins, p.Name+": "+p.Detail)
+		case p.Status != checker.NotChecked || p.Required:
+		case p.Named:
+			s.NotTested = append(s.NotTested, p.Detail)
+		case p.Name == claims.Kept && result.Verdict == checker.Invalid && s.Verdict == Pass:
+			s.NotTested = append(s.NotTested, "whether "+p.Name+", because "+p.Detail)
+		}
+	}
+	s.NotTested = xslices.Distinct(s.NotTested)
+	s.AddSome("warning", warnings)
+	if s.Verdict != Fail {
+		s.AddSome("held", margins)
+	}
+	return warnings
+}
