@@ -20,7 +20,7 @@ import (
 // conclude lists the promises of the run's claim, and derives r.AsClaimed from them. Gaps are those of a trial.
 func (r *Result) conclude(run *history.Run, data dataCheck, gaps trial.Gaps) {
 	claim := run.Manifest.Claim
-	r.Promises = slices.Concat(r.guaranteed(claim), r.forbidden(claim, data), r.implicit(run, data, gaps))
+	r.Promises = slices.Concat(r.guaranteed(claim), r.forbidden(claim, data), available(run), r.implicit(run, data, gaps))
 	broken := map[string][]string{}
 	for _, v := range r.Violations {
 		if !admits(claim, v) {
@@ -47,6 +47,8 @@ func promiseOf(run *history.Run, v anomaly.Violation) string {
 		return claims.Kept
 	case v.Anomaly == anomaly.Diverged || v.Anomaly == anomaly.NoCatchUp:
 		return claims.Replicated
+	case v.Anomaly == anomaly.NoProgress && run.Manifest.Claim.Available == history.OnEveryNode:
+		return claims.Answers
 	case v.Anomaly == anomaly.NoRecovery || v.Anomaly == anomaly.NoProgress:
 		return claims.Serves
 	case len(v.Witness) == 0 && slices.Contains(anomaly.All, v.Anomaly):

@@ -19,16 +19,36 @@ const (
 	maxVirtualOutage = 500 * time.Millisecond
 )
 
+func outageLimit(run *history.Run) time.Duration {
+	if run.Manifest.Virtual {
+		return maxVirtualOutage
+	}
+	return maxOutage
+}
+
+// HadLongOutage reports whether some node was out of reach for so long that another one which waited for it
+// would have broken history.OnEveryNode.
+func HadLongOutage(run *history.Run) bool {
+	enough := max(outageLimit(run), 2*run.Manifest.Timeout)
+	began := map[int]time.Duration{}
+	for _, e := range run.Events {
+		if family := e.Of(); e.Type == history.Inject && (family.Away || family.Cuts && !e.OnlyClients()) {
+			began[e.Fault] = e.Time
+		}
+		if from, found := began[e.Fault]; found && e.Type == history.Heal && e.Time-from >= enough {
+			return len(run.Nodes()) > 1
+		}
+	}
+	return false
+}
+
 // EveryNodeAnswers checks a claim of history.OnEveryNode. It returns the first violation of each node,
 // and the number of answers that the promise required.
 func EveryNodeAnswers(run *history.Run) (violations []anomaly.Violation, answers int) {
 	if run.Manifest.Claim.Available != history.OnEveryNode || !run.IsTrial() {
 		return nil, 0
 	}
-	limit := maxOutage
-	if run.Manifest.Virtual {
-		limit = maxVirtualOutage
-	}
+	limit := outageLimit(run)
 	nodes := map[string]*nodeService{}
 	for _, node := range run.Nodes() {
 		nodes[node] = &nodeService{exempt: exemptions(run, node)}

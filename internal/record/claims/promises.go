@@ -11,3 +11,6 @@ const (
 	Healthy      = "no node crashes or breaks an invariant"
 	TestedEnough = "the run tested enough"
 )
+
+// Answers is the name of the promise of history.OnEveryNode.
+const Answers = "every running node answers"

@@ -1,0 +1,27 @@
+package checker
+
+import (
+	"github.com/rashomon-io/rashomon/checker/internal/trial"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
+)
+
+// available returns the promise that every running node answers, if the claim makes it, as it stands if no
+// violation breaks it.
+func available(run *history.Run) Promises {
+	if run.Manifest.Claim.Available != history.OnEveryNode {
+		return nil
+	}
+	outages, answers := trial.EveryNodeAnswers(run)
+	p := held(claims.Answers, answers, "operation")
+	p.Named = true
+	switch {
+	case len(outages) > 0:
+		p.Detail = "apart from the allowed anomalies"
+	case answers == 0:
+		p.waive("no read or update went to a running node after the warm-up")
+	case !trial.HadLongOutage(run):
+		p.waive("no partition or absence of a node lasted long enough to test it")
+	}
+	return Promises{p}
+}
