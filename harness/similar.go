@@ -57,6 +57,8 @@ func (t Trial) vary(v variation) (_ Trial, err error) {
 	default:
 		if scheduler, ok := t.Nemesis.(Scheduler); ok {
 			t.Nemesis, err = scheduler.Reschedule(cmp.Or(v.Nemesis, scheduler.Name()), v.Interval)
+		} else if v.Nemesis == "none" {
+			t.Nemesis = nil
 		}
 		t.Nodes, t.Concurrency, t.Operations, t.Rate, t.Waits = v.Nodes, v.Concurrency, v.Operations, v.Rate, v.Waits
 		t.Quiet, t.Duration, t.Recovery, t.Timeout = v.Warmup, v.Duration, v.Recovery, v.Timeout
@@ -116,11 +118,7 @@ func checkFix(t testing.TB, replay Trial, brief summary.Summary) summary.Summary
 			return brief
 		}
 	}
-	runner := fixcheck.Runner{Virtual: m.Virtual, Run: func(redrawn bool, seed uint64) fixcheck.Outcome {
-		v := variation{Replay: dir}
-		if redrawn {
-			v = origin
-		}
+	try := func(v variation, seed uint64) fixcheck.Outcome {
 		v.Seed = seed
 		trial, err := replay.vary(v)
 		if trial.Progress = nil; err == nil {
@@ -130,14 +128,28 @@ func checkFix(t testing.TB, replay Trial, brief summary.Summary) summary.Summary
 			return fixcheck.Outcome{Err: err, Release: func(bool) {}}
 		}
 		run, result, err := Run(t.Context(), trial)
-		return fixcheck.Outcome{Failures: fixcheck.Failures(result, trial.Target.Claim.For(trial.Workload.Name()), before.Only), Verdict: result.Verdict, Err: err, Release: func(keep bool) {
+		manifest, _ := history.ReadManifest(trial.Dir) // without one, there is no violation either
+		outcome := fixcheck.OutcomeOf(result, manifest, before.Only, err)
+		outcome.Release = func(keep bool) {
 			if keep {
 				brief = summary.Of(run, result)
 			} else {
 				gotest.RemoveRun(t, trial.Dir)
 			}
-		}}
-	}}
+		}
+		return outcome
+	}
+	control := variation{Nemesis: "none", Nodes: replay.Nodes, Rate: fixcheck.ControlRate, Duration: fixcheck.ControlDuration}
+	runner := fixcheck.Runner{
+		Virtual: m.Virtual,
+		Run: func(redrawn bool, seed uint64) fixcheck.Outcome {
+			if redrawn {
+				return try(origin, seed)
+			}
+			return try(variation{Replay: dir}, seed)
+		},
+		Control: func(seed uint64) fixcheck.Outcome { return try(control, seed) },
+	}
 	check := runner.Check(t.Context(), before, before.Best().TestRuns(), history.Never)
 	brief.Conclude(check, "the replay has passed", dir)
 	return brief

@@ -72,21 +72,35 @@ func (r *Run) runner(replay spec.Trial, keep func(spec.Trial, pool.Outcome)) (fi
 	if err != nil {
 		return fixcheck.Runner{}, err
 	}
+	run := func(trial spec.Trial) fixcheck.Outcome {
+		outcome := replayers.pool.Run(trial)
+		judged := judge(outcome, r.Similar.Only)
+		judged.Release = func(first bool) {
+			if first {
+				keep(trial, outcome)
+			}
+			outcome.Discard()
+		}
+		return judged
+	}
 	return fixcheck.Runner{
 		Parallel: replayers.parallel, Virtual: replayers.virtual, OnlyRedrawn: r.Manifest.Version == 0, Show: replayers.progress.Show,
-		Run: func(redrawn bool, seed uint64) fixcheck.Outcome {
-			trial := r.similar(replay, redrawn, seed)
-			outcome := replayers.pool.Run(trial)
-			judged := judge(outcome, r.Similar.Only)
-			judged.Release = func(first bool) {
-				if first {
-					keep(trial, outcome)
-				}
-				outcome.Discard()
-			}
-			return judged
-		},
+		Run:     func(redrawn bool, seed uint64) fixcheck.Outcome { return run(r.similar(replay, redrawn, seed)) },
+		Control: func(seed uint64) fixcheck.Outcome { return run(r.control(replay, seed)) },
 	}, nil
+}
+
+// control returns the control run of a replay.
+func (r *Run) control(replay spec.Trial, seed uint64) spec.Trial {
+	trial := r.similar(replay, true, seed)
+	if recorded, err := (spec.Trial{Replay: r.Dir}).WithReplayed(); err == nil && r.Similar.Trial == nil {
+		recorded.Target, recorded.Replay, recorded.Seed = trial.Target, "", seed
+		trial = recorded
+	}
+	trial.Nemesis, trial.Interval, trial.Waits = "none", 0, nil
+	trial.Concurrency, trial.Operations, trial.Timeout = 0, 0, 0
+	trial.Rate, trial.Duration = fixcheck.ControlRate, fixcheck.ControlDuration
+	return trial
 }
 
 // judge returns whether a replay counts as failing. Only is as in a [fixcheck.Record].
@@ -95,7 +109,7 @@ func judge(outcome pool.Outcome, only anomaly.Name) fixcheck.Outcome {
 		return fixcheck.Outcome{Failures: []anomaly.Violation{{Anomaly: anomaly.NodeCrashed}}}
 	}
 	manifest, _ := history.ReadManifest(outcome.Dir) // without one, there is no violation either
-	return fixcheck.Outcome{Failures: fixcheck.Failures(outcome.Result, manifest.Claim, only), Verdict: outcome.Result.Verdict, Err: outcome.Err}
+	return fixcheck.OutcomeOf(outcome.Result, manifest, only, outcome.Err)
 }
 
 // Count adds to the counts of similar runs, as [fixcheck.Runner.Count] does, and saves them. The bug must still be there.

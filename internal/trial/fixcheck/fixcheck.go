@@ -158,6 +158,8 @@ type Check struct {
 	// Undecided counts the runs without a verdict, and Err is the first error of one.
 	Undecided int
 	Err       error
+	// Idle says why the control run did not show that the system works.
+	Idle string
 	// Uncounted means that nothing was counted before the change, so the check can only find the bug again.
 	Uncounted   bool
 	Interrupted bool
@@ -165,7 +167,12 @@ type Check struct {
 
 // Passed reports whether the fix is confirmed or, without counts, whether all runs have passed.
 func (c Check) Passed() bool {
-	return c.Confirmed() || c.Uncounted && !c.Interrupted && c.Now.Failed == 0 && c.Undecided < c.Now.Runs
+	return c.Confirmed() || c.Uncounted && !c.Interrupted && c.clean()
+}
+
+// clean reports whether no run has failed, most have passed, and the system does some work.
+func (c Check) clean() bool {
+	return c.Now.Failed == 0 && c.Undecided < c.Now.Runs && c.Idle == ""
 }
 
 func (c Check) counts() string {
@@ -181,7 +188,7 @@ func (c Check) counts() string {
 
 // Confirmed reports whether enough runs have passed to show that the bug is gone, or much rarer.
 func (c Check) Confirmed() bool {
-	return c.Now.Failed == 0 && c.Undecided < c.Now.Runs && c.Before.ConfirmedBy(c.Now.Runs)
+	return c.clean() && c.Before.ConfirmedBy(c.Now.Runs)
 }
 
 // String returns the conclusion in one sentence.
@@ -198,6 +205,8 @@ func (c Check) String() string {
 		return counts + "; none were counted before the change, so the bug may only be rare"
 	case c.Interrupted:
 		return "the check of the fix was interrupted: " + counts
+	case c.Idle != "":
+		return "a fix is not confirmed, because a run without faults tested too little: " + c.Idle
 	case c.Err != nil && c.Undecided >= c.Now.Runs:
 		return fmt.Sprintf("a fix is not confirmed: %s (%v)", counts, c.Err)
 	}
@@ -206,6 +215,9 @@ func (c Check) String() string {
 
 // Advice says how a test whose saved failure is in dir can pass although its check cannot decide.
 func (c Check) Advice(dir string) string {
+	if c.Idle != "" {
+		return "make the system serve requests again"
+	}
 	if c.Uncounted {
 		return "if it no longer applies, delete " + dir
 	}

@@ -45,14 +45,16 @@ type Outcome struct {
 	Failures []anomaly.Violation
 	Verdict  checker.Verdict
 	Err      error
+	// Unchecked names a promise that the run could not decide. Thin says why it may have tested too little.
+	Unchecked error
+	Thin      string
 	// Release disposes of the run's files. Keep is true for the first run of a check that fails.
 	Release func(keep bool)
 }
 
-// Decided reports whether the run counts as a failure or as a pass. A shrunk run is often too small to be more than
-// vacuous, so that is a pass.
+// Decided reports whether the run counts as a failure or as a pass. A thin run counts as a pass.
 func (o Outcome) Decided() bool {
-	return len(o.Failures) > 0 || o.Err == nil && o.Verdict != checker.Unknown
+	return len(o.Failures) > 0 || o.Err == nil && o.Unchecked == nil && o.Verdict != checker.Unknown
 }
 
 // A Runner runs the similar runs of one failure.
@@ -61,6 +63,8 @@ type Runner struct {
 	Run      func(redrawn bool, seed uint64) Outcome
 	Parallel int
 	Virtual  bool
+	// Control runs a control run.
+	Control func(seed uint64) Outcome
 	// OnlyRedrawn is for a failure of which only the seed was saved.
 	OnlyRedrawn bool
 	// Show, if not nil, displays a status until hide is called.
@@ -139,6 +143,7 @@ func (r Runner) Check(ctx context.Context, before Record, most int, limit time.D
 	case !check.Before.ConfirmedBy(most): // no number of passes would do, but a failure still decides
 		most = min(most, max(check.Before.Runs, usualRuns))
 	}
+	thin := 0
 	r.loop(ctx, &before, 0, func(started int) (redrawn, more bool) {
 		took, decided := time.Since(began), check.Failure != "" || check.Before.ConfirmedBy(started-check.Undecided)
 		done := decided && (started >= min(check.Before.Runs, usualRuns) || took > moreRunsLimit || check.Now.Failed >= maxCheckFailures)
@@ -146,8 +151,11 @@ func (r Runner) Check(ctx context.Context, before Record, most int, limit time.D
 		return before.redrawnIsBetter() || check.Uncounted && started%2 == 1, !done
 	}, func(_ bool, o Outcome) (keep bool) {
 		if !o.Decided() {
-			check.Undecided, check.Err = check.Undecided+1, cmp.Or(check.Err, o.Err)
+			check.Undecided, check.Err = check.Undecided+1, cmp.Or(check.Err, o.Err, o.Unchecked)
 			return false
+		}
+		if o.Thin != "" {
+			thin++
 		}
 		check.Now.Add(len(o.Failures) > 0)
 		if keep = len(o.Failures) > 0 && check.Failure == ""; keep {
@@ -155,6 +163,9 @@ func (r Runner) Check(ctx context.Context, before Record, most int, limit time.D
 		}
 		return keep
 	}, func() string { return "checking the fix: " + check.counts() })
+	if check.Passed() && 2*thin > check.Now.Runs {
+		r.control(ctx, &check, before.Seed)
+	}
 	check.Interrupted = ctx.Err() != nil
 	return check
 }

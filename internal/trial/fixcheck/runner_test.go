@@ -9,6 +9,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
 // scripted returns a runner whose runs fail if fails says so, and the number of runs that it has kept.
@@ -70,6 +72,36 @@ func TestCheck(t *testing.T) {
 		check := runner.Check(t.Context(), test.before, MaxRuns, time.Hour)
 		if check.Passed() != test.passed || !strings.Contains(check.String(), test.want) || (*kept == 1) == test.passed {
 			t.Errorf("got %q and %d kept runs, want %q", check, *kept, test.want)
+		}
+	}
+}
+
+func TestAFixNeedsEvidence(t *testing.T) {
+	outcome := func(shrunk bool, unchecked string) Outcome {
+		result := checker.Result{Verdict: checker.Valid}
+		if unchecked != "" {
+			result.Promises = checker.Promises{{Name: unchecked, Required: true, Status: checker.NotChecked, Detail: "no write succeeded"}}
+		}
+		o := OutcomeOf(result, history.Manifest{Replayed: shrunk}, "", nil)
+		o.Release = func(bool) {}
+		return o
+	}
+	works, refuses := outcome(false, ""), outcome(false, claims.TestedEnough)
+	for name, test := range map[string]struct {
+		similar, control Outcome
+		passed           bool
+	}{
+		"refuses everything":     {refuses, refuses, false},
+		"shrunk, and refuses":    {outcome(true, ""), refuses, false},
+		"refuses only the bug":   {outcome(true, claims.TestedEnough), works, true},
+		"a promise is undecided": {outcome(false, history.Converges), works, false},
+	} {
+		runner := Runner{Run: func(bool, uint64) Outcome { return test.similar }, Control: func(uint64) Outcome { return test.control }}
+		for _, before := range []Record{{Replayed: Tally{20, 50}}, {}} {
+			check := runner.Check(t.Context(), before, MaxRuns, time.Hour)
+			if check.Passed() != test.passed || strings.Contains(check.String(), "no write succeeded") == test.passed {
+				t.Errorf("%s: %s", name, check)
+			}
 		}
 	}
 }

@@ -1,0 +1,58 @@
+package fixcheck
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
+)
+
+// A control run has no faults, and generates its operations at ControlRate for ControlDuration.
+const (
+	ControlRate     = 100
+	ControlDuration = time.Second
+)
+
+// OutcomeOf derives the outcome of a run from its promises. Only is as in a [Record].
+func OutcomeOf(result checker.Result, m history.Manifest, only anomaly.Name, err error) Outcome {
+	o := Outcome{Failures: Failures(result, m.Claim, only), Verdict: result.Verdict, Err: err}
+	if m.Replayed {
+		o.Thin = "the run was shrunk"
+	}
+	for _, p := range result.Promises {
+		switch {
+		case !p.Required || p.Status != checker.NotChecked:
+		case p.Name == claims.TestedEnough:
+			o.Thin = p.Detail
+		case !p.Unexercised && o.Unchecked == nil:
+			o.Unchecked = fmt.Errorf("%q was not checked: %s", p.Name, strings.TrimSuffix(p.Detail, "."))
+		}
+	}
+	return o
+}
+
+// control finds out whether the system works at all, after similar runs that passed with little evidence. Those
+// cannot show it: a fix may rightly refuse the only write of a shrunk run, but so does a server that refuses everything.
+func (r Runner) control(ctx context.Context, check *Check, seed uint64) {
+	if ctx.Err() != nil {
+		check.Idle = "the check was interrupted"
+		return
+	}
+	o := r.Control(max(seed, 1))
+	failed := len(o.Failures) > 0
+	switch {
+	case failed:
+		check.Now.Add(true)
+		check.Failure = o.Failures[0].Anomaly
+	case o.Err != nil:
+		check.Idle = o.Err.Error()
+	default:
+		check.Idle = strings.TrimSuffix(o.Thin, ".")
+	}
+	o.Release(failed)
+}
