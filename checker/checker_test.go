@@ -100,7 +100,7 @@ func TestConformance(t *testing.T) {
 		{name: "not linearizable", history: staleToo, want: NotAsClaimed},
 		{name: "admitted", history: staleToo, expect: []string{"stale read"}, want: AsClaimed},
 		{name: "better than claimed", history: long, expect: []string{"stale read"}, want: AsClaimed},
-		{name: "worse than admitted", history: staleToo, expect: []string{"lost commit"}, want: NotAsClaimed},
+		{name: "worse than admitted", history: staleToo + "p1 n1 read x -> 2 [52,53] ok", expect: []string{"lost commit"}, want: NotAsClaimed},
 		{name: "admitted, but not all is known", history: staleToo + twice, expect: []string{"stale read"}, engine: Zones, want: Undecided},
 		{name: "not linearizable, and not all is known", history: staleToo + twice, engine: Zones, want: NotAsClaimed},
 		{name: "no fault landed", history: long, nemesis: "partition", want: Undecided, vacuous: "No fault was injected"},

@@ -261,7 +261,7 @@ func TestLeaseAnomalies(t *testing.T) {
 		"no expiry":                     {granted + "wait 25s\n" + there, anomaly.NoExpiry, 2},
 		"back":                          {granted + "wait 3s\n" + gone + there, anomaly.Resurrected, 3},
 		"renewed after it was gone":     {granted + "wait 3s\n" + gone + renewed + gone, anomaly.Resurrected, 3},
-		"renewed after a refusal":       {script: granted + "wait 3s\n" + `1 renew {"key":"l"} no` + "\n" + renewed},
+		"renewed after a refusal":       {granted + "wait 3s\n" + `1 renew {"key":"l"} no` + "\n" + renewed, anomaly.Resurrected, 3},
 		"renewed long after its TTL":    {granted + "wait 1m\n" + renewed + there, anomaly.NoExpiry, 2},
 		"a key that nobody has granted": {there, anomaly.PhantomRead, 1},
 	})

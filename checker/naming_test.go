@@ -46,7 +46,7 @@ func TestClaimsDependOnTheWholeHistory(t *testing.T) {
 			Register, allowing(anomaly.StaleRead), AsClaimed,
 		},
 		{
-			"a swap that wrongly failed", staleRead + "p1 n1 write x 1 [7,8] ok; p1 n1 cas x 1 3 [9,10] fail",
+			"a swap that wrongly failed", zero + "p1 n1 cas x 0 3 [0.1,0.2] fail;" + staleRead,
 			Register, allowing(anomaly.StaleRead), NotAsClaimed,
 		},
 		{"a version that went back behind a stale read", "p1 n1 write x 1 -> 1 [1,2] ok; p1 n1 write x 2 -> 2 [3,4] ok; p2 n1 read x -> 1 1 [5,6] ok; p1 n1 cas x 1 3 -> 3 [7,8] ok", VersionedRegister, allowing(anomaly.StaleRead), NotAsClaimed},

@@ -122,7 +122,7 @@ func TestCheckRegister(t *testing.T) {
 			          p2 n2 read x -> 1 [22,23] ok
 			          partition n1 from 1 to 9
 			          final at 20`,
-			verdict: Invalid, anomaly: anomaly.LostCommit, stale: 2, lost: 1,
+			verdict: Invalid, anomaly: anomaly.LostCommit, lost: 1,
 			witness: []string{"write 1", "write 2", "read -> 1"},
 			says:    "x = 2 had been acknowledged to p1 via n1 at 3.000 s, yet p1 read x = 1 via n1 at 21.000 s: a commit is lost; n1 had been cut off from n2 and n3 from 1.000 s to 9.000 s.",
 		},
@@ -134,7 +134,7 @@ func TestCheckRegister(t *testing.T) {
 			          p1 n1 read x -> 2 [6,7] ok
 			          p1 n1 read x -> 1 [21,22] ok
 			          final at 20`,
-			verdict: Invalid, anomaly: anomaly.StaleRead, stale: 2, lost: 1, further: 1,
+			verdict: Invalid, anomaly: anomaly.StaleRead, stale: 1, lost: 1, further: 1,
 			witness: []string{"write 1", "write 2", "read -> 1"},
 			says:    "p2 read x = 1 via n2 at 4.000 s, 1.000 s after x = 2 had been acknowledged to p1 via n1; no fault was active.",
 		},
@@ -145,7 +145,7 @@ func TestCheckRegister(t *testing.T) {
 			          p3 n3 write x 2 [3,4] ok
 			          p2 n2 read x -> 1 [21,22] ok
 			          final at 20`,
-			verdict: Invalid, anomaly: anomaly.LostCommit, stale: 1, lost: 1,
+			verdict: Invalid, anomaly: anomaly.LostCommit, lost: 1,
 			witness: []string{"write 1", "read -> 1", "write 2", "read -> 1"},
 			says:    "x = 2 had been acknowledged to p3 via n3 at 4.000 s, yet p2 read x = 1 via n2 at 21.000 s: a commit is lost; no fault was active.",
 		},
@@ -278,7 +278,7 @@ func TestCheckRegister(t *testing.T) {
 			          p4 n1 cas x 2 3 [3,6] info
 			          p2 n2 cas x 3 4 [9,10] ok
 			          partition n3 from 4 to 6`,
-			verdict: Invalid, anomaly: anomaly.Resurrected, lostMore: 1,
+			verdict: Invalid, anomaly: anomaly.LostCommit, lost: 1,
 			witness: []string{"write 1", "cas 1 2", "cas 2 3", "write 9", "cas 3 4"},
 			says:    "p2 swapped x from 3 to 4 via n2 at 10.000 s, after p3 wrote x = 9 via n3 at 5.000 s, and before that p2 swapped x from 1 to 2 via n2 at 2.000 s: an overwritten value came back; n3 had been cut off from n1 and n2 from 4.000 s to 6.000 s.",
 		},
@@ -345,7 +345,7 @@ func TestCheckRegister(t *testing.T) {
 			          p1 n1 write x 1 [2,3] ok
 			          p2 n2 cas x 1 2 [4,5] fail
 			          p3 n3 write x 8 [6,7] info`,
-			verdict: Invalid, anomaly: anomaly.Disorder,
+			verdict: Invalid, anomaly: anomaly.StaleRead, stale: 1,
 			witness: []string{"write 1", "cas 1 2"},
 			says:    "p2's compare-and-set via n2 found that x was not 1 at 5.000 s, after p1 wrote x = 1 via n1 at 3.000 s: no write could have happened in between.",
 		},
@@ -355,7 +355,7 @@ func TestCheckRegister(t *testing.T) {
 			          p1 n1 cas x 1 2 [2,3] ok
 			          p2 n2 cas x 2 9 [4,5] fail
 			          p1 n1 cas x 2 3 [6,7] ok`,
-			verdict: Invalid, anomaly: anomaly.Disorder,
+			verdict: Invalid, anomaly: anomaly.StaleRead, stale: 1,
 			witness: []string{"write 1", "cas 1 2", "cas 2 9"},
 		},
 		{
@@ -437,7 +437,7 @@ func TestCheckRegister(t *testing.T) {
 			          p1 n1 write x 2 [2,3] ok
 			          p1 n1 write x 1 [4,5] ok
 			          p2 n2 cas x 1 2 [6,7] fail`,
-			verdict: Invalid, anomaly: anomaly.Disorder,
+			verdict: Invalid, anomaly: anomaly.StaleRead, stale: 1,
 			witness: []string{"write 1", "cas 1 2"},
 		},
 		{

@@ -51,12 +51,7 @@ func TestStaleness(t *testing.T) {
 			          p2 n2 write x 2 [2,3] ok
 			          p3 n3 read x -> 1 [21,22] ok
 			          final at 20`,
-			stale: counts.Bounds{Certain: 1, Possible: 1}, lost: counts.Bounds{Certain: 1, Possible: 1},
-			want: &counts.Staleness{
-				Reads: 1, AgeP50: second(18), AgeP99: second(18), AgeMax: second(18), Ages: []int{15: 1},
-				VersionsP50: 1, VersionsP99: 1, VersionsMax: 1, Versions: []int{1},
-				Oldest: []counts.StaleRead{{At: second(21), Age: second(18), Versions: 1}},
-			},
+			lost:   counts.Bounds{Certain: 1, Possible: 1},
 			losses: []counts.Loss{{Key: "x", Value: 2, Process: 2, Node: "n2", At: second(3), Certain: true}},
 		},
 		{

@@ -30,7 +30,8 @@
 // older than some w that had been shown when the read was invoked; if all there
 // is to say is that w replaced what it saw, w must have been acknowledged by
 // then. A read that saw something without a source is a phantom read, and not
-// stale. Each read is judged by itself.
+// stale. Each read is judged by itself. A w that is certainly lost counts only if it was
+// seen again after the read was invoked, and never for a final read.
 //
 // A certainly stale read has an age: from the moment when the first such w was
 // shown to the read's invocation, in the case where that is least. Its versions
@@ -82,9 +83,7 @@
 //
 // # Resurrected values
 //
-// A value is resurrected if it was seen, or written, then another, then the
-// first again, and that cannot be told as one stale read, lost commit or double
-// swap: the writes and compare-and-sets alone are at odds already.
+// A value is resurrected if the delete that removed it is a lost commit. The violation has both names.
 //
 // # Naming
 //
@@ -94,15 +93,16 @@
 // as a write, and such a read is ignored, as is a read that missed a lost commit. What is left
 // is checked in three stages, each of which excuses what it finds:
 //
-//   - The updates, with reads that may be arbitrarily stale or dirty. A violation is a
-//     resurrected value or a disorder. Where values repeat, it can also be a double swap or a
-//     lost commit of which it is open which operations it involves.
+//   - The updates, with reads that may be arbitrarily stale or dirty. A violation is a lost
+//     commit of which it may be open which one, or a disorder if swaps depend on each other in a
+//     circle. Where values repeat, it can also be a double swap.
 //   - The same with the compare-and-sets that failed without reporting a value. A violation is
-//     a disorder.
+//     a stale read, or a disorder if the key had never held another value.
 //   - Everything. A violation is a stale read or a dirty read.
 //
-// If a claim allows a disorder or a double swap, and that explains a violation of a later
-// stage as well, the violation gets the allowed name.
+// If a claim does not allow that name, but allows a disorder, a resurrected value or a double swap
+// that explains the violation as well, the violation gets the allowed name. If it allows lost commits
+// and no stale reads, the updates that reads missed count as lost, provided that none was seen again.
 //
 // # Counts of other models
 //

@@ -31,8 +31,10 @@ func (c *Counter) candidates(lost loss) []model.Candidate {
 		switch {
 		case r.wrong(c.divisor):
 			name = anomaly.WrongCount
-		case r.behind() && (lost.amount() == 0 || r.value < lost.shown):
+		case r.stale:
 			name = anomaly.StaleRead
+		case r.behind() && lost.amount() == 0:
+			name = anomaly.LostCommit
 		}
 		if name == "" || count[name] == model.PerKey {
 			continue
@@ -44,7 +46,9 @@ func (c *Counter) candidates(lost loss) []model.Candidate {
 		case c.mixed:
 			candidates = append(candidates, c.outside(r))
 		default:
-			candidates = append(candidates, c.missing(r, r.value))
+			missing := c.missing(r, r.value)
+			missing.Anomaly = name
+			candidates = append(candidates, missing)
 		}
 	}
 	model.ByTold(candidates)

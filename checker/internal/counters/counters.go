@@ -73,6 +73,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, engine s
 			return model.Confirmed{}, err
 		}
 		c.boundsOnly = claimsOnlyBounds(run.Manifest.Claim)
+		c.blameLoss = model.BlamesLoss(run.Manifest.Claim)
 		found, err := c.decide(ctx, memory, engine, answer, totals)
 		if c.undecided && answer.Reason == "" {
 			offer = offerBounds
@@ -96,6 +97,7 @@ type Counter struct {
 	final  time.Duration
 
 	boundsOnly bool // see claimsOnlyBounds
+	blameLoss  bool // see model.BlamesLoss
 	undecided  bool // by the searches, although the bounds hold
 
 	sign      int64 // 1, or -1 if upside down
@@ -128,6 +130,7 @@ type reading struct {
 	// since is the last sane read that completed before this one was invoked; of
 	// mixed counters only.
 	since *reading
+	stale bool // see markStale
 }
 
 // wrong: no subset of the increments gives the value.
@@ -180,8 +183,9 @@ func NewAccount(key, name string, balance int64) *Counter {
 // Bound bounds all reads, and returns the candidates and the reads that are stale.
 func (c *Counter) Bound() (candidates []model.Candidate, stale []*history.Operation) {
 	c.bound()
+	c.markStale(loss{})
 	for _, r := range c.reads {
-		if !r.wrong(c.divisor) && r.behind() {
+		if r.stale {
 			stale = append(stale, r.Operation)
 		}
 	}
@@ -231,6 +235,7 @@ func greatestCommonDivisor(a, b int64) int64 {
 func (c *Counter) decide(ctx context.Context, memory *court.Memory, engine string, answer *model.Answer, totals *counts.Counter) (model.Confirmed, error) {
 	c.bound()
 	lost := c.loss()
+	c.markStale(lost)
 	c.count(answer, totals, lost)
 	equal := !slices.ContainsFunc(c.additions, func(a *addition) bool { return a.amount != c.divisor })
 	if engine == model.Porcupine {
@@ -448,16 +453,17 @@ func (c *Counter) count(answer *model.Answer, totals *counts.Counter, lost loss)
 			totals.FinalMost += max(0, amount)
 		}
 	}
+	amount := lost.amount()
 	for _, r := range c.reads {
-		unlost := lost.amount() == 0 || r.value < lost.shown
-		if !r.wrong(c.divisor) && r.behind() && unlost {
+		if r.stale {
 			answer.StaleReads.Add(counts.Bounds{Certain: 1, Possible: 1})
+		} else if lost.amount() == 0 && !r.wrong(c.divisor) { // later unknown increments may have made up for a loss
+			amount = max(amount, r.floor-r.value)
 		}
 	}
 	if lost.last == nil {
 		return
 	}
-	amount := lost.amount()
 	totals.LostLeast += amount
 	most := max(amount, min(lost.last.high-lost.shown, lost.last.doneUp))
 	totals.LostMost += most

@@ -49,7 +49,7 @@ func (c *Counter) review(ctx context.Context, memory *court.Memory, claim histor
 	}
 	for i := range found.Candidates {
 		if f := &found.Candidates[i]; f.Anomaly == anomaly.Disorder && !admits(anomaly.Disorder) {
-			f.Anomaly = anomaly.StaleRead // every read is a sum, so one of them missed an increment
+			f.Anomaly = model.Either(claim, anomaly.StaleRead, anomaly.LostCommit) // every read is a sum, so one of them missed an increment
 		}
 	}
 	return found, err

@@ -201,6 +201,9 @@ func compareNames(t *testing.T, model checker.Model, s sample, f findings, claim
 	t.Helper()
 	result := checker.Check(t.Context(), s.run(claim), model, checker.Options{})
 	for _, v := range result.Violations {
+		if !slices.Contains(f.may, v.Anomaly) && len(v.Also) > 0 { // such as a lost commit that is a delete
+			v.Anomaly = v.Also[0]
+		}
 		if !slices.Contains(f.may, v.Anomaly) && (!slices.Contains(f.alternatives, v.Anomaly) || !admitted(claim, v.Anomaly)) {
 			return fmt.Sprintf("the history has no %s%s", v.Anomaly, describe(s, claim, result))
 		}
@@ -277,4 +280,19 @@ func TestDefectiveSystemsAgreeWithAllowances(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRegistersThatOnlyLoseHaveNoStaleReads(t *testing.T) {
+	forSeeds(t, func(seed uint64) string {
+		s := drawRegisters(anyDefects(seed, anomaly.LostCommit), 30, seed%3 == 0)
+		claim := history.Claim{Allow: []string{"lost commit", "double swap"}}
+		if s.versioned { // its name for a double swap
+			claim.Allow[1] = "disorder"
+		}
+		result := checker.Check(t.Context(), s.run(claim), s.model(), checker.Options{})
+		if result.AsClaimed == checker.NotAsClaimed || result.StaleReads.Certain > 0 {
+			return fmt.Sprintf("%s stale reads%s", result.StaleReads, describe(s, claim, result))
+		}
+		return ""
+	})
 }

@@ -18,7 +18,7 @@ type system struct {
 	names    []anomaly.Name // that the model reports
 	defects  []anomaly.Name // that draw can plant
 	// pure are the defects that never look like another anomaly. A lost write of a register is not
-	// among them: if a later write replaces it, only stale reads remain of it.
+	// among them: two swaps of one value, of which the first is lost, are a double swap.
 	pure []anomaly.Name
 }
 
@@ -26,7 +26,7 @@ type names = []anomaly.Name
 
 var (
 	ofRegisters = names{anomaly.StaleRead, anomaly.DirtyRead, anomaly.LostCommit, anomaly.PhantomRead, anomaly.DoubleSwap, anomaly.Resurrected, anomaly.Disorder}
-	ofVersions  = names{anomaly.StaleRead, anomaly.PhantomRead, anomaly.Disorder}
+	ofVersions  = names{anomaly.StaleRead, anomaly.PhantomRead, anomaly.Disorder, anomaly.LostCommit}
 	ofSets      = names{anomaly.StaleRead, anomaly.LostCommit, anomaly.PhantomRead}
 	ofCounters  = names{anomaly.StaleRead, anomaly.LostCommit, anomaly.WrongCount}
 	ofQueues    = names{anomaly.OutOfOrder, anomaly.DequeuedTwice, anomaly.PhantomRead, anomaly.LostCommit}
@@ -45,7 +45,7 @@ var systems = []system{
 		ofVersions, names{anomaly.StaleRead, anomaly.PhantomRead, anomaly.Resurrected, anomaly.LostCommit}, ofVersions[:2],
 	},
 	{"set", checker.Set, drawSet, setFindings, ofSets, append(names{forks, guesses}, ofSets...), ofSets},
-	{"counter", checker.Counter, drawCounter, counterFindings, append(names{anomaly.Disorder}, ofCounters...), append(names{guesses}, ofCounters...), names{anomaly.StaleRead, anomaly.WrongCount}},
+	{"counter", checker.Counter, drawCounter, counterFindings, append(names{anomaly.Disorder}, ofCounters...), append(names{guesses}, ofCounters...), ofCounters},
 	{"queue", checker.Queue, drawQueue, queueFindings, ofQueues, ofQueues, ofQueues},
 	{"lock", checker.Lock, drawLock, lockFindings, ofLocks, ofLocks, ofLocks},
 	{"ids", checker.IDs, drawIDs, idFindings, ofIDs, ofIDs, ofIDs},
@@ -204,6 +204,7 @@ func counterFindings(s sample) (f findings) {
 	}
 	lost := !inRealTime(rest, 0, atLeast)
 	f.permits(lost, anomaly.LostCommit)
+	f.alternatives = append(f.alternatives, anomaly.LostCommit) // increments of unknown outcome can make up for it
 	f.needs(!inRealTime(rest.where(func(o operation) bool { return o.Kind != history.Read || o.Invoke >= s.final }), 0, atLeast), anomaly.LostCommit)
 	return f
 }

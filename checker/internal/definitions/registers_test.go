@@ -1,7 +1,9 @@
 package definitions
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -231,33 +233,50 @@ func registerFindings(whole sample) (f findings) {
 	whole.everyKey(func(s sample) bool {
 		f.is(anomaly.PhantomRead, s.some(s.isPhantom))
 		rest := s.excusing(s.isPhantom)
-		if s.versioned { // its anomalies other than phantom reads are stale reads and disorders
+		if s.versioned { // its anomalies other than phantom reads are stale reads, lost commits and disorders
 			relaxed := rest.staleBy(forever, 0)
-			f.is(anomaly.StaleRead, relaxed && !rest.linearizable())
+			lost := rest.lostVersion()
+			f.needs(lost, anomaly.LostCommit)
+			f.permits(lost, anomaly.LostCommit)
+			f.needs(relaxed && !rest.linearizable(), anomaly.StaleRead, anomaly.LostCommit)
+			f.needs(relaxed && !rest.rollsBack(), anomaly.StaleRead)
 			f.permits(!rest.linearizable(), anomaly.StaleRead)
-			f.is(anomaly.Disorder, !relaxed)
+			f.needs(!relaxed, anomaly.Disorder, anomaly.LostCommit)
+			f.permits(!relaxed, anomaly.Disorder)
+			f.alternatives = append(f.alternatives, anomaly.LostCommit)
 			return true
 		}
 		ofUpdates := []anomaly.Name{anomaly.DoubleSwap, anomaly.LostCommit, anomaly.Resurrected, anomaly.Disorder}
 		lost := s.someCommit(func(c choice, w int) bool { return c.lostAtEnd(w) || c.lostBySwap(w, true) })
-		f.needs(s.someCommit(func(c choice, w int) bool { return c.lostAtEnd(w) }), anomaly.LostCommit)
-		f.needs(s.someCommit(func(c choice, w int) bool { return c.lostBySwap(w, false) }), anomaly.LostCommit)
+		deletes := func(w int) bool { return s.operations[w].Kind == history.Delete }
+		f.needs(s.someCommit(func(c choice, w int) bool { return !deletes(w) && (c.lostAtEnd(w) || c.lostBySwap(w, false)) }), anomaly.LostCommit)
+		undeleted := s.someCommit(func(c choice, w int) bool { return deletes(w) && (c.lostAtEnd(w) || c.lostBySwap(w, false)) })
+		f.needs(undeleted, anomaly.Resurrected, anomaly.LostCommit)
+		f.permits(undeleted, anomaly.Resurrected)
 		f.permits(lost, anomaly.LostCommit)
 		f.needs(s.doubleSwap(), anomaly.DoubleSwap)
-		f.needs(!rest.excusing(s.isRead).linearizable(), ofUpdates...)
+		updates := rest.excusing(s.isRead)
+		f.needs(!updates.excusing(s.isRefusal).linearizable(), ofUpdates...)
+		f.needs(!updates.linearizable(), append(ofUpdates, anomaly.StaleRead)...)
 		if !rest.withStaleReads().linearizable() {
 			f.permits(true, anomaly.LostCommit, anomaly.Resurrected, anomaly.Disorder)
 			f.permits(s.some(s.hasRival), anomaly.DoubleSwap)
 		}
 		if !rest.linearizable() && s.some(s.isRefusal) {
+			f.permits(true, anomaly.StaleRead)
 			f.alternatives = append(f.alternatives, anomaly.Disorder)
+		}
+		if !rest.linearizable() {
+			f.alternatives = append(f.alternatives, anomaly.LostCommit)
 		}
 		if !rest.linearizable() && s.some(s.hasRival) {
 			f.alternatives = append(f.alternatives, anomaly.DoubleSwap)
 		}
 		plain := rest.excusing(func(o operation) bool { return !s.isRead(o) })
-		f.needs(s.missedSurvivor(), anomaly.StaleRead)
-		f.needs(!lost && !plain.linearizable(), anomaly.StaleRead, anomaly.DirtyRead)
+		f.needs(s.missedSurvivor(), anomaly.StaleRead, anomaly.LostCommit)
+		f.needs(s.missedSurvivor() && !plain.rollsBack(), anomaly.StaleRead)
+		f.needs(!lost && !plain.linearizable(), anomaly.StaleRead, anomaly.DirtyRead, anomaly.LostCommit)
+		f.needs(!lost && !plain.rollsBack(), anomaly.StaleRead, anomaly.DirtyRead)
 		f.needs(!lost && s.some(s.isRefusal) && rest.excusing(s.isRead).linearizable() && !rest.linearizable(), append(ofUpdates, anomaly.StaleRead, anomaly.DirtyRead)...)
 		f.permits(rest.readsAtOdds() || s.missedSurvivor(), anomaly.StaleRead)
 		f.needs(s.dirtyRead(true), anomaly.DirtyRead, anomaly.DoubleSwap)
@@ -277,4 +296,29 @@ func (s sample) withStaleReads() sample {
 		}
 	}
 	return s
+}
+
+// rollsBack reports whether the reads fit a register that may lose its latest updates at any time.
+func (s sample) rollsBack() bool {
+	entry := func(value int64) string { return fmt.Sprint("<", value, ">") }
+	return inRealTime(s, entry(s.initial), func(values string, o operation) (string, bool) {
+		if written, writes := s.writes(o); writes {
+			return values + entry(written), true
+		}
+		if !s.isRead(o) {
+			return values, true
+		}
+		seen, _ := s.sees(o)
+		i := strings.LastIndex(values, entry(seen))
+		return values[:max(i, 0)] + entry(seen), i >= 0
+	})
+}
+
+// lostVersion reports whether all final reads have an older version than some operation before them.
+func (s sample) lostVersion() bool {
+	told := s.where(func(o operation) bool { return acknowledged(o) && o.Output.Len() > 0 })
+	final := told.where(func(o operation) bool { return o.Invoke >= s.final })
+	return len(final.operations) > 0 && told.some(func(o operation) bool {
+		return !final.some(func(r operation) bool { return r.Output.At(0) >= o.Output.At(0) })
+	})
 }

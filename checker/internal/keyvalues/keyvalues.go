@@ -64,6 +64,8 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, watches 
 			continue
 		}
 		err = s.decide(ctx, budget, report.Answer)
+		reported := min(s.counts[anomaly.StaleRead], 1)
+		report.StaleReads.Add(counts.Bounds{Certain: max(s.stale.Certain, reported), Possible: max(s.stale.Possible, reported)})
 		report.Told(s.violations, s.first)
 		report.Left(err, fmt.Sprintf("namespace %q", name), len(operations), budget)
 		used.add(s)

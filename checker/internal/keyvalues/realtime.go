@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/model"
+	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
@@ -45,14 +45,11 @@ func (s *store) reached(before time.Duration) point {
 
 // checkRealTime reports operations that come before one that had completed when they began.
 func (s *store) checkRealTime() {
-	final, finalPosition := model.FinalBegins(s.run), position(0)
+	lost := s.lostTail()
 	s.completed = slices.Grow(s.completed, len(s.ops))
 	for _, o := range s.ops {
 		if o.Outcome == history.OK && o.revision != 0 {
 			s.completed = append(s.completed, point{o.Complete, o.position(), whole(o.Operation)})
-			if o.Invoke >= final {
-				finalPosition = max(finalPosition, o.position())
-			}
 		}
 	}
 	slices.SortFunc(s.completed, func(a, b point) int {
@@ -70,12 +67,16 @@ func (s *store) checkRealTime() {
 			continue
 		}
 		name, verb := anomaly.RevisionWentBack, "got"
-		if o.onlyReads() {
+		switch {
+		case !o.changedNothing():
+		case !o.onlyReads() && s.either(anomaly.StaleRead, name) == name:
+		case !lost.explains(o):
 			name, verb = anomaly.StaleRead, "was answered at"
-			// A revision that no final read has is lost, unless it may be of an update outside the history.
-			if final != model.CutOff && o.Invoke >= final && len(s.changes) > 0 && s.changes[len(s.changes)-1].Revision > finalPosition.revision() && finalPosition < before.position {
-				name = anomaly.LostCommit
-			}
+			s.stale.Add(counts.Bounds{Certain: 1, Possible: 1})
+		case o.Invoke < lost.final, s.reportResurrection(o): // the final reads prove the loss
+			continue
+		default:
+			name, verb = anomaly.LostCommit, "was answered at"
 		}
 		if s.wants(name) {
 			text := fmt.Sprintf("%s %s revision %d, although %s had returned revision %d before it began",

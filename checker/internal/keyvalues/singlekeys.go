@@ -81,6 +81,8 @@ func (s *store) checkRegisters(ctx context.Context, budget court.Budget, byKey m
 	}
 	slices.SortFunc(run.History.Operations, func(a, b history.Operation) int { return history.ByInvocation(&a, &b) })
 	answer := registers.Decide(ctx, &run, budget, "")
+	s.stale.Certain = max(s.stale.Certain, answer.StaleReads.Certain)
+	s.stale.Possible = max(s.stale.Possible, answer.StaleReads.Possible)
 	for _, v := range answer.Violations {
 		v.Witness, v.Omissions = xslices.Map(v.Witness, func(o history.Operation) history.Operation {
 			if original := originals[call{o.Process, o.Invoke}]; original != nil {

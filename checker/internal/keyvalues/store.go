@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -98,6 +99,10 @@ type store struct {
 	replays   bool
 	hasEvents bool
 	caughtUp  int // watches that had delivered everything at the end
+
+	// allDeleters is like deleters, but also has the deletes that found nothing, perhaps on a stale replica.
+	allDeleters map[string][]*op
+	stale       counts.Bounds // the reads that revisions or single keys show to be stale, whichever are more
 
 	// These are for streams without revisions.
 	hasUnrevisioned bool

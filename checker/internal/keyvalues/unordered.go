@@ -29,10 +29,9 @@ func (s *store) checkUnordered(ctx context.Context, budget court.Budget) error {
 	registerErr := s.checkRegisters(share, budget, byKey)
 	cancel()
 	withReads := !s.admits(anomaly.StaleRead)
-	for name := range s.counts {
-		if name.Of() != "watch" && (withReads || name != anomaly.StaleRead && name != anomaly.DirtyRead) {
-			return registerErr // the search would fail for the same reason
-		}
+	readsConflict := s.counts[anomaly.StaleRead]+s.counts[anomaly.DirtyRead] > 0
+	if s.updatesConflict() || withReads && readsConflict { // the search would fail for the same reason
+		return cmp.Or(s.checkSnapshots(ctx, budget), s.hiddenDisorder(), registerErr)
 	}
 	var groups [][]*op
 	if s.admits(anomaly.InconsistentSnapshot) {
@@ -51,7 +50,10 @@ func (s *store) checkUnordered(ctx context.Context, budget court.Budget) error {
 		err = cmp.Or(err, answer.Err)
 	}
 	if !withReads { // only the first check has seen the reads
-		return cmp.Or(err, registerErr)
+		err = cmp.Or(err, registerErr)
+	}
+	if !withReads || s.updatesConflict() {
+		err = cmp.Or(err, s.checkSnapshots(ctx, budget))
 	}
 	return err
 }
@@ -126,7 +128,7 @@ func (s *store) problem(ops []*op, withReads bool) anymodel.Problem {
 		},
 	}
 	for _, o := range ops {
-		if !withReads && o.onlyReads() || !o.decided && o.Kind == kv.Put && !blind { // nothing needs a put that nobody has seen
+		if !withReads && o.changedNothing() || !o.decided && o.Kind == kv.Put && !blind { // nothing needs a put that nobody has seen
 			continue
 		}
 		for _, key := range s.keysOf(o) {
@@ -194,6 +196,19 @@ func (s *store) reportDisorder(p anymodel.Problem, answer anymodel.Answer) {
 			return
 		}
 	}
+	switch {
+	case name != anomaly.Disorder:
+	case last.changedNothing() && !last.succeeded: // its condition missed an update
+		name = s.either(anomaly.StaleRead, name)
+	case s.admits(anomaly.LostCommit) && !s.forbids(name): // it ran on one side of a split brain
+		name = s.either(name, anomaly.StaleRead)
+	}
+	s.reportSearch(name, p, answer)
+}
+
+// reportSearch reports the witness of a search that found no order.
+func (s *store) reportSearch(name anomaly.Name, p anymodel.Problem, answer anymodel.Answer) {
+	last := p.Operations[answer.Last].Input.(*op)
 	var parts []part
 	for _, o := range answer.Witness[max(len(answer.Witness)-model.MaxWitness, 0):] {
 		parts = append(parts, whole(p.Operations[o.Index].Input.(*op).Operation))

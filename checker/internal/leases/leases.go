@@ -57,7 +57,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (answer 
 		l := leases[name]
 		// A system may refuse a renewal before it has removed the key, so only a read shows that this is gone.
 		reads := xslices.Filter(l.absent, func(o *history.Operation) bool { return o.Kind == kv.Get })
-		violations := slices.Concat(l.phantom(), l.about(l.absent, l.early), l.about(reads, l.returned), l.late())
+		violations := slices.Concat(l.phantom(), l.about(l.absent, l.early), l.about(reads, l.returned), l.revived(), l.late())
 		first := history.Never
 		for _, v := range violations {
 			first = min(first, v.At())
@@ -241,6 +241,21 @@ func (l *lease) returned(gone *history.Operation) []anomaly.Violation {
 		return nil
 	}
 	return l.violation(anomaly.Resurrected, l.found(gone, "gone")+", and then "+clause, l.created(), gone, back)
+}
+
+// revived reports a lease that is renewed after a renewal was refused. A fault excuses that, because
+// a new leader may extend a lease that the old one had not yet removed.
+func (l *lease) revived() []anomaly.Violation {
+	refused := l.firstAbsence(xslices.Filter(l.absent, func(o *history.Operation) bool { return o.Kind == kv.Renew }))
+	if refused == nil {
+		return nil
+	}
+	renewal := xslices.Find(l.renewals, func(o *history.Operation) bool { return isAcknowledged(o) && o.Invoke > refused.Complete })
+	if renewal == nil || renewal.Complete >= l.firstFault {
+		return nil
+	}
+	text := fmt.Sprintf("%s, and then p%d renewed it%s at %s", l.found(refused, "expired"), renewal.Process, sentence.Through(renewal), sentence.Seconds(renewal.Invoke))
+	return l.violation(anomaly.Resurrected, text, l.created(), refused, renewal)
 }
 
 // late reports a key that outlives its last renewal, even if it is then renewed again. A fault may restart the TTL, as

@@ -45,6 +45,8 @@
 // it most, they saw the one that was over first, or, where w replaced their
 // value, what w replaced.
 //
+// A certainly lost update is left out for the reads that were invoked after its value was last seen.
+//
 // All of this is by sorting and sweeping, in O(n log n).
 package ledger
 
@@ -54,7 +56,6 @@ import (
 	"sort"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
@@ -114,8 +115,8 @@ func Measure(operations []*history.Operation, final time.Duration) *Counts {
 	into := &Counts{
 		certain: map[*history.Operation]bool{}, possible: map[*history.Operation]bool{}, CertainlyLost: LastSeen{},
 	}
-	l.countStale(into)
 	l.countLost(into)
+	l.countStale(into)
 	return into
 }
 
@@ -294,42 +295,54 @@ func (l latest) except(value int32) time.Duration {
 // An appearance is when an update was there; it had been invoked at call.
 type appearance struct {
 	at, call time.Duration
+	until    time.Duration // see LastSeen.until
 	value    int32
 }
 
-func (l *ledger) appearances(at func(*update) time.Duration) []appearance {
+// horizon takes when each update appeared. With spare, an observer saw a lost update if it can have.
+func (l *ledger) horizon(lost LastSeen, spare bool, at func(*update) time.Duration) *horizon {
 	all := make([]appearance, 0, len(l.updates))
 	for i := range l.updates {
-		if u := &l.updates[i]; at(u) != history.Never {
-			all = append(all, appearance{at(u), u.call, u.value})
+		u := &l.updates[i]
+		a := appearance{at(u), u.call, lost.until(u.operation, l.final), u.value}
+		if a.at == history.Never {
+			continue
 		}
+		if spare && len(lost) > 0 && a.at < u.ret && a.until == history.Never {
+			a.until = l.untilOfTwin(i, a.at, lost)
+			all = append(all, appearance{u.ret, u.call, history.Never, u.value})
+		}
+		all = append(all, a)
 	}
 	slices.SortFunc(all, func(a, b appearance) int { return cmp.Compare(a.at, b.at) })
-	return all
+	return &horizon{waiting: all, kept: newLatest()}
 }
 
 func (l *ledger) countStale(into *Counts) {
-	shown := l.appearances(func(u *update) time.Duration { return u.shown })
-	earliest := l.appearances(func(u *update) time.Duration { return u.earliest })
-	newest, newestPossible := -history.Never, newLatest() // calls of what has appeared so far
+	lost := into.CertainlyLost
+	shown := l.horizon(lost, true, func(u *update) time.Duration { return u.shown })
+	earliest := l.horizon(lost, false, func(u *update) time.Duration { return u.earliest })
+	var swaps map[int32][]observer
+	if len(lost) > 0 {
+		swaps = l.swapsByValue()
+	}
 	var stale []observer
 	for _, r := range l.observers {
 		call := r.operation.Invoke
-		for ; len(shown) > 0 && shown[0].at < call; shown = shown[1:] {
-			newest = max(newest, shown[0].call)
-		}
-		for ; len(earliest) > 0 && earliest[0].at < call; earliest = earliest[1:] {
-			newestPossible.add(earliest[0].value, earliest[0].call)
-		}
 		if r.swap {
 			continue
 		}
+		newest, newestPossible := shown.before(call).first, earliest.before(call)
 		latest, restLatest, least := l.over(r)
 		certain, possible := latest < newest, least < newestPossible.except(r.value)
 		if r.last != none {
 			first := &l.updates[r.first]
-			certain = certain || first.replaced < call && (r.sole() || restLatest < newest)
-			possible = possible || first.replaceable < call
+			replaced, replaceable := first.replaced < call, first.replaceable < call
+			if len(lost) > 0 && (replaced && !certain && (r.sole() || restLatest < newest) || replaceable && !possible) {
+				replaced, replaceable = l.replacedBefore(call, swaps[r.value], lost)
+			}
+			certain = certain || replaced && (r.sole() || restLatest < newest)
+			possible = possible || replaceable
 		}
 		if certain {
 			into.Stale.Certain++
@@ -500,8 +513,7 @@ func (l *ledger) countLost(into *Counts) {
 			into.CertainlyLost[w.operation] = -history.Never
 			values[w.value] = -history.Never
 		}
-		o := w.operation
-		into.Losses = append(into.Losses, counts.Loss{Key: o.Key, Value: o.Input.At(o.Input.Len() - 1), Process: o.Process, Node: o.Node, At: o.Complete, Certain: certain})
+		into.Losses = append(into.Losses, lossOf(w.operation, certain))
 	}
 	if len(values) > 0 {
 		l.see(values, into.CertainlyLost)

@@ -67,6 +67,7 @@ func enumerate(operations []history.Operation, final time.Duration) (measured Co
 
 	saw := map[*history.Operation]*history.Operation{}
 	chosen := map[*history.Operation]time.Duration{} // when an unknown was over, unless it was seen before
+	lastSeen := LastSeen{}                           // of the certainly lost updates
 	judge := func() {
 		shown, over := map[*history.Operation]time.Duration{}, map[*history.Operation]time.Duration{}
 		for _, u := range updates {
@@ -89,7 +90,7 @@ func enumerate(operations []history.Operation, final time.Duration) (measured Co
 		for _, r := range reads {
 			f := stale[r]
 			f.cases++
-			since, superseded := history.Never, 0
+			since, superseded, survivor := history.Never, 0, false
 			for _, w := range updates {
 				switch {
 				case shown[w] < r.Invoke && value[r] != wrote(w) && overBefore(r, w):
@@ -97,9 +98,12 @@ func enumerate(operations []history.Operation, final time.Duration) (measured Co
 					superseded++
 				case w.Outcome == history.OK && w.Complete < r.Invoke && older(r, w):
 					since = min(since, w.Complete)
+				default:
+					continue
 				}
+				survivor = survivor || !lastSeen.MissedBy(r.Invoke, final, w)
 			}
-			if since != history.Never {
+			if survivor {
 				f.held++
 				f.age, f.versions = min(f.age, r.Invoke-since), min(f.versions, max(1, superseded))
 			}
@@ -163,6 +167,23 @@ func enumerate(operations []history.Operation, final time.Duration) (measured Co
 		}
 	}
 	see(0)
+	for w, f := range lost {
+		if f.held < f.cases {
+			continue
+		}
+		lastSeen[w] = -history.Never
+		for _, o := range observers {
+			if slices.Contains(sources[o], w) {
+				lastSeen[w] = max(lastSeen[w], o.Complete)
+			}
+		}
+	}
+	if len(lastSeen) > 0 { // count the stale reads again, now that the losses are known
+		for _, r := range reads {
+			stale[r] = &fact{age: history.Never, versions: len(operations)}
+		}
+		see(0)
+	}
 
 	bound := func(b *counts.Bounds, f *fact) {
 		if f.held == f.cases {

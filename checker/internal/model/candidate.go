@@ -17,6 +17,7 @@ import (
 // still to confirm.
 type Candidate struct {
 	Anomaly anomaly.Name
+	Also    []anomaly.Name
 	Key     string
 	// Told are the operations that the sentence is about, in roles that the model
 	// gives them; nil where there is none. The first is the one at fault.
@@ -45,7 +46,7 @@ func (c Candidate) Violation(run *history.Run) anomaly.Violation {
 	teller := sentence.Teller{Run: run, Key: c.Key, Elements: c.Elements}
 	faults := sentence.Faults(run, c.During, c.Nodes...)
 	return anomaly.Violation{
-		Anomaly: c.Anomaly, Key: c.Key, Witness: c.Witness, Omissions: c.Omissions, Elements: c.Elements, Edges: c.Edges, ConfirmedBy: c.ConfirmedBy,
+		Anomaly: c.Anomaly, Also: c.Also, Key: c.Key, Witness: c.Witness, Omissions: c.Omissions, Elements: c.Elements, Edges: c.Edges, ConfirmedBy: c.ConfirmedBy,
 		Sentence: c.Text(teller) + faults + ".", Circumstances: faults,
 	}
 }

@@ -104,3 +104,8 @@ func IgnoresRealTime(claim history.Claim) bool {
 		return !slices.Contains(timeless, g.Name)
 	})
 }
+
+// BlamesLoss reports whether a violation that is either a stale read or a lost commit is named the latter.
+func BlamesLoss(claim history.Claim) bool {
+	return Either(claim, anomaly.StaleRead, anomaly.LostCommit) == anomaly.LostCommit
+}

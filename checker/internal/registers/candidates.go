@@ -33,6 +33,7 @@ type candidate struct {
 type confirmed struct {
 	anomaly anomaly.Name         // the form of the witness, which decides the sentence
 	name    anomaly.Name         // what the whole history shows; see review
+	also    []anomaly.Name       // see anomaly.Violation.Also
 	told    []*history.Operation // as in candidate; nil where there is none
 	witness []*history.Operation // ordered by invocation
 	// atOdds is set if the writes and swaps of the witness can be ordered without its

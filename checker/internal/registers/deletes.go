@@ -62,6 +62,9 @@ func decideWithDeletes(ctx context.Context, run *history.Run, memory *court.Memo
 	r := newRewrite(run)
 	objects, verdicts, hard := byZones(ctx, &r.run, memory, engine)
 	bySearches(ctx, memory, budget, engine, objects, verdicts, hard)
+	for i, h := range objects {
+		r.nameResurrections(ctx, memory, h, &verdicts[i])
+	}
 	all := findings(run, objects, verdicts, r.restore)
 	for i := range all {
 		f := &all[i]

@@ -12,7 +12,7 @@ import (
 // candidate is told by the nodes of the operations; a lost commit by any, for any may
 // have held it. Of a stale read and a lost commit, the time of the older write is not.
 func (c confirmed) candidate(key string) model.Candidate {
-	made := model.Candidate{Anomaly: c.name, Key: key, Told: c.told, Witness: model.Copies(c.witness...), Text: c.text, ConfirmedBy: model.Porcupine}
+	made := model.Candidate{Anomaly: c.name, Also: c.also, Key: key, Told: c.told, Witness: model.Copies(c.witness...), Text: c.text, ConfirmedBy: model.Porcupine}
 	switch {
 	case c.reversal != nil && c.reversal.rolledBack:
 		made.Text = c.reversal.text
@@ -38,6 +38,9 @@ func (c confirmed) text(t sentence.Teller) string {
 	case anomaly.StaleRead:
 		return t.Stale(o, c.told[1])
 	case anomaly.LostCommit:
+		if c.name == anomaly.Resurrected {
+			return t.Lost(o, c.told[1], "the delete")
+		}
 		return t.Lost(o, c.told[1], "a commit")
 	case anomaly.PhantomRead:
 		if o.Kind == history.Read && o.Output.Len() == 0 {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/ledger"
 	"github.com/rashomon-io/rashomon/checker/internal/register"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // facts are the anomalies of one key that follow directly from the definitions in package
@@ -22,6 +23,8 @@ type facts struct {
 	effective []bool
 	// phantom are the observers without a source.
 	phantom map[int32]bool
+	// unfounded are the values that no chain of updates from a plain write produces.
+	unfounded []bool
 	// twin maps each swap of a double swap to another one.
 	twin map[int32]int32
 	// outdated maps a swap that took effect to an acknowledged update that it saw older than.
@@ -79,6 +82,7 @@ func (f *facts) findPhantoms() {
 		}
 	}
 	spread(func(s *register.Step) bool { return !s.Observes() })
+	f.unfounded = xslices.Map(since, func(at int64) bool { return at == register.Never })
 	spread(func(s *register.Step) bool {
 		return s.Observes() && s.Ret != register.Never && since[s.From] == register.Never
 	})

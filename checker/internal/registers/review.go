@@ -24,6 +24,9 @@ type review struct {
 	// excused are the observers that a named anomaly accounts for. From then on such a swap counts
 	// as a write, and such a read is ignored.
 	excused map[int32]bool
+	// blameLoss means that the claim allows lost commits but no stale reads, and that the former
+	// explain the latter.
+	blameLoss bool
 }
 
 // ofUpdates are the anomalies that updates can show without any stale read.
@@ -43,6 +46,10 @@ func (h *object) review(ctx context.Context, memory *court.Memory, v *verdict) {
 	r := &review{facts: h.facts(v.counts.CertainlyLost), memory: memory, claim: h.run.Manifest.Claim, step: map[*history.Operation]int32{}}
 	for i := range int32(len(h.steps)) {
 		r.step[h.operation(i)] = i
+	}
+	var lost []*history.Operation
+	if model.BlamesLoss(r.claim) {
+		lost, r.blameLoss = r.onlyLoses(ctx)
 	}
 	var doubtful []confirmed
 	for _, c := range v.found {
@@ -68,7 +75,13 @@ func (h *object) review(ctx context.Context, memory *court.Memory, v *verdict) {
 	for _, c := range v.found {
 		v.first = min(v.first, c.at())
 	}
+	if r.blameLoss {
+		v.blameLoss(lost)
+	}
 	v.countAtOdds()
+	if v.counts.Lost.Certain == 0 && r.shows(anomaly.LostCommit) { // although it is open which one
+		v.counts.Lost.Certain, v.counts.Lost.Possible = 1, max(1, v.counts.Lost.Possible)
+	}
 }
 
 // named gives a violation the name that its witness suggests.
@@ -108,7 +121,17 @@ func (r *review) isFact(c confirmed) bool {
 	return lost
 }
 
-func (r *review) admits(name anomaly.Name) bool { return model.MayAdmit(r.claim, name) }
+func (r *review) admits(name anomaly.Name) bool {
+	return model.MayAdmit(r.claim, name) || r.blameLoss && name == anomaly.StaleRead
+}
+
+// either is like model.Either.
+func (r *review) either(first, second anomaly.Name) anomaly.Name {
+	if r.admits(second) && !r.admits(first) {
+		return second
+	}
+	return first
+}
 
 func (r *review) shows(name anomaly.Name) bool {
 	return slices.ContainsFunc(r.found, func(c confirmed) bool { return c.name == name })

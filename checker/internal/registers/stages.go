@@ -191,7 +191,7 @@ func (r *review) checkUpdates(ctx context.Context) bool {
 		}
 		for _, c := range found {
 			name := r.nameOfUpdates(ctx, c)
-			r.add(ctx, []confirmed{c}, name, name)
+			r.add(ctx, []confirmed{c}, name, name, anomaly.Resurrected)
 			r.excuseSwaps(c.witness)
 		}
 	}
@@ -224,10 +224,18 @@ func (r *review) nameOfUpdates(ctx context.Context, c confirmed) anomaly.Name {
 			return anomaly.DoubleSwap
 		}
 	}
+	name := anomaly.Disorder
 	if slices.Contains(ofUpdates, c.anomaly) {
-		return c.anomaly
+		name = c.anomaly
 	}
-	return anomaly.Disorder
+	circular := slices.ContainsFunc(c.witness, func(o *history.Operation) bool {
+		i := r.step[o]
+		return r.observed(i) && !r.excused[i] && r.unfounded[r.steps[i].From]
+	})
+	if name == anomaly.DoubleSwap || circular {
+		return name
+	}
+	return r.either(anomaly.LostCommit, name) // in every order, a swap ignores an update before it
 }
 
 // sharing is the state of a register in which several swaps can replace the same write.
@@ -249,18 +257,42 @@ func (s sharingStep) Apply(state sharing) (sharing, bool) {
 }
 
 // checkRefusals finds failed swaps that no order of the updates explains, and excuses them all.
+// A swap that failed because it missed an update is a stale read.
 func (r *review) checkRefusals(ctx context.Context) bool {
 	if !slices.ContainsFunc(r.steps, func(s register.Step) bool { return s.Not }) {
 		return true
 	}
 	found, decided := r.unexplained(ctx, r.withAnyStaleness(true))
-	r.add(ctx, found, anomaly.Disorder, refused)
+	if baseless := r.baselessRefusal(); len(found) > 0 && baseless != nil {
+		r.add(ctx, []confirmed{*baseless}, anomaly.Disorder, refused)
+	} else {
+		r.add(ctx, found, r.either(anomaly.StaleRead, anomaly.Disorder), refused)
+	}
 	for i, s := range r.steps {
 		if s.Not && len(found) > 0 {
 			r.excused[int32(i)] = true
 		}
 	}
 	return decided
+}
+
+// baselessRefusal returns a swap that failed although the key had never held anything but its
+// expected initial value, so that no stale replica explains it. It returns nil if there is none.
+func (r *review) baselessRefusal() *confirmed {
+	initial := r.operation(0)
+	if initial.Kind != history.Write || initial.Outcome != history.OK || initial.Complete != 0 || initial.Node != "" {
+		return nil
+	}
+	value, changed := r.steps[0].To, int64(register.Never)
+	if i := slices.IndexFunc(r.steps, func(s register.Step) bool { return s.Writes() && s.To != value }); i >= 0 {
+		changed = r.steps[i].Call
+	}
+	i := slices.IndexFunc(r.steps, func(s register.Step) bool { return s.Not && s.From == value && s.Call > 0 && s.Ret < changed })
+	if i < 0 {
+		return nil
+	}
+	swap := r.operation(int32(i))
+	return &confirmed{anomaly: refused, told: []*history.Operation{swap, initial, nil}, witness: []*history.Operation{initial, swap}}
 }
 
 // checkReads finds the stale and dirty reads. Nothing else is left that could be wrong.

@@ -77,6 +77,14 @@ func (v *versions) complete(ctx context.Context, memory *court.Memory, claim his
 		found = rest.disorder(ctx, memory)
 	case !explained:
 		found = relaxed.disorder(ctx, memory)
+		if model.Either(claim, anomaly.Disorder, anomaly.LostCommit) != anomaly.LostCommit {
+			break
+		}
+		if explained, err := court.Linearizable[state](ctx, memory, relaxed.withLostUpdates().steps); err != nil {
+			return confirmed, err
+		} else if explained {
+			found.Anomaly = anomaly.LostCommit
+		}
 	case shown[anomaly.StaleRead]:
 		return confirmed, nil
 	default:
@@ -86,11 +94,12 @@ func (v *versions) complete(ctx context.Context, memory *court.Memory, claim his
 	return model.Confirmed{Candidates: append(confirmed.Candidates, found), First: min(confirmed.First, found.Told[0].Complete)}, nil
 }
 
+// withoutPhantoms also leaves out the reads that only miss lost updates.
 func (v *versions) withoutPhantoms() *versions {
 	rest := *v
 	rest.steps = nil
 	for _, s := range v.steps {
-		if kept := *s; !v.phantom(s) || s.updates() {
+		if kept := *s; !v.phantom(s) && !s.missesLost || s.updates() {
 			kept.blind = v.phantom(s)
 			rest.steps = append(rest.steps, &kept)
 		}

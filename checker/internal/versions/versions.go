@@ -28,15 +28,18 @@ import (
 //
 //   - stale read: a read shows a version that is older than one that was known when
 //     it was invoked.
+//   - lost commit: the same, if the read misses only lost updates.
 //   - disorder: an update got such a version, or one version stands for two updates
 //     or values.
 //
 // Whatever is left Porcupine decides, and versions hardly leave it a choice.
 func Decide(ctx context.Context, run *history.Run, budget court.Budget) *model.Answer {
 	answer, initials := model.NewAnswer(), marks.InitialWrites(run.History)
+	final, blameLoss := model.FinalBegins(run), model.BlamesLoss(run.Manifest.Claim)
 	answer.EachKey(ctx, run, budget, "register", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
 		v := newVersions(key, operations)
 		_, v.initialized = initials[key]
+		v.markLosses(final, blameLoss)
 		stale, candidates := v.candidates()
 		answer.StaleReads.Add(counts.Bounds{Certain: stale, Possible: stale})
 		if len(candidates) > 0 {
@@ -84,6 +87,8 @@ type step struct {
 	earlier time.Duration
 	// blind means that a compare-and-set counts as a write.
 	blind bool
+	// missesLost means that a read is behind, but only by lost updates.
+	missesLost bool
 }
 
 // newVersions takes operations by invocation. An update of unknown outcome that
@@ -121,11 +126,18 @@ func Candidates(key string, operations []*history.Operation) (stale int, candida
 	return newVersions(key, operations).candidates()
 }
 
-func (v *versions) candidates() (stale int, candidates []model.Candidate) {
+// byReturn returns the steps that show a version, by completion.
+func (v *versions) byReturn() []*step {
 	byReturn := slices.DeleteFunc(slices.Clone(v.steps), func(s *step) bool { return s.version == history.NoVersion || v.phantom(s) && !s.updates() })
 	slices.SortStableFunc(byReturn, func(a, b *step) int { return model.ByCompletion(a.Operation, b.Operation) })
+	return byReturn
+}
+
+func (v *versions) candidates() (stale int, candidates []model.Candidate) {
+	byReturn := v.byReturn()
 	var newest *step // of those that had returned
 	returned := 0
+	var lost []model.Candidate // only the last read proves the loss
 	first := map[int64]*step{} // of each version, the update if there is one
 	for _, s := range v.steps {
 		for ; returned < len(byReturn) && byReturn[returned].Complete < s.Invoke; returned++ {
@@ -140,6 +152,8 @@ func (v *versions) candidates() (stale int, candidates []model.Candidate) {
 		case s.version == history.NoVersion, v.phantom(s) && !s.updates():
 			continue
 		case newest == nil:
+		case s.missesLost:
+			lost = []model.Candidate{v.candidate(anomaly.LostCommit, s, newest)}
 		case s.Kind == history.Read && s.version < newest.version:
 			stale++
 			candidates = append(candidates, v.candidate(anomaly.StaleRead, s, newest))
@@ -155,6 +169,7 @@ func (v *versions) candidates() (stale int, candidates []model.Candidate) {
 			first[s.version] = s
 		}
 	}
+	candidates = append(candidates, lost...)
 	model.SmallFirst(candidates)
 	return stale, candidates
 }

@@ -1,0 +1,72 @@
+package versions
+
+import (
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/internal/model"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// markLosses marks the reads that miss only lost updates. An update is lost if all final reads have
+// older versions or, with blameLoss, if nobody sees it again.
+func (v *versions) markLosses(final time.Duration, blameLoss bool) {
+	kept := int64(history.NoVersion) // the newest version in the final phase
+	newest := kept
+	for _, s := range v.steps {
+		if v.phantom(s) && !s.updates() {
+			continue
+		}
+		newest = max(newest, s.version)
+		if final != model.CutOff && s.Invoke >= final {
+			kept = max(kept, s.version)
+		}
+	}
+	if !blameLoss && (kept == history.NoVersion || kept == newest) {
+		return
+	}
+	lastSeen := map[int64]time.Duration{} // by version
+	for _, s := range v.steps {
+		if !s.updates() && !v.phantom(s) {
+			lastSeen[s.version] = max(lastSeen[s.version], s.Complete)
+		}
+	}
+	var visible model.Visible[*step]
+	returned := v.byReturn()
+	newest = history.NoVersion
+	for _, s := range v.steps {
+		for ; len(returned) > 0 && returned[0].Complete < s.Invoke; returned = returned[1:] {
+			r, until := returned[0], history.Never
+			if r.version != kept && blameLoss || r.version > kept {
+				until = lastSeen[r.version]
+			}
+			if kept != history.NoVersion && r.version > kept {
+				until = min(until, final-1)
+			}
+			visible.Add(r, r.version, until)
+			newest = max(newest, r.version)
+		}
+		if !s.updates() && s.version != history.NoVersion && s.version < newest {
+			survivor := visible.Newest(s.Invoke)
+			s.missesLost = survivor == nil || survivor.version <= s.version
+		}
+	}
+}
+
+// withLostUpdates returns the history in which a compare-and-set may ignore updates, unless
+// another one has replaced the same value.
+func (v *versions) withLostUpdates() *versions {
+	swaps := map[int64]int{}
+	for _, s := range v.steps {
+		if value, ok := s.seen(); ok && s.updates() {
+			swaps[value]++
+		}
+	}
+	relaxed := *v
+	relaxed.steps = nil
+	for _, s := range v.steps {
+		changed := *s
+		changed.blind = s.blind || s.Kind == history.CompareAndSet && swaps[s.Input.At(0)] <= 1
+		relaxed.steps = append(relaxed.steps, &changed)
+	}
+	return &relaxed
+}
