@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -18,7 +19,7 @@ import (
 var imageName = regexp.MustCompile(`^[A-Za-z0-9][\w.:/@-]*$`)
 
 func (c Command) initCommand() *cobra.Command {
-	var source string
+	var source, claim string
 	var options scaffold.Options
 	command := &cobra.Command{
 		Use:   "init [DIR | COMPOSE_FILE]",
@@ -38,12 +39,17 @@ clock faults, and then compares two configurations. Edit it before you run it.
 
 Given a Compose file (.yaml or .yml), it only creates faulttest.yaml beside it, with a
 guess at the nodes, their client ports, their data directories and the client.`,
-		Example: c.example("  NAME init\n  NAME init --go\n  NAME init --go test/faults\n  NAME init --image example/store:1\n  NAME init compose.yaml"),
+		Example: c.example("  NAME init\n  NAME init --claim asynchronous-primary\n  NAME init --go\n  NAME init --go test/faults\n  NAME init --image example/store:1\n  NAME init compose.yaml"),
 		Args:    operands(0, 1, "at most one directory or Compose file"),
 		RunE: func(command *cobra.Command, args []string) (err error) {
 			options.Dir, options.Progress = "faulttest", command.ErrOrStderr()
 			if len(args) > 0 {
 				options.Dir = args[0]
+			}
+			var known bool
+			options.Claim, known = scaffold.ParseClaim(claim)
+			if !known {
+				return badFlag("claim", fmt.Sprintf("%q", claim), "must be one of "+strings.Join(scaffold.ClaimNames(), ", "))
 			}
 			if command.Flags().Changed("image") {
 				options.Go = true
@@ -55,7 +61,7 @@ guess at the nodes, their client ports, their data directories and the client.`,
 				if options.Go || source != "" {
 					return errors.New("--go, --image and --rashomon cannot be combined with a Compose file")
 				}
-				return c.initCompose(command, options.Dir)
+				return c.initCompose(command, options.Dir, options.Claim)
 			}
 			if source = cmp.Or(source, releaseVersion); source == "" {
 				options.Rashomon = scaffold.OwnSource(command.Context())
@@ -73,12 +79,13 @@ guess at the nodes, their client ports, their data directories and the client.`,
 	command.Flags().BoolVar(&options.Go, "go", false, "create a Go test module instead of a YAML target")
 	command.Flags().StringVar(&options.Image, "image", "", "create a Go test of a cluster that runs this container `image` (implies --go)")
 	command.Flags().StringVar(&source, "rashomon", "", "`version`, commit or checkout of Rashomon for the test to use (default: that of this binary)")
+	command.Flags().StringVar(&claim, "claim", scaffold.ClaimNames()[0], "`kind` of system, which decides what it promises: "+strings.Join(scaffold.ClaimNames(), ", "))
 	printsResult(command, "the created files")
 	return command
 }
 
-func (c Command) initCompose(command *cobra.Command, compose string) error {
-	result, err := scaffold.WriteForCompose(compose)
+func (c Command) initCompose(command *cobra.Command, compose string, claim scaffold.Claim) error {
+	result, err := scaffold.WriteForCompose(compose, claim)
 	if err != nil {
 		return failureError{fmt.Errorf("init: %w", err)}
 	}

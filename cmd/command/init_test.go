@@ -97,3 +97,21 @@ func TestCustomInitCommandTakesPrecedence(t *testing.T) {
 		}
 	}
 }
+
+func TestInitWritesTheChosenClaim(t *testing.T) {
+	for claim, want := range map[string]string{
+		"consensus":            "",
+		"asynchronous-primary": "linearizable when healthy, loses at most 5s",
+		"last writer wins":     "last writer wins, converges",
+	} {
+		t.Chdir(t.TempDir())
+		_, _, stderr := Execute("init", "--claim", claim)
+		target, err := fromfile.Target("faulttest/store.yaml")
+		if got := strings.Join(target.Claim.Guarantees, ", "); err != nil || got != want {
+			t.Errorf("%s: guarantees %q, error %v: %s", claim, got, err, stderr)
+		}
+	}
+	if code, _, stderr := Execute("init", "other", "--claim", "fast"); code != exitUsage || !strings.Contains(stderr, "consensus") {
+		t.Errorf("init with a bad --claim: exit code %d: %s", code, stderr)
+	}
+}

@@ -14,7 +14,7 @@ import (
 const ComposeTargetFile = "faulttest.yaml"
 
 // WriteForCompose creates a target file beside a Compose file. It never replaces a file.
-func WriteForCompose(compose string) (Result, error) {
+func WriteForCompose(compose string, claim Claim) (Result, error) {
 	text, notes, err := fromfile.Propose(compose)
 	if err != nil {
 		return Result{}, err
@@ -28,7 +28,7 @@ func WriteForCompose(compose string) (Result, error) {
 		return Result{}, fmt.Errorf("%s already exists; rename or remove it", path)
 	}
 	s := &scaffold{Result: Result{Notes: notes}}
-	if err := s.create(path, text); err != nil {
+	if err := s.create(path, fmt.Appendf(text, "\n%s\n", claim.YAML())); err != nil {
 		s.undo()
 		return Result{}, err
 	}

@@ -35,6 +35,8 @@ type Options struct {
 	Go bool
 	// Image makes the Go test run this container image instead of a placeholder.
 	Image string
+	// Claim is what the test's system promises.
+	Claim Claim
 	// Rashomon is the version of Rashomon that the test and the workflow use.
 	Rashomon Source
 	// Progress receives a line before each slow step.

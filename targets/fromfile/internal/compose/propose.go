@@ -79,7 +79,6 @@ client:
   write: {http: "PUT /REPLACE/{{.Key}}", body: "{{.Value}}"}
 `)
 	}
-	b.WriteString("\n# The system must be linearizable. To allow a weaker guarantee:\n# claims: {expect: [stale read]}\n")
 	return []byte(b.String())
 }
 
