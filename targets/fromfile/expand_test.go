@@ -165,7 +165,7 @@ func TestClientCommand(t *testing.T) {
 func TestClaimsDependOnOptions(t *testing.T) {
 	for options, want := range map[string]history.Claim{
 		"":         {CAP: "CP", Expect: []string{"stale read"}},
-		":mode=ap": {CAP: "AP", Expect: []string{"stale read", "lost commit"}},
+		":mode=ap": {CAP: "AP", Expect: []string{"stale read"}, Guarantees: []string{"converges"}},
 	} {
 		target, err := Target("../../examples/files/nacos.yaml" + options)
 		if err != nil {
