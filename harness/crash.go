@@ -43,7 +43,7 @@ func (w *watch) exited(node cluster.Node, status string) {
 		w.trial.tell("%s exited while it was not a cluster member: %s", node, status)
 		return
 	}
-	if !w.trial.harmsDisks(context.Background()) && slices.ContainsFunc(w.logs.LastLines(node), logwatch.ReportsFullDisk) {
+	if !w.trial.harmsDisks(context.Background()) && slices.ContainsFunc(w.logs.Tail(node), logwatch.ReportsFullDisk) {
 		w.lost(node, "exited and reported a full disk, but no disk fault was injected: "+status)
 		return
 	}
@@ -54,7 +54,7 @@ func (w *watch) exited(node cluster.Node, status string) {
 
 // excuse keeps the last lines of a node that was allowed to exit from counting as forbidden.
 func (w *watch) excuse(node cluster.Node) {
-	lines := w.logs.LastLines(node)
+	lines := w.logs.Tail(node)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.quoted[node] = append(w.quoted[node], lines...)

@@ -56,7 +56,7 @@ func (s *starter) start(ctx context.Context) error {
 		}
 		bootstraps := s.trial.Target.Bootstrap != nil && !s.trial.isShared() && i == len(s.trial.layout.stages)-1
 		if err := s.awaitReady(starting, stage, bootstraps); err != nil {
-			return s.startError(err)
+			return s.startError(starting, err)
 		}
 	}
 	if accompanied, ok := cluster.As[cluster.Accompanied](s.members.Cluster); ok {
@@ -67,12 +67,12 @@ func (s *starter) start(ctx context.Context) error {
 	preparesFirst := s.trial.Target.File != "" // Its Prepare completes the readiness check.
 	if preparesFirst {
 		if err := s.unlessExited(starting, s.prepare); err != nil {
-			return s.startError(err)
+			return s.startError(starting, err)
 		}
 	}
 	for !s.watch.restarts.settled() {
 		if err := s.awaitReady(starting, s.trial.layout.stages[len(s.trial.layout.stages)-1], false); err != nil {
-			return s.startError(err)
+			return s.startError(starting, err)
 		}
 	}
 	if err := s.watch.begin(); err != nil {
@@ -91,7 +91,10 @@ func (s *starter) start(ctx context.Context) error {
 }
 
 // startError returns the error of a cluster that has not become ready.
-func (s *starter) startError(err error) error {
+func (s *starter) startError(starting context.Context, err error) error {
+	if timeout := context.Cause(starting); errors.Is(timeout, errNotReady) {
+		err = s.watch.restarts.explain(err, timeout)
+	}
 	if problem := s.ports.stop(); problem != "" && errors.Is(err, errNotReady) {
 		err = fmt.Errorf("%s: %w", problem, err)
 	}

@@ -2,11 +2,16 @@ package harness
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 )
 
 // MaxStartRestarts is the limit of Target.StartRestarts.
@@ -20,6 +25,7 @@ type startRestarts struct {
 	mu         sync.Mutex
 	starting   context.Context // nil unless nodes may be restarted
 	counts     map[cluster.Node]int
+	lastExit   string        // why the node that exited last did so
 	unverified bool          // a node has exited since the last call of settled
 	pending    int           // restarts that have not been carried out yet
 	done       chan struct{} // closed when pending drops to zero
@@ -47,6 +53,7 @@ func (w *watch) restartEarly(node cluster.Node, status string) bool {
 		s.done = make(chan struct{})
 	}
 	s.unverified = true
+	s.lastExit = fmt.Sprintf("%s (%s): %s", node, status, w.logs.Excerpt(node))
 	w.excuse(node)
 	w.trial.tell("%s exited during startup (%s); restart %d of at most %d", node, status, n, w.trial.Target.StartRestarts)
 	go func() { // Start waits until the call that reports the exit has returned.
@@ -77,6 +84,24 @@ func (s *startRestarts) settled() bool {
 		<-done
 	}
 	return settled
+}
+
+// explain adds the exits of restarted nodes to the error of a start that timed out. A refused
+// connection only follows from those, so it is left out.
+func (s *startRestarts) explain(err, timeout error) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.counts) == 0 {
+		return err
+	}
+	var exits []string
+	for _, node := range slices.Sorted(maps.Keys(s.counts)) {
+		exits = append(exits, fmt.Sprintf("%s exited %s", node, plural.Count(s.counts[node], "time")))
+	}
+	if errors.Is(err, syscall.ECONNREFUSED) {
+		err = timeout
+	}
+	return fmt.Errorf("%w; %s; the last to exit was %s", err, plural.And(exits), s.lastExit)
 }
 
 // stop allows no more restarts, and waits for pending ones.

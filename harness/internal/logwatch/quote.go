@@ -36,12 +36,32 @@ var (
 )
 
 // LastLines returns up to ten non-blank lines that explain why a node exited: the start of a Go
-// panic, the message before a final stack trace, or else the last lines since the node's latest
-// start. They come from its standard error or, if that is empty, from its standard output.
+// panic, the cause of an exception, the message before a final stack trace, or else the last lines since
+// the node's latest start. They come from its standard error or, if that is empty, from its standard output.
 func (d Dir) LastLines(node cluster.Node) []string {
+	if quoted := d.exception(node); quoted != nil {
+		return quoted
+	}
 	lines := d.window(node, readEnd)
 	first, _ := findCause(lines)
 	return lines[first:min(len(lines), first+quotedLines)]
+}
+
+// exception quotes the exception that explains an exit, or returns nil. Many Java servers log to
+// standard output, and print only a few lines to standard error, of which the last is added.
+func (d Dir) exception(node cluster.Node) []string {
+	var ofStderr []string
+	for _, name := range outputNames {
+		lines := sinceLastStart(readEnd(d.path(node, name)), node)
+		if slices.ContainsFunc(lines, goPanic.MatchString) {
+			return nil
+		}
+		if quoted := exceptionLines(lines); quoted != nil {
+			return append(quoted, ofStderr...)
+		}
+		ofStderr = lastWords(lines)
+	}
+	return nil
 }
 
 // findCause returns the index of the first line to quote, and whether the lines have a Go panic or
@@ -70,7 +90,7 @@ func findCause(lines []string) (first int, traced bool) {
 func (d Dir) Excerpt(node cluster.Node) string {
 	first, last := d.window(node, readStart), d.window(node, readEnd)
 	var lines []string
-	if _, traced := findCause(last); traced || len(first) <= quotedLines || len(last) <= quotedLines {
+	if _, traced := findCause(last); traced || d.exception(node) != nil || len(first) <= quotedLines || len(last) <= quotedLines {
 		lines = Shorten(d.LastLines(node))
 	} else {
 		const half = quotedLines / 2
@@ -161,4 +181,11 @@ func sinceLastStart(text []byte, node cluster.Node) (lines []string) {
 		}
 	}
 	return lines
+}
+
+// Tail returns LastLines together with the very last lines of the log, where those differ.
+func (d Dir) Tail(node cluster.Node) []string {
+	lines := d.window(node, readEnd)
+	first, _ := findCause(lines)
+	return append(d.exception(node), lines[first:min(len(lines), first+quotedLines)]...)
 }
