@@ -96,6 +96,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	data := model.checkData(bounded, run, &result)
 	model.judgeGuarantees(bounded, run, options.Budget, &result)
 	result.checkSums(bounded, run, options.Budget)
+	model.checkHealthy(bounded, run, options, &result)
 	model.limitGuarantees(run.Manifest.Claim, &result)
 	model.markRealTime(run, &result)
 	if run.History.SessionsOnly {

@@ -108,6 +108,9 @@ func (r *run) phases(ctx, clean context.Context) error {
 		r.begin(history.Final)
 		return nil
 	}
+	if !r.availability.unserved.Load() && !r.watch.sawCrash() {
+		healthyPhase{r.Trial, r.load, workers, r.recoveryTimeout()}.run(ctx)
+	}
 	workers.recordUnbegun()
 	workers.ended = r.recorder.Now()
 	final := finalReads{r.Trial, r.load, workers.final, r.readBack}

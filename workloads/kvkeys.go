@@ -61,8 +61,7 @@ func (k *kvKnowledge) count(prefix string, o *history.Operation) {
 		use.unknown++
 	}
 	if use.answers >= mostAnswersInPrefix || use.unknown >= mostUnknownInPrefix {
-		k.retired = append(k.retired, prefix)
-		*use = prefixUse{name: fmt.Sprintf("k%dx", len(k.retired))} // no other prefix begins with that
+		k.retire(i)
 	}
 }
 

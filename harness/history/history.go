@@ -198,6 +198,9 @@ const (
 	Quiet    Phase = "quiet"    // clients, no faults
 	Faults   Phase = "faults"   // clients and faults
 	Recovery Phase = "recovery" // everything is healed, clients go on
+	// Healthy is more load, after a wait for the system to settle, for the guarantee LinearizableWhenHealthy.
+	// Its event's Detail is set if the wait was in vain.
+	Healthy Phase = "healthy"
 	// Settling begins with a first round of final reads in which updates were missing or
 	// nodes disagreed. Its event's Detail is what was still amiss in the last round, if anything. Its
 	// Reason is set if the harness had to stop repeating early, and then no final phase follows.

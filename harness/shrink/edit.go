@@ -142,6 +142,10 @@ func retimed(run *history.Run, to func(time.Duration) time.Duration) *history.Ru
 		o.Invoke, o.Complete = to(o.Invoke), to(o.Invoke)
 	}
 	phase := changed.PhaseBegins
+	if healthy := run.PhaseBegins(history.Healthy); healthy != history.Never && phase(history.Healthy)-changed.Healed() < healthy-run.Healed() {
+		// With less time to settle, the system need not be healthy.
+		changed.Events = slices.DeleteFunc(changed.Events, func(e history.Event) bool { return e.Phase == history.Healthy })
+	}
 	m := &changed.Manifest
 	m.Quiet, m.Faults, m.Recovery = phase(history.Faults)-phase(history.Quiet), phase(history.Recovery)-phase(history.Faults), phase(history.Final)-phase(history.Recovery)
 	return &changed

@@ -152,7 +152,7 @@ type Phase struct {
 func Phases(events []history.Event) []Phase {
 	var all []Phase
 	for _, event := range events {
-		known := []history.Phase{history.Quiet, history.Faults, history.Load, history.Recovery, history.Settling, history.Final}
+		known := []history.Phase{history.Quiet, history.Faults, history.Load, history.Recovery, history.Healthy, history.Settling, history.Final}
 		if event.Type == history.PhaseBegins && slices.Contains(known, event.Phase) && len(all) < len(known) {
 			all = append(all, Phase{phaseName(event.Phase), event.Time})
 		}

@@ -1,0 +1,146 @@
+package harness
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
+)
+
+const (
+	// healthyLength is how long the healthy phase lasts. The registers' keys rotate within it.
+	healthyLength = 3 * time.Second
+	// agreementPause separates the two surveys in which the nodes must agree.
+	agreementPause = time.Second
+	// blindWait is the default time to settle if reads cannot show whether the nodes agree.
+	blindWait = 20 * time.Second
+)
+
+// A keyRetirer is a workload that moves to fresh keys on request, and not as time passes.
+type keyRetirer interface{ RetireKeys() }
+
+// healthyPhase runs the load once more after the system has settled, for "linearizable when healthy".
+type healthyPhase struct {
+	trial   *Trial
+	load    *load.Load
+	workers *workers
+	timeout time.Duration // the default limit of the wait for the nodes to agree
+}
+
+// run does nothing unless the claim needs the phase, and the workload has fresh keys. The load must have stopped.
+func (h healthyPhase) run(ctx context.Context) {
+	if !claims.Has(h.trial.Target.Claim, history.LinearizableWhenHealthy) || len(h.trial.needs()) == 0 && h.load.Situation.LastHealed() == 0 {
+		return
+	}
+	if replay, ok := h.trial.Workload.(again); ok {
+		h.repeat(replay.run)
+		return
+	}
+	event := history.Event{Type: history.PhaseBegins, Phase: history.Healthy}
+	retirer, retires := h.trial.Workload.(keyRetirer)
+	var inTime bool
+	switch name := h.trial.Workload.Name(); {
+	case retires, name == checker.Register.String(), name == checker.Set.String():
+		event.Detail, inTime = h.awaitAgreement(ctx)
+	case name == checker.Queue.String(), name == checker.Lock.String(), name == checker.IDs.String():
+		wait := cmp.Or(h.trial.Timeouts.Settle, blindWait)
+		h.trial.tell("waiting %v for the system to settle before the healthy phase …", wait)
+		inTime = h.sleep(ctx, max(wait, h.untilTCPResumes()))
+	}
+	if !inTime {
+		return
+	}
+	if retires {
+		retirer.RetireKeys()
+	}
+	h.load.Note(event)
+	h.load.Start(ctx)
+	h.load.Wait(ctx, healthyLength, 0)
+	h.load.Stop()
+}
+
+// repeat records the phase of a run whose operations have been issued again at their old times.
+func (h healthyPhase) repeat(run *history.Run) {
+	for _, e := range run.Events {
+		if e.Phase == history.Healthy && h.load.Situation.LastHealed() < e.Time && e.Time < h.load.Recorder.Now() {
+			h.load.Note(e)
+		}
+	}
+}
+
+func (h healthyPhase) untilTCPResumes() time.Duration {
+	resumed, _ := h.load.Situation.TCPResumed()
+	return resumed - h.load.Recorder.Now()
+}
+
+// sleep reports false if the trial would then have no time for the phase.
+func (h healthyPhase) sleep(ctx context.Context, d time.Duration) bool {
+	return h.trial.atMost(d, healthyLength+finalReserve+checkReserve+closeReserve) >= d && concurrently.Sleep(ctx, d)
+}
+
+// awaitAgreement waits until the nodes return the same data twice in a row. An old primary that has
+// not stepped down, or a replica that has not caught up, does not. It describes a wait that was in vain.
+func (h healthyPhase) awaitAgreement(ctx context.Context) (unsettled string, inTime bool) {
+	began := h.load.Recorder.Now()
+	h.workers.ended = began
+	limit := cmp.Or(h.trial.Timeouts.Settle, h.timeout)
+	var announced time.Duration
+	for agreed := false; ; {
+		agrees := h.survey(ctx)
+		waited := h.load.Recorder.Now() - began
+		switch {
+		case agrees && agreed:
+			return "", true
+		case !agrees && waited >= limit:
+			return fmt.Sprintf("the nodes still disagreed after %v", waited.Round(time.Second)), ctx.Err() == nil
+		case !agrees && waited-announced >= 2*progressEvery && !h.trial.isVirtual():
+			announced = waited
+			h.trial.tell("waiting up to %v more for the nodes to agree before the healthy phase …", (limit - waited).Round(time.Second))
+		}
+		agreed = agrees
+		pause := max(agreementPause, waited/4)
+		if agrees { // a message of an old election may still wait in a connection
+			pause = max(agreementPause, min(h.untilTCPResumes(), limit-waited))
+		}
+		if !h.sleep(ctx, pause) {
+			return "", false
+		}
+	}
+}
+
+// survey issues the final reads, and reports whether some were answered and equal reads had equal answers.
+func (h healthyPhase) survey(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, h.trial.atMost(h.trial.finalTimeout(), finalReserve+checkReserve+closeReserve))
+	defer cancel()
+	type question struct{ key, input string }
+	answers := map[question]string{}
+	for _, o := range h.load.Survey(ctx, h.workers.final) {
+		q, data := question{o.Key, o.Input.String()}, dataOf(o)
+		if other, asked := answers[q]; asked && other != data {
+			return false
+		}
+		answers[q] = data
+	}
+	return len(answers) > 0
+}
+
+// dataOf returns a read's output without what may differ between nodes that have the same data.
+func dataOf(o history.Operation) string {
+	switch o.Kind {
+	case history.ReadAll:
+		return fmt.Sprint(slices.Sorted(slices.Values(o.Output.Ints())))
+	case kv.Get:
+		reply, _ := kvop.ParseReply(&kvop.Request{}, o.Output)
+		return fmt.Sprint(reply.Entries)
+	}
+	return o.Output.String()
+}
