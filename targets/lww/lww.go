@@ -49,22 +49,39 @@ const name = "lww"
 // Target returns the system. It brings no world, and has no leader.
 func Target() harness.Target {
 	return harness.Target{
-		Name: name,
-		Claim: history.Claim{CAP: "AP", Expect: []string{
-			string(anomaly.StaleRead), string(anomaly.LostCommit), string(anomaly.DoubleSwap),
-			string(anomaly.Resurrected), string(anomaly.Disorder),
-			string(anomaly.WrongCount), string(anomaly.DuplicateID),
-			string(anomaly.OffsetReused), string(anomaly.OffsetWentBack), string(anomaly.Gap),
-		}, Guarantees: []string{
-			// A client stays with its node, whose entries are on disk, and are replaced by
-			// newer ones alone. It misses its own write if the node has an entry of a faster clock.
-			history.MonotonicReads, history.Converges + " within 2s",
-		}},
+		Name:       name,
+		Claim:      claim(),
 		NoFailover: true,
 		Defaults:   harness.Defaults{Timeouts: harness.Timeouts{Settle: 10 * repairEvery}},
 		Program:    node.Program(name, "", run),
 		Ready:      line.Ready,
 		Open:       line.Open,
+	}
+}
+
+// claim differs by workload, because counters, banks, logs and IDs read a register and write it back, so that their
+// concurrent updates overwrite each other.
+func claim() history.Claim {
+	const converges = history.Converges + " within 2s"
+	expect := []string{
+		string(anomaly.StaleRead), string(anomaly.LostCommit), string(anomaly.DoubleSwap),
+		string(anomaly.Resurrected), string(anomaly.Disorder),
+		string(anomaly.WrongCount), string(anomaly.DuplicateID),
+		string(anomaly.OffsetReused), string(anomaly.OffsetWentBack), string(anomaly.Gap),
+	}
+	overwrites := history.Claim{Expect: expect, Guarantees: []string{history.Converges}}
+	return history.Claim{
+		CAP: "AP", Available: history.OnEveryNode, Expect: expect,
+		// A client stays with its node, whose entries are on disk, and are replaced by
+		// newer ones alone. It misses its own write if the node has an entry of a faster clock.
+		Guarantees: []string{history.MonotonicReads, converges, history.LastWriterWins},
+		Workloads: map[string]history.Claim{
+			"set":        {Expect: []string{string(anomaly.StaleRead)}, Guarantees: []string{history.MonotonicReads, history.ReadYourWrites, converges}},
+			"counter":    overwrites,
+			"bank":       overwrites,
+			"log":        overwrites,
+			"unique-ids": {Expect: []string{string(anomaly.DuplicateID)}},
+		},
 	}
 }
 
