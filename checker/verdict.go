@@ -14,7 +14,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // conclude lists the promises of the run's claim, and derives r.AsClaimed from them. Gaps are those of a trial.
@@ -189,7 +188,7 @@ func (d dataCheck) promises(run *history.Run, unread string) (promises Promises)
 		promises = append(promises, replicated)
 	}
 	for _, e := range run.Events {
-		if e.Type == marks.ReadRepair {
+		if e.Type == history.ReadRepair {
 			promises = append(promises, tolerated(claims.Repaired, fmt.Sprintf(
 				"only reading repaired %s: the replicas still disagreed about it after a wait of %v (--settle-timeout), so anti-entropy may be broken", e.Detail, e.Took)))
 		}

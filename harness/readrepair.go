@@ -12,7 +12,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // repairTime is how long a repair that a read has started may take.
@@ -49,7 +48,7 @@ func (f finalReads) detectReadRepair(ctx context.Context, keys []string) {
 			return
 		}
 		if waited {
-			f.load.Recorder.Event(history.Event{Type: marks.ReadRepair, Detail: key, Took: wait})
+			f.load.Recorder.Event(history.Event{Type: history.ReadRepair, Detail: key, Took: wait})
 			return
 		}
 		if i == len(keys)-1 || f.cannotSettle(0, 2*wait) != "" {

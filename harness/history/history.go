@@ -255,6 +255,9 @@ const (
 	// AgedData reports that the data which aging had stored was read through every node. Detail is set
 	// if some was missing. Reason is set if it was not checked, and says why.
 	AgedData EventType = "aged"
+	// ReadRepair reports that the replicas still disagreed about an unread key after a wait of Took, and
+	// agreed once it had been read. Detail is the key.
+	ReadRepair EventType = "read-repair"
 	// Unbegun: the load ended before a phase of the workload's plan began: Reason, such as
 	// "phase 2 of 3".
 	Unbegun EventType = "unbegun"
