@@ -180,6 +180,9 @@ func stepSet(held []int64, call Call, answer Answer, elements []int64) (bool, []
 	if call.Kind == history.Add {
 		return true, slices.Concat(held, call.Input.Ints())
 	}
+	if call.Kind == history.Remove {
+		return true, slices.DeleteFunc(slices.Clone(held), func(element int64) bool { return element == call.Input.At(0) })
+	}
 	odd := func(element int64) bool {
 		return slices.Contains(held, element) != slices.Contains(answer.Output.Ints(), element)
 	}

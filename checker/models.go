@@ -51,8 +51,8 @@ var VersionedRegister = Model{
 	},
 }
 
-// Set is the model of sets that only grow: add and read-all, each key by itself.
-// Elements must be unique: added at most once, failed adds apart. As in Jepsen's
+// Set is the model of sets: add, remove and read-all, each key by itself.
+// Without removes, elements must be unique: added at most once, failed adds apart. As in Jepsen's
 // set-full, each element is followed alone. It is known from the earliest completion of
 // its acknowledged add or of a read that shows it, and every acknowledged read that is
 // invoked after that must show it.
@@ -72,15 +72,17 @@ var VersionedRegister = Model{
 //   - recovered: of unknown outcome, shown, and not lost; also counted as ok or stale.
 //
 // Two reads that each miss what the other shows make it invalid, too.
+//
+// A removed element that all final reads show is a value resurrected, and also a lost commit.
 var Set = Model{
 	name:    "set",
-	kinds:   []history.Kind{history.Add, history.ReadAll},
+	kinds:   []history.Kind{history.Add, history.ReadAll, history.Remove},
 	engines: []Engine{Polynomial},
 	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
 		answer, set := sets.Decide(ctx, run, options.Budget.court())
+		result.Warnings = append(result.Warnings, sets.Repeats(run, answer)...)
 		result.take(answer)
 		result.Set = set
-		result.Warnings = append(result.Warnings, sets.Repeats(run)...)
 	},
 }
 

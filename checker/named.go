@@ -94,9 +94,9 @@ var EventualSet = Model{
 	engines: []Engine{Polynomial},
 	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
 		answer, set := eventual.Sets(ctx, run, options.Budget.court())
+		result.Warnings = append(result.Warnings, sets.Repeats(run, answer)...)
 		result.take(answer)
 		result.Set = set
-		result.Warnings = append(result.Warnings, sets.Repeats(run)...)
 	},
 }
 
@@ -195,7 +195,7 @@ func readBack(strict, relaxed Model) Model {
 		}
 		if result.Verdict == Invalid && len(run.Manifest.Claim.Guarantees) == 0 && model.FinalBegins(run) != model.CutOff {
 			weaker := Result{Verdict: Valid}
-			if relaxed.judge(ctx, run, options, &weaker); weaker.Verdict == Valid {
+			if relaxed.decide(ctx, run, options, &weaker); weaker.Verdict == Valid {
 				result.Warnings = append(result.Warnings, fmt.Sprintf("The history is not linearizable, but its last reads are right; if the system promises only %s, use --model %s.", eventualConsistency, relaxed))
 			}
 		}

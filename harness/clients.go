@@ -86,7 +86,12 @@ func (c *clients) binds(ctx context.Context) (lack, err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.trial.Timeout)
 	defer cancel()
 	var connects, cannotSwap atomic.Bool // the call may outlive this function
+	var optional atomic.Pointer[[]history.Kind]
+	workload, lacks := c.trial.Workload.Name(), c.trial.Target.Lacks
 	defer func() {
+		if kinds := optional.Load(); kinds != nil {
+			c.trial.optional = *kinds
+		}
 		if c.connects = c.connects || connects.Load(); cannotSwap.Load() {
 			c.trial.Target.Lacks = append(slices.Clip(c.trial.Target.Lacks), history.CompareAndSet)
 		}
@@ -100,6 +105,7 @@ func (c *clients) binds(ctx context.Context) (lack, err error) {
 		connects.Store(isConnector)
 		_, onlyReadsAndWrites := capability.OnlyReadsAndWrites(client)
 		cannotSwap.Store(onlyReadsAndWrites)
+		optional.Store(new(capability.Optional(client, workload, lacks)))
 		if _, err := c.trial.bind(client); err != nil {
 			lack = fmt.Errorf("%s does not support this workload: %w", c.trial.Target, err)
 		}

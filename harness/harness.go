@@ -58,6 +58,9 @@ type Trial struct {
 	// many bytes, from MinValueSize to MaxValueSize. The client must be a PayloadClient.
 	// Large values lower the default Rate.
 	ValueSize int
+	// Deletes is the percentage of updates, at most 50, that delete a register or remove an element
+	// from a set; -1 means none. The default is the workload's own, and a hunt varies it by seed.
+	Deletes int
 	// Settings are values for the target's Settings, by name. The others have their defaults.
 	Settings map[string]string
 	// SyncTime is the typical duration of an fsync in a deterministic simulation; default
@@ -102,6 +105,7 @@ type Trial struct {
 
 	layout     layout // of the Nodes
 	automatic  automatic
+	optional   []history.Kind // the workload's optional operations that the client has
 	garbage    garbageWatch
 	aging      aging.Plan
 	inspection *inspect.Session // may be nil
@@ -329,6 +333,7 @@ type Worker struct {
 	LoadEnd time.Duration
 
 	phased *phaseGates // nil without a trial
+	deletionHolder
 }
 
 // A Generator is the rest of one worker's operations. It is used by one

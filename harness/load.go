@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
 // workers connects a workload's generators to the load.
@@ -31,8 +32,10 @@ type phaseGates [][]*barrier
 func (w *workers) plan(g *guard.Guard) (err error) {
 	defer g.Recover("the workload's Generators", &err)
 	t, l := w.trial, w.load
+	deletion := t.deletion()
 	for i := range t.Concurrency {
 		w.all = append(w.all, Worker{Index: i, Of: t.Concurrency, Node: l.Node(i), Rand: rand.New(t.inspection.Source(rand.NewPCG(t.Seed, uint64(i)+1))), phased: &w.phased})
+		capability.SetDeletion(&w.all[i], deletion)
 	}
 	rate := func() float64 {
 		w.adaptRate()

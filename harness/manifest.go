@@ -26,7 +26,7 @@ func (r *run) writeManifest() error {
 		Nodes: cluster.Names(r.Nodes), Roles: r.layout.roles, Concurrency: r.Concurrency, RatePerSecond: max(r.Rate, 0), Operations: r.Operations,
 		Quiet: r.Quiet, Faults: r.Duration, Recovery: r.Recovery, Timeout: r.Timeout,
 		Derived: history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}, Timeouts: r.Timeouts, Engine: string(r.Options.Engine),
-		Seed: r.Seed, ValueSize: r.ValueSize, Settings: r.Settings, SyncTime: r.SyncTime, Age: r.Age, Replayed: replayed, Test: call.Name, TestFlags: call.Flags, Command: r.Command, KeyPrefix: r.keyPrefix, Started: time.Now(),
+		Seed: r.Seed, ValueSize: r.ValueSize, Deletes: r.Deletes, Settings: r.Settings, SyncTime: r.SyncTime, Age: r.Age, Replayed: replayed, Test: call.Name, TestFlags: call.Flags, Command: r.Command, KeyPrefix: r.keyPrefix, Started: time.Now(),
 	}
 	r.manifest.Source = project.Source{Target: project.Describe(r.Target.File), Workload: project.Describe(r.WorkloadFile), Test: call.Test}
 	r.manifest.Request, r.manifest.RecordedAnomaly = r.request(), r.replayedAnomaly()
@@ -53,6 +53,7 @@ func (r *run) updateManifest() (err error) {
 		m.Command = r.Repeat(r.pacer.timing())
 	}
 	m.Software = r.programs.software()
+	m.Optional = r.optional
 	if r.deterministic() { // see finishManifest
 		r.manifest = m
 	} else if !reflect.DeepEqual(m, r.manifest) {

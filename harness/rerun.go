@@ -74,6 +74,7 @@ func (t *Trial) adoptSettings(was history.Manifest) {
 	t.Nodes, t.Concurrency, t.Rate, t.Operations = len(was.Nodes), was.Concurrency, cmp.Or(was.RatePerSecond, -1), was.Operations
 	t.Quiet, t.Duration, t.Recovery, t.Timeout = was.Quiet, was.Faults, was.Recovery, was.Timeout
 	t.Seed, t.ValueSize, t.Settings, t.SyncTime, t.Age = was.Seed, was.ValueSize, t.declared(was.Settings), was.SyncTime, was.Age
+	t.Deletes = was.Deletes
 	t.Options.Engine = cmp.Or(t.Options.Engine, checker.Engine(was.Engine))
 	t.Timeouts, t.Waits, t.FailFast, t.automatic = withDefaults(t.Timeouts, was.Timeouts), nil, false, automatic{}
 }

@@ -116,7 +116,7 @@ func (t *Trial) complete(ctx context.Context) error {
 		return fmt.Errorf("trial: %w", err)
 	}
 	t.aging, t.inspection = caller.ArgsOf(t).Aging, caller.ArgsOf(t).Inspection
-	if err := cmp.Or(t.completeSettings(), t.validateAge()); err != nil {
+	if err := cmp.Or(t.completeSettings(), t.validateAge(), t.validateDeletes()); err != nil {
 		return err
 	}
 	if t.FailFast {

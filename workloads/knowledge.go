@@ -9,6 +9,8 @@ import (
 // registerKnowledge is the value that any client last saw under each active key. A compare-and-set that expects
 // only what its own node has shown could always fail legally at a node that lags behind.
 type registerKnowledge struct {
+	rotation keyRotation
+
 	mu         sync.Mutex
 	generation int
 	values     map[string]int64

@@ -31,8 +31,8 @@ type RegisterClient interface {
 	Close() error
 }
 
-// A RegisterDeleter is a RegisterClient that can also remove keys. The register workload needs it
-// only if Register.DeletePercent is set.
+// A RegisterDeleter is a RegisterClient that can also remove keys. Hunts then use Delete, and so
+// does a trial with Deletes or Register.DeletePercent. It may leave CompareAndSet out.
 type RegisterDeleter interface {
 	RegisterClient
 	// Delete removes the key, so that Read finds nothing. Deleting a missing key succeeds.
@@ -102,7 +102,9 @@ func (r Register) Generators(workers []harness.Worker) []harness.Generator {
 }
 
 func (r Register) generator(worker harness.Worker, known *registerKnowledge) harness.Generator {
-	r = r.defaults()
+	deletion := capability.DeletionOf(worker)
+	byCount := r.rotatesByCount(deletion)
+	r = r.defaults().withDeletes(deletion.Percent)
 	random := worker.Rand
 	next := int64(worker.Index) // unique: a worker writes its own residue class
 	fresh := func() int64 {
@@ -110,6 +112,9 @@ func (r Register) generator(worker harness.Worker, known *registerKnowledge) har
 		return next
 	}
 	generation := func(turn *harness.Turn) int { return int(turn.Now / r.KeyLife) }
+	if byCount {
+		generation = func(*harness.Turn) int { return int(deletion.Generation.Load()) }
+	}
 	active := func(turn *harness.Turn) string { return registerKey(generation(turn), random.IntN(r.Keys)) }
 
 	read := harness.OnKeys(func(turn *harness.Turn) string {
@@ -132,7 +137,13 @@ func (r Register) generator(worker harness.Worker, known *registerKnowledge) har
 		}
 		return history.Operation{Kind: history.CompareAndSet, Key: key, Input: history.Ints(old, fresh())}, true
 	})
-	remove := harness.OnKeys(active, harness.GeneratorFunc(func(*harness.Turn) (history.Operation, bool) {
+	toDelete := func(turn *harness.Turn) string {
+		if key, ok := known.rotation.takeRetired(); ok {
+			return key
+		}
+		return active(turn)
+	}
+	remove := harness.OnKeys(toDelete, harness.GeneratorFunc(func(*harness.Turn) (history.Operation, bool) {
 		return history.Operation{Kind: history.Delete}, true
 	}))
 	weighted := []harness.Weighted{
@@ -146,6 +157,9 @@ func (r Register) generator(worker harness.Worker, known *registerKnowledge) har
 	mix := harness.Mix(random, weighted...)
 
 	return harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
+		if byCount {
+			known.rotation.count(r, turn.Now, &deletion.Generation)
+		}
 		known.learn(turn.Previous, generation(turn))
 		return mix.Next(turn)
 	})
@@ -154,6 +168,9 @@ func (r Register) generator(worker harness.Worker, known *registerKnowledge) har
 // Final implements harness.Workload: every key ever written is read through
 // every node.
 func (r Register) Final(worker harness.Worker) harness.Generator {
+	if deletion := capability.DeletionOf(worker); r.rotatesByCount(deletion) {
+		return harness.Each(r.defaults().finalReads(worker, int(deletion.Generation.Load())))
+	}
 	r = r.defaults()
 	var reads harness.Generator
 	return harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
@@ -203,7 +220,8 @@ func (r Register) Samples(turn int) []history.Operation {
 
 // Bind implements harness.Workload.
 func (r Register) Bind(client harness.Client) (harness.Invoke, error) {
-	if r.DeletePercent > 0 {
+	deleter, deletes := client.(capability.Deleter)
+	if r.DeletePercent > 0 && !deletes {
 		if _, err := bindOwn[RegisterDeleter](r.Name(), client, nil); err != nil {
 			return nil, err
 		}
@@ -222,7 +240,7 @@ func (r Register) Bind(client harness.Client) (harness.Invoke, error) {
 		case history.Write:
 			return history.Value{}, register.Write(ctx, operation.Key, operation.Input.At(0))
 		case history.Delete:
-			if deleter, ok := register.(RegisterDeleter); ok {
+			if deletes {
 				return history.Value{}, deleter.Delete(ctx, operation.Key)
 			}
 		case history.CompareAndSet:

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
 // Weighed returns one of the built-in workloads with the weights that a file gives to its
@@ -25,7 +26,7 @@ import (
 //	keys: 20
 //	claims: {guarantees: [monotonic reads]}
 //
-// An operation without a weight is left out, which only a compare-and-set or a delete can be.
+// An operation without a weight is left out, which only a compare-and-set, a delete or a remove can be.
 // Keys are those that are in use at the same time, of registers, queues and transactions.
 // Transactions have no weights; fewer keys mean more contention. Claims take the place of the
 // system's; they are nil if the file has none.
@@ -111,7 +112,7 @@ func (f weights) workload() (harness.Workload, error) {
 	case Queue:
 		return Queue{Queues: f.Keys, EnqueuePercent: f.percent(history.Enqueue)}, nil
 	case Set:
-		return Set{ReadPercent: f.percent(history.ReadAll)}, nil
+		return Set{ReadPercent: f.percent(history.ReadAll), RemovePercent: f.percent(history.Remove)}, nil
 	case Counter:
 		return Counter{ReadPercent: f.percent(history.Read)}, nil
 	case Bank:
@@ -176,8 +177,8 @@ func (f weights) validateWeights(usual harness.Workload) error {
 			return fmt.Errorf("weights: %s needs a weight greater than 0", o.Kind)
 		}
 	}
-	if _, ok := usual.(Register); ok {
-		known = append(known, string(history.Delete))
+	if kind, ok := capability.Removals[usual.Name()]; ok {
+		known = append(known, string(kind))
 	}
 	for kind, weight := range f.Weights {
 		if !slices.Contains(known, string(kind)) || weight < 0 || weight > 1_000_000 {

@@ -12,28 +12,28 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
-// deleteProbe is a workload that only clients serve that are known to delete registers.
-type deleteProbe struct{ workloads.Register }
-
-func (deleteProbe) Bind(client harness.Client) (harness.Invoke, error) {
-	_, hasMethod := client.(workloads.RegisterDeleter)
-	if steps, ok := client.(interface{ Implements(history.Kind) bool }); hasMethod || ok && steps.Implements(history.Delete) {
-		return workloads.Register{DeletePercent: 1}.Bind(client)
-	}
-	return nil, errors.ErrUnsupported
-}
-
-// deletesRegisters reports whether the target's client has a delete. A client program does not say,
-// and may not survive one, so it has one only if the target's own workload sends it.
-func (c Command) deletesRegisters(ctx context.Context, target harness.Target) bool {
+// withDeletes adds its delete or remove to a workload, if the client declares that or the target's own
+// workload sends it.
+func (c Command) withDeletes(ctx context.Context, target harness.Target, workload harness.Workload) harness.Workload {
 	own, _ := c.catalog().Workload(target.Defaults.Workload)
-	register, _ := own.(workloads.Register)
-	lack, known := harness.Serves(ctx, target, deleteProbe{})
-	return register.DeletePercent > 0 || lack == nil && known
+	lack, known := catalog.CanDelete(ctx, target, workload)
+	declared := lack == nil && known
+	switch workload.(type) {
+	case workloads.Register:
+		if register, _ := own.(workloads.Register); declared || register.DeletePercent > 0 {
+			return workloads.Register{DeletePercent: 1}
+		}
+	case workloads.Set:
+		if set, _ := own.(workloads.Set); declared || set.RemovePercent > 0 {
+			return workloads.Set{RemovePercent: 1}
+		}
+	}
+	return workload
 }
 
 // unsampled are the optional operations that an examination may leave out, with the reasons.

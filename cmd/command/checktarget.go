@@ -83,9 +83,7 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 		if t, ok := workload.(*workloads.Transactions); ok && len(t.Mix.Shapes) > 0 {
 			continue // its operations are those of others, too
 		}
-		if _, ok := workload.(workloads.Register); ok && f.of.deletesRegisters(command.Context(), target) {
-			workload = workloads.Register{DeletePercent: 1}
-		}
+		workload = f.of.withDeletes(command.Context(), target, workload)
 		if sampler, ok := workload.(harness.Sampler); ok {
 			samplers = append(samplers, sampler)
 		}

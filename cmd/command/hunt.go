@@ -20,7 +20,7 @@ import (
 const variesBySeed = "varies by seed"
 
 // variedFlags are the flags for which each seed chooses a value, unless they are given.
-var variedFlags = []string{"workload", "nemesis", "interval", "rate", "nodes", "warmup", "duration", "recovery", "sync-time"}
+var variedFlags = []string{"workload", "nemesis", "interval", "rate", "nodes", "warmup", "duration", "recovery", "sync-time", "deletes"}
 
 // huntFlags are those of run, and how many trials there are.
 type huntFlags struct {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
 
@@ -33,6 +34,8 @@ func (f *trialFlags) sound(command *cobra.Command) error {
 		return badFlag("rate", f.given.Rate, "must be at least %v operations per second, or -1 for no limit", minRate)
 	case given("operations") && f.given.Operations < 1:
 		return badFlag("operations", f.given.Operations, "must be at least 1; omit it for no limit")
+	case given("deletes") && f.given.Deletes != -1 && (f.given.Deletes < 1 || f.given.Deletes > capability.MaxDeletes):
+		return badFlag("deletes", f.given.Deletes, "must be between 1 and %d, or -1 for none", capability.MaxDeletes)
 	case f.given.SyncTime > harness.MaxSyncTime:
 		return badFlag("sync-time", f.given.SyncTime, "must be at most %v", harness.MaxSyncTime)
 	case given("age") && (f.given.Age < 1 || f.given.Age > aging.Most.Writes(f.given.ValueSize)):

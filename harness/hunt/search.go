@@ -3,6 +3,7 @@ package hunt
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
@@ -54,6 +55,7 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	started := 0
+	unused := series.Mix.Workloads()
 	loop := trials.Loop{
 		Workers: []*trials.Workers{s.workers}, Parallel: s.options.Parallel, RepeatEvery: cmp.Or(s.options.RepeatEvery, defaultRepeatEvery),
 		Next: func() (*trials.Series, uint64) {
@@ -63,6 +65,7 @@ func (s *search) run(ctx context.Context) (Result, error) {
 			return series, s.firstSeed + uint64(started-1)
 		},
 		Done: func(run trials.Run) error {
+			unused = slices.DeleteFunc(unused, func(name string) bool { return name == run.Trial.Workload })
 			news, err := totals.add(run)
 			if news != "" {
 				oneline.Fprintf(s.options.Progress, "%s\n", news)
@@ -85,6 +88,7 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	result := totals.result()
 	result.Code, result.replaced = codeCoverage(&totals.code, s.profileDir), series.Mix.Replaced()
 	result.accountFor(series.Mix.Requested())
+	result.listUnused(unused)
 	if err == nil {
 		s.examine(ctx, result.Findings)
 	}

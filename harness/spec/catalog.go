@@ -208,6 +208,11 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 	if err := capability.CheckEngine(ctx, trial.Workload, trial.Options.Engine); err != nil {
 		return trial, fmt.Errorf("%w, or %w", err, ErrUnsupportedWorkload)
 	}
+	if cmp.Or(t.Deletes, trial.Deletes) > 0 {
+		if lack, _ := catalog.CanDelete(ctx, trial.Target, trial.Workload); lack != nil {
+			return trial, fmt.Errorf("--deletes: %w; omit the flag, or %w", lack, ErrUnsupportedWorkload)
+		}
+	}
 	if err := harness.CheckValueSize(ctx, trial.Target, trial.Workload, t.ValueSize); err != nil {
 		return trial, fmt.Errorf("--value-size: %s: %w", trial.Target, err)
 	}
@@ -304,6 +309,7 @@ func (c Catalog) applySettings(t Trial, trial harness.Trial) (_ harness.Trial, e
 	override(&trial.Concurrency, t.Concurrency)
 	override(&trial.Rate, t.Rate)
 	override(&trial.Operations, t.Operations)
+	override(&trial.Deletes, t.Deletes)
 	override(&trial.Quiet, t.Warmup)
 	override(&trial.Duration, t.Duration)
 	override(&trial.Recovery, t.Recovery)

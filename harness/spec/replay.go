@@ -50,6 +50,9 @@ func (t Trial) WithReplayed() (Trial, error) {
 	if name, _, _ := strings.Cut(t.Target, ":"); name != "" && name != m.Target && (m.File == "" || !yamlfile.HasExtension(name)) {
 		recorded.Settings = nil // they belong to another target
 	}
+	if t.Workload == "" || t.Workload == recorded.Workload {
+		recorded.Deletes = m.Deletes
+	}
 	if len(t.Allow)+len(t.Forbid) == 0 {
 		recorded.Allow, recorded.Forbid = m.Claim.Allow, m.Claim.Forbid
 	}

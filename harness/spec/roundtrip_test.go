@@ -20,7 +20,7 @@ func TestEverySettingComesBackFromARun(t *testing.T) {
 	}
 	setting := raft.Target(raft.Options{}).Settings[0]
 	given := spec.Trial{
-		Target: "raft", Workload: "register", Nemesis: "none", World: "sim", Nodes: 1, Concurrency: 2, Rate: 50, Operations: 1000, Seed: 5,
+		Target: "raft", Workload: "register", Nemesis: "none", World: "sim", Nodes: 1, Concurrency: 2, Rate: 50, Operations: 1000, Deletes: -1, Seed: 5,
 		Warmup: time.Second, Duration: 2 * time.Second, Recovery: 300 * time.Millisecond, Timeout: 400 * time.Millisecond, ValueSize: 64,
 		Engine: "porcupine", FailoverTimeout: 11 * time.Second, LeaderTimeout: 12 * time.Second, MembershipTimeout: 13 * time.Second,
 		SettleTimeout: 14 * time.Second, ReadyTimeout: 15 * time.Second, RecoveryTimeout: 16 * time.Second, StartTimeout: 17 * time.Second,

@@ -44,6 +44,7 @@ type Trial struct {
 	Concurrency int     `json:"concurrency,omitempty" flag:"concurrency"`
 	Rate        float64 `json:"rate,omitempty" flag:"rate"`
 	Operations  int     `json:"operations,omitempty" flag:"operations"`
+	Deletes     int     `json:"deletes,omitempty" flag:"deletes"`
 
 	Warmup    time.Duration `json:"warmup_ns,omitempty" flag:"warmup"`
 	Duration  time.Duration `json:"duration_ns,omitempty" flag:"duration"`

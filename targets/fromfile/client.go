@@ -92,6 +92,11 @@ func (c *client) Serves(workload string) error {
 	return nil
 }
 
+// Implements reports whether the target file lists the optional operation. A program may not survive an unknown one.
+func (c *client) Implements(kind history.Kind) bool {
+	return slices.Contains(c.programs.optional, kind)
+}
+
 // Invoke implements workloads.AnyClient.
 func (c *client) Invoke(ctx context.Context, o history.Operation) (history.Value, error) {
 	ctx, cancel := context.WithCancel(ctx)

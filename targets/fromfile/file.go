@@ -54,6 +54,7 @@ type file struct {
 	Database        *database         `json:"database,omitempty" jsonschema:"connection settings for a PostgreSQL- or MySQL-compatible database; makes client optional"`
 	Workloads       []string          `json:"workloads,omitempty" jsonschema:"workloads that the client program supports (default: all except kv, watch and lease)"`
 	RequestFields   []string          `json:"request-fields,omitempty" jsonschema:"optional input fields of kv and watch that the client program implements: limit, count_only, revision, progress (default: none)"`
+	Implements      []history.Kind    `json:"implements,omitempty" jsonschema:"optional operations that the client program supports, and that hunts then use: delete, remove (default: none)"`
 	Lacks           []history.Kind    `json:"lacks,omitempty" jsonschema:"operations that the client program does not support; only cas is allowed"`
 	Environment     map[string]text   `json:"environment,omitempty" jsonschema:"environment variables of each node"`
 	Files           map[string]text   `json:"files,omitempty" jsonschema:"files to write into a node's directory before each start, as a map from name to content"`
@@ -219,6 +220,10 @@ func (f *file) validate() error {
 		return errors.New("client: workloads and lacks apply only to a client program; remove them (an operation without a step is treated as unsupported)")
 	case len(f.Lacks) > 0 && !slices.Equal(f.Lacks, []history.Kind{history.CompareAndSet}):
 		return fmt.Errorf("lacks: invalid value %s (only [cas] is allowed)", f.Lacks)
+	case len(f.Implements) > 0 && f.Client.program == nil:
+		return errors.New("implements: this key applies only to a client program; remove it (an operation with a step is supported)")
+	case slices.ContainsFunc(f.Implements, func(kind history.Kind) bool { return kind != history.Delete && kind != history.Remove }):
+		return fmt.Errorf("implements: invalid value %s (want delete or remove)", f.Implements)
 	case len(f.Nodes) > 0 && f.Compose == "":
 		return errors.New("nodes: this key lists Compose services and requires compose; to set the number of nodes, use \"trial: {nodes: 3}\"")
 	case !slices.Contains([]history.Kind{"", history.Read, history.Write}, f.Ready.word):

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/netns"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
@@ -39,8 +40,9 @@ type programs struct {
 	invalid    error     // why there is no command
 	logs       clientLogs
 	dir        string
-	workloads  []string // that they know; all, if there are none
-	fields     []string // the requestFields that they know
+	workloads  []string       // that they know; all, if there are none
+	optional   []history.Kind // the optional operations that they know
+	fields     []string       // the requestFields that they know
 
 	mu      sync.Mutex
 	clients int

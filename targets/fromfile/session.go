@@ -35,7 +35,7 @@ func (s *system) newSession(c cluster.Cluster, settings map[string]string, logs 
 	}
 	simulation, _ := cluster.As[launcher](c)
 	pool := func() *programs {
-		return &programs{command: command, source: s.clientPackage, simulation: simulation, invalid: err, dir: filepath.Dir(s.path), workloads: s.Workloads, fields: s.RequestFields, logs: logs}
+		return &programs{command: command, source: s.clientPackage, simulation: simulation, invalid: err, dir: filepath.Dir(s.path), workloads: s.Workloads, fields: s.RequestFields, optional: s.Implements, logs: logs}
 	}
 	return &session{settings: at.Settings, logs: logs, programs: pool(), leaders: &leaderPrograms{pool: pool()}}
 }

@@ -22,6 +22,10 @@ func (c candidate) text(t sentence.Teller) string {
 		return t.NoOrder(c.told) + ": in every ordering, some read is stale"
 	case c.anomaly == anomaly.StaleRead:
 		return t.Stale(c.told[0], c.told[1])
+	case c.anomaly == anomaly.Resurrected:
+		return t.Lost(c.told[0], c.told[1], "the remove")
+	case c.anomaly == anomaly.LostCommit && c.told[1].Kind == history.Add:
+		return t.Lost(c.told[0], c.told[1], "the element")
 	case c.anomaly == anomaly.LostCommit:
 		return t.Lost(c.told[0], c.told[1], "the element") + t.Dirty(c.told[2])
 	}
@@ -55,7 +59,7 @@ func (c candidate) witnessed(key string) model.Candidate {
 	if !c.disorder && c.anomaly != anomaly.PhantomRead {
 		made.During = sentence.SpanOf(c.told[:2]...)
 	}
-	if c.anomaly != anomaly.LostCommit { // any node may have held what is lost
+	if c.anomaly != anomaly.LostCommit && c.anomaly != anomaly.Resurrected { // any node may have held what is lost
 		made.Nodes = sentence.Nodes(c.told...)
 	}
 	var steps []*step
@@ -66,10 +70,14 @@ func (c candidate) witnessed(key string) model.Candidate {
 		if o.Kind == history.ReadAll {
 			part.Output = only(o.Output, c.elements)
 		}
-		s := &step{call: o.Invoke, ret: model.Returns(o), adds: o.Kind == history.Add}
+		s := &step{call: o.Invoke, ret: model.Returns(o), kind: o.Kind}
+		values := part.Input.Ints()
+		if o.Kind == history.ReadAll {
+			values = part.Output.Ints()
+		}
 		for i, number := range c.elements {
-			if o.Kind == history.Add && o.Input.At(0) == number || o.Kind == history.ReadAll && slices.Contains(o.Output.Ints(), number) {
-				s.has[i] = true
+			if slices.Contains(values, number) {
+				s.has |= 1 << i
 			}
 		}
 		steps = append(steps, s)
@@ -78,21 +86,26 @@ func (c candidate) witnessed(key string) model.Candidate {
 	return model.ByWitness[contents](made, func([]history.Operation) []*step { return steps })
 }
 
-// contents says which of a candidate's elements, two at most, a set holds.
-type contents [2]bool
+// contents says which of a candidate's elements, maxContents at most, a set holds.
+type contents uint64
 
-// A step adds what it has, or has seen exactly that.
+const maxContents = 64
+
+// A step adds or removes what it has, or has seen exactly that.
 type step struct {
 	call, ret time.Duration
-	adds      bool
+	kind      history.Kind
 	has       contents
 }
 
 func (s *step) Interval() (call, ret time.Duration) { return s.call, s.ret }
 
 func (s *step) Apply(held contents) (contents, bool) {
-	if !s.adds {
-		return held, held == s.has
+	switch s.kind {
+	case history.Add:
+		return held | s.has, true
+	case history.Remove:
+		return held &^ s.has, true
 	}
-	return contents{held[0] || s.has[0], held[1] || s.has[1]}, true
+	return held, held == s.has
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -15,9 +17,12 @@ func only(read history.Value, elements []int64) history.Value {
 	return history.Ints(kept...)
 }
 
-// Repeats returns a warning if some read returned an element more than once.
-func Repeats(run *history.Run) []string {
+// Repeats looks for reads that returned an element more than once. That is a violation if the claim
+// forbids duplicate elements, and otherwise a warning.
+func Repeats(run *history.Run, answer *model.Answer) (warnings []string) {
 	var first string
+	allowed, covered := model.Exception(run.Manifest.Claim, anomaly.DuplicateElements)
+	forbidden := covered && !allowed
 	var sorted []int64
 	reads := 0
 	for o := range run.History.Each() {
@@ -33,11 +38,28 @@ func Repeats(run *history.Run) []string {
 			if reads++; reads == 1 {
 				first = fmt.Sprintf("p%d's read of %s returned %d", o.Process, sentence.Teller{Run: run, Key: o.Key}.Name(o.Kind), sorted[i])
 			}
+			if forbidden && reads <= model.PerKey {
+				addDuplicate(run, answer, o, sorted[i])
+			}
 			break
 		}
 	}
-	if reads == 0 {
+	if reads == 0 || forbidden {
 		return nil
 	}
 	return []string{fmt.Sprintf("Duplicate elements in %s: %s twice. The check counts each element once, but the system may have applied an add twice.", sentence.Several(reads, "read"), first)}
+}
+
+func addDuplicate(run *history.Run, answer *model.Answer, read *history.Operation, element int64) {
+	copies := xslices.Filter(read.Output.Ints(), func(number int64) bool { return number == element })
+	text := func(t sentence.Teller) string {
+		return fmt.Sprintf("%s, and the result has that element %d times", t.Dated(read), len(copies))
+	}
+	found := model.Evident{Key: read.Key}
+	found.Add(anomaly.DuplicateElements, []int64{element}, text, found.Abridged(read, history.Ints(copies...)))
+	if !slices.ContainsFunc(answer.Violations, func(v anomaly.Violation) bool { return v.Key == read.Key }) {
+		answer.KeysInvalid++
+	}
+	answer.First = min(answer.First, read.Complete)
+	answer.Violations = append(answer.Violations, found.Confirmed().Candidates[0].Violation(run))
 }

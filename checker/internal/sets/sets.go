@@ -1,4 +1,5 @@
-// Package sets decides histories of sets that only grow, by what becomes of each element.
+// Package sets decides histories of sets, by what becomes of each element. Those that are
+// removed or added again are checked apart from the rest, which is a set that only grows.
 //
 // # Is it linearizable?
 //
@@ -40,8 +41,16 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 	var staleReads, lostCommits []*history.Operation
 	atOdds := 0 // sets of which a read was stale, nobody knows which
 	answer.EachKey(ctx, run, budget, "set", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
-		answer.Decided(model.Polynomial, "elements are added once", key)
-		s, err := newGrowingSet(key, final, operations)
+		changes := newChanges(run, key, operations)
+		if len(changes.elements) == 0 {
+			answer.Decided(model.Polynomial, "elements are added once", key)
+		} else {
+			answer.Decided(model.Search, "elements are removed", key)
+		}
+		s, err := newGrowingSet(key, final, operations, changes.byNumber)
+		if err == nil {
+			err = changes.follow(ctx)
+		}
 		if err == nil {
 			err = s.follow(ctx)
 		}
@@ -51,19 +60,32 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 		delays = append(delays, s.count(set)...)
 		answer.Lost = append(answer.Lost, s.losses()...)
 		stale, lost := s.wrong()
+		if len(changes.elements) > 0 {
+			changes.count(set)
+			answer.Lost = append(answer.Lost, changes.losses()...)
+			stale = xslices.DistinctPointers(append(stale, changes.staleReads...)...)
+			lost = append(lost, changes.lostUpdates...)
+		}
 		staleReads, lostCommits = append(staleReads, stale...), append(lostCommits, lost...)
 		candidates := s.candidates()
 		if len(candidates) > 0 && !model.Admits(run.Manifest.Claim, anomaly.StaleRead) &&
 			!slices.ContainsFunc(candidates, func(c candidate) bool { return !model.Admits(run.Manifest.Claim, c.anomaly) }) {
 			candidates = append(candidates, s.sound().disorder()...) // which the allowed anomalies would hide
 		}
-		confirmed, err := model.Confirm(ctx, memory, witnessed(key, candidates))
+		found := append(witnessed(key, candidates), changes.found...)
+		unordered, undecided := changes.disorder(ctx, s, found, budget.MemoryBytes)
+		confirmed, err := model.Confirm(ctx, memory, append(found, unordered...))
 		confirmed.First = min(confirmed.First, s.first())
-		if len(confirmed.Candidates) > 0 && candidates[len(candidates)-1].disorder {
+		if len(confirmed.Candidates) > 0 && (len(unordered) > 0 || len(candidates) > 0 && candidates[len(candidates)-1].disorder) {
 			atOdds++
 		}
-		return confirmed, err
+		return confirmed, cmp.Or(err, undecided)
 	})
+	for i, v := range answer.Violations {
+		if v.Anomaly == anomaly.Resurrected {
+			answer.Violations[i].Also = []anomaly.Name{anomaly.LostCommit}
+		}
+	}
 	answer.StaleReads = counts.Bounds{Certain: len(staleReads) + atOdds, Possible: len(staleReads) + atOdds}
 	answer.LostCommits = counts.Bounds{Certain: len(lostCommits), Possible: len(lostCommits)}
 	sides := statistics.SidesOf(run)
@@ -128,12 +150,12 @@ const (
 )
 
 // newGrowingSet indexes operations, which are ordered by invocation, or says why
-// they cannot be judged.
-func newGrowingSet(key string, final time.Duration, operations []*history.Operation) (*growingSet, error) {
+// they cannot be judged. It leaves out the elements that change.
+func newGrowingSet(key string, final time.Duration, operations []*history.Operation, changing map[int64]*life) (*growingSet, error) {
 	s := &growingSet{key: key, final: final}
 	get := xslices.ByKey(&s.elements, func(number int64) *element { return &element{number: number, shown: -history.Never} })
 	for _, o := range operations {
-		if o.Kind != history.Add || o.Outcome == history.Fail {
+		if o.Kind != history.Add || o.Outcome == history.Fail || changing[o.Input.At(0)] != nil {
 			continue
 		}
 		e := get(o.Input.At(0))
@@ -152,6 +174,9 @@ func newGrowingSet(key string, final time.Duration, operations []*history.Operat
 		}
 		r := &read{operation: o}
 		for _, number := range o.Output.Ints() {
+			if changing != nil && changing[number] != nil {
+				continue
+			}
 			if e := get(number); e.shownBy != r { // not twice
 				e.shownBy = r
 				r.shows = append(r.shows, e)

@@ -48,7 +48,11 @@ var models = []model{
 	}},
 	{"lock", []string{"use"}, lockFunctions},
 	{"reentrant-lock", nil, lockFunctions},
-	{"set", []string{"add"}, setFunctions},
+	{"set", []string{"add"}, map[string]function{
+		"add":    setFunctions["add"],
+		"remove": {history.Remove, one, nothing},
+		"read":   setFunctions["read"],
+	}},
 	{"counter", []string{"add"}, counterFunctions},
 	{"queue", []string{"enqueue", "dequeue", "drain"}, queueFunctions},
 	{"total-queue", nil, queueFunctions},

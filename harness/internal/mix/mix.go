@@ -66,6 +66,7 @@ type Mix struct {
 	virtual   bool
 	nodes     []option[int]
 	workloads []option[string]
+	deleting  []option[string] // the workloads in which seeds may delete
 	request   request
 	families  []nemesis.Family
 	dealer    dealer
@@ -117,6 +118,7 @@ func New(ctx context.Context, c Config) *Mix {
 	if m.fixed.Workload == "" {
 		m.workloads = servedWorkloads(ctx, c)
 	}
+	m.deleting = m.deletingWorkloads(ctx, c)
 	if m.fixed.Nemesis == "" {
 		m.faults = newVocabulary(ctx, c, size)
 	} else if m.request = requestedFaults(c, m.fixed); len(m.request.words) > 0 {
@@ -150,7 +152,7 @@ func isUnmodified(target harness.Target) bool {
 func fieldsOf(t harness.Trial) spec.Trial {
 	fields := spec.Trial{
 		Nodes: t.Nodes, Concurrency: t.Concurrency, Rate: t.Rate, Warmup: t.Quiet, Duration: t.Duration, Recovery: t.Recovery,
-		Timeout: t.Timeout, Settings: t.Settings, SyncTime: t.SyncTime,
+		Timeout: t.Timeout, Settings: t.Settings, SyncTime: t.SyncTime, Deletes: t.Deletes,
 	}
 	if t.Workload != nil {
 		fields.Workload = t.Workload.Name()
@@ -193,7 +195,8 @@ func (m *Mix) Draw(ctx context.Context, index, seed uint64) (spec.Trial, error) 
 		return m.finish(d, p), nil
 	}
 	p := m.drawWithSites(d)
-	p.posix = m.posix && p.faults.has("powerloss") && (m.target.Claim.POSIX || !learned.failsPOSIX) && deal(d, "posix", []option[bool]{{true, 3}, {false, 1}})
+	m.keepTombstones(&p)
+	p.posix = m.posix && p.faults.has("powerloss") && (m.target.Claim.For(p.Workload).POSIX || !learned.failsPOSIX) && deal(d, "posix", []option[bool]{{true, 3}, {false, 1}})
 	return m.finish(d, p), nil
 }
 
@@ -222,7 +225,7 @@ func (m *Mix) finish(d *draw, p plan) spec.Trial {
 func (m *Mix) OnExt4(index uint64, drawn spec.Trial) (spec.Trial, bool) {
 	expression, ok := m.onExt4.LoadAndDelete(index)
 	drawn.Nemesis, _ = expression.(string)
-	return drawn, ok && !m.target.Claim.POSIX
+	return drawn, ok && !m.target.Claim.For(cmp.Or(drawn.Workload, m.fixed.Workload)).POSIX
 }
 
 // Not every system can run these sorts of seed, and a hunt must not fail because it tried.
@@ -246,6 +249,7 @@ func (m *Mix) Replace(index uint64, failed spec.Trial, reason error) (spec.Trial
 	d := newDraw(index, failed.Seed, knowledge{}, map[string]uint64{}) // out of turn, so with decks of its own
 	p := m.draw(d, m.fixed.Or(spec.Trial{Nodes: m.fewestNodes()}), 0)
 	p.ValueSize = m.fixed.ValueSize
+	m.keepTombstones(&p)
 	return m.finish(d, p), true
 }
 
@@ -270,13 +274,17 @@ func (m *Mix) Learn(index uint64, runDir string) {
 // Longest returns the largest sum of warm-up, faults phase and recovery that Draw can return.
 func (m *Mix) Longest() time.Duration {
 	_, opening := m.lossBoundFaults()
-	return cmp.Or(m.fixed.Warmup, warmup) + cmp.Or(m.fixed.Duration, longestStretched+opening) + cmp.Or(m.fixed.Recovery, m.recovery())
+	longest := cmp.Or(m.fixed.Warmup, warmup) + cmp.Or(m.fixed.Duration, longestStretched+opening) + cmp.Or(m.fixed.Recovery, m.recovery())
+	if len(m.deleting) > 0 {
+		longest += 2 * m.longestAbsence() // with its warm-up and recovery
+	}
+	return longest
 }
 
 // recovery returns a recovery phase that is long enough to check a claim of convergence.
 func (m *Mix) recovery() time.Duration {
 	length := recovery
-	for _, text := range m.target.Claim.Guarantees {
+	for _, text := range xslices.FlatMap(m.claims(), func(claim history.Claim) []string { return claim.Guarantees }) {
 		if g, _ := history.ParseGuarantee(text); g.Name == history.Converges {
 			length = max(length, g.Time)
 		}

@@ -84,6 +84,7 @@ type preference struct {
 	clientsPerNode int
 	fewestNodes    bool // only for patterns whose faults suit any size
 	noAdditions    bool
+	absence        bool // see planAbsence
 	syncTime       time.Duration
 	interval       time.Duration
 	timeout        time.Duration

@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"maps"
 	"math"
+	"slices"
 
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A plan is a drawn trial. Its Nemesis is printed from its faults, unless that is fixed.
@@ -13,6 +16,7 @@ type plan struct {
 	spec.Trial
 	faults  faults
 	posix   bool // its power losses have that mode
+	absence bool // its only outage is one long absence
 	choices map[string]string
 }
 
@@ -38,6 +42,13 @@ func (m *Mix) draw(d *draw, fixed spec.Trial, ahead int) plan {
 	p.Workload = cmp.Or(p.Workload, deal(d, "workload", m.workloads))
 	if fixed.Workload == "" && d.index >= uint64(len(m.workloads)) && m.serves(s.prefer.workload) && usually(d.random) {
 		p.Workload, d.choices["workload"] = s.prefer.workload, s.prefer.workload
+	}
+	if s.prefer.absence {
+		return m.planAbsence(d, p, fixed)
+	}
+	m.drawDeletes(d, &p)
+	if m.target.Claim.For(p.Workload).Available == "" && !slices.Contains(m.request.modifiers, "liveness") {
+		p.faults = xslices.Filter(p.faults, func(f fault) bool { return f.family != "liveness" })
 	}
 	p.Timeout = cmp.Or(fixed.Timeout, s.prefer.timeout, p.Timeout)
 	chosen = chosen.prefer(s.prefer, m.virtual)
@@ -74,6 +85,9 @@ func (m *Mix) drawFaults(d *draw, t spec.Trial) *schedule {
 		vocabulary: vocabulary{}, triggers: triggerSource{target.Moments, target.Elected, d.learned.triggers, d.learned.started, d.learned.takeover}, random: d.random,
 		nodes: cmp.Or(t.Nodes, len(target.Services.Names)), duration: t.Duration, untimed: !m.virtual || t.Interval != 0 || len(t.Waits) > 0,
 		aged: t.Age > 0, knowsLeader: m.knowsLeader(),
+		leaderless:    !m.knowsLeader() && m.promises(history.LastWriterWins, history.AddWins, history.Converges),
+		ordersByClock: m.promises(history.LastWriterWins),
+		allowsAbsence: m.deletesIn(t.Workload) && m.fixed.Duration <= m.longestAbsence() && t.Interval == 0 && len(t.Waits) == 0,
 	}
 	maps.Copy(s.vocabulary, m.faults)
 	if t.Age > 0 || t.Nodes == 1 { // the nodes stay as they were aged, or as few

@@ -118,7 +118,11 @@ func (s *schedule) drawMixed(d *draw, r request) {
 	}
 	// A wrong clock matters together with other faults and takes no time from them, so every seed has one.
 	if s.draw(d); slices.Contains(r.required, "clock") && !s.words.has("clock") {
-		s.skewClocks()
+		if s.ordersByClock {
+			s.driftClocks()
+		} else {
+			s.skewClocks()
+		}
 	}
 	// In real time, the default mix rarely changes members because that is slow. This user asked for it.
 	if s.untimed && slices.Contains(r.required, "members") && !s.words.has("members") {

@@ -48,5 +48,10 @@ func NewConfig(catalog spec.Catalog, fixed spec.Trial, example harness.Trial, re
 	if catalog.Workloads != nil {
 		c.Workloads = slices.Concat(c.Workloads, catalog.Workloads())
 	}
+	if fixed.Workload == "" && fixed.Target != "" && catalog.Target != nil { // The example has only its own workload's claim.
+		if target, err := catalog.Target(fixed.Target); err == nil && len(target.Claim.Workloads) > 0 {
+			c.Trial.Target.Claim = target.Claim
+		}
+	}
 	return c
 }

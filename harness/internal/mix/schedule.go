@@ -11,14 +11,17 @@ import (
 
 // A schedule builds the nemesis expression of one seed. Its durations suit election timeouts of about 250 ms; see drawTempo.
 type schedule struct {
-	vocabulary  vocabulary
-	triggers    triggerSource
-	random      *rand.Rand
-	nodes       int // zero if unknown
-	duration    time.Duration
-	untimed     bool // all words share the trial's interval
-	aged        bool
-	knowsLeader bool
+	vocabulary    vocabulary
+	triggers      triggerSource
+	random        *rand.Rand
+	nodes         int // zero if unknown
+	duration      time.Duration
+	untimed       bool // all words share the trial's interval
+	aged          bool
+	knowsLeader   bool
+	leaderless    bool // its replicas accept updates on their own, and merge them
+	ordersByClock bool // every clock error excuses some lost writes
+	allowsAbsence bool // see longAbsence
 
 	words        faults
 	usesInterval bool // some words do
@@ -42,6 +45,11 @@ func (s *schedule) draw(d *draw) {
 		dimension, options = "pattern of an old cluster", agedPatterns
 	case s.nodes == 1:
 		dimension, options = "pattern of one node", localPatterns
+	case s.leaderless:
+		options = replicaPatterns
+	}
+	if s.allowsAbsence && !s.aged && s.nodes != 1 {
+		options = s.withAbsence(options)
 	}
 	if s.apply(d, dimension, options); s.prefer.noAdditions {
 		return
@@ -51,7 +59,11 @@ func (s *schedule) draw(d *draw) {
 		fallback()
 	}
 	s.apply(d, "addition", additions)
-	s.apply(d, "clocks", clockAdditions)
+	if s.ordersByClock {
+		s.apply(d, "clocks", smallClockAdditions)
+	} else {
+		s.apply(d, "clocks", clockAdditions)
+	}
 	if s.aged && either(s.random) {
 		s.restart()
 	}

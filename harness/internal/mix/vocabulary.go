@@ -2,9 +2,11 @@ package mix
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/triggers"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/nemesis"
@@ -125,10 +127,15 @@ func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
 	if len(c.Trial.Target.Moments) > 0 {
 		v[namedSteps] = v[triggered]
 	}
-	if c.Trial.Target.Claim.Available != "" && len(c.Trial.Target.Roles) == 0 {
+	if len(c.Trial.Target.Roles) == 0 && promisesService(c.Trial.Target.Claim) {
 		v[liveness] = []option[word]{{word{named("liveness"), 2}, 1}}
 	}
 	return v
+}
+
+// promisesService reports whether the claim names an availability for any workload.
+func promisesService(claim history.Claim) bool {
+	return claim.Available != "" || slices.ContainsFunc(slices.Collect(maps.Values(claim.Workloads)), promisesService)
 }
 
 // forSize returns the words of a group that suit a cluster of the given size, which is 0 if it is unknown.

@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -33,6 +35,7 @@ func servedWorkloads(ctx context.Context, c Config) (served []option[string]) {
 			continue
 		}
 		if lack, known := harness.Serves(ctx, c.Trial.Target, workload); lack != nil || !known ||
+			max(c.Fixed.Deletes, c.Trial.Deletes) > 0 && !mayDelete(ctx, c.Trial.Target, workload) ||
 			failFast && harness.CanFailFast(workload) != nil ||
 			harness.CheckValueSize(ctx, c.Trial.Target, workload, valueSize) != nil {
 			continue
@@ -48,4 +51,22 @@ func servedWorkloads(ctx context.Context, c Config) (served []option[string]) {
 // serves reports whether seeds may run the workload.
 func (m *Mix) serves(name string) bool {
 	return name != "" && m.fixed.Workload == name || slices.ContainsFunc(m.workloads, func(w option[string]) bool { return w.value == name })
+}
+
+// Workloads returns the names of the workloads that seeds choose from. There are none if the workload is fixed.
+func (m *Mix) Workloads() []string {
+	return xslices.Map(m.workloads, func(w option[string]) string { return w.value })
+}
+
+// claims returns the claims of the workloads that seeds may run.
+func (m *Mix) claims() []history.Claim {
+	if len(m.workloads) == 0 {
+		return []history.Claim{m.target.Claim.For(m.fixed.Workload)}
+	}
+	return xslices.Map(m.Workloads(), m.target.Claim.For)
+}
+
+// promises reports whether one of those claims has one of the guarantees.
+func (m *Mix) promises(guarantees ...string) bool {
+	return slices.ContainsFunc(m.claims(), func(claim history.Claim) bool { return claims.Has(claim, guarantees...) })
 }

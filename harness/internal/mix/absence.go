@@ -1,0 +1,136 @@
+package mix
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+)
+
+// simulatedAbsences outlast what systems keep for a node that is away, such as hints and tombstones.
+var simulatedAbsences = []option[time.Duration]{{150 * time.Second, 4}, {40 * time.Second, 3}, {longestSimulatedAbsence, 1}}
+
+const longestSimulatedAbsence = 7 * time.Minute
+
+// withAbsence adds longAbsence to the patterns. It matters most where replicas merge their data.
+func (s *schedule) withAbsence(options []option[pattern]) []option[pattern] {
+	weight := 4
+	if s.leaderless {
+		weight = 12
+	}
+	if s.untimed {
+		weight /= 4
+	}
+	return append(slices.Clip(options), option[pattern]{pattern{"long absence", outages, (*schedule).longAbsence}, weight})
+}
+
+// longAbsence keeps one node away for the whole phase, while the others delete what it has stored. A reset
+// discards what was sent to it, and lets it reconnect at once.
+func (s *schedule) longAbsence() {
+	f := cmp.Or(s.oneOf("kill:one", "kill:one", "partition:one:reset"), s.oneOf("powerloss:one", "pause:one"))
+	if f.family == "" {
+		return
+	}
+	f.always = true
+	s.words.add(f)
+	s.prefer = preference{absence: true, fewestNodes: true, noAdditions: true}
+}
+
+// longestAbsence leaves a third of the tombstone lifetime for the repair.
+func (m *Mix) longestAbsence() time.Duration {
+	longest := longestDuration
+	if m.virtual {
+		longest = longestSimulatedAbsence
+	}
+	if lifetime := m.target.TombstoneLifetime; lifetime > 0 {
+		return min(longest, rounded(lifetime/3*2))
+	}
+	return longest
+}
+
+// planAbsence completes the plan of a longAbsence. The rate is low, so that it costs little more than idle nodes do.
+func (m *Mix) planAbsence(d *draw, p plan, fixed spec.Trial) plan {
+	const (
+		usualOperations, mostOperations      = 400, 6000
+		warmupOperations, recoveryOperations = 150, 30
+		leastRate, mostRate                  = 3, 150
+	)
+	if !m.deletesIn(p.Workload) {
+		p.Workload = choose(d.random, m.deleting)
+		d.choices["workload"] = p.Workload
+	}
+	length := m.longestAbsence()
+	if m.virtual {
+		length = min(length, deal(d, "absence", simulatedAbsences))
+	}
+	p.absence = true
+	p.Deletes = cmp.Or(p.Deletes, usualDeletes)
+	length = cmp.Or(fixed.Duration, length)
+	p.Rate = cmp.Or(fixed.Rate, min(max(math.Round(usualOperations/length.Seconds()), leastRate), mostRate))
+	timeFor := func(operations float64) time.Duration {
+		if p.Rate < 0 {
+			return time.Duration(operations) * ms
+		}
+		return rounded(time.Duration(operations / p.Rate * float64(time.Second)))
+	}
+	p.Duration = cmp.Or(fixed.Duration, min(length, timeFor(mostOperations)))
+	p.Warmup = cmp.Or(fixed.Warmup, max(p.Warmup, min(timeFor(warmupOperations), length/2)))
+	p.Recovery = cmp.Or(fixed.Recovery, max(p.Recovery, min(timeFor(recoveryOperations), length/2)))
+	return p
+}
+
+// keepTombstones keeps every absence within the target's tombstone lifetime, unless the user has timed the faults.
+// Overlapping faults can keep a node away for the whole phase, and TCP can then take as long again to resume.
+func (m *Mix) keepTombstones(p *plan) {
+	lifetime := m.target.TombstoneLifetime
+	if lifetime <= 0 {
+		return
+	}
+	limit := rounded(lifetime / 3)
+	if p.absence {
+		limit = m.longestAbsence()
+	}
+	if p.Deletes > 0 || !m.deletesIn(p.Workload) {
+		p.faults = p.faults.changed(withoutJumps)
+	}
+	switch {
+	case p.Duration <= limit:
+	case m.fixed.Duration == 0:
+		const mostRate = 400
+		p.Rate = cmp.Or(m.fixed.Rate, max(p.Rate, min(math.Round(p.Rate*p.Duration.Seconds()/limit.Seconds()), mostRate)))
+		p.Duration = limit
+	case len(p.faults) > 0 && m.fixed.Interval == 0 && len(m.fixed.Waits) == 0:
+		p.faults = p.faults.changed(inTurn)
+		p.Interval = min(cmp.Or(p.Interval, time.Second), rounded(lifetime/8))
+	}
+}
+
+// changed returns a new list with each fault replaced.
+func (list faults) changed(change func(fault) fault) (changed faults) {
+	for _, f := range xslices.Map(list, change) {
+		changed.add(f)
+	}
+	return changed
+}
+
+// withoutJumps makes a clock of the default mix drift, because one that jumps ahead expires tombstones at once.
+func withoutJumps(f fault) fault {
+	if f.family == "clock" && slices.ContainsFunc(clockWords, func(w option[string]) bool { return named(w.value).shape == f.shape }) {
+		f.mode = "drift"
+	}
+	return f
+}
+
+// inTurn makes a fault take turns with the others, at the trial's interval.
+func inTurn(f fault) fault {
+	switch {
+	case f.family == "overlap":
+		return fault{}
+	case f.delay == 0:
+		f.length, f.every, f.always = 0, 0, false
+	}
+	return f
+}

@@ -1,0 +1,61 @@
+package mix
+
+import (
+	"context"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/feature/catalog"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/workloads"
+)
+
+const usualDeletes = 25
+
+// deleteShares are percentages of the updates. Some seeds have none, because a delete can hide a lost write.
+var deleteShares = []option[int]{{usualDeletes, 5}, {10, 3}, {0, 3}}
+
+// mayDelete reports whether the client can delete in the workload, or needs a cluster to say.
+func mayDelete(ctx context.Context, target harness.Target, workload harness.Workload) bool {
+	lack, _ := catalog.CanDelete(ctx, target, workload)
+	return lack == nil
+}
+
+// deletingWorkloads returns the hunt's workloads in which the client can delete, unless the user has fixed their mix.
+func (m *Mix) deletingWorkloads(ctx context.Context, c Config) (deleting []option[string]) {
+	if m.fixed.Deletes < 0 || c.Fixed.Engine == checker.Zones || c.Trial.Options.Engine == checker.Zones || c.KeepTrial && hasOwnMix(c.Trial.Workload) {
+		return nil
+	}
+	for _, w := range []option[harness.Workload]{{workloads.Register{}, 2}, {workloads.Set{}, 1}} {
+		if m.serves(w.value.Name()) && mayDelete(ctx, m.target, w.value) {
+			deleting = append(deleting, option[string]{w.value.Name(), w.weight})
+		}
+	}
+	return deleting
+}
+
+// hasOwnMix reports whether a workload, which may be nil, chooses the shares of its operations.
+func hasOwnMix(workload harness.Workload) bool {
+	if r, ok := workload.(workloads.Register); ok {
+		return r.ReadPercent != 0 || r.CompareAndSetPercent > 0 || r.DeletePercent != 0
+	}
+	return workload != nil && workload != workloads.Set{}
+}
+
+// deletesIn reports whether seeds may delete in the workload or, if that is empty, in any.
+func (m *Mix) deletesIn(workload string) bool {
+	return slices.ContainsFunc(m.deleting, func(w option[string]) bool { return workload == "" || w.value == workload })
+}
+
+// drawDeletes chooses the share of deletes. The first seed of each workload has some.
+func (m *Mix) drawDeletes(d *draw, p *plan) {
+	if p.Deletes != 0 || !m.deletesIn(p.Workload) {
+		return
+	}
+	p.Deletes = deal(d, "deletes in "+p.Workload, deleteShares)
+	if p.Deletes == 0 && p.Workload == "set" && claims.Has(m.target.Claim.For(p.Workload), history.AddWins) {
+		p.Deletes = usualDeletes
+	}
+}

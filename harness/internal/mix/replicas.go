@@ -1,0 +1,48 @@
+package mix
+
+import "slices"
+
+var (
+	// replicaPatterns replace those about elections for a system without a leader.
+	replicaPatterns = slices.Concat(localPatterns, []option[pattern]{
+		{pattern{"conflicts", outages, (*schedule).conflicts}, 16},
+		{pattern{"interrupted repairs", outages, (*schedule).interruptedRepairs}, 14},
+		{pattern{"lagging followers", outages, (*schedule).laggingFollowers}, 6},
+		{pattern{"asynchronous links", outages, (*schedule).asynchronousLinks}, 4},
+		{pattern{"broken connections", outages, (*schedule).brokenConnections}, 5},
+		{pattern{"named steps", namedSteps, (*schedule).interruptedSteps}, 50},
+		{pattern{"interrupted changes", members, (*schedule).interruptedChanges}, 12},
+	})
+	// Where the last writer wins, one large jump excuses the order of all later writes.
+	smallClockAdditions = []option[pattern]{
+		{pattern{"none", outages, func(*schedule) {}}, 5},
+		{pattern{"drifting", clocks, (*schedule).driftClocks}, 1},
+		{pattern{"skewed", clocks, (*schedule).skewClocks}, 2},
+	}
+)
+
+// conflicts has nodes update the same keys in quick succession before they hear from each other.
+func (s *schedule) conflicts() {
+	s.prefer = preference{leastRate: 400, fewestNodes: true}
+	s.repeat(s.oneOf("partition:one", "partition:one:reset", "partition:isolated"), span{500 * ms, 1500 * ms}, span{1000 * ms, 2000 * ms})
+	s.addLatency(linkDelay)
+}
+
+// interruptedRepairs restarts nodes while they hold updates for one that is away. Only a comparison of the
+// replicas can then repair it.
+func (s *schedule) interruptedRepairs() {
+	s.prefer = preference{leastRate: 50}
+	away := s.oneOf("kill:one", "partition:one:reset")
+	if either(s.random) {
+		away.always = true
+		s.words.add(away)
+	} else {
+		s.repeat(away, span{1000 * ms, 3000 * ms}, span{2000 * ms, 4000 * ms})
+	}
+	s.repeat(s.oneOf("kill:one", "kill:all", "powerloss:one", "powerloss:all"), instant, span{800 * ms, 2000 * ms})
+}
+
+// driftClocks causes a few errors of some tens of milliseconds.
+func (s *schedule) driftClocks() {
+	s.repeat(s.oneOf("clock:all:drift"), span{200 * ms, 600 * ms}, span{2000 * ms, 4000 * ms})
+}

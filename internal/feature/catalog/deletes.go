@@ -1,0 +1,39 @@
+package catalog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
+)
+
+// CanDelete is like harness.Serves, for the workload's optional delete or remove.
+func CanDelete(ctx context.Context, target harness.Target, workload harness.Workload) (lack error, known bool) {
+	kind, ok := capability.Removals[workload.Name()]
+	if !ok {
+		return fmt.Errorf("it applies to the register and set workloads, not to %s", workload.Name()), true
+	}
+	lack, known = harness.Serves(ctx, target, optionalProbe{workload, kind, target.Lacks})
+	if lack != nil {
+		lack = fmt.Errorf("the client of %s declares no %s", target, kind)
+	}
+	return lack, known
+}
+
+// An optionalProbe is a workload that binds only to clients with an optional operation.
+type optionalProbe struct {
+	harness.Workload
+	kind  history.Kind
+	lacks []history.Kind
+}
+
+func (p optionalProbe) Bind(client harness.Client) (harness.Invoke, error) {
+	if !slices.Contains(capability.Optional(client, p.Name(), p.lacks), p.kind) {
+		return nil, errors.ErrUnsupported
+	}
+	return p.Workload.Bind(client)
+}
