@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
 // RulesOf returns the rules for the built-in model of that name, or false if the account does not cover the model.
@@ -128,6 +129,9 @@ func Compare(ctx context.Context, run *history.Run, rules account.Rules, round R
 			r.Compared += len(owed)
 		}
 		c := account.Compare(reads, round.From)
+		if object.Shape == account.Collection && claims.Has(run.Manifest.Claim, history.AddWins) {
+			c.Lost = c.Lost.Except(removes) // Only the set model knows which adds a remove had seen.
+		}
 		if round.Deadline < round.From && c.Different != nil {
 			c.Behind = account.Compare(reads, round.Deadline).Behind
 		}
