@@ -62,9 +62,12 @@ func (m Model) checkData(ctx context.Context, run *history.Run, r *Result) dataC
 		if report.ReadBack == 0 {
 			data.unchecked, data.mayHideLoss = noReadBack, noReadBack
 		}
+		if report.Obscured != "" {
+			data.unchecked, data.mayHideLoss = report.Obscured, report.Obscured
+		}
 		r.addLosses(run, report)
 		data.diverged = r.addDivergence(ctx, claim, data.allowsLoss, report)
-		if data.allowsLoss && !boundsLoss(claim) {
+		if data.allowsLoss && !claims.BoundsLoss(claim) {
 			data.severe = report.Severe(ctx)
 		}
 		if ctx.Err() != nil && r.KeysUnknown == 0 {
@@ -94,11 +97,6 @@ func admitsLoss(claim history.Claim, transactional bool) bool {
 		v.Witness = []history.Operation{{Kind: history.Transact}}
 	}
 	return admits(claim, v)
-}
-
-// boundsLoss reports whether the claim has a guarantee that says which updates may be lost.
-func boundsLoss(claim history.Claim) bool {
-	return claims.Has(claim, history.LastWriterWins, history.AddWins, history.LosesAtMost)
 }
 
 // countFinalReads counts the evidence in a history that is already known to have lost nothing.
@@ -139,6 +137,14 @@ func (r *Result) addLosses(run *history.Run, report *loss.Report) {
 		}
 	}
 	count, known := report.Lost()
+	if r.Bank != nil && count > 0 { // balances do not show whether a read missed the lost transfers or others
+		r.StaleReads.Certain = 0
+		for i, v := range r.Violations {
+			if v.Anomaly == anomaly.StaleRead {
+				r.Violations[i].Also = append(v.Also, anomaly.LostCommit)
+			}
+		}
+	}
 	if count <= r.LostCommits.Certain {
 		return
 	}
@@ -173,7 +179,7 @@ func (r *Result) addDivergence(ctx context.Context, claim history.Claim, allowsL
 		v = report.Divergence()
 	case claims.Has(claim, history.LosesAtMost): // a failover may take back what a replica had shown
 		v = report.Unexplained(ctx)
-	case !allowsLoss || boundsLoss(claim):
+	case !allowsLoss || claims.BoundsLoss(claim):
 		v = cmp.Or(report.Forgotten(), report.Unexplained(ctx))
 	}
 	if v != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/versions"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
 // judgeGuarantees holds the run against what its target claims by name. The result's
@@ -133,10 +134,17 @@ func admitsByName(claim history.Claim, v anomaly.Violation) bool {
 		return false
 	case len(levels) > 0 && v.Anomaly == anomaly.WrongCount && slices.ContainsFunc(v.Witness, func(o history.Operation) bool { return o.Kind == history.ReadAll }):
 		return !claim.Linearizable() && !slices.ContainsFunc(levels, keepsTotals)
+	case len(levels) == 0 && !claim.Linearizable() && claims.Has(claim, history.Converges, history.LastWriterWins) && staleSnapshot(v.Anomaly):
+		return true
 	case len(levels) > 0 && transactions.Refutes(v.Anomaly, history.StrictSerializable):
 		return !slices.ContainsFunc(levels, func(level string) bool { return transactions.Refutes(v.Anomaly, level) })
 	}
 	return model.Admits(claim, v.Anomaly)
+}
+
+// staleSnapshot reports whether serializable transactions can show the anomaly, as they do if replicas lag.
+func staleSnapshot(name anomaly.Name) bool {
+	return transactions.Refutes(name, history.StrictSerializable) && !transactions.Refutes(name, history.Serializable)
 }
 
 // levelsOf is what a claim says of transactions.

@@ -193,7 +193,7 @@ func (d dataCheck) promises(run *history.Run, unread string) (promises Promises)
 				"only reading repaired %s: the replicas still disagreed about it after a wait of %v (--settle-timeout), so anti-entropy may be broken", e.Detail, e.Took)))
 		}
 	}
-	if run.IsTrial() && (!d.allowsLoss || claims.Has(claim, history.LastWriterWins, history.AddWins)) {
+	if run.IsTrial() && (!d.allowsLoss || claims.BoundsLoss(claim)) {
 		durable := held(claims.Durable, d.readBack, "update")
 		durable.waive(cmp.Or(trial.NotRestarted(run), unread))
 		promises = append(promises, durable)

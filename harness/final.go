@@ -45,7 +45,7 @@ func (t *Trial) settleTimeout() time.Duration {
 // settleLimit is the settle timeout for a system that lacks updates, and whose nodes may disagree. Idle
 // nodes cost some real time even in simulation, so it is long only if a late update would break the claim.
 func (t *Trial) settleLimit(disagree bool) time.Duration {
-	converges := claims.Has(t.Target.Claim, history.Converges, history.LastWriterWins, history.AddWins)
+	converges := claims.Has(t.Target.Claim, history.Converges) || claims.BoundsLoss(t.Target.Claim)
 	mayBeLate := t.admits(anomaly.StaleRead) || t.admits(anomaly.OutOfOrder) || t.admits(anomaly.WrongCount)
 	switch mustArrive := mayBeLate && !t.admits(anomaly.LostCommit); {
 	case t.isVirtual() && disagree && (converges || mustArrive):
@@ -95,8 +95,8 @@ func (f finalReads) run(ctx context.Context) bool {
 		final.Time, settling.Detail, settling.Reason = f.repeat(ctx, stopped, first)
 	}
 	if ctx.Err() == nil {
-		// Under these guarantees, an update that all nodes lack may have lost to another one.
-		resolved := claims.Has(f.trial.Target.Claim, history.LastWriterWins, history.AddWins) && settling.Reason == "" && f.load.NodesAgree()
+		// Under such a claim, all nodes may rightly lack some updates.
+		resolved := claims.BoundsLoss(f.trial.Target.Claim) && settling.Reason == "" && f.load.NodesAgree()
 		if round := f.readBack(ctx, f, (settling.Detail == "" || resolved) && !timedOut, first.Repeatable && !first.Drains); unsettled(round) != "" {
 			repeats = true
 			final.Time, settling.Detail, settling.Reason = f.repeat(ctx, f.load.Recorder.Now(), round)

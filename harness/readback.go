@@ -24,7 +24,7 @@ const inMemory = "the system seems to keep its data only in memory"
 // no data vanish, and the nemesis may kill them all or the cluster has started from old disks.
 func (t *Trial) restartsAtEnd() bool {
 	schedule, ok := t.Nemesis.(interface{ KillsAll(nodes int) bool })
-	keepsData := !t.admits(anomaly.LostCommit) || claims.Has(t.Target.Claim, history.LastWriterWins, history.AddWins)
+	keepsData := !t.admits(anomaly.LostCommit) || claims.BoundsLoss(t.Target.Claim)
 	return (t.Age > 0 || t.replaysRestart || ok && schedule.KillsAll(t.Nodes)) && keepsData && t.inspection.KeepsRestart()
 }
 

@@ -25,7 +25,7 @@ func (j *judge) converges(ctx context.Context, i int, within time.Duration) {
 		return
 	}
 	if report.Compared == 0 {
-		j.unexercised(i, "no key was read via two different nodes in the final phase")
+		j.unexercised(i, "no key was read via two different nodes in the final phase, after an acknowledged update")
 	}
 	if within == 0 {
 		return

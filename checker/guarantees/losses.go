@@ -51,6 +51,9 @@ func (j *judge) lastWriterWins(ctx context.Context, i int, tolerance time.Durati
 	if j.refute(i, found.Violation) {
 		return
 	}
+	if report.Obscured != "" {
+		j.unknown(i, report.Obscured)
+	}
 	if report.ReadBack == 0 {
 		j.unexercised(i, "no final read followed an acknowledged update")
 	}
@@ -85,8 +88,11 @@ func (j *judge) losesAtMost(ctx context.Context, i int, bound time.Duration) {
 		return
 	}
 	kept, violation := report.LosesAtMost(edges, bound)
-	if j.refute(i, violation) {
+	if j.refute(i, cmp.Or(violation, report.UndoneDequeue(edges, bound))) {
 		return
+	}
+	if report.Obscured != "" {
+		j.unknown(i, report.Obscured)
 	}
 	if protected == 0 {
 		j.unexercised(i, fmt.Sprintf("every update was within %v of a fault's start or end, so none could have broken it; lengthen --warmup or the faults", bound))

@@ -175,17 +175,29 @@ func TestConvergenceAgreesWithDefinition(t *testing.T) {
 		}
 		claim := history.Claim{Guarantees: []string{history.Converges, "converges within 2ns"}}
 		result := checker.Check(t.Context(), s.run(claim), model, checker.Options{})
-		compared := s.somePair(func(a, b operation) bool { return a.Invoke >= s.final && b.Invoke >= s.final && a.Key == b.Key })
+		compared := s.somePair(func(a, b operation) bool {
+			updated := s.some(func(o operation) bool { return o.Key == a.Key && history.Kinds(nil).Of(o.Kind).Changed(&o) })
+			return a.Invoke >= s.final && b.Invoke >= s.final && a.Key == b.Key && (updated || s.initial != absent)
+		})
+		// The definition lets an unknown update excuse any difference, but the checker may see that it cannot.
+		ambiguous := s.finalReadsDiffer() && s.some(func(o operation) bool { return o.Outcome == history.Info && history.Kinds(nil).Of(o.Kind).Updates })
 		for i, bound := range []time.Duration{recovery, 2} {
 			want := verdictOf(s.converges(bound, agree))
 			if !compared {
 				want = guarantees.Unknown
 			}
-			if g := result.Guarantees[i]; g.Verdict != want {
+			if g := result.Guarantees[i]; g.Verdict != want && !(ambiguous && g.Verdict == guarantees.Broken) {
 				return fmt.Sprintf("%s is %s, want %s%s", g.Guarantee, g.Verdict, want, describe(s, claim, result))
 			}
 		}
 		return ""
+	})
+}
+
+// finalReadsDiffer reports whether two nodes ended with different values of a key.
+func (s sample) finalReadsDiffer() bool {
+	return s.somePair(func(a, b operation) bool {
+		return a.Invoke >= s.final && b.Invoke >= s.final && a.Key == b.Key && a.Node != b.Node && !a.Output.Equal(b.Output)
 	})
 }
 
@@ -201,6 +213,9 @@ func compareNames(t *testing.T, model checker.Model, s sample, f findings, claim
 	t.Helper()
 	result := checker.Check(t.Context(), s.run(claim), model, checker.Options{})
 	for _, v := range result.Violations {
+		if v.Anomaly == anomaly.Diverged && s.finalReadsDiffer() {
+			continue
+		}
 		if !slices.Contains(f.may, v.Anomaly) && len(v.Also) > 0 { // such as a lost commit that is a delete
 			v.Anomaly = v.Also[0]
 		}

@@ -122,6 +122,9 @@ func setFindings(s sample) (f findings) {
 		}
 		switch {
 		case reads.some(func(r operation) bool { return shows(r) && s.early(r, e) }):
+			if reads.some(gone) { // a phantom can be added later, and then lost
+				f.may = append(f.may, anomaly.LostCommit)
+			}
 		case reads.some(gone):
 			f.is(anomaly.LostCommit, true)
 			f.is(anomaly.StaleRead, reads.some(func(r operation) bool { return misses(r) && !gone(r) }))

@@ -2,7 +2,6 @@ package loss
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -10,18 +9,17 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
 )
 
-// Edges are the times at which faults were being injected or healed, and at which nodes crashed.
+// Edges are the times at which faults were being injected or healed, and at which nodes crashed or were all restarted.
 type Edges []sentence.Span
 
 // EdgesOf returns the edges of a run.
 func EdgesOf(run *history.Run) (edges Edges) {
 	for _, e := range run.Events {
-		if e.Type == history.Inject || e.Type == history.Heal || e.Type == history.Crash || e.Type == history.Unrecognized {
+		restart := e.Type == history.Restart && e.Reason == ""
+		if restart || e.Type == history.Inject || e.Type == history.Heal || e.Type == history.Crash || e.Type == history.Unrecognized {
 			edges = append(edges, sentence.Span{From: e.Time - e.Took, To: e.Time})
 		}
 	}
@@ -68,59 +66,25 @@ func (r *Report) LosesAtMost(edges Edges, bound time.Duration) (kept time.Durati
 	return kept, new(r.violation(anomaly.LostCommit, headline, worst, read))
 }
 
-// Severe describes a loss that no failover explains: one without a fault, or of nearly all the data that was
-// acknowledged before some fault. It returns "" if there is none.
-func (r *Report) Severe(ctx context.Context) string {
-	lost, _ := r.Lost()
-	if lost == 0 {
-		return ""
+// UndoneDequeue returns a violation if a queue delivered an element twice, both times further than the bound from any
+// edge, so that it has lost a dequeue. A claim that allows "dequeued twice" by name is not checked.
+func (r *Report) UndoneDequeue(edges Edges, bound time.Duration) *anomaly.Violation {
+	if claim := r.run.Manifest.Claim; slices.Contains(slices.Concat(claim.Expect, claim.Allow), string(anomaly.DequeuedTwice)) {
+		return nil
 	}
-	edges := EdgesOf(r.run)
-	if len(edges) == 0 {
-		return "the system lost " + amount(account.Gap{Count: lost}) + " without any fault"
-	}
-	held, gone, early := make([]int, len(edges)), make([]int, len(edges)), 0
-	for object := range Objects(ctx, r.run, r.rules) {
-		reads := r.lastReads(object)
-		if len(reads) == 0 {
-			continue
-		}
-		gap := account.Compare(reads, r.round.From).Lost
-		early += lostBefore(object, gap, edges[0].From)
-		for i, e := range edges {
-			held[i] += xslices.Count(object.Updates, func(u *account.Update) bool { return u.Owed(e.From) })
-			gone[i] += gap.Except(func(u *account.Update) bool { return !u.Owed(e.From) }).Count
+	for _, queue := range r.queues {
+		first := map[int64]*account.Read{}
+		for _, read := range queue.Reads {
+			o := read.Op
+			if o.Output.Len() == 0 || edges.Distance(&account.Update{Invoke: o.Invoke, Complete: o.Complete}) <= bound {
+				continue
+			}
+			if earlier := first[o.Output.At(0)]; earlier != nil {
+				headline := fmt.Sprintf("the system lost a dequeue more than %v from any fault's start or end", bound)
+				return new(r.violation(anomaly.DequeuedTwice, headline, account.Gap{}, earlier, read))
+			}
+			first[o.Output.At(0)] = read
 		}
 	}
-	if early > 0 {
-		return "the system lost " + amount(account.Gap{Count: early}) + " before any fault"
-	}
-	for i := range slices.Backward(edges) {
-		if held[i] >= minSevere && float64(gone[i]) >= nearlyAll*float64(held[i]) {
-			return fmt.Sprintf("the system lost %s of the %s that it held at %s",
-				plural.Digits(gone[i]), plural.Count(held[i], "update"), sentence.Seconds(edges[i].From))
-		}
-	}
-	return ""
-}
-
-// A loss is nearly total if it is that share of at least minSevere updates.
-const (
-	nearlyAll = 0.8
-	minSevere = 10
-)
-
-// lostBefore counts the lost updates that every replica already lacked before the first fault, in its last read by then.
-func lostBefore(object *account.Object, lost account.Gap, fault time.Duration) int {
-	checked := map[string]bool{}
-	for _, read := range slices.Backward(object.Reads) {
-		if replica := Replica(read.Op); lost.Count > 0 && read.Op.Complete < fault && !read.Partial && !checked[replica] {
-			checked[replica] = true
-			lost = lost.Without(lost.Without(read.Lacks(read.Op.Invoke - minSpreadTime)))
-		}
-	}
-	if len(checked) == 0 {
-		return 0
-	}
-	return lost.Count
+	return nil
 }

@@ -90,7 +90,7 @@ func FinalRound(run *history.Run) (Round, bool) {
 	round := Round{From: final, Until: history.Never, Deadline: final}
 	if run.PhaseBegins(history.Settling) == history.Never {
 		// Either nothing was missing, or an early release did not wait for it.
-		round.Deadline = min(final, run.PhaseBegins(history.Recovery))
+		round.Deadline = min(final-1, run.PhaseBegins(history.Recovery)) + 1
 	}
 	return round, final != history.Never
 }
@@ -100,12 +100,15 @@ type Report struct {
 	// ReadBack counts the acknowledged updates of the objects that the round read, and Compared those of the objects
 	// that it read through several replicas.
 	ReadBack, Compared int
+	// Obscured says why the reads may lack more than the report shows, if they may.
+	Obscured string
 
 	run     *history.Run
 	rules   account.Rules
 	round   Round
 	amiss   []account.Comparison // of the objects whose reads lack something or differ
-	longest time.Duration        // the longest time over which one register was written
+	queues  []*account.Object
+	longest time.Duration // the longest time over which one register was written
 }
 
 // Compare compares the reads of a round. The report is incomplete if ctx has ended. Visit, if not nil, is called for
@@ -124,6 +127,9 @@ func Compare(ctx context.Context, run *history.Run, rules account.Rules, round R
 		if object.Shape == account.Register && len(owed) > 0 {
 			r.longest = max(r.longest, owed[len(owed)-1].Invoke-owed[0].Complete)
 		}
+		if object.Shape == account.Queue {
+			r.queues = append(r.queues, object)
+		}
 		r.ReadBack += len(owed)
 		if slices.ContainsFunc(reads, func(read *account.Read) bool { return Replica(read.Op) != Replica(reads[0].Op) }) {
 			r.Compared += len(owed)
@@ -131,6 +137,9 @@ func Compare(ctx context.Context, run *history.Run, rules account.Rules, round R
 		c := account.Compare(reads, round.From)
 		if object.Shape == account.Collection && claims.Has(run.Manifest.Claim, history.AddWins) {
 			c.Lost = c.Lost.Except(removes) // Only the set model knows which adds a remove had seen.
+		}
+		if r.rules.Balances != nil && xslices.Total(c.Best.Values) != xslices.Total(r.rules.Balances) {
+			r.Obscured = "the final total is wrong, so the balances do not show which transfers they contain"
 		}
 		if round.Deadline < round.From && c.Different != nil {
 			c.Behind = account.Compare(reads, round.Deadline).Behind

@@ -114,7 +114,7 @@ func describeRead(run *history.Run, r *account.Read, elements []int64) string {
 	name, values := objectName(run, r.Object), r.Contents()
 	switch {
 	case r.Object.Shape == account.Queue:
-		return "found " + name + " empty"
+		return sentence.Teller{Run: run, Key: r.Object.Key}.What(r.Op)
 	case r.Object.Shape == account.Collection:
 		return strings.TrimSpace("read " + name + " " + plural.And(xslices.Map(elements, func(e int64) string {
 			if slices.Contains(values, e) {

@@ -70,7 +70,7 @@ func (a *Account) addWrite(op *history.Operation, input []int64, u Update) {
 	if u.swaps && op.Outcome == history.OK {
 		a.object(Name{Key: op.Key}).see(u.expected, op.Complete)
 	}
-	if !u.swaps || u.expected != u.Value {
+	if !u.swaps || u.expected != u.Value || a.rules.Versioned {
 		a.update(op, "", Register, u)
 	}
 }

@@ -24,3 +24,8 @@ func Has(claim history.Claim, names ...string) bool {
 		return found
 	})
 }
+
+// BoundsLoss reports whether the claim has a guarantee that says which updates may be lost.
+func BoundsLoss(claim history.Claim) bool {
+	return Has(claim, history.LastWriterWins, history.AddWins, history.LosesAtMost)
+}

@@ -414,6 +414,8 @@ func newEvent(event history.Event) eventRow {
 		}
 	case history.Storm:
 		row.What = "message storm: " + event.Detail
+	case history.ReadRepair:
+		row.What = "only reading repaired " + event.Detail
 	case history.Stall:
 		row.What = "the harness stalled"
 	case history.Restart, history.AgedData:

@@ -1,0 +1,70 @@
+package loss
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/account"
+)
+
+// Severe describes a loss that no failover explains: one without a fault, or of nearly all the data that was
+// acknowledged before some fault. It returns "" if there is none.
+func (r *Report) Severe(ctx context.Context) string {
+	lost, _ := r.Lost()
+	if lost == 0 {
+		return ""
+	}
+	edges := EdgesOf(r.run)
+	if len(edges) == 0 {
+		return "the system lost " + amount(account.Gap{Count: lost}) + " without any fault"
+	}
+	held, gone, early := make([]int, len(edges)), make([]int, len(edges)), 0
+	for object := range Objects(ctx, r.run, r.rules) {
+		reads := r.lastReads(object)
+		if len(reads) == 0 {
+			continue
+		}
+		gap := account.Compare(reads, r.round.From).Lost
+		early += lostBefore(object, gap, edges[0].From)
+		for i, e := range edges {
+			held[i] += xslices.Count(object.Updates, func(u *account.Update) bool { return u.Owed(e.From) })
+			gone[i] += gap.Except(func(u *account.Update) bool { return !u.Owed(e.From) }).Count
+		}
+	}
+	if early > 0 {
+		return "the system lost " + amount(account.Gap{Count: early}) + " before any fault"
+	}
+	for i := range slices.Backward(edges) {
+		if held[i] >= minSevere && float64(gone[i]) >= nearlyAll*float64(held[i]) {
+			return fmt.Sprintf("the system lost %s of the %s that it held at %s",
+				plural.Digits(gone[i]), plural.Count(held[i], "update"), sentence.Seconds(edges[i].From))
+		}
+	}
+	return ""
+}
+
+// A loss is nearly total if it is that share of at least minSevere updates.
+const (
+	nearlyAll = 0.8
+	minSevere = 10
+)
+
+// lostBefore counts the lost updates that every replica already lacked before the first fault, in its last read by then.
+func lostBefore(object *account.Object, lost account.Gap, fault time.Duration) int {
+	checked := map[string]bool{}
+	for _, read := range slices.Backward(object.Reads) {
+		if replica := Replica(read.Op); lost.Count > 0 && read.Op.Complete < fault && !read.Partial && !checked[replica] {
+			checked[replica] = true
+			lost = lost.Without(lost.Without(read.Lacks(read.Op.Invoke - minSpreadTime)))
+		}
+	}
+	if len(checked) == 0 {
+		return 0
+	}
+	return lost.Count
+}
