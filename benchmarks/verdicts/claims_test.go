@@ -1,0 +1,145 @@
+package verdicts
+
+import (
+	"slices"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+const (
+	staleRead   = string(anomaly.StaleRead)
+	lostCommit  = string(anomaly.LostCommit)
+	diverged    = string(anomaly.Diverged)
+	resurrected = string(anomaly.Resurrected)
+	duplicated  = string(anomaly.DuplicateElements)
+)
+
+// A claim is one column of the matrix.
+type claim struct {
+	name string
+	history.Claim
+	needs     feature
+	guarantee *guarantee // nil if the claim only lists anomalies
+}
+
+func claimsFor(w workload) []claim {
+	stale := append([]string{staleRead}, w.ofStale...)
+	loss := append([]string{lostCommit}, w.ofLoss...)
+	both := slices.Concat(stale, loss)
+	claims := []claim{
+		{name: "default"},
+		{name: "expect stale", Claim: history.Claim{Expect: stale}},
+		{name: "allow loss", Claim: history.Claim{Allow: loss}},
+		{name: "expect both", Claim: history.Claim{Expect: both}},
+		{name: "forbid loss", Claim: history.Claim{Expect: stale, Forbid: []string{lostCommit}}, needs: accounted},
+		{name: "allow divergence", Claim: history.Claim{Expect: stale, Allow: []string{diverged}}, needs: readBack},
+		{name: "forbid resurrection", Claim: history.Claim{Expect: both, Forbid: []string{resurrected}}, needs: deletes | readBack},
+		{name: "forbid duplicates", Claim: history.Claim{Expect: both, Forbid: []string{duplicated}}, needs: sets},
+		{name: "every node answers", Claim: history.Claim{Expect: both, Available: history.OnEveryNode}},
+	}
+	for _, g := range matrixGuarantees {
+		claims = append(claims, claim{name: g.text, Claim: history.Claim{Guarantees: []string{g.text}}, needs: g.needs, guarantee: &g})
+	}
+	return claims
+}
+
+func (c claim) allows(name string) bool {
+	return slices.Contains(c.Expect, name) || slices.Contains(c.Allow, name)
+}
+
+func (c claim) forbids(name string) bool { return slices.Contains(c.Forbid, name) }
+
+func (c claim) loss() lossPolicy {
+	switch {
+	case c.guarantee != nil:
+		return c.guarantee.loss
+	case c.allows(lostCommit):
+		return lossAllowed
+	default:
+		return lossFails
+	}
+}
+
+// breaches returns what the store did that the claim does not permit. One that is evident must
+// fail the trial, and the trial must pass if all are absent.
+func (c claim) breaches(t truth) map[string]fact {
+	found := map[string]fact{
+		"a node hung":        factOf(false, t.hung),
+		"a replica diverged": c.divergence(t),
+	}
+	if c.Available == history.OnEveryNode {
+		found["a running node refused"] = factOf(false, t.refused)
+	}
+	if c.loss() == lossFails && !t.garbled() {
+		found["updates were lost"] = t.lost.fact()
+	}
+	if c.forbids(resurrected) {
+		found["deleted data returned"] = max(t.resurrected(), min(t.diverged.fact(), obscure))
+	}
+	if c.forbids(duplicated) {
+		found["an element appeared twice"] = factOf(false, t.readTwice)
+	}
+	if c.guarantee != nil {
+		found["the guarantee was broken"] = c.guarantee.broken(t)
+		// A guarantee admits anomalies of order. Duplicates, wrong totals and wrong revisions need not count as such.
+		wrongRevisions := t.workload.revisions && t.sideEffects() != absent
+		found["a read returned an impossible state"] = factOf(t.readTwice || t.garbled() || wrongRevisions, false)
+		return found
+	}
+	for name := range t.violations {
+		found[string(name)] = factOf(false, !c.allows(string(name)))
+	}
+	found["reads were stale"] = c.staleness(t)
+	found["the damage has other names"] = t.sideEffects()
+	if !t.workload.has(isolation) && len(t.lost.all) == 0 {
+		found["a range showed half a transaction"] = t.fractured
+	}
+	return found
+}
+
+func (c claim) divergence(t truth) fact {
+	switch {
+	case c.allows(diverged), c.loss() == lossAllowed:
+		return absent
+	case c.forbids(lostCommit), t.faultStart == never:
+		return t.diverged.fact()
+	}
+	// A fault may also explain the updates that were in flight when it began, and those of the seconds after it.
+	// What n3 has shown of them came from the primary, which clients cannot know.
+	doubtful := t.diverged.where(func(e *effect) bool { return e.time < t.faultStart || e.time > t.faultEnd || e.shownByN3 })
+	early := t.diverged.where(func(e *effect) bool { return e.time < t.faultStart-lag })
+	return factOf(len(doubtful.all) > 0, len(early.exposed) > 0 && !t.workload.showsSums())
+}
+
+func (c claim) staleness(t truth) fact {
+	switch {
+	case c.allows(staleRead):
+		return absent
+	case !c.allows(lostCommit):
+		return t.notLinearizable()
+	case t.reordered() != absent, t.workload.has(isolation):
+		// Loss may explain the same reads, and transactions have other names for them.
+		return min(t.stale(), obscure)
+	default:
+		return t.stale()
+	}
+}
+
+// sideEffects is obscure where the rules leave open what else the damage is called: the conditions of
+// updates, revisions and snapshots of several keys can all contradict a lost update.
+func (t truth) sideEffects() fact {
+	w := t.workload
+	switch {
+	case t.readTwice:
+		return obscure
+	case !w.has(accounted):
+		return t.reordered()
+	case w.has(deletes | severalKeys):
+		return min(t.notSnapshot(), obscure)
+	case w.has(deletes) && !w.has(readBack):
+		return factOf(t.store.defect.splitBrain > 0, false)
+	default:
+		return absent
+	}
+}
