@@ -93,7 +93,9 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	model.decide(bounded, run, options, &result)
 	measuring.Wait()
 	result.Statistics = measured
-	data := model.checkData(bounded, run, &result)
+	comparing, stop := context.WithTimeout(ctx, options.Budget.Time/4) // a search may have used up the budget
+	defer stop()
+	data := model.checkData(comparing, run, &result)
 	model.judgeGuarantees(bounded, run, options.Budget, &result)
 	result.checkSums(bounded, run, options.Budget)
 	result.checkAddWins(bounded, run, options.Budget)

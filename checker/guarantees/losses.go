@@ -99,4 +99,7 @@ func (j *judge) losesAtMost(ctx context.Context, i int, bound time.Duration) {
 		return
 	}
 	j.results[i].Evidence, j.results[i].Detail = protected, "the smallest bound that this run kept is "+sentence.Seconds(kept)
+	if lost, known := report.Lost(); lost > len(known) {
+		j.results[i].Detail += " or more, because the reads do not show which updates are lost; the set workload does"
+	}
 }

@@ -113,6 +113,9 @@ func (r Result) summarize() summary.Summary {
 	if r.LostCommits > 0 {
 		s.Lost = summary.Lost(r.LostCommits)
 	}
+	if len(r.Findings) > 0 {
+		s.NameHeld(r.Promises)
+	}
 	s.NotTested = r.notTested(s.Verdict)
 	if r.Nondeterminism != "" {
 		s.Add("warning", worker.NotDeterministic+": "+r.Nondeterminism)

@@ -1,14 +1,12 @@
 package loss
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -139,78 +137,4 @@ func (r *Report) Forgotten() *anomaly.Violation {
 		}
 	}
 	return nil
-}
-
-const (
-	// minSpreadTime is the least time for which an acknowledged update may be on its way to the other replicas.
-	minSpreadTime = 500 * time.Millisecond
-	// minRejoinTime is the least time for which nodes may still avoid each other after a fault.
-	minRejoinTime = 10 * time.Second
-	// lagSamples is about how many reads of each object are used to measure the lag.
-	lagSamples = 200
-)
-
-// Unexplained returns a violation if a replica lacks an update that no fault can have kept from it.
-func (r *Report) Unexplained(ctx context.Context) *anomaly.Violation {
-	faults := disturbances(r.run)
-	spread := minSpreadTime
-	if len(faults) > 0 {
-		spread = max(spread, 2*r.healthyLag(ctx, faults))
-	}
-	explained := func(u *account.Update) bool {
-		return slices.ContainsFunc(faults, func(f sentence.Span) bool {
-			return u.Complete+spread >= f.From && u.Invoke-f.To <= max(minRejoinTime, f.To-f.From)
-		})
-	}
-	for _, b := range r.behind() {
-		if gap := b.Except(explained); gap.Count > 0 && ctx.Err() == nil {
-			return new(r.violation(anomaly.Diverged, r.Difference()+", and no fault explains that", gap, b.Read, b.Ahead))
-		}
-	}
-	return nil
-}
-
-// disturbances returns the times of the faults between nodes. One that leaves a node with older data, or none, reaches
-// back to the start.
-func disturbances(run *history.Run) (spans []sentence.Span) {
-	for _, f := range sentence.FaultsUntil(run.Events, history.Never) {
-		span := sentence.Span{From: max(f.Time, 0), To: f.Until()}
-		if family := f.Of(); family.On == history.OnMembers || family.Ends && family.Exits {
-			span.From = 0
-		}
-		if !f.OnlyClients() {
-			spans = append(spans, span)
-		}
-	}
-	for _, e := range run.Events {
-		if e.Type == history.Unrecognized {
-			spans = append(spans, sentence.Span{From: e.Time, To: history.Never})
-		}
-	}
-	return spans
-}
-
-// healthyLag returns the longest time for which a replica lacked an update while no fault was active, counting only
-// the updates that it had in the end.
-func (r *Report) healthyLag(ctx context.Context, faults []sentence.Span) (lag time.Duration) {
-	for object := range Objects(ctx, r.run, r.rules) {
-		never := map[string]account.Gap{}
-		for _, read := range r.lastReads(object) {
-			never[Replica(read.Op)] = read.Lacks(history.Never)
-		}
-		for i := 0; i < len(object.Reads); i += 1 + len(object.Reads)/lagSamples {
-			read := object.Reads[i]
-			final, known := never[Replica(read.Op)]
-			if !known {
-				continue
-			}
-			late := read.Lacks(history.Never).Without(final)
-			for _, u := range late.Updates[max(len(late.Updates)-late.Count, 0):] {
-				if !slices.ContainsFunc(faults, func(f sentence.Span) bool { return f.From <= read.Op.Invoke && u.Invoke <= f.To }) {
-					lag = max(lag, read.Op.Invoke-u.Complete)
-				}
-			}
-		}
-	}
-	return lag
 }

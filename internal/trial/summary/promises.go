@@ -2,6 +2,7 @@ package summary
 
 import (
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
@@ -9,6 +10,9 @@ import (
 // addPromises adds what the verdict does not say about the promises: those that broke without failing the run, the
 // margins of those that held, and why others were not checked. It returns the warnings that it has added.
 func (s *Summary) addPromises(result checker.Result) (warnings []string) {
+	if result.Verdict == checker.Invalid {
+		s.NameHeld(result.Promises)
+	}
 	var margins []string
 	for _, p := range result.Promises {
 		switch {
@@ -29,4 +33,14 @@ func (s *Summary) addPromises(result checker.Result) (warnings []string) {
 		s.AddSome("held", margins)
 	}
 	return warnings
+}
+
+// NameHeld adds the promises that the claim names, and that held, to the reason of a pass with allowed violations.
+func (s *Summary) NameHeld(promises checker.Promises) {
+	names := xslices.FilterMap(promises, func(p checker.Promise) (string, bool) {
+		return `"` + p.Name + `"`, p.Named && p.Status == checker.Held
+	})
+	if s.Verdict == Pass && len(names) > 0 {
+		s.Reason += "; " + plural.And(names) + " held"
+	}
 }
