@@ -58,10 +58,7 @@ func (m *Mix) planAbsence(d *draw, p plan, fixed spec.Trial) plan {
 		warmupOperations, recoveryOperations = 150, 30
 		leastRate, mostRate                  = 3, 150
 	)
-	if !m.deletesIn(p.Workload) {
-		p.Workload = choose(d.random, m.deleting)
-		d.choices["workload"] = p.Workload
-	}
+	p.Workload = cmp.Or(p.Workload, deal(d, "workload of an absence", m.deleting))
 	length := m.longestAbsence()
 	if m.virtual {
 		length = min(length, deal(d, "absence", simulatedAbsences))

@@ -54,6 +54,21 @@ func TestSeedsDeleteEarlyAndOften(t *testing.T) {
 	}
 }
 
+func TestAnAbsenceTakesNoWorkloadsTurn(t *testing.T) {
+	for first := range uint64(20) {
+		m, dealt := New(t.Context(), leaderlessConfig()), map[string]uint64{}
+		m.workloads = append(m.workloads, option[string]{"counter", 1})
+		counted := false
+		for index := range uint64(len(m.workloads) + 1) {
+			p := m.draw(newDraw(index, first+index, knowledge{}, dealt), m.fixed, 0)
+			counted = counted || p.Workload == "counter"
+		}
+		if !counted {
+			t.Errorf("a hunt from seed %d does not begin with every workload", first)
+		}
+	}
+}
+
 func TestAFixedMixGetsNoDeletes(t *testing.T) {
 	for name, fix := range map[string]func(*Config){
 		"flag":     func(c *Config) { c.Fixed.Deletes = -1 },

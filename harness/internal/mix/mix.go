@@ -118,6 +118,9 @@ func New(ctx context.Context, c Config) *Mix {
 	if m.fixed.Workload == "" {
 		m.workloads = servedWorkloads(ctx, c)
 	}
+	if m.isLeaderless() {
+		m.workloads = xslices.Map(m.workloads, withOwnMerge)
+	}
 	m.deleting = m.deletingWorkloads(ctx, c)
 	if m.fixed.Nemesis == "" {
 		m.faults = newVocabulary(ctx, c, size)

@@ -38,13 +38,13 @@ func (m *Mix) draw(d *draw, fixed spec.Trial, ahead int) plan {
 	if s.usesInterval && len(p.Waits) == 0 {
 		p.Interval = cmp.Or(p.Interval, s.prefer.interval, interval)
 	}
-	// Each workload has its turn before any is preferred, because it may reach code that no other does.
-	p.Workload = cmp.Or(p.Workload, deal(d, "workload", m.workloads))
-	if fixed.Workload == "" && d.index >= uint64(len(m.workloads)) && m.serves(s.prefer.workload) && usually(d.random) {
-		p.Workload, d.choices["workload"] = s.prefer.workload, s.prefer.workload
-	}
 	if s.prefer.absence {
 		return m.planAbsence(d, p, fixed)
+	}
+	// Each workload has its turn before any is preferred, because it may reach code that no other does.
+	p.Workload = cmp.Or(p.Workload, deal(d, "workload", m.workloads))
+	if fixed.Workload == "" && d.dealt["workload"] > uint64(len(m.workloads)) && m.serves(s.prefer.workload) && usually(d.random) {
+		p.Workload, d.choices["workload"] = s.prefer.workload, s.prefer.workload
 	}
 	m.drawDeletes(d, &p)
 	if m.target.Claim.For(p.Workload).Available == "" && !slices.Contains(m.request.modifiers, "liveness") {
@@ -85,7 +85,7 @@ func (m *Mix) drawFaults(d *draw, t spec.Trial) *schedule {
 		vocabulary: vocabulary{}, triggers: triggerSource{target.Moments, target.Elected, d.learned.triggers, d.learned.started, d.learned.takeover}, random: d.random,
 		nodes: cmp.Or(t.Nodes, len(target.Services.Names)), duration: t.Duration, untimed: !m.virtual || t.Interval != 0 || len(t.Waits) > 0,
 		aged: t.Age > 0, knowsLeader: m.knowsLeader(),
-		leaderless:    !m.knowsLeader() && m.promises(history.LastWriterWins, history.AddWins, history.Converges),
+		leaderless:    m.isLeaderless(),
 		ordersByClock: m.promises(history.LastWriterWins),
 		allowsAbsence: m.deletesIn(t.Workload) && m.fixed.Duration <= m.longestAbsence() && t.Interval == 0 && len(t.Waits) == 0,
 	}

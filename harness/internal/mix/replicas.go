@@ -1,6 +1,10 @@
 package mix
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+)
 
 var (
 	// replicaPatterns replace those about elections for a system without a leader.
@@ -20,6 +24,18 @@ var (
 		{pattern{"skewed", clocks, (*schedule).skewClocks}, 2},
 	}
 )
+
+// isLeaderless reports whether the target's replicas seem to accept updates on their own, and to merge them.
+func (m *Mix) isLeaderless() bool {
+	return !m.knowsLeader() && m.promises(history.LastWriterWins, history.AddWins, history.Converges)
+}
+
+// withOwnMerge raises the weight of a rare workload. Without a shared log, each data type has its own code for merging.
+func withOwnMerge(workload option[string]) option[string] {
+	const leastWeight = 14
+	workload.weight = max(workload.weight, leastWeight)
+	return workload
+}
 
 // conflicts has nodes update the same keys in quick succession before they hear from each other.
 func (s *schedule) conflicts() {
