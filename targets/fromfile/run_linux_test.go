@@ -205,6 +205,17 @@ client: {read: {http: GET /k, answer: ok}, write: {http: PUT /k}}
 	}
 }
 
+func TestStartTimeoutSaysWhyNodesExited(t *testing.T) {
+	testtier.RealTime(t, "runs servers as processes")
+	t.Parallel()
+	trial, _ := briefTrial(t, `start-restarts: 100
+program: [sh, -c, 'echo "the group has no leader"; exit 1', "{{.Listen}}"]
+client: {read: {http: GET /k}, write: {http: PUT /k}}`, "")
+	trial.Timeouts.Start = 2 * time.Second
+	_, _, err := harness.Run(t.Context(), trial)
+	wantText(t, fmt.Sprint(err), "start timeout", "the group has no leader")
+}
+
 // The node n1 exits while n2 is being checked, after it has passed its own check.
 func TestClientProgramChecksRestartedNode(t *testing.T) {
 	testtier.RealTime(t, "runs servers as processes")

@@ -15,7 +15,7 @@ var natsTuning = []mutant.Mutant{
 		Trial: mutant.Trial{
 			Nemesis: "none",
 			Flags:   "--duration 3s",
-			Symptom: `^(value resurrected|double swap)`,
+			Symptom: `^(lost commit|value resurrected|double swap)`,
 		},
 	},
 

@@ -237,7 +237,7 @@ func registerFindings(whole sample) (f findings) {
 			relaxed := rest.staleBy(forever, 0)
 			lost := rest.lostVersion()
 			f.needs(lost, anomaly.LostCommit)
-			f.permits(lost, anomaly.LostCommit)
+			f.permits(lost || !relaxed, anomaly.LostCommit)
 			f.needs(relaxed && !rest.linearizable(), anomaly.StaleRead, anomaly.LostCommit)
 			f.needs(relaxed && !rest.rollsBack(), anomaly.StaleRead)
 			f.permits(!rest.linearizable(), anomaly.StaleRead)

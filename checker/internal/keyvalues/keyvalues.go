@@ -66,6 +66,8 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, watches 
 		err = s.decide(ctx, budget, report.Answer)
 		reported := min(s.counts[anomaly.StaleRead], 1)
 		report.StaleReads.Add(counts.Bounds{Certain: max(s.stale.Certain, reported), Possible: max(s.stale.Possible, reported)})
+		report.LostCommits.Add(counts.Bounds{Certain: len(s.lost), Possible: len(s.lost)})
+		report.Lost = append(report.Lost, s.lost...)
 		report.Told(s.violations, s.first)
 		report.Left(err, fmt.Sprintf("namespace %q", name), len(operations), budget)
 		used.add(s)

@@ -103,6 +103,7 @@ type store struct {
 	// allDeleters is like deleters, but also has the deletes that found nothing, perhaps on a stale replica.
 	allDeleters map[string][]*op
 	stale       counts.Bounds // the reads that revisions or single keys show to be stale, whichever are more
+	lost        []counts.Loss // the ops of which single keys show that a put is lost
 
 	// These are for streams without revisions.
 	hasUnrevisioned bool

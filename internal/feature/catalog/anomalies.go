@@ -38,7 +38,7 @@ var anomalies = map[string]map[anomaly.Name]string{
 		anomaly.PhantomRead: "a read returned a value that no client had written yet, or whose write failed",
 		anomaly.CorruptRead: "a successful response contained garbage, or a torn or truncated payload",
 		anomaly.DoubleSwap:  "two compare-and-sets from the same value both succeeded",
-		anomaly.Resurrected: "an overwritten value came back",
+		anomaly.Resurrected: "deleted, expired or overwritten data came back",
 		anomaly.Disorder:    "no sequential order explains the operations, and no more specific name applies",
 		anomaly.WrongCount:  "no order of the updates produces the counter value or bank total that was read",
 	},
