@@ -78,7 +78,9 @@ func olderThan(bound time.Duration) func(truth) fact {
 
 func behindByMoreThan(versions int) func(truth) fact {
 	return func(t truth) fact {
-		return max(t.disturbed(), t.missed(func(_ time.Duration, effects []*effect) bool { return len(effects) > versions }))
+		// A delete that found nothing may count as a version too.
+		uncounted := factOf(len(t.store.idleDeletes) > 0 && len(t.incomplete) > 0, false)
+		return max(t.disturbed(), uncounted, t.missed(func(_ time.Duration, effects []*effect) bool { return len(effects) > versions }))
 	}
 }
 
@@ -87,6 +89,10 @@ func lostToOlder(tolerance time.Duration) func(truth) fact {
 	return func(t truth) fact {
 		inexcusable := func(e *effect) bool {
 			final := valuesOf(t.store.view(e.key, primary, never-1))
+			deleted, ok := t.store.idleDeletes[e.key]
+			if ok && len(final) == 0 && e.time-deleted <= tolerance {
+				return false
+			}
 			return !slices.ContainsFunc(t.store.keys[e.key], func(winner *effect) bool {
 				return winner.overwrites() && e.time-winner.time <= tolerance && slices.Equal(valuesOf([]*effect{winner}), final)
 			})
@@ -100,7 +106,8 @@ func lostBeyond(bound time.Duration) func(truth) fact {
 	return func(t truth) fact {
 		near := func(u *update) bool { return min((u.time-t.faultStart).Abs(), (u.time-t.faultEnd).Abs()) <= bound }
 		found := t.lost.where(func(e *effect) bool { return !near(e.update) }).fact()
-		if t.workload.showsSums() && countUpdates(t.lost.all) <= len(filter(t.store.updates, near)) {
+		least, _ := t.bounds(t.lost)
+		if t.workload.showsSums() && least <= len(filter(t.store.updates, near)) {
 			return min(found, obscure) // The sums may also fit a loss of only the updates near the fault.
 		}
 		return found

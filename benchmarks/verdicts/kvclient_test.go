@@ -80,6 +80,7 @@ func (t *transaction) step(step kv.Step) kv.Result {
 		if count != 0 {
 			t.write(step.Key, erase, 0)
 		} else {
+			t.store.idleDeletes[step.Key] = t.time
 			for _, e := range t.store.keys[step.Key] {
 				e.excused = true
 			}

@@ -96,17 +96,18 @@ type store struct {
 	defect    defect
 	revisions bool // whether clients report them
 
-	mu        sync.Mutex
-	random    *rand.Rand
-	began     time.Time
-	processes [primary]process
-	starts    [primary]int
-	updates   []*update
-	keys      map[string][]*effect
-	holders   map[string]int
-	deadlines map[string]time.Duration // of leases
-	used      map[use]bool
-	record    record
+	mu          sync.Mutex
+	random      *rand.Rand
+	began       time.Time
+	processes   [primary]process
+	starts      [primary]int
+	updates     []*update
+	keys        map[string][]*effect
+	idleDeletes map[string]time.Duration // when a delete last found nothing, and so got no revision
+	holders     map[string]int
+	deadlines   map[string]time.Duration // of leases
+	used        map[use]bool
+	record      record
 }
 
 // A use is something that must happen at most once, such as the dequeuing of an element.
@@ -117,14 +118,15 @@ type use struct {
 
 func newStore(d defect, revisions bool, seed uint64) *store {
 	return &store{
-		defect:    d,
-		revisions: revisions,
-		random:    rand.New(rand.NewPCG(seed, 0)),
-		keys:      map[string][]*effect{},
-		holders:   map[string]int{},
-		deadlines: map[string]time.Duration{},
-		used:      map[use]bool{},
-		record:    record{faultStart: never, faultEnd: never, violations: map[anomaly.Name]time.Duration{}},
+		defect:      d,
+		revisions:   revisions,
+		random:      rand.New(rand.NewPCG(seed, 0)),
+		keys:        map[string][]*effect{},
+		idleDeletes: map[string]time.Duration{},
+		holders:     map[string]int{},
+		deadlines:   map[string]time.Duration{},
+		used:        map[use]bool{},
+		record:      record{faultStart: never, faultEnd: never, violations: map[anomaly.Name]time.Duration{}},
 	}
 }
 
