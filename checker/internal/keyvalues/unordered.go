@@ -198,7 +198,7 @@ func (s *store) reportDisorder(p anymodel.Problem, answer anymodel.Answer) {
 	}
 	switch {
 	case name != anomaly.Disorder:
-	case last.changedNothing() && !last.succeeded: // its condition missed an update
+	case last.changedNothing() && !last.succeeded && len(s.keysOf(last)) == 1: // its condition missed an update
 		name = s.either(anomaly.StaleRead, name)
 	case s.admits(anomaly.LostCommit) && !s.forbids(name): // it ran on one side of a split brain
 		name = s.either(name, anomaly.StaleRead)

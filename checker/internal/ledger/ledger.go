@@ -295,27 +295,38 @@ func (l latest) except(value int32) time.Duration {
 // An appearance is when an update was there; it had been invoked at call.
 type appearance struct {
 	at, call time.Duration
-	until    time.Duration // see LastSeen.until
 	value    int32
+	lost     bool
 }
 
 // horizon takes when each update appeared. With spare, an observer saw a lost update if it can have.
 func (l *ledger) horizon(lost LastSeen, spare bool, at func(*update) time.Duration) *horizon {
+	h := &horizon{kept: newLatest()}
+	if len(lost) > 0 {
+		h.until = map[int32]time.Duration{}
+	}
 	all := make([]appearance, 0, len(l.updates))
 	for i := range l.updates {
 		u := &l.updates[i]
-		a := appearance{at(u), u.call, lost.until(u.operation, l.final), u.value}
-		if a.at == history.Never {
+		a := appearance{at: at(u), call: u.call, value: u.value}
+		until := lost.until(u.operation, l.final)
+		if a.at == history.Never || until < a.at {
 			continue
 		}
-		if spare && len(lost) > 0 && a.at < u.ret && a.until == history.Never {
-			a.until = l.untilOfTwin(i, a.at, lost)
-			all = append(all, appearance{u.ret, u.call, history.Never, u.value})
+		if spare && len(lost) > 0 && a.at < u.ret && until == history.Never {
+			until = l.untilOfTwin(i, a.at, lost)
+			if until != history.Never {
+				all = append(all, appearance{at: u.ret, call: u.call, value: u.value})
+			}
+		}
+		if until != history.Never {
+			a.lost, h.until[u.value] = true, until
 		}
 		all = append(all, a)
 	}
 	slices.SortFunc(all, func(a, b appearance) int { return cmp.Compare(a.at, b.at) })
-	return &horizon{waiting: all, kept: newLatest()}
+	h.waiting = all
+	return h
 }
 
 func (l *ledger) countStale(into *Counts) {

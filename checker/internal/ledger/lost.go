@@ -10,25 +10,26 @@ import (
 
 // A horizon follows the updates that have appeared so far, for reads in the order of their calls.
 type horizon struct {
-	waiting []appearance // by time
-	kept    latest       // the calls of the updates that are not lost
-	lost    []appearance // of each lost value that will be seen again, the one with the latest call
+	waiting []appearance            // by time
+	kept    latest                  // the calls of the updates that are not lost
+	lost    []appearance            // of each lost value that will be seen again, the one with the latest call
+	until   map[int32]time.Duration // by lost value; see LastSeen.until
 }
 
 // before returns the calls of the updates that a read with the given call must not miss.
 func (h *horizon) before(call time.Duration) latest {
 	for ; len(h.waiting) > 0 && h.waiting[0].at < call; h.waiting = h.waiting[1:] {
 		switch a := h.waiting[0]; {
-		case a.until == history.Never:
+		case !a.lost:
 			h.kept.add(a.value, a.call)
-		case a.until >= call:
+		case h.until[a.value] >= call:
 			h.addLost(a)
 		}
 	}
 	if len(h.lost) == 0 {
 		return h.kept
 	}
-	h.lost = slices.DeleteFunc(h.lost, func(a appearance) bool { return a.until < call })
+	h.lost = slices.DeleteFunc(h.lost, func(a appearance) bool { return h.until[a.value] < call })
 	all := h.kept
 	for _, a := range h.lost {
 		all.add(a.value, a.call)
