@@ -1,9 +1,19 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json
 # Redis with Sentinel. A majority of sentinels can fail over the primary. Requires redis-server and redis-cli.
+#
+# Replication is asynchronous, so a failover can lose acknowledged writes. Two settings limit the loss.
+# Redis has neither by default, and switching one off breaks the claim:
+#   rashomon run redis.yaml                    # passes
+#   rashomon run redis.yaml:persistence=no     # the primary restarts empty, and the replicas copy that
+#   rashomon run redis.yaml:min-replicas=no    # an isolated primary keeps acknowledging writes
 name: redis-sentinel
-claims: # replication is asynchronous, so a failover can lose acknowledged writes
+options:
+  persistence: ["yes", "no"]
+  min-replicas: ["yes", "no"]
+trial: {nodes: 3}
+claims:
   cap: AP
-  expect: [stale read, lost commit, double swap, value resurrected, disorder, wrong count, out of order, dequeued twice]
+  guarantees: [loses at most 5s]
 
 # The server and the sentinel save state in their configuration files, so those must survive a restart.
 program:
@@ -41,6 +51,11 @@ files:
     repl-diskless-sync-delay 0
     repl-ping-replica-period 1
     repl-timeout 4
+    appendonly {{.Options.persistence}}
+    {{if eq (index .Options "min-replicas") "yes"}}
+    min-replicas-to-write {{if gt (len .Peers) 3}}2{{else}}1{{end}}
+    min-replicas-max-lag 1
+    {{end}}
   first-sentinel.conf: |
     bind {{host .Ports.sentinel.Listen}}
     port {{port .Ports.sentinel.Listen}}
