@@ -3,7 +3,7 @@
 name: redis-cluster
 claims: # replication is asynchronous, so a failover can lose acknowledged writes
   cap: AP
-  expect: [lost commit, stale read, value resurrected, disorder]
+  guarantees: [linearizable when healthy] # a bound on loss would have to exceed the node timeout of 15 s
 trial: {nodes: 6}
 image: redis:7
 port: 6379

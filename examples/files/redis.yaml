@@ -13,7 +13,7 @@ options:
 trial: {nodes: 3}
 claims:
   cap: AP
-  guarantees: [loses at most 5s]
+  guarantees: [linearizable when healthy, loses at most 5s]
 
 # The server and the sentinel save state in their configuration files, so those must survive a restart.
 program:

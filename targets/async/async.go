@@ -56,7 +56,7 @@ const name = "async"
 func Target() harness.Target {
 	return harness.Target{
 		Name: name,
-		Claim: history.Claim{CAP: "AP", Expect: append(anomaly.OfIsolation(),
+		Claim: history.Claim{CAP: "AP", Guarantees: []string{history.LinearizableWhenHealthy}, Expect: append(anomaly.OfIsolation(),
 			string(anomaly.StaleRead), string(anomaly.LostCommit), string(anomaly.DoubleSwap),
 			string(anomaly.Resurrected), string(anomaly.Disorder),
 			string(anomaly.OutOfOrder), string(anomaly.DequeuedTwice), string(anomaly.HeldTwice),

@@ -151,10 +151,15 @@ func Target(options Options) harness.Target {
 		// and that is admitted after a power loss only.
 		expect, forbidden = anomaly.OfNoSync(), []*regexp.Regexp{crash}
 	}
+	// No option bounds the loss in a cluster of any size: MinReplicas would have to make a majority.
+	claim := history.Claim{CAP: "AP", Expect: expect}
+	if !options.ReplicaReads {
+		claim.Guarantees = []string{history.LinearizableWhenHealthy}
+	}
 	return harness.Target{
 		Name:        "redis",
 		Options:     options.String(),
-		Claim:       history.Claim{CAP: "AP", Expect: expect},
+		Claim:       claim,
 		LogPatterns: forbidden,
 		Elected:     promoted,
 		Ports:       []string{serverPort, sentinelPort},
