@@ -32,6 +32,9 @@ func (r *Result) conclude(run *history.Run, data dataCheck, gaps trial.Gaps) {
 	}
 	for i := range r.Promises {
 		p := &r.Promises[i]
+		if p.Unexercised && run.Manifest.Replayed { // a shrunk run keeps only what its violation needs
+			p.Required = false
+		}
 		p.refute(strings.Join(broken[p.Name], ", "))
 	}
 	r.AsClaimed = r.Promises.Conformance()
