@@ -13,8 +13,6 @@ const (
 	operationsPerKey = 15
 	// fastGenerations limits the final reads: each later generation also lasts for the usual KeyLife.
 	fastGenerations = 200
-	// retiredDeletes is how many keys of a generation are deleted after it. The others keep the evidence of lost writes.
-	retiredDeletes = 2
 )
 
 // withDeletes applies harness.Trial.Deletes to a workload that has its defaults.
@@ -52,8 +50,10 @@ func (k *keyRotation) count(r Register, now time.Duration, generation *atomic.In
 	}
 	generation.Add(1)
 	k.operations, k.began, k.retired = 1, now, nil
-	for age := range min(retiredDeletes, r.Keys/2, ending+1) {
-		k.retired = append(k.retired, registerKey(ending-age, age))
+	// One key has just retired, and one is so old that a node has it even late in a long absence. No key is chosen
+	// twice, and the last of each generation keeps the evidence of lost writes.
+	if others := r.Keys - 2; others > 0 {
+		k.retired = []string{registerKey(ending, 0), registerKey(ending/others, 1+ending%others)}
 	}
 }
 

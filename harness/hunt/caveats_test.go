@@ -43,3 +43,13 @@ func TestListedFamiliesAreAccountedFor(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyItsOwnWorkloadMakesUpForAnUnusedOperation(t *testing.T) {
+	var tally caveatTally
+	tally.add(checker.Result{Model: "register", Caveats: counts.Caveats{{Text: "unused", Feature: "delete"}}})
+	tally.add(checker.Result{Model: "set", Caveats: counts.Caveats{{Text: "unused", Feature: "remove"}}})
+	tally.add(checker.Result{Model: "set"})
+	if got, want := tally.standing().String(), "unused (delete)"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -28,9 +28,9 @@ func (s *schedule) withAbsence(options []option[pattern]) []option[pattern] {
 }
 
 // longAbsence keeps one node away for the whole phase, while the others delete what it has stored. A reset
-// discards what was sent to it, and lets it reconnect at once.
+// discards what was sent to it, and lets it reconnect at once. In a partition, both sides delete.
 func (s *schedule) longAbsence() {
-	f := cmp.Or(s.oneOf("kill:one", "kill:one", "partition:one:reset"), s.oneOf("powerloss:one", "pause:one"))
+	f := cmp.Or(s.oneOf("kill:one", "partition:one:reset", "partition:one:reset"), s.oneOf("powerloss:one", "pause:one"))
 	if f.family == "" {
 		return
 	}
@@ -54,8 +54,8 @@ func (m *Mix) longestAbsence() time.Duration {
 // planAbsence completes the plan of a longAbsence. The rate is low, so that it costs little more than idle nodes do.
 func (m *Mix) planAbsence(d *draw, p plan, fixed spec.Trial) plan {
 	const (
-		usualOperations, mostOperations      = 400, 6000
-		warmupOperations, recoveryOperations = 150, 30
+		usualOperations, mostOperations      = 700, 6000
+		warmupOperations, recoveryOperations = 250, 30
 		leastRate, mostRate                  = 3, 150
 	)
 	p.Workload = cmp.Or(p.Workload, deal(d, "workload of an absence", m.deleting))
@@ -74,6 +74,10 @@ func (m *Mix) planAbsence(d *draw, p plan, fixed spec.Trial) plan {
 		return rounded(time.Duration(operations / p.Rate * float64(time.Second)))
 	}
 	p.Duration = cmp.Or(fixed.Duration, min(length, timeFor(mostOperations)))
+	restart := named("kill:all")
+	if !usually(d.random) && m.faults.has(p.Nodes, func(known fault) bool { return known == restart }) {
+		p.faults.add(restart.timed(instant.high, rounded(p.Duration/2))) // which discards what the others have queued for the node
+	}
 	p.Warmup = cmp.Or(fixed.Warmup, max(p.Warmup, min(timeFor(warmupOperations), length/2)))
 	p.Recovery = cmp.Or(fixed.Recovery, max(p.Recovery, min(timeFor(recoveryOperations), length/2)))
 	return p

@@ -141,7 +141,7 @@ func (m *Mix) drawWithSites(d *draw) plan {
 		f := named(name.value)
 		return p.faults.allow(f) && m.faults.has(p.Nodes, func(w fault) bool { return w.family == f.family && w.mode == f.mode && w.shape != "clients" })
 	})
-	if !found || len(allowed) == 0 {
+	if !found || len(allowed) == 0 || p.absence {
 		return p
 	}
 	count, taken := min(1+d.random.IntN(2*a.count-1), sites.MaxBreakpoints-p.faults.siteTriggers()), map[sites.Point]bool{}
