@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
@@ -110,7 +111,9 @@ func lostBeyond(bound time.Duration) func(truth) fact {
 		if t.workload.showsSums() && least <= len(filter(t.store.updates, near)) {
 			return min(found, obscure) // The sums may also fit a loss of only the updates near the fault.
 		}
-		return found
+		// A duplicated element looks like a lost dequeue.
+		_, redelivered := t.violations[anomaly.DequeuedTwice]
+		return max(found, factOf(redelivered && len(t.lost.all) == 0, false))
 	}
 }
 
