@@ -128,7 +128,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 		}
 	}
 	result.conclude(run, data, gaps)
-	if result.Verdict != Invalid || run.IsTrial() && result.AsClaimed != NotAsClaimed { // a proven violation is one, however little else was tested
+	if result.Verdict != Invalid || run.IsTrial() && !run.Manifest.Replayed && result.AsClaimed != NotAsClaimed { // a proven violation is one, however little else was tested
 		result.Vacuous = trial.Vacuous(run, result.Statistics)
 	}
 	if run.IsTrial() {
