@@ -184,7 +184,9 @@ func (m Model) decide(ctx context.Context, run *history.Run, options Options, re
 		result.Reason = fmt.Sprintf("engine %q cannot check the %s model; use one of %v, or leave the engine unset", options.Engine, m, m.engines)
 		return
 	}
+	before := *result
 	m.judge(ctx, run, options, result)
+	m.withdrawBlame(ctx, run, options, before, result)
 }
 
 // malformed describes the first operation that the model does not understand. Those of a

@@ -82,6 +82,21 @@ const (
 	noReadBack   = "no final read followed an acknowledged update"
 )
 
+// withdrawBlame checks the history again if it has stale reads, although the claim allows only lost commits. Under
+// that claim, the model counts a missed write as lost wherever it can, but a system with stale reads may have lost none.
+func (m Model) withdrawBlame(ctx context.Context, run *history.Run, options Options, blank Result, r *Result) {
+	stale := func(v anomaly.Violation) bool { return v.Anomaly == anomaly.StaleRead }
+	if m.kinds == nil || r.LostCommits.Certain == 0 || !model.BlamesLoss(run.Manifest.Claim) || !slices.ContainsFunc(r.Violations, stale) {
+		return
+	}
+	strict := *run
+	strict.Manifest.Claim = history.Claim{}
+	m.judge(ctx, &strict, options, &blank)
+	if blank.LostCommits.Certain < r.LostCommits.Certain && slices.ContainsFunc(blank.Violations, stale) {
+		*r = blank
+	}
+}
+
 // builtIn returns the first part of a composed model that is not a user's, or else the model.
 func (m Model) builtIn() Model {
 	if i := slices.IndexFunc(m.parts, func(part Model) bool { return part.kinds != nil }); i >= 0 {

@@ -27,6 +27,8 @@ var resultFields = map[string]string{
 	"vacuous":            "Why the run tested too little to count as a pass. Absent if it tested enough.",
 	"coverage":           "Evidence that each fault family affected the system.",
 	"as_claimed":         "The verdict compared with the target's claim: as claimed (pass), not as claimed (fail) or undecided (inconclusive).",
+	"promises":           "Everything that the claim promises, explicitly or not, each held, broken or not checked. The run passes if all required ones held.",
+	"diverged":           "For each replica that ended behind another one, the least number of acknowledged updates that it lacks.",
 	"guarantees":         "The result for each guarantee that the target claims.",
 	"caveats":            "What the trial was asked to test and did not, such as skipped fault families.",
 	"warnings":           "Problems that weaken the run but do not change the verdict.",

@@ -65,7 +65,7 @@ func (c claim) loss() lossPolicy {
 // fail the trial, and the trial must pass if all are absent.
 func (c claim) breaches(t truth) map[string]fact {
 	found := map[string]fact{
-		"a node hung":        factOf(false, t.hung),
+		"a node hung":        factOf(t.hung, t.hungUnderLoad), // the final reads alone do not wait for a recovery
 		"a replica diverged": c.divergence(t),
 	}
 	if c.Available == history.OnEveryNode {
@@ -85,6 +85,11 @@ func (c claim) breaches(t truth) map[string]fact {
 		// A guarantee admits anomalies of order. Duplicates, wrong totals and wrong revisions need not count as such.
 		wrongRevisions := t.workload.revisions && t.sideEffects() != absent
 		found["a read returned an impossible state"] = factOf(t.readTwice || t.garbled() || wrongRevisions, false)
+		// These guarantees admit only lag in transactions, which need an isolation level to allow more.
+		parsed, _ := history.ParseGuarantee(c.guarantee.text)
+		if t.workload.has(isolation) && (parsed.Name == history.Converges || parsed.Name == history.LastWriterWins) {
+			found["transactions were lost or not serializable"] = min(t.notSnapshot(), obscure)
+		}
 		return found
 	}
 	for name := range t.violations {

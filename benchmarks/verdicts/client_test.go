@@ -68,6 +68,7 @@ func (c *client) hangs(a access) bool {
 		return false
 	}
 	s.record.hung = true
+	s.record.hungUnderLoad = s.record.hungUnderLoad || s.now() < quiet+faults+recovery
 	return true
 }
 

@@ -152,6 +152,9 @@ func (c cell) checkVerdict(t *testing.T, truth truth, result checker.Result) {
 	case result.AsClaimed != checker.AsClaimed:
 		t.Errorf("verdict: got %s %q, want a pass", result.AsClaimed, result.Unexpected(c.claim.Claim))
 	}
+	if truth.hung && result.AsClaimed == checker.AsClaimed {
+		t.Error("verdict: got a pass, although a node hung")
+	}
 	if c.defect.noReload && c.claim.loss() != lossAllowed && !truth.restartedAll {
 		t.Error("restart: the claim limits loss, but the data was not read back")
 	}

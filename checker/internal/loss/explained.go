@@ -94,16 +94,14 @@ func arrivals(object *account.Object) func(replica string, u *account.Update) bo
 		replica string
 		value   int64
 	}
-	coverable := func(value int64) bool { return object.Shape == account.Register || object.HasRemoval(value) }
+	if object.Shape != account.Register { // an element that was removed may have been added again
+		return func(_ string, u *account.Update) bool { return !object.HasRemoval(u.Value) }
+	}
 	shown := map[sighting]bool{}
 	for _, read := range object.Reads {
 		for _, value := range read.Values {
-			if coverable(value) {
-				shown[sighting{Replica(read.Op), value}] = true
-			}
+			shown[sighting{Replica(read.Op), value}] = true
 		}
 	}
-	return func(replica string, u *account.Update) bool {
-		return !coverable(u.Value) || !u.Removes && shown[sighting{replica, u.Value}]
-	}
+	return func(replica string, u *account.Update) bool { return !u.Removes && shown[sighting{replica, u.Value}] }
 }

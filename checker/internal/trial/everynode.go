@@ -58,6 +58,9 @@ func EveryNodeAnswers(run *history.Run) (violations []anomaly.Violation, answers
 	for o := range run.History.Each() {
 		node := nodes[o.Node]
 		class, ok := serving.ClassOf(o, run.Manifest.Kinds)
+		if o.Kind == history.Acquire { // that the lock is held is an answer too
+			class, ok = serving.Updates, true
+		}
 		if !ok || node == nil || o.Invoke >= end {
 			continue
 		}
