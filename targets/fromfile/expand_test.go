@@ -11,6 +11,8 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+
+	"github.com/rashomon-io/rashomon/harness/history"
 )
 
 // documentsWith returns, for each place in a value of the type where a string can be written, a
@@ -30,6 +32,11 @@ func documentsWith(of reflect.Type, value string) map[string]any {
 		nest(reflect.TypeFor[[]string](), "", same)
 		nest(reflect.TypeFor[steps](), "", same)
 		return all
+	case reflect.TypeFor[map[string]history.Claim](): // which would recur without end
+		type workloadClaim struct {
+			Expect []string `json:"expect"`
+		}
+		return documentsWith(reflect.TypeFor[map[string]workloadClaim](), value)
 	case reflect.TypeFor[inquiry]():
 		nest(reflect.TypeFor[step](), "", same)
 		all[""] = value
