@@ -11,8 +11,6 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-
-	"github.com/rashomon-io/rashomon/harness/history"
 )
 
 // documentsWith returns, for each place in a value of the type where a string can be written, a
