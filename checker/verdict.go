@@ -140,7 +140,7 @@ func (r *Result) undecided(except []string) string {
 	return strings.Join(xslices.Filter(r.Gaps, func(gap string) bool { return !slices.Contains(except, gap) }), " ")
 }
 
-const oneReplica = "no data was read back through two different nodes"
+const oneReplica = "the final reads reached only one replica"
 
 // implicit returns the promises that the claim makes without naming them, as they stand if no violation breaks them.
 func (r *Result) implicit(run *history.Run, data dataCheck, gaps trial.Gaps) Promises {

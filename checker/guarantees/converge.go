@@ -20,11 +20,11 @@ func (j *judge) converges(ctx context.Context, i int, within time.Duration) {
 	if report == nil {
 		return
 	}
-	j.results[i].Evidence = report.Compared
+	j.results[i].Evidence = report.Asked
 	if j.refute(i, report.Disagreement()) {
 		return
 	}
-	if report.Compared == 0 {
+	if report.Asked == 0 {
 		j.unexercised(i, "no key was read via two different nodes in the final phase, after an acknowledged update")
 	}
 	if within == 0 {

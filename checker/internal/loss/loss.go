@@ -100,6 +100,8 @@ type Report struct {
 	// ReadBack counts the acknowledged updates of the objects that the round read, and Compared those of the objects
 	// that it read through several replicas.
 	ReadBack, Compared int
+	// Asked is like Compared, but includes the reads that different nodes redirected to the same replica.
+	Asked int
 	// Obscured says why the reads may lack more than the report shows, if they may.
 	Obscured string
 
@@ -133,6 +135,9 @@ func Compare(ctx context.Context, run *history.Run, rules account.Rules, round R
 		r.ReadBack += len(owed)
 		if slices.ContainsFunc(reads, func(read *account.Read) bool { return Replica(read.Op) != Replica(reads[0].Op) }) {
 			r.Compared += len(owed)
+			r.Asked += len(owed)
+		} else if slices.ContainsFunc(reads, func(read *account.Read) bool { return read.Op.Node != reads[0].Op.Node }) {
+			r.Asked += len(owed)
 		}
 		c := account.Compare(reads, round.From)
 		if object.Shape == account.Collection && claims.Has(run.Manifest.Claim, history.AddWins) {
