@@ -103,7 +103,7 @@ type System struct {
 }
 
 // A Claim is what a system promises for one workload. The zero value is linearizability.
-type Claim = history.Claim
+type Claim = history.WorkloadClaim
 
 // An Init prepares a node's empty disk. Its Args replace the node's in a run of the same program.
 type Init = cluster.Init

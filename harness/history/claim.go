@@ -35,21 +35,28 @@ type Claim struct {
 	POSIX bool `json:"posix,omitempty"`
 	// Workloads has claims that replace this one for some workloads, by name. A run records only the claim
 	// that applies to it.
-	Workloads map[string]Claim `json:"workloads,omitempty"`
+	Workloads map[string]WorkloadClaim `json:"workloads,omitempty"`
 }
 
-// For returns the claim that applies to a workload. CAP, Available and POSIX describe the whole system, so
-// a workload's claim inherits those that it does not set.
+// A WorkloadClaim replaces the fields of the same names in a Claim, for one workload. The zero value is
+// linearizability. Available is inherited if it is empty.
+type WorkloadClaim struct {
+	Expect     []string     `json:"expect,omitempty"`
+	Guarantees []string     `json:"guarantees,omitempty"`
+	Allow      []string     `json:"allow,omitempty"`
+	Forbid     []string     `json:"forbid,omitempty"`
+	Available  Availability `json:"available,omitempty"`
+}
+
+// For returns the claim that applies to a workload.
 func (c Claim) For(workload string) Claim {
-	own, found := c.Workloads[workload]
-	if !found {
-		own = c
+	if own, found := c.Workloads[workload]; found {
+		c.Expect, c.Guarantees = own.Expect, own.Guarantees
+		c.Allow, c.Forbid = own.Allow, own.Forbid
+		c.Available = cmp.Or(own.Available, c.Available)
 	}
-	own.CAP = cmp.Or(own.CAP, c.CAP)
-	own.Available = cmp.Or(own.Available, c.Available)
-	own.POSIX = own.POSIX || c.POSIX
-	own.Workloads = nil
-	return own
+	c.Workloads = nil
+	return c
 }
 
 // Admits reports whether the target admits to the anomaly by its name.
@@ -210,11 +217,7 @@ func (c Claim) Validate() error {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Workloads)) {
-		own := c.Workloads[name]
-		if len(own.Workloads) > 0 {
-			return fmt.Errorf("the claim for the %s workload cannot have workloads of its own", name)
-		}
-		if err := own.Validate(); err != nil {
+		if err := c.For(name).Validate(); err != nil {
 			return fmt.Errorf("the claim for the %s workload: %w", name, err)
 		}
 	}

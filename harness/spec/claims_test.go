@@ -30,7 +30,7 @@ func claiming(claim history.Claim) harness.Trial {
 func TestExceptionsApplyToTheWorkloadsClaim(t *testing.T) {
 	base := claiming(history.Claim{
 		CAP: "AP", Expect: []string{"stale read"},
-		Workloads: map[string]history.Claim{"set": {Guarantees: []string{history.Converges}}},
+		Workloads: map[string]history.WorkloadClaim{"set": {Guarantees: []string{history.Converges}}},
 	})
 	forbid := []string{"lost commit"}
 	for workload, want := range map[string]history.Claim{
@@ -45,10 +45,9 @@ func TestExceptionsApplyToTheWorkloadsClaim(t *testing.T) {
 }
 
 func TestInvalidClaimsOfOtherWorkloadsAreRefused(t *testing.T) {
-	for want, byName := range map[string]map[string]history.Claim{
+	for want, byName := range map[string]map[string]history.WorkloadClaim{
 		`unknown workload "sets"`:  {"sets": {}},
 		`unknown guarantee "fast"`: {"set": {Guarantees: []string{"fast"}}},
-		"workloads of its own":     {"set": {Workloads: map[string]history.Claim{"kv": {}}}},
 	} {
 		_, err := spec.Catalog{}.Apply(t.Context(), spec.Trial{Workload: "register"}, claiming(history.Claim{Workloads: byName}))
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -31,14 +31,16 @@ func TestSchema(t *testing.T) {
 		reflect.TypeFor[pattern]():      {Type: "string", Format: "regex"},
 		reflect.TypeFor[history.Kind](): {Type: "string"},
 	}
-	known[reflect.TypeFor[map[string]history.Claim]()] = &jsonschema.Schema{Type: "object"}
+
 	claim, err := jsonschema.For[history.Claim](&jsonschema.ForOptions{TypeSchemas: known})
 	if err != nil {
 		t.Fatal(err)
 	}
 	claim.Required = nil
 	ofWorkload := claim.CloneSchemas()
-	delete(ofWorkload.Properties, "workloads")
+	for _, general := range []string{"cap", "posix", "workloads"} {
+		delete(ofWorkload.Properties, general)
+	}
 	claim.Properties["workloads"].AdditionalProperties = ofWorkload
 	known[reflect.TypeFor[history.Claim]()] = claim
 	question, err := jsonschema.For[step](&jsonschema.ForOptions{TypeSchemas: known})

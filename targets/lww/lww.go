@@ -69,13 +69,13 @@ func claim() history.Claim {
 		string(anomaly.WrongCount), string(anomaly.DuplicateID),
 		string(anomaly.OffsetReused), string(anomaly.OffsetWentBack), string(anomaly.Gap),
 	}
-	overwrites := history.Claim{Expect: expect, Guarantees: []string{history.Converges}}
+	overwrites := history.WorkloadClaim{Expect: expect, Guarantees: []string{history.Converges}}
 	return history.Claim{
 		CAP: "AP", Available: history.OnEveryNode, Expect: expect,
 		// A client stays with its node, whose entries are on disk, and are replaced by
 		// newer ones alone. It misses its own write if the node has an entry of a faster clock.
 		Guarantees: []string{history.MonotonicReads, converges, history.LastWriterWins},
-		Workloads: map[string]history.Claim{
+		Workloads: map[string]history.WorkloadClaim{
 			"set":        {Expect: []string{string(anomaly.StaleRead)}, Guarantees: []string{history.MonotonicReads, history.ReadYourWrites, converges}},
 			"counter":    overwrites,
 			"bank":       overwrites,

@@ -33,7 +33,7 @@ func leaderlessConfig() Config {
 		Open: func(context.Context, cluster.Cluster, cluster.Node) (harness.Client, error) {
 			return deletingClient{}, nil
 		},
-		Claim: history.Claim{Workloads: map[string]history.Claim{"register": {Guarantees: []string{history.LastWriterWins}}}},
+		Claim: history.Claim{Workloads: map[string]history.WorkloadClaim{"register": {Guarantees: []string{history.LastWriterWins}}}},
 	}
 	return c
 }

@@ -135,7 +135,8 @@ func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
 
 // promisesService reports whether the claim names an availability for any workload.
 func promisesService(claim history.Claim) bool {
-	return claim.Available != "" || slices.ContainsFunc(slices.Collect(maps.Values(claim.Workloads)), promisesService)
+	promises := func(own history.WorkloadClaim) bool { return own.Available != "" }
+	return claim.Available != "" || slices.ContainsFunc(slices.Collect(maps.Values(claim.Workloads)), promises)
 }
 
 // forSize returns the words of a group that suit a cluster of the given size, which is 0 if it is unknown.
