@@ -20,7 +20,7 @@ import (
 )
 
 var (
-	errHangs   = errors.New("the request hangs")
+	errHangs    = errors.New("the request hangs")
 	errRejected = harness.Definite(errors.New("refused"))
 )
 
