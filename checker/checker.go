@@ -93,7 +93,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	model.decide(bounded, run, options, &result)
 	measuring.Wait()
 	result.Statistics = measured
-	comparing, stop := context.WithTimeout(ctx, options.Budget.Time/4) // a search may have used up the budget
+	comparing, stop := context.WithTimeout(ctx, options.Budget.Time) // a search may have used up the budget
 	defer stop()
 	data := model.checkData(comparing, run, &result)
 	model.judgeGuarantees(bounded, run, options.Budget, &result)

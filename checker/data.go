@@ -42,11 +42,14 @@ func (m Model) checkData(ctx context.Context, run *history.Run, r *Result) dataC
 	covered = covered && m.kinds != nil
 	round, final := loss.FinalRound(run)
 	ordered := r.Verdict == Valid && (r.Transactions == nil || slices.Contains(r.Transactions.Held, history.StrictSerializable))
+	opaque := fmt.Sprintf("the reads of this %s workload do not show which updates they contain", m.name)
 	switch {
+	case m.function || m.name == Lease.name:
+		data.unchecked = opaque
 	case ordered || m.promise != "": // the model's own verdict covers the final reads
 		data.countFinalReads(run, round.From)
 	case !covered || m.malformed(run.History.Operations) != "":
-		data.unchecked = fmt.Sprintf("the reads of this %s workload do not show which updates they contain", m.name)
+		data.unchecked = opaque
 		if m.kinds == nil || r.Bank != nil {
 			data.mayHideLoss = data.unchecked
 		}
@@ -195,7 +198,13 @@ func (r *Result) addDivergence(ctx context.Context, claim history.Claim, allowsL
 	case claims.Has(claim, history.LosesAtMost): // a failover may take back what a replica had shown
 		v = report.Unexplained(ctx)
 	case !allowsLoss || claims.BoundsLoss(claim):
-		v = cmp.Or(report.Forgotten(), report.Unexplained(ctx))
+		v = cmp.Or(report.Forgotten(), report.Returned(), report.Unexplained(ctx))
+	}
+	if slices.Contains(claim.Forbid, string(anomaly.Resurrected)) {
+		if returned := report.Returned(); returned != nil {
+			returned.Anomaly = anomaly.Resurrected
+			r.addViolations(*returned)
+		}
 	}
 	if v != nil {
 		r.addViolations(*v)

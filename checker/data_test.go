@@ -63,6 +63,29 @@ func TestWhenDivergenceFails(t *testing.T) {
 	}
 }
 
+func TestDeletedDataReturnsOnOneReplica(t *testing.T) {
+	const missed = "p1 n1 write x 1 [0,1] ok; p2 n2 read x -> 1 [2,3] ok; p1 n1 delete x [5,6] ok; partition n2 from 4 to 9;" +
+		"final at 90; p1 n1 read x [91,92] ok; p2 n2 read x -> 1 [91,92] ok;"
+	forbidding := history.Claim{Expect: []string{"stale read", "lost commit"}, Forbid: []string{"value resurrected"}}
+	for _, claim := range []history.Claim{forbidding, guaranteeing("last writer wins")} {
+		for text, want := range map[string]Conformance{missed: AsClaimed, missed + "p2 n2 read x [12,13] ok": NotAsClaimed} {
+			if r := checkScript(t, Register, text, claim); r.AsClaimed != want {
+				t.Errorf("%s under %+v: %s, want %s", text, claim, r.AsClaimed, want)
+			}
+		}
+	}
+}
+
+func TestWarningOfNearlyTotalLoss(t *testing.T) {
+	increments := strings.Repeat("p1 n1 increment c 1 [1,1] ok;", 20) + "partition n1 from 10 to 30; p1 n1 increment c 1 [40,41] ok; final at 90;"
+	for left, want := range map[string]string{"1": "the system lost 19 of the 20 updates that it held at 30.000 s", "15": ""} {
+		r := checkScript(t, Counter, increments+"p1 n1 read c -> "+left+" [91,92] ok", history.Claim{Expect: []string{"lost commit"}})
+		if got, _, _ := strings.Cut(strings.Join(r.Warnings, ""), ";"); r.AsClaimed != AsClaimed || got != want {
+			t.Errorf("%s left: %s, %q", left, r.AsClaimed, r.Warnings)
+		}
+	}
+}
+
 func TestReplicasMustAgreeOnOneWinner(t *testing.T) {
 	const reads = "p1 n1 write x 1 [0,2] ok; final at 90; p1 n1 read x -> 1 [91,92] ok; p3 n2 read x -> 2 [91,92] ok;"
 	waited := history.Event{Time: 50 * time.Second, Type: history.PhaseBegins, Phase: history.Settling, Detail: "nodes disagreed"}

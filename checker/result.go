@@ -29,7 +29,7 @@ const (
 
 // Budget bounds a check. The zero Budget means DefaultBudget.
 type Budget struct {
-	// Time is for one whole history. Comparing its final reads may take a quarter more.
+	// Time is for one whole history. Comparing its final reads may take as long again.
 	Time time.Duration
 	// MemoryBytes bounds the heap's growth while checking.
 	MemoryBytes uint64

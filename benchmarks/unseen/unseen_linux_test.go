@@ -33,7 +33,11 @@ var stores = []string{"raft", "paxos"}
 func bugsOf(t testing.TB, store string) (file string, bugs []string) {
 	t.Helper()
 	var target struct{ Options struct{ Bug []string } }
-	file, err := filepath.Abs(filepath.Join("testdata", store, "store.yaml"))
+	parent := "testdata"
+	if store == "apstore" {
+		parent = ".."
+	}
+	file, err := filepath.Abs(filepath.Join(parent, store, "store.yaml"))
 	text, readErr := os.ReadFile(file) //nolint:gosec // It is in testdata.
 	if err := errors.Join(err, readErr, yaml.Unmarshal(text, &target)); err != nil || len(target.Options.Bug) < 2 {
 		t.Fatalf("%s has the bugs %q: %v", file, target.Options.Bug, err)
@@ -67,6 +71,8 @@ func processorTime(pid int) (total time.Duration) {
 
 var finding = regexp.MustCompile(`(?m)^\s*seed \d+: .*`)
 
+var allowed = regexp.MustCompile(`(?m)^.* \(allowed\)$`)
+
 // hunt returns the first finding of a default hunt within the budget, or "", and the processor time until then.
 func hunt(b *testing.B, binary, target string) (found string, took time.Duration) {
 	b.Helper()
@@ -85,6 +91,7 @@ func hunt(b *testing.B, binary, target string) (found string, took time.Duration
 		over := len(ended) > 0
 		took = max(took, processorTime(run.Process.Pid))
 		text, _ = os.ReadFile(output.Name())
+		text = allowed.ReplaceAll(text, nil)
 		if found = strings.TrimSpace(string(finding.Find(text))); over && found == "" {
 			b.Fatalf("the hunt has ended early:\n%s", text)
 		}
@@ -122,7 +129,7 @@ func execute(t testing.TB, binary string, args ...string) (output string, took t
 // BenchmarkHunt hunts each bug once. Run it with -benchtime 1x -timeout 0.
 func BenchmarkHunt(b *testing.B) {
 	binary := command(b)
-	for _, store := range stores {
+	for _, store := range append([]string{"apstore"}, stores...) {
 		file, bugs := bugsOf(b, store)
 		b.Run(store, func(b *testing.B) {
 			// The first run compiles the store, which does not count.

@@ -1,6 +1,7 @@
 package guarantees
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -72,11 +73,19 @@ func (j *judge) checkGrowing(ctx context.Context, i int, objects []*account.Obje
 
 // staleness checks that no read lacks an update older than the bound, or more updates than the bound.
 func staleness(ctx context.Context, g history.Guarantee, o *account.Object) (tested int, _ *breach) {
+	due := slices.SortedFunc(slices.Values(o.Updates), func(a, b *account.Update) int { return cmp.Compare(a.Complete, b.Complete) })
+	var owed int64 // a running sum, which spares most reads of a counter a pass over its increments
 	for _, r := range o.Reads {
 		if ctx.Err() != nil {
 			break
 		}
 		tested++
+		for ; len(due) > 0 && due[0].Owed(r.Op.Invoke-g.Time); due = due[1:] {
+			owed += due[0].Value
+		}
+		if o.OnlyGrows() && owed-r.Sums()[0] <= int64(g.Versions) {
+			continue
+		}
 		gap := r.Lacks(r.Op.Invoke - g.Time)
 		if gap.Count <= g.Versions {
 			continue

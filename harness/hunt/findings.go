@@ -37,6 +37,9 @@ func (t *tally) addViolations(run trials.Run, violations []anomaly.Violation, ex
 	i := slices.IndexFunc(t.groups, func(g *group) bool { return g.Title() == foremost.Title() && g.Expected == expected })
 	if i < 0 {
 		i, news = len(t.groups), fmt.Sprintf("seed %d: %s", seed, foremost.Title())
+		if expected {
+			news += " (allowed)"
+		}
 		t.groups = append(t.groups, &group{titles: map[string]bool{}, Finding: Finding{
 			Example: Example{Violation: foremost}, Expected: expected, FirstSeed: seed, FoundAfter: time.Since(t.began), LastFaults: map[string]int{},
 		}})

@@ -138,3 +138,29 @@ func (r *Report) Forgotten() *anomaly.Violation {
 	}
 	return nil
 }
+
+// Returned returns a violation if a replica showed a value, then that it was deleted, and ended with that value again.
+func (r *Report) Returned() *anomaly.Violation {
+	for _, b := range r.behind() {
+		object, replica := b.Read.Object, Replica(b.Read.Op)
+		for _, removal := range xslices.Filter(b.Updates, removes) {
+			writes := xslices.Filter(object.Updates, func(u *account.Update) bool {
+				return !u.Removes && (object.Shape == account.Register || u.Value == removal.Value) && b.Read.Shows(u)
+			})
+			if len(writes) != 1 {
+				continue
+			}
+			var present *account.Read
+			for _, read := range object.Reads {
+				switch {
+				case Replica(read.Op) != replica || read.Op.Complete >= r.round.From:
+				case present == nil && read.Shows(writes[0]):
+					present = read
+				case present != nil && read.Op.Invoke > max(present.Op.Complete, removal.Invoke) && read.Shows(removal):
+					return new(r.violation(anomaly.Diverged, "deleted data has returned on "+replica, only(removal), b.Read, present, read))
+				}
+			}
+		}
+	}
+	return nil
+}

@@ -1,9 +1,11 @@
 package loss
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
@@ -23,7 +25,12 @@ func (r *Report) Severe(ctx context.Context) string {
 	if len(edges) == 0 {
 		return "the system lost " + amount(account.Gap{Count: lost}) + " without any fault"
 	}
-	held, gone, early := make([]int, len(edges)), make([]int, len(edges)), 0
+	slices.SortFunc(edges, func(a, b sentence.Span) int { return cmp.Compare(a.From, b.From) })
+	nextEdge := func(u *account.Update) int {
+		return sort.Search(len(edges), func(i int) bool { return u.Owed(edges[i].From) })
+	}
+	held, gone := make([]int, len(edges)+1), make([]int, len(edges)+1) // before each edge
+	early := 0
 	for object := range Objects(ctx, r.run, r.rules) {
 		reads := r.lastReads(object)
 		if len(reads) == 0 {
@@ -31,10 +38,18 @@ func (r *Report) Severe(ctx context.Context) string {
 		}
 		gap := account.Compare(reads, r.round.From).Lost
 		early += lostBefore(object, gap, edges[0].From)
-		for i, e := range edges {
-			held[i] += xslices.Count(object.Updates, func(u *account.Update) bool { return u.Owed(e.From) })
-			gone[i] += gap.Except(func(u *account.Update) bool { return !u.Owed(e.From) }).Count
+		for _, u := range object.Updates {
+			held[nextEdge(u)]++
 		}
+		candidates := xslices.Map(gap.Updates, nextEdge)
+		slices.Sort(candidates)
+		for _, edge := range candidates[len(candidates)-gap.Count:] { // the lost ones may be the latest
+			gone[edge]++
+		}
+	}
+	for i := range edges {
+		held[i+1] += held[i]
+		gone[i+1] += gone[i]
 	}
 	if early > 0 {
 		return "the system lost " + amount(account.Gap{Count: early}) + " before any fault"
