@@ -8,7 +8,7 @@ import (
 )
 
 // deletionHolder keeps the name of the embedded field unexported.
-type deletionHolder = capability.Holder
+type deletionHolder = capability.Holder //nolint:unused // Worker embeds it.
 
 func (t *Trial) validateDeletes() error {
 	switch {

@@ -49,7 +49,7 @@ guess at the nodes, their client ports, their data directories and the client.`,
 			var known bool
 			options.Claim, known = scaffold.ParseClaim(claim)
 			if !known {
-				return badFlag("claim", fmt.Sprintf("%q", claim), "must be one of "+strings.Join(scaffold.ClaimNames(), ", "))
+				return badFlag("claim", fmt.Sprintf("%q", claim), "must be one of %s", strings.Join(scaffold.ClaimNames(), ", "))
 			}
 			if command.Flags().Changed("image") {
 				options.Go = true

@@ -283,7 +283,7 @@ func (r *review) baselessRefusal() *confirmed {
 	if initial.Kind != history.Write || initial.Outcome != history.OK || initial.Complete != 0 || initial.Node != "" {
 		return nil
 	}
-	value, changed := r.steps[0].To, int64(register.Never)
+	value, changed := r.steps[0].To, register.Never
 	if i := slices.IndexFunc(r.steps, func(s register.Step) bool { return s.Writes() && s.To != value }); i >= 0 {
 		changed = r.steps[i].Call
 	}
