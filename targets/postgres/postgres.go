@@ -32,7 +32,7 @@
 // synchronous_mode, it "will not promote a standby unless it is certain that the standby contains all
 // transactions that may have returned a successful commit status to client". But a transaction whose
 // client gave up waiting for the standby is seen by others, and may be lost. So nothing is claimed
-// of what transactions see, in either mode.
+// of what transactions see during faults, in either mode.
 package postgres
 
 import (
@@ -107,6 +107,10 @@ func (o Options) claim() history.Claim {
 		if o.Synchronous {
 			claim.CAP = "CP"
 			claim.Expect = slices.DeleteFunc(claim.Expect, func(name string) bool { return name == string(anomaly.LostCommit) })
+		} else if !o.StandbyReads {
+			o.Patroni = false
+			claim.Guarantees = o.claim().Guarantees
+			claim.Guarantees[0] = history.LinearizableWhenHealthy
 		}
 		return claim
 	}

@@ -105,9 +105,13 @@ func (o Options) claim() history.Claim {
 	if o.Quorum {
 		return history.Claim{CAP: "CP", Expect: []string{string(anomaly.HeldTwice)}}
 	}
-	return history.Claim{CAP: "AP", Expect: []string{
+	claim := history.Claim{CAP: "AP", Expect: []string{
 		string(anomaly.LostCommit), string(anomaly.OutOfOrder), string(anomaly.DequeuedTwice), string(anomaly.HeldTwice),
 	}}
+	if o.Partitions == "autoheal" || o.Partitions == "pause_minority" { // otherwise the sides of a partition never rejoin
+		claim.Workloads = map[string]history.WorkloadClaim{"queue": {Expect: claim.Expect, Guarantees: []string{history.LinearizableWhenHealthy}}}
+	}
+	return claim
 }
 
 // ready is Target.Ready: a queue that is declared through the first node is known to all.
