@@ -39,6 +39,7 @@ func (m Model) checkHealthy(ctx context.Context, run *history.Run, options Optio
 			r.Guarantees[i] = result
 		case slices.Contains(check.claim.Guarantees, claimed.Name) && g.Verdict != guarantees.Holds:
 			result.Violation = nil // one witness is enough
+			result.Detail = "only while the system was healthy"
 			r.Guarantees[i] = result
 		}
 	}

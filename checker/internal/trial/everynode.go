@@ -17,11 +17,13 @@ import (
 const (
 	maxOutage        = time.Second
 	maxVirtualOutage = 500 * time.Millisecond
+	// maxOutageSyncs allows for a few of the simulation's slowest syncs in a row.
+	maxOutageSyncs = 100
 )
 
 func outageLimit(run *history.Run) time.Duration {
 	if run.Manifest.Virtual {
-		return maxVirtualOutage
+		return max(maxVirtualOutage, maxOutageSyncs*run.Manifest.SyncTime)
 	}
 	return maxOutage
 }
