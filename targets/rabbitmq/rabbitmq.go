@@ -108,7 +108,7 @@ func (o Options) claim() history.Claim {
 	claim := history.Claim{CAP: "AP", Expect: []string{
 		string(anomaly.LostCommit), string(anomaly.OutOfOrder), string(anomaly.DequeuedTwice), string(anomaly.HeldTwice),
 	}}
-	if o.Partitions == "autoheal" || o.Partitions == "pause_minority" { // otherwise the sides of a partition never rejoin
+	if o.Partitions == "autoheal" { // the other policies can leave queues split or unavailable
 		claim.Workloads = map[string]history.WorkloadClaim{"queue": {Expect: claim.Expect, Guarantees: []string{history.LinearizableWhenHealthy}}}
 	}
 	return claim
