@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -14,8 +13,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
-// repairTime is how long a repair that a read has started may take.
-const repairTime = 300 * time.Millisecond
+// repairReads is how many more rounds of reads get the chance to repair a key. A system may repair in batches, or
+// on only some reads.
+const repairReads = 20
 
 // leavesKeysUnread reports whether the claim lets replicas lag, and expects them to catch up.
 func (t *Trial) leavesKeysUnread() bool {
@@ -43,8 +43,7 @@ func (f finalReads) detectReadRepair(ctx context.Context, keys []string) {
 		if !disagree {
 			continue
 		}
-		concurrently.Sleep(ctx, repairTime)
-		if disagree, answered := f.readKey(ctx, key); disagree || !answered {
+		if !f.readUntilRepaired(ctx, key) {
 			return
 		}
 		if waited {
@@ -57,6 +56,17 @@ func (f finalReads) detectReadRepair(ctx context.Context, keys []string) {
 		f.trial.tell("reading %s seemed to repair it; leaving other keys unread for %v …", key, wait)
 		waited = concurrently.Sleep(ctx, wait)
 	}
+}
+
+// readUntilRepaired reports whether the replicas come to agree about a key while it is read again and again.
+func (f finalReads) readUntilRepaired(ctx context.Context, key string) bool {
+	for range repairReads {
+		concurrently.Sleep(ctx, minSettlePause)
+		if disagree, answered := f.readKey(ctx, key); !disagree || !answered {
+			return answered
+		}
+	}
+	return false
 }
 
 // readKey reads a register through every worker, and reports whether the answers differ and whether they came promptly.

@@ -24,7 +24,7 @@ type repairingClient struct {
 func (c repairingClient) Read(ctx context.Context, key string) (int64, bool, error) {
 	value, found, err := c.lateClient.Read(ctx, key)
 	first, _ := c.firstReads.LoadOrStore(key, time.Now())
-	repaired := time.Since(c.began) > c.antiEntropy || time.Since(first.(time.Time)) > 100*time.Millisecond
+	repaired := time.Since(c.began) > c.antiEntropy || time.Since(first.(time.Time)) > time.Second
 	return value, found && (c.node != "n2" || repaired), err
 }
 
