@@ -64,8 +64,11 @@ func (c claim) loss() lossPolicy {
 // breaches returns what the store did that the claim does not permit. One that is evident must
 // fail the trial, and the trial must pass if all are absent.
 func (c claim) breaches(t truth) map[string]fact {
+	// The harness waits for a node only if a read or an update hangs in the recovery phase. Opening a watch is neither.
+	// A node that never served such a request may have a role without them.
+	awaited := t.hungInRecovery && t.servedBeforeHang && (t.workload.name != "watch" || t.store.defect.hangs == updates)
 	found := map[string]fact{
-		"a node hung":        factOf(t.hung, t.hungUnderLoad), // the final reads alone do not wait for a recovery
+		"a node hung":        factOf(t.hung, awaited),
 		"a replica diverged": c.divergence(t),
 	}
 	if c.Available == history.OnEveryNode {

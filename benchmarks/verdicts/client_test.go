@@ -64,11 +64,18 @@ func (c *client) hangs(a access) bool {
 	s := c.store
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if a != s.defect.hangs || c.node != n3 || s.starts[n3] < 2 {
+	if a != s.defect.hangs || c.node != n3 {
+		return false
+	}
+	if s.starts[n3] < 2 {
+		s.record.servedBeforeHang = s.record.servedBeforeHang || s.now() < s.record.faultStart
 		return false
 	}
 	s.record.hung = true
-	s.record.hungUnderLoad = s.record.hungUnderLoad || s.now() < quiet+faults+recovery
+	const margin = 500 * time.Millisecond
+	if into := s.now() - quiet - faults; margin < into && into < recovery-margin {
+		s.record.hungInRecovery = true
+	}
 	return true
 }
 

@@ -40,7 +40,7 @@ type record struct {
 	wentBack  fact // a client missed an update that it had read
 	fractured fact // a client read a part of an update
 
-	readTwice, staleSwap, hung, hungUnderLoad, refused, restartedAll bool
+	readTwice, staleSwap, hung, hungInRecovery, servedBeforeHang, refused, restartedAll bool
 }
 
 // A reading compares one replica's copy of a key with all acknowledged effects on it.
