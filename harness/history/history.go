@@ -300,6 +300,9 @@ type Event struct {
 	// NoLeader means that the fault would have aimed at the leader, or spared it, and
 	// the system has none, ever: random nodes were hit.
 	NoLeader bool `json:"no_leader,omitempty"`
+	// Case is the fault's part in the schedule of a comparison, such as "leader", "follower" or "mixed".
+	// Clients cannot cross a partition that has one.
+	Case string `json:"case,omitempty"`
 	// Processes is the name of those of the nodes' processes that a kill or a
 	// pause hit; empty means all.
 	Processes string `json:"processes,omitempty"`
