@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
 // Judgement is what the result is worth, in the fewest words: "INVALID, not as
@@ -50,29 +51,38 @@ func (r Result) Judged(claimed []string) []string {
 	return judged
 }
 
-// Why are the reasons for a Judgement that is no pass, or no whole one: why the run
-// tested nothing, what is unknown, and where it was cut off. Empty if there is none.
+// Why explains why required promises were not checked, which is what makes a result Undecided. For
+// other results, it also says what the check left open. It is empty if there is nothing to explain.
 func (r Result) Why() string {
-	var reasons []string
-	all := []string{r.Vacuous, r.Reason, r.Torn}
-	judges := slices.ContainsFunc(r.Guarantees, func(g guarantees.Result) bool { return g.Verdict != guarantees.NotJudged })
-	unjudged := map[string][]string{} // guarantees, by the reason
-	for _, g := range r.Guarantees {
+	promises := r.PromisesFor(history.Claim{})
+	var general, undecided []string
+	if promises.Conformance() != Undecided {
+		general = []string{r.Reason}
+	}
+	unexercised := map[string][]string{} // guarantees, by the reason
+	for _, p := range promises.required(NotChecked) {
+		_, notGuarantee := history.ParseGuarantee(p.Name)
 		switch {
-		case g.Verdict == guarantees.Unknown:
-			all = append(all, g.Guarantee+" is undecided: "+g.Reason)
-		case g.Verdict == guarantees.NotJudged && !judges:
-			unjudged[g.Reason] = append(unjudged[g.Reason], g.Guarantee)
+		case p.Name == claims.TestedEnough:
+			general = slices.Insert(general, 0, p.Detail)
+		case notGuarantee != nil:
+			general = append(general, p.Detail)
+		case p.Unexercised:
+			unexercised[p.Detail] = append(unexercised[p.Detail], p.Name)
+		default:
+			undecided = append(undecided, p.Name+" is undecided: "+p.Detail)
 		}
 	}
-	for _, reason := range slices.Sorted(maps.Keys(unjudged)) {
-		all = append(all, "cannot check "+strings.Join(unjudged[reason], ", ")+": "+reason)
+	all := slices.Concat(general, []string{r.Torn}, undecided)
+	for _, reason := range slices.Sorted(maps.Keys(unexercised)) {
+		all = append(all, "cannot check "+strings.Join(unexercised[reason], ", ")+": "+reason)
 	}
-	for _, p := range r.Promises {
-		if p.Required && p.Status == NotChecked && r.AsClaimed == Undecided {
-			all = append(all, p.Detail)
-		}
-	}
+	return joinReasons(all)
+}
+
+// joinReasons leaves out the reasons that are empty or part of an earlier one.
+func joinReasons(all []string) string {
+	var reasons []string
 	for _, reason := range all {
 		if reason = strings.TrimSuffix(reason, "."); reason != "" && !strings.Contains(strings.Join(reasons, "; "), reason) {
 			reasons = append(reasons, reason)

@@ -1,5 +1,12 @@
 package checker
 
+import (
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+)
+
 // A Promise is one thing that a claim says of a system, explicitly or not, and what a run showed of it.
 type Promise struct {
 	// Name is a guarantee as the claim spells it, "no" and a forbidden anomaly, or a clause such as
@@ -18,6 +25,8 @@ type Promise struct {
 	Unit     string `json:"unit,omitempty"`
 	// Detail says what broke it, why it was not checked, or by what margin it held.
 	Detail string `json:"detail,omitempty"`
+	// BrokenBy has the titles of the Result's Violations that broke it. A guarantee has its own witness instead.
+	BrokenBy []string `json:"broken_by,omitempty"`
 }
 
 // A PromiseStatus is what a run showed of a promise.
@@ -52,6 +61,19 @@ func (promises Promises) Conformance() Conformance {
 	return verdict
 }
 
+// find returns the promise with the name, or nil.
+func (promises Promises) find(name string) *Promise {
+	if i := slices.IndexFunc(promises, func(p Promise) bool { return p.Name == name }); i >= 0 {
+		return &promises[i]
+	}
+	return nil
+}
+
+// required returns the required promises that have the status.
+func (promises Promises) required(status PromiseStatus) Promises {
+	return slices.DeleteFunc(slices.Clone(promises), func(p Promise) bool { return !p.Required || p.Status != status })
+}
+
 // doubt marks a promise that is not broken as not checked, unless the reason is empty.
 func (p *Promise) doubt(reason string) {
 	if reason != "" && p.Status == Held {
@@ -67,9 +89,8 @@ func (p *Promise) waive(reason string) {
 	}
 }
 
-// refute marks the promise as broken, unless the detail is empty.
-func (p *Promise) refute(detail string) {
-	if detail != "" {
-		*p = Promise{Name: p.Name, Status: Broken, Named: p.Named, Required: true, Detail: detail}
-	}
+// refute marks the promise as broken by violations with these titles, in addition to any earlier ones.
+func (p *Promise) refute(titles ...string) {
+	titles = xslices.Distinct(slices.Concat(p.BrokenBy, titles))
+	*p = Promise{Name: p.Name, Status: Broken, Named: p.Named, Required: true, Detail: strings.Join(titles, ", "), BrokenBy: titles}
 }

@@ -4,27 +4,23 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/rashomon-io/rashomon/checker/guarantees"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
-// Unexpected names everything in the result that contradicts the claim: the title of each kind of
-// violation that the claim does not admit, and then each broken guarantee, as in `the guarantee
-// "monotonic reads" is broken`. It is empty unless the result is NotAsClaimed.
+// Unexpected names what broke the required promises: the title of each kind of violation, the earliest
+// first, and then each broken guarantee, as in `the guarantee "monotonic reads" is broken`. It is empty
+// unless the result is NotAsClaimed. The claim is for [Result.PromisesFor].
 func (r Result) Unexpected(claim history.Claim) (names []string) {
-	if r.AsClaimed != NotAsClaimed {
-		return nil
-	}
-	for _, v := range r.Violations {
-		if !admits(claim, v) && !slices.Contains(names, v.Title()) {
-			names = append(names, v.Title())
+	var ofGuarantees []string
+	for _, p := range r.PromisesFor(claim).required(Broken) {
+		names = xslices.Distinct(append(names, p.BrokenBy...))
+		if p.Named && len(p.BrokenBy) == 0 {
+			ofGuarantees = append(ofGuarantees, fmt.Sprintf("the guarantee %q is broken", p.Name))
 		}
 	}
-	hasExceptions := len(claim.Allow)+len(claim.Forbid) > 0
-	for _, g := range r.Guarantees {
-		if g.Verdict == guarantees.Broken && (!hasExceptions || !r.brokenOnlyByAllowed(claim, g.Guarantee)) {
-			names = append(names, fmt.Sprintf("the guarantee %q is broken", g.Guarantee))
-		}
-	}
-	return names
+	byTime := xslices.Map(r.Violations, anomaly.Violation.Title)
+	slices.SortStableFunc(names, func(a, b string) int { return slices.Index(byTime, a) - slices.Index(byTime, b) })
+	return slices.Concat(names, ofGuarantees)
 }

@@ -20,24 +20,23 @@ import (
 func (r *Result) conclude(run *history.Run, data dataCheck, gaps trial.Gaps) {
 	claim := run.Manifest.Claim
 	r.Promises = slices.Concat(r.guaranteed(claim), r.forbidden(claim, data), available(run), r.implicit(run, data, gaps))
-	broken := map[string][]string{}
-	for _, v := range r.Violations {
-		if !admits(claim, v) {
-			name := promiseOf(run, v)
-			if !slices.ContainsFunc(r.Promises, func(p Promise) bool { return p.Name == name }) {
-				name = claims.Consistent
-			}
-			broken[name] = xslices.Distinct(append(broken[name], v.Title()))
-		}
-	}
+	r.Promises.blame(run, r.Violations)
 	for i := range r.Promises {
 		p := &r.Promises[i]
 		if p.Unexercised && run.Manifest.Replayed { // a shrunk run keeps only what its violation needs
 			p.Required = false
 		}
-		p.refute(strings.Join(broken[p.Name], ", "))
 	}
 	r.AsClaimed = r.Promises.Conformance()
+}
+
+// blame breaks an implicit promise for each violation that the run's claim does not admit.
+func (promises Promises) blame(run *history.Run, violations []anomaly.Violation) {
+	for _, v := range violations {
+		if !admits(run.Manifest.Claim, v) {
+			cmp.Or(promises.find(promiseOf(run, v)), promises.find(claims.Consistent)).refute(v.Title())
+		}
+	}
 }
 
 // promiseOf returns the name of the implicit promise that a violation breaks.
@@ -82,7 +81,7 @@ func (r *Result) guaranteed(claim history.Claim) (promises Promises) {
 		case g.Verdict == guarantees.Broken && r.brokenOnlyByAllowed(claim, g.Guarantee):
 			p.Detail = "apart from the allowed anomalies"
 		case g.Verdict == guarantees.Broken:
-			p = Promise{Name: p.Name, Status: Broken, Named: true, Required: true}
+			p.refute()
 		case g.Verdict == guarantees.Unknown:
 			p.doubt(cmp.Or(g.Reason, noVerdict))
 			p.Unexercised = g.Unexercised
@@ -134,7 +133,8 @@ func canShow(model string, name anomaly.Name) bool {
 
 // undecided returns why the history may have violations that were not found, apart from the given gaps.
 func (r *Result) undecided(except []string) string {
-	if r.KeysUnknown > 0 || r.Verdict == Unknown && len(r.Gaps) == 0 {
+	onlyGaps := len(r.Gaps) > 0 && r.Reason == strings.Join(r.Gaps, " ")
+	if r.KeysUnknown > 0 || r.Verdict == Unknown && !onlyGaps {
 		return cmp.Or(r.Reason, noVerdict)
 	}
 	return strings.Join(xslices.Filter(r.Gaps, func(gap string) bool { return !slices.Contains(except, gap) }), " ")
@@ -146,7 +146,7 @@ const oneReplica = "the final reads reached only one replica"
 func (r *Result) implicit(run *history.Run, data dataCheck, gaps trial.Gaps) Promises {
 	claim := run.Manifest.Claim
 	consistent := held(claims.Consistent, r.Statistics.OK, "operation")
-	consistent.doubt(cmp.Or(r.undecided(gaps.All()), r.hiddenByAllowed(claim)))
+	consistent.doubt(cmp.Or(r.undecided(gaps.Service), r.hiddenByAllowed(claim)))
 	promises := Promises{consistent}
 	unread := strings.Join(gaps.Data, " ")
 
@@ -159,7 +159,7 @@ func (r *Result) implicit(run *history.Run, data dataCheck, gaps trial.Gaps) Pro
 		promises = append(promises, serves, held(claims.Healthy, len(run.Nodes()), "node"))
 	}
 	enough := held(claims.TestedEnough, r.Statistics.OK, "operation")
-	enough.doubt(cmp.Or(r.Vacuous, unread))
+	enough.doubt(r.Vacuous)
 	return append(promises, enough)
 }
 

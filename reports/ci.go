@@ -100,8 +100,8 @@ func troubled(e view.Cleaned) (sentences []string) {
 	if more := all - len(violations); more > 0 {
 		sentences = append(sentences, "… and "+Counted(more, "more violation"))
 	}
-	if sentences == nil {
-		sentences = []string{cmp.Or(e.Result.Vacuous, e.Result.Reason, summary.Judgement(e.Result))}
+	if sentences == nil || e.Result.AsClaimed != checker.NotAsClaimed { // allowed violations are not the reason
+		sentences = []string{cmp.Or(Clean(e.Unclean.Result.Why(), 900), summary.Judgement(e.Result)) + "."}
 	}
 	return sentences
 }

@@ -1,6 +1,7 @@
 package fixcheck
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -24,13 +25,15 @@ func OutcomeOf(result checker.Result, m history.Manifest, only anomaly.Name, err
 	if m.Replayed {
 		o.Thin = "the run was shrunk"
 	}
-	for _, p := range result.Promises {
+	for _, p := range result.PromisesFor(m.Claim) {
 		switch {
+		case p.Required && p.Status == checker.Broken && only == "" && len(o.Failures) == 0:
+			o.Unchecked = fmt.Errorf("%q is broken, but no violation was recorded", p.Name)
 		case !p.Required || p.Status != checker.NotChecked:
 		case p.Name == claims.TestedEnough:
 			o.Thin = p.Detail
 		case !p.Unexercised && o.Unchecked == nil:
-			o.Unchecked = fmt.Errorf("%q was not checked: %s", p.Name, strings.TrimSuffix(p.Detail, "."))
+			o.Unchecked = fmt.Errorf("%q was not checked: %s", p.Name, cmp.Or(strings.TrimSuffix(p.Detail, "."), "the checker reached no verdict"))
 		}
 	}
 	return o

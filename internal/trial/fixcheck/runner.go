@@ -54,7 +54,7 @@ type Outcome struct {
 
 // Decided reports whether the run counts as a failure or as a pass. A thin run counts as a pass.
 func (o Outcome) Decided() bool {
-	return len(o.Failures) > 0 || o.Err == nil && o.Unchecked == nil && o.Verdict != checker.Unknown
+	return len(o.Failures) > 0 || o.Err == nil && o.Unchecked == nil
 }
 
 // A Runner runs the similar runs of one failure.

@@ -17,7 +17,7 @@ import (
 func scripted(fails func(redrawn bool, seed uint64) bool) (Runner, *int) {
 	kept := new(int)
 	return Runner{Virtual: true, Run: func(redrawn bool, seed uint64) Outcome {
-		o := Outcome{Verdict: checker.Valid, Release: func(keep bool) {
+		o := Outcome{Release: func(keep bool) {
 			if keep {
 				*kept++
 			}
@@ -78,8 +78,9 @@ func TestCheck(t *testing.T) {
 
 func TestAFixNeedsEvidence(t *testing.T) {
 	outcome := func(shrunk bool, unchecked string) Outcome {
-		result := checker.Result{Verdict: checker.Valid}
+		result := checker.Result{Verdict: checker.Valid, AsClaimed: checker.AsClaimed}
 		if unchecked != "" {
+			result.AsClaimed = checker.Undecided
 			result.Promises = checker.Promises{{Name: unchecked, Required: true, Status: checker.NotChecked, Detail: "no write succeeded"}}
 		}
 		o := OutcomeOf(result, history.Manifest{Replayed: shrunk}, "", nil)
@@ -102,6 +103,18 @@ func TestAFixNeedsEvidence(t *testing.T) {
 			if check.Passed() != test.passed || strings.Contains(check.String(), "no write succeeded") == test.passed {
 				t.Errorf("%s: %s", name, check)
 			}
+		}
+	}
+}
+
+func TestOnlyAPassCountsAsOne(t *testing.T) {
+	for _, result := range []checker.Result{
+		{Verdict: checker.Unknown, AsClaimed: checker.Undecided},
+		{Verdict: checker.Invalid, AsClaimed: checker.Undecided},
+		{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed}, // without a witness
+	} {
+		if OutcomeOf(result, history.Manifest{}, "", nil).Decided() {
+			t.Errorf("a result that is %s counts as a pass", result.Judgement())
 		}
 	}
 }

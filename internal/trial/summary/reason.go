@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/trial/promises"
 )
 
 // Reason explains the worst verdict among the runs, without their caveats.
@@ -32,7 +33,7 @@ func Reason(runs []Entry) string {
 	case len(undecided) > 0:
 		first := undecided[0]
 		why := cmp.Or(first.Result.Why(), "the checker reached no verdict")
-		if first.Result.Vacuous != "" {
+		if promises.TestedTooLittle(first.Result.PromisesFor(first.Run.Manifest.Claim)) {
 			why = "the run tested too little: " + why
 		}
 		if len(runs) > 1 {

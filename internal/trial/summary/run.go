@@ -36,16 +36,11 @@ func Verdict(c checker.Conformance) string {
 
 // Judgement returns the verdict of a result, and says if it has only violations that the claim allows.
 func Judgement(r checker.Result) string {
-	word := Inconclusive
-	switch {
-	case r.Verdict == "":
+	if r.Verdict == "" {
 		return "not judged"
-	case r.AsClaimed == checker.NotAsClaimed:
-		return Fail
-	case r.AsClaimed == checker.AsClaimed && r.Verdict != checker.Unknown && r.Vacuous == "":
-		word = Pass
 	}
-	if r.Verdict == checker.Invalid {
+	word := Verdict(r.PromisesFor(history.Claim{}).Conformance())
+	if r.Verdict == checker.Invalid && word != Fail {
 		word += ", with expected violations"
 	}
 	return word

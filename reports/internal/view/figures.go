@@ -281,7 +281,7 @@ func VerdictLine(e Cleaned) string {
 	case e.Result.Verdict == checker.Invalid:
 		line += " (claims " + cmp.Or(modelPromise(e.Result), "linearizability") + ")"
 	}
-	return withReason(line, Clean(e.Result.Why(), 900))
+	return withReason(line, Clean(e.Unclean.Result.Why(), 900))
 }
 
 // atLeast marks a count as a lower bound where keys were left undecided. Else it

@@ -339,10 +339,10 @@ func subtitle(run *history.Run) string {
 
 // Mood is the verdict's colour: a class of Style.
 func Mood(result checker.Result) string {
-	switch {
-	case result.AsClaimed == checker.NotAsClaimed:
+	switch conformance := result.PromisesFor(history.Claim{}).Conformance(); {
+	case conformance == checker.NotAsClaimed:
 		return "bad"
-	case result.AsClaimed != checker.AsClaimed || result.Verdict == checker.Unknown || result.Vacuous != "":
+	case conformance == checker.Undecided:
 		return "undecided"
 	case result.Verdict == checker.Invalid:
 		return "expected"
