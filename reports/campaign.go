@@ -31,10 +31,29 @@ func Campaign(w io.Writer, dir string, tallies []campaign.Tally) {
 	t, worst := campaignTable(tallies)
 	WriteTable(w, t.header, t.rows)
 	fmt.Fprintln(w, belowFigures)
+	view.WriteLines(w, promiseNotes(tallies))
 	view.WriteLines(w, view.Lines(worst, campaignWorst, "\n… and %s with failed or inconclusive runs.", "more configuration", func(t campaign.Tally) string { return worstRun(dir, t.Worst) }))
 }
 
 const belowFigures = "The range below a count is the 95 % confidence interval of its rate, widened to allow for inconclusive trials."
+
+// promiseNotes has a line for each named promise that no trial of a cell checked, and for each promise that broke
+// without failing a trial.
+func promiseNotes(tallies []campaign.Tally) []string {
+	var notes []string
+	for _, t := range tallies {
+		cell := t.Cell.Target + " " + t.Cell.Workload + " " + t.Cell.Nemesis
+		for _, p := range t.Promises {
+			switch {
+			case p.Named && p.Status == checker.NotChecked:
+				notes = append(notes, fmt.Sprintf("%s: no trial checked %q: %s", cell, p.Name, p.Detail))
+			case !p.Required && p.Status == checker.Broken:
+				notes = append(notes, cell+": warning: "+p.Detail)
+			}
+		}
+	}
+	return view.Lines(notes, campaignWorst, "… and %s.", "more note", func(note string) string { return Clean(note, 600) })
+}
 
 // campaignTable has a row for each cell, and returns those whose worst run is no pass.
 func campaignTable(tallies []campaign.Tally) (t table, worst []campaign.Tally) {
@@ -46,7 +65,7 @@ func campaignTable(tallies []campaign.Tally) (t table, worst []campaign.Tally) {
 // WriteCampaign makes the page of a campaign, whose run directories are in dir, beside them, and
 // returns its path.
 func WriteCampaign(dir string, c campaign.Campaign, tallies []campaign.Tally) (path string, err error) {
-	f := Findings{Title: "campaign " + c.ID, Lines: []string{c.Plan, belowFigures}}
+	f := Findings{Title: "campaign " + c.ID, Lines: append([]string{c.Plan, belowFigures}, promiseNotes(tallies)...)}
 	f.AsClaimed, f.Reason = campaignVerdict(c, tallies)
 	var worst []campaign.Tally
 	f.table, worst = campaignTable(tallies)

@@ -55,6 +55,8 @@ type Run struct {
 	// Unexpected and Caveats are those of the checker.Result. Runs in a database of version 1 have neither.
 	Unexpected []string
 	Caveats    counts.Caveats
+	// Promises are those of the checker.Result. Runs that were recorded before version 3 have none.
+	Promises checker.Promises
 	// First is when the first violation came, on the run's own clock; 0 if there is none, or no
 	// moment is known.
 	First    time.Duration
@@ -69,6 +71,7 @@ type Run struct {
 func NewRun(result checker.Result, manifest history.Manifest) Run {
 	r := Run{Seed: manifest.Seed, Verdict: result.Verdict, AsClaimed: result.AsClaimed, First: result.FirstViolation, Why: result.Why(), Command: manifest.Command}
 	r.Unexpected, r.Caveats = result.Unexpected(manifest.Claim), result.Caveats
+	r.Promises = result.Promises
 	for _, v := range result.Foremost(manifest.Claim) {
 		if name := string(v.Anomaly); !slices.Contains(r.Anomalies, name) {
 			r.Anomalies = append(r.Anomalies, name)

@@ -21,7 +21,7 @@ import (
 const File = "campaigns.db"
 
 // form is the version of the schema, kept as SQLite's user_version.
-const form = 2
+const form = 3
 
 // Times are in nanoseconds, those of day since 1970. Seeds are stored as signed numbers.
 const schema = `
@@ -64,11 +64,16 @@ CREATE TABLE run (
 CREATE INDEX run_started ON run (started);
 `
 
-// migrations lead from each version of the schema to the next. The columns of version 2 contain JSON.
+// migrations lead from each version of the schema to the next. The added columns contain JSON.
 var migrations = [form]string{schema, `
 ALTER TABLE run ADD COLUMN unexpected TEXT NOT NULL DEFAULT 'null';
 ALTER TABLE run ADD COLUMN caveats TEXT NOT NULL DEFAULT 'null';
+`, `
+ALTER TABLE run ADD COLUMN promises TEXT NOT NULL DEFAULT 'null';
 `}
+
+// addedColumns selects those columns in each version, because reading a database does not migrate it.
+var addedColumns = [form + 1]string{1: "'null', 'null', 'null'", 2: "unexpected, caveats, 'null'", 3: "unexpected, caveats, promises"}
 
 // A Database is a file of SQLite. Its methods may be called concurrently, and by several processes.
 type Database struct {
@@ -189,12 +194,13 @@ func (d *Database) Record(runs ...Run) error {
 			if _, err := tx.Exec(`DELETE FROM run WHERE campaign = ? AND cell = ? AND seed = ? AND verdict = ''`, r.Campaign, cell, int64(r.Seed)); err != nil {
 				return err
 			}
-			unexpected, _ := json.Marshal(r.Unexpected) // both have only strings
+			unexpected, _ := json.Marshal(r.Unexpected) // plain data cannot fail
 			caveats, _ := json.Marshal(r.Caveats)
-			if _, err := tx.Exec(`INSERT INTO run VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
+			promises, _ := json.Marshal(r.Promises)
+			if _, err := tx.Exec(`INSERT INTO run VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
 				ON CONFLICT DO UPDATE SET smaller = excluded.smaller WHERE smaller = '' AND dir = excluded.dir`,
 				r.Campaign, cell, int64(r.Seed), r.Started.UnixNano(), r.Took, r.Verdict, r.AsClaimed, strings.Join(r.Anomalies, listed),
-				r.First, r.Sentence, r.Why, r.Dir, r.Smaller, r.Command, string(unexpected), string(caveats)); err != nil {
+				r.First, r.Sentence, r.Why, r.Dir, r.Smaller, r.Command, string(unexpected), string(caveats), string(promises)); err != nil {
 				return err
 			}
 		}
@@ -266,11 +272,7 @@ func (d *Database) Runs(f Filter) (all []Run, err error) {
 	if err != nil {
 		return nil, err
 	}
-	added := "unexpected, caveats"
-	if version == 1 { // reading does not migrate it
-		added = "'null', 'null'"
-	}
-	rows, err := d.db.Query(`SELECT campaign, target, workload, nemesis, world, flags, seed, started, took, verdict, as_claimed, anomalies, first, sentence, why, dir, smaller, command, `+added+`
+	rows, err := d.db.Query(`SELECT campaign, target, workload, nemesis, world, flags, seed, started, took, verdict, as_claimed, anomalies, first, sentence, why, dir, smaller, command, `+addedColumns[max(version, 1)]+`
 		FROM run JOIN cell ON cell.id = run.cell
 		WHERE ?1 IN ('', campaign) AND (?2 IN ('', target) OR substr(target, 1, length(?2) + 1) = ?2 || ':')
 		AND ?3 IN ('', workload) AND ?4 IN ('', nemesis) AND ?5 IN ('', world) AND ?6 IN ('', verdict)
@@ -285,12 +287,12 @@ func (d *Database) Runs(f Filter) (all []Run, err error) {
 		var r Run
 		var seed, started int64
 		var anomalies string
-		var unexpected, caveats []byte
+		var unexpected, caveats, promises []byte
 		if err := rows.Scan(&r.Campaign, &r.Cell.Target, &r.Cell.Workload, &r.Cell.Nemesis, &r.Cell.World, &r.Cell.Flags, &seed, &started,
-			&r.Took, &r.Verdict, &r.AsClaimed, &anomalies, &r.First, &r.Sentence, &r.Why, &r.Dir, &r.Smaller, &r.Command, &unexpected, &caveats); err != nil {
+			&r.Took, &r.Verdict, &r.AsClaimed, &anomalies, &r.First, &r.Sentence, &r.Why, &r.Dir, &r.Smaller, &r.Command, &unexpected, &caveats, &promises); err != nil {
 			return nil, err
 		}
-		if err := errors.Join(json.Unmarshal(unexpected, &r.Unexpected), json.Unmarshal(caveats, &r.Caveats)); err != nil {
+		if err := errors.Join(json.Unmarshal(unexpected, &r.Unexpected), json.Unmarshal(caveats, &r.Caveats), json.Unmarshal(promises, &r.Promises)); err != nil {
 			return nil, fmt.Errorf("seed %d of campaign %s is damaged: %w", uint64(seed), r.Campaign, err)
 		}
 		r.Seed, r.Started = uint64(seed), time.Unix(0, started)

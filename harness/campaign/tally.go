@@ -17,14 +17,17 @@ type Tally struct {
 	Failures int // that could not be
 	Invalid  int
 	Broken   int // not as claimed
-	// Undecided are neither as claimed nor not.
+	// Undecided are neither as claimed nor not. A trial that only left promises unexercised counts as
+	// a pass if other trials of the cell have checked those.
 	Undecided int
 	// Anomalies are ordered by how many runs showed them.
 	Anomalies []Count
 	// Unexpected names, in alphabetical order, what contradicted the claim in any run.
 	Unexpected []string
-	// Caveats are those that all trials have.
+	// Caveats are those that all trials have, and those of the named promises that no trial checked.
 	Caveats counts.Caveats
+	// Promises are those of all trials. Each is broken if it broke in any, and otherwise held if it held in any.
+	Promises checker.Promises
 	// First is the median time to the first violation, on the runs' own clocks, of those that have
 	// one; 0 if none has.
 	First time.Duration
@@ -73,6 +76,7 @@ func compare(a, b Cell) int {
 
 func sum(cell Cell, runs []Run, known map[string]bool) Tally {
 	t := Tally{Cell: cell}
+	t.Promises, runs = poolEvidence(runs)
 	shown := map[string]int{}
 	var firsts []time.Duration
 	for _, run := range runs {
@@ -101,6 +105,7 @@ func sum(cell Cell, runs []Run, known map[string]bool) Tally {
 			firsts = append(firsts, run.First)
 		}
 	}
+	t.flagUnchecked(runs)
 	slices.Sort(t.Unexpected)
 	t.Unexpected = slices.Compact(t.Unexpected)
 	for _, anomaly := range frequency.Ranked(shown) {

@@ -29,7 +29,7 @@ func TestHuntAddsUpEvidence(t *testing.T) {
 			result.AsClaimed = result.Promises.Conformance()
 			tally.Trials++
 			tally.addCoverage(result)
-			tally.promises.add(uint64(seed), result)
+			tally.promises.Add(uint64(seed), result.Promises)
 		}
 		r := tally.result()
 		if r.Conformance() != c.want || r.Promises[0].Evidence != c.evidence || strings.Join(r.warnings(), "") != c.warns {

@@ -24,6 +24,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/trial/findings"
+	"github.com/rashomon-io/rashomon/internal/trial/promises"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 )
 
@@ -40,7 +41,7 @@ type tally struct {
 	races     []Finding       // from the race detector, and so from no seed
 	sometimes map[string]bool // whether each sometimes assertion has held
 	caveats   caveatTally
-	promises  promiseTally
+	promises  promises.Tally
 	code      codecoverage.Tally
 	seeds     findings.Tally
 }
@@ -101,7 +102,7 @@ func (t *tally) add(run trials.Run) (news string, err error) {
 	} else {
 		t.addCoverage(run.Result)
 		t.caveats.add(run.Result)
-		t.promises.add(run.Trial.Seed, run.Result)
+		t.promises.Add(run.Trial.Seed, run.Result.Promises)
 		t.addAllowed(run.Result, unexpected)
 		t.addElections(run)
 	}
@@ -128,7 +129,7 @@ func outcomeOf(result checker.Result, violations []anomaly.Violation, violated b
 		return checker.Undecided, "the claim was broken, but no violation was recorded"
 	case violated:
 		return checker.NotAsClaimed, titles
-	case isVacuous(result) || isUndecided(result) || onlyUnexercised(result):
+	case isVacuous(result) || isUndecided(result) || promises.OnlyUnexercised(result.Promises):
 		return checker.Undecided, cmp.Or(result.Why(), "the checker reached no verdict")
 	case titles != "":
 		return checker.AsClaimed, "allowed: " + titles
@@ -239,7 +240,7 @@ func isVacuous(result checker.Result) bool {
 }
 
 func isUndecided(result checker.Result) bool {
-	return !isVacuous(result) && !onlyUnexercised(result) && result.AsClaimed != checker.AsClaimed && result.AsClaimed != checker.NotAsClaimed
+	return !isVacuous(result) && !promises.OnlyUnexercised(result.Promises) && result.AsClaimed != checker.AsClaimed && result.AsClaimed != checker.NotAsClaimed
 }
 
 // difference describes how the two runs of a seed differ. It is empty if they do not.
@@ -280,7 +281,7 @@ func (t *tally) progress() string {
 func (t *tally) result() Result {
 	result := t.Result
 	result.Undecided = maps.Clone(t.Undecided)
-	t.promises.addTo(&result)
+	result.addPromises(t.promises)
 	result.Elapsed, result.Findings = time.Since(t.began), slices.Concat(t.races, mergeGroups(t.groups))
 	if !t.violated() { // otherwise the hunt may have stopped after any number of seeds
 		result.Caveats = t.caveats.standing()

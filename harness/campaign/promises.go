@@ -1,0 +1,43 @@
+package campaign
+
+import (
+	"slices"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/internal/trial/promises"
+)
+
+// poolEvidence adds up the promises of a cell's runs. It also returns a copy of the runs, in which those
+// pass that the others make up for.
+func poolEvidence(runs []Run) (totals checker.Promises, pooled []Run) {
+	var tally promises.Tally
+	for _, run := range runs {
+		tally.Add(run.Seed, run.Promises)
+	}
+	for _, total := range tally {
+		totals = append(totals, total.Promise)
+	}
+	for _, run := range runs {
+		if run.AsClaimed == checker.Undecided && tally.MakesUpFor(run.Promises) {
+			run.AsClaimed, run.Why = checker.AsClaimed, ""
+		}
+		pooled = append(pooled, run)
+	}
+	return totals, pooled
+}
+
+// flagUnchecked adds the caveat of each named promise that no run checked. If the claim differs by workload, only
+// some of the runs have it.
+func (t *Tally) flagUnchecked(runs []Run) {
+	unchecked := map[string]bool{}
+	for _, p := range t.Promises {
+		unchecked[p.Name] = p.Named && p.Status == checker.NotChecked
+	}
+	for _, run := range runs {
+		for _, caveat := range run.Caveats {
+			if unchecked[caveat.Feature] && !slices.Contains(t.Caveats, caveat) {
+				t.Caveats = append(t.Caveats, caveat)
+			}
+		}
+	}
+}
