@@ -231,7 +231,9 @@ func (s *server) stands() (epoch int64, stand bool) {
 		if peer < s.env.Place.Node {
 			before++
 		}
-		if seen.epoch <= s.epoch && !seen.up { // of an older epoch, it has not heard of this one's primary
+		// A node that restarted before it could spread its epoch cannot follow an older primary, so it needs an election.
+		outdated := s.primary == "" && seen.epoch < s.epoch
+		if outdated || seen.epoch <= s.epoch && !seen.up { // of an older epoch, it has not heard of this one's primary
 			agree++
 		}
 	}

@@ -92,6 +92,20 @@ func TestNobodyKnowsTheLastEpoch(t *testing.T) {
 	}
 }
 
+// A primary that restarts before anyone has heard of its promotion finds the others following its predecessor.
+func TestARestartedNodeReplacesOnlyAnOlderPrimary(t *testing.T) {
+	for theirs, want := range map[int64]bool{4: true, 5: false, 6: false} {
+		s := alone(t, t.TempDir())
+		s.epoch = 5
+		for _, peer := range s.others {
+			s.saw(peer, sighting{status{epoch: theirs, primary: "n2", up: true}, time.Now().Add(time.Hour)})
+		}
+		if _, stands := s.stands(); stands != want || stands == (s.primary == "n2") {
+			t.Errorf("the others are in epoch %d: it follows %q, and stands for election: %t", theirs, s.primary, stands)
+		}
+	}
+}
+
 // dial connects to a server's serve, and returns the other end.
 func dial(t *testing.T, s *server) *line.Conn {
 	t.Helper()
