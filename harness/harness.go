@@ -58,8 +58,9 @@ type Trial struct {
 	// many bytes, from MinValueSize to MaxValueSize. The client must be a PayloadClient.
 	// Large values lower the default Rate.
 	ValueSize int
-	// Deletes is the percentage of updates, at most 50, that delete a register or remove an element
-	// from a set; -1 means none. The default is the workload's own, and a hunt varies it by seed.
+	// Deletes is the percentage of updates, at most 50, that delete a key or remove an element
+	// from a set; -1 means none, except in the kv workload. The default is the workload's own, and
+	// a hunt varies it by seed.
 	Deletes int
 	// Settings are values for the target's Settings, by name. The others have their defaults.
 	Settings map[string]string
@@ -326,6 +327,13 @@ type Worker struct {
 	Node      cluster.Node // where its clients are pinned
 	Rand      *rand.Rand
 
+	// Deletes is that of the Trial, or -1 if the client cannot delete as requested. CanDelete reports whether the
+	// client declares the optional delete or remove of a built-in workload.
+	Deletes   int
+	CanDelete bool
+	// Claim is the target's claim for this workload, and must not be changed. It is nil outside a trial.
+	Claim *history.Claim
+
 	// Stride and LoadEnd are set only for a trial's calls of Workload.Final. Stride is the distance to the
 	// previous worker at the same node, counted cyclically. The workers with (i+Index)%Of < Stride are
 	// therefore one at each node, for any i. LoadEnd is when the load stopped, on the clock of Turn.Now.
@@ -333,7 +341,6 @@ type Worker struct {
 	LoadEnd time.Duration
 
 	phased *phaseGates // nil without a trial
-	deletionHolder
 }
 
 // A Generator is the rest of one worker's operations. It is used by one
@@ -350,6 +357,8 @@ type Generator interface {
 type Turn struct {
 	// Now is since the quiet phase began.
 	Now time.Duration
+	// Count is the number of earlier turns of all workers. Those of Workload.Final do not add to it.
+	Count int
 	// Previous is the worker's last completed operation, or nil.
 	Previous *history.Operation
 	// At is when to invoke the operation, on the clock of Now; the past means

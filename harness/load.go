@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
-	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
 // workers connects a workload's generators to the load.
@@ -21,6 +21,7 @@ type workers struct {
 	phased phaseGates
 	unread settle.Unread
 	ended  time.Duration // when the load stopped
+	turns  atomic.Int64  // see Turn.Count
 
 	adaptRate func() // called before each operation is planned
 }
@@ -32,16 +33,19 @@ type phaseGates [][]*barrier
 func (w *workers) plan(g *guard.Guard) (err error) {
 	defer g.Recover("the workload's Generators", &err)
 	t, l := w.trial, w.load
-	deletion := t.deletion()
+	deletes, canDelete := t.deletion()
 	for i := range t.Concurrency {
-		w.all = append(w.all, Worker{Index: i, Of: t.Concurrency, Node: l.Node(i), Rand: rand.New(t.inspection.Source(rand.NewPCG(t.Seed, uint64(i)+1))), phased: &w.phased})
-		capability.SetDeletion(&w.all[i], deletion)
+		w.all = append(w.all, Worker{
+			Index: i, Of: t.Concurrency, Node: l.Node(i), Rand: rand.New(t.inspection.Source(rand.NewPCG(t.Seed, uint64(i)+1))),
+			Deletes: deletes, CanDelete: canDelete, Claim: &t.Target.Claim, phased: &w.phased,
+		})
 	}
 	rate := func() float64 {
 		w.adaptRate()
 		return l.Calibration.OfferedRate() / float64(t.Concurrency)
 	}
 	for i, generator := range Plan(t.Workload.Generators).generators(slices.Clone(w.all)) {
+		generator = w.counted(generator, 1)
 		if t.leavesKeysUnread() {
 			generator = except(w.unread.Skips, generator)
 		}
@@ -57,7 +61,15 @@ func (w *workers) final(index int) load.Generator {
 	for home := w.load.Members.Home; worker.Stride < worker.Of && home((index+worker.Of-worker.Stride)%worker.Of) != home(index); {
 		worker.Stride++
 	}
-	return forLoad(without(w.trial.Target.Lacks, w.trial.Workload.Final(worker)))
+	return forLoad(without(w.trial.Target.Lacks, w.counted(w.trial.Workload.Final(worker), 0)))
+}
+
+// counted sets the Count of the generator's turns, and adds step to it for each.
+func (w *workers) counted(generator Generator, step int64) Generator {
+	return GeneratorFunc(func(turn *Turn) (history.Operation, bool) {
+		turn.Count = int(w.turns.Add(step) - step)
+		return generator.Next(turn)
+	})
 }
 
 // recordUnbegun records which of the workload's own phases the load did not reach.

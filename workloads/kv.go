@@ -18,7 +18,8 @@ import (
 
 // KV gets, puts and deletes twelve keys under three prefixes, reads ranges and past revisions, runs conditional
 // transactions, and compacts the history, as far as its [KVClient] can. If the client reports no revisions, it moves on
-// to fresh prefixes, which keeps the check fast. A *KV serves one trial at a time.
+// to fresh prefixes, which keeps the check fast. It also does so in a trial with Deletes, and then deletes some of the
+// old keys. A *KV serves one trial at a time.
 type KV struct {
 	// Weights, if not nil, are the relative frequencies of kv.Get, Range, Put, Delete, Transact and Compact. Get and Put
 	// need one. By default, they differ from seed to seed.
@@ -39,6 +40,10 @@ func (*KV) Kinds() history.Kinds { return kvop.Kinds }
 func (w *KV) Generators(workers []harness.Worker) []harness.Generator {
 	w.known.reset()
 	mix := drawKVMix(w.Weights, workers)
+	if len(workers) > 0 && workers[0].Deletes > 0 {
+		mix.setDeletes(workers[0].Deletes)
+		w.known.rotate()
+	}
 	return harness.PerWorker(func(worker harness.Worker) harness.Generator {
 		return newKVGenerator(worker, kvNamespace, &w.known, mix)
 	})(workers)
@@ -104,6 +109,14 @@ func validateKVWeights(weights map[history.Kind]int) error {
 	return nil
 }
 
+// setDeletes makes deletes a percentage of the puts and deletes.
+func (m kvMix) setDeletes(percent int) {
+	puts, deletes := slices.Index(kvKinds, kv.Put), slices.Index(kvKinds, kv.Delete)
+	updates := m[puts] + m[deletes]
+	m[deletes] = updates * percent / 100
+	m[puts] = updates - m[deletes]
+}
+
 func (m kvMix) draw(random *rand.Rand) (kind history.Kind) {
 	total := 0
 	for i, weight := range m {
@@ -133,6 +146,11 @@ func newKVGenerator(worker harness.Worker, namespace string, known *kvKnowledge,
 func (g *kvGenerator) Next(turn *harness.Turn) (history.Operation, bool) {
 	if turn.Previous != nil {
 		g.known.count(g.prefix, turn.Previous)
+	}
+	key, due := g.known.takeRetired()
+	if request := kvRequest(kv.Delete, key, 0); due && g.known.supports(request) {
+		g.prefix = ""
+		return request.Operation(g.namespace), true
 	}
 	for {
 		g.prefix = g.known.prefix(g.random.IntN(len(firstPrefixes)))

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/record/corrupt"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
 // A KVClient serves the kv workload. It may also have any of these methods:
@@ -54,11 +55,8 @@ type LeaseClient interface {
 	Close() error
 }
 
-// The optional methods of a KVClient.
+// The other optional methods of a KVClient.
 type (
-	keyDeleter interface {
-		DeleteKey(context.Context, string) (kv.Result, error)
-	}
 	rangeReader interface {
 		ReadRange(context.Context, kv.Query) (kv.Result, error)
 	}
@@ -101,7 +99,7 @@ func (m *methodCaller) call(ctx context.Context, r kvop.Request) (reply kvop.Rep
 		reply.Revision, err = c.PutKey(ctx, r.Key, r.Value)
 	} else if ok && r.Kind == kv.Get {
 		reply.Result, err = c.GetKey(ctx, r.Key)
-	} else if c, ok := m.client.(keyDeleter); ok && r.Kind == kv.Delete {
+	} else if c, ok := m.client.(capability.KeyDeleter); ok && r.Kind == kv.Delete {
 		reply.Result, err = c.DeleteKey(ctx, r.Key)
 	} else if c, ok := m.client.(rangeReader); ok && r.Kind == kv.Range {
 		reply.Result, err = c.ReadRange(ctx, r.Query)

@@ -51,7 +51,7 @@ func (k *kvKnowledge) count(prefix string, o *history.Operation) {
 	defer k.mu.Unlock()
 	names := k.prefixes()
 	i := slices.Index(names[:], prefix)
-	if i < 0 || !k.unordered {
+	if i < 0 || !k.unordered && k.rotation == nil {
 		return
 	}
 	use := &k.inUse[i]
@@ -60,9 +60,29 @@ func (k *kvKnowledge) count(prefix string, o *history.Operation) {
 	} else if o.Outcome == history.Info && kvop.Kinds[o.Kind].Updates {
 		use.unknown++
 	}
-	if use.answers >= mostAnswersInPrefix || use.unknown >= mostUnknownInPrefix {
+	tooLong := k.unordered && (use.answers >= mostAnswersInPrefix || use.unknown >= mostUnknownInPrefix)
+	rotates := k.rotation != nil && use.answers >= operationsPerKey*keysInPrefix && len(k.retired) < fastGenerations
+	if tooLong || rotates {
 		k.retire(i)
 	}
+}
+
+// rotate makes the prefixes retire early, so that their keys can be deleted for good.
+func (k *kvKnowledge) rotate() {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.rotation = new(keyRotation)
+}
+
+// takeRetired returns a retired key to delete, if one is due.
+func (k *kvKnowledge) takeRetired() (key string, ok bool) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.rotation == nil {
+		return "", false
+	}
+	k.rotation.advance(len(k.retired), keysInPrefix, func(prefix, index int) string { return fmt.Sprint(k.retired[prefix], index) })
+	return k.rotation.takeRetired()
 }
 
 // isRetired reports whether no further request will change the keys of a query.

@@ -7,6 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -54,5 +55,34 @@ func TestKeysAreReplacedOnlyWithoutRevisions(t *testing.T) {
 		if len(client.puts) > 0 {
 			t.Errorf("revision %d: the final reads left out %v", revision, client.puts)
 		}
+	}
+}
+
+// A node that is away can bring back only a key that was written before it left, deleted since, and then left alone.
+func TestKVDeletesOldKeysForGood(t *testing.T) {
+	const leaves, returns = 250, 950
+	workers := oneWorker(0)
+	workers[0].Deletes = 25
+	generator := (&workloads.KV{Weights: map[history.Kind]int{kv.Put: 50, kv.Get: 50}}).Generators(workers)[0]
+	stored, gone := map[string]bool{}, map[string]bool{}
+	var turn harness.Turn
+	for i := range returns {
+		o, _ := generator.Next(&turn)
+		o.Outcome, turn.Previous = history.OK, &o
+		request, err := kvop.ParseRequest(&o)
+		switch {
+		case err != nil:
+			t.Fatal(err)
+		case o.Kind == kv.Get:
+		case i < leaves:
+			stored[request.Key] = o.Kind == kv.Put
+		case o.Kind == kv.Put:
+			delete(gone, request.Key)
+		case stored[request.Key] && i < (leaves+returns)/2:
+			gone[request.Key] = true
+		}
+	}
+	if len(gone) < 4 {
+		t.Errorf("only %v stayed deleted for half of the absence", gone)
 	}
 }

@@ -30,7 +30,8 @@ type kvFacts struct {
 
 	unordered bool // some answer had no place in the order of revisions, so the check must search for one
 	inUse     [len(firstPrefixes)]prefixUse
-	retired   []string // the prefixes that are no longer in use
+	retired   []string     // the prefixes that are no longer in use
+	rotation  *keyRotation // nil unless the trial asks for deletes
 }
 
 // reset forgets an earlier trial.

@@ -102,19 +102,15 @@ func (r Register) Generators(workers []harness.Worker) []harness.Generator {
 }
 
 func (r Register) generator(worker harness.Worker, known *registerKnowledge) harness.Generator {
-	deletion := capability.DeletionOf(worker)
-	byCount := r.rotatesByCount(deletion)
-	r = r.defaults().withDeletes(deletion.Percent)
+	byCount := r.rotatesByCount(worker)
+	r = r.defaults().withDeletes(worker.Deletes)
 	random := worker.Rand
 	next := int64(worker.Index) // unique: a worker writes its own residue class
 	fresh := func() int64 {
 		next += int64(worker.Of)
 		return next
 	}
-	generation := func(turn *harness.Turn) int { return int(turn.Now / r.KeyLife) }
-	if byCount {
-		generation = func(*harness.Turn) int { return int(deletion.Generation.Load()) }
-	}
+	generation := func(turn *harness.Turn) int { return r.generation(byCount, turn.Now, turn.Count) }
 	active := func(turn *harness.Turn) string { return registerKey(generation(turn), random.IntN(r.Keys)) }
 
 	read := harness.OnKeys(func(turn *harness.Turn) string {
@@ -158,7 +154,7 @@ func (r Register) generator(worker harness.Worker, known *registerKnowledge) har
 
 	return harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
 		if byCount {
-			known.rotation.count(r, turn.Now, &deletion.Generation)
+			known.rotation.advance(generation(turn), r.Keys, registerKey)
 		}
 		known.learn(turn.Previous, generation(turn))
 		return mix.Next(turn)
@@ -168,14 +164,12 @@ func (r Register) generator(worker harness.Worker, known *registerKnowledge) har
 // Final implements harness.Workload: every key ever written is read through
 // every node.
 func (r Register) Final(worker harness.Worker) harness.Generator {
-	if deletion := capability.DeletionOf(worker); r.rotatesByCount(deletion) {
-		return harness.Each(r.defaults().finalReads(worker, int(deletion.Generation.Load())))
-	}
+	byCount := r.rotatesByCount(worker)
 	r = r.defaults()
 	var reads harness.Generator
 	return harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
 		if reads == nil {
-			reads = harness.Each(r.finalReads(worker, int(cmp.Or(worker.LoadEnd, turn.Now)/r.KeyLife)))
+			reads = harness.Each(r.finalReads(worker, r.generation(byCount, cmp.Or(worker.LoadEnd, turn.Now), turn.Count)))
 		}
 		return reads.Next(turn)
 	})

@@ -8,7 +8,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
-	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
 const (
@@ -21,15 +20,17 @@ const (
 )
 
 // removeShare returns the percentage of updates that are removes. There are none unless it is positive.
-func (s Set) removeShare(d *capability.Deletion) int {
+func (s Set) removeShare(worker harness.Worker) int {
 	switch {
-	case d.Percent != 0:
-		return d.Percent
-	case s == Set{} && d.Supported && claims.Has(d.Claim, history.AddWins):
+	case worker.Deletes != 0:
+		return worker.Deletes
+	case s == Set{} && worker.CanDelete && claims.Has(claimOf(worker), history.AddWins):
 		return addWinsRemoves
 	}
 	return 100 * s.RemovePercent / max(100-cmp.Or(s.ReadPercent, setReadPercent), 1)
 }
+
+func claimOf(worker harness.Worker) history.Claim { return *cmp.Or(worker.Claim, &history.Claim{}) }
 
 func onElement(kind history.Kind, element int64) history.Operation {
 	return history.Operation{Kind: kind, Input: history.Ints(element)}
@@ -59,7 +60,7 @@ type setChanger struct {
 }
 
 func newSetChanger(worker harness.Worker, readPercent, removes int, shared *setChanges) *setChanger {
-	claim := capability.DeletionOf(worker).Claim
+	claim := claimOf(worker)
 	addWins := claims.Has(claim, history.AddWins)
 	return &setChanger{
 		worker: worker, shared: shared, readPercent: readPercent, removes: removes, last: int64(worker.Index),

@@ -12,7 +12,6 @@ import (
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -33,10 +32,8 @@ func replicatedSet(seed uint64, claim history.Claim, cancels setRule) *history.R
 	const steps, tick = 600, time.Millisecond
 	nodes := []string{"n1", "n2"}
 	workers := make([]harness.Worker, len(nodes))
-	deletion := &capability.Deletion{Supported: true, Claim: claim}
 	for i := range workers {
-		workers[i] = harness.Worker{Index: i, Of: len(nodes), Rand: rand.New(rand.NewPCG(seed, uint64(i)))}
-		capability.SetDeletion(&workers[i], deletion)
+		workers[i] = harness.Worker{Index: i, Of: len(nodes), Rand: rand.New(rand.NewPCG(seed, uint64(i))), CanDelete: true, Claim: &claim}
 	}
 	run := &history.Run{Manifest: history.Manifest{Claim: claim}, Events: []history.Event{
 		{Type: history.Inject, Time: steps / 3 * tick, Fault: 1, Family: "partition", Links: []string{"n1>n2", "n2>n1"}},

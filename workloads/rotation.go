@@ -2,16 +2,15 @@ package workloads
 
 import (
 	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/trial/capability"
+	"github.com/rashomon-io/rashomon/harness"
 )
 
 const (
 	// operationsPerKey keeps the search short that a key with deletes needs.
 	operationsPerKey = 15
-	// fastGenerations limits the final reads: each later generation also lasts for the usual KeyLife.
+	// fastGenerations limits the final reads: there are at most so many more generations than KeyLife would give.
 	fastGenerations = 200
 )
 
@@ -27,33 +26,40 @@ func (r Register) withDeletes(percent int) Register {
 // shareOf returns a percentage of the total, rounded up. A negative one means none.
 func shareOf(total, percent int) int { return (total*max(percent, 0) + 99) / 100 }
 
-// rotatesByCount reports whether a keyRotation replaces KeyLife.
-func (r Register) rotatesByCount(d *capability.Deletion) bool { return d.Percent > 0 && r.KeyLife == 0 }
+// rotatesByCount reports whether the registers are replaced after a number of operations, whatever the rate.
+func (r Register) rotatesByCount(worker harness.Worker) bool {
+	return worker.Deletes > 0 && r.KeyLife == 0
+}
 
-// A keyRotation replaces the registers after a number of operations, whatever the rate. It also chooses retired
-// keys to delete. Every node has had time to store those, and no later write hides a value that returns.
+// generation returns that of the registers in use, for a workload that has its defaults.
+func (r Register) generation(byCount bool, now time.Duration, turns int) int {
+	byTime := int(now / r.KeyLife)
+	if byCount {
+		return min(turns/(operationsPerKey*r.Keys), byTime+fastGenerations)
+	}
+	return byTime
+}
+
+// A keyRotation chooses retired keys to delete. Every node has had time to store those, and no later write hides a
+// value that returns.
 type keyRotation struct {
 	mu         sync.Mutex
-	operations int // in this generation
-	began      time.Duration
+	generation int
 	retired    []string // to be deleted in this generation
 }
 
-// count notes an operation, and advances the generation if that is due.
-func (k *keyRotation) count(r Register, now time.Duration, generation *atomic.Int64) {
+// advance notes that the generations before the given one have retired. Each has the given number of keys.
+func (k *keyRotation) advance(generation, keys int, name func(generation, index int) string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.operations++
-	ending := int(generation.Load())
-	if k.operations <= operationsPerKey*r.Keys || ending >= fastGenerations && now < k.began+r.KeyLife {
+	if generation <= k.generation {
 		return
 	}
-	generation.Add(1)
-	k.operations, k.began, k.retired = 1, now, nil
+	k.generation = generation
 	// One key has just retired, and one is so old that a node has it even late in a long absence. No key is chosen
 	// twice, and the last of each generation keeps the evidence of lost writes.
-	if others := r.Keys - 2; others > 0 {
-		k.retired = []string{registerKey(ending, 0), registerKey(ending/others, 1+ending%others)}
+	if ended, others := generation-1, keys-2; others > 0 {
+		k.retired = []string{name(ended, 0), name(ended/others, 1+ended%others)}
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
 // A SetClient serves one set that only grows.
@@ -49,7 +48,7 @@ var readAll = history.Operation{Kind: history.ReadAll}
 func (s Set) Generators(workers []harness.Worker) []harness.Generator {
 	shared := &setChanges{removed: map[int64]bool{}, readded: map[int64]bool{}}
 	return harness.PerWorker(func(worker harness.Worker) harness.Generator {
-		if removes := s.removeShare(capability.DeletionOf(worker)); removes > 0 {
+		if removes := s.removeShare(worker); removes > 0 {
 			return newSetChanger(worker, s.ReadPercent, removes, shared)
 		}
 		return s.generator(worker)

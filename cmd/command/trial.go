@@ -71,7 +71,7 @@ func (f *trialFlags) register(command *cobra.Command, duration time.Duration) {
 	flags.IntVar(&f.given.Concurrency, "concurrency", 0, "number of clients, spread over the nodes (default: 4 per node)")
 	flags.Float64Var(&f.given.Rate, "rate", 600, "total `number` of operations per second, or -1 for no limit; if not set, it is lowered for a slow system")
 	flags.IntVar(&f.given.Operations, "operations", 0, "stop the workload after this many operations (default: no limit)")
-	flags.IntVar(&f.given.Deletes, "deletes", 0, "`percentage` of updates that delete a register or remove from a set, from 1 to 50, or -1 for none")
+	flags.IntVar(&f.given.Deletes, "deletes", 0, "`percentage` of updates that delete a key or remove from a set, from 1 to 50, or -1 for none (kv then keeps its own mix)")
 	flags.Var((*byteSize)(&f.given.ValueSize), "value-size", "store each value as a self-checking payload of this size, from 32 to 1MiB (default: as an integer)")
 	flags.Uint64Var(&f.given.Seed, "seed", 0, "`number` that seeds the random operations and faults (default: random, and printed)")
 	group(flags, loadFlags, "workload", "concurrency", "rate", "operations", "deletes", "value-size", "seed")

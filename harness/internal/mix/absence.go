@@ -94,7 +94,7 @@ func (m *Mix) keepTombstones(p *plan) {
 	if p.absence {
 		limit = m.longestAbsence()
 	}
-	if p.Deletes > 0 || !m.deletesIn(p.Workload) {
+	if p.Deletes > 0 || !m.drawsDeletes(p.Workload) {
 		p.faults = p.faults.changed(withoutJumps)
 	}
 	switch {

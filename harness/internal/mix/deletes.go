@@ -28,7 +28,7 @@ func (m *Mix) deletingWorkloads(ctx context.Context, c Config) (deleting []optio
 	if m.fixed.Deletes < 0 || c.Fixed.Engine == checker.Zones || c.Trial.Options.Engine == checker.Zones || c.KeepTrial && hasOwnMix(c.Trial.Workload) {
 		return nil
 	}
-	for _, w := range []option[harness.Workload]{{workloads.Register{}, 2}, {workloads.Set{}, 1}} {
+	for _, w := range []option[harness.Workload]{{workloads.Register{}, 2}, {workloads.Set{}, 1}, {&workloads.KV{}, 1}} {
 		if m.serves(w.value.Name()) && mayDelete(ctx, m.target, w.value) {
 			deleting = append(deleting, option[string]{w.value.Name(), w.weight})
 		}
@@ -41,6 +41,9 @@ func hasOwnMix(workload harness.Workload) bool {
 	if r, ok := workload.(workloads.Register); ok {
 		return r.ReadPercent != 0 || r.CompareAndSetPercent > 0 || r.DeletePercent != 0
 	}
+	if w, ok := workload.(*workloads.KV); ok {
+		return w.Weights != nil
+	}
 	return workload != nil && workload != workloads.Set{}
 }
 
@@ -49,9 +52,12 @@ func (m *Mix) deletesIn(workload string) bool {
 	return slices.ContainsFunc(m.deleting, func(w option[string]) bool { return workload == "" || w.value == workload })
 }
 
+// drawsDeletes reports whether the workload deletes only in the seeds that ask for it. The kv workload draws its own mix.
+func (m *Mix) drawsDeletes(workload string) bool { return workload != "kv" && m.deletesIn(workload) }
+
 // drawDeletes chooses the share of deletes. The first seed of each workload has some.
 func (m *Mix) drawDeletes(d *draw, p *plan) {
-	if p.Deletes != 0 || !m.deletesIn(p.Workload) {
+	if p.Deletes != 0 || !m.drawsDeletes(p.Workload) {
 		return
 	}
 	p.Deletes = deal(d, "deletes in "+p.Workload, deleteShares)

@@ -54,6 +54,16 @@ func TestSeedsDeleteEarlyAndOften(t *testing.T) {
 	}
 }
 
+func TestKVHasLongAbsences(t *testing.T) {
+	c := raftConfig()
+	c.Fixed.Workload = "kv"
+	trials := drawAll(t, c, 48, 1, nil)
+	absences := xslices.Filter(trials, hasDeletes)
+	if len(absences) == 0 || len(absences) > 8 || absences[0].Duration < 40*time.Second {
+		t.Errorf("%d seeds delete old keys:\n%s", len(absences), flagsOf(trials))
+	}
+}
+
 func TestAnAbsenceTakesNoWorkloadsTurn(t *testing.T) {
 	for first := range uint64(20) {
 		m, dealt := New(t.Context(), leaderlessConfig()), map[string]uint64{}

@@ -25,10 +25,11 @@ func TestSlowCheckersGetFewClients(t *testing.T) {
 }
 
 func TestPlainLoadComesEarly(t *testing.T) {
-	wantDrawn(t, drawAll(t, packageConfig(), len(patterns), 1, nil), []string{"--nemesis none ", "--rate 1000 "}, nil)
+	const absence = 1 // the pattern that withAbsence adds
+	wantDrawn(t, drawAll(t, packageConfig(), len(patterns)+absence, 1, nil), []string{"--nemesis none ", "--rate 1000 "}, nil)
 	c := raftConfig()
 	c.Trial.World, c.Repeats = killingWorld{}, false
-	wantDrawn(t, drawAll(t, c, len(untimedPatterns), 1, nil), []string{"--nemesis none ", "--rate 1000 "}, nil)
+	wantDrawn(t, drawAll(t, c, len(untimedPatterns)+absence, 1, nil), []string{"--nemesis none ", "--rate 1000 "}, nil)
 	c.Fixed.Nemesis = "kill"
 	wantDrawn(t, drawAll(t, c, 100, 1, nil), nil, []string{"none"})
 }

@@ -15,7 +15,7 @@ import (
 func CanDelete(ctx context.Context, target harness.Target, workload harness.Workload) (lack error, known bool) {
 	kind, ok := capability.Removals[workload.Name()]
 	if !ok {
-		return fmt.Errorf("it applies to the register and set workloads, not to %s", workload.Name()), true
+		return fmt.Errorf("it applies to the register, set and kv workloads, not to %s", workload.Name()), true
 	}
 	lack, known = harness.Serves(ctx, target, optionalProbe{workload, kind, target.Lacks})
 	if lack != nil {

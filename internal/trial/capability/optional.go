@@ -5,14 +5,23 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/history/kv"
 )
 
+// MaxDeletes is the limit of harness.Trial.Deletes. More deletes than writes would find nothing to delete.
+const MaxDeletes = 50
+
 // Removals has the optional operation that deletes data, for each workload that has one.
-var Removals = map[string]history.Kind{"register": history.Delete, "set": history.Remove}
+var Removals = map[string]history.Kind{"register": history.Delete, "set": history.Remove, "kv": kv.Delete}
 
 // A Deleter has the method of a workloads.RegisterDeleter, with or without CompareAndSet.
 type Deleter interface {
 	Delete(ctx context.Context, key string) error
+}
+
+// A KeyDeleter is a workloads.KVClient that can delete.
+type KeyDeleter interface {
+	DeleteKey(ctx context.Context, key string) (kv.Result, error)
 }
 
 // A remover has the method of a workloads.SetRemover.
@@ -43,5 +52,9 @@ func removes(client any, kind history.Kind) bool {
 		return true
 	}
 	general, ok := client.(interface{ Implements(history.Kind) bool })
+	if kind == kv.Delete { // which a general client need not declare, because it can decline the request
+		_, typed := client.(KeyDeleter)
+		return typed || ok
+	}
 	return ok && general.Implements(kind)
 }
