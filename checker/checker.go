@@ -12,7 +12,6 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/internal/trial"
@@ -61,7 +60,7 @@ type Model struct {
 	engines []Engine
 	// judge fills in a result's verdict, and what led to it. Options have no
 	// zero fields, except Engine.
-	judge func(ctx context.Context, run *history.Run, options Options, result *Result)
+	judge func(ctx context.Context, run *history.Run, options Options, result *draft)
 }
 
 // String is the model's name.
@@ -83,19 +82,20 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 		run = unpacked(run)
 	}
 
-	result := Result{Version: resultVersion, Verdict: Valid, Model: model.name, Torn: run.History.Torn}
+	found := draft{Result: Result{Version: resultVersion, Verdict: Valid, Model: model.name, Torn: run.History.Torn}}
 	var measured statistics.Statistics
 	var measuring sync.WaitGroup
 	measuring.Go(func() { measured = statistics.Measure(run) })
 	if run.History.Packed == nil { // a user's judge may need the run for itself
 		measuring.Wait()
 	}
-	model.decide(bounded, run, options, &result)
+	model.decide(bounded, run, options, &found)
 	measuring.Wait()
-	result.Statistics = measured
+	found.Statistics = measured
 	comparing, stop := context.WithTimeout(ctx, options.Budget.Time) // a search may have used up the budget
 	defer stop()
-	data := model.checkData(comparing, run, &result)
+	data := model.checkData(comparing, run, &found)
+	result := found.countLosses(run)
 	model.judgeGuarantees(bounded, run, options.Budget, &result)
 	result.checkSums(bounded, run, options.Budget)
 	result.checkAddWins(bounded, run, options.Budget)
@@ -121,7 +121,6 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 			g.Violation.Sentence += trial.FinalNote(run, *g.Violation)
 		}
 	}
-	result.Lost = foremostLosses(result.Lost)
 	if options.Drawing != "" && ctx.Err() == nil { // else that of an older check is worth more
 		if err := model.draw(run, result.Foremost(run.Manifest.Claim), options.Drawing); err != nil {
 			result.Warnings = append(result.Warnings, fmt.Sprintf("Could not write the Porcupine visualization: %v.", err))
@@ -170,7 +169,7 @@ func unpacked(run *history.Run) *history.Run {
 }
 
 // decide has the model judge a history, if it is one of its own.
-func (m Model) decide(ctx context.Context, run *history.Run, options Options, result *Result) {
+func (m Model) decide(ctx context.Context, run *history.Run, options Options, result *draft) {
 	if m.judge == nil {
 		result.Verdict, result.Reason = Unknown, "no model was given; choose one, such as checker.Register"
 		return
@@ -316,7 +315,7 @@ func (r *Result) take(a *model.Answer) {
 		r.Decisions = append(r.Decisions, Decision{Engine(d.Engine), d.Why, d.Keys})
 	}
 	r.Violations, r.Reason = a.Violations, a.Reason
-	r.StaleReads, r.LostCommits, r.Lost, r.Staleness = a.StaleReads, a.LostCommits, a.Lost, a.Staleness
+	r.StaleReads, r.Staleness = a.StaleReads, a.Staleness
 	r.Majority, r.Minority = a.Majority, a.Minority
 	switch {
 	case a.KeysInvalid > 0:
@@ -324,8 +323,7 @@ func (r *Result) take(a *model.Answer) {
 	case a.KeysUnknown > 0:
 		r.Verdict = Unknown
 	case !a.Unordered: // An order explains every operation, so nothing that was only possible has happened.
-		r.StaleReads.Possible, r.LostCommits.Possible = r.StaleReads.Certain, r.LostCommits.Certain
-		r.Lost = slices.DeleteFunc(r.Lost, func(l counts.Loss) bool { return !l.Certain })
+		r.StaleReads.Possible = r.StaleReads.Certain
 	}
 }
 

@@ -35,18 +35,18 @@ func Compose(model Model, others ...Model) Model {
 			parts = append(parts, m)
 		}
 	}
-	return Model{name: model.name, parts: parts, judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+	return Model{name: model.name, parts: parts, judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		judgePart(ctx, len(others)+1, model, run, options, result)
 		for i, other := range others {
-			part := Result{Verdict: Valid}
+			part := newDraft()
 			judgePart(ctx, len(others)-i, other, run, options, &part)
-			result.join(part)
+			result.join(part.Result)
 		}
 	}}
 }
 
 // judgePart makes a result of one part, in its share of the time.
-func judgePart(ctx context.Context, parts int, model Model, run *history.Run, options Options, result *Result) {
+func judgePart(ctx context.Context, parts int, model Model, run *history.Run, options Options, result *draft) {
 	ctx, cancel := court.Share(ctx, parts)
 	defer cancel()
 	model.decide(ctx, run, options, result)
@@ -95,7 +95,7 @@ const Function Engine = "function"
 // says again. A violation without an Anomaly gets the model's name, which a
 // claim can admit.
 func ModelFunc(name string, check func(context.Context, *history.Run) ([]anomaly.Violation, error)) Model {
-	return Model{name: name, function: true, judge: func(ctx context.Context, run *history.Run, _ Options, result *Result) {
+	return Model{name: name, function: true, judge: func(ctx context.Context, run *history.Run, _ Options, result *draft) {
 		violations, err := check(ctx, run)
 		answer := model.NewAnswer()
 		answer.Keys = 1

@@ -8,13 +8,9 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/loss"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
-	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/account"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
@@ -33,7 +29,7 @@ type dataCheck struct {
 
 // checkData compares the final reads with the acknowledged updates, and adds what is lost or diverged to the result,
 // which must so far have only the model's findings.
-func (m Model) checkData(ctx context.Context, run *history.Run, r *Result) dataCheck {
+func (m Model) checkData(ctx context.Context, run *history.Run, r *draft) dataCheck {
 	claim := run.Manifest.Claim
 	m = m.builtIn()
 	transactional := m.name == Transactions.name || m.balances != nil && len(levelsOf(claim)) > 0
@@ -68,7 +64,7 @@ func (m Model) checkData(ctx context.Context, run *history.Run, r *Result) dataC
 		if report.Obscured != "" {
 			data.unchecked, data.mayHideLoss = report.Obscured, report.Obscured
 		}
-		r.addLosses(run, report)
+		r.addLosses(report)
 		data.diverged = r.addDivergence(ctx, claim, data.allowsLoss, report)
 		if data.allowsLoss && !claims.BoundsLoss(claim) {
 			data.severe = report.Severe(ctx)
@@ -87,15 +83,15 @@ const (
 
 // withdrawBlame checks the history again if it has stale reads, although the claim allows only lost commits. Under
 // that claim, the model counts a missed write as lost wherever it can, but a system with stale reads may have lost none.
-func (m Model) withdrawBlame(ctx context.Context, run *history.Run, options Options, blank Result, r *Result) {
+func (m Model) withdrawBlame(ctx context.Context, run *history.Run, options Options, blank draft, r *draft) {
 	stale := func(v anomaly.Violation) bool { return v.Anomaly == anomaly.StaleRead }
-	if m.kinds == nil || r.LostCommits.Certain == 0 || !model.BlamesLoss(run.Manifest.Claim) || !slices.ContainsFunc(r.Violations, stale) {
+	if m.kinds == nil || !model.BlamesLoss(run.Manifest.Claim) || r.lost.Count().Certain == 0 || !slices.ContainsFunc(r.Violations, stale) {
 		return
 	}
 	strict := *run
 	strict.Manifest.Claim = history.Claim{}
 	m.judge(ctx, &strict, options, &blank)
-	if blank.LostCommits.Certain < r.LostCommits.Certain && slices.ContainsFunc(blank.Violations, stale) {
+	if blank.lost.Count().Certain < r.lost.Count().Certain && slices.ContainsFunc(blank.Violations, stale) {
 		*r = blank
 	}
 }
@@ -143,35 +139,6 @@ func (d *dataCheck) countFinalReads(run *history.Run, final time.Duration) {
 	if d.readBack == 0 {
 		d.unchecked = noReadBack
 	}
-}
-
-// addLosses adds the updates that every final read lacks. A model may have found these already, with a smaller witness,
-// and may have proved others that later updates then covered up.
-func (r *Result) addLosses(run *history.Run, report *loss.Report) {
-	lost, resurrected := report.Losses()
-	for _, found := range [][]anomaly.Violation{lost, resurrected} {
-		if len(found) > 0 && !slices.ContainsFunc(r.Violations, func(v anomaly.Violation) bool { return v.Anomaly == found[0].Anomaly }) {
-			r.addViolations(found...)
-		}
-	}
-	count, known := report.Lost()
-	if r.Bank != nil && count > 0 { // balances do not show whether a read missed the lost transfers or others
-		r.StaleReads.Certain = 0
-		for i, v := range r.Violations {
-			if v.Anomaly == anomaly.StaleRead {
-				r.Violations[i].Also = append(v.Also, anomaly.LostCommit)
-			}
-		}
-	}
-	if count <= r.LostCommits.Certain {
-		return
-	}
-	r.LostCommits = counts.Bounds{Certain: count, Possible: max(count, r.LostCommits.Possible)}
-	r.Lost = xslices.FilterMap(known, func(u *account.Update) (counts.Loss, bool) {
-		return counts.Loss{Key: u.Op.Key, Value: u.Value, Process: u.Op.Process, Node: u.Op.Node, At: u.Complete, Certain: true}, !u.Removes
-	})
-	operations := xslices.Map(known, func(u *account.Update) *history.Operation { return u.Op })
-	r.Majority.LostCommits, r.Minority.LostCommits = statistics.SidesOf(run).Count(slices.Values(operations))
 }
 
 func (r *Result) addViolations(found ...anomaly.Violation) {

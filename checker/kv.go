@@ -28,7 +28,7 @@ func kvModel(name string, watches bool) Model {
 	return Model{
 		name: name, json: true, engines: []Engine{Polynomial},
 		kinds: []history.Kind{kv.Get, kv.Range, kv.Put, kv.Delete, kv.Transact, kv.Compact, kv.Watch, kv.Events},
-		judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+		judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 			report := keyvalues.Decide(ctx, run, options.Budget.court(), watches)
 			result.take(report.Answer)
 			if result.Caveats = report.Caveats; result.Verdict != Unknown {
@@ -44,7 +44,7 @@ func kvModel(name string, watches bool) Model {
 var Lease = Model{
 	name: "lease", promise: "the deadlines of leases", json: true, engines: []Engine{Polynomial},
 	kinds: []history.Kind{kv.Grant, kv.Renew, kv.Get},
-	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, gaps := leases.Decide(ctx, run, options.Budget.court())
 		result.take(answer)
 		result.leave(gaps...)

@@ -72,7 +72,7 @@ const othersTime = 20 * time.Second
 
 func modelOf(name string, model porcupine.Model, declared func(Call, Answer) bool, position func(Call, Answer) (int64, bool)) Model {
 	return Model{name: name, users: model, readOnly: declared, position: position, engines: []Engine{Search, Porcupine},
-		judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+		judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 			whole, operations := ForPorcupine(model, run.History.Operations)
 			partitions, err := partitionsOf(whole, options.Engine, func() ([][]porcupine.Operation, error) {
 				parts := whole.Partition(operations)

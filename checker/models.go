@@ -26,7 +26,7 @@ var Register = Model{
 	kinds:   []history.Kind{history.Read, history.Write, history.CompareAndSet, history.Delete},
 	engines: []Engine{Zones, Search, Porcupine},
 	packed:  true,
-	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		result.take(registers.Decide(ctx, run, options.Budget.court(), string(options.Engine)))
 	},
 }
@@ -46,7 +46,7 @@ var VersionedRegister = Model{
 	kinds:     []history.Kind{history.Read, history.Write, history.CompareAndSet},
 	engines:   []Engine{Porcupine},
 	ask:       versions.Forms,
-	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		result.take(versions.Decide(ctx, run, options.Budget.court()))
 	},
 }
@@ -78,7 +78,7 @@ var Set = Model{
 	name:    "set",
 	kinds:   []history.Kind{history.Add, history.ReadAll, history.Remove},
 	engines: []Engine{Polynomial},
-	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, set := sets.Decide(ctx, run, options.Budget.court())
 		result.Warnings = append(result.Warnings, sets.Repeats(run, answer)...)
 		result.take(answer)
@@ -105,7 +105,7 @@ var Counter = Model{
 	name:    "counter",
 	kinds:   []history.Kind{history.Increment, history.Read},
 	engines: []Engine{Polynomial, Porcupine},
-	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, totals := counters.Decide(ctx, run, options.Budget.court(), string(options.Engine))
 		result.take(answer)
 		result.Counter = totals
@@ -130,7 +130,7 @@ var Queue = Model{
 	name:    "queue",
 	kinds:   []history.Kind{history.Enqueue, history.Dequeue},
 	engines: []Engine{Polynomial},
-	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, queue := queues.Decide(ctx, run, options.Budget.court(), true)
 		result.take(answer)
 		result.Queue = queue
@@ -149,7 +149,7 @@ var TotalQueue = Model{
 	kinds:   Queue.kinds,
 	engines: []Engine{Polynomial},
 	ask:     queues.TotalForms,
-	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, queue := queues.Decide(ctx, run, options.Budget.court(), false)
 		result.take(answer)
 		result.Queue = queue
@@ -185,7 +185,7 @@ func lockModel(reentrant bool) Model {
 		ask: func(witness []history.Operation) []model.Form {
 			return []model.Form{locks.FormOf(reentrant, witness)}
 		},
-		judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+		judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 			answer, lock := locks.Decide(ctx, run, options.Budget.court(), reentrant)
 			result.take(answer)
 			result.Lock = lock
@@ -246,7 +246,7 @@ func BankOf(rules BankRules) Model {
 		kinds:    []history.Kind{history.Transfer, history.ReadAll},
 		engines:  []Engine{Polynomial, Porcupine},
 		ask:      func(witness []history.Operation) []model.Form { return banks.Forms(banks.Rules(rules), witness) },
-		judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+		judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 			answer, bank := banks.Decide(ctx, run, options.Budget.court(), string(options.Engine), banks.Rules(rules))
 			result.take(answer)
 			result.Bank = bank
@@ -262,7 +262,7 @@ var IDs = Model{
 	name:    "unique-ids",
 	kinds:   []history.Kind{history.Generate},
 	engines: []Engine{Polynomial},
-	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, ids := ids.Decide(ctx, run, options.Budget.court())
 		result.take(answer)
 		result.IDs = ids
@@ -291,7 +291,7 @@ var Log = Model{
 	name:    "log",
 	kinds:   []history.Kind{history.Append, history.ReadLog},
 	engines: []Engine{Polynomial},
-	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, log := logs.Decide(ctx, run, options.Budget.court())
 		result.take(answer)
 		result.Log = log
@@ -327,7 +327,7 @@ var AtomicCommit = Model{
 	kinds:   []history.Kind{history.Commit, history.Decisions},
 	engines: []Engine{Polynomial},
 	ask:     commits.Forms,
-	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, figures := commits.Decide(ctx, run, options.Budget.court())
 		result.take(answer)
 		result.AtomicCommit = figures
@@ -349,7 +349,7 @@ var Transactions = Model{
 	json:    true,
 	engines: []Engine{Polynomial},
 	ask:     transactions.Forms,
-	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, levels := transactions.Decide(ctx, run, options.Budget.court())
 		result.take(answer)
 		result.Transactions = levels

@@ -44,7 +44,7 @@ var Mutex = Model{
 	name:    "mutex",
 	kinds:   []history.Kind{history.Acquire, history.Release},
 	engines: []Engine{Polynomial},
-	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, lock := locks.DecideMutex(ctx, run, options.Budget.court())
 		result.take(answer)
 		result.Lock = lock
@@ -70,7 +70,7 @@ var AtLeastOnceQueue = Model{
 	ignores: []anomaly.Name{anomaly.OutOfOrder},
 	kinds:   []history.Kind{history.Enqueue, history.Dequeue},
 	engines: []Engine{Polynomial},
-	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, queue := queues.DecideAtLeastOnce(ctx, run, options.Budget.court())
 		result.take(answer)
 		result.Queue = queue
@@ -92,7 +92,7 @@ var EventualSet = Model{
 	ignores: []anomaly.Name{anomaly.StaleRead, anomaly.DirtyRead},
 	kinds:   []history.Kind{history.Add, history.ReadAll},
 	engines: []Engine{Polynomial},
-	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, set := eventual.Sets(ctx, run, options.Budget.court())
 		result.Warnings = append(result.Warnings, sets.Repeats(run, answer)...)
 		result.take(answer)
@@ -111,7 +111,7 @@ var EventualCounter = Model{
 	ignores: []anomaly.Name{anomaly.StaleRead, anomaly.DirtyRead},
 	kinds:   []history.Kind{history.Increment, history.Read},
 	engines: []Engine{Polynomial},
-	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, counter := eventual.Counters(ctx, run, options.Budget.court())
 		result.take(answer)
 		result.Counter = counter
@@ -144,7 +144,7 @@ var Kafka = Model{
 	kinds:   []history.Kind{history.Send, history.Poll, history.SendPoll, history.Assign, history.Subscribe, history.Reconnect, history.Describe},
 	json:    true,
 	engines: []Engine{Polynomial},
-	judge: func(ctx context.Context, run *history.Run, options Options, result *Result) {
+	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, log := topics.Decide(ctx, run, options.Budget.court())
 		result.take(answer)
 		result.Log = log
@@ -187,15 +187,16 @@ func (m Model) limitGuarantees(claim history.Claim, result *Result) {
 // whose updates were never read, and names the relaxed model if that one accepts the history.
 func readBack(strict, relaxed Model) Model {
 	m := strict
-	m.judge = func(ctx context.Context, run *history.Run, options Options, result *Result) {
+	m.judge = func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		strict.judge(ctx, run, options, result)
 		if keys := unread(run.History.Operations); len(keys) > 0 {
 			result.leave(fmt.Sprintf("No successful read followed the acknowledged updates of %s, so they may or may not be lost; end the test with a read.",
 				sentence.Teller{Run: run, Key: keys[0]}.Name(strict.kinds[0])))
 		}
 		if result.Verdict == Invalid && len(run.Manifest.Claim.Guarantees) == 0 && model.FinalBegins(run) != model.CutOff {
-			weaker := Result{Verdict: Valid}
-			if relaxed.decide(ctx, run, options, &weaker); weaker.Verdict == Valid {
+			weaker := newDraft()
+			relaxed.decide(ctx, run, options, &weaker)
+			if weaker.Verdict == Valid {
 				result.Warnings = append(result.Warnings, fmt.Sprintf("The history is not linearizable, but its last reads are right; if the system promises only %s, use --model %s.", eventualConsistency, relaxed))
 			}
 		}

@@ -151,6 +151,9 @@ type Result struct {
 	// Lost names at most 100 of the lost commits, ordered by time; where there
 	// are more, the certain ones first.
 	Lost []counts.Loss `json:"lost,omitempty"`
+	// LostAt has the Loss.At of every update that is certainly lost, in order, including deletes. It is shorter than
+	// LostCommits.Certain if the history does not show which updates are lost, as with counters.
+	LostAt []time.Duration `json:"lost_at_ns,omitempty"`
 	// Majority and Minority count the certain ones of both that were invoked
 	// on that side of a partition, as Statistics counts its services. Reads that
 	// are stale only together are on neither.

@@ -143,7 +143,7 @@ func TestTotalQueueAgreesWithPorcupine(t *testing.T) {
 			t.Fatalf("seed %d: %+v in a valid history\n%s", seed, c, script.List(operations))
 		}
 		// Every candidate must be one, not only those that are shown.
-		candidates, _ := queues.Candidates("q", false, false, history.Never, model.Pointers(operations), &counts.Queue{})
+		candidates, _ := queues.Candidates("q", false, false, history.Never, model.Pointers(operations), &counts.Queue{}, &model.Losses{})
 		for _, c := range candidates {
 			if plainPorcupineTotalQueue(c.Witness) || c.Violation(&history.Run{}).Sentence == "" {
 				t.Fatalf("seed %d: %s is no witness:\n%s\nof\n%s", seed, c.Anomaly, script.List(c.Witness), script.List(operations))

@@ -468,6 +468,6 @@ func (c *Counter) count(answer *model.Answer, totals *counts.Counter, lost loss)
 	most := max(amount, min(lost.last.high-lost.shown, lost.last.doneUp))
 	totals.LostMost += most
 	if most > 0 { // each increment is 1 at least
-		answer.LostCommits.Add(counts.Bounds{Certain: int((amount + c.largest - 1) / c.largest), Possible: int(most)})
+		answer.Lost.AtLeast(c.key, counts.Bounds{Certain: int((amount + c.largest - 1) / c.largest), Possible: int(most)})
 	}
 }

@@ -63,7 +63,7 @@ func Sets(ctx context.Context, run *history.Run, budget court.Budget) (*model.An
 		}
 		found, stable := model.Evident{Key: key}, 0
 		for _, e := range elements {
-			if e.count(total, reads, missedBy[e], &found) {
+			if e.count(total, reads, missedBy[e], &found, &answer.Lost) {
 				stable++
 			}
 		}
@@ -73,7 +73,6 @@ func Sets(ctx context.Context, run *history.Run, budget court.Budget) (*model.An
 		}
 		return confirmed, err
 	})
-	answer.LostCommits = counts.Bounds{Certain: total.Lost, Possible: total.Lost}
 	return answer, total
 }
 
@@ -131,7 +130,7 @@ func missed(elements []*element, reads []*history.Operation, final time.Duration
 
 // count adds the element to the totals and its violation to found. It reports whether the element
 // was read and not lost.
-func (e *element) count(total *counts.Set, reads []*history.Operation, missedBy *history.Operation, found *model.Evident) bool {
+func (e *element) count(total *counts.Set, reads []*history.Operation, missedBy *history.Operation, found *model.Evident, lost *model.Losses) bool {
 	note := func(count *int, named *[]int64) {
 		if *count++; len(*named) < maxNamed {
 			*named = append(*named, e.number)
@@ -149,6 +148,7 @@ func (e *element) count(total *counts.Set, reads []*history.Operation, missedBy 
 		found.Add(anomaly.PhantomRead, []int64{e.number}, func(t sentence.Teller) string { return t.Phantom(e.shown, e.add) }, e.only(found, e.shown), e.add)
 	case missedBy != nil:
 		note(&total.Lost, &total.LostElements)
+		lost.Add(model.LossOf(e.add, e.known.Complete))
 		found.Add(anomaly.LostCommit, []int64{e.number}, func(t sentence.Teller) string {
 			return fmt.Sprintf("%s%s, yet %s%s, in its last read: the element is lost", t.Had(e.known), t.At(e.known.Complete), t.Did(missedBy), t.When(missedBy, missedBy.Invoke))
 		}, e.only(found, missedBy), e.only(found, e.known))

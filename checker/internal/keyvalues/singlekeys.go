@@ -83,12 +83,10 @@ func (s *store) checkRegisters(ctx context.Context, budget court.Budget, byKey m
 	answer := registers.Decide(ctx, &run, budget, "")
 	s.stale.Certain = max(s.stale.Certain, answer.StaleReads.Certain)
 	s.stale.Possible = max(s.stale.Possible, answer.StaleReads.Possible)
-	counted := map[call]bool{}
-	for _, loss := range answer.Lost {
-		if by := s.puts[loss.Value].by; loss.Certain && !counted[call{by.Process, by.Invoke}] {
-			counted[call{by.Process, by.Invoke}] = true
-			loss.Key = s.name
-			s.lost = append(s.lost, loss)
+	for _, u := range answer.Lost.Updates {
+		if u.Certain {
+			u.Op = *originals[call{u.Op.Process, u.Op.Invoke}]
+			s.lost = append(s.lost, u)
 		}
 	}
 	for _, v := range answer.Violations {

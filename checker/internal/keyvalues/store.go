@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
@@ -102,8 +103,8 @@ type store struct {
 
 	// allDeleters is like deleters, but also has the deletes that found nothing, perhaps on a stale replica.
 	allDeleters map[string][]*op
-	stale       counts.Bounds // the reads that revisions or single keys show to be stale, whichever are more
-	lost        []counts.Loss // the ops of which single keys show that a put is lost
+	stale       counts.Bounds      // the reads that revisions or single keys show to be stale, whichever are more
+	lost        []model.LostUpdate // those that single keys show
 
 	// These are for streams without revisions.
 	hasUnrevisioned bool

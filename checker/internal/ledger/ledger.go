@@ -518,13 +518,11 @@ func (l *ledger) countLost(into *Counts) {
 		if !possible {
 			continue
 		}
-		into.Lost.Possible++
+		into.Lost = append(into.Lost, w.operation)
 		if certain {
-			into.Lost.Certain++
 			into.CertainlyLost[w.operation] = -history.Never
 			values[w.value] = -history.Never
 		}
-		into.Losses = append(into.Losses, lossOf(w.operation, certain))
 	}
 	if len(values) > 0 {
 		l.see(values, into.CertainlyLost)

@@ -205,11 +205,11 @@ func enumerate(operations []history.Operation, final time.Duration) (measured Co
 		if f == nil {
 			continue
 		}
-		bound(&measured.Lost, f)
 		if f.held > 0 {
-			measured.Losses = append(measured.Losses, counts.Loss{Key: w.Key, Value: w.Input.At(w.Input.Len() - 1), Process: w.Process, Node: w.Node, At: w.Complete, Certain: f.held == f.cases})
+			measured.Lost = append(measured.Lost, w)
 		}
 	}
+	measured.CertainlyLost = lastSeen
 	return measured, ages, versions
 }
 
@@ -268,13 +268,11 @@ func TestMeasureRegister(t *testing.T) {
 				}
 				got := measure(operations, final)
 				want, ages, versions := enumerate(operations, final)
-				if got.Stale != want.Stale || got.Lost != want.Lost {
-					t.Fatalf("seed %d: stale %s, lost %s; want %s and %s of\n%s", seed, got.Stale, got.Lost, want.Stale, want.Lost, script.List(operations))
+				gotLost := counts.Bounds{Certain: len(got.CertainlyLost), Possible: len(got.Lost)}
+				if got.Stale != want.Stale {
+					t.Fatalf("seed %d: stale %s, want %s of\n%s", seed, got.Stale, want.Stale, script.List(operations))
 				}
-				byProcess := func(a, b counts.Loss) int { return a.Process - b.Process }
-				slices.SortFunc(got.Losses, byProcess)
-				slices.SortFunc(want.Losses, byProcess)
-				if diff := cmp.Diff(want.Losses, got.Losses); diff != "" {
+				if diff := cmp.Diff(certainByProcess(want), certainByProcess(got)); diff != "" {
 					t.Fatalf("seed %d: %s\n%s", seed, diff, script.List(operations))
 				}
 				if !slices.Equal(got.Ages, ages) {
@@ -287,13 +285,13 @@ func TestMeasureRegister(t *testing.T) {
 				}
 				if simulate.Linearizable(operations) {
 					linear++
-					if got.Stale.Certain > 0 || got.Lost.Certain > 0 {
-						t.Fatalf("seed %d: stale %s and lost %s, of a linearizable history\n%s", seed, got.Stale, got.Lost, script.List(operations))
+					if got.Stale.Certain > 0 || gotLost.Certain > 0 {
+						t.Fatalf("seed %d: stale %s and lost %s, of a linearizable history\n%s", seed, got.Stale, gotLost, script.List(operations))
 					}
 				}
 				stale.Add(got.Stale)
-				lost.Add(got.Lost)
-				if got.Stale.Certain != got.Stale.Possible || got.Lost.Certain != got.Lost.Possible {
+				lost.Add(gotLost)
+				if got.Stale.Certain != got.Stale.Possible || gotLost.Certain != gotLost.Possible {
 					apart++
 				}
 			}
@@ -303,6 +301,15 @@ func TestMeasureRegister(t *testing.T) {
 			}
 		})
 	}
+}
+
+// certainByProcess says of each process with a lost update whether the loss is certain.
+func certainByProcess(c Counts) map[int]bool {
+	certain := map[int]bool{}
+	for _, o := range c.Lost {
+		_, certain[o.Process] = c.CertainlyLost[o]
+	}
+	return certain
 }
 
 // measure is Measure, of operations rather than pointers.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A horizon follows the updates that have appeared so far, for reads in the order of their calls.
@@ -91,25 +92,14 @@ func (l *ledger) replacedBefore(call time.Duration, swaps []observer, lost LastS
 // BlameLoss counts the updates that reads missed as lost, and no read as stale.
 func (c *Counts) BlameLoss(missed []*history.Operation) {
 	c.Stale, c.StaleReads, c.Ages, c.Versions = counts.Bounds{}, nil, nil, nil
-	listed := map[counts.Loss]int{}
-	for i, loss := range c.Losses {
-		listed[loss] = i
-	}
+	listed := xslices.Set(c.Lost, func(o *history.Operation) *history.Operation { return o })
 	for _, o := range missed {
-		if _, counted := c.CertainlyLost[o]; counted {
-			continue
+		if !listed[o] {
+			listed[o] = true
+			c.Lost = append(c.Lost, o)
 		}
-		c.CertainlyLost[o] = -history.Never
-		c.Lost.Certain++
-		if i, possible := listed[lossOf(o, false)]; possible {
-			c.Losses[i].Certain = true
-		} else {
-			c.Lost.Possible++
-			c.Losses = append(c.Losses, lossOf(o, true))
+		if _, known := c.CertainlyLost[o]; !known {
+			c.CertainlyLost[o] = -history.Never
 		}
 	}
-}
-
-func lossOf(o *history.Operation, certain bool) counts.Loss {
-	return counts.Loss{Key: o.Key, Value: o.Input.At(o.Input.Len() - 1), Process: o.Process, Node: o.Node, At: o.Complete, Certain: certain}
 }

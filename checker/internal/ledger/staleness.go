@@ -14,8 +14,9 @@ import (
 
 // Counts are the stale reads and the lost commits of one register.
 type Counts struct {
-	Stale, Lost counts.Bounds
-	Losses      []counts.Loss
+	Stale counts.Bounds
+	// Lost are the updates that are lost in some case. CertainlyLost has those of every case.
+	Lost []*history.Operation
 	// StaleReads are those that are certainly stale by themselves, and Ages and
 	// Versions theirs.
 	StaleReads []*history.Operation

@@ -46,7 +46,7 @@ import (
 func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.Answer, *counts.Log) {
 	answer, count := model.NewAnswer(), &counts.Log{}
 	final := model.FinalBegins(run)
-	var staleReads, lostCommits []*history.Operation
+	var staleReads []*history.Operation
 	answer.EachKey(ctx, run, budget, "log", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
 		answer.Decided(model.Polynomial, "values are appended once", key)
 		l, err := newLog(key, operations)
@@ -59,10 +59,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 		staleReads = append(staleReads, l.staleReads()...)
 		for _, e := range l.entries {
 			if e.fate == lost {
-				lostCommits = append(lostCommits, e.append)
-				answer.Lost = append(answer.Lost, counts.Loss{
-					Key: key, Value: e.value, Process: e.append.Process, Node: e.append.Node, At: e.known.Complete, Certain: true,
-				})
+				answer.Lost.Add(model.LossOf(e.append, e.known.Complete))
 			}
 		}
 		candidates := l.candidates()
@@ -70,10 +67,8 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 		return model.Confirm(ctx, memory, candidates)
 	})
 	answer.StaleReads = counts.Bounds{Certain: len(staleReads), Possible: len(staleReads)}
-	answer.LostCommits = counts.Bounds{Certain: len(lostCommits), Possible: len(lostCommits)}
 	sides := statistics.SidesOf(run)
 	answer.Majority.StaleReads, answer.Minority.StaleReads = sides.Count(slices.Values(staleReads))
-	answer.Majority.LostCommits, answer.Minority.LostCommits = sides.Count(slices.Values(lostCommits))
 	return answer, count
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -43,6 +44,19 @@ func (r *Report) Lost() (count int, known []*account.Update) {
 		t.add(c.Lost)
 	}
 	return t.count(), t.known
+}
+
+// AddLost adds what every read lacks to a set.
+func (r *Report) AddLost(set *model.Losses) {
+	for _, c := range r.amiss {
+		var t total
+		t.add(c.Lost)
+		set.AtLeast(c.Best.Object.Key, counts.Bounds{Certain: t.count()})
+		for _, u := range t.known {
+			deletes := u.Removes && c.Best.Object.Shape == account.Register
+			set.Add(model.LostUpdate{Op: *u.Op, Value: u.Value, Deletes: deletes, At: u.Complete, Certain: true})
+		}
+	}
 }
 
 // Losses returns a few violations for lost updates, and a few for deleted data that has returned.

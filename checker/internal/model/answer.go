@@ -44,9 +44,9 @@ type Answer struct {
 	First                          time.Duration // when the earliest violation was complete; history.Never if there is none
 	Reason                         string        // why the first of KeysUnknown is
 	Unordered                      bool          // a key may be valid although no order was found
-	StaleReads, LostCommits        counts.Bounds
-	Majority, Minority             counts.Sides // by the side of a partition
-	Lost                           []counts.Loss
+	StaleReads                     counts.Bounds
+	Majority, Minority             counts.Sides // the stale reads, by the side of a partition
+	Lost                           Losses
 	Staleness                      *counts.Staleness
 }
 
@@ -76,6 +76,11 @@ func (a *Answer) Told(violations []anomaly.Violation, first time.Duration) {
 		a.KeysInvalid++
 		a.First = min(a.First, first)
 		a.Violations = append(a.Violations, violations...)
+	}
+	for _, v := range violations {
+		if v.Anomaly == anomaly.LostCommit || slices.Contains(v.Also, anomaly.LostCommit) { // it may be open which update is lost
+			a.Lost.AtLeast(v.Key, counts.Bounds{Certain: 1})
+		}
 	}
 }
 

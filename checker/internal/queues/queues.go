@@ -71,20 +71,33 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, ordered 
 	}
 	answer.EachKey(ctx, run, budget, "queue", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
 		answer.Decided(model.Polynomial, why, key)
-		candidates, err := Candidates(key, ordered, blameLoss, final, operations, queue)
+		lost := &answer.Lost
+		if unsettled {
+			lost = &model.Losses{}
+		}
+		candidates, err := Candidates(key, ordered, blameLoss, final, operations, queue, lost)
 		if err != nil {
 			return model.Confirmed{}, err
 		}
 		if unsettled {
+			answer.Lost.AtLeast(key, counts.Bounds{Possible: lost.Count().Possible})
 			candidates = slices.DeleteFunc(candidates, func(c model.Candidate) bool { return c.Anomaly == anomaly.LostCommit })
 		}
 		return model.Confirm(ctx, memory, candidates)
 	})
-	if unsettled {
-		queue.Lost.Certain = 0
-	}
-	answer.LostCommits = queue.Lost
+	queue.Lost = answer.Lost.Count()
 	return answer, queue
+}
+
+// addMissing adds the enqueues of elements that were never delivered. Each unsure dequeue may have taken any one of them.
+func addMissing(lost *model.Losses, key string, enqueues []*history.Operation, unsure int) {
+	lost.AtLeast(key, counts.Bounds{Certain: max(0, len(enqueues)-unsure), Possible: len(enqueues)})
+	if unsure > 0 {
+		return
+	}
+	for _, o := range enqueues {
+		lost.Add(model.LossOf(o, o.Complete))
+	}
 }
 
 // A fifo is the history of one queue.
@@ -177,7 +190,7 @@ func (q *fifo) unsureUpTo(t time.Duration) int    { return countUpTo(q.called, t
 // Candidates adds a queue, by its operations ordered by Invoke, to the counts and returns,
 // of each sort, the first few; or says why it cannot be judged. The final phase began at final. An element
 // that was passed over and never seen again may be lost or merely late; blameLoss makes it lost.
-func Candidates(key string, ordered, blameLoss bool, final time.Duration, operations []*history.Operation, counts *counts.Queue) ([]model.Candidate, error) {
+func Candidates(key string, ordered, blameLoss bool, final time.Duration, operations []*history.Operation, counts *counts.Queue, losses *model.Losses) ([]model.Candidate, error) {
 	index := newFIFO
 	if !ordered {
 		index = newTotalQueue
@@ -200,8 +213,7 @@ func Candidates(key string, ordered, blameLoss bool, final time.Duration, operat
 	for _, e := range q.empties {
 		left = max(left, q.orphansBefore(e.Invoke))
 	}
-	counts.Lost.Certain += max(0, left-len(q.unsure))
-	counts.Lost.Possible += left
+	addMissing(losses, key, xslices.Map(q.orphans[:left], func(i *item) *history.Operation { return i.enqueue }), len(q.unsure))
 
 	var all []model.Candidate
 	for _, i := range model.Few(phantoms) {

@@ -47,7 +47,7 @@ func DecideAtLeastOnce(ctx context.Context, run *history.Run, budget court.Budge
 				found.Add(anomaly.PhantomRead, nil, func(t sentence.Teller) string { return t.Phantom(d.dequeue, d.enqueue) }, d.dequeue, d.enqueue)
 			}
 		}
-		total.Lost.Possible += len(missing)
+		answer.Lost.AtLeast(key, counts.Bounds{Possible: len(missing)})
 		var err error
 		switch {
 		case len(missing) == 0:
@@ -57,13 +57,13 @@ func DecideAtLeastOnce(ctx context.Context, run *history.Run, budget court.Budge
 			err = court.Reason(fmt.Sprintf("no client dequeued %s (%s), but %s may have removed them; they may or may not be lost",
 				sentence.Several(len(missing), "acknowledged element"), sentence.Few(inputs(missing)), unsureDequeues(len(unsure))))
 		default:
-			total.Lost.Certain += len(missing) - len(unsure)
+			addMissing(&answer.Lost, key, missing, len(unsure))
 			found.Add(anomaly.LostCommit, nil, func(t sentence.Teller) string { return undelivered(t, missing, len(unsure)) },
 				append(missing[:len(unsure)+1:len(unsure)+1], unsure...)...)
 		}
 		return found.Confirmed(), err
 	})
-	answer.LostCommits = total.Lost
+	total.Lost = answer.Lost.Count()
 	return answer, total
 }
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -65,19 +64,11 @@ func decideWithDeletes(ctx context.Context, run *history.Run, memory *court.Memo
 	for i, h := range objects {
 		r.nameResurrections(ctx, memory, h, &verdicts[i])
 	}
-	all := findings(run, objects, verdicts, r.restore)
+	all := findings(run, objects, verdicts, r)
 	for i := range all {
-		f := &all[i]
-		if !r.deleted[f.key] {
-			continue
-		}
-		if f.why == whyRepeated {
+		if f := &all[i]; r.deleted[f.key] && f.why == whyRepeated {
 			f.why = whyDeleted
 		}
-		if len(f.violations) == 0 && f.err == nil { // an order exists in which nothing is stale or lost
-			f.stale, f.lost, f.losses = counts.Bounds{}, counts.Bounds{}, nil
-		}
-		f.losses = slices.DeleteFunc(f.losses, func(l counts.Loss) bool { return l.Value == r.absent })
 	}
 	return answerOf(budget, all)
 }
@@ -125,15 +116,20 @@ func newRewrite(run *history.Run) *rewrite {
 	return r
 }
 
-// restore returns a violation in terms of the recorded operations.
-func (r *rewrite) restore(c confirmed) confirmed {
-	recorded := func(o *history.Operation) *history.Operation {
-		if original, changed := r.original[o]; changed {
-			return original
-		}
+// recorded returns the operation that o stands for, or nil for an initial write. A nil rewrite changes nothing.
+func (r *rewrite) recorded(o *history.Operation) *history.Operation {
+	if r == nil {
 		return o
 	}
-	all := func(operations []*history.Operation) []*history.Operation { return xslices.Map(operations, recorded) }
+	if original, changed := r.original[o]; changed {
+		return original
+	}
+	return o
+}
+
+// restore returns a violation in terms of the recorded operations.
+func (r *rewrite) restore(c confirmed) confirmed {
+	all := func(operations []*history.Operation) []*history.Operation { return xslices.Map(operations, r.recorded) }
 	isNil := func(o *history.Operation) bool { return o == nil }
 	c.told, c.witness = all(c.told), slices.DeleteFunc(all(c.witness), isNil)
 	switch {
@@ -143,7 +139,7 @@ func (r *rewrite) restore(c confirmed) confirmed {
 		c.anomaly, c.told = anomaly.Disorder, c.witness // the narrower explanation needs the initial write
 	}
 	if v := c.reversal; v != nil {
-		v.write, v.read, v.later = recorded(v.write), recorded(v.read), recorded(v.later)
+		v.write, v.read, v.later = r.recorded(v.write), r.recorded(v.read), r.recorded(v.later)
 	}
 	return c
 }

@@ -67,8 +67,8 @@ func compare(t *testing.T, run *history.Run) (*model.Answer, zones.Verdict) {
 	if answer.KeysUnknown > 0 || (answer.KeysInvalid == 0) != valid {
 		t.Errorf("%d keys invalid, %d unknown (%s), but Porcupine says %t, of\n%s", answer.KeysInvalid, answer.KeysUnknown, answer.Reason, valid, script.List(operations))
 	}
-	if (answer.StaleReads.Certain > 0 || answer.LostCommits.Certain > 0) && valid {
-		t.Errorf("%d stale reads and %d lost commits in a valid history\n%s", answer.StaleReads, answer.LostCommits, script.List(operations))
+	if (answer.StaleReads.Certain > 0 || answer.Lost.Count().Certain > 0) && valid {
+		t.Errorf("%d stale reads and %d lost commits in a valid history\n%s", answer.StaleReads, answer.Lost.Count(), script.List(operations))
 	}
 	for _, v := range answer.Violations {
 		checkWitness(t, operations, v)

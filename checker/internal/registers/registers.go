@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"sort"
 	"strings"
@@ -151,28 +150,34 @@ type finding struct {
 	verdict
 	key                string
 	operations         int
-	stale, lost        counts.Bounds
-	losses             []counts.Loss
+	stale              counts.Bounds
+	lost               []model.LostUpdate
 	staleReads         []counts.StaleRead
 	majority, minority counts.Sides
 	violations         []anomaly.Violation
 }
 
 // findings tells of the verdicts on some keys. If the objects come from a rewrite of the run,
-// restore converts their violations back.
-func findings(run *history.Run, objects []*object, verdicts []verdict, restore func(confirmed) confirmed) []finding {
+// their operations are converted back.
+func findings(run *history.Run, objects []*object, verdicts []verdict, from *rewrite) []finding {
 	all := make([]finding, len(objects))
 	sides := statistics.SidesOf(run)
 	for i, v := range verdicts {
 		f := finding{verdict: v, key: objects[i].key, operations: objects[i].operations}
 		if c := v.counts; c != nil && (len(v.found) > 0 || v.err != nil) { // A linearizable key has lost nothing.
-			f.stale, f.lost, f.losses, f.staleReads = c.Stale, c.Lost, c.Losses, c.Measured()
+			f.stale, f.staleReads = c.Stale, c.Measured()
 			f.majority.StaleReads, f.minority.StaleReads = sides.Count(slices.Values(c.StaleReads))
-			f.majority.LostCommits, f.minority.LostCommits = sides.Count(maps.Keys(c.CertainlyLost))
+			for _, o := range c.Lost {
+				if recorded := from.recorded(o); recorded != nil {
+					u := model.LossOf(recorded, o.Complete)
+					_, u.Certain = c.CertainlyLost[o]
+					f.lost = append(f.lost, u)
+				}
+			}
 		}
 		for _, c := range v.found {
-			if restore != nil {
-				c = restore(c)
+			if from != nil {
+				c = from.restore(c)
 			}
 			f.violations = append(f.violations, c.candidate(f.key).Violation(run))
 		}
@@ -190,8 +195,7 @@ func answerOf(budget court.Budget, all []finding) *model.Answer {
 	for _, f := range all {
 		answer.Decided(f.engine, f.why, f.key)
 		answer.StaleReads.Add(f.stale)
-		answer.LostCommits.Add(f.lost)
-		answer.Lost = append(answer.Lost, f.losses...)
+		answer.Lost.Add(f.lost...)
 		answer.Majority.Add(f.majority)
 		answer.Minority.Add(f.minority)
 		staleReads = append(staleReads, f.staleReads...)

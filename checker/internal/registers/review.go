@@ -79,9 +79,6 @@ func (h *object) review(ctx context.Context, memory *court.Memory, v *verdict) {
 		v.blameLoss(lost)
 	}
 	v.countAtOdds()
-	if v.counts.Lost.Certain == 0 && r.shows(anomaly.LostCommit) { // although it is open which one
-		v.counts.Lost.Certain, v.counts.Lost.Possible = 1, max(1, v.counts.Lost.Possible)
-	}
 }
 
 // named gives a violation the name that its witness suggests.

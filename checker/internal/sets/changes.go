@@ -21,9 +21,10 @@ type changes struct {
 	byNumber   map[int64]*life // nil if the set only grows
 
 	// These are set by follow.
-	fates                   map[int64]fate
-	found                   []model.Candidate
-	staleReads, lostUpdates []*history.Operation
+	fates      map[int64]fate
+	found      []model.Candidate
+	staleReads []*history.Operation
+	lost       []model.LostUpdate
 }
 
 func newChanges(run *history.Run, key string, operations []*history.Operation) *changes {
@@ -82,7 +83,7 @@ func (c *changes) followOne(e *life, isStale map[*history.Operation]bool) fate {
 	if lostUpdate == nil {
 		return outcome
 	}
-	c.lostUpdates = append(c.lostUpdates, lostUpdate)
+	c.lost = append(c.lost, model.LossOf(lostUpdate, lostUpdate.Complete))
 	c.report(nameOfLoss(lostUpdate), e, e.reads[len(e.reads)-1], lostUpdate)
 	return lost
 }
@@ -94,8 +95,8 @@ func nameOfLoss(update *history.Operation) anomaly.Name {
 	return anomaly.LostCommit
 }
 
-// nameOfMiss names a read that missed an update which is not known to be lost. It may have been lost
-// all the same if no later read reflects it, or if it was repeated.
+// nameOfMiss names a read that missed an update which is not known to be lost. A loss also explains the
+// miss if no later read contains the update, or if a client repeated it.
 func (c *changes) nameOfMiss(e *life, missed, read *history.Operation, appears bool) anomaly.Name {
 	repeated := slices.ContainsFunc(slices.Concat(e.adds, e.removes), func(o *history.Operation) bool {
 		return o != missed && o.Kind == missed.Kind && model.Returns(o) >= read.Invoke
@@ -156,12 +157,6 @@ func (c *changes) count(set *counts.Set) {
 			set.OK += min(1, len(e.adds))
 		}
 	}
-}
-
-func (c *changes) losses() []counts.Loss {
-	return xslices.Map(c.lostUpdates, func(o *history.Operation) counts.Loss {
-		return counts.Loss{Key: c.key, Value: o.Input.At(0), Process: o.Process, Node: o.Node, At: o.Complete, Certain: true}
-	})
 }
 
 // disorder searches for an order of the elements with which nothing is wrong, unless what was found

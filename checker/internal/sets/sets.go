@@ -38,7 +38,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 	answer, set := model.NewAnswer(), &counts.Set{}
 	final := model.FinalBegins(run)
 	var delays []time.Duration
-	var staleReads, lostCommits []*history.Operation
+	var staleReads []*history.Operation
 	atOdds := 0 // sets of which a read was stale, nobody knows which
 	answer.EachKey(ctx, run, budget, "set", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
 		changes := newChanges(run, key, operations)
@@ -58,15 +58,14 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 			return model.Confirmed{}, err
 		}
 		delays = append(delays, s.count(set)...)
-		answer.Lost = append(answer.Lost, s.losses()...)
-		stale, lost := s.wrong()
+		answer.Lost.Add(s.losses()...)
+		stale := s.staleReads()
 		if len(changes.elements) > 0 {
 			changes.count(set)
-			answer.Lost = append(answer.Lost, changes.losses()...)
+			answer.Lost.Add(changes.lost...)
 			stale = xslices.DistinctPointers(append(stale, changes.staleReads...)...)
-			lost = append(lost, changes.lostUpdates...)
 		}
-		staleReads, lostCommits = append(staleReads, stale...), append(lostCommits, lost...)
+		staleReads = append(staleReads, stale...)
 		candidates := s.candidates()
 		if len(candidates) > 0 && !model.Admits(run.Manifest.Claim, anomaly.StaleRead) &&
 			!slices.ContainsFunc(candidates, func(c candidate) bool { return !model.Admits(run.Manifest.Claim, c.anomaly) }) {
@@ -87,10 +86,8 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 		}
 	}
 	answer.StaleReads = counts.Bounds{Certain: len(staleReads) + atOdds, Possible: len(staleReads) + atOdds}
-	answer.LostCommits = counts.Bounds{Certain: len(lostCommits), Possible: len(lostCommits)}
 	sides := statistics.SidesOf(run)
 	answer.Majority.StaleReads, answer.Minority.StaleReads = sides.Count(slices.Values(staleReads))
-	answer.Majority.LostCommits, answer.Minority.LostCommits = sides.Count(slices.Values(lostCommits))
 	slices.Sort(delays)
 	set.StaleMedian, set.StaleMax = statistics.Percentile(delays, 50), statistics.Percentile(delays, 100)
 	return answer, set
@@ -280,29 +277,20 @@ func (s *growingSet) count(set *counts.Set) (delays []time.Duration) {
 }
 
 // losses are the elements that were lost.
-func (s *growingSet) losses() []counts.Loss {
-	var all []counts.Loss
+func (s *growingSet) losses() []model.LostUpdate {
+	var all []model.LostUpdate
 	for _, e := range s.elements {
 		if e.fate == lost {
-			all = append(all, counts.Loss{Key: s.key, Value: e.number, Process: e.add.Process, Node: e.add.Node, At: e.known.Complete, Certain: true})
+			all = append(all, model.LossOf(e.add, e.known.Complete))
 		}
 	}
 	return all
 }
 
-// wrong returns the reads that count as stale, and the adds of lost elements.
-func (s *growingSet) wrong() (staleReads, lostCommits []*history.Operation) {
-	for _, r := range s.reads {
-		if slices.ContainsFunc(r.missed, func(e *element) bool { return e.stale(r.operation) }) {
-			staleReads = append(staleReads, r.operation)
-		}
-	}
-	for _, e := range s.elements {
-		if e.fate == lost {
-			lostCommits = append(lostCommits, e.add)
-		}
-	}
-	return staleReads, lostCommits
+func (s *growingSet) staleReads() []*history.Operation {
+	return xslices.FilterMap(s.reads, func(r *read) (*history.Operation, bool) {
+		return r.operation, slices.ContainsFunc(r.missed, func(e *element) bool { return e.stale(r.operation) })
+	})
 }
 
 // stale: the read, which misses the element, is stale for it: others that completed

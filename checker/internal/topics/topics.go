@@ -77,14 +77,15 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 		err := ctx.Err()
 		if err == nil {
 			c.reportCycles(cycles[key])
+			before := total.Lost
 			err = c.run()
+			answer.Lost.AtLeast(key, counts.Bounds{Certain: total.Lost - before})
 		}
 		answer.Add(run, c.found.Confirmed(), err, fmt.Sprintf("key %q", key), len(p.sends)+len(p.polled), budget)
 	}
 	if len(s.partitions) == 0 {
 		answer.Left(court.Reason("no message was sent or polled"), "the log", 0, budget)
 	}
-	answer.LostCommits = counts.Bounds{Certain: total.Lost, Possible: total.Lost}
 	return answer, total
 }
 
