@@ -123,6 +123,7 @@ func (c clientSide) PortAddress(node cluster.Node, port string) string {
 }
 
 func (c clientSide) Dial(ctx context.Context, address string) (net.Conn, error) {
+	load.Dialing(ctx, address)
 	return c.Cluster.Dial(runenv.MarkClient(ctx), address)
 }
 

@@ -412,6 +412,12 @@ type Stage struct {
 	// Serves reports whether the node runs and has answered a request that was sent within the given
 	// period. For a node without clients of its own, the cluster must have answered one. It may be nil.
 	Serves func(node cluster.Node, within time.Duration) bool
+	// Updated returns the nodes that acknowledged each client's latest successful update, if that was sent within
+	// the given period. In a workload without updates, any answer counts. It may be nil.
+	Updated func(within time.Duration) []cluster.Node
+	// AwaitsFailover reports whether the active fault with this number has removed a leader that has no successor
+	// yet, or operations through the other nodes keep failing. It may be nil.
+	AwaitsFailover func(fault int) bool
 	// Join has the next node join that has never run, and Leave has one leave, which is killed
 	// then; Cluster.Nodes follows. Both wait for each other, and return within the membership timeout, and
 	// when the cluster has agreed, or with an error: that nobody knows, and then the next of

@@ -14,7 +14,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
@@ -108,13 +110,17 @@ func (r *run) phases(ctx, clean context.Context) error {
 		r.begin(history.Final)
 		return nil
 	}
-	if !r.availability.unserved.Load() && !r.watch.sawCrash() {
+	if !r.measured && !r.availability.unserved.Load() && !r.watch.sawCrash() {
 		healthyPhase{r.Trial, r.load, workers, r.recoveryTimeout()}.run(ctx)
 	}
 	workers.recordUnbegun()
 	workers.ended = r.recorder.Now()
 	final := finalReads{r.Trial, r.load, workers.final, r.readBack}
-	final.detectReadRepair(ctx, workers.unread.Keys())
+	if r.measured { // The compared trial makes these checks.
+		final.readBack = func(context.Context, finalReads, bool, bool) settle.Result { return settle.Result{} }
+	} else {
+		final.detectReadRepair(ctx, workers.unread.Keys())
+	}
 	if final.run(ctx) {
 		r.phase = history.Final
 	}
@@ -163,15 +169,20 @@ func (r *run) faults(ctx, clean context.Context) (heal func() error) {
 	began := r.recorder.Now()
 	r.pacer.start(began, r.leaders)
 	heal = func() error { return nil }
+	phase, end := context.WithCancelCause(clean)
+	defer end(nil)
 	if r.Nemesis != nil {
-		heal = r.play(ctx, clean)
+		heal = r.play(ctx, clean, end)
 	}
-	for left := r.inspection.UntilEnd(r.Duration); left > 0 && r.load.Wait(clean, max(left, time.Millisecond), r.Operations); {
+	for left := r.inspection.UntilEnd(r.Duration); left > 0 && r.load.Wait(phase, max(left, time.Millisecond), r.Operations); {
 		left = began + r.Duration + r.pacer.extension() - r.recorder.Now()
 		if r.pacer.current.Load().Unfinished() { // its heal may be planned for the very end
 			left = min(left+time.Second, time.Second/10)
 		}
 		left = r.inspection.UntilEnd(left)
+	}
+	if errors.Is(context.Cause(phase), cases.ErrMeasured) {
+		r.Duration, r.measured = max(r.recorder.Now()-began, time.Millisecond), true
 	}
 	r.loadEnded = r.load.Finished() || r.Operations > 0 && r.load.Counts().All() >= int64(r.Operations)
 	return heal
@@ -212,8 +223,8 @@ func (r *run) failure(ctx context.Context) error {
 }
 
 // play lets the nemesis work until heal is called, which returns when all is
-// healed. A liveness check ends with clean.
-func (r *run) play(trial, clean context.Context) (heal func() error) {
+// healed. A liveness check ends with clean. A nemesis that has finished measuring calls endPhase.
+func (r *run) play(trial, clean context.Context, endPhase func(cause error)) (heal func() error) {
 	ctx, cancel := context.WithCancel(trial)
 	var polling sync.WaitGroup
 	stage := Stage{
@@ -228,7 +239,8 @@ func (r *run) play(trial, clean context.Context) (heal func() error) {
 		Spares: r.members.Spares(), Versions: r.versions, Pace: r.pacer.pace, Liveness: r.availability.liveness(clean),
 		Record: func(event history.Event) { r.pacer.recordFault(ctx, event, &polling) },
 
-		Maintenance: r.Target.Maintenance, Serves: r.load.Serves,
+		Maintenance: r.Target.Maintenance, Serves: r.load.Serves, Updated: r.load.Updated,
+		AwaitsFailover: func(fault int) bool { return r.pacer.current.Load().AwaitsFailover(r.recorder.Now(), fault) },
 	}
 	if r.leaders != nil {
 		stage.Leader, stage.LeaderTimeout = r.leaders.leader, r.leaders.slow
@@ -257,6 +269,10 @@ func (r *run) play(trial, clean context.Context) (heal func() error) {
 		defer func() { played <- err }()
 		defer r.guard.Recover("the nemesis", &err)
 		err = r.Nemesis.Play(ctx, stage)
+		if errors.Is(err, cases.ErrMeasured) {
+			endPhase(err)
+			err = nil
+		}
 	}()
 	return func() error {
 		cancel()

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -21,6 +22,7 @@ type programs struct {
 	aside    func(func(context.Context)) // calls a function in real time
 	members  *membership.Cluster
 	versions *Versions
+	place    atomic.Pointer[cluster.Place] // of the node that was last started
 
 	mu         sync.Mutex
 	byNode     map[cluster.Node]placedProgram // of the nodes whose programs are Go packages
@@ -41,6 +43,7 @@ func (p *programs) program(place cluster.Place) (program cluster.Program) {
 	defer p.guard.Recover("the target's Program", &err)
 	place.Members, place.Settings = p.members.FoundBy(place.Node), maps.Clone(p.trial.Settings)
 	program = p.versions.program(p.trial.Target, place)
+	p.place.Store(&place)
 	p.note(place, program)
 	p.noteSoftware(program)
 	if program.IsFunction() && program.Path == "" && program.Package == "" && program.Args == nil && program.Container.Image == "" && program.Image == "" { //nolint:staticcheck // The deprecated field still selects an image.

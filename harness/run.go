@@ -59,6 +59,7 @@ type run struct {
 	startup   time.Duration    // until the cluster served
 	phase     history.Phase    // the last one that began
 	loadEnded bool             // whether the workload or Operations ended the faults phase
+	measured  bool             // the trial only measured the system for a comparison
 	healed    time.Duration    // when the last fault was healed
 	unparsed  unparsedAnswers
 	programs  *programs

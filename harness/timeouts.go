@@ -43,7 +43,7 @@ const (
 	firstReadyTimeout        = 500 * time.Millisecond // for the whole cluster
 	maxReadyTimeout          = 10 * time.Second       // per node
 	minLeaderTimeout         = 500 * time.Millisecond
-	defaultFailoverTimeout   = 45 * time.Second
+	defaultFailoverTimeout   = pacing.DefaultLimit
 	defaultRecoveryTimeout   = time.Minute
 	defaultMembershipTimeout = 20 * time.Second
 	maxFinalTimeout          = 10 * time.Minute

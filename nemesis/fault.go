@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
@@ -147,6 +148,12 @@ type fault struct {
 
 	counts map[history.Counter]int64 // see Hit.counts
 
+	// These are for the schedule of a comparison.
+	part   string       // a value of history.Event.Case
+	timing cases.Timing // zero unless the fault is a case
+	turn   bool         // see caseCard
+	found  cluster.Node // the leader, if a search has found it
+
 	// These are for a fault that holds a connection.
 	write   history.HeldWrite // what it waits for; Bytes is set once that has come
 	linger  time.Duration     // after a failover
@@ -166,6 +173,7 @@ func (f fault) event(what history.EventType) history.Event {
 		Planned:   f.begin,
 		Detail:    f.Effect.String(),
 		NoLeader:  f.leaderless,
+		Case:      f.part,
 	}
 	switch what {
 	case history.Heal:

@@ -41,6 +41,7 @@ func List(own ...Family) []Entry {
 		Entry{"all", "every fault that the world supports, except eio, enospc, bitflip, truncate, rollback, upgrade, members, stop, transfer, snapshot, compact, defrag and admin"},
 		Entry{"overlap", "let a fault start before the previous one is healed, as in all,overlap"},
 		Entry{livenessWord, "finally heal only a majority of the nodes and require it to serve, as in partition,kill,liveness"},
+		Entry{"partition,kill,cases:for=4s:rest=2s", "begin with the long faults of a comparison, and keep clients on their side of partitions"},
 		Entry{"none", "inject no faults"})
 }
 

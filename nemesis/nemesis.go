@@ -62,6 +62,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
 )
 
 // DefaultInterval is the Interval of a Schedule that sets none: seven faults in
@@ -84,6 +85,7 @@ type Schedule struct {
 	Liveness bool
 
 	picks     []pick
+	cases     cases.Timing
 	lossBound time.Duration // see ForClaim
 }
 
@@ -178,6 +180,7 @@ func Combine(schedules ...Schedule) Schedule {
 	for _, s := range schedules {
 		all.Interval = cmp.Or(all.Interval, s.Interval)
 		all.Overlap = all.Overlap || s.Overlap
+		all.cases = cmp.Or(all.cases, s.cases)
 		all.Liveness = all.Liveness || s.Liveness
 		for _, p := range s.picks {
 			all.add(p)
@@ -218,6 +221,9 @@ func (s Schedule) Name() string {
 	if s.Liveness {
 		words = append(words, livenessWord)
 	}
+	if s.cases.Hold > 0 {
+		words = append(words, s.cases.String())
+	}
 	return strings.Join(words, ",")
 }
 
@@ -225,14 +231,17 @@ func (s Schedule) Name() string {
 func (s Schedule) Play(ctx context.Context, stage harness.Stage) error {
 	refused := refusal(ctx, stage)
 	s.picks = slices.DeleteFunc(slices.Clone(s.picks), func(p pick) bool { return refused(p.injection) })
-	faults, skipped, err := s.planWithOpening(stage.Cluster.Nodes(), rolesOf(stage.Cluster), stage.Duration, stage.Rand)
+	if s.cases.Measure {
+		return s.playMeasurement(ctx, stage)
+	}
+	faults, skipped, err := s.planFor(stage)
 	if err != nil {
 		return err
 	}
 	for _, event := range skipped {
 		stage.Record(event)
 	}
-	if s.Interval != 0 || slices.ContainsFunc(s.picks, pick.independent) {
+	if s.Interval != 0 || s.cases.Hold > 0 || slices.ContainsFunc(s.picks, pick.independent) {
 		stage.Pace = nil
 	}
 	var check *livenessCheck
@@ -240,6 +249,14 @@ func (s Schedule) Play(ctx context.Context, stage harness.Stage) error {
 		check = planLiveness(stage, faults)
 	}
 	return play(ctx, stage, faults, check)
+}
+
+// planFor returns the faults to play on a stage, and an event for each that is left out.
+func (s Schedule) planFor(stage harness.Stage) ([]fault, []history.Event, error) {
+	if s.cases.Hold > 0 {
+		return s.planComparison(stage)
+	}
+	return s.planWithOpening(stage.Cluster.Nodes(), rolesOf(stage.Cluster), stage.Duration, stage.Rand)
 }
 
 // Needs implements harness.Nemesis.

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
 )
 
 const (
@@ -52,11 +53,9 @@ func Parse(text string, interval time.Duration, own ...Family) (harness.Nemesis,
 				}
 			}
 		default:
-			p, err := parseWord(word, known)
-			if err != nil {
+			if err := s.addWord(word, known); err != nil {
 				return nil, err
 			}
-			s.add(p)
 		}
 	}
 	if s.Overlap && len(s.picks) == 0 {
@@ -65,7 +64,24 @@ func Parse(text string, interval time.Duration, own ...Family) (harness.Nemesis,
 	if s.Liveness && len(s.picks) == 0 {
 		return nil, errors.New(`"liveness" must be combined with faults, as in "partition,kill,liveness"`)
 	}
+	if s.cases.Hold > 0 && len(s.picks) == 0 {
+		return nil, errors.New(`"cases" must be combined with faults, as in "partition,kill,cases:for=4s:rest=2s"`)
+	}
 	return s, nil
+}
+
+// addWord adds a fault, or the timing of the cases. A custom family may have the same name as that.
+func (s *Schedule) addWord(word string, known []*Family) error {
+	p, err := parseWord(word, known)
+	switch {
+	case err == nil:
+		s.add(p)
+	case cases.Is(word) && s.cases.Hold > 0:
+		err = errors.New(`"cases" is given twice`)
+	case cases.Is(word):
+		s.cases, err = cases.Parse(word)
+	}
+	return err
 }
 
 // everything picks from all modes and shapes of a family that need not be named.

@@ -52,6 +52,10 @@ type player struct {
 
 	lastLeader cluster.Node // at the last fault that needed to know
 
+	found  cluster.Node // by the last search for the leader
+	mayCut bool         // whether a search may isolate nodes
+	rested time.Time    // when the next measuring fault may begin
+
 	roll      *roll // nil unless a rolling restart is in progress
 	lastFault int   // the highest fault number in use
 
@@ -122,6 +126,7 @@ func play(ctx context.Context, stage harness.Stage, faults []fault, check *liven
 	for _, m := range xslices.Distinct(xslices.Map(p.waiting, func(f fault) history.Moment { return f.moment })) {
 		p.scheduleBreakpoint(m)
 	}
+	p.scheduleSearches(ctx, faults)
 	for p.panicked == "" && p.next(ctx, check) {
 	}
 	p.watch.clearBreakpoints()
@@ -186,9 +191,12 @@ func (p *player) next(ctx context.Context, check *livenessCheck) bool {
 	if !p.pace(ctx, &s) {
 		return false
 	}
-	if s.heal {
+	switch {
+	case s.heal:
 		p.heal(ctx, s.fault.number)
-	} else {
+	case s.fault.timing.Measure:
+		p.measure(ctx, s.fault)
+	default:
 		p.inject(ctx, s.fault)
 	}
 	return true
@@ -229,6 +237,8 @@ func (p *player) inject(ctx context.Context, f fault) {
 		}
 		if f.leaderless {
 			event.Reason = "the system has no leader, so a random node was chosen"
+		} else if f.found != "" {
+			event.Reason = "updates depended on " + f.found + ", so it was taken for the leader"
 		}
 		if means := p.means(f); means != "" {
 			note = strings.TrimSpace("via " + means + " " + note)
@@ -244,82 +254,6 @@ func (p *player) inject(ctx context.Context, f fault) {
 			p.heal(ctx, f.number)
 		}
 	})
-}
-
-// aim finds out whom the fault is to hit, or why nobody.
-func (p *player) aim(ctx context.Context, f *fault) error {
-	if err := p.beginRoll(*f); err != nil {
-		return err
-	}
-	order := p.present(f.order)
-	if f.shape.rolls && len(order) == 0 {
-		return errors.New("the node has left the cluster")
-	}
-	if members := len(p.stage.Cluster.Nodes()); members < f.shape.AtLeast {
-		return fmt.Errorf("%s needs at least %d nodes, but the cluster has %d", f.shape.Name, f.shape.AtLeast, members)
-	}
-	switch {
-	case (f.shape.Leader || f.shape.Follower) && p.stage.Leader == nil:
-		f.shape, f.leaderless = f.shape.atRandom(), true
-	case f.shape.Leader || f.shape.Follower:
-		var err error
-		if f.leader, err = p.leaderFor(ctx, *f); err != nil {
-			return err
-		}
-		p.lastLeader = f.leader
-		if order = without(order, []cluster.Node{f.leader}); f.shape.Follower {
-			order = append(order, f.leader)
-		} else {
-			order = slices.Insert(order, 0, f.leader)
-		}
-	case f.shape.role != "":
-		i := slices.IndexFunc(order, func(node cluster.Node) bool { return p.stage.Cluster.Role(node) == f.shape.role })
-		order = slices.Insert(without(order, []cluster.Node{order[i]}), 0, order[i]) // there is one, or it would not be possible
-	case f.shape.writer:
-		order = slices.Insert(without(order, []cluster.Node{f.sighting.node}), 0, f.sighting.node)
-	case f.family == &upgrade && len(f.order) > 0:
-		due, err := p.stage.Versions.Due(order)
-		if err != nil {
-			return err
-		}
-		order = due
-	case f.shape.members != nil && f.moment == noMoment: // rooms: who leads decides what they do to a system
-		f.leader = p.leaderNow(ctx)
-	}
-	if f.shape.atSite && f.family == &eio && !f.sighting.stopped.site.Kind.IsFile() {
-		return fmt.Errorf("only a call on a file can fail, and %s was %s", f.sighting.node, f.sighting.line)
-	}
-	f.hit = f.shape.Choose(order)
-	if f.family == &transfer {
-		if err := p.aimTransfer(ctx, f); err != nil {
-			return err
-		}
-	}
-	return p.narrow(f)
-}
-
-// narrow leaves of the victims those that can be hit, or returns why there are none.
-func (p *player) narrow(f *fault) error {
-	nodes := p.stage.Cluster.Nodes()
-	for _, node := range f.hit.Nodes {
-		if !slices.Contains(nodes, node) {
-			return fmt.Errorf("%s chose %q, which is not in the cluster", f.shape.Name, node)
-		}
-	}
-	if f.family.On == history.OnMembers {
-		return p.allows(*f)
-	}
-	if f.family.On == history.OnLinks && len(f.hit.Links) == 0 || f.family.On != history.OnLinks && len(f.hit.Nodes) == 0 {
-		return fmt.Errorf("%s chose no nodes or links", f.shape.Name)
-	}
-	if f.family.On != history.OnNodes {
-		return nil
-	}
-	free, err := p.free(*f)
-	if err == nil {
-		f.hit.Nodes = free
-	}
-	return err
 }
 
 // heal undoes the fault if it is in force. If that fails, it stays so, and is
@@ -371,44 +305,6 @@ func (p *player) means(f fault) string {
 	return strings.Join(xslices.Filter(all, func(means string) bool { return means != "" }), ", ")
 }
 
-// suffers says what a fault in force has done to a node that runs, so that this one must not hit it;
-// empty if nothing. A disk has one trouble at a time: the next would take its place.
-func (p *player) suffers(node cluster.Node, f fault) string {
-	for _, other := range p.others(0) {
-		switch {
-		case !slices.Contains(other.hit.Nodes, node):
-		case other.family == &stop:
-			return "is being stopped"
-		case other.processes != "":
-			return "already has a fault on its process " + other.processes
-		case f.family.troublesDisks() && other.family.troublesDisks():
-			return "already has a disk fault (" + other.family.Name + ")"
-		}
-	}
-	return ""
-}
-
-// free returns those of the victims that the fault can hit, or an error if there is none. The
-// others are down or paused by another fault, wholly or in part, or have exited.
-func (p *player) free(f fault) (free []cluster.Node, err error) {
-	var states []string
-	for _, node := range f.hit.Nodes {
-		state, suffers := p.stage.Cluster.State(node), p.suffers(node, f)
-		switch {
-		case state != cluster.Running:
-			states = append(states, describeState(node, state))
-		case suffers != "":
-			states = append(states, node+" "+suffers)
-		default:
-			free = append(free, node)
-		}
-	}
-	if len(free) == 0 {
-		return nil, errors.New("no node is available for this fault: " + strings.Join(states, ", "))
-	}
-	return free, nil
-}
-
 // runNode makes the node run, whatever it does now.
 func runNode(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
 	switch c.State(node) {
@@ -426,6 +322,11 @@ func (p *player) healAll(ctx context.Context) {
 	for _, number := range slices.Sorted(maps.Keys(p.inForce)) {
 		p.heal(ctx, number)
 	}
+	p.awaitActions()
+}
+
+// awaitActions waits for the functions of faults that are still running.
+func (p *player) awaitActions() {
 	for len(p.busy) > 0 {
 		(<-p.results)()
 	}

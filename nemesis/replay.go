@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
 )
 
 // A replay is a nemesis that has the faults of an earlier run.
@@ -98,7 +99,10 @@ const forever = time.Duration(1<<63 - 1)
 // recorded returns the fault that was injected, with a shape that chooses the
 // same victims again.
 func recorded(e history.Event, known []*Family) (fault, error) {
-	f := fault{number: e.Fault, mode: e.Mode, shape: Shape{Name: e.Shape, members: e.Nodes}}
+	f := fault{number: e.Fault, mode: e.Mode, part: e.Case, shape: Shape{Name: e.Shape, members: e.Nodes}}
+	if f.part == cases.Leader || f.part == cases.Follower || f.part == cases.Measurement { // Another node may lead now.
+		f.part = cases.Unaimed
+	}
 	i := slices.IndexFunc(known, func(f *Family) bool { return f.Name == e.Family })
 	if e.Fault < 1 || i < 0 {
 		return f, fmt.Errorf("unknown fault family %q or missing fault number; pass custom families to Replay", e.Family)

@@ -127,7 +127,7 @@ func ReadEvents(r io.Reader) ([]Event, error) {
 // completeLeader says of the faults of an older run, whose events do not, who led: one
 // at the leader hit it first, or had a reason not to.
 func (e *Event) completeLeader() {
-	atLeader := e.Type == Inject && strings.HasPrefix(e.Shape, "leader") && len(e.Nodes) > 0 && e.Leader == ""
+	atLeader := e.Type == Inject && strings.HasPrefix(e.Shape, "leader") && len(e.Nodes) > 0 && e.Leader == "" && e.Case == ""
 	e.NoLeader = e.NoLeader || strings.HasPrefix(e.Shape, Random) || atLeader && e.Reason != ""
 	if atLeader && !e.NoLeader {
 		e.Leader = e.Nodes[0]

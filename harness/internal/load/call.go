@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -20,6 +21,10 @@ type call struct {
 	operation history.Operation
 	timeout   time.Duration
 	server    atomicString // as reported to ServedBy
+
+	ctx      context.Context // ends with the timeout
+	origin   cluster.Node    // where the client is located
+	heldBack atomic.Bool     // whether it timed out at a partition
 
 	mu    sync.Mutex
 	taken bool // the call has returned or was abandoned
@@ -38,11 +43,13 @@ func (c *call) take() bool {
 func (c *call) run() bool {
 	s := c.seat
 	s.follow()
+	s.stayOnSide()
 	s.load.hung.Add(1)
 	defer s.load.hung.Done()
 	// The round does not cancel ctx, so that open calls finish at the end of a phase.
-	ctx, cancel := context.WithTimeout(context.WithValue(context.WithoutCancel(c.round.ctx), serverKey{}, &c.server), c.timeout)
+	ctx, cancel := context.WithTimeout(context.WithValue(context.WithoutCancel(c.round.ctx), callKey{}, c), c.timeout)
 	defer cancel()
+	c.ctx, c.origin = ctx, s.home
 	c.operation = c.round.operation
 	c.operation.Process, c.operation.Node = s.process, s.node
 	if s.load.unrecorded.Load() {
@@ -54,7 +61,7 @@ func (c *call) run() bool {
 	session, asked := s.session, c.operation // copied, because another goroutine may take over the seat
 	asked.Key = s.load.KeyPrefix + asked.Key
 	watch := time.AfterFunc(c.timeout+guard.Grace, c.abandon)
-	output, err := c.invoke(ctx, session, asked)
+	output, err := c.invoke(c.confined(), session, asked)
 	watch.Stop()
 	if !c.take() {
 		return false
@@ -127,18 +134,22 @@ func (c *call) abandon() {
 	s.run(c.round, &operation)
 }
 
-// serverKey is the context key of a call's server field.
-type serverKey struct{}
+// callKey is the context key of a call.
+type callKey struct{}
 
 // ServedBy implements harness.ServedBy.
 func ServedBy(ctx context.Context, node cluster.Node) {
-	if server, ok := ctx.Value(serverKey{}).(*atomicString); ok {
-		server.Store(node)
+	if c, ok := ctx.Value(callKey{}).(*call); ok {
+		c.server.Store(node)
+		c.awaitRoute(node)
 	}
 }
 
 // servedBy returns the value of the operation's ServedBy field.
 func (c *call) servedBy() cluster.Node {
+	if c.heldBack.Load() && !c.operation.Answered() {
+		return ""
+	}
 	node := c.server.Load()
 	if node == "" || node == c.operation.Node || !slices.Contains(c.seat.load.Members.Nodes(), node) {
 		return ""

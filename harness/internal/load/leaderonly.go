@@ -4,7 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
@@ -78,7 +80,10 @@ func (s *seat) seekLeader(last *history.Operation) {
 	if !l.LeaderOnly || !s.search.leaves(last, l.Kinds().OfOperation(last), l.Calibration.Timeout(), l.Situation.faulty()) {
 		return
 	}
-	nodes := l.Serving()
+	nodes := xslices.Filter(l.Serving(), func(node cluster.Node) bool { return node == s.node || !l.Situation.separates(s.home, node) })
+	if len(nodes) == 0 {
+		return
+	}
 	if next := nodes[(slices.Index(nodes, s.node)+1)%len(nodes)]; next != s.node {
 		s.former, s.session = s.session, nil
 		s.sit(next)

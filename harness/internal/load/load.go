@@ -44,6 +44,9 @@ type Config struct {
 	LeaderOnly bool
 	TCPBackoff bool // whether connections may stay silent for a while after a fault
 
+	// NodeAt returns the node that has an address, or "".
+	NodeAt func(address string) cluster.Node
+
 	// Open opens a client for a node, and Completed receives every completed operation. Both are
 	// called concurrently.
 	Open      func(context.Context, cluster.Node) (*Session, error)
@@ -102,6 +105,9 @@ func (l *Load) Serving() []cluster.Node {
 func (l *Load) Note(event history.Event) {
 	if event.Phase == history.Faults {
 		l.replies.endWarmUp()
+	}
+	if event.Case != "" {
+		l.Calibration.Share()
 	}
 	l.Recorder.Event(event)
 	l.Situation.Note(event, l.Recorder.Now())

@@ -17,6 +17,7 @@ import (
 type service struct {
 	asked, answered atomic.Int64
 	node            atomicString // through which the last answer came
+	server          atomicString // which gave it
 }
 
 func (s *service) note(operation *history.Operation, answered bool) {
@@ -24,6 +25,9 @@ func (s *service) note(operation *history.Operation, answered bool) {
 	if answered {
 		if s.node.Load() != operation.Node {
 			s.node.Store(operation.Node)
+		}
+		if s.server.Load() != operation.Server() {
+			s.server.Store(operation.Server())
 		}
 		s.answered.Store(int64(operation.Invoke))
 	}
@@ -148,6 +152,23 @@ func (l *Load) Serves(node cluster.Node, within time.Duration) bool {
 // UpdatedSince reports whether an update that was invoked after the moment has been acknowledged.
 func (l *Load) UpdatedSince(moment time.Duration) bool {
 	return slices.ContainsFunc(l.seats, func(s *seat) bool { return s.lately.updates.answeredSince(moment) })
+}
+
+// Updated implements harness.Stage.Updated.
+func (l *Load) Updated(within time.Duration) (nodes []cluster.Node) {
+	since := max(0, l.Recorder.Now()-within)
+	hasUpdates := slices.ContainsFunc(l.seats, func(s *seat) bool { return s.lately.updates.askedSince(0) })
+	for _, seat := range l.seats {
+		last := &seat.lately.updates
+		if !hasUpdates {
+			last = &seat.lately.all
+		}
+		if last.answeredSince(since) {
+			nodes = append(nodes, last.server.Load())
+		}
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
 }
 
 // OnlyServer returns the one node that has answered so far, if clients of other nodes have only

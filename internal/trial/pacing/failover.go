@@ -111,11 +111,13 @@ func (p *Pacer) Injected(now time.Duration, fault history.Event, members int) (q
 		d.leaders = append(d.leaders, Leadership{Node: fault.Leader})
 	}
 	d.hitsLeader = slices.ContainsFunc(d.leaders, func(l Leadership) bool { return slices.Contains(fault.Nodes, l.Node) })
-	return d.hitsLeader && p.observes()
+	return d.hitsLeader && p.observes(d)
 }
 
-// observes reports whether failovers are watched for and recorded.
-func (p *Pacer) observes() bool { return p.config.Observe || p.adapting }
+// observes reports whether a failover under the fault is watched for and recorded.
+func (p *Pacer) observes(d *disruption) bool {
+	return p.config.Observe || p.adapting || d.fault.Case != ""
+}
 
 // Healed takes note of a healed fault and returns the leader to record for it: the new leader if
 // there is one, and never a node that only leads another shard.
@@ -150,7 +152,7 @@ func (p *Pacer) Leaders(asked, now time.Duration, claims []Leadership) (failover
 			d.unchanged = max(d.unchanged, asked)
 			continue
 		}
-		if d.elected = now; p.observes() {
+		if d.elected = now; p.observes(d) {
 			failovers = append(failovers, history.Event{Type: history.Failover, Fault: d.fault.Fault, Leader: d.successor, Took: now - d.unchanged})
 		}
 	}
@@ -162,6 +164,15 @@ func (p *Pacer) AwaitsLeader(fault int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.ContainsFunc(p.active, func(d *disruption) bool { return d.fault.Fault == fault && d.hitsLeader && d.successor == "" })
+}
+
+// AwaitsFailover is like [Pacer.AwaitsLeader], but also reports an outage at the unaffected nodes.
+func (p *Pacer) AwaitsFailover(now time.Duration, fault int) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.ContainsFunc(p.active, func(d *disruption) bool {
+		return d.fault.Fault == fault && p.observes(d) && (d.hitsLeader && d.successor == "" || d.failedOver == 0 && p.failing(now, d))
+	})
 }
 
 // Stalled takes note that the harness itself did not run until now. The failures that this causes
@@ -186,7 +197,7 @@ func (p *Pacer) Completed(o *history.Operation) (failovers []history.Event) {
 		p.served = max(p.served, o.Invoke)
 	}
 	for _, d := range p.active {
-		if !p.observes() || !d.survivable || d.failedOver > 0 || o.Invoke < d.injected || slices.Contains(d.fault.Nodes, o.Node) {
+		if !p.observes(d) || !d.survivable || d.failedOver > 0 || o.Invoke < d.injected || slices.Contains(d.fault.Nodes, o.Node) {
 			continue
 		}
 		deposed := slices.Contains(d.fault.Nodes, o.ServedBy)

@@ -50,6 +50,7 @@ type Calibration struct {
 	rate      atomic.Uint64 // the bits of a float64
 	relaxed   atomic.Int64  // how often the timeout is doubled for now
 	active    atomic.Bool
+	shared    atomic.Bool // see Share
 	backedOff atomic.Bool // whether the rate is limited to backOffRate for now
 
 	derived history.Derived
@@ -84,11 +85,15 @@ func (c *Calibration) Rate() float64 { return math.Float64frombits(c.rate.Load()
 // CallTimeout returns the timeout of an operation's try-th attempt, from 1. A derived timeout doubles
 // with each retry of a final operation, which may read far more than any operation of the warm-up did.
 func (c *Calibration) CallTimeout(try int) time.Duration {
-	if c.derived.Timeout {
+	if c.derived.Timeout || c.shared.Load() && c.Timeout() < MaxTimeout {
 		return min(c.Timeout()<<min(try-1, maxDoublings)<<c.relaxed.Load(), MaxTimeout)
 	}
 	return c.Timeout()
 }
+
+// Share declares that a comparison has fixed the timeout for the sake of its figures. After the faults it then grows
+// as a derived one does, so that the verdict is that of a single run.
+func (c *Calibration) Share() { c.shared.Store(true) }
 
 // Relax raises a derived timeout for a system that has not served for the given time, or restores it
 // if that is zero. A timeout that suited the warm-up may be too short for reconnecting, or for a

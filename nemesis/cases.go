@@ -1,0 +1,206 @@
+package nemesis
+
+import (
+	"cmp"
+	"context"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
+)
+
+// A caseCard is one case of a schedule, before it has its times and victims.
+type caseCard struct {
+	card
+	part string // a value of history.Event.Case
+	turn bool   // it only repeats the first case at further nodes
+}
+
+// The shapes that can make a case, best first. Each puts the first node of its order among a minority of victims.
+var (
+	leaderCuts     = []string{"leader-minority", "leader", "majority-minority", "one"}
+	leaderOutages  = []string{"leader", "one", "leader-minority", "minority"}
+	followerShapes = []string{"follower", "one", "majority-minority"}
+)
+
+// Cases returns the length of each long fault that the word "cases" puts at the start of the schedule, in a cluster of
+// this size. A trial's Duration must leave room for those and their rests. Without that word, the result is empty.
+func (s Schedule) Cases(nodes int) []time.Duration {
+	if s.cases.Hold == 0 {
+		return nil
+	}
+	return xslices.Map(s.caseCards(cluster.Names(nodes)), s.holdOf)
+}
+
+func (s Schedule) holdOf(c caseCard) time.Duration { return cmp.Or(c.length, s.cases.Hold) }
+
+// caseCards returns one round of cases, the most important first: the leader cut off, a follower cut off, the leader
+// killed, and the leader under each other family that takes nodes away. It uses only the schedule's own faults.
+func (s Schedule) caseCards(nodes []cluster.Node) (round []caseCard) {
+	for _, family := range xslices.Distinct(append([]string{partition.Name, kill.Name}, s.families()...)) {
+		cards := s.disruptions(family, nodes)
+		if len(cards) == 0 {
+			continue
+		}
+		aimed := aimedAt(cases.Leader, cards, leaderOutages)
+		if cards[0].family.Cuts {
+			aimed = append(aimedAt(cases.Leader, cards, leaderCuts), aimedAt(cases.Follower, cards, followerShapes)...)
+		}
+		round = append(round, aimed...)
+		for _, c := range cards {
+			if len(aimed) == 0 || c.shape.members != nil {
+				round = append(round, caseCard{card: c, part: cases.Unaimed})
+			}
+		}
+	}
+	if s.cases.Turns && len(round) > 0 && round[0].part == cases.Leader {
+		round = append(round, turns(round, nodes)...)
+	}
+	return round
+}
+
+// disruptions returns the family's faults that take nodes away or cut them off, and have no times of their own.
+func (s Schedule) disruptions(family string, nodes []cluster.Node) (cards []card) {
+	for _, p := range s.picks {
+		disrupts := !p.family.Instant && (p.family.Away || p.family.Cuts)
+		if p.family.Name != family || !disrupts || p.independent() || p.moment != noMoment || p.holds {
+			continue
+		}
+		modes := p.modes[:min(1, len(p.modes))] // of partitions the silent one, which takes longest to notice
+		for _, shape := range p.shapes {
+			if !shape.clients && !shape.rolls && len(nodes) >= shape.AtLeast {
+				cards = append(cards, card{p.injection, shape, modes})
+			}
+		}
+	}
+	return cards
+}
+
+// aimedAt returns the case with the first of the shapes that a card has, or none.
+func aimedAt(part string, cards []card, shapes []string) []caseCard {
+	for _, name := range shapes {
+		for _, c := range cards {
+			if c.shape.Name == name {
+				c.shape.Leader, c.shape.Follower = part == cases.Leader, part == cases.Follower
+				return []caseCard{{card: c, part: part}}
+			}
+		}
+	}
+	return nil
+}
+
+// turns returns as many repetitions of the first case as its family needs to reach every node.
+func turns(round []caseCard, nodes []cluster.Node) (more []caseCard) {
+	again, left := round[0], len(nodes)
+	again.turn = true
+	for _, c := range round {
+		if c.family == again.family && c.part != cases.Unaimed {
+			left -= c.victims(nodes)
+		}
+	}
+	for ; left > 0; left -= again.victims(nodes) {
+		more = append(more, again)
+	}
+	return more
+}
+
+func (c caseCard) victims(nodes []cluster.Node) int { return max(1, len(c.shape.Choose(nodes).Nodes)) }
+
+// planCases returns the cases, an event for each that is left out, and when the last rest ends.
+func (s Schedule) planCases(stage harness.Stage) (faults []fault, skipped []history.Event, end time.Duration) {
+	nodes, rng := stage.Cluster.Nodes(), stage.Rand
+	round := xslices.Filter(s.caseCards(nodes), func(c caseCard) bool { return c.possible(c.shape, nodes, rolesOf(stage.Cluster)) == nil })
+	if len(round) == 0 {
+		return nil, nil, 0
+	}
+	order := slices.Clone(nodes)
+	rng.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
+	next := map[*Family]int{} // the index in order of the family's next victim, if the leader is unknown
+	count := cmp.Or(s.cases.Count, len(round))
+	for i := range max(count, len(round)) {
+		c := round[i%len(round)]
+		f := c.deal(rng)
+		f.timing = s.cases
+		f.order = slices.Concat(order[next[c.family]:], order[:next[c.family]])
+		if c.part != cases.Unaimed {
+			next[c.family] = (next[c.family] + c.victims(nodes)) % len(nodes)
+		}
+		f.begin = end + s.cases.Search
+		f.end = f.begin + s.holdOf(c)
+		switch {
+		case s.cases.Measure || i < count && f.end <= stage.Duration:
+			faults, end = append(faults, f), f.end+s.cases.Rest
+		case i < len(round):
+			event := f.event(history.Skip)
+			event.Shape = cmp.Or(event.Shape, cases.Word) // A skip without a shape would stand for the whole family.
+			event.Reason = "there was no time for this case; raise the duration, or go test's -timeout"
+			skipped = append(skipped, event)
+		}
+	}
+	return faults, skipped, end
+}
+
+func (c caseCard) deal(rng *rand.Rand) fault {
+	only := deck{piles: [2][]card{{c.card}}}
+	f := only.deal(rng)
+	f.part, f.turn = c.part, c.turn
+	return f
+}
+
+// planComparison plans the cases, and the ordinary faults in the time after them. Words that have their own rate keep
+// it throughout.
+func (s Schedule) planComparison(stage harness.Stage) ([]fault, []history.Event, error) {
+	faults, skipped, end := s.planCases(stage)
+	nodes, roles := stage.Cluster.Nodes(), rolesOf(stage.Cluster)
+	add := func(part Schedule, begin time.Duration) error {
+		mixed, impossible, err := part.plan(nodes, roles, max(0, stage.Duration-begin), stage.Rand)
+		for _, f := range mixed {
+			f.begin, f.end, f.part = f.begin+begin, f.end+begin, cases.Mixed
+			faults = append(faults, f)
+		}
+		skipped = append(skipped, impossible...)
+		return err
+	}
+	last := s
+	last.picks = slices.DeleteFunc(slices.Clone(s.picks), pick.independent)
+	foreground := Schedule{picks: slices.DeleteFunc(slices.Clone(last.picks), pick.inBackground)}
+	decks, _ := foreground.decks(nodes, roles)
+	if len(decks) > 0 && stage.Duration > end && cmp.Or(s.Interval, DefaultInterval) == DefaultInterval {
+		last.Interval = min(DefaultInterval, (stage.Duration-end)/time.Duration(len(decks))) // so that every family has a fault
+	}
+	err := cmp.Or(add(last, end), add(Schedule{picks: xslices.Filter(s.picks, pick.independent)}, 0))
+	return inOrder(faults), skipped, err
+}
+
+// playMeasurement plays the deciding cases without pauses of a fixed length. See [player.measure].
+func (s Schedule) playMeasurement(ctx context.Context, stage harness.Stage) error {
+	const deciding = 3 // A paused leader is not replaced later than one that is cut off.
+	planned, _, _ := s.planCases(stage)
+	var faults []fault
+	for i, f := range planned {
+		if i < deciding || f.turn {
+			f.begin, f.end = time.Duration(i), time.Duration(i) // only their order matters
+			faults = append(faults, f)
+		}
+	}
+	stage.Duration, stage.Pace = 0, nil
+	return cmp.Or(play(ctx, stage, inOrder(faults), nil), cases.ErrMeasured)
+}
+
+// classify completes a case whose victims have been chosen. Only now is it known whether they include the leader.
+func (f *fault) classify(leader cluster.Node) {
+	switch {
+	case f.timing.Measure:
+		f.part = cases.Measurement
+	case f.part != cases.Unaimed || leader == "" || len(f.hit.Nodes) == 0:
+	case slices.Contains(f.hit.Nodes, leader):
+		f.part = cases.Leader
+	default:
+		f.part = cases.Follower
+	}
+}

@@ -1,0 +1,113 @@
+package nemesis
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
+)
+
+const (
+	// minStall is the least time without updates that counts as a stall. It is below the usual election timeouts.
+	minStall = 125 * time.Millisecond
+	// stallUpdates is how many updates in a row a healthy cluster must manage in the time that counts as a stall.
+	stallUpdates = 8
+	// slowestUpdate limits the wait for each of those.
+	slowestUpdate = 5 * time.Second
+	// retransmission is a little more than the time after which TCP first sends a lost segment again.
+	retransmission = 250 * time.Millisecond
+	// updatePoll is the pause between two looks at the clients' progress.
+	updatePoll = 5 * time.Millisecond
+)
+
+// scheduleSearches adds a search for the leader before each case, if the system names none.
+func (p *player) scheduleSearches(ctx context.Context, faults []fault) {
+	if p.stage.Leader != nil {
+		return
+	}
+	p.mayCut = slices.ContainsFunc(faults, func(f fault) bool {
+		return f.family == &partition && f.timing.Search >= time.Duration(p.members)*retransmission
+	})
+	for _, f := range faults {
+		if f.timing.Search > 0 && !f.timing.Measure {
+			p.steps = append(p.steps, step{at: f.begin - f.timing.Search, call: func() { p.found = p.searchLeader(ctx) }})
+		}
+	}
+	slices.SortStableFunc(p.steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
+}
+
+// searchLeader returns the one node that updates depend on, or "". That is the only node that acknowledges any, or else
+// the only one whose isolation stalls the others. Nodes are isolated only if the schedule has partitions anyway,
+// and leaves the time.
+func (p *player) searchLeader(ctx context.Context) cluster.Node {
+	if p.stage.Updated == nil {
+		return ""
+	}
+	began := time.Now()
+	for range stallUpdates {
+		if !p.awaitUpdate(ctx, nil, slowestUpdate) {
+			return ""
+		}
+	}
+	stall := max(minStall, time.Since(began))
+	if writers := p.stage.Updated(2 * stall); len(writers) == 1 {
+		return writers[0]
+	}
+	if !p.mayCut {
+		return ""
+	}
+	needed := p.stage.Cluster.Nodes()
+	for range 2 { // One stall may be chance.
+		needed = xslices.Filter(needed, func(node cluster.Node) bool { return ctx.Err() == nil && p.stallsWithout(ctx, node, stall) })
+	}
+	if len(needed) != 1 {
+		return ""
+	}
+	return needed[0]
+}
+
+// stallsWithout isolates a node until another one acknowledges an update, and reports whether none did within the limit.
+func (p *player) stallsWithout(ctx context.Context, node cluster.Node, limit time.Duration) bool {
+	victims := []cluster.Node{node}
+	p.lastFault++
+	f := fault{
+		injection: injection{family: &partition}, number: p.lastFault, part: cases.Search,
+		shape: Shape{Name: "one", Choose: alone}, order: append(victims, without(p.stage.Cluster.Nodes(), victims)...),
+		mode: string(cluster.Silent), Effect: severed(cluster.Silent), begin: time.Since(p.began),
+	}
+	f.end = f.begin + limit
+	p.inject(ctx, f)
+	cut := time.Now()
+	served := p.awaitUpdate(ctx, victims, limit)
+	p.heal(ctx, f.number)
+	concurrently.Sleep(ctx, retransmission+time.Since(cut))
+	p.awaitUpdate(ctx, nil, slowestUpdate)
+	return !served
+}
+
+// awaitUpdate reports whether a node other than the victims acknowledges a new update within the limit.
+func (p *player) awaitUpdate(ctx context.Context, victims []cluster.Node, limit time.Duration) bool {
+	_, ok := await(ctx, limit, func(waited time.Duration) bool { return p.othersUpdated(victims, waited) })
+	return ok
+}
+
+func (p *player) othersUpdated(victims []cluster.Node, within time.Duration) bool {
+	return len(without(p.stage.Updated(within), victims)) > 0
+}
+
+// await waits until done returns true, and reports whether that happened within the limit.
+func await(ctx context.Context, limit time.Duration, done func(waited time.Duration) bool) (waited time.Duration, ok bool) {
+	began := time.Now()
+	for waited < limit && concurrently.Sleep(ctx, max(updatePoll, waited/100)) {
+		waited = time.Since(began)
+		if done(waited) {
+			return waited, true
+		}
+	}
+	return waited, false
+}
