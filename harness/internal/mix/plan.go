@@ -73,7 +73,9 @@ func (m *Mix) draw(d *draw, fixed spec.Trial, ahead int) plan {
 		p.SyncTime = cmp.Or(fixed.SyncTime, min(stretched(s.prefer.syncTime, tempo), longestSync), p.SyncTime)
 	}
 	// Under faults, about one operation in five is a write that succeeds. Some faults should follow the threshold.
-	p.Rate = max(p.Rate, math.Ceil(7*float64(ahead)/p.Duration.Seconds()))
+	if p.Rate >= 0 { // A negative rate has no limit.
+		p.Rate = max(p.Rate, math.Ceil(7*float64(ahead)/p.Duration.Seconds()))
+	}
 	m.drawValueSize(d, &p.Trial)
 	return p
 }
