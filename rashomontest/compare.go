@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"testing"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/hunt"
@@ -12,13 +14,15 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 )
 
-// Compare runs one trial of each system, with the same seed, workload, faults and timing. It logs a table of what each
-// one refused and what it got wrong, and the path of a page that shows them side by side. It fails the test if a
-// system breaks its own promises, or if its trial is inconclusive.
+// Compare measures how long each system takes to fail over and to recover. It then runs one trial of each, with the
+// same seed and workload, and with one schedule that suits the slowest: the leader cut off, a follower cut off, the
+// leader killed, and short faults of every kind. It logs who could read and write in each case and what was lost, and
+// the path of a page that shows the systems side by side. It fails the test if a system breaks its own promises, or if
+// its trial is inconclusive. Cases that do not fit within go test's -timeout are left out, and listed.
 //
-// Nodes, Workload and Faults apply to all systems if any sets them, and must not conflict. The default is five
-// nodes, the first workload that all clients support, and 10 seconds of partitions, kills and pauses. A Model applies
-// to the systems that have none. Systems with the same name are numbered by their position.
+// Nodes, Workload, Faults, Duration and Rate apply to all systems if any sets them, and must not conflict. The default is
+// five nodes, the first workload that all clients support, and partitions, kills and pauses. A Model applies to the
+// systems that have none. Systems with the same name are numbered by their position.
 //
 // With -rashomon.seeds or -rashomon.for, Compare runs up to 100 seeds, and the table has confidence intervals.
 func Compare(t testing.TB, systems ...System) {
@@ -54,6 +58,8 @@ func aligned(systems []System) ([]System, error) {
 		share(systems, "Nodes", func(s *System) *int { return &s.Nodes }),
 		share(systems, "Workload", func(s *System) *string { return &s.Workload }),
 		share(systems, "Faults", func(s *System) *string { return &s.Faults }),
+		share(systems, "Duration", func(s *System) *time.Duration { return &s.Duration }),
+		share(systems, "Rate", func(s *System) *float64 { return &s.Rate }),
 	)
 }
 
@@ -81,9 +87,17 @@ func share[T comparable](systems []System, name string, field func(*System) *T) 
 	want := *field(&systems[first])
 	for i := range systems {
 		if got := *field(&systems[i]); got != unset && got != want {
-			return fmt.Errorf("compared systems must have the same %s, but %s has %#v and %s has %#v", name, systems[first].Name, want, systems[i].Name, got)
+			return fmt.Errorf("compared systems must have the same %s, but %s has %s and %s has %s", name, systems[first].Name, literal(want), systems[i].Name, literal(got))
 		}
 		*field(&systems[i]) = want
 	}
 	return nil
+}
+
+// literal formats a setting, and quotes it if it is text.
+func literal[T any](value T) string {
+	if text, ok := any(value).(string); ok {
+		return strconv.Quote(text)
+	}
+	return fmt.Sprint(value)
 }

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
@@ -26,7 +27,9 @@ func TestComparePassesSystemsThatKeepTheirClaims(t *testing.T) {
 	setFlag(t, "rashomon.seeds", "2")
 	r, strict, weak := record(t), replicated(false), replicated(true)
 	weak.Allow, weak.Nodes, weak.Faults = []string{"stale read", "lost commit"}, 0, ""
-	if rashomontest.Compare(r, strict, weak); r.failures.Len() > 0 {
+	weak.Rate, strict.Duration = 300, 12*time.Second
+	rashomontest.Compare(r, strict, weak)
+	if r.failures.Len() > 0 {
 		t.Fatal(r.failures.String())
 	}
 	t.Log(r.logs.String())
@@ -36,7 +39,7 @@ func TestComparePassesSystemsThatKeepTheirClaims(t *testing.T) {
 		t.Errorf("runs: %q, want 4", runs)
 	}
 	for _, run := range runs {
-		if m, err := history.ReadManifest(run); err != nil || len(m.Nodes) != 3 || m.Nemesis != "partition" || m.RatePerSecond != 600 {
+		if m, err := history.ReadManifest(run); err != nil || len(m.Nodes) != 3 || !strings.HasPrefix(m.Nemesis, "partition,cases:") || m.RatePerSecond != 300 || m.Faults != 12*time.Second {
 			t.Errorf("%+v, %v", m, err)
 		}
 	}
@@ -61,7 +64,9 @@ func TestCompareRefusesConflicts(t *testing.T) {
 		`same Nodes, but system #1 has 3 and system #2 has 5`: func(s *rashomontest.System) { s.Nodes = 5 },
 		`same Faults, but .*"partition" and .*"kill"`:         func(s *rashomontest.System) { s.Faults = "kill" },
 		`system #1 does not support the set.*System.Workload`: func(s *rashomontest.System) { s.Workload = "set" },
-		`needs Dial`: func(s *rashomontest.System) { s.Dial = nil },
+		`invalid System.Rate -2`:                              func(s *rashomontest.System) { s.Rate = -2 },
+		`invalid System.Duration -1s`:                         func(s *rashomontest.System) { s.Duration = -time.Second },
+		`needs Dial`:                                          func(s *rashomontest.System) { s.Dial = nil },
 	} {
 		r, other := record(t), replicated(false)
 		change(&other)

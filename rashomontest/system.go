@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"regexp"
 	"slices"
 	"sync/atomic"
@@ -68,6 +69,10 @@ type System struct {
 	// when all nodes listen, so it must retry by itself until there is a leader or its context ends. Each node's
 	// Address is for Setup's own requests, and its Ports are what the other nodes need to reach it.
 	Setup func(ctx context.Context, nodes []Peer) error
+	// Leader, if not nil, asks the node at an address whether it leads, so that faults can be aimed at the leader. It
+	// is called for all running nodes at once. Without it, Run and Hunt hit random nodes, and Compare searches for
+	// the node that updates depend on.
+	Leader func(ctx context.Context, address string) (leads bool, err error)
 	// LeaderOnly declares that only the leader serves clients. They are then moved until they find it.
 	LeaderOnly bool
 	// NoFailover declares that no node takes over from another, so that faults need not wait for that.
@@ -95,6 +100,10 @@ type System struct {
 	Nodes    int
 	Workload string
 	Faults   string
+	// Duration is how long a trial injects faults. Rate is the number of operations per second of all clients
+	// together, or -1 for no limit. By default both are adapted to the system.
+	Duration time.Duration
+	Rate     float64
 	// Timeouts limit the waits for the system, such as the 3 minutes in which a cluster must start.
 	Timeouts Timeouts
 	// World replaces the default place to run nodes. For example, process.World() from package
@@ -130,8 +139,9 @@ func (s System) Trial() (trial harness.Trial, err error) {
 		trial.Workload = model
 	}
 	trial.Options.Engine = checker.Engine(s.Engine)
-	if trial.Target, err = s.target(model); model != nil {
-		trial.Target.Defaults.Rate = model.Rate
+	trial.Target, err = s.target(model)
+	if model != nil {
+		trial.Target.Defaults.Rate = cmp.Or(s.Rate, model.Rate)
 	}
 	return trial, err
 }
@@ -142,7 +152,10 @@ func (s System) target(model *typedmodel.Workload) (harness.Target, error) {
 		Name: s.name(), Ports: s.Ports, Services: s.services(), Program: s.program, Open: s.open,
 		Ready:      func(ctx context.Context, c cluster.Cluster) error { return s.ready(ctx, c, model) },
 		LeaderOnly: s.LeaderOnly, NoFailover: s.NoFailover, TombstoneLifetime: s.TombstoneLifetime,
-		Defaults: harness.Defaults{Nodes: s.Nodes, Workload: s.Workload, Nemesis: s.Faults, Timeouts: s.Timeouts},
+		Defaults: harness.Defaults{Nodes: s.Nodes, Workload: s.Workload, Nemesis: s.Faults, Duration: s.Duration, Rate: s.Rate, Timeouts: s.Timeouts},
+	}
+	if s.Leader != nil {
+		target.Leaderships = s.leaderships
 	}
 	if s.Setup != nil {
 		var started atomic.Pointer[Node] // all nodes have the same Ports for their peers
@@ -188,6 +201,10 @@ func (s System) validate() error {
 		return errors.New("System.Claims does not apply to a Model")
 	case !slices.Contains([]checker.Engine{"", checker.Porcupine, checker.Search, checker.Zones, checker.Polynomial}, checker.Engine(s.Engine)):
 		return fmt.Errorf("invalid System.Engine %q (want porcupine, search, zones or polynomial)", s.Engine)
+	case s.Duration < 0:
+		return fmt.Errorf("invalid System.Duration %v (want a positive duration)", s.Duration)
+	case s.Rate < 0 && s.Rate != -1 || math.IsNaN(s.Rate) || math.IsInf(s.Rate, 0):
+		return fmt.Errorf("invalid System.Rate %v (want operations per second, or -1 for no limit)", s.Rate)
 	case s.Nodes < 0 || s.Nodes > harness.MaxNodes:
 		return fmt.Errorf("invalid System.Nodes %d (want 1 to %d)", s.Nodes, harness.MaxNodes)
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"testing"
 
 	"github.com/spf13/cobra"
 
@@ -27,12 +28,15 @@ func (c Command) compareCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "compare [TARGET[:OPTIONS]]…",
 		Short: "Run several targets under the same faults and compare the results",
-		Long: `Runs one trial per target, one after another, with the same seed. Every target gets
-the same operations and the same fault schedule. A fault aimed at the leader hits
-whichever node leads that target at the time.
+		Long: `Measures how long each target takes to fail over and to recover. Then it runs one trial
+per target, with the same seed and with one schedule, rate and timeout that suit the
+slowest. The schedule cuts off the leader, cuts off a follower and kills the leader,
+as far as --nemesis allows, and ends with short faults of every kind. Clients stay on
+their side of a partition. Timing that you set stays as it is.
 
 Without arguments, it compares the default targets for the chosen world. In the process
-world, it then adds clock faults to the default faults, if this machine supports them.
+world, it then adds clock faults to the default faults, if this machine supports them,
+and fits the schedule into 10 s.
 
 If a target cannot be run, the error is reported and the comparison continues. With
 --repeat, each target runs under several seeds and the metrics get confidence intervals.`,
@@ -57,6 +61,7 @@ If a target cannot be run, the error is reported and the comparison continues. W
 				}
 				if world == process.World().Name() && described.Replay == "" {
 					described.Nemesis = cmp.Or(described.Nemesis, spec.DefaultNemesis+",clock:if-supported")
+					described.Duration = cmp.Or(described.Duration, compare.DefaultDuration)
 				}
 			}
 			return flags.compare(command, described, names, repeat, verbose)
@@ -64,6 +69,9 @@ If a target cannot be run, the error is reported and the comparison continues. W
 	}
 	flags.register(command, compare.DefaultDuration)
 	flags.ci.register(command)
+	for _, name := range []string{"duration", "interval", "warmup", "recovery"} {
+		command.Flags().Lookup(name).DefValue = "measured"
+	}
 	command.Flags().IntVar(&repeat, "repeat", 1, "number of trials per target, with consecutive seeds")
 	group(command.Flags(), loadFlags, "repeat")
 	command.Flags().BoolVarP(&verbose, "verbose", "v", false, "print all tables, more violations and the fault schedule")
@@ -79,8 +87,8 @@ func (c Command) comparedIn(world string) (names []string) {
 	})
 }
 
-// buildCompared builds the Go packages of all systems. If any are simulated, a binary with the
-// patched runtime takes over the command, and that can run only simulated trials.
+// buildCompared builds the Go packages of all systems. It refuses simulated programs beside real ones, whose times
+// could not be compared.
 func buildCompared(command *cobra.Command, systems []compare.System) error {
 	var simulated, other *harness.Trial
 	for _, system := range systems {
@@ -97,13 +105,10 @@ func buildCompared(command *cobra.Command, systems []compare.System) error {
 			simulated = &trial
 		}
 	}
-	switch {
-	case simulated == nil:
-		return nil
-	case other != nil:
+	if simulated != nil && other != nil {
 		return fmt.Errorf("%s defaults to the simulation and %s to the %s world; choose one for all with --world", simulated.Target, other.Target, other.World.Name())
 	}
-	return repeatably(command, *simulated)
+	return nil
 }
 
 func (f *trialFlags) compare(command *cobra.Command, described spec.Trial, names []string, repeat int, verbose bool) error {
@@ -129,7 +134,10 @@ func (f *trialFlags) compare(command *cobra.Command, described spec.Trial, names
 	if repeat > 1 {
 		again += fmt.Sprintf(" --repeat %d", repeat)
 	}
-	result, err := compare.Run(command.Context(), systems, compare.Options{Seed: described.Seed, Repeat: repeat, Dir: f.dir, Command: again, Progress: command.ErrOrStderr()})
+	result, err := compare.Run(command.Context(), systems, compare.Options{
+		Seed: described.Seed, Repeat: repeat, Dir: f.dir, Command: again, Progress: command.ErrOrStderr(),
+		Workers: !testing.Testing(), // A test that calls the command may not serve as its worker.
+	})
 	if result == nil {
 		return failureError{err}
 	}

@@ -14,11 +14,11 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/trials"
+	"github.com/rashomon-io/rashomon/harness/internal/experiment"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -39,6 +39,9 @@ type Options struct {
 	Command string
 	// Progress, if not nil, receives a line for each trial that begins or cannot be run.
 	Progress io.Writer
+	// Workers runs each simulated trial of [Specs] in a new process of this program, which makes a seed repeat it.
+	// The program's main function must then call hunt.Main first.
+	Workers bool
 }
 
 // A Result is the outcome of a comparison.
@@ -54,13 +57,17 @@ type Result struct {
 	Dir, Report string
 }
 
-// Run runs the systems' trials one after another and writes the comparison. It runs every system
-// under one seed before it takes the next, so that stopping early leaves them comparable.
+// Run measures each system in a short trial, runs all of them with one timing that suits the slowest, and writes the
+// comparison. It runs every system under one seed before it takes the next, so that stopping early leaves them
+// comparable. If ctx has a deadline, it leaves out the cases and seeds that do not fit.
 //
 // A trial that cannot be run does not stop the others. In that case, or if ctx ends, Run returns
 // the result of the remaining trials together with an error. The result is nil only if no
 // comparison was written.
 func Run(ctx context.Context, systems []System, options Options) (*Result, error) {
+	if options.Workers && worker.IsWorker() {
+		return nil, errors.New("compare: Run was called in a worker process; call hunt.Main first in main")
+	}
 	c, err := newComparison(systems, options)
 	if err != nil {
 		return nil, err
@@ -95,10 +102,8 @@ type comparison struct {
 	Options
 	systems []System
 	tried   []reports.Tried // by system
-	began   time.Time
-	begun   int     // trials
-	failed  int     // trials that could not be run
-	errs    []error // from trials that have a verdict, such as a failed cleanup
+	failed  int             // trials that could not be run
+	errs    []error         // from trials that have a verdict, such as a failed cleanup
 }
 
 // newComparison validates the arguments, fills in the defaults and creates the directory.
@@ -109,7 +114,7 @@ func newComparison(systems []System, options Options) (*comparison, error) {
 	if options.Repeat < 0 || options.Repeat > MaxRepeat {
 		return nil, fmt.Errorf("compare: invalid Repeat %d (want 1 to %d)", options.Repeat, MaxRepeat)
 	}
-	c := &comparison{Options: options, systems: systems, began: time.Now()}
+	c := &comparison{Options: options, systems: systems}
 	for _, system := range systems {
 		if system.Trial == nil {
 			return nil, fmt.Errorf("compare: the system %q has no Trial function", system.Name)
@@ -123,7 +128,7 @@ func newComparison(systems []System, options Options) (*comparison, error) {
 
 func (c *comparison) makeDir() (err error) {
 	if c.Dir == "" {
-		c.Dir, err = history.CreateRunDir("runs", "compare", c.began)
+		c.Dir, err = history.CreateRunDir("runs", "compare", time.Now())
 		return err
 	}
 	entries, _ := os.ReadDir(c.Dir) // MkdirAll reports an unusable path
@@ -138,56 +143,36 @@ func (c *comparison) planned() int { return len(c.systems) * c.Repeat }
 
 // runAll runs the trials. It returns an error if ctx ended before they were done.
 func (c *comparison) runAll(ctx context.Context) error {
-	for round := range c.Repeat {
-		seed := c.Seed + uint64(round)
-		for i := range c.systems {
-			tried := &c.tried[i]
-			label, entry, err := c.runTrial(ctx, i, seed)
-			if err == nil || entry.Result.Verdict != "" {
-				entry.Run.History = history.History{} // to save memory; reports read it again
-				tried.Runs = append(tried.Runs, entry)
-				if err != nil {
-					c.errs = append(c.errs, fmt.Errorf("%s: %w", label, err))
+	systems := make([]experiment.System, len(c.systems))
+	for i, system := range c.systems {
+		systems[i] = system.forExperiment(ctx, i+1, c.Options)
+	}
+	result := experiment.Run(ctx, systems, experiment.Options{Seed: c.Seed, Seeds: c.Repeat, Progress: c.Progress})
+	if result.Shortened != "" {
+		oneline.Fprintf(c.Progress, "%s\n", result.Shortened)
+	}
+	var interrupted error
+	for i, outcomes := range result.Outcomes {
+		tried := &c.tried[i]
+		for _, outcome := range outcomes {
+			if outcome.Checked() {
+				tried.Runs = append(tried.Runs, reports.Entry{Run: outcome.Run, Result: outcome.Result})
+				if outcome.Err != nil {
+					c.errs = append(c.errs, fmt.Errorf("%s: %w", systems[i].Name, outcome.Err))
 				}
 				continue
 			}
-			tried.Untried = append(tried.Untried, reports.Untried{Seed: seed, Reason: err.Error()})
-			if ctx.Err() != nil {
-				return err
+			err := cmp.Or(outcome.Err, errors.New("the workload returned no verdict"))
+			tried.Untried = append(tried.Untried, reports.Untried{Seed: outcome.Seed, Reason: err.Error()})
+			if ctx.Err() == nil {
+				c.failed++
+			} else {
+				interrupted = cmp.Or(interrupted, err)
 			}
-			c.failed++
-			oneline.Fprintf(c.Progress, "%s could not be run: %s\n", label, oneline.Error(err))
 		}
 	}
-	return nil
-}
-
-// runTrial runs one trial of the i'th system. The label names the system in messages.
-func (c *comparison) runTrial(ctx context.Context, i int, seed uint64) (label string, entry reports.Entry, err error) {
-	system := c.systems[i]
-	trial, err := system.Trial(seed)
-	if err != nil {
-		c.announce(system.Name, seed)
-		return system.Name, entry, err
+	if len(result.Outcomes[0]) < c.Repeat {
+		return cmp.Or(interrupted, context.Cause(ctx))
 	}
-	label = trial.Target.String()
-	c.announce(label, seed)
-	name := trials.NumberedDir(i+1, system.Name)
-	if c.Repeat > 1 {
-		name = trials.SeededDir(i+1, system.Name, seed)
-	}
-	trial.Seed, trial.Dir = seed, filepath.Join(c.Dir, name)
-	entry.Run, entry.Result, err = harness.Run(ctx, trial)
-	return label, entry, err
-}
-
-// announce reports that a trial begins, and estimates the remaining time.
-func (c *comparison) announce(label string, seed uint64) {
-	estimate := ""
-	if c.begun > 0 {
-		left := time.Since(c.began) / time.Duration(c.begun) * time.Duration(c.planned()-c.begun)
-		estimate = fmt.Sprintf(", about %v left", left.Round(time.Second))
-	}
-	c.begun++
-	oneline.Fprintf(c.Progress, "trial %d of %d: %s, seed %d%s\n", c.begun, c.planned(), label, seed, estimate)
+	return interrupted
 }

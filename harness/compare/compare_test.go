@@ -100,10 +100,16 @@ func TestFailingSystemDoesNotStopTheOthers(t *testing.T) {
 func TestInterruptedComparisonIsUndecided(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	systems := append(compare.Targets(shortTrial, lww.Target()), compare.System{Name: "second", Trial: func(uint64) (harness.Trial, error) {
-		cancel()
-		return harness.Trial{}, ctx.Err()
-	}})
+	systems := compare.Targets(func() harness.Trial {
+		trial := shortTrial()
+		trial.Report = func(dir string) error {
+			if filepath.Base(dir) == "1-lww-seed-1" {
+				cancel()
+			}
+			return nil
+		}
+		return trial
+	}, lww.Target(), lww.Target())
 	result, err := compare.Run(ctx, systems, compare.Options{Seed: 1, Repeat: 3, Dir: t.TempDir()})
 	if !errors.Is(err, context.Canceled) || result == nil || len(result.Runs) != 1 || result.AsClaimed != checker.Undecided {
 		t.Errorf("got %+v, %v; want one run, undecided", result, err)

@@ -9,31 +9,36 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/internal/trials"
+	"github.com/rashomon-io/rashomon/harness/internal/experiment"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
-// The settings that [Targets] and [Specs] give a trial that does not set them. With DefaultDuration, comparing
-// four systems in containers takes less than five minutes.
+// The settings that [Targets] and [Specs] give a trial that does not set them. [Run] replaces them by
+// what it has measured.
 const (
-	DefaultDuration = trials.ComparedDuration
-	DefaultRate     = trials.ComparedRate // operations per second
+	DefaultDuration = experiment.DefaultDuration
+	DefaultRate     = experiment.DefaultRate // operations per second
 )
 
 // A System is one side of a comparison.
 type System struct {
 	// Name labels the system's run directories, and the system itself if none of its trials ran.
 	Name string
-	// Trial returns a new trial for the seed. [Run] sets its Seed and Dir.
+	// Trial returns a new trial for the seed. [Run] sets its Seed and Dir, and the timing that it leaves open.
 	Trial func(seed uint64) (harness.Trial, error)
+
+	// asked returns the timing that the user has set, if Trial fills in the rest.
+	asked func() spec.Trial
+	// described and program are set by Specs, for workers and reproduce commands.
+	described *spec.Trial
+	program   string
 }
 
 // Targets returns systems that run the same trial against each of the targets. It calls newTrial
-// once for every run, because some workloads can be used only once.
+// again for every run, because some workloads can be used only once.
 //
 // A single trial adapts its rate, its phases and the pace of its faults to the target, which would
 // make the results incomparable. Targets therefore fixes those that the trial does not set. Each run
@@ -49,6 +54,7 @@ func Targets(newTrial func() harness.Trial, targets ...harness.Target) []System 
 			}
 			return trial, nil
 		}}
+		systems[i].asked = func() spec.Trial { return experiment.TimingOf(newTrial()) }
 	}
 	return systems
 }
@@ -67,14 +73,18 @@ func Specs(ctx context.Context, catalog spec.Catalog, described spec.Trial, prog
 			return nil, err
 		}
 	}
-	described = trials.Comparable(described)
+	if described.Replay == "" {
+		described.Nemesis = cmp.Or(described.Nemesis, spec.DefaultNemesis)
+	}
 	systems := make([]System, len(targets))
 	for i, target := range targets {
 		systems[i] = System{Name: target, Trial: func(seed uint64) (harness.Trial, error) {
-			trial, err := catalog.Resolve(ctx, spec.Trial{Target: target, Seed: seed}.Or(described))
+			trial, err := catalog.Resolve(ctx, withDefaults(spec.Trial{Target: target, Seed: seed}.Or(described)))
 			trial.Progress, trial.Report = progress, reports.Write
 			return trial, err
 		}}
+		systems[i].asked = func() spec.Trial { return described }
+		systems[i].described, systems[i].program = new(spec.Trial{Target: target}.Or(described)), catalog.Program
 		if _, err := systems[i].Trial(described.Seed); err != nil {
 			return nil, err
 		}
@@ -96,7 +106,7 @@ func sharedWorkload(ctx context.Context, catalog spec.Catalog, described spec.Tr
 	var first error
 	for _, name := range append(names, xslices.Map(all, harness.Workload.Name)...) {
 		if !slices.ContainsFunc(targets, func(target string) bool {
-			_, err := catalog.Resolve(ctx, trials.Comparable(spec.Trial{Target: target, Workload: name}.Or(described)))
+			_, err := catalog.Resolve(ctx, withDefaults(spec.Trial{Target: target, Workload: name}.Or(described)))
 			if !errors.Is(err, spec.ErrUnsupportedWorkload) {
 				return false
 			}
@@ -107,16 +117,4 @@ func sharedWorkload(ctx context.Context, catalog spec.Catalog, described spec.Tr
 		}
 	}
 	return "", fmt.Errorf("the targets have no workload in common: %w", first)
-}
-
-func withFixedTiming(trial harness.Trial) harness.Trial {
-	trial.Rate = cmp.Or(trial.Rate, DefaultRate)
-	trial.Quiet = cmp.Or(trial.Quiet, trials.ComparedWarmup)
-	trial.Duration = cmp.Or(trial.Duration, DefaultDuration)
-	trial.Recovery = cmp.Or(trial.Recovery, trials.ComparedRecovery)
-	if schedule, ok := trial.Nemesis.(nemesis.Schedule); ok && len(trial.Waits) == 0 {
-		schedule.Interval = cmp.Or(schedule.Interval, nemesis.DefaultInterval)
-		trial.Nemesis = schedule
-	}
-	return trial
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/experiment"
 	"github.com/rashomon-io/rashomon/harness/internal/gotest"
 	"github.com/rashomon-io/rashomon/harness/internal/mix"
 	"github.com/rashomon-io/rashomon/harness/internal/trials"
@@ -32,7 +33,8 @@ const maxComparedSeeds = 100
 type side struct {
 	*checkCall
 	search *search
-	totals *tally
+	// totals has the compared trials, and measured the one before them.
+	totals, measured *tally
 }
 
 // compare runs the same trials against each target. The targets must have distinct names and the same Defaults.
@@ -87,15 +89,13 @@ func runComparison(ctx context.Context, t testing.TB, sides []*side) error {
 	}
 	_ = os.Remove(filepath.Join(dir, history.LogsDir)) // each run has its own
 	shared.Seed = sides[0].search.firstSeed
-	for _, s := range sides {
-		s.search.options.Dir = dir
-		s.totals = newTally(s.trial.Target.String(), shared.Seed, s.search.options)
-		s.totals.savesAll = true
+	systems := make([]experiment.System, len(sides))
+	for i, s := range sides {
+		if systems[i], err = s.forExperiment(ctx, shared, dir); err != nil {
+			return err
+		}
 	}
-	if err := runRounds(ctx, sides, shared); err != nil {
-		return err
-	}
-	return reportComparison(ctx, t, sides, dir, shared.Seed)
+	return reportComparison(ctx, t, sides, experiment.Run(ctx, systems, sides[0].experimentOptions()), dir)
 }
 
 // sharedTrial returns the settings of all sides, with the first workload that they all support.
@@ -118,54 +118,83 @@ func sharedTrial(ctx context.Context, sides []*side) (spec.Trial, error) {
 		return shared, fmt.Errorf("the systems cannot run the same trial: %w", first)
 	}
 	shared.Workload = example.Workload.Name()
-	return trials.Comparable(shared), nil
+	return shared.Or(spec.Trial{Nemesis: spec.DefaultNemesis}), nil
 }
 
-// runRounds runs every side with one seed before it takes the next, so that stopping early leaves them comparable.
-func runRounds(ctx context.Context, sides []*side, trial spec.Trial) error {
-	options, began := sides[0].options, time.Now() // only the test's flags have set them
-	seeds := cmp.Or(options.Seeds, 1)
-	if options.For > 0 {
-		seeds = cmp.Or(options.Seeds, maxComparedSeeds)
+// forExperiment returns the side as a system that runs the shared trial in its workers, and saves the runs in dir.
+func (s *side) forExperiment(ctx context.Context, shared spec.Trial, dir string) (experiment.System, error) {
+	name := s.trial.Target.String()
+	tallyIn := func(dir string) *tally {
+		totals := newTally(name, shared.Seed, s.search.options)
+		totals.options.Dir, totals.savesAll = dir, true
+		return totals
+	}
+	s.search.options.Dir = dir
+	s.totals, s.measured = tallyIn(dir), tallyIn(filepath.Join(dir, experiment.MeasurementsDir))
+	example, err := s.options.Catalog.Apply(ctx, shared, s.trial)
+	return experiment.System{
+		Name: name, Example: example,
+		Measure: func(ctx context.Context, t spec.Trial) experiment.Outcome {
+			return s.runTrial(ctx, t.Or(shared), s.measured)
+		},
+		Run: func(ctx context.Context, t spec.Trial) experiment.Outcome {
+			return s.runTrial(ctx, t.Or(shared), s.totals)
+		},
+	}, err
+}
+
+// runTrial runs one trial in a worker, and adds it to totals.
+func (s *side) runTrial(ctx context.Context, trial spec.Trial, totals *tally) (outcome experiment.Outcome) {
+	err := s.search.workers.RunOne(ctx, trial, func(run trials.Run) error {
+		outcome.Err = run.Err
+		if _, err := totals.add(run); err != nil || run.NoManifest != nil {
+			return err
+		}
+		outcome = experiment.OutcomeOf(run, totals.saved[len(totals.saved)-1])
+		return nil
+	})
+	if err != nil && ctx.Err() == nil {
+		countReason(totals.NotRun, oneline.Error(err))
+	}
+	outcome.Err = cmp.Or(err, outcome.Err)
+	return outcome
+}
+
+// experimentOptions returns what the test's flags ask for.
+func (s *side) experimentOptions() experiment.Options {
+	seeds := cmp.Or(s.options.Seeds, 1)
+	if s.options.For > 0 {
+		seeds = cmp.Or(s.options.Seeds, maxComparedSeeds)
 	}
 	if seeds > maxComparedSeeds {
 		seeds = maxComparedSeeds
-		sides[0].t.Logf("a comparison saves every run, so it stops after %d seeds", seeds)
+		s.t.Logf("a comparison saves every run, so it stops after %d seeds", seeds)
 	}
-	for range seeds {
-		for _, s := range sides {
-			oneline.Fprintf(s.search.options.Progress, "comparing %s, seed %d\n", s.trial.Target, trial.Seed)
-			if err := s.search.runWhile(ctx, s.totals, []spec.Trial{trial}, func() bool { return true }); err != nil {
-				return err
-			}
-		}
-		failed := slices.ContainsFunc(sides, func(s *side) bool { return len(s.totals.NotRun) > 0 || s.totals.violated() && !options.KeepGoing })
-		if failed || ctx.Err() != nil || options.For > 0 && time.Since(began) >= options.For {
-			break
-		}
-		trial.Seed++
-	}
-	return nil
+	return experiment.Options{Seed: s.search.firstSeed, Seeds: seeds, For: s.options.For, StopAtFailure: !s.options.KeepGoing, Progress: s.search.options.Progress}
 }
 
 // reportComparison writes the page, logs the table, and fails the test for each side that has not passed.
-func reportComparison(ctx context.Context, t testing.TB, sides []*side, dir string, seed uint64) error {
+func reportComparison(ctx context.Context, t testing.TB, sides []*side, outcome experiment.Result, dir string) error {
 	t.Helper()
 	var runs []string
 	results := make([]Result, len(sides))
 	for i, s := range sides {
 		s.stopProgress()
 		results[i] = s.totals.result()
+		runs = append(runs, results[i].saved...)
+		if slices.ContainsFunc(outcome.Outcomes[i], func(o experiment.Outcome) bool { return o.Measuring }) {
+			results[i] = s.measured.result()
+			runs = append(runs, results[i].saved...)
+		}
 		results[i].Interrupted = ctx.Err() != nil
 		s.search.examine(ctx, results[i].Findings)
 		s.saveFindings(results[i].Findings)
-		runs = append(runs, results[i].saved...)
 	}
 	command := sides[0].command(spec.Trial{})
 	if len(testflags.Own()) == 0 {
 		command += " -args"
 	}
-	if flag := fmt.Sprint("-rashomon.seed=", seed); !slices.Contains(testflags.Own(), flag) {
+	if flag := fmt.Sprint("-rashomon.seed=", sides[0].search.firstSeed); !slices.Contains(testflags.Own(), flag) {
 		command += " " + flag
 	}
 	summary, err := runreport.WriteComparison(dir, command, runs)
@@ -174,6 +203,9 @@ func reportComparison(ctx context.Context, t testing.TB, sides []*side, dir stri
 	}
 	if slices.ContainsFunc(sides, func(s *side) bool { return worker.IsVirtual(s.trial.World) != worker.IsVirtual(sides[0].trial.World) }) {
 		summary += "only some systems ran in simulated time, so their latencies and throughput are not comparable\n"
+	}
+	if outcome.Shortened != "" {
+		summary += outcome.Shortened + "; raise go test's -timeout\n"
 	}
 	t.Logf("comparison of %d systems\n\n%sreproduce: %s\nreport: %s", len(sides), systemtest.Reword(summary), command, filepath.Join(dir, history.ReportFile))
 	if err != nil {

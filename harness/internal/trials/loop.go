@@ -5,6 +5,7 @@ package trials
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"runtime"
 	"sync"
 	"time"
@@ -38,6 +39,30 @@ func (w *Workers) Run(trial spec.Trial) (checker.Result, error) {
 	outcome := w.pool.Run(trial)
 	defer outcome.Discard()
 	return outcome.Result, outcome.Err
+}
+
+// RunOne runs a single trial, whose Duration extends the Limit, and passes it to done as [Loop] does. It returns an
+// error if ctx has interrupted the trial.
+func (w *Workers) RunOne(ctx context.Context, trial spec.Trial, done func(Run) error) error {
+	series := &Series{Workers: &Workers{Binary: w.Binary, Virtual: w.Virtual, Limit: w.Limit + trial.Duration}, Trial: trial}
+	finished := false
+	loop := Loop{
+		Workers: []*Workers{series.Workers}, Parallel: 1,
+		Next: func() (*Series, uint64) {
+			if series.started > 0 {
+				return nil, 0
+			}
+			return series, trial.Seed
+		},
+		Done: func(run Run) error {
+			finished = true
+			return done(run)
+		},
+	}
+	if err := loop.Run(ctx); err != nil || finished {
+		return err
+	}
+	return fmt.Errorf("interrupted: %w", context.Cause(ctx))
 }
 
 // A Series is the trials of one target in one world, which differ by their seeds.

@@ -131,6 +131,8 @@ var origins = []origin{
 	{name: "command", command: "rashomon run store.yaml" + trialFlags, nightly: true},
 	{name: "hunt", command: "rashomon hunt store.yaml --shrink 1s" + trialFlags, shrinks: true, nightly: true},
 	{name: "campaign", command: "rashomon campaign --target store.yaml --seeds 1 --shrink 1s --dir runs" + trialFlags, shrinks: true},
+	{name: "compare", command: "rashomon compare store.yaml" + trialFlags, nightly: true},
+	{name: "Compare", command: "go test -run ^TestCompare$ -rashomon.seed=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestCompare$", shrinks: true, nightly: true},
 	{name: "Run", command: "go test -run ^TestRun$ -rashomon.seed=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestRun$", shrinks: true},
 	{name: "Hunt", command: "go test -run ^TestHunt$ -rashomon.seed=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestHunt$", shrinks: true, nightly: true},
 	{name: "Check", command: "rashomon test -run ^TestCheck$", replay: "RASHOMON_REPLAY=$RUN rashomon test -v -run ^TestCheck$", nightly: true},
@@ -158,10 +160,11 @@ func TestEveryOriginAndAction(t *testing.T) {
 
 func (o origin) act(t *testing.T, c checkout) {
 	runs := "runs/*"
-	if o.name == "campaign" {
-		runs = "runs/*/*"
-	} else if o.replay != "" {
+	if o.replay != "" {
 		runs = "rashomon-runs/*"
+	}
+	if o.name == "campaign" || strings.EqualFold(o.name, "compare") {
+		runs += "/*"
 	}
 	run := filepath.Dir(c.find(t, runs+"/result.json", "shrunk"))
 	if o.old {

@@ -27,6 +27,8 @@ var store = rashomontest.System{
 func TestRun(t *testing.T)  { rashomontest.Run(t, store) }
 func TestHunt(t *testing.T) { rashomontest.Hunt(t, store) }
 
+func TestCompare(t *testing.T) { rashomontest.Compare(t, store, store) }
+
 func TestCheck(t *testing.T) {
 	target, err := store.Target()
 	if err != nil {

@@ -1,0 +1,84 @@
+package compare
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/experiment"
+	"github.com/rashomon-io/rashomon/harness/internal/trials"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/reports"
+)
+
+// A runner runs the trials of one system.
+type runner struct {
+	System
+	workers *trials.Workers // nil if they run in this process
+}
+
+// forExperiment prepares the system that has this number, counted from 1. If that fails, its trials return the error.
+func (s System) forExperiment(ctx context.Context, number int, options Options) experiment.System {
+	r, system := runner{System: s}, experiment.System{Name: s.Name}
+	example, err := s.openTrial(options.Seed)
+	if err == nil {
+		system.Name, system.Example = example.Target.String(), example
+	}
+	if err == nil && options.Workers && s.described != nil && worker.IsVirtual(example.World) {
+		r.workers = &trials.Workers{Virtual: true, Limit: worker.Limit(example)}
+		r.workers.Binary, err = worker.Self(ctx, s.program, example, options.Progress)
+	}
+	in := func(dir string, seeded bool) func(context.Context, spec.Trial) experiment.Outcome {
+		return func(ctx context.Context, timing spec.Trial) experiment.Outcome {
+			switch {
+			case err != nil:
+				return experiment.Outcome{Err: err}
+			case seeded:
+				return r.run(ctx, timing, filepath.Join(dir, trials.SeededDir(number, s.Name, timing.Seed)))
+			}
+			return r.run(ctx, timing, filepath.Join(dir, trials.NumberedDir(number, s.Name)))
+		}
+	}
+	system.Measure = in(filepath.Join(options.Dir, experiment.MeasurementsDir), false)
+	system.Run = in(options.Dir, options.Repeat > 1)
+	return system
+}
+
+// run runs one trial, and leaves it in dir.
+func (r runner) run(ctx context.Context, timing spec.Trial, dir string) (outcome experiment.Outcome) {
+	if r.workers != nil {
+		return r.runInWorker(ctx, timing.Or(*r.described), dir)
+	}
+	trial, err := r.openTrial(timing.Seed)
+	if err == nil {
+		trial, err = withTiming(trial, timing)
+	}
+	if err != nil {
+		return experiment.Outcome{Err: err}
+	}
+	if r.program != "" {
+		trial.Command, trial.Repeat = timing.Or(*r.described).Command(r.program), nil
+	}
+	trial.Dir = dir
+	outcome.Run, outcome.Result, outcome.Err = harness.Run(ctx, trial)
+	if outcome.Run != nil {
+		outcome.Run.History = history.History{} // to save memory; reports read it again
+	}
+	return outcome
+}
+
+func (r runner) runInWorker(ctx context.Context, trial spec.Trial, dir string) (outcome experiment.Outcome) {
+	err := r.workers.RunOne(ctx, trial, func(run trials.Run) error {
+		if run.NoManifest != nil {
+			return cmp.Or(run.Err, run.NoManifest)
+		}
+		err := run.Save(dir, reports.Write)
+		outcome = experiment.OutcomeOf(run, dir)
+		return err
+	})
+	outcome.Err = cmp.Or(err, outcome.Err)
+	return outcome
+}
