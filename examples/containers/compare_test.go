@@ -2,12 +2,12 @@ package containers_test
 
 import (
 	"context"
+	_ "embed"
+	"strconv"
 	"testing"
 
 	"github.com/testcontainers/testcontainers-go"
 	"github.com/testcontainers/testcontainers-go/modules/etcd"
-	"github.com/testcontainers/testcontainers-go/modules/redis"
-	"github.com/testcontainers/testcontainers-go/wait"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/rashomontest"
@@ -15,33 +15,32 @@ import (
 	"github.com/rashomon-io/rashomon/targets/images"
 )
 
+//go:embed slapd.sh
+var startSlapd string
+
 func TestCompare(t *testing.T) {
-	etcdImage, redisImage := image(t, "quay.io/coreos/etcd:v3.5.21"), image(t, "redis:7")
+	etcdImage, ldapImage := image(t, "quay.io/coreos/etcd:v3.5.21"), image(t, "osixia/openldap:1.5.0")
 	cp := rashomontest.System{
-		Name: "etcd", Dial: dialEtcd, Nodes: 3, Faults: "partition,clock",
+		Name: "etcd", Dial: dialEtcd, Nodes: 3, Faults: "partition",
 		Containers: containers.Module(func(ctx context.Context, n rashomontest.Node, node testcontainers.ContainerCustomizer) (testcontainers.Container, error) {
 			return etcd.Run(ctx, etcdImage, etcd.WithAdditionalArgs("--name", n.Name, "--data-dir", n.Data,
 				"--listen-peer-urls", "http://0.0.0.0:2380", "--initial-advertise-peer-urls", "http://"+n.Name+":2380",
 				"--initial-cluster", n.JoinPeers(",", "%[1]s=http://%[1]s:2380")), node)
 		}),
 	}
-	// Redis replicates asynchronously, and a replica that is cut off goes on serving reads.
+	// Every OpenLDAP node accepts writes. It requires synchronized clocks, so there are no clock faults.
 	ap := rashomontest.System{
-		Name: "redis", Dial: dialRedis, NoFailover: true, Allow: []string{"stale read"},
-		Containers: containers.Module(func(ctx context.Context, n rashomontest.Node, node testcontainers.ContainerCustomizer) (testcontainers.Container, error) {
-			command := []string{"redis-server", "--protected-mode", "no", "--repl-diskless-sync-delay", "0"}
-			if n.ID > 1 {
-				command = append(command, "--replicaof", "n1", "6379")
-			}
-			return redis.Run(ctx, redisImage, testcontainers.WithCmd(command...),
-				testcontainers.WithWaitStrategy(wait.ForLog("Ready to accept connections")), node)
-		}),
+		Name: "openldap", Dial: dialLDAP, NoFailover: true, Guarantees: []string{"last writer wins", "converges"},
+		Image: ldapImage, Port: 389, Command: "sh",
+		Args: func(n rashomontest.Node) []string {
+			return []string{"-c", startSlapd, "slapd.sh", strconv.Itoa(n.ID), n.Data}
+		},
 	}
 	rashomontest.Compare(t, cp, ap)
 }
 
-// image returns the name of an official image or, where no registry can be reached, of a local equivalent.
-// Your own test can use the official name as it is.
+// image returns the name of a published image or, where no registry can be reached, of a local equivalent.
+// Your own test can use the published name as it is.
 func image(t *testing.T, name string) string {
 	engine, err := docker.Client(t.Context())
 	if err != nil {

@@ -138,6 +138,12 @@ func List() []Definition {
 			Packages:     []string{"mariadb-server-core", "galera-4"},
 			instructions: []string{"EXPOSE 3306"},
 		},
+		{
+			// OpenLDAP has no official image. This one has Debian's paths. Callers run slapd in place of its entrypoint.
+			Image:        "osixia/openldap:1.5.0",
+			Packages:     []string{"slapd"},
+			instructions: []string{"EXPOSE 389"},
+		},
 	}
 }
 

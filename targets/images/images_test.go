@@ -42,6 +42,7 @@ func TestEquivalentsRun(t *testing.T) {
 		{image: "postgres:15", command: []string{"setpriv", "--reuid=1", "postgres", "--version"}, want: "postgres (PostgreSQL) 15"},
 		{image: "ghcr.io/zalando/spilo-15:3.0-p1", command: []string{"sh", "-c", "etcd --version && postgres --version && patroni --version"}, want: "patroni 3.0."},
 		{image: "mariadb:10.11", command: []string{"mariadbd", "--version"}, want: "Ver 10.11"},
+		{image: "osixia/openldap:1.5.0", command: []string{"slapd", "-VV"}, want: "slapd 2.5."},
 	} {
 		t.Run(test.image+" "+strings.Join(append(test.command, test.execute...), " "), func(t *testing.T) {
 			local := equivalent(t, engine, definition(t, test.image))
