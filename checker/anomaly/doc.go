@@ -51,7 +51,8 @@
 // seen of its key later was older, in one of two ways.
 //
 //   - At the end: at least one read of the key was invoked in the final phase,
-//     all of those were invoked after w.Complete, and each saw older than w.
+//     all of those were invoked after w.Complete, and each client's last one through
+//     each node saw older than w. A compare-and-set is not such a read.
 //   - By a swap: an acknowledged compare-and-set that was invoked after
 //     w.Complete saw older than w.
 //

@@ -20,7 +20,7 @@ import (
 // where bounds do not decide, an order is searched for.
 
 // candidates are, by the time of the read at fault, the earliest of each anomaly.
-func (c *Counter) candidates(lost loss) []model.Candidate {
+func (c *Counter) candidates(lost deficit) []model.Candidate {
 	var candidates []model.Candidate
 	if lost.amount() > 0 {
 		candidates = append(candidates, c.gone(lost))
@@ -169,7 +169,7 @@ func (c *Counter) missing(r *reading, level int64) model.Candidate {
 // gone tells of a loss. As it takes as many increments to prove it in the end
 // as were counted since, it tells first of the greatest fall from one read to
 // another, if there was one.
-func (c *Counter) gone(lost loss) model.Candidate {
+func (c *Counter) gone(lost deficit) model.Candidate {
 	fell := c.missing(lost.last, lost.shown)
 	var high *reading // the greatest that has completed
 	fall := int64(0)

@@ -57,9 +57,11 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
+	"github.com/rashomon-io/rashomon/checker/internal/loss"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/account"
 )
 
 // Decide judges a history of counters; the engine is model.Polynomial, model.Porcupine,
@@ -72,6 +74,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, engine s
 		if err != nil {
 			return model.Confirmed{}, err
 		}
+		c.end = loss.EndingOf(run, account.Rules{}, operations)
 		c.boundsOnly = claimsOnlyBounds(run.Manifest.Claim)
 		c.blameLoss = model.BlamesLoss(run.Manifest.Claim)
 		found, err := c.decide(ctx, memory, engine, answer, totals)
@@ -95,6 +98,7 @@ type Counter struct {
 	update string // what an increment is called
 	start  int64  // what it holds at first, taken off all values
 	final  time.Duration
+	end    *loss.Ending // nil for an account of a bank
 
 	boundsOnly bool // see claimsOnlyBounds
 	blameLoss  bool // see model.BlamesLoss
@@ -183,13 +187,13 @@ func NewAccount(key, name string, balance int64) *Counter {
 // Bound bounds all reads, and returns the candidates and the reads that are stale.
 func (c *Counter) Bound() (candidates []model.Candidate, stale []*history.Operation) {
 	c.bound()
-	c.markStale(loss{})
+	c.markStale(deficit{})
 	for _, r := range c.reads {
 		if r.stale {
 			stale = append(stale, r.Operation)
 		}
 	}
-	return c.candidates(loss{}), stale
+	return c.candidates(deficit{}), stale
 }
 
 func counterName(key string) string {
@@ -234,7 +238,7 @@ func greatestCommonDivisor(a, b int64) int64 {
 // decide returns confirmed violations, or why there is no verdict.
 func (c *Counter) decide(ctx context.Context, memory *court.Memory, engine string, answer *model.Answer, totals *counts.Counter) (model.Confirmed, error) {
 	c.bound()
-	lost := c.loss()
+	lost := c.deficit()
 	c.markStale(lost)
 	c.count(answer, totals, lost)
 	equal := !slices.ContainsFunc(c.additions, func(a *addition) bool { return a.amount != c.divisor })
@@ -405,24 +409,24 @@ func (c *Counter) raise() {
 	}
 }
 
-// A loss is what the counter had reached and does not show in the end.
-type loss struct {
+// A deficit is what the counter had reached and does not show in the end.
+type deficit struct {
 	last  *reading // the read that was invoked last; nil if there is none, or it is not known what is lost
 	shown int64    // the greatest value in the end
 }
 
-func (l loss) amount() int64 {
+func (l deficit) amount() int64 {
 	if l.last == nil {
 		return 0
 	}
 	return max(0, l.last.floor-l.shown)
 }
 
-func (c *Counter) loss() loss {
+func (c *Counter) deficit() deficit {
 	if c.mixed || c.final == model.CutOff {
-		return loss{}
+		return deficit{}
 	}
-	var l loss
+	var l deficit
 	for _, r := range c.reads {
 		if !r.wrong(c.divisor) {
 			l.last = r
@@ -431,8 +435,13 @@ func (c *Counter) loss() loss {
 	if l.last == nil {
 		return l
 	}
+	atEnd := func(r *reading) bool { return r.Complete >= min(l.last.Invoke, c.final) }
+	if l.last.behind() && c.end.AnyLost() {
+		final := c.end.Reads()
+		atEnd = func(r *reading) bool { return slices.Contains(final, r.Operation) }
+	}
 	for _, r := range c.reads {
-		if !r.wrong(c.divisor) && r.Complete >= min(l.last.Invoke, c.final) {
+		if !r.wrong(c.divisor) && atEnd(r) {
 			l.shown = max(l.shown, r.value)
 		}
 	}
@@ -440,7 +449,7 @@ func (c *Counter) loss() loss {
 }
 
 // count adds the counter to the answer and to the totals.
-func (c *Counter) count(answer *model.Answer, totals *counts.Counter, lost loss) {
+func (c *Counter) count(answer *model.Answer, totals *counts.Counter, lost deficit) {
 	for _, a := range c.additions {
 		amount := c.sign * a.amount
 		if a.Outcome == history.OK {
@@ -455,9 +464,12 @@ func (c *Counter) count(answer *model.Answer, totals *counts.Counter, lost loss)
 	}
 	amount := lost.amount()
 	for _, r := range c.reads {
-		if r.stale {
+		switch {
+		case r.stale && c.mixed && c.end.AnyLost(): // the sum does not show whether it missed the lost increments or others
+			answer.StaleReads.Possible++
+		case r.stale:
 			answer.StaleReads.Add(counts.Bounds{Certain: 1, Possible: 1})
-		} else if lost.amount() == 0 && !r.wrong(c.divisor) { // later unknown increments may have made up for a loss
+		case lost.amount() == 0 && !r.wrong(c.divisor): // later unknown increments may have made up for a loss
 			amount = max(amount, r.floor-r.value)
 		}
 	}

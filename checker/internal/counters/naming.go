@@ -62,6 +62,7 @@ func (c *Counter) without(ctx context.Context, memory *court.Memory, reads []*re
 	if err != nil {
 		return model.Confirmed{}, err
 	}
+	rest.end = c.end
 	return rest.decide(ctx, memory, "", model.NewAnswer(), &counts.Counter{})
 }
 

@@ -7,7 +7,7 @@ import (
 
 // markStale marks the reads that are behind, except those that miss only lost increments. A read
 // missed one that is not lost if a later read exceeds it by more than the increments in between.
-func (c *Counter) markStale(lost loss) {
+func (c *Counter) markStale(lost deficit) {
 	if c.mixed || lost.amount() == 0 && !c.blameLoss {
 		for _, r := range c.reads {
 			r.stale = !r.wrong(c.divisor) && r.behind()

@@ -6,8 +6,11 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/loss"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/account"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
@@ -34,6 +37,10 @@ func (s *store) lostTail() *lostTail {
 	}
 	if t.kept == 0 || s.changes[len(s.changes)-1].Revision <= t.kept.revision() {
 		return nil
+	}
+	operations := xslices.Map(s.ops, func(o *op) *history.Operation { return o.Operation })
+	if !model.BlamesLoss(s.run.Manifest.Claim) && !loss.EndingOf(s.run, account.Rules{}, operations).AnyLost() {
+		return nil // the trial does not wait for revisions that cancel each other, so they may only be late
 	}
 	for _, o := range s.ops {
 		if o.onlyReads() && o.revision > t.kept.revision() {

@@ -39,7 +39,9 @@
 // before the invocation of some w of another value with earliest(w) before r was
 // invoked, or replaceable(v) lies before r was invoked.
 //
-// Lost commits go the same way. In the case that spares w most, all observers of
+// Package loss says what is lost at the end.
+//
+// Losses by a swap go like stale reads. In the case that spares w most, all observers of
 // a value saw the source that was over last, which one choice serves, but not the
 // one that w itself replaced, if that had no other source. In the case that harms
 // it most, they saw the one that was over first, or, where w replaced their
@@ -56,8 +58,10 @@ import (
 	"sort"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker/internal/loss"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/account"
 )
 
 // An update is a write or compare-and-set that did not fail.
@@ -108,14 +112,14 @@ type ledger struct {
 
 // Measure counts the stale reads and the lost commits of one key. The
 // operations are those of the key, ordered by invocation; those that say
-// nothing may be left out. The final phase began at final, or never.
-func Measure(operations []*history.Operation, final time.Duration) *Counts {
-	l := newLedger(operations, final)
+// nothing may be left out. The run supplies the phases.
+func Measure(run *history.Run, operations []*history.Operation) *Counts {
+	l := newLedger(operations, run.PhaseBegins(history.Final))
 	l.date()
 	into := &Counts{
 		certain: map[*history.Operation]bool{}, possible: map[*history.Operation]bool{}, CertainlyLost: LastSeen{},
 	}
-	l.countLost(into)
+	l.countLost(loss.EndingOf(run, account.Rules{}, operations), into)
 	l.countStale(into)
 	return into
 }
@@ -443,36 +447,20 @@ type laterSwap struct {
 	least latest
 }
 
-// finalReads are the reads of the final phase, all together.
-type finalReads struct {
-	at            time.Duration // of the first; never if there are none
-	latest, least latest
-	rest          map[int32]time.Duration // the greatest restLatest of each value
-}
-
-// later returns what acknowledged swaps and final reads saw: swaps by call, each with
+// later returns what acknowledged swaps saw: swaps by call, each with
 // all that are later; ofValue by value, then by call, each with all of its value that
 // are later, where latest is restLatest.
-func (l *ledger) later() (swaps, ofValue []laterSwap, final finalReads) {
-	final = finalReads{at: history.Never, latest: newLatest(), least: newLatest(), rest: map[int32]time.Duration{}}
+func (l *ledger) later() (swaps, ofValue []laterSwap) {
 	for _, o := range l.observers {
-		latest, restLatest, least := l.over(o)
-		call := o.operation.Invoke
-		switch {
-		case o.swap:
-			s := laterSwap{call, o.value, latest, newLatest()}
-			s.least.add(o.value, -least)
-			swaps = append(swaps, s)
-			s.latest = restLatest
-			ofValue = append(ofValue, s)
-		case call >= l.final:
-			final.at = min(final.at, call)
-			final.latest.add(o.value, latest)
-			final.least.add(o.value, least)
-			if rest, ok := final.rest[o.value]; !ok || rest < restLatest {
-				final.rest[o.value] = restLatest
-			}
+		if !o.swap {
+			continue
 		}
+		latest, restLatest, least := l.over(o)
+		s := laterSwap{o.operation.Invoke, o.value, latest, newLatest()}
+		s.least.add(o.value, -least)
+		swaps = append(swaps, s)
+		s.latest = restLatest
+		ofValue = append(ofValue, s)
 	}
 	for i := len(swaps) - 2; i >= 0; i-- {
 		swaps[i].latest = min(swaps[i].latest, swaps[i+1].latest)
@@ -486,11 +474,15 @@ func (l *ledger) later() (swaps, ofValue []laterSwap, final finalReads) {
 			ofValue[i].latest = min(ofValue[i].latest, ofValue[i+1].latest)
 		}
 	}
-	return swaps, ofValue, final
+	return swaps, ofValue
 }
 
-func (l *ledger) countLost(into *Counts) {
-	swaps, ofValue, final := l.later()
+// countLost joins the losses at the end with those that swaps prove.
+func (l *ledger) countLost(end *loss.Ending, into *Counts) {
+	swaps, ofValue := l.later()
+	possiblyLost := end.PossiblyLost()
+	into.MissedAtEnd = map[*history.Operation]*history.Operation{}
+	finalReads := end.Reads()
 	values := map[int32]time.Duration{} // that were certainly lost, and when they were last seen
 	for i := range l.updates {
 		w := &l.updates[i]
@@ -501,7 +493,10 @@ func (l *ledger) countLost(into *Counts) {
 		if w.observer != none {
 			was = l.observers[w.observer]
 		}
-		certain, possible := final.older(w, was)
+		certain, possible := end.Lost(w.operation), possiblyLost[w.operation]
+		if certain {
+			into.MissedAtEnd[w.operation] = finalReads[0]
+		}
 		if later := sort.Search(len(swaps), func(i int) bool { return swaps[i].at > w.ret }); later < len(swaps) {
 			certain = certain || swaps[later].latest < w.call
 			possible = possible || -swaps[later].least.except(w.value) < w.call
@@ -543,21 +538,4 @@ func (l *ledger) see(values map[int32]time.Duration, lost LastSeen) {
 			lost[u.operation] = values[u.value]
 		}
 	}
-}
-
-// older is whether all final reads saw older than w, in every case and in some;
-// was is what w saw.
-func (f finalReads) older(w *update, was observer) (certain, possible bool) {
-	if f.at == history.Never || f.at <= w.ret {
-		return false, false
-	}
-	latest, least := f.latest.first, f.least.first
-	if was.last != none {
-		least = f.least.except(was.value)
-		if rest, read := f.rest[was.value]; read && was.sole() {
-			latest = max(f.latest.except(was.value), rest)
-		}
-	}
-	_, there := f.rest[w.value]
-	return latest < w.call, least < w.call && !there
 }

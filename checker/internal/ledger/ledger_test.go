@@ -115,7 +115,7 @@ func enumerate(operations []history.Operation, final time.Duration) (measured Co
 				switch {
 				case writes(o):
 					swapped = swapped || o.Invoke > w.Complete && older(o, w)
-				case o.Invoke >= final:
+				case o.Invoke >= final && o.Kind == history.Read:
 					atEnd++
 					if o.Invoke > w.Complete && older(o, w) {
 						old++
@@ -318,7 +318,11 @@ func measure(operations []history.Operation, final time.Duration) Counts {
 	for i := range operations {
 		all[i] = &operations[i]
 	}
-	return *Measure(all, final)
+	run := &history.Run{}
+	if final != history.Never {
+		run.Events = []history.Event{{Type: history.PhaseBegins, Phase: history.Final, Time: final}}
+	}
+	return *Measure(run, all)
 }
 
 // Reads that are at odds are counted once, and not if one is stale by itself.
@@ -364,7 +368,7 @@ func BenchmarkMeasureRegister(b *testing.B) {
 				}
 				b.ResetTimer()
 				for b.Loop() {
-					measured := Measure(all, history.Never)
+					measured := Measure(&history.Run{}, all)
 					if (measured.Stale.Certain > 0) != (share > 0) {
 						b.Fatal(measured.Stale)
 					}

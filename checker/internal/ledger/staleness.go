@@ -26,6 +26,8 @@ type Counts struct {
 	// AtOdds has added; a certain one is possible too.
 	certain, possible map[*history.Operation]bool
 	CertainlyLost     LastSeen
+	// MissedAtEnd maps each update that all final reads lack to one of them.
+	MissedAtEnd map[*history.Operation]*history.Operation
 }
 
 // A LastSeen tells of updates when the last operation completed that may have seen

@@ -36,10 +36,12 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
+	"github.com/rashomon-io/rashomon/checker/internal/loss"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/account"
 )
 
 // Decide judges a history of logs.
@@ -51,7 +53,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 		answer.Decided(model.Polynomial, "values are appended once", key)
 		l, err := newLog(key, operations)
 		if err == nil {
-			err = l.follow(ctx, final)
+			err = l.follow(ctx, final, loss.EndingOf(run, account.Rules{}, operations))
 		}
 		if err != nil {
 			return model.Confirmed{}, err
@@ -215,7 +217,7 @@ func (l *log) missing(r *read) iter.Seq[*entry] {
 func (e *entry) before(r *read) bool { return e.known.Complete < r.Invoke }
 
 // follow tells what became of each entry; final is as model.FinalBegins returns it.
-func (l *log) follow(ctx context.Context, final time.Duration) error {
+func (l *log) follow(ctx context.Context, final time.Duration, end *loss.Ending) error {
 	for _, r := range l.reads {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -232,7 +234,9 @@ func (l *log) follow(ctx context.Context, final time.Duration) error {
 	for _, e := range l.entries {
 		switch {
 		case e.missed == nil:
-		case e.shown < min(e.missed.Invoke, final) && (final == history.Never || e.missed.Complete >= final): // else nobody looked there in the end
+		case final != history.Never && e.missed.Complete < final: // nobody looked there in the end
+			e.fate = stale
+		case end.Gone(e.append, e.missed, e.shown):
 			e.fate = lost
 		default:
 			e.fate = stale

@@ -65,7 +65,8 @@ func disturbances(run *history.Run) (spans []sentence.Span) {
 func (r *Report) healthyLag(ctx context.Context, faults []sentence.Span) (lag time.Duration) {
 	for object := range Objects(ctx, r.run, r.rules) {
 		never := map[string]account.Gap{}
-		for _, read := range r.lastReads(object) {
+		last, _ := r.round.lastReads(r.run, object)
+		for _, read := range last {
 			never[Replica(read.Op)] = read.Lacks(history.Never)
 		}
 		arrived := arrivals(object)

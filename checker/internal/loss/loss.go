@@ -118,7 +118,7 @@ type Report struct {
 func Compare(ctx context.Context, run *history.Run, rules account.Rules, round Round, visit func(*account.Update)) *Report {
 	r := &Report{run: run, rules: rules, round: round}
 	for object := range Objects(ctx, run, rules) {
-		reads := r.lastReads(object)
+		reads, began := round.lastReads(run, object)
 		if len(reads) == 0 {
 			continue
 		}
@@ -140,6 +140,10 @@ func Compare(ctx context.Context, run *history.Run, rules account.Rules, round R
 			r.Asked += len(owed)
 		}
 		c := account.Compare(reads, round.From)
+		if slices.ContainsFunc(object.Updates, func(u *account.Update) bool { return u.Owed(began) && !u.Owed(round.From) }) {
+			later := account.Compare(reads, began) // an imported history may update one key while it already reads another
+			c.Lost, c.Best = later.Lost, later.Best
+		}
 		if object.Shape == account.Collection && claims.Has(run.Manifest.Claim, history.AddWins) {
 			c.Lost = c.Lost.Except(removes) // Only the set model knows which adds a remove had seen.
 		}
@@ -170,24 +174,26 @@ func stillBehind(behind []account.Behind, reads []*account.Read) []account.Behin
 	})
 }
 
-func (r *Report) lastReads(object *account.Object) (reads []*account.Read) {
+// lastReads returns the reads of an object that the round selects, and when the round first read the object.
+func (round Round) lastReads(run *history.Run, object *account.Object) (reads []*account.Read, began time.Duration) {
 	type reader struct {
 		client  int
 		replica string
 	}
 	known := map[reader]bool{}
 	for _, read := range slices.Backward(object.Reads) {
-		if read.Op.Invoke < r.round.From {
+		if read.Op.Invoke < round.From {
 			break
 		}
-		who := reader{client(r.run, read.Op), Replica(read.Op)}
-		if read.Op.Invoke < r.round.Until && !read.Partial && !known[who] {
+		began = read.Op.Invoke
+		who := reader{client(run, read.Op), Replica(read.Op)}
+		if read.Op.Invoke < round.Until && !read.Partial && !known[who] {
 			known[who] = true
 			reads = append(reads, read)
 		}
 	}
 	slices.Reverse(reads)
-	return reads
+	return reads, began
 }
 
 // LastReadsLack reports whether the last read of any object lacks an update, or ctx ended. Without a final phase, such

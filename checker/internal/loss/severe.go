@@ -32,11 +32,11 @@ func (r *Report) Severe(ctx context.Context) string {
 	held, gone := make([]int, len(edges)+1), make([]int, len(edges)+1) // before each edge
 	early := 0
 	for object := range Objects(ctx, r.run, r.rules) {
-		reads := r.lastReads(object)
+		reads, began := r.round.lastReads(r.run, object)
 		if len(reads) == 0 {
 			continue
 		}
-		gap := account.Compare(reads, r.round.From).Lost
+		gap := account.Compare(reads, began).Lost
 		early += lostBefore(object, gap, edges[0].From)
 		for _, u := range object.Updates {
 			held[nextEdge(u)]++

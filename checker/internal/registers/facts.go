@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/ledger"
 	"github.com/rashomon-io/rashomon/checker/internal/register"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -31,23 +32,26 @@ type facts struct {
 	outdated map[int32]int32
 	// lost maps each lost commit to when its value was last seen.
 	lost map[int32]time.Duration
-	// finalReads are the reads of the final phase.
-	finalReads []int32
+	// missedAtEnd maps those that all final reads lack to one of these reads.
+	missedAtEnd map[int32]int32
 }
 
-func (h *object) facts(certainlyLost ledger.LastSeen) *facts {
-	f := &facts{object: h, lost: map[int32]time.Duration{}}
+func (h *object) facts(measured *ledger.Counts) *facts {
+	f := &facts{object: h, lost: map[int32]time.Duration{}, missedAtEnd: map[int32]int32{}}
 	f.findPhantoms()
 	f.date()
 	f.findTwins()
 	f.findOutdated()
-	for i := range int32(len(h.steps)) {
-		if s := &h.steps[i]; h.observed(i) && !s.Writes() && s.Call >= int64(h.final) {
-			f.finalReads = append(f.finalReads, i)
-		}
+	finalSteps := map[*history.Operation]int32{}
+	for i := int32(len(h.steps)) - 1; i >= 0 && h.steps[i].Call >= int64(h.final); i-- {
+		finalSteps[h.operation(i)] = i
 	}
 	for i := range int32(len(h.steps)) {
-		if seen, lost := certainlyLost[h.operation(i)]; lost && (!f.doubled(i) || f.lostAtEnd(i)) {
+		read, atEnd := measured.MissedAtEnd[h.operation(i)]
+		if atEnd {
+			f.missedAtEnd[i] = finalSteps[read]
+		}
+		if seen, lost := measured.CertainlyLost[h.operation(i)]; lost && (!f.doubled(i) || atEnd) {
 			f.lost[i] = seen
 		}
 	}
@@ -213,12 +217,6 @@ func (f *facts) findOutdated() {
 			f.outdated[i] = newer
 		}
 	}
-}
-
-func (f *facts) lostAtEnd(w int32) bool {
-	return len(f.finalReads) > 0 && !slices.ContainsFunc(f.finalReads, func(r int32) bool {
-		return f.steps[r].Call <= f.steps[w].Ret || !f.older(r, w)
-	})
 }
 
 // goneAt returns the time after which a read that misses the lost commit w is part of that loss.

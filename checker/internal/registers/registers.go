@@ -244,7 +244,7 @@ func (h *object) byZones(ctx context.Context, memory *court.Memory, answer zones
 	}
 	switch answer.Verdict {
 	case zones.Valid:
-		return verdict{engine: model.Zones, why: why, counts: h.measure()}
+		return verdict{engine: model.Zones, why: why}
 	case zones.Invalid:
 		h.order()
 		v := verdict{engine: model.Zones, why: why, counts: h.measure()}
@@ -289,7 +289,7 @@ func (h *object) measure() *ledger.Counts {
 	if !slices.IsSortedFunc(operations, byInvoke) {
 		slices.SortStableFunc(operations, byInvoke)
 	}
-	return ledger.Measure(operations, h.final)
+	return ledger.Measure(h.run, operations)
 }
 
 // countAtOdds counts those of which only the reads are at odds.
@@ -305,15 +305,13 @@ func (v *verdict) countAtOdds() {
 // tried before.
 func (h *object) bySearch(ctx context.Context, memory *court.Memory, answer search.Answer, before verdict) verdict {
 	v := verdict{engine: model.Search, why: before.undecided, counts: before.counts}
-	if !before.tried {
-		v.counts = h.measure()
-	}
 	if answer.Verdict == search.Valid {
 		return v
 	}
 	// Even where the search did not come to its end there may be a small
 	// contradiction.
 	if !before.tried {
+		v.counts = h.measure()
 		h.confirm(ctx, memory, &v)
 	}
 	switch {

@@ -17,7 +17,7 @@ func (r *rewrite) nameResurrections(ctx context.Context, memory *court.Memory, h
 	if !r.deleted[h.key] || !slices.ContainsFunc(v.found, isLoss) {
 		return
 	}
-	f := h.facts(v.counts.CertainlyLost)
+	f := h.facts(v.counts)
 	for _, ofDelete := range []bool{true, false} {
 		if slices.ContainsFunc(v.found, func(c confirmed) bool { return isLoss(c) && r.undoesDelete(c) == ofDelete }) {
 			continue
@@ -62,8 +62,8 @@ func (f *facts) proofOfLoss(wanted func(w int32) bool) (observer, lost int32) {
 	for w := int32(len(f.steps)) - 1; w >= 0; w-- {
 		s := &f.steps[w]
 		if _, isLost := f.lost[w]; isLost && wanted(w) {
-			if f.lostAtEnd(w) {
-				return f.finalReads[0], w
+			if read, atEnd := f.missedAtEnd[w]; atEnd {
+				return read, w
 			}
 			if oldest >= 0 && f.steps[oldest].Call > s.Ret && f.older(oldest, w) {
 				return oldest, w

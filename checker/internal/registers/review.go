@@ -43,7 +43,7 @@ func (h *object) review(ctx context.Context, memory *court.Memory, v *verdict) {
 	if len(v.found) == 0 {
 		return
 	}
-	r := &review{facts: h.facts(v.counts.CertainlyLost), memory: memory, claim: h.run.Manifest.Claim, step: map[*history.Operation]int32{}}
+	r := &review{facts: h.facts(v.counts), memory: memory, claim: h.run.Manifest.Claim, step: map[*history.Operation]int32{}}
 	for i := range int32(len(h.steps)) {
 		r.step[h.operation(i)] = i
 	}
@@ -186,10 +186,9 @@ func (r *review) showFacts(ctx context.Context) bool {
 			return r.show(ctx, anomaly.LostCommit, i, r.outdated[i]) && shown
 		}
 	}
-	for _, w := range slices.Sorted(maps.Keys(r.lost)) {
-		if r.lostAtEnd(w) {
-			return r.show(ctx, anomaly.LostCommit, r.finalReads[0], w) && shown
-		}
+	if len(r.missedAtEnd) > 0 {
+		w := slices.Min(slices.Collect(maps.Keys(r.missedAtEnd)))
+		return r.show(ctx, anomaly.LostCommit, r.missedAtEnd[w], w) && shown
 	}
 	return shown
 }

@@ -6,9 +6,11 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/checker/internal/loss"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/account"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
@@ -17,6 +19,7 @@ type changes struct {
 	run        *history.Run
 	key        string
 	operations []*history.Operation // of the whole set
+	end        *loss.Ending
 	elements   []*life
 	byNumber   map[int64]*life // nil if the set only grows
 
@@ -28,7 +31,7 @@ type changes struct {
 }
 
 func newChanges(run *history.Run, key string, operations []*history.Operation) *changes {
-	c := &changes{run: run, key: key, operations: operations}
+	c := &changes{run: run, key: key, operations: operations, end: loss.EndingOf(run, account.Rules{}, operations)}
 	isRemove := func(o *history.Operation) bool { return o.Kind == history.Remove }
 	if run.Manifest.Deletes > 0 || claims.Has(run.Manifest.Claim, history.AddWins) || slices.ContainsFunc(operations, isRemove) {
 		c.elements, c.byNumber = livesOf(operations, func(e *life) bool { return len(e.removes) > 0 || len(e.adds) > 1 })
@@ -110,15 +113,18 @@ func (c *changes) nameOfMiss(e *life, missed, read *history.Operation, appears b
 // lostUpdate returns an update that the element's last state contradicts, or nil. Where adds win, a remove
 // that had not seen every add is not lost.
 func (c *changes) lostUpdate(e *life) *history.Operation {
-	present, settled := e.lastState(model.FinalBegins(c.run))
-	if !settled {
+	last := len(e.reads) - 1
+	if last < 0 {
 		return nil
 	}
-	missed := e.missedBy(len(e.reads) - 1)
-	if missed != nil && present && claims.Has(c.run.Manifest.Claim, history.AddWins) && e.proofOfRemoval(c.run) == nil {
+	missed, present := e.missedBy(last), e.shown.has(last)
+	if missed == nil || present && claims.Has(c.run.Manifest.Claim, history.AddWins) && e.proofOfRemoval(c.run) == nil {
 		return nil
 	}
-	return missed
+	if c.end.Gone(missed, e.reads[last], e.lastRead(!present)) {
+		return missed
+	}
+	return nil
 }
 
 // report adds a candidate, unless there are enough of its kind. The update may be nil.

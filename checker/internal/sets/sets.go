@@ -23,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
+	"github.com/rashomon-io/rashomon/checker/internal/loss"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/statistics"
@@ -36,7 +37,6 @@ const maxNamed = 100
 // Decide judges a history of sets.
 func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.Answer, *counts.Set) {
 	answer, set := model.NewAnswer(), &counts.Set{}
-	final := model.FinalBegins(run)
 	var delays []time.Duration
 	var staleReads []*history.Operation
 	atOdds := 0 // sets of which a read was stale, nobody knows which
@@ -47,7 +47,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 		} else {
 			answer.Decided(model.Search, "elements are removed", key)
 		}
-		s, err := newGrowingSet(key, final, operations, changes.byNumber)
+		s, err := newGrowingSet(key, changes.end, operations, changes.byNumber)
 		if err == nil {
 			err = changes.follow(ctx)
 		}
@@ -96,7 +96,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 // A growingSet is the history of one set.
 type growingSet struct {
 	key      string
-	final    time.Duration
+	end      *loss.Ending
 	elements []*element // by add's invocation, then those never added
 	reads    []*read    // acknowledged, by invocation
 }
@@ -148,8 +148,8 @@ const (
 
 // newGrowingSet indexes operations, which are ordered by invocation, or says why
 // they cannot be judged. It leaves out the elements that change.
-func newGrowingSet(key string, final time.Duration, operations []*history.Operation, changing map[int64]*life) (*growingSet, error) {
-	s := &growingSet{key: key, final: final}
+func newGrowingSet(key string, end *loss.Ending, operations []*history.Operation, changing map[int64]*life) (*growingSet, error) {
+	s := &growingSet{key: key, end: end}
 	get := xslices.ByKey(&s.elements, func(number int64) *element { return &element{number: number, shown: -history.Never} })
 	for _, o := range operations {
 		if o.Kind != history.Add || o.Outcome == history.Fail || changing[o.Input.At(0)] != nil {
@@ -217,13 +217,13 @@ func (s *growingSet) follow(ctx context.Context) error {
 		}
 	}
 	for _, e := range s.elements {
-		e.fate = e.settle(s.final)
+		e.fate = e.settle(s.end)
 	}
 	return nil
 }
 
-// settle returns the element's fate; final is as model.FinalBegins returns it.
-func (e *element) settle(final time.Duration) fate {
+// settle returns the element's fate.
+func (e *element) settle(end *loss.Ending) fate {
 	switch {
 	case e.early != nil:
 		return unexpected
@@ -233,7 +233,7 @@ func (e *element) settle(final time.Duration) fate {
 		return neverRead
 	case e.missed == nil:
 		return fine
-	case e.shown < min(e.missed.Invoke, final):
+	case end.Gone(e.add, e.missed, e.shown):
 		return lost
 	default:
 		return stale

@@ -1,23 +1,26 @@
 package versions
 
 import (
+	"slices"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker/internal/loss"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
 // markLosses marks the reads that miss only lost updates. An update is lost if all final reads have
 // older versions or, with blameLoss, if nobody sees it again.
-func (v *versions) markLosses(final time.Duration, blameLoss bool) {
-	kept := int64(history.NoVersion) // the newest version in the final phase
+func (v *versions) markLosses(end *loss.Ending, final time.Duration, blameLoss bool) {
+	finalReads := end.Reads()
+	kept := int64(history.NoVersion) // the newest version that one of them has
 	newest := kept
 	for _, s := range v.steps {
 		if v.phantom(s) && !s.updates() {
 			continue
 		}
 		newest = max(newest, s.version)
-		if final != model.CutOff && s.Invoke >= final {
+		if len(finalReads) > 0 && s.Invoke >= final && (s.updates() || slices.Contains(finalReads, s.Operation)) {
 			kept = max(kept, s.version)
 		}
 	}

@@ -12,10 +12,12 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
+	"github.com/rashomon-io/rashomon/checker/internal/loss"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/account"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
@@ -39,7 +41,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) *model.A
 	answer.EachKey(ctx, run, budget, "register", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
 		v := newVersions(key, operations)
 		_, v.initialized = initials[key]
-		v.markLosses(final, blameLoss)
+		v.markLosses(loss.EndingOf(run, account.Rules{Versioned: true}, operations), final, blameLoss)
 		stale, candidates := v.candidates()
 		answer.StaleReads.Add(counts.Bounds{Certain: stale, Possible: stale})
 		if len(candidates) > 0 {

@@ -77,9 +77,10 @@ type Object struct {
 	Updates []*Update
 	Reads   []*Read // none in a live account
 
-	seen    map[int64]time.Duration // when a read first returned each value of a register
-	pruneAt int                     // the number of updates at which a live register is next pruned
-	pruned  bool
+	sightings []sighting              // of a register
+	seen      map[int64]time.Duration // a live account keeps only the first sighting of each value
+	pruneAt   int                     // the number of updates at which a live register is next pruned
+	pruned    bool
 
 	removed map[int64]bool // the elements that have a removal
 
@@ -99,6 +100,7 @@ type Account struct {
 	Objects []*Object
 
 	rules Rules
+	from  time.Duration // earlier reads are not kept
 	live  bool
 	named map[Name]*Object
 	pages map[pager]*pages
@@ -108,6 +110,13 @@ type Account struct {
 // New returns an account that keeps every update and read, with pointers to their operations.
 func New(rules Rules) *Account {
 	return &Account{rules: rules, named: map[Name]*Object{}, pages: map[pager]*pages{}}
+}
+
+// NewFrom is like New, but neither keeps nor returns the reads that were invoked before a time.
+func NewFrom(rules Rules, from time.Duration) *Account {
+	a := New(rules)
+	a.from = from
+	return a
 }
 
 // NewLive returns an account for a running trial, which is asked only about reads that follow all updates. It keeps an
@@ -162,21 +171,16 @@ func (a *Account) read(part string, r Read) {
 	o := a.object(Name{r.Op.Key, part})
 	r.Object = o
 	if len(r.Values) == 1 && (o.Shape == Register || o.Shape == Unwritten) {
-		o.see(r.Values[0], r.Op.Complete)
+		a.see(o, r.Values[0], r.Op.Complete)
 	}
+	if r.Op.Invoke < a.from {
+		return
+	}
+	kept := new(r)
 	if !a.live {
-		o.Reads = append(o.Reads, &r)
+		o.Reads = append(o.Reads, kept)
 	}
-	a.added = append(a.added, &r)
-}
-
-func (o *Object) see(value int64, at time.Duration) {
-	if o.seen == nil {
-		o.seen = map[int64]time.Duration{}
-	}
-	if first, ok := o.seen[value]; !ok || at < first {
-		o.seen[value] = at
-	}
+	a.added = append(a.added, kept)
 }
 
 // prune forgets the writes that an acknowledged one has certainly overwritten.

@@ -70,7 +70,7 @@ func compareGaps(reads []*Read, deadline time.Duration) (c Comparison) {
 	c.Best = slices.MinFunc(reads, func(a, b *Read) int { return gaps[a].Count - gaps[b].Count })
 	register := c.Best.Object.Shape == Register
 	if register { // a write that is not owed hides what a replica had before it
-		reads = xslices.Filter(reads, func(r *Read) bool { return r.writtenBy() < deadline })
+		reads = xslices.Filter(reads, func(r *Read) bool { return r.origin().latest < deadline })
 	}
 	if len(reads) == 0 {
 		return c

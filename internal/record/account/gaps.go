@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -38,9 +37,6 @@ func (r *Read) Lacks(deadline time.Duration) Gap {
 	return Gap{}
 }
 
-// beginning is when the absence of a value that nobody has written yet took effect.
-const beginning = -history.Never
-
 // Source returns the update that a read of a register returned, or the last to complete if there are several
 // candidates. It is nil if the read found nothing and nobody had deleted the key, or if nobody wrote the value.
 func (r *Read) Source() (source *Update, candidates int) {
@@ -65,31 +61,6 @@ func (r *Read) Shows(u *Update) bool {
 		return u.Removes
 	}
 	return !u.Removes && u.Value == r.Values[len(r.Values)-1]
-}
-
-// writtenBy returns the latest time at which the value of a register's read can have been written.
-func (r *Read) writtenBy() time.Duration {
-	source, candidates := r.Source()
-	switch {
-	case source == nil && (len(r.Values) == 0 || r.Object.pruned):
-		return beginning
-	case source == nil: // a phantom read says nothing about the updates
-		return history.Never
-	}
-	if seen, ok := r.Object.seen[source.Value]; ok && candidates == 1 && !source.Removes && seen >= source.Invoke {
-		return min(source.Complete, seen)
-	}
-	return source.Complete
-}
-
-func (r *Read) newerWrites(deadline time.Duration) []*Update {
-	source, candidates := r.Source()
-	written := r.writtenBy()
-	return xslices.Filter(r.Object.Updates, func(u *Update) bool {
-		replaced := u.swaps && candidates == 1 && !source.Removes && u.expected == source.Value
-		laterVersion := r.version > 0 && u.version > r.version
-		return u.Owed(deadline) && (u.Invoke > written || replaced || laterVersion)
-	})
 }
 
 // missingElements treats each element that has a removal as a register that is either present or absent.

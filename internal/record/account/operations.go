@@ -16,6 +16,9 @@ const maxAccounts = 1000
 func (a *Account) Add(client int, op *history.Operation) []*Read {
 	a.added = a.added[:0]
 	if op.Outcome == history.Fail {
+		if op.Kind == history.CompareAndSet && op.Output.Len() == 1 && !a.rules.Versioned { // it reports the value that it found
+			a.see(a.object(Name{Key: op.Key}), op.Output.At(0), op.Complete)
+		}
 		return nil
 	}
 	switch op.Kind {
@@ -68,7 +71,7 @@ func (a *Account) addWrite(op *history.Operation, input []int64, u Update) {
 		u.swaps, u.expected = true, input[0]
 	}
 	if u.swaps && op.Outcome == history.OK {
-		a.object(Name{Key: op.Key}).see(u.expected, op.Complete)
+		a.see(a.object(Name{Key: op.Key}), u.expected, op.Complete)
 	}
 	if !u.swaps || u.expected != u.Value || a.rules.Versioned {
 		a.update(op, "", Register, u)

@@ -1,0 +1,119 @@
+package account
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+)
+
+// beginning is when the absence of a value that nobody has written yet took effect.
+const beginning = -history.Never
+
+// A sighting says that a register had held a value by some time.
+type sighting struct {
+	value int64
+	at    time.Duration
+}
+
+func (a *Account) see(o *Object, value int64, at time.Duration) {
+	if !a.live {
+		o.sightings = append(o.sightings, sighting{value, at})
+		return
+	}
+	if o.seen == nil {
+		o.seen = map[int64]time.Duration{}
+	}
+	if first, ok := o.seen[value]; !ok || at < first {
+		o.seen[value] = at
+	}
+}
+
+// firstSeen returns when the value of a write was first seen after its invocation, or history.Never.
+func (o *Object) firstSeen(u *Update) time.Duration {
+	first := history.Never
+	if at, ok := o.seen[u.Value]; ok && at >= u.Invoke {
+		first = at
+	}
+	for _, s := range o.sightings {
+		if s.value == u.Value && s.at >= u.Invoke {
+			first = min(first, s.at)
+		}
+	}
+	return first
+}
+
+// An origin sums up the updates that a read of a register may have returned.
+type origin struct {
+	// first is the write that was invoked first. It is nil if there is none, or if the read found nothing.
+	first *Update
+	// soleUntil is when the next one was invoked, and othersBy when all but the first had completed.
+	soleUntil, othersBy time.Duration
+	// earliest and latest bound the time at which the returned update was over.
+	earliest, latest time.Duration
+}
+
+func (r *Read) origin() origin {
+	sources := xslices.Filter(r.Object.Updates, func(u *Update) bool { return u.Invoke <= r.Op.Complete && r.Shows(u) })
+	switch {
+	case len(sources) > 0:
+	case len(r.Values) == 0 || r.Object.pruned:
+		return origin{earliest: beginning, latest: beginning}
+	default: // a phantom read says nothing about the updates
+		return origin{earliest: history.Never, latest: history.Never}
+	}
+	first := slices.MinFunc(sources, func(a, b *Update) int { return cmp.Compare(a.Invoke, b.Invoke) })
+	from := origin{soleUntil: history.Never, othersBy: beginning, earliest: history.Never}
+	for _, u := range sources {
+		from.earliest = min(from.earliest, u.Complete)
+		if u.Complete == history.Never {
+			from.earliest = min(from.earliest, u.Invoke)
+		}
+		if u != first {
+			from.soleUntil = min(from.soleUntil, u.Invoke)
+			from.othersBy = max(from.othersBy, u.Complete)
+		}
+	}
+	from.latest = max(first.Complete, from.othersBy)
+	if first.Removes { // the read may also have found the initial state
+		from.earliest = beginning
+		return from
+	}
+	seen := r.Object.firstSeen(first)
+	from.first = first
+	from.earliest = min(from.earliest, seen)
+	if seen < from.soleUntil {
+		from.latest = max(min(first.Complete, seen), from.othersBy)
+	}
+	return from
+}
+
+// mayBeReplacedBy reports whether u is a compare-and-set that can have replaced one of the writes.
+func (from origin) mayBeReplacedBy(u *Update) bool {
+	return u.swaps && from.first != nil && u.expected == from.first.Value && from.first.Invoke <= u.Complete
+}
+
+// newerWrites returns the owed updates that are newer than what the read returned, whichever update that was.
+func (r *Read) newerWrites(deadline time.Duration) []*Update {
+	from := r.origin()
+	return xslices.Filter(r.Object.Updates, func(u *Update) bool {
+		replaced := from.mayBeReplacedBy(u) && u.Complete < from.soleUntil && from.othersBy < u.Invoke
+		laterVersion := r.version > 0 && u.version > r.version
+		return u.Owed(deadline) && (u.Invoke > from.latest || replaced || laterVersion)
+	})
+}
+
+// PossiblyLost returns the updates of a register that all the reads may lack. These are more than Compare finds if a
+// read returned a value that was written twice or with unknown outcome. It ignores versions.
+func PossiblyLost(reads []*Read, deadline time.Duration) []*Update {
+	lost := reads[0].Object.Updates
+	for _, r := range reads {
+		from := r.origin()
+		lost = xslices.Filter(lost, func(u *Update) bool {
+			return u.Owed(deadline) && (u.Invoke > from.earliest || from.mayBeReplacedBy(u)) && !r.Shows(u)
+		})
+	}
+	return lost
+}
