@@ -1,7 +1,6 @@
 package transactions
 
 import (
-	"iter"
 	"strconv"
 	"strings"
 
@@ -101,18 +100,6 @@ func sameSteps(a, b history.Value) bool {
 		}
 		if s.does != t.does || s.key != t.key || s.does != reads && s.value != t.value {
 			return false
-		}
-	}
-}
-
-// Keys goes through the steps of a transaction: on which key each was, and whether it changed that.
-func Keys(value history.Value) iter.Seq2[string, bool] {
-	return func(yield func(string, bool) bool) {
-		c := newCursor(value)
-		for s, more := c.next(); more; s, more = c.next() {
-			if !yield(strings.Trim(s.key, `"`), s.does != reads) {
-				return
-			}
 		}
 	}
 }

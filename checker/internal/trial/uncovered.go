@@ -2,14 +2,15 @@ package trial
 
 import (
 	"fmt"
-	"iter"
 	"maps"
 	"math"
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/internal/transactions"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/account"
 )
 
 // uncovered counts the acknowledged updates that nothing looked for after the
@@ -22,8 +23,16 @@ func uncovered(run *history.Run) (gap string, count int) {
 	lastRead := map[string]time.Duration{}   // by key, invocation
 	dequeued := map[string]map[string]bool{} // by key and value
 	parts := map[string][]part{}
-	for o := range singly(run) {
+	objects := account.NewFrom(account.Rules{}, healed)
+	for o := range run.History.Each() {
 		m := run.Manifest.Kinds.Of(o.Kind)
+		switch {
+		case o.Outcome != history.OK || !hasParts(m, o):
+		case o.Invoke >= healed:
+			objects.Add(o.Process, o)
+		case m.Updates:
+			objects.Add(o.Process, withoutOutput(o))
+		}
 		switch {
 		case o.Kind == history.Dequeue && o.Outcome == history.OK && !o.Output.IsNone():
 			if dequeued[o.Key] == nil {
@@ -40,9 +49,10 @@ func uncovered(run *history.Run) (gap string, count int) {
 			}
 		}
 	}
-	keys, acknowledged, why := map[string]int{}, 0, "no later read succeeded"
-	for o := range singly(run) {
-		if !run.Manifest.Kinds.Of(o.Kind).Changed(o) {
+	keys, why := map[string]int{}, "no later read succeeded"
+	acknowledged := countUnread(objects.Objects, keys)
+	for o := range run.History.Each() {
+		if m := run.Manifest.Kinds.Of(o.Kind); !m.Changed(o) || hasParts(m, o) {
 			continue
 		}
 		acknowledged++
@@ -50,12 +60,12 @@ func uncovered(run *history.Run) (gap string, count int) {
 		if any && read >= o.Complete || o.Kind == history.Enqueue && dequeued[o.Key][o.Input.String()] || o.Kind == history.Append && covered(parts[o.Key], o) {
 			continue
 		}
-		count++
 		keys[o.Key]++
 		if o.Kind == history.Enqueue {
 			why = "no client dequeued them, and no later dequeue found the queue empty"
 		}
 	}
+	count = xslices.Total(slices.Collect(maps.Values(keys)))
 	if count == 0 {
 		return "", 0
 	}
@@ -95,31 +105,39 @@ func covered(parts []part, appended *history.Operation) bool {
 	return false
 }
 
-// singly goes through the operations of a run, with a read or a write for each step of a
-// transaction, which is not to be kept.
-func singly(run *history.Run) iter.Seq[*history.Operation] {
-	return func(yield func(*history.Operation) bool) {
-		var step history.Operation
-		for o := range run.History.Each() {
-			if o.Kind != history.Transact {
-				if !yield(o) {
-					return
-				}
+// hasParts reports whether an operation names its objects in its input, so that only the account knows them.
+func hasParts(m history.Meaning, o *history.Operation) bool {
+	return o.Kind == history.Transact || m.Object == "kv" && slices.Contains(kvKinds, o.Kind)
+}
+
+var kvKinds = []history.Kind{kv.Get, kv.Range, kv.Put, kv.Delete, kv.Transact}
+
+// countUnread adds the acknowledged updates that no read of their object followed to unread, and returns the number of all.
+func countUnread(objects []*account.Object, unread map[string]int) (acknowledged int) {
+	for _, object := range objects {
+		last := -history.Never
+		for _, read := range object.Reads {
+			last = max(last, read.Op.Invoke)
+		}
+		for _, u := range object.Updates {
+			if !u.Owed(history.Never) {
 				continue
 			}
-			told := o.Output
-			if told.IsNone() {
-				told = o.Input
-			}
-			for key, changes := range transactions.Keys(told) {
-				step = history.Operation{Kind: history.Read, Key: key, Invoke: o.Invoke, Complete: o.Complete, Outcome: o.Outcome}
-				if changes {
-					step.Kind = history.Write
-				}
-				if !yield(&step) {
-					return
-				}
+			acknowledged++
+			if last < u.Complete {
+				unread[object.Part]++
 			}
 		}
 	}
+	return acknowledged
+}
+
+// withoutOutput saves the account from decoding what a transaction read.
+func withoutOutput(o *history.Operation) *history.Operation {
+	if o.Kind != history.Transact || o.Input.IsNone() {
+		return o
+	}
+	asked := *o
+	asked.Output = history.Value{}
+	return &asked
 }
