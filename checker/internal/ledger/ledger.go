@@ -56,6 +56,7 @@ import (
 	"cmp"
 	"slices"
 	"sort"
+	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/internal/loss"
@@ -337,10 +338,7 @@ func (l *ledger) countStale(into *Counts) {
 	lost := into.CertainlyLost
 	shown := l.horizon(lost, true, func(u *update) time.Duration { return u.shown })
 	earliest := l.horizon(lost, false, func(u *update) time.Duration { return u.earliest })
-	var swaps map[int32][]observer
-	if len(lost) > 0 {
-		swaps = l.swapsByValue()
-	}
+	swaps := sync.OnceValue(l.swapsByValue)
 	var stale []observer
 	for _, r := range l.observers {
 		call := r.operation.Invoke
@@ -354,7 +352,7 @@ func (l *ledger) countStale(into *Counts) {
 			first := &l.updates[r.first]
 			replaced, replaceable := first.replaced < call, first.replaceable < call
 			if len(lost) > 0 && (replaced && !certain && (r.sole() || restLatest < newest) || replaceable && !possible) {
-				replaced, replaceable = l.replacedBefore(call, swaps[r.value], lost)
+				replaced, replaceable = l.replacedBefore(call, swaps()[r.value], lost)
 			}
 			certain = certain || replaced && (r.sole() || restLatest < newest)
 			possible = possible || replaceable
@@ -451,6 +449,8 @@ type laterSwap struct {
 // all that are later; ofValue by value, then by call, each with all of its value that
 // are later, where latest is restLatest.
 func (l *ledger) later() (swaps, ofValue []laterSwap) {
+	count := xslices.Count(l.observers, func(o observer) bool { return o.swap })
+	swaps, ofValue = make([]laterSwap, 0, count), make([]laterSwap, 0, count)
 	for _, o := range l.observers {
 		if !o.swap {
 			continue

@@ -10,7 +10,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/ledger"
 	"github.com/rashomon-io/rashomon/checker/internal/register"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -42,14 +41,10 @@ func (h *object) facts(measured *ledger.Counts) *facts {
 	f.date()
 	f.findTwins()
 	f.findOutdated()
-	finalSteps := map[*history.Operation]int32{}
-	for i := int32(len(h.steps)) - 1; i >= 0 && h.steps[i].Call >= int64(h.final); i-- {
-		finalSteps[h.operation(i)] = i
-	}
 	for i := range int32(len(h.steps)) {
 		read, atEnd := measured.MissedAtEnd[h.operation(i)]
 		if atEnd {
-			f.missedAtEnd[i] = finalSteps[read]
+			f.missedAtEnd[i] = h.stepOf(read)
 		}
 		if seen, lost := measured.CertainlyLost[h.operation(i)]; lost && (!f.doubled(i) || atEnd) {
 			f.lost[i] = seen
@@ -75,9 +70,14 @@ func (f *facts) findPhantoms() {
 		}
 	}
 	spread := func(seed func(*register.Step) bool) {
-		seeds := slices.DeleteFunc(slices.Clone(f.steps), func(s register.Step) bool { return !s.Writes() || !seed(&s) })
-		for _, s := range seeds {
-			reach(s.To, s.Call)
+		var seeds []int32 // chosen first, because reach changes what seed returns
+		for i := range int32(len(f.steps)) {
+			if s := &f.steps[i]; s.Writes() && seed(s) {
+				seeds = append(seeds, i)
+			}
+		}
+		for _, i := range seeds {
+			reach(f.steps[i].To, f.steps[i].Call)
 		}
 		for ; len(open) > 0; open = open[1:] {
 			for _, i := range f.index.Swaps(open[0]) {

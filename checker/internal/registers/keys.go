@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -106,6 +107,15 @@ type object struct {
 
 func (h *object) operation(step int32) *history.Operation {
 	return &h.run.History.Operations[h.of[step]]
+}
+
+// stepOf returns the step of an operation that has one. The steps must be in order.
+func (h *object) stepOf(o *history.Operation) int32 {
+	i := int32(sort.Search(len(h.steps), func(i int) bool { return h.steps[i].Call >= int64(o.Invoke) }))
+	for h.operation(i) != o {
+		i++
+	}
+	return i
 }
 
 // order puts the steps in the order of their calls, indexes them, and finds out

@@ -19,7 +19,6 @@ type review struct {
 	*facts
 	memory *court.Memory
 	claim  history.Claim
-	step   map[*history.Operation]int32
 	found  []confirmed
 	// excused are the observers that a named anomaly accounts for. From then on such a swap counts
 	// as a write, and such a read is ignored.
@@ -43,10 +42,7 @@ func (h *object) review(ctx context.Context, memory *court.Memory, v *verdict) {
 	if len(v.found) == 0 {
 		return
 	}
-	r := &review{facts: h.facts(v.counts), memory: memory, claim: h.run.Manifest.Claim, step: map[*history.Operation]int32{}}
-	for i := range int32(len(h.steps)) {
-		r.step[h.operation(i)] = i
-	}
+	r := &review{facts: h.facts(v.counts), memory: memory, claim: h.run.Manifest.Claim}
 	var lost []*history.Operation
 	if model.BlamesLoss(r.claim) {
 		lost, r.blameLoss = r.onlyLoses(ctx)
@@ -102,11 +98,11 @@ func (r *review) isFact(c confirmed) bool {
 	case c.anomaly == anomaly.PhantomRead:
 		return len(r.phantom) > 0
 	case c.anomaly == anomaly.DoubleSwap:
-		return r.doubled(r.step[c.told[0]]) && r.doubled(r.step[c.told[1]])
+		return r.doubled(r.stepOf(c.told[0])) && r.doubled(r.stepOf(c.told[1]))
 	case c.anomaly != anomaly.StaleRead && c.anomaly != anomaly.LostCommit:
 		return false
 	}
-	observer, newer := r.step[c.told[0]], r.step[c.told[1]]
+	observer, newer := r.stepOf(c.told[0]), r.stepOf(c.told[1])
 	_, lost := r.lost[newer]
 	gone := lost && r.goneAt(newer) < r.steps[observer].Call
 	switch {

@@ -153,7 +153,7 @@ func (r *review) add(ctx context.Context, found []confirmed, name anomaly.Name, 
 
 // minimal removes the operations that a witness needed only in the variant of the history where it was found.
 func (r *review) minimal(ctx context.Context, c confirmed) confirmed {
-	steps := xslices.Map(c.witness, func(o *history.Operation) int32 { return r.step[o] })
+	steps := xslices.Map(c.witness, func(o *history.Operation) int32 { return r.stepOf(o) })
 	closed := r.origins().enclose(ctx, r.memory, candidate{anomaly: anomaly.Disorder, told: steps})
 	if closed == nil {
 		return c
@@ -199,7 +199,7 @@ func (r *review) checkUpdates(ctx context.Context) bool {
 
 func (r *review) excuseSwaps(witness []*history.Operation) {
 	for _, o := range witness {
-		if i := r.step[o]; r.steps[i].Writes() {
+		if i := r.stepOf(o); r.steps[i].Writes() {
 			r.excused[i] = true
 		}
 	}
@@ -210,7 +210,7 @@ func (r *review) excuseSwaps(witness []*history.Operation) {
 func (r *review) nameOfUpdates(ctx context.Context, c confirmed) anomaly.Name {
 	var steps []sharingStep
 	for _, o := range c.witness {
-		if s := r.steps[r.step[o]]; s.Writes() {
+		if s := r.steps[r.stepOf(o)]; s.Writes() {
 			steps = append(steps, sharingStep(s))
 		}
 	}
@@ -229,7 +229,7 @@ func (r *review) nameOfUpdates(ctx context.Context, c confirmed) anomaly.Name {
 		name = c.anomaly
 	}
 	circular := slices.ContainsFunc(c.witness, func(o *history.Operation) bool {
-		i := r.step[o]
+		i := r.stepOf(o)
 		return r.observed(i) && !r.excused[i] && r.unfounded[r.steps[i].From]
 	})
 	if name == anomaly.DoubleSwap || circular {
