@@ -29,6 +29,10 @@ type (
 	Untried = comparison.Untried
 	// A System is what all runs of one showed.
 	System = comparison.System
+	// A Case is what a system's clients could do during one kind of fault, and what they lost.
+	Case = comparison.Case
+	// An Uptime is the share of time in which a group of nodes served reads or writes, and its longest outage.
+	Uptime = comparison.Uptime
 	// Judged is one run in a comparison.
 	Judged = comparison.Judged
 	// A Share is Count of Of, summed over runs.
@@ -43,7 +47,7 @@ type (
 	ScheduledFault = comparison.ScheduledFault
 )
 
-// NewComparison sums up what each system showed.
+// NewComparison sums up what each system showed. If a run has no history, it reads that from the run's directory.
 func NewComparison(command string, all []Tried) Comparison {
 	return Comparison(comparison.New(command, all))
 }
@@ -71,9 +75,9 @@ func (c Comparison) Page(w io.Writer) error {
 func (c Comparison) Text(w io.Writer) { comparison.Comparison(c).Text(w, WriteTable) }
 
 // ComparisonSummary writes the short form of a comparison for a terminal: a verdict and a sentence for
-// each system, the main table, the trials that could not be run, and one violation of each system that
+// each system, who could read and write in each case, what was lost, what was not tested, and one violation of each system that
 // failed. [Comparison.Text] writes the long form. Write errors are ignored.
-func ComparisonSummary(w io.Writer, c Comparison) { comparison.Comparison(c).Summary(w, WriteTable) }
+func ComparisonSummary(w io.Writer, c Comparison) { comparison.Comparison(c).Summary(w) }
 
 // Wilson is the interval of count in so many independent trials, at least one.
 func Wilson(count, of int) Interval { return comparison.Wilson(count, of) }

@@ -3,7 +3,6 @@ package reports
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"math"
 	"os"
 	"path/filepath"
@@ -312,7 +311,7 @@ func TestScheduleTellsWhoseRoleMadeItDiffer(t *testing.T) {
 	}
 	schedule = NewComparison("", leaderless).Schedules[0]
 	names := enter(leaderless[0].Runs[0]).Name() + ", " + enter(leaderless[2].Runs[0]).Name()
-	want = "seed 7: 4 faults, same schedule for every system; hit different nodes: #2; " + names + " have no leader, so leader faults hit random nodes; skipped in some systems: #4"
+	want = "seed 7: 4 faults, same schedule for every system; hit different nodes: #2; no leader is known for " + names + "; skipped in some systems: #4"
 	if got := scheduleLine(schedule); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -378,9 +377,9 @@ func TestManySystems(t *testing.T) {
 	if longest := slices.MaxFunc(strings.Split(b.String(), "\n"), func(a, b string) int { return len([]rune(a)) - len([]rune(b)) }); strings.ContainsAny(longest, "│┌└") && utf8.RuneCountInString(longest) > 120 {
 		t.Errorf("wider than a terminal: %s", longest)
 	}
-	const maxBars = 40
-	if drawn := len(overview(t, c).Charts[0].Bars); drawn != maxBars {
-		t.Errorf("the chart names %d systems, want %d", drawn, maxBars)
+	const maxDrawn = 40
+	if drawn := len(overview(t, c).Times[0].Systems); drawn != maxDrawn {
+		t.Errorf("the chart names %d systems, want %d", drawn, maxDrawn)
 	}
 	if diff := cmp.Diff(100, len(overview(t, c).Tables[0].Rows)); diff != "" {
 		t.Error(diff)
@@ -401,18 +400,10 @@ func TestNothingCompared(t *testing.T) {
 
 func TestComparisonSentences(t *testing.T) {
 	sound := func(r *checker.Result) { *r = others()[0].Result }
-	minority := func(ok, of int) func(*checker.Result) {
-		return func(r *checker.Result) {
-			sound(r)
-			r.Statistics.Minority = statistics.Service{Operations: of, OK: ok}
-		}
-	}
 	for want, change := range map[string]func(*checker.Result){
-		"PASS stopped answering on the minority side, and showed no violations.":           minority(0, 100),
-		"PASS answered 40.0 % of requests on the minority side, and showed no violations.": minority(40, 100),
-		"PASS answered 77.9 % of requests during faults, and showed no violations.":        minority(0, 0),
-		"PASS kept answering on the minority side, and lost 4.8 % of writes, as its claim allows.": func(r *checker.Result) {
-			r.Statistics.Minority.OK, r.Statistics.Writes, r.LostCommits.Certain, r.StaleReads = 180, 1000, 48, counts.Bounds{}
+		"PASS showed no violations.": sound,
+		"PASS lost 4.8 % of writes, as its claim allows.": func(r *checker.Result) {
+			r.Statistics.Writes, r.LostCommits.Certain, r.StaleReads = 1000, 48, counts.Bounds{}
 		},
 		"PASS had violations (stale read, lost commit), as its claim allows.": func(r *checker.Result) { r.Model, r.Statistics = "own", statistics.Statistics{} },
 		"FAIL returned stale data in ≥ 12.0 % of reads. It broke its claim: disorder.": func(r *checker.Result) {
@@ -420,26 +411,11 @@ func TestComparisonSentences(t *testing.T) {
 		},
 		"INCONCLUSIVE showed no violations, but that is not conclusive: None of 0 operations succeeded.": func(r *checker.Result) { *r = others()[1].Result },
 	} {
-		shown := overview(t, Comparison{Systems: []System{variants(change)}})
+		system := variants(change)
+		system.Cases = nil // package comparison tests their part of the sentence
+		shown := overview(t, Comparison{Systems: []System{system}})
 		if s := shown.Sentences[0]; s.Status+" "+s.Reason != want || shown.Banner.Status != s.Status {
 			t.Errorf("under %s, got %s %s\nwant %s", shown.Banner.Status, s.Status, s.Reason, want)
 		}
-	}
-}
-
-func TestComparisonBarsHaveValues(t *testing.T) {
-	var got []string
-	for _, chart := range overview(t, NewComparison("", fourSystems(7))).Charts {
-		for _, bar := range chart.Bars[:3] {
-			got = append(got, fmt.Sprintf("%s: %.0f", bar.Value, bar.Length))
-		}
-	}
-	want := []string{
-		"18.8 %: 19", "95.0 %: 95", "not measured: 0",
-		"0 %: 0", "0.1 %: 0", "not measured: 0",
-		"0 %: 0", "1.4 %: 1", "not measured: 0",
-	}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Error(diff)
 	}
 }

@@ -3,12 +3,10 @@ package runreport
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"path/filepath"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/reports/internal/comparison"
@@ -37,7 +35,7 @@ func WriteComparison(dir, command string, runs []string) (summary string, err er
 		case err != nil:
 			return "", err
 		default:
-			entry.Run.History = history.History{} // to save memory; the page reads it again
+			entry.Run.History = history.History{} // to save memory; it is read again when needed
 			systems[i].Runs = append(systems[i].Runs, entry)
 		}
 	}
@@ -46,13 +44,11 @@ func WriteComparison(dir, command string, runs []string) (summary string, err er
 		return "", err
 	}
 	var text strings.Builder
-	c.Summary(&text, writeTransposed)
-	fmt.Fprintln(&text)
-	view.WriteLines(&text, c.ScheduleLines())
+	c.Summary(&text)
 	if i := slices.IndexFunc(c.Schedules, func(s comparison.Schedule) bool { return s.Differs > 0 }); i >= 0 {
 		err = fmt.Errorf("with seed %d, fault #%d was not the same for every system", c.Schedules[i].Seed, c.Schedules[i].Differs)
 	}
-	return strings.Replace(text.String(), "range below a value", "range after a value", 1), err
+	return text.String(), err
 }
 
 func readEntry(dir string) (entry view.Entry, err error) {
@@ -60,19 +56,4 @@ func readEntry(dir string) (entry view.Entry, err error) {
 		entry.Run, err = history.ReadOptions{Pack: true, LeaveSteps: true}.ReadRun(dir)
 	}
 	return entry, err
-}
-
-// writeTransposed writes each row of a table as a column, which keeps a few systems narrow enough for a test's log.
-func writeTransposed(w io.Writer, header []string, rows [][]string) {
-	columns := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
-	for i, line := range header {
-		for _, row := range rows {
-			cell, details, found := strings.Cut(row[i], "\n")
-			if line += "\t" + cell; found {
-				line += " (" + strings.ReplaceAll(details, "\n", "; ") + ")"
-			}
-		}
-		fmt.Fprintln(columns, line)
-	}
-	columns.Flush()
 }

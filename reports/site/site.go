@@ -165,6 +165,14 @@ func (s *Site) compare(w http.ResponseWriter, r *http.Request) {
 			http.Error(w, "cannot compare run "+reports.Clean(dir, 200)+": its result is missing or unreadable", http.StatusNotFound)
 			return
 		}
+		// If the history is missing or too large, the page says which figures it lacks.
+		_ = s.decode(path.Join(dir, history.HistoryFile), func(in io.Reader) error {
+			read, err := history.ReadOptions{MemoryBytes: maxComparedHistory}.ReadHistory(in)
+			if err == nil {
+				run.History = read
+			}
+			return err
+		})
 		if i > 0 && run.Manifest.System() == tried[0].Runs[0].Run.Manifest.System() { // tell them apart
 			run.Manifest.Options = strings.TrimSpace(run.Manifest.Options + " (second run)")
 		}
@@ -181,6 +189,9 @@ func (s *Site) compare(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintln(w, "The rest of the comparison could not be rendered.")
 	}
 }
+
+// maxComparedHistory bounds the memory for the operations of one compared run, in bytes.
+const maxComparedHistory = 128 << 20
 
 // open opens a file below the directory, and tells when it was written. What is no regular file,
 // such as a pipe, would keep the site waiting.

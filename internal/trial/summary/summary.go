@@ -85,7 +85,7 @@ func (s Summary) render(columns int) string {
 		if s.Reword != nil {
 			text = s.Reword(text)
 		}
-		return &block{label: label, lines: wrap(first, rest, text, columns), want: want}
+		return &block{label: label, lines: Wrap(first, rest, text, columns), want: want}
 	}
 	row := func(r Row) *block { return prose(r.Label, pad(r.Label), pad(""), r.Text, 2) }
 	whole := func(r Row) *block {
@@ -134,7 +134,7 @@ func witnessBlock(lines []string, columns int) *block {
 			b.lines = append(b.lines, line)
 			continue
 		}
-		long := block{lines: wrap("    ", "      ", text, columns)}
+		long := block{lines: Wrap("    ", "      ", text, columns)}
 		long.shown = min(len(long.lines), 2)
 		b.lines = append(b.lines, long.cut(columns)...)
 	}
@@ -191,11 +191,11 @@ func (b *block) cut(columns int) []string {
 	return lines
 }
 
-// unbroken matches what stays on one line: a quoted command, a time with its unit, or a word.
-var unbroken = regexp.MustCompile(`"[^" ][^"]{0,60}"\S{0,3}(?: |$)|[\d.]{1,12} m?s[,.;:)]*(?: |$)|\S+`)
+// unbroken matches what stays on one line: a quoted command, a time or percentage with its unit, or a word.
+var unbroken = regexp.MustCompile(`"[^" ][^"]{0,60}"\S{0,3}(?: |$)|[\d.]{1,12} m?s[,.;:)]*(?: |$)|(?:[<≥] )?\S*\d %\S*|\S+`)
 
-// wrap breaks a text into lines, which begin with first and then with rest. It does not split a path.
-func wrap(first, rest, text string, columns int) (lines []string) {
+// Wrap breaks a text into lines, which begin with first and then with rest. It does not split a path.
+func Wrap(first, rest, text string, columns int) (lines []string) {
 	line, empty := first, true
 	for _, word := range unbroken.FindAllString(oneline.Text(text), -1) {
 		word = strings.TrimSuffix(word, " ")

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/reports/internal/measure"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
@@ -23,15 +24,14 @@ const File = "comparison.json"
 
 // The bounds of a comparison.
 const (
-	compareViolations = 3   // of one system, in a comparison
-	compareErrors     = 3   // classes of one system, in a comparison
-	maxPoints         = 600 // slices along a chart's time axis
-	maxSeeds          = 10  // runs of a system, or schedules, that are listed
-	maxBars           = 40  // systems in a chart
+	compareViolations = 3  // of one system, in a comparison
+	compareErrors     = 3  // classes of one system, in a comparison
+	maxSeeds          = 10 // runs of a system, or schedules, that are listed
+	maxDrawn          = 40 // systems in a chart
 )
 
 // Tried is one system of a comparison: its runs, each under another seed. The
-// histories are not looked at and may be dropped; pages read them again.
+// histories may be dropped, and are then read again from the runs' directories.
 type Tried struct {
 	// Name is the system's, as the user gave it; runs have better ones.
 	Name    string
@@ -68,6 +68,14 @@ type System struct {
 
 	// AsClaimed is a share of runs, its interval plain Wilson.
 	AsClaimed Share `json:"as_claimed"`
+
+	// Cases have the availability by time and the losses, for each kind of fault.
+	Cases []Case `json:"cases,omitempty"`
+	// Kept names the strongest guarantees that were checked and held in every run, whether claimed or not.
+	// It says nothing about undecided cases.
+	Kept []string `json:"guarantees_kept,omitempty"`
+	// NotTested describes the cases, faults and promises that the runs left out.
+	NotTested []string `json:"not_tested,omitempty"`
 
 	// Shares of operations that were answered, as in statistics.Statistics.
 	Before   Share `json:"available_before"`
@@ -109,7 +117,9 @@ type System struct {
 	P50During       Mean `json:"latency_seconds_p50_during"`
 	P99During       Mean `json:"latency_seconds_p99_during"`
 
-	first view.Cleaned // the first run
+	calm, faulty measure.StaleCurve
+	timing       []string // at most one line
+
 	shown view.Cleaned // the run that a page shows: the first invalid one, else the first
 	worst view.Cleaned // the first run of the highest severity
 }
@@ -197,9 +207,10 @@ func newSystemOf(tried Tried, runs []view.Cleaned) System {
 	if len(runs) == 0 {
 		return s
 	}
-	s.Name, s.Claim, s.first, s.shown = runs[0].Name(), view.Admission(runs[0]), runs[0], runs[0]
+	s.Name, s.Claim, s.shown = runs[0].Name(), view.Admission(runs[0]), runs[0]
 	s.worst = runs[0]
-	results := xslices.Map(runs, func(entry view.Cleaned) checker.Result { return entry.Result })
+	compared := slices.DeleteFunc(slices.Clone(runs), isMeasurement)
+	results := xslices.Map(compared, func(entry view.Cleaned) checker.Result { return entry.Result })
 	for _, entry := range runs {
 		r := entry.Result
 		parts, promises := r.Parts, slices.Clone(r.Guarantees)
@@ -210,9 +221,9 @@ func newSystemOf(tried Tried, runs []view.Cleaned) System {
 			promises[i].Violation = nil
 		}
 		s.Runs = append(s.Runs, Judged{
-			Seed: entry.Run.Manifest.Seed, Dir: entry.Unclean.Run.Dir, Verdict: r.Verdict, Vacuous: r.Vacuous != "", AsClaimed: r.AsClaimed, Parts: parts, Guarantees: promises, line: view.VerdictLine(entry),
+			Seed: entry.Run.Manifest.Seed, Dir: entry.Unclean.Run.Dir, Verdict: r.Verdict, Vacuous: r.Vacuous != "", AsClaimed: r.AsClaimed, Parts: parts, Guarantees: promises, line: view.VerdictLine(entry) + origin(entry),
 		})
-		if r.Verdict == checker.Invalid && s.shown.Result.Verdict != checker.Invalid {
+		if isMeasurement(entry) || r.Verdict == checker.Invalid && s.shown.Result.Verdict != checker.Invalid {
 			s.shown = entry
 		}
 		if severity(r) > severity(s.worst.Result) {
@@ -222,6 +233,8 @@ func newSystemOf(tried Tried, runs []view.Cleaned) System {
 		if r.AsClaimed == checker.AsClaimed {
 			s.AsClaimed.Count++
 		}
+	}
+	for _, r := range results {
 		if r.Staleness != nil {
 			s.AgeMax, s.VersionsMax = max(s.AgeMax, r.Staleness.AgeMax), max(s.VersionsMax, r.Staleness.VersionsMax)
 		}
@@ -234,6 +247,9 @@ func newSystemOf(tried Tried, runs []view.Cleaned) System {
 	s.measureAnswers(results)
 	s.measureRecovery(results)
 	s.measureSpeed(results)
+	s.measureRuns(runs)
+	s.NotTested = xslices.Distinct(append(s.NotTested, s.untested(compared)...))
+	s.timing = describeTiming(compared)
 	return s
 }
 

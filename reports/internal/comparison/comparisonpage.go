@@ -28,7 +28,7 @@ func Write(dir string, c Comparison) error {
 // NewPage returns the page of a comparison, with links that are relative to path.
 func NewPage(path string, c Comparison) (view.Page, error) {
 	overview := view.Comparison{
-		Banner: c.banner(), Sentences: c.sentences(), Charts: c.charts(), Times: sideBySide(c),
+		Banner: c.banner(), Sentences: c.sentences(), Grids: c.grids(), Facts: c.facts(), Times: c.timelines(), Stale: c.stalePlots(),
 		Tables: tables(c), Hint: c.hint(), Untried: c.untried(), Command: c.Command,
 	}
 	listed := c.Schedules[:min(len(c.Schedules), maxSeeds)]

@@ -57,9 +57,8 @@ type part struct{ count, of int }
 // independent ones as would vary like the runs do among each other, and
 // Student's t for the few runs (Franco, Little, Louis, Slud: Comparative Study of
 // Confidence Intervals for Proportions in Complex Sample Surveys, J. Survey Stat.
-// Methodol. 7 (2019)). Where no run has any, or each has all, the runs do not tell
-// how they vary, and operations are taken as independent: too narrow then. Nil
-// if fewer than two runs have any trials.
+// Methodol. 7 (2019)). Runs that do not vary, as when none lost anything, count
+// as one trial each. Nil if fewer than two runs have any trials.
 func shareInterval(parts []part) *Interval {
 	var runs, count, of float64
 	for _, p := range parts {
@@ -77,10 +76,12 @@ func shareInterval(parts []part) *Interval {
 		off := float64(p.count) - share*float64(p.of)
 		squares += off * off
 	}
-	independent := of
-	if variance := squares / (of * of) * runs / (runs - 1); variance > 0 {
-		independent = min(of, share*(1-share)/variance)
+	const roundingError = 1e-9
+	if squares < roundingError {
+		return new(wilson(share, runs, normal))
 	}
+	variance := squares / (of * of) * runs / (runs - 1)
+	independent := min(of, share*(1-share)/variance)
 	return new(wilson(share, independent, student(int(runs)-1)))
 }
 

@@ -35,8 +35,8 @@ func TestIntervalsNeedTwoRuns(t *testing.T) {
 	if shareInterval([]part{{1, 2}, {0, 0}}) != nil {
 		t.Error("a share of one run has an interval")
 	}
-	if got := shareInterval([]part{{0, 1000}, {0, 1000}}); got == nil || got.Low != 0 || got.High <= 0 || got.High > 0.1 {
-		t.Errorf("none of 2,000: %v", got)
+	if got := shareInterval([]part{{0, 1000}, {0, 1000}}); got == nil || *got != Wilson(0, 2) {
+		t.Errorf("none in two runs: %v", got)
 	}
 }
 

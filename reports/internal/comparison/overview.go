@@ -2,7 +2,6 @@ package comparison
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -10,13 +9,9 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/reports/internal/measure"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
-)
-
-// The shares of answered operations from which a system "kept answering", and up to which it "stopped answering".
-const (
-	keptAnswering    = 0.95
-	stoppedAnswering = 0.05
 )
 
 // verdict is the worst of the system's runs. A run that is missing is inconclusive.
@@ -41,13 +36,16 @@ func (c Comparison) banner() view.Banner {
 	if undecided := named(checker.Undecided); undecided != "" || len(c.Systems) == 0 {
 		return view.NewBanner(checker.Undecided, "there is no verdict for "+cmp.Or(undecided, "any system"))
 	}
+	if slices.ContainsFunc(c.Systems, func(s System) bool { return len(s.undecidedCases()) > 0 }) {
+		return view.NewBanner(checker.AsClaimed, "no system broke its claim (what it promises), but some cases are undecided")
+	}
 	return view.NewBanner(checker.AsClaimed, "every system kept its claim (what it promises)")
 }
 
 // sentences describes each system in plain words.
 func (c Comparison) sentences() []view.Sentence {
 	return xslices.Map(c.Systems, func(s System) view.Sentence {
-		return view.Sentence{Banner: view.NewBanner(s.verdict(), s.sentence()), Name: s.Name}
+		return view.Sentence{Banner: view.NewBanner(s.verdict(), s.sentence()+s.reservation()), Name: s.Name}
 	})
 }
 
@@ -60,13 +58,13 @@ func (s System) sentence() string {
 	if len(clauses) == 0 {
 		titles := xslices.Distinct(xslices.Map(s.shown.Unclean.Result.Foremost(s.Claim), anomaly.Violation.Title))
 		clauses = []string{"showed no violations"}
-		if len(titles) > 0 {
+		if isMeasurement(s.shown) {
+			clauses[0] = "showed no unexpected violations in the compared runs"
+		} else if len(titles) > 0 {
 			clauses[0] = "had violations (" + view.Clean(view.Foremost(titles, ", "), 200) + ")"
 		}
 	}
-	if s.served().Of > 0 {
-		clauses = slices.Insert(clauses, 0, s.availabilityClause())
-	}
+	clauses = append(s.availabilityClause(), clauses...)
 	text := plural.And(clauses)
 	if len(clauses) == 2 {
 		text = strings.Join(clauses, ", and ")
@@ -74,7 +72,7 @@ func (s System) sentence() string {
 	switch worst := s.worst; {
 	case s.verdict() == checker.NotAsClaimed:
 		names := worst.Unclean.Result.Unexpected(worst.Unclean.Run.Manifest.Claim)
-		return text + strings.TrimSuffix(". It broke its claim: "+view.Clean(view.Foremost(names, ", "), 300), ": ") + "."
+		return text + strings.TrimSuffix(". It broke its claim"+origin(worst)+": "+view.Clean(view.Foremost(names, ", "), 300), ": ") + "."
 	case worst.Result.AsClaimed != checker.AsClaimed:
 		return text + ", but that is not conclusive: " + view.Clean(cmp.Or(worst.Result.Why(), "the checker reached no verdict"), 300) + "."
 	case len(s.Untried) > 0:
@@ -85,19 +83,73 @@ func (s System) sentence() string {
 	return text + "."
 }
 
-func (s System) availabilityClause() string {
-	where := "during faults"
-	if s.Minority.Of > 0 {
-		where = "on the minority side"
+// origin says where a run came from, unless it is one of the compared runs.
+func origin(entry view.Cleaned) string {
+	if isMeasurement(entry) {
+		return " in the run that measured its timing"
 	}
-	switch answered := s.served().value(); {
-	case answered >= keptAnswering:
-		return "kept answering " + where
-	case answered <= stoppedAnswering:
-		return "stopped answering " + where
-	default:
-		return fmt.Sprintf("answered %s of requests %s", view.Percent(answered), where)
+	return ""
+}
+
+// reservation is a sentence that names the undecided cases, if there are any.
+func (s System) reservation() string {
+	if undecided := s.undecidedCases(); len(undecided) > 0 {
+		return " Undecided: " + strings.Join(undecided, "; ") + "."
 	}
+	return ""
+}
+
+// availabilityClause describes the minority side in the first decided partition, or else the faults phase.
+func (s System) availabilityClause() []string {
+	parted := xslices.Filter(s.Cases, func(c Case) bool { return c.MinorityReads != nil || c.MinorityWrites != nil })
+	if len(parted) > 0 {
+		first := parted[0]
+		text := first.minorityInWords()
+		differs := slices.ContainsFunc(parted, func(c Case) bool { return c.minorityInWords() != text })
+		switch {
+		case (differs || len(s.undecidedCases()) > 0) && !first.NoLeader && first.Role != cases.Unaimed:
+			return []string{text + " on a cut-off " + first.Role}
+		case differs:
+			return []string{text + " on some cut-off nodes"}
+		case first.NoMajority:
+			return []string{text + " without a majority"}
+		}
+		return []string{text + " on the minority side"}
+	}
+	phase := xslices.Find(s.Cases, func(c Case) bool { return c.Role == wholePhase })
+	if phase.Writes == nil || slices.ContainsFunc(s.Cases, func(c Case) bool { return len(c.Undecided) > 0 }) {
+		return nil
+	}
+	return []string{"accepted writes " + view.Percent(phase.Writes.Share) + " of the time"}
+}
+
+// minorityInWords returns a clause such as "served reads but stopped writes".
+func (c Case) minorityInWords() string {
+	reads, writes := c.MinorityReads.verb(), c.MinorityWrites.verb()
+	switch {
+	case reads == "":
+		return writes + " writes"
+	case writes == "":
+		return reads + " reads"
+	case reads == writes:
+		return reads + " reads and writes"
+	}
+	return reads + " reads but " + writes + " writes"
+}
+
+func (u *Uptime) verb() string {
+	const mostly = 0.95
+	if u == nil {
+		return ""
+	}
+	wentOn := slices.ContainsFunc(u.services, func(s measure.Service) bool { return s.Longest().To < s.To })
+	switch {
+	case u.Share >= mostly:
+		return "served"
+	case u.Share <= 1-mostly || !wentOn:
+		return "stopped"
+	}
+	return "served some"
 }
 
 func (s System) anomalyClauses() (clauses []string) {
@@ -117,30 +169,4 @@ func percent(s Share) string {
 		return "≥ " + view.Percent(s.value())
 	}
 	return view.Percent(s.value())
-}
-
-// charts shows what the systems answered, and what they got wrong.
-func (c Comparison) charts() []view.Chart {
-	answered := c.chart("Requests answered during faults", "ok", func(s System) Share { return s.During })
-	if slices.ContainsFunc(c.Systems, func(s System) bool { return s.Minority.Of > 0 }) {
-		answered = c.chart("Requests answered on the minority side", "ok", func(s System) Share { return s.Minority })
-	}
-	return []view.Chart{
-		answered,
-		c.chart("Acknowledged writes that were lost", "bad-edge", func(s System) Share { return s.LostCommits }),
-		c.chart("Reads that returned stale data", "failed", func(s System) Share { return s.StaleReads }),
-	}
-}
-
-func (c Comparison) chart(title, colour string, of func(System) Share) view.Chart {
-	return view.Chart{Title: title, Colour: colour, Bars: xslices.Map(c.Systems[:min(len(c.Systems), maxBars)], func(s System) view.ChartBar {
-		share, bar := of(s), view.ChartBar{Label: s.Name, Value: "not measured"}
-		if share.Of > 0 {
-			bar.Value, bar.Length = percent(share), 100*share.value()
-		}
-		if share.Interval != nil {
-			bar.Low, bar.High = 100*share.Low, 100*share.High
-		}
-		return bar
-	})}
 }

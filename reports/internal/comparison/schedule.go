@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
@@ -25,7 +26,7 @@ type Schedule struct {
 	Differs int              `json:"differs,omitempty"`
 	Faults  []ScheduledFault `json:"faults"`
 
-	leaderless []string // systems that have no leader, so that random nodes were hit in its place
+	leaderless []string // systems without a known leader, so that other nodes were hit in its place
 }
 
 // A ScheduledFault is one fault of the plan.
@@ -62,6 +63,9 @@ func schedules(all [][]view.Cleaned) []Schedule {
 	bySeed := map[uint64]*Schedule{}
 	for i, runs := range all {
 		for _, entry := range runs {
+			if isMeasurement(entry) {
+				continue
+			}
 			seed := entry.Run.Manifest.Seed
 			if bySeed[seed] == nil {
 				bySeed[seed] = &Schedule{Seed: seed}
@@ -82,6 +86,9 @@ func (s *Schedule) add(entry view.Cleaned, system, systems int) {
 			continue
 		}
 		done[e.Fault] = true
+		if e.Case == cases.Search {
+			continue
+		}
 		leads = leads && !e.NoLeader
 		planned := plan{e.Planned, e.Family, e.Shape, e.Mode, e.Processes, e.Condition, e.Clock}
 		i, found := slices.BinarySearchFunc(s.Faults, e.Fault, func(f ScheduledFault, number int) int { return cmp.Compare(f.Number, number) })
@@ -157,12 +164,8 @@ func (s Schedule) line() string {
 	if len(elsewhere) > 0 {
 		line += "; hit different nodes: " + view.Foremost(elsewhere, " ")
 	}
-	switch len(s.leaderless) {
-	case 0:
-	case 1:
-		line += "; " + s.leaderless[0] + " has no leader, so leader faults hit random nodes"
-	default:
-		line += "; " + view.Foremost(s.leaderless, ", ") + " have no leader, so leader faults hit random nodes"
+	if len(s.leaderless) > 0 {
+		line += "; no leader is known for " + view.Foremost(s.leaderless, ", ")
 	}
 	if len(skipped) > 0 {
 		line += "; skipped in some systems: " + view.Foremost(skipped, " ")

@@ -10,33 +10,37 @@ import (
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
-// writeSentences writes each system's verdict and sentence, and an empty line.
-func (c Comparison) writeSentences(w io.Writer) {
+// writeScreen writes the verdicts, the main tables, and what was and was not tested.
+func (c Comparison) writeScreen(w io.Writer) {
 	for _, s := range c.sentences() {
-		fmt.Fprintln(w, strings.TrimSpace(summary.Summary{Verdict: s.Status, Reason: s.Name + " " + s.Reason}.String()))
+		view.WriteWrapped(w, "", 2, s.Status+": "+s.Name+" "+s.Reason)
 	}
 	fmt.Fprintln(w)
+	for _, grid := range c.grids() {
+		grid.WriteText(w)
+		fmt.Fprintln(w)
+	}
+	for _, fact := range c.facts() {
+		fact.WriteText(w)
+	}
+	for _, line := range c.untried() {
+		view.WriteWrapped(w, "", 2, line)
+	}
 }
 
 // Summary writes the short form of the comparison.
-func (c Comparison) Summary(w io.Writer, writeTable TableWriter) {
-	c.writeSentences(w)
-	main := tables(c)[0]
-	writeTable(w, main.Header, main.Rows)
-	if hint := c.hint(); hint != "" {
-		fmt.Fprintln(w, hint)
-	}
-	view.WriteLines(w, c.untried())
+func (c Comparison) Summary(w io.Writer) {
+	c.writeScreen(w)
 	for _, system := range c.Systems {
 		if system.verdict() != checker.NotAsClaimed {
 			continue
 		}
-		fmt.Fprintf(w, "\n%s, seed %d:\n", system.Name, system.worst.Run.Manifest.Seed)
+		fmt.Fprintf(w, "\n%s, seed %d%s:\n", system.Name, system.worst.Run.Manifest.Seed, origin(system.worst))
 		worst := system.worst.Unclean
 		if violations := worst.Result.Foremost(worst.Run.Manifest.Claim); len(violations) > 0 {
 			var brief summary.Summary
 			brief.Show(worst.Run, violations[0])
-			_, witness, _ := strings.Cut(brief.String(), "\n\n") // The verdict is above the table.
+			_, witness, _ := strings.Cut(brief.ForTest(), "\n\n") // The verdict is above the table.
 			fmt.Fprintln(w, witness)
 		}
 	}

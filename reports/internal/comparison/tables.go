@@ -31,7 +31,7 @@ var comparisonTables = []struct {
 	title   string
 	columns []column
 }{
-	{"Availability and consistency", []column{
+	{"Claims, requests answered (by count, not by time) and anomalies", []column{
 		{"claims", func(s System) string {
 			claim := "weaker"
 			if s.Claim.Linearizable() {
@@ -43,8 +43,8 @@ var comparisonTables = []struct {
 			return strings.TrimPrefix(s.Claim.CAP+", "+claim, ", ")
 		}},
 		{"verdict", verdicts},
-		{"majority side availability", func(s System) string { return share(s.Majority) }},
-		{"minority side availability", func(s System) string { return share(s.Minority) }},
+		{"majority side answered", func(s System) string { return share(s.Majority) }},
+		{"minority side answered", func(s System) string { return share(s.Minority) }},
 		{"lost commits", func(s System) string { return withCount(s.LostCommits) }},
 		{"stale reads", func(s System) string { return withCount(s.StaleReads) }},
 	}},
@@ -58,7 +58,7 @@ var comparisonTables = []struct {
 		{"majority side: stale, lost", func(s System) string { return wrong(s, s.Majority, s.MajorityWrong) }},
 		{"minority side: stale, lost", func(s System) string { return wrong(s, s.Minority, s.MinorityWrong) }},
 	}},
-	{"Availability and recovery", []column{
+	{"Requests answered (by count, not by time) and recovery", []column{
 		{"before faults", func(s System) string { return share(s.Before) }},
 		{"during faults", func(s System) string { return share(s.During) }},
 		{"after faults", func(s System) string { return share(s.After) }},
@@ -97,7 +97,35 @@ func tables(c Comparison) []view.Table {
 	if t := namedVerdicts("Claimed guarantees", c.Systems, Judged.guarantees); len(t.Header) > 1 {
 		all = append(all, t)
 	}
+	if t := c.caseTable(); len(t.Rows) > 0 {
+		all = append(all, t)
+	}
 	return all
+}
+
+// caseTable has the numbers behind the words of the first screen, with their intervals.
+func (c Comparison) caseTable() view.Table {
+	t := view.Table{
+		Title:  "Availability by time",
+		Header: []string{"system", "case", "majority reads", "majority writes", "minority reads", "minority writes", "faults with loss"},
+	}
+	for _, b := range c.blocks() {
+		for _, r := range b.rows {
+			if !b.single() || r.Decided == 0 {
+				continue
+			}
+			row := []string{r.label(), b.title()}
+			for _, u := range []*Uptime{r.MajorityReads, r.MajorityWrites, r.MinorityReads, r.MinorityWrites} {
+				text := view.Unmeasured
+				if u != nil {
+					text = view.Percent(u.Share) + Interval95(u.Interval, view.Percent)
+				}
+				row = append(row, text)
+			}
+			t.Rows = append(t.Rows, append(row, withCount(r.Lossy)))
+		}
+	}
+	return t
 }
 
 // namedVerdicts has a column for each name that runs give a verdict to: of a part of the
@@ -151,7 +179,8 @@ func (j Judged) guarantees() (all [][2]string) {
 // system's verdicts with the first violations of one run. An error of w is not
 // reported.
 func (c Comparison) Text(w io.Writer, writeTable TableWriter) {
-	c.writeSentences(w)
+	c.writeScreen(w)
+	fmt.Fprintln(w)
 	for _, t := range tables(c) {
 		fmt.Fprintf(w, "%s\n", t.Title)
 		writeTable(w, t.Header, t.Rows)
@@ -160,7 +189,6 @@ func (c Comparison) Text(w io.Writer, writeTable TableWriter) {
 		fmt.Fprintln(w, hint)
 	}
 	view.WriteLines(w, c.ScheduleLines())
-	view.WriteLines(w, c.untried())
 	for _, system := range c.Systems {
 		if len(system.Runs) == 0 {
 			continue
@@ -180,10 +208,12 @@ func (c Comparison) Text(w io.Writer, writeTable TableWriter) {
 
 // hint says what the lines of a cell are, where there is more than a figure.
 func (c Comparison) hint() string {
-	if !slices.ContainsFunc(c.Systems, func(s System) bool { return len(s.Runs) > 1 }) {
+	if !slices.ContainsFunc(c.Systems, func(s System) bool {
+		return len(s.Runs) > 1 || slices.ContainsFunc(s.Cases, func(c Case) bool { return c.Decided > 1 })
+	}) {
 		return ""
 	}
-	return "The range below a value is its 95 % confidence interval. Each run counts as one independent sample."
+	return "The range below a value is its 95 % confidence interval. Each run or fault is one sample."
 }
 
 // ScheduleLines says for each seed whether all systems had the same faults.

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
@@ -178,21 +177,4 @@ func End(e Cleaned) time.Duration {
 		latest = max(latest, e.Result.Statistics.Series[n-1].Start+e.Result.Statistics.SeriesStep)
 	}
 	return latest
-}
-
-// Thin joins neighbouring slices until at most limit are left, and sums up what they count. It
-// returns the new step.
-func Thin(series []statistics.Slice, step time.Duration, limit int) ([]statistics.Slice, time.Duration) {
-	factor := max(1, (len(series)+limit-1)/limit)
-	var thinned []statistics.Slice
-	for some := range slices.Chunk(series, factor) {
-		joined := statistics.Slice{Start: some[0].Start}
-		for _, slice := range some {
-			joined.OK += slice.OK
-			joined.Failed += slice.Failed
-			joined.Unknown += slice.Unknown
-		}
-		thinned = append(thinned, joined)
-	}
-	return thinned, step * time.Duration(factor)
 }

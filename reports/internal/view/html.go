@@ -107,7 +107,15 @@ func (p Page) Render(w io.Writer) error {
 	for i := range p.Systems {
 		p.Systems[i].Index = i
 	}
-	return pageTemplate().Execute(w, p)
+	if p.Comparison == nil {
+		return pageTemplate().Execute(w, p)
+	}
+	var page strings.Builder // It has no scripts, whose operators must not change.
+	if err := pageTemplate().Execute(&page, p); err != nil {
+		return err
+	}
+	_, err := io.WriteString(w, Unbroken(page.String()))
+	return err
 }
 
 // Write puts the page next to path and renames it, so that nobody sees half.
@@ -147,15 +155,14 @@ func NewBanner(verdict checker.Conformance, reason string) Banner {
 
 // A Chart is a list of labelled bars.
 type Chart struct {
-	Title  string
-	Colour string // a variable of Style; grey if empty
-	Bars   []ChartBar
+	Title string
+	Bars  []ChartBar
 }
 
-// A ChartBar has lengths in percent of the chart's width. Failed is a part of Length, and Low to High an interval.
+// A ChartBar has lengths in percent of the chart's width. Failed is a part of Length.
 type ChartBar struct {
-	Label, Value              string
-	Length, Failed, Low, High float64
+	Label, Value   string
+	Length, Failed float64
 }
 
 // A Table is a titled table on the page of a comparison or campaign.
@@ -174,8 +181,10 @@ type Findings struct {
 type Comparison struct {
 	Banner    Banner
 	Sentences []Sentence
-	Charts    []Chart
-	Times     template.HTML // a chart
+	Grids     []Grid
+	Facts     []Fact
+	Times     []Aligned
+	Stale     []Plot
 	Tables    []Table
 	Hint      string
 	Untried   []string

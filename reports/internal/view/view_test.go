@@ -136,18 +136,6 @@ func TestMoreFaultsThanAreDrawn(t *testing.T) {
 	}
 }
 
-func TestThinKeepsCounts(t *testing.T) {
-	var series []statistics.Slice
-	for i := range 10 {
-		series = append(series, statistics.Slice{Start: time.Duration(i), OK: 1, Failed: 2, Unknown: 3})
-	}
-	got, step := Thin(series, 1, 3)
-	want := []statistics.Slice{{Start: 0, OK: 4, Failed: 8, Unknown: 12}, {Start: 4, OK: 4, Failed: 8, Unknown: 12}, {Start: 8, OK: 2, Failed: 4, Unknown: 6}}
-	if diff := cmp.Diff(want, got); diff != "" || step != 4 {
-		t.Errorf("step %d\n%s", step, diff)
-	}
-}
-
 func TestDescribe(t *testing.T) {
 	for want, event := range map[string]history.Event{
 		"partition one n1 (reset)":                 {Family: "partition", Shape: "one", Nodes: []string{"n1"}, Mode: "reset"},

@@ -1,0 +1,257 @@
+package comparison
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/reports/internal/measure"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
+)
+
+// A Case is what a system's clients could do during one kind of fault. Its figures cover the decided faults of all runs.
+type Case struct {
+	// Role is "leader" or "follower" if the fault hit such a node, and "unaimed" for other single faults. It is "mixed"
+	// for a series of short faults, and "all" for the whole faults phase. Those two have no Family and no sides.
+	Role   string `json:"role"`
+	Family string `json:"family,omitempty"`
+	// NoLeader means that no leader was known, so that an arbitrary node took the Role.
+	NoLeader bool `json:"no_leader,omitempty"`
+	// NoMajority means that at most half of the nodes could reach each other. The "majority" is then the nodes
+	// that the fault did not name.
+	NoMajority bool `json:"no_majority,omitempty"`
+	// Decided counts the faults that the figures cover. Undecided has a reason for each of the others.
+	Decided   int      `json:"decided"`
+	Undecided []string `json:"undecided,omitempty"`
+
+	// Reads and Writes are of all running nodes together. Each Uptime is nil if no client tried.
+	Reads          *Uptime `json:"reads,omitempty"`
+	Writes         *Uptime `json:"writes,omitempty"`
+	MajorityReads  *Uptime `json:"majority_reads,omitempty"`
+	MajorityWrites *Uptime `json:"majority_writes,omitempty"`
+	MinorityReads  *Uptime `json:"minority_reads,omitempty"`
+	MinorityWrites *Uptime `json:"minority_writes,omitempty"`
+
+	// Lossy is the share of faults that certainly lost an acknowledged write, among those whose losses are known.
+	Lossy Share `json:"faults_with_loss"`
+	// Lost is the sum over those faults. Possible includes writes that were discarded together with the certain
+	// ones, but whose keys were written again.
+	Lost counts.Bounds `json:"lost_writes"`
+	// LostSeconds is the time from which a side kept no write, as a mean over those faults.
+	LostSeconds Mean `json:"lost_seconds"`
+
+	faults []measure.Fault // including the undecided ones
+}
+
+// An Uptime is availability by time: how long at least one node of a group served reads, or writes.
+type Uptime struct {
+	// Share is from 0 to 1. Its interval counts each fault as one sample.
+	Share float64 `json:"share"`
+	*Interval
+	LongestOutage time.Duration `json:"longest_outage_ns"`
+
+	services []measure.Service // one for each fault
+}
+
+// wholePhase is the Role of the case that covers the faults phase.
+const wholePhase = "all"
+
+// A caseKey identifies the cases of several systems that are shown together.
+type caseKey struct {
+	role, family string
+	noMajority   bool
+}
+
+func (c Case) key() caseKey { return caseKey{c.Role, c.Family, c.NoMajority} }
+
+func (k caseKey) single() bool { return k.role != cases.Mixed && k.role != wholePhase }
+
+// compare puts the deciding cases first, and the summaries last.
+func (k caseKey) compare(other caseKey) int {
+	rank := func(k caseKey) []int {
+		return []int{
+			slices.Index([]string{cases.Mixed, wholePhase}, k.role),
+			-slices.Index([]string{history.FamilyKill.Name, history.FamilyPartition.Name}, k.family),
+			slices.Index([]string{cases.Leader, cases.Follower, cases.Unaimed}, k.role),
+		}
+	}
+	return slices.Compare(rank(k), rank(other))
+}
+
+// title names the case, as in "leader cut off".
+func (k caseKey) title() string {
+	switch k.role {
+	case cases.Mixed:
+		return "mixed faults"
+	case wholePhase:
+		return "whole faults phase"
+	}
+	victim := k.role
+	if k.role == cases.Unaimed {
+		victim = "nodes"
+	}
+	verbs := map[string]string{"partition": "cut off", "kill": "killed", "pause": "paused", "stop": "stopped", "powerloss": "without power"}
+	title := victim + " " + cmp.Or(verbs[k.family], "under "+k.family)
+	if k.noMajority {
+		title += ", no majority"
+	}
+	return title
+}
+
+// measureRuns sets the figures that need the histories, which it reads one at a time.
+func (s *System) measureRuns(runs []view.Cleaned) {
+	var held [][]string
+	for _, entry := range runs {
+		run, err := withHistory(entry.Unclean.Run)
+		held = append(held, measure.Held(run, entry.Unclean.Result))
+		if isMeasurement(entry) {
+			continue
+		}
+		if err != nil {
+			s.NotTested = append(s.NotTested, "availability by time: "+view.Clean(err.Error(), 200))
+			continue
+		}
+		figures := measure.Run(run, entry.Unclean.Result)
+		figures.Phase.Role = wholePhase
+		for _, f := range append(figures.Faults, figures.Phase) {
+			s.addFault(f)
+		}
+		s.calm.Add(figures.Calm)
+		s.faulty.Add(figures.Faulty)
+	}
+	s.Kept = view.CleanAll(measure.Strongest(held))
+	for i := range s.Cases {
+		s.Cases[i].sum()
+	}
+	slices.SortStableFunc(s.Cases, func(a, b Case) int { return a.key().compare(b.key()) })
+}
+
+// withHistory returns a copy of the run with its operations, or without them if there is an error.
+func withHistory(run *history.Run) (*history.Run, error) {
+	whole := *run
+	whole.History = run.History.Unpacked()
+	if len(whole.History.Operations) == 0 && run.Dir != "" {
+		stored, err := history.ReadOptions{Pack: true, LeaveSteps: true}.ReadRun(run.Dir)
+		if err != nil {
+			return &whole, err
+		}
+		whole.History = stored.History.Unpacked()
+	}
+	if len(whole.History.Operations) == 0 || whole.History.Untimed {
+		return &whole, errors.New("a run's timed operations are not available")
+	}
+	return &whole, nil
+}
+
+// isMeasurement reports whether the run measured its system before the comparison. It then counts only for the verdict.
+func isMeasurement(entry view.Cleaned) bool {
+	return slices.ContainsFunc(entry.Run.Events, func(e history.Event) bool { return e.Case == cases.Measurement })
+}
+
+func (s *System) addFault(f measure.Fault) {
+	c := Case{Role: f.Role}
+	if c.key().single() {
+		c.Family = view.Clean(f.Event.Family, 20)
+		c.NoLeader = f.Event.NoLeader && f.Role != cases.Unaimed
+		c.NoMajority = !f.Quorum
+	}
+	i := slices.IndexFunc(s.Cases, func(other Case) bool { return other.key() == c.key() && other.NoLeader == c.NoLeader })
+	if i < 0 {
+		i = len(s.Cases)
+		s.Cases = append(s.Cases, c)
+	}
+	s.Cases[i].faults = append(s.Cases[i].faults, f)
+}
+
+func (c Case) decided() []measure.Fault {
+	return xslices.Filter(c.faults, func(f measure.Fault) bool { return f.Undecided == "" })
+}
+
+// sum derives the figures from the faults.
+func (c *Case) sum() {
+	decided := c.decided()
+	c.Decided = len(decided)
+	c.Undecided = xslices.FilterMap(c.faults, func(f measure.Fault) (string, bool) { return f.Undecided, f.Undecided != "" })
+	var anywhere, majority, minority []measure.Side
+	var lostSeconds []float64
+	for _, f := range decided {
+		anywhere = append(anywhere, f.Anywhere)
+		majority = append(majority, f.Majority)
+		minority = append(minority, f.Minority)
+		if f.Loss.Known {
+			c.Lossy.Of++
+			c.Lossy.Count += min(f.Loss.Proven, 1)
+			c.Lost.Add(counts.Bounds{Certain: f.Loss.Proven, Possible: f.Loss.Discarded})
+			lostSeconds = append(lostSeconds, f.Loss.Length().Seconds())
+		}
+	}
+	c.Reads, c.Writes = uptime(anywhere, serving.Reads), uptime(anywhere, serving.Updates)
+	c.MajorityReads, c.MajorityWrites = uptime(majority, serving.Reads), uptime(majority, serving.Updates)
+	c.MinorityReads, c.MinorityWrites = uptime(minority, serving.Reads), uptime(minority, serving.Updates)
+	if c.Lossy.Of > 1 {
+		c.Lossy.Interval = new(Wilson(c.Lossy.Count, c.Lossy.Of))
+	}
+	if c.Lossy.Of > 0 && c.key().single() {
+		c.LostSeconds = Mean{Mean: average(lostSeconds), Runs: len(lostSeconds)}
+	}
+	if c.LostSeconds.Mean > 0 {
+		c.LostSeconds.Interval = meanInterval(lostSeconds)
+	}
+}
+
+func uptime(sides []measure.Side, class serving.Class) *Uptime {
+	var u Uptime
+	var parts []part
+	for _, side := range sides {
+		if s := side.During[class]; s.Measured() {
+			u.services = append(u.services, s)
+			u.LongestOutage = max(u.LongestOutage, s.Longest().Length())
+			parts = append(parts, part{int(s.Up().Milliseconds()), int(s.Length().Milliseconds())})
+		}
+	}
+	if len(parts) == 0 {
+		return nil
+	}
+	u.Share = xslices.Sum(u.services, measure.Service.Up).Seconds() / xslices.Sum(u.services, measure.Service.Length).Seconds()
+	u.Interval = shareInterval(parts)
+	return &u
+}
+
+// A block is one case of all systems that had it.
+type block struct {
+	caseKey
+	rows []blockRow
+}
+
+type blockRow struct {
+	system string
+	Case
+}
+
+func (r blockRow) label() string {
+	if r.NoLeader {
+		return r.system + " (a node)"
+	}
+	return r.system
+}
+
+func (c Comparison) blocks() (all []block) {
+	for _, s := range c.Systems {
+		for _, one := range s.Cases {
+			i := slices.IndexFunc(all, func(b block) bool { return b.caseKey == one.key() })
+			if i < 0 {
+				i = len(all)
+				all = append(all, block{caseKey: one.key()})
+			}
+			all[i].rows = append(all[i].rows, blockRow{s.Name, one})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b block) int { return a.compare(b.caseKey) })
+	return all
+}

@@ -1,0 +1,202 @@
+package comparison
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/reports/internal/measure"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
+)
+
+// facts returns the text below the tables of the first screen.
+func (c Comparison) facts() []view.Fact {
+	kept := xslices.FilterMap(c.Systems, func(s System) (string, bool) { return s.Name + ": " + s.keptInWords(), len(s.Runs) > 0 })
+	return xslices.Filter([]view.Fact{
+		{Label: "guarantees", Lines: kept},
+		{Label: "timing", Lines: c.shared(func(s System) []string { return s.timing })},
+		{Label: "notes", Lines: c.notes()},
+		{Label: "not tested", Lines: c.shared(func(s System) []string { return s.NotTested })},
+	}, func(f view.Fact) bool { return len(f.Lines) > 0 })
+}
+
+// shared returns each line once, with the names of its systems unless it applies to all.
+func (c Comparison) shared(linesOf func(System) []string) []string {
+	ran := xslices.Filter(c.Systems, func(s System) bool { return len(s.Runs) > 0 })
+	return xslices.Map(xslices.Distinct(xslices.FlatMap(ran, linesOf)), func(line string) string {
+		names := xslices.FilterMap(ran, func(s System) (string, bool) { return s.Name, slices.Contains(linesOf(s), line) })
+		if len(names) == len(ran) {
+			return line
+		}
+		return view.Foremost(names, ", ") + ": " + line
+	})
+}
+
+// undecidedCases returns the titles of the cases that have no figures.
+func (s System) undecidedCases() []string {
+	return xslices.Distinct(xslices.FilterMap(s.Cases, func(c Case) (string, bool) { return c.key().title(), c.Decided == 0 }))
+}
+
+func (s System) keptInWords() string {
+	if len(s.Kept) == 0 {
+		return "none was shown to hold"
+	}
+	text := strings.Join(s.Kept, ", ")
+	if undecided := s.undecidedCases(); len(undecided) > 0 {
+		text += "; but not tested with " + plural.And(undecided)
+	}
+	return text
+}
+
+func (c Comparison) notes() []string {
+	notes := xslices.FlatMap(c.Systems, System.leaderNote)
+	all := xslices.FlatMap(c.Systems, func(s System) []Case { return s.Cases })
+	if slices.ContainsFunc(all, func(one Case) bool { return one.Lost.Possible > one.Lost.Certain }) {
+		notes = append(notes, "lost writes range from those proven lost to all that were discarded with them")
+	}
+	if slices.ContainsFunc(all, func(one Case) bool { return one.Decided > 1 }) {
+		notes = append(notes, "figures are means per fault or run, except that outages are the longest seen")
+	}
+	for _, s := range c.Schedules {
+		if s.Differs > 0 {
+			notes = append(notes, s.line())
+		}
+	}
+	return notes
+}
+
+// leaderNote explains why the system's rows say "a node", if they do.
+func (s System) leaderNote() []string {
+	var faults []measure.Fault
+	for _, c := range s.Cases {
+		if c.NoLeader {
+			faults = append(faults, c.faults...)
+		}
+	}
+	if len(faults) == 0 {
+		return nil
+	}
+	doubtful := slices.ContainsFunc(faults, func(f measure.Fault) bool {
+		return f.Undecided != "" || !f.Majority.During[serving.Updates].Steady()
+	})
+	if doubtful && !s.shown.Run.Manifest.NoFailover {
+		return []string{"the leader of " + s.Name + " is unknown, so nodes were hit in turn; name it with System.Leader, or leader in a target file"}
+	}
+	return []string{s.Name + " has no leader, so nodes were hit in turn"}
+}
+
+// describeTiming returns the fault length, rate and timeout of the runs.
+func describeTiming(runs []view.Cleaned) []string {
+	if len(runs) == 0 {
+		return nil
+	}
+	clauses := []string{view.Counted(len(runs), "run")}
+	if lengths := xslices.FlatMap(runs, caseLengths); len(lengths) > 0 {
+		clauses = append(clauses, "faults of "+extent(lengths, brief))
+	}
+	rates := xslices.Map(runs, func(e view.Cleaned) int { return int(math.Ceil(e.Run.Manifest.RatePerSecond)) })
+	if slices.Min(rates) > 0 {
+		clauses = append(clauses, extent(rates, view.Count)+" requests/s")
+	} else {
+		clauses = append(clauses, "no rate limit")
+	}
+	timeouts := xslices.Map(runs, func(e view.Cleaned) time.Duration { return e.Run.Manifest.Timeout })
+	if slices.Min(timeouts) > 0 {
+		clauses = append(clauses, "timeout "+extent(timeouts, view.Duration))
+	}
+	return []string{strings.Join(clauses, ", ")}
+}
+
+// caseLengths returns the lengths of the single faults. It prefers the planned ones, which all systems share,
+// unless they are far from what happened.
+func caseLengths(entry view.Cleaned) (lengths []time.Duration) {
+	injected := map[int]history.Event{}
+	for _, e := range entry.Run.Events {
+		if e.Type == history.Inject && measure.RoleOf(e) != cases.Mixed {
+			injected[e.Fault] = e
+		}
+		start, found := injected[e.Fault]
+		if e.Type != history.Heal || !found {
+			continue
+		}
+		length := e.Time - e.Took - start.Time
+		if planned := e.Planned - start.Planned; (planned - length).Abs() < length/5 {
+			length = planned
+		}
+		lengths = append(lengths, length)
+	}
+	return lengths
+}
+
+// extent formats the least and the greatest of some values.
+func extent[T cmp.Ordered](values []T, format func(T) string) string {
+	return strings.Join(slices.Compact([]string{format(slices.Min(values)), format(slices.Max(values))}), " to ")
+}
+
+// decidingCases are those that show how a system trades consistency for availability.
+var decidingCases = []caseKey{
+	{role: cases.Leader, family: history.FamilyPartition.Name},
+	{role: cases.Follower, family: history.FamilyPartition.Name},
+	{role: cases.Leader, family: history.FamilyKill.Name},
+}
+
+// untested lists what the runs left out.
+func (s System) untested(runs []view.Cleaned) []string {
+	lines := s.missingCases(runs)
+	caveats := counts.Caveats(xslices.FlatMap(runs, func(e view.Cleaned) []counts.Caveat { return e.Result.Caveats }))
+	if len(caveats) > 0 {
+		lines = append(lines, caveats.String())
+	}
+	promises := xslices.FlatMap(runs, func(e view.Cleaned) []checker.Promise { return e.Result.Promises })
+	done := xslices.Set(xslices.Filter(promises, func(p checker.Promise) bool { return p.Status != checker.NotChecked }),
+		func(p checker.Promise) string { return p.Name })
+	for _, p := range promises {
+		if !done[p.Name] {
+			done[p.Name] = true
+			lines = append(lines, fmt.Sprintf("%q (%s)", p.Name, strings.TrimSuffix(p.Detail, ".")))
+		}
+	}
+	return lines
+}
+
+// missingCases has a line for each reason for which cases did not happen.
+func (s System) missingCases(runs []view.Cleaned) []string {
+	if len(s.Cases) == 0 {
+		return nil
+	}
+	done := xslices.Set(s.Cases, func(c Case) caseKey { return caseKey{role: c.Role, family: c.Family} })
+	titles := map[string][]string{}
+	add := func(key caseKey, reason string) {
+		if !key.single() {
+			key.family = ""
+		}
+		if !done[key] {
+			done[key] = true
+			titles[reason] = append(titles[reason], key.title())
+		}
+	}
+	for _, entry := range runs {
+		for _, e := range entry.Run.Events {
+			if (e.Type == history.Skip || e.Type == history.Trouble) && e.Case != "" && e.Case != cases.Search {
+				add(caseKey{role: e.Case, family: e.Family}, e.Reason)
+			}
+		}
+	}
+	for _, key := range decidingCases {
+		add(key, "not among the faults")
+	}
+	return xslices.Map(slices.Sorted(maps.Keys(titles)), func(reason string) string {
+		return strings.Join(titles[reason], ", ") + " (" + reason + ")"
+	})
+}

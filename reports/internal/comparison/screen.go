@@ -1,0 +1,198 @@
+package comparison
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/reports/internal/measure"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
+)
+
+// grids returns the tables of the first screen, which the terminal and the page share.
+func (c Comparison) grids() []view.Grid {
+	sides := view.Grid{Columns: []view.Column{
+		{Group: "majority side", Name: "read"}, {Name: "write"},
+		{Group: "minority side", Name: "read"}, {Name: "write"},
+		{Group: "nobody could", Name: "read"}, {Name: "write"},
+		{Group: "lost", Name: "writes"},
+	}}
+	totals := view.Grid{Columns: []view.Column{
+		{Group: "available, by time", Name: "read"}, {Name: "write"},
+		{Group: "longest outage", Name: "read"}, {Name: "write"},
+		{Group: "lost", Name: "writes"},
+	}}
+	for _, b := range c.blocks() {
+		grid := &totals
+		if b.single() {
+			grid = &sides
+		}
+		grid.Sections = append(grid.Sections, view.GridSection{Title: b.title(), Rows: xslices.Map(b.rows, blockRow.gridRow)})
+	}
+	return xslices.Filter([]view.Grid{sides, totals, c.costs()}, func(g view.Grid) bool { return len(g.Sections) > 0 })
+}
+
+func (r blockRow) gridRow() view.GridRow {
+	row := view.GridRow{Label: r.label()}
+	reasons := strings.Join(xslices.Distinct(r.Undecided), ". Also, ")
+	switch {
+	case r.Decided == 0:
+		row.Notes = []string{"undecided: " + reasons}
+		return row
+	case len(r.Undecided) > 0:
+		row.Notes = []string{fmt.Sprintf("%d of %d faults undecided: %s", len(r.Undecided), len(r.Undecided)+r.Decided, reasons)}
+	}
+	if r.key().single() {
+		row.Cells = xslices.Map([]*Uptime{r.MajorityReads, r.MajorityWrites, r.MinorityReads, r.MinorityWrites}, (*Uptime).inWords)
+	} else {
+		row.Cells = []view.Cell{r.Reads.inPercent(), r.Writes.inPercent()}
+	}
+	row.Cells = append(row.Cells, r.Reads.outage(), r.Writes.outage(), r.loss())
+	stopped := xslices.Distinct(xslices.FlatMap(r.decided(), func(f measure.Fault) []string { return f.Stopped }))
+	if len(stopped) > 0 {
+		row.Notes = append(row.Notes, view.Foremost(view.CleanAll(stopped), ", ")+" stopped serving while other nodes on the same side went on")
+	}
+	return row
+}
+
+// A course is how a side's service went during a fault.
+type course int
+
+const (
+	irregular course = iota
+	always
+	never
+	resumed // after an outage at the start
+	ceased  // until the end
+)
+
+// courseOf also returns when the service resumed or ceased. It ignores 2 % of the time.
+func courseOf(s measure.Service) (course, time.Duration) {
+	slack := s.Length() / 50
+	outage := s.Longest()
+	switch {
+	case s.Steady() && outage.Length() < 2*measure.Noticeable:
+		return always, 0
+	case s.Up() <= min(slack, measure.Noticeable):
+		return never, 0
+	case s.Length()-s.Up()-outage.Length() > slack:
+		return irregular, 0
+	case outage.To == s.To:
+		return ceased, outage.From - s.From
+	case outage.From-s.From <= slack:
+		return resumed, outage.To - s.From
+	}
+	return irregular, 0
+}
+
+// course returns the course that all faults took, and its mean time.
+func (u *Uptime) course() (course, time.Duration) {
+	var seen []course
+	var mean time.Duration
+	for _, s := range u.services {
+		one, at := courseOf(s)
+		seen = append(seen, one)
+		mean += at / time.Duration(len(u.services))
+	}
+	if len(slices.Compact(seen)) != 1 {
+		return irregular, 0
+	}
+	return seen[0], mean
+}
+
+// The moods of cells, which are classes in page.css.
+const (
+	good    = "good"
+	partial = "expected"
+	bad     = "bad"
+)
+
+func (u *Uptime) inWords() view.Cell {
+	if u == nil {
+		return view.Cell{Text: view.Unmeasured}
+	}
+	switch course, at := u.course(); course {
+	case always:
+		return view.Cell{Text: "yes", Mood: good}
+	case never:
+		return view.Cell{Text: "no", Mood: bad}
+	case resumed:
+		return view.Cell{Text: "after " + brief(at), Mood: partial}
+	case ceased:
+		return view.Cell{Text: "first " + brief(at), Mood: partial}
+	}
+	return view.Cell{Text: view.Percent(u.Share), Mood: partial}
+}
+
+func (u *Uptime) inPercent() view.Cell {
+	if u == nil {
+		return view.Cell{Text: view.Unmeasured}
+	}
+	return view.Cell{Text: view.Percent(u.Share)}
+}
+
+func (u *Uptime) outage() view.Cell {
+	if u == nil {
+		return view.Cell{Text: view.Unmeasured}
+	}
+	return view.Cell{Text: brief(u.LongestOutage)}
+}
+
+// loss gives the mean of the faults, so that the count and the time belong together.
+func (c Case) loss() view.Cell {
+	switch {
+	case c.Lossy.Of == 0:
+		return view.Cell{Text: "unknown"}
+	case c.Lost.Possible == 0:
+		return view.Cell{Text: "none", Mood: good}
+	}
+	mean := func(sum int) string { return view.Count((sum + c.Lossy.Of - 1) / c.Lossy.Of) }
+	text := strings.Join(slices.Compact([]string{mean(c.Lost.Certain), mean(c.Lost.Possible)}), "–")
+	if c.LostSeconds.Mean > 0 {
+		text += " (" + brief(time.Duration(c.LostSeconds.Mean*float64(time.Second))) + ")"
+	}
+	return view.Cell{Text: text, Mood: bad}
+}
+
+// brief formats a time with no more digits than the requests can resolve.
+func brief(d time.Duration) string {
+	switch {
+	case d == 0:
+		return "0 s"
+	case d < measure.Noticeable:
+		return fmt.Sprintf("%d ms", max(d.Milliseconds(), 1))
+	}
+	return fmt.Sprintf("%.1f s", d.Seconds())
+}
+
+// costs has the staleness, recovery and latency of each system.
+func (c Comparison) costs() view.Grid {
+	grid := view.Grid{Columns: []view.Column{
+		{Group: "stale reads", Name: "share"}, {Name: "age p50 / max"},
+		{Group: "recovery", Name: "time"},
+		{Group: "latency p50 / p99", Name: "before faults"}, {Name: "during faults"},
+	}}
+	rows := xslices.FilterMap(c.Systems, func(s System) (view.GridRow, bool) {
+		stale := view.Unmeasured
+		if s.StaleReads.Of > 0 {
+			stale = percent(s.StaleReads)
+		}
+		row := view.GridRow{Label: s.Name, Cells: []view.Cell{
+			{Text: stale},
+			{Text: none(s.AgeP50, seconds(s.AgeP50.Mean)+" / "+view.Duration(s.AgeMax))},
+			{Text: none(s.Recovery, seconds(s.Recovery.Mean))},
+			{Text: latencies(s.P50Before, s.P99Before)},
+			{Text: latencies(s.P50During, s.P99During)},
+		}}
+		if missing := s.Recovered.Of - s.Recovered.Count; missing > 0 {
+			row.Notes = []string{fmt.Sprintf("no recovery was seen in %d of %s", missing, view.Counted(s.Recovered.Of, "run"))}
+		}
+		return row, len(s.Runs) > 0
+	})
+	if len(rows) > 0 {
+		grid.Sections = []view.GridSection{{Rows: rows}}
+	}
+	return grid
+}

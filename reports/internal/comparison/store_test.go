@@ -1,0 +1,209 @@
+package comparison
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
+	"github.com/rashomon-io/rashomon/workloads"
+)
+
+const (
+	ms          = time.Millisecond
+	faultLength = 6 * time.Second
+	rest        = 3 * time.Second
+	forever     = time.Hour
+)
+
+// How the reference store treats a request that it cannot serve.
+const (
+	refuses = "refuses"
+	hangs   = "hangs"  // until the client's timeout
+	queues  = "queues" // until it can serve, or the timeout
+)
+
+// A script says how the reference store responds to a fault at its leader, n1. Times count from the start of the fault.
+type script struct {
+	family, failure string
+	// The other nodes serve from these times on, and n1 until these.
+	readsFrom, writesFrom   time.Duration
+	readsUntil, writesUntil time.Duration
+	// lag delays replication. A failover discards what n1 has not replicated.
+	lag time.Duration
+	// slow is added to the latency during the fault.
+	slow time.Duration
+	// leaks lets data cross the partition.
+	leaks                  bool
+	leaderOnly, noFailover bool
+	anonymous              bool // the events name no leader
+}
+
+// A store is a scripted system, and its nemesis. Its clients share its memory.
+type store struct {
+	script
+	mu     sync.Mutex
+	cut    time.Time
+	writes map[string][]write
+}
+
+type write struct {
+	value int64
+	at    time.Time
+	node  string
+}
+
+func (*store) Name() string           { return "script" }
+func (*store) Needs() []cluster.Fault { return nil }
+func (*store) Possible(context.Context, cluster.World, []cluster.Node, map[cluster.Node]string) error {
+	return nil
+}
+
+func (s *store) Play(_ context.Context, stage harness.Stage) error {
+	e := history.Event{Type: history.Inject, Fault: 1, Family: s.family, Case: cases.Leader, Nodes: []string{"n1"}, NoLeader: s.anonymous}
+	if s.family == "partition" {
+		e.Links = []string{"n1>n2", "n2>n1", "n1>n3", "n3>n1"}
+	}
+	time.Sleep(time.Second)
+	s.mu.Lock()
+	s.cut = time.Now()
+	s.mu.Unlock()
+	stage.Record(e)
+	time.Sleep(faultLength)
+	e.Type = history.Heal
+	stage.Record(e)
+	time.Sleep(rest)
+	return nil
+}
+
+func (s *store) faulty(at time.Time) bool {
+	return !s.cut.IsZero() && !at.Before(s.cut) && at.Sub(s.cut) < faultLength
+}
+
+func (s *store) discarded(w write) bool {
+	unreplicated := w.at.Before(s.cut) && s.cut.Sub(w.at) < s.lag
+	return !s.leaks && (unreplicated || s.faulty(w.at) && w.node == "n1")
+}
+
+// state reports whether a node serves now, and whether its role is to refuse.
+func (s *store) state(node string, writing bool) (serves, follows bool, latency time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	from, until := s.readsFrom, s.readsUntil
+	if writing {
+		from, until = s.writesFrom, s.writesUntil
+	}
+	switch {
+	case s.cut.IsZero():
+		return true, s.leaderOnly && node != "n1", ms
+	case !s.faulty(time.Now()):
+		return true, s.leaderOnly && node != "n2", ms
+	case node == "n1":
+		return time.Since(s.cut) < until, false, ms + s.slow
+	}
+	return time.Since(s.cut) >= from, s.leaderOnly && node != "n2", ms + s.slow
+}
+
+type client struct {
+	store *store
+	node  string
+}
+
+func (c client) await(ctx context.Context, writing bool) error {
+	_, _, latency := c.store.state(c.node, writing)
+	time.Sleep(latency)
+	for ctx.Err() == nil {
+		switch serves, follows, _ := c.store.state(c.node, writing); {
+		case follows, !serves && c.store.failure == refuses:
+			return harness.Definite(errors.New("not the leader"))
+		case serves:
+			return nil
+		case c.store.failure == hangs:
+			<-ctx.Done()
+		default:
+			time.Sleep(5 * ms)
+		}
+	}
+	return ctx.Err()
+}
+
+func (c client) Write(ctx context.Context, key string, value int64) error {
+	if err := c.await(ctx, true); err != nil {
+		return err
+	}
+	c.store.mu.Lock()
+	defer c.store.mu.Unlock()
+	c.store.writes[key] = append(c.store.writes[key], write{value, time.Now(), c.node})
+	return nil
+}
+
+func (c client) Read(ctx context.Context, key string) (int64, bool, error) {
+	if err := c.await(ctx, false); err != nil {
+		return 0, false, err
+	}
+	s := c.store
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, w := range slices.Backward(s.writes[key]) {
+		visible := !s.discarded(w)
+		switch {
+		case s.cut.IsZero():
+			visible = time.Since(w.at) >= s.lag
+		case s.faulty(time.Now()) && c.node == "n1" && !s.leaks:
+			visible = w.at.Before(s.cut) || w.node == "n1"
+		}
+		if visible {
+			return w.value, true, nil
+		}
+	}
+	return 0, false, nil
+}
+
+func (client) Close() error { return nil }
+
+const (
+	clients = 12
+	timeout = 250 * ms
+)
+
+// try runs the script in virtual time. It returns the run without its history, and how many writes the store discarded.
+func (s script) try(t *testing.T, workload workloads.Register) (entry view.Entry, discarded int) {
+	t.Helper()
+	s.family = cmp.Or(s.family, "partition")
+	system := &store{script: s, writes: map[string][]write{}}
+	idle := func(ctx context.Context, _ cluster.Env) error {
+		<-ctx.Done()
+		return nil
+	}
+	run, result, err := harness.Run(t.Context(), harness.Trial{
+		Target: harness.Target{
+			Name: "store", LeaderOnly: s.leaderOnly, NoFailover: s.noFailover,
+			Claim:   history.Claim{CAP: "AP", Expect: []string{"stale read", "lost commit"}},
+			Program: func(cluster.Place) cluster.Program { return cluster.Program{Run: idle} },
+			Open: func(_ context.Context, _ cluster.Cluster, node cluster.Node) (harness.Client, error) {
+				return client{system, node}, nil
+			},
+		},
+		World: sim.World(), Workload: workload, Nemesis: system, Nodes: 3, Concurrency: clients, Rate: 300, Timeout: timeout,
+		Quiet: 2 * time.Second, Duration: time.Second + faultLength + rest, Recovery: time.Second, Seed: 1, Dir: filepath.Join(t.TempDir(), "run"),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, writes := range system.writes {
+		discarded += xslices.Count(writes, system.discarded)
+	}
+	run.History = history.History{}
+	return view.Entry{Run: run, Result: result}, discarded
+}

@@ -1,0 +1,171 @@
+package measure
+
+import (
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/statistics"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
+)
+
+// A Fault is a single fault, or a series of them if its Role is cases.Mixed.
+type Fault struct {
+	// Span is when the fault was fully in force. Context adds some of the rests before and after it.
+	Span
+	Context Span
+	Event   history.Event
+	// Role is cases.Leader, cases.Follower, cases.Unaimed or cases.Mixed.
+	Role string
+	// Minority has the nodes that were cut off, Majority the other running nodes, and Anywhere both.
+	// A series has only Anywhere.
+	Majority, Minority, Anywhere Side
+	// Quorum reports whether more than half of the nodes could reach each other.
+	Quorum bool
+	// Stopped lists the nodes that stopped serving while their side went on.
+	Stopped []string
+	Loss    Loss
+	// Undecided says why the figures would mislead, and what to change. It is empty if they are sound.
+	Undecided string
+
+	healed time.Duration
+	// parts has the same number for nodes that are connected, even if only through others or in one direction.
+	parts map[string]int
+}
+
+// faultsOf returns the run's faults in order. They do not overlap.
+func faultsOf(run *history.Run, phase Span) (faults []Fault) {
+	for _, f := range injected(run, phase) {
+		for len(faults) > 0 {
+			last := faults[len(faults)-1]
+			series := last.Role == cases.Mixed && f.Role == cases.Mixed
+			if !series && last.To <= f.From {
+				break
+			}
+			faults = faults[:len(faults)-1]
+			f = Fault{Span: Span{last.From, max(last.To, f.To)}, Role: cases.Mixed, healed: max(last.healed, f.healed)}
+		}
+		faults = append(faults, f)
+	}
+	faults = slices.DeleteFunc(faults, func(f Fault) bool { return f.Length() <= 0 })
+	sides := statistics.SidesOf(run)
+	end := loadEnd(run)
+	for i := range faults {
+		f := &faults[i]
+		f.Context = Span{max(f.From-f.Length()/8, 0), min(f.To+f.Length()/2, end)}
+		if i > 0 {
+			f.Context.From = max(f.Context.From, faults[i-1].To)
+		}
+		if i+1 < len(faults) {
+			f.Context.To = min(f.Context.To, faults[i+1].From)
+		}
+		f.divide(run, sides)
+	}
+	return faults
+}
+
+// injected leaves out the search for a leader, and clock faults that run in the background.
+func injected(run *history.Run, phase Span) (faults []Fault) {
+	heals := map[int]history.Event{}
+	for _, e := range run.Events {
+		if e.Type == history.Heal {
+			heals[e.Fault] = e
+		}
+	}
+	for _, e := range run.Events {
+		if e.Type != history.Inject || e.Case == cases.Search || !phase.contains(e.Time) {
+			continue
+		}
+		f := Fault{Span: Span{e.Time, phase.To}, Event: e, Role: RoleOf(e), healed: phase.To}
+		if f.Role == cases.Mixed && e.Of().On == history.OnClocks {
+			continue
+		}
+		if heal, found := heals[e.Fault]; found {
+			f.To = min(heal.Time-heal.Took, phase.To)
+			f.healed = heal.Time
+		} else if e.Of().Instant {
+			f.To, f.healed = f.From, f.From
+		}
+		faults = append(faults, f)
+	}
+	return faults
+}
+
+// RoleOf returns the event's case, and infers one if the run did not record it.
+func RoleOf(e history.Event) string {
+	family := e.Of()
+	switch {
+	case family.Instant:
+		return cases.Mixed
+	case e.Case == cases.Leader, e.Case == cases.Follower, e.Case == cases.Unaimed:
+		return e.Case
+	case e.Case != "", !family.Cuts && !family.Away, e.OnlyClients():
+		return cases.Mixed
+	case e.Leader == "" || len(e.Nodes) == 0:
+		return cases.Unaimed
+	case slices.Contains(e.Nodes, e.Leader):
+		return cases.Leader
+	}
+	return cases.Follower
+}
+
+// divide assigns the nodes to the sides.
+func (f *Fault) divide(run *history.Run, sides statistics.Sides) {
+	if f.Role == cases.Mixed {
+		f.Anywhere.Nodes = run.Nodes()
+		return
+	}
+	nodes := run.Members(f.From)
+	var victims []string
+	switch family := f.Event.Of(); {
+	case family.Cuts:
+		f.parts = connected(nodes, f.Event.Directed())
+		victims = xslices.Filter(nodes, func(node string) bool {
+			return sides.Of(&history.Operation{Node: node, Invoke: f.From}) == statistics.OnMinority
+		})
+		f.Quorum = len(victims) < len(nodes)
+		switch {
+		case len(f.Event.Nodes) > 0:
+			victims = f.Event.Nodes
+		case !f.Quorum:
+			victims = xslices.Filter(nodes, func(node string) bool { return f.parts[node] != f.parts[nodes[0]] })
+		}
+		f.Minority.Nodes = victims
+	case family.Away:
+		victims = f.Event.Nodes
+		f.Quorum = 2*len(victims) < len(nodes)
+	default:
+		f.Quorum = true
+	}
+	f.Majority.Nodes = xslices.Filter(nodes, func(node string) bool { return !slices.Contains(victims, node) })
+	f.Anywhere.Nodes = slices.Concat(f.Majority.Nodes, f.Minority.Nodes)
+}
+
+// connected numbers the groups of nodes between which no data can flow, from 1.
+func connected(nodes []string, cut []history.Link) map[string]int {
+	isCut := xslices.Set(cut, func(link history.Link) history.Link { return link })
+	parts := map[string]int{}
+	var visit func(node string, part int)
+	visit = func(node string, part int) {
+		if parts[node] != 0 {
+			return
+		}
+		parts[node] = part
+		for _, peer := range nodes {
+			link := history.Link{From: node, To: peer}
+			if !isCut[link] || !isCut[link.Opposite()] {
+				visit(peer, part)
+			}
+		}
+	}
+	for i, node := range nodes {
+		visit(node, i+1)
+	}
+	return parts
+}
+
+// separates reports whether the fault lets no data flow between two nodes.
+func (f *Fault) separates(a, b string) bool {
+	return f.parts[a] != 0 && f.parts[b] != 0 && f.parts[a] != f.parts[b]
+}

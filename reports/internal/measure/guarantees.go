@@ -1,0 +1,94 @@
+package measure
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/guarantees"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+)
+
+// The budget for checking one guarantee in one run.
+const (
+	guaranteeTime   = 2 * time.Second
+	guaranteeMemory = 256 << 20
+)
+
+var sessionGuarantees = []string{history.ReadYourWrites, history.MonotonicReads, history.MonotonicWrites, history.WritesFollowReads}
+
+// ladder has the guarantees that are checked if a history is not linearizable, strongest first.
+var ladder = slices.Concat(
+	[]string{history.Sequential, history.LinearizableWrites}, sessionGuarantees, []string{history.LastWriterWins, history.Converges})
+
+// supersedes has the guarantees that are not worth naming beside a stronger one.
+var supersedes = map[string][]string{
+	history.Linearizable:              ladder,
+	history.Sequential:                sessionGuarantees,
+	history.LinearizableWrites:        {history.MonotonicWrites, history.WritesFollowReads, history.LastWriterWins},
+	history.StrictSerializable:        history.Isolation,
+	history.StrongSessionSerializable: {history.Serializable, history.StrongSessionSnapshot},
+	history.Serializable:              {history.RepeatableRead, history.SnapshotIsolation},
+	history.StrongSnapshot:            {history.StrongSessionSnapshot},
+	history.StrongSessionSnapshot:     {history.SnapshotIsolation, history.Causal},
+	history.SnapshotIsolation:         {history.ReadAtomic},
+	history.Causal:                    {history.ReadAtomic},
+	history.RepeatableRead:            {history.ReadCommitted},
+	history.ReadAtomic:                {history.MonotonicAtomicView},
+	history.MonotonicAtomicView:       {history.ReadCommitted},
+	history.ReadCommitted:             {history.ReadUncommitted},
+}
+
+// linearizableModels accept only linearizable histories.
+var linearizableModels = []string{"register", "versioned-register", "set", "counter", "queue", "kv"}
+
+// Held returns the guarantees that a run is proven to have kept. Its history must not be packed.
+func Held(run *history.Run, result checker.Result) (held []string) {
+	switch {
+	case result.Vacuous != "":
+		return nil
+	case result.Transactions != nil:
+		held = slices.Clone(result.Transactions.Held)
+	case result.Verdict == checker.Valid && slices.Contains(linearizableModels, result.Model):
+		held = append([]string{history.Linearizable}, ladder...)
+	case result.Verdict == checker.Valid:
+		held = []string{"the " + result.Model + " model"}
+	case len(run.History.Operations) > 0 && result.KeysUnknown == 0 && slices.Contains(accountedModels, result.Model):
+		held = xslices.Filter(ladder, func(name string) bool { return holds(*run, result, name) })
+	}
+	for _, claimed := range result.Guarantees {
+		if claimed.Verdict == guarantees.Holds {
+			held = append(held, claimed.Guarantee)
+		}
+	}
+	return xslices.Distinct(held)
+}
+
+func holds(run history.Run, result checker.Result, name string) bool {
+	if i := slices.IndexFunc(result.Guarantees, func(g guarantees.Result) bool { return g.Guarantee == name }); i >= 0 {
+		return result.Guarantees[i].Verdict == guarantees.Holds
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), guaranteeTime)
+	defer cancel()
+	run.Manifest.Claim = history.Claim{Guarantees: []string{name}}
+	found := guarantees.Judge(ctx, guarantees.Trial{
+		Run: &run, Model: result.Model, Linearizable: guarantees.Unknown, MemoryBytes: guaranteeMemory,
+		Tell: func(string, *history.Operation) string { return "" },
+	})
+	return found[0].Verdict == guarantees.Holds
+}
+
+// Strongest returns the strongest guarantees that all runs kept, given what [Held] returned for each.
+func Strongest(runs [][]string) []string {
+	if len(runs) == 0 {
+		return nil
+	}
+	common := xslices.Filter(runs[0], func(name string) bool {
+		return !slices.ContainsFunc(runs, func(held []string) bool { return !slices.Contains(held, name) })
+	})
+	return xslices.Filter(common, func(name string) bool {
+		return !slices.ContainsFunc(common, func(other string) bool { return other != name && slices.Contains(supersedes[other], name) })
+	})
+}

@@ -1,0 +1,235 @@
+package measure
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/account"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
+)
+
+// A Loss describes the acknowledged updates that a fault destroyed.
+type Loss struct {
+	// Known is false if the history does not show what this fault lost.
+	Known bool
+	// Proven counts the updates that are certainly lost. Discarded adds the others in Spans, whose keys were
+	// written again before a read could prove the loss.
+	Proven, Discarded int
+	// Spans are the times from which a side kept no update. Scattered losses, such as conflicts, have none.
+	Spans []Span
+	// At has the times at which the proven ones were acknowledged.
+	At []time.Duration
+}
+
+// Length returns how much time's worth of updates was lost.
+func (l Loss) Length() time.Duration { return xslices.Sum(l.Spans, Span.Length) }
+
+type updateSet = map[*account.Update]bool
+
+// A ledger assigns each lost update to one fault.
+type ledger struct {
+	*data
+	lost     updateSet // certainly
+	kept     updateSet // seen by a final read, or dequeued
+	assigned updateSet
+}
+
+// attributeLosses sets the loss of each fault, and returns that of the run.
+func (d *data) attributeLosses(faults []Fault, result checker.Result) Loss {
+	l := ledger{data: d, lost: updateSet{}, kept: updateSet{}, assigned: updateSet{}}
+	readBack, anonymous := l.compareFinalReads(result)
+	if !readBack || anonymous {
+		n := result.LostCommits.Certain
+		return Loss{Known: n > 0, Proven: n, Discarded: n}
+	}
+	for i := range faults {
+		faults[i].Loss.Known = true
+	}
+	if len(l.lost) == 0 {
+		return Loss{Known: true}
+	}
+	l.assignWipes(faults)
+	for i := range faults {
+		room := Span{0, history.Never}
+		if i > 0 {
+			room.From = faults[i-1].To
+		}
+		if i+1 < len(faults) {
+			room.To = faults[i+1].From
+		}
+		if faults[i].Role != cases.Mixed && faults[i].Loss.Known {
+			l.assignFailover(&faults[i], room)
+		}
+	}
+	total := Loss{Known: true}
+	for _, u := range xslices.Filter(d.acknowledged, l.isLost) {
+		if f := nearest(faults, u.Complete); f != nil {
+			l.assign(&f.Loss, u)
+		} else {
+			l.assign(&total, u)
+		}
+	}
+	for _, f := range faults {
+		total.Proven += f.Loss.Proven
+		total.Discarded += f.Loss.Discarded
+		total.At = append(total.At, f.Loss.At...)
+	}
+	return total
+}
+
+func (l *ledger) isLost(u *account.Update) bool { return l.lost[u] }
+
+// compareFinalReads finds the lost and the kept updates. Anonymous means that some are lost, but it is unknown which.
+func (l *ledger) compareFinalReads(result checker.Result) (readBack, anonymous bool) {
+	for _, object := range l.objects {
+		final := xslices.Filter(object.Reads, func(read *account.Read) bool { return read.Op.Invoke >= l.final && !read.Partial })
+		if len(final) == 0 {
+			continue
+		}
+		readBack = true
+		if result.Verdict != checker.Invalid {
+			break
+		}
+		lost := account.Compare(final, l.final).Lost
+		anonymous = anonymous || lost.Count > 0 && lost.Count < len(lost.Updates)
+		for _, u := range lost.Updates[:min(lost.Count, len(lost.Updates))] {
+			l.lost[u] = true
+		}
+		if object.Shape == account.Queue {
+			final = object.Reads
+		}
+		for _, u := range xslices.FlatMap(final, l.sources) {
+			l.kept[u] = true
+		}
+	}
+	for _, named := range result.Lost {
+		for _, u := range l.acknowledgedIn(Span{named.At, named.At + 1}) {
+			if named.Certain && u.Op.Process == named.Process && u.Value == named.Value {
+				l.lost[u] = true
+			}
+		}
+	}
+	return readBack, anonymous || len(l.lost) == 0 && result.LostCommits.Certain > 0
+}
+
+func (l *ledger) assign(to *Loss, u *account.Update) {
+	if l.assigned[u] {
+		return
+	}
+	l.assigned[u] = true
+	to.Discarded++
+	if l.lost[u] {
+		to.Proven++
+		to.At = append(to.At, u.Complete)
+	}
+}
+
+// assignSpan assigns consecutive updates, of which none was kept.
+func (l *ledger) assignSpan(to *Loss, updates []*account.Update) {
+	updates = xslices.Filter(updates, func(u *account.Update) bool { return !l.assigned[u] })
+	for _, u := range updates {
+		l.assign(to, u)
+	}
+	if len(updates) > 1 {
+		to.Spans = append(to.Spans, Span{updates[0].Complete, updates[len(updates)-1].Complete})
+	}
+}
+
+// assignWipes finds the faults that destroyed everything since before the previous fault, as the restart of a store
+// without a disk does. What the faults in between lost is then unknown.
+func (l *ledger) assignWipes(faults []Fault) {
+	for i := len(faults) - 1; i > 0; i-- {
+		f := &faults[i]
+		if !f.Loss.Known || f.Role != cases.Mixed && !f.Event.Of().Ends {
+			continue
+		}
+		wiped := suffix(l.acknowledgedIn(Span{0, f.From}), l.kept, l.isLost)
+		if len(wiped) == 0 || wiped[0].Complete >= faults[i-1].From {
+			continue
+		}
+		l.assignSpan(&f.Loss, wiped)
+		for j := i - 1; j >= 0 && faults[j].To > wiped[0].Complete; j-- {
+			faults[j].Loss.Known = false
+		}
+	}
+}
+
+// suffix returns the updates after the last survivor, from the first one that is missing.
+func suffix(updates []*account.Update, survived updateSet, missing func(*account.Update) bool) []*account.Update {
+	first := len(updates)
+	for i := len(updates) - 1; i >= 0 && !survived[updates[i]]; i-- {
+		if missing(updates[i]) {
+			first = i
+		}
+	}
+	return updates[first:]
+}
+
+// assignFailover assigns what the losing side had not replicated before the fault, and what it acknowledged until it
+// rejoined. Room is the time between the neighboring faults.
+func (l *ledger) assignFailover(f *Fault, room Span) {
+	onMajority := func(o *history.Operation) bool { return slices.Contains(f.Majority.Nodes, o.Server()) }
+	lostDuring := xslices.Filter(l.acknowledgedIn(f.Span), l.isLost)
+	majorityLost := 2*xslices.Count(lostDuring, func(u *account.Update) bool { return onMajority(u.Op) }) > len(lostDuring)
+	loses := func(o *history.Operation) bool { return onMajority(o) == (majorityLost && f.parts != nil) }
+
+	failover := f.Majority.During[serving.Updates].Longest()
+	failedOver := failover.Length() >= Noticeable && failover.To < f.To
+	survived, missed := maps.Clone(l.kept), updateSet{}
+	after := Span{f.From, room.To}
+	for _, read := range l.sampleReads(func(read *account.Read) bool { return after.contains(read.Op.Invoke) && !loses(read.Op) }) {
+		for _, u := range l.sources(read) {
+			survived[u] = !l.lost[u]
+		}
+		if failedOver && showsGaps(read) {
+			for _, u := range read.Lacks(f.From).Updates {
+				missed[u] = true
+			}
+		}
+	}
+	if failedOver || f.Event.Of().Ends {
+		before := l.acknowledgedIn(Span{room.From, f.From})
+		l.assignSpan(&f.Loss, suffix(before, survived, func(u *account.Update) bool { return l.lost[u] || missed[u] }))
+	}
+
+	own := xslices.Filter(l.acknowledgedIn(after), func(u *account.Update) bool { return loses(u.Op) })
+	if i := slices.IndexFunc(own, func(u *account.Update) bool { return survived[u] }); i >= 0 {
+		if own[i].Complete < f.To { // the sides were merged
+			return
+		}
+		own = own[:i]
+	}
+	if slices.ContainsFunc(own, l.isLost) {
+		l.assignSpan(&f.Loss, l.untilRejoined(own, f.To))
+	}
+}
+
+// untilRejoined cuts off the updates that follow a pause after the last proven loss, once the fault is healed.
+func (l *ledger) untilRejoined(updates []*account.Update, healed time.Duration) []*account.Update {
+	const pauseFactor = 10
+	end := len(updates)
+	usual := (updates[end-1].Complete - updates[0].Complete) / time.Duration(end)
+	for i := end - 1; i > 0 && !l.lost[updates[i]] && updates[i].Complete > healed; i-- {
+		if updates[i].Complete-updates[i-1].Complete > pauseFactor*usual {
+			end = i
+		}
+	}
+	return updates[:end]
+}
+
+// nearest returns the fault that is closest to a time, or nil if none is closer than its own length.
+func nearest(faults []Fault, t time.Duration) (found *Fault) {
+	least := history.Never
+	for i := range faults {
+		f := &faults[i]
+		if distance := max(f.From-t, t-f.To); distance < min(least, f.Length()) {
+			found, least = f, distance
+		}
+	}
+	return found
+}

@@ -1,0 +1,109 @@
+package measure
+
+import (
+	"slices"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/account"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
+)
+
+// The reasons for which a case is undecided. They have no times or nodes, so that those of several faults are equal.
+const (
+	NoFailover = "no failover happened during the fault; lengthen the faults, or declare NoFailover " +
+		"(no_failover in a target file) if none is expected"
+	NoClients   = "no client tried to write on the majority side; add clients or shorten their timeout"
+	Crossed     = "clients reached the other side of the partition; make each client connect only to the node that it is given"
+	Unrecovered = "the system had not recovered from the previous fault; lengthen the interval between faults"
+)
+
+// missingFailover returns a reason if the majority needed a failover and the fault ended before one was seen.
+func (f *Fault) missingFailover(run *history.Run, r *requests) string {
+	family := f.Event.Of()
+	if run.Manifest.NoFailover || !f.Quorum || !family.Cuts && !family.Away || len(r[serving.Updates]) == 0 {
+		return ""
+	}
+	writes := f.Majority.During[serving.Updates]
+	switch {
+	case !writes.Measured() && f.Role == cases.Leader:
+		return NoClients
+	case writes.endsDown(0.25):
+		return NoFailover
+	case writes.Longest().Length() < Noticeable && f.keptLeader(run):
+		return NoFailover
+	}
+	return ""
+}
+
+// keptLeader reports whether the fault hit the leader, and the system named no other one until the end.
+func (f *Fault) keptLeader(run *history.Run) bool {
+	leader := f.Event.TakesLeader()
+	named := xslices.FilterMap(run.Events, func(e history.Event) (string, bool) {
+		return e.Leader, e.Fault == f.Event.Fault && e.Leader != "" && (e.Type == history.Failover || e.Type == history.Heal)
+	})
+	return slices.Equal(slices.Compact(named), []string{leader})
+}
+
+// crossed returns a reason if a client got an answer or data from the other side.
+func (f *Fault) crossed(run *history.Run, d *data) string {
+	if f.parts == nil {
+		return ""
+	}
+	for o := range run.History.Each() {
+		if f.covers(o) && o.Answered() && f.separates(o.Node, o.ServedBy) {
+			return Crossed
+		}
+	}
+	for _, object := range d.objects {
+		for _, read := range object.Reads {
+			if f.covers(read.Op) && f.showsOtherSide(read, d) {
+				return Crossed
+			}
+		}
+	}
+	return ""
+}
+
+func (f *Fault) covers(o *history.Operation) bool { return f.From < o.Invoke && o.Complete < f.To }
+
+// showsOtherSide reports whether a read returned data that was written on another side after the cut.
+func (f *Fault) showsOtherSide(read *account.Read, d *data) bool {
+	foreign := func(u *account.Update) bool { return u.Invoke > f.From && f.separates(read.Op.Node, u.Op.Node) }
+	if !read.Object.OnlyGrows() || len(read.Values) != 1 {
+		return slices.ContainsFunc(d.sources(read), foreign)
+	}
+	var reachable, all int64
+	for _, u := range read.Object.Updates {
+		if u.Invoke > read.Op.Complete {
+			break
+		}
+		all += u.Value
+		if !foreign(u) {
+			reachable += u.Value
+		}
+	}
+	return reachable < read.Values[0] && read.Values[0] <= all
+}
+
+// unrecovered returns a reason if the cluster, or one of its nodes, was still down at the end of a rest.
+func (r *requests) unrecovered(run *history.Run, rest Span) string {
+	nodes := run.Members(rest.To)
+	warmUp := Span{0, run.PhaseBegins(history.Faults)}
+	for _, class := range serving.Classes {
+		if r.service(class, nodes, rest).endsDown(0.5) && r.service(class, nodes, warmUp).Up() > 0 {
+			return Unrecovered
+		}
+	}
+	anySilent := func(span Span) bool {
+		return slices.ContainsFunc(nodes, func(node string) bool {
+			asked := append(r.of(serving.Reads, []string{node}, span), r.of(serving.Updates, []string{node}, span)...)
+			return len(asked) >= neighbors && !slices.ContainsFunc(asked, func(q request) bool { return q.served })
+		})
+	}
+	if !run.Manifest.LeaderOnly && anySilent(rest) && !anySilent(warmUp) { // else silence may be a node's role
+		return Unrecovered
+	}
+	return ""
+}
