@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
@@ -178,7 +179,7 @@ const (
 )
 
 // try runs the script in virtual time. It returns the run without its history, and how many writes the store discarded.
-func (s script) try(t *testing.T, workload workloads.Register) (entry view.Entry, discarded int) {
+func (s script) try(t *testing.T) (entry view.Entry, discarded int) {
 	t.Helper()
 	s.family = cmp.Or(s.family, "partition")
 	system := &store{script: s, writes: map[string][]write{}}
@@ -186,7 +187,7 @@ func (s script) try(t *testing.T, workload workloads.Register) (entry view.Entry
 		<-ctx.Done()
 		return nil
 	}
-	run, result, err := harness.Run(t.Context(), harness.Trial{
+	run, _, err := harness.Run(t.Context(), harness.Trial{
 		Target: harness.Target{
 			Name: "store", LeaderOnly: s.leaderOnly, NoFailover: s.noFailover,
 			Claim:   history.Claim{CAP: "AP", Expect: []string{"stale read", "lost commit"}},
@@ -195,7 +196,7 @@ func (s script) try(t *testing.T, workload workloads.Register) (entry view.Entry
 				return client{system, node}, nil
 			},
 		},
-		World: sim.World(), Workload: workload, Nemesis: system, Nodes: 3, Concurrency: clients, Rate: 300, Timeout: timeout,
+		World: sim.World(), Workload: workloads.Register{}, Nemesis: system, Nodes: 3, Concurrency: clients, Rate: 300, Timeout: timeout,
 		Quiet: 2 * time.Second, Duration: time.Second + faultLength + rest, Recovery: time.Second, Seed: 1, Dir: filepath.Join(t.TempDir(), "run"),
 	})
 	if err != nil {
@@ -204,6 +205,9 @@ func (s script) try(t *testing.T, workload workloads.Register) (entry view.Entry
 	for _, writes := range system.writes {
 		discarded += xslices.Count(writes, system.discarded)
 	}
+	// The nodes share memory, so the world saw no traffic that the fault could have cut.
+	run.Events = slices.DeleteFunc(run.Events, func(e history.Event) bool { return e.Type == history.Coverage })
+	result := checker.Check(t.Context(), run, checker.Register, checker.Options{})
 	run.History = history.History{}
 	return view.Entry{Run: run, Result: result}, discarded
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/reports/internal/measure"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
-	"github.com/rashomon-io/rashomon/workloads"
 )
 
 func compare(runs ...view.Entry) Comparison { return New("", []Tried{{Runs: runs}}) }
@@ -61,8 +60,8 @@ func TestFiguresMatchTheScript(t *testing.T) {
 		for _, s.failure = range []string{refuses, hangs, queues} {
 			for _, s.leaderOnly = range []bool{false, true} {
 				t.Run(fmt.Sprintf("%s,%s,leaderOnly=%t", name, s.failure, s.leaderOnly), func(t *testing.T) {
-					if s.failure != hangs || s.leaderOnly {
-						testtier.Full(t, "30 more simulated trials")
+					if s.failure != hangs || s.leaderOnly || name != "steps down" {
+						testtier.Full(t, "35 more simulated trials")
 					}
 					s.checkFigures(t)
 				})
@@ -72,14 +71,15 @@ func TestFiguresMatchTheScript(t *testing.T) {
 }
 
 func (s script) checkFigures(t *testing.T) {
-	entry, discarded := s.try(t, workloads.Register{})
+	entry, discarded := s.try(t)
 	system := compare(entry).Systems[0]
 	got, phase := system.Cases[0], system.Cases[1]
 	if got.Decided != 1 {
 		t.Fatalf("undecided: %q", got.Undecided)
 	}
 	tolerance := faultLength / 50
-	if s.failure != refuses { // a blocked client sends one request per timeout
+	// A blocked client sends one request per timeout. Clients that the old leader serves try the others about as seldom.
+	if s.failure != refuses || s.leaderOnly && s.writesUntil > 0 {
 		tolerance = timeout
 	}
 	wantOutage := func(name string, u *Uptime, down, of time.Duration) {
@@ -111,7 +111,7 @@ func (s script) checkFigures(t *testing.T) {
 }
 
 func TestStaleCurveMatchesTheLag(t *testing.T) {
-	entry, _ := script{lag: 65 * ms, failure: refuses}.try(t, workloads.Register{})
+	entry, _ := script{lag: 65 * ms, failure: refuses}.try(t)
 	curve := compare(entry).Systems[0].calm
 	for i := 3; i < 11; i++ {
 		want := 0.0
@@ -126,9 +126,8 @@ func TestStaleCurveMatchesTheLag(t *testing.T) {
 
 func TestScreenOfScripts(t *testing.T) {
 	for name, test := range map[string]struct {
-		script   script
-		workload workloads.Register
-		want     []string
+		script script
+		want   []string
 	}{
 		"consensus": {script: scripts["consensus"], want: []string{
 			"store stopped reads and writes on the minority side", "store after 1.6 s after 1.6 s no no 1.6 s 1.6 s none",
@@ -136,7 +135,6 @@ func TestScreenOfScripts(t *testing.T) {
 			"follower cut off, leader killed (not among the faults)",
 		}},
 		"local reads": {script: scripts["local reads"], want: []string{"served reads but stopped writes", "linearizable writes"}},
-		"no reads":    {scripts["consensus"], workloads.Register{ReadPercent: -1}, []string{"store – after 1.6 s – no – 1.6 s none"}},
 		"no failover": {script: script{writesFrom: forever}, want: []string{
 			"store showed no violations", "store undecided: no failover", "but not tested with leader cut off",
 		}},
@@ -146,8 +144,11 @@ func TestScreenOfScripts(t *testing.T) {
 		"unknown leader": {script: script{writesFrom: failover, anonymous: true}, want: []string{"the leader of store is unknown"}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "no failover" {
+				testtier.Full(t, "a simulated trial for each script")
+			}
 			test.script.failure = refuses
-			entry, _ := test.script.try(t, test.workload)
+			entry, _ := test.script.try(t)
 			wantText(t, compare(entry), test.want...)
 		})
 	}
@@ -156,7 +157,7 @@ func TestScreenOfScripts(t *testing.T) {
 func TestScreenOfSchedules(t *testing.T) {
 	s := scripts["consensus"]
 	s.failure = refuses
-	entry, _ := s.try(t, workloads.Register{})
+	entry, _ := s.try(t)
 	cut := xslices.Find(entry.Run.Events, func(e history.Event) bool { return e.Type == history.Inject })
 	changed := func(change func(*history.Event), more ...history.Event) view.Entry {
 		run := *entry.Run
@@ -199,5 +200,29 @@ func TestScreenOfSchedules(t *testing.T) {
 	wantText(t, c, "FAIL: store", "broke its claim in the run that measured its timing")
 	if got := c.Systems[0]; len(c.Schedules) != 1 || len(got.Cases) != 2 || got.During.Of != entry.Result.Statistics.During.Operations {
 		t.Errorf("the measurement counts for the figures: %s", screen(t, c))
+	}
+}
+
+func TestScreenOfOperations(t *testing.T) {
+	s := scripts["consensus"]
+	s.failure = refuses
+	entry, _ := s.try(t)
+	for want, change := range map[string]func(*history.Operation){
+		"store – after 1.6 s – no – 1.6 s unknown": func(o *history.Operation) { o.Kind = "custom" },
+		"undecided: clients reached":               func(o *history.Operation) { o.ServedBy = "n1" },
+		"store after 1.6 s after 1.6 s no no": func(o *history.Operation) {
+			if o.Kind == history.Write && !o.Answered() && o.Input.At(0)%2 == 0 {
+				o.Kind, o.Error = history.CompareAndSet, "" // a mismatch
+			}
+		},
+	} {
+		run, err := withHistory(entry.Run)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i := range run.History.Operations {
+			change(&run.History.Operations[i])
+		}
+		wantText(t, compare(view.Entry{Run: run, Result: entry.Result}), want)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
@@ -42,8 +43,9 @@ type ledger struct {
 // attributeLosses sets the loss of each fault, and returns that of the run.
 func (d *data) attributeLosses(faults []Fault, result checker.Result) Loss {
 	l := ledger{data: d, lost: updateSet{}, kept: updateSet{}, assigned: updateSet{}}
-	readBack, anonymous := l.compareFinalReads(result)
-	if !readBack || anonymous {
+	complete := l.findLost(result)
+	readBack := l.findKept()
+	if !readBack || !complete || len(l.lost) == 0 && result.KeysUnknown > 0 {
 		n := result.LostCommits.Certain
 		return Loss{Known: n > 0, Proven: n, Discarded: n}
 	}
@@ -84,37 +86,36 @@ func (d *data) attributeLosses(faults []Fault, result checker.Result) Loss {
 
 func (l *ledger) isLost(u *account.Update) bool { return l.lost[u] }
 
-// compareFinalReads finds the lost and the kept updates. Anonymous means that some are lost, but it is unknown which.
-func (l *ledger) compareFinalReads(result checker.Result) (readBack, anonymous bool) {
+// findKept reports whether there are final reads.
+func (l *ledger) findKept() (readBack bool) {
 	for _, object := range l.objects {
-		final := xslices.Filter(object.Reads, func(read *account.Read) bool { return read.Op.Invoke >= l.final && !read.Partial })
-		if len(final) == 0 {
-			continue
-		}
-		readBack = true
-		if result.Verdict != checker.Invalid {
-			break
-		}
-		lost := account.Compare(final, l.final).Lost
-		anonymous = anonymous || lost.Count > 0 && lost.Count < len(lost.Updates)
-		for _, u := range lost.Updates[:min(lost.Count, len(lost.Updates))] {
-			l.lost[u] = true
-		}
-		if object.Shape == account.Queue {
-			final = object.Reads
-		}
-		for _, u := range xslices.FlatMap(final, l.sources) {
-			l.kept[u] = true
-		}
-	}
-	for _, named := range result.Lost {
-		for _, u := range l.acknowledgedIn(Span{named.At, named.At + 1}) {
-			if named.Certain && u.Op.Process == named.Process && u.Value == named.Value {
-				l.lost[u] = true
+		for _, read := range object.Reads {
+			final := read.Op.Invoke >= l.final
+			readBack = readBack || final
+			if !final && object.Shape != account.Queue {
+				continue
+			}
+			for _, u := range l.sources(read) {
+				l.kept[u] = !l.lost[u]
 			}
 		}
 	}
-	return readBack, anonymous || len(l.lost) == 0 && result.LostCommits.Certain > 0
+	return readBack
+}
+
+// findLost reports whether the result identifies all the updates that it counts as lost.
+func (l *ledger) findLost(result checker.Result) (complete bool) {
+	times := result.LostAt
+	if times == nil { // as in results of earlier releases
+		times = xslices.FilterMap(result.Lost, func(loss counts.Loss) (time.Duration, bool) { return loss.At, loss.Certain })
+	}
+	for _, at := range times {
+		candidates := l.acknowledgedIn(Span{at, at + 1})
+		if u := xslices.Find(candidates, func(u *account.Update) bool { return !l.lost[u] }); u != nil {
+			l.lost[u] = true
+		}
+	}
+	return len(times) >= result.LostCommits.Certain
 }
 
 func (l *ledger) assign(to *Loss, u *account.Update) {
