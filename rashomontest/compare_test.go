@@ -33,7 +33,7 @@ func TestComparePassesSystemsThatKeepTheirClaims(t *testing.T) {
 		t.Fatal(r.failures.String())
 	}
 	t.Log(r.logs.String())
-	wantMatches(t, r.logs.String(), `system +system #1 +system #2`, `PASS: system #2 (kept|stopped|answered) `, `verdict +PASS × 2 +PASS × 2`, `seed 4: \d+ faults, same schedule`)
+	wantMatches(t, r.logs.String(), `PASS: system #1 `, `PASS: system #2 `, `whole faults phase\s+system #\d +\d`, `timing +2 runs, `)
 	runs, _ := filepath.Glob(filepath.Join(filepath.Dir(report(t, r.logs.String())), "system-*"))
 	if len(runs) != 4 {
 		t.Errorf("runs: %q, want 4", runs)

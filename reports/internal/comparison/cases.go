@@ -122,6 +122,7 @@ func (s *System) measureRuns(runs []view.Cleaned) {
 		for _, f := range append(figures.Faults, figures.Phase) {
 			s.addFault(f)
 		}
+		s.unclassified = s.unclassified || figures.Unclassified
 		s.calm.Add(figures.Calm)
 		s.faulty.Add(figures.Faulty)
 	}

@@ -118,6 +118,7 @@ type System struct {
 	P99During       Mean `json:"latency_seconds_p99_during"`
 
 	calm, faulty measure.StaleCurve
+	unclassified bool     // as in measure.Figures
 	timing       []string // at most one line
 
 	shown view.Cleaned // the run that a page shows: the first invalid one, else the first

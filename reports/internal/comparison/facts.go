@@ -34,7 +34,8 @@ func (c Comparison) facts() []view.Fact {
 // shared returns each line once, with the names of its systems unless it applies to all.
 func (c Comparison) shared(linesOf func(System) []string) []string {
 	ran := xslices.Filter(c.Systems, func(s System) bool { return len(s.Runs) > 0 })
-	return xslices.Map(xslices.Distinct(xslices.FlatMap(ran, linesOf)), func(line string) string {
+	const most = 10
+	return view.Lines(xslices.Distinct(xslices.FlatMap(ran, linesOf)), most, "… and %s in "+File, "more line", func(line string) string {
 		names := xslices.FilterMap(ran, func(s System) (string, bool) { return s.Name, slices.Contains(linesOf(s), line) })
 		if len(names) == len(ran) {
 			return line
@@ -61,6 +62,9 @@ func (s System) keptInWords() string {
 
 func (c Comparison) notes() []string {
 	notes := xslices.FlatMap(c.Systems, System.leaderNote)
+	if slices.ContainsFunc(c.Systems, func(s System) bool { return s.unclassified }) {
+		notes = append(notes, "the workload does not say which of its operations only read, so they all count as writes")
+	}
 	all := xslices.FlatMap(c.Systems, func(s System) []Case { return s.Cases })
 	if slices.ContainsFunc(all, func(one Case) bool { return one.Lost.Possible > one.Lost.Certain }) {
 		notes = append(notes, "lost writes range from those proven lost to all that were discarded with them")
@@ -178,9 +182,6 @@ func (s System) missingCases(runs []view.Cleaned) []string {
 	done := xslices.Set(s.Cases, func(c Case) caseKey { return caseKey{role: c.Role, family: c.Family} })
 	titles := map[string][]string{}
 	add := func(key caseKey, reason string) {
-		if !key.single() {
-			key.family = ""
-		}
 		if !done[key] {
 			done[key] = true
 			titles[reason] = append(titles[reason], key.title())
@@ -188,8 +189,12 @@ func (s System) missingCases(runs []view.Cleaned) []string {
 	}
 	for _, entry := range runs {
 		for _, e := range entry.Run.Events {
-			if (e.Type == history.Skip || e.Type == history.Trouble) && e.Case != "" && e.Case != cases.Search {
-				add(caseKey{role: e.Case, family: e.Family}, e.Reason)
+			key := caseKey{role: measure.RoleOf(e), family: e.Family}
+			switch {
+			case e.Type == history.Inject && key.single():
+				add(key, "other faults overlapped")
+			case (e.Type == history.Skip || e.Type == history.Trouble) && e.Case != "" && key.single():
+				add(key, e.Reason)
 			}
 		}
 	}

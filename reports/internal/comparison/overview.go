@@ -101,6 +101,9 @@ func (s System) reservation() string {
 
 // availabilityClause describes the minority side in the first decided partition, or else the faults phase.
 func (s System) availabilityClause() []string {
+	if s.unclassified {
+		return nil
+	}
 	parted := xslices.Filter(s.Cases, func(c Case) bool { return c.MinorityReads != nil || c.MinorityWrites != nil })
 	if len(parted) > 0 {
 		first := parted[0]
@@ -153,13 +156,18 @@ func (u *Uptime) verb() string {
 }
 
 func (s System) anomalyClauses() (clauses []string) {
-	add := func(verb string, share Share, of string) {
-		if share.Count > 0 && share.Of > 0 {
-			clauses = append(clauses, verb+" "+percent(share)+" of "+of)
-		}
+	lossy := xslices.Find(s.Cases, func(c Case) bool { return c.Lost.Certain > 0 && c.Role != wholePhase })
+	switch {
+	case lossy.LostSeconds.Mean > 0 && !lossy.NoLeader:
+		clauses = append(clauses, "lost "+lossy.lostTime()+" of writes ("+lossy.key().title()+")")
+	case lossy.Role == cases.Mixed:
+		clauses = append(clauses, "lost writes under mixed faults")
+	case lossy.Lost.Certain > 0 || s.LostCommits.Count > 0:
+		clauses = append(clauses, "lost writes")
 	}
-	add("lost", s.LostCommits, "writes")
-	add("returned stale data in", s.StaleReads, "reads")
+	if s.StaleReads.Count > 0 {
+		clauses = append(clauses, "returned stale data")
+	}
 	return clauses
 }
 

@@ -91,6 +91,9 @@ func (s *Schedule) add(entry view.Cleaned, system, systems int) {
 		}
 		leads = leads && !e.NoLeader
 		planned := plan{e.Planned, e.Family, e.Shape, e.Mode, e.Processes, e.Condition, e.Clock}
+		if e.Case != "" && e.Case != cases.Mixed { // the shape of a case depends on whether the leader is known
+			planned.shape = ""
+		}
 		i, found := slices.BinarySearchFunc(s.Faults, e.Fault, func(f ScheduledFault, number int) int { return cmp.Compare(f.Number, number) })
 		if !found {
 			s.Faults = slices.Insert(s.Faults, i, ScheduledFault{Number: e.Fault, At: e.Planned, Became: slices.Repeat([]string{view.Unmeasured}, systems), plan: planned})

@@ -151,9 +151,13 @@ func (c Case) loss() view.Cell {
 	mean := func(sum int) string { return view.Count((sum + c.Lossy.Of - 1) / c.Lossy.Of) }
 	text := strings.Join(slices.Compact([]string{mean(c.Lost.Certain), mean(c.Lost.Possible)}), "–")
 	if c.LostSeconds.Mean > 0 {
-		text += " (" + brief(time.Duration(c.LostSeconds.Mean*float64(time.Second))) + ")"
+		text += " (" + c.lostTime() + ")"
 	}
 	return view.Cell{Text: text, Mood: bad}
+}
+
+func (c Case) lostTime() string {
+	return brief(time.Duration(c.LostSeconds.Mean * float64(time.Second)))
 }
 
 // brief formats a time with no more digits than the requests can resolve.

@@ -36,7 +36,7 @@ type Fault struct {
 
 // faultsOf returns the run's faults in order. They do not overlap.
 func faultsOf(run *history.Run, phase Span) (faults []Fault) {
-	for _, f := range injected(run, phase) {
+	for _, f := range foreground(injected(run, phase)) {
 		for len(faults) > 0 {
 			last := faults[len(faults)-1]
 			series := last.Role == cases.Mixed && f.Role == cases.Mixed
@@ -63,6 +63,16 @@ func faultsOf(run *history.Run, phase Span) (faults []Fault) {
 		f.divide(run, sides)
 	}
 	return faults
+}
+
+// foreground leaves out the faults that overlap a single fault without changing its sides, such as constant latency.
+func foreground(faults []Fault) []Fault {
+	return xslices.Filter(faults, func(f Fault) bool {
+		if family := f.Event.Of(); f.Role != cases.Mixed || family.Cuts || family.Away {
+			return true
+		}
+		return !slices.ContainsFunc(faults, func(other Fault) bool { return other.Role != cases.Mixed && other.From < f.To && f.From < other.To })
+	})
 }
 
 // injected leaves out the search for a leader, and clock faults that run in the background.

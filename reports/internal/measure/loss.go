@@ -37,15 +37,16 @@ type ledger struct {
 	*data
 	lost     updateSet // certainly
 	kept     updateSet // seen by a final read, or dequeued
+	wiped    updateSet // certainly lost too, but a later fault would have destroyed them anyway
 	assigned updateSet
 }
 
 // attributeLosses sets the loss of each fault, and returns that of the run.
 func (d *data) attributeLosses(faults []Fault, result checker.Result) Loss {
-	l := ledger{data: d, lost: updateSet{}, kept: updateSet{}, assigned: updateSet{}}
+	l := ledger{data: d, lost: updateSet{}, kept: updateSet{}, wiped: updateSet{}, assigned: updateSet{}}
 	complete := l.findLost(result)
 	readBack := l.findKept()
-	if !readBack || !complete || len(l.lost) == 0 && result.KeysUnknown > 0 {
+	if !readBack || !complete || len(l.lost) == 0 && result.KeysUnknown+result.LostCommits.Certain > 0 {
 		n := result.LostCommits.Certain
 		return Loss{Known: n > 0, Proven: n, Discarded: n}
 	}
@@ -55,7 +56,7 @@ func (d *data) attributeLosses(faults []Fault, result checker.Result) Loss {
 	if len(l.lost) == 0 {
 		return Loss{Known: true}
 	}
-	l.assignWipes(faults)
+	wipes := l.setWipesAside(faults)
 	for i := range faults {
 		room := Span{0, history.Never}
 		if i > 0 {
@@ -64,8 +65,11 @@ func (d *data) attributeLosses(faults []Fault, result checker.Result) Loss {
 		if i+1 < len(faults) {
 			room.To = faults[i+1].From
 		}
-		if faults[i].Role != cases.Mixed && faults[i].Loss.Known {
+		if faults[i].Role != cases.Mixed {
 			l.assignFailover(&faults[i], room)
+		}
+		if len(wipes[i]) > 0 {
+			l.assignWipe(&faults[i].Loss, wipes[i])
 		}
 	}
 	total := Loss{Known: true}
@@ -124,7 +128,7 @@ func (l *ledger) assign(to *Loss, u *account.Update) {
 	}
 	l.assigned[u] = true
 	to.Discarded++
-	if l.lost[u] {
+	if l.lost[u] || l.wiped[u] {
 		to.Proven++
 		to.At = append(to.At, u.Complete)
 	}
@@ -141,23 +145,33 @@ func (l *ledger) assignSpan(to *Loss, updates []*account.Update) {
 	}
 }
 
-// assignWipes finds the faults that destroyed everything since before the previous fault, as the restart of a store
-// without a disk does. What the faults in between lost is then unknown.
-func (l *ledger) assignWipes(faults []Fault) {
+// setWipesAside finds the faults that destroyed everything since before the previous fault, as the restart of a store
+// without a disk does, and returns their updates by the fault's index. The final reads then say nothing about the faults in between.
+func (l *ledger) setWipesAside(faults []Fault) map[int][]*account.Update {
+	wipes := map[int][]*account.Update{}
 	for i := len(faults) - 1; i > 0; i-- {
 		f := &faults[i]
-		if !f.Loss.Known || f.Role != cases.Mixed && !f.Event.Of().Ends {
+		if f.Role != cases.Mixed && !f.Event.Of().Ends {
 			continue
 		}
 		wiped := suffix(l.acknowledgedIn(Span{0, f.From}), l.kept, l.isLost)
 		if len(wiped) == 0 || wiped[0].Complete >= faults[i-1].From {
 			continue
 		}
-		l.assignSpan(&f.Loss, wiped)
-		for j := i - 1; j >= 0 && faults[j].To > wiped[0].Complete; j-- {
-			faults[j].Loss.Known = false
+		wipes[i] = wiped
+		for _, u := range wiped {
+			l.wiped[u] = l.lost[u]
+			delete(l.lost, u)
 		}
 	}
+	return wipes
+}
+
+// assignWipe assigns what the earlier faults have left of a wipe. That includes any lag before the fault.
+func (l *ledger) assignWipe(to *Loss, updates []*account.Update) {
+	last := updates[len(updates)-1].Complete
+	to.Spans = slices.DeleteFunc(to.Spans, func(s Span) bool { return s.To <= last })
+	l.assignSpan(to, updates)
 }
 
 // suffix returns the updates after the last survivor, from the first one that is missing.
@@ -205,8 +219,12 @@ func (l *ledger) assignFailover(f *Fault, room Span) {
 		}
 		own = own[:i]
 	}
-	if slices.ContainsFunc(own, l.isLost) {
+	unseen := slices.ContainsFunc(own, func(u *account.Update) bool { return l.wiped[u] && f.covers(u.Op) })
+	switch {
+	case slices.ContainsFunc(own, l.isLost), unseen && failedOver:
 		l.assignSpan(&f.Loss, l.untilRejoined(own, f.To))
+	case unseen: // the sides may have been merged before the wipe
+		f.Loss.Known = false
 	}
 }
 

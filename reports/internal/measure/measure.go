@@ -4,6 +4,7 @@ package measure
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -27,6 +28,8 @@ type Figures struct {
 	Phase Fault
 	// Calm is the curve of the warm-up, and Faulty that of the faults phase.
 	Calm, Faulty StaleCurve
+	// Unclassified means that the workload does not say of some operations whether they read or write.
+	Unclassified bool
 }
 
 // A Side is a group of nodes, and what their clients could do.
@@ -62,6 +65,9 @@ func Run(run *history.Run, result checker.Result) Figures {
 	figures.Phase.Loss = data.attributeLosses(figures.Faults, result)
 	figures.Calm = data.staleCurve(Span{0, phase.From})
 	figures.Faulty = data.staleCurve(phase)
+	figures.Unclassified = slices.ContainsFunc(run.History.Operations, func(o history.Operation) bool {
+		return run.Manifest.Kinds.Of(o.Kind) == history.Meaning{}
+	})
 	return figures
 }
 

@@ -12,11 +12,11 @@ import (
 
 // The reasons for which a case is undecided. They have no times or nodes, so that those of several faults are equal.
 const (
-	NoFailover = "no failover happened during the fault; lengthen the faults, or declare NoFailover " +
-		"(no_failover in a target file) if none is expected"
+	NoFailover = "no failover happened during the fault; raise --interval, --failover-timeout or go test's -timeout, or declare NoFailover " +
+		"(failover: false in a target file) if none is expected"
 	NoClients   = "no client tried to write on the majority side; add clients or shorten their timeout"
 	Crossed     = "clients reached the other side of the partition; make each client connect only to the node that it is given"
-	Unrecovered = "the system had not recovered from the previous fault; lengthen the interval between faults"
+	Unrecovered = "the system had not recovered from the previous fault; raise --interval, --failover-timeout or go test's -timeout"
 )
 
 // missingFailover returns a reason if the majority needed a failover and the fault ended before one was seen.
