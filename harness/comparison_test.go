@@ -225,6 +225,39 @@ func TestComparisonIsolatesEachNodeIfNoneLeads(t *testing.T) {
 	}
 }
 
+// The store elects so quickly that a cut of the search deposes its leader.
+func TestComparisonDoesNotAimAtALeaderThatItDeposed(t *testing.T) {
+	t.Parallel()
+	store := comparedStore{routing: forwarded, detection: 100 * time.Millisecond}
+	run := compareStores(t, time.Hour, store)[0].Run
+	played := playedCases(run)
+	if len(played) < 3 {
+		t.Fatalf("played only %v", played)
+	}
+	for _, c := range played {
+		if c.Case == cases.Leader && !c.NoLeader && c.firstWrite(run) < store.detection {
+			t.Errorf("%s hit the follower %v", c, c.Nodes)
+		}
+	}
+}
+
+func TestComparisonHasAReaderAtEachNode(t *testing.T) {
+	t.Parallel()
+	const workers = 9
+	store := comparedStore{routing: leaderless, adjust: func(trial *harness.Trial) { trial.Concurrency, trial.Target.NoFailover = workers, true }}
+	writers := map[cluster.Node][]int{}
+	for o := range compareStores(t, time.Hour, store)[0].Run.History.Each() {
+		if o.Kind == history.Write {
+			writers[o.Node] = xslices.Distinct(append(writers[o.Node], o.Process%workers))
+		}
+	}
+	for _, node := range cluster.Names(3) {
+		if len(writers[node]) != 2 {
+			t.Errorf("workers %v wrote at %s, want two of its three", writers[node], node)
+		}
+	}
+}
+
 func TestComparisonMeetsItsDeadline(t *testing.T) {
 	t.Parallel()
 	store := comparedStore{routing: forwarded, detection: 10 * time.Second, namesLeader: true}

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
@@ -49,9 +50,28 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 		if t.leavesKeysUnread() {
 			generator = except(w.unread.Skips, generator)
 		}
+		if i < t.readers() {
+			generator = except(func(o history.Operation) bool { return t.kinds().Of(o.Kind).Updates }, generator)
+		}
 		l.Generators = append(l.Generators, forLoad(throttled(l, variableRate(w.all[i].Rand, rate, without(t.Target.Lacks, generator)))))
 	}
 	return nil
+}
+
+// readers returns the number of workers that skip their updates. A comparison has one at each node, to see whether reads
+// work while updates hang. Those would block the worker and then end its session, which a system may be unable to replace.
+func (t *Trial) readers() int {
+	const leastPerNode = 3
+	schedule, ok := t.Nemesis.(interface {
+		Cases(nodes int) []time.Duration
+	})
+	if !ok || len(schedule.Cases(t.Nodes)) == 0 || t.Target.LeaderOnly || t.Concurrency < leastPerNode*len(t.layout.serving) {
+		return 0
+	}
+	if t.Workload.Name() != checker.Register.String() { // In other workloads, operations may depend on earlier updates.
+		return 0
+	}
+	return len(t.layout.serving)
 }
 
 // final returns the generator of a worker's final operations.

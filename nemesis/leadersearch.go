@@ -15,6 +15,8 @@ import (
 const (
 	// minStall is the least time without updates that counts as a stall. It is below the usual election timeouts.
 	minStall = 125 * time.Millisecond
+	// safeStall is exceeded only for a very slow system, because a longer cut would often cause an election.
+	safeStall = 350 * time.Millisecond
 	// stallUpdates is how many updates in a row a healthy cluster must manage in the time that counts as a stall.
 	stallUpdates = 8
 	// slowestUpdate limits the wait for each of those.
@@ -61,14 +63,19 @@ func (p *player) searchLeader(ctx context.Context) cluster.Node {
 	if !p.mayCut {
 		return ""
 	}
-	needed := p.stage.Cluster.Nodes()
-	for range 2 { // One stall may be chance.
-		needed = xslices.Filter(needed, func(node cluster.Node) bool { return ctx.Err() == nil && p.stallsWithout(ctx, node, stall) })
+	stall = min(stall, max(safeStall, stall/3))
+	needed := func(nodes []cluster.Node) []cluster.Node {
+		return xslices.Filter(nodes, func(node cluster.Node) bool { return ctx.Err() == nil && p.stallsWithout(ctx, node, stall) })
 	}
-	if len(needed) != 1 {
+	nodes := p.stage.Cluster.Nodes()
+	found := needed(needed(nodes)) // One stall may be chance.
+	if len(found) != 1 {
 		return ""
 	}
-	return needed[0]
+	if len(needed(needed(without(nodes, found)))) > 0 { // The search itself has deposed the leader.
+		return ""
+	}
+	return found[0]
 }
 
 // stallsWithout isolates a node until another one acknowledges an update, and reports whether none did within the limit.
