@@ -419,3 +419,22 @@ func TestComparisonSentences(t *testing.T) {
 		}
 	}
 }
+
+func TestPercentagesAreNotBroken(t *testing.T) {
+	var b bytes.Buffer
+	for indent := range 7 {
+		text := strings.Repeat("x", indent) + strings.Repeat(" 12.5 %", 40)
+		WriteTable(&b, []string{"share"}, [][]string{{text}})
+		view.WriteWrapped(&b, "", 0, text)
+	}
+	if got := strings.Count(b.String(), "12.5 %"); got != 7*2*40 {
+		t.Errorf("%d whole percentages in\n%s", got, &b)
+	}
+	b.Reset()
+	if err := compared(staleRaft()).Page(&b); err != nil {
+		t.Fatal(err)
+	}
+	if page := b.String(); strings.Contains(page, "0 %") || !strings.Contains(page, "100\u00a0%") {
+		t.Error("the page may break a line before a percent sign")
+	}
+}

@@ -39,7 +39,8 @@ var colours = map[string]color.Attribute{"good": color.FgGreen, "bad": color.FgR
 func WriteTable(w io.Writer, header []string, rows [][]string) {
 	const issue = 120 // columns
 	cell := cellWidth(live.Columns(w, issue), append([][]string{header}, rows...))
-	table := tablewriter.NewTable(w,
+	var text strings.Builder
+	table := tablewriter.NewTable(&text,
 		tablewriter.WithHeaderAutoFormat(tw.Off),
 		tablewriter.WithHeaderAutoWrap(tw.WrapNormal),
 		tablewriter.WithHeaderAlignment(tw.AlignLeft),
@@ -48,9 +49,15 @@ func WriteTable(w io.Writer, header []string, rows [][]string) {
 		tablewriter.WithHeaderMaxWidth(cell),
 	)
 	table.Header(header)
-	// Bulk and Render fail only where w does.
-	_ = table.Bulk(rows)
+	// The library breaks lines at no-break spaces too, so a blank that is no space stands in for them.
+	const spaced, joined = " %", "\u2800%"
+	join := func(row []string) []string {
+		return xslices.Map(row, func(cell string) string { return strings.ReplaceAll(cell, spaced, joined) })
+	}
+	// Bulk and Render fail only where their writer does.
+	_ = table.Bulk(xslices.Map(rows, join))
 	_ = table.Render()
+	fmt.Fprint(w, strings.ReplaceAll(text.String(), joined, spaced))
 }
 
 // cellWidth is the greatest width of a cell, with its padding, with which the rows take so many

@@ -54,8 +54,11 @@ func (s System) keptInWords() string {
 		return "none was shown to hold"
 	}
 	text := strings.Join(s.Kept, ", ")
+	if s.LostCommits.Count > 0 {
+		text += "; but writes were lost"
+	}
 	if undecided := s.undecidedCases(); len(undecided) > 0 {
-		text += "; but not tested with " + plural.And(undecided)
+		text += "; not tested with " + plural.And(undecided)
 	}
 	return text
 }
@@ -92,7 +95,10 @@ func (s System) leaderNote() []string {
 		return nil
 	}
 	doubtful := slices.ContainsFunc(faults, func(f measure.Fault) bool {
-		return f.Undecided != "" || !f.Majority.During[serving.Updates].Steady()
+		writes := f.Majority.During[serving.Updates]
+		course, _ := courseOf(writes)
+		hiccups := (course == irregular || course == interrupted) && writes.Up() >= writes.Length()*9/10
+		return f.Undecided != "" || course != always && !hiccups
 	})
 	if doubtful && !s.shown.Run.Manifest.NoFailover {
 		return []string{"the leader of " + s.Name + " is unknown, so nodes were hit in turn; name it with System.Leader, or leader in a target file"}
@@ -158,11 +164,14 @@ var decidingCases = []caseKey{
 // untested lists what the runs left out.
 func (s System) untested(runs []view.Cleaned) []string {
 	lines := s.missingCases(runs)
+	promises := xslices.FlatMap(runs, func(e view.Cleaned) []checker.Promise { return e.Result.Promises })
 	caveats := counts.Caveats(xslices.FlatMap(runs, func(e view.Cleaned) []counts.Caveat { return e.Result.Caveats }))
+	caveats = slices.DeleteFunc(caveats, func(c counts.Caveat) bool { // promises get lines of their own
+		return slices.ContainsFunc(promises, func(p checker.Promise) bool { return p.Name == c.Feature })
+	})
 	if len(caveats) > 0 {
 		lines = append(lines, caveats.String())
 	}
-	promises := xslices.FlatMap(runs, func(e view.Cleaned) []checker.Promise { return e.Result.Promises })
 	done := xslices.Set(xslices.Filter(promises, func(p checker.Promise) bool { return p.Status != checker.NotChecked }),
 		func(p checker.Promise) string { return p.Name })
 	for _, p := range promises {

@@ -64,16 +64,17 @@ const (
 	irregular course = iota
 	always
 	never
-	resumed // after an outage at the start
-	ceased  // until the end
+	resumed     // after an outage at the start
+	ceased      // until the end
+	interrupted // once, and later resumed
 )
 
-// courseOf also returns when the service resumed or ceased. It ignores 2 % of the time.
+// courseOf also returns when the service resumed or ceased, or for how long it was interrupted. It ignores 2 % of the time.
 func courseOf(s measure.Service) (course, time.Duration) {
 	slack := s.Length() / 50
 	outage := s.Longest()
 	switch {
-	case s.Steady() && outage.Length() < 2*measure.Noticeable:
+	case s.Measured() && s.Length()-s.Up() <= slack && outage.Length() < 2*measure.Noticeable:
 		return always, 0
 	case s.Up() <= min(slack, measure.Noticeable):
 		return never, 0
@@ -81,10 +82,10 @@ func courseOf(s measure.Service) (course, time.Duration) {
 		return irregular, 0
 	case outage.To == s.To:
 		return ceased, outage.From - s.From
-	case outage.From-s.From <= slack:
+	case outage.From-s.From <= min(slack, outage.Length()/4):
 		return resumed, outage.To - s.From
 	}
-	return irregular, 0
+	return interrupted, outage.Length()
 }
 
 // course returns the course that all faults took, and its mean time.
@@ -96,10 +97,15 @@ func (u *Uptime) course() (course, time.Duration) {
 		seen = append(seen, one)
 		mean += at / time.Duration(len(u.services))
 	}
-	if len(slices.Compact(seen)) != 1 {
-		return irregular, 0
+	slices.Sort(seen)
+	seen = slices.Compact(seen)
+	switch {
+	case len(seen) == 1:
+		return seen[0], mean
+	case slices.Equal(seen, []course{resumed, interrupted}):
+		return interrupted, mean
 	}
-	return seen[0], mean
+	return irregular, 0
 }
 
 // The moods of cells, which are classes in page.css.
@@ -120,6 +126,8 @@ func (u *Uptime) inWords() view.Cell {
 		return view.Cell{Text: "no", Mood: bad}
 	case resumed:
 		return view.Cell{Text: "after " + brief(at), Mood: partial}
+	case interrupted:
+		return view.Cell{Text: brief(at) + " gap", Mood: partial}
 	case ceased:
 		return view.Cell{Text: "first " + brief(at), Mood: partial}
 	}

@@ -45,6 +45,8 @@ type script struct {
 	lag time.Duration
 	// slow is added to the latency during the fault.
 	slow time.Duration
+	// wipes adds a mixed fault that destroys all data.
+	wipes bool
 	// leaks lets data cross the partition.
 	leaks                  bool
 	leaderOnly, noFailover bool
@@ -85,6 +87,16 @@ func (s *store) Play(_ context.Context, stage harness.Stage) error {
 	e.Type = history.Heal
 	stage.Record(e)
 	time.Sleep(rest)
+	if s.wipes {
+		e = history.Event{Type: history.Inject, Fault: 2, Family: "kill", Case: cases.Mixed, Nodes: stage.Cluster.Nodes()}
+		stage.Record(e)
+		s.mu.Lock()
+		clear(s.writes)
+		s.mu.Unlock()
+		time.Sleep(100 * ms)
+		e.Type = history.Heal
+		stage.Record(e)
+	}
 	return nil
 }
 

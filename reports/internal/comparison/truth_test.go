@@ -98,6 +98,9 @@ func (s script) checkFigures(t *testing.T) {
 	} else if got.MinorityReads != nil || got.MinorityWrites != nil {
 		t.Error("the clients of a killed node count as a side")
 	}
+	if s.failure != refuses && 0 < s.readsUntil && s.readsUntil < s.readsFrom {
+		tolerance *= 2 // the outage begins on one side and ends on the other, and both have blocked clients
+	}
 	for length, c := range map[time.Duration]Case{faultLength: got, time.Second + faultLength + rest: phase} {
 		wantOutage(c.Role+" reads", c.Reads, max(s.readsFrom-s.readsUntil, 0), length)
 		wantOutage(c.Role+" writes", c.Writes, max(s.writesFrom-s.writesUntil, 0), length)
@@ -134,9 +137,9 @@ func TestScreenOfScripts(t *testing.T) {
 			"guarantees store: linearizable timing 1 run, faults of 6.0 s, 300 requests/s, timeout 250 ms",
 			"follower cut off, leader killed (not among the faults)",
 		}},
-		"local reads": {script: scripts["local reads"], want: []string{"served reads but stopped writes", "linearizable writes"}},
+		"local reads": {script: scripts["local reads"], want: []string{"served reads but stopped writes", "last writer wins, converges timing"}},
 		"no failover": {script: script{writesFrom: forever}, want: []string{
-			"store showed no violations", "store undecided: no failover", "but not tested with leader cut off",
+			"store showed no violations", "store undecided: no failover", "linearizable; not tested with leader cut off",
 		}},
 		"none expected":  {script: script{writesFrom: forever, noFailover: true}, want: []string{"store yes no no no 0 s 6.0 s none"}},
 		"leak":           {script: script{readsUntil: forever, writesUntil: forever, leaks: true}, want: []string{"undecided: clients reached"}},
@@ -224,5 +227,23 @@ func TestScreenOfOperations(t *testing.T) {
 			change(&run.History.Operations[i])
 		}
 		wantText(t, compare(view.Entry{Run: run, Result: entry.Result}), want)
+	}
+}
+
+func TestWipeIsChargedToItsOwnFault(t *testing.T) {
+	testtier.Full(t, "two simulated trials")
+	for name, want := range map[string]time.Duration{"consensus": 0, "split brain": faultLength} {
+		s := scripts[name]
+		s.failure, s.wipes = refuses, true
+		entry, _ := s.try(t)
+		old := entry
+		old.Result.LostAt = nil // as in earlier releases
+		for _, c := range []Comparison{compare(entry), compare(old)} {
+			cut, mixed := c.Systems[0].Cases[0], c.Systems[0].Cases[1]
+			if math.Abs(cut.LostSeconds.Mean-want.Seconds()) > (want/50).Seconds() || cut.Lossy.Of != 1 ||
+				mixed.Role != cases.Mixed || cut.Lost.Certain+mixed.Lost.Certain != entry.Result.LostCommits.Certain {
+				t.Errorf("%s: want %v lost in the partition, and %v writes in all: %s", name, want, entry.Result.LostCommits, screen(t, c))
+			}
+		}
 	}
 }

@@ -53,7 +53,7 @@ func faultsOf(run *history.Run, phase Span) (faults []Fault) {
 	end := loadEnd(run)
 	for i := range faults {
 		f := &faults[i]
-		f.Context = Span{max(f.From-f.Length()/8, 0), min(f.To+f.Length()/2, end)}
+		f.Context = Span{max(f.From-f.Length()/8, 0), min(f.To+f.Length(), end)}
 		if i > 0 {
 			f.Context.From = max(f.Context.From, faults[i-1].To)
 		}

@@ -70,6 +70,9 @@ func holds(run history.Run, result checker.Result, name string) bool {
 	if i := slices.IndexFunc(result.Guarantees, func(g guarantees.Result) bool { return g.Guarantee == name }); i >= 0 {
 		return result.Guarantees[i].Verdict == guarantees.Holds
 	}
+	if name == history.LinearizableWrites && !ordersWrites(&run, result) {
+		return false
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), guaranteeTime)
 	defer cancel()
 	run.Manifest.Claim = history.Claim{Guarantees: []string{name}}
@@ -78,6 +81,12 @@ func holds(run history.Run, result checker.Result, name string) bool {
 		Tell: func(string, *history.Operation) string { return "" },
 	})
 	return found[0].Verdict == guarantees.Holds
+}
+
+// ordersWrites reports whether linearizable writes would mean anything. Blind writes are always linearizable, even if lost.
+func ordersWrites(run *history.Run, result checker.Result) bool {
+	swapped := func(o history.Operation) bool { return o.Kind == history.CompareAndSet && o.Outcome == history.OK }
+	return result.LostCommits.Certain == 0 && slices.ContainsFunc(run.History.Operations, swapped)
 }
 
 // Strongest returns the strongest guarantees that all runs kept, given what [Held] returned for each.

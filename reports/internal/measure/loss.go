@@ -30,6 +30,9 @@ type Loss struct {
 // Length returns how much time's worth of updates was lost.
 func (l Loss) Length() time.Duration { return xslices.Sum(l.Spans, Span.Length) }
 
+// maxLag is how long one side may miss all updates of the other, after a fault, before that shows two leaders.
+const maxLag = time.Second
+
 type updateSet = map[*account.Update]bool
 
 // A ledger assigns each lost update to one fault.
@@ -119,7 +122,23 @@ func (l *ledger) findLost(result checker.Result) (complete bool) {
 			l.lost[u] = true
 		}
 	}
-	return len(times) >= result.LostCommits.Certain
+	if result.LostAt == nil && len(times) < result.LostCommits.Certain {
+		l.compareFinalReads()
+	}
+	return max(len(times), len(l.lost)) >= result.LostCommits.Certain
+}
+
+// compareFinalReads adds losses that the capped list of an earlier release left out.
+func (l *ledger) compareFinalReads() {
+	for _, object := range l.objects {
+		final := xslices.Filter(object.Reads, func(read *account.Read) bool { return read.Op.Invoke >= l.final && showsGaps(read) })
+		if len(final) == 0 {
+			continue
+		}
+		for _, u := range account.Compare(final, l.final).Lost.Updates {
+			l.lost[u] = true
+		}
+	}
 }
 
 func (l *ledger) assign(to *Loss, u *account.Update) {
@@ -202,7 +221,7 @@ func (l *ledger) assignFailover(f *Fault, room Span) {
 			survived[u] = !l.lost[u]
 		}
 		if failedOver && showsGaps(read) {
-			for _, u := range read.Lacks(f.From).Updates {
+			for _, u := range read.Lacks(history.Never).Updates {
 				missed[u] = true
 			}
 		}
@@ -219,7 +238,9 @@ func (l *ledger) assignFailover(f *Fault, room Span) {
 		}
 		own = own[:i]
 	}
-	unseen := slices.ContainsFunc(own, func(u *account.Update) bool { return l.wiped[u] && f.covers(u.Op) })
+	unseen := slices.ContainsFunc(own, func(u *account.Update) bool {
+		return l.wiped[u] && (f.covers(u.Op) || missed[u] && u.Complete-own[0].Complete > maxLag)
+	})
 	switch {
 	case slices.ContainsFunc(own, l.isLost), unseen && failedOver:
 		l.assignSpan(&f.Loss, l.untilRejoined(own, f.To))

@@ -44,9 +44,6 @@ func (s Service) Longest() (longest Span) {
 	return longest
 }
 
-// Steady reports whether the side served nearly all the time.
-func (s Service) Steady() bool { return s.Measured() && s.Up() >= s.Length()-s.Length()/50 }
-
 // endsDown reports whether the longest outage lasted until the end, and took at least this share of the time.
 func (s Service) endsDown(share float64) bool {
 	outage := s.Longest()
@@ -128,7 +125,11 @@ func (r *requests) of(class serving.Class, nodes []string, span Span) []request 
 func (r *requests) measure(side *Side, during, around Span) {
 	for _, class := range serving.Classes {
 		side.During[class] = r.service(class, side.Nodes, during)
-		side.Around[class] = r.service(class, side.Nodes, around)
+		// Clients that follow a leader are on the other side only during the fault.
+		if asked := r.of(class, side.Nodes, around); len(asked) > 0 {
+			visited := Span{min(asked[0].From, during.From), max(asked[len(asked)-1].From, during.To)}
+			side.Around[class] = r.service(class, side.Nodes, visited)
+		}
 	}
 }
 

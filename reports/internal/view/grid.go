@@ -130,5 +130,10 @@ func padded(text string, width int) string {
 
 var beforePercent = regexp.MustCompile(`(\d) %`)
 
-// Unbroken joins each number to its percent sign with a no-break space.
-func Unbroken(text string) string { return beforePercent.ReplaceAllString(text, "$1\u00a0%") }
+// unbroken joins each number to its percent sign with a no-break space.
+func unbroken(text string) string { return beforePercent.ReplaceAllString(text, "$1\u00a0%") }
+
+// Joined returns the text with no-break spaces before its units of time.
+func (c Cell) Joined() string {
+	return strings.NewReplacer(" s", "\u00a0s", " ms", "\u00a0ms", " µs", "\u00a0µs").Replace(c.Text)
+}

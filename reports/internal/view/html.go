@@ -114,7 +114,7 @@ func (p Page) Render(w io.Writer) error {
 	if err := pageTemplate().Execute(&page, p); err != nil {
 		return err
 	}
-	_, err := io.WriteString(w, Unbroken(page.String()))
+	_, err := io.WriteString(w, unbroken(page.String()))
 	return err
 }
 
