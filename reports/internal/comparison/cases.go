@@ -45,6 +45,9 @@ type Case struct {
 	Lost counts.Bounds `json:"lost_writes"`
 	// LostSeconds is the time from which a side kept no write, as a mean over those faults.
 	LostSeconds Mean `json:"lost_seconds"`
+	// LongestRecovery is the longest time after a single fault until all nodes answered and no more writes were
+	// discarded. It is negative if a recovery was not seen.
+	LongestRecovery time.Duration `json:"longest_recovery_ns,omitempty"`
 
 	faults []measure.Fault // including the undecided ones
 }
@@ -195,6 +198,9 @@ func (c *Case) sum() {
 	c.Reads, c.Writes = uptime(anywhere, serving.Reads), uptime(anywhere, serving.Updates)
 	c.MajorityReads, c.MajorityWrites = uptime(majority, serving.Reads), uptime(majority, serving.Updates)
 	c.MinorityReads, c.MinorityWrites = uptime(minority, serving.Reads), uptime(minority, serving.Updates)
+	if c.Decided > 0 && c.key().single() {
+		c.LongestRecovery = longestRecovery(xslices.Map(decided, func(f measure.Fault) time.Duration { return f.Recovery }))
+	}
 	if c.Lossy.Of > 1 {
 		c.Lossy.Interval = new(Wilson(c.Lossy.Count, c.Lossy.Of))
 	}
@@ -204,6 +210,14 @@ func (c *Case) sum() {
 	if c.LostSeconds.Mean > 0 {
 		c.LostSeconds.Interval = meanInterval(lostSeconds)
 	}
+}
+
+// longestRecovery prefers a negative time, which stands for a recovery that was not seen.
+func longestRecovery(times []time.Duration) time.Duration {
+	if least := slices.Min(times); least < 0 {
+		return least
+	}
+	return slices.Max(times)
 }
 
 func uptime(sides []measure.Side, class serving.Class) *Uptime {

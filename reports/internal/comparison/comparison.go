@@ -118,8 +118,9 @@ type System struct {
 	P99During       Mean `json:"latency_seconds_p99_during"`
 
 	calm, faulty measure.StaleCurve
-	unclassified bool     // as in measure.Figures
-	timing       []string // at most one line
+	unclassified bool // as in measure.Figures
+	timing       string
+	compared     int // the runs that count for the figures
 
 	shown view.Cleaned // the run that a page shows: the first invalid one, else the first
 	worst view.Cleaned // the first run of the highest severity
@@ -250,6 +251,7 @@ func newSystemOf(tried Tried, runs []view.Cleaned) System {
 	s.measureSpeed(results)
 	s.measureRuns(runs)
 	s.NotTested = xslices.Distinct(append(s.NotTested, s.untested(compared)...))
+	s.compared = len(compared)
 	s.timing = describeTiming(compared)
 	return s
 }

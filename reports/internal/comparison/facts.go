@@ -25,7 +25,7 @@ func (c Comparison) facts() []view.Fact {
 	kept := xslices.FilterMap(c.Systems, func(s System) (string, bool) { return s.Name + ": " + s.keptInWords(), len(s.Runs) > 0 })
 	return xslices.Filter([]view.Fact{
 		{Label: "guarantees", Lines: kept},
-		{Label: "timing", Lines: c.shared(func(s System) []string { return s.timing })},
+		{Label: "timing", Lines: c.timing()},
 		{Label: "notes", Lines: c.notes()},
 		{Label: "not tested", Lines: c.shared(func(s System) []string { return s.NotTested })},
 	}, func(f view.Fact) bool { return len(f.Lines) > 0 })
@@ -54,6 +54,9 @@ func (s System) keptInWords() string {
 		return "none was shown to hold"
 	}
 	text := strings.Join(s.Kept, ", ")
+	if slices.ContainsFunc(s.Kept, measure.OfSessions) {
+		text += "; each session stayed at one node"
+	}
 	if s.LostCommits.Count > 0 {
 		text += "; but writes were lost"
 	}
@@ -73,7 +76,7 @@ func (c Comparison) notes() []string {
 		notes = append(notes, "lost writes range from those proven lost to all that were discarded with them")
 	}
 	if slices.ContainsFunc(all, func(one Case) bool { return one.Decided > 1 }) {
-		notes = append(notes, "figures are means per fault or run, except that outages are the longest seen")
+		notes = append(notes, "figures are means per fault or run, except for the longest outage and recovery")
 	}
 	for _, s := range c.Schedules {
 		if s.Differs > 0 {
@@ -106,12 +109,23 @@ func (s System) leaderNote() []string {
 	return []string{s.Name + " has no leader, so nodes were hit in turn"}
 }
 
+// timing has one line, unless the systems ran with different timing.
+func (c Comparison) timing() []string {
+	runs := xslices.FilterMap(c.Systems, func(s System) (int, bool) { return s.compared, s.compared > 0 })
+	return c.shared(func(s System) []string {
+		if s.compared == 0 {
+			return nil
+		}
+		return []string{extent(runs, view.Count) + " " + plural.Noun(slices.Max(runs), "run") + ", " + s.timing}
+	})
+}
+
 // describeTiming returns the fault length, rate and timeout of the runs.
-func describeTiming(runs []view.Cleaned) []string {
+func describeTiming(runs []view.Cleaned) string {
 	if len(runs) == 0 {
-		return nil
+		return ""
 	}
-	clauses := []string{view.Counted(len(runs), "run")}
+	var clauses []string
 	if lengths := xslices.FlatMap(runs, caseLengths); len(lengths) > 0 {
 		clauses = append(clauses, "faults of "+extent(lengths, brief))
 	}
@@ -125,7 +139,7 @@ func describeTiming(runs []view.Cleaned) []string {
 	if slices.Min(timeouts) > 0 {
 		clauses = append(clauses, "timeout "+extent(timeouts, view.Duration))
 	}
-	return []string{strings.Join(clauses, ", ")}
+	return strings.Join(clauses, ", ")
 }
 
 // caseLengths returns the lengths of the single faults. It prefers the planned ones, which all systems share,

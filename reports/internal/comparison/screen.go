@@ -67,6 +67,7 @@ const (
 	resumed     // after an outage at the start
 	ceased      // until the end
 	interrupted // once, and later resumed
+	sometimes   // interrupted in some faults, and not in others
 )
 
 // courseOf also returns when the service resumed or ceased, or for how long it was interrupted. It ignores 2 % of the time.
@@ -104,6 +105,8 @@ func (u *Uptime) course() (course, time.Duration) {
 		return seen[0], mean
 	case slices.Equal(seen, []course{resumed, interrupted}):
 		return interrupted, mean
+	case len(seen) > 1 && seen[0] == always && !slices.Contains(seen, never) && !slices.Contains(seen, ceased):
+		return sometimes, u.LongestOutage
 	}
 	return irregular, 0
 }
@@ -128,6 +131,8 @@ func (u *Uptime) inWords() view.Cell {
 		return view.Cell{Text: "after " + brief(at), Mood: partial}
 	case interrupted:
 		return view.Cell{Text: brief(at) + " gap", Mood: partial}
+	case sometimes:
+		return view.Cell{Text: "≤ " + brief(at) + " gap", Mood: partial}
 	case ceased:
 		return view.Cell{Text: "first " + brief(at), Mood: partial}
 	}
@@ -183,7 +188,7 @@ func brief(d time.Duration) string {
 func (c Comparison) costs() view.Grid {
 	grid := view.Grid{Columns: []view.Column{
 		{Group: "stale reads", Name: "share"}, {Name: "age p50 / max"},
-		{Group: "recovery", Name: "time"},
+		{Group: "longest", Name: "recovery"},
 		{Group: "latency p50 / p99", Name: "before faults"}, {Name: "during faults"},
 	}}
 	rows := xslices.FilterMap(c.Systems, func(s System) (view.GridRow, bool) {
@@ -194,12 +199,12 @@ func (c Comparison) costs() view.Grid {
 		row := view.GridRow{Label: s.Name, Cells: []view.Cell{
 			{Text: stale},
 			{Text: none(s.AgeP50, seconds(s.AgeP50.Mean)+" / "+view.Duration(s.AgeMax))},
-			{Text: none(s.Recovery, seconds(s.Recovery.Mean))},
+			{Text: s.recoveryInWords()},
 			{Text: latencies(s.P50Before, s.P99Before)},
 			{Text: latencies(s.P50During, s.P99During)},
 		}}
 		if missing := s.Recovered.Of - s.Recovered.Count; missing > 0 {
-			row.Notes = []string{fmt.Sprintf("no recovery was seen in %d of %s", missing, view.Counted(s.Recovered.Of, "run"))}
+			row.Notes = []string{fmt.Sprintf("no recovery from the last fault was seen in %d of %s", missing, view.Counted(s.Recovered.Of, "run"))}
 		}
 		return row, len(s.Runs) > 0
 	})
@@ -207,4 +212,16 @@ func (c Comparison) costs() view.Grid {
 		grid.Sections = []view.GridSection{{Rows: rows}}
 	}
 	return grid
+}
+
+// recoveryInWords covers the decided cases. Without any, it covers the last fault of each run.
+func (s System) recoveryInWords() string {
+	times := xslices.FilterMap(s.Cases, func(c Case) (time.Duration, bool) { return c.LongestRecovery, c.Decided > 0 && c.key().single() })
+	switch {
+	case len(times) == 0:
+		return none(s.Recovery, seconds(s.Recovery.Mean))
+	case longestRecovery(times) < 0:
+		return "not seen"
+	}
+	return brief(longestRecovery(times))
 }

@@ -43,6 +43,8 @@ type script struct {
 	readsUntil, writesUntil time.Duration
 	// lag delays replication. A failover discards what n1 has not replicated.
 	lag time.Duration
+	// rejoins is how long n1 stays down after the fault.
+	rejoins time.Duration
 	// slow is added to the latency during the fault.
 	slow time.Duration
 	// wipes adds a mixed fault that destroys all data.
@@ -121,7 +123,7 @@ func (s *store) state(node string, writing bool) (serves, follows bool, latency 
 	case s.cut.IsZero():
 		return true, s.leaderOnly && node != "n1", ms
 	case !s.faulty(time.Now()):
-		return true, s.leaderOnly && node != "n2", ms
+		return node != "n1" || time.Since(s.cut) >= faultLength+s.rejoins, s.leaderOnly && node != "n2", ms
 	case node == "n1":
 		return time.Since(s.cut) < until, false, ms + s.slow
 	}

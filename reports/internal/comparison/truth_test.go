@@ -52,7 +52,7 @@ var scripts = map[string]script{
 	"lease":       {readsFrom: failover, writesFrom: failover, readsUntil: time.Second},
 	"split brain": {readsFrom: failover, writesFrom: failover, readsUntil: forever, writesUntil: forever},
 	"steps down":  {readsFrom: 4 * time.Second, writesFrom: 4 * time.Second, readsUntil: forever, writesUntil: 3 * time.Second, lag: 300 * ms},
-	"killed":      {family: "kill", readsFrom: failover, writesFrom: failover, lag: 500 * ms},
+	"killed":      {family: "kill", readsFrom: failover, writesFrom: failover, lag: 500 * ms, rejoins: time.Second},
 }
 
 func TestFiguresMatchTheScript(t *testing.T) {
@@ -81,6 +81,9 @@ func (s script) checkFigures(t *testing.T) {
 	// A blocked client sends one request per timeout. Clients that the old leader serves try the others about as seldom.
 	if s.failure != refuses || s.leaderOnly && s.writesUntil > 0 {
 		tolerance = timeout
+	}
+	if !s.leaderOnly && (got.LongestRecovery-s.rejoins).Abs() > tolerance {
+		t.Errorf("recovered after %v, want %v", got.LongestRecovery, s.rejoins)
 	}
 	wantOutage := func(name string, u *Uptime, down, of time.Duration) {
 		t.Helper()
@@ -137,7 +140,8 @@ func TestScreenOfScripts(t *testing.T) {
 			"guarantees store: linearizable timing 1 run, faults of 6.0 s, 300 requests/s, timeout 250 ms",
 			"follower cut off, leader killed (not among the faults)",
 		}},
-		"local reads": {script: scripts["local reads"], want: []string{"served reads but stopped writes", "last writer wins, converges timing"}},
+		"local reads": {script: scripts["local reads"], want: []string{"served reads but stopped writes", "last writer wins, converges"}},
+		"split brain": {script: scripts["split brain"], want: []string{"lost 6.0 s of writes (leader cut off)", "store: converges; but writes were lost"}},
 		"no failover": {script: script{writesFrom: forever}, want: []string{
 			"store showed no violations", "store undecided: no failover", "linearizable; not tested with leader cut off",
 		}},

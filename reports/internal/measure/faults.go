@@ -26,6 +26,8 @@ type Fault struct {
 	// Stopped lists the nodes that stopped serving while their side went on.
 	Stopped []string
 	Loss    Loss
+	// Recovery is the time from the healing until the system was whole again, or negative if that was not seen.
+	Recovery time.Duration
 	// Undecided says why the figures would mislead, and what to change. It is empty if they are sound.
 	Undecided string
 

@@ -70,7 +70,7 @@ func holds(run history.Run, result checker.Result, name string) bool {
 	if i := slices.IndexFunc(result.Guarantees, func(g guarantees.Result) bool { return g.Guarantee == name }); i >= 0 {
 		return result.Guarantees[i].Verdict == guarantees.Holds
 	}
-	if name == history.LinearizableWrites && !ordersWrites(&run, result) {
+	if isHollow(&run, result, name) {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), guaranteeTime)
@@ -83,10 +83,22 @@ func holds(run history.Run, result checker.Result, name string) bool {
 	return found[0].Verdict == guarantees.Holds
 }
 
-// ordersWrites reports whether linearizable writes would mean anything. Blind writes are always linearizable, even if lost.
-func ordersWrites(run *history.Run, result checker.Result) bool {
-	swapped := func(o history.Operation) bool { return o.Kind == history.CompareAndSet && o.Outcome == history.OK }
-	return result.LostCommits.Certain == 0 && slices.ContainsFunc(run.History.Operations, swapped)
+// isHollow reports whether the run could keep a guarantee only because it did not really test it.
+func isHollow(run *history.Run, result checker.Result, name string) bool {
+	lossy := result.LostCommits.Certain > 0
+	switch {
+	case name == history.LinearizableWrites: // Blind writes are always linearizable, even if they are lost.
+		swapped := func(o history.Operation) bool { return o.Kind == history.CompareAndSet && o.Outcome == history.OK }
+		return lossy || !slices.ContainsFunc(run.History.Operations, swapped)
+	case OfSessions(name): // A session ends when its client moves or times out, just before it would see an older state.
+		return lossy || run.Manifest.LeaderOnly
+	}
+	return false
+}
+
+// OfSessions reports whether a guarantee covers only the operations of each session, which stays at one node.
+func OfSessions(name string) bool {
+	return name == history.Sequential || slices.Contains(sessionGuarantees, name)
 }
 
 // Strongest returns the strongest guarantees that all runs kept, given what [Held] returned for each.

@@ -33,6 +33,9 @@ func (l Loss) Length() time.Duration { return xslices.Sum(l.Spans, Span.Length) 
 // maxLag is how long one side may miss all updates of the other, after a fault, before that shows two leaders.
 const maxLag = time.Second
 
+// minWipe is the least time from which all updates must be lost to count as a wipe, unless it includes a whole fault.
+const minWipe = 5 * time.Second
+
 type updateSet = map[*account.Update]bool
 
 // A ledger assigns each lost update to one fault.
@@ -164,7 +167,7 @@ func (l *ledger) assignSpan(to *Loss, updates []*account.Update) {
 	}
 }
 
-// setWipesAside finds the faults that destroyed everything since before the previous fault, as the restart of a store
+// setWipesAside finds the faults that destroyed all updates of a long time before them, as the restart of a store
 // without a disk does, and returns their updates by the fault's index. The final reads then say nothing about the faults in between.
 func (l *ledger) setWipesAside(faults []Fault) map[int][]*account.Update {
 	wipes := map[int][]*account.Update{}
@@ -174,7 +177,8 @@ func (l *ledger) setWipesAside(faults []Fault) map[int][]*account.Update {
 			continue
 		}
 		wiped := suffix(l.acknowledgedIn(Span{0, f.From}), l.kept, l.isLost)
-		if len(wiped) == 0 || wiped[0].Complete >= faults[i-1].From {
+		mostlyProven := 2*xslices.Count(wiped, l.isLost) > len(wiped) // else they were merely overwritten
+		if !mostlyProven || wiped[0].Complete >= max(faults[i-1].From, f.From-minWipe) {
 			continue
 		}
 		wipes[i] = wiped

@@ -63,6 +63,12 @@ func Run(run *history.Run, result checker.Result) Figures {
 		f.Undecided = cmp.Or(f.Undecided, f.crossed(run, data), f.missingFailover(run, requests))
 	}
 	figures.Phase.Loss = data.attributeLosses(figures.Faults, result)
+	next := loadEnd(run)
+	for i := len(figures.Faults) - 1; i >= 0; i-- {
+		f := &figures.Faults[i]
+		f.Recovery = requests.recovery(run, f, Span{f.To, next})
+		next = f.From
+	}
 	figures.Calm = data.staleCurve(Span{0, phase.From})
 	figures.Faulty = data.staleCurve(phase)
 	figures.Unclassified = slices.ContainsFunc(run.History.Operations, func(o history.Operation) bool {
