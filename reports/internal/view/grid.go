@@ -133,7 +133,7 @@ var beforePercent = regexp.MustCompile(`(\d) %`)
 // unbroken joins each number to its percent sign with a no-break space.
 func unbroken(text string) string { return beforePercent.ReplaceAllString(text, "$1\u00a0%") }
 
-// Joined returns the text with no-break spaces before its units of time.
+// Joined returns the text with no-break spaces inside each quantity.
 func (c Cell) Joined() string {
-	return strings.NewReplacer(" s", "\u00a0s", " ms", "\u00a0ms", " µs", "\u00a0µs").Replace(c.Text)
+	return strings.NewReplacer("< ", "<\u00a0", " s", "\u00a0s", " ms", "\u00a0ms", " µs", "\u00a0µs").Replace(c.Text)
 }
