@@ -136,6 +136,8 @@ func (c Case) minorityInWords() string {
 		return reads + " reads"
 	case reads == writes:
 		return reads + " reads and writes"
+	case reads != "stopped" && writes != "stopped":
+		return "served some requests"
 	}
 	return reads + " reads but " + writes + " writes"
 }

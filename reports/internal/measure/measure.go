@@ -54,6 +54,12 @@ func Run(run *history.Run, result checker.Result) Figures {
 		if f.Role == cases.Mixed {
 			continue
 		}
+		for _, class := range serving.Classes {
+			for _, side := range []Side{f.Majority, f.Minority} {
+				f.Anywhere.During[class].include(side.During[class])
+				figures.Phase.Anywhere.During[class].include(side.During[class])
+			}
+		}
 		if !run.Manifest.LeaderOnly {
 			f.Stopped = append(requests.stopped(f.Majority, f.Span), requests.stopped(f.Minority, f.Span)...)
 		}

@@ -44,6 +44,28 @@ func (s Service) Longest() (longest Span) {
 	return longest
 }
 
+// include removes from the outages the times at which a part of the nodes served. If requests are rare, a failure on
+// one side of a partition would otherwise count against both.
+func (s *Service) include(part Service) {
+	if !part.Measured() {
+		return
+	}
+	notServed := slices.Concat([]Span{{s.From, part.From}}, part.Outages, []Span{{part.To, s.To}})
+	s.Outages = xslices.FlatMap(s.Outages, func(outage Span) (left []Span) {
+		for _, other := range notServed {
+			both := Span{max(outage.From, other.From), min(outage.To, other.To)}
+			switch last := len(left) - 1; {
+			case both.Length() <= 0:
+			case last >= 0 && left[last].To == both.From:
+				left[last].To = both.To
+			default:
+				left = append(left, both)
+			}
+		}
+		return left
+	})
+}
+
 // endsDown reports whether the longest outage lasted until the end, and took at least this share of the time.
 func (s Service) endsDown(share float64) bool {
 	outage := s.Longest()
