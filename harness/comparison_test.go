@@ -241,6 +241,19 @@ func TestComparisonDoesNotAimAtALeaderThatItDeposed(t *testing.T) {
 	}
 }
 
+func TestASlowSearchDoesNotShortenACase(t *testing.T) {
+	t.Parallel()
+	faults, err := nemesis.Parse("partition:leader,cases:for=3s:rest=1s:search=750ms", 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	store := comparedStore{routing: forwarded, detection: 2 * time.Second, adjust: func(trial *harness.Trial) { trial.Nemesis = faults }}
+	played := playedCases(compareStores(t, time.Hour, store)[0].Run)
+	if len(played) != 1 || played[0].NoLeader || played[0].healed-played[0].Time != 3*time.Second {
+		t.Errorf("played %#v, want the leader cut off for 3 s", played)
+	}
+}
+
 func TestComparisonHasAReaderAtEachNode(t *testing.T) {
 	t.Parallel()
 	const workers = 9

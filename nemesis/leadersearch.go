@@ -19,7 +19,9 @@ const (
 	safeStall = 350 * time.Millisecond
 	// stallUpdates is how many updates in a row a healthy cluster must manage in the time that counts as a stall.
 	stallUpdates = 8
-	// slowestUpdate limits the wait for each of those.
+	// maxTries limits how often a node is isolated to rule out chance.
+	maxTries = 4
+	// slowestUpdate limits the wait for one update.
 	slowestUpdate = 5 * time.Second
 	// retransmission is a little more than the time after which TCP first sends a lost segment again.
 	retransmission = 250 * time.Millisecond
@@ -37,7 +39,10 @@ func (p *player) scheduleSearches(ctx context.Context, faults []fault) {
 	})
 	for _, f := range faults {
 		if f.timing.Search > 0 && !f.timing.Measure {
-			p.steps = append(p.steps, step{at: f.begin - f.timing.Search, call: func() { p.found = p.searchLeader(ctx) }})
+			p.steps = append(p.steps, step{at: f.begin - f.timing.Search, call: func() {
+				p.found = p.searchLeader(ctx)
+				p.postponed = max(p.postponed, time.Since(p.began)-f.begin) // A slow search shortens the last faults, not this one.
+			}})
 		}
 	}
 	slices.SortStableFunc(p.steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
@@ -51,10 +56,8 @@ func (p *player) searchLeader(ctx context.Context) cluster.Node {
 		return ""
 	}
 	began := time.Now()
-	for range stallUpdates {
-		if !p.awaitUpdate(ctx, nil, slowestUpdate) {
-			return ""
-		}
+	if !p.awaitSteadyUpdates(ctx) {
+		return ""
 	}
 	stall := max(minStall, time.Since(began))
 	if writers := p.stage.Updated(2 * stall); len(writers) == 1 {
@@ -64,18 +67,32 @@ func (p *player) searchLeader(ctx context.Context) cluster.Node {
 		return ""
 	}
 	stall = min(stall, max(safeStall, stall/3))
-	needed := func(nodes []cluster.Node) []cluster.Node {
-		return xslices.Filter(nodes, func(node cluster.Node) bool { return ctx.Err() == nil && p.stallsWithout(ctx, node, stall) })
+	// The others always stall without the leader, but may stall by chance without any node. One update clears a node.
+	narrow := func(nodes []cluster.Node, atMost int) []cluster.Node {
+		for try := 0; try < 2 || try < maxTries && len(nodes) > atMost; try++ {
+			nodes = xslices.Filter(nodes, func(node cluster.Node) bool { return ctx.Err() == nil && p.stallsWithout(ctx, node, stall) })
+		}
+		return nodes
 	}
 	nodes := p.stage.Cluster.Nodes()
-	found := needed(needed(nodes)) // One stall may be chance.
+	found := narrow(nodes, 1)
 	if len(found) != 1 {
 		return ""
 	}
-	if len(needed(needed(without(nodes, found)))) > 0 { // The search itself has deposed the leader.
+	if len(narrow(without(nodes, found), 0)) > 0 { // The search itself has deposed the leader.
 		return ""
 	}
 	return found[0]
+}
+
+// awaitSteadyUpdates reports whether the cluster acknowledges several updates, one after another.
+func (p *player) awaitSteadyUpdates(ctx context.Context) bool {
+	for range stallUpdates {
+		if !p.awaitUpdate(ctx, nil, slowestUpdate) {
+			return false
+		}
+	}
+	return true
 }
 
 // stallsWithout isolates a node until another one acknowledges an update, and reports whether none did within the limit.
@@ -93,7 +110,9 @@ func (p *player) stallsWithout(ctx context.Context, node cluster.Node, limit tim
 	served := p.awaitUpdate(ctx, victims, limit)
 	p.heal(ctx, f.number)
 	concurrently.Sleep(ctx, retransmission+time.Since(cut))
-	p.awaitUpdate(ctx, nil, slowestUpdate)
+	if !served { // Clients may have to reconnect.
+		p.awaitSteadyUpdates(ctx)
+	}
 	return !served
 }
 

@@ -96,6 +96,9 @@ func newPlan(systems []System, measurements []measurement, available budget) pla
 	// Clients need time to see what the system does after the failover.
 	observation := max(time.Second, 3*p.Timeout, time.Duration(float64(time.Second)*30/p.Rate))
 	p.cases, p.Duration = layOut(example, timings(slowest, observation), available)
+	if p.cases.Count == 0 { // Nothing is known about the recovery from these faults.
+		p.Warmup, p.Recovery = max(p.Warmup, DefaultWarmup), max(p.Recovery, DefaultRecovery)
+	}
 	p.Recovery = max(p.Recovery, min(p.cases.Rest, DefaultRecovery))
 	p.Warmup = max(p.Warmup, min(p.cases.Rest, DefaultWarmup))
 	p.Rate = min(p.Rate, max(minRate, math.Round(enoughOperations/p.Duration.Seconds()/50)*50))
