@@ -413,7 +413,7 @@ type Stage struct {
 	// period. For a node without clients of its own, the cluster must have answered one. It may be nil.
 	Serves func(node cluster.Node, within time.Duration) bool
 	// Updated returns the nodes that acknowledged each client's latest successful update, if that was sent within
-	// the given period. In a workload without updates, any answer counts. It may be nil.
+	// the given period. If the workload declares no updates, its other operations count. It may be nil.
 	Updated func(within time.Duration) []cluster.Node
 	// AwaitsFailover reports whether the active fault with this number has removed a leader that has no successor
 	// yet, or operations through the other nodes keep failing. It may be nil.

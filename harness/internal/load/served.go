@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/corrupt"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 // A service holds the invocation times of the last completed and the last answered operation of one
@@ -40,6 +41,7 @@ func (s *service) answeredSince(moment time.Duration) bool { return s.answered.L
 // services is what one worker has been served.
 type services struct {
 	all, reads, updates service
+	others              service     // that are not known to read or to update
 	open                atomic.Bool // an operation waits for its answer
 }
 
@@ -50,6 +52,9 @@ func (s *services) note(operation *history.Operation, kinds history.Kinds) {
 	s.all.note(operation, operation.Answered() || corrupt.Marked(operation))
 	acknowledged := operation.Outcome == history.OK || corrupt.Marked(operation)
 	m := kinds.OfOperation(operation)
+	if !m.Reads && !m.Updates && operation.Kind != serving.ModelRead {
+		s.others.note(operation, operation.Answered())
+	}
 	if m.Reads {
 		s.reads.note(operation, acknowledged)
 	}
@@ -157,12 +162,17 @@ func (l *Load) UpdatedSince(moment time.Duration) bool {
 // Updated implements harness.Stage.Updated.
 func (l *Load) Updated(within time.Duration) (nodes []cluster.Node) {
 	since := max(0, l.Recorder.Now()-within)
-	hasUpdates := slices.ContainsFunc(l.seats, func(s *seat) bool { return s.lately.updates.askedSince(0) })
-	for _, seat := range l.seats {
-		last := &seat.lately.updates
-		if !hasUpdates {
-			last = &seat.lately.all
+	of := func(s *seat) *service { return &s.lately.updates }
+	for _, fallback := range []func(*seat) *service{
+		func(s *seat) *service { return &s.lately.others },
+		func(s *seat) *service { return &s.lately.all },
+	} {
+		if !slices.ContainsFunc(l.seats, func(s *seat) bool { return of(s).askedSince(0) }) {
+			of = fallback
 		}
+	}
+	for _, seat := range l.seats {
+		last := of(seat)
 		if last.answeredSince(since) {
 			nodes = append(nodes, last.server.Load())
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 // A Spec is a rashomontest.Porcupine without its type parameters.
@@ -106,6 +107,9 @@ func (w *Workload) operation(key string, input any) history.Operation {
 	}
 	if !w.PerKey && !strings.Contains(encoded.String(), key) { // it is only a label then
 		key = ""
+	}
+	if w.ReadOnly != nil && w.ReadOnly(input) {
+		return history.Operation{Kind: serving.ModelRead, Key: key, Input: encoded}
 	}
 	return history.Operation{Kind: kind, Key: key, Input: encoded}
 }

@@ -23,6 +23,10 @@ const (
 	Updates
 )
 
+// ModelRead is the kind of the operations that a user's Porcupine model declares to be read-only. It has no
+// history.Meaning, because the checks for built-in reads do not apply to it.
+const ModelRead history.Kind = "read-op"
+
 // Classes lists all classes.
 var Classes = [...]Class{Reads, Updates}
 

@@ -77,7 +77,8 @@ func Run(run *history.Run, result checker.Result) Figures {
 	}
 	figures.Calm = data.staleCurve(Span{0, phase.From})
 	figures.Faulty = data.staleCurve(phase)
-	figures.Unclassified = slices.ContainsFunc(run.History.Operations, func(o history.Operation) bool {
+	hasModelReads := slices.ContainsFunc(run.History.Operations, func(o history.Operation) bool { return o.Kind == serving.ModelRead })
+	figures.Unclassified = !hasModelReads && slices.ContainsFunc(run.History.Operations, func(o history.Operation) bool {
 		return run.Manifest.Kinds.Of(o.Kind) == history.Meaning{}
 	})
 	return figures

@@ -108,7 +108,7 @@ func classOf(o *history.Operation, kinds history.Kinds, supported bool) (serving
 	switch {
 	case kvop.IsLocal(o.Kind), kvop.IsUnsupported(o), meaning.Compares && !supported:
 		return 0, false
-	case meaning.Reads && !meaning.Updates && !meaning.Grants:
+	case meaning.Reads && !meaning.Updates && !meaning.Grants, o.Kind == serving.ModelRead:
 		return serving.Reads, true
 	case !meaning.Updates && !meaning.Reads && meaning != history.Meaning{}:
 		return 0, false
