@@ -55,34 +55,50 @@ func (p *player) searchLeader(ctx context.Context) cluster.Node {
 	if p.stage.Updated == nil {
 		return ""
 	}
-	began := time.Now()
-	if !p.awaitSteadyUpdates(ctx) {
-		return ""
+	leader, contradictory := p.searchOnce(ctx)
+	if contradictory { // An election may have been under way.
+		leader, _ = p.searchOnce(ctx)
 	}
-	stall := max(minStall, time.Since(began))
+	return leader
+}
+
+// searchOnce also reports whether its observations contradict each other.
+func (p *player) searchOnce(ctx context.Context) (leader cluster.Node, contradictory bool) {
+	stall := forever
+	for range 2 { // The first time may include the end of an outage.
+		began := time.Now()
+		if !p.awaitSteadyUpdates(ctx) {
+			return "", false
+		}
+		stall = min(stall, max(minStall, time.Since(began)))
+	}
 	if writers := p.stage.Updated(2 * stall); len(writers) == 1 {
-		return writers[0]
+		return writers[0], false
 	}
 	if !p.mayCut {
-		return ""
+		return "", false
 	}
 	stall = min(stall, max(safeStall, stall/3))
+	stalled := false
 	// The others always stall without the leader, but may stall by chance without any node. One update clears a node.
 	narrow := func(nodes []cluster.Node, atMost int) []cluster.Node {
 		for try := 0; try < 2 || try < maxTries && len(nodes) > atMost; try++ {
 			nodes = xslices.Filter(nodes, func(node cluster.Node) bool { return ctx.Err() == nil && p.stallsWithout(ctx, node, stall) })
+			stalled = stalled || len(nodes) > 0
 		}
 		return nodes
 	}
 	nodes := p.stage.Cluster.Nodes()
 	found := narrow(nodes, 1)
-	if len(found) != 1 {
-		return ""
+	switch {
+	case len(found) > 1: // Updates need several nodes.
+		return "", false
+	case len(found) == 0:
+		return "", stalled
+	case len(narrow(without(nodes, found), 0)) > 0: // The search itself has deposed the leader.
+		return "", true
 	}
-	if len(narrow(without(nodes, found), 0)) > 0 { // The search itself has deposed the leader.
-		return ""
-	}
-	return found[0]
+	return found[0], false
 }
 
 // awaitSteadyUpdates reports whether the cluster acknowledges several updates, one after another.

@@ -88,6 +88,7 @@ func (c Comparison) notes() []string {
 
 // leaderNote explains why the system's rows say "a node", if they do.
 func (s System) leaderNote() []string {
+	const nameTheLeader = "; name it with System.Leader, or leader in a target file"
 	var faults []measure.Fault
 	for _, c := range s.Cases {
 		if c.NoLeader {
@@ -97,6 +98,9 @@ func (s System) leaderNote() []string {
 	if len(faults) == 0 {
 		return nil
 	}
+	if slices.ContainsFunc(s.Cases, func(c Case) bool { return !c.NoLeader && (c.Role == cases.Leader || c.Role == cases.Follower) }) {
+		return []string{"the leader of " + s.Name + " was not found before " + view.Counted(len(faults), "fault") + nameTheLeader}
+	}
 	doubtful := slices.ContainsFunc(faults, func(f measure.Fault) bool {
 		writes := f.Majority.During[serving.Updates]
 		course, _ := courseOf(writes)
@@ -104,7 +108,7 @@ func (s System) leaderNote() []string {
 		return f.Undecided != "" || course != always && !hiccups
 	})
 	if doubtful && !s.shown.Run.Manifest.NoFailover {
-		return []string{"the leader of " + s.Name + " is unknown, so nodes were hit in turn; name it with System.Leader, or leader in a target file"}
+		return []string{"the leader of " + s.Name + " is unknown, so nodes were hit in turn" + nameTheLeader}
 	}
 	return []string{s.Name + " has no leader, so nodes were hit in turn"}
 }
