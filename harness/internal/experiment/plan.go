@@ -105,7 +105,7 @@ func newPlan(systems []System, measurements []measurement, available budget) pla
 	return p
 }
 
-// timings returns an ample and a tight timing for the cases. Election timeouts are random, and a split vote doubles
+// timings returns an ample, a tight and a least timing for the cases. Election timeouts are random, and a split vote doubles
 // them, whereas long detection times hardly vary. A short failover therefore gets the larger margin in proportion.
 func timings(slowest measurement, observation time.Duration) []cases.Timing {
 	failover, recovery := slowest.failover, slowest.recovery
@@ -115,7 +115,10 @@ func timings(slowest measurement, observation time.Duration) []cases.Timing {
 	tight := ample
 	tight.Hold = roundUp((failover + ample.Hold) / 2)
 	tight.Rest = roundUp(max(recovery*5/4, tight.Hold/3))
-	return []cases.Timing{ample, tight}
+	least := ample
+	least.Hold = roundUp((2*failover + ample.Hold) / 3)
+	least.Rest = roundUp(max(recovery, least.Hold/4))
+	return []cases.Timing{ample, tight, least}
 }
 
 func roundUp(d time.Duration) time.Duration { return (d + step - 1).Truncate(step) }
@@ -172,10 +175,17 @@ func layOut(t harness.Trial, options []cases.Timing, available budget) (cases.Ti
 	mixed := max(min(max(2*l.Hold, minMixed), harness.DefaultDuration), 2*TimingOf(t).Interval)
 	var phase time.Duration
 	for _, aim := range []struct {
-		cases int
-		limit time.Duration
-	}{{cases.MaxCount, available.allSeeds}, {decidingCases, available.allSeeds}, {decidingCases, available.oneSeed}} {
-		for _, timing := range options {
+		cases   int
+		limit   time.Duration
+		timings []cases.Timing
+	}{
+		{cases.MaxCount, available.allSeeds, options[:2]},
+		{decidingCases, available.allSeeds, options},
+		{decidingCases, available.oneSeed, options},
+		{2, available.oneSeed, options},
+		{1, available.oneSeed, options},
+	} {
+		for _, timing := range aim.timings {
 			l = newLayout(t, timing)
 			whole := l.length(len(l.holds)) + mixed
 			phase = cmp.Or(t.Duration, min(whole, aim.limit.Truncate(step)))
