@@ -21,3 +21,22 @@ func TestAModelsReadsDoNotHideItsFailingWrites(t *testing.T) {
 		}
 	}
 }
+
+func TestASideServesWhileAnExistingSessionDoes(t *testing.T) {
+	const step, expires = 50 * time.Millisecond, 3 * time.Second
+	var run history.Run
+	read := func(process int, at time.Duration, served bool) {
+		o := history.Operation{Process: process, Node: "n1", Kind: history.Read, Invoke: at, Complete: at + 1, Outcome: history.OK}
+		if !served {
+			o.Outcome, o.Error = history.Fail, "no session"
+		}
+		run.History.Operations = append(run.History.Operations, o)
+	}
+	for at := time.Duration(0); at < 5*time.Second; at += step {
+		read(0, at, at < expires)
+		read(1, at+step/2, false)
+	}
+	if up := newRequests(&run).service(serving.Reads, []string{"n1"}, Span{0, 5 * time.Second}).Up(); (up - expires).Abs() > step {
+		t.Errorf("served reads for %v, want %v", up, expires)
+	}
+}

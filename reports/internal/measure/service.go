@@ -79,6 +79,9 @@ type request struct {
 	served bool
 	// wasServing reports whether the node served the request that was invoked before this one.
 	wasServing bool
+	process    int
+	// connected reports whether the process has had an answer before.
+	connected bool
 }
 
 // requests are those of each class, in the order of invocation.
@@ -91,11 +94,15 @@ func newRequests(run *history.Run) *requests {
 	}
 	var all requests
 	last := [len(serving.Classes)]map[string]bool{{}, {}}
+	connected := map[int]bool{}
 	for o := range run.History.Each() {
 		class, counts := classOf(o, run.Manifest.Kinds, supported[o.Kind])
 		if counts {
-			all[class] = append(all[class], request{Span{o.Invoke, o.Complete}, o.Node, o.Answered(), last[class][o.Node]})
+			all[class] = append(all[class], request{Span{o.Invoke, o.Complete}, o.Node, o.Answered(), last[class][o.Node], o.Process, connected[o.Process]})
 			last[class][o.Node] = o.Answered()
+		}
+		if o.Answered() {
+			connected[o.Process] = true
 		}
 	}
 	return &all
@@ -212,6 +219,10 @@ type gap struct {
 // halfway between an answer and the nearest failure.
 func (g gap) outage(asked []request) Span {
 	failed := xslices.Filter(asked, func(q request) bool { return !q.served || min(q.To, g.To)-q.From >= g.patience })
+	oneSession := g.before != nil && g.after != nil && g.before.process == g.after.process
+	if oneSession && !slices.ContainsFunc(failed, func(q request) bool { return q.connected }) { // Only new sessions were refused.
+		return Span{}
+	}
 	failedAt := func(answer *request) bool {
 		return answer == nil || slices.ContainsFunc(failed, func(q request) bool { return q.node == answer.node })
 	}
