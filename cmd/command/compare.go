@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -21,6 +22,9 @@ import (
 	"github.com/rashomon-io/rashomon/reports"
 )
 
+// firstComparison keeps the command without arguments, which new users try first, under a minute.
+var firstComparison = spec.Trial{Nemesis: "partition,kill,clock:if-supported", Duration: 8 * time.Second}
+
 func (c Command) compareCommand() *cobra.Command {
 	flags := trialFlags{of: c}
 	var repeat int
@@ -35,8 +39,7 @@ as far as --nemesis allows, and ends with short faults of every kind. Clients st
 their side of a partition. Timing that you set stays as it is.
 
 Without arguments, it compares the default targets for the chosen world. In the process
-world, it then adds clock faults to the default faults, if this machine supports them,
-and fits the schedule into 10 s.
+world, the default is then 8 s of partitions, kills and, where supported, clock faults.
 
 If a target cannot be run, the error is reported and the comparison continues. With
 --repeat, each target runs under several seeds and the metrics get confidence intervals.`,
@@ -59,9 +62,8 @@ If a target cannot be run, the error is reported and the comparison continues. W
 					_, err := worldByName(world)
 					return cmp.Or(err, fmt.Errorf("the %s world has no default targets; name the targets to compare", world))
 				}
-				if world == process.World().Name() && described.Replay == "" {
-					described.Nemesis = cmp.Or(described.Nemesis, spec.DefaultNemesis+",clock:if-supported")
-					described.Duration = cmp.Or(described.Duration, compare.DefaultDuration)
+				if world == process.World().Name() && described.Replay == "" && described.Nemesis == "" {
+					described = described.Or(firstComparison)
 				}
 			}
 			return flags.compare(command, described, names, repeat, verbose)
