@@ -20,7 +20,7 @@ func (c Comparison) grids() []view.Grid {
 		{Group: "lost", Name: "writes"},
 	}}
 	totals := view.Grid{Columns: []view.Column{
-		{Group: "available, by time", Name: "read"}, {Name: "write"},
+		{Group: "served by any node", Name: "read"}, {Name: "write"},
 		{Group: "longest outage", Name: "read"}, {Name: "write"},
 		{Group: "lost", Name: "writes"},
 	}}
