@@ -53,7 +53,7 @@ func EveryNodeAnswers(run *history.Run) (violations []anomaly.Violation, answers
 	limit := outageLimit(run)
 	nodes := map[string]*nodeService{}
 	for _, node := range run.Nodes() {
-		nodes[node] = &nodeService{exempt: exemptions(run, node)}
+		nodes[node] = &nodeService{exempt: exemptions(run, node), lastUse: map[int]time.Duration{}}
 	}
 	begin := run.PhaseBegins(history.Faults)
 	end := min(run.PhaseBegins(history.Settling), run.PhaseBegins(history.Final))
@@ -90,19 +90,26 @@ type nodeService struct {
 	exempt  []sentence.Span // those that have not ended, ordered by From
 	up      bool            // whether it has answered since the last of them
 	outages [len(serving.Classes)]outage
+
+	restored time.Duration         // when the last exemption ended
+	lastUse  map[int]time.Duration // when each process last sent it a request
 }
 
 // mustAnswer reports whether the promise covers the operation. After an exemption it applies again from
-// the node's first answer, because starting and reconnecting take time.
+// the node's first answer, because starting and reconnecting take time. A client's first request may fail even
+// later, because only then does it notice that its connection has ended.
 func (n *nodeService) mustAnswer(o *history.Operation, answered bool) bool {
 	for len(n.exempt) > 0 && n.exempt[0].To < o.Invoke {
-		*n = nodeService{exempt: n.exempt[1:]}
+		*n = nodeService{exempt: n.exempt[1:], restored: max(n.restored, n.exempt[0].To), lastUse: n.lastUse}
 	}
+	used, connected := n.lastUse[o.Process]
+	n.lastUse[o.Process] = o.Invoke
 	if len(n.exempt) > 0 && n.exempt[0].From <= o.Complete {
 		return false
 	}
 	n.up = n.up || answered
-	return n.up
+	oldConnection := connected && used < n.restored
+	return n.up && (answered || !oldConnection)
 }
 
 // exemptions returns the periods in which the node need not answer, in the order of their beginnings.
