@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/client"
@@ -49,19 +50,21 @@ func lockImages(how int) (release func(), err error) {
 // pruneHelpers removes the unused helper images that a new build of the same program has replaced, and
 // those of other programs that are older than an hour. The caller's own images must be in use.
 func (e *engine) pruneHelpers(ctx context.Context) error {
-	return errors.Join(e.prune(ctx, imageLabel, "1h"), e.pruneReplaced(ctx, e.replaced))
+	return errors.Join(e.prune(ctx, imageLabel, time.Hour), e.pruneReplaced(ctx, e.replaced))
 }
 
 func (e *engine) pruneReplaced(ctx context.Context, mains []string) (err error) {
 	for _, main := range mains {
-		err = errors.Join(err, e.prune(ctx, imageLabel+"="+main, "0s"))
+		err = errors.Join(err, e.prune(ctx, imageLabel+"="+main, 0))
 	}
 	return err
 }
 
 // prune removes images with the label that are older and that no container needs, unless somebody is about
 // to need one. Then a later Build does it.
-func (e *engine) prune(ctx context.Context, label, older string) error {
+//
+// It removes them by ID, because with the containerd store the engine's own prune breaks every running pull.
+func (e *engine) prune(ctx context.Context, label string, older time.Duration) error {
 	release, err := lockImages(unix.LOCK_EX | unix.LOCK_NB)
 	if err != nil {
 		return nil
@@ -69,9 +72,18 @@ func (e *engine) prune(ctx context.Context, label, older string) error {
 	defer release()
 	ctx, cancel := context.WithTimeout(ctx, engineTimeout)
 	defer cancel()
-	_, err = e.api.ImagePrune(ctx, client.ImagePruneOptions{Filters: labelled(label).Add("dangling", "false").Add("until", older)})
-	if err != nil && !errdefs.IsConflict(err) { // a conflict: somebody else prunes
-		return fmt.Errorf("remove old rashomon images: %w", err)
+	images, err := e.api.ImageList(ctx, client.ImageListOptions{Filters: labelled(label)})
+	if err != nil {
+		return fmt.Errorf("list old rashomon images: %w", err)
+	}
+	for _, image := range images.Items {
+		if older > 0 && time.Since(time.Unix(image.Created, 0)) < older {
+			continue
+		}
+		_, err := e.api.ImageRemove(ctx, image.ID, client.ImageRemoveOptions{PruneChildren: true})
+		if unlessGone(err) != nil && !errdefs.IsConflict(err) { // a conflict: it is in use
+			return fmt.Errorf("remove old rashomon images: %w", err)
+		}
 	}
 	return nil
 }

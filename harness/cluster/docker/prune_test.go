@@ -18,7 +18,7 @@ func TestPrune(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir()) // for a lock of the test's own
 	prune := func() (there bool) {
 		t.Helper()
-		must(t, e.prune(t.Context(), label, "0s"))
+		must(t, e.prune(t.Context(), label, 0))
 		_, err := e.api.ImageInspect(t.Context(), image)
 		return err == nil
 	}
