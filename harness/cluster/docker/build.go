@@ -13,7 +13,6 @@ import (
 	"strings"
 
 	"github.com/moby/moby/api/types/container"
-	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
@@ -42,6 +41,11 @@ func exposed(port int) network.Port { return network.MustParsePort(strconv.Itoa(
 func (c *containers) create(ctx context.Context, name string, request testcontainers.ContainerRequest) (id string, err error) {
 	request.Name, request.Labels = c.session.name(name), c.session.labels()
 	configure := request.HostConfigModifier
+	var planned container.HostConfig
+	configure(&planned)
+	if err := c.createVolumes(ctx, planned.Mounts); err != nil {
+		return "", err
+	}
 	request.HostConfigModifier = func(host *container.HostConfig) {
 		host.LogConfig.Type = "none" // we have the logs, and the engine's would have no bound
 		configure(host)
@@ -99,7 +103,7 @@ func (n *node) createHolder(ctx context.Context) error {
 		return err
 	}
 	if _, err := n.engine.api.ContainerStart(ctx, n.holder, client.ContainerStartOptions{}); err != nil {
-		return fmt.Errorf("start the node's network container: %w", err)
+		return fmt.Errorf("start the node's network container: %w", n.engine.explainBinding(err))
 	}
 	inspected, err := n.engine.api.ContainerInspect(ctx, n.holder, client.ContainerInspectOptions{})
 	if err != nil {
@@ -118,51 +122,6 @@ func (n *node) createHolder(ctx context.Context) error {
 		n.addresses[port] = n.engine.address(settings.Ports[exposed(port)][0].HostPort)
 	}
 	return n.createAgent(ctx)
-}
-
-// join puts a container into the holder's namespaces.
-func (n *node) join(host *container.HostConfig) {
-	host.NetworkMode = container.NetworkMode("container:" + n.holder)
-	host.PidMode = container.PidMode("container:" + n.holder)
-}
-
-// createAgent creates and starts the agent, and asks what it can do.
-func (n *node) createAgent(ctx context.Context) error {
-	id, err := n.create(ctx, n.name+"-agent", testcontainers.ContainerRequest{
-		Image: n.image,
-		Cmd:   []string{"agent"},
-		ConfigModifier: func(config *container.Config) {
-			// Its input ends when we detach, for whatever reason.
-			config.OpenStdin, config.StdinOnce, config.AttachStdin = true, true, true
-		},
-		HostConfigModifier: func(host *container.HostConfig) {
-			n.join(host)
-			host.CapDrop = []string{"ALL"}
-			host.CapAdd = agent.Capabilities(n.spec.Faults)
-			if n.disks {
-				host.Mounts = []mount.Mount{n.volume(n.name+"-data", data)}
-				host.DeviceCgroupRules = []string{"c 10:229 rwm"} // /dev/fuse
-				host.SecurityOpt = []string{"apparmor=unconfined"}
-			}
-		},
-	})
-	if err != nil {
-		return err
-	}
-	if n.agentLog, err = logs.Open(n.life.Logs, "agent.log", n.name, "agent"); err != nil {
-		return err
-	}
-	conn, err := n.engine.talkTo(ctx, id, n.agentLog)
-	if err != nil {
-		n.agentLog.Close()
-		return err
-	}
-	n.agentID, n.agent = id, agent.NewClient(n.name, n.agentLog.Name(), conn)
-	if _, err := n.engine.api.ContainerStart(ctx, id, client.ContainerStartOptions{}); err != nil {
-		return fmt.Errorf("start the agent: %w", err)
-	}
-	n.hello, err = n.agent.Do(ctx, agent.Request{Hello: &agent.HelloRequest{}})
-	return err
 }
 
 // configure has a container run the program as that wants it, and configureHost gives it what that needs.
@@ -201,42 +160,6 @@ func (e *engine) writeMode(ctx context.Context, container string, files map[stri
 		return fmt.Errorf("copy files into the container: %w", err)
 	}
 	return nil
-}
-
-// volume mounts a volume of the session, which it makes.
-func (c *containers) volume(name, target string) mount.Mount {
-	return mount.Mount{
-		Type: mount.TypeVolume, Source: c.session.name(name), Target: target,
-		VolumeOptions: &mount.VolumeOptions{Labels: c.session.labels()},
-	}
-}
-
-// volumes mounts those that the program names.
-func (c *containers) volumes(program cluster.Program) (mounts []mount.Mount) {
-	for _, path := range slices.Sorted(maps.Keys(program.Container.Volumes)) {
-		mounts = append(mounts, c.volume("volume-"+program.Container.Volumes[path], path))
-	}
-	return mounts
-}
-
-// gateMount mounts the volume that holds the gate.
-func (c *containers) gateMount(readOnly bool) mount.Mount {
-	gate := c.volume("gate", path.Dir(binary))
-	gate.ReadOnly = readOnly
-	return gate
-}
-
-// fillGate makes the volume of the gate. An empty volume is filled from the
-// image when a container that mounts it is created; this one never starts.
-// Only the first call does that.
-func (c *containers) fillGate(ctx context.Context) error {
-	c.gateOnce.Do(func() {
-		_, c.gateErr = c.create(ctx, "gate", testcontainers.ContainerRequest{
-			Image:              c.image,
-			HostConfigModifier: func(host *container.HostConfig) { host.Mounts = []mount.Mount{c.gateMount(false)} },
-		})
-	})
-	return c.gateErr
 }
 
 // archive is a tar of files, by name, from the root; relative names are of the data

@@ -118,7 +118,10 @@ func (n *customNode) adopt(ctx context.Context, d draft, name string, networks [
 		}
 	}
 	defer n.life.Hold()()
-	return n.makeTarget(ctx, d.config, d.host, program)
+	if err := n.makeTarget(ctx, d.config, d.host, program); err != nil {
+		return err
+	}
+	return n.createVolumes(ctx, d.host.Mounts)
 }
 
 // takeOver makes every further request about a new container go through the node.

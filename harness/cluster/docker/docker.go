@@ -21,7 +21,7 @@
 // Nodes meet in a network of the cluster's own, by the holders' addresses, where
 // all of them serve the same port. A holder never restarts, so the address that
 // the engine chose for it stays. The harness comes through a port that is
-// published on loopback, so that an engine in a virtual machine works too, and
+// published (see publish.go), so that an engine in a virtual machine works too, and
 // past all faults of links. Nodes are never told that port: peers that met there
 // would meet behind a partition's back.
 //
@@ -159,6 +159,8 @@ type containers struct {
 	gateOnce sync.Once // see fillGate
 	gateErr  error
 
+	createdVolumes sync.Map // see createVolumes
+
 	clients *proxy.Network // their links
 	startup *services.Startup
 	shared  map[string]bool       // volumes that containers may use at the same time
@@ -196,7 +198,7 @@ func (c *containers) createAll(ctx context.Context) (err error) {
 	}
 	// From here on there is something to be left behind.
 	for _, step := range []func(context.Context) error{
-		c.buildImages, c.keepClean, c.describeNodes, c.createShared, c.createHolders, c.checkAlone,
+		c.engine.choosePublishing, c.buildImages, c.keepClean, c.describeNodes, c.createShared, c.createHolders, c.checkAlone,
 		c.openFront, c.publishPorts, c.createTargets, c.createCompanions,
 	} {
 		if err := ctx.Err(); err != nil {

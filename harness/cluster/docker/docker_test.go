@@ -375,17 +375,3 @@ func BenchmarkFiveNodes(b *testing.B) {
 		must(b, started(b, cluster.Spec{Nodes: cluster.Names(5), Program: echo, Faults: []cluster.Fault{cluster.CutFault}}).Close())
 	}
 }
-
-func TestReach(t *testing.T) {
-	for daemon, want := range map[string][2]string{
-		"unix:///var/run/docker.sock": {"127.0.0.1", "127.0.0.1"},
-		"tcp://localhost:2375":        {"127.0.0.1", "127.0.0.1"},
-		"tcp://127.0.0.1:2375":        {"127.0.0.1", "127.0.0.1"},
-		"tcp://192.0.2.7:2375":        {"0.0.0.0", "192.0.2.7"},
-		"tcp://engine.example:2376":   {"0.0.0.0", "engine.example"},
-	} {
-		if bind, host := reach(daemon); bind.String() != want[0] || host != want[1] {
-			t.Errorf("%s: publish on %v, reached at %s; want %v", daemon, bind, host, want)
-		}
-	}
-}

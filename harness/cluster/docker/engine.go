@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"net/url"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/containerd/errdefs"
+	"github.com/moby/moby/api/types/system"
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
 
@@ -23,12 +25,14 @@ const engineTimeout = 2 * time.Minute
 
 // An engine is a connection to a Docker engine that runs Linux containers.
 type engine struct {
-	tc   *testcontainers.DockerProvider
-	api  client.APIClient
-	arch string // as GOARCH names it
+	tc      *testcontainers.DockerProvider
+	api     client.APIClient
+	arch    string // as GOARCH names it
+	desktop bool   // it is Docker Desktop
+	podman  bool   // it is Podman, through its Docker API
 	// replaced has the main packages of which a new helper image has been built.
 	replaced []string
-	// Ports are published on bind, and reached at host.
+	// Ports are published on bind, and reached at host; see choosePublishing.
 	bind netip.Addr
 	host string
 }
@@ -52,22 +56,9 @@ func connect(ctx context.Context) (*engine, error) {
 		return nil, fmt.Errorf("the Docker engine at %s runs %s containers; switch it to Linux containers", e.api.DaemonHost(), version.Os)
 	}
 	e.arch = version.Arch
-	e.bind, e.host = reach(e.api.DaemonHost())
+	e.desktop = strings.HasPrefix(version.Platform.Name, "Docker Desktop")
+	e.podman = slices.ContainsFunc(version.Components, func(c system.ComponentVersion) bool { return c.Name == "Podman Engine" })
 	return e, nil
-}
-
-// reach returns where an engine must publish ports, and where this machine
-// finds them. Loopback is the engine's own, so with one that is reached over a
-// network it must be all interfaces.
-func reach(daemon string) (bind netip.Addr, host string) {
-	loopback := netip.AddrFrom4([4]byte{127, 0, 0, 1})
-	if u, err := url.Parse(daemon); err == nil && u.Scheme == "tcp" {
-		address, err := netip.ParseAddr(u.Hostname())
-		if u.Hostname() != "localhost" && (err != nil || !address.IsLoopback()) {
-			return netip.IPv4Unspecified(), u.Hostname()
-		}
-	}
-	return loopback, loopback.String()
 }
 
 // address is where this machine reaches a published port.

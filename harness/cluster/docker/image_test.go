@@ -81,6 +81,23 @@ func TestOrdinaryImage(t *testing.T) {
 	}
 }
 
+// An image that exposes one port and serves on the usual one is reached, also in a node that starts later.
+func TestFallbackToUsualPort(t *testing.T) {
+	image := serverImage(t, engineOf(t), "EXPOSE 2112")
+	c := built(t, cluster.Spec{Nodes: cluster.Names(2), Program: func(cluster.Place) cluster.Program {
+		// The zero hides the number from the choice of the port.
+		return cluster.Program{Args: []string{"echo", "image", ":07000", ""}, Container: cluster.Container{Image: image}}
+	}})
+	if port := c.nodes["n1"].ports[""]; port != 2112 {
+		t.Fatalf("the guessed port is %d, want 2112", port)
+	}
+	must(t, c.Start(t.Context(), "n1"))
+	eventually.Holds(t, "the port is corrected", func() bool { return c.PortProblem(t.Context()) == "" })
+	awaitServing(t, c, "n1")
+	must(t, c.Start(t.Context(), "n2"))
+	awaitServing(t, c, "n2")
+}
+
 func TestPortProblem(t *testing.T) {
 	for listeners, want := range map[string]string{
 		"127.0.0.11:4000":                   "does not listen on any port yet",

@@ -15,7 +15,7 @@ import (
 var engineResolver = netip.AddrFrom4([4]byte{127, 0, 0, 11})
 
 // PortProblem describes the first running node that does not listen on its main port. It returns
-// "" if there is none. The harness calls it while it waits for the cluster.
+// "" if there is none. The harness calls it while it waits for the cluster, so it also corrects a wrong guess of that port.
 func (c *containers) PortProblem(ctx context.Context) string {
 	for _, name := range c.spec.Nodes {
 		n := c.nodes[name]
@@ -26,10 +26,16 @@ func (c *containers) PortProblem(ctx context.Context) string {
 		if status, err := c.engine.exec(ctx, n.agentID, []string{binary, "listening-addresses"}, &output, io.Discard); status != 0 || err != nil {
 			return ""
 		}
-		if problem := portProblem(name, n.ports[""], strings.Fields(output.String())); problem != "" {
+		listeners := strings.Fields(output.String())
+		if n.mayFallBack() && portProblem(name, usualPort, listeners) == "" && n.onUsualPort.Add(1) >= fallbackChecks {
+			if err := c.fallBack(ctx, n.ports[""]); err != nil {
+				return fmt.Sprintf("%s listens on port %d, but port %d cannot be redirected there (%v); set the system's port", name, usualPort, n.ports[""], err)
+			}
+		}
+		if problem := portProblem(name, n.listeningPort(), listeners); problem != "" {
 			return problem
 		}
-		n.listened.Store(true)
+		n.listened.Store(!n.mayFallBack())
 	}
 	return ""
 }

@@ -44,9 +44,11 @@ type node struct {
 	custom     *customNode    // nil unless testcontainers code describes the node
 	dataDirs   []string       // on the node's disk; nil if that is Place.Data itself
 
-	listened atomic.Bool // it has been seen to listen on its main port
-	given    sync.Map    // the stored paths of Program.Files
-	power    power.Switch
+	listened    atomic.Bool  // it has been seen to listen on its main port
+	onUsualPort atomic.Int32 // how often it has been seen on usualPort while mayFallBack
+	redirected  atomic.Bool  // its main port leads to usualPort
+	given       sync.Map     // the stored paths of Program.Files
+	power       power.Switch
 
 	// Guarded by life's Hold.
 	target     string           // the container's ID

@@ -112,7 +112,7 @@ func (e *engine) collision(ctx context.Context, subnet netip.Prefix) error {
 			}
 		}
 	}
-	if !e.bind.IsLoopback() { // The engine is on another machine.
+	if remoteHost(e.api.DaemonHost()) != "" { // The engine is on another machine.
 		return nil
 	}
 	routes, _ := netlink.RouteList(nil, syscall.AF_INET) // It fails on macOS, where the engine has its own routes.

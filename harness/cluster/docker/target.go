@@ -74,7 +74,8 @@ func (n *node) createTarget(ctx context.Context, program cluster.Program) error 
 		},
 		HostConfigModifier: func(to *container.HostConfig) {
 			configureHost(to, program)
-			to.NetworkMode, to.PidMode, to.Mounts = host.NetworkMode, host.PidMode, host.Mounts
+			n.join(to)
+			to.Mounts = host.Mounts
 		},
 	})
 	if err != nil {

@@ -8,3 +8,5 @@ import "errors"
 func Main([]string) error {
 	return errors.New("the agent runs only on Linux, inside a node's containers")
 }
+
+func redirectPort([]string) error { return errors.ErrUnsupported }

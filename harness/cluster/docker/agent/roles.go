@@ -22,7 +22,10 @@ func Serve(others map[string]func(args []string) error) {
 	if len(os.Args) < 2 {
 		return
 	}
-	role := map[string]func(args []string) error{"holder": hold, "agent": Main, "gate": vdso.Gate, "disk": onDisk, "command": runCommandFile, "listening-addresses": printListeners}[os.Args[1]]
+	role := map[string]func(args []string) error{
+		"holder": hold, "agent": Main, "gate": vdso.Gate, "disk": onDisk, "command": runCommandFile,
+		"listening-addresses": printListeners, "redirect-port": redirectPort,
+	}[os.Args[1]]
 	if role == nil {
 		role = others[os.Args[1]]
 	}
