@@ -200,10 +200,8 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 	if lack, _ := harness.Serves(ctx, trial.Target, trial.Workload); lack != nil {
 		return trial, c.unsupported(ctx, trial, cmp.Or(t.Workload, trial.Workload.Name()), lack)
 	}
-	if t.Replay == "" { // A stored run keeps the claim that it was recorded with.
-		if err := requirePromise(trial.Target); err != nil {
-			return trial, err
-		}
+	if t.Replay == "" && claimsOnlyAP(trial.Target) && !slices.Contains(trial.Target.Notes, onlyAPWarning) {
+		trial.Target.Notes = append(slices.Clip(trial.Target.Notes), onlyAPWarning)
 	}
 	if err := capability.CheckEngine(ctx, trial.Workload, trial.Options.Engine); err != nil {
 		return trial, fmt.Errorf("%w, or %w", err, ErrUnsupportedWorkload)
@@ -222,16 +220,13 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 	return trial, nil
 }
 
-// requirePromise returns an error if a target file and the flags say only that the system is AP. It would
-// be checked for linearizability, which an AP system gives up.
-func requirePromise(target harness.Target) error {
+const onlyAPWarning = `warning: "cap: AP" alone is checked for linearizability, which an AP system gives up; add what it promises ` +
+	`to claims, such as "guarantees: [converges]" or "expect: [stale read, lost commit]"`
+
+// claimsOnlyAP reports whether a target file and the flags say only that the system is AP.
+func claimsOnlyAP(target harness.Target) bool {
 	c := target.Claim
-	if target.File == "" || !strings.EqualFold(c.CAP, "AP") || len(c.Expect)+len(c.Guarantees)+len(c.Allow)+len(c.Forbid) > 0 || c.Available != "" {
-		return nil
-	}
-	return fmt.Errorf(`%s: claims: cap: AP does not say what to check. What does the system promise? Beside cap, add its guarantees, `+
-		`such as "guarantees: [converges]", or the anomalies that it may show, such as "expect: [stale read, lost commit]" `+
-		`(see "rashomon list anomalies"); to check for linearizability, add "guarantees: [linearizable]"`, filepath.Base(target.File))
+	return target.File != "" && strings.EqualFold(c.CAP, "AP") && len(c.Expect)+len(c.Guarantees)+len(c.Allow)+len(c.Forbid) == 0 && c.Available == ""
 }
 
 func (t Trial) applyExceptions(claim history.Claim, workload harness.Workload) (history.Claim, error) {

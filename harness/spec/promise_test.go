@@ -1,13 +1,13 @@
 package spec
 
 import (
-	"strings"
+	"slices"
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-func TestAPNeedsAPromise(t *testing.T) {
+func TestAPAloneWarns(t *testing.T) {
 	for _, test := range []struct {
 		name, file string
 		claim      history.Claim
@@ -23,9 +23,9 @@ func TestAPNeedsAPromise(t *testing.T) {
 	} {
 		target := store
 		target.File, target.Claim = test.file, test.claim
-		_, err := catalogOf(target).Resolve(t.Context(), Trial{Target: "store", Allow: test.allow})
-		if (err != nil) != test.asks || test.asks && !strings.Contains(err.Error(), "What does the system promise?") {
-			t.Errorf("%s: got %v", test.name, err)
+		trial, err := catalogOf(target).Resolve(t.Context(), Trial{Target: "store", Allow: test.allow})
+		if err != nil || slices.Contains(trial.Target.Notes, onlyAPWarning) != test.asks {
+			t.Errorf("%s: got %q, %v", test.name, trial.Target.Notes, err)
 		}
 	}
 }
