@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/logwatch"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 )
 
 // A watch records the nodes that end by themselves, from when the cluster serves
@@ -64,6 +65,7 @@ func (w *watch) excuse(node cluster.Node) {
 func (w *watch) crashed(node cluster.Node, status string) {
 	words := w.logs.LastLines(node)
 	told := logwatch.Shorten(words)
+	earlier := w.restarts.of(node)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch {
@@ -71,7 +73,7 @@ func (w *watch) crashed(node cluster.Node, status string) {
 		return
 	case !w.serves:
 		select {
-		case w.early <- tooEarly(w.logs, node, status, lastRefusal(w.members.Cluster, node)):
+		case w.early <- tooEarly(node, append(earlier, w.describeExit(node, status))):
 		default:
 		}
 		return
@@ -94,12 +96,28 @@ func (w *watch) sawCrash() bool {
 	return w.crashes > 0
 }
 
-// tooEarly is the error of a node that ended before the cluster served.
-func tooEarly(logs logwatch.Dir, node cluster.Node, status, remark string) error {
-	if strings.HasSuffix(status, "status 0") {
+// describeExit returns the status and the last output of a node that ended before the cluster served.
+func (w *watch) describeExit(node cluster.Node, status string) string {
+	if exitedCleanly(status) {
 		status += " (a node must run in the foreground)"
 	}
-	return fmt.Errorf("%s exited before the cluster was ready: %s%s: %s", node, status, remark, logs.Excerpt(node))
+	return fmt.Sprintf("%s%s: %s", status, lastRefusal(w.members.Cluster, node), w.logs.Excerpt(node))
+}
+
+func exitedCleanly(status string) bool { return strings.HasSuffix(status, "status 0") }
+
+// tooEarly is the error of a node that ended before the cluster served. It begins with the first of its
+// exits, because later ones may only be due to the files that the first left behind.
+func tooEarly(node cluster.Node, exits []string) error {
+	first, last := exits[0], exits[len(exits)-1]
+	err := fmt.Errorf("%s exited before the cluster was ready: %s", node, first)
+	if len(exits) == 1 {
+		return err
+	}
+	if messageKind(last) != messageKind(first) {
+		err = fmt.Errorf("%w; its last start ended with %s", err, last)
+	}
+	return fmt.Errorf("%w; gave up after %s (if it only needs more time, raise start-restarts, or StartRestarts in Go)", err, plural.Count(len(exits)-1, "restart"))
 }
 
 // begin says that the cluster serves now. It returns the error of a node that ended

@@ -265,6 +265,7 @@ func TestExitBeforeReady(t *testing.T) {
 				s := &store{}
 				target := s.target()
 				target.Ready = func(context.Context, cluster.Cluster) error { return errors.New("not yet") }
+				target.StartRestarts = -1
 				target.World = mortalWorld{built: func(built *mortal) {
 					time.AfterFunc(time.Second, func() { built.exit("n3", c.status, c.stderr) })
 				}}

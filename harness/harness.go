@@ -173,7 +173,7 @@ type Target struct {
 	// logs/prepare.log. It is not called for an attached cluster.
 	Bootstrap func(ctx context.Context, c cluster.Cluster, log io.Writer) error
 	// StartRestarts is how many times each node may exit and be restarted before the cluster is first
-	// ready, at most MaxStartRestarts. By default, such an exit ends the trial.
+	// ready, at most MaxStartRestarts. The default is up to 5, and -1 means that such an exit ends the trial.
 	StartRestarts int
 	// Faults are custom faults that belong to this system.
 	Faults []Fault

@@ -117,7 +117,8 @@ func (r *run) onCluster(ctx context.Context, do func(context.Context) error) (le
 		defer logsIn(r.files).StartTrimming(func(message string) { r.tell("%s", message) })()
 		defer concurrently.Start(context.Background(), func(ctx context.Context) { logtimes.Poll(ctx, string(logsIn(r.files))) })()
 	}
-	env := &runenv.Env{Settings: r.Settings, Logs: filepath.Join(r.files, history.LogsDir)}
+	waiting := &startWait{logf: r.tell}
+	env := &runenv.Env{Settings: r.Settings, Waiting: waiting.failed, Logs: filepath.Join(r.files, history.LogsDir)}
 	if err := r.build(ctx, env); err != nil {
 		return nil, whyNot(ctx, err)
 	}
@@ -128,7 +129,7 @@ func (r *run) onCluster(ctx context.Context, do func(context.Context) error) (le
 		}
 		left = r.members.Close()
 	}()
-	s := starter{trial: r.Trial, files: r.files, members: r.members, guard: r.guard, watch: r.watch, clients: r.clients}
+	s := starter{trial: r.Trial, files: r.files, members: r.members, guard: r.guard, watch: r.watch, clients: r.clients, waiting: waiting}
 	err = s.start(ctx)
 	if !r.isVirtual() { // Before the load, because it reads the executables, and also if the start has failed.
 		err = cmp.Or(err, r.recordSoftware())
@@ -300,5 +301,6 @@ func (r *run) check(ctx context.Context) (recorded *history.Run, result checker.
 	options := r.Options
 	options.Drawing = filepath.Join(r.Dir, history.PorcupineFile)
 	result = r.Workload.Check(ctx, recorded, options)
+	result.Warnings = append(result.Warnings, r.watch.restarts.warnings()...)
 	return recorded, result, history.WriteJSON(filepath.Join(r.Dir, history.ResultFile), result)
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
-	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 )
 
@@ -26,6 +25,7 @@ type starter struct {
 	watch   *watch
 	clients *clients
 	ports   *portWatch
+	waiting *startWait
 	took    time.Duration // until the cluster served
 }
 
@@ -40,8 +40,8 @@ func (s *starter) start(ctx context.Context) error {
 	if err := s.clients.fits(ctx); err != nil { // as far as Open needs no node
 		return err
 	}
-	if n := s.trial.Target.StartRestarts; n < 0 || n > MaxStartRestarts {
-		return fmt.Errorf("start %s: invalid StartRestarts %d (want 0 to %d)", s.trial.Target, n, MaxStartRestarts)
+	if n := s.trial.Target.StartRestarts; n < -1 || n > MaxStartRestarts {
+		return fmt.Errorf("start %s: invalid StartRestarts %d (want at most %d, or -1 for none)", s.trial.Target, n, MaxStartRestarts)
 	}
 	s.ports = watchPorts(starting, s.members.Cluster, func(problem string) { s.trial.tell("%s", problem) })
 	defer s.ports.stop()
@@ -189,8 +189,6 @@ func (s *starter) pollReady(ctx context.Context, stage stage) error {
 	defer retry.Stop()
 	progress := time.NewTicker(progressEvery)
 	defer progress.Stop()
-	waiting := live.To(s.trial.Progress).Notice()
-	defer waiting.Close()
 	nodes := time.Duration(s.trial.Nodes)
 	timeout, longest := cmp.Or(nodes*s.trial.Timeouts.Ready, firstReadyTimeout), nodes*cmp.Or(s.trial.Timeouts.Ready, maxReadyTimeout)
 	var last error
@@ -216,10 +214,11 @@ func (s *starter) pollReady(ctx context.Context, stage stage) error {
 			err = fmt.Errorf("%w; the readiness check exceeded %s", err, s.trial.describeTimeout("Ready", longest/nodes))
 		}
 		last = err
+		s.waiting.failed(err)
 		select {
 		case <-retry.C:
 		case <-progress.C:
-			waiting.Set(fmt.Sprintf("%s: waiting for the cluster: %v", s.trial.Target, err))
+			s.waiting.report(err, 0) // Errors may also alternate.
 		case <-ctx.Done():
 			return fmt.Errorf("%w; last error: %w", context.Cause(ctx), last)
 		}

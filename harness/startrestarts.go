@@ -11,11 +11,21 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 )
 
 // MaxStartRestarts is the limit of Target.StartRestarts.
 const MaxStartRestarts = 100
+
+const (
+	// defaultStartRestarts gives a node three seconds in which the one that it joins can become the leader.
+	defaultStartRestarts = 5
+	// hopelessRestarts ends the default restarts once every node has had that many, so that none is left to wait for.
+	hopelessRestarts = 2
+	// restartQuote is how many characters of a node's output the report of a restart quotes.
+	restartQuote = 160
+)
 
 // restartPause returns the pause before a node's nth restart. It doubles from 0.1 to 3.2 seconds.
 func restartPause(n int) time.Duration { return 100 * time.Millisecond << min(n-1, 5) }
@@ -23,19 +33,35 @@ func restartPause(n int) time.Duration { return 100 * time.Millisecond << min(n-
 // startRestarts is the state of Target.StartRestarts. Nothing is restarted in its zero value.
 type startRestarts struct {
 	mu         sync.Mutex
-	starting   context.Context // nil unless nodes may be restarted
-	counts     map[cluster.Node]int
-	lastExit   string        // why the node that exited last did so
-	unverified bool          // a node has exited since the last call of settled
-	pending    int           // restarts that have not been carried out yet
-	done       chan struct{} // closed when pending drops to zero
+	starting   context.Context           // nil unless nodes may be restarted
+	exits      map[cluster.Node][]string // describes those that led to a restart
+	lastExit   string                    // why the node that exited last did so
+	unverified bool                      // a node has exited since the last call of settled
+	pending    int                       // restarts that have not been carried out yet
+	done       chan struct{}             // closed when pending drops to zero
 }
 
 // allow lets nodes be restarted until ctx ends or settled returns true.
 func (s *startRestarts) allow(ctx context.Context) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.starting, s.counts = ctx, map[cluster.Node]int{}
+	s.starting, s.exits = ctx, map[cluster.Node][]string{}
+}
+
+// limit returns how often a node that has exited with the status may be restarted. The caller holds s.mu.
+func (s *startRestarts) limit(trial *Trial, node cluster.Node, status string) int {
+	mayRun := func(node cluster.Node) bool { return len(s.exits[node]) < hopelessRestarts }
+	switch {
+	case trial.Target.StartRestarts != 0:
+		return trial.Target.StartRestarts
+	case exitedCleanly(status): // Each start might leave a daemon behind.
+		return 0
+	case trial.Target.Services.Restarts[node] > 0: // The world has applied the service's own policy.
+		return 0
+	case !slices.ContainsFunc(cluster.Names(trial.Nodes), mayRun):
+		return hopelessRestarts
+	}
+	return defaultStartRestarts
 }
 
 // restartEarly restarts a node that has exited, and reports whether that is still allowed.
@@ -44,18 +70,20 @@ func (w *watch) restartEarly(node cluster.Node, status string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	ctx := s.starting
-	if ctx == nil || ctx.Err() != nil || s.counts[node] >= w.trial.Target.StartRestarts {
+	limit := s.limit(w.trial, node, status)
+	if ctx == nil || ctx.Err() != nil || len(s.exits[node]) >= limit {
 		return false
 	}
-	s.counts[node]++
-	n := s.counts[node]
+	exit := w.describeExit(node, status)
+	s.exits[node] = append(s.exits[node], exit)
+	n := len(s.exits[node])
 	if s.pending++; s.pending == 1 {
 		s.done = make(chan struct{})
 	}
 	s.unverified = true
-	s.lastExit = fmt.Sprintf("%s (%s): %s", node, status, w.logs.Excerpt(node))
+	s.lastExit = node + ": " + exit
 	w.excuse(node)
-	w.trial.tell("%s exited during startup (%s); restart %d of at most %d", node, status, n, w.trial.Target.StartRestarts)
+	w.trial.tell("%s exited during startup (%s); restart %d of at most %d", node, oneline.Escape(exit, restartQuote), n, limit)
 	go func() { // Start waits until the call that reports the exit has returned.
 		if rest(ctx, restartPause(n)) {
 			if err := w.members.Start(ctx, node); err != nil && ctx.Err() == nil {
@@ -91,17 +119,39 @@ func (s *startRestarts) settled() bool {
 func (s *startRestarts) explain(err, timeout error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.counts) == 0 {
+	if len(s.exits) == 0 {
 		return err
-	}
-	var exits []string
-	for _, node := range slices.Sorted(maps.Keys(s.counts)) {
-		exits = append(exits, fmt.Sprintf("%s exited %s", node, plural.Count(s.counts[node], "time")))
 	}
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		err = timeout
 	}
-	return fmt.Errorf("%w; %s; the last to exit was %s", err, plural.And(exits), s.lastExit)
+	return fmt.Errorf("%w; %s; the last to exit was %s", err, s.counts(), s.lastExit)
+}
+
+// counts says how often each node has exited. The caller holds s.mu.
+func (s *startRestarts) counts() string {
+	var counts []string
+	for _, node := range slices.Sorted(maps.Keys(s.exits)) {
+		counts = append(counts, fmt.Sprintf("%s exited %s", node, plural.Count(len(s.exits[node]), "time")))
+	}
+	return plural.And(counts)
+}
+
+// of describes the exits after which the node was restarted.
+func (s *startRestarts) of(node cluster.Node) []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.exits[node])
+}
+
+// warnings returns a warning for the trial's result if any node was restarted.
+func (s *startRestarts) warnings() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.exits) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("The cluster needed restarts to become ready: %s (%s).", s.counts(), oneline.Escape(s.lastExit, restartQuote))}
 }
 
 // stop allows no more restarts, and waits for pending ones.

@@ -69,6 +69,9 @@ type System struct {
 	// when all nodes listen, so it must retry by itself until there is a leader or its context ends. Each node's
 	// Address is for Setup's own requests, and its Ports are what the other nodes need to reach it.
 	Setup func(ctx context.Context, nodes []Peer) error
+	// StartRestarts is how many times each node may exit and be restarted before the cluster is first ready, for
+	// example because it tried to join too early. The default is up to 5, the limit is 100, and -1 means never.
+	StartRestarts int
 	// Leader, if not nil, asks the node at an address whether it leads, so that faults can be aimed at the leader. It
 	// is called for all running nodes at once. Without it, Run and Hunt hit random nodes, and Compare searches for
 	// the node that updates depend on.
@@ -151,7 +154,7 @@ func (s System) target(model *typedmodel.Workload) (harness.Target, error) {
 	target := harness.Target{
 		Name: s.name(), Ports: s.Ports, Services: s.services(), Program: s.program, Open: s.open,
 		Ready:      func(ctx context.Context, c cluster.Cluster) error { return s.ready(ctx, c, model) },
-		LeaderOnly: s.LeaderOnly, NoFailover: s.NoFailover, TombstoneLifetime: s.TombstoneLifetime,
+		LeaderOnly: s.LeaderOnly, NoFailover: s.NoFailover, TombstoneLifetime: s.TombstoneLifetime, StartRestarts: s.StartRestarts,
 		Defaults: harness.Defaults{Nodes: s.Nodes, Workload: s.Workload, Nemesis: s.Faults, Duration: s.Duration, Rate: s.Rate, Timeouts: s.Timeouts},
 	}
 	if s.Leader != nil {
@@ -201,6 +204,8 @@ func (s System) validate() error {
 		return errors.New("System.Claims does not apply to a Model")
 	case !slices.Contains([]checker.Engine{"", checker.Porcupine, checker.Search, checker.Zones, checker.Polynomial}, checker.Engine(s.Engine)):
 		return fmt.Errorf("invalid System.Engine %q (want porcupine, search, zones or polynomial)", s.Engine)
+	case s.StartRestarts < -1 || s.StartRestarts > harness.MaxStartRestarts:
+		return fmt.Errorf("invalid System.StartRestarts %d (want at most %d, or -1 for none)", s.StartRestarts, harness.MaxStartRestarts)
 	case s.Duration < 0:
 		return fmt.Errorf("invalid System.Duration %v (want a positive duration)", s.Duration)
 	case s.Rate < 0 && s.Rate != -1 || math.IsNaN(s.Rate) || math.IsInf(s.Rate, 0):

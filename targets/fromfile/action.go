@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 const (
@@ -83,12 +84,12 @@ func (s *system) faults() (faults []harness.Fault) {
 		described := s.Faults[name]
 		custom := harness.Fault{Family: history.Family{Name: name, Away: described.Away, Exits: described.Exits}}
 		custom.Inject = func(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
-			return s.perform(ctx, c, node, "inject", described.Inject, io.Discard, func() bool { return false })
+			return s.perform(ctx, c, node, "inject", described.Inject, io.Discard, func(error) bool { return false })
 		}
 		if len(described.Heal) > 0 {
 			custom.Heal = func(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
 				// Another fault may just have restarted the node.
-				return s.perform(ctx, c, node, "heal", described.Heal, io.Discard, func() bool { return c.State(node) == cluster.Running })
+				return s.perform(ctx, c, node, "heal", described.Heal, io.Discard, func(error) bool { return c.State(node) == cluster.Running })
 			}
 		}
 		faults = append(faults, custom)
@@ -98,12 +99,19 @@ func (s *system) faults() (faults []harness.Fault) {
 
 // bootstrap is harness.Target.Bootstrap.
 func (s *system) bootstrap(ctx context.Context, c cluster.Cluster, log io.Writer) error {
-	return s.perform(ctx, c, s.serving(c)[0], "prepare", s.Prepare, log, func() bool { return true })
+	err := s.perform(ctx, c, s.serving(c)[0], "prepare", s.Prepare, log, func(err error) bool {
+		runenv.Retrying(c, fmt.Errorf("prepare: %w", err))
+		return true
+	})
+	if err != nil && ctx.Err() == nil && !harness.IsDefinite(err) {
+		return fmt.Errorf("%w; to repeat the step until it succeeds, give it an answer that yields fail", err)
+	}
+	return err
 }
 
 // perform runs the actions on a node. It repeats one only if that definitely had no effect, and
 // while retry returns true.
-func (s *system) perform(ctx context.Context, c cluster.Cluster, node cluster.Node, key string, all actions, log io.Writer, retry func() bool) error {
+func (s *system) perform(ctx context.Context, c cluster.Cluster, node cluster.Node, key string, all actions, log io.Writer, retry func(error) bool) error {
 	a := s.newAsker(c)
 	defer a.close()
 	for i := range all {
@@ -116,7 +124,7 @@ func (s *system) perform(ctx context.Context, c cluster.Cluster, node cluster.No
 				break
 			}
 			fmt.Fprintf(log, "failed: %v\n", err)
-			if !harness.IsDefinite(err) || errors.Is(err, harness.ErrPrecondition) || !retry() || !concurrently.Sleep(ctx, pause) {
+			if !harness.IsDefinite(err) || errors.Is(err, harness.ErrPrecondition) || !retry(err) || !concurrently.Sleep(ctx, pause) {
 				return fmt.Errorf("%s: %w%s", name, err, output.ending())
 			}
 		}

@@ -16,15 +16,15 @@ import (
 // errorField matches .Error and $.Error, but not .Reply.Error.
 var errorField = regexp.MustCompile(`[^\w)]\.Error\b`)
 
-// readsErrors reports whether the step's answer uses .Error. Other answers were written for
-// successful replies, and never see an error reply.
-func (s *step) readsErrors() bool {
+// answerUses reports whether the step's answer uses a field.
+func (s *step) answerUses(field *regexp.Regexp) bool {
 	return !s.Answer.isEmpty() && slices.ContainsFunc(s.Answer.template.Templates(), func(t *template.Template) bool {
-		return t.Tree != nil && errorField.MatchString(t.Root.String())
+		return t.Tree != nil && field.MatchString(t.Root.String())
 	})
 }
 
 // readError is read for an error reply. If the answer yields nothing for it, the result is failure.
+// An answer without .Error was written for successful replies, and never sees an error reply.
 func (s *step) readError(r reply, failure error) ([]string, error) {
 	if r.Error == "" || !s.seesErrors {
 		return nil, failure

@@ -63,7 +63,7 @@ type file struct {
 	Port            *int              `json:"port,omitempty" jsonschema:"main port of every node, which the extra ports follow; each node then needs its own IP address, so the default world of a program is netns (default in docker: the image's only exposed TCP port, or else 7000)"`
 	Ports           []string          `json:"ports,omitempty" jsonschema:"names of the extra ports that each node needs; with compose, NAME:NUMBER or the name of a port in the Compose file"`
 	Image           text              `json:"image,omitempty" jsonschema:"container image; the nodes run in containers if there is no program, or if this machine lacks its executable"`
-	StartRestarts   int               `json:"start-restarts,omitempty" jsonschema:"how many times each node may exit and be restarted before the cluster is first ready (default: 0)"`
+	StartRestarts   *int              `json:"start-restarts,omitempty" jsonschema:"how many times each node may exit and be restarted before the cluster is first ready; 0 means never (default: up to 5)"`
 	Prepare         actions           `json:"prepare,omitempty" jsonschema:"step or steps that form the cluster; they run once, after the nodes listen and before the readiness check"`
 	Ready           inquiry           `json:"ready,omitempty" jsonschema:"readiness check that each node must pass before a trial starts: read, write, or a step"`
 	Claims          history.Claim     `json:"claims,omitempty" jsonschema:"guarantees that the system claims and anomalies to expect (default: linearizability)"`
@@ -230,8 +230,8 @@ func (f *file) validate() error {
 		return fmt.Errorf("ready: invalid value %q (want read, write, or a step)", f.Ready.word)
 	case f.Leader.word != "" && (f.Leader.word != byClient || f.Client.program == nil):
 		return fmt.Errorf("leader: invalid value %q (want a step, or \"client\" if the client is a program)", f.Leader.word)
-	case f.StartRestarts < 0 || f.StartRestarts > harness.MaxStartRestarts:
-		return fmt.Errorf("start-restarts: %d is out of range (want 0 to %d)", f.StartRestarts, harness.MaxStartRestarts)
+	case valueOf(f.StartRestarts) < 0 || valueOf(f.StartRestarts) > harness.MaxStartRestarts:
+		return fmt.Errorf("start-restarts: %d is out of range (want 0 to %d)", *f.StartRestarts, harness.MaxStartRestarts)
 	}
 	if err := cmp.Or(f.validateGo(), f.validateLimits(), f.validateInit()); err != nil {
 		return err

@@ -81,11 +81,12 @@ func (f *file) prepare(ctx context.Context, c cluster.Cluster, clients *programs
 			if time.Since(began) >= timeout*4/5 { // the node or the program may just be slow
 				timeout = min(2*timeout, maxAttempt)
 			}
-			if err == nil || isBroken(err) && (f.StartRestarts == 0 || f.accept(ctx, c) == nil) { // A node that restarts may be the cause.
+			if err == nil || isBroken(err) && !f.mayBeRestarting(ctx, c) {
 				return err
 			}
 			if last == nil || ctx.Err() == nil { // An interrupted attempt says less than the one before.
 				last = err
+				runenv.Retrying(c, err)
 			}
 			if !concurrently.Sleep(ctx, minRetry) {
 				return fmt.Errorf("%w; last error: %w", context.Cause(ctx), last)
@@ -116,6 +117,17 @@ func (f *file) prepare(ctx context.Context, c cluster.Cluster, clients *programs
 		}
 	}
 	return nil
+}
+
+// mayBeRestarting reports whether a node is down, which may be why a client program has crashed.
+func (f *file) mayBeRestarting(ctx context.Context, c cluster.Cluster) bool {
+	if runenv.Of(c) == nil { // Only a run restarts nodes.
+		return false
+	}
+	if f.StartRestarts != nil {
+		return *f.StartRestarts > 0 && f.accept(ctx, c) != nil
+	}
+	return f.Ready.step == nil && f.accept(ctx, c) != nil // With a ready step, the main port may be unused.
 }
 
 // ready is harness.Target.Ready for clients that are steps, and for a step that asks.
@@ -175,9 +187,12 @@ func (f *file) anyServes(c cluster.Cluster, try func(cluster.Node) error) (err e
 	return err
 }
 
+// readyKey is used by no workload.
+const readyKey = "ready"
+
 // readiness is an operation that each node must carry out before a trial begins.
 func readiness(kind history.Kind) history.Operation {
-	o := history.Operation{Kind: kind, Key: "ready"}
+	o := history.Operation{Kind: kind, Key: readyKey}
 	if kind == history.Write {
 		o.Input = history.Ints(0)
 	} else if kind == kv.Get {

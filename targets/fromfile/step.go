@@ -47,6 +47,7 @@ type step struct {
 	database   *database
 	redirects  bool // Redirects, or its default
 	seesErrors bool // Answer uses .Error
+	seesStatus bool // Answer uses .Status
 	action     bool // it belongs to prepare, a fault or a maintenance operation
 }
 
@@ -186,7 +187,8 @@ func (s *step) complete(example question) error {
 	if s.redirects = s.redirects && len(s.Redis) > 0; s.Redirects != nil {
 		s.redirects = *s.Redirects
 	}
-	s.seesErrors = s.readsErrors()
+	s.seesErrors = s.answerUses(errorField)
+	s.seesStatus = s.answerUses(statusField)
 	if isOperation := history.Kinds(nil).Of(example.Op).Object != "" || isKV(example.Op); isOperation && len(s.Redis)+len(s.SQL) > 0 {
 		if err := s.checkErrorHandling(example); err != nil {
 			return err
@@ -350,17 +352,16 @@ func (r *reply) summary() string {
 // read returns the words of the reply's answer after ok or no.
 func (s *step) read(received *reply) ([]string, error) {
 	r := *received
-	said, err := s.Answer.fill(r)
-	if err == nil && strings.TrimSpace(said) == "" {
-		r.Op = r.operation()
-		said, err = s.usual.fill(r)
-	}
+	said, hint, err := s.answerTo(r)
 	if err != nil {
 		return nil, r.templateError(err)
 	}
 	said, received.server = cutServedBy(said)
 	words, err := parseOutcome(said, "")
-	if err == nil || r.Status == 0 || errors.Is(err, harness.ErrPrecondition) {
+	if err == nil {
+		return words, s.overlookedError(r)
+	}
+	if r.Status == 0 || errors.Is(err, harness.ErrPrecondition) {
 		return words, err
 	}
 	switch body := excerpt(r.body); { // Quote the body, unless the answer does.
@@ -369,24 +370,34 @@ func (s *step) read(received *reply) ([]string, error) {
 	case len(words) == 0 || !r.succeeded() && !strings.Contains(said, asText(r.Reply)) && !strings.Contains(said, body):
 		err = fmt.Errorf("%w (%s)", err, r.summary())
 	}
-	return words, err
+	return words, fmt.Errorf("%w%s", err, hint)
+}
+
+// missingField is what a template prints for a field that the reply lacks.
+const missingField = "<no value>"
+
+// splitAnswer returns the first word of an answer, and the others.
+func splitAnswer(said string) (outcome string, values []string) {
+	said = strings.ReplaceAll(strings.ReplaceAll(said, missingField, ""), "<nil>", "")
+	words := strings.FieldsFunc(said, func(r rune) bool { return strings.ContainsRune(" \t\r\n[],", r) })
+	if len(words) == 0 {
+		return "", nil
+	}
+	return strings.TrimSuffix(words[0], ":"), words[1:]
 }
 
 // parseOutcome returns the words of an answer after ok or no. A bare fail or unknown takes errorReply
 // as its message.
 func parseOutcome(said, errorReply string) ([]string, error) {
-	said = strings.ReplaceAll(strings.ReplaceAll(said, "<no value>", ""), "<nil>", "")
-	words := strings.FieldsFunc(said, func(r rune) bool { return strings.ContainsRune(" \t\r\n[],", r) })
-	if len(words) == 0 {
-		return nil, errors.New("the step's answer is empty (want ok, no, fail or unknown)")
-	}
-	outcome := strings.TrimSuffix(words[0], ":")
+	outcome, values := splitAnswer(said)
 	switch outcome {
+	case "":
+		return nil, errors.New("the step's answer is empty (want ok, no, fail or unknown)")
 	case "ok", "no", "fail", "unknown", "unsupported":
 	default:
 		return nil, fmt.Errorf("invalid answer %.60q (want ok, no, fail or unknown, followed by any values)", said)
 	}
-	return words[1:], answer{Outcome: outcome, Error: cmp.Or(strings.Join(words[1:], " "), errorReply)}.err()
+	return values, answer{Outcome: outcome, Error: cmp.Or(strings.Join(values, " "), errorReply)}.err()
 }
 
 // replyLimit bounds the body of a reply, and what a program writes, in bytes.

@@ -1,6 +1,7 @@
 package fromfile
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -53,7 +54,10 @@ func Target(word string) (harness.Target, error) {
 	target.World, target.WorldReason = f.world()
 	f.lacksProgram = f.onlyInImage() != ""
 	target.Install = f.install()
-	target.Services.Port, target.StartRestarts = valueOf(f.Port), f.StartRestarts
+	target.Services.Port = valueOf(f.Port)
+	if f.StartRestarts != nil {
+		target.StartRestarts = cmp.Or(*f.StartRestarts, -1)
+	}
 	if f.Trial.World == choice.Sim && f.Port == nil && f.needsAddresses() != "" && !f.simulatesImage() {
 		target.Services.Port = choice.UsualPort // with which simulated programs have addresses of their own
 	}

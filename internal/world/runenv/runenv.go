@@ -15,6 +15,7 @@ import (
 type Env struct {
 	Settings map[string]string // the trial's settings
 	Logs     string            // the directory of the run's logs
+	Waiting  func(error)       // receives the errors of Retrying; may be nil
 
 	mu     sync.Mutex
 	kept   map[any]io.Closer
@@ -27,6 +28,13 @@ func Of(c cluster.Cluster) *Env {
 		return owner.RunEnv()
 	}
 	return nil
+}
+
+// Retrying reports the error of an attempt that a target repeats by itself while the cluster starts.
+func Retrying(c cluster.Cluster, err error) {
+	if env := Of(c); env != nil && env.Waiting != nil {
+		env.Waiting(err)
+	}
 }
 
 // Keep returns the value stored under key, which it creates on the first call. The value is closed
