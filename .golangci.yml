@@ -15,7 +15,7 @@ linters:
       checks: ["all", "-ST*", "-QF*"]
   exclusions:
     rules:
-      - path: vdso/image_linux_amd64\.go # functions in assembly, which are data
+      - path: vdso/hook_linux_.*\.go # functions in assembly, which are data
         linters: [unused]
         text: func hook
 formatters:

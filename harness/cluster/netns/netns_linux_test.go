@@ -117,7 +117,7 @@ func TestLifecycle(t *testing.T) {
 
 func TestClockAndDiskFaults(t *testing.T) {
 	faults := []cluster.Fault{cluster.DiskFault}
-	if runtime.GOARCH == "amd64" {
+	if runtime.GOARCH == "amd64" || runtime.GOARCH == "arm64" {
 		faults = append(faults, cluster.ClockFault)
 	}
 	f, ctx := build(t, testSpec(t.TempDir(), 2, faults...)).start(), t.Context()

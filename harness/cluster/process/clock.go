@@ -16,7 +16,7 @@ import (
 // lackOfClocks returns why clock faults are unavailable on this machine, or nil.
 var lackOfClocks = sync.OnceValue(func() error {
 	if err := vdso.ProbeGroup(); err != nil {
-		return fmt.Errorf("%w; use --world sim, or --world docker with an amd64 engine", err)
+		return fmt.Errorf("%w; use --world sim or --world docker", err)
 	}
 	return nil
 })

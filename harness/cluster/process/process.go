@@ -48,7 +48,7 @@
 //
 // # Clocks
 //
-// On linux/amd64, the harness gives a node a wrong clock by patching the vDSO of its process
+// On Linux (amd64 or arm64), the harness gives a node a wrong clock by patching the vDSO of its process
 // group and their descendants (see package vdso). It traces them only while the clock is wrong.
 //
 // # Ports

@@ -74,6 +74,8 @@ type Response struct {
 	ID uint64 `json:"id"`
 	// Error is empty if the change is in force.
 	Error string `json:"error,omitempty"`
+	// Unsupported reports that the error wraps [errors.ErrUnsupported], for a ClockRequest.
+	Unsupported bool `json:"unsupported,omitempty"`
 	// Took is how long the change needed.
 	Took time.Duration `json:"took_ns"`
 	// Means answers Hello: how each fault is injected here.

@@ -94,6 +94,9 @@ func (c *Client) do(ctx context.Context, request Request) (Response, error) {
 	}
 	select {
 	case response := <-answer:
+		if response.Unsupported {
+			return response, unsupportedError(response.Error)
+		}
 		if response.Error != "" {
 			return response, fmt.Errorf("agent: %s", response.Error)
 		}
@@ -104,6 +107,12 @@ func (c *Client) do(ctx context.Context, request Request) (Response, error) {
 		return Response{}, fmt.Errorf("agent: no response: %w", ctx.Err())
 	}
 }
+
+// An unsupportedError is an agent's error that wrapped [errors.ErrUnsupported].
+type unsupportedError string
+
+func (e unsupportedError) Error() string { return string(e) }
+func (unsupportedError) Unwrap() error   { return errors.ErrUnsupported }
 
 // Close ends the conversation and returns when conn is closed. Calls of Do that
 // wait get an error.

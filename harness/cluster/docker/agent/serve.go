@@ -38,6 +38,7 @@ func (h hands) do(request Request) Response {
 		err = h.links(*request.Links)
 	case request.Clock != nil:
 		err = h.clock(request.Clock.Clock)
+		response.Unsupported = errors.Is(err, errors.ErrUnsupported)
 	case request.Signal != nil:
 		err = h.signal(*request.Signal)
 	case request.Bind != nil:

@@ -18,7 +18,7 @@
 //	      │ gettimeofday:   jmp ─────────┼──┤  these functions stays
 //	      │ time:           jmp ─────────┼──┤
 //	      │ section headers              │  │
-//	area  ├──────────────────────────────┤  │  here the page is empty
+//	area  ├──────────────────────────────┤  │  the end of the last page
 //	   +0 │ mark      tells a hook       │  │
 //	   +8 │ turn      which slot is used │  │  one byte, counts up
 //	  +16 │ slot 0                       │  │
@@ -42,6 +42,15 @@
 // One reading of one clock goes in: a clock whose drift is above -1 never goes
 // back.
 //
+// If the page has too little padding, the area also covers section headers.
+//
+// # On arm64
+//
+// There is no function time, and a jump is one instruction, so no thread can be inside it. If a
+// function begins with a landing pad for branch target identification, the jump replaces the second
+// instruction. That pad may sign the return address, so the hook strips the signature. The kernel
+// synchronizes the instruction cache when it writes to an executable mapping for a tracer.
+//
 // # Why it is safe
 //
 // The jumps are written while no thread of the node runs, and none is at an
@@ -57,7 +66,7 @@
 //
 // All 64-bit processes have the same vDSO at different addresses. The agent looks up
 // functions and free space in its own, and touches only processes whose vDSO is
-// equal byte for byte. A 32-bit program is refused with an error.
+// equal byte for byte. A 32-bit or emulated program is refused with an error.
 //
 // # Children, exec and restarts
 //

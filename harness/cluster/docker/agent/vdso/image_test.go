@@ -1,9 +1,10 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vdso
 
 import (
 	"bytes"
+	"encoding/binary"
 	"testing"
 )
 
@@ -13,7 +14,7 @@ func TestImage(t *testing.T) {
 	if err != nil {
 		t.Skip(err)
 	}
-	t.Logf("vDSO of %d bytes, %d free, of which the hook takes %d", len(i.right), len(i.right)-i.area, i.end-i.area)
+	t.Logf("vDSO of %d bytes, %d free, of which the hook takes %d", len(i.right), len(i.right)-fileSize(i.right), i.end-i.area)
 	restored := bytes.Clone(i.patched)
 	for _, entry := range i.entries {
 		if bytes.Equal(i.patched[entry:entry+jumpSize], i.right[entry:entry+jumpSize]) {
@@ -21,9 +22,29 @@ func TestImage(t *testing.T) {
 		}
 		copy(restored[entry:entry+jumpSize], i.right[entry:])
 	}
-	clear(restored[i.area:i.end])
+	copy(restored[i.area:i.end], i.right[i.area:])
 	if !bytes.Equal(restored, i.right) {
 		t.Error("more than entries and empty space is patched")
+	}
+}
+
+// withoutPadding returns a copy of a vDSO that ends with its section headers, like one that fills its last page.
+func withoutPadding(vdso []byte) []byte { return bytes.Clone(vdso[:fileSize(vdso)]) }
+
+func TestImageWithoutPadding(t *testing.T) {
+	own, err := ownImage()
+	if err != nil {
+		t.Fatal(err)
+	}
+	tight := withoutPadding(own.right)
+	i, err := newImage(tight)
+	if err != nil {
+		t.Fatal(err)
+	}
+	firstSegment := binary.LittleEndian.Uint64(tight[0x20:])                   // e_phoff
+	binary.LittleEndian.PutUint64(tight[firstSegment+0x28:], uint64(i.area+1)) // p_memsz
+	if _, err := newImage(tight); err == nil {
+		t.Error("the hook overwrites a segment")
 	}
 }
 
@@ -34,11 +55,11 @@ func TestImageRefuses(t *testing.T) {
 	}
 	full := bytes.Clone(own.right)
 	full[len(full)-1] = 1
-	nameless := bytes.ReplaceAll(own.right, []byte("__vdso_time\x00"), []byte("__vdso_tick\x00"))
+	nameless := bytes.ReplaceAll(own.right, []byte("gettimeofday\x00"), []byte("gettickofday\x00"))
 	for name, b := range map[string][]byte{
 		"nothing":     nil,
 		"no ELF":      make([]byte, 8192),
-		"cut off":     own.right[:4096],
+		"cut off":     own.right[:fileSize(own.right)/2],
 		"no space":    full,
 		"no function": nameless,
 		"patched":     own.patched,

@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vdso
 
@@ -29,6 +29,9 @@ import (
 // The test binary plays all parts of a node, told apart by this variable.
 const roleVariable = "RASHOMON_VDSO_TEST_ROLE"
 
+// guestVariable is set on the machine that TestClocksOnARM64 emulates.
+const guestVariable = "RASHOMON_VDSO_TEST_GUEST"
+
 func TestMain(m *testing.M) {
 	role, args := os.Getenv(roleVariable), os.Args[1:]
 	var err error
@@ -41,6 +44,8 @@ func TestMain(m *testing.M) {
 		err = agent()
 	case "reader":
 		err = read(args)
+	case "emulator":
+		err = emulate(args[0])
 	case "gate":
 		os.Setenv(roleVariable, "reader") // of the program behind it
 		err = Gate(args)

@@ -1,4 +1,4 @@
-//go:build !(linux && amd64)
+//go:build !(linux && (amd64 || arm64))
 
 package vdso
 
@@ -31,7 +31,7 @@ func Gate([]string) error { return errors.New(Lacks()) }
 
 // Lacks returns why clock faults are impossible here.
 func Lacks() string {
-	return "clock faults need linux/amd64, not " + runtime.GOOS + "/" + runtime.GOARCH
+	return "clock faults need Linux on amd64 or arm64, not " + runtime.GOOS + "/" + runtime.GOARCH
 }
 
 // A Group's clock cannot be set here.

@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vdso
 
@@ -54,9 +54,18 @@ func build(t *testing.T, file, source string, command ...string) string {
 	return dir
 }
 
+// buildC returns the path of a C program. The emulated machine has it already, and no compiler.
+func buildC(t *testing.T, name, source string) string {
+	t.Helper()
+	if os.Getenv(guestVariable) != "" {
+		return needs(t, name)
+	}
+	return filepath.Join(build(t, name+".c", source, "gcc", "-O2", "-o", name), name)
+}
+
 func TestC(t *testing.T) {
 	testtier.RealTime(t, "runs other programs in real time")
-	program := filepath.Join(build(t, "reader.c", readerC, "gcc", "-O2", "-o", "reader"), "reader")
+	program := buildC(t, "reader", readerC)
 	n := newNode(t)
 	check := func(r reading, clock cluster.Clock) {
 		t.Helper()

@@ -1,7 +1,8 @@
+//go:build amd64 || arm64
+
 package vdso
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os/exec"
@@ -24,9 +25,7 @@ type Group struct {
 	wrong  *slot   // nil while the clock is right
 	leader int     // 0 while the node is down
 	clocks *Clocks // nil until the current leader's clock is first wrong
-
-	missed error // the first one not yet reported; written by the tracer, and guarded by missMu
-	missMu sync.Mutex
+	missed missed
 }
 
 // Set makes the node's processes show clock, including those that start later.
@@ -56,11 +55,7 @@ func (g *Group) Set(clock cluster.Clock) error {
 		}
 		return fmt.Errorf("%w: %w", err, errors.ErrUnsupported)
 	}
-	g.missMu.Lock()
-	defer g.missMu.Unlock()
-	missed := g.missed
-	g.missed = nil
-	return missed
+	return g.missed.take()
 }
 
 // Wrong reports whether the clock is wrong. If so, a new leader must not execute
@@ -110,7 +105,7 @@ func (g *Group) apply() error {
 		if err != nil {
 			return err
 		}
-		t := &tracer{image: image, child: g.leader, missed: g.miss}
+		t := &tracer{image: image, child: g.leader, missed: g.missed.add}
 		t.members = t.groupThreads
 		g.clocks = startTracer(t)
 	}
@@ -125,12 +120,6 @@ func (g *Group) apply() error {
 		}
 		return nil
 	})
-}
-
-func (g *Group) miss(err error) {
-	g.missMu.Lock()
-	defer g.missMu.Unlock()
-	g.missed = cmp.Or(g.missed, fmt.Errorf("a program started during the clock fault: %w: %w", err, errors.ErrUnsupported))
 }
 
 // ProbeGroup returns why a Group cannot work here, or nil. It sets the clock of

@@ -1,3 +1,5 @@
+//go:build amd64 || arm64
+
 package vdso
 
 import (
@@ -13,32 +15,23 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"unsafe"
 )
 
-// The pieces of hook_linux_amd64.s. Nobody calls them here: they are data.
-func hookData()
-func hookClockGettime()
-func hookGettimeofday()
-func hookTime()
-func hookEnd()
-func hookSymbols() (data, clockGettime, gettimeofday, time, end *byte)
-
-// Offsets in the hook's area, as in hook_linux_amd64.s.
+// Offsets in the hook's area, as in hook_linux_*.s.
 const (
 	turnOffset  = 8
 	slotsOffset = 16
 	codeOffset  = slotsOffset + 2*slotSize
 )
 
-const jumpSize = 5 // jmp rel32
+var errReordered = errors.New("the linker reordered the clock hook's code; build without -randlayout")
 
 // An image is the vDSO of this kernel. Every 64-bit process has the same, at an
 // address of its own, so that one look at our own tells how to patch them all.
 type image struct {
 	right   []byte // as the kernel made it
 	patched []byte // with area and jumps
-	entries []int  // offsets of the functions that get a jump
+	entries []int  // offsets of the jumps
 	area    int    // offset of the hook
 	end     int    // offset of the hook's end
 }
@@ -66,46 +59,58 @@ func newImage(right []byte) (*image, error) {
 	if err != nil {
 		return nil, fmt.Errorf("parse the vDSO: %w", err)
 	}
-	// Behind the section headers, which come last, the last page is empty.
-	header := binary.LittleEndian
-	table := header.Uint64(right[0x28:])                                               // e_shoff
-	table += uint64(header.Uint16(right[0x3a:])) * uint64(header.Uint16(right[0x3c:])) // e_shentsize × e_shnum
-	area := int(min(table, uint64(len(right)))+63) &^ 63
-
 	hook, starts, err := hookCode()
 	if err != nil {
 		return nil, err
 	}
-	end := area + len(hook)
-	if end > len(right) || len(bytes.Trim(right[area:], "\x00")) > 0 {
+	area, found := findArea(file, right, len(hook))
+	if !found {
 		return nil, fmt.Errorf("this kernel's vDSO lacks the %d free bytes that the clock hook needs", len(hook))
 	}
-	i := &image{right: right, patched: bytes.Clone(right), area: area, end: end}
+	i := &image{right: right, patched: bytes.Clone(right), area: area, end: area + len(hook)}
 	copy(i.patched[area:], hook)
-	for n, name := range []string{"__vdso_clock_gettime", "__vdso_gettimeofday", "__vdso_time"} {
-		at := slices.IndexFunc(symbols, func(s elf.Symbol) bool { return s.Name == name })
-		if at < 0 || symbols[at].Size < jumpSize || symbols[at].Value >= uint64(area-jumpSize) {
+	for n, name := range hooked {
+		entry, found := findEntry(symbols, name, right[:area])
+		if !found {
 			return nil, fmt.Errorf("this kernel's vDSO has no patchable %s", name)
 		}
-		entry := int(symbols[at].Value)
 		i.entries = append(i.entries, entry)
-		i.patched[entry] = 0xe9 // jmp
-		header.PutUint32(i.patched[entry+1:], uint32(area+starts[n]-(entry+jumpSize)))
+		copy(i.patched[entry:], jump(area+starts[n]-entry))
 	}
 	return i, nil
 }
 
-// hookCode returns the bytes from hookData to hookEnd, and where in them the
-// three functions start.
-func hookCode() (code []byte, starts [3]int, err error) {
-	data, clockGettime, gettimeofday, time, end := hookSymbols()
-	offset := func(p *byte) int { return int(uintptr(unsafe.Pointer(p)) - uintptr(unsafe.Pointer(data))) }
-	starts = [3]int{offset(clockGettime), offset(gettimeofday), offset(time)}
-	// The linker keeps the order of the source, but does not promise it.
-	if !(codeOffset <= starts[0] && starts[0] < starts[1] && starts[1] < starts[2] && starts[2] < offset(end) && offset(end) < 1024) {
-		return nil, starts, errors.New("the linker reordered the clock hook's code; build without -randlayout")
+// fileSize returns where the section headers end. They come last, and the rest of the page is padding.
+func fileSize(vdso []byte) int {
+	header := binary.LittleEndian
+	end := header.Uint64(vdso[0x28:])                                              // e_shoff
+	end += uint64(header.Uint16(vdso[0x3a:])) * uint64(header.Uint16(vdso[0x3c:])) // e_shentsize × e_shnum
+	return int(min(end, uint64(len(vdso))))
+}
+
+// findArea places a hook at the end of a vDSO. If the padding is too short, the hook also covers section
+// headers. They belong to no segment, so only debuggers read them.
+func findArea(file *elf.File, vdso []byte, size int) (area int, found bool) {
+	area = (len(vdso) - size) &^ 15
+	if area < 0 || len(bytes.Trim(vdso[fileSize(vdso):], "\x00")) > 0 {
+		return 0, false
 	}
-	return unsafe.Slice(data, offset(end)), starts, nil
+	overlaps := func(segment *elf.Prog) bool { return segment.Off+segment.Memsz > uint64(area) }
+	return area, !slices.ContainsFunc(file.Progs, overlaps)
+}
+
+// findEntry returns the offset in code at which the named function gets its jump.
+func findEntry(symbols []elf.Symbol, name string, code []byte) (entry int, found bool) {
+	at := slices.IndexFunc(symbols, func(s elf.Symbol) bool { return s.Name == name })
+	if at < 0 {
+		return 0, false
+	}
+	start, size := symbols[at].Value, symbols[at].Size
+	if size < jumpSize || start > uint64(len(code)) || size > uint64(len(code))-start {
+		return 0, false
+	}
+	offset := jumpOffset(code[start:])
+	return int(start) + offset, offset+jumpSize <= int(size)
 }
 
 // A process is one whose vDSO can be patched.
@@ -163,12 +168,15 @@ func (p *process) state(i *image) (hook, jumps bool, err error) {
 			return true, true, nil
 		}
 	}
-	return false, false, fmt.Errorf("process %d has an unexpected vDSO; it may be a 32-bit program, or another tool may have patched it", p.pid)
+	return false, false, fmt.Errorf("process %d has an unexpected vDSO; it may be a 32-bit program, or another tool may have patched it; %w", p.pid, errForeign)
 }
 
 // install puts hook and jumps in place; the time stays right. No thread may run,
 // and none may be inside a jump's bytes.
 func (p *process) install(i *image) error {
+	if err := p.checkNative(); err != nil {
+		return err
+	}
 	hook, _, err := p.state(i)
 	if err != nil {
 		return err

@@ -1,3 +1,5 @@
+//go:build amd64 || arm64
+
 package vdso
 
 import (
@@ -25,6 +27,7 @@ type Clocks struct {
 	broken   error // why clocks cannot be set
 	listener net.Listener
 	running  sync.WaitGroup
+	missed   *missed
 
 	mutex sync.Mutex // guards sending, against Close
 	calls chan func(*tracer)
@@ -44,7 +47,9 @@ func New() *Clocks {
 	if err != nil {
 		return &Clocks{broken: fmt.Errorf("listen on the clock gate socket: %w (is another agent running in this network namespace?)", err)}
 	}
-	c := startTracer(&tracer{image: image, members: nodeThreads, missed: func(err error) { fmt.Fprintln(os.Stderr, err) }})
+	missed := new(missed)
+	c := startTracer(&tracer{image: image, members: nodeThreads, missed: missed.add})
+	c.missed = missed
 	c.listener = listener
 	c.running.Go(c.serveGate)
 	return c
@@ -68,6 +73,10 @@ func startTracer(t *tracer) *Clocks {
 // Close, in all processes that run and in those that start later: children of
 // these, and what comes through Gate. When it returns, it is so. After an error
 // some clocks may be wrong and others right.
+//
+// The error wraps [errors.ErrUnsupported] in two cases. If a running program is not
+// native, all clocks are right afterwards. If a program that started since the last
+// Set could not be patched, Set takes effect and returns the reason.
 func (c *Clocks) Set(clock cluster.Clock) error {
 	if clock == (cluster.Clock{}) {
 		return c.undo()
@@ -81,7 +90,17 @@ func (c *Clocks) Set(clock cluster.Clock) error {
 			return err
 		}
 		t.wrong = &s
-		return t.apply()
+		err = t.apply()
+		if err == nil {
+			return c.missed.take()
+		}
+		if !errors.Is(err, errForeign) {
+			return err
+		}
+		if undoErr := t.undo(); undoErr != nil {
+			return errors.Join(err, undoErr)
+		}
+		return fmt.Errorf("%w: %w", err, errors.ErrUnsupported)
 	})
 }
 
@@ -91,7 +110,10 @@ func (c *Clocks) undo() error {
 	if c.broken != nil {
 		return nil
 	}
-	return c.call((*tracer).undo)
+	if err := c.call((*tracer).undo); err != nil {
+		return err
+	}
+	return c.missed.take()
 }
 
 // Close undoes, and answers Gate no more. It may be called more than once.
