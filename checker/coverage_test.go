@@ -92,11 +92,11 @@ func TestCoverageOfRecordedActivity(t *testing.T) {
 	}
 }
 
-// A node whose clock could not be set makes the run vacuous, unless only "all" asked for clock faults.
+// A node whose clock could not be set makes the run vacuous, unless only "all" or "if-supported" asked for clock faults.
 func TestRefusedClock(t *testing.T) {
 	const all = "partition,kill,pause,latency,loss,flaky,slow,clock,powerloss,slowdisk"
 	for _, kind := range []history.EventType{history.Skip, history.Trouble} {
-		for nemesis, vacuous := range map[string]bool{"partition,clock": true, all: false} {
+		for nemesis, vacuous := range map[string]bool{"partition,clock": true, all: false, "partition,clock:if-supported": false, "partition,clock:jump,clock:if-supported": true} {
 			run := script.Parse(t, served()+"p1 n2 read x -> 12 [310,311] ok\n partition n1 from 100 to 200\n recovery at 201\n final at 300\n done at 400\n")
 			run.Manifest.Version, run.Manifest.Nemesis = history.Version, nemesis
 			run.Events = append(run.Events,

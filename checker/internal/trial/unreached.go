@@ -28,7 +28,8 @@ func Unreached(run *history.Run, firstLoss time.Duration) (vacuous string, warni
 		switch {
 		case f.Reach == counts.Unreachable:
 			reason = fmt.Sprintf("The %s faults could not reach the system: %s. %s", f.Name, f.Detail, f.Advice)
-			required = named[f.Name] || f.misconfigured || !anyPossible
+			excused := f.refusal != "" && onlyIfSupported(run.Manifest.Nemesis, f.Name)
+			required = named[f.Name] && !excused || f.misconfigured || !anyPossible
 			if run.Manifest.Replayed {
 				required = f.misconfigured && f.total.Bypass != ""
 			}
@@ -70,6 +71,14 @@ func requestedFamilies(nemesis string) map[string]bool {
 		named[name] = named[name] || !hasAll || word != name || !custom && !slices.Contains(allFamilies, name)
 	}
 	return named
+}
+
+// onlyIfSupported reports whether every word for the family in the name of a nemesis has "if-supported".
+func onlyIfSupported(nemesis, family string) bool {
+	words := strings.Split(quotedText.ReplaceAllString(nemesis, ""), ",")
+	return !slices.ContainsFunc(words, func(word string) bool {
+		return leadingName.FindString(strings.TrimSpace(word)) == family && !strings.Contains(word, ":if-supported")
+	})
 }
 
 const syncAdvice = "Configure the system to sync, or use powerloss to see what it loses."

@@ -43,7 +43,7 @@ func (w World) Supports(needs ...cluster.Fault) Support {
 // targetFaults depend on the target, and work in every world that does not list them as lacking.
 var targetFaults = []cluster.Fault{cluster.MembersFault, cluster.TransferFault, cluster.SnapshotFault, cluster.CompactFault, cluster.DefragFault, cluster.AdminFault}
 
-const needsPtrace = "linux/amd64, and a kernel that allows ptrace"
+const needsPtrace = "Linux on amd64 or arm64, and a kernel that allows ptrace"
 
 // Worlds are the built-in worlds.
 var Worlds = []World{
