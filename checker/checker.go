@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
 const resultVersion = fileversion.Result
@@ -82,6 +83,10 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 		run = unpacked(run)
 	}
 
+	mistake := trial.CheckClient(run)
+	if mistake.Certain {
+		return checkWithoutAnswers(run, model, mistake.Text)
+	}
 	found := draft{Result: Result{Version: resultVersion, Verdict: Valid, Model: model.name, Torn: run.History.Torn}}
 	var measured statistics.Statistics
 	var measuring sync.WaitGroup
@@ -136,6 +141,9 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	}
 	if result.Vacuous != "" {
 		result.conclude(run, data, gaps)
+	}
+	if mistake.Text != "" {
+		result.Promises = slices.Insert(result.Promises, 0, tolerated(claims.TrueAnswers, mistake.Text))
 	}
 	result.flagPromises()
 	result.Took = time.Since(began)

@@ -35,7 +35,7 @@ func serviceRun(answers func(at time.Duration) bool) *history.Run {
 			o.Kind, o.Input = history.Write, history.Ints(int64(i))
 		}
 		switch {
-		case at < 160*time.Second && !answers(at):
+		case at < 160*time.Second && !answers(at), duringKill(at):
 			o.Outcome, o.Error = history.Fail, "connection refused"
 		case o.Kind == history.Write:
 			value = o.Input

@@ -143,6 +143,9 @@ func (o *output) finish(stdout, stderr io.Writer, code int, failure error) error
 			o.brief.Reason = reason
 		}
 		brief := o.brief.String()
+		if isRedirected(text) {
+			brief = o.brief.ForPipe()
+		}
 		if text == io.Writer(os.Stdout) { // Package color knows whether that shows colours.
 			brief = color.New(verdictColours[word], color.Bold).Sprint(word) + brief[len(word):]
 		}
@@ -151,6 +154,16 @@ func (o *output) finish(stdout, stderr io.Writer, code int, failure error) error
 		fmt.Fprintf(text, "\n%s: %s\n", word, reports.Clean(reason, maxReason))
 	}
 	return nil
+}
+
+// isRedirected reports whether the output goes to a pipe or a file instead of a terminal.
+func isRedirected(out io.Writer) bool {
+	file, ok := out.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := file.Stat()
+	return err == nil && info.Mode()&os.ModeCharDevice == 0
 }
 
 var verdictColours = map[string]color.Attribute{summary.Pass: color.FgGreen, summary.Fail: color.FgRed, summary.Inconclusive: color.FgMagenta}

@@ -106,7 +106,7 @@ func (c *checkCall) summarize(ctx context.Context, result Result) summary.Summar
 
 // summarize returns the summary that the command and Check print, without a next command.
 func (r Result) summarize() summary.Summary {
-	s := summary.Summary{Verdict: summary.Verdict(r.Conformance()), Reason: r.reason(), Path: summary.PathOf(r.UndecidedDir)}
+	s := summary.Summary{Verdict: summary.Verdict(r.Conformance()), Reason: r.reason(), Client: r.client, Path: summary.PathOf(r.UndecidedDir)}
 	if r.NotRunDir != "" {
 		s.Path = summary.Row{Label: "logs", Text: filepath.Join(r.NotRunDir, history.LogsDir)}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/trial/promises"
 )
 
@@ -16,7 +17,9 @@ func (r *Result) addPromises(totals promises.Tally) {
 		if total.Status == checker.NotChecked && total.Waiting > worst.Waiting {
 			worst = *total
 		}
-		if total.Status == checker.Broken && !total.Required {
+		if total.Name == claims.TrueAnswers {
+			r.client = fmt.Sprintf("with seed %d, %s", total.Seed, total.Detail)
+		} else if total.Status == checker.Broken && !total.Required {
 			r.tolerated = append(r.tolerated, fmt.Sprintf("in %s, first with seed %d: %s", plural.Count(total.Trials, "trial"), total.Seed, total.Detail))
 		}
 	}

@@ -83,6 +83,7 @@ type Result struct {
 	leaderFaults int  // those that LeaderChanges is a part of
 	elections    *int // nil unless the nodes log them
 
+	client    string   // why the client seems wrong, if it does
 	tolerated []string // the promises that seeds broke without failing
 	replaced  []error  // why some sorts of seed could not be run
 	skipped   []string // what the trials after the seeds could not test, and why
@@ -172,6 +173,9 @@ func (r Result) Summary() string {
 	}
 	for _, text := range r.replacements() {
 		oneline.Fprintf(&b, "%s\n", text)
+	}
+	if r.client != "" {
+		oneline.Fprintf(&b, "warning: %s\n", r.client)
 	}
 	for _, warning := range r.warnings() {
 		oneline.Fprintf(&b, "warning: %s\n", warning)

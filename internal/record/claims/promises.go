@@ -14,3 +14,6 @@ const (
 
 // Answers is the name of the promise of history.OnEveryNode.
 const Answers = "every running node answers"
+
+// TrueAnswers is the name of the client's promise. It is listed only if a run contradicts it.
+const TrueAnswers = "only running nodes answer"

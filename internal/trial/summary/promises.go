@@ -16,6 +16,8 @@ func (s *Summary) addPromises(result checker.Result) (warnings []string) {
 	var margins []string
 	for _, p := range result.Promises {
 		switch {
+		case p.Name == claims.TrueAnswers:
+			s.Client = p.Detail
 		case p.Status == checker.Broken && !p.Required:
 			warnings = append(warnings, p.Detail)
 		case p.Status == checker.Held && p.Detail != "":
@@ -32,7 +34,7 @@ func (s *Summary) addPromises(result checker.Result) (warnings []string) {
 	if s.Verdict != Fail {
 		s.AddSome("held", margins)
 	}
-	return warnings
+	return append(warnings, s.Client)
 }
 
 // NameHeld adds the promises that the claim names, and that held, to the reason of a pass with allowed violations.

@@ -40,7 +40,8 @@ type Summary struct {
 	Sentence string
 	Witness  []string
 	Cause    []Row
-	// Lost and NotTested may be shortened, but are never left out.
+	// Client, Lost and NotTested may be shortened, but are never left out. Client says why the client seems wrong.
+	Client    string
 	Lost      string
 	NotTested []string
 	// Rows are left out from the end if there is no room.
@@ -58,10 +59,20 @@ type Row = cause.Row
 func (s *Summary) Add(label, text string) { s.Rows = append(s.Rows, Row{Label: label, Text: text}) }
 
 // String returns the lines, without a final line break.
-func (s Summary) String() string { return s.render(maxColumns) }
+func (s Summary) String() string { return s.render(maxColumns, maxLines) }
+
+// ForPipe is like String, but repeats the verdict in the last line, where scripts look for it.
+func (s Summary) ForPipe() string {
+	text := s.render(maxColumns, maxLines-1)
+	if !strings.Contains(text, "\n") {
+		return text
+	}
+	verdict := block{lines: Wrap("", "", s.Verdict+": "+s.Reason, maxColumns), shown: 1}
+	return text + "\n" + verdict.cut(maxColumns)[0]
+}
 
 // ForTest is like String, but leaves room for the indentation of a test's log.
-func (s Summary) ForTest() string { return s.render(maxColumns - testIndent) }
+func (s Summary) ForTest() string { return s.render(maxColumns-testIndent, maxLines) }
 
 // A Holder is embedded in hunt.Result, to which it adds no exported name.
 type Holder struct{ summary Summary }
@@ -80,7 +91,7 @@ type block struct {
 	essential bool // it gets one line in any case
 }
 
-func (s Summary) render(columns int) string {
+func (s Summary) render(columns, limit int) string {
 	prose := func(label, first, rest, text string, want int) *block {
 		if s.Reword != nil {
 			text = s.Reword(text)
@@ -101,14 +112,14 @@ func (s Summary) render(columns int) string {
 	if len(sentence.lines) > 0 {
 		above, below = &block{lines: []string{""}, want: 1}, &block{lines: []string{""}, want: 1}
 	}
-	for _, b := range []*block{verdict, sentence, lost, untested, path, next} {
+	client := prose("", pad("warning"), pad(""), s.Client, 3)
+	for _, b := range []*block{verdict, client, sentence, lost, untested, path, next} {
 		b.essential = true
 	}
-	limit := maxLines
 	if s.Verdict == Pass {
 		limit, untested.want = maxPassLines, 3
 	}
-	ranked := slices.Concat([]*block{verdict, sentence, witness}, causes, []*block{untested, lost, path, next, below, above}, rows)
+	ranked := slices.Concat([]*block{verdict, client, sentence, witness}, causes, []*block{untested, lost, path, next, below, above}, rows)
 	left := &block{}
 	if len(allot(ranked, limit)) > 0 {
 		left = row(Row{Label: "not shown", Text: strings.Join(allot(ranked, limit-1), ", ")})
@@ -117,7 +128,7 @@ func (s Summary) render(columns int) string {
 	if cut := len(witness.lines) - witness.shown; cut > 0 && witness.shown > 0 { // The contradiction is at the end.
 		witness.lines = append([]string{"    [… " + plural.Count(cut+1, "earlier line") + "]"}, witness.lines[cut+1:]...)
 	}
-	blocks := slices.Concat([]*block{verdict, above, sentence, witness, below}, causes, []*block{lost}, rows, []*block{untested, left, path, next})
+	blocks := slices.Concat([]*block{verdict, above, sentence, witness, below, client}, causes, []*block{lost}, rows, []*block{untested, left, path, next})
 	lines := xslices.FlatMap(blocks, func(b *block) []string { return b.cut(columns) })
 	return strings.TrimRight(strings.Join(lines, "\n"), "\n")
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 	"github.com/rashomon-io/rashomon/reports/internal/measure"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
@@ -189,6 +190,9 @@ func (s System) untested(runs []view.Cleaned) []string {
 	})
 	if len(caveats) > 0 {
 		lines = append(lines, caveats.String())
+	}
+	if client := xslices.Find(promises, func(p checker.Promise) bool { return p.Name == claims.TrueAnswers }); client.Detail != "" {
+		lines = append(lines, "possibly some nodes, because "+strings.TrimSuffix(client.Detail, "."))
 	}
 	done := xslices.Set(xslices.Filter(promises, func(p checker.Promise) bool { return p.Status != checker.NotChecked }),
 		func(p checker.Promise) string { return p.Name })
