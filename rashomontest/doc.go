@@ -38,6 +38,7 @@
 //	-rashomon.for DURATION    hunt or compare for this long instead; raise go test's -timeout to match
 //	-rashomon.keep-going      continue a hunt or comparison after the first failure
 //	-rashomon.repeat-every N  run one in N simulated seeds twice, to check determinism (default: 100)
+//	-rashomon.trial ID        run only the trial of a saved failure, whose name ends with the ID
 //	-rashomon.world sim       simulate a Command, an Image or Containers (on linux/amd64)
 //
 // # Reports and saved failures
@@ -47,5 +48,6 @@
 // regression test.
 //
 // Each trial runs in a new process of the test binary, which runs the test function again up to the call of Run,
-// Hunt or Compare. The code before that call should be quick, and must build the same System every time.
+// Hunt or Compare. The code before that call should be quick, and must build the same System every time. If the
+// test fails, is skipped or logs in a trial, it does so in your test too.
 package rashomontest

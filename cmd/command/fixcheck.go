@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -102,6 +103,7 @@ func (c Command) traceFailure(command *cobra.Command, trial harness.Trial, resul
 	if result.AsClaimed != checker.NotAsClaimed || !worker.IsVirtual(trial.World) || !overlay.Repeats() || took > maxTracedRun || command.Context().Err() != nil {
 		return
 	}
+	summary.Announce(command.ErrOrStderr(), trial.Target.String(), strings.Join(result.Unexpected(trial.Target.Claim), ", "), trial.Dir)
 	failed, err := c.open(command, trial.Dir, "")
 	if err != nil {
 		return // The run has just been read for its result.

@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"testing"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
@@ -61,21 +63,23 @@ var errTestTimeout = errors.New("go test is about to reach its -timeout")
 // records how often it fails with other seeds, and a replay that passes is followed by more of those.
 // The test fails unless they confirm the fix.
 //
-// A failure message includes a command that runs only the failing trial, using [TrialVariable].
-// [harness.ReplayVariable] also works.
+// A failure message includes a command that runs only the failing trial. The one in the report needs no saved failure,
+// because it uses [TrialVariable]. [harness.ReplayVariable] also works.
 //
 // # Workers
 //
 // Each trial runs in a new process of the test binary, which runs the test function again up to this
 // call. The code before it must therefore build the same trial every time, and should be quick. There,
 // an earlier call of Check just returns its result. In the process world, nodes start the same way.
-// These processes get the test's environment, its own flags and arguments, and -short.
+// These processes get the test's environment, its own flags and arguments, and -short. If the test fails, is skipped or
+// logs there, it does so here too.
 //
 // For the simulation, the Go toolchain builds the test binary again with a deterministic runtime, with
 // the same -tags and -ldflags but without -race and -cover. The first build takes a few minutes. If
 // there is no toolchain or source, Check logs a warning and continues without determinism.
 //
-// Check stops before go test's -timeout, and fails if the hunt is not done by then. A pass is not cached.
+// Check stops before go test's -timeout, and fails if the hunt is not done by then. After an interrupt, it prints what
+// it has found so far. A pass is not cached.
 func Check(t testing.TB, trial harness.Trial, options Options) Result {
 	t.Helper()
 	system, _ := t.(systemtest.T)
@@ -88,21 +92,29 @@ func Check(t testing.TB, trial harness.Trial, options Options) Result {
 		return result
 	}
 	gotest.DisableCache()
-	ctx, cancel := beforeTimeout(t)
-	defer cancel()
+	ctx, done := testContext(t)
+	defer done()
 	defer func() { c.stopProgress() }()
 	result, err := c.run(ctx)
 	if err != nil {
-		t.Fatal(oneline.Lines(err.Error()))
+		c.fatal(ctx, err)
 	}
 	c.id.Remember(result)
 	return result
 }
 
+// fatal ends the test because of an error, unless that only follows from a call of t.Skip.
+func (c *checkCall) fatal(ctx context.Context, err error) {
+	c.t.Helper()
+	c.relay.endIfSkipped()
+	gotest.PrintIfInterrupted(ctx, c.t, oneline.Lines(err.Error()))
+	c.t.Fatal(oneline.Lines(err.Error()))
+}
+
 func newCheckCall(t testing.TB, trial harness.Trial, options Options, single bool) *checkCall {
 	t.Helper()
 	applyTestFlags(&trial, &options)
-	c := &checkCall{t: t, trial: trial, options: options, single: single, stopProgress: func() {}}
+	c := &checkCall{t: t, trial: trial, options: options, single: single, relay: newRelay(t), stopProgress: func() {}}
 	c.id, c.assigned = caller.Begin(t, true)
 	if trial.World == nil {
 		var err error
@@ -150,13 +162,24 @@ type checkCall struct {
 	assigned *caller.Assignment // nil unless this process is a worker or a node
 	trial    harness.Trial
 	options  Options
+	relay    *relay
 	// single replaces the hunt by one trial with the defaults of the run command.
 	single bool
+	// fromSeed is the first seed, once the call runs new trials instead of saved or requested ones.
+	fromSeed uint64
 	// movedToSimulation means that the trial is simulated although its own world runs in real time.
 	movedToSimulation bool
 	// progressFile, if not empty, is the file through which workers report the progress of their trials.
 	progressFile string
 	stopProgress func()
+}
+
+// testContext returns a context that ends at an interrupt or before go test's timeout. The caller must report its
+// result before it calls done.
+func testContext(t testing.TB) (ctx context.Context, done func()) {
+	ctx, cancel := beforeTimeout(t)
+	t.Cleanup(cancel)
+	return gotest.UntilInterrupt(ctx)
 }
 
 // beforeTimeout returns a context that ends shortly before go test would panic.
@@ -208,8 +231,10 @@ func (c *checkCall) run(ctx context.Context) (Result, error) {
 	if c.single {
 		run = s.runDefault
 	}
+	c.fromSeed = s.firstSeed
 	result, err := run(ctx)
-	if err != nil {
+	foundBeforeSkip := errors.Is(err, errSkipped) && result.Conformance() == checker.NotAsClaimed
+	if err != nil && !foundBeforeSkip {
 		return result, err
 	}
 	c.saveFindings(result.Findings)
@@ -253,8 +278,6 @@ func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 	}
 	if unpatched != nil {
 		c.t.Logf("warning: %s, so failures may not reproduce: %v", worker.NotDeterministic, unpatched)
-	} else if binary.Repeats && caller.BuildSetting("-race") == "true" && !programs.UsesPackages(c.trial.Target) {
-		c.t.Log("simulated trials run without the race detector; use harness.Check to look for data races")
 	}
 	if warning := worker.HiddenFlags(); binary.Repeats && warning != "" {
 		c.t.Log(warning)
@@ -272,7 +295,12 @@ func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 	}
 	s := newSearch(options, binary, mix.NewConfig(c.options.Catalog, fixed, c.trial, binary.Repeats))
 	s.config.KeepTrial, s.workload = true, resolved.Workload.Name()
+	s.relay = c.relay
+	if c.options.Progress == nil && !testing.Verbose() {
+		s.urgent = os.Stdout
+	}
 	if caller.BuildSetting("-race") == "true" {
+		s.wantsRaces = binary.Repeats
 		s.raceWorker = func(ctx context.Context) (pool.Binary, error) {
 			binary, _, err := worker.ThisTest(ctx, c.id, process.World(), options.Progress)
 			binary.Env = append(binary.Env, assignment)
@@ -323,12 +351,13 @@ func (c *checkCall) report(ctx context.Context, s *search, result Result) {
 	if brief.Verdict == summary.Pass && len(result.saved) == 0 {
 		c.removeRuns(s, &result)
 	}
-	c.print(brief)
+	c.print(ctx, brief)
 }
 
 // print logs a summary, and fails the test unless it is a pass.
-func (c *checkCall) print(brief summary.Summary) {
+func (c *checkCall) print(ctx context.Context, brief summary.Summary) {
 	c.t.Helper()
+	gotest.PrintIfInterrupted(ctx, c.t, brief.String())
 	if brief.Verdict == summary.Pass {
 		c.t.Logf("%s", brief.ForTest())
 	} else {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
@@ -68,6 +69,19 @@ func TestCheckSavesAFailureAndReplaysItUntilTheBugIsFixed(t *testing.T) {
 		t.Errorf("the reproduce command has the linker flags of the rebuilt worker: %s", reproduce)
 	}
 	run("STORE_BUG=nosync "+reproduce, false, "FAIL: store has ", "found in 1 of 1 trial")
+	if len(reproduce) > 80 {
+		t.Errorf("the reproduce command does not fit on a line: %s", reproduce)
+	}
+	run("go test -run TestStore -rashomon.trial=0", false, "has no saved failure with the ID")
+	announced := regexp.MustCompile(`(?m)^store: FAIL \(.*\); see (.*)/report.html$`).FindStringSubmatch(output)
+	if announced == nil {
+		t.Fatalf("the verdict was not printed before shrinking:\n%s", output)
+	}
+	manifest, err := history.ReadManifest(announced[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	reproduce = manifest.Command
 	run("STORE_BUG=nosync "+strings.Replace(reproduce, "{", `{"shrink":"1ms",`, 1), false, "found in 1 of 1 trial", "shrunk ", "saved in")
 	run("STORE_BUG=nosync "+strings.Replace(reproduce, "{", `{"shrink":"soon",`, 1), false, "must be a duration")
 	run("STORE_BUG=nosync go test -run TestStore", false, "store still has a saved failure")

@@ -6,6 +6,9 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"slices"
+	"testing"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -32,10 +35,7 @@ func (c *checkCall) asWorker() (result Result, isWorker bool) {
 		c.runNode(flag.Arg(flag.NArg() - 1))
 	}
 	c.progressFile = c.assigned.Progress
-	if err := worker.Serve(c.t.Context(), c.resolve, nil); err != nil {
-		c.t.Fatal(err)
-	}
-	c.t.SkipNow()
+	worker.ServeTest(c.t, c.resolve)
 	return result, true
 }
 
@@ -62,8 +62,8 @@ func (c *checkCall) looksForRaces(t spec.Trial) bool {
 // asTest makes a node that is only a Go function start as this test, which needs no TestMain.
 func (c *checkCall) asTest(program cluster.Program, place cluster.Place) cluster.Program {
 	if program.IsFunction() && program.Path == "" && program.Package == "" && program.Args == nil {
-		encoded, _ := json.Marshal(place) // it has only strings
-		program.Args = append(c.id.Arguments(), nodeArgument, string(encoded))
+		encoded, _ := json.Marshal(place)                                                                            // it has only strings
+		program.Args = slices.Concat([]string{"-test.v"}, c.id.Arguments(), []string{nodeArgument, string(encoded)}) // t.Log then writes to the node's log
 	}
 	return program
 }
@@ -72,6 +72,9 @@ func (c *checkCall) asTest(program cluster.Program, place cluster.Place) cluster
 func (c *checkCall) runNode(encodedPlace string) {
 	var place cluster.Place
 	err := json.Unmarshal([]byte(encodedPlace), &place)
+	if !c.t.Failed() && !ignoresRaces(c.trial.Target) {
+		go exitWhenFailed(c.t)
+	}
 	if err == nil {
 		err = env.RunProgram(place, c.trial.Target.Program(place))
 	}
@@ -80,4 +83,13 @@ func (c *checkCall) runNode(encodedPlace string) {
 		os.Exit(1)
 	}
 	os.Exit(0)
+}
+
+// exitWhenFailed turns a call of t.Error in a node's process into a crash, because the test there never ends.
+func exitWhenFailed(t testing.TB) {
+	for range time.Tick(10 * time.Millisecond) {
+		if t.Failed() {
+			os.Exit(1)
+		}
+	}
 }

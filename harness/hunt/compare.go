@@ -19,7 +19,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/trials"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
-	"github.com/rashomon-io/rashomon/internal/base/testflags"
 	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/reports/runreport"
@@ -43,6 +42,7 @@ func compare(t testing.TB, all []harness.Trial) {
 	sides, isWorker := make([]*side, len(all)), false
 	for i, trial := range all {
 		sides[i] = &side{checkCall: newCheckCall(t, trial, Options{}, true)}
+		sides[i].relay = sides[0].relay
 		_, isWorker = sides[i].asWorker()
 		defer func() { sides[i].stopProgress() }()
 	}
@@ -50,10 +50,10 @@ func compare(t testing.TB, all []harness.Trial) {
 		return
 	}
 	gotest.DisableCache()
-	ctx, cancel := beforeTimeout(t)
-	defer cancel()
+	ctx, done := testContext(t)
+	defer done()
 	if err := runComparison(ctx, t, sides); err != nil {
-		t.Fatal(oneline.Lines(err.Error()))
+		sides[0].fatal(ctx, err)
 	}
 }
 
@@ -125,7 +125,7 @@ func sharedTrial(ctx context.Context, sides []*side) (spec.Trial, error) {
 func (s *side) forExperiment(ctx context.Context, shared spec.Trial, dir string) (experiment.System, error) {
 	name := s.trial.Target.String()
 	tallyIn := func(dir string) *tally {
-		totals := newTally(name, shared.Seed, s.search.options)
+		totals := s.search.newTally(shared.Seed)
 		totals.options.Dir, totals.savesAll = dir, true
 		return totals
 	}
@@ -190,13 +190,10 @@ func reportComparison(ctx context.Context, t testing.TB, sides []*side, outcome 
 		s.search.examine(ctx, results[i].Findings)
 		s.saveFindings(results[i].Findings)
 	}
-	command := sides[0].command(spec.Trial{})
-	if len(testflags.Own()) == 0 {
-		command += " -args"
+	if !slices.ContainsFunc(results, func(r Result) bool { return r.Conformance() == checker.NotAsClaimed }) {
+		sides[0].relay.endIfSkipped()
 	}
-	if flag := fmt.Sprint("-rashomon.seed=", sides[0].search.firstSeed); !slices.Contains(testflags.Own(), flag) {
-		command += " " + flag
-	}
+	command := sides[0].shortCommand(seedFlag, fmt.Sprint(sides[0].search.firstSeed))
 	summary, err := runreport.WriteComparison(dir, command, runs)
 	if summary == "" {
 		return err

@@ -20,7 +20,8 @@ import (
 // A group collects the seeds whose foremost violation has the same title.
 type group struct {
 	Finding
-	titles map[string]bool // of all violations in those seeds
+	titles    map[string]bool // of all violations in those seeds
+	announced string          // the directory of a run whose path has been printed, and which must therefore stay
 }
 
 // addViolations adds a run to the group of its foremost violation. It replaces the group's saved run
@@ -56,10 +57,14 @@ func (t *tally) addViolations(run trials.Run, violations []anomaly.Violation, ex
 		return news, nil
 	}
 	dir, err := t.save(run, t.options.Report)
-	if err == nil && g.Dir != "" && !t.savesAll {
+	if err == nil && g.Dir != "" && g.Dir != g.announced && !t.savesAll {
 		err = os.RemoveAll(g.Dir)
 	}
 	g.Example = Example{Violation: foremost, Trial: run.Trial, Dir: dir, Command: run.Manifest.Command, Checked: checked}
+	if t.announce != nil && news != "" && !expected && err == nil {
+		g.announced = dir
+		t.announce(g.Example)
+	}
 	return news, err
 }
 

@@ -17,20 +17,26 @@ var testFlags struct {
 	seeds, repeatEvery int
 	length             time.Duration
 	keepGoing          bool
+	trial              string
 	simulate           bool
 }
 
-const worldFlag = "rashomon.world"
+const (
+	worldFlag = "rashomon.world"
+	seedFlag  = "rashomon.seed"
+	trialFlag = "rashomon.trial"
+)
 
 func init() {
 	if !testing.Testing() {
 		return
 	}
-	flag.Uint64Var(&testFlags.seed, "rashomon.seed", 0, "the first `seed` (default: a random one)")
+	flag.Uint64Var(&testFlags.seed, seedFlag, 0, "the first `seed` (default: a random one)")
 	flag.IntVar(&testFlags.seeds, "rashomon.seeds", 0, "the `number` of trials of a hunt")
 	flag.DurationVar(&testFlags.length, "rashomon.for", 0, "hunt for this long")
 	flag.BoolVar(&testFlags.keepGoing, "rashomon.keep-going", false, "continue a hunt after the first failure")
 	flag.IntVar(&testFlags.repeatEvery, "rashomon.repeat-every", 0, "run one in `n` simulated seeds twice, to check determinism")
+	flag.StringVar(&testFlags.trial, trialFlag, "", "run only the trial of the saved failure with this `ID`")
 	flag.Func(worldFlag, "sim runs the nodes in the simulation, instead of the system's own `world`", func(name string) error {
 		if testFlags.simulate = name == sim.World().Name(); !testFlags.simulate {
 			return errors.New("want sim; set other worlds in the test")

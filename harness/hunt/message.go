@@ -3,7 +3,6 @@ package hunt
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -12,66 +11,25 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/trials"
 	"github.com/rashomon-io/rashomon/harness/pool"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
-
-// TrialVariable is the environment variable that makes [Check] run one trial instead of hunting. Its
-// value is a [spec.Trial] in JSON. If a test calls Check several times, the key "check" selects
-// the call, counting from 1. The key "shrink", a duration such as "1m", shrinks a failure for that long.
-const TrialVariable = failedrun.TrialVariable
 
 // maxStackCalls is how much of a panic's stack a summary shows.
 const maxStackCalls = 4
 
 // stackFrame matches the function and the position of a call in a stack trace.
 var stackFrame = regexp.MustCompile(`(?m)^(\S+)\(.*\)\n\t(.+:\d+)`)
-
-// requestedTrial returns the trial that TrialVariable or harness.ReplayVariable requests of this call,
-// if any, and how long to shrink it.
-func (c *checkCall) requestedTrial() (trial spec.Trial, shrink time.Duration, ok bool, err error) {
-	value := os.Getenv(TrialVariable)
-	if value == "" {
-		trial.Replay = os.Getenv(harness.ReplayVariable)
-		return trial, 0, trial.Replay != "", nil
-	}
-	var request failedrun.TrialRequest
-	decoder := json.NewDecoder(strings.NewReader(value))
-	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(&request); err != nil {
-		return trial, 0, false, fmt.Errorf("invalid %s (want the JSON from a failure message): %w", TrialVariable, err)
-	}
-	if request.Seed == 0 && request.Replay == "" {
-		return trial, 0, false, fmt.Errorf(`invalid %s: it needs a "seed" or a "replay"`, TrialVariable)
-	}
-	if shrink, err = time.ParseDuration(cmp.Or(request.Shrink, "0")); err != nil || shrink < 0 {
-		return trial, 0, false, fmt.Errorf(`invalid %s: "shrink" must be a duration such as "1m", not %q`, TrialVariable, request.Shrink)
-	}
-	return request.Trial, shrink, cmp.Or(request.Check, 1) == c.id.Call, nil
-}
-
-// command returns the go test command that runs only the trial, or the whole test if the trial is zero.
-func (c *checkCall) command(trial spec.Trial) string {
-	if trial.Seed == 0 && trial.Replay == "" {
-		return shellwords.Join(c.id.GoTest())
-	}
-	trial.Replay = relative(trial.Replay)
-	return failedrun.TestCommand(c.id, trial)
-}
 
 // relative shortens a path within the package's directory.
 func relative(path string) string { return worker.InPackage(worker.StartDir, path) }
@@ -82,6 +40,7 @@ func (c *checkCall) summarize(ctx context.Context, result Result) summary.Summar
 	if c.single && len(result.saved) == 1 && s.Verdict != summary.Fail && !result.Interrupted {
 		if run, checked, err := readRun(result.saved[0]); err == nil && len(result.NotRun) == 0 {
 			s = summary.Of(run, checked)
+			s.NotTested = append(s.NotTested, result.skipped...)
 		}
 	}
 	if s.Verdict == summary.Inconclusive && errors.Is(context.Cause(ctx), errTestTimeout) {
@@ -95,7 +54,7 @@ func (c *checkCall) summarize(ctx context.Context, result Result) summary.Summar
 	}
 	if s.Verdict == summary.Fail {
 		finding := result.Findings[0]
-		s.Next = summary.Row{Label: "reproduce", Text: finding.Command}
+		s.Next = summary.Row{Label: "reproduce", Text: c.reproduce(finding)}
 		if finding.SavedDir != "" {
 			saved := summary.Row{Label: "saved in", Text: relative(finding.SavedDir) + " (replayed first from now on; commit it as a regression test)"}
 			s.Rows = slices.Insert(s.Rows, 0, saved)
@@ -155,14 +114,16 @@ func (r Result) summarize() summary.Summary {
 
 // reason explains the result's Conformance.
 func (r Result) reason() string {
-	trials, notRun := plural.Count(r.Trials, "trial"), frequency.Total(r.NotRun)
+	count, notRun := plural.Count(r.Trials, "trial"), frequency.Total(r.NotRun)
 	switch {
+	case slices.Equal(r.Unexpected, []string{string(trials.TestFailed)}):
+		return "the test failed during a trial of " + r.Target
 	case r.Conformance() == checker.NotAsClaimed:
 		var found summary.Unexpected
 		found.Add(r.Target, r.Unexpected...)
 		return found.String()
 	case r.Interrupted:
-		return "interrupted after " + trials + " without an unexpected violation"
+		return "interrupted after " + count + " without an unexpected violation"
 	case notRun > 0 && r.Trials == 0:
 		return r.Target + " could not be tested"
 	case notRun > 0:
@@ -170,13 +131,13 @@ func (r Result) reason() string {
 	case r.Trials == 0:
 		return "no trial was run"
 	case len(r.Undecided) > 0:
-		return fmt.Sprintf("%d of %s could not be decided", frequency.Total(r.Undecided), trials)
+		return fmt.Sprintf("%d of %s could not be decided", frequency.Total(r.Undecided), count)
 	case r.Trials <= frequency.Total(r.Vacuous):
 		return "no trial tested enough to count as a pass"
 	case len(r.Findings) > 0:
 		return summary.OnlyExpected([]string{r.Target}, append(xslices.Map(r.Findings, Finding.Title), frequency.Ranked(r.Allowed)...))
 	}
-	return "no violations found in " + trials
+	return "no violations found in " + count
 }
 
 func (r Result) notTested(verdict string) (clauses []string) {
@@ -205,6 +166,8 @@ func (f Finding) show(s *summary.Summary) {
 	if f.shrunk != nil {
 		s.Show(f.shrunk.Run, f.shrunk.Violation)
 		s.Add("shrunk", fmt.Sprintf("from %v to %v; recurred %s", f.shrunk.From, f.shrunk.To, f.shrunk.Recurrence()))
+	} else if f.Violation.Anomaly == trials.TestFailed {
+		s.Sentence = f.Violation.Sentence
 	} else if run, _, _ := readRun(f.Dir); run != nil {
 		s.Show(run, f.Violation)
 	} else { // A panic has ended the run before it had a history.

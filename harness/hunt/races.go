@@ -12,12 +12,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/trial/testlog"
 )
 
 // access matches one side of a data race, and captures its kind, and the innermost function and line outside the runtime.
@@ -39,7 +42,7 @@ func (s *search) checkRaces(ctx context.Context, totals *tally) error {
 	for _, node := range run.Manifest.Nodes {
 		text, _ := os.ReadFile(filepath.Join(run.Dir, history.LogsDir, node, "stderr.log")) //nolint:gosec // A node may not have started.
 		found := raceReport.FindStringSubmatch(string(text))
-		if found == nil || slices.ContainsFunc(s.config.Trial.Target.IgnoreLogs, func(p *regexp.Regexp) bool { return p.MatchString("WARNING: DATA RACE") }) {
+		if found == nil || ignoresRaces(s.config.Trial.Target) {
 			continue
 		}
 		side := func(m []string) string {
@@ -52,9 +55,25 @@ func (s *search) checkRaces(ctx context.Context, totals *tally) error {
 		totals.Unexpected = append(totals.Unexpected, race.Title())
 		return err
 	}
+	if run.Test.Status == testlog.Failed { // such as by a race in the client
+		_, err = totals.add(run)
+		return err
+	}
 	if run.Err != nil {
 		reason, _, _ := strings.Cut(oneline.Error(run.Err), "; the partial run is in ")
 		totals.skipped = append(totals.skipped, "data races: "+reason)
 	}
 	return nil
+}
+
+func ignoresRaces(target harness.Target) bool {
+	return slices.ContainsFunc(target.IgnoreLogs, func(p *regexp.Regexp) bool { return p.MatchString("WARNING: DATA RACE") })
+}
+
+// checkWantedRaces follows simulated trials that have passed under go test -race.
+func (s *search) checkWantedRaces(ctx context.Context, totals *tally) error {
+	if !s.wantsRaces || ctx.Err() != nil || totals.result().Conformance() != checker.AsClaimed {
+		return nil
+	}
+	return s.checkRaces(ctx, totals)
 }

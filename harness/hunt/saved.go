@@ -14,6 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/trials"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
@@ -35,7 +36,7 @@ var notInName = regexp.MustCompile(`[^a-z0-9]+`)
 func (c *checkCall) saveFindings(findings []Finding) {
 	c.t.Helper()
 	for i := range findings {
-		if finding := &findings[i]; !finding.Expected && finding.Trial.Replay == "" && !c.looksForRaces(finding.Trial) {
+		if finding := &findings[i]; !finding.Expected && finding.Trial.Replay == "" && !c.looksForRaces(finding.Trial) && finding.Violation.Anomaly != trials.TestFailed {
 			var err error
 			if finding.SavedDir, err = c.save(*finding); err != nil {
 				c.t.Errorf("cannot save the failure: %v", err)
@@ -133,14 +134,14 @@ func (c *checkCall) replayOne(ctx context.Context, s *search, saved *failedrun.R
 		}
 		brief := c.summarize(ctx, result)
 		brief.Reason = fmt.Sprintf("%s still has a saved failure (%s)", result.Target, strings.Join(result.Unexpected, ", "))
-		c.print(brief)
+		c.print(ctx, brief)
 		return result, true, nil
 	case result.Interrupted:
 		return result, false, fmt.Errorf("cannot replay %s: %s", relative(dir), whyInterrupted(ctx))
 	case len(result.NotRun) > 0:
 		brief := c.summarize(ctx, result)
 		brief.Reason = fmt.Sprintf("cannot replay %s; delete it if it no longer applies", relative(dir))
-		c.print(brief)
+		c.print(ctx, brief)
 		return result, true, nil
 	}
 	c.removeRuns(s, &result)
@@ -185,6 +186,6 @@ func (c *checkCall) confirm(ctx context.Context, s *search, run *failedrun.Run, 
 		brief = c.summarize(ctx, result)
 	}
 	brief.Conclude(check, name+" did not recur", relative(run.Dir))
-	c.print(brief)
+	c.print(ctx, brief)
 	return result, !check.Passed(), nil
 }

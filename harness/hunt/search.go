@@ -3,6 +3,7 @@ package hunt
 import (
 	"cmp"
 	"context"
+	"io"
 	"slices"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 // defaultRepeatEvery is the default of Options.RepeatEvery.
@@ -35,11 +37,27 @@ type search struct {
 	savesAll   bool   // whether runEach saves every run, whatever its result
 	// raceWorker returns the worker for real processes. It is nil if run must not start any to look for data races.
 	raceWorker func(context.Context) (pool.Binary, error)
+	// wantsRaces means that the user has asked for the race detector, so even a short simulated hunt looks for races.
+	wantsRaces bool
+	relay      *relay // nil unless a test hunts
+	// urgent receives what the user must see at once. A test without -v shows no progress.
+	urgent io.Writer
 }
 
 func newSearch(options Options, binary pool.Binary, config mix.Config) *search {
 	workers := &trials.Workers{Binary: binary, Virtual: worker.IsVirtual(config.Trial.World), Limit: worker.Limit(config.Trial)}
-	return &search{options: options, workers: workers, config: config, firstSeed: cmp.Or(config.Fixed.Seed, spec.RandomSeed())}
+	return &search{options: options, workers: workers, config: config, firstSeed: cmp.Or(config.Fixed.Seed, spec.RandomSeed()), urgent: options.Progress}
+}
+
+func (s *search) newTally(firstSeed uint64) *tally {
+	totals := newTally(s.config.Trial.Target.String(), firstSeed, s.options)
+	totals.relay, totals.savesAll = s.relay, s.savesAll
+	return totals
+}
+
+// announce prints a failure before the work that delays the summary.
+func (s *search) announce(e Example) {
+	summary.Announce(s.urgent, s.config.Trial.Target.String(), e.Title(), e.Dir)
 }
 
 func (s *search) run(ctx context.Context) (Result, error) {
@@ -51,7 +69,10 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	s.config.Workloads = xslices.Filter(s.config.Workloads, func(w harness.Workload) bool { return capability.CheckEngine(ctx, w, engine) == nil })
 	series := &trials.Series{Workers: s.workers, Mix: mix.New(ctx, s.config)}
 	s.workers.Limit += series.Mix.Longest()
-	totals := newTally(s.config.Trial.Target.String(), s.firstSeed, s.options)
+	totals := s.newTally(s.firstSeed)
+	if s.options.KeepGoing {
+		totals.announce = s.announce
+	}
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	started := 0
@@ -84,6 +105,8 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	hideProgress()
 	if err == nil && totals.Trials >= leastSeedsForExtras && s.workers.Virtual && programs.UsesPackages(s.config.Trial.Target) {
 		err = s.runExtras(ctx, totals, series.Mix.ChoosesVictims())
+	} else if err == nil {
+		err = s.checkWantedRaces(ctx, totals)
 	}
 	result := totals.result()
 	result.Code, result.replaced = codeCoverage(&totals.code, s.profileDir), series.Mix.Replaced()
@@ -101,8 +124,7 @@ func (s *search) run(ctx context.Context) (Result, error) {
 
 // runEach runs the trials one after another, until one violates the claim or cannot be run.
 func (s *search) runEach(ctx context.Context, each []spec.Trial) (Result, error) {
-	totals := newTally(s.config.Trial.Target.String(), each[0].Seed, s.options)
-	totals.savesAll = s.savesAll
+	totals := s.newTally(each[0].Seed)
 	err := s.runWhile(ctx, totals, each, func() bool { return !totals.violated() && len(totals.NotRun) == 0 })
 	result := totals.result()
 	result.Interrupted = ctx.Err() != nil
@@ -133,7 +155,13 @@ func (s *search) runWhile(ctx context.Context, totals *tally, each []spec.Trial,
 func (s *search) runDefault(ctx context.Context) (Result, error) {
 	trial := spec.Trial{Seed: s.firstSeed}.WithDefaults(s.config.Trial.Target.Defaults)
 	s.savesAll = true
-	result, err := s.runEach(ctx, []spec.Trial{trial.Or(spec.Trial{Workload: s.workload, Nemesis: spec.DefaultNemesis})})
+	totals := s.newTally(trial.Seed)
+	err := s.runWhile(ctx, totals, []spec.Trial{trial.Or(spec.Trial{Workload: s.workload, Nemesis: spec.DefaultNemesis})}, func() bool { return true })
+	if err == nil {
+		err = s.checkWantedRaces(ctx, totals)
+	}
+	result := totals.result()
+	result.Interrupted = ctx.Err() != nil
 	if err == nil {
 		s.examine(ctx, result.Findings)
 	}
@@ -145,6 +173,9 @@ func (s *search) runDefault(ctx context.Context) (Result, error) {
 func (s *search) examine(ctx context.Context, findings []Finding) {
 	for i := range findings {
 		if finding := &findings[i]; !finding.Expected && finding.Checked && ctx.Err() == nil {
+			if !s.options.KeepGoing && (s.workers.Binary.Repeats || s.options.Shrink > 0) {
+				s.announce(finding.Example)
+			}
 			failed, err := s.open(ctx, finding.Dir)
 			if err != nil {
 				oneline.Fprintf(s.options.Progress, "could not replay %s: %s\n", finding.Dir, oneline.Error(err))

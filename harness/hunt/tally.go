@@ -25,6 +25,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/trial/findings"
 	"github.com/rashomon-io/rashomon/internal/trial/promises"
+	"github.com/rashomon-io/rashomon/internal/trial/testlog"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 )
 
@@ -34,6 +35,9 @@ type tally struct {
 	began   time.Time
 	// savesAll makes add save every run with its report, and list it in Result.saved.
 	savesAll bool
+	// announce, if not nil, is called with the first run of each unexpected finding.
+	announce func(Example)
+	relay    *relay // nil unless a test hunts
 
 	mu sync.Mutex // add changes the fields below while progress reads them
 	Result
@@ -56,11 +60,17 @@ func newTally(target string, firstSeed uint64, options Options) *tally {
 	}
 }
 
+var errSkipped = errors.New("the test was skipped")
+
 // add counts a run, and saves it if it is needed. News is a line to
 // print if the run is the first to show its anomaly.
 func (t *tally) add(run trials.Run) (news string, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.relay.add(run.Test)
+	if run.Test.Status == testlog.Skipped && run.Result.AsClaimed != checker.NotAsClaimed {
+		return "", errSkipped
+	}
 	if second := run.Second; second != nil && !errors.Is(second.Err, context.Canceled) && !errors.Is(second.Err, context.DeadlineExceeded) {
 		t.RunTwice++
 		t.Nondeterminism = cmp.Or(t.Nondeterminism, difference(run))

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -19,6 +20,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/trial/testlog"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
@@ -106,9 +108,12 @@ func (p *process) try(o Order, limit time.Duration) (checker.Result, error) {
 	defer late.Stop()
 	ended := p.command.Wait()
 	a, answered := findAnswer(p.answer.Bytes())
+	if err := testlog.Save(o.Dir, p.answer.String(), p.said.String()); err != nil {
+		return a.Result, err
+	}
 	if answered {
 		if a.Error != "" {
-			return a.Result, fmt.Errorf("%s%s", a.Error, testFailure(p.answer.String()))
+			return a.Result, errors.New(a.Error)
 		}
 		return a.Result, nil
 	}
@@ -128,20 +133,6 @@ func (p *process) try(o Order, limit time.Duration) (checker.Result, error) {
 		return a.Result, err
 	}
 	return a.Result, death
-}
-
-// testFailure returns the start of what a worker that is a test has reported with t.Error or t.Fatal, as the end of
-// an error message. It returns "" if the test has not failed.
-func testFailure(output string) string {
-	const limit = 2000 // bytes
-	_, report, failed := strings.Cut(output, "\n--- FAIL: ")
-	if !failed {
-		return ""
-	}
-	_, report, _ = strings.Cut(report, "\n")
-	report, _, _ = strings.Cut(report, "\nFAIL\n")
-	report = strings.Join(strings.Fields(report), " ")
-	return "; the test reported: " + strings.ToValidUTF8(report[:min(len(report), limit)], "")
 }
 
 var why = regexp.MustCompile(`(?m)^(panic|fatal error|runtime|SIG[A-Z]+): .*$`)

@@ -3,6 +3,7 @@ package guard
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path"
 	"runtime"
@@ -31,12 +32,22 @@ type Guard struct {
 	Logf     func(format string, arguments ...any)
 }
 
-// Recover turns a panic into the error *err and ends the trial. It must be deferred directly.
+// Recover turns a panic into the error *err and ends the trial. It does the same, with ErrGoexit, if the goroutine
+// is exiting. It must be deferred directly.
 func (g *Guard) Recover(what string, err *error) {
 	if value := recover(); value != nil {
 		*err = g.Panicked(what, value)
+		return
+	}
+	caller, _, _, _ := runtime.Caller(1)
+	if runtime.FuncForPC(caller).Name() == "runtime.Goexit" {
+		*err = ErrGoexit
+		g.Fail(ErrGoexit)
 	}
 }
+
+// ErrGoexit is the error of a call that ended its goroutine.
+var ErrGoexit = errors.New("the test's code ended its goroutine, as t.Fatal and t.Skip do")
 
 // Panicked ends the trial because of a value that the caller has just recovered, and returns the error.
 func (g *Guard) Panicked(what string, value any) error {

@@ -2,12 +2,14 @@ package load
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
 )
 
 const (
@@ -40,8 +42,10 @@ type seat struct {
 // that goroutine is abandoned and another calls run, with the abandoned operation as last.
 func (s *seat) run(r *Round, last *history.Operation) {
 	var err error
+	calling := false
 	defer func() {
-		if err != nil {
+		abandoned := calling && errors.Is(err, guard.ErrGoexit) // like any call that does not return
+		if err != nil && !abandoned {
 			r.ended()
 		}
 	}()
@@ -50,9 +54,11 @@ func (s *seat) run(r *Round, last *history.Operation) {
 	defer r.timer.Stop()
 	for s.next(r, last) {
 		c := &call{seat: s, round: r, timeout: s.load.Calibration.CallTimeout(r.try)}
+		calling = true
 		if !c.run() {
 			return // another goroutine has taken over
 		}
+		calling = false
 		last = &c.operation
 	}
 	r.ended()

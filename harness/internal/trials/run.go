@@ -1,6 +1,7 @@
 package trials
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/trial/testlog"
 )
 
 // A Run is a trial and its outcome.
@@ -29,16 +31,26 @@ type Run struct {
 	Manifest   history.Manifest
 	NoManifest error
 	// Crash is the violation of a simulated node whose panic ended the worker. In other worlds, nodes have
-	// processes of their own.
+	// processes of their own. It is also set if the user's test has failed in a trial without a violation.
 	Crash *anomaly.Violation
+	// Test is what the user's test did in the worker, if that is a test binary.
+	Test testlog.Log
 }
+
+// TestFailed is the anomaly of a trial in which the user's test called t.Error or had a data race.
+const TestFailed anomaly.Name = "test failed"
 
 // NewRun reads what a worker has left.
 func NewRun(trial spec.Trial, outcome pool.Outcome) Run {
-	r := Run{Outcome: outcome, Trial: trial}
+	r := Run{Outcome: outcome, Trial: trial, Test: testlog.Read(outcome.Dir)}
 	r.Manifest, r.NoManifest = history.ReadManifest(r.Dir)
 	if death, died := errors.AsType[*pool.Death](r.Err); died && death.OfNode && r.Manifest.Virtual {
 		r.Crash = &anomaly.Violation{Anomaly: anomaly.NodeCrashed, Sentence: oneline.Error(death)}
+	}
+	if r.Test.Status == testlog.Failed && r.Crash == nil && r.NoManifest == nil && r.Result.AsClaimed != checker.NotAsClaimed {
+		r.Crash = &anomaly.Violation{Anomaly: TestFailed, Sentence: r.Test.Failure()}
+		r.Result = checker.Result{} // whose report would contradict the test
+		r.Err = cmp.Or(r.Err, errors.New(r.Test.Failure()))
 	}
 	return r
 }
@@ -52,7 +64,7 @@ func (r Run) cutShort(ended error) bool {
 // would have kept.
 func (r Run) mayNeedPOSIX() bool {
 	i := slices.IndexFunc(r.Result.Coverage, func(row counts.Coverage) bool { return row.Name == history.FamilyPowerLoss.Name })
-	if r.Err == nil && r.Result.AsClaimed == checker.AsClaimed {
+	if r.Err == nil && r.Result.AsClaimed == checker.AsClaimed || r.Test.Status == testlog.Failed || r.Test.Status == testlog.Skipped {
 		return false
 	}
 	return i < 0 || len(r.Result.Coverage[i].Counts) == 0 || r.Result.Coverage[i].Counts[string(history.CommittedNamesLost)] > 0

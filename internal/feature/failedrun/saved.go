@@ -24,9 +24,12 @@ type savedSeed struct {
 	spec.Trial
 }
 
+// SavedRoot is the directory of a package in which its tests save failures.
+const SavedRoot = "testdata/rashomon"
+
 // SavedDir returns the directory of the failures that a call of hunt.Check replays, relative to its package.
 func SavedDir(call caller.Call) string {
-	parts := []string{"testdata", "rashomon"}
+	parts := []string{SavedRoot}
 	for name := range strings.SplitSeq(call.Name, "/") {
 		if name = url.QueryEscape(name); strings.Trim(name, ".") == "" {
 			name += "_"
@@ -45,6 +48,15 @@ func SaveSeed(dir string, trial spec.Trial) error {
 		return err
 	}
 	return history.WriteJSON(filepath.Join(dir, seedFile), savedSeed{fileversion.Seed, trial})
+}
+
+// SavedTrial returns the trial that found a saved failure, or its replay if only a shrunk run was saved.
+func SavedTrial(dir string) (spec.Trial, error) {
+	trial, err := readSeed(dir)
+	if trial == nil {
+		return spec.Trial{Replay: dir}, err
+	}
+	return *trial, nil
 }
 
 // readSeed returns nil if the directory has no seedFile.

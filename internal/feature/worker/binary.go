@@ -147,7 +147,11 @@ func InPackage(dir, path string) string {
 // world it is built again with the patched runtime. If that fails, unpatched is the reason, and
 // the running binary is used.
 func ThisTest(ctx context.Context, call caller.Call, world cluster.World, progress io.Writer) (binary pool.Binary, unpatched, err error) {
-	binary, err = running(world, call.Arguments())
+	arguments := call.Arguments()
+	if testing.Verbose() {
+		arguments = slices.Insert(arguments, 0, "-test.v")
+	}
+	binary, err = running(world, arguments)
 	binary.Dir = StartDir
 	if err != nil || !IsVirtual(world) {
 		return binary, nil, err

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"testing"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -17,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/trial/testlog"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -30,7 +32,25 @@ type Resolver func(context.Context, spec.Trial) (harness.Trial, error)
 // Serve runs the one trial that a pool sends on standard input. The process should then exit.
 // Parse converts the arguments of the deprecated [pool.Pool.Try]; it may be nil.
 func Serve(ctx context.Context, resolve Resolver, parse func(arguments []string) (spec.Trial, error)) error {
-	return pool.Receive(ctx, os.Stdin, os.Stdout, func(ctx context.Context, sent pool.Order) (checker.Result, error) {
+	_, err := serve(ctx, resolve, parse)
+	return err
+}
+
+// ServeTest is like Serve in a test binary. It ends the test instead of returning.
+func ServeTest(t testing.TB, resolve Resolver) {
+	end := testlog.Begin(t)
+	passed, err := serve(t.Context(), resolve, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	end(passed)
+}
+
+// serve also reports whether the trial has passed, or none was sent.
+func serve(ctx context.Context, resolve Resolver, parse func([]string) (spec.Trial, error)) (passed bool, err error) {
+	passed = true
+	err = pool.Receive(ctx, os.Stdin, os.Stdout, func(ctx context.Context, sent pool.Order) (checker.Result, error) {
+		passed = false
 		described, err := decode(sent, parse)
 		if err != nil {
 			return checker.Result{}, err
@@ -53,8 +73,10 @@ func Serve(ctx context.Context, resolve Resolver, parse func(arguments []string)
 		if failed := args.Inspection.Save(sent.Dir); failed != nil {
 			return result, errors.Join(err, failed)
 		}
+		passed = err == nil && result.AsClaimed == checker.AsClaimed
 		return result, err
 	})
+	return passed, err
 }
 
 // ChecksPacked reports whether the workload can check a packed history. A custom workload may read

@@ -2,6 +2,7 @@ package summary
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
@@ -161,4 +163,9 @@ func (s *Summary) AddFrequent(label, noun string, reasons map[string]int) {
 		texts[i] = plural.Count(reasons[reason], noun) + ": " + reason
 	}
 	s.AddSome(label, texts)
+}
+
+// Announce prints the verdict and the report of a failed run, whose summary has to wait for further work.
+func Announce(out io.Writer, system, title, dir string) {
+	oneline.Fprintf(out, "%s: %s (%s); see %s\n", system, Fail, title, PathOf(dir).Text)
 }
