@@ -27,10 +27,9 @@
 //
 // Services may ask for static addresses and for fixed ports on loopback; see subnet.go and ports.go.
 //
-// Whoever connects to a published port is accepted by the engine, also if the
-// node is down. Such a connection ends at once, with a reset or an EOF. If the trial
-// may hit links of clients, these reach the published port through a proxy in the
-// harness, as nodes reach each other in the world of processes.
+// The engine accepts connections to a published port even if the node is down. Clients therefore
+// reach it through a proxy in the harness, which refuses them while the node does (forward.go), and
+// which also injects the faults of their links.
 //
 // # Companions
 //
@@ -87,6 +86,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/agents"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/forward"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
@@ -122,10 +122,12 @@ func (w *world) build(ctx context.Context, spec cluster.Spec, custom *nodeCode) 
 	if err := spec.Validate(); err != nil {
 		return nil, fmt.Errorf("cannot build the Docker cluster: %w", err)
 	}
-	c := &containers{spec: spec, run: custom, session: newSession(), nodes: nodes{}, clients: proxy.NewNetwork()}
+	c := &containers{spec: spec, run: custom, session: newSession(), nodes: nodes{}}
+	clients := proxy.NewNetwork()
+	c.forwards = forward.NewTable(clients)
 	c.closeOnce = sync.OnceValue(c.close)
-	c.Directory = lifecycle.Directory{Names: spec.Nodes, Roles: spec.Roles, Direct: c.published}
-	c.Members, c.Links = c.nodes, agents.Links(c.nodes, c.clients, c.spec.Faults)
+	c.Directory = lifecycle.Directory{Names: spec.Nodes, Roles: spec.Roles}
+	c.Members, c.Links = c.nodes, agents.Links(c.nodes, clients, c.spec.Faults)
 	c.startup, c.companions = c.newStartup(), map[string]string{}
 	for _, name := range spec.Nodes {
 		c.nodes[name] = &node{containers: c, name: name, life: lifecycle.Node[*run]{Name: name, Logs: filepath.Join(spec.Logs, name), Exited: c.startup.NodeExited, Lost: spec.Lost}}
@@ -161,11 +163,11 @@ type containers struct {
 
 	createdVolumes sync.Map // see createVolumes
 
-	clients *proxy.Network // their links
-	startup *services.Startup
-	shared  map[string]bool       // volumes that containers may use at the same time
-	built   map[string]string     // the IDs of Services.Builds, by name
-	static  map[string]netip.Addr // the addresses of nodes and companions; nil if the engine chooses
+	forwards *forward.Table
+	startup  *services.Startup
+	shared   map[string]bool       // volumes that containers may use at the same time
+	built    map[string]string     // the IDs of Services.Builds, by name
+	static   map[string]netip.Addr // the addresses of nodes and companions; nil if the engine chooses
 
 	companions map[string]string // the IDs of their containers, by name
 
@@ -199,7 +201,7 @@ func (c *containers) createAll(ctx context.Context) (err error) {
 	// From here on there is something to be left behind.
 	for _, step := range []func(context.Context) error{
 		c.engine.choosePublishing, c.buildImages, c.keepClean, c.describeNodes, c.createShared, c.createHolders, c.checkAlone,
-		c.openFront, c.publishPorts, c.createTargets, c.createCompanions,
+		c.forwardPorts, c.publishPorts, c.createTargets, c.createCompanions,
 	} {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -263,14 +265,6 @@ func (c *containers) createHolders(ctx context.Context) error {
 	return nil
 }
 
-// openFront makes the links of clients, if they are to be hit.
-func (c *containers) openFront(context.Context) (err error) {
-	if slices.Contains(c.spec.Faults, cluster.ClientFault) {
-		c.Front, err = c.clients.Front(c.spec.Nodes, c.spec.Ports, c.published)
-	}
-	return err
-}
-
 func (c *containers) createTargets(ctx context.Context) error {
 	if c.run != nil { // Their first start creates them.
 		return nil
@@ -312,16 +306,6 @@ func (c *containers) createTargets(ctx context.Context) error {
 // uninterrupted is the context of requests to the engine that are waited for.
 func uninterrupted(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), engineTimeout)
-}
-
-// published returns where this machine reaches a port of a node, or the main one, which
-// has no name.
-func (c *containers) published(name cluster.Node, port string) string {
-	n, i := c.nodes[name], slices.Index(c.spec.Ports, port)
-	if n == nil || i < 0 && port != "" {
-		return ""
-	}
-	return n.addresses[n.ports[port]]
 }
 
 func (c *containers) Start(ctx context.Context, name cluster.Node) error {
@@ -389,7 +373,7 @@ func (c *containers) close() error {
 		n.close()
 	}
 	c.startup.Wait()
-	c.clients.Close()
+	c.forwards.Close()
 	if c.reaper != nil {
 		if err == nil {
 			err = c.reaper.dismiss()

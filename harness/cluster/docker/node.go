@@ -93,7 +93,12 @@ func (n *node) start(ctx context.Context) error {
 		if err := n.power.Restore(ctx, agents.Disk(n)); err != nil {
 			return nil, fmt.Errorf("restore the power: %w", err)
 		}
-		return n.engine.run(ctx, n.target, output, n)
+		n.refuseClients() // It may have been without power.
+		r, err := n.engine.run(ctx, n.target, output, n)
+		if err == nil {
+			n.forwards.Accept(n.name)
+		}
+		return r, err
 	}, agents.Sync(ctx, n, n.onDisk()))
 }
 

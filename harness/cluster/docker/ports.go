@@ -90,7 +90,7 @@ func (c *containers) publishPorts(context.Context) error {
 				if port.Required != required {
 					continue
 				}
-				err := c.clients.ConnectAt(cluster.Link{From: cluster.Clients, To: name}, fmt.Sprintf("127.0.0.1:%d", port.Host), c.nodes[name].addresses[port.Node])
+				err := c.forwards.AddFixed(port.Host, c.nodes[name].publishedPort(port.Node))
 				service := cmp.Or(c.spec.Services.Names[name], name)
 				switch {
 				case err != nil && required:

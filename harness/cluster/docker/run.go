@@ -60,6 +60,9 @@ func (r *run) Signal(ctx context.Context, signal syscall.Signal) error {
 		}
 		return err
 	}
+	if signal == syscall.SIGKILL {
+		r.node.refuseClients()
+	}
 	err := r.node.agent.Signal(ctx, "", signal)
 	if err == nil || signal != syscall.SIGKILL {
 		return err
@@ -83,6 +86,9 @@ func (r *run) Await() {
 	if r.err != nil && r.waiting.Err() == nil { // the connection broke, not the container
 		r.exit = r.engine.api.ContainerWait(r.waiting, r.id, client.ContainerWaitOptions{Condition: container.WaitConditionNotRunning})
 		r.awaitExit()
+	}
+	if r.node != nil {
+		r.node.refuseClients()
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/forward"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
 )
@@ -133,11 +134,11 @@ func TestPublishedPortIsTaken(t *testing.T) {
 	_, taken := listenOnLoopback(t)
 	var reports []string
 	publish := func(required bool) error {
-		c := &containers{clients: proxy.NewNetwork(), nodes: nodes{"n1": {}}, spec: cluster.Spec{
+		c := &containers{forwards: forward.NewTable(proxy.NewNetwork()), nodes: nodes{"n1": {}}, spec: cluster.Spec{
 			Nodes: cluster.Names(1), Progress: func(line string) { reports = append(reports, line) },
 			Services: cluster.Services{Hosts: map[string]cluster.Host{"n1": {Published: []cluster.PublishedPort{{Host: taken, Node: 1, Required: required}}}}},
 		}}
-		defer c.clients.Close()
+		defer c.forwards.Close()
 		return c.publishPorts(t.Context())
 	}
 	wantError(t, publish(true), fmt.Sprintf("cannot publish port %d", taken))

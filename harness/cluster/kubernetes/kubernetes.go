@@ -33,6 +33,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -45,6 +46,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/agents"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/forward"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
@@ -85,11 +87,13 @@ func (w *world) Supports(ctx context.Context, fault cluster.Fault) error {
 }
 
 func (w *world) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
-	c := &pods{spec: spec, session: strings.ToLower(rand.Text()[:12]), nodes: nodes{}, clients: proxy.NewNetwork()}
+	c := &pods{spec: spec, session: strings.ToLower(rand.Text()[:12]), nodes: nodes{}}
+	clients := proxy.NewNetwork()
+	c.forwards = forward.NewTable(clients)
 	c.closeOnce = sync.OnceValue(c.close)
 	c.spec.Faults = slices.DeleteFunc(slices.Clone(spec.Faults), func(fault cluster.Fault) bool { return never[fault] != nil })
-	c.Directory = lifecycle.Directory{Names: spec.Nodes, Roles: spec.Roles, Direct: c.address}
-	c.Members, c.Links = c.nodes, agents.Links(c.nodes, c.clients, c.spec.Faults)
+	c.Directory = lifecycle.Directory{Names: spec.Nodes, Roles: spec.Roles}
+	c.Members, c.Links = c.nodes, agents.Links(c.nodes, clients, c.spec.Faults)
 	err := spec.Validate()
 	if err == nil {
 		err = c.build(ctx)
@@ -115,12 +119,12 @@ type pods struct {
 	nodes
 	lifecycle.Directory
 	agents.Injector[*run, *node]
-	spec    cluster.Spec
-	session string
-	own     string // the image of this binary
-	api     *api
-	begun   atomic.Bool    // there is something to be left behind
-	clients *proxy.Network // their links
+	spec     cluster.Spec
+	session  string
+	own      string // the image of this binary
+	api      *api
+	begun    atomic.Bool // there is something to be left behind
+	forwards *forward.Table
 
 	closeOnce func() error
 }
@@ -156,9 +160,8 @@ func (c *pods) build(ctx context.Context) (err error) {
 	if err := c.Each(ctx, "open the ports of", (*node).open); err != nil {
 		return err
 	}
-	if slices.Contains(c.spec.Faults, cluster.ClientFault) {
-		c.Front, err = c.clients.Front(c.spec.Nodes, c.spec.Ports, c.address)
-	}
+	direct, front, err := c.forwards.AddAll(c.spec, c.relayedPort)
+	c.Direct, c.Front = direct.Of, front
 	return err
 }
 
@@ -210,12 +213,17 @@ func (c *pods) await(ctx context.Context) error {
 	}
 }
 
-// address is where this machine reaches a port of a node, or the main one, which has no name.
-func (c *pods) address(name cluster.Node, port string) string {
-	if n := c.nodes[name]; n != nil {
-		return n.addresses[port]
-	}
-	return ""
+// relayedPort returns a port of a node. The main one has no name.
+func (c *pods) relayedPort(name cluster.Node, port string) forward.Port {
+	n := c.nodes[name]
+	address := cmp.Or(n.place.Ports[port].Listen, n.place.Listen)
+	refuses := func(ctx context.Context) bool { return n.agent.Refuses(ctx, address) }
+	return forward.Port{Node: name, Published: n.addresses[port], Refuses: refuses}
+}
+
+// Dial implements cluster.Cluster.
+func (c *pods) Dial(ctx context.Context, address string) (net.Conn, error) {
+	return c.forwards.Dial(ctx, address)
 }
 
 func (c *pods) Start(ctx context.Context, name cluster.Node) error {
@@ -253,6 +261,6 @@ func (c *pods) close() error {
 	for _, n := range c.nodes {
 		n.close()
 	}
-	c.clients.Close()
+	c.forwards.Close()
 	return err
 }

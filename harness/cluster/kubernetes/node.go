@@ -35,7 +35,7 @@ type node struct {
 	pod       string
 	ip        netip.Addr
 	place     cluster.Place
-	addresses map[string]string // where clients reach its ports, by name; the main one has none
+	addresses map[string]string // where the way leads to its ports, by name; the main one has none
 	way       *way
 	agent     *agent.Client
 	agentLog  logs.File
@@ -181,6 +181,7 @@ func (n *node) run(ctx context.Context, o order, output logs.Output) (_ *run, er
 	}
 	select {
 	case <-begun:
+		n.forwards.Accept(n.name)
 		return &run{n, supervisor}, nil
 	case <-supervisor.ended:
 		return nil, fmt.Errorf("it exited immediately with status %d; see %s", supervisor.status, output.Stderr.Name())
@@ -191,11 +192,17 @@ func (n *node) run(ctx context.Context, o order, output logs.Output) (_ *run, er
 
 // Signal has the agent do it.
 func (r *run) Signal(ctx context.Context, signal syscall.Signal) error {
+	if signal == syscall.SIGKILL {
+		r.node.forwards.Refuse(r.node.name)
+	}
 	return r.node.agent.Signal(ctx, "", signal)
 }
 
 // Await returns when the cluster has told the end, or the connection to it has ended.
-func (r *run) Await() { <-r.stream.ended }
+func (r *run) Await() {
+	<-r.stream.ended
+	r.node.forwards.Refuse(r.node.name)
+}
 
 func (r *run) End() lifecycle.Ending {
 	r.stream.Close()

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/changed"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/localport"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -43,7 +44,7 @@ func (n *node) Life() *lifecycle.Node[*run] { return &n.life }
 
 // reserve returns the address of a port that is the node's until it is closed.
 func (n *node) reserve() (string, error) {
-	address, held, err := reservePort()
+	address, held, err := localport.Reserve()
 	if err != nil {
 		return "", err
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/localport"
 )
 
 // What cannot be injected is refused with a reason, not passed over.
@@ -251,11 +252,12 @@ func TestPortIsHeld(t *testing.T) {
 	must(t, err)
 	number, err := net.LookupPort("tcp", port)
 	must(t, err)
+	const lowestPort, highestPort = 10240, 32768
 	if number < lowestPort || number >= highestPort {
 		t.Errorf("port %d lies outside [%d, %d)", number, lowestPort, highestPort)
 	}
 	for range 2 { // never started, killed
-		if held, err := reserve(number); err == nil {
+		if held, err := localport.Hold(number); err == nil {
 			held.Close()
 			t.Error("another harness got the port")
 		}
@@ -267,7 +269,7 @@ func TestPortIsHeld(t *testing.T) {
 	}
 	must(t, c.Close())
 	eventually.Holds(t, "the port is free after Close", func() bool { // at once, unless another package's cluster takes it
-		held, err := reserve(number)
+		held, err := localport.Hold(number)
 		if err == nil {
 			held.Close()
 		}

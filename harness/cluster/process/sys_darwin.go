@@ -1,9 +1,6 @@
 package process
 
 import (
-	"fmt"
-	"io"
-	"net"
 	"syscall"
 	"time"
 
@@ -46,28 +43,6 @@ func stopped(pid int) bool {
 
 // groupRuns reports whether a process of the group is left.
 func groupRuns(group int) bool { return unix.Kill(-group, 0) == nil }
-
-// reserve holds a TCP port against other harnesses by a UDP socket of the same
-// number, which is what they must have first. A bound TCP socket would do harm
-// here: it makes the kernel drop what it should refuse. Against other programs
-// nothing is needed, as the kernel does not give out ports below the ephemeral
-// range by itself.
-func reserve(port int) (io.Closer, error) {
-	address := fmt.Sprintf("127.0.0.1:%d", port)
-	held, err := net.ListenPacket("udp4", address)
-	if err != nil {
-		return nil, err
-	}
-	probe, err := net.Listen("tcp4", address)
-	if err != nil {
-		held.Close()
-		return nil, err
-	}
-	return held, probe.Close()
-}
-
-// ephemeralPorts returns the first port that the kernel gives out by itself.
-func ephemeralPorts() int { return 49152 }
 
 // allProcesses returns the numbers of this user's.
 func allProcesses() (pids []int) {

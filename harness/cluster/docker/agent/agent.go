@@ -31,6 +31,8 @@ type Request struct {
 	Bind   *BindRequest   `json:"bind,omitempty"`
 	// Activity asks for the node's counters.
 	Activity *ActivityRequest `json:"activity,omitempty"`
+	// Connect is a TCP address of the node, to which the agent tries to connect.
+	Connect string `json:"connect,omitempty"`
 	// Hello asks what the agent can do here.
 	Hello *HelloRequest `json:"hello,omitempty"`
 }
@@ -78,6 +80,8 @@ type Response struct {
 	Unsupported bool `json:"unsupported,omitempty"`
 	// Took is how long the change needed.
 	Took time.Duration `json:"took_ns"`
+	// Refused answers Connect.
+	Refused bool `json:"refused,omitempty"`
 	// Means answers Hello: how each fault is injected here.
 	Means map[cluster.Fault]string `json:"means,omitempty"`
 	// Lacks answers Hello: why a fault cannot be injected, and what would help.

@@ -47,6 +47,8 @@ func (h hands) do(request Request) Response {
 		err = h.disk(request.Disk.Harm)
 	case request.Activity != nil:
 		response.Activity = h.activity(*request.Activity)
+	case request.Connect != "":
+		response.Refused = refuses(request.Connect)
 	case request.Hello != nil:
 		response.Means, response.Lacks = h.hello()
 	}
@@ -97,7 +99,7 @@ func serve(ctx context.Context, in io.Reader, out io.Writer, h hands) error {
 		})
 		return requests
 	}
-	links, clock, disk, activity, others := lane(), lane(), lane(), lane(), lane()
+	links, clock, disk, activity, connect, others := lane(), lane(), lane(), lane(), lane(), lane()
 
 	go read(ctx, in, end, func(request Request, err error) {
 		to := others
@@ -113,6 +115,8 @@ func serve(ctx context.Context, in io.Reader, out io.Writer, h hands) error {
 			to = disk
 		case request.Activity != nil:
 			to = activity
+		case request.Connect != "":
+			to = connect
 		}
 		select {
 		case to <- request:

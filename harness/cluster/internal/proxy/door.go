@@ -2,8 +2,10 @@ package proxy
 
 import (
 	"context"
+	"errors"
 	"net"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -23,11 +25,26 @@ const (
 type Door struct {
 	proxy   *proxy
 	address string
-	probe   Dialer
+	probe   Probe
+	power   *Power // the destination's
 
 	mu      sync.Mutex
 	waiting bool               // Open was called, and the door is still closed
-	forget  context.CancelFunc // that it is to be opened
+	forget  context.CancelFunc // ends the goroutine of Open
+}
+
+// A Probe returns nil if a door's destination accepts connections, and ECONNREFUSED if it refuses them.
+type Probe func(context.Context) error
+
+// DialProbe returns a Probe that connects to the address.
+func DialProbe(dial Dialer, address string) Probe {
+	return func(ctx context.Context) error {
+		conn, err := dial(ctx, address)
+		if err == nil {
+			conn.Close()
+		}
+		return err
+	}
 }
 
 // Door returns a closed door at the address, which must be the caller's own.
@@ -35,17 +52,18 @@ func (n *Network) Door(way cluster.Link, address, destination string) *Door {
 	there, back := n.link(way), n.link(way.Opposite())
 	p := newProxy(destination, func(*net.TCPConn) (*link, *link, bool) { return there, back, true })
 	n.proxies = append(n.proxies, p)
-	return &Door{proxy: p, address: address, probe: dialHost, forget: func() {}}
+	return &Door{proxy: p, address: address, probe: DialProbe(dialHost, destination), power: back.sender, forget: func() {}}
 }
 
 // Via makes the door reach its destination with connect, and check whether that accepts connections
 // with probe. It must be called before Open.
-func (d *Door) Via(connect, probe Dialer) *Door {
+func (d *Door) Via(connect Dialer, probe Probe) *Door {
 	d.proxy.connect, d.probe = connect, probe
 	return d
 }
 
-// Open opens a closed door as soon as the destination accepts connections.
+// Open opens a closed door as soon as the destination accepts connections. Until Close, the door
+// also closes and opens again if the destination stops listening for a while.
 func (d *Door) Open() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -54,24 +72,56 @@ func (d *Door) Open() {
 	var ctx context.Context
 	ctx, d.forget = context.WithCancel(d.proxy.ctx)
 	d.proxy.group.Go(func() {
-		for began := time.Now(); !d.knock(ctx); {
-			if !concurrently.Sleep(ctx, min(max(knockFirst, time.Since(began)/16), knockLast)) {
-				return
-			}
+		for ctx.Err() == nil {
+			d.awaitListener(ctx)
+			d.awaitRefusal(ctx)
 		}
 	})
 }
 
-// knock opens the door if somebody is there. It returns false if that is to be tried again.
-func (d *Door) knock(ctx context.Context) bool {
-	conn, err := d.probe(ctx, d.proxy.destination)
-	if err != nil {
-		return false
+// awaitListener returns when the door is open or ctx has ended.
+func (d *Door) awaitListener(ctx context.Context) {
+	for began := time.Now(); !d.Refresh(ctx); {
+		if !concurrently.Sleep(ctx, min(max(knockFirst, time.Since(began)/16), knockLast)) {
+			return
+		}
 	}
-	conn.Close()
+}
+
+// awaitRefusal closes the door when the destination refuses connections. It probes only after a dropped
+// connection, so that a healthy server sees no extra ones.
+func (d *Door) awaitRefusal(ctx context.Context) {
+	for {
+		select {
+		case <-d.proxy.dropped:
+		case <-ctx.Done():
+			return
+		}
+		if errors.Is(d.probe(ctx), syscall.ECONNREFUSED) && !d.power.IsCut() {
+			break
+		}
+		concurrently.Sleep(ctx, knockLast)
+	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return ctx.Err() != nil || d.listen()
+	if ctx.Err() == nil {
+		d.waiting = true
+		d.proxy.refuse()
+	}
+}
+
+// Refresh opens a waiting door if the destination accepts connections. It returns false if the door still waits.
+func (d *Door) Refresh(ctx context.Context) bool {
+	if d.isWaiting() && d.probe(ctx) == nil && ctx.Err() == nil {
+		d.Reached()
+	}
+	return !d.isWaiting()
+}
+
+func (d *Door) isWaiting() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.waiting
 }
 
 // Reached reports that the destination has accepted a connection, so that Open need not wait any longer.
@@ -79,18 +129,9 @@ func (d *Door) Reached() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.waiting {
-		d.listen()
+		_, err := d.proxy.listen(d.address)
+		d.waiting = err != nil
 	}
-}
-
-// listen opens the door and reports whether that succeeded. The caller holds d.mu.
-func (d *Door) listen() bool {
-	if _, err := d.proxy.listen(d.address); err != nil {
-		return false
-	}
-	d.waiting = false
-	d.forget()
-	return true
 }
 
 // Close has who comes refused. Connections that are there go on.

@@ -29,6 +29,8 @@ type proxy struct {
 	destination string
 	connect     Dialer
 	route       route
+	// dropped receives a value when the destination refuses a connection, or ends one without a reply.
+	dropped chan struct{}
 
 	ctx    context.Context // ends with the proxy
 	cancel context.CancelFunc
@@ -54,6 +56,7 @@ func dialHost(ctx context.Context, address string) (net.Conn, error) {
 // newProxy returns one that does not listen yet.
 func newProxy(destination string, route route) *proxy {
 	p := &proxy{destination: destination, connect: dialHost, route: route, slots: make(chan struct{}, maxConnections), open: map[*connection]struct{}{}}
+	p.dropped = make(chan struct{}, 1)
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	return p
 }
@@ -180,9 +183,21 @@ func (p *proxy) carry(source *net.TCPConn) {
 		c.shut(true)
 		return
 	}
-	group.Go(func() { c.back.receive(destination) })
+	group.Go(func() {
+		replied := c.back.receive(destination)
+		if !replied {
+			p.noteDropped()
+		}
+	})
 	group.Go(func() { c.deliver(c.there, destination, c.back) })
 	group.Go(func() { c.deliver(c.back, source, c.there) })
+}
+
+func (p *proxy) noteDropped() {
+	select {
+	case p.dropped <- struct{}{}:
+	default:
+	}
 }
 
 // reach dials the destination once it has power, and sets the boot of c.back.
@@ -232,6 +247,7 @@ func (p *proxy) dial(c *connection, over <-chan struct{}, b *boot) (*net.TCPConn
 	}
 	socket, err := p.connect(c.ctx, p.destination)
 	if err != nil {
+		p.noteDropped()
 		return nil, false
 	}
 	destination := socket.(*net.TCPConn)
@@ -290,24 +306,25 @@ func (c *connection) shut(reset bool) {
 	}
 }
 
-// receive puts on the way whatever comes out of a socket, its end included.
-func (d direction) receive(from *net.TCPConn) {
+// receive puts on the way whatever comes out of a socket, its end included. It reports whether there was any data.
+func (d direction) receive(from *net.TCPConn) (received bool) {
 	buffer := make([]byte, chunkBytes)
 	for {
 		n, err := from.Read(buffer)
 		if n > 0 {
 			d.link.count()
+			received = true
 		}
 		if n > 0 && !d.queue.push(chunk{data: bytes.Clone(buffer[:n]), due: d.link.due()}) {
-			return
+			return received
 		}
 		if err == io.EOF {
 			d.end(fin)
-			return
+			return received
 		}
 		if err != nil {
 			d.end(reset)
-			return
+			return received
 		}
 	}
 }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/forward/downtest"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/power/powertest"
 	"github.com/rashomon-io/rashomon/targets/lww"
 )
@@ -28,6 +29,7 @@ var began = time.Now()
 func main() {
 	docker.Main()
 	powertest.Main()
+	downtest.Main()
 	harness.NodeMain([]harness.System{{Name: "lww", Node: lww.Node}})
 	if len(os.Args) > 2 && os.Args[1] == "echo" {
 		serve(os.Args[2], os.Args[3], os.Args[4])
