@@ -61,6 +61,7 @@ func advertise(listen, seed string, follow bool) error {
 		http.Redirect(w, r, "http://"+r.FormValue("to")+"/address", http.StatusTemporaryRedirect)
 	})
 	mux.HandleFunc("PUT /k", func(http.ResponseWriter, *http.Request) {})
+	mux.HandleFunc("GET /k", http.NotFound)
 	return http.Serve(listener, mux)
 }
 
