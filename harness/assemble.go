@@ -20,7 +20,7 @@ import (
 func (r *run) assemble() {
 	target := &r.Target
 	r.evidence = &evidence.Collector{
-		Members: r.members, Recorder: r.recorder, Guard: r.guard, Logf: r.tell,
+		Members: r.members, Recorder: r.recorder, Guard: r.guard, Logf: r.tell, Secrets: r.secrets,
 		Dir: r.Dir, Files: r.files, Virtual: r.isVirtual(), Shared: r.isShared(), HarmsDisks: r.harmsDisks,
 		LogFiles: target.LogFiles, IgnoreLogs: target.IgnoreLogs,
 		ReplicatedFiles: target.ReplicatedLog.Files, ReadReplicated: target.ReplicatedLog.Read, Logbook: r.logbook,
@@ -61,7 +61,7 @@ func (r *run) assemble() {
 func (r *run) assembleLoad(sessions []*load.Session) {
 	r.pacer = &faultPacer{trial: r.Trial, plannedQuiet: r.Quiet}
 	config := load.Config{
-		Members: r.members, Recorder: r.recorder, Guard: r.guard, DefaultRate: defaultRate,
+		Members: r.members, Recorder: r.recorder, Guard: r.guard, DefaultRate: defaultRate, Secrets: r.secrets,
 		Calibration: pacing.NewCalibration(r.Timeout, r.Rate, history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}),
 		Workload:    r.Workload.Name(), Kinds: r.kinds, KeyPrefix: r.keyPrefix, LeaderOnly: r.Target.LeaderOnly,
 		TCPBackoff: r.World.Name() != "process", // whose proxies resume at once

@@ -81,7 +81,7 @@ func (w *watch) crashed(node cluster.Node, status string) {
 	w.crashes++
 	w.quoted[node] = append(w.quoted[node], words[:len(told)]...)
 	w.trial.tell("%s exited unexpectedly: %s", node, strings.Join(append([]string{status}, told...), " | "))
-	event := history.Event{Type: history.Crash, Nodes: []string{node}, Detail: status, Reason: strings.Join(told, "\n")}
+	event := history.Event{Type: history.Crash, Nodes: []string{node}, Detail: status, Reason: w.trial.secrets.Mask(strings.Join(told, "\n"))}
 	if w.record == nil {
 		w.pending = append(w.pending, event)
 		return
@@ -101,7 +101,7 @@ func (w *watch) describeExit(node cluster.Node, status string) string {
 	if exitedCleanly(status) {
 		status += " (a node must run in the foreground)"
 	}
-	return fmt.Sprintf("%s%s: %s", status, lastRefusal(w.members.Cluster, node), w.logs.Excerpt(node))
+	return fmt.Sprintf("%s%s: %s", status, lastRefusal(w.members.Cluster, node), w.trial.secrets.Mask(w.logs.Excerpt(node)))
 }
 
 func exitedCleanly(status string) bool { return strings.HasSuffix(status, "status 0") }

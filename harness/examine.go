@@ -326,6 +326,7 @@ func (v *visit) try(ctx context.Context, o history.Operation) history.Operation 
 		})
 	}
 	load.Conclude(&o, output, err)
+	o.Error = v.secrets.Mask(o.Error)
 	o.Complete = v.stamp()
 	if o.Outcome == history.Info {
 		v.leave()

@@ -29,6 +29,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
@@ -117,6 +118,8 @@ type Trial struct {
 
 	recordedAnomaly string // of the run that Rerun repeats
 	replaysRestart  bool   // whether the replayed events include a history.Restart
+
+	secrets *secrets.Set // masked in what the trial records and prints
 }
 
 // callerArgs keeps the name of the embedded field unexported.

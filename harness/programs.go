@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/internal/base/testflags"
@@ -22,6 +23,7 @@ type programs struct {
 	aside    func(func(context.Context)) // calls a function in real time
 	members  *membership.Cluster
 	versions *Versions
+	redactor *evidence.Redactor
 	place    atomic.Pointer[cluster.Place] // of the node that was last started
 
 	mu         sync.Mutex
@@ -46,6 +48,7 @@ func (p *programs) program(place cluster.Place) (program cluster.Program) {
 	p.place.Store(&place)
 	p.note(place, program)
 	p.noteSoftware(program)
+	p.redactor.AddNode(place, program)
 	if program.IsFunction() && program.Path == "" && program.Package == "" && program.Args == nil && program.Container.Image == "" && program.Image == "" { //nolint:staticcheck // The deprecated field still selects an image.
 		if !p.trial.isVirtual() { // the node is another process of this binary
 			program.Args = p.trial.Target.runs(place)

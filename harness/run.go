@@ -34,6 +34,7 @@ type run struct {
 	aside    func(func(context.Context)) // calls a function in real time
 	guard    *guard.Guard                // its Fail ends the trial
 	logbook  *evidence.Logbook
+	redactor *evidence.Redactor
 	versions *Versions // nil if the target has no upgrade
 
 	// Set by build.
@@ -67,6 +68,10 @@ type run struct {
 
 func newRun(trial *Trial) *run {
 	r := &run{Trial: trial, files: trial.Dir, guard: trial.newGuard(), logbook: evidence.NewLogbook()}
+	r.redactor = &evidence.Redactor{Secrets: trial.secrets, LogFiles: trial.Target.LogFiles}
+	for _, program := range trial.Target.Services.Companions {
+		r.redactor.AddProgram(program)
+	}
 	if trial.Target.Upgrade != nil {
 		r.versions = &Versions{upgrade: *trial.Target.Upgrade}
 	}
@@ -118,7 +123,7 @@ func (r *run) onCluster(ctx context.Context, do func(context.Context) error) (le
 		defer concurrently.Start(context.Background(), func(ctx context.Context) { logtimes.Poll(ctx, string(logsIn(r.files))) })()
 	}
 	waiting := &startWait{logf: r.tell}
-	env := &runenv.Env{Settings: r.Settings, Waiting: waiting.failed, Logs: filepath.Join(r.files, history.LogsDir)}
+	env := &runenv.Env{Settings: r.Settings, Secrets: r.secrets, Waiting: waiting.failed, Logs: filepath.Join(r.files, history.LogsDir)}
 	if err := r.build(ctx, env); err != nil {
 		return nil, whyNot(ctx, err)
 	}
@@ -157,7 +162,7 @@ func (r *run) build(ctx context.Context, env *runenv.Env) error {
 	}
 	r.watch = newWatch(r.Trial, r.guard, logsIn(r.files))
 	progress := func(step string) { r.tell("%s", step) }
-	programs := &programs{trial: r.Trial, guard: r.guard, aside: r.aside, versions: r.versions}
+	programs := &programs{trial: r.Trial, guard: r.guard, aside: r.aside, versions: r.versions, redactor: r.redactor}
 	if err := programs.install(ctx, progress); err != nil {
 		return fmt.Errorf("install %s: %w", r.Target, err)
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
@@ -91,6 +92,7 @@ func (t *Trial) makeDir() error {
 
 // complete fills in the defaults and refuses what cannot be run.
 func (t *Trial) complete(ctx context.Context) error {
+	t.secrets = new(secrets.Set)
 	standing, _ := cmp.Or(t.World, t.Target.World).(cluster.Standing)
 	if t.Target.Program == nil && standing == nil || t.Target.Open == nil {
 		return errors.New("trial: the target must set Program and Open")
@@ -238,7 +240,7 @@ func (t *Trial) kinds() history.Kinds {
 }
 
 func (t *Trial) tell(format string, arguments ...any) {
-	oneline.Fprintf(t.Progress, "%s: %s\n", t.Target, fmt.Sprintf(format, arguments...))
+	oneline.Fprintf(t.Progress, "%s: %s\n", t.Target, t.secrets.Mask(fmt.Sprintf(format, arguments...)))
 }
 
 // isShared returns whether the cluster is not the trial's own.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
@@ -36,18 +37,22 @@ func (r *run) services() cluster.Services {
 	return services
 }
 
-// visit is onCluster in the world's own time.
+// visit is onCluster in the world's own time. It then removes the secrets from the run directory.
 func (r *run) visit(ctx context.Context, do func(context.Context) error) (left, err error) {
 	told := make(chan [2]error, 1)
 	standstill := r.inWorldTime(ctx, func(ctx context.Context) {
 		left, err := r.onCluster(ctx, do)
 		told <- [2]error{left, err}
 	})
+	unredacted := r.redactor.Redact(r.Dir)
+	if unredacted != nil {
+		unredacted = fmt.Errorf("remove the secrets from %s: %w", r.Dir, unredacted)
+	}
 	select {
 	case errs := <-told:
-		return errors.Join(errs[0], standstill), errs[1]
+		return errors.Join(errs[0], standstill, unredacted), r.secrets.MaskError(errs[1])
 	default:
-		return nil, unfinished{standstill}
+		return nil, unfinished{errors.Join(standstill, unredacted)}
 	}
 }
 

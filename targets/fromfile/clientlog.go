@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/secrets"
 )
 
 const (
@@ -75,7 +76,7 @@ func (l *boundedLog) add(source, message string) {
 		return
 	}
 	line := time.Now().UTC().AppendFormat(nil, "2006-01-02T15:04:05.000000Z ")
-	line = append(line, oneline.Escape(source, logLineLimit)+": "+oneline.Escape(maskSecrets(message), logLineLimit)+"\n"...)
+	line = append(line, oneline.Escape(source, logLineLimit)+": "+oneline.Escape(secrets.MaskNamed(message), logLineLimit)+"\n"...)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
@@ -176,7 +177,7 @@ func (s *stderrSink) quote() string {
 	}
 	quoted := ""
 	for _, line := range slices.Backward(lines) {
-		if line = maskSecrets(strings.TrimSpace(line)); quoted == "" {
+		if line = secrets.MaskNamed(strings.TrimSpace(line)); quoted == "" {
 			quoted = line
 		} else if len(line)+len(quoted) < quoteLimit {
 			quoted = line + " | " + quoted
@@ -199,5 +200,5 @@ func (t *tail) Write(text []byte) (int, error) {
 // excerpt returns the start of a reply as one line, with secrets masked.
 func excerpt(reply string) string {
 	start := reply[:min(len(reply), 8*quoteLimit)]
-	return oneline.Escape(maskSecrets(strings.Join(strings.Fields(start), " ")), quoteLimit)
+	return oneline.Escape(secrets.MaskNamed(strings.Join(strings.Fields(start), " ")), quoteLimit)
 }

@@ -263,15 +263,20 @@ func (f *file) validate() error {
 	return err
 }
 
-// validateSteps fills in what steps leave out.
-func (f *file) validateSteps() error {
+// exampleQuestion returns a question with made-up addresses and values.
+func (f *file) exampleQuestion() question {
 	const address = "127.0.0.1:1"
 	ports := map[string]string{}
 	for _, port := range f.Ports {
 		ports[port] = address
 	}
-	example := question{Node: "n1", Address: address, Ports: ports, Dir: filepath.Dir(f.path), Options: f.defaults(), Settings: f.example().Settings,
+	return question{Node: "n1", Address: address, Ports: ports, Dir: filepath.Dir(f.path), Options: f.defaults(), Settings: f.example().Settings,
 		Key: "k0.1", place: place{Place: f.example()}, Values: []int64{1, 2, 3}, Member: member{Node: "n2", Ports: ports}}
+}
+
+// validateSteps fills in what steps leave out.
+func (f *file) validateSteps() error {
+	example := f.exampleQuestion()
 	steps := map[string]*step{"leader": f.Leader.step, "ready": f.Ready.step}
 	for _, r := range f.Roles {
 		steps["roles: "+r.Name+": ready"] = r.Ready

@@ -3,9 +3,11 @@ package fromfile
 import (
 	"fmt"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
@@ -13,6 +15,7 @@ import (
 type session struct {
 	settings map[string]string
 	logs     clientLogs
+	secrets  *secrets.Set    // nil outside a run
 	programs *programs       // of the workload's clients
 	leaders  *leaderPrograms // of the leader queries
 	checked  atomic.Bool     // the client program has passed its readiness check once
@@ -24,7 +27,13 @@ func (s *system) sessionOf(c cluster.Cluster) *session {
 	if env == nil {
 		return s.newSession(c, s.placeOf("n1").Settings, clientLogs{})
 	}
-	return runenv.Keep(env, s, func() *session { return s.newSession(c, env.Settings, newClientLogs(env.Logs)) })
+	return runenv.Keep(env, s, func() *session {
+		created := s.newSession(c, env.Settings, newClientLogs(env.Logs))
+		created.secrets = env.Secrets
+		s.learnSecrets(env.Secrets, created.settings)
+		env.Secrets.Learn(strings.Join(created.programs.command, " "))
+		return created
+	})
 }
 
 func (s *system) newSession(c cluster.Cluster, settings map[string]string, logs clientLogs) *session {

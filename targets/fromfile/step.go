@@ -286,6 +286,7 @@ func (a *asker) exchange(ctx context.Context, s *step, r *reply) (words []string
 	began := time.Now()
 	defer func() {
 		a.system.servedBy(ctx, a.cluster, r.server)
+		err = a.session.secrets.MaskError(err)
 		a.log(s, r, began, err)
 	}()
 	q := r.question
@@ -306,6 +307,9 @@ func (a *asker) exchange(ctx context.Context, s *step, r *reply) (words []string
 		err = a.run(ctx, s, r, &stderrSink{log: a.session.logs.stderr, source: s.key + " on " + q.Node})
 	default:
 		err = a.askHTTP(ctx, address, s, r)
+		if !r.succeeded() { // Errors quote the start of the body, which may end within a secret.
+			r.body = a.session.secrets.Mask(r.body)
+		}
 	}
 	if err != nil {
 		return s.readError(*r, err)

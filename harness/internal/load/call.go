@@ -67,6 +67,7 @@ func (c *call) run() bool {
 		return false
 	}
 	Conclude(&c.operation, output, err)
+	c.operation.Error = s.load.Secrets.Mask(c.operation.Error)
 	c.operation.ServedBy = c.servedBy()
 	s.complete(&c.operation)
 	return true

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/persistence"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 )
 
@@ -35,6 +36,7 @@ type Config struct {
 	Servers     []cluster.Node // the nodes that serve clients; nil if all members do
 	Recorder    *history.Recorder
 	Guard       *guard.Guard
+	Secrets     *secrets.Set
 	Calibration *pacing.Calibration
 	DefaultRate float64 // the rate that Throttle assumes if there is no limit
 
@@ -109,6 +111,7 @@ func (l *Load) Note(event history.Event) {
 	if event.Case != "" {
 		l.Calibration.Share()
 	}
+	event.Reason = l.Secrets.Mask(event.Reason)
 	l.Recorder.Event(event)
 	l.Situation.Note(event, l.Recorder.Now())
 }

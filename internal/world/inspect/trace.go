@@ -14,6 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/base/secrets"
 )
 
 // TraceFile is the name of the Trace in a run directory.
@@ -246,6 +247,7 @@ func (s *Session) Save(dir string) (err error) {
 			m.Arrived = time.Duration(m.due - s.origin)
 		}
 		if !m.opens || m.Fate != "" {
+			m.Label = secrets.MaskNamed(m.Label)
 			trace.Messages = append(trace.Messages, *m)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/secrets"
 )
 
 // An Env describes one cluster of a run to a target that was read from a file. A harness.Target
@@ -15,6 +16,7 @@ import (
 type Env struct {
 	Settings map[string]string // the trial's settings
 	Logs     string            // the directory of the run's logs
+	Secrets  *secrets.Set      // to which the target adds those of its clients
 	Waiting  func(error)       // receives the errors of Retrying; may be nil
 
 	mu     sync.Mutex

@@ -1,0 +1,50 @@
+package secrets
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestMask(t *testing.T) {
+	for _, test := range []struct{ learned, text, want string }{
+		{"GET /k?token=Hunter2&n=1", "Hunter2 is invalid", "******* is invalid"},
+		{"GET /k?token=Hunter%2B2", "Hunter+2", "********"},
+		{"curl -H 'Authorization: Bearer Hunter2'", "got Hunter2", "got *******"},
+		{"curl -u me:Hunter2 host", "got Hunter2", "got *******"},
+		{"http://me:Hunter2@host", "Hunter2 bWU6SHVudGVyMg==", "******* ****************"},
+		{`{"password": "a Hunter2"}`, "a+Hunter2", "*********"},
+		{"db --password=refused", "--password=refused: connection refused", "--password=*******: connection refused"},
+		{"db --token-file /etc/db/token", "open /etc/db/token", "open /etc/db/token"},
+		{"", `Get "http://me:x@host/k?key=a&access_token=x": EOF`, `Get "http://***@host/k?key=a&access_token=***": EOF`},
+		{"", "get token: connection refused?", "get token: connection refused?"},
+	} {
+		var set Set
+		set.Learn(test.learned)
+		if got := set.Mask(test.text); got != test.want {
+			t.Errorf("after %q: got %q, want %q", test.learned, got, test.want)
+		}
+	}
+}
+
+func TestMaskFileAcrossBlocks(t *testing.T) {
+	var set Set
+	set.LearnSetting("DB_PASSWORD", "Hunter 2&")
+	file, err := os.Create(filepath.Join(t.TempDir(), "log"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	padding := strings.Repeat(".", blockSize-3)
+	if _, err := file.WriteString(padding + "Hunter 2& Hunter 2&"); err != nil {
+		t.Fatal(err)
+	}
+	if err := set.MaskFile(file); err != nil {
+		t.Fatal(err)
+	}
+	content, err := os.ReadFile(file.Name())
+	if got := strings.TrimPrefix(string(content), padding); got != "********* *********" {
+		t.Errorf("got %.50q, %v", got, err)
+	}
+}
