@@ -142,7 +142,7 @@ func outcome(err error) string {
 		return "ok"
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "refused"
-	case os.IsTimeout(err), errors.Is(err, context.DeadlineExceeded):
+	case os.IsTimeout(err):
 		return "timeout"
 	}
 	return err.Error()

@@ -109,7 +109,7 @@ func (n *network) handshake(ctx context.Context, from cluster.Node, address stri
 	near.abort()
 	switch {
 	case ctx.Err() != nil:
-		err = fmt.Errorf("%w: %w", syscall.ETIMEDOUT, context.Cause(ctx))
+		err = abandonedDial{fmt.Errorf("%w: %w", syscall.ETIMEDOUT, context.Cause(ctx)), ctx.Err()}
 	case errors.Is(err, syscall.ETIMEDOUT):
 		err = syscall.ETIMEDOUT
 	default:
@@ -300,3 +300,12 @@ type addr string
 
 func (addr) Network() string  { return "tcp" }
 func (a addr) String() string { return string(a) }
+
+// An abandonedDial is the error of a dial whose context has ended. As in package net, a deadline makes it a timeout.
+type abandonedDial struct {
+	error
+	contextErr error
+}
+
+func (e abandonedDial) Unwrap() error { return e.error }
+func (e abandonedDial) Timeout() bool { return errors.Is(e.contextErr, context.DeadlineExceeded) }
