@@ -30,9 +30,9 @@ workflow at the repository root that runs the test and uploads its report. No ex
 file is changed.
 
 The test is a YAML target file or, with --go, a nested Go module that uses the same
-dependency versions as the module around it. In a Go module with a main package, the
-YAML test also gets server.yaml, a proposed target that runs that package in the
-deterministic simulation.
+dependency versions as the module around it. In a Go module with a server's main
+package, it also gets server.yaml or server_test.go, which runs that package in the
+deterministic simulation once you have filled in its arguments.
 
 With --image, the Go test runs a cluster of that container image under partitions and
 clock faults, and then compares two configurations. Edit it before you run it.

@@ -96,7 +96,10 @@ func (s *scaffold) writeSources() error {
 	if s.Image != "" {
 		return s.render("cluster_test.go", "client_test.go")
 	}
-	return s.render("store_test.go", "trial_test.go", "client_test.go")
+	if err := s.render("store_test.go", "trial_test.go", "client_test.go"); err != nil {
+		return err
+	}
+	return s.proposeServer()
 }
 
 // writeGoMod creates a go.mod that requires Rashomon and has production's directives.

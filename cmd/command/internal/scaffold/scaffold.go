@@ -58,7 +58,7 @@ type scaffold struct {
 	Production *production
 	// Unpinned lists the modules that Rashomon needs in a newer version than production's.
 	Unpinned []string
-	// Server is the main package that a YAML scaffold proposes as a target.
+	// Server is the main package that the scaffold proposes as a target.
 	Server server
 
 	created []string // files and directories, in order of creation

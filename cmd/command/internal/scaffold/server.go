@@ -1,13 +1,8 @@
 package scaffold
 
 import (
-	"cmp"
-	"go/build"
 	"io/fs"
-	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
@@ -15,6 +10,9 @@ import (
 
 // serverFile is the name of the target file that is proposed for a Go main package.
 const serverFile = "server.yaml"
+
+// serverTest replaces serverFile in a Go test.
+const serverTest = "server_test.go"
 
 // maxOthers is how many other main packages serverFile lists.
 const maxOthers = 10
@@ -25,18 +23,22 @@ type server struct {
 	Others        []string
 }
 
-// proposeServer creates serverFile if the module around s.Dir has a main package.
+// proposeServer creates serverFile or serverTest if the module around s.Dir seems to have a server.
 func (s *scaffold) proposeServer() error {
 	root, found := findUp(s.Dir, "go.mod")
 	if !found {
 		return nil
 	}
-	dirs := mainPackages(root)
+	dirs := serverPackages(root)
 	if len(dirs) == 0 {
 		return nil
 	}
 	s.Server = server{Name: gobuild.Name(dirs[0]), Package: s.relative(dirs[0])}
 	s.Server.Others = xslices.Map(dirs[1:min(len(dirs), 1+maxOthers)], s.relative)
+	if s.Go {
+		s.note("%s tests your main package %s, and is skipped until you edit its parts marked REPLACE.", serverTest, s.Server.Package)
+		return s.render(serverTest)
+	}
 	s.note("%s proposes a target for your main package %s, which can run unmodified in the deterministic simulation. "+
 		"Edit its parts marked REPLACE, pass it to \"rashomon hunt\", and name it in the workflow in place of %s.", serverFile, s.Server.Name, TargetFile)
 	return s.render(serverFile)
@@ -56,34 +58,4 @@ func walkPackages(root string, visit func(dir string) bool) {
 		}
 		return nil
 	})
-}
-
-// mainPackages returns the directories of a module's main packages, likely servers first.
-func mainPackages(root string) (dirs []string) {
-	scores := map[string]int{}
-	walkPackages(root, func(dir string) bool {
-		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil && dir != root {
-			return false
-		}
-		if pkg, err := build.ImportDir(dir, 0); err == nil && pkg.IsCommand() {
-			dirs, scores[dir] = append(dirs, dir), serverScore(root, pkg)
-		}
-		return true
-	})
-	slices.SortStableFunc(dirs, func(a, b string) int { return cmp.Compare(scores[b], scores[a]) })
-	return dirs
-}
-
-// serverScore is higher for a package that is more likely to be the module's server.
-func serverScore(root string, pkg *build.Package) (score int) {
-	if pkg.Dir == root || filepath.Dir(pkg.Dir) == filepath.Join(root, "cmd") {
-		score += 2
-	}
-	if name := filepath.Base(pkg.Dir); name == gobuild.Name(root) || strings.Contains(name, "server") {
-		score += 2
-	}
-	if slices.Contains(pkg.Imports, "net") || slices.Contains(pkg.Imports, "net/http") {
-		score++
-	}
-	return score
 }

@@ -1,6 +1,8 @@
 package scaffold
 
 import (
+	"go/format"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -11,13 +13,22 @@ import (
 
 func TestProposesTheModulesServer(t *testing.T) {
 	const program, networked = "package main", `package main; import _ "net/http"`
+	const listener = `; func f() { net.Listen("tcp", "") }`
+	const loader = networked + `; var c, n = flag.Int("concurrency", 1, ""), flag.Int("requests", 1, "")`
 	for name, test := range map[string]struct {
 		files map[string]string
 		want  string // empty for no proposal
 	}{
-		"root":        {map[string]string{"main.go": program, "examples/a/main.go": networked}, "."},
-		"module name": {map[string]string{"cmd/ctl/main.go": networked, "cmd/kv/main.go": program}, "cmd/kv"},
-		"network":     {map[string]string{"cmd/a/main.go": program, "cmd/b: #c/main.go": networked}, "cmd/b: #c"},
+		"root":          {map[string]string{"main.go": program, "examples/a/main.go": networked}, "."},
+		"module name":   {map[string]string{"cmd/ctl/main.go": networked, "cmd/kv/main.go": program}, "cmd/kv"},
+		"network":       {map[string]string{"cmd/a/main.go": program, "cmd/b: #c/main.go": networked}, "cmd/b: #c"},
+		"load tester":   {map[string]string{"cmd/loadtest/main.go": networked + listener, "app/main.go": program}, "app"},
+		"load flags":    {map[string]string{"cmd/hammer/main.go": loader, "cmd/z/main.go": program}, "cmd/z"},
+		"only tools":    {map[string]string{"cmd/kv-bench/main.go": networked, "cmd/hammer/main.go": loader}, ""},
+		"nested module": {map[string]string{"server/go.mod": "module server", "server/main.go": program}, "server"},
+		"imported listener": {map[string]string{
+			"cmd/kv/main.go": networked, "cmd/z/main.go": program + `; import _ "example.com/kv/v2/api"`, "api/api.go": "package api" + listener,
+		}, "cmd/z"},
 		"library": {map[string]string{
 			"kv.go": "package kv", "gen.go": "//go:build ignore\n\n" + program, "testdata/main.go": program, "vendor/a/main.go": program,
 			"_old/main.go": program, "tools/go.mod": "module tools", "tools/main.go": program,
@@ -45,5 +56,21 @@ func TestProposesTheModulesServer(t *testing.T) {
 				t.Errorf("the target runs %q, %v; want %s", got.Package, err, test.want)
 			}
 		})
+	}
+}
+
+func TestGoTestRunsTheModulesServer(t *testing.T) {
+	root := tree(t, map[string]string{"go.mod": "module kv", "cmd/kvd/main.go": "package main", "cmd/other/main.go": "package main"})
+	s := &scaffold{Options: Options{Dir: filepath.Join(root, "faulttest"), Go: true}}
+	if err := s.writeSources(); err != nil {
+		t.Fatal(err)
+	}
+	text, err := os.ReadFile(filepath.Join(s.Dir, serverTest))
+	if err != nil {
+		t.Fatal(err)
+	}
+	formatted, err := format.Source(text)
+	if string(formatted) != string(text) || !strings.Contains(string(text), "\tPackage: \"../cmd/kvd\",") {
+		t.Errorf("the test is not formatted (%v), or runs another package:\n%s", err, text)
 	}
 }
