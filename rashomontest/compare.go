@@ -31,6 +31,10 @@ func Compare(t testing.TB, systems ...System) {
 	if err != nil {
 		t.Fatal(fmt.Errorf("rashomontest: %w", err))
 	}
+	if savedRun != "" {
+		recheck(t, systems...)
+		return
+	}
 	trials := xslices.Map(systems, func(system System) harness.Trial { return trialOf(t, system) })
 	hunt.Check(systemtest.T{TB: t, Compared: trials}, trials[0], hunt.Options{})
 }

@@ -12,14 +12,15 @@ import (
 // A Model says what clients do and which answers are correct. [Porcupine] is the only implementation.
 type Model interface {
 	workload() (*typedmodel.Workload, error)
+	rehearsed() (*typedmodel.Workload, error)
 	inputType() reflect.Type
 }
 
 // Porcupine tests a system against an existing Porcupine model, whose inputs have type I and whose outputs have type O.
 // C is the type of the client that [System.Dial] returns. It needs Model, Input, and one of Run and RunKey.
 //
-// Inputs and outputs are recorded with all their fields, exported or not, and the model gets deep copies. They must
-// not contain functions, channels, errors or cycles.
+// Inputs and outputs may have any type, and the verdict is the one that Porcupine gives for them. To check a saved run
+// again, pass its directory to the test that recorded it, as in "go test -run TestModel -rashomon.check DIR".
 type Porcupine[C, I, O any] struct {
 	// Model is a porcupine.Model or a porcupine.NondeterministicModel. Its initial state must be that of a new cluster.
 	Model any
@@ -35,9 +36,9 @@ type Porcupine[C, I, O any] struct {
 	// Unknown, if not nil, returns the model's own output for an operation whose outcome is unknown. Step must accept
 	// it in place of any other output, and return the state after the operation.
 	//
-	// By default, the check tries the zero value, that value with each boolean field set, and frequent recorded
-	// outputs. If those do not predict the effects of the acknowledged operations, a violation that an operation of
-	// unknown outcome might explain is inconclusive.
+	// By default, the check tries the zero value, that value with each boolean field set, frequent recorded outputs,
+	// and outputs made from other operations' inputs. If those do not predict the effects of the acknowledged
+	// operations, a violation that an operation of unknown outcome might explain is inconclusive.
 	Unknown func(I) O
 	// ReadOnly, if not nil, reports whether an operation leaves every state unchanged. That makes the check faster and
 	// the witness of a violation shorter.
@@ -56,7 +57,15 @@ type Draw struct {
 
 func (Porcupine[C, I, O]) inputType() reflect.Type { return reflect.TypeFor[I]() }
 
+// workload returns the workload for a new trial.
 func (p Porcupine[C, I, O]) workload() (*typedmodel.Workload, error) {
+	if savedRun != "" {
+		return nil, errors.New("-rashomon.check does not apply to System.Trial; pass the system to Run instead")
+	}
+	return p.rehearsed()
+}
+
+func (p Porcupine[C, I, O]) rehearsed() (*typedmodel.Workload, error) {
 	if p.Input == nil || (p.Run == nil) == (p.RunKey == nil) {
 		return nil, errors.New("it needs Input, and exactly one of Run and RunKey")
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net"
 	"net/http"
@@ -258,7 +257,6 @@ func TestOutputOfInterfaceType(t *testing.T) {
 }
 
 func TestModelsThatCannotWork(t *testing.T) {
-	type withError struct{ err error }
 	step := func(f func(state, input any) any) counters {
 		return changed(func(_ *counters, m *porcupine.Model) {
 			m.Step = func(state, input, _ any) (bool, any) { return true, f(state, input) }
@@ -270,8 +268,8 @@ func TestModelsThatCannotWork(t *testing.T) {
 		"either Step":                changed(func(_ *counters, m *porcupine.Model) { m.Step = nil }),
 		"not *rashomontest_test.req": step(func(_, input any) any { return input.(*request).add }),
 		"set its Equal":              step(func(_, _ any) any { return []int{} }),
-		"every operation": changed(func(_ *counters, m *porcupine.Model) {
-			m.Partition = func(all []porcupine.Operation) [][]porcupine.Operation { return byKey(all[1:]) }
+		"Partition failed": changed(func(_ *counters, m *porcupine.Model) {
+			m.Partition = func(all []porcupine.Operation) [][]porcupine.Operation { return all[0].Input.([][]porcupine.Operation) }
 		}),
 		"modified the state": changed(func(_ *counters, m *porcupine.Model) {
 			m.Init, m.Equal = func() any { return new(0) }, func(a, b any) bool { return *a.(*int) == *b.(*int) }
@@ -279,10 +277,6 @@ func TestModelsThatCannotWork(t *testing.T) {
 		}),
 		"nil pointer":            changed(func(c *counters, _ *porcupine.Model) { c.Unknown = func(request) *reply { return nil } }),
 		"ReadOnly returned true": changed(func(c *counters, _ *porcupine.Model) { c.ReadOnly = func(request) bool { return true } }),
-		"withError.err is an error": rashomontest.Porcupine[*memory, request, withError]{
-			Model: counter().Model, Input: counter().Input,
-			Run: func(context.Context, *memory, request) (withError, error) { return withError{io.EOF}, nil },
-		},
 	} {
 		system := store
 		system.Model = model

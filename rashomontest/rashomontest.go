@@ -15,6 +15,10 @@ import (
 // An inconclusive trial, such as one in which no write succeeded, fails the test too.
 func Run(t testing.TB, system System) {
 	t.Helper()
+	if savedRun != "" {
+		recheck(t, system)
+		return
+	}
 	hunt.Check(systemtest.T{TB: t, Single: true}, trialOf(t, system), hunt.Options{})
 }
 
@@ -25,6 +29,10 @@ func Run(t testing.TB, system System) {
 // For more control, pass [System.Trial] to [hunt.Check].
 func Hunt(t testing.TB, system System) {
 	t.Helper()
+	if savedRun != "" {
+		recheck(t, system)
+		return
+	}
 	hunt.Check(systemtest.T{TB: t}, trialOf(t, system), hunt.Options{})
 }
 

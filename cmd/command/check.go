@@ -161,6 +161,10 @@ func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jeps
 		return judged, brief, err
 	}
 	run, made := loaded.Run, loaded.Import
+	if foreign.Model == "" && c.needsTestsModel(run) {
+		judged, brief = referToTest(command, run)
+		return judged, brief, nil
+	}
 	run.Manifest.Claim = claim.apply(run.Manifest.Claim)
 	if run.Dir != "" && !claim.given() {
 		if err := fileversion.CheckDir(run.Dir); err != nil { // before any file is rewritten

@@ -3,8 +3,8 @@ package typedmodel
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
@@ -21,9 +22,16 @@ import (
 // recorded is the state of one check. It translates a checker.Call or Answer to the model's own types.
 type recorded struct {
 	*Workload
-	inputValues, outputValues map[string]any // by their JSON
-	first                     any            // the history's first operation
-	guesses                   []any          // outputs to try for operations of unknown outcome
+	parts       [][]porcupine.Operation
+	values      []value
+	interned    map[string]int64 // indices of values, by their JSON
+	origins     []*history.Operation
+	dropped     int // acknowledged operations that are in no partition
+	hasUnplaced bool
+
+	// Outputs to try for operations of unknown outcome: in all partitions, and in each.
+	guesses []any
+	echoes  map[int][]any
 	// lenient lets an operation of unknown outcome lead to the state anything.
 	lenient bool
 }
@@ -36,28 +44,57 @@ type anything struct{}
 
 // Check implements harness.Workload.
 func (w *Workload) Check(ctx context.Context, run *history.Run, options checker.Options) checker.Result {
+	return w.Recheck(ctx, run, options, checker.Unknown)
+}
+
+// Recheck is Check for a run that had the stored verdict with its original values. If those have pointers that this
+// process can only copy, any other verdict is withheld, because the copies may have caused it.
+func (w *Workload) Recheck(ctx context.Context, run *history.Run, options checker.Options, stored checker.Verdict) checker.Result {
 	unpacked := *run
 	unpacked.History, run = run.History.Unpacked(), &unpacked
-	r := &recorded{Workload: w, inputValues: map[string]any{}, outputValues: map[string]any{}}
-	_, operations := checker.ForPorcupine(porcupine.Model{}, run.History.Operations)
-	if len(operations) > 0 {
-		r.first = operations[0].Metadata
+	values := &loader{workload: w}
+	result := w.check(ctx, run, options, values)
+	if values.modified {
+		const advice = "an input or output was modified after it was recorded; have Input and Run return values that nothing changes later"
+		if result.KeysInvalid > 0 && w.check(ctx, run, options, &loader{workload: w, latest: true}).KeysInvalid == 0 {
+			return undecided(ctx, run, options, errors.New(advice))
+		}
+		result.Warnings = append(result.Warnings, "The verdict may differ from Porcupine's, because "+advice+".")
 	}
-	var parts [][]porcupine.Operation
-	err := r.decode(operations)
+	if values.worst == exact || result.Verdict == checker.Unknown {
+		return result
+	}
+	if result.Verdict != stored {
+		return undecided(ctx, run, options, fmt.Errorf("the history is %s with copies of its pointers, but was %s with the originals; "+
+			"the copies differ only if the model compares addresses, so run the trial again to be sure", result.Verdict, stored))
+	}
+	return result
+}
+
+// undecided returns the result of a run to which the model cannot be applied.
+func undecided(ctx context.Context, run *history.Run, options checker.Options, reason error) checker.Result {
+	model := checker.ModelFunc(Name, func(context.Context, *history.Run) ([]anomaly.Violation, error) { return nil, reason })
+	return checker.Check(ctx, run, model, options)
+}
+
+func (w *Workload) check(ctx context.Context, run *history.Run, options checker.Options, values *loader) checker.Result {
+	r := &recorded{Workload: w, interned: map[string]int64{}, echoes: map[int][]any{}}
+	_, operations := checker.ForPorcupine(porcupine.Model{}, run.History.Operations)
+	operations, err := values.typed(operations)
 	if err == nil {
-		parts, err = r.partition(operations)
+		err = r.partition(operations)
 	}
 	if err != nil {
-		return checker.Check(ctx, run, checker.ModelFunc(w.Name(), func(context.Context, *history.Run) ([]anomaly.Violation, error) { return nil, err }), options)
+		return undecided(ctx, run, options, err)
 	}
-	updates := xslices.FlatMap(parts, func(part []porcupine.Operation) []update { return r.replay(ctx, part) })
+	updates := xslices.FlatMap(r.parts, func(part []porcupine.Operation) []update { return r.replay(ctx, part) })
 	var doubt string
 	if w.Unknown == nil {
-		doubt = r.guess(ctx, updates, operations)
+		doubt = r.guess(ctx, updates)
 	}
 	options.Budget.Witness = cmp.Or(options.Budget.Witness, witnessTime)
-	parts = r.prune(ctx, parts, doubt == "", options)
+	r.prune(ctx, doubt == "", options)
+	parts := xslices.Filter(r.parts, func(part []porcupine.Operation) bool { return len(part) > 0 })
 	result := checker.Check(ctx, run, r.adapted(parts), options)
 	switch {
 	case result.KeysInvalid > 0 && doubt != "":
@@ -79,6 +116,9 @@ func (w *Workload) Check(ctx context.Context, run *history.Run, options checker.
 	if result.KeysInvalid > 0 && len(updates) == 0 {
 		result.Warnings = append(result.Warnings, "The model accepted no update. Check that Input and Run return the types that it expects.")
 	}
+	if r.dropped > 0 {
+		result.Warnings = append(result.Warnings, "The model's Partition left out "+plural.Count(r.dropped, "acknowledged operation")+", which went unchecked.")
+	}
 	for i := range result.Violations {
 		r.label(&result.Violations[i])
 	}
@@ -96,7 +136,9 @@ func (r *recorded) label(v *anomaly.Violation) {
 		return
 	}
 	for i, o := range v.Witness {
-		v.Key, v.Witness[i].Kind = o.Key, history.Kind(r.describe(checker.Call{Input: o.Input}, checker.Answer{Outcome: o.Outcome, Output: o.Output}))
+		v.Key = o.Key
+		v.Witness[i].Kind = history.Kind(r.describe(checker.Call{Input: o.Input}, checker.Answer{Outcome: o.Outcome}))
+		v.Witness[i].Input = r.origins[o.Input.At(originIndex)].Input
 	}
 }
 
@@ -114,105 +156,60 @@ func revise(result *checker.Result, revised checker.Promise) {
 	result.AsClaimed = result.Promises.Conformance()
 }
 
-func (r *recorded) decode(operations []porcupine.Operation) (err error) {
-	for _, o := range operations {
-		input, answer := o.Input.(checker.Call).Input, o.Output.(checker.Answer)
-		if r.inputValues[input.String()], err = r.inputs.decode(input); err != nil {
-			return fmt.Errorf("cannot read the input %s as a %s: %w", input, r.In, err)
-		}
-		if answer.Outcome == history.Fail {
-			return fmt.Errorf("the operation %s returned ErrPrecondition; return the model's output for it instead", input)
-		} else if answer.Outcome == history.Info {
-			continue
-		}
-		if r.outputValues[answer.Output.String()], err = r.outputs.decode(answer.Output); err != nil {
-			return fmt.Errorf("cannot read the output %s as a %s: %w", answer.Output, r.Out, err)
-		}
-	}
-	return nil
-}
-
-func (r *recorded) input(call any) any { return r.inputValues[call.(checker.Call).Input.String()] }
-
-func (r *recorded) output(answer any) any {
-	return r.outputValues[answer.(checker.Answer).Output.String()]
-}
-
-func isUnknown(answer any) bool { return answer.(checker.Answer).Outcome == history.Info }
-
-// partition groups the operations by key if each is an instance of the model, and then as the model does.
-func (r *recorded) partition(operations []porcupine.Operation) (parts [][]porcupine.Operation, err error) {
-	groups := map[string][]porcupine.Operation{}
-	for _, o := range operations {
-		key := ""
-		if r.PerKey {
-			key = o.Input.(checker.Call).Key
-		}
-		groups[key] = append(groups[key], o)
-	}
-	for _, key := range slices.Sorted(maps.Keys(groups)) {
-		indices, err := r.model.partition(xslices.Map(groups[key], r.typed))
-		if err != nil {
-			return nil, fmt.Errorf("the model's Partition failed: %w", err)
-		}
-		for _, part := range indices {
-			parts = append(parts, xslices.Pick(groups[key], part))
-		}
-	}
-	return parts, nil
-}
-
-func (r *recorded) typed(o porcupine.Operation) porcupine.Operation {
-	answer := o.Output
-	if o.Input = r.input(o.Input); isUnknown(answer) {
-		o.Output = r.placeholder(o.Input)
-	} else {
-		o.Output = r.output(answer)
-	}
-	return o
-}
-
 func (r *recorded) describe(call, answer any) string {
-	input := r.input(call)
-	if !isUnknown(answer) {
-		return r.model.DescribeOperation(input, r.output(answer))
-	} else if r.Unknown != nil {
-		return r.model.DescribeOperation(input, r.Unknown(input))
+	if isUnknown(answer) && r.Unknown == nil {
+		return fmt.Sprintf("%+v -> unknown", r.input(call))
 	}
-	return fmt.Sprintf("%+v -> unknown", input)
+	return r.model.DescribeOperation(r.input(call), r.output(call))
 }
 
 func (r *recorded) step(ctx context.Context, state, call, answer any) (after []any) {
-	input := r.input(call)
+	kind := call.(checker.Call).Kind
 	switch {
-	case call.(checker.Call).Kind == pruned:
-	case state == anything{}:
+	case kind == padding, state == anything{}:
 		return []any{state}
-	case !isUnknown(answer):
-		after, _ = r.model.step(ctx, state, input, r.output(answer))
-	case r.ReadOnly != nil && r.ReadOnly(input):
+	case !isUnknown(answer), r.Unknown != nil:
+		defer r.explainPanic(call)
+		after, _ = r.model.step(ctx, state, r.input(call), r.output(call))
+	case isRead(call):
 	case r.lenient:
 		return []any{anything{}}
-	case r.Unknown != nil:
-		after, _ = r.model.step(ctx, state, input, r.Unknown(input))
-	default: // the checker itself considers that it had no effect
-		after, _ = r.model.effects(ctx, state, input, r.guesses)
+	case kind != unplaced: // the checker itself considers that it had no effect
+		after = r.guessedEffects(ctx, state, call)
 	}
 	return after
 }
 
-// adapted returns the model for package checker, which must be given the history of the parts or a witness from it.
+// explainPanic adds the user's values to a panic of Step, because package checker knows only their indices.
+func (r *recorded) explainPanic(call any) {
+	if problem := recover(); problem != nil {
+		panic(fmt.Errorf("%v (input %+v, output %+v)", problem, r.input(call), r.output(call)))
+	}
+}
+
+// padding is the kind of an operation that does nothing. It replaces one that was left out, because package checker
+// requires the partitions to have as many operations as the history.
+const padding history.Kind = "padding"
+
+// adapted returns the model for package checker, which checks the parts in place of the history that it is given.
 func (r *recorded) adapted(parts [][]porcupine.Operation) checker.Model {
 	model := r.sets()
 	model.Partition = func(operations []porcupine.Operation) [][]porcupine.Operation {
-		if len(operations) > 0 && operations[0].Metadata != r.first { // a witness, which has copies
+		if len(operations) > 0 && operations[0].Input.(checker.Call).Input.Len() > originIndex { // a witness
 			return [][]porcupine.Operation{operations}
 		}
-		return parts
+		var rest []porcupine.Operation
+		for i := range int64(len(operations) - len(slices.Concat(parts...))) {
+			rest = append(rest, porcupine.Operation{Input: checker.Call{Kind: padding}, Output: checker.Answer{Outcome: history.OK}, Call: i, Return: i})
+		}
+		if len(rest) == 0 {
+			return parts
+		}
+		return append(slices.Clip(parts), rest)
 	}
-	adapted := checker.ModelOf(r.Name(), model)
+	adapted := checker.ModelOf(Name, model)
 	if r.ReadOnly != nil {
-		return adapted.ReadOnly(func(call checker.Call, _ checker.Answer) bool { return r.ReadOnly(r.input(call)) })
+		return adapted.ReadOnly(func(call checker.Call, _ checker.Answer) bool { return isRead(call) })
 	}
 	return adapted
 }

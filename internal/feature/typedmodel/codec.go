@@ -2,137 +2,58 @@ package typedmodel
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"math"
 	"reflect"
-	"slices"
 	"strconv"
 	"sync"
-	"unicode/utf8"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// maxDepth is less than a history allows, and ends the encoding of a cycle.
-const maxDepth = 30
-
 // A codec converts values of one type to JSON and back. Unlike encoding/json, it keeps unexported fields, the
 // dynamic types of interfaces, strings that are not UTF-8, and the difference between nil and empty.
 type codec struct {
-	typ     reflect.Type
-	dynamic sync.Map // the types that it has encoded in interfaces, by name
+	typ   reflect.Type
+	types *typeNames
 }
 
-// recordable returns an error if the type has a part that cannot be recorded. Path names the type's place.
-func recordable(t reflect.Type, path string, seen map[reflect.Type]bool) error {
-	if seen[t] {
-		return nil
+// typeNames has the types that can be decoded in an interface, by name.
+type typeNames struct{ byName sync.Map }
+
+// newTypeNames returns the given types, their parts, and common ones.
+func newTypeNames(types ...reflect.Type) *typeNames {
+	names := &typeNames{}
+	for _, t := range types {
+		names.add(t)
 	}
-	seen[t] = true
-	switch kind := t.Kind(); {
-	case (kind == reflect.Interface || kind == reflect.Pointer) && t.Implements(reflect.TypeFor[error]()):
-		return fmt.Errorf("%s is an error, and a recorded copy would not equal it; use a string or a number", path)
-	case kind == reflect.Func, kind == reflect.Chan, kind == reflect.UnsafePointer, kind == reflect.Complex64, kind == reflect.Complex128:
-		return fmt.Errorf("%s is a %s, which cannot be recorded", path, t)
-	case kind == reflect.Map:
-		return cmp.Or(recordable(t.Key(), path+"[key]", seen), recordable(t.Elem(), path+"[]", seen))
-	case kind == reflect.Slice, kind == reflect.Array:
-		return recordable(t.Elem(), path+"[]", seen)
-	case kind == reflect.Pointer:
-		return recordable(t.Elem(), path, seen)
-	case kind == reflect.Struct:
+	for _, common := range []any{
+		[]bool{}, []string{}, [][]byte{}, []any{}, []int{}, []int64{}, []uint64{}, []float64{}, int8(0), int16(0), int32(0),
+		uint(0), uint16(0), uint32(0), float32(0), struct{}{}, map[string]any{}, map[string]string{}, time.Time{}, time.Second,
+	} {
+		names.add(reflect.TypeOf(common))
+	}
+	return names
+}
+
+// add adds a type and its parts. It returns false if another type has the name.
+func (n *typeNames) add(t reflect.Type) bool {
+	earlier, known := n.byName.LoadOrStore(t.String(), t)
+	if known {
+		return earlier == t
+	}
+	switch t.Kind() {
+	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
+		n.add(t.Elem())
+	case reflect.Struct:
 		for field := range t.Fields() {
-			if err := recordable(field.Type, path+"."+field.Name, seen); err != nil && field.Name != "_" {
-				return err
-			}
+			n.add(field.Type)
 		}
 	}
-	return nil
-}
-
-// encode returns the value for a history, or an error if decoding that would give another one.
-func (c *codec) encode(value any) (encoded history.Value, err error) {
-	defer catch(&err)
-	v := reflect.New(c.typ).Elem()
-	if value != nil {
-		v.Set(reflect.ValueOf(value))
-	}
-	tree := c.tree(v, 0)
-	if _, isList := tree.([]any); isList { // a history takes [] for null, and [1] for 1
-		tree = map[string]any{"list": tree}
-	}
-	text, err := json.Marshal(tree)
-	if err := cmp.Or(err, encoded.UnmarshalJSON(text)); err != nil {
-		return encoded, err
-	}
-	decoded, err := c.decode(encoded)
-	if err == nil && !reflect.DeepEqual(decoded, value) {
-		err = fmt.Errorf("%+v would be read back as %+v", value, decoded)
-	}
-	return encoded, err
-}
-
-func (c *codec) tree(v reflect.Value, depth int) any {
-	if depth++; depth > maxDepth {
-		panic(fmt.Errorf("a %s is cyclic or nested more than %d levels deep", c.typ, maxDepth))
-	}
-	switch kind := v.Kind(); {
-	case (kind == reflect.Pointer || kind == reflect.Interface || kind == reflect.Slice || kind == reflect.Map) && v.IsNil():
-		return nil
-	case kind == reflect.Pointer:
-		return map[string]any{"*": c.tree(v.Elem(), depth)}
-	case kind == reflect.Interface:
-		t := v.Elem().Type()
-		if _, known := c.dynamic.Load(t.String()); !known {
-			if err := recordable(t, t.String(), map[reflect.Type]bool{}); err != nil {
-				panic(err)
-			}
-			c.dynamic.Store(t.String(), t)
-		}
-		return map[string]any{t.String(): c.tree(v.Elem(), depth)}
-	case kind == reflect.String:
-		return textTree([]byte(v.String()))
-	case isBytes(v.Type()):
-		return textTree(v.Bytes())
-	case kind == reflect.Slice, kind == reflect.Array:
-		list := make([]any, v.Len())
-		for i := range list {
-			list[i] = c.tree(v.Index(i), depth)
-		}
-		return list
-	case kind == reflect.Map:
-		pairs := []any{}
-		for key, value := range v.Seq2() {
-			pairs = append(pairs, []any{c.tree(key, depth), c.tree(value, depth)})
-		}
-		slices.SortFunc(pairs, func(a, b any) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
-		return pairs
-	case kind == reflect.Struct:
-		copied, fields := reflect.New(v.Type()).Elem(), map[string]any{}
-		copied.Set(v)
-		for field, value := range copied.Fields() {
-			if !value.IsZero() && field.Name != "_" {
-				fields[field.Name] = c.tree(exposed(value), depth)
-			}
-		}
-		return fields
-	case v.CanInt(): // not v.Interface(), whose type may have a lossy MarshalJSON
-		return v.Int()
-	case v.CanUint():
-		return v.Uint()
-	case v.CanFloat():
-		return v.Float()
-	}
-	return v.Bool()
-}
-
-func textTree(text []byte) any {
-	if utf8.Valid(text) {
-		return string(text)
-	}
-	return map[string]any{"base64": text}
+	return true
 }
 
 func isBytes(t reflect.Type) bool {
@@ -144,36 +65,55 @@ func exposed(field reflect.Value) reflect.Value {
 	return reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Elem()
 }
 
-func (c *codec) decode(encoded history.Value) (value any, err error) {
-	defer catch(&err) // the history may have been recorded with other types
+func treeOf(encoded history.Value) (tree any, err error) {
 	var text json.RawMessage
-	var tree any
 	if err := encoded.Decode(&text); err != nil {
 		return nil, err
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()
-	if err := decoder.Decode(&tree); err != nil {
-		return nil, err
+	err = decoder.Decode(&tree)
+	return tree, err
+}
+
+// refuseOpaque panics if the tree is only a description.
+func refuseOpaque(tree any) {
+	if fields, ok := tree.(map[string]any); ok && fields[opaqueField] != nil {
+		panic(fmt.Errorf("the history has only a description of the %s", fields[opaqueField]))
 	}
+}
+
+func (c codec) decode(encoded history.Value) (value any, err error) {
+	defer catch(&err) // the history may have been recorded with other types
+	tree := must(treeOf(encoded))
+	refuseOpaque(tree)
 	if kind := c.typ.Kind(); tree != nil && !isBytes(c.typ) && (kind == reflect.Slice || kind == reflect.Array || kind == reflect.Map) {
-		tree = tree.(map[string]any)["list"]
+		tree = tree.(map[string]any)["list"].([]any)
 	}
 	return c.value(c.typ, tree).Interface(), nil
 }
 
 // value is the inverse of tree. It panics if the tree does not fit the type.
-func (c *codec) value(t reflect.Type, tree any) reflect.Value {
+func (c codec) value(t reflect.Type, tree any) reflect.Value {
+	refuseOpaque(tree)
 	v := reflect.New(t).Elem()
 	switch kind := t.Kind(); {
 	case tree == nil:
+	case kind == reflect.Pointer && tree == "Local":
+		v.Set(reflect.ValueOf(time.Local))
+	case kind == reflect.Pointer && tree == "UTC":
+		v.Set(reflect.ValueOf(time.UTC))
 	case kind == reflect.Pointer:
-		v.Set(c.value(t.Elem(), tree.(map[string]any)["*"]).Addr())
+		held, ok := tree.(map[string]any)["*"]
+		if !ok {
+			panic(fmt.Errorf("the history has no pointer for a %s", t))
+		}
+		v.Set(c.value(t.Elem(), held).Addr())
 	case kind == reflect.Interface:
 		for name, held := range tree.(map[string]any) {
-			dynamic, known := c.dynamic.Load(name)
+			dynamic, known := c.types.byName.Load(name)
 			if !known {
-				panic(fmt.Errorf("the model's Input has not returned a %s yet, so it cannot be read", name))
+				panic(fmt.Errorf("an interface holds a %s, and only the name of that type is known", name))
 			}
 			v.Set(c.value(dynamic.(reflect.Type), held))
 		}
@@ -205,13 +145,23 @@ func (c *codec) value(t reflect.Type, tree any) reflect.Value {
 	case kind == reflect.Bool:
 		v.SetBool(tree.(bool))
 	case v.CanInt():
-		v.SetInt(must(tree.(json.Number).Int64()))
+		v.SetInt(must(strconv.ParseInt(tree.(json.Number).String(), 10, t.Bits())))
 	case v.CanUint():
-		v.SetUint(must(strconv.ParseUint(tree.(json.Number).String(), 10, 64)))
+		v.SetUint(must(strconv.ParseUint(tree.(json.Number).String(), 10, t.Bits())))
+	case v.CanComplex():
+		parts := tree.(map[string]any)
+		v.SetComplex(complex(floatOf(parts["real"]), floatOf(parts["imag"])))
 	default:
-		v.SetFloat(must(tree.(json.Number).Float64()))
+		v.SetFloat(floatOf(tree))
 	}
 	return v
+}
+
+func floatOf(tree any) float64 {
+	if special, ok := tree.(map[string]any); ok {
+		return math.Float64frombits(must(strconv.ParseUint(special["bits"].(json.Number).String(), 10, 64)))
+	}
+	return must(tree.(json.Number).Float64())
 }
 
 func textOf(tree any) []byte {

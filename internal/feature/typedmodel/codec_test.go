@@ -35,10 +35,10 @@ func TestValuesSurviveTheHistory(t *testing.T) {
 		(*int)(nil), new(0), new((*int)(nil)), new([]int{}), time.Unix(5, 7).UTC(),
 		private{inner{math.MaxUint64}, "x", 1, []byte("y"), &private{held: &inner{}}, inner{2}, map[inner][]string{{1}: nil, {2}: {}}, [2]float32{0.1}},
 	} {
-		for _, c := range []*codec{{typ: reflect.TypeOf(value)}, {typ: reflect.TypeFor[any]()}} {
-			encoded, err := c.encode(value)
+		for _, c := range []codec{{reflect.TypeOf(value), newTypeNames()}, {reflect.TypeFor[any](), newTypeNames()}} {
+			encoded := c.encode(value).content
 			var read history.Value
-			if err := errors.Join(err, read.UnmarshalJSON([]byte(encoded.String()))); err != nil {
+			if err := read.UnmarshalJSON([]byte(encoded.String())); err != nil {
 				t.Errorf("%#v: %v", value, err)
 			} else if got, err := c.decode(read); err != nil || !reflect.DeepEqual(got, value) {
 				t.Errorf("%#v became %s and then %#v, %v", value, encoded, got, err)
@@ -47,22 +47,21 @@ func TestValuesSurviveTheHistory(t *testing.T) {
 	}
 }
 
-func TestValuesThatWouldChangeAreRefused(t *testing.T) {
+func TestValuesThatWouldChangeAreNotDecoded(t *testing.T) {
 	cycle := &private{}
 	cycle.next = cycle
 	for want, value := range map[string]any{
-		"cyclic": cycle, "is an error": private{held: errors.New("sentinel")}, "func()": func() {},
-		"NaN": math.NaN(), "read back": map[*int]int{new(1): 1},
+		"cyclic": cycle, "sentinel": private{held: errors.New("sentinel")}, "func()": func() {},
 	} {
-		c := codec{typ: reflect.TypeFor[any]()}
-		if _, err := c.encode(value); err == nil || !strings.Contains(err.Error(), want) {
+		c := codec{reflect.TypeFor[any](), newTypeNames()}
+		if _, err := c.decode(c.encode(value).content); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
 }
 
 func TestHistoryOfOtherTypesIsRefused(t *testing.T) {
-	c := codec{typ: reflect.TypeFor[private]()}
+	c := codec{reflect.TypeFor[private](), newTypeNames()}
 	for _, value := range []any{map[string]int{"renamed": 1}, map[string]string{"op": "x"}, 1, map[string]any{"held": map[string]int{"other": 1}}} {
 		if got, err := c.decode(history.JSON(value)); err == nil {
 			t.Errorf("%v was read as %+v", value, got)

@@ -1,7 +1,6 @@
 package typedmodel
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,8 +8,6 @@ import (
 	"slices"
 
 	"github.com/anishathalye/porcupine"
-
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A model is either of Porcupine's kinds of model. Init, Equal and DescribeOperation are set; Step and StepContext are not used.
@@ -81,58 +78,4 @@ func deterministic(given porcupine.Model) model {
 
 func (m model) has(states []any, state any) bool {
 	return slices.ContainsFunc(states, func(other any) bool { return m.Equal(other, state) })
-}
-
-// partition returns the indices of the operations in each of the model's partitions, in the order of their first
-// operations. It sets the operations' Metadata.
-func (m model) partition(operations []porcupine.Operation) (parts [][]int, err error) {
-	defer catch(&err)
-	var all []int
-	for i := range operations {
-		operations[i].Metadata, all = i, append(all, i)
-	}
-	switch {
-	case m.Partition != nil:
-		for _, part := range m.Partition(slices.Clone(operations)) {
-			var indices []int
-			for _, o := range part {
-				i, ok := o.Metadata.(int)
-				if !ok {
-					return nil, errors.New("it must return the operations that it is given, with their Metadata")
-				}
-				indices = append(indices, i)
-			}
-			parts = append(parts, indices)
-		}
-	case m.PartitionEvent != nil:
-		for _, part := range m.PartitionEvent(eventsOf(operations)) {
-			calls := xslices.FilterMap(part, func(e porcupine.Event) (int, bool) { return e.Id, e.Kind == porcupine.CallEvent })
-			parts = append(parts, calls)
-		}
-	default:
-		parts = [][]int{all}
-	}
-	if !slices.Equal(slices.Compact(slices.Sorted(slices.Values(slices.Concat(parts...)))), all) {
-		return nil, errors.New("it must assign every operation to a partition")
-	}
-	parts = slices.DeleteFunc(parts, func(part []int) bool { return len(part) == 0 })
-	slices.SortFunc(parts, func(a, b []int) int { return cmp.Compare(a[0], b[0]) })
-	return parts, nil
-}
-
-// eventsOf returns the calls and returns in the order of time. The Id is the operation's index.
-func eventsOf(operations []porcupine.Operation) (events []porcupine.Event) {
-	for i, o := range operations {
-		events = append(events,
-			porcupine.Event{ClientId: o.ClientId, Kind: porcupine.CallEvent, Value: o.Input, Id: i},
-			porcupine.Event{ClientId: o.ClientId, Kind: porcupine.ReturnEvent, Value: o.Output, Id: i})
-	}
-	at := func(e porcupine.Event) int64 {
-		if e.Kind == porcupine.CallEvent {
-			return operations[e.Id].Call
-		}
-		return operations[e.Id].Return
-	}
-	slices.SortStableFunc(events, func(a, b porcupine.Event) int { return cmp.Compare(at(a), at(b)) })
-	return events
 }

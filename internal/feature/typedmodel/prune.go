@@ -4,59 +4,64 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/anishathalye/porcupine"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
-
-// pruned is the kind of an operation of unknown outcome that is taken to have had no effect.
-const pruned history.Kind = "pruned"
 
 // maxObservers is how many later operations are searched for one that saw an update.
 const maxObservers = 1000
 
-// prune moves operations of unknown outcome that no verdict depends on to a last partition, because each can double
-// the time of a search. Those are the declared reads, and any others without which their partition is valid: an order
-// without them is one in which they never took effect. If their effects are predictable, those that can have none go too.
-func (r *recorded) prune(ctx context.Context, parts [][]porcupine.Operation, predictable bool, options checker.Options) [][]porcupine.Operation {
+// prune removes operations of unknown outcome that no verdict depends on, because each can double the time of a search.
+// Those are the declared reads, and any others without which their partition is valid: an order without them is one
+// in which they never took effect. If their effects are predictable, those that can have none go too.
+func (r *recorded) prune(ctx context.Context, predictable bool, options checker.Options) {
 	limit := cmp.Or(options.Budget.Time, checker.DefaultBudget.Time) / 4
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	options.Budget.Witness, options.Unknown = -1, isUnknown
-	var moved []porcupine.Operation
-	for i, part := range parts {
-		var few, unseen []porcupine.Operation
+	options.Budget.Witness, options.Drawing = -1, ""
+	options.Budget.Time = limit / time.Duration(min(2*max(len(r.parts), 1), 10)) // so that one attempt does not use up the time of all
+	for i, part := range r.parts {
 		var idle map[int]bool
 		if predictable && r.ReadOnly == nil {
 			idle = r.withoutEffect(ctx, part)
 		}
+		// A conditional operation, such as a dequeue, does nothing in the initial state, so seemsObserved misses it.
+		var few, conditional, unseen []porcupine.Operation
 		for j, o := range part {
 			switch {
-			case idle[j], isUnknown(o.Output) && r.ReadOnly != nil && r.ReadOnly(r.input(o.Input)):
-				moved = append(moved, o)
-			case isUnknown(o.Output) && !r.seemsObserved(ctx, o, part):
+			case idle[j], isUnknown(o.Output) && isRead(o.Input):
+			case !isUnknown(o.Output) || r.seemsObserved(ctx, o, part):
+				few = append(few, o)
+			case r.changesInitial(ctx, o):
 				unseen = append(unseen, o)
 			default:
-				few = append(few, o)
+				conditional = append(conditional, o)
 			}
 		}
-		if len(parts) > 1 {
-			options.Budget.Time = limit / 10 // so that one partition does not use up the time of all
+		valid := func(operations []porcupine.Operation) bool {
+			return checker.Check(ctx, &history.Run{}, r.adapted([][]porcupine.Operation{operations}), options).Verdict == checker.Valid
 		}
-		if len(unseen) > 0 && checker.CheckOperations(ctx, r.sets(), few, options).Verdict == checker.Valid {
-			moved, unseen = append(moved, unseen...), nil
+		switch {
+		case len(conditional) > 0 && valid(few):
+			r.parts[i] = few
+		case len(unseen) > 0 && valid(slices.Concat(few, conditional)):
+			r.parts[i] = slices.Concat(few, conditional)
+		default:
+			r.parts[i] = slices.Concat(few, conditional, unseen)
 		}
-		parts[i] = append(few, unseen...)
 	}
-	for i := range moved {
-		call := moved[i].Input.(checker.Call)
-		call.Kind = pruned
-		moved[i].Input = call
-	}
-	return xslices.Filter(append(parts, moved), func(part []porcupine.Operation) bool { return len(part) > 0 })
+}
+
+func (r *recorded) changesInitial(ctx context.Context, o porcupine.Operation) (changes bool) {
+	_ = try(func() { // the check reports a panic
+		initial := r.states[0]
+		changes = slices.ContainsFunc(r.step(ctx, initial, o.Input, o.Output), func(next any) bool { return !r.model.Equal(next, initial) })
+	})
+	return changes
 }
 
 // maxStates limits the states, and maxOperations the size of a partition, for which withoutEffect has an answer.

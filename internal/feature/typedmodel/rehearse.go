@@ -1,7 +1,6 @@
 package typedmodel
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,9 +31,6 @@ type probe struct {
 
 // rehearse tries the model on sample inputs, without a cluster, and chooses the probe.
 func (w *Workload) rehearse() (err error) {
-	if err := cmp.Or(recordable(w.In, "the input "+w.In.String(), map[reflect.Type]bool{}), recordable(w.Out, "the output "+w.Out.String(), map[reflect.Type]bool{})); err != nil {
-		return err
-	}
 	w.basics = basicOutputs(w.Out)
 	if err := try(func() { w.states = w.model.Init(); w.model.has(w.model.Init(), w.states[0]) }); err != nil {
 		return fmt.Errorf("the model must have an initial state, and an Equal function if == cannot compare its states: %w", err)
@@ -46,33 +42,54 @@ func (w *Workload) rehearse() (err error) {
 		if err := try(func() { o.Input = w.Input(random, keyName(i/perKey), i+1); o.Output = w.placeholder(o.Input) }); err != nil {
 			return fmt.Errorf("Input or Unknown panicked: %w", err)
 		}
-		if err := w.rehearseStep(o.Input, o.Output); err != nil {
-			return fmt.Errorf("with the input %+v, %w", o.Input, err)
-		}
+		w.inputs.encode(o.Input) // so that the types in its interfaces are known
+		w.outputs.encode(o.Output)
 		operations = append(operations, o)
 	}
-	input, reads := w.drawRead(random, readyKey, samples+1)
-	parts, err := w.model.partition(append(operations, porcupine.Operation{Input: input, Output: w.placeholder(input), Call: 2 * samples, Return: 2 * samples}))
-	if err != nil {
+	// Without Unknown, the outputs are ones that Partition need not expect.
+	parts, err := w.model.partition(operations)
+	if err != nil && (w.Unknown != nil || isMistyped(err)) {
 		return fmt.Errorf("the model's Partition failed: %w", err)
+	}
+	for _, p := range slices.Concat(parts...) {
+		whole := p.source != noSource && reflect.DeepEqual(p.Input, operations[p.source].Input)
+		if err := w.rehearseStep(p.Input, p.Output, whole && w.declaredRead(p.Input)); err != nil {
+			return fmt.Errorf("with the input %+v, %w", p.Input, err)
+		}
 	}
 	if len(parts) == 1 && !w.PerKey {
 		w.Rate = unpartitionedRate
 	}
-	// An input that ignores the key may be alone by chance.
-	encoded, _ := w.inputs.encode(input)
-	isolated := w.PerKey || strings.Contains(encoded.String(), readyKey) && slices.Equal(parts[len(parts)-1], []int{samples})
+	_, input, reads := w.drawRead(random, readyKey, samples+1)
+	isolated := w.PerKey || w.isolates(operations, input)
 	if reads || isolated {
 		w.probe = &probe{input, isolated}
 	}
 	return nil
 }
 
-// rehearseStep returns an error if the input shows that the model cannot work. It adds to w.states.
-func (w *Workload) rehearseStep(input, output any) error {
-	if _, err := w.inputs.encode(input); err != nil {
-		return fmt.Errorf("it cannot be recorded: %w", err)
+// isolates reports whether an input for readyKey shares no partition with the sample operations.
+func (w *Workload) isolates(operations []porcupine.Operation, input any) bool {
+	if !strings.Contains(w.inputs.encode(input).content.String(), readyKey) { // it may be alone by chance
+		return false
 	}
+	parts, err := w.model.partition(append(operations, porcupine.Operation{Input: input, Output: w.placeholder(input), Call: 2 * samples, Return: 2 * samples}))
+	if err != nil {
+		return false
+	}
+	parts = slices.DeleteFunc(parts, func(part []piece) bool {
+		return !slices.ContainsFunc(part, func(p piece) bool { return p.source == samples })
+	})
+	return len(parts) > 0 && len(slices.Concat(parts...)) == len(parts)
+}
+
+func isMistyped(err error) bool {
+	_, mistyped := errors.AsType[*runtime.TypeAssertionError](err)
+	return mistyped && !strings.Contains(err.Error(), " is nil, ")
+}
+
+// rehearseStep returns an error if the input shows that the model cannot work. It adds to w.states.
+func (w *Workload) rehearseStep(input, output any, readOnly bool) error {
 	m, ctx, initial := w.model, context.Background(), w.model.Init()[0]
 	var after []any
 	repeatable := m.has(m.Init(), initial)
@@ -81,7 +98,7 @@ func (w *Workload) rehearseStep(input, output any) error {
 		m.DescribeOperation(input, output)
 	})
 	// Without Unknown, the output is one that the model need not expect.
-	if _, mistyped := errors.AsType[*runtime.TypeAssertionError](err); mistyped && !strings.Contains(err.Error(), " is nil, ") || err != nil && w.Unknown != nil {
+	if isMistyped(err) || err != nil && w.Unknown != nil {
 		return fmt.Errorf("the model panicked, given a %s and a %s: %w", w.In, w.Out, err)
 	}
 	if repeatable && !m.has(m.Init(), initial) {
@@ -90,8 +107,12 @@ func (w *Workload) rehearseStep(input, output any) error {
 	if err := try(func() { m.has(after, initial); m.has(after, w.states[len(w.states)-1]) }); err != nil {
 		return fmt.Errorf("the model's states cannot be compared; set its Equal function: %w", err)
 	}
-	next, _ := m.effects(ctx, w.states[len(w.states)-1], input, w.tried(input))
-	if len(next) > 0 && w.ReadOnly != nil && w.ReadOnly(input) && w.Unknown == nil && len(w.states) == 1 {
+	outputs := []any{output}
+	if w.Unknown == nil {
+		outputs = append(outputs, w.basics...)
+	}
+	next, _ := m.effects(ctx, w.states[len(w.states)-1], input, outputs)
+	if len(next) > 0 && readOnly && w.Unknown == nil && len(w.states) == 1 {
 		return errors.New("ReadOnly returned true, but the model's state changed")
 	}
 	if len(next) > 0 && len(w.states) < sampleStates {

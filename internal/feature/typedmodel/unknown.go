@@ -101,7 +101,7 @@ func (r *recorded) replay(ctx context.Context, part []porcupine.Operation) (upda
 	state := r.model.Init()[0]
 	for i := 0; i < len(pending) && len(updates) < replaySteps && ctx.Err() == nil; i++ {
 		var after []any
-		_ = try(func() { after, _ = r.model.step(ctx, state, r.input(pending[i].Input), r.output(pending[i].Output)) }) // the check reports it
+		_ = try(func() { after, _ = r.model.step(ctx, state, r.input(pending[i].Input), r.output(pending[i].Input)) }) // the check reports it
 		if len(after) == 0 {
 			continue
 		}
@@ -114,33 +114,65 @@ func (r *recorded) replay(ctx context.Context, part []porcupine.Operation) (upda
 }
 
 // guess chooses the outputs to try. It returns why they may not suffice, or "".
-func (r *recorded) guess(ctx context.Context, updates []update, all []porcupine.Operation) (doubt string) {
+func (r *recorded) guess(ctx context.Context, updates []update) (doubt string) {
 	ofUpdates, ofAll := map[string]int{}, map[string]int{}
+	outputs := map[string]any{} // by their JSON
 	for _, u := range updates {
-		ofUpdates[u.Output.(checker.Answer).Output.String()]++
+		ofUpdates[r.valueAt(u.Input, outputIndex).content.String()]++
 	}
-	for _, o := range all {
-		if answer := o.Output.(checker.Answer); answer.Outcome == history.OK {
-			ofAll[answer.Output.String()]++
+	anyUnknown := false
+	for _, o := range slices.Concat(r.parts...) {
+		if isUnknown(o.Output) {
+			anyUnknown = true
+			continue
 		}
+		output := r.valueAt(o.Input, outputIndex)
+		ofAll[output.content.String()]++
+		outputs[output.content.String()] = output.own
+	}
+	if !anyUnknown {
+		return ""
 	}
 	r.guesses = slices.Clone(r.basics)
 	for _, counts := range []map[string]int{ofUpdates, ofAll} {
 		for i, text := range frequency.Ranked(counts) {
-			output := r.outputValues[text]
+			output := outputs[text]
 			if i < maxGuesses && counts[text] >= minRepeats && !slices.ContainsFunc(r.guesses, func(g any) bool { return reflect.DeepEqual(g, output) }) {
 				r.guesses = append(r.guesses, output)
 			}
 		}
 	}
-	for _, u := range updates {
-		predicted, _ := r.model.effects(ctx, u.before, r.input(u.Input), r.guesses)
-		if slices.ContainsFunc(u.after, func(next any) bool { return !r.model.Equal(next, u.before) && !r.model.has(predicted, next) }) {
-			return "the effect of " + r.describe(u.Input, u.Output) + " cannot be predicted without its output"
-		}
+	doubted := r.learnEchoes(ctx, updates)
+	if len(doubted) > 0 {
+		return "the effect of " + r.describe(doubted[0].Input, doubted[0].Output) + " cannot be predicted without its output"
+	}
+	if r.hasUnplaced {
+		return "Partition needs their outputs"
 	}
 	if len(updates) == 0 {
 		return "no acknowledged update shows what they may have returned"
 	}
 	return ""
+}
+
+// guessedEffects returns the other states that an operation can lead to, without using its output.
+func (r *recorded) guessedEffects(ctx context.Context, state, call any) []any {
+	others, accepted := r.model.effects(ctx, state, r.input(call), r.guesses)
+	if accepted && len(others) > 0 {
+		return others
+	}
+	echoed, accepted := r.model.effects(ctx, state, r.input(call), r.echoes[partOf(call)])
+	if accepted && len(echoed) > 0 {
+		return echoed
+	}
+	return others
+}
+
+// predicts reports whether the guesses would have found the update's effect.
+func (r *recorded) predicts(ctx context.Context, u update) bool {
+	if ctx.Err() != nil {
+		return false
+	}
+	predicted := r.guessedEffects(ctx, u.before, u.Input)
+	return !slices.ContainsFunc(u.after, func(next any) bool { return !r.model.Equal(next, u.before) && !r.model.has(predicted, next) })
 }

@@ -8,12 +8,15 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"strings"
-	"sync/atomic"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
+
+// Name is the name of every such workload.
+const Name = "model"
 
 // A Spec is a rashomontest.Porcupine without its type parameters.
 type Spec struct {
@@ -33,7 +36,9 @@ type Workload struct {
 	Spec
 	model           model
 	inputs, outputs codec
-	issued          atomic.Int64 // inputs drawn in this trial
+	untyped         codec // for what Partition returns
+	originals       originals
+	keys            *keys
 
 	// Set by rehearse.
 	basics []any // outputs that any operation might have had
@@ -45,16 +50,20 @@ type Workload struct {
 
 const (
 	kind history.Kind = "op"
-	// perKey is the number of operations after which a new key replaces the older of the two in use. It keeps the
-	// search short, because operations of unknown outcome stay pending for the rest of their key's history.
-	perKey = 40
+	// A worker whose operations keep ending with unknown outcomes doubles the time between them, within these limits.
+	minBackoff, maxBackoff = 10 * time.Millisecond, 320 * time.Millisecond
 	// readDraws is how many inputs are drawn in search of one that only reads.
 	readDraws = 30
 )
 
 // New returns the workload, or an error if its model cannot work.
 func New(spec Spec) (*Workload, error) {
-	w := &Workload{Spec: spec, inputs: codec{typ: spec.In}, outputs: codec{typ: spec.Out}}
+	types := newTypeNames(spec.In, spec.Out)
+	w := &Workload{
+		Spec: spec, keys: &keys{},
+		inputs: codec{spec.In, types}, outputs: codec{spec.Out, types}, untyped: codec{reflect.TypeFor[any](), types},
+	}
+	w.originals.reset()
 	var err error
 	if w.model, err = modelOf(spec.Model); err != nil {
 		return nil, err
@@ -63,55 +72,83 @@ func New(spec Spec) (*Workload, error) {
 }
 
 // Name implements harness.Workload.
-func (*Workload) Name() string { return "model" }
+func (*Workload) Name() string { return Name }
 
 // Generators implements harness.Workload.
 func (w *Workload) Generators(workers []harness.Worker) []harness.Generator {
-	w.issued.Store(0)
-	return harness.PerWorker(func(worker harness.Worker) harness.Generator {
-		return harness.GeneratorFunc(func(*harness.Turn) (history.Operation, bool) {
-			unique := int(w.issued.Add(1))
-			key := keyName(unique/perKey + worker.Rand.IntN(2))
-			return w.operation(key, w.Input(worker.Rand, key, unique)), true
-		})
-	})(workers)
+	w.keys = &keys{}
+	w.originals.reset()
+	return harness.PerWorker(w.generator)(workers)
+}
+
+func (w *Workload) generator(worker harness.Worker) harness.Generator {
+	var key int // of the previous operation
+	var backoff time.Duration
+	return harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
+		if previous := turn.Previous; previous != nil && previous.Outcome == history.Info {
+			if previous.Kind != serving.ModelRead {
+				w.keys.countUnknown(key)
+			}
+			backoff = min(max(2*backoff, minBackoff), maxBackoff)
+			turn.At = max(turn.At, turn.Now+backoff-(previous.Complete-previous.Invoke))
+		} else {
+			backoff = 0
+		}
+		d := draw{Seed: worker.Rand.Uint32()}
+		key, d.Unique = w.keys.next(worker.Rand)
+		d.Key = keyName(key)
+		return w.operation(d, w.input(d)), true
+	})
 }
 
 // Final implements harness.Workload. It visits every key again, with a read if it finds one, to expose lost updates.
 func (w *Workload) Final(worker harness.Worker) harness.Generator {
 	var operations []history.Operation
-	issued := int(w.issued.Load())
-	for i := worker.Index; i <= issued/perKey+1; i += worker.Of {
-		input, _ := w.drawRead(worker.Rand, keyName(i), issued+1+i)
-		operations = append(operations, w.operation(keyName(i), input))
+	lastKey, issued := w.keys.last()
+	for i := worker.Index; i <= lastKey; i += worker.Of {
+		d, input, _ := w.drawRead(worker.Rand, keyName(i), issued+1+i)
+		operations = append(operations, w.operation(d, input))
 	}
 	return harness.Each(operations)
 }
 
-func keyName(number int) string { return fmt.Sprint("k", number) }
+func (w *Workload) input(d draw) any { return w.Input(d.random(), d.Key, d.Unique) }
+
+func (w *Workload) declaredRead(input any) bool { return w.ReadOnly != nil && w.ReadOnly(input) }
 
 // drawRead returns an input that seems only to read, or else any input and false.
-func (w *Workload) drawRead(random *rand.Rand, key string, unique int) (input any, reads bool) {
+func (w *Workload) drawRead(random *rand.Rand, key string, unique int) (d draw, input any, reads bool) {
 	for i := 0; i < readDraws && !reads; i++ {
-		input = w.Input(random, key, unique)
+		d = draw{Seed: random.Uint32(), Key: key, Unique: unique}
+		input = w.input(d)
 		reads = w.seemsToRead(input)
 	}
-	return input, reads
+	return d, input, reads
 }
 
-// operation panics if the input cannot be recorded, which ends the trial.
-func (w *Workload) operation(key string, input any) history.Operation {
-	encoded, err := w.inputs.encode(input)
+func (w *Workload) operation(d draw, input any) history.Operation {
+	encoded := w.inputs.encode(input)
+	o := history.Operation{Kind: kind, Input: w.originals.record(input, encoded, &d)}
+	if w.PerKey || strings.Contains(encoded.content.String(), d.Key) { // without PerKey, it is only a label
+		o.Key = d.Key
+	}
+	if w.declaredRead(input) {
+		o.Kind = serving.ModelRead
+	}
+	return o
+}
+
+// inputToRun returns the input of an operation. It panics if a replay cannot restore it, which ends the trial.
+func (w *Workload) inputToRun(recorded history.Value) any {
+	if kept, found := w.originals.find(recorded); found {
+		return kept.value
+	}
+	input, encoded, _, err := w.restore(w.inputs, recorded)
 	if err != nil {
-		panic(fmt.Errorf("cannot record the model's input: %w", err))
+		panic(fmt.Errorf("cannot replay the input %s as a %s: %w; Input must return the same value for the same Draw", recorded, w.In, err))
 	}
-	if !w.PerKey && !strings.Contains(encoded.String(), key) { // it is only a label then
-		key = ""
-	}
-	if w.ReadOnly != nil && w.ReadOnly(input) {
-		return history.Operation{Kind: serving.ModelRead, Key: key, Input: encoded}
-	}
-	return history.Operation{Kind: kind, Key: key, Input: encoded}
+	w.originals.adopt(recorded, input, encoded)
+	return input
 }
 
 // Bind implements harness.Workload.
@@ -120,18 +157,10 @@ func (w *Workload) Bind(client harness.Client) (harness.Invoke, error) {
 		return nil, fmt.Errorf("the model needs a client of type %s, but Dial returns a %T", w.Client, client)
 	}
 	return func(ctx context.Context, o history.Operation) (history.Value, error) {
-		input, err := w.inputs.decode(o.Input)
-		if err != nil {
-			panic(fmt.Errorf("cannot read the input %s as a %s: %w", o.Input, w.In, err))
-		}
-		output, err := w.Run(ctx, client, o.Key, input)
+		output, err := w.Run(ctx, client, o.Key, w.inputToRun(o.Input))
 		if err != nil {
 			return history.Value{}, err
 		}
-		encoded, err := w.outputs.encode(output)
-		if err != nil {
-			panic(fmt.Errorf("cannot record the model's output: %w", err))
-		}
-		return encoded, nil
+		return w.originals.record(output, w.outputs.encode(output), nil), nil
 	}, nil
 }
