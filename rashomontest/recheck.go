@@ -39,7 +39,7 @@ func recheck(t testing.TB, systems ...System) {
 	}
 	run, err := history.ReadRun(savedRun)
 	if err != nil {
-		fatal(fmt.Errorf("%w; name a run directory, by an absolute path or from the test's package", err))
+		fatal(fmt.Errorf("%w; a relative path starts in the test's package", err))
 	}
 	m := run.Manifest
 	switch {

@@ -24,7 +24,8 @@ func TestCheckSavedRun(t *testing.T) {
 			system := store
 			system.Model = queues(random, test.bug)
 			run := recordHistory(t, trialWith(t, system.Model, nil).Workload, random, 200)
-			run.Manifest = history.Manifest{Workload: "model", Test: t.Name()}
+			run.Manifest = history.Manifest{Workload: "model", Test: t.Name(), Replayed: true}
+			run.Events = []history.Event{{Type: history.PhaseBegins, Phase: history.Done, Time: 3000}}
 			run.Manifest.Source.Test.Call = 2
 			if test.change != nil {
 				test.change(&run.Manifest)
