@@ -42,7 +42,7 @@ func (n *customNode) create(ctx context.Context, program cluster.Program) error 
 		name, request.Name = request.Name, n.session.name(n.name)
 		request.Networks = nil // Testcontainers would connect the container to them.
 		request.Image, request.FromDockerfile, request.ImageSubstitutors, request.AlwaysPullImage = alias, testcontainers.FromDockerfile{}, nil, false
-		request.ImagePlatform = "" // The image has been chosen.
+		request.ImagePlatform = "" // See imageForPlatform.
 		n.session.label(&request.Labels)
 		return n.run.rewind(request)
 	}
@@ -139,15 +139,17 @@ func (n *customNode) takeOver(ctx context.Context, created testcontainers.Contai
 		own.WaitingFor = restartStrategy{own.WaitingFor, n, own}
 	}
 	defer n.life.Hold()()
-	n.stale = n.stale || n.target == "" // The first start copies the data directories, with the request's files.
+	n.stale = n.stale || n.target == "" // The first start creates the data directories.
 	n.target = own.ID
 	if err := n.imageRecord.add(ctx, n.engine, own.ID, image, image); err != nil || d.host.ReadonlyRootfs {
 		return err
 	}
-	writable := map[string][]byte{} // by any user
 	if !isMounted(cluster.Program{Container: n.described.storage}, data) {
-		writable[data+"/"] = nil
+		if err := n.makeDataWritable(ctx, d.config.User); err != nil {
+			return err
+		}
 	}
+	writable := map[string][]byte{} // by any user
 	// A tmpfs takes the mode of its mount point. One that the runtime creates would be root's alone after a restart.
 	for dir := range n.described.storage.Settings.Tmpfs {
 		if _, err := n.engine.api.ContainerStatPath(ctx, own.ID, client.ContainerStatPathOptions{Path: dir}); errdefs.IsNotFound(err) {

@@ -4,14 +4,11 @@ import (
 	"archive/tar"
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"os"
+	"maps"
 	"path"
+	"slices"
 	"strings"
-
-	"github.com/containerd/errdefs"
-	"github.com/moby/moby/client"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
@@ -26,11 +23,13 @@ import (
 // under its absolute path. The agent binds them into place at every start. This keeps
 // Place.Data empty for programs that require it.
 
-// dataDirs returns the directories to put on a node's disk, or nil if Place.Data is the only one and the program
-// mounts no volume of its own there.
+// dataDirs returns the directories to put on a node's disk, or nil if Place.Data is the only one and has no other
+// volume at or below it. The disk would hide the files of such a volume, so they must be copied.
 func dataDirs(program cluster.Program, imageVolumes []string, shared map[string]bool) ([]string, error) {
 	dirs, err := services.DataDirs(program, imageVolumes, shared, path.Dir(binary), agent.DiskRoot)
-	if len(dirs) == 1 && program.Container.Volumes[data] == "" {
+	volumes := slices.Concat(imageVolumes, slices.Collect(maps.Keys(program.Container.Volumes)))
+	nested := slices.ContainsFunc(volumes, func(dir string) bool { return strings.HasPrefix(path.Join("/", dir), data+"/") })
+	if len(dirs) == 1 && program.Container.Volumes[data] == "" && !nested {
 		return nil, nil
 	}
 	return dirs, err
@@ -90,48 +89,14 @@ func (n *node) writeFiles(ctx context.Context, next cluster.Program) error {
 	return errors.Join(n.engine.writeMode(ctx, n.target, once, 0o777), n.engine.write(ctx, n.target, stored))
 }
 
-// seedDataDirs copies what a new container has in its data directories to the node's volume,
-// with owners and modes. A directory that the image lacks is created writable for all.
+// seedDataDirs creates the data directories in the node's volume, writable for all. At the first start, the agent
+// gives each the owner, mode and files that the container has there.
 func (n *node) seedDataDirs(ctx context.Context) error {
+	dirs := map[string][]byte{}
 	for _, dir := range n.dataDirs {
-		err := n.seed(ctx, dir)
-		if errdefs.IsNotFound(err) {
-			err = n.engine.write(ctx, n.target, map[string][]byte{dir + "/": nil, n.stored(dir) + "/": nil})
-		}
-		if err != nil {
-			return fmt.Errorf("copy the data directory %s to the fault-injection disk: %w", dir, err)
-		}
+		dirs[n.stored(dir)+"/"] = nil
 	}
-	return nil
-}
-
-func (n *node) seed(ctx context.Context, dir string) error {
-	// The engine locks a container during a copy, so the first must end before the second starts.
-	buffer, err := os.CreateTemp("", "rashomon-seed-")
-	if err != nil {
-		return err
-	}
-	defer buffer.Close()
-	if err := os.Remove(buffer.Name()); err != nil {
-		return err
-	}
-	packed, err := n.engine.api.CopyFromContainer(ctx, n.target, client.CopyFromContainerOptions{SourcePath: dir + "/."})
-	if err != nil {
-		return err
-	}
-	toDisk := func(name string) string { // Every name starts with that of the directory.
-		_, below, _ := strings.Cut(name, "/")
-		return path.Join(n.stored(dir)[1:], below)
-	}
-	if err := errors.Join(renameArchive(buffer, packed.Content, toDisk), packed.Content.Close()); err != nil {
-		return err
-	}
-	if _, err := buffer.Seek(0, io.SeekStart); err != nil {
-		return err
-	}
-	// The request must not close the file, which a deferred call does.
-	_, err = n.engine.api.CopyToContainer(ctx, n.target, client.CopyToContainerOptions{DestinationPath: "/", Content: io.NopCloser(buffer)})
-	return err
+	return n.engine.write(ctx, n.target, dirs)
 }
 
 // renameArchive copies a tar archive, renaming each entry.

@@ -30,8 +30,8 @@ func TestDataDirs(t *testing.T) {
 		err         string
 	}{
 		{named: nil, want: []string{"/data", "/state", "/var/lib/db", "/var/lib/db-2"}},
-		{named: []string{}},
-		{named: []string{"/data/db"}},
+		{named: []string{}, want: []string{"/data"}},
+		{named: []string{"/data/db"}, want: []string{"/data"}},
 		{named: []string{"/var/log/db/"}, want: []string{"/data", "/var/log/db"}},
 		{named: []string{"/cache/db"}, err: "/cache is a tmpfs"},
 		{named: []string{"/srv"}, err: "/srv/certs is a volume that is shared"},
@@ -40,6 +40,9 @@ func TestDataDirs(t *testing.T) {
 		if !slices.Equal(got, test.want) || (err != nil) != (test.err != "") || !strings.Contains(fmt.Sprint(err), test.err) {
 			t.Errorf("%q: got %q, %v; want %q, %q", test.named, got, err, test.want, test.err)
 		}
+	}
+	if got, err := dataDirs(cluster.Program{}, []string{"/data/"}, nil); got != nil || err != nil {
+		t.Errorf("with a volume only at /data: got %q, %v; want none", got, err)
 	}
 }
 

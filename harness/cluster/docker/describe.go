@@ -103,7 +103,10 @@ func (n *node) describe(ctx context.Context) (described description, err error) 
 		if described.network, err = d.takeNetwork(name, nil); err != nil {
 			return err
 		}
-		described.image, described.built = d.config.Image, d.request.ShouldBuildImage()
+		if described.image, err = n.imageForPlatform(ctx, d); err != nil {
+			return err
+		}
+		described.built = d.request.ShouldBuildImage()
 		if described.built { // The next node's build may take the tag.
 			inspected, err := n.engine.api.ImageInspect(ctx, described.image)
 			if err != nil {

@@ -58,6 +58,9 @@ func connect(ctx context.Context) (*engine, error) {
 	e.arch = version.Arch
 	e.desktop = strings.HasPrefix(version.Platform.Name, "Docker Desktop")
 	e.podman = slices.ContainsFunc(version.Components, func(c system.ComponentVersion) bool { return c.Name == "Podman Engine" })
+	if e.podman {
+		e.api = podmanClient{api}
+	}
 	return e, nil
 }
 

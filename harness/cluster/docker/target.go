@@ -43,16 +43,11 @@ func (n *node) createTarget(ctx context.Context, program cluster.Program) error 
 	}
 	config := container.Config{Image: cmp.Or(n.own, n.image), Cmd: program.Args}
 	host := container.HostConfig{Mounts: n.volumes(program)}
-	files := maps.Clone(program.Container.Files)
 	if program.Container.Image != "" {
 		var err error
 		if config.Image, err = n.imageOf(ctx, program.Container, nil); err != nil {
 			return err
 		}
-		if files == nil {
-			files = map[string][]byte{}
-		}
-		files[data+"/"] = nil // any user can write to the volume, whoever the image's is
 	}
 	if program.Path != "" {
 		config.Entrypoint = []string{program.Path}
@@ -86,11 +81,13 @@ func (n *node) createTarget(ctx context.Context, program cluster.Program) error 
 		if err := n.imageRecord.add(ctx, n.engine, id, config.Image, requested); err != nil {
 			return err
 		}
+		if err := n.makeDataWritable(ctx, program.Container.Settings.User); err != nil {
+			return err
+		}
 	}
-	if err := n.engine.write(ctx, id, files); err != nil || !first {
+	if err := n.engine.write(ctx, id, program.Container.Files); err != nil || !first {
 		return err
 	}
-	n.stale = len(n.spec.Services.After[n.name]) > 0
 	return n.seedDataDirs(ctx)
 }
 

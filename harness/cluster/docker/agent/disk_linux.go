@@ -24,6 +24,7 @@ type disk struct {
 	listener net.Listener
 	lack     error                    // why there is none
 	bound    atomic.Pointer[[]string] // BindRequest.Dirs; nil before there is one
+	seeded   bool                     // they have been copied to the volume; only answer uses it
 }
 
 // newDisk also begins to answer onDisk, until close.
@@ -104,7 +105,7 @@ func peer(conn net.Conn) (pid int, err error) {
 func (d *disk) mount(pid int, try bool) error {
 	const path = "/dev/fuse"
 	if err := unix.Mknod(path, unix.S_IFCHR|0o600, int(unix.Mkdev(10, 229))); err != nil && err != unix.EEXIST {
-		return fmt.Errorf("create %s: %w", path, err)
+		return fmt.Errorf("create %s: %w; a rootless engine needs that device on its machine", path, err)
 	}
 	device, err := unix.Open(path, unix.O_RDWR|unix.O_CLOEXEC, 0)
 	if err != nil {
@@ -115,6 +116,12 @@ func (d *disk) mount(pid int, try bool) error {
 		at = DiskRoot
 	}
 	err = inMounts(pid, try, func() error {
+		if bound != nil && !d.seeded {
+			if err := seed(DiskRoot, *bound); err != nil {
+				return err
+			}
+			d.seeded = true
+		}
 		return unix.Mount("rashomon", at, "fuse", unix.MS_NOSUID|unix.MS_NODEV, fmt.Sprintf("fd=%d,%s", device, fusedisk.MountOptions))
 	})
 	if err != nil || try {

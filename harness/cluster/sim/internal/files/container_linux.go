@@ -43,6 +43,9 @@ func (d *Disk) MountImage(files []imagefiles.File, dataDirs []string) error {
 	}
 	if own := d.root.child(data); first && own != nil && own.isDir() {
 		d.data.uid, d.data.gid = own.uid, own.gid
+		if own.uid != 0 { // As in the docker world, root's directory becomes writable for all.
+			d.data.mode = own.mode
+		}
 		if err := (dataTree{d}).replace(d.data, own); err != nil {
 			return err
 		}

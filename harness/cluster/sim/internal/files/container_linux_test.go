@@ -24,7 +24,7 @@ func TestImageWithVolumes(t *testing.T) {
 	defer d.Close()
 	image := func(program string) (all []imagefiles.File) {
 		for _, dir := range []string{"/bin", "/data", "/store"} {
-			all = append(all, imagefiles.File{Path: dir, Mode: unix.S_IFDIR | 0o755})
+			all = append(all, imagefiles.File{Path: dir, Mode: unix.S_IFDIR | 0o750, UID: 7})
 		}
 		for _, name := range []string{"/bin/" + program, "/data/" + program, "/store/" + program} {
 			all = append(all, imagefiles.File{Path: name, Mode: unix.S_IFREG | 0o755, Size: 4, Contents: contents})
@@ -55,6 +55,9 @@ func TestImageWithVolumes(t *testing.T) {
 	}
 	volumes := []string{"/data", "/store"}
 	want("at first", d.MountImage(image("old"), volumes), map[string][]string{"/bin": {"old"}, "/data": {"old"}, "/store": {"old"}})
+	if d.data.uid != 7 || d.data.mode != unix.S_IFDIR|0o750 {
+		t.Errorf("/data has the owner %d and the mode %o, want those of the image", d.data.uid, d.data.mode)
+	}
 	want("after an upgrade", d.MountImage(image("new"), volumes), map[string][]string{"/bin": {"new"}, "/data": {"old"}, "/store": {"old"}})
 	want("after a rollback", d.Harm(cluster.RolledBack), map[string][]string{"/bin": {"new"}, "/data": nil, "/store": nil})
 }
