@@ -94,7 +94,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	if run.History.Packed == nil { // a user's judge may need the run for itself
 		measuring.Wait()
 	}
-	model.decide(bounded, run, options, &found)
+	model.decide(bounded, lookingPastKnown(run), options, &found)
 	measuring.Wait()
 	found.Statistics = measured
 	comparing, stop := context.WithTimeout(ctx, options.Budget.Time) // a search may have used up the budget
@@ -117,6 +117,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	} else if run.History.Torn != "" {
 		result.leave("The history is truncated, and the missing part may contain a violation.")
 	}
+	result.markKnown(run)
 	result.Violations = foremost(result.Violations)
 	for i, v := range result.Violations {
 		result.Violations[i].Sentence += trial.NameRule(run, v.At()) + trial.FinalNote(run, v)
@@ -257,11 +258,12 @@ func foremost(violations []anomaly.Violation) []anomaly.Violation {
 		name     anomaly.Name
 		realTime bool
 		also     string
+		known    string
 	}
 	seen := map[kind]int{}
 	all := make([]ranked, len(violations))
 	for i, v := range violations {
-		k := kind{v.Anomaly, v.NeedsRealTime, fmt.Sprint(v.Also)}
+		k := kind{v.Anomaly, v.NeedsRealTime, fmt.Sprint(v.Also), v.Known}
 		all[i] = ranked{seen[k], v}
 		seen[k]++
 	}

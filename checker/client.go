@@ -14,6 +14,7 @@ import (
 func checkWithoutAnswers(run *history.Run, model Model, reason string) Result {
 	result := Result{Version: resultVersion, Verdict: Unknown, Model: model.name, Statistics: statistics.Measure(run)}
 	result.judgeTrial(run)
+	result.markKnown(run)
 	result.Reason, result.Gaps, result.Uncovered = reason, []string{reason}, 0
 	result.Violations = slices.DeleteFunc(foremost(result.Violations), func(v anomaly.Violation) bool { return promiseOf(run, v) != claims.Healthy })
 	if len(result.Violations) == 0 {

@@ -107,6 +107,9 @@ func (r *Result) isolation(level string) (guarantees.Verdict, string) {
 // A level of isolation allows every anomaly of transactions that does not refute it. That what
 // they committed may be lost is no matter of isolation, and must be expected by its name.
 func admits(claim history.Claim, v anomaly.Violation) bool {
+	if v.Known != "" {
+		return true
+	}
 	admitted := false
 	for _, name := range append([]anomaly.Name{v.Anomaly}, v.Also...) {
 		if allowed, covered := model.Exception(claim, name); covered && !allowed {

@@ -95,9 +95,11 @@ func joinReasons(all []string) string {
 // those that the claim does not admit, so that what it admits hides none of them. Of these
 // and the rest, the first of each anomaly come before the others.
 func (r Result) Foremost(claim history.Claim) []anomaly.Violation {
-	var broken []anomaly.Violation
+	var broken, known []anomaly.Violation
 	for _, g := range r.Guarantees {
-		if g.Violation != nil {
+		if g.Violation != nil && g.Violation.Known != "" {
+			known = append(known, *g.Violation)
+		} else if g.Violation != nil {
 			broken = append(broken, *g.Violation)
 		}
 	}
@@ -114,5 +116,5 @@ func (r Result) Foremost(claim history.Claim) []anomaly.Violation {
 		seen[v.Anomaly] = true
 		ranks[rank] = append(ranks[rank], v)
 	}
-	return slices.Concat(broken, slices.Concat(ranks[:]...))
+	return slices.Concat(broken, ranks[0], ranks[1], known, ranks[2], ranks[3])
 }

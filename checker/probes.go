@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/internal/trial"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/identity"
 )
 
 // checkProbes adds what the nodes reported about themselves, through a probe or as assertions.
@@ -43,6 +44,7 @@ func (r *Result) checkProbes(run *history.Run) {
 
 func failedAssertion(run *history.Run, a history.Assertion) anomaly.Violation {
 	v := anomaly.Violation{Anomaly: anomaly.AssertionFailed, Sentence: fmt.Sprintf("The assertion %q failed on %s", a.Name, a.Node)}
+	v.Identity = identity.OfAssertion(a.Name).String()
 	if a.Location != "" && !strings.HasSuffix(a.Location, ":0") { // as 0.3.0 recorded an unknown one
 		v.Sentence += " at " + sentence.OneLine(a.Location)
 	}

@@ -51,7 +51,7 @@ func TestTrial(t *testing.T) {
 		{name: "cut off, yet broken", history: served() + "p2 n2 read x -> 3 [60,61] ok\n recovery at 100\n", verdict: Invalid, want: NotAsClaimed, says: "stopped before its final reads"},
 
 		{name: "a crash", history: served() + lastRead + "crash n2 at 30: exit status 2\n" + healed, verdict: Invalid, want: NotAsClaimed, says: "n2 crashed at 30.000 s with exit status 2"},
-		{name: "crashes", history: served() + lastRead + "crash n2 at 30: exit status 2\n crash n2 at 40: exit status 3\n" + healed, verdict: Invalid, want: NotAsClaimed,
+		{name: "crashes", history: served() + lastRead + "crash n2 at 30: exit status 2\n crash n2 at 40: exit status 2\n" + healed, verdict: Invalid, want: NotAsClaimed,
 			says: "n2 crashed 2 times, first at 30.000 s with exit status 2"},
 		{name: "a crash that is admitted", history: served() + lastRead + "crash n2 at 30: exit status 2\n" + healed, expect: []string{"node crashed"}, verdict: Invalid, want: AsClaimed},
 

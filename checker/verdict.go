@@ -21,6 +21,7 @@ func (r *Result) conclude(run *history.Run, data dataCheck, gaps trial.Gaps) {
 	claim := run.Manifest.Claim
 	r.Promises = slices.Concat(r.guaranteed(claim), r.forbidden(claim, data), available(run), r.implicit(run, data, gaps))
 	r.Promises.blame(run, r.Violations)
+	r.accountForKnown(run)
 	for i := range r.Promises {
 		p := &r.Promises[i]
 		if p.Unexercised && run.Manifest.Replayed { // a shrunk run keeps only what its violation needs
@@ -78,6 +79,8 @@ func (r *Result) guaranteed(claim history.Claim) (promises Promises) {
 		p := held(g.Guarantee, cmp.Or(g.Evidence, r.Statistics.OK), "operation")
 		p.Named, p.Detail = true, g.Detail
 		switch {
+		case g.Violation != nil && g.Violation.Known != "":
+			p.waive(brokenByKnown)
 		case g.Verdict == guarantees.Broken && r.brokenOnlyByAllowed(claim, g.Guarantee):
 			p.Detail = "apart from the allowed anomalies"
 		case g.Verdict == guarantees.Broken:
@@ -211,7 +214,7 @@ func (r *Result) flagPromises() {
 		if p.Named && p.Status == NotChecked {
 			r.Caveats = slices.Insert(r.Caveats, 0, counts.Caveat{Text: "some promises were not checked", Feature: p.Name})
 		}
-		if !p.Required && p.Status == Broken {
+		if !p.Required && p.Status == Broken && !strings.HasPrefix(p.Name, claims.KnownPrefix) {
 			r.Warnings = slices.Insert(r.Warnings, 0, p.Detail)
 		}
 	}

@@ -278,7 +278,7 @@ func (r *run) collect(ctx context.Context) error {
 	}
 	recordUntested(r.members.Cluster, r.recorder)
 	r.endDeterminism()
-	r.evidence.SearchLogs(ctx, slices.Concat(DefaultLogPatterns, r.Target.LogPatterns), func(node cluster.Node, line string) bool {
+	r.evidence.SearchLogs(ctx, slices.Concat(DefaultLogPatterns, r.Target.LogPatterns), r.Target.Claim, func(node cluster.Node, line string) bool {
 		return r.watch.quotes(node, line) || stacks.Has(node, line)
 	})
 	r.evidence.KeepLogs(ctx)

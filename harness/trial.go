@@ -25,6 +25,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
@@ -203,6 +204,15 @@ func (t *Trial) resolveClaim() error {
 	anomalies := anomaly.All
 	if own, ok := t.Workload.(OwnAnomalies); ok {
 		anomalies = slices.Concat(anomalies, own.Anomalies())
+	}
+	known, err := identity.KnownOf(t.Target.Claim)
+	if err != nil {
+		return fmt.Errorf("trial: %w", err)
+	}
+	for _, k := range known {
+		if !slices.Contains(anomalies, anomaly.Name(k.Anomaly)) {
+			return fmt.Errorf(`trial: invalid known finding %q: %q is no anomaly; copy the "finding" row of a failure`, k.Text, k.Anomaly)
+		}
 	}
 	for _, name := range slices.Concat(t.Target.Claim.Expect, t.Target.Claim.Allow, t.Target.Claim.Forbid) {
 		if !slices.Contains(anomalies, anomaly.Name(name)) {

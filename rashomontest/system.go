@@ -93,6 +93,9 @@ type System struct {
 	Guarantees, Allow []string
 	// Claims replace Guarantees and Allow for some workloads, by name.
 	Claims map[string]Claim
+	// Known has findings that do not fail the test, each with the reason. A key is the "finding" row of a failure, such
+	// as "stale read after pause". Most seeds of a hunt avoid the events that these need.
+	Known map[string]string
 	// TombstoneLifetime, if positive, is how long the system remembers a delete. No node is kept away for longer.
 	TombstoneLifetime time.Duration
 	// IgnoreLogs are regular expressions for log lines that do not fail the test, such as a harmless recovered panic.
@@ -221,7 +224,7 @@ func (s System) claim() (history.Claim, error) {
 	if err != nil {
 		return history.Claim{}, err
 	}
-	claim := history.Claim{Guarantees: s.Guarantees, Allow: allow, Workloads: s.Claims}
+	claim := history.Claim{Guarantees: s.Guarantees, Allow: allow, Known: s.Known, Workloads: s.Claims}
 	return claim, claims.Validate(claim)
 }
 

@@ -254,6 +254,10 @@ type Violation struct {
 	Sentence string `json:"sentence"`
 	// Circumstances is the part of Sentence that lists the faults near the violation, whether or not they caused it.
 	Circumstances string `json:"circumstances,omitempty"`
+	// Identity names a crash, a log line or an assertion by its function and message. It is empty for other violations.
+	Identity string `json:"identity,omitempty"`
+	// Known is the key of the entry in Claim.Known that accepts the violation, if there is one.
+	Known string `json:"known,omitempty"`
 }
 
 // An Edge says why one transaction of a Witness must come before another.

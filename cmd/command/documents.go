@@ -60,9 +60,12 @@ type huntDocument struct {
 	// Allowed counts the seeds with each anomaly that the claim allows. LostCommits counts the updates that were certainly lost.
 	Allowed     map[string]int `json:"allowed,omitempty"`
 	LostCommits int            `json:"lost_commits,omitempty"`
+	// Avoided counts the seeds that left out each kind of event.
+	Avoided map[string]int `json:"avoided,omitempty"`
 }
 
 type findingDocument struct {
+	ID        string `json:"id,omitempty"`
 	Title     string `json:"title"`
 	Expected  bool   `json:"expected"`
 	Seeds     int    `json:"seeds"`
@@ -89,12 +92,12 @@ func (f findings) document(target, report string, outcome error) huntDocument {
 		Target: target, AsClaimed: conformanceOf(outcome), Trials: f.Trials, Faults: f.Faults, Findings: []findingDocument{},
 		Vacuous: f.Vacuous, Undecided: f.Undecided, NotRun: f.NotRun, Nondeterminism: f.Nondeterminism, Report: report,
 		FirstSeed: f.FirstSeed, NeverHappened: f.NeverHappened, Unexpected: f.Unexpected, Promises: f.Promises, Caveats: f.Caveats, Code: f.Code,
-		Allowed: f.Allowed, LostCommits: f.LostCommits, Leak: f.Leak,
+		Allowed: f.Allowed, LostCommits: f.LostCommits, Leak: f.Leak, Avoided: f.Avoided,
 	}
 	for _, s := range f.Findings {
 		finding := findingDocument{
 			Title: s.Title(), Expected: s.Expected, Seeds: s.Seeds, Sentence: s.Violation.Sentence, Dir: s.Dir, ShrunkDir: s.ShrunkDir, Command: s.Command,
-			Seed: s.FirstSeed, LastFaults: s.LastFaults,
+			ID: s.ID, Seed: s.FirstSeed, LastFaults: s.LastFaults,
 		}
 		for _, other := range s.Others {
 			finding.Others = append(finding.Others, exampleDocument{other.Title(), other.Violation.Sentence, other.Dir, other.Command})

@@ -46,6 +46,7 @@ func (f findings) text() string {
 				oneline.Fprintf(&b, "    %-13s  %s\n", label, value)
 			}
 		}
+		row("finding", finding.ID)
 		row("last fault", lastFaults(finding))
 		row("run directory", finding.Dir)
 		row("reproduce", finding.Command)
@@ -64,7 +65,9 @@ func (f findings) text() string {
 
 func (f findings) headline(finding hunt.Finding) string {
 	claimed := "unexpected"
-	if finding.Expected {
+	if finding.Violation.Known != "" {
+		claimed = "known"
+	} else if finding.Expected {
 		claimed = "expected"
 	}
 	return fmt.Sprintf("%s, %s: %d of %d seeds", finding.Title(), claimed, finding.Seeds, f.Trials)

@@ -3,7 +3,6 @@ package command
 import (
 	"cmp"
 	"fmt"
-	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -130,7 +129,7 @@ func (f *huntFlags) hunt(command *cobra.Command, args []string) error {
 	for _, row := range summary.Held(&result).Cause {
 		oneline.Fprintf(details(command), "%-14s %s\n", row.Label, row.Text)
 	}
-	path := filepath.Join(options.Dir, reports.HuntFile)
+	path := result.Page
 	oneline.Fprintf(details(command), "\nreport         %s\n", path)
 	err = found.conclude()
 	out := outputOf(command)

@@ -52,6 +52,7 @@ func campaignOutcome(tallies []campaign.Tally, missing int) string {
 			violators, anomalies = append(violators, t.Cell.Target), append(anomalies, count.Anomaly)
 		}
 	}
+	known := summary.OnlyKnown(xslices.FlatMap(tallies, func(t campaign.Tally) []checker.Promise { return t.Promises }))
 	switch {
 	case broken > 0:
 		return fmt.Sprintf("%d of %s failed: %s", broken, reports.Counted(trials, "trial"), found)
@@ -61,6 +62,8 @@ func campaignOutcome(tallies []campaign.Tally, missing int) string {
 		return "no unexpected violations so far, with " + reports.Counted(missing, "trial") + " still to run"
 	case trials == 0:
 		return "no trial was run"
+	case known != "":
+		return known
 	case len(anomalies) > 0:
 		return summary.OnlyExpected(violators, anomalies)
 	}

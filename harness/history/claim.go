@@ -28,6 +28,9 @@ type Claim struct {
 	// fields say. Unlike Expect, they leave the rest of the claim as it is.
 	Allow  []string `json:"allow,omitempty"`
 	Forbid []string `json:"forbid,omitempty"`
+	// Known has findings that do not fail a run, each with the reason. A key is the "finding" row of a failure, such
+	// as "stale read after pause". Most seeds of a hunt avoid the events that these need.
+	Known map[string]string `json:"known,omitempty"`
 	// Available names the faults under which the target keeps serving. The liveness check needs it.
 	Available Availability `json:"available,omitempty"`
 	// POSIX promises durability on every file system that follows POSIX, and not only on ext4. A hunt then

@@ -15,9 +15,11 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/harness/internal/trials"
+	"github.com/rashomon-io/rashomon/internal/record/identity"
+	"github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 
-// A group collects the seeds whose foremost violation has the same title.
+// A group collects the seeds whose foremost violation has the same key.
 type group struct {
 	Finding
 	titles    map[string]bool // of all violations in those seeds
@@ -31,14 +33,19 @@ func (t *tally) addViolations(run trials.Run, violations []anomaly.Violation, ex
 	if i := slices.IndexFunc(violations, func(v anomaly.Violation) bool { return v.Anomaly == anomaly.LostCommit }); expected && i >= 0 {
 		foremost = violations[i] // a loss usually begins as a stale read, and matters more
 	}
+	if i := slices.IndexFunc(violations, isKnown); expected && i >= 0 {
+		foremost = violations[i]
+	}
 	fault, err := lastFault(run.Dir, foremost.At())
 	if err != nil {
 		return "", err
 	}
-	i := slices.IndexFunc(t.groups, func(g *group) bool { return g.Title() == foremost.Title() && g.Expected == expected })
+	i := slices.IndexFunc(t.groups, func(g *group) bool { return keyOf(g.Violation) == keyOf(foremost) && g.Expected == expected })
 	if i < 0 {
 		i, news = len(t.groups), fmt.Sprintf("seed %d: %s", seed, foremost.Title())
-		if expected {
+		if isKnown(foremost) {
+			news += " (known)"
+		} else if expected {
 			news += " (allowed)"
 		}
 		t.groups = append(t.groups, &group{titles: map[string]bool{}, Finding: Finding{
@@ -68,6 +75,28 @@ func (t *tally) addViolations(run trials.Run, violations []anomaly.Violation, ex
 	return news, err
 }
 
+func isKnown(v anomaly.Violation) bool { return v.Known != "" }
+
+// keyOf returns a text that is the same for the violations of one group.
+func keyOf(v anomaly.Violation) string {
+	return cmp.Or(v.Known, identity.Signature(v.Identity), v.Title())
+}
+
+// identify sets the finding's ID from what its runs have recorded.
+func (f *Finding) identify() {
+	if f.Expected && !isKnown(f.Violation) || f.Violation.Anomaly == trials.TestFailed {
+		return
+	}
+	if f.shrunk != nil {
+		f.ID = cause.Identity(f.shrunk.Run, f.shrunk.Violation)
+		return
+	}
+	run := &history.Run{Dir: f.Dir}
+	run.Manifest, _ = history.ReadManifest(f.Dir) // The hunt has read both files before.
+	run.Events, _ = evidence.ReadEvents(filepath.Join(f.Dir, history.NemesisFile))
+	f.ID = cause.Identity(run, f.Violation)
+}
+
 // addPOSIX saves a run whose violation needs the POSIX rule for file names.
 func (t *tally) addPOSIX(run trials.Run) error {
 	dir, err := t.copy(run, t.options.Report)
@@ -94,9 +123,11 @@ func lastFault(dir string, before time.Duration) (string, error) {
 	return family, err
 }
 
-// related reports whether a run of one group also showed the other group's anomaly.
+// related reports whether a run of one group also showed the other group's anomaly. A group with a signature, or of a
+// known finding, stands alone.
 func (g *group) related(other *group) bool {
-	return g.Expected == other.Expected && (g.titles[other.Title()] || other.titles[g.Title()])
+	byTitle := keyOf(g.Violation) == g.Title() && keyOf(other.Violation) == other.Title()
+	return byTitle && g.Expected == other.Expected && (g.titles[other.Title()] || other.titles[g.Title()])
 }
 
 // mergeGroups makes one finding of each set of groups that are related, directly or through others.
@@ -118,6 +149,7 @@ func mergeGroups(groups []*group) []Finding {
 			finding.absorb(rest[i].Finding)
 			rest = slices.Delete(rest, i, i+1)
 		}
+		finding.identify()
 		findings = append(findings, finding)
 	}
 	slices.SortStableFunc(findings, func(a, b Finding) int {

@@ -48,7 +48,8 @@ type Options struct {
 	// Parallel is the number of concurrent trials. The default is one per CPU in the simulation,
 	// and otherwise 1.
 	Parallel int
-	// KeepGoing continues the hunt after the first violation that the claim does not allow.
+	// KeepGoing continues the hunt after the first violation that the claim does not allow. Most later seeds
+	// then avoid the kinds of events that preceded it.
 	KeepGoing bool
 	// RepeatEvery is the number of simulated seeds of which one runs twice, to check that the
 	// system is deterministic. The default is 100.
@@ -63,7 +64,7 @@ type Options struct {
 	// Progress receives a line now and then. It may be nil.
 	Progress io.Writer
 	// Report, if not nil, is called with the directory of each saved run, as in [harness.Trial].
-	// The hunt then also writes its own page, hunt.html, in Dir.
+	// The hunt then also writes its own page in Dir, where hunt.html links to the latest.
 	Report func(dir string) error
 }
 

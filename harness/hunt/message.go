@@ -49,8 +49,8 @@ func (c *checkCall) summarize(ctx context.Context, result Result) summary.Summar
 	if _, ok := c.t.(systemtest.T); ok {
 		s.Reword = systemtest.Reword
 	}
-	if result.page != "" && s.Verdict != summary.Pass {
-		s.Add("all seeds", result.page)
+	if result.Page != "" && s.Verdict != summary.Pass {
+		s.Add("all seeds", result.Page)
 	}
 	if s.Verdict == summary.Fail {
 		finding := result.Findings[0]
@@ -65,7 +65,7 @@ func (c *checkCall) summarize(ctx context.Context, result Result) summary.Summar
 
 // summarize returns the summary that the command and Check print, without a next command.
 func (r Result) summarize() summary.Summary {
-	s := summary.Summary{Verdict: summary.Verdict(r.Conformance()), Reason: r.reason(), Client: r.client, Path: summary.PathOf(r.UndecidedDir)}
+	s := summary.Summary{Verdict: summary.Verdict(r.Conformance()), Reason: r.reason(), Client: r.client, Known: r.knownRows(), Path: summary.PathOf(r.UndecidedDir)}
 	if r.NotRunDir != "" {
 		s.Path = summary.Row{Label: "logs", Text: filepath.Join(r.NotRunDir, history.LogsDir)}
 	}
@@ -88,7 +88,7 @@ func (r Result) summarize() summary.Summary {
 		tested = fmt.Sprintf("found in %d of %s", r.Findings[0].Seeds, tested)
 		for _, other := range r.Findings[1:] {
 			if !other.Expected {
-				s.Add("also found", other.Title()+", in "+relative(other.Dir))
+				s.Add("also found", cmp.Or(other.ID, other.Title())+"; see "+relative(other.Dir))
 			}
 		}
 	}
@@ -97,6 +97,9 @@ func (r Result) summarize() summary.Summary {
 	}
 	if r.Trials > 0 {
 		s.Add("tested", fmt.Sprintf("%s, with %s, in %.0f s", tested, summary.Faults(r.Faults), r.Elapsed.Seconds()))
+	}
+	if s.Finding != "" {
+		s.Add("to go past it", `list it as known: claims: {known: {"FINDING": "reason"}}, or System.Known`)
 	}
 	if s.Verdict == summary.Inconclusive {
 		s.AddFrequent("could not run", "trial", r.NotRun)
@@ -134,6 +137,8 @@ func (r Result) reason() string {
 		return fmt.Sprintf("%d of %s could not be decided", frequency.Total(r.Undecided), count)
 	case r.Trials <= frequency.Total(r.Vacuous):
 		return "no trial tested enough to count as a pass"
+	case summary.OnlyKnown(r.Promises) != "":
+		return summary.OnlyKnown(r.Promises) + " in " + count
 	case len(r.Findings) > 0:
 		return summary.OnlyExpected([]string{r.Target}, append(xslices.Map(r.Findings, Finding.Title), frequency.Ranked(r.Allowed)...))
 	}

@@ -2,11 +2,13 @@ package hunt
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/trial/promises"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 // addPromises stores the totals. If no trial has exercised a required promise, the trials that needed it are undecided.
@@ -17,9 +19,12 @@ func (r *Result) addPromises(totals promises.Tally) {
 		if total.Status == checker.NotChecked && total.Waiting > worst.Waiting {
 			worst = *total
 		}
-		if total.Name == claims.TrueAnswers {
+		switch {
+		case strings.HasPrefix(total.Name, claims.KnownPrefix):
+			r.known = append(r.known, summary.KnownRow(total.Promise, plural.Count(total.Trials, "trial")))
+		case total.Name == claims.TrueAnswers:
 			r.client = fmt.Sprintf("with seed %d, %s", total.Seed, total.Detail)
-		} else if total.Status == checker.Broken && !total.Required {
+		case total.Status == checker.Broken && !total.Required:
 			r.tolerated = append(r.tolerated, fmt.Sprintf("in %s, first with seed %d: %s", plural.Count(total.Trials, "trial"), total.Seed, total.Detail))
 		}
 	}

@@ -37,6 +37,8 @@ type Result struct {
 	Unexpected []string
 	// Allowed counts the seeds with each anomaly that the claim allows, by its title.
 	Allowed map[string]int
+	// Avoided counts the seeds that left out each kind of event, such as "restart", to get past a finding.
+	Avoided map[string]int
 	// LostCommits is the number of acknowledged updates that were certainly lost, in all seeds.
 	LostCommits int
 	// Promises are those of all seeds. One is broken if any seed broke it, and otherwise held if it held in any.
@@ -74,6 +76,8 @@ type Result struct {
 	// difference between two such runs.
 	RunTwice       int
 	Nondeterminism string
+	// Page is the path of the hunt's page, if it wrote one.
+	Page string
 	// Interrupted reports whether the hunt's context ended.
 	Interrupted bool
 
@@ -83,12 +87,12 @@ type Result struct {
 	leaderFaults int  // those that LeaderChanges is a part of
 	elections    *int // nil unless the nodes log them
 
-	client    string   // why the client seems wrong, if it does
-	tolerated []string // the promises that seeds broke without failing
-	replaced  []error  // why some sorts of seed could not be run
-	skipped   []string // what the trials after the seeds could not test, and why
-	page      string   // the path of hunt.html, if it was written
-	saved     []string // the directories of all runs, if the search saves them all
+	known     []summary.Row // one for each known finding
+	client    string        // why the client seems wrong, if it does
+	tolerated []string      // the promises that seeds broke without failing
+	replaced  []error       // why some sorts of seed could not be run
+	skipped   []string      // what the trials after the seeds could not test, and why
+	saved     []string      // the directories of all runs, if the search saves them all
 }
 
 type holder = summary.Holder //nolint:unused // Result embeds it.
@@ -99,7 +103,9 @@ type Finding struct {
 	// Example is the saved run of the most frequent anomaly. Others has one for each further anomaly.
 	Example
 	Others []Example
-	// Expected reports whether the target's claim allows the violations.
+	// ID is the text by which [history.Claim.Known] accepts the finding. It is empty if the claim allows the whole anomaly.
+	ID string
+	// Expected reports whether the target's claim allows the violations, or lists them as known.
 	Expected bool
 	// Seeds counts the seeds with any of the anomalies. FirstSeed is the lowest of them.
 	Seeds     int
@@ -174,6 +180,9 @@ func (r Result) Summary() string {
 	for _, text := range r.replacements() {
 		oneline.Fprintf(&b, "%s\n", text)
 	}
+	for _, row := range r.knownRows() {
+		oneline.Fprintf(&b, "%s: %s\n", row.Label, row.Text)
+	}
 	if r.client != "" {
 		oneline.Fprintf(&b, "warning: %s\n", r.client)
 	}
@@ -199,6 +208,16 @@ func (r Result) Summary() string {
 		oneline.Fprintf(&b, "the first trial that could not be run is saved in %s\n", r.NotRunDir)
 	}
 	return b.String()
+}
+
+// knownRows lists the known findings, and what the seeds have avoided.
+func (r Result) knownRows() []summary.Row {
+	if len(r.Avoided) == 0 {
+		return r.known
+	}
+	kinds := xslices.Map(frequency.Ranked(r.Avoided), func(kind string) string { return fmt.Sprintf("%s in %d", kind, r.Avoided[kind]) })
+	text := fmt.Sprintf("%s of %s, to get past the findings; the others may hide a second bug with the same symptom", plural.And(kinds), plural.Count(r.Trials, "trial"))
+	return append(slices.Clip(r.known), summary.Row{Label: "avoided", Text: text})
 }
 
 // warnings describes what the hunt found that does not change its verdict.

@@ -145,6 +145,10 @@ func (c *checkCall) replayOne(ctx context.Context, s *search, saved *failedrun.R
 		return result, true, nil
 	}
 	c.removeRuns(s, &result)
+	if summary.OnlyKnown(result.Promises) != "" {
+		c.t.Logf("the saved failure %s shows a known finding", relative(dir))
+		return result, false, nil
+	}
 	return c.confirm(ctx, s, saved, "the saved failure "+relative(dir), result)
 }
 
@@ -157,7 +161,7 @@ func (c *checkCall) confirmRequested(ctx context.Context, s *search, requested s
 		return replayed, false, nil // The replay has reported a damaged run.
 	}
 	defer run.Close()
-	if !run.Similar.Counted() && !fixcheck.AlwaysChecked(run.Manifest) {
+	if summary.OnlyKnown(replayed.Promises) != "" || !run.Similar.Counted() && !fixcheck.AlwaysChecked(run.Manifest) {
 		return replayed, false, nil
 	}
 	c.removeRuns(s, &replayed)

@@ -62,6 +62,7 @@ func (s *search) announce(e Example) {
 
 func (s *search) run(ctx context.Context) (Result, error) {
 	s.config.Ages, s.config.Run, s.config.TriesPOSIX = s.workers.Ages, s.workers.Run, true
+	s.config.KeepsGoing = s.options.KeepGoing
 	if _, own := s.config.Trial.Workload.(*typedmodel.Workload); own { // its initial state is that of a new cluster
 		s.config.Ages = nil
 	}
@@ -117,7 +118,7 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	}
 	result.Interrupted = ctx.Err() != nil
 	if err == nil {
-		result.page, err = s.writePage(result, totals.seeds)
+		result.Page, err = s.writePage(result, totals.seeds)
 	}
 	return result, err
 }
@@ -183,6 +184,7 @@ func (s *search) examine(ctx context.Context, findings []Finding) {
 			}
 			s.examineRun(failed, finding)
 			failed.Close()
+			finding.identify()
 		}
 	}
 }

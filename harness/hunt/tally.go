@@ -19,10 +19,12 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/harness/internal/logwatch"
 	"github.com/rashomon-io/rashomon/harness/internal/trials"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/trial/findings"
 	"github.com/rashomon-io/rashomon/internal/trial/promises"
 	"github.com/rashomon-io/rashomon/internal/trial/testlog"
@@ -55,7 +57,7 @@ func newTally(target string, firstSeed uint64, options Options) *tally {
 		options: options, began: time.Now(), sometimes: map[string]bool{},
 		Result: Result{
 			Target: target, FirstSeed: firstSeed,
-			Allowed: map[string]int{}, Faults: map[string]int{}, Vacuous: map[string]int{}, Undecided: map[string]int{}, NotRun: map[string]int{},
+			Avoided: map[string]int{}, Allowed: map[string]int{}, Faults: map[string]int{}, Vacuous: map[string]int{}, Undecided: map[string]int{}, NotRun: map[string]int{},
 		},
 	}
 }
@@ -91,13 +93,13 @@ func (t *tally) add(run trials.Run) (news string, err error) {
 		}()
 	}
 	manifest, crash := run.Manifest, run.Crash
-	violated := crash != nil || run.Result.AsClaimed == checker.NotAsClaimed // whatever failed afterwards
+	violated := crash != nil && crash.Known == "" || run.Result.AsClaimed == checker.NotAsClaimed // whatever failed afterwards
 	seed := findings.Seed{
 		Seed: run.Trial.Seed, Verdict: checker.Undecided, Workload: manifest.Workload, Command: manifest.Command,
 		Nodes: len(manifest.Nodes), Operations: run.Result.Statistics.Operations, Faults: run.Result.Statistics.Faults,
 	}
 	defer func() { t.seeds.Add(seed) }()
-	if run.Err != nil && !violated {
+	if run.Err != nil && crash == nil && !violated {
 		return "", t.addFailure(run, &seed)
 	}
 	if run.NoManifest != nil {
@@ -107,7 +109,17 @@ func (t *tally) add(run trials.Run) (news string, err error) {
 	t.code.AddTrial(filepath.Join(run.Dir, history.LogsDir))
 	violations := run.Result.Foremost(manifest.Claim)
 	unexpected := run.Result.Unexpected(manifest.Claim)
+	for _, kind := range run.Avoided {
+		t.Avoided[string(kind)]++
+	}
 	if crash != nil {
+		seed.Faults = t.addUncheckedFaults(run.Dir)
+	}
+	if crash != nil && crash.Known != "" {
+		violations = append(violations, *crash)
+		countReason(t.Vacuous, "a known finding ended the trial before it was checked")
+		t.promises.Add(run.Trial.Seed, checker.Promises{{Name: claims.KnownPrefix + crash.Known, Status: checker.Broken, Detail: manifest.Claim.Known[crash.Known]}})
+	} else if crash != nil {
 		violations, unexpected = append(violations, *crash), append(unexpected, crash.Title())
 	} else {
 		t.addCoverage(run.Result)
@@ -131,14 +143,30 @@ func (t *tally) add(run trials.Run) (news string, err error) {
 	return t.addViolations(run, violations, !violated)
 }
 
+// addUncheckedFaults counts the faults of a run that has no result, and returns them.
+func (t *tally) addUncheckedFaults(dir string) map[string]int {
+	faults := map[string]int{}
+	events, _ := evidence.ReadEvents(filepath.Join(dir, history.NemesisFile)) // The run may have ended before it had any.
+	for _, e := range events {
+		if e.Type == history.Inject {
+			faults[e.Family]++
+			t.Faults[e.Family]++
+		}
+	}
+	return faults
+}
+
 // outcomeOf returns the verdict of a seed that ran, with its anomalies or the reason that it is inconclusive.
 func outcomeOf(result checker.Result, violations []anomaly.Violation, violated bool) (checker.Conformance, string) {
 	titles := strings.Join(xslices.Distinct(xslices.Map(violations, anomaly.Violation.Title)), ", ")
+	known := xslices.Find(violations, isKnown).Known
 	switch {
 	case violated && titles == "":
 		return checker.Undecided, "the claim was broken, but no violation was recorded"
 	case violated:
 		return checker.NotAsClaimed, titles
+	case known != "":
+		return cmp.Or(result.AsClaimed, checker.Undecided), "known: " + known
 	case isVacuous(result) || isUndecided(result) || promises.OnlyUnexercised(result.Promises):
 		return checker.Undecided, cmp.Or(result.Why(), "the checker reached no verdict")
 	case titles != "":
@@ -192,7 +220,8 @@ func (t *tally) copy(run trials.Run, report func(dir string) error) (string, err
 // addAllowed counts every anomaly of a seed that is not unexpected. A finding shows only the foremost.
 func (t *tally) addAllowed(result checker.Result, unexpected []string) {
 	t.LostCommits += result.LostCommits.Certain
-	for _, title := range xslices.Distinct(xslices.Map(result.Violations, anomaly.Violation.Title)) {
+	others := slices.DeleteFunc(slices.Clone(result.Violations), isKnown)
+	for _, title := range xslices.Distinct(xslices.Map(others, anomaly.Violation.Title)) {
 		if !slices.Contains(unexpected, title) {
 			t.Allowed[title]++
 		}

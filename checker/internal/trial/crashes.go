@@ -8,10 +8,10 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/identity"
 )
 
-// crashes are the nodes that ended by themselves, one violation a node; those that did not
+// crashes are the nodes that ended by themselves, one violation for each node and signature; those that did not
 // come back after a power loss are told apart.
 func crashes(run *history.Run) []anomaly.Violation {
 	var others, unstarted []history.Event
@@ -48,11 +48,8 @@ func neverBack(run *history.Run, crash history.Event) bool {
 
 func crashesOf(run *history.Run, name anomaly.Name, crashes []history.Event) []anomaly.Violation {
 	var all []anomaly.Violation
-	for _, node := range run.Nodes() {
-		own := xslices.Filter(crashes, func(e history.Event) bool { return e.Nodes[0] == node })
-		if len(own) == 0 {
-			continue
-		}
+	for _, own := range alike(run, crashes) {
+		node := own[0].Nodes[0]
 		e, often := own[0], ""
 		if len(own) > 1 {
 			often = fmt.Sprintf(" %d times, first", len(own))
@@ -67,7 +64,7 @@ func crashesOf(run *history.Run, name anomaly.Name, crashes []history.Event) []a
 		if e.Reason != "" {
 			text += "; its log ends with: " + sentence.OneLine(e.Reason)
 		}
-		all = append(all, anomaly.Violation{Anomaly: name, Time: e.Time, Sentence: strings.TrimRight(text, ".") + ".", Circumstances: faults})
+		all = append(all, anomaly.Violation{Anomaly: name, Time: e.Time, Sentence: strings.TrimRight(text, ".") + ".", Circumstances: faults, Identity: crashID(run, e).String()})
 	}
 	return all
 }
@@ -97,7 +94,7 @@ func forbiddenLines(run *history.Run) []anomaly.Violation {
 	for _, e := range run.Events {
 		if e.Type == history.Logged && len(e.Nodes) > 0 && !excused(run, e) {
 			all = append(all, anomaly.Violation{
-				Anomaly: anomaly.LogPattern, Time: e.Time,
+				Anomaly: anomaly.LogPattern, Time: e.Time, Identity: identity.OfLine(e.Reason).String(),
 				Sentence: fmt.Sprintf("%s logged a line that matches a forbidden pattern, in %s: %s", e.Nodes[0], e.Detail, sentence.OneLine(e.Reason)),
 			})
 		}

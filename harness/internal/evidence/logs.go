@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/logwatch"
+	"github.com/rashomon-io/rashomon/internal/record/identity"
 )
 
 // maxLogged is the most forbidden log lines that a trial records.
@@ -16,7 +17,7 @@ const maxLogged = 100
 
 // SearchLogs records the lines in the nodes' output and log files that match a pattern and are not
 // ignored. Whatever could not be searched is recorded as trouble.
-func (c *Collector) SearchLogs(ctx context.Context, patterns []*regexp.Regexp, ignore func(cluster.Node, string) bool) {
+func (c *Collector) SearchLogs(ctx context.Context, patterns []*regexp.Regexp, claim history.Claim, ignore func(cluster.Node, string) bool) {
 	trouble := func(node cluster.Node, err error) { c.trouble(node, fmt.Errorf("logs: %w", err)) }
 	logs := c.logs()
 	if files := c.LogFiles; len(files) > 0 && !c.Shared {
@@ -28,6 +29,7 @@ func (c *Collector) SearchLogs(ctx context.Context, patterns []*regexp.Regexp, i
 		}
 	}
 	search := logwatch.Search{Dir: logs, Patterns: patterns, Harmless: c.IgnoreLogs, Spans: c.Members.Logged(), Ignore: ignore}
+	search.Known = func(line string) string { return identity.Accepts(claim, identity.OfLine(line)) }
 	var events []history.Event
 	for _, node := range c.Members.All() {
 		found := search.Node(ctx, node)
@@ -35,6 +37,10 @@ func (c *Collector) SearchLogs(ctx context.Context, patterns []*regexp.Regexp, i
 			event := history.Event{Time: c.Recorder.Now(), Type: history.Logged, Nodes: []string{node}, Detail: match.File, Reason: c.Secrets.Mask(match.Line)}
 			if !match.Started.IsZero() {
 				event.Took = time.Since(match.Started)
+			}
+			if match.Known != "" { // which must not use up the limit below
+				c.Recorder.Event(event)
+				continue
 			}
 			events = append(events, event)
 		}

@@ -61,6 +61,9 @@ type Search struct {
 	Spans    Spans
 	// Ignore, if not nil, reports whether to pass over a line that matches a pattern.
 	Ignore func(node cluster.Node, line string) bool
+	// Known, if not nil, names the known finding that a forbidden line belongs to, or returns "". The search reports one
+	// line of each for a node, and goes on past them.
+	Known func(line string) string
 }
 
 // Findings are the result of searching one node's logs.
@@ -78,6 +81,7 @@ type Match struct {
 	File    string    // slash-separated and relative to the Dir
 	Line    string    // at most 500 bytes
 	Started time.Time // when the process that wrote the line was started; zero if unknown
+	Known   string    // as Search.Known returns it
 }
 
 // Node searches the node's standard error and output and the files in [Dir.Copies]. It skips other
@@ -214,6 +218,15 @@ func (n *nodeSearch) line(f *fileSearch, line string) {
 	if !matchesAny(n.prefilters, line) || !slices.ContainsFunc(f.unmatched, forbids) || matchesAny(n.Harmless, line) || n.Ignore != nil && n.Ignore(n.node, line) {
 		return
 	}
-	f.unmatched = slices.DeleteFunc(f.unmatched, forbids)
-	n.found.Matches = append(n.found.Matches, Match{File: f.name, Line: Clip(line, reportedBytes), Started: f.started})
+	known := ""
+	if n.Known != nil {
+		known = n.Known(Clip(line, reportedBytes))
+	}
+	switch {
+	case known == "":
+		f.unmatched = slices.DeleteFunc(f.unmatched, forbids)
+	case slices.ContainsFunc(n.found.Matches, func(m Match) bool { return m.Known == known }):
+		return
+	}
+	n.found.Matches = append(n.found.Matches, Match{File: f.name, Line: Clip(line, reportedBytes), Started: f.started, Known: known})
 }

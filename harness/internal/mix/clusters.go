@@ -3,10 +3,12 @@ package mix
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -82,7 +84,7 @@ const agedValueSize = 32 << 10
 // drawAge returns the fixed fields of a seed, together with those of the old cluster that it starts from, if any. All
 // such seeds have the same size and settings, so that one cluster serves them. Ahead is as in aging.Start.
 func (m *Mix) drawAge(d *draw) (t spec.Trial, ahead int) {
-	if m.ages == nil {
+	if m.ages == nil || slices.Contains(d.avoided, identity.Restart) {
 		return m.fixed, 0
 	}
 	old := deal(d, "age", xslices.Filter(oldClusters, func(o option[oldCluster]) bool { return o.value.firstIndex <= d.index }))

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/internal/triggers"
+	"github.com/rashomon-io/rashomon/internal/record/identity"
 )
 
 // A hunt learns from at least and at most this many of its first trials. Fewer are not worth waiting for.
@@ -28,12 +29,15 @@ type knowledge struct {
 	unreachable map[string]bool
 	// failsPOSIX means that a trial with the POSIX rule for names has failed.
 	failsPOSIX bool
+	// avoid has kinds of events without which the findings so far do not occur.
+	avoid []identity.Kind
 }
 
 // A learner adds up observations in the order of their seeds, and publishes its knowledge in stages. Each trial uses
 // a fixed stage, so what it does is independent of the order in which earlier trials finished.
 type learner struct {
 	stages map[uint64]*stage // by their number of trials
+	first  knowledge         // before any stage
 
 	mu        sync.Mutex
 	drawn     map[uint64]plan        // trials that have not been added, by index
@@ -44,6 +48,7 @@ type learner struct {
 	templates triggers.Table
 	takeovers triggers.Takeovers
 	sites     siteTable
+	findings  *avoidance
 	reachable map[string]bool // by injected family
 }
 
@@ -63,10 +68,11 @@ func knownAt(index uint64) uint64 {
 	return min(n>>low<<low, mostKnown)
 }
 
-func newLearner() *learner {
+func newLearner(findings *avoidance) *learner {
 	l := &learner{
 		stages: map[uint64]*stage{}, drawn: map[uint64]plan{}, pending: map[uint64]observation{},
 		states: map[string]int32{}, sites: siteTable{}, reachable: map[string]bool{},
+		findings: findings, first: knowledge{avoid: findings.kinds()},
 	}
 	for n := uint64(leastKnown); n <= mostKnown; n *= 2 {
 		l.stages[n], l.stages[n+n/2] = &stage{ready: make(chan struct{})}, &stage{ready: make(chan struct{})}
@@ -117,7 +123,8 @@ func (l *learner) add(trial plan, seen observation) {
 	l.yields = append(l.yields, result)
 	l.templates.Add(seen.templates)
 	l.takeovers.Add(seen.takeovers)
-	l.sites.add(trial, seen.visits, result.cost, failed)
+	l.findings.add(seen.kinds, seen.sightings)
+	l.sites.add(trial, seen.visits, result.cost, failed || len(seen.sightings) > 0)
 	for _, row := range seen.Coverage {
 		if row.Faults > 0 {
 			l.reachable[row.Name] = l.reachable[row.Name] || row.Reach != counts.Unreachable
@@ -129,6 +136,7 @@ func (l *learner) add(trial plan, seen observation) {
 		return
 	}
 	s.knowledge = l.latest
+	s.avoid = l.findings.kinds()
 	s.takeover = l.takeovers.Lines()
 	s.favor, s.triggers, s.sites, s.unreachable = favors(l.yields, len(l.states)), l.templates.Triggers(), l.sites.weighted(l.yields), map[string]bool{}
 	for family, reachable := range l.reachable {
@@ -141,7 +149,7 @@ func (l *learner) add(trial plan, seen observation) {
 func (l *learner) await(ctx context.Context, index uint64) (knowledge, error) {
 	s := l.stages[knownAt(index)]
 	if s == nil {
-		return knowledge{}, nil
+		return l.first, nil
 	}
 	select {
 	case <-s.ready:

@@ -53,6 +53,8 @@ type Config struct {
 	Ages func(t spec.Trial, writes int) ([]aging.Start, error)
 	// TriesPOSIX lets seeds apply the POSIX rule for file names although the target does not claim it. See [Mix.OnExt4].
 	TriesPOSIX bool
+	// KeepsGoing means that the hunt continues after a finding, which most later seeds should then avoid.
+	KeepsGoing bool
 	// Run, if not nil, runs a trial that is none of the seeds. Without it, no seed chooses a value size, and
 	// the failover time stays unknown.
 	Run func(spec.Trial) (checker.Result, error)
@@ -84,6 +86,7 @@ type Mix struct {
 
 	replaced [len(optionalSorts)]atomic.Pointer[error] // the first reason for each
 	onExt4   sync.Map                                  // see OnExt4
+	avoided  sync.Map                                  // see Avoided
 }
 
 // New returns the mix of a hunt.
@@ -129,7 +132,7 @@ func New(ctx context.Context, c Config) *Mix {
 	} else {
 		return m
 	}
-	m.learner = newLearner()
+	m.learner = newLearner(newAvoidance(m.target.Claim, c.KeepsGoing))
 	if m.virtual && len(m.nodes) > 0 && len(m.faults.forSize(outages, 1)) > 0 {
 		m.nodes = append(slices.Clip(m.nodes), singleNode)
 	}
@@ -197,7 +200,12 @@ func (m *Mix) Draw(ctx context.Context, index, seed uint64) (spec.Trial, error) 
 	if p, ok := m.drawLossBound(d); ok {
 		return m.finish(d, p), nil
 	}
+	d.drawAvoided()
 	p := m.drawWithSites(d)
+	if len(d.avoided) > 0 {
+		p.faults = m.withoutAvoided(d, p.faults)
+		m.avoided.Store(seed, d.avoided)
+	}
 	m.keepTombstones(&p)
 	p.posix = m.posix && p.faults.has("powerloss") && (m.target.Claim.For(p.Workload).POSIX || !learned.failsPOSIX) && deal(d, "posix", []option[bool]{{true, 3}, {false, 1}})
 	return m.finish(d, p), nil
@@ -249,6 +257,7 @@ func (m *Mix) Replace(index uint64, failed spec.Trial, reason error) (spec.Trial
 	}
 	m.replaced[sort].CompareAndSwap(nil, &reason)
 	m.onExt4.Delete(index)
+	m.avoided.Delete(failed.Seed)
 	d := newDraw(index, failed.Seed, knowledge{}, map[string]uint64{}) // out of turn, so with decks of its own
 	p := m.draw(d, m.fixed.Or(spec.Trial{Nodes: m.fewestNodes()}), 0)
 	p.ValueSize = m.fixed.ValueSize

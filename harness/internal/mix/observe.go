@@ -1,6 +1,7 @@
 package mix
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -11,21 +12,20 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/harness/internal/triggers"
+	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // An observation is what one trial has shown.
 type observation struct {
-	Coverage   []counts.Coverage   `json:"coverage"`
-	AsClaimed  checker.Conformance `json:"as_claimed"`
-	Statistics struct {
-		Operations int `json:"operations"`
-	} `json:"statistics"`
+	checker.Result
 
+	kinds     []identity.Kind // of its events
+	sightings []sighting
 	templates triggers.Counts
 	takeovers [][]string // see triggers.OnlyOf
 	started   string     // the template of a node's first line
@@ -43,7 +43,7 @@ func observe(runDir string) (seen observation) {
 		return seen
 	}
 	var probes history.Probes
-	for name, value := range map[string]any{history.ResultFile: &seen, history.ProbesFile: &probes} {
+	for name, value := range map[string]any{history.ResultFile: &seen.Result, history.ProbesFile: &probes} {
 		text, _ := os.ReadFile(filepath.Join(runDir, name)) //nolint:gosec // The harness has written it.
 		_ = json.Unmarshal(text, value)
 	}
@@ -63,6 +63,14 @@ func observe(runDir string) (seen observation) {
 		seen.started = own[0].Template
 	}
 	events, _ := evidence.ReadEvents(filepath.Join(runDir, history.NemesisFile))
+	run := &history.Run{Events: events}
+	run.Manifest, _ = history.ReadManifest(runDir)
+	seen.kinds, seen.sightings = identity.Before(run, 0), sightingsOf(run, seen.Result)
+	if text, err := os.ReadFile(filepath.Join(runDir, pool.CrashFile)); err == nil { // A node's panic has ended the worker.
+		id := identity.OfCrash("", string(text))
+		known := identity.Accepts(run.Manifest.Claim, id)
+		seen.sightings = append(seen.sightings, sighting{cmp.Or(known, id.String()), known != "", seen.kinds})
+	}
 	var began time.Time
 	deposed := map[int]history.Event{} // by fault
 	for _, e := range events {

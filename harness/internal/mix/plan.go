@@ -2,7 +2,6 @@ package mix
 
 import (
 	"cmp"
-	"maps"
 	"math"
 	"slices"
 
@@ -91,7 +90,9 @@ func (m *Mix) drawFaults(d *draw, t spec.Trial) *schedule {
 		ordersByClock: m.promises(history.LastWriterWins),
 		allowsAbsence: m.deletesIn(t.Workload) && m.fixed.Duration <= m.longestAbsence() && t.Interval == 0 && len(t.Waits) == 0,
 	}
-	maps.Copy(s.vocabulary, m.faults)
+	for g, words := range m.faults {
+		s.vocabulary[g] = xslices.Filter(words, func(w option[word]) bool { return m.allows(d, w.value.fault) })
+	}
 	if t.Age > 0 || t.Nodes == 1 { // the nodes stay as they were aged, or as few
 		s.vocabulary[members], s.vocabulary[upgrades] = nil, nil
 	}

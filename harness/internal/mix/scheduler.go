@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/identity"
 )
 
 // deckSize is the number of choices in a dimension among which each option occurs at least once.
@@ -23,10 +24,11 @@ type draw struct {
 	learned          knowledge
 	choices          map[string]string // the option of each dimension
 	dealt            map[string]uint64 // the cards that the hunt has used in each dimension
+	avoided          []identity.Kind   // of events that the seed must not have
 }
 
 func newDraw(index, seed uint64, learned knowledge, dealt map[string]uint64) *draw {
-	return &draw{index, seed - index, newRandom(seed), learned, map[string]string{}, dealt}
+	return &draw{index, seed - index, newRandom(seed), learned, map[string]string{}, dealt, nil}
 }
 
 // A dealer lets the seeds draw in their order, so that each gets the same cards however many run in parallel.

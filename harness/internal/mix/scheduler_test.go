@@ -81,7 +81,7 @@ func TestNewStatesAndLowCostsAreFavored(t *testing.T) {
 }
 
 func TestKnownAt(t *testing.T) {
-	l := newLearner()
+	l := newLearner(&avoidance{})
 	for index := range uint64(5000) {
 		if n := knownAt(index); n > index*3/4 || index > 5 && (l.stages[n] == nil || n < min(index/2, mostKnown)) {
 			t.Fatalf("the trial %d learns from %d", index, n)

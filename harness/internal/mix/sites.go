@@ -139,7 +139,7 @@ func (m *Mix) drawWithSites(d *draw) plan {
 	}
 	allowed := xslices.Filter(a.faults, func(name option[string]) bool {
 		f := named(name.value)
-		return p.faults.allow(f) && m.faults.has(p.Nodes, func(w fault) bool { return w.family == f.family && w.mode == f.mode && w.shape != "clients" })
+		return p.faults.allow(f) && m.allows(d, f) && m.faults.has(p.Nodes, func(w fault) bool { return w.family == f.family && w.mode == f.mode && w.shape != "clients" })
 	})
 	if !found || len(allowed) == 0 || p.absence {
 		return p

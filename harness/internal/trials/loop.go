@@ -174,6 +174,7 @@ func (l *Loop) run(ctx context.Context, series *Series, index, seed uint64) erro
 				run.OnlyPOSIX = &strict
 			}
 		}
+		run.Avoided = series.Mix.Avoided(seed)
 	}
 	run.Series, run.Began, run.Took = series, began, time.Since(began)
 	if workers.Virtual && l.RepeatEvery > 0 && index%uint64(l.RepeatEvery) == 0 && run.Err == nil {

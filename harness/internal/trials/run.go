@@ -3,6 +3,8 @@ package trials
 import (
 	"cmp"
 	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/trial/testlog"
 )
 
@@ -26,6 +29,8 @@ type Run struct {
 	Second *pool.Outcome // of the same trial, if it ran twice
 	// OnlyPOSIX is the same trial under the POSIX rule for file names, if that violated the claim and this one does not.
 	OnlyPOSIX *Run
+	// Avoided are the kinds of events that the trial left out, to get past some findings.
+	Avoided []identity.Kind
 
 	// NoManifest is the error of a trial that did not get far enough to write its Manifest.
 	Manifest   history.Manifest
@@ -46,6 +51,9 @@ func NewRun(trial spec.Trial, outcome pool.Outcome) Run {
 	r.Manifest, r.NoManifest = history.ReadManifest(r.Dir)
 	if death, died := errors.AsType[*pool.Death](r.Err); died && death.OfNode && r.Manifest.Virtual {
 		r.Crash = &anomaly.Violation{Anomaly: anomaly.NodeCrashed, Sentence: oneline.Error(death)}
+		text, _ := os.ReadFile(filepath.Join(r.Dir, pool.CrashFile)) // The status then names the crash.
+		id := identity.OfCrash(death.Status, string(text))
+		r.Crash.Identity, r.Crash.Known = id.String(), identity.Accepts(r.Manifest.Claim, id)
 	}
 	if r.Test.Status == testlog.Failed && r.Crash == nil && r.NoManifest == nil && r.Result.AsClaimed != checker.NotAsClaimed {
 		r.Crash = &anomaly.Violation{Anomaly: TestFailed, Sentence: r.Test.Failure()}

@@ -102,7 +102,8 @@ func branchTime(events []event, kept []int) time.Duration {
 
 // conclude describes the kept events, given the probability that each is needed.
 func (c *Case) conclude(events []event, kept []int, needs []float64, trace inspect.Trace) cause.Cause {
-	found := cause.Cause{Anomaly: c.Violation.Anomaly, Time: c.Violation.At(), Injected: len(events), Faults: selection(events, kept).Faults}
+	left := selection(events, kept)
+	found := cause.Cause{Anomaly: c.Violation.Anomaly, Time: c.Violation.At(), Injected: len(events), Faults: left.Faults, Restart: !left.NoRestart}
 	kept = slices.SortedStableFunc(slices.Values(kept), func(a, b int) int { return cmp.Compare(min(needs[b], certain), min(needs[a], certain)) })
 	losses := xslices.FilterMap(kept, func(i int) (string, bool) { return events[i].loss, events[i].loss != "" })
 	for _, i := range kept {

@@ -17,3 +17,7 @@ const Answers = "every running node answers"
 
 // TrueAnswers is the name of the client's promise. It is listed only if a run contradicts it.
 const TrueAnswers = "only running nodes answer"
+
+// KnownPrefix and the key of a known finding are the name of a promise that is never required. It is broken if the
+// finding occurred, and held if the run had the events that the finding needs.
+const KnownPrefix = "known finding: "

@@ -29,7 +29,8 @@ type Cause struct {
 	Undecided int     `json:"undecided"`
 	// Faults has the numbers of all faults that are left.
 	Faults   []int `json:"faults"`
-	Injected int   `json:"injected"` // the number of events before the replays
+	Restart  bool  `json:"restart,omitempty"` // whether the restart of all nodes after the load is left
+	Injected int   `json:"injected"`          // the number of events before the replays
 	Replays  int   `json:"replays"`
 }
 

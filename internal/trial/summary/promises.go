@@ -1,6 +1,8 @@
 package summary
 
 import (
+	"strings"
+
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -16,6 +18,8 @@ func (s *Summary) addPromises(result checker.Result) (warnings []string) {
 	var margins []string
 	for _, p := range result.Promises {
 		switch {
+		case strings.HasPrefix(p.Name, claims.KnownPrefix):
+			s.Known = append(s.Known, KnownRow(p, "this trial"))
 		case p.Name == claims.TrueAnswers:
 			s.Client = p.Detail
 		case p.Status == checker.Broken && !p.Required:
@@ -45,4 +49,28 @@ func (s *Summary) NameHeld(promises checker.Promises) {
 	if s.Verdict == Pass && len(names) > 0 {
 		s.Reason += "; " + plural.And(names) + " held"
 	}
+}
+
+// KnownRow describes the promise of a known finding. Trials names those in which the promise had its status.
+func KnownRow(p checker.Promise, trials string) Row {
+	finding := strings.TrimPrefix(p.Name, claims.KnownPrefix)
+	switch p.Status {
+	case checker.Broken:
+		return Row{Label: "known", Text: finding + " (" + p.Detail + "); seen in " + trials}
+	case checker.Held:
+		return Row{Label: "not seen", Text: finding + "; it did not occur in " + trials + ", so remove it from the known findings if it is fixed"}
+	default:
+		return Row{Label: "known", Text: finding + "; not tried, because " + p.Detail}
+	}
+}
+
+// OnlyKnown explains why trials with known findings pass. It returns "" if none occurred.
+func OnlyKnown(promises checker.Promises) string {
+	seen := xslices.FilterMap(promises, func(p checker.Promise) (string, bool) {
+		return p.Name, p.Status == checker.Broken && strings.HasPrefix(p.Name, claims.KnownPrefix)
+	})
+	if len(seen) == 0 {
+		return ""
+	}
+	return "no new violations, but " + plural.Count(len(xslices.Distinct(seen)), "known finding") + " occurred"
 }

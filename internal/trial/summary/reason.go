@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -21,6 +22,7 @@ func Reason(runs []Entry) string {
 			violators, anomalies = append(violators, run.Run.Manifest.System()), append(anomalies, string(v.Anomaly))
 		}
 	}
+	known := OnlyKnown(xslices.FlatMap(runs, func(run Entry) []checker.Promise { return run.Result.Promises }))
 	switch {
 	case len(runs) == 0:
 		return "nothing was checked"
@@ -36,12 +38,17 @@ func Reason(runs []Entry) string {
 		if promises.TestedTooLittle(first.Result.PromisesFor(first.Run.Manifest.Claim)) {
 			why = "the run tested too little: " + why
 		}
+		if OnlyKnown(first.Result.Promises) != "" && promises.OnlyUnexercised(first.Result.Promises) {
+			why = "a known finding kept this trial from checking the rest; a hunt avoids it. " + why
+		}
 		if len(runs) > 1 {
 			why = first.Run.Manifest.System() + ": " + why
 		}
 		return ofSeveral(len(undecided), len(runs), "runs could not be decided") + why
 	case len(runs) == 1 && runs[0].Result.NotRecurred(runs[0].Run.Manifest) != "":
 		return runs[0].Result.NotRecurred(runs[0].Run.Manifest) + ", which does not show that it is fixed"
+	case known != "":
+		return known
 	case len(anomalies) > 0:
 		return OnlyExpected(violators, anomalies)
 	case len(runs) == 1:

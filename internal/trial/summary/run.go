@@ -96,6 +96,7 @@ func Of(run *history.Run, result checker.Result) Summary {
 func (s *Summary) Show(run *history.Run, v anomaly.Violation) {
 	statement := cause.Of(run, v)
 	s.Sentence, s.Cause = v.Title()+": "+statement.Sentence, statement.Rows
+	s.Finding = cause.Identity(run, v)
 	s.Witness = WitnessLines(Marked(v), v.Elements, run.History.Untimed)
 	if notes := WitnessNotes(v, run.History.Operations); len(notes) > 0 {
 		s.Rows = slices.Insert(s.Rows, 0, Row{Label: "note", Text: strings.Join(notes, " ")})

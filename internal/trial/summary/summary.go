@@ -1,8 +1,8 @@
 // Package summary prints the result of a run or a hunt in a few lines, for the command line and for
 // go test alike: the verdict, one witness, its cause, what was not tested, the report and one command.
 //
-// A summary has at most 20 lines of 100 columns, and a pass at most 8 lines. Only a path or a command
-// can be wider, because it must survive being pasted. All texts are escaped.
+// A summary has at most 20 lines of 100 columns, and a pass at most 8 lines, besides the known findings. Only a path, a command
+// or an identity can be wider, because it must survive being pasted. All texts are escaped.
 package summary
 
 import (
@@ -26,11 +26,12 @@ const (
 )
 
 const (
-	maxLines     = 20
-	maxPassLines = 8
-	maxColumns   = 100
-	labelColumns = 15
-	testIndent   = 8 // of the lines of a message, by package testing
+	maxLines      = 20
+	maxPassLines  = 8
+	maxKnownLines = 4 // of one row
+	maxColumns    = 100
+	labelColumns  = 15
+	testIndent    = 8 // of the lines of a message, by package testing
 )
 
 // A Summary is a result in words. Its texts need not be escaped, and may be of any length.
@@ -40,6 +41,10 @@ type Summary struct {
 	Sentence string
 	Witness  []string
 	Cause    []Row
+	// Finding is the identity of the violation, and is printed whole.
+	Finding string
+	// Known has rows about known findings. They do not count towards the limit of lines.
+	Known []Row
 	// Client, Lost and NotTested may be shortened, but are never left out. Client says why the client seems wrong.
 	Client    string
 	Lost      string
@@ -113,13 +118,17 @@ func (s Summary) render(columns, limit int) string {
 		above, below = &block{lines: []string{""}, want: 1}, &block{lines: []string{""}, want: 1}
 	}
 	client := prose("", pad("warning"), pad(""), s.Client, 3)
-	for _, b := range []*block{verdict, client, sentence, lost, untested, path, next} {
+	finding, known := whole(Row{Label: "finding", Text: s.Finding}), xslices.Map(s.Known, row)
+	for _, b := range known {
+		b.shown = min(len(b.lines), maxKnownLines)
+	}
+	for _, b := range []*block{verdict, finding, client, sentence, lost, untested, path, next} {
 		b.essential = true
 	}
 	if s.Verdict == Pass {
 		limit, untested.want = maxPassLines, 3
 	}
-	ranked := slices.Concat([]*block{verdict, client, sentence, witness}, causes, []*block{untested, lost, path, next, below, above}, rows)
+	ranked := slices.Concat([]*block{verdict, client, sentence, witness}, causes, []*block{untested, lost, finding, path, next, below, above}, rows)
 	left := &block{}
 	if len(allot(ranked, limit)) > 0 {
 		left = row(Row{Label: "not shown", Text: strings.Join(allot(ranked, limit-1), ", ")})
@@ -128,7 +137,7 @@ func (s Summary) render(columns, limit int) string {
 	if cut := len(witness.lines) - witness.shown; cut > 0 && witness.shown > 0 { // The contradiction is at the end.
 		witness.lines = append([]string{"    [… " + plural.Count(cut+1, "earlier line") + "]"}, witness.lines[cut+1:]...)
 	}
-	blocks := slices.Concat([]*block{verdict, above, sentence, witness, below, client}, causes, []*block{lost}, rows, []*block{untested, left, path, next})
+	blocks := slices.Concat([]*block{verdict, above, sentence, witness, below, client}, causes, []*block{finding, lost}, known, rows, []*block{untested, left, path, next})
 	lines := xslices.FlatMap(blocks, func(b *block) []string { return b.cut(columns) })
 	return strings.TrimRight(strings.Join(lines, "\n"), "\n")
 }

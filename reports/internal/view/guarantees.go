@@ -6,6 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
 // promised is what a claim admits, or promises in place of linearizability alone: "expects
@@ -34,6 +35,8 @@ func promiseRows(e Cleaned) (rows [][]string) {
 	for _, p := range e.Result.Promises {
 		status := string(p.Status)
 		switch {
+		case strings.HasPrefix(p.Name, claims.KnownPrefix):
+			status = map[checker.PromiseStatus]string{checker.Broken: "occurred", checker.Held: "did not occur", checker.NotChecked: "not tried"}[p.Status]
 		case p.Status == checker.Broken && p.Required:
 			status = "BROKEN"
 		case p.Status == checker.Broken:

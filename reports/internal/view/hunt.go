@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
@@ -30,6 +31,7 @@ type huntPage struct {
 }
 
 type seedRow struct {
+	ShowsCommand bool // because the seed failed, and its run was not saved
 	Banner
 	Seed                                               uint64
 	Link, Workload, Nodes, Operations, Faults, Command string
@@ -53,6 +55,7 @@ func WriteHunt(path string, h findings.Hunt) error {
 		if hasResult(s.Dir) {
 			row.Link = Link(path, s.Dir)
 		}
+		row.ShowsCommand = row.Link == "" && s.Verdict == checker.NotAsClaimed
 		return row
 	})
 	shown.Seeds, shown.FoldedSeeds = rows[:min(len(rows), openSeeds)], rows[min(len(rows), openSeeds):]

@@ -71,3 +71,12 @@ func TestAction(t *testing.T) {
 func TestEndless(t *testing.T) {
 	hunt.Check(t, harness.Trial{Target: target("forget"), Nodes: 1, Seed: 1}, hunt.Options{For: time.Hour, KeepGoing: true})
 }
+
+// TestKnown accepts the finding in KNOWN.
+func TestKnown(t *testing.T) {
+	system := target(*bug)
+	if finding := os.Getenv("KNOWN"); finding != "" {
+		system.Claim.Known = map[string]string{finding: "a reason"}
+	}
+	hunt.Check(t, harness.Trial{Target: system, Nodes: 1, Seed: 1}, hunt.Options{Seeds: 24, Shrink: -1})
+}

@@ -1,0 +1,47 @@
+package trial
+
+import (
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/identity"
+)
+
+// alike groups crashes by their node, and then by their signature.
+func alike(run *history.Run, crashes []history.Event) (groups [][]history.Event) {
+	for _, node := range run.Nodes() {
+		index := map[string]int{}
+		for _, e := range crashes {
+			if e.Nodes[0] != node {
+				continue
+			}
+			signature := identity.OfCrash(e.Detail, e.Reason).String()
+			if _, seen := index[signature]; !seen {
+				index[signature] = len(groups)
+				groups = append(groups, nil)
+			}
+			groups[index[signature]] = append(groups[index[signature]], e)
+		}
+	}
+	return groups
+}
+
+// crashID returns the identity of a crash. It needs a restart if the node had only just started again.
+func crashID(run *history.Run, crash history.Event) identity.ID {
+	const starting = 2 * time.Second
+	id := identity.OfCrash(crash.Detail, crash.Reason)
+	if slices.ContainsFunc(run.Events, func(e history.Event) bool {
+		starts := e.Type == history.Restart && e.Took > 0 || e.Type == history.Heal && e.Of().Ends && slices.Contains(e.Nodes, crash.Nodes[0])
+		return starts && e.Time-e.Took <= crash.Time && crash.Time <= e.Time+starting
+	}) {
+		id.Needs = []identity.Kind{identity.Restart}
+	}
+	return id
+}
+
+// Unread says which acknowledged updates nothing read back after the faults, or returns "".
+func Unread(run *history.Run) string {
+	gap, _ := uncovered(run)
+	return gap
+}

@@ -1,0 +1,77 @@
+package identity
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+)
+
+// A Kind is a kind of event: Restart, or the name of a fault family.
+type Kind string
+
+// Restart is the kind of every event after which a node starts again from its files.
+const Restart Kind = "restart"
+
+// KindOf returns the kind of a fault family. A kill is nothing more than a restart.
+func KindOf(family string) Kind {
+	if family == history.FamilyKill.Name {
+		return Restart
+	}
+	return Kind(family)
+}
+
+// KindsOf returns all kinds that a fault belongs to. A power loss, for example, is also a restart.
+func KindsOf(family history.Family) []Kind {
+	if family.Ends || family.Exits || family.Name == history.FamilyUpgrade.Name {
+		return xslices.Distinct([]Kind{KindOf(family.Name), Restart})
+	}
+	return []Kind{KindOf(family.Name)}
+}
+
+// Before returns the kinds of the events that had begun by a time, which is the run's end if it is zero.
+func Before(run *history.Run, at time.Duration) (kinds []Kind) {
+	if run.Manifest.Age > 0 {
+		kinds = append(kinds, Restart)
+	}
+	for _, e := range run.Events {
+		switch {
+		case at > 0 && e.Time-e.Took > at:
+		case e.Type == history.Inject:
+			kinds = append(kinds, KindsOf(e.Of())...)
+		case e.Type == history.Restart && e.Took > 0:
+			kinds = append(kinds, Restart)
+		}
+	}
+	slices.Sort(kinds)
+	return slices.Compact(kinds)
+}
+
+// Include reports whether the kinds include all that are needed.
+func Include(kinds, needed []Kind) bool {
+	return !slices.ContainsFunc(needed, func(k Kind) bool { return !slices.Contains(kinds, k) })
+}
+
+// OnlyDelays reports whether events of the kind merely change the timing.
+func (k Kind) OnlyDelays() bool {
+	return slices.Contains([]Kind{"latency", "loss", "flaky", "slow", "slowdisk"}, k)
+}
+
+// Essential returns the kinds that should name a finding, in order. It leaves out a restart that another kind implies,
+// and delays beside other events, because the next run with the same bug will be delayed in another way.
+func Essential(kinds []Kind) []Kind {
+	implied := slices.ContainsFunc(kinds, func(k Kind) bool { return history.Event{Family: string(k)}.Of().Ends })
+	essential := xslices.Filter(kinds, func(k Kind) bool { return !k.OnlyDelays() && (k != Restart || !implied) })
+	if len(essential) == 0 {
+		essential = slices.Clone(kinds)
+	}
+	slices.Sort(essential)
+	return slices.Compact(essential)
+}
+
+// Join joins the names of kinds.
+func Join(kinds []Kind, separator string) string {
+	return strings.Join(xslices.Map(kinds, func(k Kind) string { return string(k) }), separator)
+}

@@ -1,0 +1,29 @@
+package cause
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/identity"
+)
+
+// Identity returns the text by which a claim can accept a violation of a trial. Unless replays have shown which events
+// the violation needs, it names all kinds that preceded it.
+func Identity(run *history.Run, v anomaly.Violation) string {
+	if text := cmp.Or(v.Known, v.Identity); text != "" || !run.IsTrial() {
+		return text
+	}
+	needed := *run
+	if c, ok := Read(run.Dir).Find(v); ok {
+		needed.Events = xslices.Filter(run.Events, func(e history.Event) bool {
+			return e.Type == history.Restart && c.Restart || e.Type == history.Inject && slices.Contains(c.Faults, e.Fault)
+		})
+		if len(needed.Events) > 0 { // Replays cannot show whether the old disks matter too.
+			needed.Manifest.Age = 0
+		}
+	}
+	return identity.ID{Anomaly: string(v.Anomaly), Needs: identity.Essential(identity.Before(&needed, v.At()))}.String()
+}
