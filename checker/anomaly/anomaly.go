@@ -254,6 +254,8 @@ type Violation struct {
 	Sentence string `json:"sentence"`
 	// Circumstances is the part of Sentence that lists the faults near the violation, whether or not they caused it.
 	Circumstances string `json:"circumstances,omitempty"`
+	// Node is the one that crashed, or logged a forbidden line.
+	Node string `json:"node,omitempty"`
 	// Identity names a crash, a log line or an assertion by its function and message. It is empty for other violations.
 	Identity string `json:"identity,omitempty"`
 	// Known is the key of the entry in Claim.Known that accepts the violation, if there is one.

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
@@ -112,7 +113,7 @@ var numbered = regexp.MustCompile(`\w*[0-9]\w*`)
 // same words. Clients, nodes and values may differ.
 func sameKind(a, b anomaly.Violation) bool {
 	words := func(v anomaly.Violation) string { return numbered.ReplaceAllString(v.Sentence, "") }
-	return a.Title() == b.Title() && (a.Anomaly != anomaly.LogPattern || words(a) == words(b))
+	return a.Title() == b.Title() && cause.MayBeOneFinding(a, b) && (a.Anomaly != anomaly.LogPattern || words(a) == words(b))
 }
 
 // A Size counts what a run consists of.

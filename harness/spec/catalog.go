@@ -172,7 +172,11 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 			return trial, err
 		}
 		if trial.Workload = workload; claim != nil {
+			known := trial.Target.Claim.Known
 			trial.Target.Claim = *claim
+			if len(claim.Known) == 0 { // The system has its bugs under any workload.
+				trial.Target.Claim.Known = known
+			}
 		}
 		if trial.WorkloadFile, err = filepath.Abs(t.Workload); err != nil {
 			return trial, err

@@ -64,7 +64,7 @@ func crashesOf(run *history.Run, name anomaly.Name, crashes []history.Event) []a
 		if e.Reason != "" {
 			text += "; its log ends with: " + sentence.OneLine(e.Reason)
 		}
-		all = append(all, anomaly.Violation{Anomaly: name, Time: e.Time, Sentence: strings.TrimRight(text, ".") + ".", Circumstances: faults, Identity: crashID(run, e).String()})
+		all = append(all, anomaly.Violation{Anomaly: name, Time: e.Time, Sentence: strings.TrimRight(text, ".") + ".", Circumstances: faults, Node: node, Identity: crashID(run, e).String()})
 	}
 	return all
 }
@@ -94,7 +94,7 @@ func forbiddenLines(run *history.Run) []anomaly.Violation {
 	for _, e := range run.Events {
 		if e.Type == history.Logged && len(e.Nodes) > 0 && !excused(run, e) {
 			all = append(all, anomaly.Violation{
-				Anomaly: anomaly.LogPattern, Time: e.Time, Identity: identity.OfLine(e.Reason).String(),
+				Anomaly: anomaly.LogPattern, Time: e.Time, Node: e.Nodes[0], Identity: identity.OfLine(e.Reason).String(),
 				Sentence: fmt.Sprintf("%s logged a line that matches a forbidden pattern, in %s: %s", e.Nodes[0], e.Detail, sentence.OneLine(e.Reason)),
 			})
 		}

@@ -47,6 +47,9 @@ func Load(dir string, name anomaly.Name) (*Case, error) {
 	selected := slices.DeleteFunc(slices.Clone(violations), func(v anomaly.Violation) bool {
 		return c.only != "" && v.Anomaly != c.only || c.only == "" && v.Anomaly != violations[0].Anomaly && !slices.Contains(unexpected, v.Title())
 	})
+	if slices.ContainsFunc(selected, func(v anomaly.Violation) bool { return v.Known == "" }) {
+		selected = slices.DeleteFunc(selected, func(v anomaly.Violation) bool { return v.Known != "" })
+	}
 	switch {
 	case len(violations) == 0:
 		return nil, fmt.Errorf("%s has no violation (verdict: %s)", dir, summary.Judgement(result))

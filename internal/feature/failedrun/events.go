@@ -68,7 +68,7 @@ func (c *Case) events(trace inspect.Trace) (events []event) {
 		w := weight{prior: prior / math.Pow(float64(rank+1), 1.3), worth: 1 / math.Sqrt(float64(len(delays))), acts: delays[rank].Time}
 		events = append(events, event{weight: w, delay: &delays[rank]})
 	}
-	restart := xslices.Find(c.Run.Events, func(e history.Event) bool { return e.Type == history.Restart && e.Reason == "" })
+	restart := xslices.Find(c.Run.Events, func(e history.Event) bool { return e.Type == history.Restart && (e.Reason == "" || e.Took > 0) })
 	if begin := restart.Time - restart.Took; restart.Type != "" && begin <= c.At() {
 		events = append(events, event{weight: weight{restartPrior, 1, begin, begin}, restart: true})
 	}

@@ -75,7 +75,7 @@ func TestEventsAreSelectedAndDescribed(t *testing.T) {
 
 func TestReplaysCanLeaveOutTheFinalRestart(t *testing.T) {
 	c := &Case{
-		Run:       &history.Run{Events: []history.Event{{Type: history.Restart, Time: 5 * time.Second, Took: time.Second}}},
+		Run:       &history.Run{Events: []history.Event{{Type: history.Restart, Time: 5 * time.Second, Took: time.Second, Reason: "a node did not start again"}}},
 		Violation: anomaly.Violation{Time: 6 * time.Second},
 	}
 	events := c.events(inspect.Trace{})

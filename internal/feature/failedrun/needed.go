@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
@@ -64,7 +65,8 @@ func (r *replayers) needed(c *Case, trace inspect.Trace, limit budget) cause.Cau
 				outcome := r.pool.Inspect(spec.Trial{Replay: c.Run.Dir}, &plans[i])
 				defer outcome.Discard()
 				judged := judge(outcome, c.Violation.Anomaly)
-				if batch[i].failed = len(judged.Failures) > 0; !batch[i].failed && judged.Verdict == "" {
+				batch[i].failed = slices.ContainsFunc(judged.Failures, func(v anomaly.Violation) bool { return cause.MayBeOneFinding(v, c.Violation) })
+				if !batch[i].failed && judged.Verdict == "" {
 					broken.Store(true)
 				}
 			})
@@ -106,13 +108,14 @@ func (c *Case) conclude(events []event, kept []int, needs []float64, trace inspe
 	found := cause.Cause{Anomaly: c.Violation.Anomaly, Time: c.Violation.At(), Injected: len(events), Faults: left.Faults, Restart: !left.NoRestart}
 	kept = slices.SortedStableFunc(slices.Values(kept), func(a, b int) int { return cmp.Compare(min(needs[b], certain), min(needs[a], certain)) })
 	losses := xslices.FilterMap(kept, func(i int) (string, bool) { return events[i].loss, events[i].loss != "" })
+	likelyLosses := xslices.FilterMap(kept, func(i int) (string, bool) { return events[i].loss, events[i].loss != "" && needs[i] >= likely })
 	for _, i := range kept {
 		switch e := events[i]; {
 		case e.loss != "":
 		case needs[i] < likely && len(kept)-len(losses) > fewEvents:
 			found.Undecided++
 		default:
-			described := c.describe(e, losses, trace)
+			described := c.describe(e, likelyLosses, trace)
 			described.Needed = needs[i] >= certain
 			found.Events = append(found.Events, described)
 		}

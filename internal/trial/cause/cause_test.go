@@ -113,3 +113,28 @@ func TestNewerRecordIsKept(t *testing.T) {
 		t.Error("a newer record was replaced")
 	}
 }
+
+func TestCrashIsExplainedByItsOwnFiles(t *testing.T) {
+	loss := fault("powerloss", 500, 600, "n1", "n1 log: 1 byte written, never synced, lost", "n2 state: 2 bytes written, never synced, lost")
+	loss[0].Nodes = []string{"n1", "n2", "n3"}
+	for node, clause := range map[string]string{"n2": `, which lost an unsynced change to n2's file "state": 2 bytes written`, "n3": ""} {
+		got := Of(runWith(loss), anomaly.Violation{Anomaly: anomaly.NoRestart, Node: node, Time: 600 * ms}).Rows
+		if diff := cmp.Diff([]Row{{likely, "power loss of n1, n2 and n3 at 0.500 s" + clause}}, got); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", node, diff)
+		}
+	}
+}
+
+func TestIdentityHasTheNeededKinds(t *testing.T) {
+	run := runWith(fault("latency", 100, 9500, "n2"), fault("powerloss", 500, 600, "n1"), fault("pause", 700, 800, "n1"), fault("clock", 9100, 9200, "n1"))
+	run.Dir, run.Manifest.Version = t.TempDir(), history.Version
+	if got := Identity(run, lostWrite); got != "lost commit after pause and powerloss" {
+		t.Errorf("without replays: %s", got)
+	}
+	for want, faults := range map[string][]int{"lost commit after powerloss": {100, 500}, "lost commit without faults": nil} {
+		err := Cause{Anomaly: lostWrite.Anomaly, Time: lostWrite.At(), Faults: faults}.Save(run.Dir)
+		if got := Identity(run, lostWrite); got != want {
+			t.Errorf("got %q (%v), want %q", got, err, want)
+		}
+	}
+}

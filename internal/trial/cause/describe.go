@@ -82,10 +82,12 @@ func (f Fault) victims() string {
 func Seconds(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) }
 
 // Loss returns a clause about one change that the fault has discarded, or "" if there was none. If the caller is not empty,
-// it must have made the change. A file that is named after the key is preferred.
+// it must have made the change. A file that is named after the key is preferred. For a crash, only the files of that node count.
 func (f Fault) Loss(key, caller string) string {
 	const separator = ", never synced, " // see history.Activity.Lost
-	lost := xslices.Filter(f.Lost, func(s string) bool { return strings.Contains(s, caller+separator) })
+	lost := xslices.Filter(f.Lost, func(s string) bool {
+		return strings.Contains(s, caller+separator) && (f.crashed == "" || strings.HasPrefix(s, f.crashed+" "))
+	})
 	if len(lost) == 0 {
 		return ""
 	}

@@ -27,6 +27,7 @@ type Fault struct {
 	// Linked reports whether it destroyed data between the last operations of the witness, or hit their nodes meanwhile.
 	Linked bool
 
+	crashed  string        // the node, if the violation is its crash
 	destroys bool          // data on a disk, and is linked for that reason
 	distance time.Duration // from its end to those operations
 	gap      time.Duration // from the nearest of them to its start or end
@@ -47,6 +48,9 @@ func Faults(run *history.Run, v anomaly.Violation) (faults []Fault) {
 	}
 	for i := range faults {
 		faults[i].relate(decisive)
+		if len(v.Witness) == 0 {
+			faults[i].crashed = decisive[0].Node
+		}
 	}
 	tier := func(f Fault) int {
 		return slices.Index([]bool{f.destroys, f.Linked, true}, true)
@@ -83,9 +87,8 @@ func decisiveOperations(run *history.Run, v anomaly.Violation) (operations []his
 		}), end
 	}
 	moment := history.Operation{Invoke: end, Complete: end}
-	if crash := xslices.Find(run.Events, func(e history.Event) bool { return e.Type == history.Crash && e.Time == end }); len(crash.Nodes) > 0 {
-		moment.Node = crash.Nodes[0]
-	}
+	crash := xslices.Find(run.Events, func(e history.Event) bool { return e.Type == history.Crash && e.Time == end })
+	moment.Node = cmp.Or(v.Node, cmp.Or(crash.Nodes...)) // The results of earlier releases name no node.
 	return []history.Operation{moment}, end
 }
 

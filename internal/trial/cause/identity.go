@@ -27,3 +27,9 @@ func Identity(run *history.Run, v anomaly.Violation) string {
 	}
 	return identity.ID{Anomaly: string(v.Anomaly), Needs: identity.Essential(identity.Before(&needed, v.At()))}.String()
 }
+
+// MayBeOneFinding reports whether nothing shows that two violations, perhaps of different runs, belong to different
+// findings. A replay that fails in another way says nothing about the cause of the first.
+func MayBeOneFinding(a, b anomaly.Violation) bool {
+	return a.Known == b.Known && (a.Identity == "" || b.Identity == "" || identity.Signature(a.Identity) == identity.Signature(b.Identity))
+}
