@@ -306,6 +306,6 @@ func (r *run) check(ctx context.Context) (recorded *history.Run, result checker.
 	options := r.Options
 	options.Drawing = filepath.Join(r.Dir, history.PorcupineFile)
 	result = r.Workload.Check(ctx, recorded, options)
-	result.Warnings = append(result.Warnings, r.watch.restarts.warnings()...)
+	r.watch.restarts.report(&result)
 	return recorded, result, history.WriteJSON(filepath.Join(r.Dir, history.ResultFile), result)
 }

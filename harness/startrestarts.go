@@ -10,9 +10,11 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
 // MaxStartRestarts is the limit of Target.StartRestarts.
@@ -144,14 +146,18 @@ func (s *startRestarts) of(node cluster.Node) []string {
 	return slices.Clone(s.exits[node])
 }
 
-// warnings returns a warning for the trial's result if any node was restarted.
-func (s *startRestarts) warnings() []string {
+// report adds a warning to the trial's result if any node was restarted.
+func (s *startRestarts) report(result *checker.Result) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.exits) == 0 {
-		return nil
+		return
 	}
-	return []string{fmt.Sprintf("The cluster needed restarts to become ready: %s (%s).", s.counts(), oneline.Escape(s.lastExit, restartQuote))}
+	text := fmt.Sprintf("The cluster needed restarts to become ready: %s (%s).", s.counts(), oneline.Escape(s.lastExit, restartQuote))
+	result.Warnings = append(result.Warnings, text)
+	if len(result.Promises) > 0 { // which hunts and campaigns add up
+		result.Promises = append(result.Promises, checker.Promise{Name: claims.StartsAtOnce, Status: checker.Broken, Detail: text})
+	}
 }
 
 // stop allows no more restarts, and waits for pending ones.

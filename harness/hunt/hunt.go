@@ -118,6 +118,9 @@ func Run(ctx context.Context, trial spec.Trial, options Options) (Result, error)
 	if _, reason, _ := programs.World(base.Target, "", true); trial.World == "" && reason != "" {
 		oneline.Fprintf(options.Progress, "%s: using the %s world, because %s\n", base.Target, base.World.Name(), reason)
 	}
+	for _, note := range base.Target.Notes {
+		oneline.Fprintf(options.Progress, "%s: %s\n", base.Target, note)
+	}
 	probe := base
 	probe.Progress = options.Progress
 	if world, err := harness.ChooseWorld(ctx, probe); err != nil {

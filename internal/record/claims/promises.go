@@ -21,3 +21,6 @@ const TrueAnswers = "only running nodes answer"
 // KnownPrefix and the key of a known finding are the name of a promise that is never required. It is broken if the
 // finding occurred, and held if the run had the events that the finding needs.
 const KnownPrefix = "known finding: "
+
+// StartsAtOnce is the name of a promise that is never required, and is listed only if a run breaks it.
+const StartsAtOnce = "the cluster starts without restarts"
