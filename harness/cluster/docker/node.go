@@ -55,7 +55,7 @@ type node struct {
 	program    cluster.Program  // that the container was created for
 	stopSignal string           // its STOPSIGNAL, or empty
 	defaults   imagefiles.Image // of its image
-	stale      bool             // jobs may have written to the data directories since they were copied to the disk
+	stale      bool             // the data directories are still to be created in the volume
 }
 
 // Life is what lifecycle.Nodes wants.

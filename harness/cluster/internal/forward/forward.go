@@ -12,6 +12,7 @@ import (
 	"net"
 	"slices"
 	"syscall"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/env"
@@ -135,9 +136,19 @@ func (t *Table) Refuse(node cluster.Node) {
 // Dial implements cluster.Cluster. Unlike a plain dial, it also succeeds if the node has only just begun to listen.
 func (t *Table) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if door := t.byAddress[address]; door != nil {
-		door.Refresh(ctx)
+		refresh(ctx, door)
 	}
 	return env.Dial(ctx, address)
+}
+
+// refresh leaves half of the time for the dial, so that a slow agent does not turn a refusal into a timeout.
+func refresh(ctx context.Context, door *proxy.Door) {
+	if deadline, ok := ctx.Deadline(); ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/2)
+		defer cancel()
+	}
+	door.Refresh(ctx)
 }
 
 // Close ends all connections, including those of the clients' network, and frees the ports.
