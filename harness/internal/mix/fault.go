@@ -16,7 +16,8 @@ type fault struct {
 	family, shape, mode                          string
 	delay, length, every, after, quiet, failover time.Duration
 	writes                                       int
-	always                                       bool        // it lasts for the whole phase
+	always                                       bool // it lasts for the whole phase
+	ifSupported                                  bool
 	trigger                                      string      // the pattern of the log line that it waits for
 	point                                        sites.Point // or the site
 }
@@ -59,6 +60,9 @@ func (f fault) String() string {
 		if *d != 0 {
 			text += fmt.Sprintf(":%s=%v", []string{"delay", "for", "every", "after", "quiet", "failover"}[i], *d)
 		}
+	}
+	if f.ifSupported {
+		text += ":if-supported"
 	}
 	if f.writes > 0 {
 		text += fmt.Sprint(":writes=", f.writes)

@@ -218,6 +218,10 @@ func (m *Mix) finish(d *draw, p plan) spec.Trial {
 		return m.withoutKept(p.Trial)
 	}
 	m.learner.expect(d.index, p)
+	p.faults = xslices.Map(p.faults, func(f fault) fault {
+		f.ifSupported = slices.Contains(m.request.optional, f.family)
+		return f
+	})
 	if p.Nemesis = p.faults.String(); p.posix {
 		onExt4 := p.Nemesis
 		p.Nemesis = faults(xslices.Map(p.faults, func(f fault) fault {

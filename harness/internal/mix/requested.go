@@ -22,6 +22,7 @@ type request struct {
 	modifiers []string // overlap and liveness
 	mixed     bool     // seeds draw from the restricted mix
 	skipped   []string // families that are left out because the world or the target lacks them
+	optional  []string // families with if-supported, which a node may still refuse
 	required  []string // families without which the hunt cannot pass
 }
 
@@ -67,6 +68,9 @@ func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
 	for _, name := range r.words {
 		family, ifSupported := strings.CutSuffix(name, ":if-supported")
 		families = append(families, family)
+		if ifSupported {
+			r.optional = append(r.optional, family)
+		}
 		supported := slices.ContainsFunc(known, func(w option[word]) bool { return w.value.family == family })
 		switch {
 		case !supported && !slices.Contains(optional, family) && (!ifSupported || !slices.Contains(allFamilies(), family)):

@@ -79,3 +79,14 @@ func TestEverySeedHasTheRequestedClockFaults(t *testing.T) {
 		}
 	}
 }
+
+// A node can refuse a fault that its world supports, as an emulated image does a wrong clock.
+func TestSeedsKeepIfSupported(t *testing.T) {
+	c := raftConfig()
+	c.Fixed.Nemesis = "partition,clock:if-supported"
+	for _, trial := range drawAll(t, c, 12, 1, nil) {
+		if _, err := nemesis.Parse(trial.Nemesis, 0); err != nil || !strings.Contains(trial.Nemesis, ":if-supported") {
+			t.Errorf("%s: %v", trial.Nemesis, err)
+		}
+	}
+}
