@@ -48,7 +48,7 @@ func explainYAML(err yaml.Error) string {
 		}
 		return wantMapping
 	case *yaml.UnknownFieldError:
-		return message + "; check its spelling and indentation (see " + reference + ")"
+		return message + suggestKeys(err.GetToken().Value) + "; check its spelling and indentation (see " + reference + ")"
 	}
 	if strings.HasPrefix(message, "found character '\t'") {
 		return "YAML does not allow tabs here; indent with spaces"

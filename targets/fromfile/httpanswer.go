@@ -30,7 +30,7 @@ var refusals = []int{http.StatusNotFound, http.StatusConflict, http.StatusPrecon
 const statusHint = "; to accept this reply, test .Status in the answer"
 
 // missingKeyHint follows an error reply to the readiness check, which reads a key that does not exist.
-const missingKeyHint = `; if this means that the key does not exist, begin the answer with {{if and (eq .Status %d) (contains "THE MESSAGE" .Reply)}}ok`
+const missingKeyHint = `; if this means that the key does not exist, begin the answer with {{if and (eq .Status %d) (contains "THE MESSAGE" .Reply)}}ok, or set ready: write`
 
 // answerTo returns the step's answer to a reply, or else the default one. The hint belongs after a resulting error.
 func (s *step) answerTo(r reply) (said, hint string, err error) {

@@ -59,6 +59,13 @@ func (p place) At(port string) (map[cluster.Node]string, error) {
 	return addresses, nil
 }
 
+// Others returns the addresses without this node's own.
+func (p place) Others(addresses map[cluster.Node]string) map[cluster.Node]string {
+	others := maps.Clone(addresses)
+	delete(others, p.Node)
+	return others
+}
+
 // fits returns nil, or why nodes cannot run in the world of that name.
 func (f *file) fits(world string) error {
 	switch {
