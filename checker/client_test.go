@@ -86,3 +86,23 @@ func TestCrashFailsDespiteWrongClient(t *testing.T) {
 		t.Errorf("got %q, want only the crash", got)
 	}
 }
+
+func TestPartlyStoppedNodeMayAnswer(t *testing.T) {
+	for _, partly := range []history.Event{{Family: "pause", Shape: "goroutine"}, {Family: "kill", Processes: "sentinel"}} {
+		run := serviceRun(func(time.Duration) bool { return true })
+		for i := range run.History.Operations {
+			if o := &run.History.Operations[i]; o.Kind == history.Write {
+				o.Outcome, o.Error = history.OK, ""
+			}
+		}
+		for i := range run.Events {
+			if e := &run.Events[i]; e.Fault > 0 {
+				e.Family, e.Shape, e.Processes = partly.Family, partly.Shape, partly.Processes
+			}
+		}
+		result := Check(t.Context(), run, Register, Options{})
+		if result.AsClaimed != AsClaimed || result.Promises.find(claims.TrueAnswers) != nil {
+			t.Errorf("%s: %s, %q", partly.Family, result.Why(), result.Warnings)
+		}
+	}
+}

@@ -98,13 +98,11 @@ func (w *watch) sawCrash() bool {
 
 // describeExit returns the status and the last output of a node that ended before the cluster served.
 func (w *watch) describeExit(node cluster.Node, status string) string {
-	if exitedCleanly(status) {
+	if w.seemsDaemonized(node, status) {
 		status += " (a node must run in the foreground)"
 	}
 	return fmt.Sprintf("%s%s: %s", status, lastRefusal(w.members.Cluster, node), w.trial.secrets.Mask(w.logs.Excerpt(node)))
 }
-
-func exitedCleanly(status string) bool { return strings.HasSuffix(status, "status 0") }
 
 // tooEarly is the error of a node that ended before the cluster served. It begins with the first of its
 // exits, because later ones may only be due to the files that the first left behind.

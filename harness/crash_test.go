@@ -251,14 +251,15 @@ func TestCrashQuotesWithinBounds(t *testing.T) {
 func TestExitBeforeReady(t *testing.T) {
 	const cause = "flag provided but not defined: -bogus"
 	for name, c := range map[string]struct{ status, stderr, want string }{
-		"a few lines":       {"exit status 1", "reading n3.conf\nno such file\n", "exit status 1: reading n3.conf | no such file"},
-		"a usage":           {"exit status 2", cause + "\n" + strings.Repeat("usage\n", 50) + "last", "exit status 2: " + cause + strings.Repeat(" | usage", 4) + " | …" + strings.Repeat(" | usage", 3) + " | last"},
-		"a long usage":      {"exit status 2", cause + "\n" + strings.Repeat("usage\n", 50_000) + "last", "exit status 2: " + cause + strings.Repeat(" | usage", 4) + " | …" + strings.Repeat(" | usage", 3) + " | last"},
-		"long lines":        {"exit status 2", cause + "\n" + strings.Repeat(strings.Repeat("x", 3000)+"\n", 11), "exit status 2: " + cause + " | " + strings.Repeat("x", 1024-len(cause)-1) + " | … | " + strings.Repeat("x", 1024)},
-		"a panic":           {"exit status 2", strings.Repeat("up\n", 20) + "panic: boom\n", "exit status 2: panic: boom"},
-		"marks":             {"exit status 2", "--- n3 start 1, 2026 ---\n" + cause + "--- n3 exited with status 2 0.1 s after start, 2026 ---\n", "exit status 2: " + cause},
-		"nothing":           {"signal: killed", "", "signal: killed: its log is empty"},
-		"to the background": {"exit status 0", "", "exit status 0 (a node must run in the foreground): its log is empty"},
+		"a few lines":             {"exit status 1", "reading n3.conf\nno such file\n", "exit status 1: reading n3.conf | no such file"},
+		"a usage":                 {"exit status 2", cause + "\n" + strings.Repeat("usage\n", 50) + "last", "exit status 2: " + cause + strings.Repeat(" | usage", 4) + " | …" + strings.Repeat(" | usage", 3) + " | last"},
+		"a long usage":            {"exit status 2", cause + "\n" + strings.Repeat("usage\n", 50_000) + "last", "exit status 2: " + cause + strings.Repeat(" | usage", 4) + " | …" + strings.Repeat(" | usage", 3) + " | last"},
+		"long lines":              {"exit status 2", cause + "\n" + strings.Repeat(strings.Repeat("x", 3000)+"\n", 11), "exit status 2: " + cause + " | " + strings.Repeat("x", 1024-len(cause)-1) + " | … | " + strings.Repeat("x", 1024)},
+		"a panic":                 {"exit status 2", strings.Repeat("up\n", 20) + "panic: boom\n", "exit status 2: panic: boom"},
+		"marks":                   {"exit status 2", "--- n3 start 1, 2026 ---\n" + cause + "--- n3 exited with status 2 0.1 s after start, 2026 ---\n", "exit status 2: " + cause},
+		"nothing":                 {"signal: killed", "", "signal: killed: its log is empty"},
+		"status 0 after an error": {"exit status 0", "failed to join\n", "exit status 0: failed to join"},
+		"to the background":       {"exit status 0", "", "exit status 0 (a node must run in the foreground): its log is empty"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -97,6 +97,8 @@ func (s *starter) startError(starting context.Context, err error) error {
 	}
 	if problem := s.ports.stop(); problem != "" && errors.Is(err, errNotReady) {
 		err = fmt.Errorf("%s: %w", problem, err)
+	} else if errors.Is(err, errNotReady) && s.trial.isVirtual() {
+		err = fmt.Errorf("%w%s", err, closedPort(context.WithoutCancel(starting), s.members, s.trial.Target.Ports))
 	}
 	logs := filepath.Join(s.trial.Dir, history.LogsDir)
 	if clientLogs, _ := filepath.Glob(filepath.Join(logs, "client-*.log")); len(clientLogs) > 0 || !logsIn(s.trial.Dir).Empty() {

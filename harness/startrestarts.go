@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -50,13 +52,13 @@ func (s *startRestarts) allow(ctx context.Context) {
 	s.starting, s.exits = ctx, map[cluster.Node][]string{}
 }
 
-// limit returns how often a node that has exited with the status may be restarted. The caller holds s.mu.
-func (s *startRestarts) limit(trial *Trial, node cluster.Node, status string) int {
+// limit returns how often a node that has exited may be restarted. The caller holds s.mu.
+func (s *startRestarts) limit(trial *Trial, node cluster.Node, daemonized bool) int {
 	mayRun := func(node cluster.Node) bool { return len(s.exits[node]) < hopelessRestarts }
 	switch {
 	case trial.Target.StartRestarts != 0:
 		return trial.Target.StartRestarts
-	case exitedCleanly(status): // Each start might leave a daemon behind.
+	case daemonized: // Each start might leave a daemon behind.
 		return 0
 	case trial.Target.Services.Restarts[node] > 0: // The world has applied the service's own policy.
 		return 0
@@ -72,7 +74,7 @@ func (w *watch) restartEarly(node cluster.Node, status string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	ctx := s.starting
-	limit := s.limit(w.trial, node, status)
+	limit := s.limit(w.trial, node, w.seemsDaemonized(node, status))
 	if ctx == nil || ctx.Err() != nil || len(s.exits[node]) >= limit {
 		return false
 	}
@@ -164,4 +166,17 @@ func (s *startRestarts) report(result *checker.Result) {
 func (s *startRestarts) stop() {
 	for !s.settled() {
 	}
+}
+
+var reportsFailure = regexp.MustCompile(`(?i)\b(err|error|fatal|fail|failed|refused|cannot|could not|unable)\b`)
+
+// seemsDaemonized reports whether a node that has exited may have left a server in the background. Some servers exit
+// with status 0 after an error too.
+func (w *watch) seemsDaemonized(node cluster.Node, status string) bool {
+	const lastLines = 3
+	if !strings.HasSuffix(status, "status 0") {
+		return false
+	}
+	lines := w.logs.LastLines(node)
+	return !slices.ContainsFunc(lines[max(len(lines)-lastLines, 0):], reportsFailure.MatchString)
 }

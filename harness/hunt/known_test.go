@@ -55,7 +55,7 @@ func TestHuntGoesPastAKnownFinding(t *testing.T) {
 	const test = " go test -v -run TestKnown"
 	output := run("STORE_BUG=panic"+test, false, "node crashed")
 	known := "KNOWN=" + shellwords.Join(regexp.MustCompile(`(?m)^ +finding +(.*)$`).FindStringSubmatch(output)[1:])
-	run(known+" STORE_BUG=panic"+test, true, "shows a known finding", "1 known finding occurred", "(a reason)", "avoided restart in")
+	run(known+" STORE_BUG=panic"+test, true, "shows a known finding", "1 known finding occurred", "(a reason)", "avoided restart (")
 	run("rm -r testdata && "+known+test, true, "did not occur in")
 	run(known+" STORE_BUG=forget"+test, false, "lost commit")
 }

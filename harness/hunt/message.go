@@ -98,6 +98,9 @@ func (r Result) summarize() summary.Summary {
 	if r.Trials > 0 {
 		s.Add("tested", fmt.Sprintf("%s, with %s, in %.0f s", tested, summary.Faults(r.Faults), r.Elapsed.Seconds()))
 	}
+	if s.Verdict == summary.Fail {
+		s.AddFrequent("could not run", "trial", r.NotRun)
+	}
 	if s.Finding != "" {
 		s.Add("to go past it", `list it as known: claims: {known: {"FINDING": "reason"}}, or System.Known`)
 	}
@@ -170,7 +173,11 @@ func (r Result) notTested(verdict string) (clauses []string) {
 func (f Finding) show(s *summary.Summary) {
 	if f.shrunk != nil {
 		s.Show(f.shrunk.Run, f.shrunk.Violation)
-		s.Add("shrunk", fmt.Sprintf("from %v to %v; recurred %s", f.shrunk.From, f.shrunk.To, f.shrunk.Recurrence()))
+		if f.shrunk.From == f.shrunk.To {
+			s.Add("not shrunk", "no smaller run was found in time; rashomon shrink tries for longer")
+		} else {
+			s.Add("shrunk", fmt.Sprintf("from %v to %v; recurred %s", f.shrunk.From, f.shrunk.To, f.shrunk.Recurrence()))
+		}
 	} else if f.Violation.Anomaly == trials.TestFailed {
 		s.Sentence = f.Violation.Sentence
 	} else if run, _, _ := readRun(f.Dir); run != nil {

@@ -215,8 +215,8 @@ func (r Result) knownRows() []summary.Row {
 	if len(r.Avoided) == 0 {
 		return r.known
 	}
-	kinds := xslices.Map(frequency.Ranked(r.Avoided), func(kind string) string { return fmt.Sprintf("%s in %d", kind, r.Avoided[kind]) })
-	text := fmt.Sprintf("%s of %s, to get past the findings; the others may hide a second bug with the same symptom", plural.And(kinds), plural.Count(r.Trials, "trial"))
+	kinds := xslices.Map(frequency.Ranked(r.Avoided), func(kind string) string { return fmt.Sprintf("%s (%s)", kind, plural.Count(r.Avoided[kind], "trial")) })
+	text := plural.And(kinds) + "; in the other trials, a finding can hide a second bug with the same symptom"
 	return append(slices.Clip(r.known), summary.Row{Label: "avoided", Text: text})
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
@@ -88,7 +89,8 @@ func downtimesOf(run *history.Run) downtimes {
 		if on := e.Of().On; !acts || on == history.OnLinks || on == history.OnClocks {
 			continue
 		}
-		stops := e.Processes == "" && slices.Contains([]string{history.FamilyKill.Name, history.FamilyPause.Name, history.FamilyPowerLoss.Name}, e.Family)
+		whole := e.Processes == "" && e.Shape != marks.StalledGoroutine
+		stops := whole && slices.Contains([]string{history.FamilyKill.Name, history.FamilyPause.Name, history.FamilyPowerLoss.Name}, e.Family)
 		for _, node := range e.Nodes {
 			from, wasDown := since[node]
 			delete(since, node) // Any other action may have started the node at an unknown time.

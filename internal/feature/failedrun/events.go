@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
@@ -147,7 +148,7 @@ func selection(events []event, kept []int) inspect.Selection {
 func (c *Case) describe(e event, losses []string, trace inspect.Trace) cause.Event {
 	switch d := e.delay; {
 	case e.restart:
-		return cause.Event{Text: "kill and restart of all nodes after the load, at " + cause.Seconds(e.begins), Time: e.begins}
+		return cause.Event{Text: "kill and restart of all nodes after the load, at " + cause.Seconds(e.begins), Kind: identity.Restart, Time: e.begins}
 	case e.setting != nil:
 		return cause.Event{Text: e.setting.Text}
 	case d != nil && d.Site == "":
@@ -161,7 +162,7 @@ func (c *Case) describe(e event, losses []string, trace inspect.Trace) cause.Eve
 		return cause.Event{Text: text, Calls: []string{d.Caller}, Node: d.Node, Time: d.Time}
 	}
 	f := e.fault
-	described := cause.Event{Text: f.String(), Node: cmp.Or(f.Nodes...), Time: f.Begin}
+	described := cause.Event{Text: f.String(), Kind: identity.KindOf(f.Family), Node: cmp.Or(f.Nodes...), Time: f.Begin}
 	if f.Moment != nil && f.Moment.Writer != "" {
 		if point, err := sites.ParsePoint(f.Moment.Site); err == nil {
 			described.Node, described.Calls = f.Moment.Writer, []string{inspect.DescribeCall("?", path.Base(point.File), point.Line)}

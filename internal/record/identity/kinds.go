@@ -62,7 +62,7 @@ func (k Kind) OnlyDelays() bool {
 // Essential returns the kinds that should name a finding, in order. It leaves out a restart that another kind implies,
 // and delays beside other events, because the next run with the same bug will be delayed in another way.
 func Essential(kinds []Kind) []Kind {
-	implied := slices.ContainsFunc(kinds, func(k Kind) bool { return history.Event{Family: string(k)}.Of().Ends })
+	implied := slices.ContainsFunc(kinds, func(k Kind) bool { return len(KindsOf(history.Event{Family: string(k)}.Of())) > 1 })
 	essential := xslices.Filter(kinds, func(k Kind) bool { return !k.OnlyDelays() && (k != Restart || !implied) })
 	if len(essential) == 0 {
 		essential = slices.Clone(kinds)

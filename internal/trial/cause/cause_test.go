@@ -131,8 +131,13 @@ func TestIdentityHasTheNeededKinds(t *testing.T) {
 	if got := Identity(run, lostWrite); got != "lost commit after pause and powerloss" {
 		t.Errorf("without replays: %s", got)
 	}
-	for want, faults := range map[string][]int{"lost commit after powerloss": {100, 500}, "lost commit without faults": nil} {
-		err := Cause{Anomaly: lostWrite.Anomaly, Time: lostWrite.At(), Faults: faults}.Save(run.Dir)
+	for want, c := range map[string]Cause{
+		"lost commit after powerloss": {Faults: []int{100, 500}},
+		"lost commit after pause":     {Faults: []int{500, 700}, Events: []Event{{Kind: "pause"}}},
+		"lost commit without faults":  {},
+	} {
+		c.Anomaly, c.Time = lostWrite.Anomaly, lostWrite.At()
+		err := c.Save(run.Dir)
 		if got := Identity(run, lostWrite); got != want {
 			t.Errorf("got %q (%v), want %q", got, err, want)
 		}

@@ -16,16 +16,21 @@ func Identity(run *history.Run, v anomaly.Violation) string {
 	if text := cmp.Or(v.Known, v.Identity); text != "" || !run.IsTrial() {
 		return text
 	}
-	needed := *run
-	if c, ok := Read(run.Dir).Find(v); ok {
-		needed.Events = xslices.Filter(run.Events, func(e history.Event) bool {
-			return e.Type == history.Restart && c.Restart || e.Type == history.Inject && slices.Contains(c.Faults, e.Fault)
-		})
-		if len(needed.Events) > 0 { // Replays cannot show whether the old disks matter too.
-			needed.Manifest.Age = 0
-		}
+	return identity.ID{Anomaly: string(v.Anomaly), Needs: identity.Essential(neededKinds(run, v))}.String()
+}
+
+// neededKinds prefers the events that replays have singled out. Those that they merely did not rule out differ from
+// run to run, and would give one bug many identities.
+func neededKinds(run *history.Run, v anomaly.Violation) []identity.Kind {
+	c, replayed := Read(run.Dir).Find(v)
+	if kinds := xslices.FilterMap(c.Events, func(e Event) (identity.Kind, bool) { return e.Kind, e.Kind != "" }); len(kinds) > 0 {
+		return kinds
 	}
-	return identity.ID{Anomaly: string(v.Anomaly), Needs: identity.Essential(identity.Before(&needed, v.At()))}.String()
+	left := *run
+	left.Events = xslices.Filter(run.Events, func(e history.Event) bool {
+		return !replayed || e.Type == history.Restart && c.Restart || e.Type == history.Inject && slices.Contains(c.Faults, e.Fault)
+	})
+	return identity.Before(&left, v.At())
 }
 
 // MayBeOneFinding reports whether nothing shows that two violations, perhaps of different runs, belong to different

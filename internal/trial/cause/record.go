@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/record/identity"
 )
 
 // File is the name of the Record in a run directory.
@@ -36,7 +37,8 @@ type Cause struct {
 
 // An Event is a fault, the delays at one line of code, or a setting.
 type Event struct {
-	Text string `json:"text"`
+	Text string        `json:"text"`
+	Kind identity.Kind `json:"kind,omitempty"` // of a fault or a restart
 	// Needed means that replays without the event passed too often for chance.
 	Needed bool `json:"needed"`
 	// Calls are the places in the code that the event has affected, such as "main.save (state.go:31)".

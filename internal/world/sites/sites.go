@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // Fault is what a world must support for its clusters to be a [Breaker].
@@ -24,7 +25,7 @@ const MaxBreakpoints = 16
 const FailedCall = "call"
 
 // StalledGoroutine is the shape of a pause that stalls only the goroutine at a site.
-const StalledGoroutine = "goroutine"
+const StalledGoroutine = marks.StalledGoroutine
 
 // ErrUnsupported is the error of a cluster that cannot stop its nodes at sites.
 var ErrUnsupported = errors.New("a site trigger needs nodes that are a Go package in simulation")
