@@ -306,7 +306,7 @@ func (f *file) validateSteps() error {
 		steps[name].key = name
 		f.steps = append(f.steps, steps[name])
 		f.notes = append(f.notes, steps[name].ignored(example)...)
-		steps[name].redirects = strings.HasPrefix(name, "client: ") || strings.HasPrefix(name, "prepare") // other steps concern one node
+		steps[name].redirects = steps[name].followsByDefault(name, f.LeaderOnly)
 		if err := steps[name].complete(example); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}

@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptrace"
+	"regexp"
 	"strings"
 	"sync/atomic"
 
@@ -106,4 +107,15 @@ func (r *reply) readBody(response *http.Response) error {
 	}
 	r.Reply = withIntegers(r.Reply)
 	return nil
+}
+
+var redirectStatus = regexp.MustCompile(`\b30[78]\b`)
+
+// followsByDefault reports whether the step with this name follows redirects unless the file says otherwise. An HTTP
+// step does not if its answer or the harness deals with them.
+func (s *step) followsByDefault(name string, leaderOnly bool) bool {
+	if !strings.HasPrefix(name, "client: ") && !strings.HasPrefix(name, "prepare") { // it concerns one node
+		return false
+	}
+	return len(s.Redis) > 0 || !leaderOnly && name != "client: follow" && !redirectStatus.MatchString(s.Answer.source)
 }

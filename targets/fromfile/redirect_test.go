@@ -203,7 +203,7 @@ func TestHTTPRedirects(t *testing.T) {
 		}),
 		"127.0.0.1:1",
 	}}
-	client := nodes.client(`{dequeue: {http: "POST /?{{.Key}}", body: take, headers: {Token: secret}, redirects: true}, read: {http: "GET /?{{.Key}}"}}`)
+	client := nodes.client(`{dequeue: {http: "POST /?{{.Key}}", body: take, headers: {Token: secret}}, read: {http: "GET /?{{.Key}}", redirects: false}}`)
 	for key, want := range map[string]string{
 		"307,http://10.0.0.2:7000/there?x=1": "ok [2]", "308,http://n2:7000/there?x=1": "ok [2]", "307,/here": "ok [1]",
 		"307,LOOP": "fail", "307,http://elsewhere.invalid/": "fail", "307,https://n2:7000/": "fail", "307,http://n3:7000/": "fail",

@@ -38,7 +38,7 @@ type step struct {
 	Address    text            `json:"address,omitempty" jsonschema:"address to connect to, such as {{.Ports.admin}} (default: the node's main port); for Redis, it may include credentials: user:secret@{{.Address}}"`
 	Answer     text            `json:"answer,omitempty" jsonschema:"template that turns the reply into ok, no, fail or unknown, followed by any values; if the result is empty, the protocol's default applies"`
 
-	Redirects *bool `json:"redirects,omitempty" jsonschema:"whether to follow redirects to other nodes: HTTP 307 and 308 (default: false), or Redis MOVED and ASK (default: true under client and prepare)"`
+	Redirects *bool `json:"redirects,omitempty" jsonschema:"whether to follow redirects to other nodes: HTTP 307 and 308, or Redis MOVED and ASK (default: true under client and prepare, except for HTTP with leader-only or an answer that tests for a redirect)"`
 
 	key        string      // where it is in the file, such as "client: read"
 	line       requestLine // HTTP
@@ -185,7 +185,7 @@ func (s *step) complete(example question) error {
 	if !s.Answer.isEmpty() {
 		s.Answer.template.Funcs(comparisons).Option("missingkey=default") // of a reply, anything may be missing
 	}
-	if s.redirects = s.redirects && len(s.Redis) > 0; s.Redirects != nil {
+	if s.Redirects != nil {
 		s.redirects = *s.Redirects
 	}
 	s.seesErrors = s.answerUses(errorField)
