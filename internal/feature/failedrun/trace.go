@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/stacks"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
+	"github.com/rashomon-io/rashomon/internal/world/inspect/keylife"
 )
 
 const (
@@ -27,9 +28,10 @@ const (
 )
 
 // trace replays a simulated case, and adds to its directory the messages and disk operations around the witness and in
-// further spans, the callers of lost writes, and the stacks of nodes that seem to hang.
+// further spans, the life of the first violation's key, the callers of lost writes, and the stacks of nodes that seem to hang.
 func (r *replayers) trace(c *Case, further ...history.Interval) (trace inspect.Trace, _ error) {
-	outcome, err := r.replayExactly(c, inspect.Plan{Spans: append(c.witnessSpans(), further...), StacksAt: c.stacksTime()})
+	follow := keylife.NewQuery(c.Run, c.foremost, c.timeOf(c.foremost))
+	outcome, err := r.replayExactly(c, inspect.Plan{Spans: append(c.witnessSpans(), further...), Follow: follow, StacksAt: c.stacksTime()})
 	if err != nil {
 		return trace, err
 	}
@@ -46,6 +48,10 @@ func (r *replayers) trace(c *Case, further ...history.Interval) (trace inspect.T
 		if event.Activity != nil && len(event.Activity.Lost) > 0 {
 			trace.Lost[event.Fault] = event.Activity.Lost
 		}
+	}
+	if trace.Life != nil {
+		trace.Life.Witness = keylife.Operations(c.foremost)
+		trace.Life.Elements = c.foremost.Elements
 	}
 	saved := trace
 	saved.Injected = inspect.Injected{}

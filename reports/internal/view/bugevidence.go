@@ -39,6 +39,10 @@ func (b *markdown) evidence(e *evidence) {
 	if e == nil {
 		return
 	}
+	if e.Life != nil {
+		b.printf("\n### Messages and files\n\n")
+		b.block("text", e.Life.Title+"\n\n"+e.Life.text())
+	}
 	if len(e.Lost) > 0 {
 		b.printf("\n### Lost in power losses\n\n")
 		b.block("text", aligned(xslices.Map(e.Lost[:min(len(e.Lost), bugLost)], func(r lostRow) []string { return []string{r.Time, r.Text} })))

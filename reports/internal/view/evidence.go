@@ -33,6 +33,7 @@ const (
 
 // evidence is what a page shows of the nodes around a violation.
 type evidence struct {
+	Life     *life
 	Notes    []string
 	Log      []mergedRow
 	Lost     []lostRow
@@ -110,6 +111,7 @@ func newEvidence(e Cleaned) (*evidence, focus) {
 		}
 		return distance(at, moments)
 	}
+	all.Life = newLife(f.trace.Life, run)
 	all.Log, all.Diagram = f.mergedLog(), f.diagram()
 	all.Lost, all.MoreLost = lostWrites(run.Events, f.trace, end)
 	if len(all.Lost)+len(all.Stacks) == 0 && all.Diagram == nil && !slices.ContainsFunc(all.Log, func(r mergedRow) bool { return r.Kind == logRow }) && !run.Manifest.Virtual {

@@ -42,6 +42,9 @@ func WriteDetails(w io.Writer, entry Cleaned, writeTable func(w io.Writer, heade
 		writeTable(w, ErrorHeader, rows)
 	}
 	WriteViolations(w, entry, TextViolations)
+	if len(entry.Result.Violations) > 0 {
+		writeLife(w, entry.Unclean.Run)
+	}
 	fmt.Fprintln(w)
 	if command := entry.Run.Manifest.Command; command != "" {
 		fmt.Fprintf(w, "reproduce      %s\n", command)

@@ -33,7 +33,12 @@ func (n *inode) sync(from, to int64, dataOnly bool) (err error) {
 	}
 	running := file.BeginSync(from, to, dataOnly)
 	file.Close()
-	return n.disk.await(running)
+	began := time.Now()
+	if err := n.disk.await(running); err != nil {
+		return err
+	}
+	n.followed().Synced(from, to, began)
+	return nil
 }
 
 // traceSyncEnd records the result of a sync.
@@ -47,7 +52,14 @@ func (d *Disk) syncAll() error {
 	if err := d.absorbAll(); err != nil {
 		return err
 	}
-	return d.await(d.faults.BeginSyncAll())
+	began := time.Now()
+	if err := d.await(d.faults.BeginSyncAll()); err != nil || !d.config.Trace.Session.Follows() {
+		return err
+	}
+	for _, n := range d.data.leaves() {
+		n.followed().Synced(0, maxLength, began)
+	}
+	return nil
 }
 
 // await sleeps for the duration of a sync, and finishes it.
