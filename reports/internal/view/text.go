@@ -42,7 +42,7 @@ func WriteDetails(w io.Writer, entry Cleaned, writeTable func(w io.Writer, heade
 		writeTable(w, ErrorHeader, rows)
 	}
 	WriteViolations(w, entry, TextViolations)
-	if len(entry.Result.Violations) > 0 {
+	if len(entry.Unclean.Result.Violations) > 0 {
 		writeLife(w, entry.Unclean.Run)
 	}
 	fmt.Fprintln(w)

@@ -15,7 +15,7 @@ var compressionMarks = []string{"\x1f\x8b\x08", "\x28\xb5\x2f\xfd", "\x04\x22\x4
 // opacity says why a record may have values that cannot be recognized, or returns "".
 func (r *record) opacity() string {
 	// Shorter records without keys are usually votes, heartbeats and headers.
-	const longBinary, longWord = 512, 128
+	const manyHighBytes, longWord = 128, 128
 	text := r.text
 	switch {
 	case bytes.HasPrefix(text, []byte("\x17\x03\x03")):
@@ -25,7 +25,7 @@ func (r *record) opacity() string {
 		return "compressed"
 	case r.readable || len(r.keys) > 0 && !r.keys[0].implied():
 		return ""
-	case r.binary && (len(text)-bytes.Count(text, []byte{0}) >= longBinary || looksRandom(text)):
+	case r.binary && (xslices.Count(text, func(c byte) bool { return c > '~' }) >= max(manyHighBytes, len(text)/8) || looksRandom(text)):
 		return "in an unknown format"
 	}
 	for at := 0; at < len(text); at++ {

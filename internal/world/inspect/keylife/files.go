@@ -78,7 +78,11 @@ func (s *story) changeFile(n *node, e *Event) {
 		}
 	case Sync:
 		for _, c := range f.copies {
-			if c.step != nil && c.step.syncedAt == 0 && c.step.time <= e.Began && e.Offset < c.to && c.to-e.Offset <= e.Size {
+			switch {
+			case c.step == nil || c.step.syncedAt > 0 || c.to <= e.Offset || c.to-e.Offset > e.Size:
+			case c.step.time > e.Began:
+				c.step.missedSync = e.Time
+			default:
 				c.step.syncedAt = e.Time
 			}
 		}
@@ -114,23 +118,36 @@ func (s *story) write(n *node, f *file, e *Event) {
 		previous, hasPrevious := n.lastStored[m.Key]
 		followsOurs := hasPrevious && s.query.follows(previous) && !s.writes.collects
 		at.minor = !s.concerns(m, e)
-		at.hidden = at.minor && !(followsOurs && (m.final || m.Value == noValue))
+		at.hidden = at.minor && !(followsOurs && (m.final && !s.writes.refused[m.Item] || m.Value == noValue))
 		if f.removed {
 			at.remark("the file has been deleted or replaced")
 			at.notable = !at.minor
 		}
-		for _, drop := range n.drops[m.Item] {
-			drop.hidden = drop.hidden || e.Time-drop.time <= rewriteTime
+		s.hideRewrites(n, m.Item, e.Time)
+		if m.Value == noValue && s.deleted(e.Time) {
+			n.lastStored[m.Key] = m.Item
 		}
 		s.show(n, m.Item)
 		if !m.final || s.writes.refused[m.Item] {
 			continue
 		}
-		if (followsOurs || s.query.follows(m.Item)) && s.writes.older(m.Item, previous) {
+		returns := previous.Value == noValue && at.outdated && e.matches[len(e.matches)-1] == m
+		if (followsOurs || s.query.follows(m.Item)) && (returns || s.writes.older(m.Item, previous)) {
 			s.regress(n, at, previous)
 			n.era++
 		}
 		n.lastStored[m.Key] = m.Item
+	}
+}
+
+// hideRewrites hides the drops that a node has just made up for, by storing the same value or a later one.
+func (s *story) hideRewrites(n *node, stored Item, at time.Duration) {
+	for item, steps := range n.drops {
+		if (item == stored || s.writes.replaces(stored, item)) && at-steps[0].time <= rewriteTime {
+			for _, drop := range steps {
+				drop.hidden = true
+			}
+		}
 	}
 }
 
@@ -188,14 +205,14 @@ func (s *story) describeRest(n *node, at *step, item Item) {
 		at.match = newest
 	}
 	switch {
-	case newest != nil && s.writes.older(item, newest.Item) || s.writes.refused[item]:
+	case newest != nil && (s.writes.replaces(newest.Item, item) || newest.Value == noValue && s.deleted(at.time)) || s.writes.refused[item]:
 		at.minor = true
 	case unreadable != "":
 		at.remark(unreadable + " is opaque, and may have it")
 	default:
 		at.remark("no other copy found on its disk")
 		at.notable = true
-		if at.verb == lost {
+		if at.verb == lost || item.Value == noValue {
 			n.era++
 		}
 	}

@@ -47,7 +47,7 @@ func foldRepeats(steps []*step) (kept []*step) {
 	}
 	kinds, variants := make([]kind, len(steps)), map[kind]map[string]bool{}
 	for i, s := range steps {
-		k := kind{description: fmt.Sprint(s.path(), s.nodes, s.items, s.peer, s.receivers(), s.era, s.unsynced, s.notable, s.pinned), call: s.call}
+		k := kind{description: fmt.Sprint(s.path(), s.nodes, s.items, s.peer, s.receivers(), s.era, s.outdated, s.unsynced, s.notable, s.pinned), call: s.call}
 		if variants[k] == nil {
 			variants[k] = map[string]bool{}
 		}
@@ -145,7 +145,7 @@ func choose(steps []*step) (kept []*step, omitted int) {
 	ranked := xslices.Filter(steps, func(s *step) bool { return len(s.items) > 0 })
 	ranks := map[*step]int{}
 	for _, s := range ranked {
-		path := fmt.Sprint(s.path(), s.items, s.minor)
+		path := fmt.Sprint(s.path(), s.items, s.minor, s.outdated)
 		newPath := count("path", path) == 1
 		newNode := count("node", path, s.nodes, s.receivers()) == 1
 		newBytes := count("bytes", path, s.match.surroundings()) == 1 && count("variants", path) <= maxVariants
@@ -189,6 +189,7 @@ func foldRestarts(steps []*step) (kept []*step) {
 			first.lastTime = s.time
 		}
 		first.nodes = xslices.Distinct(append(first.nodes, s.nodes...))
+		slices.Sort(first.nodes)
 	}
 	return kept
 }

@@ -189,6 +189,12 @@ func (w *writes) exists(item Item, at time.Duration) bool {
 	return known && span.From <= at
 }
 
+// replaces reports whether a is a value of the same key as b, whose write began later.
+func (w *writes) replaces(a, b Item) bool {
+	span, known := w.times[b]
+	return known && a.Key == b.Key && !w.collects && !w.refused[a] && span.From < w.times[a].From
+}
+
 // older reports whether the write of a had ended before b replaced it.
 func (w *writes) older(a, b Item) bool {
 	span, known := w.times[a]

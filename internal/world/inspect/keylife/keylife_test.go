@@ -85,9 +85,11 @@ func (s *scene) expect(t *testing.T, patterns ...string) {
 func TestEncodings(t *testing.T) {
 	b64 := func(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
 	formats := map[string]func(key string, value int64) string{
-		"json":         func(_ string, v int64) string { return entry(v) },
-		"value first":  func(k string, v int64) string { return fmt.Sprintf(`{"value":%d,"key":%q}`, v, k) },
-		"http":         func(k string, v int64) string { return fmt.Sprintf("PUT /%s HTTP/1.1\r\nContent-Length: 3\r\n\r\n%d", k, v) },
+		"json":        func(_ string, v int64) string { return entry(v) },
+		"value first": func(k string, v int64) string { return fmt.Sprintf(`{"value":%d,"key":%q}`, v, k) },
+		"http": func(k string, v int64) string {
+			return fmt.Sprintf("PUT /%s HTTP/1.1\r\nContent-Length: 3\r\n\r\n%d", k, v)
+		},
 		"redis":        func(k string, v int64) string { return fmt.Sprintf("$4\r\n%s\r\n$3\r\n%d\r\n", k, v) },
 		"cas":          func(k string, v int64) string { return fmt.Sprintf("%s old=%d new=%d", k, v-2, v) },
 		"adjacent":     func(k string, v int64) string { return fmt.Sprint("\x04\x03", k, v) },
@@ -97,10 +99,16 @@ func TestEncodings(t *testing.T) {
 		"hex":          func(_ string, v int64) string { return fmt.Sprintf("%x", entry(v)) },
 		"hex parts":    func(k string, v int64) string { return fmt.Sprintf("%x %x", k, fmt.Sprint(v)) },
 		"big 64":       func(k string, v int64) string { return string(binary.BigEndian.AppendUint64([]byte(k), uint64(v))) },
-		"little 32":    func(k string, v int64) string { return string(binary.LittleEndian.AppendUint32([]byte("\x04"+k), uint32(v))) },
-		"zigzag":       func(k string, v int64) string { return string(binary.AppendVarint([]byte(k), v)) },
-		"protobuf":     func(k string, v int64) string { return string(binary.AppendUvarint([]byte("\x0a\x04"+k+"\x10"), uint64(v))) },
-		"msgpack":      func(k string, v int64) string { return string(binary.BigEndian.AppendUint16([]byte("\xa4"+k+"\xa1V\xcd"), uint16(v))) },
+		"little 32": func(k string, v int64) string {
+			return string(binary.LittleEndian.AppendUint32([]byte("\x04"+k), uint32(v)))
+		},
+		"zigzag": func(k string, v int64) string { return string(binary.AppendVarint([]byte(k), v)) },
+		"protobuf": func(k string, v int64) string {
+			return string(binary.AppendUvarint([]byte("\x0a\x04"+k+"\x10"), uint64(v)))
+		},
+		"msgpack": func(k string, v int64) string {
+			return string(binary.BigEndian.AppendUint16([]byte("\xa4"+k+"\xa1V\xcd"), uint16(v)))
+		},
 		"gob": func(k string, v int64) string {
 			var b strings.Builder
 			if err := gob.NewEncoder(&b).Encode(Item{k, v}); err != nil {

@@ -1,6 +1,7 @@
 package keylife
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -39,8 +40,8 @@ func (s *story) send(n *node, e *Event) {
 			continue
 		}
 		newest := n.newestShown[m.Key]
-		if m.final && s.writes.older(m.Item, newest) && e.Time > s.writes.times[newest].To && !n.regressed[m.Item] {
-			n.regressed[m.Item] = true
+		if m.final && s.writes.older(m.Item, newest) && e.Time > s.writes.times[newest].To && cmp.Or(n.regressed[m.Item], e.Time) == e.Time {
+			n.regressed[m.Item] = e.Time
 			s.regress(n, at, newest)
 		}
 		s.show(n, m.Item)

@@ -96,7 +96,7 @@ func (q *Query) addCalls(witness []history.Operation) []Item {
 		a := accessOf(&o)
 		call := Call{Node: o.Server(), Span: history.Interval{From: o.Invoke, To: min(o.Complete, q.Until)}}
 		call.Writes = slices.ContainsFunc(a.written, func(item Item) bool { return item.Value != noValue })
-		call.Deletes = len(a.written) > 0 && !call.Writes
+		call.Deletes = len(a.written) > 0 && !call.Writes || o.Kind == history.Remove
 		q.Calls = append(q.Calls, call)
 		named = append(named, a.written...)
 		if o.Kind != history.CompareAndSet {

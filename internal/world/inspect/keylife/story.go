@@ -21,14 +21,16 @@ type step struct {
 	peer       string        // the sender of one that was received
 	syncedAt   time.Duration // of a value that was stored; 0 if it never was
 	unsynced   bool
+	missedSync time.Duration // the end of a sync that had begun too early for it
 
 	// era counts how often the node had lost a value or gone back to an older one. Steps of different eras are not folded.
-	era     int
-	call    *Call // the read or delete of the witness that the step may belong to
-	notable bool
-	pinned  bool // it leads to a notable step
-	minor   bool
-	hidden  bool
+	era      int
+	call     *Call // the read or delete of the witness that the step may belong to
+	outdated bool  // an operation of the witness has replaced or deleted its value
+	notable  bool
+	pinned   bool // it leads to a notable step
+	minor    bool
+	hidden   bool
 
 	repeats  int
 	lastTime time.Duration
@@ -59,8 +61,8 @@ type node struct {
 	sources map[Item]*step
 	// drops has the steps in which each value last left the disk, in this life.
 	drops map[Item][]*step
-	// regressed has the values that the node has sent after newer ones.
-	regressed map[Item]bool
+	// regressed has when the node first sent each value after a newer one.
+	regressed map[Item]time.Duration
 }
 
 func newStory(q Query, w *writes) *story {
@@ -71,7 +73,7 @@ func (s *story) node(name string) *node {
 	if s.nodes[name] == nil {
 		s.nodes[name] = &node{
 			name: name, byObject: map[any]*file{}, lastStored: map[string]Item{}, newestShown: map[string]Item{},
-			sources: map[Item]*step{}, drops: map[Item][]*step{}, regressed: map[Item]bool{},
+			sources: map[Item]*step{}, drops: map[Item][]*step{}, regressed: map[Item]time.Duration{},
 		}
 	}
 	return s.nodes[name]
@@ -83,9 +85,18 @@ func (s *story) add(e *Event, verb Verb, m *match) *step {
 	added.era = s.node(e.Node).era
 	if m != nil {
 		added.match, added.items = m, []Item{m.Item}
+		added.outdated = s.outdated(m.Item, e.Time)
 	}
 	s.steps = append(s.steps, added)
 	return added
+}
+
+// outdated reports whether an operation of the witness had replaced or deleted an item at a time.
+func (s *story) outdated(item Item, at time.Duration) bool {
+	written, known := s.writes.times[item]
+	return known && slices.ContainsFunc(s.query.Calls, func(call Call) bool {
+		return (call.Deletes || call.Writes && !s.writes.collects) && written.To < call.Span.From && call.Span.To < at
+	})
 }
 
 func newStep(e *Event, verb Verb) *step {
@@ -132,7 +143,11 @@ func (s *story) show(n *node, item Item) {
 // regress marks a step in which a node uses an older value after a newer one, and the step in which it got the older one.
 func (s *story) regress(n *node, at *step, newer Item) {
 	at.notable, at.hidden = true, false
-	at.remark("older than " + newer.String() + ", which " + n.name + " had before")
+	if newer.Value == noValue {
+		at.remark("after its delete")
+	} else {
+		at.remark("older than " + newer.String() + ", which it had before")
+	}
 	if source := n.sources[at.match.Item]; source != nil && source.time >= s.writes.times[newer].From {
 		source.pinned, source.hidden = true, false
 	}

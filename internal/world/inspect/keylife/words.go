@@ -23,6 +23,8 @@ func (s *step) row(mask func(string) string) Row {
 	}
 	if s.syncedAt > 0 {
 		parts = append(parts, "synced at "+seconds(s.syncedAt))
+	} else if s.unsynced && s.missedSync > 0 {
+		parts = append(parts, "not synced: the sync that ended at "+seconds(s.missedSync)+" had begun before")
 	} else if s.unsynced {
 		parts = append(parts, "not synced")
 	}
