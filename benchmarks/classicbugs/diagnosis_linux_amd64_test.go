@@ -51,6 +51,11 @@ func testLostWrites(t *testing.T, binary string) {
 		t.Fatal(output)
 	}
 	expectInReport(t, run, `n1 log: [\d,]+ bytes written by main.\(\*logStore\).append \(log.go:\d+\), never synced, lost`, `clients → n1: HTTP POST /add/set`)
+	expectInReport(t, run, `n1 stored [\d, ]+ log; not synced.* append \(log.go:\d+\) < update \(log.go:\d+\) < execute`)
+	text, err := os.ReadFile(filepath.Join(run, "report.txt"))
+	if err != nil || !regexp.MustCompile(`n1 +lost +[\d, ]+ from log, by power loss`).Match(text) {
+		t.Errorf("report.txt does not say where the element was lost: %v\n%s", err, text)
+	}
 
 	debug := exec.CommandContext(t.Context(), binary, "debug", run, "--at=100ms") //nolint:gosec // The test has built it.
 	debug.Stdin = strings.NewReader("break main.(*logStore).append\ncontinue\nnext\nprint s.written > 0\nclearall\ncontinue\nquit\n")

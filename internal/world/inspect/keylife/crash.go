@@ -39,7 +39,7 @@ func (t *Tape) beforeCrash() (steps []*step) {
 			kind += fmt.Sprint(e.Message.Size / sizeClass)
 		}
 		alike[kind]++
-		if alike[kind] > maxAlike {
+		if alike[kind] > maxAlike || alike[kind] > 1 && s.verb == stored {
 			continue
 		}
 		rows[s.verb]++

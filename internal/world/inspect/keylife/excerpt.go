@@ -17,6 +17,7 @@ const (
 
 var (
 	usualHeaders = regexp.MustCompile(`^HTTP/1\.[01] [^\r]*| HTTP/1\.[01]|\r\n(?i:Host|User-Agent|Content-Length|Content-Type|Accept|Accept-Encoding|Date|Connection|Transfer-Encoding|X-Content-Type-Options): [^\r]*`)
+	indentation  = regexp.MustCompile(`\n(?:  +|\t\t+)`)
 	redisLogin   = regexp.MustCompile(`(?i)\r\nAUTH2?\r\n(?:\$\d+\r\n[^\r]*(?:\r\n)?){1,2}`)
 )
 
@@ -94,10 +95,11 @@ func hideSecrets(text []byte, mask func(string) string) []byte {
 	return text
 }
 
-// printable escapes binary bytes, and leaves out the headers that every HTTP message has.
+// printable escapes binary bytes, and leaves out indentation and the headers that every HTTP message has.
 func printable(text []byte) []rune {
 	const manyZeros = 4
 	text = bytes.ReplaceAll(usualHeaders.ReplaceAll(text, nil), []byte("\r\n"), []byte(" "))
+	text = indentation.ReplaceAll(text, []byte(" "))
 	var b strings.Builder
 	for len(text) > 0 {
 		r, size := utf8.DecodeRune(text)

@@ -89,7 +89,7 @@ func (s *story) changeFile(n *node, e *Event) {
 	case Read:
 		for _, m := range e.matches {
 			at := s.add(e, readBack, m)
-			at.hidden = !s.concerns(m, e) && !m.final
+			at.hidden = !s.concerns(m, e) && m.Value != noValue && (!m.final || s.writes.refused[m.Item])
 			at.minor = !s.concerns(m, e)
 			n.sources[m.Item] = at
 		}
@@ -118,7 +118,7 @@ func (s *story) write(n *node, f *file, e *Event) {
 		previous, hasPrevious := n.lastStored[m.Key]
 		followsOurs := hasPrevious && s.query.follows(previous) && !s.writes.collects
 		at.minor = !s.concerns(m, e)
-		at.hidden = at.minor && !(followsOurs && (m.final && !s.writes.refused[m.Item] || m.Value == noValue))
+		at.hidden = at.minor && m.Value != noValue && !(followsOurs && m.final && !s.writes.refused[m.Item])
 		if f.removed {
 			at.remark("the file has been deleted or replaced")
 			at.notable = !at.minor
@@ -195,7 +195,10 @@ func (s *story) describeRest(n *node, at *step, item Item) {
 			if slices.Contains(c.record.doubtful, item) && c.Value == noValue {
 				unreadable = f.name
 			}
-			if c.Key == item.Key && !s.writes.collects && !f.removed && (newest == nil || s.writes.times[c.Item].From >= s.writes.times[newest.Item].From) {
+			if c.Key != item.Key || s.writes.collects || f.removed || s.writes.refused[c.Item] {
+				continue
+			}
+			if newest == nil || s.writes.times[c.Item].From >= s.writes.times[newest.Item].From {
 				newest, holder = c.match, f.name
 			}
 		}

@@ -3,6 +3,7 @@ package keylife
 import (
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +14,9 @@ import (
 
 // maxFrames limits the frames of a row.
 const maxFrames = 4
+
+// typeArguments matches those in the name of a generic function, which may have been cut off.
+var typeArguments = regexp.MustCompile(`\[(?:.*\]|.*)`)
 
 func seconds(at time.Duration) string { return fmt.Sprintf("%.4f s", at.Seconds()) }
 
@@ -94,7 +98,7 @@ func frames(stack []Frame) []string {
 		stack = own
 	}
 	return xslices.Map(stack[:min(len(stack), maxFrames)], func(f Frame) string {
-		name := path.Base(f.Function)
+		name := path.Base(typeArguments.ReplaceAllString(f.Function, ""))
 		if _, method, found := strings.Cut(name, ")."); found {
 			name = method
 		}
