@@ -21,7 +21,9 @@ func (r *Result) addPromises(totals promises.Tally) {
 		}
 		switch {
 		case strings.HasPrefix(total.Name, claims.KnownPrefix):
-			r.known = append(r.known, summary.KnownRow(total.Promise, plural.Count(total.Trials, "trial")))
+			if total.Status == checker.Broken || len(r.Unexpected) == 0 { // A failed hunt may have stopped too soon to see it.
+				r.known = append(r.known, summary.KnownRow(total.Promise, plural.Count(total.Trials, "trial")))
+			}
 		case total.Name == claims.TrueAnswers:
 			r.client = fmt.Sprintf("with seed %d, %s", total.Seed, total.Detail)
 		case total.Status == checker.Broken && !total.Required:

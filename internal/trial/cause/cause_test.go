@@ -133,7 +133,7 @@ func TestIdentityHasTheNeededKinds(t *testing.T) {
 	}
 	for want, c := range map[string]Cause{
 		"lost commit after powerloss": {Faults: []int{100, 500}},
-		"lost commit after pause":     {Faults: []int{500, 700}, Events: []Event{{Kind: "pause"}}},
+		"lost commit after pause":     {Faults: []int{500, 700}, Events: []Event{{Kind: "pause"}, {Kind: "powerloss"}}},
 		"lost commit without faults":  {},
 	} {
 		c.Anomaly, c.Time = lostWrite.Anomaly, lostWrite.At()

@@ -19,11 +19,18 @@ func Identity(run *history.Run, v anomaly.Violation) string {
 	return identity.ID{Anomaly: string(v.Anomaly), Needs: identity.Essential(neededKinds(run, v))}.String()
 }
 
-// neededKinds prefers the events that replays have singled out. Those that they merely did not rule out differ from
+// neededKinds prefers the events that replays have shown to be needed, or else the likeliest one. The others differ from
 // run to run, and would give one bug many identities.
 func neededKinds(run *history.Run, v anomaly.Violation) []identity.Kind {
 	c, replayed := Read(run.Dir).Find(v)
-	if kinds := xslices.FilterMap(c.Events, func(e Event) (identity.Kind, bool) { return e.Kind, e.Kind != "" }); len(kinds) > 0 {
+	var kinds []identity.Kind
+	for _, e := range c.Events {
+		first := !slices.ContainsFunc(kinds, func(k identity.Kind) bool { return !k.OnlyDelays() })
+		if e.Kind != "" && (e.Needed || first) {
+			kinds = append(kinds, e.Kind)
+		}
+	}
+	if len(kinds) > 0 {
 		return kinds
 	}
 	left := *run
