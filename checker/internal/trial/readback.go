@@ -56,6 +56,9 @@ func FinalNote(run *history.Run, v anomaly.Violation) (note string) {
 		case v.At() < max(final, e.Time) || v.Anomaly == anomaly.NoRecovery:
 		case e.Type == history.Restart && e.Reason == "" && v.Anomaly != anomaly.LogPattern && v.Anomaly != anomaly.AssertionFailed:
 			note += fmt.Sprintf(" All nodes had been killed and restarted at %s, to check what they had stored.", sentence.Seconds(e.Time-e.Took))
+			if v.Anomaly == anomaly.LostCommit && run.Manifest.LeaderOnly {
+				note += " If the update is still in their logs, the new leader serves reads before it has committed those."
+			}
 		case e.Phase == history.Settling && e.Detail != "" && mayBeLate && len(v.Witness) > 0:
 			note += fmt.Sprintf(" The wait for late updates reached its limit %s after the load stopped; if the system needs longer, raise --settle-timeout.", sentence.Seconds(final-e.Time))
 		}
