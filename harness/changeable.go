@@ -34,6 +34,8 @@ func (t Trial) Supports(ctx context.Context, fault cluster.Fault) error {
 		return errors.New("the trial has no world")
 	case fault == cluster.MembersFault:
 		return t.changeable()
+	case fault == cluster.AddressFault:
+		return t.canChangeAddresses(ctx)
 	case isMaintenance(fault):
 		return t.canMaintain(fault)
 	case fault == cluster.VersionFault && t.Target.Upgrade == nil:

@@ -415,6 +415,9 @@ type Stage struct {
 	// Serves reports whether the node runs and has answered a request that was sent within the given
 	// period. For a node without clients of its own, the cluster must have answered one. It may be nil.
 	Serves func(node cluster.Node, within time.Duration) bool
+	// CaughtUp reports whether a node that restarted with an empty disk so long ago can have its data again. Calm is
+	// the part of that time without an outage. It may be nil.
+	CaughtUp func(node cluster.Node, ago, calm time.Duration) bool
 	// Updated returns the nodes that acknowledged each client's latest successful update, if that was sent within
 	// the given period. If the workload declares no updates, its other operations count. It may be nil.
 	Updated func(within time.Duration) []cluster.Node

@@ -239,7 +239,7 @@ func (r *run) play(trial, clean context.Context, endPhase func(cause error)) (he
 		Spares: r.members.Spares(), Versions: r.versions, Pace: r.pacer.pace, Liveness: r.availability.liveness(clean),
 		Record: func(event history.Event) { r.pacer.recordFault(ctx, event, &polling) },
 
-		Maintenance: r.Target.Maintenance, Serves: r.load.Serves, Updated: r.load.Updated,
+		Maintenance: r.Target.Maintenance, Serves: r.load.Serves, Updated: r.load.Updated, CaughtUp: r.caughtUp,
 		AwaitsFailover: func(fault int) bool { return r.pacer.current.Load().AwaitsFailover(r.recorder.Now(), fault) },
 	}
 	if r.leaders != nil {

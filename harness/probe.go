@@ -36,7 +36,7 @@ type Probe struct {
 	// right after each restart.
 	Interval time.Duration
 	// DurableTerm promises that a node reports a term only after syncing it to disk. The term
-	// must then not decrease over a restart either, unless a fault damaged the node's files.
+	// must then not decrease over a restart either, unless a fault damaged or wiped the node's files.
 	DurableTerm bool
 	// MaxLag is how many entries a replica of an idle cluster may stay behind. Set it if
 	// followers learn of a commit only with a later write.

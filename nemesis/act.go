@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
@@ -53,6 +54,8 @@ func (p *player) act(ctx context.Context, f fault, do action, then func(took tim
 			bound = forever // each change has the membership timeout
 		} else if f.family == &stop {
 			bound += stopTimeout
+		} else if f.family == &wipe || f.family == &newIP { // which run an init command, or wait for a container engine
+			bound += cluster.InitTimeout
 		}
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), bound)
 		defer cancel()

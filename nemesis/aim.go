@@ -17,6 +17,9 @@ func (p *player) aim(ctx context.Context, f *fault) error {
 	if err := p.beginRoll(*f); err != nil {
 		return err
 	}
+	if f.family == &wipe && p.isCatchingUp() {
+		return errCatchingUp
+	}
 	order := p.present(f.order)
 	if f.shape.rolls && len(order) == 0 {
 		return errors.New("the node has left the cluster")

@@ -25,6 +25,7 @@ func TestDisks(t *testing.T) {
 		"slowdisk:leader":        "n1  n1 slow-syncs",
 		"bitflip:n3":             "n3 flipped",
 		"bitflip:n3:snapshots":   "n3 flipped/snapshots",
+		"wipe:n3":                "n3 wiped",
 		"truncate:n3":            "n3 truncated",
 		"rollback:n3":            "n1 saved n2 saved n3 saved n4 saved n5 saved n3 rolled-back",
 	} {

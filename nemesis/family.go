@@ -51,7 +51,7 @@ type Family struct {
 	// It is empty if the shapes' Docs are complete, and in custom families.
 	action string
 	// maintenance marks stop and the target's operations. They run beside the other faults and count
-	// their effects. A custom family may have the name of one, because such families predate them.
+	// their effects.
 	maintenance bool
 }
 
@@ -118,7 +118,7 @@ type Victims struct {
 }
 
 // builtin are all families that users do not bring, in the order of reports.
-var builtin = []*Family{&partition, &kill, &pause, &latency, &loss, &flaky, &slow, &clock, &powerLoss, &eio, &enospc, &slowDisk, &bitFlip, &truncate, &rollback, &upgrade, &members, &stop, &transfer, &snapshot, &compact, &defrag, &admin}
+var builtin = []*Family{&partition, &kill, &pause, &latency, &loss, &flaky, &slow, &clock, &powerLoss, &eio, &enospc, &slowDisk, &bitFlip, &truncate, &rollback, &upgrade, &members, &stop, &transfer, &snapshot, &compact, &defrag, &admin, &wipe, &newIP}
 
 // families are the built-in ones and the user's own, whose defaults are filled in.
 func families(own []Family) ([]*Family, error) {
@@ -133,7 +133,7 @@ func families(own []Family) ([]*Family, error) {
 		if err := f.validate(); err != nil {
 			return nil, fmt.Errorf("fault family %q: %w", f.Name, err)
 		}
-		all = slices.DeleteFunc(all, func(g *Family) bool { return g.maintenance && g.Name == f.Name })
+		all = slices.DeleteFunc(all, func(g *Family) bool { return g.replaceable() && g.Name == f.Name })
 		if slices.ContainsFunc(all, func(g *Family) bool { return g.Name == f.Name }) {
 			return nil, fmt.Errorf("fault family %q: the name is already in use", f.Name)
 		}
@@ -186,6 +186,12 @@ func (f *Family) validate() error {
 	}
 	return nil
 }
+
+// replaceable reports whether a custom family may have the name of this built-in one, which such families predate.
+func (f *Family) replaceable() bool { return f.maintenance || f == &wipe || f == &newIP }
+
+// losesData reports whether its victims return without data that they had synced.
+func (f *Family) losesData() bool { return f.Ends && f.Exits || f == &wipe }
 
 // takesTime reports whether no other fault waits for it.
 func (f *Family) takesTime() bool {

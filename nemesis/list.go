@@ -38,7 +38,7 @@ func List(own ...Family) []Entry {
 		Entry{"latency:stall:quiet=300ms", "stall or cut only a connection that is new, or has sent nothing for this long"},
 		Entry{"latency:stall:for=5s:failover=200ms", "heal a stall up to 200 ms after the next change of leader, if that comes first"},
 		Entry{"clock:" + ifSupported, "go on without the fault, and say so, where the world cannot inject it; works with other faults too"},
-		Entry{"all", "every fault that the world supports, except eio, enospc, bitflip, truncate, rollback, upgrade, members, stop, transfer, snapshot, compact, defrag and admin"},
+		Entry{"all", "every fault that the world supports, except eio, enospc, bitflip, truncate, rollback, upgrade, members, stop, transfer, snapshot, compact, defrag, admin, wipe and newip"},
 		Entry{"overlap", "let a fault start before the previous one is healed, as in all,overlap"},
 		Entry{livenessWord, "finally heal only a majority of the nodes and require it to serve, as in partition,kill,liveness"},
 		Entry{"partition,kill,cases:for=4s:rest=2s", "begin with the long faults of a comparison, and keep clients on their side of partitions"},

@@ -199,7 +199,7 @@ func (s *Schedule) add(p pick) {
 // families are the names of all: the built-in ones in their order, then those of picks.
 func (s Schedule) families() (names []string) {
 	for _, f := range builtin {
-		if !f.maintenance { // so that a custom family of the same name keeps its place
+		if !f.replaceable() { // so that a custom family of the same name keeps its place
 			names = append(names, f.Name)
 		}
 	}

@@ -56,6 +56,8 @@ type player struct {
 	mayCut bool         // whether a search may isolate nodes
 	rested time.Time    // when the next measuring fault may begin
 
+	catchUp catchUp
+
 	roll      *roll // nil unless a rolling restart is in progress
 	lastFault int   // the highest fault number in use
 
@@ -203,6 +205,7 @@ func (p *player) next(ctx context.Context, check *livenessCheck) bool {
 }
 
 func (p *player) inject(ctx context.Context, f fault) {
+	p.countCalm()
 	if err := p.aim(ctx, &f); err != nil {
 		if ctx.Err() == nil {
 			p.skip(f, err)
@@ -277,7 +280,7 @@ func (p *player) heal(ctx context.Context, number int) {
 		if err != nil {
 			event.Type, event.Reason = history.Trouble, f.reason(err)
 		} else {
-			delete(p.inForce, number)
+			p.healed(f)
 		}
 		p.stage.Record(event)
 		p.continueRoll(f, f.hit.Nodes)

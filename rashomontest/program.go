@@ -45,7 +45,9 @@ func (s System) validateProgram() error {
 	return nil
 }
 
-func (s System) services() cluster.Services { return cluster.Services{Port: s.Port} }
+func (s System) services() cluster.Services {
+	return cluster.Services{Port: s.Port, HostNames: s.HostNames}
+}
 
 // name returns the Name, or else the last element of the package, command or image, without a version.
 func (s System) name() string {

@@ -60,6 +60,9 @@ type System struct {
 	Port int
 	// Ports names further ports that each node needs, such as "raft".
 	Ports []string
+	// HostNames makes the addresses of peers host names, such as "n2:7000", and has nodes listen on 0.0.0.0. The fault
+	// "newip" needs it. Local processes have host names only if World is netns.World().
+	HostNames bool
 
 	// Dial returns a client for the node at an address. It is called again after each operation whose outcome is
 	// unknown, and also while the node is down. If it succeeds without a server, a hunt can see which workloads the

@@ -19,6 +19,8 @@ func TestTracesAcrossDiskFaults(t *testing.T) {
 	}{
 		{"a power loss takes a vote", "powerloss", "n1", []string{twice}, false},
 		{"a rollback takes a vote", "rollback", "n1", []string{twice}, true},
+		{"a wipe takes a vote", "wipe", "n1", []string{twice}, true},
+		{"a wipe leads to two leaders", "wipe", "n1", []string{twice, "lead 2 0", "lead 2 0"}, false},
 		{"another node is rolled back", "rollback", "n2", []string{twice}, false},
 		{"two votes in one life", "rollback", "n1", []string{"start 1 0, vote 2 0 n3, vote 2 0 n2"}, false},
 		{"a rollback leads to two leaders", "rollback", "n1", []string{twice, "lead 2 0", "lead 2 0"}, false},

@@ -21,7 +21,7 @@ func (j *judge) vote(term uint64, voter string, v vote) {
 		j.votes[term] = map[string]vote{}
 	}
 	before, voted := j.votes[term][voter]
-	if voted && before.candidate != v.candidate && (before.life == v.life || !j.rolledBack(voter)) {
+	if voted && before.candidate != v.candidate && (before.life == v.life || !j.lostDisk(voter)) {
 		j.tell(anomaly.ElectionSafety, "%s voted in term %d for %s, and then for %s.", voter, term, before.candidate, v.candidate)
 	}
 	// A node whose term went back may campaign in it again. The others may have answered the later request.
@@ -31,11 +31,11 @@ func (j *judge) vote(term uint64, voter string, v vote) {
 	}
 }
 
-// rolledBack reports whether a fault replaced the node's disk by an earlier copy. No node can
+// lostDisk reports whether a fault replaced the node's disk by an earlier copy or an empty one. No node can
 // remember its vote across that. Two leaders in one term are still a violation.
-func (j *judge) rolledBack(node string) bool {
+func (j *judge) lostDisk(node string) bool {
 	return slices.ContainsFunc(j.run.Events, func(e history.Event) bool {
-		return e.Type == history.Inject && e.Family == history.FamilyRollback.Name && slices.Contains(e.Nodes, node)
+		return e.Type == history.Inject && (e.Family == history.FamilyRollback.Name || e.Of().Is(history.FamilyWipe)) && slices.Contains(e.Nodes, node)
 	})
 }
 

@@ -166,12 +166,13 @@ const (
 	Flipped    Harm = "flipped"     // one bit of one file is wrong
 	Truncated  Harm = "truncated"   // the tail of one file is gone
 	RolledBack Harm = "rolled-back" // all is as when it was Saved last, or gone if it never was
+	Wiped      Harm = "wiped"       // all files are gone, and the next start is like the first
 )
 
 // AtRest reports whether it is done to a node that is down.
 func (h Harm) AtRest() bool {
 	harm, _ := h.Files()
-	return slices.Contains([]Harm{Unsynced, Torn, POSIX, Flipped, Truncated, RolledBack}, harm)
+	return slices.Contains([]Harm{Unsynced, Torn, POSIX, Flipped, Truncated, RolledBack, Wiped}, harm)
 }
 
 // In returns the harm, Flipped or Truncated, done to none but a file whose path in the node's data has
@@ -204,6 +205,7 @@ const (
 	ClientFault Fault = "client" // links between clients and nodes are cut, slow or late
 	// VersionFault: what Program says of a node may change from one start to the next.
 	VersionFault Fault = "version"
+	AddressFault Fault = "address" // see AddressChanger
 )
 
 // MembersFault is that nodes join and leave. No world is asked about it: it takes a target that
@@ -220,7 +222,7 @@ const (
 )
 
 // Faults are all that a world is asked about, in the order of reports.
-var Faults = []Fault{CutFault, DelayFault, RateFault, LossFault, ClientFault, KillFault, StopFault, PauseFault, SignalFault, ClockFault, DiskFault, VersionFault}
+var Faults = []Fault{CutFault, DelayFault, RateFault, LossFault, ClientFault, KillFault, StopFault, PauseFault, SignalFault, ClockFault, DiskFault, VersionFault, AddressFault}
 
 // A Place is where a node lives, told to its Program.
 type Place struct {
@@ -419,7 +421,10 @@ func (s Spec) ProgramAt(place Place) (program Program, err error) {
 			err = fmt.Errorf("the target's Program panicked: %v", problem)
 		}
 	}()
-	program = s.Program(place).withContainer()
+	if s.Services.HostNames && (place.World == "process" || place.World == "kubernetes") {
+		return Program{}, fmt.Errorf("the target uses host names, which nodes do not have in the %s world; use the netns, docker or sim world", place.World)
+	}
+	program = s.Program(s.Services.Apply(place)).withContainer()
 	if err := cmp.Or(program.checkPackage(place.World), program.checkInit()); err != nil {
 		return Program{}, err
 	}

@@ -10,7 +10,7 @@ type DiskActivity struct {
 	// Syncs counts successful syncs of files and directories.
 	Syncs int64 `json:"syncs,omitempty"`
 	// BytesDropped is the amount of unsynced data that power losses discarded, in whole
-	// sectors except at the end of a file, plus the bytes that Truncated removed.
+	// sectors except at the end of a file, plus the bytes that Truncated and Wiped removed.
 	BytesDropped int64 `json:"bytes_dropped,omitempty"`
 	// Failed counts calls that a fault made fail.
 	Failed int64 `json:"failed,omitempty"`

@@ -9,7 +9,7 @@ import (
 // InitTimeout limits the command of an [Init]. In a simulation, it is virtual time.
 const InitTimeout = time.Minute
 
-// An Init prepares a node's empty disk: before the node's first start, and again if a rollback has
+// An Init prepares a node's empty disk: before the node's first start, after a wipe, and if a rollback has
 // restored the disk to before that start. What it writes is durable when the node starts.
 type Init struct {
 	// Files are like Program.Files, but the node may change or remove them for good. They are written first.

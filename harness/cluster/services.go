@@ -29,6 +29,9 @@ type Services struct {
 	Builds map[string]Build
 	// Subnet contains every Host.Address. If it is zero, the world chooses all addresses.
 	Subnet Subnet
+	// HostNames keeps the nodes' IP addresses out of their places, as [AddressFault] requires. Peers and public ports
+	// then have the node's name as their host, and nodes listen on 0.0.0.0. It works in the netns, docker and sim worlds.
+	HostNames bool
 }
 
 // A Build describes how to build an image.

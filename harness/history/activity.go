@@ -55,6 +55,7 @@ func (r *Recorder) Annotate(f func(*Event)) { r.annotate = f }
 var diskEffects = map[string]Counter{
 	FamilyPowerLoss.Name: BytesDropped,
 	FamilyTruncate.Name:  BytesDropped,
+	FamilyWipe.Name:      BytesDropped,
 	FamilyBitFlip.Name:   BitsFlipped,
 	FamilyEIO.Name:       FailedCalls,
 	FamilyENOSPC.Name:    FailedCalls,
@@ -65,7 +66,7 @@ var diskEffects = map[string]Counter{
 // OnDisks reports whether f is a built-in family of disk faults.
 func (f Family) OnDisks() bool {
 	_, found := diskEffects[f.Name]
-	return found
+	return found && (f.Name != FamilyWipe.Name || f.Is(FamilyWipe))
 }
 
 // DiskEffect returns the counter of what f does to a disk, or "" if there is none.

@@ -91,6 +91,8 @@ type Options struct {
 	Version string
 	// Upgrade is another version, by which the family upgrade replaces nodes.
 	Upgrade string
+	// HostNames gives members host names in their peer URLs, which the fault newip needs.
+	HostNames bool
 	// Image is the container image; empty for the usual one, or that of the Version.
 	Image string
 }
@@ -105,7 +107,7 @@ const (
 )
 
 // Choices are examples of what ParseOptions reads, for lists.
-var Choices = []string{"reads=serializable", "fencing=no", "unsafe-no-fsync=true", "timeouts=default", "lease=1s", "image=quay.io/coreos/etcd:v3.6.0", "version=3.5.2", "version=3.5.21,upgrade=3.6.5"}
+var Choices = []string{"reads=serializable", "fencing=no", "unsafe-no-fsync=true", "timeouts=default", "lease=1s", "peers=names", "image=quay.io/coreos/etcd:v3.6.0", "version=3.5.2", "version=3.5.21,upgrade=3.6.5"}
 
 // ParseOptions reads "key=value,key=value", such as "reads=serializable"; empty
 // means the defaults.
@@ -114,6 +116,7 @@ var Choices = []string{"reads=serializable", "fencing=no", "unsafe-no-fsync=true
 //	fencing=yes|no
 //	unsafe-no-fsync=false|true
 //	timeouts=tuned|default
+//	peers=addresses|names
 //	lease=DURATION                 1s, or with timeouts=default 2s, to 1h, in whole seconds
 //	version=VERSION                of 3.5 to 3.7
 //	upgrade=VERSION                of the same, or a higher one
@@ -146,6 +149,7 @@ func (o *Options) list() options.List {
 		options.Switch("fencing", &o.NoFencing, "yes", "no"),
 		options.Switch("unsafe-no-fsync", &o.NoFsync, "false", "true"),
 		options.Switch("timeouts", &o.DefaultTimes, "tuned", "default"),
+		options.Switch("peers", &o.HostNames, "addresses", "names"),
 		options.Duration("lease", &o.Lease, DefaultLease, minLease, maxLease, time.Second),
 		options.Version("version", &o.Version, "3.5", "3.6", "3.7"),
 		options.Version("upgrade", &o.Upgrade, "3.5", "3.6", "3.7"),
@@ -171,6 +175,7 @@ func Target(options Options) harness.Target {
 		Claim:       claim,
 		Settings:    options.settings(),
 		Ports:       []string{peerPort},
+		Services:    cluster.Services{HostNames: options.HostNames},
 		Program:     all.program(options.program),
 		Install:     server.Install(options.Version, options.Upgrade),
 		Upgrade:     published.Upgrade(options.Version, options.Upgrade, options.upgraded().program),
@@ -207,11 +212,15 @@ func (o Options) program(place cluster.Place) cluster.Program {
 	if o.Version != "" {
 		program = server.Program(place.World, o.Version)
 	}
+	advertised := place.Listen
+	if o.HostNames {
+		advertised = place.Peers[place.Node]
+	}
 	program.Args = append(initialCluster(place),
 		"--name", place.Node,
 		"--data-dir", filepath.Join(place.Data, "etcd"),
 		"--listen-client-urls", "http://"+place.Listen,
-		"--advertise-client-urls", "http://"+place.Listen,
+		"--advertise-client-urls", "http://"+advertised,
 		"--listen-peer-urls", "http://"+place.Ports[peerPort].Listen,
 		"--initial-advertise-peer-urls", "http://"+place.Ports[peerPort].Public,
 		"--heartbeat-interval", heartbeat,

@@ -154,7 +154,7 @@ func (q question) Public() map[cluster.Node]map[string]string { return q.members
 func (q question) At(port string) (map[cluster.Node]string, error) { return q.members().At(port) }
 
 // IP returns the node's own address.
-func (q question) IP() string { return q.place.IP() }
+func (q question) IP() (string, error) { return q.place.IP() }
 
 // Data returns the node's data directory.
 func (q question) Data() string { return q.place.Data }

@@ -79,7 +79,7 @@ func cutCredentials(address string) (credentials, hostPort string) {
 // hostAt returns the host on which the node behind a client address listens.
 func (a *asker) hostAt(address string) string {
 	if at, ok := a.system.locate(a.cluster, address); ok && a.system.isolated() {
-		address = a.system.placeOf(at.node).Listen
+		address = a.system.placeOf(at.node).Peers[at.node]
 	}
 	host, _, _ := net.SplitHostPort(address)
 	return host

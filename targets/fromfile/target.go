@@ -90,6 +90,7 @@ func Target(word string) (harness.Target, error) {
 	if f.project != nil {
 		target.Services, target.Notes = f.project.Services, f.project.Notes
 	}
+	target.Services.HostNames = f.HostNames
 	target.Notes = append(target.Notes, f.notes...)
 	if f.Leader != (inquiry{}) {
 		target.Leader, target.Leaders, target.Leaderships = s.leader, s.leaders, s.leaderships

@@ -9,6 +9,7 @@ import (
 	"net"
 	"os/exec"
 	"slices"
+	"strings"
 	tree "text/template/parse"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -23,15 +24,21 @@ import (
 var addressFields = []string{"IP", "IPs", "Host", "Hosts"}
 
 // IP is the node's own address.
-func (p place) IP() string { return p.IPs()[p.Node] }
+func (p place) IP() (string, error) {
+	ips, err := p.IPs()
+	return ips[p.Node], err
+}
 
 // IPs maps each node to its address.
-func (p place) IPs() map[cluster.Node]string {
+func (p place) IPs() (map[cluster.Node]string, error) {
 	ips := map[cluster.Node]string{}
 	for node, address := range p.Peers {
 		ips[node], _, _ = net.SplitHostPort(address)
+		if ips[node] == node && strings.HasPrefix(p.Listen, "0.0.0.0:") {
+			return nil, errors.New(".IP and .IPs cannot be combined with host-names; use .Host and .Hosts, and listen on .Listen")
+		}
 	}
-	return ips
+	return ips, nil
 }
 
 // Host is the node's host name.
@@ -119,6 +126,9 @@ func (f *file) validateWorld() error {
 
 // needsAddresses returns what in the file requires an IP address for each node, or "".
 func (f *file) needsAddresses() string {
+	if f.HostNames {
+		return "sets host-names"
+	}
 	if f.Port != nil {
 		return fmt.Sprintf("gives every node the port %d", *f.Port)
 	}

@@ -237,7 +237,7 @@ func (f *familyCoverage) coverDisks(family history.Family) {
 	switch {
 	case len(f.total.Outside) > 0:
 		f.unreachable(fmt.Sprintf("the %s world cannot put %s on the faulted disk", manifest.World, strings.Join(f.total.Outside, ", ")), diskAdvice(manifest))
-	case family.Name == history.FamilyPowerLoss.Name && f.firstLoss <= f.injects[len(f.injects)-1].Time:
+	case (family.Name == history.FamilyPowerLoss.Name || family.Is(history.FamilyWipe)) && f.firstLoss <= f.injects[len(f.injects)-1].Time:
 		// The nodes lost what they kept in memory, so an unused disk does not mean that the fault missed them.
 	case f.total.NoData && len(f.total.OtherFiles) > 0:
 		f.unreachable("the faulted disk saw no writes except to "+strings.Join(f.total.OtherFiles, ", "), diskAdvice(manifest))
@@ -255,6 +255,10 @@ func (f *familyCoverage) coverNodes(family history.Family) {
 	f.Reach, f.Counts["nodes"] = counts.Reached, nodes
 	if f.injects[0].Activity != nil {
 		f.coverMaintenance(family, nodes)
+		return
+	}
+	if family.Is(history.FamilyNewIP) {
+		f.Detail = plural.Count(nodes, "node") + " restarted with a new IP address"
 		return
 	}
 	switch family.Name {

@@ -101,7 +101,7 @@ func (c *probeCheck) checkTerms() {
 		}
 		when := "later"
 		if s.Incarnation != before.Incarnation {
-			if !probes.DurableTerm || damagedBy(c.run, s.Node, s.Time) {
+			if !probes.DurableTerm || damagedBy(c.run, s.Node, s.Time) || wipedBetween(c.run, s.Node, before.Time, s.Time) {
 				continue
 			}
 			when = "after a restart"
@@ -197,5 +197,12 @@ func describeLag(lag history.Lag, fromLog bool) string {
 func damagedBy(run *history.Run, node string, at time.Duration) bool {
 	return slices.ContainsFunc(sentence.FaultsUntil(run.Events, at), func(f sentence.Fault) bool {
 		return stays(f) && slices.Contains(f.Nodes, node)
+	})
+}
+
+// wipedBetween reports whether the node was down for a wipe at some time in the period.
+func wipedBetween(run *history.Run, node string, from, to time.Duration) bool {
+	return slices.ContainsFunc(sentence.FaultsUntil(run.Events, to), func(f sentence.Fault) bool {
+		return f.Of().Is(history.FamilyWipe) && slices.Contains(f.Nodes, node) && f.Until() > from
 	})
 }

@@ -27,6 +27,8 @@ func TestTermOverRestart(t *testing.T) {
 		"killed":                   {true, faultOn("n1", history.FamilyKill), 1},
 		"power loss":               {true, faultOn("n1", history.FamilyPowerLoss), 1},
 		"not durable":              {false, faultOn("n1", history.FamilyKill), 0},
+		"wiped":                    {true, faultOn("n1", history.FamilyWipe), 0},
+		"new address":              {true, faultOn("n1", history.FamilyNewIP), 1},
 		"rolled back":              {true, faultOn("n1", history.FamilyRollback), 0},
 		"another node rolled back": {true, faultOn("n2", history.FamilyRollback), 1},
 	} {

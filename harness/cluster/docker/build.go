@@ -105,23 +105,33 @@ func (n *node) createHolder(ctx context.Context) error {
 	if _, err := n.engine.api.ContainerStart(ctx, n.holder, client.ContainerStartOptions{}); err != nil {
 		return fmt.Errorf("start the node's network container: %w", n.engine.explainBinding(err))
 	}
+	if err := n.learnAddresses(ctx); err != nil {
+		return err
+	}
+	return n.createAgent(ctx)
+}
+
+// learnAddresses asks the engine for the holder's IP address and published ports.
+func (n *node) learnAddresses(ctx context.Context) error {
 	inspected, err := n.engine.api.ContainerInspect(ctx, n.holder, client.ContainerInspectOptions{})
 	if err != nil {
 		return err
 	}
 	settings := inspected.Container.NetworkSettings
-	if settings == nil || settings.Networks[n.network] == nil || slices.ContainsFunc(slices.Collect(maps.Keys(bindings)), func(p network.Port) bool { return len(settings.Ports[p]) == 0 }) {
+	if settings == nil || settings.Networks[n.network] == nil || slices.ContainsFunc(n.portNumbers(), func(p int) bool { return len(settings.Ports[exposed(p)]) == 0 }) {
 		return fmt.Errorf("the node's network container has no address or published port; see %s", n.holderLog.Name())
 	}
 	if len(settings.Networks) > 1 {
 		return fmt.Errorf("the node is attached to several networks (%q), so a partition could not isolate it", slices.Sorted(maps.Keys(settings.Networks)))
 	}
+	n.addressing.Lock()
+	defer n.addressing.Unlock()
 	n.ip = settings.Networks[n.network].IPAddress
 	n.addresses = map[int]string{}
 	for _, port := range n.portNumbers() {
 		n.addresses[port] = n.engine.address(settings.Ports[exposed(port)][0].HostPort)
 	}
-	return n.createAgent(ctx)
+	return nil
 }
 
 // configure has a container run the program as that wants it, and configureHost gives it what that needs.

@@ -53,7 +53,7 @@ func (n *customNode) create(ctx context.Context, program cluster.Program) error 
 	o.created = func(ctx context.Context, created testcontainers.Container) error {
 		return n.takeOver(ctx, created, image, o.draft)
 	}
-	started, err := o.call(ctx, n.run.start, n.place)
+	started, err := o.call(ctx, n.run.start, n.spec.Services.Apply(n.place))
 	if err != nil {
 		return err
 	}

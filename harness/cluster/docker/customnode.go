@@ -98,7 +98,7 @@ func (n *customNode) beginStartup(ctx context.Context) (*startup, error) {
 	n.mu.Lock()
 	own, version := n.own, n.version
 	n.mu.Unlock()
-	if own != nil && version != program.Container.Image {
+	if own != nil && (version != program.Container.Image || n.wiped.Load()) {
 		n.terminate()
 		own = nil
 	}

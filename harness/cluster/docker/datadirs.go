@@ -99,6 +99,15 @@ func (n *node) seedDataDirs(ctx context.Context) error {
 	return n.engine.write(ctx, n.target, dirs)
 }
 
+// HarmDisk implements cluster.Injector. A wipe also replaces the target's container, at its next start.
+func (c *containers) HarmDisk(ctx context.Context, name cluster.Node, harm cluster.Harm) error {
+	err := c.Injector.HarmDisk(ctx, name, harm)
+	if err == nil && harm == cluster.Wiped {
+		c.nodes[name].wiped.Store(true)
+	}
+	return err
+}
+
 // renameArchive copies a tar archive, renaming each entry.
 func renameArchive(to io.Writer, from io.Reader, move func(name string) string) error {
 	reader, writer := tar.NewReader(from), tar.NewWriter(to)

@@ -79,6 +79,9 @@ func (c *containers) describeNodes(ctx context.Context) error {
 	if c.network == "" {
 		return nil
 	}
+	if c.changesAddresses() {
+		return fmt.Errorf("newip cannot assign addresses in your network %s; leave the nodes on the default network", c.network)
+	}
 	return c.engine.checkNetwork(ctx, c.network)
 }
 
@@ -125,7 +128,7 @@ func (n *node) describe(ctx context.Context) (described description, err error) 
 		return nil
 	}
 	defer lifecycle.Progress(n.spec.Progress, "preparing the image of "+n.name)()
-	if _, err := o.call(ctx, n.run.start, n.provisionalPlace(n.port())); !errors.Is(err, errGoexit) || !complete {
+	if _, err := o.call(ctx, n.run.start, n.spec.Services.Apply(n.provisionalPlace(n.port()))); !errors.Is(err, errGoexit) || !complete {
 		return description{}, cmp.Or(err, errors.New("the function that starts the node returned no error, although its container was refused"))
 	}
 	return described, nil

@@ -20,7 +20,7 @@
 //
 // Nodes meet in a network of the cluster's own, by the holders' addresses, where
 // all of them serve the same port. A holder never restarts, so the address that
-// the engine chose for it stays. The harness comes through a port that is
+// the engine chose for it stays, unless a fault changes it (address.go). The harness comes through a port that is
 // published (see publish.go), so that an engine in a virtual machine works too, and
 // past all faults of links. Nodes are never told that port: peers that met there
 // would meet behind a partition's back.
@@ -168,6 +168,8 @@ type containers struct {
 	shared   map[string]bool       // volumes that containers may use at the same time
 	built    map[string]string     // the IDs of Services.Builds, by name
 	static   map[string]netip.Addr // the addresses of nodes and companions; nil if the engine chooses
+
+	spare lifecycle.AddressPool // for ChangeAddress
 
 	companions map[string]string // the IDs of their containers, by name
 

@@ -30,10 +30,11 @@ func (n *node) publishedPort(number int) forward.Port {
 		if port == n.ports[""] {
 			port = n.listeningPort()
 		}
-		address := netip.AddrPortFrom(n.ip, uint16(port))
+		address := netip.AddrPortFrom(n.IP(), uint16(port))
 		return n.agent.Refuses(ctx, address.String()) && !n.power.Silent()
 	}
-	return forward.Port{Node: n.name, Published: n.addresses[number], Refuses: refuses}
+	current := func() string { return n.published(number) }
+	return forward.Port{Node: n.name, Published: current(), Current: current, Refuses: refuses}
 }
 
 // refuseClients is called when the node is down. Without power, it does not even refuse.

@@ -31,9 +31,7 @@ type node struct {
 	// From Build on, these do not change.
 	name       cluster.Node
 	place      cluster.Place
-	ip         netip.Addr
 	ports      map[string]int // by the names in Spec.Ports; the main port's name is empty
-	addresses  map[int]string // where this machine reaches each port
 	holder     string         // the container's ID
 	holderLog  logs.File
 	holderEnds *stdio
@@ -44,6 +42,11 @@ type node struct {
 	custom     *customNode    // nil unless testcontainers code describes the node
 	dataDirs   []string       // on the node's disk; nil if that is Place.Data itself
 
+	addressing sync.Mutex // guards ip and addresses after Build
+	ip         netip.Addr
+	addresses  map[int]string // where this machine reaches each port
+
+	wiped       atomic.Bool  // its next start needs a new container
 	listened    atomic.Bool  // it has been seen to listen on its main port
 	onUsualPort atomic.Int32 // how often it has been seen on usualPort while mayFallBack
 	redirected  atomic.Bool  // its main port leads to usualPort
@@ -61,9 +64,8 @@ type node struct {
 // Life is what lifecycle.Nodes wants.
 func (n *node) Life() *lifecycle.Node[*run] { return &n.life }
 
-// Agent and IP implement agents.Host.
+// Agent implements agents.Host.
 func (n *node) Agent() *agent.Client { return n.agent }
-func (n *node) IP() netip.Addr       { return n.ip }
 
 func (n *node) start(ctx context.Context) error {
 	program, err := n.spec.ProgramAt(n.place)
@@ -72,8 +74,10 @@ func (n *node) start(ctx context.Context) error {
 	}
 	program.Run, program.Main = nil, nil // is for worlds of goroutines, and functions are never equal
 	return n.life.Start(ctx, program, func(next cluster.Program, output logs.Output) (*run, error) {
-		if n.custom == nil && !reflect.DeepEqual(program, n.program) {
-			output.Stderr.Mark("runs a different program in a new container; only the data directory is kept")
+		if n.custom == nil && (n.wiped.Load() || !reflect.DeepEqual(program, n.program)) {
+			if !n.wiped.Load() {
+				output.Stderr.Mark("runs a different program in a new container; only the data directory is kept")
+			}
 			if _, err := n.engine.api.ContainerRemove(ctx, n.target, client.ContainerRemoveOptions{RemoveVolumes: true}); unlessGone(err) != nil {
 				return nil, fmt.Errorf("remove the node's previous container: %w", err)
 			}
@@ -81,7 +85,8 @@ func (n *node) start(ctx context.Context) error {
 				return nil, err
 			}
 		}
-		if n.stale {
+		wiped := n.wiped.Swap(false)
+		if n.stale || wiped {
 			if err := n.seedDataDirs(ctx); err != nil {
 				return nil, err
 			}

@@ -36,6 +36,9 @@ func (c *containers) createNetwork(ctx context.Context) error {
 		}
 		c.report("the services get automatic addresses instead of static ones in %s: %v", subnet.Prefix, err)
 	}
+	if c.changesAddresses() {
+		return c.createAssignable(ctx, options)
+	}
 	_, err := c.engine.api.NetworkCreate(ctx, c.network, options)
 	return err
 }

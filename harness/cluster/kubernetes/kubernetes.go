@@ -71,6 +71,7 @@ const (
 // never is what no pod can do.
 var never = map[cluster.Fault]error{
 	cluster.DiskFault:    errors.New("disk faults need a mount, which pods may not create; use --world docker"),
+	cluster.AddressFault: errors.New("a pod keeps its IP address; use --world docker"),
 	cluster.VersionFault: errors.New("upgrades need a new image, and a pod keeps its image; use --world docker"),
 }
 

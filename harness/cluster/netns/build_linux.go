@@ -6,13 +6,12 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
+	"sync/atomic"
 	"syscall"
 
 	"golang.org/x/sync/errgroup"
@@ -80,7 +79,7 @@ func injectedAs(fault cluster.Fault) cluster.Fault {
 
 // A machine is the namespaces of a node or of the clients, and their agent.
 type machine struct {
-	ip    netip.Addr
+	ip    atomic.Pointer[netip.Addr]
 	name  string // host name; empty for the clients
 	data  string // the directory that disk faults affect, if any
 	host  *host.Host
@@ -90,9 +89,15 @@ type machine struct {
 	hello agent.Response
 }
 
+func newMachine(name string, ip netip.Addr) *machine {
+	m := &machine{name: name}
+	m.ip.Store(&ip)
+	return m
+}
+
 // Agent and IP implement agents.Host.
 func (m *machine) Agent() *agent.Client { return m.agent }
-func (m *machine) IP() netip.Addr       { return m.ip }
+func (m *machine) IP() netip.Addr       { return *m.ip.Load() }
 
 func (c *namespaces) build(ctx context.Context) error {
 	if err := cmp.Or(ctx.Err(), c.validate()); err != nil {
@@ -149,17 +154,18 @@ func (c *namespaces) plan() error {
 	for i, name := range c.spec.Nodes {
 		addresses[name] = address(i + 1)
 	}
-	c.names = map[string]netip.Addr{}
+	c.names = map[string]*machine{}
+	c.spare = lifecycle.AddressPool{First: address(cluster.MaxNodes + 1), Last: clientsIP.Prev()}
 	for name, place := range agent.Places(worldName, c.spec, cmp.Or(c.spec.Services.Port, defaultPort), addresses) {
 		place.Data = filepath.Join(c.dir.Path, name)
 		if err := os.Mkdir(place.Data, 0o700); err != nil {
 			return err
 		}
 		names := c.hostNames(name)
+		m := newMachine(names[0], addresses[name])
 		for _, alias := range names {
-			c.names[alias] = addresses[name]
+			c.names[alias] = m
 		}
-		m := &machine{ip: addresses[name], name: names[0]}
 		if slices.Contains(c.spec.Faults, cluster.DiskFault) {
 			m.data = place.Data
 		}
@@ -173,7 +179,7 @@ func (c *namespaces) plan() error {
 		}
 	}
 	if slices.Contains(c.spec.Faults, cluster.ClientFault) {
-		c.machines[cluster.Clients] = &machine{ip: clientsIP}
+		c.machines[cluster.Clients] = newMachine("", clientsIP)
 	}
 	return nil
 }
@@ -186,19 +192,8 @@ func (c *namespaces) hostNames(name cluster.Node) []string {
 
 // sharedSetup writes the resolver's files and returns the hub's setup, on which the others are based.
 func (c *namespaces) sharedSetup() (host.Setup, error) {
-	var hosts strings.Builder
-	hosts.WriteString("127.0.0.1 localhost\n::1 ip6-localhost\n")
-	setup := host.Setup{Address: hubIP, Gateway: hubIP, Neighbors: []netip.Addr{hubIP}, FirstPID: pidsPerHost}
-	for _, name := range c.spec.Nodes {
-		fmt.Fprintln(&hosts, c.machines[name].ip, strings.Join(c.hostNames(name), " "))
-	}
-	if own, err := os.Hostname(); err == nil && !c.names[own].IsValid() { // client programs keep it
-		fmt.Fprintln(&hosts, "127.0.0.1", own)
-	}
-	for m := range maps.Values(c.machines) {
-		setup.Neighbors = append(setup.Neighbors, m.ip)
-	}
-	etc := filepath.Join(c.dir.Path, ".etc")
+	setup := host.Setup{Address: hubIP, Gateway: hubIP, Neighbors: c.addresses(), FirstPID: pidsPerHost}
+	etc := filepath.Join(c.dir.Path, etcDir)
 	setup.Mounts = map[string]string{
 		"/etc/hosts":       filepath.Join(etc, "hosts"),
 		"/etc/resolv.conf": filepath.Join(etc, "resolv.conf"),
@@ -206,7 +201,7 @@ func (c *namespaces) sharedSetup() (host.Setup, error) {
 	}
 	return setup, errors.Join(
 		os.MkdirAll(filepath.Join(etc, "empty"), 0o755),
-		os.WriteFile(filepath.Join(etc, "hosts"), []byte(hosts.String()), 0o644),
+		c.writeHosts(),
 		os.WriteFile(filepath.Join(etc, "resolv.conf"), []byte("nameserver 127.0.0.1\n"), 0o644), // other names fail at once
 	)
 }
@@ -224,7 +219,7 @@ func (c *namespaces) boot(ctx context.Context, name cluster.Node, m *machine, se
 	if m.host, err = c.hub.Add(role(hostNamespaces, "host"), m.log.File); err != nil {
 		return explain(err)
 	}
-	setup.Address, setup.Name, setup.Mounts = m.ip, m.name, nil // the hub's mounts are inherited
+	setup.Address, setup.Name, setup.Mounts = m.IP(), m.name, nil // the hub's mounts are inherited
 	if name != cluster.Clients {
 		setup.FirstPID = pidsPerHost * (2 + slices.Index(c.spec.Nodes, name))
 	}

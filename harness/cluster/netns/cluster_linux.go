@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"net/netip"
 	"slices"
 	"sync"
 
@@ -27,7 +26,8 @@ type namespaces struct {
 	dir      claimed.Dir
 	hub      *host.Host
 	machines map[cluster.Node]*machine // of the nodes, and of cluster.Clients if their links may be faulted
-	names    map[string]netip.Addr     // by host name
+	names    map[string]*machine       // by host name
+	spare    lifecycle.AddressPool
 
 	proxies  *proxy.Network
 	forwards map[string]*forward // by loopback address

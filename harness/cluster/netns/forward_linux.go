@@ -4,9 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"net/netip"
 	"os"
-	"strings"
 	"sync"
 
 	"golang.org/x/sys/unix"
@@ -51,16 +49,17 @@ func (c *namespaces) forward() error {
 
 func (c *namespaces) forwardFrom(network *Network) error {
 	for name, n := range c.nodes {
-		destinations := map[string]string{"": n.place.Listen}
-		for port, addresses := range n.place.Ports {
-			destinations[port] = addresses.Listen
+		place := c.spec.Services.Apply(n.place)
+		destinations := map[string]string{"": place.Peers[name]}
+		for port, addresses := range place.Ports {
+			destinations[port] = addresses.Public
 		}
 		for port, destination := range destinations {
 			address, reservation, err := reservePort()
 			if err != nil {
 				return fmt.Errorf("reserve a loopback port for %s: %w", name, err)
 			}
-			door := c.proxies.Door(cluster.Link{From: cluster.Clients, To: name}, address, destination).Via(network.host.Dial, proxy.DialProbe(c.hub.Dial, destination))
+			door := c.proxies.Door(cluster.Link{From: cluster.Clients, To: name}, address, destination).Via(c.dialer(network), proxy.DialProbe(c.dialer(c.direct), destination))
 			f := &forward{address: address, destination: destination, from: network, door: door, reservation: reservation}
 			n.doors = append(n.doors, door)
 			network.loopback[endpoint{name, port}], c.forwards[address] = address, f
@@ -110,25 +109,15 @@ func (c *namespaces) ClientAddress(name cluster.Node, port string) string {
 // Dial also accepts the nodes' own addresses and host names. It never uses the machine's network.
 func (c *namespaces) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if f := c.forwards[address]; f != nil {
-		conn, err := f.from.host.Dial(ctx, f.destination)
+		conn, err := c.dialer(f.from)(ctx, f.destination)
 		if err == nil {
 			f.door.Reached()
 		}
 		return conn, err
 	}
-	name, port, err := net.SplitHostPort(address)
-	if err != nil {
-		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: err}
-	}
-	ip, err := netip.ParseAddr(name)
-	if err != nil {
-		if ip = c.names[strings.ToLower(name)]; !ip.IsValid() {
-			return nil, &net.OpError{Op: "dial", Net: "tcp", Err: &net.DNSError{Err: "no such node", Name: name, IsNotFound: true}}
-		}
-	}
 	from := c.direct
 	if runenv.IsClient(ctx) {
 		from = c.clients
 	}
-	return from.host.Dial(ctx, net.JoinHostPort(ip.String(), port))
+	return c.dialer(from)(ctx, address)
 }

@@ -9,5 +9,5 @@ import (
 
 func TestInit(t *testing.T) {
 	inittest.Run(t, func(t *testing.T, spec cluster.Spec) cluster.Cluster { return build(t, spec).Cluster },
-		[]cluster.Harm{cluster.Unsynced, "", cluster.RolledBack}, "0s0cc", "0s0cc", "10cc", "0s0cc")
+		[]cluster.Harm{cluster.Unsynced, "", cluster.RolledBack, cluster.Wiped}, "0s0cc", "0s0cc", "10cc", "0s0cc", "0s0cc")
 }

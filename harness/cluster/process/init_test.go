@@ -22,6 +22,6 @@ func TestInit(t *testing.T) {
 		if err := World().Supports(t.Context(), cluster.DiskFault); err != nil {
 			testtier.Missing(t, err)
 		}
-		inittest.Run(t, build, []cluster.Harm{cluster.Unsynced, cluster.RolledBack, cluster.Saved, cluster.RolledBack}, "0s0cc", "0s0cc", "0s0cc", "10cc", "10cc")
+		inittest.Run(t, build, []cluster.Harm{cluster.Unsynced, cluster.RolledBack, cluster.Saved, cluster.RolledBack, cluster.Wiped}, "0s0cc", "0s0cc", "0s0cc", "10cc", "10cc", "0s0cc")
 	})
 }

@@ -116,6 +116,8 @@ func (world) Supports(_ context.Context, fault cluster.Fault) error {
 		return nil
 	case cluster.SignalFault:
 		return errors.New("the process world can only kill or pause all of a node's processes together; use --world netns or docker to select one by name")
+	case cluster.AddressFault:
+		return errors.New("the nodes of the process world share one IP address; use --world netns, docker or sim")
 	case cluster.LossFault:
 		return fmt.Errorf("%w; use --world netns or docker", proxy.ErrNoLoss)
 	case cluster.ClockFault:

@@ -116,6 +116,9 @@ func (s *simulation) identifyPrograms() (map[string]cluster.Program, error) {
 			}
 		}
 	}
+	if s.usesRun && s.spec.Services.HostNames && slices.Contains(s.spec.Faults, cluster.AddressFault) {
+		return nil, errors.New("a simulated Program.Run has no IP address for newip to change; use Program.Main, a Package, or the netns world")
+	}
 	if len(s.hosts) > cluster.MaxNodes {
 		return nil, fmt.Errorf("%d nodes and auxiliary services are too many (the limit is %d)", len(s.hosts), cluster.MaxNodes)
 	}
@@ -184,6 +187,9 @@ func directPort(port uint16) uint16 {
 
 // ipAddress is like address, for nodes that use package net.
 func (s *simulation) ipAddress(name cluster.Node, port uint16) string {
+	if s.spec.Services.HostNames {
+		return fmt.Sprint(name, ":", port)
+	}
 	if s.onLoopback {
 		return fmt.Sprint("127.0.0.1:", port)
 	}

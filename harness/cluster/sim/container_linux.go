@@ -72,6 +72,19 @@ type container struct {
 	uid, gid uint32
 }
 
+// A containerDisk is the storage of a container. After a wipe, the next start mounts the image again.
+type containerDisk struct {
+	*files.Disk
+	container *container
+}
+
+func (d containerDisk) Harm(harm cluster.Harm) error {
+	if harm == cluster.Wiped {
+		d.container.mounted = nil
+	}
+	return d.Disk.Harm(harm)
+}
+
 // mount replaces the machine's files by those of the image. The data directories keep their contents.
 func (c *container) mount(program cluster.Program) error {
 	dirs, err := services.DataDirs(program, c.image.Volumes, nil)

@@ -154,6 +154,12 @@ func (d *disk) suffer(harm cluster.Harm) error {
 		d.sync()
 	case cluster.Saved:
 		d.saved = d.copied(d.files)
+	case cluster.Wiped:
+		for _, file := range d.files {
+			d.meter.Add(cluster.DiskActivity{BytesDropped: file.memory.size})
+		}
+		clear(d.files)
+		d.sync()
 	case cluster.RolledBack:
 		d.files = d.copied(d.saved)
 		d.sync()

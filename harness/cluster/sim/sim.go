@@ -62,7 +62,7 @@ func (world) Name() string { return "sim" }
 
 func (world) Supports(_ context.Context, fault cluster.Fault) error {
 	switch fault {
-	case cluster.CutFault, cluster.DelayFault, cluster.RateFault, cluster.LossFault, cluster.ClientFault, cluster.KillFault, cluster.StopFault, cluster.SignalFault, cluster.ClockFault, cluster.DiskFault, cluster.VersionFault, sites.Fault, sites.HoldFault:
+	case cluster.CutFault, cluster.DelayFault, cluster.RateFault, cluster.LossFault, cluster.ClientFault, cluster.KillFault, cluster.StopFault, cluster.SignalFault, cluster.ClockFault, cluster.DiskFault, cluster.VersionFault, cluster.AddressFault, sites.Fault, sites.HoldFault:
 		return nil
 	case cluster.PauseFault:
 		return canPause()

@@ -99,7 +99,7 @@ func (s *simulation) startSystem(seed uint64, programs map[string]cluster.Progra
 				return err
 			}
 		}
-	} else if s.spec.Services.Port == 0 && !slices.ContainsFunc(s.hosts, func(name string) bool { return !isTraced(programs[name]) }) {
+	} else if s.spec.Services.Port == 0 && !s.spec.Services.HostNames && !slices.ContainsFunc(s.hosts, func(name string) bool { return !isTraced(programs[name]) }) {
 		s.useLoopback()
 	}
 	direct := map[uint16]uint16{}
@@ -181,7 +181,12 @@ func (sys *system) close() error {
 	return errors.Join(sys.unreported, sys.writeCoverage(), sys.host.inputs.Write(sys.simulation.spec.Logs), os.RemoveAll(sys.backing))
 }
 
-func (m *machine) storage() storage { return m.disk }
+func (m *machine) storage() storage {
+	if m.container != nil {
+		return containerDisk{m.disk, m.container}
+	}
+	return m.disk
+}
 
 // prepare returns the program of the next start, and builds its package or gets its image.
 //

@@ -77,7 +77,7 @@ func (t *Tracker) Note(event history.Event, now time.Duration) {
 // faultOf returns the paths on which a fault makes packets vanish.
 func (t *Tracker) faultOf(event history.Event) (f fault) {
 	switch {
-	case event.Family == history.FamilyPowerLoss.Name:
+	case event.Family == history.FamilyPowerLoss.Name, event.Of().Is(history.FamilyNewIP):
 		f.least = keepalive
 		for _, node := range event.Nodes {
 			for _, other := range t.hosts {

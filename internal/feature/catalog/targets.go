@@ -99,6 +99,7 @@ var builtIn = map[string]Target{
 			{"unsafe-no-fsync=true", "members never sync their files"},
 			{"timeouts=default", "use etcd's own heartbeat and election timeouts instead of half of them"},
 			{"lease=1s", "how long a lock outlives its holder, in whole seconds (default 2s)"},
+			{"peers=names", "give members host names instead of IP addresses, which the newip fault needs"},
 			{"image=quay.io/coreos/etcd:v3.6.0", anotherImage},
 			{"version=3.5.2", "run this release of etcd 3.5, 3.6 or 3.7"},
 			{"version=3.5.21,upgrade=3.6.5", upgradeVersion},

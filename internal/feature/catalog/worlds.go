@@ -51,7 +51,7 @@ var Worlds = []World{
 		Name:        "process",
 		Description: "local processes, connected through TCP proxies on the loopback interface",
 		Needs:       "Linux or macOS, and the target's programs",
-		lacks:       []cluster.Fault{cluster.LossFault, cluster.SignalFault},
+		lacks:       []cluster.Fault{cluster.LossFault, cluster.SignalFault, cluster.AddressFault},
 		conditions:  map[cluster.Fault]string{cluster.ClockFault: needsPtrace, cluster.DiskFault: "Linux, /dev/fuse, and root or user namespaces"},
 	},
 	{
@@ -70,7 +70,7 @@ var Worlds = []World{
 		Name:        "kubernetes",
 		Description: "one pod for each node, in the cluster and namespace that kubectl uses",
 		Needs:       "Kubernetes 1.30 or later and RASHOMON_IMAGE; for network faults, NET_ADMIN, nftables and NFQUEUE",
-		lacks:       []cluster.Fault{cluster.DiskFault, cluster.VersionFault},
+		lacks:       []cluster.Fault{cluster.DiskFault, cluster.VersionFault, cluster.AddressFault},
 		conditions:  map[cluster.Fault]string{cluster.ClockFault: needsPtrace},
 	},
 	{
@@ -78,10 +78,11 @@ var Worlds = []World{
 		Description: "a deterministic simulation, with virtual time and in-memory networks and disks",
 		Needs:       "for repeatable seeds, a release binary or a supported Go toolchain; for unmodified Go servers, Linux; for other programs and images, linux/amd64",
 		conditions: map[cluster.Fault]string{
-			cluster.PauseFault:  "the patched Go runtime, which plain \"go test\" does not use",
-			cluster.SignalFault: "nodes that are not Go functions",
-			sites.Fault:         "nodes that are a Go package",
-			sites.HoldFault:     "nodes that communicate over TCP",
+			cluster.PauseFault:   "the patched Go runtime, which plain \"go test\" does not use",
+			cluster.SignalFault:  "nodes that are not Go functions",
+			cluster.AddressFault: "nodes that do not use Program.Run",
+			sites.Fault:          "nodes that are a Go package",
+			sites.HoldFault:      "nodes that communicate over TCP",
 		},
 	},
 	{
@@ -90,7 +91,7 @@ var Worlds = []World{
 		Needs:       "a JSON file that lists the nodes and the commands that inject faults, and --consent",
 		lacks: []cluster.Fault{
 			cluster.DelayFault, cluster.RateFault, cluster.LossFault, cluster.ClientFault, cluster.SignalFault,
-			cluster.ClockFault, cluster.DiskFault, cluster.VersionFault, cluster.MembersFault, cluster.CompactFault, cluster.AdminFault,
+			cluster.ClockFault, cluster.DiskFault, cluster.VersionFault, cluster.MembersFault, cluster.CompactFault, cluster.AdminFault, cluster.AddressFault,
 		},
 		conditions: map[cluster.Fault]string{
 			cluster.CutFault:   "cut and heal commands in the attach file (silent partitions only)",

@@ -29,6 +29,7 @@ type Request struct {
 	Signal *SignalRequest `json:"signal,omitempty"`
 	Disk   *DiskRequest   `json:"disk,omitempty"`
 	Bind   *BindRequest   `json:"bind,omitempty"`
+	Moved  *MoveRequest   `json:"moved,omitempty"`
 	// Activity asks for the node's counters.
 	Activity *ActivityRequest `json:"activity,omitempty"`
 	// Connect is a TCP address of the node, to which the agent tries to connect.
@@ -42,6 +43,12 @@ type Request struct {
 type LinksRequest struct {
 	Peers     []netip.Addr      `json:"peers"`
 	Condition cluster.Condition `json:"condition"`
+}
+
+// A MoveRequest reports that a peer has a new address.
+type MoveRequest struct {
+	From netip.Addr `json:"from"`
+	To   netip.Addr `json:"to"`
 }
 
 // A ClockRequest sets the clock of all processes of the node, but not of holder

@@ -39,7 +39,7 @@ func (l *links) usage(peers []netip.Addr) map[netip.Addr]cluster.Usage {
 	defer l.mu.Unlock()
 	if !l.counters.started && !l.undone && len(peers) > 0 && l.lacks[cluster.CutFault] == "" {
 		l.counters.started, l.touched = true, true
-		if l.nft.installCounters(peers) == nil {
+		if l.nft.installCounters(peers, nil) == nil {
 			l.counters.peers, l.counters.usage = peers, map[netip.Addr]cluster.Usage{}
 		}
 	}
@@ -68,13 +68,30 @@ func (l *links) updateCounters() {
 	}
 }
 
-func (f *firewall) installCounters(peers []netip.Addr) error {
+// moveCounter continues a peer's count at its new address. The caller holds l.mu.
+func (l *links) moveCounter(m MoveRequest) {
+	l.updateCounters()
+	c := &l.counters
+	i := slices.Index(c.peers, m.From)
+	if i < 0 || c.usage == nil {
+		return
+	}
+	c.peers[i], c.usage[m.To] = m.To, c.usage[m.From]
+	delete(c.usage, m.From)
+	if l.nft.installCounters(c.peers, c.usage) != nil {
+		c.usage = nil
+	}
+}
+
+// installCounters replaces the counters by new ones, which start at the given totals.
+func (f *firewall) installCounters(peers []netip.Addr, start map[netip.Addr]cluster.Usage) error {
 	return f.transact(func(conn *nftables.Conn) {
 		chain := countChain()
 		conn.AddTable(chain.Table)
 		conn.AddChain(chain)
+		conn.FlushChain(chain)
 		for _, peer := range peers {
-			conn.AddRule(&nftables.Rule{Table: chain.Table, Chain: chain, Exprs: slices.Concat(fromPeer(peer), rule{&expr.Counter{}})})
+			conn.AddRule(&nftables.Rule{Table: chain.Table, Chain: chain, Exprs: slices.Concat(fromPeer(peer), rule{&expr.Counter{Packets: uint64(start[peer].Total)}})})
 		}
 	})
 }

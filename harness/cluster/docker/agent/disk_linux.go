@@ -24,7 +24,7 @@ type disk struct {
 	listener net.Listener
 	lack     error                    // why there is none
 	bound    atomic.Pointer[[]string] // BindRequest.Dirs; nil before there is one
-	seeded   bool                     // they have been copied to the volume; only answer uses it
+	seeded   atomic.Bool              // they have been copied to the volume
 }
 
 // newDisk also begins to answer onDisk, until close.
@@ -53,6 +53,9 @@ func (d *disk) close() error {
 func (d *disk) harm(harm cluster.Harm) error {
 	if d.lack != nil {
 		return d.lack
+	}
+	if harm == cluster.Wiped {
+		d.seeded.Store(false)
 	}
 	return d.disk.Harm(harm)
 }
@@ -116,11 +119,11 @@ func (d *disk) mount(pid int, try bool) error {
 		at = DiskRoot
 	}
 	err = inMounts(pid, try, func() error {
-		if bound != nil && !d.seeded {
+		if bound != nil && !d.seeded.Load() {
 			if err := seed(DiskRoot, *bound); err != nil {
 				return err
 			}
-			d.seeded = true
+			d.seeded.Store(true)
 		}
 		return unix.Mount("rashomon", at, "fuse", unix.MS_NOSUID|unix.MS_NODEV, fmt.Sprintf("fd=%d,%s", device, fusedisk.MountOptions))
 	})

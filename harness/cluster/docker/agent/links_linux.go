@@ -113,6 +113,20 @@ func (l *links) set(request LinksRequest) error {
 	return nil
 }
 
+// follow moves the condition and the counter of a link to the peer's new address.
+func (l *links) follow(m MoveRequest) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.moveCounter(m)
+	faulty := l.peers[m.From]
+	if faulty == nil {
+		return nil
+	}
+	delete(l.peers, m.From)
+	l.peers[m.To] = faulty
+	return l.install(l.peers)
+}
+
 // openQueue tries numbers until it finds one that nobody else has: for the
 // kernel, to take another one's queue is not permitted.
 func (l *links) openQueue(c cluster.Condition) (*queue, error) {

@@ -36,6 +36,7 @@ func Run(data string) error {
 	links, clocks, disk := newLinks(fail), vdso.New(), newDisk(data)
 	return serve(ctx, os.Stdin, os.Stdout, hands{
 		links:  links.set,
+		moved:  links.follow,
 		clock:  clocks.Set,
 		signal: signal,
 		disk:   links.withPower(disk.harm),

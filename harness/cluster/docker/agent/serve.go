@@ -18,6 +18,7 @@ import (
 // different ones at the same time.
 type hands struct {
 	links  func(LinksRequest) error
+	moved  func(MoveRequest) error
 	clock  func(cluster.Clock) error
 	signal func(SignalRequest) error
 	disk   func(cluster.Harm) error
@@ -36,6 +37,8 @@ func (h hands) do(request Request) Response {
 	switch {
 	case request.Links != nil:
 		err = h.links(*request.Links)
+	case request.Moved != nil:
+		err = h.moved(*request.Moved)
 	case request.Clock != nil:
 		err = h.clock(request.Clock.Clock)
 		response.Unsupported = errors.Is(err, errors.ErrUnsupported)
@@ -107,7 +110,7 @@ func serve(ctx context.Context, in io.Reader, out io.Writer, h hands) error {
 		case err != nil:
 			answer(Response{ID: request.ID, Error: err.Error()})
 			return
-		case request.Links != nil:
+		case request.Links != nil, request.Moved != nil:
 			to = links
 		case request.Clock != nil:
 			to = clock

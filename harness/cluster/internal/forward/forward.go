@@ -24,8 +24,17 @@ import (
 type Port struct {
 	Node      cluster.Node
 	Published string
+	// Current, if not nil, returns where the port is published now.
+	Current func() string
 	// Refuses reports whether the node is known to refuse connections to the port.
 	Refuses func(context.Context) bool
+}
+
+func (p Port) dial(ctx context.Context, published string) (net.Conn, error) {
+	if p.Current != nil {
+		published = p.Current()
+	}
+	return env.Dial(ctx, published)
 }
 
 // A Table holds the addresses of one cluster. They must all be added, by one goroutine, before a node starts.
@@ -98,7 +107,7 @@ func (t *Table) AddFixed(number int, port Port) error {
 func (t *Table) add(network *proxy.Network, port Port, address string, reservation io.Closer) {
 	link := cluster.Link{From: cluster.Clients, To: port.Node}
 	probe := func(ctx context.Context) error { return t.probe(ctx, port) }
-	door := network.Door(link, address, port.Published).Via(env.Dial, probe)
+	door := network.Door(link, address, port.Published).Via(port.dial, probe)
 	t.byPublished[port.Published] = append(t.byPublished[port.Published], door)
 	t.byNode[port.Node] = append(t.byNode[port.Node], door)
 	t.byAddress[address] = door

@@ -18,10 +18,13 @@ type Disk struct {
 
 // Note records a harm that was done to the disk.
 func (d *Disk) Note(harm cluster.Harm) {
-	if harm == cluster.Saved {
+	switch harm {
+	case cluster.Saved:
 		d.saved = d.Initialized
-	} else if harm == cluster.RolledBack {
+	case cluster.RolledBack:
 		d.Initialized = d.saved
+	case cluster.Wiped:
+		d.Initialized = false
 	}
 }
 

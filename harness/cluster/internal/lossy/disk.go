@@ -51,6 +51,8 @@ type Tree interface {
 	Save() error
 	// RollBack replaces all files with the copy. Without a copy, it removes them.
 	RollBack() error
+	// Wipe removes all files, and returns their total length. It keeps the copy.
+	Wipe() (int64, error)
 }
 
 // A Backing is an open regular file of a Tree.
@@ -121,6 +123,12 @@ func (d *Disk) Harm(harm cluster.Harm) error {
 		d.forget()
 		clear(d.layouts)
 		return d.tree.RollBack()
+	case cluster.Wiped:
+		d.forget()
+		clear(d.layouts)
+		removed, err := d.tree.Wipe()
+		d.meter.Add(cluster.DiskActivity{BytesDropped: removed})
+		return err
 	}
 	return nil
 }

@@ -100,7 +100,18 @@ func copyInto(to, from *os.File) error {
 	return errors.Join(err, to.Truncate(info.Size()))
 }
 
-func (d *tree) RollBack() error {
+func (d *tree) Wipe() (removed int64, err error) {
+	err = d.walk(func(_ string, entry fs.DirEntry) error {
+		info, err := entry.Info()
+		if err == nil && info.Mode().IsRegular() {
+			removed += info.Size()
+		}
+		return err
+	})
+	return removed, errors.Join(err, d.removeAll())
+}
+
+func (d *tree) removeAll() error {
 	entries, err := os.ReadDir(d.dir)
 	errs := []error{err}
 	for _, entry := range entries {
@@ -108,6 +119,11 @@ func (d *tree) RollBack() error {
 			errs = append(errs, os.RemoveAll(filepath.Join(d.dir, entry.Name())))
 		}
 	}
+	return errors.Join(errs...)
+}
+
+func (d *tree) RollBack() error {
+	errs := []error{d.removeAll()}
 	for _, c := range d.saved {
 		errs = append(errs, c.Undo())
 	}

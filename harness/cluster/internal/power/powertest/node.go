@@ -84,6 +84,12 @@ func (n *node) do(verb, name string, wait time.Duration) error {
 	switch verb {
 	case "ping":
 		return nil
+	case "dial": // The name is an address.
+		conn, err := net.DialTimeout("tcp4", name, wait)
+		if err != nil {
+			return err
+		}
+		return conn.Close()
 	case "connect":
 		conn, err := (&net.Dialer{Timeout: wait, KeepAlive: noKeepAlive}).Dial("tcp4", n.peer)
 		if err != nil {

@@ -67,6 +67,9 @@ func (h *Host) Close() error {
 // Setup configures the host. It must be the first request.
 func (h *Host) Setup(setup Setup) error { return h.do(request{Setup: &setup}) }
 
+// Move changes the address of the host or of one of its neighbors.
+func (h *Host) Move(move Move) error { return h.do(request{Move: &move}) }
+
 func (h *Host) do(r request) error {
 	conn, err := h.send(r)
 	if err != nil {

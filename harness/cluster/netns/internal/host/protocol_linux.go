@@ -21,6 +21,7 @@ const (
 // A request sets exactly one field.
 type request struct {
 	Setup  *Setup   `json:",omitempty"`
+	Move   *Move    `json:",omitempty"`
 	Attach *int     `json:",omitempty"` // connect this process's network namespace to the bridge
 	Start  *Command `json:",omitempty"`
 	Socket bool     `json:",omitempty"` // answered by one byte that carries the descriptor
@@ -48,6 +49,14 @@ type Setup struct {
 	Mounts map[string]string
 	// FirstPID is where process numbers begin.
 	FirstPID int
+}
+
+// A Move gives one host a new address. Every host must apply it.
+type Move struct {
+	From, To netip.Addr
+	// Gateway and Neighbors are as in a Setup, after the move.
+	Gateway   netip.Addr
+	Neighbors []netip.Addr
 }
 
 // A Command is a program to start. It leads a new session.

@@ -86,6 +86,8 @@ func (s *server) answer(stream int, files []int) {
 	switch {
 	case r.Setup != nil:
 		send(conn, failure(r.Setup.apply()))
+	case r.Move != nil:
+		send(conn, failure(r.Move.apply()))
 	case r.Attach != nil:
 		send(conn, failure(attach(*r.Attach)))
 	case r.Socket:

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -69,27 +70,52 @@ func (s Setup) connect() error {
 			return err
 		}
 	}
-	err = errors.Join(
+	return s.configure(link)
+}
+
+// configure gives an interface without an address its address, route and neighbors.
+func (s Setup) configure(link netlink.Link) error {
+	err := errors.Join(
 		netlink.LinkSetUp(&netlink.Device{LinkAttrs: named("lo")}),
 		netlink.LinkSetHardwareAddr(link, hardwareAddress(s.Address)),
-		netlink.AddrAdd(link, &netlink.Addr{IPNet: &net.IPNet{IP: s.Address.AsSlice(), Mask: net.CIDRMask(24, 32)}}),
+		netlink.AddrAdd(link, interfaceAddress(s.Address)),
 		netlink.LinkSetUp(link),
 	)
-	if err == nil && !isGateway { // many servers advertise the address of the default route's interface
+	if err == nil && s.Address != s.Gateway { // many servers advertise the address of the default route's interface
 		err = netlink.RouteAdd(&netlink.Route{LinkIndex: link.Attrs().Index, Gw: s.Gateway.AsSlice()})
 	}
 	// Learned ARP entries count against a limit for the whole machine, which a large cluster would exceed.
 	for _, neighbor := range s.Neighbors {
 		if err == nil && neighbor != s.Address {
-			err = netlink.NeighAdd(&netlink.Neigh{
-				LinkIndex: link.Attrs().Index, State: netlink.NUD_PERMANENT, IP: neighbor.AsSlice(), HardwareAddr: hardwareAddress(neighbor),
-			})
+			err = netlink.NeighSet(arpEntry(link, neighbor))
 		}
 	}
 	if err != nil {
 		return fmt.Errorf("configure %s: %w", device, err)
 	}
 	return nil
+}
+
+func arpEntry(link netlink.Link, ip netip.Addr) *netlink.Neigh {
+	return &netlink.Neigh{LinkIndex: link.Attrs().Index, State: netlink.NUD_PERMANENT, IP: ip.AsSlice(), HardwareAddr: hardwareAddress(ip)}
+}
+
+func (m Move) apply() error {
+	link, err := netlink.LinkByName(device)
+	if err != nil {
+		return fmt.Errorf("find %s: %w", device, err)
+	}
+	if !bytes.Equal(link.Attrs().HardwareAddr, hardwareAddress(m.From)) { // Another host moves.
+		return errors.Join(netlink.NeighDel(arpEntry(link, m.From)), netlink.NeighSet(arpEntry(link, m.To)))
+	}
+	if err := netlink.AddrDel(link, interfaceAddress(m.From)); err != nil {
+		return fmt.Errorf("remove %s from %s: %w", m.From, device, err)
+	}
+	return Setup{Address: m.To, Gateway: m.Gateway, Neighbors: m.Neighbors}.configure(link)
+}
+
+func interfaceAddress(ip netip.Addr) *netlink.Addr {
+	return &netlink.Addr{IPNet: &net.IPNet{IP: ip.AsSlice(), Mask: net.CIDRMask(24, 32)}}
 }
 
 // attach connects the network namespace of a process to this host's bridge.

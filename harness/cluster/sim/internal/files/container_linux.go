@@ -41,7 +41,7 @@ func (d *Disk) MountImage(files []imagefiles.File, dataDirs []string) error {
 		}
 		d.hostDir(path.Dir(f.Path)).link(path.Base(f.Path), n)
 	}
-	if own := d.root.child(data); first && own != nil && own.isDir() {
+	if own := d.root.child(data); (first || d.wiped) && own != nil && own.isDir() {
 		d.data.uid, d.data.gid = own.uid, own.gid
 		if own.uid != 0 { // As in the docker world, root's directory becomes writable for all.
 			d.data.mode = own.mode
@@ -50,6 +50,7 @@ func (d *Disk) MountImage(files []imagefiles.File, dataDirs []string) error {
 			return err
 		}
 	}
+	d.wiped = false
 	d.root.link(data, d.data)
 	for _, dir := range slices.Sorted(slices.Values(dataDirs)) {
 		if err := d.mountVolume(dir); err != nil {

@@ -60,4 +60,6 @@ func TestImageWithVolumes(t *testing.T) {
 	}
 	want("after an upgrade", d.MountImage(image("new"), volumes), map[string][]string{"/bin": {"new"}, "/data": {"old"}, "/store": {"old"}})
 	want("after a rollback", d.Harm(cluster.RolledBack), map[string][]string{"/bin": {"new"}, "/data": nil, "/store": nil})
+	want("after a wipe", d.Harm(cluster.Wiped), map[string][]string{"/data": nil})
+	want("at the next start", d.MountImage(image("new"), volumes), map[string][]string{"/bin": {"new"}, "/data": {"new"}, "/store": {"new"}})
 }

@@ -56,6 +56,17 @@ func (d dataTree) RollBack() error {
 	return errors.Join(d.replace(d.data, d.saved), d.restoreVolumes())
 }
 
+func (d dataTree) Wipe() (removed int64, _ error) {
+	for _, n := range d.data.leaves() {
+		if n.backing != nil && !n.evidence {
+			removed += n.size()
+		}
+	}
+	d.data.removeChildren(func(name string) bool { return !cluster.IsEvidence(name) })
+	d.volumes, d.wiped = nil, true
+	return removed, nil
+}
+
 // replace makes the entries of dir copies of those of source. It skips evidence files in both.
 func (d dataTree) replace(dir, source *inode) error {
 	dir.removeChildren(func(name string) bool { return !cluster.IsEvidence(name) })

@@ -49,6 +49,7 @@ type Disk struct {
 
 	root, data, temp *inode
 	saved            *inode // the copy of data for cluster.RolledBack
+	wiped            bool   // since the last MountImage
 
 	opened    []*backing // those with a real descriptor, oldest first
 	quota     quota

@@ -25,6 +25,20 @@ func (t *Table) PublishLink(name, target string) {
 // Unpublish removes what Publish or PublishLink has added.
 func (t *Table) Unpublish(name string) { t.disk.hostDir(path.Dir(name)).remove(path.Base(name)) }
 
+// TouchPublished sets the modification time of a published file whose text has changed. It ignores other files.
+func (d *Disk) TouchPublished(name string) {
+	n := d.root
+	for part := range strings.SplitSeq(name[1:], "/") {
+		n = n.child(part)
+		if n == nil {
+			return
+		}
+	}
+	if n.device == generated {
+		n.touch()
+	}
+}
+
 // hostDir returns a simulated directory of the host zone, and creates it if necessary.
 func (d *Disk) hostDir(name string) *inode {
 	dir := d.root

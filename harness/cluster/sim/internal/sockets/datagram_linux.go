@@ -45,6 +45,8 @@ func (s *socket) sendDatagram(p []byte, to netip.AddrPort) error {
 	switch s.admitDatagrams(); {
 	case len(p) > maxDatagram:
 		return unix.EMSGSIZE
+	case s.owner.stack.vacated[to.Addr()]:
+		return s.bindIfUnbound() // The datagram is lost.
 	case target == nil:
 		return unix.ENETUNREACH
 	case s.failure != 0:

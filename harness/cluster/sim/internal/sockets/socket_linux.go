@@ -146,12 +146,9 @@ func (s *socket) connect(to netip.AddrPort) error {
 		return unix.EISCONN
 	case s.cancelConnect != nil:
 		return unix.EALREADY
-	case target == nil && s.kind != unix.SOCK_DGRAM:
+	case target == nil && s.kind != unix.SOCK_DGRAM && !s.owner.stack.vacated[to.Addr()]:
 		return unix.ENETUNREACH
 	case s.kind == unix.SOCK_DGRAM:
-		if target == nil { // servers connect to a public address to learn their own; sending fails
-			source = s.owner.host.address
-		}
 		if err := s.bindIfUnbound(); err != nil {
 			return err
 		}
@@ -173,9 +170,9 @@ func (s *socket) handshake(ctx context.Context, target *host) {
 	if served, direct := s.servedPort(to); direct && target != s.owner.host {
 		from, to = "", served
 	}
-	stream, err := stack.network.Connect(ctx, from, target.name, func(far Stream) bool {
+	stream, err := stack.connect(ctx, from, target, func(far Stream) bool {
 		listener := target.receiver(unix.SOCK_STREAM, s.local, to)
-		if listener == nil || len(listener.incoming) >= backlog {
+		if listener == nil || len(listener.incoming) >= backlog || stack.vacated[to.Addr()] {
 			return false
 		}
 		accepted := listener.owner.newSocket(listener.family, unix.SOCK_STREAM)

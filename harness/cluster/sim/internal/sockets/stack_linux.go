@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 )
 
 func now() Moment { return time.Now().UnixNano() }
@@ -25,6 +26,9 @@ type Stack struct {
 	direct  map[uint16]uint16
 	sockets map[int]*socket // by descriptor; those of dead processes stay, to detect sharing
 	opened  int             // descriptors are never reused
+
+	spare   lifecycle.AddressPool
+	vacated map[netip.Addr]bool // the former addresses of hosts
 }
 
 // A host is a node or the clients. It outlives processes.
@@ -39,7 +43,8 @@ type host struct {
 // NewStack returns a stack for the nodes and their clients. A client that connects to a port that is
 // a key of direct reaches the corresponding value, regardless of link faults.
 func NewStack(network Network, nodes []cluster.Node, direct map[uint16]uint16) *Stack {
-	s := &Stack{network: network, direct: direct, sockets: map[int]*socket{}}
+	s := &Stack{network: network, direct: direct, sockets: map[int]*socket{}, vacated: map[netip.Addr]bool{}}
+	s.spare = lifecycle.AddressPool{First: Address(cluster.MaxNodes + 1), Last: Address(gatewayNumber - 1)}
 	for i, name := range nodes {
 		s.hosts = append(s.hosts, &host{name: name, address: Address(i + 1), unix: map[any]*endpoint{}, ports: new(ports)})
 	}
@@ -114,7 +119,7 @@ func (s *Stack) route(from *host, to netip.Addr) (*host, netip.Addr) {
 	if i := slices.IndexFunc(s.hosts, func(h *host) bool { return h.address == to }); i >= 0 {
 		return s.hosts[i], from.address
 	}
-	return nil, netip.Addr{}
+	return nil, from.address // Servers connect a UDP socket to a public address to learn their own.
 }
 
 func (h *host) isLocal(address netip.Addr) bool {

@@ -18,8 +18,9 @@ import (
 // the listening sockets.
 func (m *program) publishNetwork() {
 	config, table := m.config.Kernel, m.kernel.Files()
+	table.Publish("/etc/hosts", func() string { return config.Stack.Hosts() + m.config.ExtraHosts })
 	for _, file := range [...][2]string{
-		{"hosts", config.Stack.Hosts() + m.config.ExtraHosts}, {"hostname", cmp.Or(config.Host, config.Node) + "\n"},
+		{"hostname", cmp.Or(config.Host, config.Node) + "\n"},
 		{"resolv.conf", "nameserver 127.0.0.1\n"}, {"nsswitch.conf", "passwd: files\ngroup: files\nhosts: files\n"},
 	} {
 		table.Publish("/etc/"+file[0], func() string { return file[1] })
