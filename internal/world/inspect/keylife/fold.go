@@ -76,8 +76,15 @@ func foldRepeats(steps []*step) (kept []*step) {
 func merge(steps []*step, absorb func(into, s *step) bool) (kept []*step) {
 	for _, s := range steps {
 		recent := kept[max(len(kept)-mergeDistance, 0):]
+		for i, earlier := range slices.Backward(recent) {
+			if earlier.time < s.time && earlier.enables(s) {
+				recent = recent[i+1:]
+				break
+			}
+		}
 		i := slices.IndexFunc(recent, func(into *step) bool {
 			return len(s.items) > 0 && s.time-into.time <= together && into.place == s.place && into.path() == s.path() && into.peer == s.peer &&
+				into.completed == s.completed && (into.syncedAt-s.syncedAt).Abs() <= together &&
 				into.unsynced == s.unsynced && slices.Equal(into.remarks, s.remarks) && absorb(into, s)
 		})
 		if i < 0 {
@@ -92,6 +99,14 @@ func merge(steps []*step, absorb func(into, s *step) bool) (kept []*step) {
 		into.lastTime = max(into.lastTime, s.lastTime)
 	}
 	return kept
+}
+
+// enables reports whether a step starts the node of a later one, or brings it the value. Their rows must stay in order.
+func (s *step) enables(later *step) bool {
+	if s.verb == restarted {
+		return s.nodes[0] == later.nodes[0]
+	}
+	return slices.Equal(s.items, later.items) && slices.ContainsFunc(s.deliveries, func(d *delivery) bool { return d.to == later.nodes[0] })
 }
 
 // mergeNodes joins the same step of two nodes, or the same message to two nodes.
@@ -117,7 +132,7 @@ func mergeItems(into, s *step) bool {
 	if into.time != s.time || !slices.Equal(into.nodes, s.nodes) || into.receivers() != s.receivers() || len(into.items) > maxItems {
 		return false
 	}
-	into.items = append(into.items, s.items...)
+	into.items = slices.Compact(append(into.items, s.items...))
 	if !s.minor || into.minor {
 		into.match = s.match
 	}

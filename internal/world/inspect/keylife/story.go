@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A step is a row before it is folded and put into words.
@@ -32,8 +34,9 @@ type step struct {
 	minor    bool
 	hidden   bool
 
-	repeats  int
-	lastTime time.Duration
+	completed int // how many operations of the witness were
+	repeats   int
+	lastTime  time.Duration
 }
 
 // A story turns events into steps.
@@ -164,6 +167,7 @@ func (s *story) finish(complete bool) []*step {
 	}
 	steps := slices.DeleteFunc(s.steps, func(at *step) bool { return at.hidden || at.time < begin })
 	for _, at := range steps {
+		at.completed = xslices.Count(s.query.Calls, func(call Call) bool { return call.Span.To < at.time })
 		at.unsynced = complete && at.verb == stored && at.syncedAt == 0
 		for _, d := range at.deliveries {
 			d.missing = complete && !d.arrived

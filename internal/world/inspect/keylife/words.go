@@ -97,6 +97,9 @@ func frames(stack []Frame) []string {
 	if own := xslices.Filter(stack, func(f Frame) bool { return !f.Dependency }); len(own) > 0 {
 		stack = own
 	}
+	for len(stack) > maxFrames && (strings.HasSuffix(stack[0].Function, ".Write") || strings.HasSuffix(stack[0].Function, ".Read")) {
+		stack = stack[1:] // a wrapper
+	}
 	return xslices.Map(stack[:min(len(stack), maxFrames)], func(f Frame) string {
 		name := path.Base(typeArguments.ReplaceAllString(f.Function, ""))
 		if _, method, found := strings.Cut(name, ")."); found {

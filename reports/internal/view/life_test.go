@@ -1,0 +1,27 @@
+package view
+
+import (
+	"testing"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/world/inspect/keylife"
+)
+
+func TestLifeHasCleanRowsAndTheLastProbes(t *testing.T) {
+	run := &history.Run{Manifest: history.Manifest{Nodes: []string{"n1"}}, Probes: &history.Probes{}}
+	for term := range uint64(4) {
+		sample := history.Sample{Time: time.Duration(term) * time.Second, Node: "n1", NodeState: history.NodeState{Term: term}}
+		run.Probes.Samples = append(run.Probes.Samples, sample)
+	}
+	row := keylife.Row{Time: time.Second, Nodes: []string{"n1"}, Verb: "lost", Subject: "k=1", Bytes: "\x1b[2J\n", Frames: []string{"a", "b"}, Notable: true}
+	const want = `! 1.0000 s  n1  lost  k=1
+              | \x1b[2J\n
+              by a < b
+Last probe of n1, at 2.0000 s: term 2.
+`
+	got := newLife(&keylife.Table{Until: 2 * time.Second, Rows: []keylife.Row{row}}, run).text()
+	if got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}
