@@ -2,6 +2,7 @@ package checker
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -65,17 +66,28 @@ func (r *Result) markKnown(run *history.Run) {
 // isNoLater compares the times of two violations, of which the second may have none.
 func isNoLater(first, second time.Duration) bool { return first <= second || second == 0 }
 
-// isKnownAs reports whether a violation has an identity. One bug that loses data causes many anomalies, and so does one that
-// keeps nodes from serving, so an identity of either sort covers those too.
+// isKnownAs reports whether a violation has an identity.
 func isKnownAs(run *history.Run, v anomaly.Violation, id identity.ID) bool {
 	if id.HasSignature() {
 		found, err := identity.Parse(v.Identity)
 		return err == nil && id.Covers(found)
 	}
 	name := anomaly.Name(id.Anomaly)
-	sameSort := hasName(v, name) || slices.Contains(outages, name) && slices.Contains(outages, v.Anomaly) ||
-		name == anomaly.LostCommit && (slices.Contains(anomaly.OfLoss(), string(v.Anomaly)) || v.Anomaly == anomaly.Diverged || v.Anomaly == anomaly.DirtyRead)
-	return sameSort && identity.Include(identity.Before(run, v.At()), id.Needs)
+	return (hasName(v, name) || isSymptom(v.Anomaly, name)) && identity.Include(identity.Before(run, v.At()), id.Needs)
+}
+
+// isSymptom reports whether a bug that causes the second anomaly usually causes the first too.
+func isSymptom(name, of anomaly.Name) bool {
+	diverges := func(name anomaly.Name) bool {
+		return name == anomaly.Diverged || strings.HasPrefix(string(name), identity.Broken+history.Converges)
+	}
+	switch {
+	case of == anomaly.LostCommit:
+		return slices.Contains(anomaly.OfLoss(), string(name)) || name == anomaly.DirtyRead || diverges(name)
+	case diverges(of):
+		return diverges(name)
+	}
+	return slices.Contains(outages, of) && slices.Contains(outages, name)
 }
 
 const brokenByKnown = "a known finding breaks it"

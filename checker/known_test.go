@@ -27,6 +27,7 @@ func TestKnownFindings(t *testing.T) {
 		run.History.Operations = run.History.Operations[:1100]
 		run.Events = append(run.Events, history.Event{Time: 161 * time.Second, Type: history.Unserved, Nodes: []string{"n1"}, Detail: "no read was acknowledged"})
 	}
+	var promisesSessions edit = func(run *history.Run) { run.Manifest.Claim.Guarantees = []string{history.ReadYourWrites} }
 	const torn, stale = "node crashed after restart: torn record N", "stale read after restart"
 	for name, c := range map[string]struct {
 		known      string
@@ -42,6 +43,7 @@ func TestKnownFindings(t *testing.T) {
 		"the crash hides the data":      {torn, []edit{crash("torn record 7"), staysDown}, Undecided, Broken, nil},
 		"the stale read":                {stale, []edit{staleAt(20)}, AsClaimed, Broken, nil},
 		"a stale read before any fault": {stale, []edit{staleAt(5)}, NotAsClaimed, Held, []string{"stale read"}},
+		"a guarantee":                   {"broken: read your writes after restart", []edit{promisesSessions, staleAt(20)}, AsClaimed, Broken, nil},
 		"other faults":                  {"stale read after pause", []edit{staleAt(20)}, NotAsClaimed, NotChecked, []string{"stale read"}},
 	} {
 		run := serviceRun(func(time.Duration) bool { return true })

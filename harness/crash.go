@@ -63,7 +63,7 @@ func (w *watch) excuse(node cluster.Node) {
 
 // crashed is told that a member ended by itself.
 func (w *watch) crashed(node cluster.Node, status string) {
-	words := w.logs.LastLines(node)
+	words := logwatch.FromCause(w.logs.LastLines(node))
 	told := logwatch.Shorten(words)
 	earlier := w.restarts.of(node)
 	w.mu.Lock()

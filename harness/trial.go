@@ -210,7 +210,7 @@ func (t *Trial) resolveClaim() error {
 		return fmt.Errorf("trial: %w", err)
 	}
 	for _, k := range known {
-		if !slices.Contains(anomalies, anomaly.Name(k.Anomaly)) {
+		if !slices.Contains(anomalies, anomaly.Name(k.Anomaly)) && !strings.HasPrefix(k.Anomaly, identity.Broken) {
 			return fmt.Errorf(`trial: invalid known finding %q: %q is no anomaly; copy the "finding" row of a failure`, k.Text, k.Anomaly)
 		}
 	}

@@ -102,7 +102,7 @@ func (r Result) summarize() summary.Summary {
 		s.AddFrequent("could not run", "trial", r.NotRun)
 	}
 	if s.Finding != "" {
-		s.Add("to go past it", `list it as known: claims: {known: {"FINDING": "reason"}}, or System.Known`)
+		s.Add("advice", `to hunt past it, add claims: {known: {"FINDING": "why"}} or System.Known`)
 	}
 	if s.Verdict == summary.Inconclusive {
 		s.AddFrequent("could not run", "trial", r.NotRun)

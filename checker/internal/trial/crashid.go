@@ -31,11 +31,15 @@ func alike(run *history.Run, crashes []history.Event) (groups [][]history.Event)
 func crashID(run *history.Run, crash history.Event) identity.ID {
 	const starting = 2 * time.Second
 	id := identity.OfCrash(crash.Detail, crash.Reason)
-	if slices.ContainsFunc(run.Events, func(e history.Event) bool {
+	for _, e := range run.Events {
 		starts := e.Type == history.Restart && e.Took > 0 || e.Type == history.Heal && e.Of().Ends && slices.Contains(e.Nodes, crash.Nodes[0])
-		return starts && e.Time-e.Took <= crash.Time && crash.Time <= e.Time+starting
-	}) {
+		if !starts || crash.Time < e.Time-e.Took || crash.Time > e.Time+starting {
+			continue
+		}
 		id.Needs = []identity.Kind{identity.Restart}
+		if e.Of().Is(history.FamilyWipe) || e.Of().Is(history.FamilyNewIP) {
+			id.Needs = []identity.Kind{identity.KindOf(e.Family)}
+		}
 	}
 	return id
 }

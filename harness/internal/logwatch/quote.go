@@ -115,6 +115,16 @@ func (d Dir) Empty() bool {
 	})
 }
 
+// FromCause drops the first of some last lines if [Shorten] would otherwise cut off the cause of the exit. That is
+// the last line, unless there is a stack trace.
+func FromCause(lines []string) []string {
+	traced := slices.ContainsFunc(lines, func(line string) bool { return goPanic.MatchString(line) || isIndented(line) })
+	for !traced && len(lines) > 1 && len(strings.Join(lines, "\n")) > quotedBytes {
+		lines = lines[1:]
+	}
+	return lines
+}
+
 // Shorten returns the first 2 KiB of the lines, as valid UTF-8.
 func Shorten(lines []string) []string { return shorten(lines, quotedBytes) }
 

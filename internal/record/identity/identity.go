@@ -25,6 +25,9 @@ type ID struct {
 	Function, Message string
 }
 
+// Broken and a guarantee are the anomaly of a violation of that guarantee.
+const Broken = "broken: "
+
 const withoutFaults = " without faults"
 
 // HasSignature reports whether the ID has a function or a message.
@@ -51,11 +54,15 @@ var kindName = regexp.MustCompile(`^[a-z][a-z0-9-]*$`)
 // Parse is the inverse of [ID.String].
 func Parse(text string) (id ID, err error) {
 	text = strings.Join(strings.Fields(text), " ")
+	text, ofGuarantee := strings.CutPrefix(text, Broken)
 	text, id.Message, _ = strings.Cut(text, ": ")
 	text, id.Function, _ = strings.Cut(text, " in ")
 	text, needs, hasNeeds := strings.Cut(text, " after ")
 	text, needsNone := strings.CutSuffix(text, withoutFaults)
 	id.Anomaly = text
+	if ofGuarantee {
+		id.Anomaly = Broken + text
+	}
 	if !hasNeeds && !needsNone && !id.HasSignature() {
 		return id, errors.New(`copy the whole "finding" row of a failure; to accept every violation of one class, allow that anomaly instead`)
 	}

@@ -21,7 +21,7 @@ var nouns = map[string]string{
 	"powerloss": "power loss", "loss": "packet loss", "flaky": "flaky network", "slow": "slow network", "clock": "wrong clock",
 	"eio": "disk error", "enospc": "full disk", "slowdisk": "slow disk", "bitflip": "bit flip", "truncate": "file truncation",
 	"rollback": "disk rollback", "members": "membership change", "transfer": "leadership transfer", "compact": "compaction",
-	"defrag": "defragmentation", "admin": "administrative request",
+	"defrag": "defragmentation", "admin": "administrative request", "newip": "address change",
 }
 
 func (f Fault) noun() string {

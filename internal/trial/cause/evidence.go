@@ -96,7 +96,7 @@ func decisiveOperations(run *history.Run, v anomaly.Violation) (operations []his
 func (f *Fault) relate(decisive []history.Operation) {
 	family, from := f.Of(), decisive[0].Invoke
 	f.distance, f.gap = from-min(f.End, from), history.Never
-	damages := len(f.Lost) > 0 || family.Ends && family.Exits
+	damages := len(f.Lost) > 0 || family.Ends && family.Exits || family.Is(history.FamilyWipe)
 	if f.destroys = damages && len(decisive) > 1 && f.Begin >= from; f.destroys {
 		f.Linked, f.gap = true, f.Begin-from // the first one has the best chance to find the update unsynced
 		return
