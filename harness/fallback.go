@@ -3,8 +3,10 @@ package harness
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -12,7 +14,9 @@ import (
 )
 
 // A bypassed error ends a trial's first attempt, so that it can start over in its Fallback.
-type bypassed struct{ *cluster.Bypass }
+type bypassed struct{ reason string }
+
+func (b bypassed) Error() string { return b.reason }
 
 // checkLinks returns a bypassed error if the nodes evade network faults, and the Fallback would prevent that.
 func (t *Trial) checkLinks(ctx context.Context, c cluster.Cluster) error {
@@ -27,7 +31,19 @@ func (t *Trial) checkLinks(ctx context.Context, c cluster.Cluster) error {
 		t.tell("%s connects to %s directly, bypassing network faults, and %v", bypass.Link.From, bypass.Link.To, err)
 		return nil
 	}
-	return bypassed{bypass}
+	return bypassed{fmt.Sprintf("%s connects to %s directly and network faults would miss that", bypass.Link.From, bypass.Link.To)}
+}
+
+// checkPorts takes the error of a start. Local processes cannot listen on the addresses that their peers dial, or all on
+// one port. If a node has tried to, it returns a bypassed error, or else adds advice.
+func (t *Trial) checkPorts(ctx context.Context, err error) error {
+	if t.World.Name() != "process" || !strings.Contains(strings.ToLower(err.Error()), "address already in use") {
+		return err
+	}
+	if t.Fallback != nil && t.Fallback.Supports(ctx, cluster.CutFault) == nil {
+		return bypassed{"a node cannot listen on its address while the nodes share 127.0.0.1"}
+	}
+	return fmt.Errorf("%w; a local process can listen only on its Listen addresses, so a server that needs a fixed port or its advertised address must run in the netns world", err)
 }
 
 // fallBack reports whether err calls for another attempt, and then moves the trial to its Fallback.
@@ -36,8 +52,8 @@ func (t *Trial) fallBack(err error) bool {
 	if !found {
 		return false
 	}
-	t.tell("switching to the %s world, because %s connects to %s directly and network faults would miss that (--world %s prevents the switch)",
-		t.Fallback.Name(), bypass.Link.From, bypass.Link.To, t.World.Name())
+	t.tell("switching to the %s world, because %s (--world %s prevents the switch)",
+		t.Fallback.Name(), bypass.reason, t.World.Name())
 	t.World, t.Fallback = t.Fallback, nil
 	logs := filepath.Join(t.Dir, history.LogsDir)
 	if err := errors.Join(os.RemoveAll(logs), os.MkdirAll(logs, 0o755)); err != nil {

@@ -143,7 +143,7 @@ func (r *run) onCluster(ctx context.Context, do func(context.Context) error) (le
 		r.saveStacks(ctx)
 	}
 	if _, stormed := stormOf(ctx); err != nil && !stormed { // a storm is a violation even at the start
-		return nil, whyNot(ctx, err)
+		return nil, r.checkPorts(ctx, whyNot(ctx, err))
 	}
 	if err := r.checkLinks(ctx, r.members); err != nil {
 		return nil, err

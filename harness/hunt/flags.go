@@ -39,7 +39,7 @@ func init() {
 	flag.StringVar(&testFlags.trial, trialFlag, "", "run only the trial of the saved failure with this `ID`")
 	flag.Func(worldFlag, "sim runs the nodes in the simulation, instead of the system's own `world`", func(name string) error {
 		if testFlags.simulate = name == sim.World().Name(); !testFlags.simulate {
-			return errors.New("want sim; set other worlds in the test")
+			return errors.New("want sim; set other worlds in the test, as in World: process.World()")
 		}
 		return nil
 	})

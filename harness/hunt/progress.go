@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 )
 
@@ -53,4 +54,17 @@ func (c *checkCall) workerProgress() io.Writer {
 		return nil
 	}
 	return file
+}
+
+// slowSimulation is the real time after which a single simulated trial gets advice.
+const slowSimulation = time.Minute
+
+// adviseIfSlow says what to do about a simulated trial that has not ended after slowSimulation.
+func (s *search) adviseIfSlow() (stop func()) {
+	return concurrently.Start(context.Background(), func(ctx context.Context) {
+		if s.workers.Virtual && concurrently.Sleep(ctx, slowSimulation) {
+			oneline.Fprintf(s.urgent, "%s: still simulating; a server that polls or computes a lot is faster in real time: set World to process.World(), from harness/cluster/process\n",
+				s.config.Trial.Target)
+		}
+	})
 }

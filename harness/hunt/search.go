@@ -157,7 +157,9 @@ func (s *search) runDefault(ctx context.Context) (Result, error) {
 	trial := spec.Trial{Seed: s.firstSeed}.WithDefaults(s.config.Trial.Target.Defaults)
 	s.savesAll = true
 	totals := s.newTally(trial.Seed)
+	stopWaiting := s.adviseIfSlow()
 	err := s.runWhile(ctx, totals, []spec.Trial{trial.Or(spec.Trial{Workload: s.workload, Nemesis: spec.DefaultNemesis})}, func() bool { return true })
+	stopWaiting()
 	if err == nil {
 		err = s.checkWantedRaces(ctx, totals)
 	}

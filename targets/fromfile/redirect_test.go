@@ -119,7 +119,7 @@ func speakRedis(conn net.Conn, respond func(key string, asking bool) string) {
 		}
 		line := "+OK"
 		if words[0] == "hello" {
-			line = "-ERR unknown command"
+			line = "" // as a server does that only borrows the protocol
 		} else if words[0] != "ASKING" {
 			line = respond(words[1], asking)
 		}

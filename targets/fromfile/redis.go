@@ -90,6 +90,7 @@ func (a *asker) redisServer(address string) *goredis.Client {
 	defer a.mu.Unlock()
 	if a.servers[address] == nil {
 		a.servers[address] = redis.Connect(a.dial, address)
+		a.servers[address].AddHook(withoutHello{})
 	}
 	return a.servers[address]
 }
@@ -105,4 +106,23 @@ func sendRedis(ctx context.Context, server *goredis.Client, command []any, askin
 		return nil, harness.Definite(errors.New("ASKING: " + err.Error())) // not a reply to the command
 	}
 	return redis.Outcome(conn.Do(ctx, command...).Result())
+}
+
+// withoutHello keeps go-redis from greeting a server with HELLO, which RESP2 does not need. Some servers that only
+// borrow the protocol close the connection after a command that they do not know.
+type withoutHello struct{}
+
+func (withoutHello) DialHook(next goredis.DialHook) goredis.DialHook { return next }
+
+func (withoutHello) ProcessPipelineHook(next goredis.ProcessPipelineHook) goredis.ProcessPipelineHook {
+	return next
+}
+
+func (withoutHello) ProcessHook(next goredis.ProcessHook) goredis.ProcessHook {
+	return func(ctx context.Context, command goredis.Cmder) error {
+		if _, ofStep := command.(*goredis.Cmd); !ofStep && command.Name() == "hello" {
+			return goredis.Nil // After any error reply, the library goes on as with an old server.
+		}
+		return next(ctx, command)
+	}
 }

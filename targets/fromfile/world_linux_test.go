@@ -158,3 +158,18 @@ func TestBypassMovesTrialToNamespaces(t *testing.T) {
 		})
 	}
 }
+
+func TestListeningOnTheAdvertisedAddressSelectsNetns(t *testing.T) {
+	testtier.RealTime(t, "starts processes")
+	requireNamespaces(t)
+	const file = `ports: [raft]
+start-restarts: 0
+program: [SELF, test-advertiser, "{{.Ports.raft.Public}}", "{{.Ports.raft.Public}}", stay]`
+	trial, err := resolveFile(t, file, spec.Trial{Nodes: 2})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if world, err := harness.ChooseWorld(t.Context(), trial); err != nil || world.Name() != "netns" {
+		t.Errorf("got %v, %v", world, err)
+	}
+}
