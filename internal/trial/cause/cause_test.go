@@ -126,10 +126,15 @@ func TestCrashIsExplainedByItsOwnFiles(t *testing.T) {
 }
 
 func TestIdentityHasTheNeededKinds(t *testing.T) {
-	run := runWith(fault("latency", 100, 9500, "n2"), fault("powerloss", 500, 600, "n1"), fault("pause", 700, 800, "n1"), fault("clock", 9100, 9200, "n1"))
+	run := runWith(fault("latency", 100, 9500, "n2"), fault("powerloss", 500, 600, "n3"), fault("pause", 700, 800, "n3"), fault("clock", 9100, 9200, "n1"))
 	run.Dir, run.Manifest.Version = t.TempDir(), history.Version
 	if got := Identity(run, lostWrite); got != "lost commit after pause and powerloss" {
 		t.Errorf("without replays: %s", got)
+	}
+	linked := *run
+	linked.Events = append(fault("partition", 8000, 9500, "n2"), run.Events...)
+	if got := Identity(&linked, lostWrite); got != "lost commit after partition" {
+		t.Errorf("with a fault of the reader's node: %s", got)
 	}
 	for want, c := range map[string]Cause{
 		"lost commit after powerloss": {Faults: []int{100, 500}},

@@ -10,8 +10,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 )
 
-// Identity returns the text by which a claim can accept a violation of a trial. Unless replays have shown which events
-// the violation needs, it names all kinds that preceded it.
+// Identity returns the text by which a claim can accept a violation of a trial. If neither replays nor evidence
+// point to any event, it names all kinds that preceded it.
 func Identity(run *history.Run, v anomaly.Violation) string {
 	if text := cmp.Or(v.Known, v.Identity); text != "" || !run.IsTrial() {
 		return text
@@ -32,6 +32,9 @@ func neededKinds(run *history.Run, v anomaly.Violation) []identity.Kind {
 	}
 	if len(kinds) > 0 {
 		return kinds
+	}
+	if faults := Faults(run, v); len(c.Events) == 0 && (!replayed || c.Undecided > 0) && len(faults) > 0 && faults[0].Linked {
+		return []identity.Kind{identity.KindOf(faults[0].Family)} // which the summary calls the likely cause
 	}
 	left := *run
 	left.Events = xslices.Filter(run.Events, func(e history.Event) bool {
