@@ -56,7 +56,7 @@ func TestParseOptions(t *testing.T) {
 		"upgrade=3.5.2":               `upgrade="3.5.2" requires version= to be set to a release of the same or an earlier minor version`,
 		"version=3.5.2,image=x":       `version="3.5.2" cannot be combined with image=, which determines the version`,
 		"lease=":                      `invalid option lease="": want 1s to 1h0m0s, in whole seconds`,
-		"quorum=no":                   `unknown option "quorum=no" (valid options include reads=serializable, fencing=no, unsafe-no-fsync=true, timeouts=default, lease=1s, image=quay.io/coreos/etcd:v3.6.0, version=3.5.2, version=3.5.21,upgrade=3.6.5)`,
+		"quorum=no":                   `unknown option "quorum=no" (valid options include reads=serializable, fencing=no, unsafe-no-fsync=true, timeouts=default, lease=1s, peers=names, image=quay.io/coreos/etcd:v3.6.0, version=3.5.2, version=3.5.21,upgrade=3.6.5)`,
 	} {
 		if _, err := ParseOptions(text); err == nil || err.Error() != want {
 			t.Errorf("%q: error %v, want %s", text, err, want)

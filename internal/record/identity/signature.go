@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/rashomon-io/rashomon/internal/base/lazy"
 )
 
 // The anomalies that have signatures.
@@ -20,30 +22,30 @@ const (
 const maxMessage = 120
 
 var (
-	goPanic = regexp.MustCompile(`^(panic|fatal error): (runtime error: )?`)
+	goPanic = lazy.Regexp(`^(panic|fatal error): (runtime error: )?`)
 	// goCall matches the first line of a frame, and captures the function.
-	goCall = regexp.MustCompile(`^(\S+\.\S+)\([^()]*\)$`)
+	goCall = lazy.Regexp(`^(\S+\.\S+)\([^()]*\)$`)
 	// reporting matches the functions that only raise the panics of their callers.
-	reporting = regexp.MustCompile(`^(runtime[./]|internal/|sync\.|log[./]|go\.uber\.org/zap|github\.com/(sirupsen/logrus|rs/zerolog))|\.(Panic|Fatal)(f|ln)?$`)
+	reporting = lazy.Regexp(`^(runtime[./]|internal/|sync\.|log[./]|go\.uber\.org/zap|github\.com/(sirupsen/logrus|rs/zerolog))|\.(Panic|Fatal)(f|ln)?$`)
 	// unstable matches the parts of a function's name that change with the code around it.
-	unstable = regexp.MustCompile(`[(*)]|\[\.\.\.\]|\.(func|gowrap|deferwrap)\d+(\.\d+)*|-range\d+`)
+	unstable = lazy.Regexp(`[(*)]|\[\.\.\.\]|\.(func|gowrap|deferwrap)\d+(\.\d+)*|-range\d+`)
 	// otherCall matches a frame of the JVM or of Python, and captures the function.
-	otherCall = regexp.MustCompile(`^\s+(?:at (?:\S*\.)?([^.\s]+\.[^.\s]+)\(|File ".*", line \d+, in (\S+))`)
-	fatal     = regexp.MustCompile(`(?i)\b(fatal|panic|assert(ion)?)\b`)
+	otherCall = lazy.Regexp(`^\s+(?:at (?:\S*\.)?([^.\s]+\.[^.\s]+)\(|File ".*", line \d+, in (\S+))`)
+	fatal     = lazy.Regexp(`(?i)\b(fatal|panic|assert(ion)?)\b`)
 	// trailer matches lines that follow a cause without adding to it.
-	trailer = regexp.MustCompile(`^\s|^exit status|^note: run with|^goroutine \d|^\S+\.\S+$`)
+	trailer = lazy.Regexp(`^\s|^exit status|^note: run with|^goroutine \d|^\S+\.\S+$`)
 )
 
 // OfCrash returns the ID of a crash, given how the process ended and the lines of its log that say why.
 func OfCrash(status, quoted string) ID {
 	id, lines := ID{Anomaly: crashed}, strings.Split(strings.TrimSpace(quoted), "\n")
-	if first := slices.IndexFunc(lines, goPanic.MatchString); first >= 0 {
-		message, _, _ := strings.Cut(goPanic.ReplaceAllString(lines[first], ""), " [recovered")
+	if first := slices.IndexFunc(lines, goPanic().MatchString); first >= 0 {
+		message, _, _ := strings.Cut(goPanic().ReplaceAllString(lines[first], ""), " [recovered")
 		id.Function, id.Message = panicking(lines[first+1:]), template(message)
 		return id
 	}
 	for i, line := range lines {
-		switch call := otherCall.FindStringSubmatch(line); {
+		switch call := otherCall().FindStringSubmatch(line); {
 		case call == nil:
 		case call[1] != "" && i > 0:
 			id.Function, id.Message = call[1], template(strings.TrimPrefix(lines[i-1], "Caused by: "))
@@ -53,8 +55,8 @@ func OfCrash(status, quoted string) ID {
 			return id
 		}
 	}
-	lines = slices.DeleteFunc(lines, trailer.MatchString)
-	cause := slices.IndexFunc(lines, fatal.MatchString)
+	lines = slices.DeleteFunc(lines, trailer().MatchString)
+	cause := slices.IndexFunc(lines, fatal().MatchString)
 	if cause < 0 && !strings.Contains(status, "signal") { // The last line before a signal could be any.
 		cause = len(lines) - 1
 	}
@@ -68,8 +70,8 @@ func OfCrash(status, quoted string) ID {
 // panicking returns the function of a Go stack trace that has caused the panic, or "".
 func panicking(lines []string) string {
 	for _, line := range lines {
-		if call := goCall.FindStringSubmatch(line); call != nil && !reporting.MatchString(call[1]) {
-			return unstable.ReplaceAllString(path.Base(call[1]), "")
+		if call := goCall().FindStringSubmatch(line); call != nil && !reporting().MatchString(call[1]) {
+			return unstable().ReplaceAllString(path.Base(call[1]), "")
 		}
 	}
 	return ""
@@ -87,19 +89,19 @@ func OfAssertion(name string) ID {
 
 // variable lists what differs between two lines of the same statement, with its replacement.
 var variable = []struct {
-	pattern     *regexp.Regexp
+	pattern     func() *regexp.Regexp
 	replacement string
 }{
-	{regexp.MustCompile(`\x1b\[[\d;]*m`), ""},
-	{regexp.MustCompile(`\b(time|ts|caller|source)=("[^"]*"|\S+)|[^\s\[(]+\.(go|c|cc|cpp|rs|py|java):\d+:?`), ""},
-	{regexp.MustCompile(`\b(Mon|Tue|Wed|Thu|Fri|Sat|Sun|Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)\b`), "0"},
-	{regexp.MustCompile(`(^|[\s"'=(])\.*/[^\s"']*/`), "$1"}, // the directories of a path
-	{regexp.MustCompile(`'(\\.{1,5}|.)'`), "0"},             // a character of damaged data
-	{regexp.MustCompile(`(^|\s)"(\\.|[^"\\])*"`), " 0"},     // data that was printed with %q
-	{regexp.MustCompile(`[\x00-\x1f\x7f"'\\*]`), " "},       // so that an ID needs no escapes in Go or YAML
-	{regexp.MustCompile(`[\w-]*\d([\w.:/+µ-]*\w)?`), "N"},
-	{regexp.MustCompile(`\bN\b(\W+N\b)+`), "N"},
-	{regexp.MustCompile(`^(\W*\bN\b)+[^\w\[(]*`), ""},
+	{lazy.Regexp(`\x1b\[[\d;]*m`), ""},
+	{lazy.Regexp(`\b(time|ts|caller|source)=("[^"]*"|\S+)|[^\s\[(]+\.(go|c|cc|cpp|rs|py|java):\d+:?`), ""},
+	{lazy.Regexp(`\b(Mon|Tue|Wed|Thu|Fri|Sat|Sun|Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)\b`), "0"},
+	{lazy.Regexp(`(^|[\s"'=(])\.*/[^\s"']*/`), "$1"}, // the directories of a path
+	{lazy.Regexp(`'(\\.{1,5}|.)'`), "0"},             // a character of damaged data
+	{lazy.Regexp(`(^|\s)"(\\.|[^"\\])*"`), " 0"},     // data that was printed with %q
+	{lazy.Regexp(`[\x00-\x1f\x7f"'\\*]`), " "},       // so that an ID needs no escapes in Go or YAML
+	{lazy.Regexp(`[\w-]*\d([\w.:/+µ-]*\w)?`), "N"},
+	{lazy.Regexp(`\bN\b(\W+N\b)+`), "N"},
+	{lazy.Regexp(`^(\W*\bN\b)+[^\w\[(]*`), ""},
 }
 
 // template returns the part of a log line that is the same each time.
@@ -110,7 +112,7 @@ func template(line string) string {
 		line = strings.TrimSuffix(message+": "+cmp.Or(fields.Error, fields.Err), ": ")
 	}
 	for _, v := range variable {
-		line = v.pattern.ReplaceAllString(line, v.replacement)
+		line = v.pattern().ReplaceAllString(line, v.replacement)
 	}
 	text := []rune(strings.Join(strings.Fields(line), " "))
 	if len(text) > maxMessage { // A wrapped error has its cause at the end.

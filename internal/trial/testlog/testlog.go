@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/lazy"
 )
 
 // File is the path of the log in a run directory. It exists only if there was something to report.
@@ -78,8 +78,8 @@ func Begin(t testing.TB) (end func(passed bool)) {
 
 var (
 	// framing matches the lines that package testing and the pool print.
-	framing = regexp.MustCompile(`^ *(=== [A-Z]+ |--- (PASS|FAIL|SKIP): |` + markPrefix + `)|^(PASS|FAIL|)$|^coverage: |^\{"result":`)
-	message = regexp.MustCompile(`^( {4,})\S+:\d+: `)
+	framing = lazy.Regexp(`^ *(=== [A-Z]+ |--- (PASS|FAIL|SKIP): |` + markPrefix + `)|^(PASS|FAIL|)$|^coverage: |^\{"result":`)
+	message = lazy.Regexp(`^( {4,})\S+:\d+: `)
 )
 
 // parse reads the standard output and error of a worker.
@@ -99,11 +99,11 @@ func parse(stdout, stderr string) Log {
 	}
 	margin := "" // of the message that the next line may continue
 	for line := range strings.SplitSeq(trial, "\n") {
-		start := message.FindStringSubmatch(line)
+		start := message().FindStringSubmatch(line)
 		switch {
 		case strings.HasSuffix(line, begins):
 			log.Messages, margin = nil, ""
-		case framing.MatchString(line):
+		case framing().MatchString(line):
 			margin = ""
 		case margin != "" && strings.HasPrefix(line, margin+indent):
 			log.Messages[len(log.Messages)-1] += "\n" + line[len(margin):]

@@ -9,27 +9,28 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rashomon-io/rashomon/internal/base/lazy"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
 // Patterns of a directory's name, in lower case.
 var (
-	serverName  = regexp.MustCompile(`server|srv|daemon|node`)
-	toolName    = regexp.MustCompile(`bench|stress|tester|fuzz|chaos|jepsen|ycsb|client|migrat|load[-_]?(test|gen)|(cli|ctl|perf|tools?|dump)$|(^|[-_])(load|loader|workload|perf|tests?|e2e|gen|generate|scripts?|hack)($|[-_])`)
-	exampleName = regexp.MustCompile(`example|demo|sample|contrib|proxy|gateway|dashboard`)
+	serverName  = lazy.Regexp(`server|srv|daemon|node`)
+	toolName    = lazy.Regexp(`bench|stress|tester|fuzz|chaos|jepsen|ycsb|client|migrat|load[-_]?(test|gen)|(cli|ctl|perf|tools?|dump)$|(^|[-_])(load|loader|workload|perf|tests?|e2e|gen|generate|scripts?|hack)($|[-_])`)
+	exampleName = lazy.Regexp(`example|demo|sample|contrib|proxy|gateway|dashboard`)
 )
 
 // Patterns of Go source.
 var (
-	listenCall = regexp.MustCompile(`\.(Listen(TCP|AndServe\w*)?|Serve(TLS)?)\(`)
+	listenCall = lazy.Regexp(`\.(Listen(TCP|AndServe\w*)?|Serve(TLS)?)\(`)
 	nodeFlag   = flagNamed(`listen|bind|peer|join|raft|bootstrap|advertise|data-?dir`)
 	loadFlag   = flagNamed(`concurren|clients|workers|requests|duration|qps|rps|ops|ratio\b`)
-	moduleLine = regexp.MustCompile(`(?m)^module\s+"?([^\s"]+)`)
+	moduleLine = lazy.Regexp(`(?m)^module\s+"?([^\s"]+)`)
 )
 
 // flagNamed matches the definition of a flag whose name has a word that begins in one of these ways.
-func flagNamed(words string) *regexp.Regexp {
-	return regexp.MustCompile(`\.(String|Bool|U?[iI]nt|Float|Duration)\w*\((&[\w.]+, *)?"([\w.-]*[-_.])?(` + words + `)`)
+func flagNamed(words string) func() *regexp.Regexp {
+	return lazy.Regexp(`\.(String|Bool|U?[iI]nt|Float|Duration)\w*\((&[\w.]+, *)?"([\w.-]*[-_.])?(` + words + `)`)
 }
 
 // serverPackages returns the directories of a project's main packages, likely servers first. It leaves out tools,
@@ -38,7 +39,7 @@ func serverPackages(root string) (dirs []string) {
 	scores := map[string]int{}
 	tree := sourceTree{root: root, listening: map[string]bool{}}
 	goMod, _ := os.ReadFile(filepath.Join(root, "go.mod")) // Without it, imports are not followed.
-	if match := moduleLine.FindSubmatch(goMod); match != nil {
+	if match := moduleLine().FindSubmatch(goMod); match != nil {
 		tree.module = string(match[1])
 	}
 	walkPackages(root, func(dir string) bool {
@@ -69,22 +70,22 @@ func (t sourceTree) serverScore(pkg *build.Package) (score int) {
 	elements := strings.Split(strings.ToLower(strings.TrimPrefix(pkg.Dir, t.root)), string(filepath.Separator))
 	elements = slices.DeleteFunc(elements, func(element string) bool { return element == project || element == project+"d" })
 	source := sourceText(pkg)
-	nodeFlags := len(nodeFlag.FindAllString(source, -1))
-	loadFlags := len(loadFlag.FindAllString(source, -1))
+	nodeFlags := len(nodeFlag().FindAllString(source, -1))
+	loadFlags := len(loadFlag().FindAllString(source, -1))
 	for _, sign := range []struct {
 		present bool
 		weight  int
 	}{
 		{pkg.Dir == t.root || filepath.Dir(pkg.Dir) == filepath.Join(t.root, "cmd"), 2},
 		{pkg.Dir == t.root || name == project, 2},
-		{pkg.Dir != t.root && (name == project+"d" || serverName.MatchString(name)), 3},
+		{pkg.Dir != t.root && (name == project+"d" || serverName().MatchString(name)), 3},
 		{slices.Contains(pkg.Imports, "net") || slices.Contains(pkg.Imports, "net/http"), 1},
 		{t.listens(pkg.Dir), 4},
-		{listenCall.MatchString(source), 1},
+		{listenCall().MatchString(source), 1},
 		{nodeFlags > 0, 3},
 		{loadFlags > max(nodeFlags, 1), -8},
-		{slices.ContainsFunc(elements, exampleName.MatchString), -4},
-		{slices.ContainsFunc(elements, toolName.MatchString), -12},
+		{slices.ContainsFunc(elements, exampleName().MatchString), -4},
+		{slices.ContainsFunc(elements, toolName().MatchString), -12},
 	} {
 		if sign.present {
 			score += sign.weight
@@ -103,7 +104,7 @@ func (t sourceTree) listens(dir string) bool {
 	if err != nil {
 		return false
 	}
-	t.listening[dir] = listenCall.MatchString(sourceText(pkg)) || slices.ContainsFunc(pkg.Imports, func(path string) bool {
+	t.listening[dir] = listenCall().MatchString(sourceText(pkg)) || slices.ContainsFunc(pkg.Imports, func(path string) bool {
 		below, own := strings.CutPrefix(path+"/", t.module+"/")
 		return own && t.listens(filepath.Join(t.root, below))
 	})

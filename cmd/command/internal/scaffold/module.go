@@ -11,11 +11,11 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/base/lazy"
 )
 
 // minimumGo is the go directive of Rashomon's go.mod.
@@ -104,14 +104,14 @@ func (s *scaffold) writeSources() error {
 
 // writeGoMod creates a go.mod that requires Rashomon and has production's directives.
 func (s *scaffold) writeGoMod(ctx context.Context) error {
-	name, goVersion := unsafeInName.ReplaceAllString(filepath.Base(s.Dir), "-")+"-test", minimumGo
+	name, goVersion := unsafeInName().ReplaceAllString(filepath.Base(s.Dir), "-")+"-test", minimumGo
 	var edits []string
 	var sums []byte
 	if p := s.Production; p != nil {
 		// A path below production's lets the test import its internal packages.
 		name = p.Path
 		for element := range strings.SplitSeq(strings.TrimPrefix(s.Dir, p.dir), string(filepath.Separator)) {
-			name = path.Join(name, unsafeInName.ReplaceAllString(element, "-"))
+			name = path.Join(name, unsafeInName().ReplaceAllString(element, "-"))
 		}
 		if version.Compare("go"+p.goVersion, "go"+goVersion) > 0 {
 			goVersion = p.goVersion
@@ -145,11 +145,11 @@ func (s *scaffold) writeGoMod(ctx context.Context) error {
 	return s.edit(ctx, edits...)
 }
 
-var majorSuffix = regexp.MustCompile(`/(v[2-9]|v[1-9]\d+)$|^gopkg\.in/.*\.(v\d+)$`)
+var majorSuffix = lazy.Regexp(`/(v[2-9]|v[1-9]\d+)$|^gopkg\.in/.*\.(v\d+)$`)
 
 // zeroVersion returns the lowest release that a module path can have.
 func zeroVersion(modulePath string) string {
-	if match := majorSuffix.FindStringSubmatch(modulePath); match != nil {
+	if match := majorSuffix().FindStringSubmatch(modulePath); match != nil {
 		return match[1] + match[2] + ".0.0"
 	}
 	return "v0.0.0"

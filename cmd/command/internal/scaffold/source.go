@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"runtime/debug"
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/base/lazy"
 )
 
 // A Source says where a scaffold gets Rashomon. At most one field is set; neither is if
@@ -19,11 +19,11 @@ type Source struct {
 	Dir     string // the absolute path of a checkout
 }
 
-var versionQuery = regexp.MustCompile(`^(latest|v\d+\.\d+\.\d+[\w.-]*|[0-9a-f]{7,40})$`)
+var versionQuery = lazy.Regexp(`^(latest|v\d+\.\d+\.\d+[\w.-]*|[0-9a-f]{7,40})$`)
 
 // ParseSource returns the Source for a version, a commit, "latest" or a directory.
 func ParseSource(text string) (Source, error) {
-	if versionQuery.MatchString(text) {
+	if versionQuery().MatchString(text) {
 		return Source{Version: text}, nil
 	}
 	dir, err := filepath.Abs(text)

@@ -6,11 +6,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
+
+	"github.com/rashomon-io/rashomon/internal/base/lazy"
 )
 
-var unsafeInName = regexp.MustCompile(`[^A-Za-z0-9_-]+`)
+var unsafeInName = lazy.Regexp(`[^A-Za-z0-9_-]+`)
 
 // A workflow has what the workflow's template needs. Its paths are relative to the repository root,
 // with forward slashes.
@@ -38,7 +39,7 @@ func (s *scaffold) writeWorkflow(ctx context.Context) error {
 	}
 	w := &s.Workflow
 	w.Path = filepath.ToSlash(path)
-	w.Name = strings.Trim("rashomon-"+unsafeInName.ReplaceAllString(w.Path, "-"), "-")
+	w.Name = strings.Trim("rashomon-"+unsafeInName().ReplaceAllString(w.Path, "-"), "-")
 	w.Output = w.Path + "/runs"
 	if s.Go {
 		w.Output = w.Path + "/_artifacts"
@@ -78,13 +79,13 @@ func (s *scaffold) goFile(ctx context.Context, root string) (file string) {
 	return file
 }
 
-var goDirective = regexp.MustCompile(`(?m)^[ \t]*(?:go[ \t]+|toolchain[ \t]+go)(1\.\w+(?:\.\d+)?)`)
+var goDirective = lazy.Regexp(`(?m)^[ \t]*(?:go[ \t]+|toolchain[ \t]+go)(1\.\w+(?:\.\d+)?)`)
 
 // requiredGo returns the version that actions/setup-go installs for a go.mod or go.work file, or ""
 // if the file names none or cannot be read.
 func requiredGo(path string) (newest string) {
 	content, _ := os.ReadFile(path)
-	for _, match := range goDirective.FindAllSubmatch(content, -1) {
+	for _, match := range goDirective().FindAllSubmatch(content, -1) {
 		named := "go" + string(match[1])
 		if named == version.Lang(named) {
 			named += ".999" // the latest patch release

@@ -34,7 +34,7 @@ func TestAddressFollowsTheListener(t *testing.T) {
 	table := NewTable(proxy.NewNetwork())
 	defer table.Close()
 	direct, _, err := table.AddAll(cluster.Spec{Nodes: cluster.Names(1)}, func(node cluster.Node, _ string) Port {
-		return Port{node, engine.Addr().String(), func(context.Context) bool { return !listens.Load() }}
+		return Port{Node: node, Published: engine.Addr().String(), Refuses: func(context.Context) bool { return !listens.Load() }}
 	})
 	if err != nil {
 		t.Fatal(err)

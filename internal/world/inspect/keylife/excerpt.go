@@ -3,9 +3,10 @@ package keylife
 import (
 	"bytes"
 	"fmt"
-	"regexp"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/rashomon-io/rashomon/internal/base/lazy"
 )
 
 const (
@@ -16,9 +17,9 @@ const (
 )
 
 var (
-	usualHeaders = regexp.MustCompile(`^HTTP/1\.[01] [^\r]*| HTTP/1\.[01]|\r\n(?i:Host|User-Agent|Content-Length|Content-Type|Accept|Accept-Encoding|Date|Connection|Transfer-Encoding|X-Content-Type-Options): [^\r]*`)
-	indentation  = regexp.MustCompile(`\n(?:  +|\t\t+)`)
-	redisLogin   = regexp.MustCompile(`(?i)\r\nAUTH2?\r\n(?:\$\d+\r\n[^\r]*(?:\r\n)?){1,2}`)
+	usualHeaders = lazy.Regexp(`^HTTP/1\.[01] [^\r]*| HTTP/1\.[01]|\r\n(?i:Host|User-Agent|Content-Length|Content-Type|Accept|Accept-Encoding|Date|Connection|Transfer-Encoding|X-Content-Type-Options): [^\r]*`)
+	indentation  = lazy.Regexp(`\n(?:  +|\t\t+)`)
+	redisLogin   = lazy.Regexp(`(?i)\r\nAUTH2?\r\n(?:\$\d+\r\n[^\r]*(?:\r\n)?){1,2}`)
 )
 
 // both returns the span from the key to the value.
@@ -81,7 +82,7 @@ func (m *match) excerpt(mask func(string) string) string {
 // hideSecrets returns a text of the same length, in which each line has asterisks from its first secret to its last.
 func hideSecrets(text []byte, mask func(string) string) []byte {
 	stars := func(p []byte) []byte { return bytes.Repeat([]byte("*"), len(p)) }
-	text = redisLogin.ReplaceAllFunc(text, stars)
+	text = redisLogin().ReplaceAllFunc(text, stars)
 	for line := range bytes.Lines(text) {
 		masked := mask(string(line))
 		for len(line) > 0 && masked != "" && line[0] == masked[0] {
@@ -98,8 +99,8 @@ func hideSecrets(text []byte, mask func(string) string) []byte {
 // printable escapes binary bytes, and leaves out indentation and the headers that every HTTP message has.
 func printable(text []byte) []rune {
 	const manyZeros = 4
-	text = bytes.ReplaceAll(usualHeaders.ReplaceAll(text, nil), []byte("\r\n"), []byte(" "))
-	text = indentation.ReplaceAll(text, []byte(" "))
+	text = bytes.ReplaceAll(usualHeaders().ReplaceAll(text, nil), []byte("\r\n"), []byte(" "))
+	text = indentation().ReplaceAll(text, []byte(" "))
 	var b strings.Builder
 	for len(text) > 0 {
 		r, size := utf8.DecodeRune(text)
