@@ -104,7 +104,9 @@ func (r *Result) accountForKnown(run *history.Run) {
 		if v.Known == "" {
 			continue
 		}
-		occurred[v.Known] = true
+		for _, k := range known { // Several may accept it.
+			occurred[k.Text] = occurred[k.Text] || isKnownAs(run, v, k.ID)
+		}
 		outage = outage || slices.Contains(crashes, v.Anomaly) || slices.Contains(outages, v.Anomaly) || v.Anomaly == anomaly.MessageStorm
 		if p := r.Promises.find(promiseOf(run, v)); p != nil {
 			p.waive(brokenByKnown)

@@ -48,6 +48,9 @@ func TestKnownFindings(t *testing.T) {
 	} {
 		run := serviceRun(func(time.Duration) bool { return true })
 		run.Manifest.Claim.Known = map[string]string{c.known: "a reason"}
+		if name == "the stale read" {
+			run.Manifest.Claim.Known["lost commit after restart"] = "which accepts it too"
+		}
 		for _, edit := range c.edits {
 			edit(run)
 		}

@@ -133,6 +133,8 @@ const (
 	runAnswer   = `{{.Reply}}`
 	httpAnswer  = `{{if and (lt .Status 300) (or (ne .Status 202) (not .Op))}}ok {{.Reply}}` + // which means "not yet"; of members, the list tells when
 		`{{else if and (eq .Status 404) (eq .Op "read" "get")}}ok` +
+		`{{else if and .Op (eq .Status 400 409) (or (contains "timeout" (lower .Reply)) (contains "timed out" (lower .Reply)) (contains "leadership lost" (lower .Reply)))}}` +
+		`unknown: HTTP status {{.Status}}` + // Some servers use those for every error.
 		`{{else if and (eq .Status 409 412) (eq .Op "read" "write" "get" "put" "add" "increment" "enqueue" "append" "read-all")}}fail: HTTP status {{.Status}}` + // which have no precondition
 		`{{else if or (eq .Status 412) (and (eq .Status 409) (ne .Op "cas"))}}no` + // where a conflict need not be another value
 		`{{else if and (ge .Status 400) (lt .Status 500) (ne .Status 408) (ne .Status 499)}}fail: HTTP status {{.Status}}` +

@@ -84,6 +84,7 @@ client:
 		{history.Write, "408/", unknown, history.Value{}},
 		{history.Write, "499/", unknown, history.Value{}}, // cancelled, as gateways of gRPC say it
 		{history.Write, "409/", fail, history.Value{}},    // as some followers answer
+		{history.Write, "409/Timed out waiting for commit", unknown, history.Value{}},
 		{history.Write, "503/", unknown, history.Value{}},
 		{history.CompareAndSet, `200/{"done":true}`, "", history.Value{}},
 		{history.CompareAndSet, `200/{"saw":9}`, no, history.Ints(9)},
