@@ -76,3 +76,20 @@ func TestStallsAreReported(t *testing.T) {
 		t.Errorf("%s with the warnings %q, want %q", result.AsClaimed, result.Warnings, want)
 	}
 }
+
+func TestClusterThatNeverFormedIsNoPass(t *testing.T) {
+	for packets, want := range map[int64]Conformance{2: Undecided, 500: AsClaimed} {
+		run := serviceRun(func(time.Duration) bool { return true })
+		run.Manifest.Nemesis, run.Manifest.Nodes = "partition", []string{"n1", "n2", "n3"}
+		activity := &history.Activity{Counts: map[history.Counter]int64{history.Packets: packets}}
+		for i := range run.Events {
+			if e := &run.Events[i]; e.Fault > 0 {
+				e.Family, e.Links, e.Activity = "partition", []string{"n1>n2", "n2>n1"}, activity
+			}
+		}
+		run.Events = append(run.Events, history.Event{Time: 162 * time.Second, Type: history.Coverage, Activity: activity})
+		if result := Check(t.Context(), run, Register, Options{}); result.AsClaimed != want {
+			t.Errorf("%d packets: %s (%s), want %s", packets, result.AsClaimed, result.Why(), want)
+		}
+	}
+}

@@ -168,6 +168,17 @@ func (f *familyCoverage) unused(counter history.Counter) bool {
 	return counted && n == 0
 }
 
+// hardlyLinked reports whether the nodes exchanged less than one request and reply each, during a long load.
+func (f *familyCoverage) hardlyLinked() bool {
+	const longLoad = 1000 // operations
+	packets, counted := f.total.Counts[history.Packets]
+	if !counted || packets >= int64(2*(len(f.run.Nodes())-1)) {
+		return false
+	}
+	operations, _, _, _ := f.run.History.Span()
+	return operations >= longLoad
+}
+
 func (f *familyCoverage) unreachable(detail, advice string) {
 	f.Reach, f.Detail, f.Advice = counts.Unreachable, detail, advice
 }
@@ -195,6 +206,10 @@ func (f *familyCoverage) coverLinks(family history.Family) {
 		f.misconfigured = true
 	case betweenNodes && f.unused(history.Packets):
 		f.unreachable("no traffic crossed the links between nodes", peerAdvice(manifest))
+		f.misconfigured = true
+	case betweenNodes && f.hardlyLinked():
+		f.unreachable("only "+plural.Count(f.total.Counts[history.Packets], "packet")+" crossed the links between nodes",
+			"Check in their logs that the nodes have formed a cluster; a request to join may have come before there was a leader.")
 		f.misconfigured = true
 	case !betweenNodes && f.unused(history.ClientPackets):
 		f.unreachable("no traffic crossed the links between clients and nodes", clientAdvice(manifest))
