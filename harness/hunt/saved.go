@@ -54,6 +54,9 @@ func (c *checkCall) save(finding Finding) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if c.id.Call > 1 { // Compared systems run the same trials, but need different IDs.
+		encoded = fmt.Append(encoded, c.id.Call)
+	}
 	hash := sha256.Sum256(encoded)
 	name := notInName.ReplaceAllString(strings.ToLower(string(finding.Violation.Anomaly)), "-")
 	dir := filepath.Join(c.savedDir(), fmt.Sprintf("%s-%x", name, hash[:4]))

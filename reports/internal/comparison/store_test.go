@@ -95,7 +95,7 @@ func (s *store) Play(_ context.Context, stage harness.Stage) error {
 		s.mu.Lock()
 		clear(s.writes)
 		s.mu.Unlock()
-		time.Sleep(100 * ms)
+		time.Sleep(ms) // The scripted nodes keep answering, so they must not be down for long.
 		e.Type = history.Heal
 		stage.Record(e)
 	}
