@@ -40,6 +40,8 @@ func runWith(faults ...[]history.Event) *history.Run {
 }
 
 func TestEvidence(t *testing.T) {
+	ofLeader := fault("partition", 1005, 6000, "n3")
+	ofLeader[0].Leader, ofLeader[0].Links = "n3", []string{"n3>n1", "n3>n2", "n1>n3", "n2>n3"}
 	simulated := runWith()
 	simulated.Manifest.Virtual = true
 	for name, c := range map[string]struct {
@@ -59,6 +61,10 @@ func TestEvidence(t *testing.T) {
 		"a fault of the reader's node is linked": {
 			runWith(fault("pause", 8000, 8990, "n3"), fault("partition", 7000, 9500, "n2")),
 			[]Row{{likely, "partition of n2 from 7.000 s to 9.500 s"}, {coincident, "pause of n3 from 8.000 s to 8.990 s, which may merely have coincided"}},
+		},
+		"the failover after a lost write comes before the reader's faults": {
+			runWith(ofLeader, fault("partition", 7000, 9500, "n2")),
+			[]Row{{likely, "partition of n3 from 1.005 s to 6.000 s"}, {coincident, "partition of n2 from 7.000 s to 9.500 s, which may merely have coincided"}},
 		},
 		"no fault":                  {runWith(), []Row{{coincident, "no fault"}}},
 		"no fault in simulation":    {simulated, []Row{{coincident, "no fault, but the simulation also delays messages and goroutines at random"}}},

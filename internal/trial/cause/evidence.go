@@ -52,6 +52,9 @@ func Faults(run *history.Run, v anomaly.Violation) (faults []Fault) {
 			faults[i].crashed = decisive[0].Node
 		}
 	}
+	if len(decisive) > 1 && slices.Contains(ofForgetting, v.Anomaly) {
+		linkFailover(faults, decisive[0])
+	}
 	tier := func(f Fault) int {
 		return slices.Index([]bool{f.destroys, f.Linked, true}, true)
 	}
@@ -59,6 +62,23 @@ func Faults(run *history.Run, v anomaly.Violation) (faults []Fault) {
 		return cmp.Or(cmp.Compare(tier(a), tier(b)), cmp.Compare(a.distance, b.distance), cmp.Compare(a.gap, b.gap))
 	})
 	return faults
+}
+
+// ofForgetting are the anomalies of a system that has forgotten an update.
+var ofForgetting = []anomaly.Name{anomaly.LostCommit, anomaly.OffsetReused, anomaly.OffsetWentBack, anomaly.DoubleSwap, anomaly.DuplicateID}
+
+// linkFailover links the fault that took the leader away at the time of a forgotten update, if there is one. Partitions
+// and pauses that only hit the client which noticed the loss are then no longer linked.
+func linkFailover(faults []Fault, update history.Operation) {
+	failover := slices.IndexFunc(faults, func(f Fault) bool {
+		return f.TakesLeader() != "" && f.Begin <= update.Complete+lingering && update.Invoke <= f.End
+	})
+	if failover < 0 {
+		return
+	}
+	for i, f := range faults {
+		faults[i].Linked = i == failover || f.Linked && (f.Of().Ends || f.Begin <= update.Complete)
+	}
 }
 
 func heal(faults []Fault, e history.Event) {
