@@ -107,7 +107,7 @@ func (t *Table) AddFixed(number int, port Port) error {
 func (t *Table) add(network *proxy.Network, port Port, address string, reservation io.Closer) {
 	link := cluster.Link{From: cluster.Clients, To: port.Node}
 	probe := func(ctx context.Context) error { return t.probe(ctx, port) }
-	door := network.Door(link, address, port.Published).Via(port.dial, probe)
+	door := network.Door(link, address, port.Published).Through(port.dial, probe)
 	t.byPublished[port.Published] = append(t.byPublished[port.Published], door)
 	t.byNode[port.Node] = append(t.byNode[port.Node], door)
 	t.byAddress[address] = door

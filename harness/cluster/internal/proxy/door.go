@@ -55,9 +55,14 @@ func (n *Network) Door(way cluster.Link, address, destination string) *Door {
 	return &Door{proxy: p, address: address, probe: DialProbe(dialHost, destination), power: back.sender, forget: func() {}}
 }
 
-// Via makes the door reach its destination with connect, and check whether that accepts connections
+// Via is like Through, with a probe that connects to the destination.
+func (d *Door) Via(connect, probe Dialer) *Door {
+	return d.Through(connect, DialProbe(probe, d.proxy.destination))
+}
+
+// Through makes the door reach its destination with connect, and check whether that accepts connections
 // with probe. It must be called before Open.
-func (d *Door) Via(connect Dialer, probe Probe) *Door {
+func (d *Door) Through(connect Dialer, probe Probe) *Door {
 	d.proxy.connect, d.probe = connect, probe
 	return d
 }

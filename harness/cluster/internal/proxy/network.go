@@ -51,6 +51,23 @@ func (n *Network) ConnectBy(caller func(source *net.TCPConn) (way cluster.Link, 
 	})
 }
 
+// Front connects Clients to every port of every node, whose main port has no name. It
+// returns the addresses, by node and port.
+func (n *Network) Front(nodes []cluster.Node, ports []string, destination func(node cluster.Node, port string) string) (map[cluster.Node]map[string]string, error) {
+	front := map[cluster.Node]map[string]string{}
+	for _, node := range nodes {
+		front[node] = map[string]string{}
+		for _, port := range append([]string{""}, ports...) {
+			address, err := n.Connect(cluster.Link{From: cluster.Clients, To: node}, destination(node, port))
+			if err != nil {
+				return nil, fmt.Errorf("client link to %s: %w", node, err)
+			}
+			front[node][port] = address
+		}
+	}
+	return front, nil
+}
+
 func (n *Network) open(destination string, route route) (address string, err error) {
 	p := newProxy(destination, route)
 	listener, err := p.listen("127.0.0.1:0")
