@@ -28,71 +28,104 @@ func newAttributes(uid, gid uint32) attributes {
 	return a
 }
 
-func (t *thread) attributeCall(a arguments) result {
-	const unchanged = math.MaxUint32
-	p := t.process
-	ids := &p.users
-	switch t.trap {
-	case unix.SYS_GETGID, unix.SYS_GETEGID, unix.SYS_GETRESGID, unix.SYS_SETGID, unix.SYS_SETREGID, unix.SYS_SETRESGID, unix.SYS_SETFSGID:
-		ids = &p.groups
+// unchangedID is the argument that leaves a user or group as it is.
+const unchangedID = math.MaxUint32
+
+func (t *thread) sysGetuid() result  { return result(t.process.users[0]) }
+func (t *thread) sysGetgid() result  { return result(t.process.groups[0]) }
+func (t *thread) sysGeteuid() result { return result(t.process.users[1]) }
+func (t *thread) sysGetegid() result { return result(t.process.groups[1]) }
+
+func (t *thread) sysGetresuid(realAt, effectiveAt, savedAt uintptr) result {
+	return t.storeIDs(t.process.users, realAt, effectiveAt, savedAt)
+}
+
+func (t *thread) sysGetresgid(realAt, effectiveAt, savedAt uintptr) result {
+	return t.storeIDs(t.process.groups, realAt, effectiveAt, savedAt)
+}
+
+func (t *thread) storeIDs(ids [3]uint32, addresses ...uintptr) result {
+	for i, id := range ids {
+		store(t, addresses[i], id)
 	}
-	switch t.trap {
-	case unix.SYS_GETUID, unix.SYS_GETGID:
-		return result(ids[0])
-	case unix.SYS_GETEUID, unix.SYS_GETEGID, unix.SYS_SETFSUID, unix.SYS_SETFSGID:
-		return result(ids[1])
-	case unix.SYS_GETRESUID, unix.SYS_GETRESGID:
-		for i, id := range ids {
-			store(t, a[i], id)
-		}
-	case unix.SYS_SETUID, unix.SYS_SETGID:
-		p.setIDs(ids, a[0], a[0], a[0])
-	case unix.SYS_SETREUID, unix.SYS_SETREGID:
-		if p.setIDs(ids, a[0], a[1]); uint32(a[0]) != unchanged {
-			ids[2] = ids[1]
-		}
-	case unix.SYS_SETRESUID, unix.SYS_SETRESGID:
-		p.setIDs(ids, a[:3]...)
-	case unix.SYS_SETGROUPS:
-		require(uint32(a[0]) <= 1<<16, unix.EINVAL)
-		p.otherGroups = loadArray[uint32](t, a[1], a.int(0))
-	case unix.SYS_GETGROUPS:
-		if a.int(0) != 0 {
-			require(a.int(0) >= len(p.otherGroups), unix.EINVAL)
-			store(t, a[1], p.otherGroups...)
-		}
-		return result(len(p.otherGroups))
-	case unix.SYS_GETRLIMIT:
-		t.limit(p, a.int(0), 0, a[1])
-	case unix.SYS_SETRLIMIT:
-		t.limit(p, a.int(0), a[1], 0)
-	case unix.SYS_PRLIMIT64:
-		t.limit(p.find(a.int(0)), a.int(1), a[2], a[3])
-	case unix.SYS_PRCTL:
-		return t.prctl(a)
-	case unix.SYS_ARCH_PRCTL:
-		const setGS, setFS, getFS, getGS, userLimit = 0x1001, 0x1002, 0x1003, 0x1004, 1<<47 - pageSize
-		base := &t.regs.Fs_base
-		if require(a.int(0) >= setGS && a.int(0) <= getGS, unix.EINVAL); a.int(0) == setGS || a.int(0) == getGS {
-			base = &t.regs.Gs_base
-		}
-		if require(a[1] < userLimit, unix.EPERM); a.int(0) >= getFS {
-			store(t, a[1], *base)
-		} else {
-			*base = uint64(a[1])
-		}
-	case unix.SYS_CAPSET, unix.SYS_PERSONALITY, unix.SYS_SCHED_SETPARAM, unix.SYS_SCHED_GET_PRIORITY_MIN, unix.SYS_SCHED_GET_PRIORITY_MAX:
-	default:
-		return notMine
+	return 0
+}
+
+func (t *thread) sysSetuid(id uint32) result { return t.sysSetresuid(id, id, id) }
+func (t *thread) sysSetgid(id uint32) result { return t.sysSetresgid(id, id, id) }
+
+func (t *thread) sysSetreuid(real, effective uint32) result {
+	return t.process.setTwoIDs(&t.process.users, real, effective)
+}
+
+func (t *thread) sysSetregid(real, effective uint32) result {
+	return t.process.setTwoIDs(&t.process.groups, real, effective)
+}
+
+// setTwoIDs sets the real and effective ID. A new real ID also saves the effective one.
+func (p *process) setTwoIDs(ids *[3]uint32, real, effective uint32) result {
+	p.setIDs(ids, real, effective)
+	if real != unchangedID {
+		ids[2] = ids[1]
+	}
+	return 0
+}
+
+func (t *thread) sysSetresuid(real, effective, saved uint32) result {
+	t.process.setIDs(&t.process.users, real, effective, saved)
+	return 0
+}
+
+func (t *thread) sysSetresgid(real, effective, saved uint32) result {
+	t.process.setIDs(&t.process.groups, real, effective, saved)
+	return 0
+}
+
+func (t *thread) sysSetgroups(count uint32, listAt uintptr) result {
+	require(count <= 1<<16, unix.EINVAL)
+	t.process.otherGroups = loadArray[uint32](t, listAt, int(count))
+	return 0
+}
+
+func (t *thread) sysGetgroups(room int, listAt uintptr) result {
+	groups := t.process.otherGroups
+	if room != 0 {
+		require(room >= len(groups), unix.EINVAL)
+		store(t, listAt, groups...)
+	}
+	return result(len(groups))
+}
+
+func (t *thread) sysGetrlimit(resource int, oldAt uintptr) result {
+	return t.sysPrlimit64(0, resource, 0, oldAt)
+}
+
+func (t *thread) sysSetrlimit(resource int, newAt uintptr) result {
+	return t.sysPrlimit64(0, resource, newAt, 0)
+}
+
+func (t *thread) sysArchPrctl(op int, address uintptr) result {
+	const setGS, setFS, getFS, getGS, userLimit = 0x1001, 0x1002, 0x1003, 0x1004, 1<<47 - pageSize
+	require(op >= setGS && op <= getGS, unix.EINVAL)
+	require(address < userLimit, unix.EPERM)
+	switch op {
+	case setGS:
+		t.regs.Gs_base = uint64(address)
+	case setFS:
+		t.regs.Fs_base = uint64(address)
+	case getFS:
+		store(t, address, t.regs.Fs_base)
+	case getGS:
+		store(t, address, t.regs.Gs_base)
 	}
 	return 0
 }
 
 // setIDs sets the real, effective and saved user or group, except for those that are -1.
-func (p *process) setIDs(ids *[3]uint32, values ...uintptr) {
+func (p *process) setIDs(ids *[3]uint32, values ...uint32) {
 	next := *ids
-	for i, value := range values {
-		if id := uint32(value); id != math.MaxUint32 {
+	for i, id := range values {
+		if id != unchangedID {
 			require(p.users[1] == 0 || p.keepsPrivileges || slices.Contains(ids[:], id), unix.EPERM)
 			next[i] = id
 		}
@@ -101,7 +134,8 @@ func (p *process) setIDs(ids *[3]uint32, values ...uintptr) {
 	p.kernel.Files().SetOwner(p.users[1], p.groups[1])
 }
 
-func (t *thread) limit(p *process, resource int, newAt, oldAt uintptr) {
+func (t *thread) sysPrlimit64(pid, resource int, newAt, oldAt uintptr) result {
+	p := t.process.find(pid)
 	require(resource >= 0 && resource < len(p.limits), unix.EINVAL)
 	old := p.limits[resource]
 	if newAt != 0 {
@@ -110,32 +144,34 @@ func (t *thread) limit(p *process, resource int, newAt, oldAt uintptr) {
 		p.limits[resource] = limit
 	}
 	store(t, oldAt, old)
+	return 0
 }
 
-func (t *thread) prctl(a arguments) result {
-	switch p := t.process; a.int(0) {
+func (t *thread) sysPrctl(option int, value uintptr) result {
+	switch p := t.process; option {
 	case unix.PR_SET_NAME:
-		if t.name = shortName(t.readString(a[1], 16)); t.id == p.pid {
+		t.name = shortName(t.readString(value, 16))
+		if t.id == p.pid {
 			p.name = t.name
 		}
 	case unix.PR_GET_NAME:
-		t.write(a[1], append([]byte(t.name), make([]byte, 16-len(t.name))...))
+		t.write(value, append([]byte(t.name), make([]byte, 16-len(t.name))...))
 	case unix.PR_SET_PDEATHSIG:
-		require(a[1] <= maxSignal, unix.EINVAL)
-		p.parentDeath = unix.Signal(a[1])
+		require(value <= maxSignal, unix.EINVAL)
+		p.parentDeath = unix.Signal(value)
 	case unix.PR_GET_PDEATHSIG:
-		store(t, a[1], int32(p.parentDeath))
+		store(t, value, int32(p.parentDeath))
 	case unix.PR_SET_CHILD_SUBREAPER:
-		p.subreaper = a[1] != 0
+		p.subreaper = value != 0
 	case unix.PR_GET_CHILD_SUBREAPER:
-		store(t, a[1], bitsIf(p.subreaper, 1))
+		store(t, value, bitsIf(p.subreaper, 1))
 	case unix.PR_SET_KEEPCAPS:
-		p.keepsPrivileges = a[1] != 0 && p.users[1] == 0
+		p.keepsPrivileges = value != 0 && p.users[1] == 0
 	case unix.PR_CAPBSET_READ, unix.PR_CAPBSET_DROP:
-		require(a[1] <= unix.CAP_LAST_CAP, unix.EINVAL)
+		require(value <= unix.CAP_LAST_CAP, unix.EINVAL)
 	case unix.PR_CAP_AMBIENT, unix.PR_SET_SECUREBITS:
 	default:
-		return t.execute(t.trap, arguments{a[0]})
+		return t.execute(t.trap, arguments{uintptr(option)})
 	}
 	return 0
 }

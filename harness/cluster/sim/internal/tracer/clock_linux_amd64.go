@@ -46,7 +46,8 @@ func isProcessorTime(id int) bool { return uint32(wallClocks|monotonicClocks)>>u
 func (c *clock) read(id int) int64 {
 	const idleness = 100 // a program seems to be busy for this fraction of the time
 	s := c.shared
-	switch s.monotonic += readTime; {
+	s.monotonic += readTime
+	switch {
 	case isWall(id):
 		s.wallReads++
 		return s.monotonic + s.wallOffset
@@ -99,27 +100,35 @@ func clockFor(id int, flags uintptr) int {
 	return id
 }
 
-func (t *thread) timeCall(a arguments) result {
-	c, r := &t.program.clock, result(0)
-	switch t.trap {
-	case unix.SYS_NANOSLEEP:
-		return t.sleep(relative, a[0], a[1])
-	case unix.SYS_CLOCK_NANOSLEEP:
-		return t.sleep(clockFor(a.int(0), a[1]), a[2], a[3])
-	case unix.SYS_CLOCK_SETTIME, unix.SYS_SETTIMEOFDAY:
-		return fail(unix.EPERM)
-	case unix.SYS_CLOCK_GETTIME:
-		require(a.int(0) <= unix.CLOCK_TAI, unix.EINVAL)
-		store(t, a[1], unix.NsecToTimespec(c.read(a.int(0))))
-	case unix.SYS_GETTIMEOFDAY:
-		store(t, a[0], unix.NsecToTimeval(c.read(unix.CLOCK_REALTIME)/1e3*1e3))
-		store(t, a[1], uint64(0))
-	case unix.SYS_TIME:
-		r = result(c.read(unix.CLOCK_REALTIME) / 1e9)
-		store(t, a[0], r)
-	default:
-		return notMine
-	}
+func (t *thread) sysNanosleep(requestAt, restAt uintptr) result {
+	return t.sleep(relative, requestAt, restAt)
+}
+
+func (t *thread) sysClockNanosleep(clock int, flags, requestAt, restAt uintptr) result {
+	return t.sleep(clockFor(clock, flags), requestAt, restAt)
+}
+
+func (t *thread) sysClockGettime(clock int, timeAt uintptr) result {
+	require(clock <= unix.CLOCK_TAI, unix.EINVAL)
+	store(t, timeAt, unix.NsecToTimespec(t.program.clock.read(clock)))
+	return t.afterReading(0)
+}
+
+func (t *thread) sysGettimeofday(timeAt, zoneAt uintptr) result {
+	store(t, timeAt, unix.NsecToTimeval(t.program.clock.read(unix.CLOCK_REALTIME)/1e3*1e3))
+	store(t, zoneAt, uint64(0))
+	return t.afterReading(0)
+}
+
+func (t *thread) sysTime(timeAt uintptr) result {
+	seconds := result(t.program.clock.read(unix.CLOCK_REALTIME) / 1e9)
+	store(t, timeAt, seconds)
+	return t.afterReading(seconds)
+}
+
+// afterReading finishes a call that has read the clock. If the clock is too far ahead, virtual time catches up first.
+func (t *thread) afterReading(r result) result {
+	c := &t.program.clock
 	if c.shared.monotonic < c.shared.limit {
 		return r
 	}

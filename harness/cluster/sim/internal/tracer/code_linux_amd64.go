@@ -45,13 +45,15 @@ func objectOf(file files.Mappable) *object {
 	key := file.Original
 	if key == "" { // it may change
 		defer unix.Munmap(data)
-		if key = fmt.Sprintf("%x", sha256.Sum256(data)); objects[key] != nil {
+		key = fmt.Sprintf("%x", sha256.Sum256(data))
+		if objects[key] != nil {
 			return objects[key]
 		}
 		data = bytes.Clone(data)
 	}
 	o := &object{File: x86.Parse(data)}
-	if objects[key] = o; o.File != nil {
+	objects[key] = o
+	if o.File != nil {
 		o.varying = o.Varying()
 	}
 	return o
@@ -114,7 +116,8 @@ func (t *thread) emulate() bool {
 	case x86.RDTSC, x86.RDTSCP:
 		const gigahertz = 3 // as in /proc/cpuinfo
 		cycles := uint64(t.program.clock.read(unix.CLOCK_MONOTONIC))*gigahertz + t.program.random()%readTime
-		if r.Rax, r.Rdx = cycles&math.MaxUint32, cycles>>32; in.Kind == x86.RDTSCP {
+		r.Rax, r.Rdx = cycles&math.MaxUint32, cycles>>32
+		if in.Kind == x86.RDTSCP {
 			r.Rcx = 0
 		}
 	case x86.CPUID:
@@ -138,7 +141,8 @@ func realCPUID(leaf, subleaf uint32) (a, b, c, d uint32)
 // cpuid describes the real processor, but always its first core, and without the features whose results vary.
 func cpuid(leaf, subleaf uint32) (a, b, c, d uint32) {
 	const rdrand, transactions, rdseed, timedPause, rdpid = 1 << 30, 1<<4 | 1<<11, 1 << 18, 1 << 5, 1 << 22
-	switch a, b, c, d = realCPUID(leaf, subleaf); {
+	a, b, c, d = realCPUID(leaf, subleaf)
+	switch {
 	case leaf == 1:
 		b, c = b&0xffffff, c&^rdrand
 	case leaf == 7 && subleaf == 0:

@@ -34,7 +34,8 @@ func (f *openFile) isOutput() bool { return f.fd == 1 || f.fd == 2 }
 
 // release ends one use of a file.
 func (m *program) release(f *openFile) {
-	if f.users--; f.users > 0 {
+	f.users--
+	if f.users > 0 {
 		return
 	} else if f.special != nil {
 		f.special.close()
@@ -79,7 +80,8 @@ func (p *process) assign(fd int, d descriptor) {
 		p.descriptors = append(p.descriptors, descriptor{})
 	}
 	old := p.descriptors[fd].file
-	if p.descriptors[fd] = d; d.file != nil {
+	p.descriptors[fd] = d
+	if d.file != nil {
 		d.file.users++
 	}
 	if old != nil {
@@ -148,89 +150,80 @@ func (p *process) openStandardStreams() {
 	})
 }
 
-const workingDirectory = ^uintptr(-unix.AT_FDCWD - 1) // AT_FDCWD in two's complement
+func (t *thread) sysOpen(nameAt uintptr, flags int, mode uintptr) result {
+	return t.sysOpenat(unix.AT_FDCWD, nameAt, flags, mode)
+}
 
-func (t *thread) descriptorCall(a arguments) result {
-	p := t.process
-	switch t.trap { // the older forms have no flags
-	case unix.SYS_INOTIFY_INIT:
-		a[0] = 0
-	case unix.SYS_PIPE, unix.SYS_EVENTFD:
-		a[1] = 0
-	case unix.SYS_DUP2, unix.SYS_SIGNALFD:
-		a[2], a[3] = 0, 0
+func (t *thread) sysCreat(nameAt, mode uintptr) result {
+	return t.sysOpen(nameAt, unix.O_CREAT|unix.O_WRONLY|unix.O_TRUNC, mode)
+}
+
+func (t *thread) sysInotifyInit() result { return t.sysInotifyInit1(0) }
+
+func (t *thread) sysInotifyInit1(flags int) result {
+	return t.create(unix.SYS_INOTIFY_INIT1, arguments{uintptr(flags)}, flags, false)
+}
+
+func (t *thread) sysClose(fd int) result {
+	if t.process.lookUp(fd) == nil { // a panic would be too slow for programs that close all numbers
+		return fail(unix.EBADF)
 	}
-	switch t.trap {
-	case unix.SYS_OPENAT:
-		return t.open(a)
-	case unix.SYS_OPEN:
-		return t.open(arguments{workingDirectory, a[0], a[1], a[2]})
-	case unix.SYS_CREAT:
-		return t.open(arguments{workingDirectory, a[0], unix.O_CREAT | unix.O_WRONLY | unix.O_TRUNC, a[1]})
-	case unix.SYS_INOTIFY_INIT, unix.SYS_INOTIFY_INIT1:
-		return t.create(t.trap, a, a.int(0), false)
-	case unix.SYS_PIPE, unix.SYS_PIPE2:
-		require(a.int(1)&^(unix.O_CLOEXEC|unix.O_NONBLOCK) == 0, unix.EINVAL)
-		p.free(p.free(0) + 1)
-		shared := new(pipe)
-		store(t, a[0], int32(p.addSpecial(pipeEnd{shared, false}, a.int(1))), int32(p.addSpecial(pipeEnd{shared, true}, a.int(1)|unix.O_WRONLY)))
-	case unix.SYS_EVENTFD, unix.SYS_EVENTFD2:
-		return p.addSpecial(&eventFile{count: uint64(uint32(a[0])), semaphore: a[1]&unix.EFD_SEMAPHORE != 0}, a.int(1)&^unix.O_ACCMODE|unix.O_RDWR)
-	case unix.SYS_SIGNALFD, unix.SYS_SIGNALFD4:
-		if a.int(0) == -1 {
-			return p.addSpecial(&signalFile{set: load[sigSet](t, a[1])}, a.int(3)|unix.O_RDWR)
+	t.process.assign(fd, descriptor{})
+	return 0
+}
+
+func (t *thread) sysCloseRange(first, last, flags uint32) result {
+	p := t.process
+	require(first <= last, unix.EINVAL)
+	for fd := int(first); fd <= min(int(last), len(p.descriptors)-1); fd++ {
+		if flags&unix.CLOSE_RANGE_CLOEXEC != 0 {
+			p.descriptors[fd].closeOnExec = true
+		} else {
+			p.assign(fd, descriptor{})
 		}
-		specialAt[*signalFile](p, a.int(0)).set = load[sigSet](t, a[1])
-		return result(a.int(0))
-	case unix.SYS_CLOSE:
-		if p.lookUp(a.int(0)) == nil {
-			return fail(unix.EBADF)
-		}
-		p.assign(a.int(0), descriptor{})
-	case unix.SYS_CLOSE_RANGE:
-		require(uint32(a[0]) <= uint32(a[1]), unix.EINVAL)
-		for fd := int(uint32(a[0])); fd <= min(int(uint32(a[1])), len(p.descriptors)-1); fd++ {
-			if p.descriptors[fd].closeOnExec = true; a[2]&unix.CLOSE_RANGE_CLOEXEC == 0 {
-				p.assign(fd, descriptor{})
-			}
-		}
-	case unix.SYS_DUP:
-		return p.add(p.file(a.int(0)), 0, 0)
-	case unix.SYS_DUP2, unix.SYS_DUP3:
-		require(t.trap == unix.SYS_DUP2 || a.int(0) != a.int(1) && a.int(2)&^unix.O_CLOEXEC == 0, unix.EINVAL)
-		require(a.int(1) >= 0 && a.int(1) < p.descriptorLimit(), unix.EBADF)
-		if f := p.file(a.int(0)); a.int(0) != a.int(1) {
-			p.assign(a.int(1), descriptor{f, a.int(2) != 0})
-		}
-		return result(a.int(1))
-	case unix.SYS_FCNTL:
-		return t.fcntl(p.file(a.int(0)), a)
-	case unix.SYS_IOCTL:
-		return t.ioctl(p.file(a.int(0)), a)
-	case unix.SYS_FLOCK:
-		if a[1]&unix.LOCK_NB == 0 {
-			return t.awaitLock(arguments{a[0], a[1] | unix.LOCK_NB})
-		}
-		return notMine
-	default:
-		return notMine
 	}
 	return 0
 }
 
-func (t *thread) open(a arguments) result {
-	name := t.readString(a[1], unix.PathMax)
+func (t *thread) sysDup(fd int) result { return t.process.add(t.process.file(fd), 0, 0) }
+
+func (t *thread) sysDup2(oldFD, newFD int) result {
+	if oldFD != newFD {
+		return t.sysDup3(oldFD, newFD, 0)
+	}
+	require(t.process.lookUp(oldFD) != nil, unix.EBADF)
+	return result(newFD)
+}
+
+func (t *thread) sysDup3(oldFD, newFD, flags int) result {
+	p := t.process
+	require(oldFD != newFD && flags&^unix.O_CLOEXEC == 0, unix.EINVAL)
+	require(newFD >= 0 && newFD < p.descriptorLimit(), unix.EBADF)
+	p.assign(newFD, descriptor{p.file(oldFD), flags != 0})
+	return result(newFD)
+}
+
+func (t *thread) sysFlock(fd int, op uintptr) result {
+	request := arguments{uintptr(fd), op | unix.LOCK_NB}
+	if op&unix.LOCK_NB == 0 {
+		return t.awaitLock(request)
+	}
+	return t.forwardOnFile(request)
+}
+
+func (t *thread) sysOpenat(dirfd int, nameAt uintptr, flags int, mode uintptr) result {
+	name := t.readString(nameAt, unix.PathMax)
 	require(name != "/dev/tty", unix.ENXIO)
 	if f := t.process.namedFile(name); f != nil {
-		return t.process.add(f, 0, a.int(2))
+		return t.process.add(f, 0, flags)
 	}
-	return t.create(unix.SYS_OPENAT, a, a.int(2), false)
+	return t.create(unix.SYS_OPENAT, arguments{uintptr(dirfd), nameAt, uintptr(flags), mode}, flags, false)
 }
 
 // awaitLock repeats a request for a lock that does not block, until it succeeds.
 func (t *thread) awaitLock(a arguments) result {
 	return t.await(condition{deadline: never, signals: mayRestart, try: func() result {
-		r := t.forward(t.trap, a)
+		r := t.forwardOnFile(a)
 		if r != fail(unix.EAGAIN) {
 			return r
 		}
@@ -239,56 +232,58 @@ func (t *thread) awaitLock(a arguments) result {
 	}})
 }
 
-func (t *thread) fcntl(f *openFile, a arguments) result {
+func (t *thread) sysFcntl(fd, command int, value uintptr) result {
 	p := t.process
-	switch a.int(1) {
+	f, number := p.file(fd), decode[int](value)
+	switch command {
 	case unix.F_DUPFD, unix.F_DUPFD_CLOEXEC:
-		require(a.int(2) >= 0 && a.int(2) < p.descriptorLimit(), unix.EINVAL)
-		return p.add(f, a.int(2), int(bitsIf(a.int(1) == unix.F_DUPFD_CLOEXEC, unix.O_CLOEXEC)))
+		require(number >= 0 && number < p.descriptorLimit(), unix.EINVAL)
+		return p.add(f, number, int(bitsIf(command == unix.F_DUPFD_CLOEXEC, unix.O_CLOEXEC)))
 	case unix.F_GETFD:
-		return result(bitsIf(p.descriptors[a.int(0)].closeOnExec, unix.FD_CLOEXEC))
+		return result(bitsIf(p.descriptors[fd].closeOnExec, unix.FD_CLOEXEC))
 	case unix.F_SETFD:
-		p.descriptors[a.int(0)].closeOnExec = a[2]&unix.FD_CLOEXEC != 0
+		p.descriptors[fd].closeOnExec = value&unix.FD_CLOEXEC != 0
 	case unix.F_GETFL:
 		if f.isFile() {
-			return t.execute(t.trap, arguments{uintptr(f.fd), a[1]})&^unix.O_NONBLOCK | result(f.flags)
+			return t.execute(t.trap, arguments{uintptr(f.fd), uintptr(command)})&^unix.O_NONBLOCK | result(f.flags)
 		}
 		return result(f.flags)
 	case unix.F_SETFL:
-		if f.flags = f.flags&^unix.O_NONBLOCK | a.int(2)&unix.O_NONBLOCK; f.isFile() {
-			return t.execute(t.trap, arguments{uintptr(f.fd), a[1], a[2]})
+		f.flags = f.flags&^unix.O_NONBLOCK | number&unix.O_NONBLOCK
+		if f.isFile() {
+			return t.execute(t.trap, arguments{uintptr(f.fd), uintptr(command), value})
 		}
 	case unix.F_GETPIPE_SZ, unix.F_SETPIPE_SZ:
-		specialAt[pipeEnd](p, a.int(0))
-		require(a.int(1) == unix.F_GETPIPE_SZ || a.int(2) <= pipeSize, unix.EPERM)
+		specialAt[pipeEnd](p, fd)
+		require(command == unix.F_GETPIPE_SZ || number <= pipeSize, unix.EPERM)
 		return pipeSize
 	case unix.F_SETOWN:
 		p.kernel.Refuse("to send SIGIO")
 	case unix.F_SETLKW, unix.F_OFD_SETLKW:
-		return t.awaitLock(arguments{a[0], a[1] - (unix.F_SETLKW - unix.F_SETLK), a[2]})
+		return t.awaitLock(arguments{uintptr(fd), uintptr(command) - (unix.F_SETLKW - unix.F_SETLK), value})
 	case unix.F_GETLK, unix.F_SETLK, unix.F_OFD_GETLK, unix.F_OFD_SETLK:
-		return t.forward(t.trap, a)
+		return t.forwardOnFile(t.arguments())
 	default:
 		return fail(unix.EINVAL)
 	}
 	return 0
 }
 
-func (t *thread) ioctl(f *openFile, a arguments) result {
+func (t *thread) sysIoctl(fd int, request uint32, address uintptr) result {
 	const fionread, fionbio, fionclex, fioclex, fioasync = 0x541b, 0x5421, 0x5450, 0x5451, 0x5452
-	switch request := uint32(a[1]); {
+	switch f := t.process.file(fd); {
 	case request == fionbio:
-		f.flags = f.flags&^unix.O_NONBLOCK | int(bitsIf(load[int32](t, a[2]) != 0, unix.O_NONBLOCK))
+		f.flags = f.flags&^unix.O_NONBLOCK | int(bitsIf(load[int32](t, address) != 0, unix.O_NONBLOCK))
 	case request == fioclex || request == fionclex:
-		t.process.descriptors[a.int(0)].closeOnExec = request == fioclex
+		t.process.descriptors[fd].closeOnExec = request == fioclex
 	case request == fioasync:
 	case request == fionread && f.isFile():
 		offset := must(t.execute(unix.SYS_LSEEK, arguments{uintptr(f.fd), 0, unix.SEEK_CUR}))
-		store(t, a[2], int32(t.process.mappable(f.fd).Size-int64(offset)))
+		store(t, address, int32(t.process.mappable(f.fd).Size-int64(offset)))
 	case request == fionread:
-		store(t, a[2], int32(t.readiness(f).Unread))
+		store(t, address, int32(t.readiness(f).Unread))
 	case f.isSocket():
-		return t.socketIoctl(request, a[2])
+		return t.socketIoctl(request, address)
 	default:
 		return fail(unix.ENOTTY)
 	}

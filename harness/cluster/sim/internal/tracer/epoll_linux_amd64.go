@@ -31,7 +31,8 @@ func (in *interest) due(t *thread) sockets.Readiness {
 	r, last := t.readiness(in.file), &in.reported
 	r.Events &= in.event.Events
 	edges := ^last.Events | bitsIf(r.Reads != last.Reads, unix.EPOLLIN|unix.EPOLLRDNORM) | bitsIf(r.Writes != last.Writes, unix.EPOLLOUT|unix.EPOLLWRNORM)
-	if last.Events &= r.Events; in.event.Events&unix.EPOLLET != 0 && r.Events&edges == 0 {
+	last.Events &= r.Events
+	if in.event.Events&unix.EPOLLET != 0 && r.Events&edges == 0 {
 		r.Events = 0
 	}
 	return r
@@ -53,10 +54,10 @@ func (e *epoll) contains(other *epoll) bool {
 	})
 }
 
-func (t *thread) epollControl(a arguments) result {
-	op, fd, f := a.int(1), a.int(2), t.process.file(a.int(2))
+func (t *thread) sysEpollCtl(epollFD, op, fd int, eventAt uintptr) result {
+	f := t.process.file(fd)
 	require(!f.isFile() || f.isOutput(), unix.EPERM)
-	e := specialAt[*epoll](t.process, a.int(0))
+	e := specialAt[*epoll](t.process, epollFD)
 	if nested, ok := f.special.(*epoll); ok {
 		require(nested != e, unix.EINVAL)
 		require(!nested.contains(e), unix.ELOOP)
@@ -68,16 +69,39 @@ func (t *thread) epollControl(a arguments) result {
 	require(exists || op == unix.EPOLL_CTL_ADD, unix.ENOENT)
 	e.interests = slices.DeleteFunc(e.interests, func(in *interest) bool { return same(in) || in.file.users == 0 })
 	if op != unix.EPOLL_CTL_DEL {
-		event := load[unix.EpollEvent](t, a[3])
+		event := load[unix.EpollEvent](t, eventAt)
 		event.Events |= failureEvents
 		e.interests = append(e.interests, &interest{fd: fd, file: f, event: event})
 	}
 	return 0
 }
 
-func (t *thread) epollWait(a arguments, deadline moment) result {
-	require(a.int(2) > 0, unix.EINVAL)
-	e, address, most := specialAt[*epoll](t.process, a.int(0)), a[1], a.int(2)
+func (t *thread) sysEpollCreate(size int) result {
+	require(size > 0, unix.EINVAL)
+	return t.sysEpollCreate1(0)
+}
+
+func (t *thread) sysEpollCreate1(flags int) result {
+	return t.process.addSpecial(new(epoll), flags|unix.O_RDWR)
+}
+
+func (t *thread) sysEpollWait(fd int, eventsAt uintptr, most, milliseconds int) result {
+	return t.epollWait(fd, eventsAt, most, t.afterMilliseconds(milliseconds))
+}
+
+func (t *thread) sysEpollPwait(fd int, eventsAt uintptr, most, milliseconds int, maskAt uintptr) result {
+	t.useMask(maskAt)
+	return t.sysEpollWait(fd, eventsAt, most, milliseconds)
+}
+
+func (t *thread) sysEpollPwait2(fd int, eventsAt uintptr, most int, timeoutAt, maskAt uintptr) result {
+	t.useMask(maskAt)
+	return t.epollWait(fd, eventsAt, most, t.deadline(timeoutAt, relative))
+}
+
+func (t *thread) epollWait(fd int, eventsAt uintptr, most int, deadline moment) result {
+	require(most > 0, unix.EINVAL)
+	e := specialAt[*epoll](t.process, fd)
 	return t.await(condition{deadline: deadline, try: func() result {
 		events := make([]unix.EpollEvent, 0, 8)
 		for i, in := range e.interests {
@@ -94,7 +118,7 @@ func (t *thread) epollWait(a arguments, deadline moment) result {
 				break
 			}
 		}
-		t.write(address, bytesOf(events...))
+		t.write(eventsAt, bytesOf(events...))
 		return cmp.Or(result(len(events)), blocked)
 	}})
 }

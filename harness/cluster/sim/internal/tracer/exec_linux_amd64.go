@@ -33,7 +33,8 @@ func (p *process) findCommand(args, env []string) (found *image, err error) {
 	defer func() {
 		if problem := recover(); problem != nil {
 			what, ok := problem.(abort)
-			if err = errors.New("it " + string(what)); !ok {
+			err = errors.New("it " + string(what))
+			if !ok {
 				panic(problem)
 			}
 		}
@@ -77,7 +78,8 @@ func (p *process) openImage(name string, args, env []string) (opened *image) {
 		command := scriptCommand(file.Real)
 		if command == nil {
 			object := objectOf(file)
-			if require(object.File != nil, unix.ENOEXEC); object.Interpreter() != "" {
+			require(object.File != nil, unix.ENOEXEC)
+			if object.Interpreter() != "" {
 				require(objectOf(open(object.Interpreter())).File != nil, unix.ELIBBAD)
 			}
 			return im
@@ -94,7 +96,8 @@ func scriptCommand(real int) []string {
 	n, _ := unix.Pread(real, start[:], 0)
 	line, _, _ := strings.Cut(string(start[:max(n, 0)]), "\n")
 	line, isScript := strings.CutPrefix(line, "#!")
-	if line = strings.Trim(line, " \t"); !isScript || line == "" {
+	line = strings.Trim(line, " \t")
+	if !isScript || line == "" {
 		return nil
 	} else if i := strings.IndexAny(line, " \t"); i >= 0 {
 		return []string{line[:i], strings.TrimLeft(line[i:], " \t")}
@@ -122,7 +125,11 @@ func (t *thread) readStrings(address uintptr) (all []string) {
 	return all
 }
 
-func (t *thread) execve(dirfd int, nameAt, argsAt, envAt uintptr) result {
+func (t *thread) sysExecve(nameAt, argsAt, envAt uintptr) result {
+	return t.sysExecveat(unix.AT_FDCWD, nameAt, argsAt, envAt)
+}
+
+func (t *thread) sysExecveat(dirfd int, nameAt, argsAt, envAt uintptr) result {
 	p, name, args := t.process, t.readString(nameAt, unix.PathMax), t.readStrings(argsAt)
 	if dirfd != unix.AT_FDCWD && !path.IsAbs(name) {
 		name = path.Join(p.kernel.Files().Path(p.file(dirfd).fd), name)
@@ -144,7 +151,8 @@ func (t *thread) execve(dirfd int, nameAt, argsAt, envAt uintptr) result {
 		}
 	}
 	for i, action := range p.actions {
-		if p.actions[i] = (sigAction{}); action.handler == sigIgnore {
+		p.actions[i] = sigAction{}
+		if action.handler == sigIgnore {
 			p.actions[i].handler = sigIgnore
 		}
 	}
@@ -211,7 +219,8 @@ func (t *thread) mapObject(fd int, base uint64) (*object, uint64) {
 	const flags = unix.MAP_PRIVATE | unix.MAP_FIXED
 	file := t.process.mappable(fd)
 	o := objectOf(file)
-	if require(o.File != nil, unix.ENOEXEC); elf.Type(o.Type) == elf.ET_EXEC {
+	require(o.File != nil, unix.ENOEXEC)
+	if elf.Type(o.Type) == elf.ET_EXEC {
 		base = 0
 	}
 	for _, s := range o.Segments {
@@ -221,8 +230,9 @@ func (t *thread) mapObject(fd int, base uint64) (*object, uint64) {
 		protection := uintptr(bits.Reverse8(uint8(s.Flags)) >> 5) // ELF has the three bits in the other order
 		start, stored, end := uintptr(base+s.Vaddr)&^(pageSize-1), uintptr(base+s.Vaddr+s.Filesz), uintptr(base+s.Vaddr+s.Memsz)
 		if s.Filesz > 0 {
-			t.mapFile(file, arguments{start, stored - start, protection, flags, 0, uintptr(s.Off) &^ (pageSize - 1)})
-			if start = wholePages(stored); end > stored && protection&unix.PROT_WRITE != 0 {
+			t.mapFile(file, mapRequest{address: start, length: stored - start, protection: protection, flags: flags, offset: uintptr(s.Off) &^ (pageSize - 1)})
+			start = wholePages(stored)
+			if end > stored && protection&unix.PROT_WRITE != 0 {
 				t.write(stored, make([]byte, start-stored))
 			}
 		}

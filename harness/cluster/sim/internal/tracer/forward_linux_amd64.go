@@ -64,39 +64,54 @@ func (t *thread) executeAside(trap uintptr, a arguments, f *openFile, buffer []b
 	}})
 }
 
-// forward passes a call of the program to the kernel.
+// forward passes a call of the program to the kernel, which must have a signature for it.
 func (t *thread) forward(trap uintptr, a arguments) result {
-	if trap == unix.SYS_IO_URING_SETUP || trap == unix.SYS_IO_SETUP {
-		t.program.config.Untested(t.process.name + " ran without io_uring or AIO, which the simulation lacks")
-	}
 	if trap >= protocol.Stall || !kernel.Signatures[trap].Known {
 		t.refuse(string(syscalls.Unsupported(trap)))
 	}
-	p := t.process
-	var f *openFile
-	switch trap {
-	case unix.SYS_NEWFSTATAT:
-		if f := p.lookUp(a.int(0)); f != nil && !f.isFile() && a[3]&unix.AT_EMPTY_PATH != 0 {
-			return t.callOnNonFile(f, unix.SYS_FSTAT, a[2])
-		}
-	case unix.SYS_FSTAT, unix.SYS_FSTATFS, unix.SYS_LSEEK, unix.SYS_GETDENTS64, unix.SYS_FCNTL, unix.SYS_FLOCK, unix.SYS_FSYNC, unix.SYS_FDATASYNC,
-		unix.SYS_SYNCFS, unix.SYS_SYNC_FILE_RANGE, unix.SYS_FADVISE64, unix.SYS_READAHEAD, unix.SYS_FALLOCATE, unix.SYS_FTRUNCATE,
-		unix.SYS_FCHMOD, unix.SYS_FCHOWN, unix.SYS_FCHDIR:
-		if f = p.file(a.int(0)); !f.isFile() {
-			return t.callOnNonFile(f, trap, a[1])
-		}
-	case unix.SYS_BIND, unix.SYS_LISTEN, unix.SYS_CONNECT, unix.SYS_ACCEPT4, unix.SYS_SHUTDOWN, unix.SYS_GETSOCKNAME, unix.SYS_GETPEERNAME,
-		unix.SYS_SETSOCKOPT, unix.SYS_GETSOCKOPT, unix.SYS_INOTIFY_RM_WATCH:
-		f = p.socket(a.int(0))
-	}
-	if f != nil {
-		a[0] = uintptr(f.fd)
-	}
-	switch trap {
-	case unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_SYNCFS, unix.SYS_SYNC, unix.SYS_MSYNC:
-		return t.executeAside(trap, a, f, nil)
-	}
 	return t.copyAndExecute(trap, a)
+}
+
+// forwardOnFile forwards the present call, whose first argument is the descriptor of a file.
+func (t *thread) forwardOnFile(a arguments) result {
+	f := t.process.file(a.int(0))
+	if !f.isFile() {
+		return t.callOnNonFile(f, t.trap, a[1])
+	}
+	a[0] = uintptr(f.fd)
+	return t.forward(t.trap, a)
+}
+
+// forwardOnSocket forwards the present call, whose first argument is the descriptor of a socket.
+func (t *thread) forwardOnSocket(a arguments) result {
+	a[0] = uintptr(t.process.socket(a.int(0)).fd)
+	return t.forward(t.trap, a)
+}
+
+// sysFsync also implements fdatasync and syncfs.
+func (t *thread) sysFsync(fd int) result {
+	f := t.process.file(fd)
+	require(f.isFile(), unix.EINVAL)
+	return t.executeAside(t.trap, arguments{uintptr(f.fd)}, f, nil)
+}
+
+func (t *thread) sysSync() result { return t.executeAside(unix.SYS_SYNC, arguments{}, nil, nil) }
+
+func (t *thread) sysMsync(start, length, flags uintptr) result {
+	return t.executeAside(unix.SYS_MSYNC, arguments{start, length, flags}, nil, nil)
+}
+
+func (t *thread) sysNewfstatat(dirfd int, _, statAt uintptr, flags int) result {
+	if f := t.process.lookUp(dirfd); f != nil && !f.isFile() && flags&unix.AT_EMPTY_PATH != 0 {
+		return t.callOnNonFile(f, unix.SYS_FSTAT, statAt)
+	}
+	return t.forward(t.trap, t.arguments())
+}
+
+// sysIoUringSetup fails, and so does io_setup.
+func (t *thread) sysIoUringSetup() result {
+	t.program.config.Untested(t.process.name + " ran without io_uring or AIO, which the simulation lacks")
+	return t.forward(t.trap, t.arguments())
 }
 
 // callOnNonFile executes a call for files on a socket or a special file.
@@ -143,7 +158,8 @@ func (t *thread) copyAndExecute(trap uintptr, given arguments) result {
 			require(size <= maxForwarded, unix.EINVAL)
 		default:
 		}
-		if parts[i], a[i] = part[:size], addressOf(part); arg.Class != protocol.OutBuffer {
+		parts[i], a[i] = part[:size], addressOf(part)
+		if arg.Class != protocol.OutBuffer {
 			t.read(given[i], parts[i])
 		}
 	}

@@ -28,37 +28,38 @@ func (t *thread) futexAt(address uintptr) futexKey {
 	return futexKey{t.process.memory, address}
 }
 
-func (t *thread) futexCall(a arguments) result {
-	require(a[0]%4 == 0, unix.EINVAL)
-	switch op := a.int(1) &^ (futexPrivate | futexRealtime); op {
+func (t *thread) sysFutex(address uintptr, operation int, value uint32, timeoutAt, other uintptr, extra uint32) result {
+	count, otherCount := int(int32(value)), decode[int](timeoutAt) // of the operations that wake
+	require(address%4 == 0, unix.EINVAL)
+	switch op := operation &^ (futexPrivate | futexRealtime); op {
 	case futexWait:
-		return t.waitAtFutex(a[0], uint32(a[2]), anyWaiter, t.deadline(a[3], relative))
+		return t.waitAtFutex(address, value, anyWaiter, t.deadline(timeoutAt, relative))
 	case futexWaitBitset:
 		clock := unix.CLOCK_MONOTONIC
-		if a[1]&futexRealtime != 0 {
+		if operation&futexRealtime != 0 {
 			clock = unix.CLOCK_REALTIME
 		}
-		return t.waitAtFutex(a[0], uint32(a[2]), uint32(a[5]), t.deadline(a[3], clock))
+		return t.waitAtFutex(address, value, extra, t.deadline(timeoutAt, clock))
 	case futexWake:
-		return t.wakeFutex(a[0], max(a.int(2), 1), anyWaiter)
+		return t.wakeFutex(address, max(count, 1), anyWaiter)
 	case futexWakeBitset:
-		require(uint32(a[5]) != 0, unix.EINVAL)
-		return t.wakeFutex(a[0], max(a.int(2), 1), uint32(a[5]))
+		require(extra != 0, unix.EINVAL)
+		return t.wakeFutex(address, max(count, 1), extra)
 	case futexRequeue, futexCompareRequeue:
-		require(op == futexRequeue || load[uint32](t, a[0]) == uint32(a[5]), unix.EAGAIN)
-		woken, moved := t.wakeFutex(a[0], a.int(2), anyWaiter), 0
+		require(op == futexRequeue || load[uint32](t, address) == extra, unix.EAGAIN)
+		woken, moved := t.wakeFutex(address, count, anyWaiter), 0
 		for _, waiter := range t.program.futexWaiters {
-			if moved < a.int(3) && waiter.futex == t.futexAt(a[0]) {
-				waiter.futex, moved = t.futexAt(a[4]), moved+1
+			if moved < otherCount && waiter.futex == t.futexAt(address) {
+				waiter.futex, moved = t.futexAt(other), moved+1
 			}
 		}
 		return woken + result(moved)
 	case futexWakeOp:
 		var woken result
-		if t.changeFutex(a[4], int32(a[5])) {
-			woken = t.wakeFutex(a[4], max(a.int(3), 1), anyWaiter)
+		if t.changeFutex(other, int32(extra)) {
+			woken = t.wakeFutex(other, max(otherCount, 1), anyWaiter)
 		}
-		return woken + t.wakeFutex(a[0], max(a.int(2), 1), anyWaiter)
+		return woken + t.wakeFutex(address, max(count, 1), anyWaiter)
 	}
 	t.program.kernel.Refuse("a futex with priority inheritance")
 	return fail(unix.ENOSYS)
@@ -103,7 +104,8 @@ func (t *thread) wakeFutex(address uintptr, most int, bits uint32) (woken result
 // changeFutex applies the operation of FUTEX_WAKE_OP to a word, and returns the result of its comparison.
 func (t *thread) changeFutex(address uintptr, encoded int32) bool {
 	op, comparison, operand, other := encoded>>28&7, encoded>>24&15, encoded<<8>>20, encoded<<20>>20
-	if require(op <= 4 && comparison <= 5, unix.ENOSYS); encoded < 0 {
+	require(op <= 4 && comparison <= 5, unix.ENOSYS)
+	if encoded < 0 {
 		operand = 1 << (operand & 31)
 	}
 	old := load[int32](t, address)

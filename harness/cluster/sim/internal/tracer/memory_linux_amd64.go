@@ -36,45 +36,42 @@ type realFile struct {
 
 func wholePages(n uintptr) uintptr { return (n + pageSize - 1) &^ (pageSize - 1) }
 
-func (t *thread) memoryCall(a arguments) result {
-	switch t.trap {
-	case unix.SYS_MMAP:
-		return t.mmap(a)
-	case unix.SYS_MUNMAP:
-		return t.munmap(a[0], a[1])
-	case unix.SYS_MPROTECT:
-		if _, _, isFile := t.process.memory.codeAt(uint64(a[0])); a[2]&unix.PROT_EXEC != 0 && !isFile {
-			t.noteGeneratedCode()
-		}
-		must(t.recordMapping(t.trap, a))
-		return t.inject(t.trap, a[:]...)
-	case unix.SYS_MREMAP:
-		return t.mremap(a)
-	case unix.SYS_MADVISE:
-		switch a.int(2) {
-		case unix.MADV_FREE: // whether such pages keep their contents would depend on the host
-			return t.inject(t.trap, a[0], a[1], unix.MADV_DONTNEED)
-		case unix.MADV_DONTFORK, unix.MADV_DOFORK, unix.MADV_WIPEONFORK, unix.MADV_KEEPONFORK:
-			return t.inject(t.trap, a[:]...)
-		}
-		require(uint32(a[2]) <= unix.MADV_PAGEOUT && a.int(2) != unix.MADV_REMOVE, unix.EINVAL)
-		return 0
-	case unix.SYS_MINCORE: // all pages count as resident
-		must(t.inject(t.trap, a[:]...))
-		t.write(a[2], bytes.Repeat([]byte{1}, int(wholePages(a[1])/pageSize)))
-		return 0
-	case unix.SYS_MEMBARRIER: // no other thread runs
-		const query, commands = 0, 0x7f
-		if a.int(0) == query {
-			return commands
-		}
-		return 0
-	case unix.SYS_PKEY_ALLOC:
-		return fail(unix.ENOSPC)
-	case unix.SYS_SHMGET, unix.SYS_SHMAT, unix.SYS_SHMDT, unix.SYS_SHMCTL:
-		return t.segmentCall(a)
+// A mapRequest has the arguments of a real mmap.
+type mapRequest struct{ address, length, protection, flags, fd, offset uintptr }
+
+func (t *thread) sysMprotect(start, length, protection uintptr) result {
+	if _, _, isFile := t.process.memory.codeAt(uint64(start)); protection&unix.PROT_EXEC != 0 && !isFile {
+		t.noteGeneratedCode()
 	}
-	return notMine
+	must(t.recordMapping(unix.SYS_MPROTECT, arguments{start, length, protection}))
+	return t.inject(unix.SYS_MPROTECT, start, length, protection)
+}
+
+func (t *thread) sysMadvise(start, length uintptr, advice uint32) result {
+	switch advice {
+	case unix.MADV_FREE: // whether such pages keep their contents would depend on the host
+		return t.inject(unix.SYS_MADVISE, start, length, unix.MADV_DONTNEED)
+	case unix.MADV_DONTFORK, unix.MADV_DOFORK, unix.MADV_WIPEONFORK, unix.MADV_KEEPONFORK:
+		return t.inject(unix.SYS_MADVISE, start, length, uintptr(advice))
+	}
+	require(advice <= unix.MADV_PAGEOUT && advice != unix.MADV_REMOVE, unix.EINVAL)
+	return 0
+}
+
+// sysMincore reports all pages as resident.
+func (t *thread) sysMincore(start, length, vectorAt uintptr) result {
+	must(t.inject(unix.SYS_MINCORE, start, length, vectorAt))
+	t.write(vectorAt, bytes.Repeat([]byte{1}, int(wholePages(length)/pageSize)))
+	return 0
+}
+
+// sysMembarrier has nothing to do, because no other thread runs.
+func (t *thread) sysMembarrier(command int) result {
+	const query, commands = 0, 0x7f
+	if command == query {
+		return commands
+	}
+	return 0
 }
 
 // recordMapping passes a change of the mappings to the crash model.
@@ -89,37 +86,38 @@ func (p *process) mappable(fd int) files.Mappable {
 	return file
 }
 
-func (t *thread) mmap(a arguments) result {
+func (t *thread) sysMmap(address, length, protection, flags uintptr, fd int, offset uintptr) result {
 	p := t.process
-	require(a[3]&unix.MAP_HUGETLB == 0, unix.ENOMEM)
-	a[3] &^= unix.MAP_LOCKED
-	if a[3]&unix.MAP_ANONYMOUS == 0 && p.kernel.Files().Path(p.file(a.int(4)).fd) == "/dev/zero" {
-		a[3] |= unix.MAP_ANONYMOUS
+	require(flags&unix.MAP_HUGETLB == 0, unix.ENOMEM)
+	flags &^= unix.MAP_LOCKED
+	if flags&unix.MAP_ANONYMOUS == 0 && p.kernel.Files().Path(p.file(fd).fd) == "/dev/zero" {
+		flags |= unix.MAP_ANONYMOUS
 	}
-	if a[2]&unix.PROT_EXEC != 0 && a[3]&(unix.MAP_ANONYMOUS|unix.MAP_SHARED) != 0 {
+	if protection&unix.PROT_EXEC != 0 && flags&(unix.MAP_ANONYMOUS|unix.MAP_SHARED) != 0 {
 		t.noteGeneratedCode()
 	}
-	if a[3]&unix.MAP_ANONYMOUS != 0 {
-		return result(t.mapReal(t.program.newID(), a).start)
+	request := mapRequest{address: address, length: length, protection: protection, flags: flags, offset: offset}
+	if flags&unix.MAP_ANONYMOUS != 0 {
+		return result(t.mapReal(t.program.newID(), request).start)
 	}
-	f := p.file(a.int(4))
+	f := p.file(fd)
 	require(f.isFile(), unix.ENODEV)
 	file := p.mappable(f.fd)
-	r := t.mapFile(file, a)
-	if a[3]&unix.MAP_SHARED != 0 {
+	r := t.mapFile(file, request)
+	if flags&unix.MAP_SHARED != 0 {
 		if r.start-sharedStart >= sharedSize && file.Writable { // the filter would hide a later mprotect
-			a[2] |= unix.PROT_WRITE
+			protection |= unix.PROT_WRITE
 		}
-		must(t.recordMapping(unix.SYS_MMAP, arguments{r.start, a[1], a[2], a[3], uintptr(f.fd), a[5]}))
+		must(t.recordMapping(unix.SYS_MMAP, arguments{r.start, length, protection, flags, uintptr(f.fd), offset}))
 	}
 	return result(r.start)
 }
 
 // mapFile executes mmap with a file in place of the descriptor.
-func (t *thread) mapFile(file files.Mappable, a arguments) region {
-	a[4] = t.openReal(file, file.Real, file.Writable)
-	r := t.mapReal(file.Inode, a)
-	if a[2]&unix.PROT_EXEC != 0 && a[3]&unix.MAP_SHARED == 0 {
+func (t *thread) mapFile(file files.Mappable, request mapRequest) region {
+	request.fd = t.openReal(file, file.Real, file.Writable)
+	r := t.mapReal(file.Inode, request)
+	if request.protection&unix.PROT_EXEC != 0 && request.flags&unix.MAP_SHARED == 0 {
 		t.patch(file, r)
 	}
 	return r
@@ -142,14 +140,15 @@ func (t *thread) openReal(source any, real int, writable bool) uintptr {
 }
 
 // mapReal executes a real mmap. Shared mappings get addresses in a range of their own, in which the filter stops munmap, mprotect and mremap.
-func (t *thread) mapReal(source any, a arguments) region {
-	shared, memory := a[3]&unix.MAP_SHARED != 0, t.process.memory
-	if shared && a[0] == 0 && a[3]&unix.MAP_32BIT == 0 {
-		a[0] = t.program.reserveShared(a[1])
+func (t *thread) mapReal(source any, request mapRequest) region {
+	shared, memory := request.flags&unix.MAP_SHARED != 0, t.process.memory
+	if shared && request.address == 0 && request.flags&unix.MAP_32BIT == 0 {
+		request.address = t.program.reserveShared(request.length)
 	}
-	start := uintptr(must(t.inject(unix.SYS_MMAP, a[:]...)))
-	r := region{start, start + wholePages(a[1]), a[5]}
-	if t.forgetShared(r); shared {
+	start := uintptr(must(t.inject(unix.SYS_MMAP, request.address, request.length, request.protection, request.flags, request.fd, request.offset)))
+	r := region{start, start + wholePages(request.length), request.offset}
+	t.forgetShared(r)
+	if shared {
 		memory.shared = append(memory.shared, sharedMapping{r, source})
 	}
 	return r
@@ -184,25 +183,26 @@ func (s *addressSpace) sharedAt(address uintptr) (sharedMapping, bool) {
 	return sharedMapping{}, false
 }
 
-func (t *thread) munmap(start, length uintptr) result {
+func (t *thread) sysMunmap(start, length uintptr) result {
 	must(t.inject(unix.SYS_MUNMAP, start, length))
 	t.forgetShared(region{start: start, end: start + wholePages(length)})
 	return 0
 }
 
-func (t *thread) mremap(a arguments) result {
+func (t *thread) sysMremap(from, oldLength, newLength, flags, to uintptr) result {
 	memory := t.process.memory
-	old, isShared := memory.sharedAt(a[0])
-	if isShared && a[3] == unix.MREMAP_MAYMOVE && a[2] > a[1] { // it must stay in the range
-		a[3] |= unix.MREMAP_FIXED
-		a[4] = uintptr(must(t.inject(unix.SYS_MMAP, t.program.reserveShared(a[2]), a[2], unix.PROT_NONE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS)))
+	old, isShared := memory.sharedAt(from)
+	if isShared && flags == unix.MREMAP_MAYMOVE && newLength > oldLength { // it must stay in the range
+		flags |= unix.MREMAP_FIXED
+		to = uintptr(must(t.inject(unix.SYS_MMAP, t.program.reserveShared(newLength), newLength, unix.PROT_NONE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS)))
 	}
-	if a[4] = uintptr(must(t.inject(unix.SYS_MREMAP, a[:]...))); isShared {
-		if _, isFile := old.source.(uint64); isFile && t.recordMapping(unix.SYS_MREMAP, a) != 0 {
+	to = uintptr(must(t.inject(unix.SYS_MREMAP, from, oldLength, newLength, flags, to)))
+	if isShared {
+		if _, isFile := old.source.(uint64); isFile && t.recordMapping(unix.SYS_MREMAP, arguments{from, oldLength, newLength, flags, to}) != 0 {
 			t.refuse("duplicated a shared mapping of a file with mremap")
 		}
-		memory.shared = slices.DeleteFunc(memory.shared, func(s sharedMapping) bool { return a[0] <= s.start && s.end <= a[0]+wholePages(a[1]) })
-		memory.shared = append(memory.shared, sharedMapping{region{a[4], a[4] + wholePages(a[2]), old.offset + a[0] - old.start}, old.source})
+		memory.shared = slices.DeleteFunc(memory.shared, func(s sharedMapping) bool { return from <= s.start && s.end <= from+wholePages(oldLength) })
+		memory.shared = append(memory.shared, sharedMapping{region{to, to + wholePages(newLength), old.offset + from - old.start}, old.source})
 	}
-	return result(a[4])
+	return result(to)
 }

@@ -28,26 +28,39 @@ type passedFiles struct {
 	files []*openFile
 }
 
-// messageCall executes sendmsg, recvmsg, sendmmsg or recvmmsg.
-func (t *thread) messageCall(a arguments, way direction) result {
-	f := t.process.socket(a.int(0))
-	if t.trap == unix.SYS_SENDMSG || t.trap == unix.SYS_RECVMSG {
-		x, finish := t.loadMessage(f, way, a[1], a.int(2))
-		return t.transfer(x, way, finish)
-	}
+func (t *thread) sysSendmsg(fd int, headerAt uintptr, flags int) result {
+	x, finish := t.loadMessage(t.process.socket(fd), writing, headerAt, flags)
+	return t.transfer(x, writing, finish)
+}
+
+func (t *thread) sysRecvmsg(fd int, headerAt uintptr, flags int) result {
+	x, finish := t.loadMessage(t.process.socket(fd), reading, headerAt, flags)
+	return t.transfer(x, reading, finish)
+}
+
+func (t *thread) sysSendmmsg(fd int, headersAt uintptr, count uint32, flags int) result {
+	return t.transferMessages(t.process.socket(fd), writing, headersAt, count, flags)
+}
+
+func (t *thread) sysRecvmmsg(fd int, headersAt uintptr, count uint32, flags int) result {
+	return t.transferMessages(t.process.socket(fd), reading, headersAt, count, flags)
+}
+
+func (t *thread) transferMessages(f *openFile, way direction, headersAt uintptr, count uint32, flags int) result {
 	var done result
-	return t.awaitFile(f, way, a.int(3), func() result {
-		for ; done < result(uint32(a[2])); done++ {
-			address := a[1] + uintptr(done)*(unix.SizeofMsghdr+8) // struct mmsghdr adds the length
-			x, finish := t.loadMessage(f, way, address, a.int(3))
+	return t.awaitFile(f, way, flags, func() result {
+		for ; done < result(count); done++ {
+			address := headersAt + uintptr(done)*(unix.SizeofMsghdr+8) // struct mmsghdr adds the length
+			x, finish := t.loadMessage(f, way, address, flags)
 			r := t.attempt(x, way)
 			if r < 0 && x.done == 0 {
-				if done > 0 && a[3]&unix.MSG_WAITFORONE != 0 {
+				if done > 0 && flags&unix.MSG_WAITFORONE != 0 {
 					break
 				}
 				return r
 			}
-			if store(t, address+unix.SizeofMsghdr, uint32(finish(x.done))); r < 0 { // only a part fitted
+			store(t, address+unix.SizeofMsghdr, uint32(finish(x.done)))
+			if r < 0 { // only a part fitted
 				done++
 				break
 			}

@@ -35,40 +35,28 @@ func (t *thread) afterMilliseconds(timeout int) moment {
 	return t.program.clock.when(int64(timeout)*1e6, relative)
 }
 
-func (t *thread) pollCall(a arguments) result {
-	switch t.trap {
-	case unix.SYS_EPOLL_WAIT:
-		return t.epollWait(a, t.afterMilliseconds(a.int(3)))
-	case unix.SYS_EPOLL_PWAIT:
-		t.useMask(a[4])
-		return t.epollWait(a, t.afterMilliseconds(a.int(3)))
-	case unix.SYS_EPOLL_PWAIT2:
-		t.useMask(a[4])
-		return t.epollWait(a, t.deadline(a[3], relative))
-	case unix.SYS_EPOLL_CTL:
-		return t.epollControl(a)
-	case unix.SYS_EPOLL_CREATE:
-		require(a.int(0) > 0, unix.EINVAL)
-		return t.process.addSpecial(new(epoll), unix.O_RDWR)
-	case unix.SYS_EPOLL_CREATE1:
-		return t.process.addSpecial(new(epoll), a.int(0)|unix.O_RDWR)
-	case unix.SYS_POLL:
-		return t.poll(a, t.afterMilliseconds(a.int(2)))
-	case unix.SYS_PPOLL:
-		t.useMask(a[3])
-		return t.poll(a, t.deadline(a[2], relative))
-	case unix.SYS_SELECT:
-		if a[4] == 0 {
-			return t.selectFiles(a, never)
-		}
-		return t.selectFiles(a, t.program.clock.when(nanoseconds(timespecOf(load[unix.Timeval](t, a[4]))), relative))
-	case unix.SYS_PSELECT6:
-		if a[5] != 0 {
-			t.useMask(load[uintptr](t, a[5]))
-		}
-		return t.selectFiles(a, t.deadline(a[4], relative))
+func (t *thread) sysPoll(entriesAt uintptr, count uint32, milliseconds int) result {
+	return t.poll(entriesAt, int(count), t.afterMilliseconds(milliseconds))
+}
+
+func (t *thread) sysPpoll(entriesAt uintptr, count uint32, timeoutAt, maskAt uintptr) result {
+	t.useMask(maskAt)
+	return t.poll(entriesAt, int(count), t.deadline(timeoutAt, relative))
+}
+
+func (t *thread) sysSelect(count int, readAt, writeAt, exceptAt, timeoutAt uintptr) result {
+	deadline := never
+	if timeoutAt != 0 {
+		deadline = t.program.clock.when(nanoseconds(timespecOf(load[unix.Timeval](t, timeoutAt))), relative)
 	}
-	return notMine
+	return t.selectFiles(count, [3]uintptr{readAt, writeAt, exceptAt}, timeoutAt, deadline)
+}
+
+func (t *thread) sysPselect6(count int, readAt, writeAt, exceptAt, timeoutAt, maskPointerAt uintptr) result {
+	if maskPointerAt != 0 {
+		t.useMask(load[uintptr](t, maskPointerAt))
+	}
+	return t.selectFiles(count, [3]uintptr{readAt, writeAt, exceptAt}, timeoutAt, t.deadline(timeoutAt, relative))
 }
 
 // scan sets the Revents of each entry to those of its Events and of always that apply. It returns the number of entries that have any, or blocked.
@@ -88,24 +76,24 @@ func (t *thread) scan(entries []unix.PollFd, always int16) result {
 	return cmp.Or(ready, blocked)
 }
 
-func (t *thread) poll(a arguments, deadline moment) result {
-	require(int(uint32(a[1])) <= t.process.descriptorLimit(), unix.EINVAL)
-	entries := loadArray[unix.PollFd](t, a[0], a.int(1))
+func (t *thread) poll(entriesAt uintptr, count int, deadline moment) result {
+	require(count <= t.process.descriptorLimit(), unix.EINVAL)
+	entries := loadArray[unix.PollFd](t, entriesAt, count)
 	return t.await(condition{deadline: deadline, try: func() result { return t.scan(entries, failureEvents) }, end: func(r result) result {
-		store(t, a[0], entries...)
+		store(t, entriesAt, entries...)
 		return r
 	}})
 }
 
-func (t *thread) selectFiles(a arguments, deadline moment) result {
+func (t *thread) selectFiles(count int, setsAt [3]uintptr, timeoutAt uintptr, deadline moment) result {
 	events := []int16{unix.POLLIN | failureEvents, unix.POLLOUT | unix.POLLERR, unix.POLLPRI} // of the three sets
-	require(a.int(0) >= 0, unix.EINVAL)
-	count := min(a.int(0), max(len(t.process.descriptors), unix.FD_SETSIZE))
+	require(count >= 0, unix.EINVAL)
+	count = min(count, max(len(t.process.descriptors), unix.FD_SETSIZE))
 	var sets [3][]uint64
 	var entries []unix.PollFd
 	for i := range sets {
-		if a[1+i] != 0 {
-			sets[i] = loadArray[uint64](t, a[1+i], (count+63)/64)
+		if setsAt[i] != 0 {
+			sets[i] = loadArray[uint64](t, setsAt[i], (count+63)/64)
 		}
 		for fd := range min(count, 64*len(sets[i])) {
 			if sets[i][fd/64]>>(fd%64)&1 != 0 {
@@ -120,12 +108,12 @@ func (t *thread) selectFiles(a arguments, deadline moment) result {
 		if t.trap == unix.SYS_SELECT {
 			left.Nsec /= 1e3
 		}
-		catchErrno(func() result { store(t, a[4], left); return 0 }) // it may be read-only
+		catchErrno(func() result { store(t, timeoutAt, left); return 0 }) // it may be read-only
 		for _, e := range entries {
 			sets[slices.Index(events, e.Events)][e.Fd/64] |= uint64(bitsIf(e.Revents != 0, 1)) << (e.Fd % 64)
 		}
 		for i := 0; i < len(sets) && r >= 0; i++ {
-			store(t, a[1+i], sets[i]...)
+			store(t, setsAt[i], sets[i]...)
 		}
 		return r
 	}})

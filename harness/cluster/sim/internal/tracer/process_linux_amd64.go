@@ -78,80 +78,79 @@ func (p *process) selects(pid int, other *process) bool {
 	return pid == other.pid || pid == -1 && other != p || cmp.Or(-pid, p.pgid) == other.pgid
 }
 
-func (t *thread) processCall(a arguments) result {
-	p := t.process
-	switch t.trap {
-	case unix.SYS_FUTEX:
-		return t.futexCall(a)
-	case unix.SYS_SCHED_YIELD:
-		return t.inVain(0)
-	case unix.SYS_CLONE:
-		return t.clone(a[0], a[1], a[2], a[3], a[4])
-	case unix.SYS_FORK:
-		return t.clone(0, 0, 0, 0, 0)
-	case unix.SYS_VFORK:
-		return t.clone(unix.CLONE_VM|unix.CLONE_VFORK, 0, 0, 0, 0)
-	case unix.SYS_CLONE3, unix.SYS_RSEQ, unix.SYS_SET_ROBUST_LIST, unix.SYS_GET_ROBUST_LIST, unix.SYS_STATX: // C libraries do without them
-		return fail(unix.ENOSYS)
-	case unix.SYS_EXECVE:
-		return t.execve(unix.AT_FDCWD, a[0], a[1], a[2])
-	case unix.SYS_EXECVEAT:
-		return t.execve(a.int(0), a[1], a[2], a[3])
-	case unix.SYS_EXIT, unix.SYS_EXIT_GROUP:
-		if t.trap == unix.SYS_EXIT_GROUP || len(p.threads()) == 1 {
-			p.exit(unix.WaitStatus(a[0] & 0xff << 8))
-			return blocked
-		}
-		catchErrno(func() result { store(t, t.clearedTID, int32(0)); return 0 })
-		t.wakeFutex(t.clearedTID, 1, anyWaiter)
-		t.remove()
-		return blocked
-	case unix.SYS_WAIT4:
-		return t.waitForChild(a.int(0), a.int(2)|unix.WEXITED, a[3], func(child *process) result {
-			store(t, a[1], child.status)
-			return result(child.pid)
-		})
-	case unix.SYS_WAITID:
-		require(uint32(a[0]) <= unix.P_PGID && a[3]&(unix.WEXITED|unix.WSTOPPED|unix.WCONTINUED) != 0, unix.EINVAL)
-		store(t, a[2], sigInfo{})
-		return t.waitForChild([...]int{unix.P_ALL: -1, unix.P_PID: a.int(1), unix.P_PGID: -a.int(1)}[a.int(0)], a.int(3), a[4], func(child *process) result {
-			store(t, a[2], child.statusInfo())
-			return 0
-		})
-	case unix.SYS_SET_TID_ADDRESS:
-		t.clearedTID = a[0]
-		return result(t.id)
-	case unix.SYS_GETTID:
-		return result(t.id)
-	case unix.SYS_GETPID:
-		return result(p.pid)
-	case unix.SYS_GETPPID:
-		if p.parent != nil {
-			return result(p.parent.pid)
-		} else if p != p.program.first {
-			return 1
-		}
-	case unix.SYS_GETPGRP:
-		return result(p.pgid)
-	case unix.SYS_GETPGID:
-		return result(p.find(a.int(0)).pgid)
-	case unix.SYS_GETSID:
-		return result(p.find(a.int(0)).sid)
-	case unix.SYS_SETPGID:
-		other := p.find(a.int(0))
-		require(other == p || other.parent == p, unix.ESRCH)
-		require(other.sid == p.sid && (other.sid != other.pid || other == p.program.first), unix.EPERM)
-		other.pgid = cmp.Or(a.int(1), other.pid)
-		return 0
-	case unix.SYS_SETSID:
-		require(p.pgid != p.pid, unix.EPERM)
-		p.pgid, p.sid = p.pid, p.pid
-		return result(p.pid)
-	}
-	return notMine
+func (t *thread) sysSchedYield() result { return t.inVain(0) }
+func (t *thread) sysFork() result       { return t.sysClone(0, 0, 0, 0, 0) }
+func (t *thread) sysVfork() result      { return t.sysClone(unix.CLONE_VM|unix.CLONE_VFORK, 0, 0, 0, 0) }
+
+func (t *thread) sysExitGroup(code uint32) result {
+	t.process.exit(unix.WaitStatus(code & 0xff << 8))
+	return blocked
 }
 
-func (t *thread) clone(flags, stack, parentTID, childTID, tls uintptr) result {
+func (t *thread) sysExit(code uint32) result {
+	if len(t.process.threads()) == 1 {
+		return t.sysExitGroup(code)
+	}
+	catchErrno(func() result { store(t, t.clearedTID, int32(0)); return 0 })
+	t.wakeFutex(t.clearedTID, 1, anyWaiter)
+	t.remove()
+	return blocked
+}
+
+func (t *thread) sysWait4(pid int, statusAt uintptr, options int, usageAt uintptr) result {
+	return t.waitForChild(pid, options|unix.WEXITED, usageAt, func(child *process) result {
+		store(t, statusAt, child.status)
+		return result(child.pid)
+	})
+}
+
+func (t *thread) sysWaitid(kind uint32, id int, infoAt uintptr, options int, usageAt uintptr) result {
+	require(kind <= unix.P_PGID && options&(unix.WEXITED|unix.WSTOPPED|unix.WCONTINUED) != 0, unix.EINVAL)
+	store(t, infoAt, sigInfo{})
+	pid := [...]int{unix.P_ALL: -1, unix.P_PID: id, unix.P_PGID: -id}[kind]
+	return t.waitForChild(pid, options, usageAt, func(child *process) result {
+		store(t, infoAt, child.statusInfo())
+		return 0
+	})
+}
+
+func (t *thread) sysSetTidAddress(address uintptr) result {
+	t.clearedTID = address
+	return result(t.id)
+}
+
+func (t *thread) sysGettid() result         { return result(t.id) }
+func (t *thread) sysGetpid() result         { return result(t.process.pid) }
+func (t *thread) sysGetpgrp() result        { return result(t.process.pgid) }
+func (t *thread) sysGetpgid(pid int) result { return result(t.process.find(pid).pgid) }
+func (t *thread) sysGetsid(pid int) result  { return result(t.process.find(pid).sid) }
+
+func (t *thread) sysGetppid() result {
+	switch p := t.process; {
+	case p.parent != nil:
+		return result(p.parent.pid)
+	case p != p.program.first:
+		return 1
+	}
+	return t.execute(unix.SYS_GETPPID, arguments{})
+}
+
+func (t *thread) sysSetpgid(pid, pgid int) result {
+	p, other := t.process, t.process.find(pid)
+	require(other == p || other.parent == p, unix.ESRCH)
+	require(other.sid == p.sid && (other.sid != other.pid || other == p.program.first), unix.EPERM)
+	other.pgid = cmp.Or(pgid, other.pid)
+	return 0
+}
+
+func (t *thread) sysSetsid() result {
+	p := t.process
+	require(p.pgid != p.pid, unix.EPERM)
+	p.pgid, p.sid = p.pid, p.pid
+	return result(p.pid)
+}
+
+func (t *thread) sysClone(flags, stack, parentTID, childTID, tls uintptr) result {
 	const (
 		ofThread = unix.CLONE_VM | unix.CLONE_FS | unix.CLONE_FILES | unix.CLONE_SIGHAND | unix.CLONE_THREAD
 		optional = unix.CSIGNAL | unix.CLONE_VFORK | unix.CLONE_SYSVSEM | unix.CLONE_SETTLS | unix.CLONE_DETACHED |
@@ -229,7 +228,8 @@ func (t *thread) remove() {
 // exit ends a process. It makes no ptrace request, so any goroutine may call it.
 func (p *process) exit(status unix.WaitStatus) {
 	m := p.program
-	if p.exited = true; p.real != 0 {
+	p.exited = true
+	if p.real != 0 {
 		_ = unix.Kill(p.real, unix.SIGKILL) // it is our child
 		for _, t := range p.threads() {
 			t.remove()
@@ -247,7 +247,8 @@ func (p *process) exit(status unix.WaitStatus) {
 		reaper = reaper.parent
 	}
 	for _, child := range xslices.Filter(m.processes, func(other *process) bool { return other.parent == p }) {
-		if child.parent = reaper; child.exited {
+		child.parent = reaper
+		if child.exited {
 			child.report(unix.WEXITED, child.status)
 		} else {
 			child.signal(sigInfo{signal: int32(child.parentDeath)}, nil)
@@ -279,7 +280,8 @@ func (p *process) reap() {
 func (p *process) statusInfo() sigInfo {
 	const exited, killed, stopped, continued = 1, 2, 5, 6
 	info := p.sent(unix.SIGCHLD, exited)
-	switch info.value = uint64(p.status >> 8); {
+	info.value = uint64(p.status >> 8)
+	switch {
 	case p.status.Continued():
 		info.code, info.value = continued, uint64(unix.SIGCONT)
 	case p.status.Stopped():
@@ -300,11 +302,15 @@ func (t *thread) waitForChild(pid, options int, usageAt uintptr, found func(*pro
 		for _, child := range t.program.processes {
 			if child.parent != p || !p.selects(pid, child) {
 				continue
-			} else if r = blocked; child.unreported&options == 0 {
+			}
+			r = blocked
+			if child.unreported&options == 0 {
 				continue
 			}
-			if store(t, usageAt, unix.Rusage{}); options&unix.WNOWAIT == 0 {
-				if child.unreported = 0; child.exited {
+			store(t, usageAt, unix.Rusage{})
+			if options&unix.WNOWAIT == 0 {
+				child.unreported = 0
+				if child.exited {
 					child.reap()
 				}
 			}

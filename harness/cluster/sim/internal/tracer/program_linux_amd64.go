@@ -87,7 +87,8 @@ func (m *program) run(image *image) {
 			m.config.Exited(exit)
 		}
 	}()
-	if m.sleep(time.Now().Add(m.config.Delay).UnixNano()); m.killed {
+	m.sleep(time.Now().Add(m.config.Delay).UnixNano())
+	if m.killed {
 		return
 	}
 	if !m.first.exited { // by a signal
@@ -96,7 +97,8 @@ func (m *program) run(image *image) {
 		t.load(image)
 		m.schedule()
 	}
-	if exit = (kernel.Exit{Code: m.first.status.ExitStatus()}); m.first.status.Signaled() {
+	exit = kernel.Exit{Code: m.first.status.ExitStatus()}
+	if m.first.status.Signaled() {
 		exit = kernel.Exit{Signal: m.first.status.Signal()}
 	}
 }

@@ -125,7 +125,8 @@ func (t *thread) resume(regs *unix.PtraceRegs) unix.WaitStatus {
 			return status
 		case unix.SIGXCPU:
 			t.checkMemory()
-			if seconds++; seconds > maxSpin && regs == &t.regs {
+			seconds++
+			if seconds > maxSpin && regs == &t.regs {
 				t.refuse(fmt.Sprintf("spun or computed for %d s without a system call", maxSpin))
 			}
 		}

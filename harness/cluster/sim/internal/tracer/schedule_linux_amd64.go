@@ -46,7 +46,8 @@ func (m *program) random() uint64 {
 
 // sleep lets virtual time pass. The program may be killed meanwhile.
 func (m *program) sleep(until moment) {
-	if m.alarm.Wait(until); !m.killed {
+	m.alarm.Wait(until)
+	if !m.killed {
 		m.clock.update(m.config.Wall)
 		m.draws = 0
 	}
@@ -65,7 +66,8 @@ func (m *program) schedule() {
 		switch {
 		case t != nil:
 			t.step()
-			if m.calls, m.busyCalls = m.calls+1, m.busyCalls+1; m.busyCalls%burstCalls == 0 {
+			m.calls, m.busyCalls = m.calls+1, m.busyCalls+1
+			if m.busyCalls%burstCalls == 0 {
 				// A program that never rests gets slower, or a virtual second would take a real minute.
 				const slowdown, longest = 20 * time.Nanosecond, 50 * time.Millisecond
 				m.sleep(m.clock.now + min(m.busyCalls*int64(slowdown), int64(longest)))
@@ -129,7 +131,8 @@ type condition struct {
 // await finishes the thread's call as soon as a condition allows. It returns blocked.
 func (t *thread) await(c condition) result {
 	t.condition, t.waiting = c, true
-	if t.checkWait(); t.waiting {
+	t.checkWait()
+	if t.waiting {
 		t.polls = 0
 	} else if result(t.regs.Rax) == c.timeout && c.deadline <= t.program.clock.now {
 		t.backOff()
@@ -156,7 +159,8 @@ func (t *thread) checkWait() {
 
 func (t *thread) endWait(r result) {
 	c := t.condition
-	if t.waiting, t.condition = false, (condition{}); c.end != nil {
+	t.waiting, t.condition = false, condition{}
+	if c.end != nil {
 		r = catchErrno(func() result { return c.end(r) })
 	}
 	t.leaveFutex()
@@ -210,7 +214,8 @@ func catchErrno(f func() result) (r result) {
 	defer func() {
 		if problem := recover(); problem != nil {
 			errno, ok := problem.(unix.Errno)
-			if r = fail(errno); !ok {
+			r = fail(errno)
+			if !ok {
 				panic(problem)
 			}
 		}

@@ -19,8 +19,8 @@ type segment struct {
 	unix.SysvShmDesc
 }
 
-func (t *thread) segmentCall(a arguments) result {
-	m := t.program
+// updateSegments counts the mappings of each segment, and frees the removed segments that have none.
+func (m *program) updateSegments() {
 	m.segments = slices.DeleteFunc(m.segments, func(s *segment) bool {
 		s.Nattch = 0
 		for _, p := range m.processes {
@@ -28,40 +28,51 @@ func (t *thread) segmentCall(a arguments) result {
 		}
 		return s.removed && s.Nattch == 0 && unix.Close(s.real) == nil
 	})
-	switch t.trap {
-	case unix.SYS_SHMGET:
-		return t.getSegment(int32(a[0]), uint64(a[1]), a.int(2))
-	case unix.SYS_SHMDT:
-		mapping, _ := t.process.memory.sharedAt(a[0])
-		_, isSegment := mapping.source.(*segment)
-		require(isSegment && mapping.start == a[0], unix.EINVAL)
-		return t.munmap(mapping.start, mapping.end-mapping.start)
-	}
-	i := slices.IndexFunc(m.segments, func(s *segment) bool { return s.id == a.int(0) })
+}
+
+// segment returns the segment with an ID, or fails the call.
+func (m *program) segment(id int) *segment {
+	m.updateSegments()
+	i := slices.IndexFunc(m.segments, func(s *segment) bool { return s.id == id })
 	require(i >= 0, unix.EINVAL)
-	switch s := m.segments[i]; {
-	case t.trap == unix.SYS_SHMAT:
-		request := arguments{a[1], uintptr(s.Segsz), unix.PROT_READ | unix.PROT_WRITE, unix.MAP_SHARED, t.openReal(s, s.real, true)}
-		if a[2]&unix.SHM_RDONLY != 0 {
-			request[2] = unix.PROT_READ
-		}
-		if a[1] != 0 {
-			request[3] |= unix.MAP_FIXED_NOREPLACE
-		}
-		return result(t.mapReal(s, request).start)
-	case a.int(1) == unix.IPC_RMID:
+	return m.segments[i]
+}
+
+func (t *thread) sysShmdt(address uintptr) result {
+	mapping, _ := t.process.memory.sharedAt(address)
+	_, isSegment := mapping.source.(*segment)
+	require(isSegment && mapping.start == address, unix.EINVAL)
+	return t.sysMunmap(mapping.start, mapping.end-mapping.start)
+}
+
+func (t *thread) sysShmat(id int, address uintptr, flags int) result {
+	s := t.program.segment(id)
+	request := mapRequest{address: address, length: uintptr(s.Segsz), protection: unix.PROT_READ, flags: unix.MAP_SHARED, fd: t.openReal(s, s.real, true)}
+	if flags&unix.SHM_RDONLY == 0 {
+		request.protection |= unix.PROT_WRITE
+	}
+	if address != 0 {
+		request.flags |= unix.MAP_FIXED_NOREPLACE
+	}
+	return result(t.mapReal(s, request).start)
+}
+
+func (t *thread) sysShmctl(id, command int, stateAt uintptr) result {
+	switch s := t.program.segment(id); command {
+	case unix.IPC_RMID:
 		s.removed, s.Perm.Key = true, unix.IPC_PRIVATE
-	case a.int(1) == unix.IPC_STAT:
-		store(t, a[2], s.SysvShmDesc)
+	case unix.IPC_STAT:
+		store(t, stateAt, s.SysvShmDesc)
 	default:
-		t.refuse(fmt.Sprint("made the system call shmctl with the command ", a.int(1)))
+		t.refuse(fmt.Sprint("made the system call shmctl with the command ", command))
 	}
 	return 0
 }
 
-func (t *thread) getSegment(key int32, size uint64, flags int) result {
+func (t *thread) sysShmget(key int32, size uint64, flags int) result {
 	const exclusive, hugePages = unix.IPC_CREAT | unix.IPC_EXCL, 0o4000
 	m, p := t.program, t.process
+	m.updateSegments()
 	if i := slices.IndexFunc(m.segments, func(s *segment) bool { return s.Perm.Key == key }); i >= 0 && key != unix.IPC_PRIVATE {
 		require(flags&exclusive != exclusive, unix.EEXIST)
 		require(size <= m.segments[i].Segsz, unix.EINVAL)

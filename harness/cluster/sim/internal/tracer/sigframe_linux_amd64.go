@@ -57,7 +57,7 @@ func (t *thread) currentAltStack() signalStack {
 	return s
 }
 
-func (t *thread) sigaltstack(newAt, oldAt uintptr) {
+func (t *thread) sysSigaltstack(newAt, oldAt uintptr) result {
 	const leastSize = 2048
 	old := t.currentAltStack()
 	if newAt != 0 {
@@ -65,11 +65,13 @@ func (t *thread) sigaltstack(newAt, oldAt uintptr) {
 		require(old.flags != onStack, unix.EPERM)
 		require(s.flags <= stackDisabled, unix.EINVAL)
 		require(s.flags == stackDisabled || s.size >= leastSize, unix.ENOMEM)
-		if t.altStack = (signalStack{}); s.flags != stackDisabled {
+		t.altStack = signalStack{}
+		if s.flags != stackDisabled {
 			t.altStack = signalStack{start: s.start, size: s.size}
 		}
 	}
 	store(t, oldAt, old)
+	return 0
 }
 
 // handle takes the action for a signal that is not ignored.
@@ -94,7 +96,8 @@ func (t *thread) pushFrame(info sigInfo) {
 	t.restoreMask()
 	f := signalFrame{restorer: action.restorer, info: info}
 	c, top := &f.context, r.Rsp-redZone
-	if c.stack = t.currentAltStack(); action.flags&saOnStack != 0 && c.stack.flags == 0 {
+	c.stack = t.currentAltStack()
+	if action.flags&saOnStack != 0 && c.stack.flags == 0 {
 		top = c.stack.start + c.stack.size
 	}
 	c.mask, c.segments, c.vectorsAt = t.mask, r.Cs|r.Ss<<48, (top-uint64(len(f.vectors)))&^63
@@ -113,7 +116,8 @@ func (t *thread) pushFrame(info sigInfo) {
 	t.write(uintptr(at), bytesOf(f))
 	r.Rip, r.Rsp, r.Rax, r.Eflags = action.handler, at, 0, r.Eflags&^directionFlag
 	r.Rdi, r.Rsi, r.Rdx = uint64(info.signal), at+uint64(unsafe.Offsetof(f.info)), at+uint64(unsafe.Offsetof(f.context))
-	if t.mask = during | action.mask; action.flags&saNoDefer == 0 {
+	t.mask = during | action.mask
+	if action.flags&saNoDefer == 0 {
 		t.mask |= 1 << (info.signal - 1)
 	}
 	if action.flags&saResetHandler != 0 {

@@ -170,7 +170,8 @@ func (t *thread) handleFault(signal unix.Signal) {
 		return
 	}
 	var info sigInfo
-	switch t.ptrace(unix.PTRACE_GETSIGINFO, 0, unsafe.Pointer(&info)); {
+	t.ptrace(unix.PTRACE_GETSIGINFO, 0, unsafe.Pointer(&info))
+	switch {
 	case info.code <= siUser:
 		panic(abort("got " + unix.SignalName(signal) + " from outside"))
 	case t.mask.has(info.signal) || t.process.actions[info.signal].handler <= sigIgnore:
@@ -181,58 +182,70 @@ func (t *thread) handleFault(signal unix.Signal) {
 	}
 }
 
-func (t *thread) signalCall(a arguments) result {
-	p := t.process
-	switch t.trap {
-	case unix.SYS_RT_SIGACTION:
-		t.sigaction(int32(a[0]), a[1], a[2])
-	case unix.SYS_RT_SIGPROCMASK:
-		old := t.mask
-		if a[1] != 0 {
-			require(uint32(a[0]) <= unix.SIG_SETMASK, unix.EINVAL)
-			set := load[sigSet](t, a[1]) &^ unblockable
-			t.mask = [...]sigSet{unix.SIG_BLOCK: old | set, unix.SIG_UNBLOCK: old &^ set, unix.SIG_SETMASK: set}[a.int(0)]
-		}
-		store(t, a[2], old)
-	case unix.SYS_RT_SIGPENDING:
-		store(t, a[0], t.pendingSet()&t.mask)
-	case unix.SYS_SIGALTSTACK:
-		t.sigaltstack(a[0], a[1])
-	case unix.SYS_RT_SIGRETURN:
-		t.useFrame(t.popFrame)
-		return blocked
-	case unix.SYS_RT_SIGSUSPEND:
-		t.useMask(a[0])
-		fallthrough
-	case unix.SYS_PAUSE:
-		return t.await(condition{deadline: never})
-	case unix.SYS_RT_SIGTIMEDWAIT:
-		set := load[sigSet](t, a[0])
-		return t.await(condition{deadline: t.deadline(a[2], relative), timeout: fail(unix.EAGAIN), try: func() result {
-			info, found := t.takeSignal(set)
-			if !found {
-				return blocked
-			}
-			store(t, a[1], info)
-			return result(info.signal)
-		}})
-	case unix.SYS_KILL:
-		info, receivers := t.outgoing(a.int(1), siUser, 0), xslices.Filter(t.program.processes, func(other *process) bool { return p.selects(a.int(0), other) })
-		require(len(receivers) > 0, unix.ESRCH)
-		for _, receiver := range receivers {
-			receiver.signal(info, nil)
-		}
-	case unix.SYS_RT_SIGQUEUEINFO:
-		p.find(a.int(0)).signal(t.outgoing(a.int(1), 0, a[2]), nil)
-	case unix.SYS_TKILL:
-		t.program.thread(a.int(0)).signal(t.outgoing(a.int(1), siThreadKill, 0))
-	case unix.SYS_TGKILL:
-		t.program.thread(a.int(1)).signal(t.outgoing(a.int(2), siThreadKill, 0))
-	case unix.SYS_RT_TGSIGQUEUEINFO:
-		t.program.thread(a.int(1)).signal(t.outgoing(a.int(2), 0, a[3]))
-	default:
-		return notMine
+func (t *thread) sysRtSigprocmask(how uint32, newAt, oldAt uintptr) result {
+	old := t.mask
+	if newAt != 0 {
+		require(how <= unix.SIG_SETMASK, unix.EINVAL)
+		set := load[sigSet](t, newAt) &^ unblockable
+		t.mask = [...]sigSet{unix.SIG_BLOCK: old | set, unix.SIG_UNBLOCK: old &^ set, unix.SIG_SETMASK: set}[how]
 	}
+	store(t, oldAt, old)
+	return 0
+}
+
+func (t *thread) sysRtSigpending(setAt uintptr) result {
+	store(t, setAt, t.pendingSet()&t.mask)
+	return 0
+}
+
+func (t *thread) sysRtSigreturn() result {
+	t.useFrame(t.popFrame)
+	return blocked
+}
+
+func (t *thread) sysRtSigsuspend(maskAt uintptr) result {
+	t.useMask(maskAt)
+	return t.sysPause()
+}
+
+func (t *thread) sysPause() result { return t.await(condition{deadline: never}) }
+
+func (t *thread) sysRtSigtimedwait(setAt, infoAt, timeoutAt uintptr) result {
+	set := load[sigSet](t, setAt)
+	return t.await(condition{deadline: t.deadline(timeoutAt, relative), timeout: fail(unix.EAGAIN), try: func() result {
+		info, found := t.takeSignal(set)
+		if !found {
+			return blocked
+		}
+		store(t, infoAt, info)
+		return result(info.signal)
+	}})
+}
+
+func (t *thread) sysKill(pid, signal int) result {
+	info := t.outgoing(signal, siUser, 0)
+	receivers := xslices.Filter(t.program.processes, func(other *process) bool { return t.process.selects(pid, other) })
+	require(len(receivers) > 0, unix.ESRCH)
+	for _, receiver := range receivers {
+		receiver.signal(info, nil)
+	}
+	return 0
+}
+
+func (t *thread) sysRtSigqueueinfo(pid, signal int, infoAt uintptr) result {
+	t.process.find(pid).signal(t.outgoing(signal, 0, infoAt), nil)
+	return 0
+}
+
+func (t *thread) sysTkill(tid, signal int) result {
+	t.program.thread(tid).signal(t.outgoing(signal, siThreadKill, 0))
+	return 0
+}
+
+func (t *thread) sysTgkill(_, tid, signal int) result { return t.sysTkill(tid, signal) }
+
+func (t *thread) sysRtTgsigqueueinfo(_, tid, signal int, infoAt uintptr) result {
+	t.program.thread(tid).signal(t.outgoing(signal, 0, infoAt))
 	return 0
 }
 
@@ -256,7 +269,7 @@ func (t *thread) outgoing(signal int, code int32, address uintptr) sigInfo {
 	return info
 }
 
-func (t *thread) sigaction(signal int32, newAt, oldAt uintptr) {
+func (t *thread) sysRtSigaction(signal int32, newAt, oldAt uintptr) result {
 	require(signal > 0 && signal <= maxSignal && (newAt == 0 || !unblockable.has(signal)), unix.EINVAL)
 	p, old := t.process, t.process.actions[signal]
 	if newAt != 0 {
@@ -267,4 +280,5 @@ func (t *thread) sigaction(signal int32, newAt, oldAt uintptr) {
 		}
 	}
 	store(t, oldAt, old)
+	return 0
 }

@@ -20,73 +20,92 @@ func (p *process) socket(fd int) *openFile {
 	return f
 }
 
-func (t *thread) socketCall(a arguments) result {
+// splitSocketType returns the flags of a new socket's file, and whether it is a stream.
+func splitSocketType(socketType int) (flags int, stream bool) {
 	const kindBits = 0xf
-	p := t.process
-	flags, stream := a.int(1)&^kindBits|unix.O_RDWR, a[1]&kindBits == unix.SOCK_STREAM
-	switch t.trap {
-	case unix.SYS_SOCKET:
-		if a.int(0) == unix.AF_NETLINK && a.int(2) != unix.NETLINK_ROUTE || a.int(2) == unix.IPPROTO_SCTP { // many kernels lack these
-			p.kernel.Refuse(fmt.Sprintf("a socket of family %d and protocol %d", a.int(0), a.int(2)))
-			return fail(unix.EPROTONOSUPPORT)
-		}
-		return t.create(t.trap, a, flags, stream)
-	case unix.SYS_SOCKETPAIR:
-		p.free(p.free(0) + 1)
-		must(t.forward(t.trap, a))
-		store(t, a[3], xslices.Map(loadArray[int32](t, a[3], 2), func(fd int32) int32 {
-			return int32(p.add(&openFile{fd: int(fd), flags: flags &^ unix.O_CLOEXEC, stream: stream}, 0, flags))
-		})...)
-		return 0
-	case unix.SYS_ACCEPT, unix.SYS_ACCEPT4:
-		if t.trap == unix.SYS_ACCEPT {
-			a[3] = 0
-		}
-		return t.accept(p.socket(a.int(0)), a)
-	case unix.SYS_CONNECT:
-		return t.connect(p.socket(a.int(0)), a)
-	case unix.SYS_SETSOCKOPT, unix.SYS_GETSOCKOPT:
-		if a.int(1) != unix.SOL_SOCKET || a.int(2) != unix.SO_RCVTIMEO && a.int(2) != unix.SO_SNDTIMEO {
-			return notMine
-		}
-		if timeout := &p.socket(a.int(0)).timeouts[a.int(2)-unix.SO_RCVTIMEO]; t.trap == unix.SYS_SETSOCKOPT {
-			*timeout = nanoseconds(timespecOf(load[unix.Timeval](t, a[3])))
-		} else {
-			t.storeSized(a[3], a[4], bytesOf(unix.NsecToTimeval(*timeout)))
-		}
-		return 0
-	case unix.SYS_SENDTO:
-		return t.transfer(&transfer{file: p.socket(a.int(0)), spans: []span{{a[1], a[2]}}, flags: a.int(3), peer: t.loadAddress(a[4], uint32(a[5]))}, writing, nil)
-	case unix.SYS_RECVFROM:
-		x, address, lengthAt := &transfer{file: p.socket(a.int(0)), spans: []span{{a[1], a[2]}}, flags: a.int(3)}, a[4], a[5]
-		return t.transfer(x, reading, func(r result) result {
-			t.storeSized(address, lengthAt, x.peer)
-			return r
-		})
-	case unix.SYS_SENDMSG, unix.SYS_SENDMMSG:
-		return t.messageCall(a, writing)
-	case unix.SYS_RECVMSG, unix.SYS_RECVMMSG:
-		return t.messageCall(a, reading)
-	}
-	return notMine
+	return socketType&^kindBits | unix.O_RDWR, socketType&kindBits == unix.SOCK_STREAM
 }
 
-func (t *thread) accept(listener *openFile, a arguments) result {
-	a[0] = uintptr(listener.fd)
+func (t *thread) sysSocket(family, socketType, protocol int) result {
+	if family == unix.AF_NETLINK && protocol != unix.NETLINK_ROUTE || protocol == unix.IPPROTO_SCTP { // many kernels lack these
+		t.process.kernel.Refuse(fmt.Sprintf("a socket of family %d and protocol %d", family, protocol))
+		return fail(unix.EPROTONOSUPPORT)
+	}
+	flags, stream := splitSocketType(socketType)
+	return t.create(t.trap, t.arguments(), flags, stream)
+}
+
+func (t *thread) sysSocketpair(_, socketType, _ int, endsAt uintptr) result {
+	p := t.process
+	flags, stream := splitSocketType(socketType)
+	p.free(p.free(0) + 1)
+	must(t.forward(t.trap, t.arguments()))
+	store(t, endsAt, xslices.Map(loadArray[int32](t, endsAt, 2), func(fd int32) int32 {
+		return int32(p.add(&openFile{fd: int(fd), flags: flags &^ unix.O_CLOEXEC, stream: stream}, 0, flags))
+	})...)
+	return 0
+}
+
+// timeoutOption returns the timeout that a socket option refers to, or nil for any other option.
+func (f *openFile) timeoutOption(level, option int) *int64 {
+	if level != unix.SOL_SOCKET || option != unix.SO_RCVTIMEO && option != unix.SO_SNDTIMEO {
+		return nil
+	}
+	return &f.timeouts[option-unix.SO_RCVTIMEO]
+}
+
+func (t *thread) sysSetsockopt(fd, level, option int, valueAt uintptr) result {
+	if timeout := t.process.socket(fd).timeoutOption(level, option); timeout != nil {
+		*timeout = nanoseconds(timespecOf(load[unix.Timeval](t, valueAt)))
+		return 0
+	}
+	return t.forwardOnSocket(t.arguments())
+}
+
+func (t *thread) sysGetsockopt(fd, level, option int, valueAt, lengthAt uintptr) result {
+	if timeout := t.process.socket(fd).timeoutOption(level, option); timeout != nil {
+		t.storeSized(valueAt, lengthAt, bytesOf(unix.NsecToTimeval(*timeout)))
+		return 0
+	}
+	return t.forwardOnSocket(t.arguments())
+}
+
+func (t *thread) sysSendto(fd int, buffer, length uintptr, flags int, peerAt uintptr, peerLength uint32) result {
+	x := &transfer{file: t.process.socket(fd), spans: []span{{buffer, length}}, flags: flags, peer: t.loadAddress(peerAt, peerLength)}
+	return t.transfer(x, writing, nil)
+}
+
+func (t *thread) sysRecvfrom(fd int, buffer, length uintptr, flags int, peerAt, peerLengthAt uintptr) result {
+	x := &transfer{file: t.process.socket(fd), spans: []span{{buffer, length}}, flags: flags}
+	return t.transfer(x, reading, func(r result) result {
+		t.storeSized(peerAt, peerLengthAt, x.peer)
+		return r
+	})
+}
+
+func (t *thread) sysAccept(fd int, peerAt, peerLengthAt uintptr) result {
+	return t.sysAccept4(fd, peerAt, peerLengthAt, 0)
+}
+
+func (t *thread) sysAccept4(listenerFD int, peerAt, peerLengthAt uintptr, flags int) result {
+	listener := t.process.socket(listenerFD)
+	request := arguments{uintptr(listener.fd), peerAt, peerLengthAt, uintptr(flags)}
 	return t.awaitFile(listener, reading, 0, func() result {
-		fd, r := t.process.free(0), t.copyAndExecute(unix.SYS_ACCEPT4, a)
+		fd, r := t.process.free(0), t.copyAndExecute(unix.SYS_ACCEPT4, request)
 		if r < 0 {
 			return r
 		}
-		return t.process.add(&openFile{fd: int(r), flags: a.int(3)&unix.O_NONBLOCK | unix.O_RDWR, stream: true, timeouts: listener.timeouts}, fd, a.int(3))
+		return t.process.add(&openFile{fd: int(r), flags: flags&unix.O_NONBLOCK | unix.O_RDWR, stream: true, timeouts: listener.timeouts}, fd, flags)
 	}, nil)
 }
 
-// connect reports the outcome of a connection that was in progress when it is called again, as Linux does.
-func (t *thread) connect(f *openFile, a arguments) result {
+// sysConnect reports the outcome of a connection that was in progress when it is called again, as Linux does.
+func (t *thread) sysConnect(fd int) result {
+	f := t.process.socket(fd)
 	unfinished := fail(unix.EALREADY)
 	if !f.connecting {
-		if unfinished = t.forward(t.trap, a); unfinished != fail(unix.EINPROGRESS) {
+		unfinished = t.forwardOnSocket(t.arguments())
+		if unfinished != fail(unix.EINPROGRESS) {
 			return unfinished
 		}
 		f.connecting = true

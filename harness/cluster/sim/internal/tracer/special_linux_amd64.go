@@ -42,9 +42,22 @@ type pipeEnd struct {
 	writing bool
 }
 
+func (t *thread) sysPipe(endsAt uintptr) result { return t.sysPipe2(endsAt, 0) }
+
+func (t *thread) sysPipe2(endsAt uintptr, flags int) result {
+	require(flags&^(unix.O_CLOEXEC|unix.O_NONBLOCK) == 0, unix.EINVAL)
+	p, shared := t.process, new(pipe)
+	p.free(p.free(0) + 1)
+	reader := p.addSpecial(pipeEnd{shared, false}, flags)
+	writer := p.addSpecial(pipeEnd{shared, true}, flags|unix.O_WRONLY)
+	store(t, endsAt, int32(reader), int32(writer))
+	return 0
+}
+
 func (e pipeEnd) readiness(*thread) sockets.Readiness {
 	r := sockets.Readiness{Reads: e.writes, Writes: e.fillings, Unread: e.data.Len()}
-	if r.Events = bitsIf(r.Unread > 0, unix.EPOLLIN) | bitsIf(e.ended, unix.EPOLLHUP); e.writing {
+	r.Events = bitsIf(r.Unread > 0, unix.EPOLLIN) | bitsIf(e.ended, unix.EPOLLHUP)
+	if e.writing {
 		r.Events = bitsIf(r.Unread <= pipeSize-pipeAtom, unix.EPOLLOUT) | bitsIf(e.broken, unix.EPOLLERR)
 	}
 	return r
@@ -96,6 +109,13 @@ type eventFile struct {
 	reads, writes int64
 }
 
+func (t *thread) sysEventfd(count uint32) result { return t.sysEventfd2(count, 0) }
+
+func (t *thread) sysEventfd2(count uint32, flags int) result {
+	file := &eventFile{count: uint64(count), semaphore: flags&unix.EFD_SEMAPHORE != 0}
+	return t.process.addSpecial(file, flags&^unix.O_ACCMODE|unix.O_RDWR)
+}
+
 func (e *eventFile) readiness(*thread) sockets.Readiness {
 	return sockets.Readiness{Events: bitsIf(e.count > 0, unix.EPOLLIN) | bitsIf(e.count < math.MaxUint64-1, unix.EPOLLOUT), Reads: e.writes, Writes: e.reads}
 }
@@ -122,34 +142,22 @@ func (e *eventFile) write(p []byte) result {
 	return 8
 }
 
-// A timerFile is a timerfd.
-type timerFile struct {
-	inert
-	timer
-	edges int64
-}
-
-func (f *timerFile) readiness(t *thread) sockets.Readiness {
-	if wasEmpty := f.expired == 0; f.advance(t.program) && wasEmpty {
-		f.edges++
-	}
-	return sockets.Readiness{Events: bitsIf(f.expired > 0, unix.EPOLLIN), Reads: f.edges}
-}
-
-func (f *timerFile) read(t *thread, p []byte) result {
-	f.readiness(t)
-	r := readCount(p, uint64(f.expired))
-	if r > 0 {
-		f.expired = 0
-	}
-	return r
-}
-
 // A signalFile is a signalfd. It has the signals of the thread that uses it.
 type signalFile struct {
 	inert
 	set   sigSet
 	taken int64
+}
+
+func (t *thread) sysSignalfd(fd int, setAt uintptr) result { return t.sysSignalfd4(fd, setAt, 0, 0) }
+
+func (t *thread) sysSignalfd4(fd int, setAt, _ uintptr, flags int) result {
+	set := load[sigSet](t, setAt)
+	if fd == -1 {
+		return t.process.addSpecial(&signalFile{set: set}, flags|unix.O_RDWR)
+	}
+	specialAt[*signalFile](t.process, fd).set = set
+	return result(fd)
 }
 
 func (f *signalFile) readiness(t *thread) sockets.Readiness {

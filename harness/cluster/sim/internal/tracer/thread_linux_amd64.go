@@ -4,12 +4,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// arguments are those of a system call.
-type arguments [6]uintptr
-
-// int returns an argument whose type in C is int.
-func (a arguments) int(i int) int { return int(int32(a[i])) }
-
 // A thread is a simulated thread, and the real one that executes its instructions.
 type thread struct {
 	program *program
@@ -40,7 +34,8 @@ func (t *thread) canRun() bool { return !t.waiting && !t.exited && !t.process.st
 // step runs the thread up to its next system call or fault, and handles that.
 func (t *thread) step() {
 	if !t.delayed {
-		if t.deliverSignals(); !t.canRun() {
+		t.deliverSignals()
+		if !t.canRun() {
 			return
 		}
 		if status := t.resume(&t.regs); status.TrapCause() != unix.PTRACE_EVENT_SECCOMP {
@@ -48,32 +43,15 @@ func (t *thread) step() {
 			return
 		}
 		t.trap = uintptr(uint32(t.regs.Orig_rax))
-		if t.delayed = t.delay(); t.delayed {
+		t.delayed = t.delay()
+		if t.delayed {
 			return
 		}
 	}
 	t.delayed = false
-	r := &t.regs
-	a := arguments{uintptr(r.Rdi), uintptr(r.Rsi), uintptr(r.Rdx), uintptr(r.R10), uintptr(r.R8), uintptr(r.R9)}
-	if result := catchErrno(func() result { return t.call(a) }); result != blocked {
-		r.Rax = uint64(result)
+	if r := catchErrno(t.call); r != blocked {
+		t.regs.Rax = uint64(r)
 	}
-}
-
-// notMine is what a group of calls returns for those of other groups.
-const notMine = blocked + 1
-
-// call executes the thread's system call.
-func (t *thread) call(a arguments) result {
-	for _, group := range [...]func(*thread, arguments) result{
-		(*thread).transferCall, (*thread).pollCall, (*thread).processCall, (*thread).descriptorCall, (*thread).socketCall,
-		(*thread).signalCall, (*thread).timeCall, (*thread).timerCall, (*thread).memoryCall, (*thread).attributeCall,
-	} {
-		if r := group(t, a); r != notMine {
-			return r
-		}
-	}
-	return t.forward(t.trap, a)
 }
 
 // refuse ends the trial, because the thread has done something that is not simulated.

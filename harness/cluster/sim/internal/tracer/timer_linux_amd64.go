@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 )
 
 // maxTimers limits the POSIX timers of a process.
@@ -26,7 +28,8 @@ func (tm *timer) advance(m *program) (expired bool) {
 	if tm.due == 0 || isProcessorTime(tm.clock) {
 		return false
 	}
-	if expired = tm.due <= m.clock.now; expired && tm.interval == 0 {
+	expired = tm.due <= m.clock.now
+	if expired && tm.interval == 0 {
 		tm.due, tm.expired = 0, tm.expired+1
 		return true
 	} else if expired {
@@ -69,63 +72,69 @@ func (tm *timer) setting(c *clock) (s unix.ItimerSpec) {
 // set returns the previous setting.
 func (tm *timer) set(c *clock, s unix.ItimerSpec, flags uintptr) unix.ItimerSpec {
 	old, value, interval := tm.setting(c), nanoseconds(s.Value), nanoseconds(s.Interval)
-	if tm.due, tm.interval, tm.expired = 0, interval, 0; value != 0 {
+	tm.due, tm.interval, tm.expired = 0, interval, 0
+	if value != 0 {
 		tm.due = max(c.when(value, clockFor(tm.clock, flags)), 1)
 	}
 	return old
 }
 
-func (t *thread) timerCall(a arguments) result {
-	p, c := t.process, &t.program.clock
-	switch t.trap {
-	case unix.SYS_ALARM:
-		if left := p.alarm.set(c, unix.ItimerSpec{Value: unix.Timespec{Sec: int64(uint32(a[0]))}}, 0).Value; left.Nano() > 0 {
-			return result(max((left.Nano()+5e8)/1e9, 1))
-		}
-	case unix.SYS_SETITIMER, unix.SYS_GETITIMER:
-		tm, oldAt := &p.alarm, a[1]
-		if require(uint32(a[0]) <= unix.ITIMER_PROF, unix.EINVAL); a.int(0) != unix.ITIMER_REAL {
-			tm = new(timer)
-		}
-		old := tm.setting(c)
-		if t.trap == unix.SYS_SETITIMER {
-			s := load[unix.Itimerval](t, a[1])
-			old, oldAt = tm.set(c, unix.ItimerSpec{Interval: timespecOf(s.Interval), Value: timespecOf(s.Value)}, 0), a[2]
-		}
-		store(t, oldAt, unix.NsecToTimeval(old.Interval.Nano()), unix.NsecToTimeval(old.Value.Nano()))
-	case unix.SYS_TIMER_CREATE:
-		t.createTimer(a.int(0), a[1], a[2])
-	case unix.SYS_TIMER_DELETE:
-		t.timer(a.int(0))
-		p.timers[a.int(0)] = nil
-	case unix.SYS_TIMER_GETOVERRUN:
-		return result(t.timer(a.int(0)).overruns)
-	case unix.SYS_TIMER_SETTIME, unix.SYS_TIMERFD_SETTIME:
-		store(t, a[3], t.timer(a.int(0)).set(c, load[unix.ItimerSpec](t, a[2]), a[1]))
-	case unix.SYS_TIMER_GETTIME, unix.SYS_TIMERFD_GETTIME:
-		store(t, a[1], t.timer(a.int(0)).setting(c))
-	case unix.SYS_TIMERFD_CREATE:
-		require(!isProcessorTime(a.int(0)), unix.EINVAL)
-		return p.addSpecial(&timerFile{timer: timer{clock: a.int(0)}}, a.int(1)|unix.O_RDWR)
-	default:
-		return notMine
+func (t *thread) sysAlarm(seconds uint32) result {
+	left := t.process.alarm.set(&t.program.clock, unix.ItimerSpec{Value: unix.Timespec{Sec: int64(seconds)}}, 0).Value
+	if left.Nano() == 0 {
+		return 0
 	}
+	return result(max((left.Nano()+5e8)/1e9, 1))
+}
+
+// intervalTimer returns a timer of setitimer. Those that measure processor time are not kept.
+func (p *process) intervalTimer(which uint32) *timer {
+	require(which <= unix.ITIMER_PROF, unix.EINVAL)
+	if which == unix.ITIMER_REAL {
+		return &p.alarm
+	}
+	return new(timer)
+}
+
+func (t *thread) sysGetitimer(which uint32, oldAt uintptr) result {
+	old := t.process.intervalTimer(which).setting(&t.program.clock)
+	store(t, oldAt, unix.NsecToTimeval(old.Interval.Nano()), unix.NsecToTimeval(old.Value.Nano()))
 	return 0
 }
 
-// timer returns the timer that the present call refers to by a descriptor or an ID.
+func (t *thread) sysSetitimer(which uint32, newAt, oldAt uintptr) result {
+	s := load[unix.Itimerval](t, newAt)
+	t.sysGetitimer(which, oldAt)
+	t.process.intervalTimer(which).set(&t.program.clock, unix.ItimerSpec{Interval: timespecOf(s.Interval), Value: timespecOf(s.Value)}, 0)
+	return 0
+}
+
+func (t *thread) sysTimerDelete(id int) result {
+	t.timer(id)
+	t.process.timers[id] = nil
+	return 0
+}
+
+func (t *thread) sysTimerGetoverrun(id int) result { return result(t.timer(id).overruns) }
+
+func (t *thread) sysTimerSettime(id int, flags, newAt, oldAt uintptr) result {
+	store(t, oldAt, t.timer(id).set(&t.program.clock, load[unix.ItimerSpec](t, newAt), flags))
+	return 0
+}
+
+func (t *thread) sysTimerGettime(id int, oldAt uintptr) result {
+	store(t, oldAt, t.timer(id).setting(&t.program.clock))
+	return 0
+}
+
+// timer returns the POSIX timer with an ID, or fails the call.
 func (t *thread) timer(id int) *timer {
 	p := t.process
-	if t.trap == unix.SYS_TIMERFD_SETTIME || t.trap == unix.SYS_TIMERFD_GETTIME {
-		f := specialAt[*timerFile](p, id)
-		f.readiness(t)
-		return &f.timer
-	}
 	require(id >= 0 && id < len(p.timers) && p.timers[id] != nil, unix.EINVAL)
 	return p.timers[id]
 }
 
-func (t *thread) createTimer(clock int, eventAt, idAt uintptr) {
+func (t *thread) sysTimerCreate(clock int, eventAt, idAt uintptr) result {
 	const notifyNone, notifyThread = 1, 4
 	type sigEvent struct {
 		value                  uint64
@@ -149,4 +158,47 @@ func (t *thread) createTimer(clock int, eventAt, idAt uintptr) {
 	}
 	store(t, idAt, int32(id))
 	p.timers[id] = tm
+	return 0
+}
+
+// A timerFile is a timerfd.
+type timerFile struct {
+	inert
+	timer
+	edges int64
+}
+
+func (f *timerFile) readiness(t *thread) sockets.Readiness {
+	if wasEmpty := f.expired == 0; f.advance(t.program) && wasEmpty {
+		f.edges++
+	}
+	return sockets.Readiness{Events: bitsIf(f.expired > 0, unix.EPOLLIN), Reads: f.edges}
+}
+
+func (f *timerFile) read(t *thread, p []byte) result {
+	f.readiness(t)
+	r := readCount(p, uint64(f.expired))
+	if r > 0 {
+		f.expired = 0
+	}
+	return r
+}
+
+func (t *thread) sysTimerfdCreate(clock, flags int) result {
+	require(!isProcessorTime(clock), unix.EINVAL)
+	return t.process.addSpecial(&timerFile{timer: timer{clock: clock}}, flags|unix.O_RDWR)
+}
+
+func (t *thread) sysTimerfdSettime(fd int, flags, newAt, oldAt uintptr) result {
+	f := specialAt[*timerFile](t.process, fd)
+	f.readiness(t)
+	store(t, oldAt, f.set(&t.program.clock, load[unix.ItimerSpec](t, newAt), flags))
+	return 0
+}
+
+func (t *thread) sysTimerfdGettime(fd int, oldAt uintptr) result {
+	f := specialAt[*timerFile](t.process, fd)
+	f.readiness(t)
+	store(t, oldAt, f.setting(&t.program.clock))
+	return 0
 }

@@ -56,35 +56,63 @@ func (t *thread) loadSpans(address, count uintptr) []span {
 	return loadArray[span](t, address, int(uint32(count)))
 }
 
-func (t *thread) transferCall(a arguments) result {
-	way, offset, flags := reading, int64(-1), 0
-	switch t.trap {
-	case unix.SYS_READ, unix.SYS_READV, unix.SYS_PREAD64, unix.SYS_PREADV, unix.SYS_PREADV2:
-	case unix.SYS_WRITE, unix.SYS_WRITEV, unix.SYS_PWRITE64, unix.SYS_PWRITEV, unix.SYS_PWRITEV2:
-		way = writing
-	case unix.SYS_SENDFILE:
-		return t.sendFile(t.process.file(a.int(0)), t.process.file(a.int(1)), a[2], a[3])
-	case unix.SYS_GETRANDOM:
-		p := t.program.scratch(min(a[1], maxStreamTransfer))
-		_, _ = rand.Read(p) // it cannot fail
-		t.write(a[0], p)
-		return result(len(p))
-	default:
-		return notMine
-	}
-	f, spans := t.process.file(a.int(0)), []span{{a[1], a[2]}}
-	if t.trap != unix.SYS_READ && t.trap != unix.SYS_WRITE && t.trap != unix.SYS_PREAD64 && t.trap != unix.SYS_PWRITE64 {
-		spans = t.loadSpans(a[1], a[2])
-	}
-	switch t.trap {
-	case unix.SYS_PREADV2, unix.SYS_PWRITEV2:
-		offset, flags = int64(a[3]), a.int(5)
-	case unix.SYS_PREAD64, unix.SYS_PWRITE64, unix.SYS_PREADV, unix.SYS_PWRITEV:
-		offset = int64(a[3])
-		require(offset >= 0, unix.EINVAL)
-	}
+// atPosition is the offset that stands for the file's present position.
+const atPosition = -1
+
+func (t *thread) sysRead(fd int, buffer, length uintptr) result {
+	return t.readOrWrite(reading, t.process.file(fd), []span{{buffer, length}}, atPosition, 0)
+}
+
+func (t *thread) sysPread64(fd int, buffer, length uintptr, offset int64) result {
+	require(offset >= 0, unix.EINVAL)
+	return t.readOrWrite(reading, t.process.file(fd), []span{{buffer, length}}, offset, 0)
+}
+
+func (t *thread) sysReadv(fd int, spansAt, count uintptr) result {
+	return t.sysPreadv2(fd, spansAt, count, atPosition, 0, 0)
+}
+
+func (t *thread) sysPreadv(fd int, spansAt, count uintptr, offset int64) result {
+	require(offset >= 0, unix.EINVAL)
+	return t.sysPreadv2(fd, spansAt, count, offset, 0, 0)
+}
+
+func (t *thread) sysPreadv2(fd int, spansAt, count uintptr, offset, _ int64, flags int) result {
+	return t.readOrWrite(reading, t.process.file(fd), t.loadSpans(spansAt, count), offset, flags)
+}
+
+func (t *thread) sysWrite(fd int, buffer, length uintptr) result {
+	return t.readOrWrite(writing, t.process.file(fd), []span{{buffer, length}}, atPosition, 0)
+}
+
+func (t *thread) sysPwrite64(fd int, buffer, length uintptr, offset int64) result {
+	require(offset >= 0, unix.EINVAL)
+	return t.readOrWrite(writing, t.process.file(fd), []span{{buffer, length}}, offset, 0)
+}
+
+func (t *thread) sysWritev(fd int, spansAt, count uintptr) result {
+	return t.sysPwritev2(fd, spansAt, count, atPosition, 0, 0)
+}
+
+func (t *thread) sysPwritev(fd int, spansAt, count uintptr, offset int64) result {
+	require(offset >= 0, unix.EINVAL)
+	return t.sysPwritev2(fd, spansAt, count, offset, 0, 0)
+}
+
+func (t *thread) sysPwritev2(fd int, spansAt, count uintptr, offset, _ int64, flags int) result {
+	return t.readOrWrite(writing, t.process.file(fd), t.loadSpans(spansAt, count), offset, flags)
+}
+
+func (t *thread) sysGetrandom(buffer, length uintptr) result {
+	p := t.program.scratch(min(length, maxStreamTransfer))
+	_, _ = rand.Read(p) // it cannot fail
+	t.write(buffer, p)
+	return result(len(p))
+}
+
+func (t *thread) readOrWrite(way direction, f *openFile, spans []span, offset int64, flags int) result {
 	if !f.isFile() {
-		require(offset == -1, unix.ESPIPE)
+		require(offset == atPosition, unix.ESPIPE)
 		return t.transfer(&transfer{file: f, spans: spans}, way, nil)
 	}
 	p := t.program.scratch(totalLength(spans))
@@ -99,9 +127,10 @@ func (t *thread) transferCall(a arguments) result {
 
 // fileCall returns the kernel's simplest call that reads or writes as preadv2 or pwritev2 would.
 func fileCall(way direction, f *openFile, p []byte, offset int64, flags int) (trap uintptr, a arguments) {
-	if trap = unix.SYS_READ; flags != 0 {
+	trap = unix.SYS_READ
+	if flags != 0 {
 		trap = unix.SYS_PREADV2
-	} else if offset != -1 {
+	} else if offset != atPosition {
 		trap = unix.SYS_PREAD64
 	}
 	return trap + uintptr(way), arguments{uintptr(f.fd), addressOf(p), uintptr(len(p)), uintptr(offset), 0, uintptr(flags)}
@@ -159,7 +188,8 @@ func (t *thread) releaseFile() {
 func (t *thread) transfer(x *transfer, way direction, finish func(result) result) result {
 	require(x.file.flags&unix.O_ACCMODE != [...]int{unix.O_WRONLY, unix.O_RDONLY}[way], unix.EBADF)
 	return t.awaitFile(x.file, way, x.flags, func() result { return t.attempt(x, way) }, func(r result) result {
-		if r = cmp.Or(x.done, r); r >= 0 && finish != nil {
+		r = cmp.Or(x.done, r)
+		if r >= 0 && finish != nil {
 			return finish(r)
 		}
 		return r
@@ -181,7 +211,8 @@ func (t *thread) attempt(x *transfer, way direction) result {
 		if r <= 0 {
 			return r
 		}
-		if x.advance(r); !whole || len(x.spans) == 0 {
+		x.advance(r)
+		if !whole || len(x.spans) == 0 {
 			return x.done
 		}
 		t.program.wakeBy(0) // the other end may go on
@@ -207,7 +238,8 @@ func (t *thread) receive(x *transfer, p []byte) result {
 	return t.receiveFromSocket(x, p)
 }
 
-func (t *thread) sendFile(to, from *openFile, offsetAt, count uintptr) result {
+func (t *thread) sysSendfile(toFD, fromFD int, offsetAt, count uintptr) result {
+	to, from := t.process.file(toFD), t.process.file(fromFD)
 	require(from.isFile() && !t.writeBlocks(to), unix.EINVAL)
 	offset, sent := must(t.execute(unix.SYS_LSEEK, arguments{uintptr(from.fd), 0, unix.SEEK_CUR})), result(0)
 	if offsetAt != 0 {
@@ -217,8 +249,9 @@ func (t *thread) sendFile(to, from *openFile, offsetAt, count uintptr) result {
 	return t.awaitFile(to, writing, 0, func() (r result) {
 		for ; ; sent += r {
 			p := t.program.scratch(min(count-uintptr(sent), pipeSize))
-			if r = t.execute(fileCall(reading, from, p, int64(offset+sent), 0)); r > 0 && to.isFile() {
-				r = t.writeFile(to, p[:r], -1, 0)
+			r = t.execute(fileCall(reading, from, p, int64(offset+sent), 0))
+			if r > 0 && to.isFile() {
+				r = t.writeFile(to, p[:r], atPosition, 0)
 			} else if r > 0 {
 				r = t.send(&transfer{file: to}, p[:r])
 			}
@@ -228,7 +261,8 @@ func (t *thread) sendFile(to, from *openFile, offsetAt, count uintptr) result {
 			t.program.wakeBy(0)
 		}
 	}, func(r result) result {
-		if store(t, offsetAt, offset+sent); offsetAt == 0 {
+		store(t, offsetAt, offset+sent)
+		if offsetAt == 0 {
 			t.execute(unix.SYS_LSEEK, arguments{uintptr(from.fd), uintptr(offset + sent), unix.SEEK_SET})
 		}
 		return cmp.Or(sent, r)
