@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -27,6 +28,7 @@ type watch struct {
 
 	mu      sync.Mutex
 	serves  bool
+	ready   time.Time // since when it serves
 	over    bool
 	crashes int
 	record  func(history.Event)
@@ -78,6 +80,10 @@ func (w *watch) crashed(node cluster.Node, status string) {
 		}
 		return
 	}
+	if refused := fatalRefusal(w.members.Cluster, node, w.ready); refused != "" {
+		w.lost(node, fmt.Sprintf("ended (%s) after the simulation refused %s; test it in real time, or turn that feature off", status, refused))
+		return
+	}
 	w.crashes++
 	w.quoted[node] = append(w.quoted[node], words[:len(told)]...)
 	w.trial.tell("%s exited unexpectedly: %s", node, strings.Join(append([]string{status}, told...), " | "))
@@ -123,7 +129,7 @@ func tooEarly(node cluster.Node, exits []string) error {
 func (w *watch) begin() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.serves = true
+	w.serves, w.ready = true, time.Now()
 	select {
 	case err := <-w.early:
 		return err

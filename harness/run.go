@@ -282,7 +282,7 @@ func (r *run) collect(ctx context.Context) error {
 		return r.watch.quotes(node, line) || stacks.Has(node, line)
 	})
 	r.evidence.KeepLogs(ctx)
-	return cmp.Or(r.failure(ctx), r.prober.Write(catchUp))
+	return cmp.Or(r.failure(ctx), r.prober.Write(catchUp), writeDeviations(r.members.Cluster, r.recorder, r.Dir))
 }
 
 // check checks what was recorded, and writes the result.

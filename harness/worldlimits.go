@@ -1,22 +1,27 @@
 package harness
 
 import (
+	"path/filepath"
+	"time"
+
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/simlimits"
 )
 
 // A limitedCluster cannot give its nodes all that a real machine would.
 type limitedCluster interface {
-	// Refused describes the last thing that a node was refused, as in "the system call statx". It may be empty.
-	Refused(cluster.Node) string
+	// Refusals returns what a node's latest process was refused, and Deviations what any node was.
+	Refusals(cluster.Node) *simlimits.Process
+	Deviations() *simlimits.Log
 	// Untested returns clauses that say what the trial could not test as a result. They may follow the verdict.
 	Untested() []string
 }
 
 // lastRefusal returns a remark for the status of a node that could not start, or "".
 func lastRefusal(c cluster.Cluster, node cluster.Node) string {
-	if limited, ok := cluster.As[limitedCluster](c); ok && limited.Refused(node) != "" {
-		return " (the simulation had last refused " + limited.Refused(node) + ")"
+	if limited, ok := cluster.As[limitedCluster](c); ok && limited.Refusals(node).Last() != "" {
+		return " (the simulation had last refused " + limited.Refusals(node).Last() + ")"
 	}
 	return ""
 }
@@ -29,4 +34,20 @@ func recordUntested(c cluster.Cluster, recorder *history.Recorder) {
 			recorder.Event(history.Event{Type: history.Trouble, Reason: what})
 		}
 	}
+}
+
+// fatalRefusal returns the refused request that explains why a node has just exited, or "".
+func fatalRefusal(c cluster.Cluster, node cluster.Node, ready time.Time) string {
+	if limited, ok := cluster.As[limitedCluster](c); ok {
+		return limited.Refusals(node).Fatal(ready)
+	}
+	return ""
+}
+
+// writeDeviations stores where the cluster has behaved unlike Linux, so that a failure can name it.
+func writeDeviations(c cluster.Cluster, recorder *history.Recorder, dir string) error {
+	if limited, ok := cluster.As[limitedCluster](c); ok {
+		return limited.Deviations().Write(filepath.Join(dir, history.LogsDir), time.Now().Add(-recorder.Now()))
+	}
+	return nil
 }

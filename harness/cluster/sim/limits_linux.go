@@ -7,6 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/record/simlimits"
 )
 
 // The defaults of Program.SimulatedMemory and Program.SimulatedDisk.
@@ -18,12 +19,20 @@ func memoryOf(program cluster.Program) int64 {
 
 func diskOf(program cluster.Program) int64 { return cmp.Or(program.SimulatedDisk, defaultDisk) }
 
-// Refused describes the last thing that the simulation has refused a node's latest process, or returns "".
-func (s *simulation) Refused(name cluster.Node) string {
-	if n := s.nodes[name]; n != nil && n.machine != nil && n.machine.process != nil {
-		return n.machine.process.Refused()
+// Refusals returns those of a node's latest process.
+func (s *simulation) Refusals(name cluster.Node) *simlimits.Process {
+	if n := s.nodes[name]; n != nil && n.machine != nil && n.machine.refusals != nil {
+		return n.machine.refusals
 	}
-	return ""
+	return new(simlimits.Process)
+}
+
+// Deviations returns those of all nodes, or nil if they make no system calls.
+func (s *simulation) Deviations() *simlimits.Log {
+	if s.system == nil {
+		return nil
+	}
+	return &s.system.deviations
 }
 
 // Untested returns a clause for each of the simulation's limits that has affected the trial.

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
+	"github.com/rashomon-io/rashomon/internal/record/simlimits"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 )
@@ -51,6 +52,7 @@ type system struct {
 	host            hostView
 	images          imageStore
 	untested        []string // see Untested
+	deviations      simlimits.Log
 	builder         builder
 	coverage        codecoverage.Recorder
 	sites           lockstep.Sites
@@ -67,11 +69,12 @@ type machine struct {
 	system     *system
 	node       *node
 	disk       *files.Disk
-	process    interface{ Refused() string } // the latest, or nil
-	pastWork   time.Duration                 // of the starts before that; see Work
-	executable string                        // of the next start, if that is of a Program.Package
-	container  *container                    // nil unless it runs an image
-	commands   launches                      // see containers.Execute
+	process    any                // the latest *kernel.Process, *lockstep.Process or tracer.Program
+	refusals   *simlimits.Process // of that process
+	pastWork   time.Duration      // of the starts before that; see Work
+	executable string             // of the next start, if that is of a Program.Package
+	container  *container         // nil unless it runs an image
+	commands   launches           // see containers.Execute
 }
 
 // startSystem gives the nodes machines, IP addresses and data directories, and connects the clients'
@@ -211,7 +214,8 @@ func (m *machine) configure(pid int, stderr io.Writer) kernel.Config {
 	name := m.node.place.Node
 	return kernel.Config{
 		Node: name, PID: pid, TempDir: tempDir(name), Stack: m.system.stack, Stderr: stderr, Wall: m.node.clock.readDistinct,
-		Escaped: func(what string) { m.system.escape(name, what) },
+		Escaped:  func(what string) { m.system.escape(name, what) },
+		Refusals: &simlimits.Process{Log: &m.system.deviations, Node: name},
 	}
 }
 
@@ -219,6 +223,7 @@ func (m *machine) configure(pid int, stderr io.Writer) kernel.Config {
 func (m *machine) boot(ctx context.Context, l *life, program cluster.Program) (err error) {
 	n, place := m.node, m.node.place
 	config := m.configure(1000*n.number+n.starts, l.log)
+	m.refusals = config.Refusals
 	if isTraced(program) {
 		return m.bootTraced(l, program, config)
 	}

@@ -6,6 +6,7 @@ package cause
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -13,17 +14,18 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/simlimits"
 )
 
 // A Statement is what reports say about a violation and its cause. Its texts come from the run, and are not escaped.
 type Statement struct {
 	// Sentence describes the violation, without the faults.
 	Sentence string
-	// Rows has at most five rows, the most important first. A row without a label continues the list of the one before it.
+	// Rows has at most six rows, the most important first. A row without a label continues the list of the one before it.
 	Rows []Row
 }
 
-// A Row is one event or remark. Its label is "needed", "likely cause" or "at the time".
+// A Row is one event or remark. Its label is "needed", "likely cause", "at the time" or "the simulation".
 type Row struct{ Label, Text string }
 
 // The labels of rows.
@@ -31,6 +33,7 @@ const (
 	needed     = "needed"
 	likely     = "likely cause"
 	coincident = "at the time"
+	simulated  = "the simulation"
 )
 
 const (
@@ -53,6 +56,11 @@ func Of(run *history.Run, v anomaly.Violation) Statement {
 	for i := len(s.Rows) - 1; i > 0; i-- {
 		if s.Rows[i].Label == s.Rows[i-1].Label {
 			s.Rows[i].Label = ""
+		}
+	}
+	if run.Manifest.Virtual && run.Dir != "" {
+		if deviations := simlimits.Describe(filepath.Join(run.Dir, history.LogsDir), v.At()); deviations != "" {
+			s.Rows = append(s.Rows, Row{simulated, deviations + "; if that could matter, confirm the failure in real time"})
 		}
 	}
 	return s

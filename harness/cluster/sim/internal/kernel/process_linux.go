@@ -3,11 +3,11 @@
 package kernel
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"strings"
 	"syscall"
 	"time"
 
@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
+	"github.com/rashomon-io/rashomon/internal/record/simlimits"
 )
 
 // A Config describes a process. The clients need only Stack and Escaped.
@@ -43,6 +44,8 @@ type Config struct {
 	Signal func(syscall.Signal)
 	// Escaped reports what the process tried to do, and where.
 	Escaped func(what string)
+	// Refusals, if not nil, records what the simulation lacks.
+	Refusals *simlimits.Process
 }
 
 // A Process is one start of a node, or the clients. It implements hooks.Handler.
@@ -53,20 +56,21 @@ type Process struct {
 
 	started time.Time
 	name    [16]byte // see PR_SET_NAME
-	refused *string  // see Refused; shared with the children
 }
 
 // InterceptClients connects the goroutines of the bubble that belong to no node to the simulated network.
 func InterceptClients(config Config) *Process {
 	config.Node = cluster.Clients
-	p := &Process{config: config, sockets: config.Stack.NewTable(cluster.Clients), refused: new(string)}
+	config.Refusals = cmp.Or(config.Refusals, new(simlimits.Process))
+	p := &Process{config: config, sockets: config.Stack.NewTable(cluster.Clients)}
 	hooks.InterceptClients(p, unix.SYS_SOCKET)
 	return p
 }
 
 // NewProcess returns a node's process, which Run starts.
 func NewProcess(config Config) *Process {
-	p := &Process{config: config, sockets: config.Stack.NewTable(config.Node), started: time.Now(), refused: new(string)}
+	config.Refusals = cmp.Or(config.Refusals, new(simlimits.Process))
+	p := &Process{config: config, sockets: config.Stack.NewTable(config.Node), started: time.Now()}
 	if len(config.Args) > 0 {
 		p.PublishProc(config.Args[0], config.Args)
 	}
@@ -128,6 +132,7 @@ func (p *Process) Execute(c *syscalls.Call) (result uintptr, errno syscall.Errno
 	if p.config.Files != nil { // processes that share their sockets have different working directories
 		p.sockets.AllowUnix(p.config.Files, p.config.PID)
 	}
+	p.noteProgress(c)
 	result, err := p.inotify(c)
 	if err == syscalls.ErrNotHandled {
 		result, err = p.sockets.Do(c)
@@ -148,32 +153,11 @@ func (p *Process) Execute(c *syscalls.Call) (result uintptr, errno syscall.Errno
 		errno = unix.EIO
 	}
 	if name, ok := err.(files.ReadOnlyError); ok {
-		p.Refuse("to modify " + string(name) + ", which is outside the data directory")
+		p.refuseWith(errno, "to modify "+string(name)+", which is outside the data directory")
 	}
 	p.noteRefusal(c, errno)
 	return ^uintptr(0), errno, escape
 }
-
-// noteRefusal remembers a call that has failed, if it might have succeeded on a real machine.
-func (p *Process) noteRefusal(c *syscalls.Call, errno syscall.Errno) {
-	switch opens := c.Trap == unix.SYS_OPENAT; {
-	case c.Trap == unix.SYS_PIPE2: // Go asks for a pipe only in order to splice
-	case errno == unix.ENOSYS, errno == unix.ENOTSUP, errno == unix.EINVAL && c.Trap == unix.SYS_PRCTL:
-		p.Refuse("the system call " + syscalls.Name(c.Trap))
-	case errno == unix.ENETUNREACH:
-		p.Refuse("a packet for a host outside the cluster")
-	case opens && (errno == unix.ENOENT || errno == unix.EROFS):
-		if name := c.String(1); strings.HasPrefix(name, "/sys/") || strings.HasPrefix(name, "/proc/") && !strings.HasPrefix(name, Root) {
-			p.Refuse("to open " + name)
-		}
-	}
-}
-
-// Refused describes the last thing that the simulation has refused the process, as in "the system call statx". It may be empty.
-func (p *Process) Refused() string { return *p.refused }
-
-// Refuse sets what Refused returns.
-func (p *Process) Refuse(what string) { *p.refused = what }
 
 // inotify executes the calls of inotify(7), whose descriptors can be polled like sockets.
 func (p *Process) inotify(c *syscalls.Call) (uintptr, error) {

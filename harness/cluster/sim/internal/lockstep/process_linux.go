@@ -78,9 +78,6 @@ const turnCost, byteCost, sentByteCost = 10_000, 3, 40
 // Work estimates the processor time that the program has taken, in nanoseconds. Unlike a measurement, it repeats.
 func (p *Process) Work() int64 { return p.work }
 
-// Refused is that of kernel.Process.
-func (p *Process) Refused() string { return p.kernel.Refused() }
-
 // HasRandomAddresses reports whether the program may not repeat, because the machine did not let it fix its addresses.
 func (p *Process) HasRandomAddresses() bool { return p.randomAddresses }
 

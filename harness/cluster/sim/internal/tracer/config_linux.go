@@ -46,8 +46,6 @@ type Program interface {
 	Terminate()
 	// SignalNamed sends a signal to the processes with a name, or to all if that is empty.
 	SignalNamed(name string, signal syscall.Signal) error
-	// Refused is that of kernel.Process.
-	Refused() string
 	// Work estimates the processor time that it has taken, in nanoseconds. Unlike a measurement, it repeats.
 	Work() int64
 }

@@ -167,8 +167,6 @@ func (m *program) signalFromOutside(signal unix.Signal, match func(*process) boo
 	return found
 }
 
-func (m *program) Refused() string { return m.kernel.Refused() }
-
 func (m *program) Work() int64 {
 	const callCost = 20 * time.Microsecond
 	return m.calls * int64(callCost)
