@@ -2,16 +2,22 @@ package command
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/hunt"
+	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/record/simlimits"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
+	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -134,8 +140,23 @@ func (f *huntFlags) hunt(command *cobra.Command, args []string) error {
 	err = found.conclude()
 	out := outputOf(command)
 	out.document, out.report = found.document(trial.Target, path, err), path
-	out.summarize(f.of.summarizeHunt(result, worker.IsVirtual(example.World), path), result.Caveats)
+	brief := f.of.summarizeHunt(result, worker.IsVirtual(example.World), path)
+	if brief.Verdict == summary.Pass && slices.Contains(result.Caveats, counts.Caveat{Text: simlimits.Races}) {
+		brief.Next = f.of.huntInRealTime(command.Context(), trial)
+	}
+	out.summarize(brief, result.Caveats)
 	return err
+}
+
+// huntInRealTime returns the command that tries the races which a simulated hunt cannot reach.
+func (c Command) huntInRealTime(ctx context.Context, trial spec.Trial) summary.Row {
+	trial.World, trial.Seed, trial.SyncTime = "", 0, 0
+	if _, example, err := hunt.Resolve(ctx, trial, c.catalog()); err == nil && worker.IsVirtual(example.World) {
+		trial.World = choice.Process
+	}
+	row := c.next(slices.Concat([]string{"hunt", trial.Target}, trial.Flags(), []string{"--for", "5m"})...)
+	row.Label = "in real time"
+	return row
 }
 
 // summarizeHunt adds the next command and the hunt's page to the summary of a hunt.

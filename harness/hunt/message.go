@@ -13,15 +13,18 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/trials"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/record/simlimits"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
@@ -51,6 +54,9 @@ func (c *checkCall) summarize(ctx context.Context, result Result) summary.Summar
 	}
 	if result.Page != "" && s.Verdict != summary.Pass {
 		s.Add("all seeds", result.Page)
+	}
+	if s.Verdict == summary.Pass && c.movedToSimulation && slices.Contains(result.Caveats, counts.Caveat{Text: simlimits.Races}) {
+		s.Next = summary.Row{Label: "in real time", Text: shellwords.Join(append([]string{"go", "test", c.shortPackage(), "-run", c.id.Pattern()}, c.id.BuildFlags()...))}
 	}
 	if s.Verdict == summary.Fail {
 		finding := result.Findings[0]

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/tracer"
 	"github.com/rashomon-io/rashomon/harness/internal/logs"
+	"github.com/rashomon-io/rashomon/internal/record/simlimits"
 	"github.com/rashomon-io/rashomon/internal/world/inputs"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
@@ -92,7 +93,7 @@ func (sys *system) configureTraced(program cluster.Program, start string, proces
 	process.Memory = memoryOf(program)
 	return tracer.Config{
 		Kernel: process, Seed: seed, Delay: time.Duration(splitMix(seed) % uint64(maxStartDelay)), Untested: sys.noteUntested,
-		StopSignal: syscall.SIGTERM,
+		StopSignal: syscall.SIGTERM, MemoryIsSet: program.SimulatedMemory != 0 || program.Container.Settings.Memory != 0,
 	}
 }
 
@@ -140,6 +141,7 @@ func (m *machine) bootTraced(l *life, program cluster.Program, process kernel.Co
 	}
 	if config.Exited = m.onExit(l, config.Kernel.Memory); !n.companion {
 		config.DelayGap, config.Inspection = m.system.delays.gap, n.simulation.inspection
+		config.Concurrent = func() { m.system.noteUntested(simlimits.Races) }
 	}
 	belong(n.number)
 	defer belong(0)

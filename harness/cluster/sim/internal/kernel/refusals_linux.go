@@ -15,7 +15,8 @@ func (p *Process) noteRefusal(c *syscalls.Call, errno syscall.Errno) {
 	switch opens := c.Trap == unix.SYS_OPENAT; {
 	case c.Trap == unix.SYS_PIPE2: // Go asks for a pipe only in order to splice
 	case errno == unix.ENOSYS, errno == unix.ENOTSUP, errno == unix.EINVAL && c.Trap == unix.SYS_PRCTL:
-		p.refuseWith(errno, "the system call "+syscalls.Name(c.Trap), syscalls.Name(c.Trap))
+		call := syscalls.Name(c.Trap)
+		p.refuseWith(errno, "the system call "+call, call)
 	case errno == unix.ENETUNREACH:
 		p.refuseWith(errno, "a packet for a host outside the cluster")
 	case opens && (errno == unix.ENOENT || errno == unix.EROFS):

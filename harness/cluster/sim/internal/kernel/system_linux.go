@@ -140,13 +140,28 @@ func (p *Process) readTimex(state *unix.Timex) error {
 	return nil
 }
 
+const (
+	// CoarseStep is the resolution of the coarse clocks.
+	CoarseStep = 4 * time.Millisecond
+	// WallCheck is how often a wait for a time of the wall clock checks whether that clock has jumped.
+	WallCheck = 100 * time.Millisecond
+)
+
+// resolution returns that of a POSIX clock, in nanoseconds.
+func resolution(id int) int64 {
+	if id == unix.CLOCK_REALTIME_COARSE || id == unix.CLOCK_MONOTONIC_COARSE {
+		return int64(CoarseStep)
+	}
+	return 1
+}
+
 // clock returns the time of a POSIX clock, in nanoseconds.
 func (p *Process) clock(id int) int64 {
 	now := time.Now().UnixNano()
 	if id == unix.CLOCK_REALTIME || id == unix.CLOCK_REALTIME_COARSE {
-		return p.Wall(now)
+		now = p.Wall(now)
 	}
-	return now
+	return now - now%resolution(id)
 }
 
 // readClock executes the calls that return the time.
@@ -156,7 +171,7 @@ func (p *Process) readClock(c *syscalls.Call) uintptr {
 		now := p.clock(c.Int(0))
 		store(c.Pointer(1), unix.NsecToTimespec(now))
 	case unix.SYS_CLOCK_GETRES:
-		store(c.Pointer(1), unix.Timespec{Nsec: 1})
+		store(c.Pointer(1), unix.NsecToTimespec(resolution(c.Int(0))))
 	case unix.SYS_GETTIMEOFDAY:
 		now := p.clock(unix.CLOCK_REALTIME)
 		store(c.Pointer(0), unix.NsecToTimeval(now))
@@ -171,7 +186,7 @@ func (p *Process) readClock(c *syscalls.Call) uintptr {
 	return 0
 }
 
-// sleep implements clock_nanosleep. Setting the clock does not affect a sleep that has begun.
+// sleep implements clock_nanosleep.
 func (p *Process) sleep(clock, flags int, request *unix.Timespec) error {
 	switch {
 	case request == nil:
@@ -179,13 +194,16 @@ func (p *Process) sleep(clock, flags int, request *unix.Timespec) error {
 	case request.Sec < 0 || request.Nsec < 0 || time.Duration(request.Nsec) >= time.Second:
 		return unix.EINVAL
 	}
-	start := time.Unix(0, 0)
-	if flags&unix.TIMER_ABSTIME != 0 {
-		start = time.Unix(0, p.clock(clock))
-	}
-	const longest = 1 << 40 // seconds; package time cannot represent all that C can
+	const longest = 1 << 32 // seconds, so that nanoseconds do not overflow
 	seconds, nanoseconds := request.Unix()
-	time.Sleep(time.Unix(min(seconds, longest), nanoseconds).Sub(start))
+	wanted := min(seconds, longest)*int64(time.Second) + nanoseconds
+	if flags&unix.TIMER_ABSTIME == 0 {
+		time.Sleep(time.Duration(wanted))
+		return nil
+	}
+	for now := p.clock(clock); now < wanted; now = p.clock(clock) {
+		time.Sleep(min(time.Duration(wanted-now), WallCheck))
+	}
 	return nil
 }
 

@@ -121,8 +121,8 @@ var handlers = [...]handler{
 
 	// Futexes
 	unix.SYS_FUTEX:           args6((*thread).sysFutex),
-	unix.SYS_GET_ROBUST_LIST: failsWith(unix.ENOSYS),
-	unix.SYS_SET_ROBUST_LIST: failsWith(unix.ENOSYS),
+	unix.SYS_GET_ROBUST_LIST: args3((*thread).sysGetRobustList),
+	unix.SYS_SET_ROBUST_LIST: args2((*thread).sysSetRobustList),
 
 	// Signals
 	unix.SYS_KILL:              args2((*thread).sysKill),

@@ -18,6 +18,10 @@ const (
 	wallClocks      = 1<<unix.CLOCK_REALTIME | 1<<unix.CLOCK_REALTIME_COARSE | 1<<unix.CLOCK_REALTIME_ALARM | 1<<unix.CLOCK_TAI
 	monotonicClocks = 1<<unix.CLOCK_MONOTONIC | 1<<unix.CLOCK_MONOTONIC_RAW | 1<<unix.CLOCK_MONOTONIC_COARSE | 1<<unix.CLOCK_BOOTTIME | 1<<unix.CLOCK_BOOTTIME_ALARM
 
+	// The coarse clocks advance in steps of coarseStep nanoseconds.
+	coarseClocks = 1<<unix.CLOCK_REALTIME_COARSE | 1<<unix.CLOCK_MONOTONIC_COARSE
+	coarseStep   = int64(kernel.CoarseStep)
+
 	// relative takes the place of a clock ID for a time that counts from now.
 	relative = math.MaxInt32
 )
@@ -47,17 +51,21 @@ func (c *clock) read(id int) int64 {
 	const idleness = 100 // a program seems to be busy for this fraction of the time
 	s := c.shared
 	s.monotonic += readTime
+	value := s.monotonic
 	switch {
 	case isWall(id):
 		s.wallReads++
-		return s.monotonic + s.wallOffset
+		value += s.wallOffset
 	case isProcessorTime(id):
-		return (s.monotonic - int64(kernel.Uptime)) / idleness
+		return (value - int64(kernel.Uptime)) / idleness
 	}
-	return s.monotonic
+	if uint32(coarseClocks)>>uint(id)&1 != 0 {
+		value -= value % coarseStep
+	}
+	return value
 }
 
-// when returns the virtual time at which a clock will show a value. A later jump of the clock does not move it.
+// when returns the virtual time at which a clock will show a value. A wallAnchor moves it if the clock jumps.
 func (c *clock) when(value int64, id int) moment {
 	if id == relative {
 		value += c.shared.monotonic
@@ -68,6 +76,25 @@ func (c *clock) when(value int64, id int) moment {
 		return min(value+c.origin, c.now)
 	}
 	return value + c.origin
+}
+
+// A wallAnchor ties a deadline to the wall clock. The zero value is for a deadline on any other clock.
+type wallAnchor struct {
+	set    bool
+	offset int64 // of the wall clock, when the deadline was last computed
+}
+
+func (c *clock) anchor(id int) wallAnchor { return wallAnchor{isWall(id), c.shared.wallOffset} }
+
+// follow moves a deadline by as much as the wall clock has jumped or drifted.
+func (a *wallAnchor) follow(m *program, deadline moment) moment {
+	if !a.set || deadline == never {
+		return deadline
+	}
+	jump := m.clock.shared.wallOffset - a.offset
+	a.offset += jump
+	m.wakeBy(m.clock.now + int64(kernel.WallCheck))
+	return deadline - jump
 }
 
 // until returns the nanoseconds that are left before a time.
@@ -138,7 +165,7 @@ func (t *thread) afterReading(r result) result {
 func (t *thread) sleep(clock int, requestAt, restAt uintptr) result {
 	require(requestAt != 0, unix.EFAULT)
 	deadline := t.deadline(requestAt, clock)
-	return t.await(condition{deadline: deadline, end: func(r result) result {
+	return t.await(condition{deadline: deadline, wall: t.program.clock.anchor(clock), end: func(r result) result {
 		if r != 0 && clock == relative {
 			store(t, restAt, unix.NsecToTimespec(t.program.clock.until(deadline)))
 		}

@@ -26,6 +26,7 @@ const breakpoint = 0xcc
 type object struct {
 	*x86.File // nil unless it is an ELF file
 	varying   []x86.Instruction
+	atomics   []uint64 // see atomicOffsets
 }
 
 // objects has the files of the host and of images by their real path, and others by a checksum of their contents. They
@@ -63,7 +64,8 @@ func objectOf(file files.Mappable) *object {
 type codeMapping struct {
 	region
 	*object
-	path string
+	path     string
+	surveyed bool // see surveyLockSites
 }
 
 // codeAt returns the latest mapping of code that has contained an address, and the offset in its file.
@@ -84,7 +86,7 @@ func (t *thread) patch(file files.Mappable, r region) {
 		t.noteGeneratedCode()
 		return
 	}
-	memory.code = append(slices.DeleteFunc(memory.code, func(c codeMapping) bool { return c.region == r }), codeMapping{r, o, file.Path})
+	memory.code = append(slices.DeleteFunc(memory.code, func(c codeMapping) bool { return c.region == r }), codeMapping{region: r, object: o, path: file.Path})
 	for _, in := range o.varying {
 		if address := r.start + uintptr(in.Offset) - r.offset; r.contains(address) {
 			if _, err := unix.PtracePokeText(t.real, address, []byte{breakpoint}); err != nil {

@@ -28,12 +28,16 @@ type Config struct {
 	Delay time.Duration
 	// DelayGap is the mean time between the random delays of its threads, or 0 for none.
 	DelayGap time.Duration
+	// MemoryIsSet is false if Kernel.Memory is a default, which all processes together may exceed with a warning.
+	MemoryIsSet bool
 	// Wall converts virtual time to the program's wall clock, which it has read that often since the last call.
 	Wall func(now, reads int64) int64
 	// Exited is called when the program ends by itself or escapes, and must call Kill.
 	Exited func(kernel.Exit)
 	// Untested is called, possibly often, with a clause about a limit of the simulation that affects the run.
 	Untested func(what string)
+	// Concurrent, if not nil, is called whenever the program starts a thread, or a process with which it shares memory.
+	Concurrent func()
 	// Inspection may be nil.
 	Inspection *inspect.Session
 }

@@ -141,6 +141,7 @@ func (t *thread) sysExecveat(dirfd int, nameAt, argsAt, envAt uintptr) result {
 
 	// The first real thread goes on, so that the real process keeps its number.
 	for _, other := range p.threads() {
+		other.abandonMutexes()
 		other.remove()
 	}
 	first := p.addThread(p.pid, p.real)
@@ -167,6 +168,7 @@ func (t *thread) load(im *image) {
 	defer im.close(p.kernel.Files())
 	p.kernel.Files().Unmap()
 	p.memory, p.mapping, p.args, p.name = new(addressSpace), realFile{}, im.args, shortName(path.Base(im.name))
+	p.memory.locks.created = t.program.clock.now
 	t.name, t.regs = p.name, unix.PtraceRegs{Cs: t.regs.Cs, Ss: t.regs.Ss, Eflags: 0x202}
 
 	// The real command line is for ps. The empty string between its two pointers is the path.

@@ -1,6 +1,7 @@
 package tracer
 
 import (
+	"fmt"
 	"math"
 	"slices"
 
@@ -10,6 +11,7 @@ import (
 // The operations of futex(2).
 const (
 	futexWait, futexWake, futexRequeue, futexCompareRequeue, futexWakeOp, futexWaitBitset, futexWakeBitset = 0, 1, 3, 4, 5, 9, 10
+	futexLockPI, futexUnlockPI, futexTrylockPI, futexLockPI2                                               = 6, 7, 8, 13
 
 	futexPrivate, futexRealtime = 128, 256
 	anyWaiter                   = math.MaxUint32
@@ -31,15 +33,23 @@ func (t *thread) futexAt(address uintptr) futexKey {
 func (t *thread) sysFutex(address uintptr, operation int, value uint32, timeoutAt, other uintptr, extra uint32) result {
 	count, otherCount := int(int32(value)), decode[int](timeoutAt) // of the operations that wake
 	require(address%4 == 0, unix.EINVAL)
+	clock := unix.CLOCK_MONOTONIC
+	if operation&futexRealtime != 0 {
+		clock = unix.CLOCK_REALTIME
+	}
 	switch op := operation &^ (futexPrivate | futexRealtime); op {
 	case futexWait:
-		return t.waitAtFutex(address, value, anyWaiter, t.deadline(timeoutAt, relative))
+		return t.waitAtFutex(address, value, anyWaiter, t.futexTimeout(timeoutAt, relative))
 	case futexWaitBitset:
-		clock := unix.CLOCK_MONOTONIC
-		if operation&futexRealtime != 0 {
-			clock = unix.CLOCK_REALTIME
-		}
-		return t.waitAtFutex(address, value, extra, t.deadline(timeoutAt, clock))
+		return t.waitAtFutex(address, value, extra, t.futexTimeout(timeoutAt, clock))
+	case futexLockPI:
+		return t.lockInheriting(address, t.futexTimeout(timeoutAt, unix.CLOCK_REALTIME))
+	case futexLockPI2:
+		return t.lockInheriting(address, t.futexTimeout(timeoutAt, clock))
+	case futexTrylockPI:
+		return t.lockInheriting(address, condition{timeout: fail(unix.EAGAIN)})
+	case futexUnlockPI:
+		return t.unlockInheriting(address)
 	case futexWake:
 		return t.wakeFutex(address, max(count, 1), anyWaiter)
 	case futexWakeBitset:
@@ -61,17 +71,22 @@ func (t *thread) sysFutex(address uintptr, operation int, value uint32, timeoutA
 		}
 		return woken + t.wakeFutex(address, max(count, 1), anyWaiter)
 	}
-	t.program.kernel.Refuse("a futex with priority inheritance")
+	t.program.kernel.Refuse(fmt.Sprint("the futex operation ", operation&^(futexPrivate|futexRealtime)))
 	return fail(unix.ENOSYS)
 }
 
-func (t *thread) waitAtFutex(address uintptr, expected, bits uint32, deadline moment) result {
+func (t *thread) futexTimeout(address uintptr, clock int) condition {
+	return condition{deadline: t.deadline(address, clock), wall: t.program.clock.anchor(clock), timeout: fail(unix.ETIMEDOUT)}
+}
+
+func (t *thread) waitAtFutex(address uintptr, expected, bits uint32, wait condition) result {
 	require(bits != 0, unix.EINVAL)
 	if load[uint32](t, address) != expected {
 		return fail(unix.EAGAIN)
 	}
 	t.futex, t.futexBits, t.program.futexWaiters = t.futexAt(address), bits, append(t.program.futexWaiters, t)
-	return t.await(condition{deadline: deadline, timeout: fail(unix.ETIMEDOUT), signals: restartsWithout(deadline)})
+	wait.signals = restartsWithout(wait.deadline)
+	return t.await(wait)
 }
 
 // restartsWithout returns the interruption of a call that Linux restarts only if it has no timeout; see signal(7).

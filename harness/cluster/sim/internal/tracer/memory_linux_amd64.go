@@ -13,8 +13,14 @@ import (
 
 // An addressSpace has the mappings that the tracer must know. Private data is left to the real kernel.
 type addressSpace struct {
-	shared []sharedMapping
-	code   []codeMapping
+	shared     []sharedMapping
+	code       []codeMapping
+	locks      lockSites
+	concurrent bool // several threads have used it, or it shares writable memory
+}
+
+func (s *addressSpace) clone() *addressSpace {
+	return &addressSpace{slices.Clone(s.shared), slices.Clone(s.code), s.locks.clone(), s.concurrent}
 }
 
 // A region is a range of addresses, and the offset of its start in what is mapped there.
@@ -150,6 +156,7 @@ func (t *thread) mapReal(source any, request mapRequest) region {
 	t.forgetShared(r)
 	if shared {
 		memory.shared = append(memory.shared, sharedMapping{r, source})
+		memory.concurrent = memory.concurrent || request.protection&unix.PROT_WRITE != 0
 	}
 	return r
 }

@@ -28,6 +28,7 @@ type process struct {
 	timers        []*timer
 	parentDeath   unix.Signal // see PR_SET_PDEATHSIG
 	subreaper     bool
+	threaded      bool // it has started a thread
 
 	stopped, exited bool
 	status          unix.WaitStatus
@@ -91,6 +92,7 @@ func (t *thread) sysExit(code uint32) result {
 	if len(t.process.threads()) == 1 {
 		return t.sysExitGroup(code)
 	}
+	t.abandonMutexes()
 	catchErrno(func() result { store(t, t.clearedTID, int32(0)); return 0 })
 	t.wakeFutex(t.clearedTID, 1, anyWaiter)
 	t.remove()
@@ -174,6 +176,12 @@ func (t *thread) sysClone(flags, stack, parentTID, childTID, tls uintptr) result
 	child.regs.Rax, child.regs.Rsp = 0, cmp.Or(uint64(stack), t.regs.Rsp)
 	if shares != ofThread {
 		child.altStack = t.altStack
+		child.startTicks()
+	} else {
+		p.threaded, p.memory.concurrent = true, true
+	}
+	if p.memory.concurrent && m.config.Concurrent != nil {
+		m.config.Concurrent()
 	}
 	if flags&unix.CLONE_SETTLS != 0 {
 		child.regs.Fs_base = uint64(tls)
@@ -201,7 +209,7 @@ func (p *process) fork(pid int, flags uintptr) *process {
 		memory: p.memory, borrowsMemory: flags&unix.CLONE_VFORK != 0,
 	}
 	if flags&unix.CLONE_VM == 0 {
-		child.memory = &addressSpace{slices.Clone(p.memory.shared), slices.Clone(p.memory.code)}
+		child.memory = p.memory.clone()
 	}
 	for fd, d := range p.descriptors {
 		child.assign(fd, d)
@@ -230,6 +238,9 @@ func (p *process) exit(status unix.WaitStatus) {
 	m := p.program
 	p.exited = true
 	if p.real != 0 {
+		for _, t := range p.threads() {
+			t.abandonMutexes()
+		}
 		_ = unix.Kill(p.real, unix.SIGKILL) // it is our child
 		for _, t := range p.threads() {
 			t.remove()

@@ -24,6 +24,7 @@ type program struct {
 	kernel *kernel.Process // which owns the sockets and files
 	stub   *stub
 	clock  clock
+	memory memoryWatch
 	scheduler
 
 	group     int // the real process group of all its processes
@@ -113,6 +114,9 @@ func (m *program) Kill() {
 		return
 	}
 	m.killed = true
+	for _, t := range m.threads { // a mutex in a mapped file outlives the program
+		t.abandonMutexes()
+	}
 	if m.group != 0 && slices.ContainsFunc(m.processes, func(p *process) bool { return !p.exited }) {
 		_ = unix.Kill(-m.group, unix.SIGKILL) // its members are our children
 		for pid := 0; pid >= 0; {

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"math"
-	"strconv"
-	"strings"
 	"syscall"
 	"unsafe"
 
@@ -15,9 +13,6 @@ import (
 )
 
 // The requests in this file do not enter the Go scheduler, which would pass the processor to another thread and back at each stop.
-
-// maxSpin is the processor time that a thread may use between two system calls, in seconds.
-const maxSpin = 5
 
 func (t *thread) ptrace(request, address uintptr, data unsafe.Pointer) {
 	if _, _, errno := unix.RawSyscall6(unix.SYS_PTRACE, request, uintptr(t.real), address, uintptr(data), 0, 0); errno == unix.ESRCH {
@@ -73,11 +68,10 @@ func silenceStops() {
 	}
 }
 
-// setReal records the real process, and sets its limits. It gets SIGXCPU after each second of processor time. The size of the
-// stack decides where the kernel puts mappings.
+// setReal records the real process, and sets its limits. The size of the stack decides where the kernel puts mappings.
 func (p *process) setReal(pid int) {
 	p.real = pid
-	for _, soft := range [...][2]int{{unix.RLIMIT_CPU, 1}, {unix.RLIMIT_CORE, 0}, {unix.RLIMIT_STACK, stackSize}} {
+	for _, soft := range [...][2]int{{unix.RLIMIT_CORE, 0}, {unix.RLIMIT_STACK, stackSize}} {
 		var limit unix.Rlimit
 		if unix.Prlimit(pid, soft[0], nil, &limit) == nil {
 			limit.Cur = min(uint64(soft[1]), limit.Max)
@@ -91,6 +85,7 @@ func (t *thread) confine() {
 	t.ptrace(unix.PTRACE_GETREGS, 0, unsafe.Pointer(&t.regs))
 	t.ptrace(unix.PTRACE_SETSIGMASK, 8, unsafe.Pointer(new(sigSet)))
 	t.mapPage()
+	t.startTicks()
 	t.mustInject(unix.SYS_PRCTL, unix.PR_SET_NO_NEW_PRIVS, 1)
 	t.mustInject(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, unix.SECCOMP_FILTER_FLAG_SPEC_ALLOW, t.program.stub.pass(seccompProgram()))
 }
@@ -99,17 +94,21 @@ func (t *thread) mapPage() {
 	t.mustInject(unix.SYS_MMAP, pageAddress, pageSize, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED|unix.MAP_FIXED, pageFD)
 }
 
-// resume runs the thread with the given registers until it stops at a system call or a fault, and updates them. The real kernel
-// executes no call at which a thread has stopped, and delivers no signal.
-func (t *thread) resume(regs *unix.PtraceRegs) unix.WaitStatus {
-	awaited := t.real
-	if t.real == t.process.real && regs == &t.regs { // the kernel reports the death of a first thread only after that of the others
-		awaited = -t.program.group
-	}
+// setRegisters prepares the thread to go on. The real kernel executes no call at which a thread has stopped.
+func (t *thread) setRegisters(regs *unix.PtraceRegs) {
 	regs.Orig_rax = math.MaxUint64
 	t.ptrace(unix.PTRACE_SETREGS, 0, unsafe.Pointer(regs))
-	for seconds := 0; ; {
-		t.ptrace(unix.PTRACE_CONT, 0, nil)
+}
+
+// proceed resumes the thread with a ptrace request, waits for a system call, a fault or a tick, and reads the registers. The
+// real kernel delivers no signal.
+func (t *thread) proceed(request uintptr, regs *unix.PtraceRegs) unix.WaitStatus {
+	awaited := t.real
+	if t.real == t.process.real && t.process.threaded && regs == &t.regs { // the kernel reports the death of a first thread only after that of the others
+		awaited = -t.program.group
+	}
+	for {
+		t.ptrace(request, 0, nil)
 		pid, status := wait(awaited)
 		switch {
 		case t.exited && status.Exited():
@@ -119,33 +118,10 @@ func (t *thread) resume(regs *unix.PtraceRegs) unix.WaitStatus {
 		case pid != t.real || !status.Stopped():
 			panic(killedFromOutside)
 		}
-		t.ptrace(unix.PTRACE_GETREGS, 0, unsafe.Pointer(regs))
 		switch status.StopSignal() {
-		case unix.SIGTRAP, unix.SIGSEGV, unix.SIGBUS, unix.SIGILL, unix.SIGFPE:
+		case unix.SIGTRAP, unix.SIGSEGV, unix.SIGBUS, unix.SIGILL, unix.SIGFPE, unix.SIGPROF:
+			t.ptrace(unix.PTRACE_GETREGS, 0, unsafe.Pointer(regs))
 			return status
-		case unix.SIGXCPU:
-			t.checkMemory()
-			seconds++
-			if seconds > maxSpin && regs == &t.regs {
-				t.refuse(fmt.Sprintf("spun or computed for %d s without a system call", maxSpin))
-			}
-		}
-	}
-}
-
-// checkMemory ends the trial if the process is larger than its machine. Resident memory differs between runs, so a simulated
-// kill would not repeat.
-func (t *thread) checkMemory() {
-	fd, err := unix.Open("/proc/"+strconv.Itoa(t.real)+"/statm", unix.O_RDONLY|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return
-	}
-	defer unix.Close(fd)
-	var text [128]byte
-	n, _ := unix.Read(fd, text[:])
-	if fields := strings.Fields(string(text[:max(n, 0)])); len(fields) > 1 {
-		if pages, _ := strconv.ParseInt(fields[1], 10, 64); pages*pageSize > t.program.config.Kernel.Memory {
-			panic(abort(fmt.Sprintf("used more than %d MiB of memory in %s (see simulated-memory)", t.program.config.Kernel.Memory>>20, t.name)))
 		}
 	}
 }
@@ -157,7 +133,12 @@ func (t *thread) inject(trap uintptr, args ...uintptr) result {
 	r := t.regs
 	r.Rip, r.Rax = injectAddress, uint64(trap)
 	r.Rdi, r.Rsi, r.Rdx, r.R10, r.R8, r.R9 = uint64(a[0]), uint64(a[1]), uint64(a[2]), uint64(a[3]), uint64(a[4]), uint64(a[5])
-	if status := t.resume(&r); !t.exited && status.TrapCause() != 0 {
+	t.setRegisters(&r)
+	status := t.proceed(unix.PTRACE_CONT, &r)
+	for status.StopSignal() == unix.SIGPROF {
+		status = t.proceed(unix.PTRACE_CONT, &r)
+	}
+	if !t.exited && status.TrapCause() != 0 {
 		panic(abort("has overwritten the simulation's code in " + t.name))
 	}
 	return result(r.Rax)

@@ -33,7 +33,9 @@ type scheduler struct {
 	draws     uint64    // at the present instant
 	calls     int64
 	busyCalls int64 // since all threads last waited
-	nextDelay moment
+
+	nextDelay, nextLockDelay moment
+	lockGap                  time.Duration // like DelayGap, for the delays at locks
 }
 
 // random returns a number that depends only on the seed, the time and the number of draws at that time. A change to one
@@ -59,6 +61,9 @@ func (m *program) wakeBy(at moment) { m.next = min(m.next, at) }
 // schedule runs threads until the program ends.
 func (m *program) schedule() {
 	switchOdds := [...]uint64{2, 8, 64, 512}[m.config.Seed>>8%4] // of choosing a thread again after a call that does not block
+	if m.config.Seed>>16%2 == 0 {                                // breakpoints cost time
+		m.lockGap = m.config.DelayGap
+	}
 	for t := (*thread)(nil); !m.ended(); {
 		if t == nil || !t.canRun() || m.random()%switchOdds == 0 {
 			t = m.choose()
@@ -82,6 +87,7 @@ func (m *program) schedule() {
 
 // choose ends the waits that are over, and returns a random thread that can run, or nil.
 func (m *program) choose() *thread {
+	m.checkMemoryIfDue()
 	m.next, m.runnable = never, m.runnable[:0]
 	for i := 0; i < len(m.processes); i++ {
 		m.processes[i].fireTimers()
@@ -114,6 +120,7 @@ type interruption int
 const (
 	failsWithEINTR interruption = iota
 	mayRestart                  // if the handler has SA_RESTART
+	alwaysRestarts
 	uninterruptible
 )
 
@@ -121,8 +128,9 @@ const (
 type condition struct {
 	// try, if not nil, returns the call's result or blocked. It is called whenever anything may have changed.
 	try      func() result
-	deadline moment // 0 if the call must not block
-	timeout  result // the result at the deadline
+	deadline moment     // 0 if the call must not block
+	wall     wallAnchor // of the deadline
+	timeout  result     // the result at the deadline
 	signals  interruption
 	// end, if not nil, is called when the wait ends for any reason, and returns the final result.
 	end func(result) result
@@ -142,6 +150,7 @@ func (t *thread) await(c condition) result {
 
 func (t *thread) checkWait() {
 	c, m, r := &t.condition, t.program, blocked
+	c.deadline = c.wall.follow(m, c.deadline)
 	if c.try != nil {
 		r = catchErrno(c.try)
 	}
@@ -165,7 +174,10 @@ func (t *thread) endWait(r result) {
 	}
 	t.leaveFutex()
 	t.releaseFile()
-	t.regs.Rax, t.restartable = uint64(r), r == fail(unix.EINTR) && c.signals == mayRestart
+	t.regs.Rax, t.restart = uint64(r), failsWithEINTR
+	if r == fail(unix.EINTR) {
+		t.restart = c.signals
+	}
 }
 
 // hold keeps a thread from running for some time, and leaves its registers as they are.
@@ -185,24 +197,34 @@ func (t *thread) inVain(r result) result {
 	return t.await(condition{timeout: r, signals: uninterruptible})
 }
 
-// delay holds a thread before a call by 8 µs to 16 ms, if a random delay is due. Otherwise no timer could fire and no message
-// arrive between two calls of a thread.
+// delay holds a thread before a call, if a random delay is due. Otherwise no timer could fire and no message arrive between two
+// calls of a thread.
 func (t *thread) delay() bool {
 	const odds = 8 // so that it is not always the first call after a rest
-	m, session := t.program, t.program.config.Inspection
+	m := t.program
 	if m.config.DelayGap == 0 || m.clock.now < m.nextDelay || m.random()%odds != 0 {
 		return false
 	}
-	least := uint64(1) << (13 + m.random()%11)
-	length := time.Duration(least + m.random()%least)
 	m.nextDelay = m.clock.now + int64(m.random()%uint64(2*m.config.DelayGap))
+	call := syscalls.Name(t.trap)
+	return t.delayAt("before the "+call, func() string { return call })
+}
+
+// longestDelay is about 16 ms.
+const longestDelay time.Duration = 1 << 24
+
+// delayAt holds a thread for 8 µs up to longestDelay, unless a replay leaves out the delays at that operation.
+func (t *thread) delayAt(where string, operation func() string) bool {
+	m, session := t.program, t.program.config.Inspection
+	least := uint64(longestDelay/2) >> (m.random() % 11)
+	length := time.Duration(least + m.random()%least)
 	if selected := session.DelayedSites(); selected != nil || session.Traces() {
-		call := syscalls.Name(t.trap)
-		site := t.name + ":" + call
+		site := t.name + ":" + operation()
 		if selected != nil && !slices.Contains(selected, site) {
 			return false
-		} else if session.Traces() {
-			session.RecordDelay(inspect.Delay{Node: m.config.Kernel.Node, Length: length, Site: site, Thread: t.name, Caller: t.describeCaller(), Where: "before the " + call})
+		}
+		if session.Traces() {
+			session.RecordDelay(inspect.Delay{Node: m.config.Kernel.Node, Length: length, Site: site, Thread: t.name, Caller: t.describeCaller(), Where: where})
 		}
 	}
 	t.hold(length)

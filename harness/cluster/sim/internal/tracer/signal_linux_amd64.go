@@ -139,13 +139,13 @@ func (t *thread) deliverSignals() {
 	for t.canRun() && t.claimSignal() {
 		info, _ := t.takeSignal(^t.mask)
 		action := t.process.actions[info.signal]
-		if t.restartable && (action.flags&saRestart != 0 || action.handler == sigDefault) {
+		if t.restart == alwaysRestarts || t.restart == mayRestart && (action.flags&saRestart != 0 || action.handler == sigDefault) {
 			t.regs.Rax, t.regs.Rip = uint64(t.trap), t.regs.Rip-2
 		}
-		t.restartable = false
+		t.restart = failsWithEINTR
 		t.handle(info)
 	}
-	t.restartable = false
+	t.restart = failsWithEINTR
 	t.restoreMask()
 }
 
@@ -166,7 +166,7 @@ func (t *thread) restoreMask() {
 
 // handleFault handles a signal that one of the thread's instructions has caused.
 func (t *thread) handleFault(signal unix.Signal) {
-	if signal == unix.SIGTRAP && t.emulate() {
+	if signal == unix.SIGTRAP && (t.emulate() || t.reachLockSite()) {
 		return
 	}
 	var info sigInfo

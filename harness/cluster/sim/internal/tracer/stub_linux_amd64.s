@@ -32,8 +32,15 @@ TEXT clockGettime<>(SB), NOSPLIT|NOFRAME, $0
 	TICK
 	MOVL $const_wallClocks, CX
 	BTL  DI, CX
-	JCC  store
+	JCC  round
 	WALL
+
+round:
+	MOVL  $const_coarseClocks, CX
+	BTL   DI, CX
+	JCC   store
+	DIVIDE(const_coarseStep)
+	IMULQ CX, AX
 
 store:
 	DIVIDE(1000000000)

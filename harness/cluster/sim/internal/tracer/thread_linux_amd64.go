@@ -17,15 +17,18 @@ type thread struct {
 	trap    uintptr         // of its latest system call
 	delayed bool            // that call has not been executed yet
 
-	waiting     bool
-	condition   condition
-	restartable bool      // a signal has interrupted the call, which SA_RESTART repeats
-	usedFile    *openFile // see awaitFile
-	polls       int       // see backOff
+	waiting   bool
+	condition condition
+	restart   interruption // of the call that a signal has interrupted
+	usedFile  *openFile    // see awaitFile
+	polls     int          // see backOff
+	spinning  bool         // it was stopped in a loop; see run
+	lockSite  uintptr      // the atomic instruction at which it was stopped, or 0
 
 	futex      futexKey // while it is among the futexWaiters
 	futexBits  uint32
 	clearedTID uintptr // see set_tid_address(2)
+	robustList uintptr // see set_robust_list(2)
 	signalState
 }
 
@@ -38,7 +41,15 @@ func (t *thread) step() {
 		if !t.canRun() {
 			return
 		}
-		if status := t.resume(&t.regs); status.TrapCause() != unix.PTRACE_EVENT_SECCOMP {
+		t.chooseLockSite()
+		status, stopped := t.run()
+		if !stopped {
+			if t.spinning {
+				t.backOff()
+			}
+			return
+		}
+		if status.TrapCause() != unix.PTRACE_EVENT_SECCOMP {
 			t.handleFault(status.StopSignal())
 			return
 		}

@@ -15,6 +15,7 @@ const maxTimers = 4096
 type timer struct {
 	clock    int
 	due      moment // 0 if it is disarmed
+	wall     wallAnchor
 	interval int64
 	expired  int64 // how often, since that was last reported
 
@@ -28,6 +29,7 @@ func (tm *timer) advance(m *program) (expired bool) {
 	if tm.due == 0 || isProcessorTime(tm.clock) {
 		return false
 	}
+	tm.due = tm.wall.follow(m, tm.due)
 	expired = tm.due <= m.clock.now
 	if expired && tm.interval == 0 {
 		tm.due, tm.expired = 0, tm.expired+1
@@ -75,6 +77,7 @@ func (tm *timer) set(c *clock, s unix.ItimerSpec, flags uintptr) unix.ItimerSpec
 	tm.due, tm.interval, tm.expired = 0, interval, 0
 	if value != 0 {
 		tm.due = max(c.when(value, clockFor(tm.clock, flags)), 1)
+		tm.wall = c.anchor(clockFor(tm.clock, flags))
 	}
 	return old
 }
@@ -192,6 +195,9 @@ func (t *thread) sysTimerfdCreate(clock, flags int) result {
 func (t *thread) sysTimerfdSettime(fd int, flags, newAt, oldAt uintptr) result {
 	f := specialAt[*timerFile](t.process, fd)
 	f.readiness(t)
+	if flags&unix.TFD_TIMER_CANCEL_ON_SET != 0 {
+		t.process.kernel.Imitate("TFD_TIMER_CANCEL_ON_SET")
+	}
 	store(t, oldAt, f.set(&t.program.clock, load[unix.ItimerSpec](t, newAt), flags))
 	return 0
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"debug/elf"
 	"encoding/binary"
+	"iter"
 	"slices"
 	"sort"
 	"unsafe"
@@ -156,17 +157,28 @@ func (f *File) FollowsCall(offset uint64) bool {
 	return false
 }
 
+// functionSymbols yields the symbol of each function, with the offset of its name.
+func (f *File) functionSymbols() iter.Seq2[elf.Sym64, uint64] {
+	return func(yield func(elf.Sym64, uint64) bool) {
+		for _, s := range f.sections {
+			if kind := elf.SectionType(s.Type); kind != elf.SHT_SYMTAB && kind != elf.SHT_DYNSYM || uint64(s.Link) >= uint64(len(f.sections)) {
+				continue
+			}
+			for _, symbol := range array[elf.Sym64](f, s.Off, s.Size/elf.Sym64Size) {
+				if elf.ST_TYPE(symbol.Info) == elf.STT_FUNC && !yield(symbol, f.sections[s.Link].Off+uint64(symbol.Name)) {
+					return
+				}
+			}
+		}
+	}
+}
+
 // Function returns the symbol of the function that contains an offset, or "".
 func (f *File) Function(offset uint64) string {
 	address := f.Address(offset)
-	for _, s := range f.sections {
-		if kind := elf.SectionType(s.Type); kind != elf.SHT_SYMTAB && kind != elf.SHT_DYNSYM || uint64(s.Link) >= uint64(len(f.sections)) {
-			continue
-		}
-		for _, symbol := range array[elf.Sym64](f, s.Off, s.Size/elf.Sym64Size) {
-			if elf.ST_TYPE(symbol.Info) == elf.STT_FUNC && address-symbol.Value < symbol.Size {
-				return f.text(f.sections[s.Link].Off + uint64(symbol.Name))
-			}
+	for symbol, nameAt := range f.functionSymbols() {
+		if address-symbol.Value < symbol.Size {
+			return f.text(nameAt)
 		}
 	}
 	return ""

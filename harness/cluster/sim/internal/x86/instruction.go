@@ -1,5 +1,5 @@
 // Package x86 reads linux/amd64 executables and libraries. It finds the instructions whose results differ between runs,
-// and the names of functions.
+// the atomic instructions, and the names of functions.
 package x86
 
 // These tables give the operands that follow each opcode in 64-bit mode (Intel's Software Developer's Manual, volume 2, appendix A):
@@ -41,6 +41,8 @@ type Instruction struct {
 	Length int    // 0 if it is invalid
 	// Register and Size are the number and the bytes of the operand of RDRAND or RDPID.
 	Register, Size int
+
+	atomic bool // it has a lock prefix, or exchanges with memory
 }
 
 // kindAt returns the kind of the opcode at the start of code, which has at least three bytes.
@@ -69,6 +71,8 @@ func decode(text []byte) Instruction {
 		switch prefix := code[at]; {
 		case prefix == 0x66:
 			in.Size = 2
+		case prefix == 0xf0:
+			in.atomic = true
 		case prefix == 0xf3:
 			repeats = true
 		case prefix&0xf0 == 0x40: // REX
@@ -79,6 +83,9 @@ func decode(text []byte) Instruction {
 	}
 	if in.Kind, in.Register = kindAt(code[at:]), in.Register|int(code[at+2]&7); in.Kind == RDRAND && repeats {
 		in.Kind = RDPID
+	}
+	if isExchange := code[at]&^1 == 0x86; isExchange && code[at+1]>>6 != 3 {
+		in.atomic = true
 	}
 	length, operands := opcode(code[at:])
 	if in.Length = at + length + operandsLength(code[at+length:], operands, in.Size); operands == 'x' || in.Length > available {
