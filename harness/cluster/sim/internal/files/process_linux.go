@@ -94,6 +94,23 @@ func (t *Table) WritesSynchronously(fd int) bool {
 	return err == nil && f.flags&unix.O_DSYNC != 0
 }
 
+// WriteUnsynced writes at an offset, without the sync that the file's flags may ask for. It ignores errors, because it is for a
+// process that has ended.
+func (t *Table) WriteUnsynced(fd int, p []byte, at int64) {
+	if f, err := t.file(fd); err == nil && f.contents != nil {
+		_, _ = t.writeAs(f, f.flags&^unix.O_SYNC, p, at)
+	}
+}
+
+// Stat implements fstatat.
+func (t *Table) Stat(dirfd int, name string, flags int) (stat unix.Stat_t, err error) {
+	n, err := t.find(dirfd, name, flags)
+	if err == nil {
+		err = n.stat(&stat)
+	}
+	return stat, err
+}
+
 // Isolate prepares the disk for programs that expect a whole machine. They get /dev/shm, and see no real file in /tmp or /var/tmp
 // unless visible accepts the path of its top directory there. A real file keeps the attributes that it had when it was first seen,
 // including its modification time, with which interpreters validate their caches. Opened is called with the path of each real file

@@ -6,18 +6,21 @@ import "golang.org/x/sys/unix"
 // package kernel if that has a signature for it, and otherwise ends the trial.
 var handlers = [...]handler{
 	// Reading and writing
-	unix.SYS_GETRANDOM: args2((*thread).sysGetrandom),
-	unix.SYS_PREAD64:   args4((*thread).sysPread64),
-	unix.SYS_PREADV:    args4((*thread).sysPreadv),
-	unix.SYS_PREADV2:   args6((*thread).sysPreadv2),
-	unix.SYS_PWRITE64:  args4((*thread).sysPwrite64),
-	unix.SYS_PWRITEV:   args4((*thread).sysPwritev),
-	unix.SYS_PWRITEV2:  args6((*thread).sysPwritev2),
-	unix.SYS_READ:      args3((*thread).sysRead),
-	unix.SYS_READV:     args3((*thread).sysReadv),
-	unix.SYS_SENDFILE:  args4((*thread).sysSendfile),
-	unix.SYS_WRITE:     args3((*thread).sysWrite),
-	unix.SYS_WRITEV:    args3((*thread).sysWritev),
+	unix.SYS_COPY_FILE_RANGE: args6((*thread).sysCopyFileRange),
+	unix.SYS_GETRANDOM:       args2((*thread).sysGetrandom),
+	unix.SYS_PREAD64:         args4((*thread).sysPread64),
+	unix.SYS_PREADV:          args4((*thread).sysPreadv),
+	unix.SYS_PREADV2:         args6((*thread).sysPreadv2),
+	unix.SYS_PWRITE64:        args4((*thread).sysPwrite64),
+	unix.SYS_PWRITEV:         args4((*thread).sysPwritev),
+	unix.SYS_PWRITEV2:        args6((*thread).sysPwritev2),
+	unix.SYS_READ:            args3((*thread).sysRead),
+	unix.SYS_READV:           args3((*thread).sysReadv),
+	unix.SYS_SENDFILE:        args4((*thread).sysSendfile),
+	unix.SYS_SPLICE:          args6((*thread).sysSplice),
+	unix.SYS_TEE:             args4((*thread).sysTee),
+	unix.SYS_WRITE:           args3((*thread).sysWrite),
+	unix.SYS_WRITEV:          args3((*thread).sysWritev),
 
 	// Descriptors
 	unix.SYS_CLOSE:         args1((*thread).sysClose),
@@ -52,8 +55,6 @@ var handlers = [...]handler{
 	unix.SYS_FSYNC:           args1((*thread).sysFsync),
 	unix.SYS_FTRUNCATE:       (*thread).forwardOnFile,
 	unix.SYS_GETDENTS64:      (*thread).forwardOnFile,
-	unix.SYS_IO_SETUP:        args0((*thread).sysIoUringSetup),
-	unix.SYS_IO_URING_SETUP:  args0((*thread).sysIoUringSetup),
 	unix.SYS_LSEEK:           (*thread).forwardOnFile,
 	unix.SYS_MSYNC:           args3((*thread).sysMsync),
 	unix.SYS_NEWFSTATAT:      args4((*thread).sysNewfstatat),
@@ -62,6 +63,15 @@ var handlers = [...]handler{
 	unix.SYS_SYNC:            args0((*thread).sysSync),
 	unix.SYS_SYNCFS:          args1((*thread).sysFsync),
 	unix.SYS_SYNC_FILE_RANGE: (*thread).forwardOnFile,
+
+	// Asynchronous I/O
+	unix.SYS_IO_CANCEL:      failsWith(unix.EINVAL), // Linux cannot cancel a request on a file either
+	unix.SYS_IO_DESTROY:     args1((*thread).sysIoDestroy),
+	unix.SYS_IO_GETEVENTS:   args5((*thread).sysIoGetevents),
+	unix.SYS_IO_PGETEVENTS:  args6((*thread).sysIoPgetevents),
+	unix.SYS_IO_SETUP:       args2((*thread).sysIoSetup),
+	unix.SYS_IO_SUBMIT:      args3((*thread).sysIoSubmit),
+	unix.SYS_IO_URING_SETUP: args0((*thread).sysIoUringSetup),
 
 	// Sockets
 	unix.SYS_ACCEPT:           args3((*thread).sysAccept),

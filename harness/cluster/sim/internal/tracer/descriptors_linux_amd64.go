@@ -29,6 +29,21 @@ func (f *openFile) isSocket() bool { return f.fd >= syscalls.FirstSocket }
 
 func (f *openFile) isFile() bool { return f.fd >= 0 && !f.isSocket() }
 
+func (f *openFile) isPipe() bool { return f.stream && f.special != nil }
+
+// allows reports whether f was opened for reading, or for writing.
+func (f *openFile) allows(way direction) bool {
+	return f.flags&unix.O_ACCMODE != [...]int{unix.O_WRONLY, unix.O_RDONLY}[way]
+}
+
+// statusFlags returns the result of F_GETFL.
+func (t *thread) statusFlags(f *openFile) int {
+	if !f.isFile() {
+		return f.flags
+	}
+	return int(t.execute(unix.SYS_FCNTL, arguments{uintptr(f.fd), unix.F_GETFL}))&^unix.O_NONBLOCK | f.flags
+}
+
 // isOutput reports whether f is the standard output or error with which the program has started.
 func (f *openFile) isOutput() bool { return f.fd == 1 || f.fd == 2 }
 
@@ -244,10 +259,7 @@ func (t *thread) sysFcntl(fd, command int, value uintptr) result {
 	case unix.F_SETFD:
 		p.descriptors[fd].closeOnExec = value&unix.FD_CLOEXEC != 0
 	case unix.F_GETFL:
-		if f.isFile() {
-			return t.execute(t.trap, arguments{uintptr(f.fd), uintptr(command)})&^unix.O_NONBLOCK | result(f.flags)
-		}
-		return result(f.flags)
+		return result(t.statusFlags(f))
 	case unix.F_SETFL:
 		f.flags = f.flags&^unix.O_NONBLOCK | number&unix.O_NONBLOCK
 		if f.isFile() {

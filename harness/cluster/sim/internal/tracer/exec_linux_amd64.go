@@ -166,6 +166,7 @@ func (t *thread) sysExecveat(dirfd int, nameAt, argsAt, envAt uintptr) result {
 func (t *thread) load(im *image) {
 	p := t.process
 	defer im.close(p.kernel.Files())
+	p.endAIO()
 	p.kernel.Files().Unmap()
 	p.memory, p.mapping, p.args, p.name = new(addressSpace), realFile{}, im.args, shortName(path.Base(im.name))
 	p.memory.locks.created = t.program.clock.now

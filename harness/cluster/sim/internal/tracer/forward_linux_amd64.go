@@ -39,29 +39,37 @@ func (t *thread) announcement() func() {
 	return func() { session.SetCaller(t.program.config.Kernel.Node, function, file, 0) }
 }
 
-// executeAside is like execute for a call that takes virtual time. It keeps a file, which may be nil, and a buffer alive meanwhile.
-func (t *thread) executeAside(trap uintptr, a arguments, f *openFile, buffer []byte) result {
-	m, announce := t.program, t.announcement()
-	var finish func() result
+// goAside does work that takes virtual time in a goroutine of its own. It keeps a file, which may be nil, open meanwhile.
+func (m *program) goAside(f *openFile, work func()) {
 	if f != nil {
 		f.users++
 	}
 	m.kernel.Go(func() {
-		announce()
-		value, errno, escape := t.process.kernel.Execute(&syscalls.Call{Trap: trap, Args: a})
-		runtime.KeepAlive(buffer)
+		work()
 		if f != nil {
 			m.release(f)
 		}
-		finish = func() result { return t.resultOf(value, errno, escape) }
 		m.alarm.RingBy(0)
 	})
-	return t.await(condition{deadline: never, signals: uninterruptible, try: func() result {
-		if finish == nil {
-			return blocked
-		}
-		return finish()
-	}})
+}
+
+// startAside starts a call that takes virtual time, and keeps its file and buffer alive. Either may be nil. It returns a function
+// that returns the call's result, or blocked.
+func (t *thread) startAside(trap uintptr, a arguments, f *openFile, buffer []byte) func() result {
+	announce := t.announcement()
+	outcome := func() result { return blocked }
+	t.program.goAside(f, func() {
+		announce()
+		value, errno, escape := t.process.kernel.Execute(&syscalls.Call{Trap: trap, Args: a})
+		runtime.KeepAlive(buffer)
+		outcome = func() result { return t.resultOf(value, errno, escape) }
+	})
+	return func() result { return outcome() }
+}
+
+// executeAside is like startAside, but makes the thread wait for the result.
+func (t *thread) executeAside(trap uintptr, a arguments, f *openFile, buffer []byte) result {
+	return t.await(condition{deadline: never, signals: uninterruptible, try: t.startAside(trap, a, f, buffer)})
 }
 
 // forward passes a call of the program to the kernel, which must have a signature for it.
@@ -108,9 +116,9 @@ func (t *thread) sysNewfstatat(dirfd int, _, statAt uintptr, flags int) result {
 	return t.forward(t.trap, t.arguments())
 }
 
-// sysIoUringSetup fails, and so does io_setup.
+// sysIoUringSetup fails, as it does in most containers.
 func (t *thread) sysIoUringSetup() result {
-	t.program.config.Untested(t.process.name + " ran without io_uring or AIO, which the simulation lacks")
+	t.program.config.Untested(t.process.name + " ran without io_uring, which the simulation lacks")
 	return t.forward(t.trap, t.arguments())
 }
 

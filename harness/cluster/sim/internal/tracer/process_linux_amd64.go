@@ -26,6 +26,7 @@ type process struct {
 	pending       []sigInfo
 	alarm         timer // of setitimer
 	timers        []*timer
+	aio           []*aioContext
 	parentDeath   unix.Signal // see PR_SET_PDEATHSIG
 	subreaper     bool
 	threaded      bool // it has started a thread
@@ -247,6 +248,7 @@ func (p *process) exit(status unix.WaitStatus) {
 		}
 		wait(p.real)
 	}
+	p.endAIO()
 	for fd := range p.descriptors {
 		p.assign(fd, descriptor{})
 	}

@@ -124,6 +124,7 @@ func (m *program) Kill() {
 		}
 	}
 	for _, p := range m.processes {
+		p.endAIO()
 		p.kernel.Files().Unmap()
 		p.unlockFiles()
 		p.kernel.Files().Unpublish(p.procDir())

@@ -63,12 +63,17 @@ func (e pipeEnd) readiness(*thread) sockets.Readiness {
 	return r
 }
 
-func (e pipeEnd) read(_ *thread, p []byte) result {
-	n, err := e.data.Read(p)
-	if err != nil && !e.ended {
+func (e pipeEnd) peek(p []byte) result {
+	if len(p) > 0 && e.data.Len() == 0 && !e.ended {
 		return fail(unix.EAGAIN)
 	}
-	return result(n)
+	return result(copy(p, e.data.Bytes()))
+}
+
+func (e pipeEnd) read(_ *thread, p []byte) result {
+	r := e.peek(p)
+	e.data.Next(int(max(r, 0)))
+	return r
 }
 
 func (e pipeEnd) write(p []byte) result {

@@ -151,18 +151,29 @@ func (t *thread) writeFile(f *openFile, p []byte, offset int64, flags int) resul
 	return t.execute(fileCall(writing, f, p, offset, flags))
 }
 
+// fileDeadline returns how long a call may wait for a file.
+func (t *thread) fileDeadline(f *openFile, way direction, nonblocking bool) moment {
+	switch {
+	case nonblocking || f.flags&unix.O_NONBLOCK != 0:
+		return 0
+	case f.timeouts[way] != 0:
+		return t.program.clock.when(f.timeouts[way], relative)
+	}
+	return never
+}
+
+// isReady reports whether a read or a write may have a result.
+func (t *thread) isReady(f *openFile, way direction) bool {
+	return t.readiness(f).Events&([...]uint32{unix.EPOLLIN, unix.EPOLLOUT}[way]|failureEvents) != 0
+}
+
 // awaitFile repeats an attempt on a socket or special file while it fails with EAGAIN, unless the call must not block. End may be nil.
 func (t *thread) awaitFile(f *openFile, way direction, flags int, attempt func() result, end func(result) result) result {
-	deadline, tried := never, false
-	if f.flags&unix.O_NONBLOCK != 0 || flags&unix.MSG_DONTWAIT != 0 {
-		deadline = 0
-	} else if f.timeouts[way] != 0 {
-		deadline = t.program.clock.when(f.timeouts[way], relative)
-	}
+	deadline, tried := t.fileDeadline(f, way, flags&unix.MSG_DONTWAIT != 0), false
 	t.usedFile = f // another thread may close its descriptor
 	f.users++
 	return t.await(condition{deadline: deadline, timeout: fail(unix.EAGAIN), signals: restartsWithout(deadline), end: end, try: func() result {
-		if tried && t.readiness(f).Events&([...]uint32{unix.EPOLLIN, unix.EPOLLOUT}[way]|failureEvents) == 0 {
+		if tried && !t.isReady(f, way) {
 			return blocked
 		}
 		tried = true
@@ -186,7 +197,7 @@ func (t *thread) releaseFile() {
 
 // transfer reads or writes a socket or special file. Finish, if not nil, is called after a success, and returns the call's result.
 func (t *thread) transfer(x *transfer, way direction, finish func(result) result) result {
-	require(x.file.flags&unix.O_ACCMODE != [...]int{unix.O_WRONLY, unix.O_RDONLY}[way], unix.EBADF)
+	require(x.file.allows(way), unix.EBADF)
 	return t.awaitFile(x.file, way, x.flags, func() result { return t.attempt(x, way) }, func(r result) result {
 		r = cmp.Or(x.done, r)
 		if r >= 0 && finish != nil {
@@ -236,35 +247,4 @@ func (t *thread) receive(x *transfer, p []byte) result {
 		return x.file.special.read(t, p)
 	}
 	return t.receiveFromSocket(x, p)
-}
-
-func (t *thread) sysSendfile(toFD, fromFD int, offsetAt, count uintptr) result {
-	to, from := t.process.file(toFD), t.process.file(fromFD)
-	require(from.isFile() && !t.writeBlocks(to), unix.EINVAL)
-	offset, sent := must(t.execute(unix.SYS_LSEEK, arguments{uintptr(from.fd), 0, unix.SEEK_CUR})), result(0)
-	if offsetAt != 0 {
-		offset = load[result](t, offsetAt)
-		require(offset >= 0, unix.EINVAL)
-	}
-	return t.awaitFile(to, writing, 0, func() (r result) {
-		for ; ; sent += r {
-			p := t.program.scratch(min(count-uintptr(sent), pipeSize))
-			r = t.execute(fileCall(reading, from, p, int64(offset+sent), 0))
-			if r > 0 && to.isFile() {
-				r = t.writeFile(to, p[:r], atPosition, 0)
-			} else if r > 0 {
-				r = t.send(&transfer{file: to}, p[:r])
-			}
-			if r <= 0 {
-				return r
-			}
-			t.program.wakeBy(0)
-		}
-	}, func(r result) result {
-		store(t, offsetAt, offset+sent)
-		if offsetAt == 0 {
-			t.execute(unix.SYS_LSEEK, arguments{uintptr(from.fd), uintptr(offset + sent), unix.SEEK_SET})
-		}
-		return cmp.Or(sent, r)
-	})
 }
