@@ -42,7 +42,7 @@ func (r *run) services() cluster.Services {
 func (r *run) visit(ctx context.Context, do func(context.Context) error) (left, err error) {
 	told := make(chan [2]error, 1)
 	standstill := r.inWorldTime(ctx, func(ctx context.Context) {
-		left, err := r.onCluster(ctx, do)
+		left, err := r.onDatedCluster(ctx, do)
 		told <- [2]error{left, err}
 	})
 	unredacted := r.redactor.Redact(r.Dir)

@@ -15,7 +15,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
@@ -67,7 +66,7 @@ type answer struct {
 // A client implements workloads.AnyClient by a program that others have written.
 type client struct {
 	programs *programs
-	network  *netns.Network // in which the program runs; nil for the machine's
+	network  clientNetwork // in which the program runs
 	codec    harness.ValueCodec
 	life     context.Context // which Close ends, and with it a call that hangs
 	end      context.CancelFunc
@@ -195,7 +194,7 @@ func (c *client) open(ctx context.Context) (err error) {
 // moveTo makes the next request start with an open request for the seat. A program cannot change
 // its network, so one that runs in another network than the seat's is given back.
 func (c *client) moveTo(seat request) {
-	network := netns.NetworkOf(seat.Address)
+	network := networkOf(c.programs.simulation, seat.Address)
 	if c.program != nil && c.program.network != network {
 		c.drop()
 	}

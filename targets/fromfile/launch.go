@@ -20,15 +20,39 @@ func launch(cmd *exec.Cmd, network *netns.Network) (kill func(), wait func() err
 	return func() { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }, cmd.Wait, nil
 }
 
-// inside returns a node's addresses as a program in the network must use them. Outside the netns
-// world, the network is nil and nothing changes.
-func inside(network *netns.Network, address string, ports map[string]string) (string, map[string]string) {
-	if network == nil {
+// A clientNetwork is where a client's command runs. The zero value is the machine's own network.
+type clientNetwork struct {
+	namespace  *netns.Network // in the netns world
+	simulation launcher       // in the simulation
+	direct     bool           // the simulated command bypasses the clients' links
+}
+
+// networkOf returns the network from which the harness's connections to an address come. The simulation may be nil.
+func networkOf(simulation launcher, address string) clientNetwork {
+	if simulation == nil {
+		return clientNetwork{namespace: netns.NetworkOf(address)}
+	}
+	_, direct := simulation.LaunchedAddress(address)
+	return clientNetwork{simulation: simulation, direct: direct}
+}
+
+// address translates one of the harness's addresses for a program in the network.
+func (n clientNetwork) address(address string) string {
+	if n.namespace != nil {
+		return n.namespace.Address(address)
+	}
+	own, _ := n.simulation.LaunchedAddress(address)
+	return own
+}
+
+// inside returns a node's addresses as a program in the network must use them.
+func inside(network clientNetwork, address string, ports map[string]string) (string, map[string]string) {
+	if network.namespace == nil && !network.direct {
 		return address, ports
 	}
 	translated := make(map[string]string, len(ports))
 	for name, port := range ports {
-		translated[name] = network.Address(port)
+		translated[name] = network.address(port)
 	}
-	return network.Address(address), translated
+	return network.address(address), translated
 }

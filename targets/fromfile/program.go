@@ -15,7 +15,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
@@ -71,7 +70,7 @@ func (p *programs) open(seat request) *client {
 }
 
 // take returns a program that nobody uses, and that runs in the network.
-func (p *programs) take(network *netns.Network) (*program, error) {
+func (p *programs) take(network clientNetwork) (*program, error) {
 	p.mu.Lock()
 	for i, idle := range slices.Backward(p.idle) {
 		if idle.network == network {
@@ -89,7 +88,7 @@ func (p *programs) take(network *netns.Network) (*program, error) {
 		return nil, broken(p.invalid)
 	}
 	if p.simulation != nil {
-		return p.startSimulated()
+		return p.startSimulated(network)
 	}
 	command, err := p.source.resolve(context.Background(), p.command)
 	if err != nil {
@@ -138,7 +137,7 @@ type pipeEnd interface {
 // A program carries out operations for one client at a time.
 type program struct {
 	command    *exec.Cmd
-	network    *netns.Network
+	network    clientNetwork
 	kill       func() // also what a script has started
 	wait       func() error
 	exit       error // of wait
@@ -157,7 +156,7 @@ type program struct {
 	ended      chan struct{}
 }
 
-func start(command []string, dir string, network *netns.Network, logs clientLogs) (*program, error) {
+func start(command []string, dir string, network clientNetwork, logs clientLogs) (*program, error) {
 	p := &program{name: logs.nextProgram(), requests: logs.requests, network: network, started: time.Now(), ended: make(chan struct{})}
 	p.stderr.log, p.stderr.source = logs.stderr, p.name
 	stdin, in, err := os.Pipe()
@@ -195,7 +194,7 @@ func (p *program) fork() error {
 		defer runtime.UnlockOSThread()
 		forking.Lock()
 		var err error
-		p.kill, p.wait, err = launch(p.command, p.network)
+		p.kill, p.wait, err = launch(p.command, p.network.namespace)
 		forking.Unlock()
 		started <- err
 		if err == nil {

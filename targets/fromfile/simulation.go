@@ -18,7 +18,8 @@ import (
 // A launcher is a simulated cluster. Launch starts a program as a deterministic process on the
 // clients' host. The streams must be in memory, and created inside the simulation.
 type launcher interface {
-	Launch(program cluster.Program, dir string, stdin io.Reader, stdout, stderr io.Writer) (kill func(), wait func() error, err error)
+	Launch(program cluster.Program, dir string, direct bool, stdin io.Reader, stdout, stderr io.Writer) (kill func(), wait func() error, err error)
+	LaunchedAddress(address string) (_ string, direct bool)
 }
 
 // commandObstacle returns which command of the file keeps the simulation from being the default, or "".
@@ -61,9 +62,9 @@ func (a *asker) runCommand(ctx context.Context, s *step, q question, words []str
 	var kill func()
 	var wait func() error
 	if simulated {
-		kill, wait, err = simulation.Launch(s.source.with(words), q.Dir, nil, stdout, stderr)
+		kill, wait, err = simulation.Launch(s.source.with(words), q.Dir, q.network.direct, nil, stdout, stderr)
 	} else {
-		kill, wait, err = launch(commandIn(q.Dir, words, stdout, stderr), q.network)
+		kill, wait, err = launch(commandIn(q.Dir, words, stdout, stderr), q.network.namespace)
 	}
 	if err != nil {
 		return broken(err)
@@ -73,13 +74,13 @@ func (a *asker) runCommand(ctx context.Context, s *step, q question, words []str
 }
 
 // startSimulated starts a client program in the simulation. It uses net.Pipe for its deadlines.
-func (p *programs) startSimulated() (*program, error) {
+func (p *programs) startSimulated(network clientNetwork) (*program, error) {
 	stdin, in := net.Pipe()
 	out, stdout := net.Pipe()
-	c := &program{name: p.logs.nextProgram(), requests: p.logs.requests, started: time.Now(), ended: make(chan struct{})}
+	c := &program{name: p.logs.nextProgram(), requests: p.logs.requests, network: network, started: time.Now(), ended: make(chan struct{})}
 	c.stderr.log, c.stderr.source = p.logs.stderr, c.name
 	c.in, c.out, c.lines, c.end = in, out, bufio.NewReader(out), sync.OnceFunc(c.finish)
-	kill, wait, err := p.simulation.Launch(p.source.with(p.command), p.dir, stdin, stdout, &c.stderr)
+	kill, wait, err := p.simulation.Launch(p.source.with(p.command), p.dir, network.direct, stdin, stdout, &c.stderr)
 	if err != nil {
 		return nil, broken(fmt.Errorf("cannot start the client program: %w", err))
 	}

@@ -20,7 +20,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
@@ -70,8 +69,8 @@ type question struct {
 	kvFields
 
 	place       place
-	network     *netns.Network // in which commands run; nil for the machine's
-	preliminary bool           // the step is follow, which only precedes the operation Op
+	network     clientNetwork // in which commands run
+	preliminary bool          // the step is follow, which only precedes the operation Op
 }
 
 // operation returns the client operation that the step performs, if any.

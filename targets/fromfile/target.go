@@ -15,7 +15,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
@@ -226,7 +225,8 @@ const opening history.Kind = "open"
 func (s *system) question(c cluster.Cluster, node cluster.Node) question {
 	seat := s.seat(c, node)
 	at := place{Place: s.placeOf(node)}
-	return question{network: netns.NetworkOf(seat.Address), Settings: s.sessionOf(c).settings, place: at, Node: node, Address: seat.Address, Ports: seat.Ports, Dir: filepath.Dir(s.path), Options: s.chosen, Client: rand.Text()}
+	simulation, _ := cluster.As[launcher](c)
+	return question{network: networkOf(simulation, seat.Address), Settings: s.sessionOf(c).settings, place: at, Node: node, Address: seat.Address, Ports: seat.Ports, Dir: filepath.Dir(s.path), Options: s.chosen, Client: rand.Text()}
 }
 
 // open is harness.Target.Open for clients that are steps.

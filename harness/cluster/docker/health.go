@@ -33,6 +33,11 @@ func checkOf(health *container.HealthConfig) cluster.Check {
 	return check
 }
 
+// isDisabled reports whether a health check, which may be nil, turns off that of the image.
+func isDisabled(health *container.HealthConfig) bool {
+	return health != nil && len(health.Test) > 0 && health.Test[0] == "NONE"
+}
+
 // execute runs a command in a container. If it fails, the error has the start of its output.
 func (e *engine) execute(ctx context.Context, id string, command []string) error {
 	var output bytes.Buffer

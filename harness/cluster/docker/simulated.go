@@ -39,10 +39,15 @@ func (w simulatedWorld) Simulated(cluster.Deterministic) cluster.World { return 
 func (w simulatedWorld) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
 	target, port, waits := spec, cmp.Or(spec.Services.Port, services.UsualPort), map[cluster.Node]startWait{}
 	spec.Services.Hosts, spec.Services.Builds = map[string]cluster.Host{}, map[string]cluster.Build{}
+	spec.Services.Checks = map[string]cluster.Check{}
+	maps.Copy(spec.Services.Checks, target.Services.Checks)
 	for _, name := range spec.Nodes {
 		node, err := w.describe(ctx, target, provisionalPlace(spec, name, port, port))
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		if _, given := spec.Services.Checks[name]; !given && !isDisabled(node.health) {
+			spec.Services.Checks[name] = checkOf(node.health)
 		}
 		if spec.Services.Port != 0 {
 			node.host.Ports = nil
@@ -84,6 +89,7 @@ type simulatedNode struct {
 	host    cluster.Host
 	build   cluster.Build // zero unless the request has a Dockerfile
 	wait    startWait
+	health  *container.HealthConfig // nil means the image's
 }
 
 // describe calls the user's function, and converts its request.
@@ -111,6 +117,7 @@ func (w simulatedWorld) describe(ctx context.Context, target cluster.Spec, place
 		return node, err
 	}
 	node.host = cluster.Host{Name: settings.Hostname, Aliases: settings.Endpoint.Aliases, Knows: settings.ExtraHosts, Ports: map[string]int{"": d.firstPort()}}
+	node.health = d.config.Healthcheck
 	node.wait = startWait{r.WaitingFor, r.ExposedPorts}
 	return node, node.setProcess(d, place.Node)
 }
@@ -147,7 +154,7 @@ func (d draft) checkSimulated(settings networkSettings) error {
 		otherFields(d.request, "Image", "ImageSubstitutors", "Entrypoint", "Cmd", "Env", "ExposedPorts", "Labels", "Mounts", "Tmpfs", "WaitingFor", "Name",
 			"Networks", "NetworkAliases", "Files", "Context", "Dockerfile", "BuildArgs", "KeepImage", "ConfigModifier", "HostConfigModifier", "EndpointSettingsModifier",
 			"Hostname", "WorkingDir", "User", "ExtraHosts", "Privileged", "NetworkMode", "Resources", "AutoRemove", "Binds", "ShmSize", "CapAdd", "CapDrop"),
-		otherFields(*d.config, "Image", "Entrypoint", "Cmd", "Env", "User", "WorkingDir", "Labels"),
+		otherFields(*d.config, "Image", "Entrypoint", "Cmd", "Env", "User", "WorkingDir", "Labels", "Healthcheck"),
 		otherFields(*d.host, "Mounts", "Binds", "Tmpfs", "NetworkMode", "AutoRemove", "CapAdd", "CapDrop", "GroupAdd", "Ulimits", "Memory", "ShmSize"),
 		otherFields(settings, "Network", "Endpoint", "Hostname", "ExtraHosts"), otherFields(settings.Endpoint, "Aliases"),
 	)

@@ -48,7 +48,8 @@ func (c awaitedCluster) Start(ctx context.Context, node cluster.Node) error {
 	if err == nil || c.State(node) == cluster.Exited { // Spec.Exited reports an exit, with the node's last words.
 		return nil
 	}
-	return fmt.Errorf("%s: wait until ready: %w", node, err)
+	_, ending := target.health()
+	return fmt.Errorf("%s: wait until ready: %w%s", node, err, ending)
 }
 
 // A waitTarget shows a simulated node to a wait strategy. Clients reach each of its ports without a mapping.
@@ -91,7 +92,26 @@ func (t waitTarget) State(context.Context) (*container.State, error) {
 	if t.cluster.State(t.node) != cluster.Running {
 		return &container.State{Status: container.StateDead}, nil
 	}
-	return &container.State{Status: container.StateRunning, Running: true}, nil
+	status, _ := t.health()
+	return &container.State{Status: container.StateRunning, Running: true, Health: &container.Health{Status: status}}, nil
+}
+
+// A checkedCluster is a simulation whose nodes run images.
+type checkedCluster interface {
+	Health(node cluster.Node) (healthy bool, ending string)
+}
+
+// health returns the node's status, and the last failure of its health check as the end of an error message.
+func (t waitTarget) health() (_ container.HealthStatus, ending string) {
+	checked, ok := cluster.As[checkedCluster](t.cluster)
+	if !ok {
+		return container.NoHealthcheck, ""
+	}
+	healthy, ending := checked.Health(t.node)
+	if healthy {
+		return container.Healthy, ""
+	}
+	return container.Starting, ending
 }
 
 func (t waitTarget) Inspect(ctx context.Context) (*container.InspectResponse, error) {

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -9,14 +10,16 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
+	"github.com/rashomon-io/rashomon/internal/world/calendar"
 )
 
 // savedFile is in a directory of saved disks, beside a directory for each node.
 const savedFile = "saved.json"
 
 type savedDisks struct {
-	Time  int64 // virtual
-	Nodes []cluster.Node
+	Time      int64 // virtual
+	Nodes     []cluster.Node
+	Postponed time.Duration `json:",omitempty"` // see simulation.postponed
 }
 
 func (s *simulation) canAge() error {
@@ -37,7 +40,7 @@ func (s *simulation) SaveDisks(dir string) error {
 		}
 	}
 	used := slices.DeleteFunc(s.Nodes(), func(name cluster.Node) bool { return !s.nodes[name].contents.Initialized })
-	text, err := json.Marshal(savedDisks{now(), used})
+	text, err := json.Marshal(savedDisks{now(), used, s.postponed})
 	if err != nil {
 		return err
 	}
@@ -56,6 +59,10 @@ func (s *simulation) LoadDisks(dir string) error {
 	}
 	if err := json.Unmarshal(text, &saved); err != nil {
 		return err
+	}
+	if saved.Postponed > s.postponed {
+		s.calendar.Move(calendar.Default.Add(saved.Postponed), "the aged disks")
+		return errors.New("the disks were saved at a later simulated date")
 	}
 	time.Sleep(time.Duration(saved.Time - now()))
 	for _, name := range saved.Nodes {

@@ -22,6 +22,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
+	"github.com/rashomon-io/rashomon/internal/world/calendar"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
@@ -42,6 +43,11 @@ type simulation struct {
 
 	inspection *inspect.Session // may be nil
 
+	calendar  *calendar.Calendar
+	postponed time.Duration // how much later than calendar.Default the wall clocks of programs start
+
+	directDistance uint16 // see directPort
+
 	usesRun, contained bool // the nodes use Program.Run; they run images
 	onLoopback         bool // see useLoopback
 
@@ -58,7 +64,7 @@ const past = "past-links."
 func address(node cluster.Node, port int) string { return fmt.Sprint(node, ":", mainPort+port) }
 
 func build(spec cluster.Spec, seed uint64, inspection *inspect.Session, outside outside) (*simulation, error) {
-	s := &simulation{spec: spec, inspection: inspection, outside: outside, nodes: map[cluster.Node]*node{}}
+	s := &simulation{spec: spec, inspection: inspection, outside: outside, calendar: new(calendar.Calendar), nodes: map[cluster.Node]*node{}}
 	for _, place := range placesOf(spec, address) {
 		s.addNode(place)
 	}
@@ -152,7 +158,7 @@ func (s *simulation) Address(name cluster.Node) string { return s.PortAddress(na
 
 func (s *simulation) PortAddress(name cluster.Node, port string) string {
 	if s.system != nil {
-		return s.ipAddress(name, directPort(s.port(name, port)))
+		return s.ipAddress(name, s.directPort(s.port(name, port)))
 	}
 	return past + s.ClientAddress(name, port)
 }
@@ -177,12 +183,11 @@ func (s *simulation) port(name cluster.Node, port string) uint16 {
 
 // directPort returns the port at which clients reach the given one and bypass the links. The host is the
 // same, so that a node's certificate is valid for both.
-func directPort(port uint16) uint16 {
-	const distance = 20000
-	if port > math.MaxUint16-distance {
-		return port - distance
+func (s *simulation) directPort(port uint16) uint16 {
+	if port > math.MaxUint16-s.directDistance {
+		return port - s.directDistance
 	}
-	return port + distance
+	return port + s.directDistance
 }
 
 // ipAddress is like address, for nodes that use package net.

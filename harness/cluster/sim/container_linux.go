@@ -188,6 +188,11 @@ func (c containers) Images() []history.Software { return slices.Clone(c.system.i
 // AwaitCompanions implements cluster.Accompanied.
 func (c containers) AwaitCompanions(ctx context.Context) error { return c.startup.AwaitCompanions(ctx) }
 
+// Health reports whether a node's health check has succeeded. If it has failed, ending is the end of an error message that says how.
+func (c containers) Health(name cluster.Node) (healthy bool, ending string) {
+	return c.startup.Healthy(name), c.startup.LastFailure(name)
+}
+
 // Execute implements cluster.Executor. The command ends with the node, and stops while that is paused.
 func (c containers) Execute(ctx context.Context, name cluster.Node, command []string, stdout, stderr io.Writer) error {
 	n, sys := c.nodes[name], c.system

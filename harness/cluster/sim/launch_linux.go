@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/files"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/tracer"
 )
 
@@ -32,8 +33,9 @@ type launch struct {
 }
 
 // Launch starts program.Package or program.Path on the clients' host. Its working directory is dir, a real one that it can
-// only read, and its home directory is simulated. Stdin may be nil. The error of wait has a method ExitCode.
-func (s *simulation) Launch(program cluster.Program, dir string, stdin io.Reader, stdout, stderr io.Writer) (kill func(), wait func() error, err error) {
+// only read, and its home directory is simulated. It sees the data directories of nodes that are not containers. It reaches the
+// nodes at their own ports, and bypasses the links if direct is set. Stdin may be nil. The error of wait has a method ExitCode.
+func (s *simulation) Launch(program cluster.Program, dir string, direct bool, stdin io.Reader, stdout, stderr io.Writer) (kill func(), wait func() error, err error) {
 	sys := s.system
 	if sys == nil {
 		return nil, nil, errors.New("a simulated client program cannot be combined with nodes that use Program.Run")
@@ -53,7 +55,10 @@ func (s *simulation) Launch(program cluster.Program, dir string, stdin io.Reader
 	}
 	config := kernel.Config{
 		Node: cluster.Clients, PID: sys.nextLaunchPID(), TempDir: clientHome, Stack: sys.stack, Files: table, Stderr: stderr,
-		Wall: func(now int64) int64 { return now + programsAhead }, Escaped: func(what string) { sys.escape(cluster.Clients, what) },
+		Route: sockets.OverLinks, Wall: s.clientWall, Escaped: func(what string) { sys.escape(cluster.Clients, what) },
+	}
+	if direct {
+		config.Route = sockets.PastLinks
 	}
 	var l *launch
 	if start := fmt.Sprint("client ", sys.launched); program.Package == "" {
@@ -61,13 +66,28 @@ func (s *simulation) Launch(program cluster.Program, dir string, stdin io.Reader
 	} else if err = enterDir(table, dir); err == nil {
 		table.SetStdin(stdin)
 		config := sys.configure(program, executable, start, config, clientHome)
-		config.Wall = func(now, _ int64) int64 { return now + programsAhead }
+		config.Wall = func(now, _ int64) int64 { return s.clientWall(now) }
 		l, err = sys.launches.start(config)
 	}
 	if err != nil {
 		return nil, nil, err
 	}
 	return func() { sys.launches.end(l, kernel.Exit{Signal: syscall.SIGKILL}) }, l.wait, nil
+}
+
+// LaunchedAddress translates an address for a program that Launch starts, and reports whether it is one that bypasses the links.
+func (s *simulation) LaunchedAddress(address string) (_ string, direct bool) {
+	if s.directDistance == 0 {
+		return address, false
+	}
+	for _, name := range s.spec.Nodes {
+		for _, port := range s.nodes[name].ports {
+			if address == s.ipAddress(name, s.directPort(port)) {
+				return s.ipAddress(name, port), true
+			}
+		}
+	}
+	return address, false
 }
 
 func (sys *system) nextLaunchPID() int {
@@ -98,13 +118,18 @@ func (sys *system) clientFiles(stdout, stderr io.Writer) (*files.Table, error) {
 		if err == nil {
 			sys.clientDisk, err = files.NewDisk(files.Config{
 				Backing: backing, Data: clientHome, Temp: tempDir(cluster.Clients), SyncTime: func() time.Duration { return 0 },
-				Now: func() time.Time { return time.Unix(0, now()+programsAhead) },
+				Now: func() time.Time { return time.Unix(0, sys.simulation.clientWall(now())) }, Reads: sys.admitOriginal,
 			})
 		}
 		if err != nil {
 			return nil, err
 		}
 		sys.clientDisk.Limit(defaultDisk)
+		if s := sys.simulation; !s.contained {
+			for _, name := range s.spec.Nodes {
+				sys.clientDisk.Visit(s.nodes[name].machine.disk)
+			}
+		}
 	}
 	return sys.clientDisk.Join(stdout, stderr), nil
 }

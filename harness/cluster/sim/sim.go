@@ -49,6 +49,7 @@ import (
 	"fmt"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/world/calendar"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
@@ -78,6 +79,7 @@ func (world) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, err
 	if err != nil {
 		return nil, err
 	}
+	s.setDate(calendar.Of(ctx))
 	if s.inspectAtBeats(ctx); s.contained {
 		return s.startServices(), nil
 	}

@@ -53,6 +53,7 @@ type system struct {
 	images          imageStore
 	untested        []string // see Untested
 	deviations      simlimits.Log
+	admitted        []string // the real paths that admitOriginal has read, sorted
 	builder         builder
 	coverage        codecoverage.Recorder
 	sites           lockstep.Sites
@@ -105,12 +106,15 @@ func (s *simulation) startSystem(seed uint64, programs map[string]cluster.Progra
 	} else if s.spec.Services.Port == 0 && !s.spec.Services.HostNames && !slices.ContainsFunc(s.hosts, func(name string) bool { return !isTraced(programs[name]) }) {
 		s.useLoopback()
 	}
+	s.directDistance = directDistance(s.spec, programs[s.hosts[0]])
 	direct := map[uint16]uint16{}
 	for _, place := range places() {
 		n := s.nodes[place.Node]
 		n.place = place
 		for _, port := range n.ports {
-			direct[directPort(port)] = port
+			if s.directDistance > 0 {
+				direct[s.directPort(port)] = port
+			}
 		}
 	}
 	sys.stack = sockets.NewStack(s.network, s.hosts, direct)
@@ -132,6 +136,7 @@ func (s *simulation) startSystem(seed uint64, programs map[string]cluster.Progra
 			Backing: backing, Data: place.Data, Temp: tempDir(place.Node), Seed: streamKey(seed, place.Node+" losses"), Trace: n.disk.trace,
 			SyncTime: func() time.Duration { return syncDuration(n.disk.syncs, n.disk.syncTime) },
 			Now:      func() time.Time { return time.Unix(0, n.clock.shows(now())) },
+			Reads:    sys.admitOriginal,
 		})
 		if err != nil {
 			return err
@@ -144,6 +149,17 @@ func (s *simulation) startSystem(seed uint64, programs map[string]cluster.Progra
 		}
 	}
 	return nil
+}
+
+// directDistance returns how far the direct ports are from the nodes' own, or 0 if they need none.
+func directDistance(spec cluster.Spec, program cluster.Program) uint16 {
+	switch {
+	case !isTraced(program):
+		return 20000
+	case slices.Contains(spec.Faults, cluster.ClientFault):
+		return 20511 // A server's undeclared ports are often a round number away, as Sentinel's is from that of Redis.
+	}
+	return 0
 }
 
 func tempDir(node cluster.Node) string { return path.Join(nodeRoot, node, "tmp") }

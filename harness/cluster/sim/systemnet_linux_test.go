@@ -224,7 +224,7 @@ func TestMainDefaultHTTPClient(t *testing.T) {
 func TestMainTLS(t *testing.T) {
 	public, private, err := ed25519.GenerateKey(nil)
 	must(t, err)
-	template := &x509.Certificate{DNSNames: []string{"n1"}, NotBefore: time.Now(), NotAfter: time.Now().Add(time.Hour)}
+	template := &x509.Certificate{DNSNames: []string{"n1"}, NotBefore: time.Now().Add(time.Minute), NotAfter: time.Now().Add(time.Hour)}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
 	must(t, err)
 	certificate, err := x509.ParseCertificate(der)

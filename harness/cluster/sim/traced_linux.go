@@ -88,6 +88,7 @@ func tracedEnv(lists ...[]string) []string {
 // configureTraced returns what the starts of all traced programs have in common. The start names the random numbers.
 func (sys *system) configureTraced(program cluster.Program, start string, process kernel.Config) tracer.Config {
 	sys.useOneCore()
+	sys.admitCertificates(program)
 	sys.host.inputs.AddValue("the processor", tracer.Processor())
 	seed := streamKey(sys.seed, start)
 	process.Memory = memoryOf(program)
@@ -163,7 +164,7 @@ func (sys *system) launchTraced(program cluster.Program, dir, start string, conf
 	traced := sys.configureTraced(program, start, config)
 	args, inherited := sys.host.admit(sys.clientDisk, program, dir)
 	traced.Args, traced.Env, traced.Stdin = args, tracedEnv(defaultEnv(clientHome, config), inherited, program.Env), stdin
-	traced.Wall = func(now, _ int64) int64 { return now + programsAhead }
+	traced.Wall = func(now, _ int64) int64 { return sys.simulation.clientWall(now) }
 	if err := enterDir(config.Files, dir); err != nil {
 		return nil, err
 	}

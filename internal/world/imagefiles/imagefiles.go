@@ -121,6 +121,48 @@ func (i *Image) LookUpUser(user string) (uid, gid uint32, home string, err error
 	return uid, gid, cmp.Or(fields[5], "/"), err
 }
 
+// Groups returns the supplementary groups that Docker gives USER[:GROUP], sorted: the primary group, the added ones and,
+// unless GROUP is given, those that list the user in /etc/group.
+func (i *Image) Groups(user string, added []string) ([]uint32, error) {
+	_, primary, _, err := i.LookUpUser(user)
+	if err != nil {
+		return nil, err
+	}
+	groups := []uint32{primary}
+	if name, group, _ := strings.Cut(user, ":"); group == "" {
+		listed, err := i.groupsListing(cmp.Or(name, "0"))
+		if err != nil {
+			return nil, err
+		}
+		added = slices.Concat(listed, added)
+	}
+	for _, name := range added {
+		id, _, err := i.lookUp("group", "/etc/group", name)
+		if err != nil {
+			return nil, err
+		}
+		groups = append(groups, id)
+	}
+	slices.Sort(groups)
+	return slices.Compact(groups), nil
+}
+
+// groupsListing returns the IDs of the groups that have a user among their members.
+func (i *Image) groupsListing(user string) (ids []string, err error) {
+	_, account, err := i.lookUp("user", "/etc/passwd", user)
+	if account == nil {
+		return nil, err
+	}
+	text, err := i.read("/etc/group")
+	for line := range strings.Lines(string(text)) {
+		fields := strings.Split(strings.TrimSpace(line), ":")
+		if len(fields) > 3 && !strings.HasPrefix(fields[0], "#") && slices.Contains(strings.Split(fields[3], ","), account[0]) {
+			ids = append(ids, fields[2])
+		}
+	}
+	return ids, err
+}
+
 // lookUp returns the ID of a user or group, and the fields of its line if the file has one.
 func (i *Image) lookUp(kind, file, name string) (uint32, []string, error) {
 	text, err := i.read(file)

@@ -229,7 +229,7 @@ func TestLookUpUser(t *testing.T) {
 	var image Image
 	must(t, image.unpack(bytes.NewReader(archiveOf(
 		tar.Header{Typeflag: tar.TypeSymlink, Name: "etc", Linkname: "real"},
-		regular("real/passwd", "root:x:0:0::/root:/bin/sh\n\ndb:x:5:6::/db\r\nshort:x:9"), regular("real/group", "staff:x:50:"),
+		regular("real/passwd", "root:x:0:0::/root:/bin/sh\n\ndb:x:5:6::/db\r\nshort:x:9"), regular("real/group", "staff:x:50:\nssl:x:4:web,db\nother:x:8:dba"),
 	)), "."))
 	type account struct {
 		uid, gid uint32
@@ -240,6 +240,11 @@ func TestLookUpUser(t *testing.T) {
 	} {
 		if uid, gid, home, err := image.LookUpUser(user); err != nil || want != (account{uid, gid, home}) {
 			t.Errorf("%q: got %d, %d, %q, %v", user, uid, gid, home, err)
+		}
+	}
+	for user, want := range map[string][]uint32{"": {0, 50, 99}, "db": {4, 6, 50, 99}, "5": {4, 6, 50, 99}, "db:staff": {50, 99}, "77": {0, 50, 99}} {
+		if got, err := image.Groups(user, []string{"99", "staff"}); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%q has the groups %d, %v; want %d", user, got, err, want)
 		}
 	}
 	for _, user := range []string{"nobody", "db:none", "-1"} {

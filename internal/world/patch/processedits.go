@@ -61,6 +61,8 @@ var systemEdits = []edit{
 // They apply after edits, and do nothing outside such a simulation. They change types and inlined
 // functions, so every package is compiled again.
 var processEdits = slices.Concat(systemEdits, []edit{
+	prologue("crypto/x509/x509.go", "func CreateCertificate(rand io.Reader, template, parent *Certificate, pub, priv any) ([]byte, error)", "template = simWiden(template)"),
+
 	// Goroutines and timers belong to a process.
 	epilogue("runtime/runtime2.go", "	valgrindStackID uintptr", "simGoroutine"),
 	epilogue("runtime/synctest.go", "	active  int", "simBubble"),

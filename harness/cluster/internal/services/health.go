@@ -90,3 +90,6 @@ func (s *Startup) imageCheck(name string, overrides cluster.Check) (cluster.Chec
 		Patience: cmp.Or(overrides.StartPeriod, image.StartPeriod) + interval*time.Duration(retries),
 	}, nil
 }
+
+// Healthy reports whether the health check of a node or companion has succeeded.
+func (s *Startup) Healthy(name string) bool { return s.hasReached(milestone{name, cluster.Healthy}) }

@@ -115,7 +115,7 @@ func (t *Table) callFile(f *openFile, c *syscalls.Call) (uintptr, error) {
 		if f.node.zone != dataZone {
 			return 0, nil
 		}
-		return 0, t.disk.syncAll()
+		return 0, f.node.disk.syncAll()
 	case unix.SYS_SYNC_FILE_RANGE, unix.SYS_FADVISE64, unix.SYS_READAHEAD:
 		return 0, nil
 	case unix.SYS_FALLOCATE:

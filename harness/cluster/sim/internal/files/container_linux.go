@@ -30,14 +30,19 @@ func (d *Disk) MountImage(files []imagefiles.File, dataDirs []string) error {
 		d.hostDir("/sys")
 		d.Isolate(func(string) bool { return false }, nil)
 	}
+	byContents := map[string]*inode{} // hard links share their contents
 	for _, f := range files {
 		if top, _, _ := strings.Cut(f.Path[1:], "/"); provided(top) {
 			continue
 		}
-		n := d.newInode(imageZone, f.Mode)
+		n := byContents[f.Contents]
+		if n == nil {
+			n = d.newInode(imageZone, f.Mode)
+		}
 		n.uid, n.gid, n.target, n.modified = f.UID, f.GID, f.Target, unix.Timespec{Sec: f.Modified}
 		if b := n.backing; b != nil {
 			b.original, b.length, b.extent = f.Contents, f.Size, f.Size
+			byContents[f.Contents] = n
 		}
 		d.hostDir(path.Dir(f.Path)).link(path.Base(f.Path), n)
 	}
@@ -82,6 +87,43 @@ func (d *Disk) mountVolume(name string) error {
 		d.volumes = append(d.volumes, volume.path())
 	}
 	return err
+}
+
+// mountedPath is like path, but a file in a volume has the path at which that is mounted.
+func (n *inode) mountedPath() string {
+	name := n.path()
+	if len(n.disk.volumes) == 0 {
+		return name
+	}
+	if inVolume, ok := strings.CutPrefix(name, path.Join(n.disk.data.path(), volumesDir)+"/"); ok {
+		return "/" + inVolume
+	}
+	return name
+}
+
+// mountedParent returns what ".." in a directory refers to. At the top of a volume, that is the parent of its mount point.
+func (n *inode) mountedParent() *inode {
+	if len(n.disk.volumes) == 0 || !slices.Contains(n.disk.volumes, n.path()) {
+		return n.parent
+	}
+	dir := n.disk.root
+	for part := range strings.FieldsFuncSeq(path.Dir(n.mountedPath()), func(r rune) bool { return r == '/' }) {
+		dir = dir.child(part)
+		if dir == nil { // it has been renamed
+			return n.parent
+		}
+	}
+	return dir
+}
+
+// lookUpInImage is like child. A file with several names takes this one as its path, because programs find their libraries
+// and choose their behavior by /proc/self/exe.
+func (n *inode) lookUpInImage(name string) *inode {
+	child := n.child(name)
+	if child != nil && child.links > 1 {
+		child.parent, child.name = n, strings.Clone(name)
+	}
+	return child
 }
 
 // restoreVolumes creates the volumes again if a rollback has returned to before they were mounted.
@@ -155,6 +197,7 @@ func (b *backing) detach() error {
 	if b.original == "" {
 		return nil
 	}
+	b.node.reportOriginal()
 	b.closeReal()
 	source := &backing{node: b.node, fd: -1, original: b.original, length: b.length, extent: b.extent}
 	b.original, b.length, b.extent = "", 0, 0

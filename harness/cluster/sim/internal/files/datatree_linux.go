@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -69,20 +70,35 @@ func (d dataTree) Wipe() (removed int64, _ error) {
 
 // replace makes the entries of dir copies of those of source. It skips evidence files in both.
 func (d dataTree) replace(dir, source *inode) error {
+	return d.copyEntries(dir, source, new([]linkedCopy))
+}
+
+// A linkedCopy is the copy of a file that has several names.
+type linkedCopy struct{ source, copied *inode }
+
+func (d dataTree) copyEntries(dir, source *inode, linked *[]linkedCopy) error {
 	dir.removeChildren(func(name string) bool { return !cluster.IsEvidence(name) })
 	for _, e := range source.entries {
 		if e.node.evidence {
 			continue
 		}
+		if i := slices.IndexFunc(*linked, func(c linkedCopy) bool { return c.source == e.node }); i >= 0 {
+			dir.link(e.name, (*linked)[i].copied)
+			continue
+		}
 		n := d.newInode(dataZone, e.node.mode)
+		if e.node.links > 1 {
+			*linked = append(*linked, linkedCopy{e.node, n})
+		}
 		n.uid, n.gid, n.target = e.node.uid, e.node.gid, e.node.target
 		n.accessed, n.modified = e.node.accessed, e.node.modified
 		dir.link(e.name, n)
 		var err error
 		if n.backing != nil {
+			e.node.reportOriginal()
 			err = n.backing.copyFrom(e.node.backing)
 		} else {
-			err = d.replace(n, e.node)
+			err = d.copyEntries(n, e.node, linked)
 		}
 		if err != nil {
 			return err
@@ -106,6 +122,7 @@ func (n *inode) openRegular() (writable, error) {
 			return nil, err
 		}
 	}
+	n.reportOriginal()
 	return plainFile{n.backing.open()}, nil
 }
 

@@ -38,6 +38,8 @@ type Config struct {
 	Now func() time.Time
 	// Trace receives the operations on the data directory. It may be zero.
 	Trace inspect.Disk
+	// Reads, which may be nil, is called after Isolate or MountImage when a file from outside is opened or copied.
+	Reads func(Original)
 }
 
 // A Disk holds the files of one node across restarts.
@@ -60,6 +62,7 @@ type Disk struct {
 	scan     []byte   // the buffer of updateShadow
 	failure  error    // see absorbAll
 
+	visited []*Disk                // see Visit
 	volumes []string               // the paths of the directories in volumesDir that MountImage has bound
 	visible func(path string) bool // nil without Isolate
 	input   func(path string)      // likewise

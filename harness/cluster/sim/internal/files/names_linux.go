@@ -132,7 +132,7 @@ func (t *Table) create(dirfd int, name string, mode uint32, target string) error
 	if at.isEvidence() { // only open creates evidence files
 		return unix.EPERM
 	}
-	n := t.newInode(at.dir.zone, mode)
+	n := t.newInode(at.dir, mode)
 	n.target = target
 	return at.add(n)
 }
@@ -169,7 +169,7 @@ func (t *Table) link(fromDir int, from string, toDir int, to string, flags int) 
 	switch {
 	case err != nil:
 		return err
-	case n.zone != at.dir.zone || n.evidence || at.isEvidence():
+	case n.disk != at.dir.disk || n.zone != at.dir.zone || n.evidence || at.isEvidence():
 		return unix.EXDEV
 	case n.isDir():
 		return unix.EPERM
@@ -239,7 +239,7 @@ func checkRename(from, to location, flags int) error {
 		return from.dir.disk.outside(from.path())
 	case to.dir.zone == hostZone:
 		return to.dir.disk.outside(to.path())
-	case from.dir.zone != to.dir.zone || from.isEvidence() || to.isEvidence():
+	case from.dir.disk != to.dir.disk || from.dir.zone != to.dir.zone || from.isEvidence() || to.isEvidence():
 		return unix.EXDEV
 	case to.node != nil && flags == unix.RENAME_NOREPLACE:
 		return unix.EEXIST
@@ -301,7 +301,7 @@ func (t *Table) chdir(n *inode) error {
 }
 
 func (t *Table) getcwd(buffer []byte) (int, error) {
-	name := t.cwd.path() + "\x00"
+	name := t.cwd.mountedPath() + "\x00"
 	switch {
 	case t.cwd.links == 0:
 		return 0, unix.ENOENT

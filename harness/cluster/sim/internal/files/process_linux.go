@@ -34,9 +34,9 @@ func (t *Table) SetOwner(uid, gid uint32) { t.uid, t.gid = uid, gid }
 // SetPID sets the number by which F_GETLK names the process.
 func (t *Table) SetPID(pid int) { t.pid = int32(pid) }
 
-// newInode returns a file that belongs to the process's user.
-func (t *Table) newInode(z zone, mode uint32) *inode {
-	n := t.disk.newInode(z, mode)
+// newInode returns a file for a directory, which belongs to the process's user.
+func (t *Table) newInode(dir *inode, mode uint32) *inode {
+	n := dir.disk.newInode(dir.zone, mode)
 	n.uid, n.gid = t.uid, t.gid
 	return n
 }
@@ -44,7 +44,7 @@ func (t *Table) newInode(z zone, mode uint32) *inode {
 // Path returns the present path of a descriptor, or of AT_FDCWD. It returns "" for an invalid descriptor.
 func (t *Table) Path(fd int) string {
 	if n, err := t.inodeAt(fd); err == nil {
-		return n.path()
+		return n.mountedPath()
 	}
 	return ""
 }
@@ -71,7 +71,7 @@ func (t *Table) Mappable(fd int) (Mappable, error) {
 		return Mappable{}, err
 	}
 	n := f.node
-	return Mappable{real, n.path(), n.number, n.size(), f.canWrite(), n.backing.original}, nil
+	return Mappable{real, n.mountedPath(), n.number, n.size(), f.canWrite(), n.backing.original}, nil
 }
 
 // OpenExecutable opens a file for execve. The caller must call Close.

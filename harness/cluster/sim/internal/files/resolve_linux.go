@@ -133,11 +133,13 @@ func (n *inode) lookUp(name string) (*inode, error) {
 	case name == ".":
 		return n, nil
 	case name == "..":
-		return n.parent, nil
+		return n.mountedParent(), nil
 	case len(name) > unix.NAME_MAX:
 		return nil, unix.ENAMETOOLONG
 	case n.zone == hostZone:
 		return n.lookUpReal(name)
+	case n.zone == imageZone:
+		return n.lookUpInImage(name), nil
 	}
 	return n.child(name), nil
 }

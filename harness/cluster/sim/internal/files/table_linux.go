@@ -209,6 +209,7 @@ func (t *Table) open(dirfd int, name string, flags int, mode uint32) (int, error
 	if err := f.prepare(flags&unix.O_TRUNC != 0 && !created); err != nil {
 		return 0, err
 	}
+	t.adopt(f)
 	t.assign(fd, f)
 	return fd, nil
 }
@@ -240,7 +241,7 @@ func (t *Table) findOrCreate(dirfd int, name string, flags int, mode uint32) (n 
 	if err := at.checkFree(); err != nil {
 		return nil, false, err
 	}
-	n = t.newInode(at.dir.zone, unix.S_IFREG|mode&0o7777&^t.umask)
+	n = t.newInode(at.dir, unix.S_IFREG|mode&0o7777&^t.umask)
 	n.evidence = at.isEvidence()
 	return n, true, at.add(n)
 }

@@ -39,7 +39,7 @@ func (t *Table) AddWatch(queue EventQueue, path string, mask uint32) (int, error
 	case mask&unix.IN_ONLYDIR != 0 && !n.isDir():
 		return 0, unix.ENOTDIR
 	}
-	d := t.disk
+	d := n.disk
 	d.watches = slices.DeleteFunc(d.watches, func(w *watch) bool { return w.queue.Closed() })
 	i := slices.IndexFunc(d.watches, func(w *watch) bool { return w.queue == queue && w.node == n })
 	switch {
@@ -58,11 +58,15 @@ func (t *Table) AddWatch(queue EventQueue, path string, mask uint32) (int, error
 
 // RemoveWatch implements inotify_rm_watch.
 func (t *Table) RemoveWatch(queue EventQueue, number int) error {
-	i := slices.IndexFunc(t.disk.watches, func(w *watch) bool { return w.queue == queue && int(w.number) == number })
+	watches := t.disk.watches
+	for _, other := range t.disk.visited {
+		watches = slices.Concat(watches, other.watches)
+	}
+	i := slices.IndexFunc(watches, func(w *watch) bool { return w.queue == queue && int(w.number) == number })
 	if i < 0 {
 		return unix.EINVAL
 	}
-	t.disk.watches[i].end()
+	watches[i].end()
 	return nil
 }
 

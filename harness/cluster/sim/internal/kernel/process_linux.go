@@ -28,6 +28,7 @@ type Config struct {
 	PID     int
 	TempDir string
 	Stack   *sockets.Stack
+	Route   sockets.Route
 	Files   *files.Table
 	Stderr  io.Writer
 	// Args is the command line, and Memory is the size of the node's machine in bytes. Without Args, there is no /proc.
@@ -71,6 +72,7 @@ func InterceptClients(config Config) *Process {
 func NewProcess(config Config) *Process {
 	config.Refusals = cmp.Or(config.Refusals, new(simlimits.Process))
 	p := &Process{config: config, sockets: config.Stack.NewTable(config.Node), started: time.Now()}
+	p.sockets.SetRoute(config.Route)
 	if len(config.Args) > 0 {
 		p.PublishProc(config.Args[0], config.Args)
 	}

@@ -55,7 +55,7 @@ func (s *socket) sendDatagram(p []byte, to netip.AddrPort) error {
 	if err := s.bindIfUnbound(); err != nil {
 		return err
 	}
-	network, own := s.owner.stack.network, s.owner.host.name
+	network, own := s.owner.stack.network, s.owner.sender(target)
 	from, payload := netip.AddrPortFrom(source, s.local.Port()), bytes.Clone(p)
 	receiver := target.receiver(unix.SOCK_DGRAM, from, to)
 	if receiver != nil && target == s.owner.host && receiver.overflows() { // loopback delivers within the call

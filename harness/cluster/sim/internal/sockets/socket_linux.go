@@ -132,7 +132,7 @@ func (s *socket) destination(to netip.AddrPort) (target *host, address netip.Add
 
 // servedPort returns the address that a client's direct address stands for, and true. It returns any other as it is.
 func (s *socket) servedPort(to netip.AddrPort) (_ netip.AddrPort, direct bool) {
-	if port, direct := s.owner.stack.direct[to.Port()]; direct && !s.owner.node && s.kind == unix.SOCK_STREAM {
+	if port, direct := s.owner.stack.direct[to.Port()]; direct && !s.owner.node && s.owner.route == ByPort && s.kind == unix.SOCK_STREAM {
 		return netip.AddrPortFrom(to.Addr(), port), true
 	}
 	return to, false
@@ -166,7 +166,7 @@ func (s *socket) connect(to netip.AddrPort) error {
 }
 
 func (s *socket) handshake(ctx context.Context, target *host) {
-	stack, from, to := s.owner.stack, s.owner.host.name, s.remote
+	stack, from, to := s.owner.stack, s.owner.sender(target), s.remote
 	if served, direct := s.servedPort(to); direct && target != s.owner.host {
 		from, to = "", served
 	}

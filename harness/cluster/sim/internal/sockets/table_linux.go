@@ -17,6 +17,7 @@ type Table struct {
 	stack  *Stack
 	host   *host
 	node   bool
+	route  Route
 	traced bool // see SetTraced
 
 	files       FileSystem // nil until AllowUnix

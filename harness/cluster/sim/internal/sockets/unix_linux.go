@@ -120,7 +120,7 @@ func (s *socket) findUnix(name string) (found *endpoint, err error) {
 			return nil, err
 		}
 	}
-	switch found = s.owner.host.unix[key]; {
+	switch found = s.owner.boundUnix(key); {
 	case found == nil:
 		return nil, unix.ECONNREFUSED
 	case found.kind != s.kind:
