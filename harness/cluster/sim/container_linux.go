@@ -70,6 +70,7 @@ type container struct {
 	env      []string
 	workDir  string
 	uid, gid uint32
+	groups   []uint32
 }
 
 // A containerDisk is the storage of a container. After a wipe, the next start mounts the image again.
@@ -100,7 +101,7 @@ func (c *container) mount(program cluster.Program) error {
 	for _, setting := range []struct {
 		name  string
 		given bool
-	}{{"cap_drop", len(settings.CapDrop) > 0}, {"group_add", len(settings.GroupAdd) > 0}, {"shm_size", settings.ShmSize > 0}, {"ulimits", len(settings.Ulimits) > 0}} {
+	}{{"cap_drop", len(settings.CapDrop) > 0}, {"shm_size", settings.ShmSize > 0}, {"ulimits", len(settings.Ulimits) > 0}} {
 		if setting.given {
 			ignored = append(ignored, setting.name)
 		}
@@ -136,6 +137,9 @@ func (c *container) prepareStart(config *tracer.Config, program cluster.Program)
 	if c.uid, c.gid, home, err = c.image.LookUpUser(cmp.Or(settings.User, c.image.User)); err != nil {
 		return err
 	}
+	if c.groups, err = c.image.Groups(cmp.Or(settings.User, c.image.User), settings.GroupAdd); err != nil {
+		return err
+	}
 	defaults := []string{containerPath, "HOSTNAME=" + c.host.Name, "HOME=" + home, logs.AntithesisFile(files.AntithesisDevice).Variable()}
 	c.env, c.workDir = tracedEnv(defaults, c.image.Env, program.Env), path.Join("/", cmp.Or(settings.WorkDir, c.image.WorkDir))
 
@@ -162,6 +166,7 @@ func (c *container) enter(config *tracer.Config) error {
 		name, address, _ := strings.Cut(known, ":")
 		config.ExtraHosts += address + " " + name + "\n"
 	}
+	config.Groups = c.groups
 	config.Kernel.Files.SetOwner(c.uid, c.gid)
 	return enterDir(config.Kernel.Files, c.workDir)
 }

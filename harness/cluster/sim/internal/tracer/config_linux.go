@@ -19,6 +19,8 @@ type Config struct {
 	Stdin io.Reader
 	// Contained makes the program stop as a node of the docker world does, and end with its first process.
 	Contained bool
+	// Groups are the supplementary groups of the first process.
+	Groups []uint32
 	// StopSignal is what Terminate sends.
 	StopSignal syscall.Signal
 	// ExtraHosts is appended to /etc/hosts.

@@ -53,6 +53,7 @@ func (m *program) newFirstProcess() *process {
 	pid := m.newID()
 	p := &process{program: m, kernel: m.kernel.Fork(pid), pid: pid, memory: new(addressSpace)}
 	p.pgid, p.sid, p.attributes = pid, pid, newAttributes(m.kernel.Files().Owner())
+	p.otherGroups = m.config.Groups
 	p.openStandardStreams()
 	m.processes = append(m.processes, p)
 	return p
