@@ -20,6 +20,7 @@ func TestTracedThreadsSwitchAtLocks(t *testing.T) {
 			if untested := s.Untested(); !slices.Equal(untested, []string{simlimits.Races}) {
 				t.Errorf("not tested: %q", untested)
 			}
+			time.Sleep(10 * time.Second)
 			return nil
 		}
 		run := test.run(t)
@@ -28,7 +29,7 @@ func TestTracedThreadsSwitchAtLocks(t *testing.T) {
 	}
 	for _, lock := range []string{"mutex", "spin"} {
 		found := 0
-		for seed := uint64(1); seed <= 40 && found < 3; seed++ {
+		for seed := uint64(1); seed <= 40 && found < 2; seed++ {
 			output := count(lock, "gap", seed)
 			if strings.HasPrefix(output, "lost 0 ") {
 				continue

@@ -2,6 +2,7 @@ package tracer
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -165,10 +166,36 @@ func (t *thread) afterReading(r result) result {
 func (t *thread) sleep(clock int, requestAt, restAt uintptr) result {
 	require(requestAt != 0, unix.EFAULT)
 	deadline := t.deadline(requestAt, clock)
+	if t.process.memory.isGo && t.trap == unix.SYS_NANOSLEEP && deadline < t.program.clock.now+monitorPause {
+		return t.sleepAsMonitor(deadline)
+	}
 	return t.await(condition{deadline: deadline, wall: t.program.clock.anchor(clock), end: func(r result) result {
 		if r != 0 && clock == relative {
 			store(t, restAt, unix.NsecToTimespec(t.program.clock.until(deadline)))
 		}
 		return r
+	}})
+}
+
+// monitorPause is the longest sleep of the monitor thread of Go's runtime.
+const monitorPause = int64(10 * time.Millisecond)
+
+// sleepAsMonitor prolongs a short sleep of a Go program up to monitorPause. The runtime polls every 20 µs for threads that are
+// stuck in a system call, so it need not wake before there is one.
+func (t *thread) sleepAsMonitor(earliest moment) result {
+	m := t.program
+	isStuck := func(other *thread) bool {
+		idle := other.trap == unix.SYS_FUTEX || other.trap == unix.SYS_EPOLL_PWAIT || other.trap == unix.SYS_NANOSLEEP
+		return other.process == t.process && other.waiting && !idle && other.condition.deadline > m.clock.now
+	}
+	return t.await(condition{deadline: m.clock.now + monitorPause, try: func() result {
+		if !slices.ContainsFunc(m.threads, isStuck) {
+			return blocked
+		}
+		if m.clock.now < earliest {
+			m.wakeBy(earliest)
+			return blocked
+		}
+		return 0
 	}})
 }

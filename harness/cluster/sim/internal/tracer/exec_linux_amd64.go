@@ -193,6 +193,7 @@ func (t *thread) mapImage(im *image) {
 	p, linkerBase := t.process, uint64(0)
 	main, base := t.mapObject(im.files[0], executableBase)
 	p.executable, t.regs.Rip = p.kernel.Files().Path(im.files[0]), base+main.Entry
+	p.memory.isGo = main.IsGo()
 	if len(im.files) > 1 {
 		var linker *object
 		linker, linkerBase = t.mapObject(im.files[1], interpreterBase)

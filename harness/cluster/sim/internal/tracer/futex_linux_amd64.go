@@ -51,6 +51,9 @@ func (t *thread) sysFutex(address uintptr, operation int, value uint32, timeoutA
 	case futexUnlockPI:
 		return t.unlockInheriting(address)
 	case futexWake:
+		if operation&futexPrivate != 0 && *t.program.waitersNear(t.futexAt(address)) == 0 {
+			t.considerShortcut()
+		}
 		return t.wakeFutex(address, max(count, 1), anyWaiter)
 	case futexWakeBitset:
 		require(extra != 0, unix.EINVAL)
@@ -60,7 +63,10 @@ func (t *thread) sysFutex(address uintptr, operation int, value uint32, timeoutA
 		woken, moved := t.wakeFutex(address, count, anyWaiter), 0
 		for _, waiter := range t.program.futexWaiters {
 			if moved < otherCount && waiter.futex == t.futexAt(address) {
-				waiter.futex, moved = t.futexAt(other), moved+1
+				*t.program.waitersNear(waiter.futex)--
+				waiter.futex = t.futexAt(other)
+				*t.program.waitersNear(waiter.futex)++
+				moved++
 			}
 		}
 		return woken + result(moved)
@@ -85,6 +91,7 @@ func (t *thread) waitAtFutex(address uintptr, expected, bits uint32, wait condit
 		return fail(unix.EAGAIN)
 	}
 	t.futex, t.futexBits, t.program.futexWaiters = t.futexAt(address), bits, append(t.program.futexWaiters, t)
+	*t.program.waitersNear(t.futex)++
 	wait.signals = restartsWithout(wait.deadline)
 	return t.await(wait)
 }
@@ -100,6 +107,7 @@ func restartsWithout(deadline moment) interruption {
 // leaveFutex is called at the end of each wait.
 func (t *thread) leaveFutex() {
 	if m := t.program; t.futexBits != 0 {
+		*m.waitersNear(t.futex)--
 		t.futexBits, m.futexWaiters = 0, slices.DeleteFunc(m.futexWaiters, func(other *thread) bool { return other == t })
 	}
 }

@@ -16,6 +16,12 @@ import (
 // firstSurvey is the age of a process at which it gets breakpoints. Programs check or copy their code while they start.
 const firstSurvey = 250 * time.Millisecond
 
+const (
+	maxPatience = 32
+	// visitCost postpones the next delay for each visit, which limits the processor time that breakpoints take.
+	visitCost = time.Millisecond
+)
+
 // lockSites are the atomic instructions of an address space that threads have reached.
 type lockSites struct {
 	created, nextSurvey moment
@@ -23,9 +29,29 @@ type lockSites struct {
 	chosen              []chosenSite // their breakpoints will cause a delay
 }
 
+// A chosenSite delays a thread at a random one of its next visits, because one instruction may serve all locks.
 type chosenSite struct {
 	address uintptr
-	passes  uint64 // before the delay, because one instruction may serve all locks
+	passes  uint64 // visits that are left before the delay
+	// patience is the number of visits that may pass in addition, while each is its thread's first since a system call. A delay
+	// at that call would do much the same, whereas nothing else can separate two critical sections.
+	patience int
+	visitor  [2]int64 // the ID of the last thread, and its count of system calls
+}
+
+// delays counts a visit, and reports whether the thread is to be delayed.
+func (c *chosenSite) delays(t *thread) bool {
+	last := c.visitor
+	c.visitor = [2]int64{int64(t.id), t.calls}
+	switch {
+	case c.visitor != last && c.patience > 0:
+		c.patience--
+	case c.passes > 0:
+		c.passes--
+	default:
+		return true
+	}
+	return false
 }
 
 func (s lockSites) clone() lockSites {
@@ -50,8 +76,8 @@ func (t *thread) chooseLockSite() {
 	}
 	i := int(m.random() % uint64(len(sites.reached)))
 	if address := sites.reached[i]; t.setBreakpoint(address, true) {
-		most := uint64(1) << (m.random() % 6)
-		sites.chosen = append(sites.chosen, chosenSite{address, m.random() % most})
+		most := uint64(1) << (m.random() % 4)
+		sites.chosen = append(sites.chosen, chosenSite{address: address, passes: m.random() % most, patience: int(m.random() % maxPatience)})
 	}
 	sites.reached = slices.Delete(sites.reached, i, i+1)
 }
@@ -115,8 +141,8 @@ func (t *thread) reachLockSite() bool {
 	t.regs.Rip--
 	t.lockSite = address
 	i := slices.IndexFunc(sites.chosen, func(c chosenSite) bool { return c.address == address })
-	if i >= 0 && sites.chosen[i].passes > 0 {
-		sites.chosen[i].passes--
+	if i >= 0 && !sites.chosen[i].delays(t) {
+		m.nextLockDelay += int64(visitCost)
 		t.stepOnce() // a fault recurs once the breakpoint is gone
 		t.setBreakpoint(address, true)
 		return true
@@ -127,10 +153,11 @@ func (t *thread) reachLockSite() bool {
 	}
 	sites.chosen = slices.Delete(sites.chosen, i, i+1)
 	where := "before a lock operation"
-	if m.random()%2 == 0 && t.stepOnce() {
+	if m.random()%4 == 0 && t.stepOnce() {
 		where = "after a lock operation"
 	}
-	t.delayAt(where, func() string {
+	// Another request must arrive meanwhile, so short delays would be wasted.
+	t.delayAt(m.delayLength(2), where, func() string {
 		function, _ := t.caller()
 		return "lock in " + function
 	})

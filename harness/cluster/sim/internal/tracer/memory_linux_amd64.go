@@ -13,14 +13,18 @@ import (
 
 // An addressSpace has the mappings that the tracer must know. Private data is left to the real kernel.
 type addressSpace struct {
-	shared     []sharedMapping
-	code       []codeMapping
-	locks      lockSites
-	concurrent bool // several threads have used it, or it shares writable memory
+	shared       []sharedMapping
+	code         []codeMapping
+	locks        lockSites
+	concurrent   bool // several threads have used it, or it shares writable memory
+	isGo         bool // its executable is a Go program
+	trivialCalls int  // see considerShortcut
 }
 
 func (s *addressSpace) clone() *addressSpace {
-	return &addressSpace{slices.Clone(s.shared), slices.Clone(s.code), s.locks.clone(), s.concurrent}
+	c := *s
+	c.shared, c.code, c.locks = slices.Clone(s.shared), slices.Clone(s.code), s.locks.clone()
+	return &c
 }
 
 // A region is a range of addresses, and the offset of its start in what is mapped there.

@@ -123,8 +123,16 @@ func (t *thread) sysSetTidAddress(address uintptr) result {
 	return result(t.id)
 }
 
-func (t *thread) sysGettid() result         { return result(t.id) }
-func (t *thread) sysGetpid() result         { return result(t.process.pid) }
+func (t *thread) sysGettid() result {
+	t.considerShortcut()
+	return result(t.id)
+}
+
+func (t *thread) sysGetpid() result {
+	t.considerShortcut()
+	return result(t.process.pid)
+}
+
 func (t *thread) sysGetpgrp() result        { return result(t.process.pgid) }
 func (t *thread) sysGetpgid(pid int) result { return result(t.process.find(pid).pgid) }
 func (t *thread) sysGetsid(pid int) result  { return result(t.process.find(pid).sid) }

@@ -25,10 +25,12 @@ func (t *thread) ptrace(request, address uintptr, data unsafe.Pointer) {
 const killedFromOutside = abort("was killed from outside, perhaps because the machine ran out of memory")
 
 // wait is like wait4, for threads too. It returns -1 if there is no such child.
-func wait(pid int) (int, unix.WaitStatus) {
+func wait(pid int) (int, unix.WaitStatus) { return waitWith(pid, 0) }
+
+func waitWith(pid int, options uintptr) (int, unix.WaitStatus) {
 	for {
 		var status unix.WaitStatus
-		if found, _, errno := unix.RawSyscall6(unix.SYS_WAIT4, uintptr(pid), uintptr(unsafe.Pointer(&status)), unix.WALL, 0, 0, 0); errno != unix.EINTR {
+		if found, _, errno := unix.RawSyscall6(unix.SYS_WAIT4, uintptr(pid), uintptr(unsafe.Pointer(&status)), unix.WALL|options, 0, 0, 0); errno != unix.EINTR {
 			return int(found), status
 		}
 	}
@@ -109,7 +111,7 @@ func (t *thread) proceed(request uintptr, regs *unix.PtraceRegs) unix.WaitStatus
 	}
 	for {
 		t.ptrace(request, 0, nil)
-		pid, status := wait(awaited)
+		pid, status := waitWith(awaited, unix.WNOTHREAD) // which saves looking at the other programs
 		switch {
 		case t.exited && status.Exited():
 			return status

@@ -62,7 +62,7 @@ func (m *program) wakeBy(at moment) { m.next = min(m.next, at) }
 func (m *program) schedule() {
 	switchOdds := [...]uint64{2, 8, 64, 512}[m.config.Seed>>8%4] // of choosing a thread again after a call that does not block
 	if m.config.Seed>>16%2 == 0 {                                // breakpoints cost time
-		m.lockGap = m.config.DelayGap
+		m.lockGap = min(m.config.DelayGap, 40*time.Millisecond)
 	}
 	for t := (*thread)(nil); !m.ended(); {
 		if t == nil || !t.canRun() || m.random()%switchOdds == 0 {
@@ -207,17 +207,21 @@ func (t *thread) delay() bool {
 	}
 	m.nextDelay = m.clock.now + int64(m.random()%uint64(2*m.config.DelayGap))
 	call := syscalls.Name(t.trap)
-	return t.delayAt("before the "+call, func() string { return call })
+	return t.delayAt(m.delayLength(11), "before the "+call, func() string { return call })
 }
 
 // longestDelay is about 16 ms.
 const longestDelay time.Duration = 1 << 24
 
-// delayAt holds a thread for 8 µs up to longestDelay, unless a replay leaves out the delays at that operation.
-func (t *thread) delayAt(where string, operation func() string) bool {
+// delayLength returns a random length from that many powers of two below longestDelay.
+func (m *program) delayLength(octaves uint64) time.Duration {
+	least := uint64(longestDelay/2) >> (m.random() % octaves)
+	return time.Duration(least + m.random()%least)
+}
+
+// delayAt holds a thread, unless a replay leaves out the delays at that operation.
+func (t *thread) delayAt(length time.Duration, where string, operation func() string) bool {
 	m, session := t.program, t.program.config.Inspection
-	least := uint64(longestDelay/2) >> (m.random() % 11)
-	length := time.Duration(least + m.random()%least)
 	if selected := session.DelayedSites(); selected != nil || session.Traces() {
 		site := t.name + ":" + operation()
 		if selected != nil && !slices.Contains(selected, site) {

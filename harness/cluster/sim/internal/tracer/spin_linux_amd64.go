@@ -20,7 +20,7 @@ const (
 	// maxSpin is the processor time that a thread may use between two system calls.
 	maxSpin = 5 * time.Second
 	// maxLoop is the number of instructions of the longest loop that is recognized.
-	maxLoop = 64
+	maxLoop = 256
 	// spinRounds is the number of equal rounds that prove that a loop waits. A counter in memory changes the flags within those.
 	spinRounds = 33
 )
@@ -99,6 +99,8 @@ func (t *thread) findSpin() bool {
 func (t *thread) run() (status unix.WaitStatus, stopped bool) {
 	m, spun := t.program, t.spinning
 	t.lockSite, t.spinning = 0, false
+	answers := &m.stub.page.answers
+	answers.tid, answers.pid = int32(t.id), int32(t.process.pid)
 	if spun {
 		_, t.spinning = t.stepTo(t.regs)
 	}
@@ -109,7 +111,7 @@ func (t *thread) run() (status unix.WaitStatus, stopped bool) {
 			return status, true
 		}
 		t.checkMemoryAtTick()
-		if ticks > 1 && bits.OnesCount(ticks) == 1 && t.findSpin() {
+		if ticks > 2 && bits.OnesCount(ticks) == 1 && t.findSpin() {
 			t.spinning = true
 		} else if ticks > uint(maxSpin/tick) {
 			t.preempt()

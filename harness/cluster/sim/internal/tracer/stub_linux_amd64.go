@@ -34,6 +34,7 @@ type stub struct {
 
 type sharedPage struct {
 	clock    sharedClock
+	answers  sharedAnswers
 	argument [2048]byte // see pass
 }
 

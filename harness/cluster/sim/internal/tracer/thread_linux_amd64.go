@@ -15,7 +15,8 @@ type thread struct {
 
 	regs    unix.PtraceRegs // with which it will go on
 	trap    uintptr         // of its latest system call
-	delayed bool            // that call has not been executed yet
+	calls   int64
+	delayed bool // that call has not been executed yet
 
 	waiting   bool
 	condition condition
@@ -54,6 +55,7 @@ func (t *thread) step() {
 			return
 		}
 		t.trap = uintptr(uint32(t.regs.Orig_rax))
+		t.calls++
 		t.delayed = t.delay()
 		if t.delayed {
 			return

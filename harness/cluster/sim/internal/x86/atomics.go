@@ -15,7 +15,7 @@ type function struct{ address, size uint64 }
 // A breakpoint in a table would corrupt the program, so Atomics looks only at functions whose bounds are known, and which
 // decode to exactly their end. It returns nothing for a Go program, because delaying its one thread would switch no goroutines.
 func (f *File) Atomics() (offsets []uint64) {
-	if _, isGo := f.section(".go.buildinfo"); isGo {
+	if f.IsGo() {
 		return nil
 	}
 	functions := f.unwoundFunctions()

@@ -183,3 +183,15 @@ func (f *File) Function(offset uint64) string {
 	}
 	return ""
 }
+
+// BeginsInstruction reports whether an instruction is known to begin at an offset.
+func (f *File) BeginsInstruction(offset uint64) bool {
+	start, known := f.functionStart(offset)
+	return known && f.instructionAt(start, start, offset).Offset == offset
+}
+
+// IsGo reports whether the file is a Go program.
+func (f *File) IsGo() bool {
+	_, found := f.section(".go.buildinfo")
+	return found
+}

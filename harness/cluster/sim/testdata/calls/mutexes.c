@@ -1,4 +1,4 @@
-// Robust and priority-inheriting mutexes, spin locks and coarse clocks.
+// Robust and priority-inheriting mutexes, spin locks, coarse clocks and frequent calls.
 #include "calls.h"
 
 static pthread_mutex_t *shared_mutex(int robust, int protocol) {
@@ -85,4 +85,31 @@ CASE(coarse_clocks) {
 		clock_getres(id, &a);
 		SHOW(a.tv_nsec >= 1000000);
 	}
+}
+
+// The simulation answers frequent calls inside the process.
+static int woken;
+
+static void *repeat_trivial_calls(void *unused) {
+	int tid = syscall(SYS_set_tid_address, NULL), wrong = 0;
+	for (int i = 0; i < 200; i++) wrong += gettid() != tid;
+	for (int i = 0; i < 200; i++) wrong += syscall(SYS_gettid) != tid;
+	for (int i = 0; i < 200; i++) wrong += getpid() != getpgrp();
+	for (int i = 0; i < 200; i++) wrong += syscall(SYS_futex, &tid, FUTEX_WAKE_PRIVATE, 1);
+	SHOW(wrong);
+	if (tid != getpid()) exit(syscall(SYS_futex, &woken, FUTEX_WAIT_PRIVATE, 0, NULL));
+	return NULL;
+}
+
+static void *wake_until_exit(void *unused) {
+	for (;; usleep(1000)) syscall(SYS_futex, &woken, FUTEX_WAKE_PRIVATE, 1);
+}
+
+CASE(frequent_calls) {
+	reap(CHILD(
+		setpgid(0, 0);
+		repeat_trivial_calls(NULL);
+		reap(CHILD(setpgid(0, 0); repeat_trivial_calls(NULL)), 0);
+		start(repeat_trivial_calls, NULL);
+		wake_until_exit(NULL)), 0);
 }
