@@ -37,14 +37,16 @@ type chosenSite struct {
 	// at that call would do much the same, whereas nothing else can separate two critical sections.
 	patience int
 	visitor  [2]int64 // the ID of the last thread, and its count of system calls
+	repeated bool     // the last visit was not its first
 }
 
 // delays counts a visit, and reports whether the thread is to be delayed.
 func (c *chosenSite) delays(t *thread) bool {
-	last := c.visitor
-	c.visitor = [2]int64{int64(t.id), t.calls}
+	visitor := [2]int64{int64(t.id), t.calls}
+	c.repeated = visitor == c.visitor
+	c.visitor = visitor
 	switch {
-	case c.visitor != last && c.patience > 0:
+	case !c.repeated && c.patience > 0:
 		c.patience--
 	case c.passes > 0:
 		c.passes--
@@ -151,13 +153,17 @@ func (t *thread) reachLockSite() bool {
 	if i < 0 || m.lockGap == 0 {
 		return true
 	}
+	length := m.delayLength(4)
+	if sites.chosen[i].repeated { // another request must arrive in the gap
+		length = 4 * m.delayLength(2)
+	}
+	m.nextLockDelay += 4 * int64(length) // so that the program still runs most of the time
 	sites.chosen = slices.Delete(sites.chosen, i, i+1)
 	where := "before a lock operation"
 	if m.random()%4 == 0 && t.stepOnce() {
 		where = "after a lock operation"
 	}
-	// Another request must arrive meanwhile, so short delays would be wasted.
-	t.delayAt(m.delayLength(2), where, func() string {
+	t.delayAt(length, where, func() string {
 		function, _ := t.caller()
 		return "lock in " + function
 	})

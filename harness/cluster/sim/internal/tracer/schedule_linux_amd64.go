@@ -61,9 +61,7 @@ func (m *program) wakeBy(at moment) { m.next = min(m.next, at) }
 // schedule runs threads until the program ends.
 func (m *program) schedule() {
 	switchOdds := [...]uint64{2, 8, 64, 512}[m.config.Seed>>8%4] // of choosing a thread again after a call that does not block
-	if m.config.Seed>>16%2 == 0 {                                // breakpoints cost time
-		m.lockGap = min(m.config.DelayGap, 40*time.Millisecond)
-	}
+	m.lockGap = min(m.config.DelayGap, 40*time.Millisecond)
 	for t := (*thread)(nil); !m.ended(); {
 		if t == nil || !t.canRun() || m.random()%switchOdds == 0 {
 			t = m.choose()
