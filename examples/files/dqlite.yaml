@@ -7,7 +7,7 @@ program: # the demo can exit if two nodes join at once, so a new node waits for 
   - sh
   - -c
   - >-
-    until [ -e info.yaml ] || [ {{.Node}} = n1 ] || curl -so /dev/null n$(({{slice .Node 1}} - 1)):{{port .Listen}}/up; do sleep 0.1; done;
+    until [ -e {{.IP}}:9001/info.yaml ] || [ {{.Node}} = n1 ] || curl -so /dev/null n$(({{slice .Node 1}} - 1)):{{port .Listen}}/up; do sleep 0.1; done;
     exec dqlite-demo --verbose --dir="$PWD" --api={{.Listen}} --db={{.IP}}:9001 {{if ne .Node "n1"}}--join={{.IPs.n1}}:9001{{end}}
 client: # the demo reports errors with status 200
   read:
