@@ -1,6 +1,8 @@
 package files
 
 import (
+	"fmt"
+
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
@@ -116,7 +118,13 @@ func (t *Table) callFile(f *openFile, c *syscalls.Call) (uintptr, error) {
 			return 0, nil
 		}
 		return 0, f.node.disk.syncAll()
-	case unix.SYS_SYNC_FILE_RANGE, unix.SYS_FADVISE64, unix.SYS_READAHEAD:
+	case unix.SYS_SYNC_FILE_RANGE:
+		const known = unix.SYNC_FILE_RANGE_WAIT_BEFORE | unix.SYNC_FILE_RANGE_WRITE | unix.SYNC_FILE_RANGE_WAIT_AFTER
+		if c.Int64(1) < 0 || c.Int64(2) < 0 || c.Int(3)&^known != 0 {
+			return 0, unix.EINVAL
+		}
+		return 0, nil
+	case unix.SYS_FADVISE64, unix.SYS_READAHEAD:
 		return 0, nil
 	case unix.SYS_FALLOCATE:
 		return 0, f.allocate(c.Int(1), c.Int64(2), c.Int64(3))
@@ -132,7 +140,15 @@ func (t *Table) callFile(f *openFile, c *syscalls.Call) (uintptr, error) {
 	case unix.SYS_FLOCK:
 		return 0, f.flock(c.Int(1))
 	}
-	return 0, unix.ENOTTY // ioctl
+	return 0, ioctlError(uint32(c.Args[1]))
+}
+
+// ioctlError returns the error of an ioctl on a file. Requests for terminals, block devices and reflinks fail on ext4 too.
+func ioctlError(request uint32) error {
+	if group := byte(request >> 8); group == 'f' || group == 'v' || group == 'X' && request&0xff == 31 { // the last is FS_IOC_FSGETXATTR
+		return syscalls.Refusal{What: fmt.Sprintf("the ioctl %#x on a file", request), Err: unix.ENOTTY}
+	}
+	return unix.ENOTTY
 }
 
 // callPath executes a call that takes a path.
@@ -143,7 +159,7 @@ func (t *Table) callPath(c *syscalls.Call) (uintptr, error) {
 	case unix.SYS_MKDIRAT:
 		return 0, t.mkdir(c.Int(0), c.String(1), uint32(c.Int(2)))
 	case unix.SYS_MKNODAT:
-		return 0, t.mknod(c.Int(0), c.String(1))
+		return 0, t.mknod(c.Int(0), c.String(1), uint32(c.Int(2)))
 	case unix.SYS_UNLINKAT:
 		return 0, t.unlink(c.Int(0), c.String(1), c.Int(2))
 	case unix.SYS_RENAMEAT:

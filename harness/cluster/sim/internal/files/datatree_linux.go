@@ -92,6 +92,7 @@ func (d dataTree) copyEntries(dir, source *inode, linked *[]linkedCopy) error {
 		}
 		n.uid, n.gid, n.target = e.node.uid, e.node.gid, e.node.target
 		n.accessed, n.modified = e.node.accessed, e.node.modified
+		n.attributes = e.node.attributes
 		dir.link(e.name, n)
 		var err error
 		if n.backing != nil {

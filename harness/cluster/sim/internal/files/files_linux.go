@@ -50,6 +50,7 @@ type Disk struct {
 	inodes   uint64 // how many have been created
 
 	root, data, temp *inode
+	init             *inode // see Table.HasInit
 	saved            *inode // the copy of data for cluster.RolledBack
 	wiped            bool   // since the last MountImage
 

@@ -70,3 +70,49 @@ func (f *openFile) readGenerated(p []byte, at int64) int {
 func isHidden(name string) bool {
 	return strings.HasPrefix(name+"/", "/proc/") || strings.HasPrefix(name+"/", "/sys/")
 }
+
+// An editor receives the changes to a generated file.
+type editor interface {
+	write(text string) error
+	clear()
+}
+
+// A setter is the editor of a file in which each write replaces a value.
+type setter func(text string)
+
+func (s setter) write(text string) error {
+	s(text)
+	return nil
+}
+
+func (setter) clear() {}
+
+// maxEdited limits what processes can write to a file of PublishEditable.
+const maxEdited = 1 << 20
+
+// Edits are what processes have done to a file of PublishEditable. Every write appends.
+type Edits struct {
+	Cleared bool
+	Added   string
+}
+
+func (e *Edits) write(text string) error {
+	if len(e.Added)+len(text) > maxEdited {
+		return unix.ENOSPC
+	}
+	e.Added += text
+	return nil
+}
+
+func (e *Edits) clear() { *e = Edits{Cleared: true} }
+
+// PublishEditable is like Publish, but the file is writable if the disk has an image.
+func (t *Table) PublishEditable(name string, text func(Edits) string) {
+	edits := new(Edits)
+	t.Publish(name, func() string { return text(*edits) })
+	if t.disk.root.zone == imageZone {
+		n := t.disk.hostDir(path.Dir(name)).child(path.Base(name))
+		n.mode |= 0o200
+		n.editor = edits
+	}
+}

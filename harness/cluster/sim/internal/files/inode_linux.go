@@ -28,7 +28,8 @@ type inode struct {
 	uid, gid uint32
 	links    int // how many directory entries refer to it
 
-	accessed, modified, changed unix.Timespec
+	created, accessed, modified, changed unix.Timespec
+	attributes                           []attribute // the extended ones; copies share the array
 
 	// parent and name are those of the latest directory entry.
 	parent *inode
@@ -42,6 +43,12 @@ type inode struct {
 	real     bool          // it mirrors a file of the real file system
 	bound    bool          // it is a symbolic link that is always followed; see Disk.bind
 	evidence bool          // see cluster.IsEvidence
+
+	generator func() []Entry // of a directory in /proc
+	editor    editor         // of a generated file that is writable
+	leadsTo   *inode         // what a symbolic link in /proc resolves to, regardless of its target
+	pipe      any            // see Table.Pipe
+	linkable  bool           // O_TMPFILE has created it, and it may get a name
 
 	locks  []lock
 	mapped *mappedFile // nil unless it has mappings
@@ -60,7 +67,7 @@ func (d *Disk) newInode(z zone, mode uint32) *inode {
 	}
 	if z != hostZone {
 		n.touch()
-		n.accessed = n.modified
+		n.created, n.accessed = n.modified, n.modified
 	}
 	return n
 }

@@ -111,6 +111,9 @@ func (t *Table) writeAs(f *openFile, flags int, p []byte, at int64) (int, error)
 		return 0, unix.EBADF
 	case len(p) == 0:
 		return 0, nil
+	case f.node.editor != nil:
+		f.node.touch()
+		return len(p), f.node.editor.write(string(p))
 	case f.node.device != noDevice:
 		t.writeDevice(f.node.device, p)
 		return len(p), nil
@@ -269,6 +272,9 @@ func (f *openFile) resize(length int64) error {
 	switch {
 	case f.node.device == antithesis: // some SDKs give up if they cannot truncate it
 		return nil
+	case f.node.editor != nil && length == 0:
+		f.node.editor.clear()
+		return nil
 	case length < 0 || f.contents == nil:
 		return unix.EINVAL
 	case length > maxLength:
@@ -296,6 +302,9 @@ func (n *inode) truncate(length int64) error {
 }
 
 func (f *openFile) allocate(mode int, at, length int64) error {
+	if mode == unix.FALLOC_FL_COLLAPSE_RANGE {
+		return f.collapse(at, length)
+	}
 	allocation, err := lossy.ParseAllocation(mode, at, length)
 	switch {
 	case at < 0 || length <= 0:
@@ -368,6 +377,8 @@ func (n *inode) list() ([]entry, error) {
 		return nil, unix.ENOTDIR
 	case n.links == 0:
 		return nil, unix.ENOENT
+	case n.generator != nil:
+		return n.listGenerated(), nil
 	case n.isSharedTemp():
 		return n.disk.temp.list()
 	case n.real:

@@ -23,6 +23,8 @@ func (t *Table) callLegacy(c *syscalls.Call) (uintptr, error) {
 		return as(unix.SYS_FACCESSAT, cwd, a[0], a[1])
 	case unix.SYS_MKDIR:
 		return as(unix.SYS_MKDIRAT, cwd, a[0], a[1])
+	case unix.SYS_MKNOD:
+		return as(unix.SYS_MKNODAT, cwd, a[0], a[1])
 	case unix.SYS_RMDIR:
 		return as(unix.SYS_UNLINKAT, cwd, a[0], unix.AT_REMOVEDIR)
 	case unix.SYS_UNLINK:
@@ -51,6 +53,12 @@ func (t *Table) callLegacy(c *syscalls.Call) (uintptr, error) {
 			return result(c.Int(0), err)
 		}
 		return as(unix.SYS_DUP3, a[0], a[1])
+	case unix.SYS_UTIME:
+		var times *[2]unix.Timeval
+		if given := (*unix.Utimbuf)(c.Pointer(1)); given != nil {
+			times = &[2]unix.Timeval{{Sec: given.Actime}, {Sec: given.Modtime}}
+		}
+		return 0, t.utimes(unix.AT_FDCWD, c.String(0), times)
 	case unix.SYS_UTIMES:
 		return 0, t.utimes(unix.AT_FDCWD, c.String(0), (*[2]unix.Timeval)(c.Pointer(1)))
 	case unix.SYS_FUTIMESAT:

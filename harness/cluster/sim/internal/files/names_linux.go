@@ -1,6 +1,8 @@
 package files
 
 import (
+	"cmp"
+
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
@@ -28,6 +30,7 @@ func (l location) entry() lossy.Name { return lossy.Name{Dir: l.dir.number, Name
 func (l location) add(n *inode) error {
 	add := func() (lossy.Change, error) {
 		l.dir.link(l.name, n)
+		n.linkable = false
 		l.dir.touch()
 		if n.links > 1 {
 			n.announce(unix.IN_ATTRIB, 0, "")
@@ -123,7 +126,7 @@ func (t *Table) vacancy(dirfd int, name string, isDir bool) (location, error) {
 	return at, at.checkFree()
 }
 
-// create makes a directory, a symbolic link or a socket.
+// create makes a file without opening it.
 func (t *Table) create(dirfd int, name string, mode uint32, target string) error {
 	at, err := t.vacancy(dirfd, name, mode&unix.S_IFMT == unix.S_IFDIR)
 	if err != nil {
@@ -148,7 +151,12 @@ func (t *Table) symlink(target string, dirfd int, name string) error {
 	return t.create(dirfd, name, unix.S_IFLNK|0o777, target)
 }
 
-func (t *Table) mknod(dirfd int, name string) error {
+// mknod creates no devices, and named pipes only for a traced process.
+func (t *Table) mknod(dirfd int, name string, mode uint32) error {
+	kind := cmp.Or(mode&unix.S_IFMT, unix.S_IFREG)
+	if kind == unix.S_IFREG || kind == unix.S_IFSOCK || kind == unix.S_IFIFO && t.self != nil {
+		return t.create(dirfd, name, kind|mode&0o7777&^t.umask, "")
+	}
 	at, err := t.vacancy(dirfd, name, false)
 	if err != nil {
 		return err
@@ -173,7 +181,7 @@ func (t *Table) link(fromDir int, from string, toDir int, to string, flags int) 
 		return unix.EXDEV
 	case n.isDir():
 		return unix.EPERM
-	case n.links == 0:
+	case n.links == 0 && !n.linkable:
 		return unix.ENOENT
 	}
 	return at.add(n)
@@ -301,7 +309,7 @@ func (t *Table) chdir(n *inode) error {
 }
 
 func (t *Table) getcwd(buffer []byte) (int, error) {
-	name := t.cwd.mountedPath() + "\x00"
+	name := t.pathOf(t.cwd) + "\x00"
 	switch {
 	case t.cwd.links == 0:
 		return 0, unix.ENOENT

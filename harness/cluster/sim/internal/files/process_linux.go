@@ -29,7 +29,12 @@ func (t *Table) Unlock(fd int) {
 }
 
 // SetOwner sets the user and group of the process.
-func (t *Table) SetOwner(uid, gid uint32) { t.uid, t.gid = uid, gid }
+func (t *Table) SetOwner(uid, gid uint32) {
+	t.uid, t.gid = uid, gid
+	if t.self != nil {
+		t.self.uid, t.self.gid = uid, gid
+	}
+}
 
 // SetPID sets the number by which F_GETLK names the process.
 func (t *Table) SetPID(pid int) { t.pid = int32(pid) }
@@ -44,7 +49,7 @@ func (t *Table) newInode(dir *inode, mode uint32) *inode {
 // Path returns the present path of a descriptor, or of AT_FDCWD. It returns "" for an invalid descriptor.
 func (t *Table) Path(fd int) string {
 	if n, err := t.inodeAt(fd); err == nil {
-		return n.mountedPath()
+		return t.pathOf(n)
 	}
 	return ""
 }
@@ -102,12 +107,20 @@ func (t *Table) WriteUnsynced(fd int, p []byte, at int64) {
 	}
 }
 
+// A Stat has the attributes of a file.
+type Stat struct {
+	unix.Stat_t
+	Created unix.Timespec
+}
+
 // Stat implements fstatat.
-func (t *Table) Stat(dirfd int, name string, flags int) (stat unix.Stat_t, err error) {
+func (t *Table) Stat(dirfd int, name string, flags int) (Stat, error) {
 	n, err := t.find(dirfd, name, flags)
-	if err == nil {
-		err = n.stat(&stat)
+	if err != nil {
+		return Stat{}, err
 	}
+	stat := Stat{Created: n.created}
+	err = n.stat(&stat.Stat_t)
 	return stat, err
 }
 

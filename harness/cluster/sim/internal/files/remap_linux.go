@@ -28,6 +28,8 @@ func (t *Table) changeMapping(c *syscalls.Call) error {
 	switch {
 	case !isPageAligned(area.start):
 		return unix.EINVAL
+	case c.Trap == unix.SYS_MADVISE && c.Int(2) == unix.MADV_REMOVE:
+		return syscalls.Imitation("MADV_REMOVE")
 	case c.Trap == unix.SYS_MADVISE && c.Int(2) != unix.MADV_DONTNEED: // no other advice changes what a process sees
 		return nil
 	case c.Trap == unix.SYS_MPROTECT && !t.remote && !t.owns(area):

@@ -51,13 +51,13 @@ func (t *Table) resolve(dirfd int, name string, follow following) (location, err
 	case len(name) >= unix.PathMax:
 		return location{}, unix.ENAMETOOLONG
 	case name[0] == '/':
-		return t.disk.root.resolve(name, follow)
+		return t.walk(t.disk.root, name, follow)
 	}
 	dir, err := t.inodeAt(dirfd)
 	if err != nil {
 		return location{}, err
 	}
-	return dir.resolve(name, follow)
+	return t.walk(dir, name, follow)
 }
 
 // inodeAt returns the file that a descriptor or AT_FDCWD refers to.
@@ -93,17 +93,30 @@ func (t *Table) find(dirfd int, name string, flags int) (*inode, error) {
 	return at.node, nil
 }
 
-func (n *inode) resolve(rest string, follow following) (location, error) {
+// resolve resolves a path relative to n, independently of any process.
+func (n *inode) resolve(name string, follow following) (location, error) {
+	return view{}.walk(n, name, follow)
+}
+
+// walk resolves a path relative to n.
+func (v view) walk(n *inode, rest string, follow following) (location, error) {
+	bound := false // the target of such a link is not relative to the process's root
 	for dir, symlinks := n, 0; ; {
 		if rest[0] == '/' {
 			dir = n.disk.root
+			if v.root != nil && !bound {
+				dir = v.root
+			}
 			if rest = strings.TrimLeft(rest, "/"); rest == "" {
 				rest = "."
 			}
 		}
 		name, after, slash := strings.Cut(rest, "/")
 		after = strings.TrimLeft(after, "/")
-		child, err := dir.lookUp(name)
+		child, err := v.lookUp(dir, name)
+		if child != nil && child.leadsTo != nil && (after != "" || follow.applies(slash)) {
+			child = child.leadsTo
+		}
 		if temp := n.disk.temp; dir.isSharedTemp() && (child == nil && err == nil || temp.child(name) != nil) {
 			dir, child, err = temp, temp.child(name), nil
 		}
@@ -114,7 +127,7 @@ func (n *inode) resolve(rest string, follow following) (location, error) {
 			if symlinks++; symlinks > maxSymlinks {
 				return location{}, unix.ELOOP
 			}
-			rest = child.target + rest[len(name):]
+			rest, bound = child.target+rest[len(name):], child.bound
 		case after == "":
 			return location{dir, name, child, slash}, nil
 		case child == nil:
@@ -136,6 +149,8 @@ func (n *inode) lookUp(name string) (*inode, error) {
 		return n.mountedParent(), nil
 	case len(name) > unix.NAME_MAX:
 		return nil, unix.ENAMETOOLONG
+	case n.generator != nil:
+		return n.lookUpGenerated(name), nil
 	case n.zone == hostZone:
 		return n.lookUpReal(name)
 	case n.zone == imageZone:

@@ -17,7 +17,7 @@ func (n *inode) sync(from, to int64, dataOnly bool) (err error) {
 		defer func() { n.traceSyncEnd(err) }()
 	}
 	switch {
-	case n.device != noDevice:
+	case n.device != noDevice && n.editor == nil:
 		return unix.EINVAL
 	case !n.faulty():
 		return nil

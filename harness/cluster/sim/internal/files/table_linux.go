@@ -3,6 +3,7 @@ package files
 import (
 	"io"
 	"slices"
+	"strconv"
 
 	"golang.org/x/sys/unix"
 
@@ -24,6 +25,7 @@ type Table struct {
 	pid            int32
 	mappings       []mapping
 	remote         bool // see SetRemote
+	view
 	*descriptors
 }
 
@@ -183,14 +185,15 @@ func (t *Table) fcntl(f *openFile, c *syscalls.Call) (int, error) {
 		return 0, nil
 	case unix.F_GETLK, unix.F_SETLK, unix.F_SETLKW, unix.F_OFD_GETLK, unix.F_OFD_SETLK, unix.F_OFD_SETLKW:
 		return 0, f.lockRange(t, command, (*unix.Flock_t)(c.Pointer(2)))
+	case unix.F_SET_RW_HINT:
+		return 0, nil
+	case unix.F_SETOWN, unix.F_SETSIG, unix.F_SETLEASE, unix.F_GETLEASE, unix.F_NOTIFY:
+		return 0, syscalls.Refusal{What: "the fcntl command " + strconv.Itoa(command), Err: unix.EINVAL}
 	}
 	return 0, unix.EINVAL
 }
 
 func (t *Table) open(dirfd int, name string, flags int, mode uint32) (int, error) {
-	if flags&unix.O_TMPFILE == unix.O_TMPFILE {
-		return 0, unix.EOPNOTSUPP
-	}
 	if flags&unix.O_PATH != 0 {
 		flags &= unix.O_PATH | unix.O_DIRECTORY | unix.O_NOFOLLOW
 	}
@@ -201,6 +204,12 @@ func (t *Table) open(dirfd int, name string, flags int, mode uint32) (int, error
 	n, created, err := t.findOrCreate(dirfd, name, flags, mode)
 	if err != nil {
 		return 0, err
+	}
+	if n.kind() == unix.S_IFIFO && n.device == noDevice && !n.real && t.self == nil {
+		return 0, syscalls.Escape("tried to open the named pipe " + n.path())
+	}
+	if created {
+		flags &^= unix.O_TMPFILE
 	}
 	f := &openFile{node: n, source: t.stdin, flags: flags &^ (unix.O_CREAT | unix.O_EXCL | unix.O_TRUNC | unix.O_NOCTTY | unix.O_CLOEXEC)}
 	if flags&unix.O_PATH == 0 {
@@ -215,6 +224,10 @@ func (t *Table) open(dirfd int, name string, flags int, mode uint32) (int, error
 }
 
 func (t *Table) findOrCreate(dirfd int, name string, flags int, mode uint32) (n *inode, created bool, err error) {
+	if flags&unix.O_TMPFILE == unix.O_TMPFILE {
+		n, err = t.createUnnamed(dirfd, name, flags, mode)
+		return n, true, err
+	}
 	if flags&unix.O_CREAT == 0 {
 		lookup := 0
 		if flags&unix.O_NOFOLLOW != 0 {
@@ -254,13 +267,17 @@ func (f *openFile) prepare(truncate bool) (err error) {
 		return unix.ENOTDIR
 	case n.isDir() && modifies:
 		return unix.EISDIR
-	case n.device == generated && modifies:
+	case n.editor != nil && truncate:
+		return f.resize(0)
+	case n.device == generated && n.editor == nil && modifies:
 		return unix.EROFS
 	case f.flags&unix.O_PATH != 0 || n.isDir() || n.device != noDevice:
 		return nil
 	case n.kind() == unix.S_IFLNK:
 		return unix.ELOOP
-	case n.kind() == unix.S_IFSOCK && !n.real:
+	case n.kind() == unix.S_IFIFO && !n.real:
+		return nil
+	case n.backing == nil && !n.real:
 		return unix.ENXIO
 	case n.backing == nil:
 		return syscalls.Escape("tried to open the real device, pipe or socket " + n.path())

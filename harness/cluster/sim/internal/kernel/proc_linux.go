@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/files"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 )
 
@@ -45,7 +47,7 @@ var procFiles = [...][2]string{
 		" 0 0 0 0 0 0 0 0 0 0 0 0 17 0 0 0 0 0 0 0 0 0 0 0 0 0 0\n"},
 	{"/proc/self/statm", "262144 4096 0 0 0 4096 0\n"},
 	{"/proc/self/status", "Name:\t{name}\nState:\tR (running)\nTgid:\t{pid}\nPid:\t{pid}\nPPid:\t2\nTracerPid:\t0\nUid:{uids}\nGid:{gids}\n" +
-		"VmPeak:\t1048576 kB\nVmSize:\t1048576 kB\nVmHWM:\t16384 kB\nVmRSS:\t16384 kB\nRssAnon:\t16384 kB\nRssFile:\t0 kB\nRssShmem:\t0 kB\nVmSwap:\t0 kB\n" +
+		MemoryStatus +
 		"Threads:\t1\nCapInh:\t0000000000000000\nCapPrm:\t0000000000000000\nCapEff:\t0000000000000000\nCpus_allowed_list:\t0-3\n"},
 	{"/proc/self/net/dev", "Inter-|   Receive |  Transmit\n face |bytes packets errs drop fifo frame compressed multicast|bytes packets errs drop fifo colls carrier compressed\n" +
 		"    lo: 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0\n  eth0: 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0\n"},
@@ -67,6 +69,9 @@ var procFiles = [...][2]string{
 	{"/sys/fs/cgroup/memory.max", "{memory}\n"},
 }
 
+// MemoryStatus has the lines about memory in /proc/self/status.
+const MemoryStatus = "VmPeak:\t1048576 kB\nVmSize:\t1048576 kB\nVmHWM:\t16384 kB\nVmRSS:\t16384 kB\nRssAnon:\t16384 kB\nRssFile:\t0 kB\nRssShmem:\t0 kB\nVmSwap:\t0 kB\n"
+
 // residentKiB is the memory that procFiles say a process uses.
 const residentKiB = 16384
 
@@ -86,6 +91,31 @@ func (p *Process) PublishProc(name string, args []string) {
 	} {
 		files.PublishLink(link[0], link[1])
 	}
+}
+
+// PublishMachine is like PublishProc for a tracer, which describes each process itself.
+func (p *Process) PublishMachine(cpuFlags string) {
+	table := p.config.Files
+	for _, file := range procFiles {
+		if !strings.HasPrefix(file[0], "/proc/self/") {
+			table.Publish(file[0], func() string { return p.expand(file[1]) })
+		}
+	}
+	table.Publish("/proc/cpuinfo", func() string {
+		return strings.ReplaceAll(p.expand("{processors}"), "\n\n", "\nflags\t\t: "+cpuFlags+"\n\n")
+	})
+	table.PublishLink("/proc/mounts", "self/mounts")
+	table.PublishLink("/proc/net", "self/net")
+}
+
+// ProcEntries returns some files of a directory that PublishProc would create.
+func (p *Process) ProcEntries(dir string, names ...string) (entries []files.Entry) {
+	for _, file := range procFiles {
+		if name, ok := strings.CutPrefix(file[0], dir); ok && slices.Contains(names, name) {
+			entries = append(entries, files.Entry{Name: name, Text: func() string { return p.expand(file[1]) }})
+		}
+	}
+	return entries
 }
 
 // expand returns the present text of one of procFiles.

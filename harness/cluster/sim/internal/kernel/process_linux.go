@@ -145,8 +145,16 @@ func (p *Process) Execute(c *syscalls.Call) (result uintptr, errno syscall.Errno
 	if err == syscalls.ErrNotHandled {
 		result, err = p.system(c)
 	}
-	if err == nil {
+	switch deviation := err.(type) {
+	case nil:
 		return result, 0, ""
+	case syscalls.Imitation:
+		p.Imitate(string(deviation))
+		return result, 0, ""
+	case syscalls.Refusal:
+		errno, _ := deviation.Err.(syscall.Errno)
+		p.refuseWith(errno, deviation.What)
+		return ^uintptr(0), errno, ""
 	}
 	errno, isErrno := err.(syscall.Errno)
 	if escape, _ = err.(syscalls.Escape); escape != "" {

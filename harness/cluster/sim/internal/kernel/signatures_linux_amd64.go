@@ -9,6 +9,8 @@ var architectureSignatures = map[uintptr]arguments{
 	unix.SYS_RENAME: {name, name}, unix.SYS_LINK: {name, name}, unix.SYS_SYMLINK: {name, name},
 	unix.SYS_STAT: {name, output[unix.Stat_t]()}, unix.SYS_LSTAT: {name, output[unix.Stat_t]()},
 	unix.SYS_READLINK:  {name, out},
+	unix.SYS_MKNOD:     {name},
+	unix.SYS_UTIME:     {name, input[unix.Utimbuf]()},
 	unix.SYS_UTIMES:    {name, input[[2]unix.Timeval]()},
 	unix.SYS_FUTIMESAT: {value, name, input[[2]unix.Timeval]()},
 	unix.SYS_PIPE:      {output[[2]int32]()},

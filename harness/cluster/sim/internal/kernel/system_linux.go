@@ -18,9 +18,11 @@ const (
 	cpus          = 4 // as runtime.NumCPU reports
 	maxOpenFiles  = 1 << 20
 	kernelRelease = "6.12.0"
-	parentPID     = 2 // not 1, which some servers take to mean that their parent has died
 	clockTick     = 10 * time.Millisecond
 )
+
+// ParentPID is the parent of a node's first process. It is not 1, which some servers take to mean that their parent has died.
+const ParentPID = 2
 
 var machines = map[string]string{"amd64": "x86_64", "arm64": "aarch64"}
 
@@ -81,6 +83,7 @@ func (p *Process) system(c *syscalls.Call) (uintptr, error) {
 	case unix.SYS_GETRUSAGE:
 		*(*unix.Rusage)(c.Pointer(1)) = unix.Rusage{}
 	case unix.SYS_PRLIMIT64:
+		p.NoteLimit(c.Int(1), (*unix.Rlimit)(c.Pointer(2)))
 		store(c.Pointer(3), limit(c.Int(1)))
 	case unix.SYS_GETRLIMIT:
 		store(c.Pointer(1), limit(c.Int(0)))
@@ -95,7 +98,7 @@ func (p *Process) system(c *syscalls.Call) (uintptr, error) {
 		}
 		return uintptr(p.config.PID), nil
 	case unix.SYS_GETPPID:
-		return parentPID, nil
+		return ParentPID, nil
 	case unix.SYS_GETUID, unix.SYS_GETEUID:
 		uid, _ := p.config.Files.Owner()
 		return uintptr(uid), nil
@@ -108,8 +111,11 @@ func (p *Process) system(c *syscalls.Call) (uintptr, error) {
 		return 0, p.signal(c.Int(0), unix.Signal(c.Int(1)))
 	case unix.SYS_RT_SIGACTION:
 		return 0, sigaction(c)
-	case unix.SYS_SCHED_YIELD, unix.SYS_SCHED_SETAFFINITY, unix.SYS_SCHED_GETSCHEDULER, unix.SYS_SCHED_SETSCHEDULER, unix.SYS_SETPRIORITY,
-		unix.SYS_IOPRIO_GET, unix.SYS_IOPRIO_SET, unix.SYS_GETGROUPS, unix.SYS_SETPGID, unix.SYS_SETRLIMIT:
+	case unix.SYS_SCHED_SETAFFINITY, unix.SYS_SCHED_SETSCHEDULER, unix.SYS_SETPRIORITY, unix.SYS_IOPRIO_SET:
+		p.Imitate("the system call " + syscalls.Name(c.Trap))
+	case unix.SYS_SETRLIMIT:
+		p.NoteLimit(c.Int(0), (*unix.Rlimit)(c.Pointer(1)))
+	case unix.SYS_SCHED_YIELD, unix.SYS_SCHED_GETSCHEDULER, unix.SYS_IOPRIO_GET, unix.SYS_GETGROUPS, unix.SYS_SETPGID:
 	default:
 		if slices.Contains(syscalls.Absent[:], c.Trap) {
 			return 0, unix.ENOSYS
@@ -213,6 +219,14 @@ func limit(resource int) unix.Rlimit {
 		return unix.Rlimit{Cur: maxOpenFiles, Max: maxOpenFiles}
 	}
 	return unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}
+}
+
+// NoteLimit records a new resource limit, which may be nil, if Linux would enforce it against a server.
+func (p *Process) NoteLimit(resource int, limit *unix.Rlimit) {
+	names := [...]string{unix.RLIMIT_CPU: "CPU", unix.RLIMIT_FSIZE: "FSIZE", unix.RLIMIT_DATA: "DATA", unix.RLIMIT_AS: "AS"}
+	if limit != nil && limit.Cur != unix.RLIM_INFINITY && uint(resource) < uint(len(names)) && names[resource] != "" {
+		p.Imitate("the limit RLIMIT_" + names[resource])
+	}
 }
 
 // prctl accepts the options that read state, or that change nothing that a node can observe. Others fail as on an old kernel.

@@ -2,6 +2,7 @@ package sockets
 
 import (
 	"bytes"
+	"cmp"
 	"math/bits"
 	"net/netip"
 	"slices"
@@ -18,6 +19,7 @@ const (
 
 type datagram struct {
 	from    address
+	to      netip.Addr
 	payload []byte
 	due     Moment
 	refused bool // it is an ICMP message, which says that the port is closed
@@ -42,6 +44,7 @@ func (s *socket) sendDatagram(p []byte, to netip.AddrPort) error {
 		return unix.EDESTADDRREQ
 	}
 	target, to, source := s.destination(to)
+	source = cmp.Or(s.nextSend.source, source)
 	switch s.admitDatagrams(); {
 	case len(p) > maxDatagram:
 		return unix.EMSGSIZE
@@ -63,7 +66,7 @@ func (s *socket) sendDatagram(p []byte, to netip.AddrPort) error {
 	}
 	for _, due := range network.Send(own, target.name, payload) {
 		if receiver != nil {
-			receiver.enqueue(datagram{from: address{AddrPort: from}, payload: payload, due: due})
+			receiver.enqueue(datagram{from: address{AddrPort: from}, to: to.Addr(), payload: payload, due: due})
 		} else if s.remote == to { // only a connected socket gets the error (udp(7))
 			for _, back := range network.Send(target.name, own, nil) {
 				s.enqueue(datagram{due: due + back - now(), refused: true})
@@ -113,7 +116,7 @@ func (e *endpoint) admitDatagrams() {
 // datagramAt returns when receiveDatagram may stop returning EAGAIN.
 func (e *endpoint) datagramAt() Moment {
 	switch e.admitDatagrams(); {
-	case e.failure != 0:
+	case e.failure != 0 || e.readsShut:
 		return 0
 	case len(e.inbox) > 0:
 		return e.inbox[0].due
@@ -122,10 +125,17 @@ func (e *endpoint) datagramAt() Moment {
 }
 
 func (s *socket) receiveDatagram(p []byte, peek bool) (size int, from address, err error) {
-	if s.admitDatagrams(); s.failure != 0 || s.admitted == 0 {
+	s.admitDatagrams()
+	switch {
+	case s.kind == unix.SOCK_SEQPACKET && s.peer == nil:
+		return 0, from, unix.ENOTCONN
+	case s.admitted == 0 && s.readsShut:
+		return 0, from, nil
+	case s.failure != 0 || s.admitted == 0:
 		return 0, from, s.takeFailure(unix.EAGAIN)
 	}
 	first := s.inbox[0]
+	s.lastDestination = first.to
 	if !peek {
 		s.received++
 		s.inbox, s.admitted, s.buffered = slices.Delete(s.inbox, 0, 1), s.admitted-1, s.buffered-first.cost()

@@ -1,7 +1,9 @@
 package sockets
 
 import (
+	"cmp"
 	"encoding/binary"
+	"math"
 	"time"
 	"unsafe"
 
@@ -11,14 +13,14 @@ import (
 )
 
 const (
-	// streamBuffer is what getsockopt reports for both buffers of a stream, and the largest Unix datagram.
+	// streamBuffer is what getsockopt reports for a buffer that was not set, and the largest Unix datagram.
 	streamBuffer = 1 << 20
 	// defaultBuffer is the default of net.core.rmem_default and rmem_max, and minBuffer is SOCK_MIN_RCVBUF.
 	defaultBuffer, minBuffer = 212992, 2304
 )
 
-// options are the socket options that have an effect; see socket(7), tcp(7) and ipv6(7). An accepted socket
-// inherits them. Others are accepted and ignored.
+// options are the socket options that are stored; see socket(7), tcp(7) and ipv6(7). An accepted socket
+// inherits them. Others are imitated.
 type options struct {
 	reuseAddress, reusePort, v6Only, keepAlive int32 // 0 or 1
 	noDelay                                    int32 // likewise, and only for getsockopt
@@ -27,9 +29,13 @@ type options struct {
 	userTimeout                                int32 // milliseconds
 	receiveBuffer                              int32 // of a datagram socket, in bytes
 	linger                                     unix.Linger
+	reportedSend, reportedReceive              int32 // the buffers for getsockopt, or 0
+	packetInfo, packetInfo6                    int32 // 0 or 1
+	segment                                    int32 // bytes
+	tunings                                    [len(tunings)]int32
 }
 
-var defaultOptions = options{keepIdle: 7200, keepInterval: 75, keepCount: 9, receiveBuffer: defaultBuffer}
+var defaultOptions = options{keepIdle: 7200, keepInterval: 75, keepCount: 9, receiveBuffer: defaultBuffer, tunings: defaultTunings()}
 
 // find returns an integer option and its valid range, or nil. The range is empty for a Boolean.
 func (o *options) find(level, name int) (value *int32, least, most int32) {
@@ -53,8 +59,14 @@ func (o *options) find(level, name int) (value *int32, least, most int32) {
 		return &o.keepCount, 1, maxKeepCount
 	case [2]int{unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT}:
 		return &o.userTimeout, 0, 1<<31 - 1
+	case [2]int{unix.IPPROTO_IP, unix.IP_PKTINFO}:
+		return &o.packetInfo, 0, 0
+	case [2]int{unix.IPPROTO_IPV6, unix.IPV6_RECVPKTINFO}:
+		return &o.packetInfo6, 0, 0
+	case [2]int{unix.IPPROTO_UDP, udpSegment}:
+		return &o.segment, 0, math.MaxUint16
 	}
-	return nil, 0, 0
+	return o.tuning(optionName{level, name}), math.MinInt32, math.MaxInt32
 }
 
 func (o *options) timeouts() Timeouts {
@@ -70,9 +82,15 @@ func (o *options) resetsOnClose() bool { return o.linger.Onoff != 0 && o.linger.
 // setOption implements setsockopt.
 func (s *socket) setOption(level, name int, raw []byte) error {
 	field, least, most := s.options.find(level, name)
-	isLinger, isBuffer := level == unix.SOL_SOCKET && name == unix.SO_LINGER, level == unix.SOL_SOCKET && name == unix.SO_RCVBUF
-	if field == nil && !isLinger && !isBuffer {
+	isLinger, isBuffer := level == unix.SOL_SOCKET && name == unix.SO_LINGER, level == unix.SOL_SOCKET && (name == unix.SO_RCVBUF || name == unix.SO_SNDBUF)
+	needsControl := field == &s.options.packetInfo || field == &s.options.packetInfo6
+	switch {
+	case level == unix.SOL_NETLINK:
 		return nil
+	case field == nil && !isLinger && !isBuffer, needsControl && !s.owner.traced:
+		return optionName{level, name}.imitation()
+	case level == unix.IPPROTO_IP && len(raw) == 1:
+		raw = binary.NativeEndian.AppendUint32(nil, uint32(raw[0]))
 	}
 	if len(raw) < 4 || isLinger && len(raw) < unix.SizeofLinger {
 		return unix.EINVAL
@@ -81,8 +99,11 @@ func (s *socket) setOption(level, name int, raw []byte) error {
 	switch value := int32(binary.NativeEndian.Uint32(raw)); {
 	case isLinger:
 		s.options.linger = unix.Linger{Onoff: value, Linger: int32(binary.NativeEndian.Uint32(raw[4:]))}
+	case isBuffer && name == unix.SO_SNDBUF:
+		s.options.reportedSend = max(2*int32(min(uint32(value), streamBuffer)), 2*minBuffer)
 	case isBuffer: // the kernel doubles it
 		s.options.receiveBuffer = max(2*int32(min(uint32(value), defaultBuffer)), minBuffer)
+		s.options.reportedReceive = max(2*int32(min(uint32(value), streamBuffer)), minBuffer)
 	case most == 0:
 		*field = int32(min(uint32(value), 1))
 	case value < least || value > most:
@@ -96,18 +117,27 @@ func (s *socket) setOption(level, name int, raw []byte) error {
 	return nil
 }
 
-// option implements getsockopt. Most options are zero.
+// option implements getsockopt. Unknown options are zero.
 func (s *socket) option(c *syscalls.Call) error {
 	size := *(*uint32)(c.Pointer(4))
 	clear(unsafe.Slice((*byte)(c.Pointer(3)), size))
 	if size < 4 {
 		return nil
 	}
-	if field, _, _ := s.options.find(c.Int(1), c.Int(2)); field != nil {
+	name := optionName{c.Int(1), c.Int(2)}
+	switch field, _, _ := s.options.find(name.level, name.name); {
+	case field == &s.options.segment && !s.owner.traced: // QUIC libraries would go on to send it in control messages
+		return syscalls.Refusal{What: "the socket option UDP_SEGMENT", Err: unix.ENOPROTOOPT}
+	case field != nil:
 		*(*int32)(c.Pointer(3)) = *field
-	}
-	if c.Int(1) != unix.SOL_SOCKET {
 		return nil
+	case name == optionName{unix.IPPROTO_TCP, unix.TCP_INFO}:
+		info := s.tcpInfo()
+		copied := copy(unsafe.Slice((*byte)(c.Pointer(3)), size), (*[unsafe.Sizeof(info)]byte)(unsafe.Pointer(&info))[:])
+		*(*uint32)(c.Pointer(4)) = uint32(copied)
+		return syscalls.Imitation("the statistics of TCP_INFO")
+	case name.level != unix.SOL_SOCKET:
+		return name.imitation()
 	}
 	switch value := (*int32)(c.Pointer(3)); c.Int(2) {
 	case unix.SO_ERROR:
@@ -132,10 +162,21 @@ func (s *socket) option(c *syscalls.Call) error {
 		if s.peer != nil {
 			copy(unsafe.Slice((*byte)(c.Pointer(3)), size), (*[unix.SizeofUcred]byte)(unsafe.Pointer(&s.peer.credentials))[:])
 		}
-	case unix.SO_RCVBUF, unix.SO_SNDBUF:
-		if *value = streamBuffer; s.kind == unix.SOCK_DGRAM && c.Int(2) == unix.SO_RCVBUF {
+	case unix.SO_PROTOCOL:
+		if s.isTCP() {
+			*value = unix.IPPROTO_TCP
+		} else if s.isInternet() {
+			*value = unix.IPPROTO_UDP
+		}
+	case unix.SO_SNDBUF:
+		*value = cmp.Or(s.options.reportedSend, streamBuffer)
+	case unix.SO_RCVBUF:
+		*value = cmp.Or(s.options.reportedReceive, streamBuffer)
+		if s.kind == unix.SOCK_DGRAM {
 			*value = s.options.receiveBuffer
 		}
+	default:
+		return name.imitation()
 	}
 	return nil
 }

@@ -56,7 +56,7 @@ func (w *waiter) setTimeout(timeout int64) {
 // readyAt returns when a call in the given mode will not return EAGAIN, as far as is known.
 func (s *socket) readyAt(mode int) Moment {
 	switch {
-	case s.closed:
+	case s.closed, s.listening && len(s.incoming) > 0:
 	case s.cancelConnect != nil, s.listening && len(s.incoming) == 0:
 		return Never
 	case mode == 'w':

@@ -27,10 +27,15 @@ func (t *Table) Readiness(fd int, at Moment, alarm *Alarm) Readiness {
 	case s.listening:
 		r.Reads += int64(len(s.incoming))
 		r.Events = eventsIf(len(s.incoming) > 0, unix.EPOLLIN)
+	case s.kind == unix.SOCK_SEQPACKET && s.peer == nil:
+		r.Events = unix.EPOLLOUT | unix.EPOLLHUP
 	case s.kind != unix.SOCK_STREAM:
 		s.admitDatagrams()
 		r.Reads += int64(s.admitted)
 		r.Events = eventsIf(s.family != unix.AF_UNSPEC, unix.EPOLLOUT) | eventsIf(s.admitted > 0, unix.EPOLLIN) | eventsIf(s.failure != 0, unix.EPOLLERR)
+		if s.readsShut {
+			r.Events |= unix.EPOLLIN | unix.EPOLLRDHUP | eventsIf(s.peer.readsShut, unix.EPOLLHUP)
+		}
 		if s.admitted > 0 {
 			r.Unread = len(s.inbox[0].payload)
 		}

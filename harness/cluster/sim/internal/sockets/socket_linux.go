@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
 )
 
 // backlog bounds the connections that wait to be accepted.
@@ -48,6 +50,8 @@ type endpoint struct {
 	inbox []datagram // in order of arrival
 	// The first of them have been admitted to the receive buffer, where they take buffered bytes.
 	admitted, buffered int
+	lastDestination    netip.Addr // of the last datagram that was read
+	nextSend           sendControl
 
 	received    int64 // how many bytes, datagrams or connections the process has taken
 	shortWrites int64
@@ -84,7 +88,7 @@ func (e *endpoint) isInternet() bool { return e.family == unix.AF_INET || e.fami
 func (e *endpoint) isTCP() bool { return e.isInternet() && e.kind == unix.SOCK_STREAM }
 
 func (s *socket) listen() error {
-	if s.kind != unix.SOCK_STREAM || s.remote.IsValid() {
+	if s.kind != unix.SOCK_STREAM && s.kind != unix.SOCK_SEQPACKET || s.remote.IsValid() {
 		return unix.EOPNOTSUPP
 	}
 	if s.family == unix.AF_UNIX {
@@ -258,10 +262,10 @@ func (s *socket) send(p []byte, to address) (int, error) {
 		return len(p), s.listInterfaces(p)
 	case s.family == unix.AF_UNSPEC:
 		return 0, unix.EBADF
-	case s.kind == unix.SOCK_DGRAM && s.family == unix.AF_UNIX:
+	case s.kind != unix.SOCK_STREAM && s.family == unix.AF_UNIX:
 		return len(p), s.sendUnix(p, to.name)
 	case s.kind == unix.SOCK_DGRAM:
-		return len(p), s.sendDatagram(p, to.AddrPort)
+		return len(p), s.sendSegments(p, to.AddrPort)
 	case s.cancelConnect != nil:
 		return 0, unix.EAGAIN
 	case s.stream == nil:
@@ -282,8 +286,36 @@ func (s *socket) send(p []byte, to address) (int, error) {
 	return 0, s.report(errnoOf(err), unix.EPIPE)
 }
 
+// stopListening is how servers wake a thread that waits in accept.
+func (s *socket) stopListening() {
+	for _, unaccepted := range s.incoming {
+		unaccepted.close(true)
+	}
+	s.listening, s.incoming = false, nil
+	s.wakeReaders(0)
+}
+
+// shutPackets implements shutdown for a connected socket of type SOCK_SEQPACKET.
+func (e *endpoint) shutPackets(how int) {
+	e.readsShut = e.readsShut || how != unix.SHUT_WR
+	e.peer.readsShut = e.peer.readsShut || how != unix.SHUT_RD
+	e.wakeReaders(0)
+	e.peer.wakeReaders(0)
+}
+
 func (s *socket) shutdown(how int) error {
-	if s.stream == nil {
+	switch {
+	case s.listening:
+		if how != unix.SHUT_WR {
+			s.stopListening()
+		}
+		return nil
+	case s.kind == unix.SOCK_SEQPACKET && s.peer != nil:
+		s.shutPackets(how)
+		return nil
+	case s.kind == unix.SOCK_DGRAM:
+		return syscalls.Refusal{What: "the system call shutdown on a datagram socket", Err: unix.ENOTCONN}
+	case s.stream == nil:
 		return unix.ENOTCONN
 	}
 	if how != unix.SHUT_WR {
@@ -321,6 +353,8 @@ func (e *endpoint) release(reset bool) {
 		unaccepted.close(true)
 	}
 	switch {
+	case e.kind == unix.SOCK_SEQPACKET && e.peer != nil:
+		e.shutPackets(unix.SHUT_RDWR)
 	case e.cancelConnect != nil:
 		e.cancelConnect()
 	case e.stream != nil && (reset || e.unread || e.isTCP() && e.options.resetsOnClose()):

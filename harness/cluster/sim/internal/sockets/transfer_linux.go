@@ -33,6 +33,9 @@ func (s *socket) receiveCall(c *syscalls.Call) (uintptr, error) {
 	if err == nil && c.Trap == unix.SYS_RECVFROM {
 		s.encodeSender(c.Pointer(4), (*uint32)(c.Pointer(5)), from)
 	}
+	if err == nil && flags&unix.MSG_WAITALL != 0 && s.stream != nil && !s.nonblocking && size > 0 && size < c.Int(2) {
+		err = syscalls.Imitation("MSG_WAITALL")
+	}
 	if flags&unix.MSG_TRUNC != 0 && s.owner.traced {
 		return uintptr(size), err
 	}
@@ -78,6 +81,9 @@ func (s *socket) sendCall(c *syscalls.Call) (uintptr, error) {
 			return 0, syscalls.Escape("passed descriptors or credentials over a Unix domain socket")
 		}
 		payload, raw = syscalls.Gather(unsafe.Slice(message.Iov, message.Iovlen)), unsafe.Slice(message.Name, message.Namelen)
+	}
+	if messageFlags(c)&unix.MSG_FASTOPEN != 0 {
+		return 0, syscalls.Refusal{What: "to send with MSG_FASTOPEN", Err: unix.EOPNOTSUPP}
 	}
 	var to address
 	if len(raw) > 0 && s.kind == unix.SOCK_DGRAM && s.family != unix.AF_NETLINK {

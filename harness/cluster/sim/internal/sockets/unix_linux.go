@@ -40,8 +40,8 @@ func (t *Table) checkUnix(kind, protocol int) error {
 	switch {
 	case t.files == nil:
 		return syscalls.Escape("opened a Unix domain socket")
-	case kind != unix.SOCK_STREAM && kind != unix.SOCK_DGRAM:
-		return syscalls.Escape(fmt.Sprintf("opened a Unix domain socket of type %d, which is neither stream nor datagram", kind))
+	case kind != unix.SOCK_STREAM && kind != unix.SOCK_DGRAM && kind != unix.SOCK_SEQPACKET:
+		return syscalls.Escape(fmt.Sprintf("opened a Unix domain socket of type %d", kind))
 	case protocol != 0 && protocol != unix.AF_UNIX:
 		return unix.EPROTONOSUPPORT
 	}
@@ -140,12 +140,12 @@ func (s *socket) connectUnix(name string) error {
 		return nil
 	case !found.listening || len(found.incoming) >= backlog:
 		return unix.ECONNREFUSED
-	case s.stream != nil:
+	case s.peer != nil:
 		return unix.EISCONN
 	case s.listening:
 		return unix.EINVAL
 	}
-	accepted := found.owner.newSocket(unix.AF_UNIX, unix.SOCK_STREAM)
+	accepted := found.owner.newSocket(unix.AF_UNIX, s.kind)
 	accepted.name = found.name
 	s.credentials, accepted.credentials = s.owner.credentials, found.credentials
 	s.join(accepted)
@@ -167,6 +167,8 @@ func (s *socket) sendUnix(p []byte, name string) (err error) {
 		return unix.ENOTCONN
 	case len(p) > streamBuffer:
 		return unix.EMSGSIZE
+	case receiver.readsShut:
+		return unix.EPIPE
 	case len(receiver.descriptors) == 0:
 		return unix.ECONNREFUSED
 	case receiver.peer != nil && receiver.peer != s.endpoint:

@@ -25,6 +25,22 @@ type Escape string
 
 func (e Escape) Error() string { return string(e) }
 
+// An Imitation is the error of a call that succeeds without its full effect. It names what is missing, as in "the socket
+// option SO_MARK".
+type Imitation string
+
+func (i Imitation) Error() string { return string(i) + " is not simulated" }
+
+// A Refusal is the error of a call that Linux would execute.
+type Refusal struct {
+	What string // as in "the fcntl command 1024"
+	Err  error  // the error number that the process gets
+}
+
+func (r Refusal) Error() string { return r.What + " is not simulated" }
+
+func (r Refusal) Unwrap() error { return r.Err }
+
 // A Call is a system call in progress. Only the goroutine that made it may use it.
 //
 // An argument may point into that goroutine's stack, which moves when it grows. The pointers and slices

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
 )
 
 // maxDescriptors is the greatest RLIMIT_NOFILE. The initial one is lower, because some programs close every possible descriptor.
@@ -12,14 +14,16 @@ const maxDescriptors, initialDescriptors = 1 << 16, 1 << 14
 
 // attributes are the credentials and limits of a process. Only RLIMIT_NOFILE is enforced.
 type attributes struct {
-	users, groups   [3]uint32 // real, effective and saved
-	otherGroups     []uint32
-	keepsPrivileges bool // see PR_SET_KEEPCAPS
-	limits          [unix.RLIMIT_RTTIME + 1]unix.Rlimit
+	users, groups [3]uint32 // real, effective and saved
+	otherGroups   []uint32
+	limits        [unix.RLIMIT_RTTIME + 1]unix.Rlimit
+	capabilities
 }
 
 func newAttributes(uid, gid uint32) attributes {
 	a := attributes{users: [3]uint32{uid, uid, uid}, groups: [3]uint32{gid, gid, gid}}
+	a.bounding = allCapabilities
+	a.resetCapabilities()
 	for i := range a.limits {
 		a.limits[i] = unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}
 	}
@@ -51,8 +55,45 @@ func (t *thread) storeIDs(ids [3]uint32, addresses ...uintptr) result {
 	return 0
 }
 
-func (t *thread) sysSetuid(id uint32) result { return t.sysSetresuid(id, id, id) }
-func (t *thread) sysSetgid(id uint32) result { return t.sysSetresgid(id, id, id) }
+func (t *thread) sysSetuid(id uint32) result { return t.process.setID(&t.process.users, id) }
+func (t *thread) sysSetgid(id uint32) result { return t.process.setID(&t.process.groups, id) }
+
+// maySet reports whether the process may take any user, or any group.
+func (p *process) maySet(ids *[3]uint32) bool {
+	if ids == &p.users {
+		return p.effective.has(unix.CAP_SETUID)
+	}
+	return p.effective.has(unix.CAP_SETGID)
+}
+
+// setID sets all three IDs of a privileged process, and otherwise the effective one.
+func (p *process) setID(ids *[3]uint32, id uint32) result {
+	if p.maySet(ids) {
+		p.setIDs(ids, id, id, id)
+	} else {
+		p.setIDs(ids, unchangedID, id)
+	}
+	return 0
+}
+
+func (t *thread) sysSetfsuid(id uint32) result { return t.setFileID(t.process.users[1], id) }
+func (t *thread) sysSetfsgid(id uint32) result { return t.setFileID(t.process.groups[1], id) }
+
+func (t *thread) setFileID(effective, id uint32) result {
+	if id != effective && id != unchangedID {
+		t.process.kernel.Imitate("the system call " + syscalls.Name(t.trap))
+	}
+	return result(effective)
+}
+
+func (t *thread) sysSchedGetPriorityMax(policy int) result {
+	return 99 * t.sysSchedGetPriorityMin(policy)
+}
+
+func (t *thread) sysSchedGetPriorityMin(policy int) result {
+	const fifo, roundRobin = 1, 2
+	return result(bitsIf(policy == fifo || policy == roundRobin, 1))
+}
 
 func (t *thread) sysSetreuid(real, effective uint32) result {
 	return t.process.setTwoIDs(&t.process.users, real, effective)
@@ -66,7 +107,7 @@ func (t *thread) sysSetregid(real, effective uint32) result {
 func (p *process) setTwoIDs(ids *[3]uint32, real, effective uint32) result {
 	p.setIDs(ids, real, effective)
 	if real != unchangedID {
-		ids[2] = ids[1]
+		p.setIDs(ids, unchangedID, unchangedID, ids[1])
 	}
 	return 0
 }
@@ -126,9 +167,12 @@ func (p *process) setIDs(ids *[3]uint32, values ...uint32) {
 	next := *ids
 	for i, id := range values {
 		if id != unchangedID {
-			require(p.users[1] == 0 || p.keepsPrivileges || slices.Contains(ids[:], id), unix.EPERM)
+			require(p.maySet(ids) || slices.Contains(ids[:], id), unix.EPERM)
 			next[i] = id
 		}
+	}
+	if ids == &p.users {
+		p.followUsers(*ids, next)
 	}
 	*ids = next
 	p.kernel.Files().SetOwner(p.users[1], p.groups[1])
@@ -142,18 +186,16 @@ func (t *thread) sysPrlimit64(pid, resource int, newAt, oldAt uintptr) result {
 		limit := load[unix.Rlimit](t, newAt)
 		require(limit.Cur <= limit.Max, unix.EINVAL)
 		p.limits[resource] = limit
+		p.kernel.NoteLimit(resource, &limit)
 	}
 	store(t, oldAt, old)
 	return 0
 }
 
-func (t *thread) sysPrctl(option int, value uintptr) result {
+func (t *thread) sysPrctl(option int, value, detail uintptr) result {
 	switch p := t.process; option {
 	case unix.PR_SET_NAME:
-		t.name = shortName(t.readString(value, 16))
-		if t.id == p.pid {
-			p.name = t.name
-		}
+		t.setName(t.readString(value, 16))
 	case unix.PR_GET_NAME:
 		t.write(value, append([]byte(t.name), make([]byte, 16-len(t.name))...))
 	case unix.PR_SET_PDEATHSIG:
@@ -165,11 +207,11 @@ func (t *thread) sysPrctl(option int, value uintptr) result {
 		p.subreaper = value != 0
 	case unix.PR_GET_CHILD_SUBREAPER:
 		store(t, value, bitsIf(p.subreaper, 1))
-	case unix.PR_SET_KEEPCAPS:
-		p.keepsPrivileges = value != 0 && p.users[1] == 0
-	case unix.PR_CAPBSET_READ, unix.PR_CAPBSET_DROP:
-		require(value <= unix.CAP_LAST_CAP, unix.EINVAL)
-	case unix.PR_CAP_AMBIENT, unix.PR_SET_SECUREBITS:
+	case unix.PR_SET_KEEPCAPS, unix.PR_GET_KEEPCAPS, unix.PR_SET_SECUREBITS, unix.PR_GET_SECUREBITS, unix.PR_CAPBSET_READ, unix.PR_CAPBSET_DROP,
+		unix.PR_SET_NO_NEW_PRIVS, unix.PR_GET_NO_NEW_PRIVS:
+		return p.controlCapabilities(option, value)
+	case unix.PR_CAP_AMBIENT:
+		return p.controlAmbient(value, detail)
 	default:
 		return t.execute(t.trap, arguments{uintptr(option)})
 	}

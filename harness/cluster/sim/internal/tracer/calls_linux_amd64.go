@@ -44,8 +44,9 @@ var handlers = [...]handler{
 	unix.SYS_SIGNALFD4:     args4((*thread).sysSignalfd4),
 
 	// Files
+	unix.SYS_CHROOT:          args1((*thread).sysChroot),
 	unix.SYS_FADVISE64:       (*thread).forwardOnFile,
-	unix.SYS_FALLOCATE:       (*thread).forwardOnFile,
+	unix.SYS_FALLOCATE:       args2((*thread).sysFallocate),
 	unix.SYS_FCHDIR:          (*thread).forwardOnFile,
 	unix.SYS_FCHMOD:          (*thread).forwardOnFile,
 	unix.SYS_FCHOWN:          (*thread).forwardOnFile,
@@ -54,15 +55,31 @@ var handlers = [...]handler{
 	unix.SYS_FSTATFS:         (*thread).forwardOnFile,
 	unix.SYS_FSYNC:           args1((*thread).sysFsync),
 	unix.SYS_FTRUNCATE:       (*thread).forwardOnFile,
+	unix.SYS_GETDENTS:        args3((*thread).sysGetdents),
 	unix.SYS_GETDENTS64:      (*thread).forwardOnFile,
 	unix.SYS_LSEEK:           (*thread).forwardOnFile,
+	unix.SYS_MEMFD_CREATE:    args2((*thread).sysMemfdCreate),
 	unix.SYS_MSYNC:           args3((*thread).sysMsync),
 	unix.SYS_NEWFSTATAT:      args4((*thread).sysNewfstatat),
 	unix.SYS_READAHEAD:       (*thread).forwardOnFile,
-	unix.SYS_STATX:           failsWith(unix.ENOSYS),
+	unix.SYS_STATX:           args5((*thread).sysStatx),
 	unix.SYS_SYNC:            args0((*thread).sysSync),
 	unix.SYS_SYNCFS:          args1((*thread).sysFsync),
 	unix.SYS_SYNC_FILE_RANGE: (*thread).forwardOnFile,
+
+	// Extended attributes
+	unix.SYS_FGETXATTR:    args4((*thread).sysGetxattr),
+	unix.SYS_FLISTXATTR:   args3((*thread).sysListxattr),
+	unix.SYS_FREMOVEXATTR: args2((*thread).sysRemovexattr),
+	unix.SYS_FSETXATTR:    args5((*thread).sysSetxattr),
+	unix.SYS_GETXATTR:     args4((*thread).sysGetxattr),
+	unix.SYS_LGETXATTR:    args4((*thread).sysGetxattr),
+	unix.SYS_LISTXATTR:    args3((*thread).sysListxattr),
+	unix.SYS_LLISTXATTR:   args3((*thread).sysListxattr),
+	unix.SYS_LREMOVEXATTR: args2((*thread).sysRemovexattr),
+	unix.SYS_LSETXATTR:    args5((*thread).sysSetxattr),
+	unix.SYS_REMOVEXATTR:  args2((*thread).sysRemovexattr),
+	unix.SYS_SETXATTR:     args5((*thread).sysSetxattr),
 
 	// Asynchronous I/O
 	unix.SYS_IO_CANCEL:      failsWith(unix.EINVAL), // Linux cannot cancel a request on a file either
@@ -84,7 +101,7 @@ var handlers = [...]handler{
 	unix.SYS_INOTIFY_RM_WATCH: (*thread).forwardOnSocket,
 	unix.SYS_LISTEN:           (*thread).forwardOnSocket,
 	unix.SYS_RECVFROM:         args6((*thread).sysRecvfrom),
-	unix.SYS_RECVMMSG:         args4((*thread).sysRecvmmsg),
+	unix.SYS_RECVMMSG:         args5((*thread).sysRecvmmsg),
 	unix.SYS_RECVMSG:          args3((*thread).sysRecvmsg),
 	unix.SYS_SENDMMSG:         args4((*thread).sysSendmmsg),
 	unix.SYS_SENDMSG:          args3((*thread).sysSendmsg),
@@ -133,6 +150,12 @@ var handlers = [...]handler{
 	unix.SYS_FUTEX:           args6((*thread).sysFutex),
 	unix.SYS_GET_ROBUST_LIST: args3((*thread).sysGetRobustList),
 	unix.SYS_SET_ROBUST_LIST: args2((*thread).sysSetRobustList),
+
+	// Semaphores
+	unix.SYS_SEMCTL:     args4((*thread).sysSemctl),
+	unix.SYS_SEMGET:     args3((*thread).sysSemget),
+	unix.SYS_SEMOP:      args3((*thread).sysSemop),
+	unix.SYS_SEMTIMEDOP: args4((*thread).sysSemtimedop),
 
 	// Signals
 	unix.SYS_KILL:              args2((*thread).sysKill),
@@ -185,7 +208,8 @@ var handlers = [...]handler{
 
 	// Credentials and limits
 	unix.SYS_ARCH_PRCTL:             args2((*thread).sysArchPrctl),
-	unix.SYS_CAPSET:                 noEffect,
+	unix.SYS_CAPGET:                 args2((*thread).sysCapget),
+	unix.SYS_CAPSET:                 args2((*thread).sysCapset),
 	unix.SYS_GETEGID:                args0((*thread).sysGetegid),
 	unix.SYS_GETEUID:                args0((*thread).sysGeteuid),
 	unix.SYS_GETGID:                 args0((*thread).sysGetgid),
@@ -195,13 +219,13 @@ var handlers = [...]handler{
 	unix.SYS_GETRLIMIT:              args2((*thread).sysGetrlimit),
 	unix.SYS_GETUID:                 args0((*thread).sysGetuid),
 	unix.SYS_PERSONALITY:            noEffect,
-	unix.SYS_PRCTL:                  args2((*thread).sysPrctl),
+	unix.SYS_PRCTL:                  args3((*thread).sysPrctl),
 	unix.SYS_PRLIMIT64:              args4((*thread).sysPrlimit64),
-	unix.SYS_SCHED_GET_PRIORITY_MAX: noEffect,
-	unix.SYS_SCHED_GET_PRIORITY_MIN: noEffect,
+	unix.SYS_SCHED_GET_PRIORITY_MAX: args1((*thread).sysSchedGetPriorityMax),
+	unix.SYS_SCHED_GET_PRIORITY_MIN: args1((*thread).sysSchedGetPriorityMin),
 	unix.SYS_SCHED_SETPARAM:         noEffect,
-	unix.SYS_SETFSGID:               args0((*thread).sysGetegid),
-	unix.SYS_SETFSUID:               args0((*thread).sysGeteuid),
+	unix.SYS_SETFSGID:               args1((*thread).sysSetfsgid),
+	unix.SYS_SETFSUID:               args1((*thread).sysSetfsuid),
 	unix.SYS_SETGID:                 args1((*thread).sysSetgid),
 	unix.SYS_SETGROUPS:              args2((*thread).sysSetgroups),
 	unix.SYS_SETREGID:               args2((*thread).sysSetregid),

@@ -5,6 +5,8 @@ import (
 	"cmp"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/files"
 )
 
 // copyChunk is the most that a copier moves at once.
@@ -72,11 +74,8 @@ func (t *thread) sysCopyFileRange(fromFD int, fromOffsetAt uintptr, toFD int, to
 }
 
 // regularFile returns the attributes of a regular file, or fails the call.
-func (t *thread) regularFile(fd int) unix.Stat_t {
-	f := t.process.file(fd)
-	require(f.isFile(), unix.EINVAL)
-	stat, err := t.process.kernel.Files().Stat(f.fd, "", unix.AT_EMPTY_PATH)
-	check(err)
+func (t *thread) regularFile(fd int) files.Stat {
+	stat := t.process.stat(t.process.file(fd))
 	require(stat.Mode&unix.S_IFMT != unix.S_IFDIR, unix.EISDIR)
 	require(stat.Mode&unix.S_IFMT == unix.S_IFREG, unix.EINVAL)
 	return stat
@@ -98,7 +97,7 @@ func (c *copier) run() result {
 	t := c.thread
 	require(t.statusFlags(c.to.openFile)&unix.O_APPEND == 0, unix.EINVAL)
 	if c.from.isPipe() && c.to.isPipe() {
-		require(c.from.special.(pipeEnd).pipe != c.to.special.(pipeEnd).pipe, unix.EINVAL)
+		require(c.from.special.(*pipeEnd).pipe != c.to.special.(*pipeEnd).pipe, unix.EINVAL)
 	}
 	c.count = min(c.count, maxFileTransfer)
 	t.usedFile = c.to.openFile
@@ -172,7 +171,7 @@ func (c *copier) peek(p []byte) result {
 	case from.isFile():
 		return t.execute(fileCall(reading, from, p, c.from.position(t), 0))
 	case from.isPipe():
-		return from.special.(pipeEnd).peek(p)
+		return from.special.(*pipeEnd).peek(p)
 	default:
 		return t.receive(&transfer{file: from, flags: unix.MSG_PEEK}, p)
 	}

@@ -1,6 +1,7 @@
 package tracer
 
 import (
+	"fmt"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -134,8 +135,7 @@ func (p *process) add(f *openFile, lowest, flags int) result {
 }
 
 func (p *process) addSpecial(s special, flags int) result {
-	_, isPipe := s.(pipeEnd)
-	return p.add(&openFile{fd: -1, special: s, flags: flags & (unix.O_ACCMODE | unix.O_NONBLOCK), stream: isPipe}, 0, flags)
+	return p.add(&openFile{fd: -1, special: s, flags: flags & (unix.O_ACCMODE | unix.O_NONBLOCK)}, 0, flags)
 }
 
 // create forwards a call that returns a new descriptor.
@@ -149,18 +149,24 @@ func (t *thread) create(trap uintptr, a arguments, flags int, stream bool) resul
 }
 
 func (p *process) openStandardStreams() {
-	m, input := p.program, new(pipe)
-	p.addSpecial(pipeEnd{pipe: input}, unix.O_RDONLY)
+	m, input := p.program, p.program.newPipe()
+	p.add(input.open(m, unix.O_RDONLY), 0, 0)
+	feed := input.open(m, unix.O_WRONLY).special
 	p.add(&openFile{fd: 1, flags: unix.O_WRONLY}, 0, 0)
 	p.add(&openFile{fd: 2, flags: unix.O_WRONLY}, 0, 0)
 	if m.config.Stdin == nil {
 		return
 	}
 	m.kernel.Go(func() {
-		for buffer := make([]byte, pageSize); !input.ended; m.alarm.RingBy(0) {
+		for buffer := make([]byte, pageSize); ; m.alarm.RingBy(0) {
 			n, err := m.config.Stdin.Read(buffer)
 			input.data.Write(buffer[:n])
-			input.writes, input.ended = input.writes+1, err != nil
+			input.writes++
+			if err != nil {
+				feed.close()
+				m.alarm.RingBy(0)
+				return
+			}
 		}
 	})
 }
@@ -229,11 +235,24 @@ func (t *thread) sysFlock(fd int, op uintptr) result {
 func (t *thread) sysOpenat(dirfd int, nameAt uintptr, flags int, mode uintptr) result {
 	name := t.readString(nameAt, unix.PathMax)
 	require(name != "/dev/tty", unix.ENXIO)
-	if f := t.process.namedFile(name); f != nil {
-		return t.process.add(f, 0, flags)
+	p := t.process
+	free := p.free(0)
+	r := t.forward(unix.SYS_OPENAT, arguments{uintptr(dirfd), nameAt, uintptr(flags), mode})
+	if r == fail(unix.ENOENT) && (name == "/dev/ptmx" || name == "/dev/full") {
+		return t.lacks("to open "+name, unix.ENOENT)
+	} else if r < 0 {
+		return r
 	}
-	return t.create(unix.SYS_OPENAT, arguments{uintptr(dirfd), nameAt, uintptr(flags), mode}, flags, false)
+	f := &openFile{fd: int(r), flags: flags & (unix.O_ACCMODE | unix.O_NONBLOCK)}
+	if state := p.kernel.Files().Pipe(f.fd); state != nil {
+		defer p.kernel.Files().Close(f.fd)
+		return t.openPipe(state, p.stat(f), flags)
+	}
+	return p.add(f, free, flags)
 }
+
+// sharedCheck is how often a waiting thread looks at what another program on the disk may change.
+const sharedCheck = 10 * time.Millisecond
 
 // awaitLock repeats a request for a lock that does not block, until it succeeds.
 func (t *thread) awaitLock(a arguments) result {
@@ -242,7 +261,7 @@ func (t *thread) awaitLock(a arguments) result {
 		if r != fail(unix.EAGAIN) {
 			return r
 		}
-		t.program.wakeBy(t.program.clock.now + int64(10*time.Millisecond)) // another program on the disk may hold it
+		t.program.wakeBy(t.program.clock.now + int64(sharedCheck))
 		return blocked
 	}})
 }
@@ -265,18 +284,19 @@ func (t *thread) sysFcntl(fd, command int, value uintptr) result {
 		if f.isFile() {
 			return t.execute(t.trap, arguments{uintptr(f.fd), uintptr(command), value})
 		}
-	case unix.F_GETPIPE_SZ, unix.F_SETPIPE_SZ:
-		specialAt[pipeEnd](p, fd)
-		require(command == unix.F_GETPIPE_SZ || number <= pipeSize, unix.EPERM)
-		return pipeSize
+	case unix.F_GETPIPE_SZ:
+		return result(specialAt[*pipeEnd](p, fd).size)
+	case unix.F_SETPIPE_SZ:
+		return specialAt[*pipeEnd](p, fd).resize(uintptr(uint32(value)))
 	case unix.F_SETOWN:
-		p.kernel.Refuse("to send SIGIO")
+		p.kernel.Imitate("a request for SIGIO")
+	case unix.F_SET_RW_HINT:
 	case unix.F_SETLKW, unix.F_OFD_SETLKW:
 		return t.awaitLock(arguments{uintptr(fd), uintptr(command) - (unix.F_SETLKW - unix.F_SETLK), value})
 	case unix.F_GETLK, unix.F_SETLK, unix.F_OFD_GETLK, unix.F_OFD_SETLK:
 		return t.forwardOnFile(t.arguments())
 	default:
-		return fail(unix.EINVAL)
+		return t.lacks(fmt.Sprint("the fcntl command ", command), unix.EINVAL)
 	}
 	return 0
 }
@@ -288,7 +308,7 @@ func (t *thread) sysIoctl(fd int, request uint32, address uintptr) result {
 		f.flags = f.flags&^unix.O_NONBLOCK | int(bitsIf(load[int32](t, address) != 0, unix.O_NONBLOCK))
 	case request == fioclex || request == fionclex:
 		t.process.descriptors[fd].closeOnExec = request == fioclex
-	case request == fioasync:
+	case request == fioasync: // it has no effect without F_SETOWN
 	case request == fionread && f.isFile():
 		offset := must(t.execute(unix.SYS_LSEEK, arguments{uintptr(f.fd), 0, unix.SEEK_CUR}))
 		store(t, address, int32(t.process.mappable(f.fd).Size-int64(offset)))
@@ -296,6 +316,8 @@ func (t *thread) sysIoctl(fd int, request uint32, address uintptr) result {
 		store(t, address, int32(t.readiness(f).Unread))
 	case f.isSocket():
 		return t.socketIoctl(request, address)
+	case f.isFile():
+		return t.execute(unix.SYS_IOCTL, arguments{uintptr(f.fd), uintptr(request)})
 	default:
 		return fail(unix.ENOTTY)
 	}

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"unsafe"
 
@@ -67,7 +68,6 @@ func (p *process) openImage(name string, args, env []string) (opened *image) {
 		}
 	}()
 	open := func(name string) files.Mappable {
-		p.prepareProc(name)
 		fd, err := table.OpenExecutable(name)
 		check(err)
 		im.files = append(im.files, fd)
@@ -132,7 +132,8 @@ func (t *thread) sysExecve(nameAt, argsAt, envAt uintptr) result {
 func (t *thread) sysExecveat(dirfd int, nameAt, argsAt, envAt uintptr) result {
 	p, name, args := t.process, t.readString(nameAt, unix.PathMax), t.readStrings(argsAt)
 	if dirfd != unix.AT_FDCWD && !path.IsAbs(name) {
-		name = path.Join(p.kernel.Files().Path(p.file(dirfd).fd), name)
+		require(p.lookUp(dirfd) != nil, unix.EBADF)
+		name = path.Join("/dev/fd", strconv.Itoa(dirfd), name)
 	}
 	if args == nil {
 		args = []string{""}
@@ -158,6 +159,7 @@ func (t *thread) sysExecveat(dirfd int, nameAt, argsAt, envAt uintptr) result {
 		}
 	}
 	p.timers, p.borrowsMemory = nil, false
+	p.changeCredentialsAtExec(p.stat(&openFile{fd: im.files[0]}))
 	first.load(im)
 	return blocked
 }
@@ -168,7 +170,7 @@ func (t *thread) load(im *image) {
 	defer im.close(p.kernel.Files())
 	p.endAIO()
 	p.kernel.Files().Unmap()
-	p.memory, p.mapping, p.args, p.name = new(addressSpace), realFile{}, im.args, shortName(path.Base(im.name))
+	p.memory, p.mapping, p.name = new(addressSpace), realFile{}, shortName(path.Base(im.name))
 	p.memory.locks.created = t.program.clock.now
 	t.name, t.regs = p.name, unix.PtraceRegs{Cs: t.regs.Cs, Ss: t.regs.Ss, Eflags: 0x202}
 
@@ -206,6 +208,7 @@ func (t *thread) mapImage(im *image) {
 	for i, text := range texts[:len(texts)-1] {
 		addresses = append(addresses, addresses[i]+uint64(len(text))+1)
 	}
+	p.argsAt, p.envAt, p.envEnd = uintptr(addresses[2]), uintptr(addresses[2+len(im.args)]), uintptr(addresses[len(addresses)-1])
 	_, _, _, features := realCPUID(1, 0)
 	words := slices.Concat([]uint64{uint64(len(im.args))}, addresses[2:][:len(im.args)], []uint64{0}, addresses[2+len(im.args):][:len(im.env)], []uint64{
 		0, atVDSO, stubAddress, atSignalStack, uint64(unsafe.Sizeof(signalFrame{})) + 256, atHardware, uint64(features), atPageSize, pageSize, atClockTicks, 100,

@@ -27,6 +27,12 @@ func (t *thread) resultOf(value uintptr, errno unix.Errno, escape syscalls.Escap
 	return result(value)
 }
 
+// lacks fails a call that Linux would execute.
+func (t *thread) lacks(what string, errno unix.Errno) result {
+	t.process.kernel.Refuse(what)
+	return fail(errno)
+}
+
 func addressOf(p []byte) uintptr { return uintptr(unsafe.Pointer(unsafe.SliceData(p))) }
 
 // announcement returns a function that names the thread's present function as the caller in the trace of the disk.
@@ -106,6 +112,9 @@ func (t *thread) sysFsync(fd int) result {
 func (t *thread) sysSync() result { return t.executeAside(unix.SYS_SYNC, arguments{}, nil, nil) }
 
 func (t *thread) sysMsync(start, length, flags uintptr) result {
+	if mapping, _ := t.process.memory.sharedAt(start); start+length > mapping.end {
+		must(t.inject(unix.SYS_MSYNC, start, length, unix.MS_ASYNC)) // which only checks that the range is mapped
+	}
 	return t.executeAside(unix.SYS_MSYNC, arguments{start, length, flags}, nil, nil)
 }
 
@@ -126,9 +135,10 @@ func (t *thread) sysIoUringSetup() result {
 func (t *thread) callOnNonFile(f *openFile, trap, statAt uintptr) result {
 	switch trap {
 	case unix.SYS_FSTAT:
-		mode := cmp.Or(bitsIf(f.isSocket(), unix.S_IFSOCK|0o777), bitsIf(f.stream, unix.S_IFIFO)|0o600)
-		store(t, statAt, unix.Stat_t{Mode: mode, Nlink: 1, Blksize: pageSize, Uid: t.process.users[1], Gid: t.process.groups[1]})
+		store(t, statAt, t.process.stat(f).Stat_t)
 		return 0
+	case unix.SYS_FSTATFS:
+		return t.lacks("the system call fstatfs on a socket or a pipe", unix.EINVAL)
 	case unix.SYS_FCHMOD, unix.SYS_FCHOWN:
 		return 0
 	case unix.SYS_LSEEK, unix.SYS_FADVISE64:
@@ -156,7 +166,6 @@ func (t *thread) copyAndExecute(trap uintptr, given arguments) result {
 		switch arg.Class {
 		case protocol.Path:
 			name := t.readString(a[i], unix.PathMax)
-			t.process.prepareProc(name)
 			part[copy(part, name)] = 0
 		case protocol.InBuffer, protocol.OutBuffer:
 			size = min(uintptr(uint32(a[i+1])), maxForwarded)

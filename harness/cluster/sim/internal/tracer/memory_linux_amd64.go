@@ -2,6 +2,7 @@ package tracer
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 	"strconv"
 
@@ -58,13 +59,16 @@ func (t *thread) sysMprotect(start, length, protection uintptr) result {
 }
 
 func (t *thread) sysMadvise(start, length uintptr, advice uint32) result {
+	const populateRead, populateWrite, dontNeedLocked = 22, 23, 24
 	switch advice {
+	case unix.MADV_REMOVE, dontNeedLocked:
+		return t.lacks(fmt.Sprint("the system call madvise with the advice ", advice), unix.EINVAL)
 	case unix.MADV_FREE: // whether such pages keep their contents would depend on the host
 		return t.inject(unix.SYS_MADVISE, start, length, unix.MADV_DONTNEED)
-	case unix.MADV_DONTFORK, unix.MADV_DOFORK, unix.MADV_WIPEONFORK, unix.MADV_KEEPONFORK:
+	case unix.MADV_DONTFORK, unix.MADV_DOFORK, unix.MADV_WIPEONFORK, unix.MADV_KEEPONFORK, populateRead, populateWrite:
 		return t.inject(unix.SYS_MADVISE, start, length, uintptr(advice))
 	}
-	require(advice <= unix.MADV_PAGEOUT && advice != unix.MADV_REMOVE, unix.EINVAL)
+	require(advice <= unix.MADV_PAGEOUT, unix.EINVAL)
 	return 0
 }
 

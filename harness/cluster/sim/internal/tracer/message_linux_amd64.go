@@ -42,7 +42,10 @@ func (t *thread) sysSendmmsg(fd int, headersAt uintptr, count uint32, flags int)
 	return t.transferMessages(t.process.socket(fd), writing, headersAt, count, flags)
 }
 
-func (t *thread) sysRecvmmsg(fd int, headersAt uintptr, count uint32, flags int) result {
+func (t *thread) sysRecvmmsg(fd int, headersAt uintptr, count uint32, flags int, timeoutAt uintptr) result {
+	if timeoutAt != 0 {
+		t.process.kernel.Imitate("the timeout of recvmmsg")
+	}
 	return t.transferMessages(t.process.socket(fd), reading, headersAt, count, flags)
 }
 
@@ -74,7 +77,8 @@ func (t *thread) loadMessage(f *openFile, way direction, address uintptr, flags 
 	h := load[messageHeader](t, address)
 	x := &transfer{file: f, spans: t.loadSpans(h.spans, h.count), flags: flags}
 	if way == writing {
-		x.peer, x.passed = t.loadAddress(h.name, h.nameLength), t.loadRights(h)
+		x.peer = t.loadAddress(h.name, h.nameLength)
+		x.control, x.passed = t.loadControl(h)
 		return x, func(r result) result { return r }
 	}
 	x.takesFiles = true
@@ -82,7 +86,11 @@ func (t *thread) loadMessage(f *openFile, way direction, address uintptr, flags 
 		defer t.program.releaseAll(x.passed)
 		room := max(int(h.controlLength)-unix.SizeofCmsghdr, 0) / 4
 		h.flags = bitsIf(x.truncated, unix.MSG_TRUNC) | bitsIf(len(x.passed) > room, unix.MSG_CTRUNC) | uint32(flags&unix.MSG_CMSG_CLOEXEC)
-		var control []byte
+		control := t.program.kernel.Sockets().Control(f.fd)
+		if len(control) > int(h.controlLength) {
+			control = nil
+			h.flags |= unix.MSG_CTRUNC
+		}
 		if accepted := x.passed[:min(room, len(x.passed))]; len(accepted) > 0 {
 			control = unix.UnixRights(xslices.Map(accepted, func(f *openFile) int {
 				return int(t.process.add(f, 0, int(bitsIf(flags&unix.MSG_CMSG_CLOEXEC != 0, unix.O_CLOEXEC))))
@@ -96,20 +104,17 @@ func (t *thread) loadMessage(f *openFile, way direction, address uintptr, flags 
 	}
 }
 
-// loadRights returns the files of a message's SCM_RIGHTS.
-func (t *thread) loadRights(h messageHeader) (files []*openFile) {
+// loadControl returns the control messages of a header, and the files of its SCM_RIGHTS.
+func (t *thread) loadControl(h messageHeader) (messages []unix.SocketControlMessage, files []*openFile) {
 	require(h.controlLength <= maxForwarded, unix.ENOBUFS)
 	messages, err := unix.ParseSocketControlMessage(loadArray[byte](t, h.control, int(h.controlLength)))
 	require(err == nil, unix.EINVAL)
 	for _, message := range messages {
-		if message.Header.Level == unix.SOL_UDP {
-			t.refuse("sent with UDP_SEGMENT")
-		}
 		message.Data = message.Data[:len(message.Data)&^3]
-		fds, _ := unix.ParseUnixRights(&message) // other messages have no effect here
+		fds, _ := unix.ParseUnixRights(&message) // it fails for other messages
 		files = append(files, xslices.Map(fds, t.process.file)...)
 	}
-	return files
+	return messages, files
 }
 
 func (t *thread) sendToSocket(x *transfer, p []byte) result {
@@ -121,8 +126,14 @@ func (t *thread) sendToSocket(x *transfer, p []byte) result {
 	if len(x.passed) > 0 && !connected {
 		t.refuse("passed descriptors over a socket that is not connected")
 	}
+	if !f.stream {
+		check(m.kernel.Sockets().SetControl(f.fd, x.control))
+	}
+	if !f.stream && x.flags&unix.MSG_MORE != 0 {
+		t.process.kernel.Imitate("MSG_MORE for a datagram")
+	}
 	length := copy(m.address[:], x.peer)
-	r := t.execute(unix.SYS_SENDTO, arguments{uintptr(f.fd), addressOf(p), uintptr(len(p)), 0, addressOf(m.address[:]), uintptr(length)})
+	r := t.execute(unix.SYS_SENDTO, arguments{uintptr(f.fd), addressOf(p), uintptr(len(p)), uintptr(x.flags & unix.MSG_FASTOPEN), addressOf(m.address[:]), uintptr(length)})
 	if r >= 0 && len(x.passed) > 0 {
 		for _, passed := range x.passed {
 			passed.users++

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -29,6 +30,7 @@ type process struct {
 	aio           []*aioContext
 	parentDeath   unix.Signal // see PR_SET_PDEATHSIG
 	subreaper     bool
+	uptimeAtStart time.Duration
 	threaded      bool // it has started a thread
 
 	stopped, exited bool
@@ -40,7 +42,9 @@ type process struct {
 type inherited struct {
 	pgid, sid        int
 	name, executable string
-	args             []string
+	argsAt, envAt    uintptr
+	envEnd           uintptr
+	oomScore         string
 	actions          [maxSignal + 1]sigAction
 	mapping          realFile
 	attributes
@@ -55,6 +59,7 @@ func (m *program) newFirstProcess() *process {
 	p.pgid, p.sid, p.attributes = pid, pid, newAttributes(m.kernel.Files().Owner())
 	p.otherGroups = m.config.Groups
 	p.openStandardStreams()
+	p.publish()
 	m.processes = append(m.processes, p)
 	return p
 }
@@ -137,14 +142,16 @@ func (t *thread) sysGetpgrp() result        { return result(t.process.pgid) }
 func (t *thread) sysGetpgid(pid int) result { return result(t.process.find(pid).pgid) }
 func (t *thread) sysGetsid(pid int) result  { return result(t.process.find(pid).sid) }
 
-func (t *thread) sysGetppid() result {
-	switch p := t.process; {
+func (t *thread) sysGetppid() result { return result(t.process.parentID()) }
+
+func (p *process) parentID() int {
+	switch {
 	case p.parent != nil:
-		return result(p.parent.pid)
+		return p.parent.pid
 	case p != p.program.first:
 		return 1
 	}
-	return t.execute(unix.SYS_GETPPID, arguments{})
+	return kernel.ParentPID
 }
 
 func (t *thread) sysSetpgid(pid, pgid int) result {
@@ -169,7 +176,9 @@ func (t *thread) sysClone(flags, stack, parentTID, childTID, tls uintptr) result
 			unix.CLONE_PARENT_SETTID | unix.CLONE_CHILD_SETTID | unix.CLONE_CHILD_CLEARTID
 	)
 	m, p, shares := t.program, t.process, flags&^optional&math.MaxUint32
-	require(flags&unix.CLONE_PIDFD == 0, unix.EINVAL)
+	if flags&unix.CLONE_PIDFD != 0 {
+		return t.lacks("the system call clone with CLONE_PIDFD", unix.EINVAL)
+	}
 	if shares != ofThread && shares&^unix.CLONE_VM != 0 {
 		t.refuse(fmt.Sprintf("made the system call clone with the flags %#x", shares))
 	} else if len(m.threads)+len(m.processes) >= maxThreads {
@@ -224,6 +233,7 @@ func (p *process) fork(pid int, flags uintptr) *process {
 	for fd, d := range p.descriptors {
 		child.assign(fd, d)
 	}
+	child.publish()
 	p.program.processes = append(p.program.processes, child)
 	return child
 }
@@ -262,7 +272,7 @@ func (p *process) exit(status unix.WaitStatus) {
 		p.assign(fd, descriptor{})
 	}
 	p.kernel.Files().Unmap()
-	p.kernel.Files().Unpublish(p.procDir())
+	p.undoSemaphores()
 	p.memory, p.alarm, p.timers = new(addressSpace), timer{}, nil
 	reaper := p.parent
 	for reaper != nil && !reaper.subreaper {
@@ -295,6 +305,7 @@ func (p *process) report(change int, status unix.WaitStatus) {
 }
 
 func (p *process) reap() {
+	p.kernel.Files().UnpublishProcess()
 	p.program.processes = slices.DeleteFunc(p.program.processes, func(other *process) bool { return other == p })
 }
 

@@ -35,6 +35,8 @@ type program struct {
 
 	futexWaiters []*thread // oldest first
 	segments     []*segment
+	semaphores   []*semaphoreSet
+	pipes        uint64 // how many it has created
 	inFlight     []passedFiles
 	nextShared   uintptr // the address of the next shared mapping
 
@@ -56,13 +58,14 @@ func Start(config Config) (Program, error) {
 	config.Kernel.Files.SetRemote()
 	m := &program{config: config, kernel: kernel.NewProcess(config.Kernel), lastID: config.Kernel.PID * 100, nextShared: sharedStart}
 	m.kernel.Sockets().SetTraced()
-	m.publishNetwork()
+	m.publishMachine()
 	m.first = m.newFirstProcess()
 	image, err := m.first.findCommand(config.Args, config.Env)
 	if err == nil {
 		m.stub, err = newStub()
 	}
 	if err != nil {
+		m.first.reap()
 		m.kernel.Kill()
 		return nil, fmt.Errorf("start %s: %w", config.Args[0], err)
 	}
@@ -127,7 +130,7 @@ func (m *program) Kill() {
 		p.endAIO()
 		p.kernel.Files().Unmap()
 		p.unlockFiles()
-		p.kernel.Files().Unpublish(p.procDir())
+		p.kernel.Files().UnpublishProcess()
 	}
 	for _, s := range m.segments {
 		unix.Close(s.real)

@@ -61,6 +61,8 @@ func (t *thread) sysShmctl(id, command int, stateAt uintptr) result {
 	switch s := t.program.segment(id); command {
 	case unix.IPC_RMID:
 		s.removed, s.Perm.Key = true, unix.IPC_PRIVATE
+	case unix.IPC_SET:
+		t.setIPCOwner(&s.Perm, stateAt)
 	case unix.IPC_STAT:
 		store(t, stateAt, s.SysvShmDesc)
 	default:
@@ -81,12 +83,25 @@ func (t *thread) sysShmget(key int32, size uint64, flags int) result {
 	require(key == unix.IPC_PRIVATE || flags&unix.IPC_CREAT != 0, unix.ENOENT)
 	require(size > 0, unix.EINVAL)
 	require(size <= uint64(m.config.Kernel.Memory) && flags&hugePages == 0, unix.ENOMEM)
-	require(len(m.segments) < maxSegments, unix.ENOSPC)
+	if len(m.segments) >= maxSegments {
+		return t.lacks(fmt.Sprintf("more than %d shared memory segments", maxSegments), unix.ENOSPC)
+	}
 	real, err := memoryFile(int64(size))
 	if err != nil {
 		t.refuse(fmt.Sprintf("needed shared memory (%v)", err))
 	}
-	owner := unix.SysvIpcPerm{Key: key, Uid: p.users[1], Gid: p.groups[1], Cuid: p.users[1], Cgid: p.groups[1], Mode: uint32(flags) & 0o777}
+	owner := p.ipcOwner(key, flags)
 	m.segments = append(m.segments, &segment{id: m.newID(), real: real, SysvShmDesc: unix.SysvShmDesc{Perm: owner, Segsz: size, Cpid: int32(p.pid)}})
 	return result(m.lastID)
+}
+
+// ipcOwner returns the owner of a new segment or set of semaphores.
+func (p *process) ipcOwner(key int32, flags int) unix.SysvIpcPerm {
+	return unix.SysvIpcPerm{Key: key, Uid: p.users[1], Gid: p.groups[1], Cuid: p.users[1], Cgid: p.groups[1], Mode: uint32(flags) & 0o777}
+}
+
+// setIPCOwner implements IPC_SET.
+func (t *thread) setIPCOwner(owner *unix.SysvIpcPerm, givenAt uintptr) {
+	given := load[unix.SysvIpcPerm](t, givenAt)
+	owner.Uid, owner.Gid, owner.Mode = given.Uid, given.Gid, given.Mode&0o777
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -225,7 +226,13 @@ func (t *thread) sysRtSigtimedwait(setAt, infoAt, timeoutAt uintptr) result {
 func (t *thread) sysKill(pid, signal int) result {
 	info := t.outgoing(signal, siUser, 0)
 	receivers := xslices.Filter(t.program.processes, func(other *process) bool { return t.process.selects(pid, other) })
-	require(len(receivers) > 0, unix.ESRCH)
+	if len(receivers) == 0 {
+		if _, err := t.process.kernel.Files().Stat(unix.AT_FDCWD, "/proc/"+strconv.Itoa(pid), 0); err != nil {
+			return fail(unix.ESRCH)
+		} else if signal != 0 {
+			return t.lacks("a signal for process 1 or for another command", unix.EPERM)
+		}
+	}
 	for _, receiver := range receivers {
 		receiver.signal(info, nil)
 	}

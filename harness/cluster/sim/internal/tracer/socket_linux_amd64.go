@@ -95,7 +95,7 @@ func (t *thread) sysAccept4(listenerFD int, peerAt, peerLengthAt uintptr, flags 
 		if r < 0 {
 			return r
 		}
-		return t.process.add(&openFile{fd: int(r), flags: flags&unix.O_NONBLOCK | unix.O_RDWR, stream: true, timeouts: listener.timeouts}, fd, flags)
+		return t.process.add(&openFile{fd: int(r), flags: flags&unix.O_NONBLOCK | unix.O_RDWR, stream: listener.stream, timeouts: listener.timeouts}, fd, flags)
 	}, nil)
 }
 
@@ -157,12 +157,17 @@ func (t *thread) socketIoctl(request uint32, address uintptr) result {
 	}
 	describe := func(device sockets.Interface, request uint32) (r ifreq) {
 		copy(r.name[:], device.Name)
-		require(copy(r.value[:], device.Describe(request)) > 0, unix.ENOTTY)
+		if copy(r.value[:], device.Describe(request)) == 0 {
+			must(t.lacks(fmt.Sprintf("the ioctl %#x on a socket", request), unix.ENOTTY))
+		}
 		return r
 	}
 	devices := t.program.kernel.Sockets().Interfaces()
 	switch {
-	case request == unix.SIOCOUTQ || request == unix.SIOCATMARK:
+	case request == unix.SIOCOUTQ:
+		t.process.kernel.Imitate("the ioctl SIOCOUTQ")
+		store(t, address, int32(0))
+	case request == unix.SIOCATMARK:
 		store(t, address, int32(0))
 	case request == unix.SIOCGIFCONF:
 		all, buffer := xslices.Map(devices, func(d sockets.Interface) ifreq { return describe(d, unix.SIOCGIFADDR) }), load[uintptr](t, address+8)

@@ -1,7 +1,6 @@
 package tracer
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/binary"
 	"math"
@@ -27,74 +26,6 @@ type inert struct{}
 func (inert) read(*thread, []byte) result { return fail(unix.EINVAL) }
 func (inert) write([]byte) result         { return fail(unix.EINVAL) }
 func (inert) close()                      {}
-
-// A pipe holds pipeSize bytes. Writes of up to pipeAtom bytes are not split; see pipe(7).
-const pipeSize, pipeAtom = 64 << 10, 4096
-
-type pipe struct {
-	data             bytes.Buffer
-	writes, fillings int64
-	ended, broken    bool // the writing end, and the reading end, is closed
-}
-
-type pipeEnd struct {
-	*pipe
-	writing bool
-}
-
-func (t *thread) sysPipe(endsAt uintptr) result { return t.sysPipe2(endsAt, 0) }
-
-func (t *thread) sysPipe2(endsAt uintptr, flags int) result {
-	require(flags&^(unix.O_CLOEXEC|unix.O_NONBLOCK) == 0, unix.EINVAL)
-	p, shared := t.process, new(pipe)
-	p.free(p.free(0) + 1)
-	reader := p.addSpecial(pipeEnd{shared, false}, flags)
-	writer := p.addSpecial(pipeEnd{shared, true}, flags|unix.O_WRONLY)
-	store(t, endsAt, int32(reader), int32(writer))
-	return 0
-}
-
-func (e pipeEnd) readiness(*thread) sockets.Readiness {
-	r := sockets.Readiness{Reads: e.writes, Writes: e.fillings, Unread: e.data.Len()}
-	r.Events = bitsIf(r.Unread > 0, unix.EPOLLIN) | bitsIf(e.ended, unix.EPOLLHUP)
-	if e.writing {
-		r.Events = bitsIf(r.Unread <= pipeSize-pipeAtom, unix.EPOLLOUT) | bitsIf(e.broken, unix.EPOLLERR)
-	}
-	return r
-}
-
-func (e pipeEnd) peek(p []byte) result {
-	if len(p) > 0 && e.data.Len() == 0 && !e.ended {
-		return fail(unix.EAGAIN)
-	}
-	return result(copy(p, e.data.Bytes()))
-}
-
-func (e pipeEnd) read(_ *thread, p []byte) result {
-	r := e.peek(p)
-	e.data.Next(int(max(r, 0)))
-	return r
-}
-
-func (e pipeEnd) write(p []byte) result {
-	n := min(len(p), pipeSize-e.data.Len())
-	if e.data.Len()+len(p) > pipeSize-pipeAtom {
-		e.fillings++
-	}
-	switch {
-	case len(p) == 0:
-		return 0
-	case e.broken:
-		return fail(unix.EPIPE)
-	case n < min(len(p), pipeAtom):
-		return fail(unix.EAGAIN)
-	}
-	e.data.Write(p[:n])
-	e.writes++
-	return result(n)
-}
-
-func (e pipeEnd) close() { e.ended, e.broken = e.ended || e.writing, e.broken || !e.writing }
 
 // readCount reads the counter of an eventfd or a timerfd.
 func readCount(p []byte, count uint64) result {

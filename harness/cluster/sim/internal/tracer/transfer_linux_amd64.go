@@ -29,6 +29,8 @@ type transfer struct {
 	peer                  []byte      // the struct sockaddr of the receiver or sender
 	passed                []*openFile // by SCM_RIGHTS
 	takesFiles, truncated bool
+
+	control []unix.SocketControlMessage // to be sent
 }
 
 func totalLength(spans []span) (total uintptr) {
@@ -236,7 +238,7 @@ func (t *thread) send(x *transfer, p []byte) (r result) {
 	} else {
 		r = t.sendToSocket(x, p)
 	}
-	if r == fail(unix.EPIPE) && x.flags&unix.MSG_NOSIGNAL == 0 {
+	if r == fail(unix.EPIPE) && x.file.stream && x.flags&unix.MSG_NOSIGNAL == 0 {
 		t.signal(t.process.sent(unix.SIGPIPE, siUser))
 	}
 	return r
