@@ -19,6 +19,7 @@ var tunings = [...]struct {
 	{optionName{unix.SOL_SOCKET, unix.SO_BROADCAST}, 0},
 	{optionName{unix.SOL_SOCKET, unix.SO_PRIORITY}, 0},
 	{optionName{unix.SOL_SOCKET, unix.SO_BUSY_POLL}, 0},
+	{optionName{unix.SOL_SOCKET, unix.SO_INCOMING_NAPI_ID}, 0},
 	{optionName{unix.SOL_SOCKET, unix.SO_OOBINLINE}, 0},
 	{optionName{unix.IPPROTO_IP, unix.IP_TOS}, 0},
 	{optionName{unix.IPPROTO_IP, unix.IP_TTL}, 64},
