@@ -78,6 +78,10 @@ func (r *run) assembleLoad(sessions []*load.Session) {
 			r.pacer.observe(o)
 		},
 	}
+	if r.focusesLoad() {
+		config.Focus = pacing.NewFocus()
+		r.manifest.Derived.Focused = true
+	}
 	if r.aging.Ages {
 		config.KeyPrefix = aging.KeyPrefix
 	}

@@ -372,7 +372,8 @@ type Turn struct {
 	// becomes this worker's Previous. If no such worker is waiting, Elsewhere has no effect.
 	Elsewhere bool
 
-	round *load.Round // nil in a Turn that no trial has made
+	round      *load.Round // nil in a Turn that no trial has made
+	deferrable bool        // see load.Step
 }
 
 // A Nemesis plays faults on a Stage.
@@ -408,6 +409,9 @@ type Stage struct {
 	// postpones its remaining steps by the result. Pace holds some faults until the system has
 	// failed over, and waits for service before most. The waits extend a default Duration.
 	Pace func(ctx context.Context, next history.Event) (waited time.Duration)
+	// Announce, if not nil, takes the time until the Nemesis next injects or heals a fault, or zero if it may do so
+	// at any moment. The trial thins its load until shortly before then. Without a call, the load stays full.
+	Announce func(in time.Duration)
 	// Versions is nil if the target has no Upgrade.
 	Versions *Versions
 	// Maintenance is the target's.

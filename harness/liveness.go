@@ -59,6 +59,7 @@ func (a availability) livenessPossible(ctx context.Context) error {
 // awaitQuorum implements Liveness.Await.
 func (a availability) awaitQuorum(ctx context.Context, quorum []cluster.Node) {
 	healed, logSizes := a.load.Recorder.Now(), a.logSizes()
+	a.load.Focus.Expect(history.Never)
 	event := history.Event{Type: history.Liveness, Nodes: quorum}
 	missing, err := a.awaitProgress(ctx, quorum, healed)
 	if err != nil {

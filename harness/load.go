@@ -53,19 +53,25 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 		if i < t.readers() {
 			generator = except(func(o history.Operation) bool { return t.kinds().Of(o.Kind).Updates }, generator)
 		}
-		l.Generators = append(l.Generators, forLoad(throttled(l, variableRate(w.all[i].Rand, rate, without(t.Target.Lacks, generator)))))
+		generator = markDeferrable(without(t.Target.Lacks, generator))
+		l.Generators = append(l.Generators, forLoad(throttled(l, variableRate(w.all[i].Rand, rate, generator))))
 	}
 	return nil
+}
+
+// hasCases reports whether the faults are those of a comparison.
+func (t *Trial) hasCases() bool {
+	schedule, ok := t.Nemesis.(interface {
+		Cases(nodes int) []time.Duration
+	})
+	return ok && len(schedule.Cases(t.Nodes)) > 0
 }
 
 // readers returns the number of workers that skip their updates. A comparison has one at each node, to see whether reads
 // work while updates hang. Those would block the worker and then end its session, which a system may be unable to replace.
 func (t *Trial) readers() int {
 	const leastPerNode = 3
-	schedule, ok := t.Nemesis.(interface {
-		Cases(nodes int) []time.Duration
-	})
-	if !ok || len(schedule.Cases(t.Nodes)) == 0 || t.Target.LeaderOnly || t.Concurrency < leastPerNode*len(t.layout.serving) {
+	if !t.hasCases() || t.Target.LeaderOnly || t.Concurrency < leastPerNode*len(t.layout.serving) {
 		return 0
 	}
 	if t.Workload.Name() != checker.Register.String() { // In other workloads, operations may depend on earlier updates.
@@ -106,8 +112,18 @@ func forLoad(generator Generator) load.Generator {
 	return func(round *load.Round, now time.Duration, previous *history.Operation) (load.Step, bool) {
 		turn := Turn{Now: now, Previous: previous, round: round}
 		operation, ok := generator.Next(&turn)
-		return load.Step{Operation: operation, Wait: turn.At - turn.Now, Elsewhere: turn.Elsewhere}, ok
+		return load.Step{Operation: operation, Wait: turn.At - turn.Now, Elsewhere: turn.Elsewhere, Deferrable: turn.deferrable}, ok
 	}
+}
+
+// markDeferrable marks the operations whose time the generator leaves to the rate, unlike the release of a lock.
+func markDeferrable(generator Generator) Generator {
+	return GeneratorFunc(func(turn *Turn) (history.Operation, bool) {
+		byRate := turn.At
+		operation, ok := generator.Next(turn)
+		turn.deferrable = turn.At == byRate
+		return operation, ok
+	})
 }
 
 // throttled makes a worker sit out some of its turns while the load is throttled. It does not draw

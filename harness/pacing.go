@@ -54,6 +54,12 @@ func (p *faultPacer) observe(o *history.Operation) {
 	}
 }
 
+// focusesLoad reports whether the load is concentrated around the faults, which pays where the simulation traces
+// every system call. A rate or a number of operations that was asked for, and the figures of a comparison, need an even load.
+func (r *run) focusesLoad() bool {
+	return r.programs.traced.Load() && r.automatic.rate && r.Operations == 0 && len(r.needs()) > 0 && !r.hasCases()
+}
+
 // limitExpense lowers the default rate if the nodes are expensive to simulate. It uses no timer, which would
 // change the trials of all other systems.
 func (r *run) limitExpense() {
@@ -82,6 +88,7 @@ func (p *faultPacer) recordStall(count int, took time.Duration) {
 func (p *faultPacer) recordAll(events []history.Event) {
 	for _, event := range events {
 		p.load.Recorder.Event(event)
+		p.load.Focus.Note(p.load.Recorder.Latest(), event)
 	}
 }
 
@@ -99,6 +106,7 @@ func (p *faultPacer) pace(ctx context.Context, next history.Event) time.Duration
 		decision := pacer.Decide(p.load.Recorder.Now(), next, recovered)
 		p.recordAll(decision.Events)
 		p.load.Throttle(decision.Load)
+		p.load.Focus.Expect(decision.Step)
 		p.load.Calibration.Relax(decision.Unserved)
 		if decision.Notice != "" {
 			p.trial.tell("%s", decision.Notice)

@@ -15,7 +15,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
-	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
@@ -24,15 +23,7 @@ import (
 // phases plays quiet, faults, recovery and final. The first two end with clean,
 // which the first violation ends.
 func (r *run) phases(ctx, clean context.Context) error {
-	// Progress runs in the trial's own time, because allocating at a moment of real time would keep a
-	// seed from repeating.
-	progress := r.load.Progress(r.Target, len(r.needs()) > 0)
-	defer live.To(r.Progress).Show(func() string {
-		if r.isVirtual() && r.recorder.Latest() < time.Minute { // which passes in a moment
-			return ""
-		}
-		return progress()
-	})()
+	defer r.showProgress()()
 
 	workers := &workers{trial: r.Trial, load: r.load, adaptRate: r.limitExpense}
 	if err := workers.plan(r.guard); err != nil {
@@ -244,6 +235,9 @@ func (r *run) play(trial, clean context.Context, endPhase func(cause error)) (he
 	}
 	if r.leaders != nil {
 		stage.Leader, stage.LeaderTimeout = r.leaders.leader, r.leaders.slow
+	}
+	if focus := r.load.Focus; focus != nil {
+		stage.Announce = func(in time.Duration) { focus.Expect(r.recorder.Now() + in) }
 	}
 	stage.Change = func(ctx context.Context, joins int, leaving []cluster.Node) ([]cluster.Node, error) {
 		ctx, cancel := during(trial, ctx)

@@ -25,6 +25,7 @@ type programs struct {
 	versions *Versions
 	redactor *evidence.Redactor
 	place    atomic.Pointer[cluster.Place] // of the node that was last started
+	traced   atomic.Bool                   // whether a node is an executable or an image in the simulation
 
 	mu         sync.Mutex
 	byNode     map[cluster.Node]placedProgram // of the nodes whose programs are Go packages
@@ -46,6 +47,9 @@ func (p *programs) program(place cluster.Place) (program cluster.Program) {
 	place.Members, place.Settings = p.members.FoundBy(place.Node), maps.Clone(p.trial.Settings)
 	program = p.versions.program(p.trial.Target, place)
 	p.place.Store(&place)
+	if p.trial.isVirtual() && !program.IsFunction() && program.Package == "" {
+		p.traced.Store(true)
+	}
 	p.note(place, program)
 	p.noteSoftware(program)
 	p.redactor.AddNode(place, program)

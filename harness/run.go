@@ -36,6 +36,7 @@ type run struct {
 	logbook  *evidence.Logbook
 	redactor *evidence.Redactor
 	versions *Versions // nil if the target has no upgrade
+	progress progressClock
 
 	// Set by build.
 	members *membership.Cluster

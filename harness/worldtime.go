@@ -19,6 +19,7 @@ func (r *run) inWorldTime(ctx context.Context, do func(context.Context)) error {
 		do(ctx)
 		return nil
 	}
+	defer r.progress.start()()
 	warmCaches()
 	r.inspection.SetSecrets(r.secrets)
 	return virtual.Live(inspect.Carry(ctx, r.inspection), r.Seed, r.Dir, func(inner context.Context, dir string, aside func(func())) {

@@ -2,6 +2,8 @@ package nemesis
 
 import (
 	"context"
+	"slices"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
@@ -32,6 +34,23 @@ func (p *player) pace(ctx context.Context, s *step) bool {
 		p.inForce[f.number] = f
 	}
 	return ctx.Err() == nil
+}
+
+// announce passes the time of the next step to the stage, ignoring background faults. Nobody knows when a fault's
+// trigger will fire, or when a function that is still running will take effect.
+func (p *player) announce() {
+	if p.stage.Announce == nil {
+		return
+	}
+	if len(p.waiting) > 0 || len(p.busy) > 0 {
+		p.stage.Announce(0)
+		return
+	}
+	at := p.stage.Duration
+	if i := slices.IndexFunc(p.steps, func(s step) bool { return !s.fault.background }); i >= 0 {
+		at = p.steps[i].at
+	}
+	p.stage.Announce(max(at+p.postponed-time.Since(p.began), 0))
 }
 
 // anotherCutFollows reports whether, in a system that names no leader, a later fault by itself cuts off

@@ -165,6 +165,7 @@ func (p *player) next(ctx context.Context, check *livenessCheck) bool {
 	if len(p.steps) > 0 {
 		at = p.steps[0].at
 	}
+	p.announce()
 	timer := time.NewTimer(at + p.postponed - time.Since(p.began))
 	defer timer.Stop()
 	select {

@@ -313,7 +313,7 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 			out := outputOf(command)
 			out.summarize(c.summarizeRun(run, result), result.Caveats)
 			if result.AsClaimed == checker.AsClaimed && described.Replay == "" && !strings.HasPrefix(described.World, attachWord) {
-				out.brief.Next = c.next("hunt", described.Target)
+				out.brief.Next = c.next(append([]string{"hunt", described.Target}, spec.Trial{World: described.World}.Flags()...)...)
 			}
 			out.document, out.report = result, filepath.Join(trial.Dir, history.ReportFile)
 			replay := reports.Entry{Run: run, Result: result}

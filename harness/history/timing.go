@@ -65,6 +65,8 @@ type Derived struct {
 	// Expensive means that the rate was lowered during the run, because the nodes were expensive to simulate.
 	// The manifest has the last rate.
 	Expensive bool `json:"expensive,omitempty"`
+	// Focused means that clients sent at the manifest's rate only around faults and recoveries, and in short pulses between them.
+	Focused bool `json:"focused,omitempty"`
 	// Faults means that the lengths of the faults, and of their phase, followed the system.
 	Faults bool `json:"faults,omitempty"`
 }
@@ -141,6 +143,9 @@ func (r *Run) chosenTiming() string {
 	}
 	if len(chosen) > 0 {
 		sentences = append(sentences, "Chose "+strings.Join(chosen, " and ")+" from the warm-up.")
+	}
+	if r.Manifest.Derived.Focused {
+		sentences = append(sentences, "Clients sent at that rate only around faults and in short pulses; --rate gives an even load.")
 	}
 
 	waited := map[string]time.Duration{}

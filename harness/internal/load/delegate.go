@@ -10,8 +10,9 @@ import (
 
 // A plannedStep is an operation and the time at which it is due.
 type plannedStep struct {
-	operation history.Operation
-	due       time.Duration
+	operation  history.Operation
+	due        time.Duration
+	deferrable bool
 }
 
 // A delegation is an operation that one worker invokes for another.
@@ -91,22 +92,27 @@ func (s *seat) delegate(r *Round, operation history.Operation) bool {
 	return true
 }
 
-// await waits until the step is due or another worker delegates an operation, and makes that the round's
+// await waits until the step is due and admitted, or another worker delegates an operation, and makes that the round's
 // operation. It returns false if the round ends first.
 func (s *seat) await(r *Round, step plannedStep) bool {
 	r.operation, r.try = step.operation, 1
-	// A worker takes no delegation in the final rounds, if only the leader serves, or if its node may keep
-	// the other worker waiting.
-	if wait := step.due - r.now(); wait <= 0 || r.tries > 1 || s.load.LeaderOnly || s.refused {
-		r.sleep(wait)
-	} else if r.delegate = s.awaitDelegation(r, wait); r.delegate != nil {
-		r.operation, r.planned = r.delegate.operation, step
+	for {
+		// A worker takes no delegation in the final rounds, if only the leader serves, or if its node may keep
+		// the other worker waiting.
+		if wait := step.due - r.now(); wait <= 0 || r.tries > 1 || s.load.LeaderOnly || s.unanswered > 0 {
+			r.sleep(wait)
+		} else if r.delegate = s.awaitDelegation(r, wait); r.delegate != nil {
+			r.operation, r.planned = r.delegate.operation, step
+		}
+		if r.ctx.Err() != nil {
+			r.End(nil)
+			return false
+		}
+		if r.delegate != nil || s.load.admits(step) {
+			return true
+		}
+		step.due = r.now() + s.load.deferral()
 	}
-	if r.ctx.Err() != nil {
-		r.End(nil)
-		return false
-	}
-	return true
 }
 
 // awaitDelegation waits at most that long for a delegation, and returns nil if none has come.

@@ -38,7 +38,8 @@ type Config struct {
 	Guard       *guard.Guard
 	Secrets     *secrets.Set
 	Calibration *pacing.Calibration
-	DefaultRate float64 // the rate that Throttle assumes if there is no limit
+	Focus       *pacing.Focus // nil for an even load
+	DefaultRate float64       // the rate that Throttle assumes if there is no limit
 
 	Workload   string // its name
 	Kinds      func() history.Kinds
@@ -113,7 +114,9 @@ func (l *Load) Note(event history.Event) {
 	}
 	event.Reason = l.Secrets.Mask(event.Reason)
 	l.Recorder.Event(event)
-	l.Situation.Note(event, l.Recorder.Now())
+	now := l.Recorder.Now()
+	l.Situation.Note(event, now)
+	l.Focus.Note(now, event)
 }
 
 // Start lets the workers issue the operations of their Generators.
@@ -213,8 +216,11 @@ func (l *Load) nominalRate() float64 {
 	return l.DefaultRate
 }
 
-// Throttle makes the workers offer only the given share of the rate.
+// Throttle makes the workers offer only the given share of the rate, unless a Focus already thins the load.
 func (l *Load) Throttle(share float64) {
+	if l.Focus != nil {
+		return
+	}
 	l.withheld.Store(math.Float64bits(1 - min(max(share, minThrottledRate/l.nominalRate()), 1)))
 }
 

@@ -17,6 +17,8 @@ type Step struct {
 	Wait      time.Duration // before the invocation
 	// Elsewhere has a waiting worker at another node invoke the operation at once, if there is one.
 	Elsewhere bool
+	// Deferrable lets the operation wait until the load's Focus admits it.
+	Deferrable bool
 }
 
 // A Round is one worker's run through a generator. Each operation is tried until it succeeds, at most

@@ -26,15 +26,15 @@ type seat struct {
 	lane  *history.Lane
 	index int
 
-	home     cluster.Node // where the worker was pinned when it last looked
-	node     cluster.Node // where its client is now
-	process  int
-	session  *Session // nil if no client is open
-	previous *history.Operation
-	search   leaderSearch // used if only the leader serves
-	former   *Session     // at the node that the search has just left
-	lately   services
-	refused  bool // whether the node did not answer the last operation
+	home       cluster.Node // where the worker was pinned when it last looked
+	node       cluster.Node // where its client is now
+	process    int
+	session    *Session // nil if no client is open
+	previous   *history.Operation
+	search     leaderSearch // used if only the leader serves
+	former     *Session     // at the node that the search has just left
+	lately     services
+	unanswered int // how many operations in a row got no answer
 }
 
 // run continues the round until its generator or context ends, or nothing more can be recorded. It calls
@@ -76,7 +76,7 @@ func (s *seat) next(r *Round, last *history.Operation) bool {
 		r.End(last)
 		s.seekLeader(last)
 		failed := !last.Answered() && (last.Outcome == history.Fail || r.tries > 1)
-		if failed && !r.sleep(RetryPause<<min(r.try-1, 4)) {
+		if failed && !r.sleep(s.retryPause(r)) {
 			return false
 		}
 		switch {
@@ -122,7 +122,7 @@ func (s *seat) generate(r *Round) bool {
 			return false
 		}
 		if !step.Elsewhere || !s.delegate(r, step.Operation) {
-			return s.await(r, plannedStep{step.Operation, r.now() + step.Wait})
+			return s.await(r, plannedStep{step.Operation, r.now() + step.Wait, step.Deferrable})
 		}
 	}
 }
@@ -177,7 +177,12 @@ func (s *seat) complete(operation *history.Operation) {
 	} else {
 		s.lane.Complete(operation)
 	}
-	s.refused = !operation.Answered()
+	if !operation.Answered() {
+		s.unanswered++
+	} else if s.unanswered > 0 {
+		s.unanswered = 0
+		s.load.Focus.Resumed(operation.Complete, operation.Server())
+	}
 	s.lately.open.Store(false)
 	kinds := s.load.Kinds()
 	s.lately.note(operation, kinds)

@@ -135,6 +135,7 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 		w.limit, w.reason = bound, "no failover within 1.5 times the slowest failover so far"
 	}
 	w.done = func(now time.Duration, _ bool) bool { return p.held(now, d, !d.hitsLeader && !blind) }
+	w.end = func() time.Duration { return p.holdEnd(d) }
 	w.quiet = func() bool { return d.elected == 0 && d.resumed == 0 }
 	w.met = func() bool { return d.failedOver > 0 }
 	if !known && w.limit > 0 {
@@ -145,13 +146,21 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 
 // held reports whether a hold may end. One that only an outage has caused ends with that outage.
 func (p *Pacer) held(now time.Duration, d *disruption, onlyForOutage bool) bool {
-	switch {
-	case d.failedOver > 0:
-		return now >= d.failedOver+min(max((d.failedOver-d.injected)/4, minLinger), maxLinger)
-	case d.elected > 0:
-		return now >= max(d.elected, d.tried)+maxUntried+p.config.Timeout
+	if end := p.holdEnd(d); end != history.Never {
+		return now >= end
 	}
 	return onlyForOutage && !p.inOutage(now, d)
+}
+
+// holdEnd returns when a hold ends, or history.Never if no failover has begun.
+func (p *Pacer) holdEnd(d *disruption) time.Duration {
+	switch {
+	case d.failedOver > 0:
+		return d.failedOver + min(max((d.failedOver-d.injected)/4, minLinger), maxLinger)
+	case d.elected > 0:
+		return max(d.elected, d.tried) + maxUntried + p.config.Timeout
+	}
+	return history.Never
 }
 
 // giveUp takes note that a hold has reached its limit.

@@ -102,9 +102,10 @@ type wait struct {
 	announced    bool
 
 	done    func(now time.Duration, recovered bool) bool
-	quiet   func() bool // whether the awaited change has not begun; nil for a prescribed wait
-	met     func() bool // whether reaching the limit only cuts the wait's last part short; may be nil
-	expired func()      // called if it reaches the limit otherwise; may be nil
+	end     func() time.Duration // when it will be done, or history.Never if that is unknown; may be nil
+	quiet   func() bool          // whether the awaited change has not begun; nil for a prescribed wait
+	met     func() bool          // whether reaching the limit only cuts the wait's last part short; may be nil
+	expired func()               // called if it reaches the limit otherwise; may be nil
 }
 
 // New returns a pacer for one faults phase.
@@ -122,6 +123,8 @@ func New(config Config) *Pacer {
 type Decision struct {
 	// Sleep is how long to wait before calling Decide again. If it is zero, the step goes ahead.
 	Sleep time.Duration
+	// Step is when the step will go ahead, as far as that is known.
+	Step time.Duration
 	// Load is the share of the request rate that clients offer meanwhile, up to 1.
 	Load float64
 	// Unserved is for how long the system has not served, during a wait for service.
@@ -136,7 +139,7 @@ type Decision struct {
 func (p *Pacer) Decide(now time.Duration, next history.Event, recovered bool) Decision {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	decision := Decision{Load: 1}
+	decision := Decision{Load: 1, Step: now}
 	for {
 		if w := p.current; w != nil {
 			done := w.done(now, recovered)
@@ -228,6 +231,10 @@ func (p *Pacer) left(now time.Duration, cause string, fullCut bool) time.Duratio
 // keepWaiting fills in the decision for a wait that goes on.
 func (p *Pacer) keepWaiting(now time.Duration, w *wait, left time.Duration, decision *Decision) {
 	decision.Sleep = min(Poll, left)
+	decision.Step = now + left
+	if w.end != nil {
+		decision.Step = min(decision.Step, w.end())
+	}
 	quiet := left > maxLinger // the end of a wait has the full load, whatever ends it
 	if w.quiet != nil {
 		quiet = quiet && w.quiet()

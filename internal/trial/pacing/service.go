@@ -51,11 +51,17 @@ func (p *Pacer) awaitService(now time.Duration, next history.Event, recovered bo
 		w.limit, w.reason = 0, p.unservedReason
 	}
 	stopped, resumed := p.served, time.Duration(0)
+	w.end = func() time.Duration {
+		if resumed == 0 {
+			return history.Never
+		}
+		return max(rested, resumed+min(max((resumed-stopped)/4, minService), maxService))
+	}
 	w.done = func(now time.Duration, recovered bool) bool {
 		if resumed == 0 && serves(recovered) {
 			resumed = now
 		}
-		return resumed > 0 && now >= rested && now >= resumed+min(max((resumed-stopped)/4, minService), maxService)
+		return now >= w.end()
 	}
 	w.quiet = func() bool { return resumed == 0 }
 	w.met = func() bool { return resumed > 0 }

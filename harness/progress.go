@@ -1,0 +1,46 @@
+package harness
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+)
+
+// A progressClock says by real time when a simulated trial should show its progress. It shares only a flag with
+// the simulation, because a lock or a channel would let real time reorder the simulation's goroutines.
+type progressClock struct{ due atomic.Bool }
+
+// start must be called outside the simulation.
+func (c *progressClock) start() (stop func()) {
+	const refresh = 500 * time.Millisecond
+	timer := time.NewTimer(progressEvery)
+	return concurrently.Start(context.Background(), func(ctx context.Context) {
+		defer timer.Stop()
+		for {
+			select {
+			case <-timer.C:
+				c.due.Store(true)
+				timer.Reset(refresh)
+			case <-ctx.Done():
+				return
+			}
+		}
+	})
+}
+
+// showProgress describes the load until stop is called. The lines are made in the trial's own time, whether or not
+// they are shown.
+func (r *run) showProgress() (stop func()) {
+	describe := r.load.Progress(r.Target, len(r.needs()) > 0)
+	shown := ""
+	return live.To(r.Progress).Show(func() string {
+		line := describe()
+		if !r.isVirtual() || r.progress.due.Swap(false) {
+			shown = line
+		}
+		return shown
+	})
+}
