@@ -65,6 +65,7 @@ func (r *run) assembleLoad(sessions []*load.Session) {
 		Calibration: pacing.NewCalibration(r.Timeout, r.Rate, history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}),
 		Workload:    r.Workload.Name(), Kinds: r.kinds, KeyPrefix: r.keyPrefix, LeaderOnly: r.Target.LeaderOnly,
 		TCPBackoff: r.World.Name() != "process", // whose proxies resume at once
+		Sparing:    r.sparesOperations(),
 		NodeAt: func(address string) cluster.Node {
 			return nodeAt(address, r.members, r.Target.Ports, r.programs.place.Load())
 		},

@@ -133,7 +133,8 @@ func (f finalReads) repeat(ctx context.Context, stopped time.Duration, last sett
 		if !f.trial.isVirtual() {
 			longest = min(longest, settleReportEvery)
 		}
-		pause := min(max(now-progressed, (now-stopped)/8, minSettlePause), longest, progressed+timeout-now)
+		pause := min(max(now-progressed, (now-stopped)/8, minSettlePause), longest)
+		pause = min(max(pause, f.load.Rest()), progressed+timeout-now)
 		if clean > 0 { // the next round only has to confirm it
 			pause = 0
 		}

@@ -107,7 +107,7 @@ func (h healthyPhase) awaitAgreement(ctx context.Context) (unsettled string, inT
 			h.trial.tell("waiting up to %v more for the nodes to agree before the healthy phase …", (limit - waited).Round(time.Second))
 		}
 		agreed = agrees
-		pause := max(agreementPause, waited/4)
+		pause := max(agreementPause, waited/4, min(h.load.Rest(), limit-waited))
 		if agrees { // a message of an old election may still wait in a connection
 			pause = max(agreementPause, min(h.untilTCPResumes(), limit-waited))
 		}

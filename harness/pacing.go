@@ -54,10 +54,14 @@ func (p *faultPacer) observe(o *history.Operation) {
 	}
 }
 
-// focusesLoad reports whether the load is concentrated around the faults, which pays where the simulation traces
-// every system call. A rate or a number of operations that was asked for, and the figures of a comparison, need an even load.
+// sparesOperations reports whether the trial avoids operations that are unlikely to show anything. That pays where
+// the simulation traces every system call, but would bias the figures of a comparison.
+func (r *run) sparesOperations() bool { return r.programs.traced.Load() && !r.hasCases() }
+
+// focusesLoad reports whether the load is concentrated around the faults. It stays even if a rate or a number
+// of operations was asked for.
 func (r *run) focusesLoad() bool {
-	return r.programs.traced.Load() && r.automatic.rate && r.Operations == 0 && len(r.needs()) > 0 && !r.hasCases()
+	return r.sparesOperations() && r.automatic.rate && r.Operations == 0 && len(r.needs()) > 0
 }
 
 // limitExpense lowers the default rate if the nodes are expensive to simulate. It uses no timer, which would

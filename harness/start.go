@@ -26,6 +26,7 @@ type starter struct {
 	clients *clients
 	ports   *portWatch
 	waiting *startWait
+	traced  func() bool   // whether the simulation traces the nodes, which makes each check expensive
 	took    time.Duration // until the cluster served
 }
 
@@ -187,7 +188,9 @@ func (s *starter) unlessExited(ctx context.Context, await func(context.Context) 
 // pollReady repeats the stage's readiness check until it succeeds or ctx ends. Unless the user has set
 // the ready timeout, a check that uses up its time gets twice as much on the next attempt.
 func (s *starter) pollReady(ctx context.Context, stage stage) error {
-	retry := time.NewTicker(20 * time.Millisecond)
+	const minPause, maxPause = 20 * time.Millisecond, 500 * time.Millisecond
+	first := time.Now()
+	retry := time.NewTicker(minPause)
 	defer retry.Stop()
 	progress := time.NewTicker(progressEvery)
 	defer progress.Stop()
@@ -217,6 +220,9 @@ func (s *starter) pollReady(ctx context.Context, stage stage) error {
 		}
 		last = err
 		s.waiting.failed(err)
+		if s.traced() {
+			retry.Reset(min(max(time.Since(first)/4, minPause), maxPause))
+		}
 		select {
 		case <-retry.C:
 		case <-progress.C:

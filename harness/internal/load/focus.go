@@ -5,8 +5,21 @@ import (
 	"time"
 )
 
-// maxBackOff is how often RetryPause is doubled at most.
-const maxBackOff = 4
+const (
+	// maxBackOff is how often RetryPause is doubled at most.
+	maxBackOff = 4
+	// restPerOperation is roughly the idle time of a traced cluster that costs as much as one operation.
+	restPerOperation = 5 * time.Millisecond
+)
+
+// Rest returns the least pause before the last round is repeated, only to see whether anything has changed.
+// A round may have more operations than the whole faults phase. With this pause, polling costs no more than waiting.
+func (l *Load) Rest() time.Duration {
+	if !l.Sparing {
+		return 0
+	}
+	return time.Duration(l.lastRound.Load()) * restPerOperation
+}
 
 // admits reports whether the Focus lets a step go ahead that is due.
 func (l *Load) admits(step plannedStep) bool {

@@ -45,6 +45,7 @@ type Config struct {
 	Kinds      func() history.Kinds
 	KeyPrefix  string
 	LeaderOnly bool
+	Sparing    bool // whether operations cost so much that repeated rounds are spaced out; see Rest
 	TCPBackoff bool // whether connections may stay silent for a while after a fault
 
 	// NodeAt returns the node that has an address, or "".
@@ -73,6 +74,8 @@ type Load struct {
 	unrecorded atomic.Bool    // whether operations stay out of the history; it changes only between rounds
 	withheld   atomic.Uint64  // the bits of the share of the rate that is not offered for now
 	hung       sync.WaitGroup // client calls that have not returned, including Close
+
+	lastRound atomic.Int64 // the number of operations in the last round
 
 	cancel context.CancelFunc // of the last Start
 	done   chan struct{}      // closed when all workers of the last Start have stopped
@@ -177,12 +180,14 @@ func (l *Load) FreezeAnswers() bool { return l.settling.Freeze() }
 func (l *Load) run(ctx context.Context, generator func(worker int) Generator, tries int, patience time.Duration) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
+	before := l.Counts().All()
 	var working sync.WaitGroup
 	for _, seat := range l.seats {
 		working.Add(1)
 		go seat.run(&Round{ctx: ctx, stop: stop, now: l.Recorder.Now, generator: generator(seat.index), tries: tries, patience: patience, ended: working.Done}, nil)
 	}
 	working.Wait()
+	l.lastRound.Store(l.Counts().All() - before)
 }
 
 // Finished reports whether all workers have run out of operations.
