@@ -47,6 +47,14 @@ func termOf(said string) (int, error) {
 
 // allAnswer returns nil if every node that clients ask answers the step with ok.
 func (s *system) allAnswer(ctx context.Context, c cluster.Cluster, step *step, nodes []cluster.Node) error {
+	if _, simulated := cluster.As[launcher](c); simulated && len(step.Run) > 0 {
+		return s.sessionOf(c).readiness.check(func() error { return s.askAll(ctx, c, step, nodes) })
+	}
+	return s.askAll(ctx, c, step, nodes)
+}
+
+// askAll is allAnswer without pauses between attempts.
+func (s *system) askAll(ctx context.Context, c cluster.Cluster, step *step, nodes []cluster.Node) error {
 	a := s.newAsker(c)
 	defer a.close()
 	for _, node := range nodes {

@@ -19,6 +19,8 @@ type session struct {
 	programs *programs       // of the workload's clients
 	leaders  *leaderPrograms // of the leader queries
 	checked  atomic.Bool     // the client program has passed its readiness check once
+
+	readiness readyPacer
 }
 
 // sessionOf returns the cluster's session. Outside a run, each call returns a new one without logs.
