@@ -19,8 +19,13 @@ import (
 var startSlapd string
 
 func TestCompare(t *testing.T) {
+	cp, ap := systems(t)
+	rashomontest.Compare(t, cp, ap)
+}
+
+func systems(t *testing.T) (cp, ap rashomontest.System) {
 	etcdImage, ldapImage := image(t, "quay.io/coreos/etcd:v3.5.21"), image(t, "osixia/openldap:1.5.0")
-	cp := rashomontest.System{
+	cp = rashomontest.System{
 		Name: "etcd", Dial: dialEtcd, Nodes: 3, Faults: "partition",
 		Containers: containers.Module(func(ctx context.Context, n rashomontest.Node, node testcontainers.ContainerCustomizer) (testcontainers.Container, error) {
 			return etcd.Run(ctx, etcdImage, etcd.WithAdditionalArgs("--name", n.Name, "--data-dir", n.Data,
@@ -29,14 +34,14 @@ func TestCompare(t *testing.T) {
 		}),
 	}
 	// Every OpenLDAP node accepts writes. It requires synchronized clocks, so there are no clock faults.
-	ap := rashomontest.System{
+	ap = rashomontest.System{
 		Name: "openldap", Dial: dialLDAP, NoFailover: true, Guarantees: []string{"last writer wins", "converges"},
 		Image: ldapImage, Port: 389, Command: "sh",
 		Args: func(n rashomontest.Node) []string {
 			return []string{"-c", startSlapd, "slapd.sh", strconv.Itoa(n.ID), n.Data}
 		},
 	}
-	rashomontest.Compare(t, cp, ap)
+	return cp, ap
 }
 
 // image returns the name of a published image or, where no registry can be reached, of a local equivalent.

@@ -24,6 +24,26 @@ import (
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
+var target = harness.Target{
+	Name:  "redis",
+	Claim: history.Claim{CAP: "CP", Expect: []string{"lost commit", "stale read"}},
+	World: process.World(),
+
+	NoFailover: true,
+	Program: func(p cluster.Place) cluster.Program {
+		host, port, _ := net.SplitHostPort(p.Listen)
+		return cluster.Program{Path: "redis-server", Args: []string{"--bind", host, "--port", port, "--dir", p.Data}}
+	},
+	Ready: func(ctx context.Context, c cluster.Cluster) error {
+		client := dial(c, c.Nodes()[0])
+		defer client.Close()
+		return client.Ping(ctx).Err()
+	},
+	Open: func(_ context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
+		return dial(c, node), nil
+	},
+}
+
 // The server keeps its data in memory, so a kill loses what it had acknowledged.
 // The claim admits that; without it, the test fails.
 func TestKilledRedisLosesCommits(t *testing.T) {
@@ -32,25 +52,7 @@ func TestKilledRedisLosesCommits(t *testing.T) {
 	}
 	logging.Disable() // the client's, of refused connections
 	result := harness.Check(t, harness.Trial{
-		Target: harness.Target{
-			Name:  "redis",
-			Claim: history.Claim{CAP: "CP", Expect: []string{"lost commit", "stale read"}},
-			World: process.World(),
-
-			NoFailover: true,
-			Program: func(p cluster.Place) cluster.Program {
-				host, port, _ := net.SplitHostPort(p.Listen)
-				return cluster.Program{Path: "redis-server", Args: []string{"--bind", host, "--port", port, "--dir", p.Data}}
-			},
-			Ready: func(ctx context.Context, c cluster.Cluster) error {
-				client := dial(c, c.Nodes()[0])
-				defer client.Close()
-				return client.Ping(ctx).Err()
-			},
-			Open: func(_ context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
-				return dial(c, node), nil
-			},
-		},
+		Target:   target,
 		Workload: workloads.Set{},
 		Nemesis:  nemesis.Kills(),
 		Nodes:    1,

@@ -1,0 +1,30 @@
+package kv
+
+import (
+	"testing"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/harness/hunt"
+	"github.com/rashomon-io/rashomon/nemesis"
+	"github.com/rashomon-io/rashomon/workloads"
+)
+
+// The system keeps its claim in real time and in the simulation.
+func TestBothWorlds(t *testing.T) {
+	store, err := target("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, world := range []cluster.World{process.World(), sim.World()} {
+		t.Run(world.Name(), func(t *testing.T) {
+			hunt.Check(t, harness.Trial{
+				Target: store, World: world, Workload: workloads.Register{}, Nemesis: nemesis.Kills("n3"),
+				Nodes: 3, Concurrency: 3, Rate: 40, Duration: 4 * time.Second, Timeout: 2 * time.Second, Seed: 1,
+			}, hunt.Options{Seeds: 1})
+		})
+	}
+}
