@@ -95,6 +95,7 @@ func (s *store) serve(conn net.Conn) {
 	for m := (message{}); in.Decode(&m) == nil; m = (message{}) {
 		if m.Do == "follow" {
 			s.send(out)
+			return
 		}
 		if out.Encode(s.answer(m)) != nil {
 			return
