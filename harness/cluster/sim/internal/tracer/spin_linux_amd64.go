@@ -20,7 +20,7 @@ const (
 	// maxSpin is the processor time that a thread may use between two system calls.
 	maxSpin = 5 * time.Second
 	// maxLoop is the number of instructions of the longest loop that is recognized.
-	maxLoop = 256
+	maxLoop = 512
 	// spinRounds is the number of equal rounds that prove that a loop waits. A counter in memory changes the flags within those.
 	spinRounds = 33
 )
