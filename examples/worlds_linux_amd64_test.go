@@ -33,8 +33,9 @@ type setup struct {
 }
 
 var setups = map[string]setup{
-	"lww":                      {flags: "--recovery 3s"}, // it claims to converge within two seconds
-	"files/etcd-shell.yaml":    {flags: "--rate 10"},     // each request starts programs
+	"lww":                      {flags: "--recovery 3s"},                // it claims to converge within two seconds
+	"files/ceph.yaml":          {flags: "--rate 20 --nemesis pause:n3"}, // after a kill, librados may send a write twice
+	"files/etcd-shell.yaml":    {flags: "--rate 10"},                    // each request starts programs
 	"files/gostore.yaml":       {world: "process"},
 	"files/mariadb.yaml":       {world: "docker", flags: "--nodes 1 --workload counter --nemesis kill"},
 	"files/nacos.yaml":         {needs: "files/nacos-server.jar"},

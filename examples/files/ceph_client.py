@@ -1,4 +1,4 @@
-"""The client of ceph.yaml. It sends config-key commands to one monitor through librados."""
+"""The client of ceph.yaml. It sends config-key commands through librados."""
 import errno, json, sys
 import rados
 
@@ -42,7 +42,7 @@ def execute(request):
             return {"outcome": "ok", "value": int(value) if value.isdigit() else value.decode() or None}
         raise rados.Error(message or errno.errorcode[-status])
     except rados.Error as error:
-        disconnect()  # or librados would move to another monitor
+        disconnect()  # the next request starts at this client's own monitor
         return {"outcome": outcome, "error": str(error)}
 
 
