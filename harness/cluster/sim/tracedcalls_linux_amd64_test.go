@@ -33,6 +33,7 @@ func TestTracedDeviationsAreRecorded(t *testing.T) {
 	must(t, err)
 	must(t, json.Unmarshal(text, &got))
 	want := []deviation{
+		{"imitated", "the socket option IP_RECVTTL"},
 		{"imitated", "the socket option SO_RCVLOWAT"}, {"imitated", "the limit RLIMIT_FSIZE"},
 		{"refused", "the fcntl command 1024"}, {"refused", "to send with MSG_FASTOPEN"},
 	}

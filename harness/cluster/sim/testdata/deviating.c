@@ -12,6 +12,9 @@ int main(void) {
 	setsockopt(fd, SOL_TCP, TCP_QUICKACK, &one, sizeof one);
 	setrlimit(RLIMIT_CORE, &(struct rlimit){0});
 	isatty(1);
+	getsockopt(fd, SOL_IP, IP_RECVTOS, &(int){0}, &(socklen_t){sizeof one});
+	setsockopt(fd, SOL_IP, IP_RECVTOS, &(int){0}, sizeof one);
+	setsockopt(fd, SOL_IP, IP_RECVTTL, &one, sizeof one);
 
 	dprintf(1, "%d ", setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &one, sizeof one));
 	dprintf(1, "%d ", setrlimit(RLIMIT_FSIZE, &(struct rlimit){0}));

@@ -88,7 +88,7 @@ func (s *socket) setOption(level, name int, raw []byte) error {
 	case level == unix.SOL_NETLINK:
 		return nil
 	case field == nil && !isLinger && !isBuffer, needsControl && !s.owner.traced:
-		return optionName{level, name}.imitation()
+		return optionName{level, name}.imitation(raw)
 	case level == unix.IPPROTO_IP && len(raw) == 1:
 		raw = binary.NativeEndian.AppendUint32(nil, uint32(raw[0]))
 	}
@@ -137,7 +137,7 @@ func (s *socket) option(c *syscalls.Call) error {
 		*(*uint32)(c.Pointer(4)) = uint32(copied)
 		return syscalls.Imitation("the statistics of TCP_INFO")
 	case name.level != unix.SOL_SOCKET:
-		return name.imitation()
+		return name.imitation(nil)
 	}
 	switch value := (*int32)(c.Pointer(3)); c.Int(2) {
 	case unix.SO_ERROR:
@@ -176,7 +176,7 @@ func (s *socket) option(c *syscalls.Call) error {
 			*value = s.options.receiveBuffer
 		}
 	default:
-		return name.imitation()
+		return name.imitation(nil)
 	}
 	return nil
 }

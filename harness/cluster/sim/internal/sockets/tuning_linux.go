@@ -1,6 +1,7 @@
 package sockets
 
 import (
+	"slices"
 	"strconv"
 
 	"golang.org/x/sys/unix"
@@ -69,33 +70,47 @@ func (o *options) tuning(name optionName) *int32 {
 var imitated = [...]struct {
 	optionName
 	text string
+	off  bool // it is zero by default, and then has no effect on Linux either
 }{
-	{optionName{unix.SOL_SOCKET, unix.SO_BINDTODEVICE}, "SO_BINDTODEVICE"},
-	{optionName{unix.SOL_SOCKET, unix.SO_MARK}, "SO_MARK"},
-	{optionName{unix.SOL_SOCKET, unix.SO_PASSCRED}, "SO_PASSCRED"},
-	{optionName{unix.SOL_SOCKET, unix.SO_RCVLOWAT}, "SO_RCVLOWAT"},
-	{optionName{unix.SOL_SOCKET, unix.SO_RCVTIMEO}, "SO_RCVTIMEO"},
-	{optionName{unix.SOL_SOCKET, unix.SO_SNDTIMEO}, "SO_SNDTIMEO"},
-	{optionName{unix.SOL_SOCKET, unix.SO_TIMESTAMP}, "SO_TIMESTAMP"},
-	{optionName{unix.SOL_SOCKET, unix.SO_ZEROCOPY}, "SO_ZEROCOPY"},
-	{optionName{unix.IPPROTO_IP, unix.IP_ADD_MEMBERSHIP}, "IP_ADD_MEMBERSHIP"},
-	{optionName{unix.IPPROTO_IP, unix.IP_FREEBIND}, "IP_FREEBIND"},
-	{optionName{unix.IPPROTO_IP, unix.IP_PKTINFO}, "IP_PKTINFO"},
-	{optionName{unix.IPPROTO_IP, unix.IP_RECVTOS}, "IP_RECVTOS"},
-	{optionName{unix.IPPROTO_IPV6, unix.IPV6_JOIN_GROUP}, "IPV6_JOIN_GROUP"},
-	{optionName{unix.IPPROTO_IPV6, unix.IPV6_RECVPKTINFO}, "IPV6_RECVPKTINFO"},
-	{optionName{unix.IPPROTO_IPV6, unix.IPV6_RECVTCLASS}, "IPV6_RECVTCLASS"},
-	{optionName{unix.IPPROTO_TCP, unix.TCP_CONGESTION}, "TCP_CONGESTION"},
-	{optionName{unix.IPPROTO_TCP, unix.TCP_INQ}, "TCP_INQ"},
-	{optionName{unix.IPPROTO_TCP, unix.TCP_SYNCNT}, "TCP_SYNCNT"},
+	{optionName{unix.SOL_SOCKET, unix.SO_BINDTODEVICE}, "SO_BINDTODEVICE", true},
+	{optionName{unix.SOL_SOCKET, unix.SO_DEBUG}, "SO_DEBUG", true},
+	{optionName{unix.SOL_SOCKET, unix.SO_DONTROUTE}, "SO_DONTROUTE", true},
+	{optionName{unix.SOL_SOCKET, unix.SO_MARK}, "SO_MARK", true},
+	{optionName{unix.SOL_SOCKET, unix.SO_PASSCRED}, "SO_PASSCRED", true},
+	{optionName{unix.SOL_SOCKET, unix.SO_RCVLOWAT}, "SO_RCVLOWAT", false},
+	{optionName{unix.SOL_SOCKET, unix.SO_RCVTIMEO}, "SO_RCVTIMEO", true},
+	{optionName{unix.SOL_SOCKET, unix.SO_SNDTIMEO}, "SO_SNDTIMEO", true},
+	{optionName{unix.SOL_SOCKET, unix.SO_TIMESTAMP}, "SO_TIMESTAMP", true},
+	{optionName{unix.SOL_SOCKET, unix.SO_ZEROCOPY}, "SO_ZEROCOPY", true},
+	{optionName{unix.IPPROTO_IP, unix.IP_ADD_MEMBERSHIP}, "IP_ADD_MEMBERSHIP", false},
+	{optionName{unix.IPPROTO_IP, unix.IP_FREEBIND}, "IP_FREEBIND", true},
+	{optionName{unix.IPPROTO_IP, unix.IP_PKTINFO}, "IP_PKTINFO", true},
+	{optionName{unix.IPPROTO_IP, unix.IP_RECVOPTS}, "IP_RECVOPTS", true},
+	{optionName{unix.IPPROTO_IP, unix.IP_RECVORIGDSTADDR}, "IP_RECVORIGDSTADDR", true},
+	{optionName{unix.IPPROTO_IP, unix.IP_RECVTOS}, "IP_RECVTOS", true},
+	{optionName{unix.IPPROTO_IP, unix.IP_RECVTTL}, "IP_RECVTTL", true},
+	{optionName{unix.IPPROTO_IP, unix.IP_TRANSPARENT}, "IP_TRANSPARENT", true},
+	{optionName{unix.IPPROTO_IPV6, unix.IPV6_JOIN_GROUP}, "IPV6_JOIN_GROUP", false},
+	{optionName{unix.IPPROTO_IPV6, unix.IPV6_RECVHOPLIMIT}, "IPV6_RECVHOPLIMIT", true},
+	{optionName{unix.IPPROTO_IPV6, unix.IPV6_RECVPKTINFO}, "IPV6_RECVPKTINFO", true},
+	{optionName{unix.IPPROTO_IPV6, unix.IPV6_RECVTCLASS}, "IPV6_RECVTCLASS", true},
+	{optionName{unix.IPPROTO_TCP, unix.TCP_CONGESTION}, "TCP_CONGESTION", false},
+	{optionName{unix.IPPROTO_TCP, unix.TCP_INQ}, "TCP_INQ", true},
+	{optionName{unix.IPPROTO_TCP, unix.TCP_SYNCNT}, "TCP_SYNCNT", false},
 }
 
-// imitation returns the error for an option that is not simulated.
-func (n optionName) imitation() error {
+// imitation returns the error for an option that is not simulated, or nil if the option stays off. The value is nil
+// for getsockopt, whose zero is wrong only after a setsockopt that has been reported.
+func (n optionName) imitation(value []byte) error {
+	isSet := slices.ContainsFunc(value, func(b byte) bool { return b != 0 })
 	for _, known := range imitated {
-		if known.optionName == n {
-			return syscalls.Imitation("the socket option " + known.text)
+		if known.optionName != n {
+			continue
 		}
+		if known.off && !isSet {
+			return nil
+		}
+		return syscalls.Imitation("the socket option " + known.text)
 	}
 	return syscalls.Imitation("the socket option " + strconv.Itoa(n.name) + " of level " + strconv.Itoa(n.level))
 }

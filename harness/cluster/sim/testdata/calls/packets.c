@@ -74,6 +74,8 @@ CASE(tcp_state) {
 	SHOW(get(near, SOL_TCP, TCP_INFO) & 0xff);
 	SHOW(get(near, SOL_TCP, TCP_MAXSEG) > 0);
 	SHOW(get(near, SOL_SOCKET, SO_PROTOCOL));
+	SHOW(get(near, SOL_IP, IP_RECVTOS));
+	SHOW(set(near, SOL_IP, IP_RECVTTL, 0) ?: get(near, SOL_IP, IP_RECVTTL));
 	SHOW(set(near, SOL_SOCKET, SO_SNDBUF, 8192) ?: get(near, SOL_SOCKET, SO_SNDBUF));
 	SHOW(set(near, SOL_IP, IP_TOS, 16) ?: get(near, SOL_IP, IP_TOS));
 	close(accept(listener, NULL, NULL));
