@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/record/simlimits"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
 func TestTracedThreadsSwitchAtLocks(t *testing.T) {
@@ -45,6 +46,15 @@ func TestTracedThreadsSwitchAtLocks(t *testing.T) {
 		if found == 0 {
 			t.Errorf("%s: no seed switched threads between two critical sections", lock)
 		}
+	}
+}
+
+func TestTracedReplayWithoutDelaysDoesNotSwitchAtLocks(t *testing.T) {
+	test := traced(compile(t, "testdata/concurrent.c"), "mutex", "gap")
+	test.plan = new(inspect.Plan)
+	test.plan.Only.Delays = []string{}
+	for test.seed = 1; test.seed <= 12; test.seed++ {
+		test.run(t).want(t, "lost 0 ")
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
 const (
@@ -33,6 +34,7 @@ type programRun struct {
 
 // A programTest describes a simulation of one of the programs in testdata.
 type programTest struct {
+	plan          *inspect.Plan // makes the run an inspected replay
 	pkg, behavior string
 	nodes         int    // 0 means 1
 	seed          uint64 // 0 means 1
@@ -63,7 +65,8 @@ func (p programTest) run(t *testing.T) programRun {
 		Lost:   func(name, how string) { run.escapes = append(run.escapes, name+" "+how) },
 	}
 	var err error
-	must(t, World().Live(t.Context(), max(p.seed, 1), dir, func(ctx context.Context, _ string, _ func(func())) { err = p.simulate(ctx, spec) }))
+	ctx := inspect.Carry(t.Context(), inspect.NewSession(p.plan))
+	must(t, World().Live(ctx, max(p.seed, 1), dir, func(ctx context.Context, _ string, _ func(func())) { err = p.simulate(ctx, spec) }))
 	for _, node := range spec.Nodes {
 		text, _ := os.ReadFile(filepath.Join(dir, node, "stderr.log"))
 		run.logs[node] = string(text)

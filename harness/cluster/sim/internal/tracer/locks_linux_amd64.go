@@ -170,6 +170,10 @@ func (t *thread) reachLockSite() bool {
 	return true
 }
 
+// keepsTurn reports whether the thread must go on from a lock at which it was not delayed. A switch there would expose the same
+// race as a delay, so a replay without the delay would wrongly show that it was not needed.
+func (t *thread) keepsTurn() bool { return t.lockSite != 0 && t.program.omitsDelays }
+
 // retireLockSites is called when a thread spins. The threads that are stopped at atomic instructions may hold a spin lock, so
 // those instructions cause no more delays. It reports whether there were any.
 func (m *program) retireLockSites() (found bool) {

@@ -36,6 +36,7 @@ type scheduler struct {
 
 	nextDelay, nextLockDelay moment
 	lockGap                  time.Duration // like DelayGap, for the delays at locks
+	omitsDelays              bool          // a replay has left out a delay, and need no longer equal the original
 }
 
 // random returns a number that depends only on the seed, the time and the number of draws at that time. A change to one
@@ -63,7 +64,7 @@ func (m *program) schedule() {
 	switchOdds := [...]uint64{2, 8, 64, 512}[m.config.Seed>>8%4] // of choosing a thread again after a call that does not block
 	m.lockGap = min(m.config.DelayGap, 40*time.Millisecond)
 	for t := (*thread)(nil); !m.ended(); {
-		if t == nil || !t.canRun() || m.random()%switchOdds == 0 {
+		if t == nil || !t.canRun() || m.random()%switchOdds == 0 && !t.keepsTurn() {
 			t = m.choose()
 		}
 		switch {
@@ -223,6 +224,7 @@ func (t *thread) delayAt(length time.Duration, where string, operation func() st
 	if selected := session.DelayedSites(); selected != nil || session.Traces() {
 		site := t.name + ":" + operation()
 		if selected != nil && !slices.Contains(selected, site) {
+			m.omitsDelays = true
 			return false
 		}
 		if session.Traces() {
