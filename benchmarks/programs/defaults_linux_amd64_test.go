@@ -23,16 +23,16 @@ var (
 
 // A subject is a target, and the anomaly that it is known to show, if any.
 type subject struct {
-	name, arguments string
-	anomaly         anomaly.Name
+	name, target, runFlags string
+	anomaly                anomaly.Name
 }
 
 var subjects = []subject{
-	{"redis", "redis", anomaly.LostCommit},
-	{"etcd", "etcd", ""},
+	{"redis", "redis", "", anomaly.LostCommit},
+	{"etcd", "etcd", "", ""},
 	// Some seeds hit a real bug that ZooKeeper logs. The search for its cause would count as part of the trial.
-	{"zookeeper", "zookeeper:reads=plain --allow log-pattern", anomaly.StaleRead},
-	{"postgres", "postgres", ""},
+	{"zookeeper", "zookeeper:reads=plain", " --allow log-pattern", anomaly.StaleRead},
+	{"postgres", "postgres", "", ""},
 }
 
 // A measurement is the cost and the result of a run or a hunt.
@@ -142,9 +142,9 @@ func BenchmarkDefaults(b *testing.B) {
 		}
 		var runs []string
 		for seed := range *seedsFlag {
-			runs = append(runs, fmt.Sprintf("run %s --seed %d", s.arguments, seed+1))
+			runs = append(runs, fmt.Sprintf("run %s --seed %d", s.target+s.runFlags, seed+1))
 		}
 		compare("run", runs...)
-		compare("hunt", fmt.Sprintf("hunt %s --seed 1 --seeds %d --parallel 1 --keep-going", s.arguments, *seedsFlag))
+		compare("hunt", fmt.Sprintf("hunt %s --seed 1 --seeds %d --parallel 1 --keep-going", s.target, *seedsFlag))
 	}
 }
