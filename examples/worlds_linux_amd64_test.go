@@ -37,9 +37,8 @@ var setups = map[string]setup{
 	"files/ceph.yaml":          {flags: "--rate 20 --nemesis pause:n3"}, // after a kill, librados may send a write twice
 	"files/etcd-shell.yaml":    {flags: "--rate 10"},                    // each request starts programs
 	"files/gostore.yaml":       {world: "process"},
-	"files/mariadb.yaml":       {world: "docker", flags: "--nodes 1 --workload counter --nemesis kill"},
+	"files/mariadb.yaml":       {flags: "--nodes 1 --workload counter --nemesis kill"},
 	"files/nacos.yaml":         {needs: "files/nacos-server.jar"},
-	"files/postgres.yaml":      {world: "docker"},
 	"files/redis-cluster.yaml": {flags: "--nodes 6 --concurrency 6"},
 	"files/serf.yaml":          {flags: "--rate 10 --nemesis pause:n3"}, // a restarted agent does not join again
 	"sim/programs/etcd.yaml":   {world: "process"},
@@ -54,7 +53,7 @@ var certainFailures = map[string]struct {
 }{
 	"raft:reads=any":                    {setup{flags: isolation}, anomaly.StaleRead},
 	"etcd:reads=serializable":           {setup{flags: isolation}, anomaly.StaleRead},
-	"redis:appendfsync=no":              {setup{world: "docker", flags: powerLoss + " --workload set"}, anomaly.LostCommit},
+	"redis:appendfsync=no":              {setup{flags: powerLoss + " --workload set"}, anomaly.LostCommit},
 	"files/gostore.yaml:sync=false":     {setup{world: "process", flags: powerLoss}, anomaly.LostCommit},
 	"python/store.yaml:bug=stale-reads": {setup{flags: "--nemesis none --duration 1s --rate 200 --settle-timeout 1s"}, anomaly.StaleRead},
 }

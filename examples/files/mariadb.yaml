@@ -1,8 +1,9 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json
 # A single MariaDB server, with a counter in a custom table:
-# rashomon run ./mariadb.yaml --world docker --nodes 1 --workload counter --nemesis kill
+# rashomon run ./mariadb.yaml --nodes 1 --workload counter --nemesis kill
 name: mariadb
 failover: false
+trial: {world: docker} # so that --world sim also runs the image
 image: mariadb:10.11
 
 program: [sh, "{{.Data}}/start"]

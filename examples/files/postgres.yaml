@@ -1,10 +1,11 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json
 # PostgreSQL with synchronous replication. At least one standby must apply each commit:
-# rashomon run ./postgres.yaml --world docker --nodes 3 --workload list-append --nemesis kill --timeout 1s
+# rashomon run ./postgres.yaml --nodes 3 --workload list-append --nemesis kill --timeout 1s
 name: postgres
 failover: false # no standby is ever promoted
 claims: {cap: CP, guarantees: [linearizable, strong snapshot isolation]}
 options: {isolation: [serializable, repeatable-read]}
+trial: {world: docker} # so that --world sim also runs the image
 image: postgres:15
 
 program: [sh, "{{.Data}}/start"]
