@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
@@ -21,6 +22,9 @@ const (
 	healthyLength = 3 * time.Second
 	// agreementPause separates the two surveys in which the nodes must agree.
 	agreementPause = time.Second
+	// suspendedFailover is the time for a failover that a wrong clock has put off. Two idle primaries return the same data,
+	// so the surveys would not notice it.
+	suspendedFailover = 10 * time.Second
 	// blindWait is the default time to settle if reads cannot show whether the nodes agree.
 	blindWait = 20 * time.Second
 )
@@ -54,7 +58,7 @@ func (h healthyPhase) run(ctx context.Context) {
 	case name == checker.Queue.String(), name == checker.Lock.String(), name == checker.IDs.String():
 		wait := cmp.Or(h.trial.Timeouts.Settle, blindWait)
 		h.trial.tell("waiting %v for the system to settle before the healthy phase …", wait)
-		inTime = h.sleep(ctx, max(wait, h.untilTCPResumes()))
+		inTime = h.sleep(ctx, max(wait, h.untilFaultsFade()))
 	}
 	if !inTime {
 		return
@@ -77,9 +81,13 @@ func (h healthyPhase) repeat(run *history.Run) {
 	}
 }
 
-func (h healthyPhase) untilTCPResumes() time.Duration {
-	resumed, _ := h.load.Situation.TCPResumed()
-	return resumed - h.load.Recorder.Now()
+// untilFaultsFade returns how long the healed faults may still start a failover.
+func (h healthyPhase) untilFaultsFade() time.Duration {
+	faded, _ := h.load.Situation.TCPResumed() // a message of an old election may still wait in a connection
+	if slices.Contains(h.trial.needs(), cluster.ClockFault) {
+		faded = max(faded, h.load.Situation.LastHealed()+suspendedFailover)
+	}
+	return faded - h.load.Recorder.Now()
 }
 
 // sleep reports false if the trial would then have no time for the phase.
@@ -108,8 +116,8 @@ func (h healthyPhase) awaitAgreement(ctx context.Context) (unsettled string, inT
 		}
 		agreed = agrees
 		pause := max(agreementPause, waited/4, min(h.load.Rest(), limit-waited))
-		if agrees { // a message of an old election may still wait in a connection
-			pause = max(agreementPause, min(h.untilTCPResumes(), limit-waited))
+		if agrees {
+			pause = max(agreementPause, min(h.untilFaultsFade(), limit-waited))
 		}
 		if !h.sleep(ctx, pause) {
 			return "", false

@@ -45,3 +45,22 @@ func TestHealthyPhaseWaitsForTheNodesToAgree(t *testing.T) {
 		})
 	}
 }
+
+func TestHealthyPhaseWaitsForASuspendedFailover(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &restartWorld{store: &store{}}
+		recorded, _ := run(t, w.store, func(trial *harness.Trial) {
+			trial.World, trial.Nemesis, trial.Rate = w, nemesis.Clocks("n1"), 100
+			trial.Target.Claim.Guarantees = []string{history.LinearizableWhenHealthy}
+		})
+		healed := history.Never
+		for _, e := range recorded.Events {
+			if e.Type == history.Heal {
+				healed = e.Time
+			}
+		}
+		if begin := recorded.PhaseBegins(history.Healthy); begin == history.Never || begin-healed < 10*time.Second {
+			t.Errorf("the last fault ended at %v, and the healthy phase began at %v", healed, begin)
+		}
+	})
+}
