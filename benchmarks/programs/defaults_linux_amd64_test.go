@@ -16,9 +16,9 @@ import (
 
 var (
 	baselineFlag = flag.String("baseline", "", "absolute `path` of the build that BenchmarkDefaults compares with")
-	currentFlag  = flag.String("current", "", "absolute `path` of the build that it measures (default: this checkout)")
-	seedsFlag    = flag.Int("seeds", 3, "`number` of its runs, and of the seeds of its hunts")
-	keepFlag     = flag.String("keep", "", "`directory` in which it keeps each measurement, to use it again for the same build")
+	currentFlag  = flag.String("current", "", "absolute `path` of the build to test (default: this checkout)")
+	seedsFlag    = flag.Int("seeds", 3, "`number` of BenchmarkDefaults' runs, and of the seeds of its hunts")
+	keepFlag     = flag.String("keep", "", "`directory` in which BenchmarkDefaults keeps each measurement, to use it again for the same build")
 )
 
 // A subject is a target, and the anomaly that it is known to show, if any.
@@ -127,10 +127,7 @@ func BenchmarkDefaults(b *testing.B) {
 	if *baselineFlag == "" {
 		b.Skip("needs -baseline")
 	}
-	current := *currentFlag
-	if current == "" {
-		current = newProject(b).binary
-	}
+	current := newProject(b).binary
 	for _, s := range subjects {
 		compare := func(verb string, lines ...string) {
 			b.Run(verb+"/"+s.name, func(b *testing.B) {

@@ -33,9 +33,12 @@ func newProject(t testing.TB, programs ...string) project {
 			testtier.Missing(t, err)
 		}
 	}
-	binary, err := overlay.Binary(t.Context(), rebuild.Command, nil)
-	p := project{t, t.TempDir(), binary}
-	p.must(err)
+	p := project{t, t.TempDir(), *currentFlag}
+	if p.binary == "" {
+		var err error
+		p.binary, err = overlay.Binary(t.Context(), rebuild.Command, nil)
+		p.must(err)
+	}
 	p.must(os.CopyFS(p.dir, os.DirFS("testdata")))
 	return p
 }
