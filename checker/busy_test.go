@@ -39,7 +39,8 @@ func (b busy) run(seed uint64, next object) *history.Run {
 		times := history.Operation{Process: client + b.clients*generation[client], Invoke: free[client] + delay(time.Millisecond), Outcome: history.OK}
 		effect := times.Invoke + delay(time.Millisecond)
 		times.Complete = effect + delay(time.Millisecond)
-		if free[client] = times.Complete; r.Float64() < b.timeouts {
+		free[client] = times.Complete
+		if r.Float64() < b.timeouts {
 			times.Outcome, generation[client] = history.Info, generation[client]+1
 			effect += []time.Duration{0, 0, 0, 0, 0, delay(5 * time.Millisecond), time.Hour, time.Hour, time.Hour, time.Hour}[r.IntN(10)]
 		}
@@ -48,7 +49,8 @@ func (b busy) run(seed uint64, next object) *history.Run {
 			all[i].Process, all[i].Invoke, all[i].Complete, all[i].Outcome = times.Process, times.Invoke, times.Complete, times.Outcome
 		}}, event{effect, func() {
 			result := all[i]
-			if executes[i](&result); times.Outcome == history.OK {
+			executes[i](&result)
+			if times.Outcome == history.OK {
 				all[i] = result
 			}
 		}})
@@ -106,7 +108,8 @@ func registerObject(keys int, distinct int64) object {
 		if r.IntN(2) == 0 {
 			return history.Operation{Kind: history.Read, Key: key}, func(o *history.Operation) { o.Output = held[key] }
 		}
-		if written++; distinct > 0 {
+		written++
+		if distinct > 0 {
 			written = r.Int64N(distinct)
 		}
 		value := history.Ints(written)
@@ -130,7 +133,8 @@ func storeObject(keys int, values int64) object {
 	return func(r *rand.Rand) (history.Operation, func(*history.Operation)) {
 		used, written := make([]int, 1+r.IntN(4)), map[int]string{}
 		for i := range used {
-			if used[i] = r.IntN(keys); r.IntN(2) == 0 {
+			used[i] = r.IntN(keys)
+			if r.IntN(2) == 0 {
 				written[i] = fmt.Sprint(r.Int64N(values))
 			}
 		}
@@ -139,8 +143,11 @@ func storeObject(keys int, values int64) object {
 			for i, key := range used {
 				if value, writes := written[i]; !writes {
 					all = append(all, fmt.Sprintf(`["r",%d,%s]`, key, cmp.Or(store[key], "null")))
-				} else if all = append(all, fmt.Sprintf(`["w",%d,%s]`, key, value)); store != nil {
-					store[key] = value
+				} else {
+					all = append(all, fmt.Sprintf(`["w",%d,%s]`, key, value))
+					if store != nil {
+						store[key] = value
+					}
 				}
 			}
 			return history.JSON(json.RawMessage("[" + strings.Join(all, ",") + "]"))

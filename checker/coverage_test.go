@@ -65,7 +65,8 @@ func TestCoverageOfRecordedActivity(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			run := script.Parse(t, served()+"p1 n2 read x -> 12 [310,311] ok\n partition n1 from 100 to 200\n recovery at 201\n final at 300\n done at 400\n")
 			test.manifest.Version, test.manifest.Nodes = history.Version, run.Manifest.Nodes
-			if run.Manifest = test.manifest; run.Manifest.Nemesis == "" {
+			run.Manifest = test.manifest
+			if run.Manifest.Nemesis == "" {
 				run.Manifest.Nemesis = test.family
 			}
 			for i, e := range run.Events {

@@ -52,7 +52,8 @@ func plantStaleRead(run *history.Run) bool {
 			return reads(o) && o.Process == all[i].Process && o.Key == all[i].Key && !o.Output.IsNone()
 		}
 		if reads(all[i]) && slices.ContainsFunc(all[:i], follows) {
-			if all[i].Output = (history.Value{}); all[i].Kind == history.ReadAll {
+			all[i].Output = history.Value{}
+			if all[i].Kind == history.ReadAll {
 				all[i].Output = history.Ints(800, 0, 0, 0, 0, 0, 0, 0)
 			}
 			return true

@@ -41,7 +41,8 @@ func (p *partition) order(position func(Call, Answer) (int64, bool)) (violations
 	for i, o := range p.Operations {
 		if answer := o.Output.(Answer); answer.Outcome != history.Info {
 			at, known := position(o.Input.(Call), answer)
-			if positions[i], complete = at, complete && known; known {
+			positions[i], complete = at, complete && known
+			if known {
 				all = append(all, placed{p.recorded(i), at})
 			}
 		}
@@ -87,7 +88,8 @@ func retimed(operations []porcupine.Operation, positions []int64) []porcupine.Op
 	var moments []moment
 	for i := range operations {
 		o := &operations[i]
-		if moments = append(moments, moment{positions[i], o.Call, &o.Call}); o.Return != math.MaxInt64 {
+		moments = append(moments, moment{positions[i], o.Call, &o.Call})
+		if o.Return != math.MaxInt64 {
 			moments = append(moments, moment{positions[i], o.Return, &o.Return})
 		}
 	}

@@ -49,7 +49,8 @@ func digestHistory(seed uint64, count, overlap, unknown, wrong int) *history.Run
 		if wrong > 0 && random.IntN(wrong) == 0 {
 			reported += random.Int64N(5) - 2
 		}
-		if o.Output = history.Ints(reported, state.(int64)); random.IntN(unknown) == 0 {
+		o.Output = history.Ints(reported, state.(int64))
+		if random.IntN(unknown) == 0 {
 			o.Outcome, o.Output = history.Info, history.Value{}
 		}
 		run.History.Operations = append(run.History.Operations, o)

@@ -31,7 +31,8 @@ func kvModel(name string, watches bool) Model {
 		judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 			report := keyvalues.Decide(ctx, run, options.Budget.court(), watches)
 			result.take(report.Answer)
-			if result.Caveats = report.Caveats; result.Verdict != Unknown {
+			result.Caveats = report.Caveats
+			if result.Verdict != Unknown {
 				result.leave(report.Gaps...)
 			}
 		},

@@ -80,7 +80,8 @@ func checkKVCases(t *testing.T, model checker.Model, cases map[string]kvCase) {
 				t.Fatalf("%s: %s %+v, want %s", result.Verdict, result.Reason, result.Violations, c.want)
 			}
 			v := result.Violations[0]
-			if t.Log(v.Sentence); len(v.Witness) != c.witness {
+			t.Log(v.Sentence)
+			if len(v.Witness) != c.witness {
 				t.Errorf("the witness has %d operations, want %d", len(v.Witness), c.witness)
 			}
 			run.Manifest.Claim.Allow = []string{string(c.want)}

@@ -42,7 +42,8 @@ func (s kvStore) apply(r kvop.Request, revision int64) (after kvStore, result kv
 			e, present := s.at(revision)[c.Key]
 			return ![]bool{present && e.Value == c.Operand, present && e.Revision == c.Operand, !present}[c.Test]
 		})
-		if steps = r.Txn.Else; result.Succeeded {
+		steps = r.Txn.Else
+		if result.Succeeded {
 			steps = r.Txn.Then
 		}
 	}
@@ -56,7 +57,8 @@ func (s kvStore) apply(r kvop.Request, revision int64) (after kvStore, result kv
 		case kvop.IsRead(step):
 			for _, key := range slices.Sorted(maps.Keys(entries)) {
 				if kvop.Matches(step.Query, key) {
-					if one.Count++; !step.CountOnly && (step.Limit == 0 || one.Count <= step.Limit) {
+					one.Count++
+					if !step.CountOnly && (step.Limit == 0 || one.Count <= step.Limit) {
 						one.Entries = append(one.Entries, entries[key])
 					}
 				}
@@ -183,7 +185,8 @@ func smallKVHistory(seed uint64, revisions bool) (operations []history.Operation
 			o.Outcome, o.Output = history.OK, kvOutput(r, result, revisions)
 			g.acknowledged = append(g.acknowledged, after.changes[len(s.changes):]...)
 		}
-		if highest = max(highest, after.revision); o.Outcome == history.OK || g.IntN(4) > 0 {
+		highest = max(highest, after.revision)
+		if o.Outcome == history.OK || g.IntN(4) > 0 {
 			states = append(states, after)
 		}
 		operations = append(operations, o)
@@ -324,10 +327,12 @@ func longKVHistory(count, watchers int, revisions bool) *history.Run {
 			after, result = s.apply(r, s.revision)
 		}
 		o := r.Operation("")
-		if s = after; g.IntN(200) > 0 {
+		s = after
+		if g.IntN(200) > 0 {
 			o.Outcome, o.Output = history.OK, kvOutput(r, result, revisions)
 		}
-		if add(o, watchers+i, at); i%100 == 99 {
+		add(o, watchers+i, at)
+		if i%100 == 99 {
 			events := history.Operation{Kind: kv.Events, Outcome: history.OK, Output: poll.Value()}
 			for w := range watchers {
 				add(events, w, at+1)

@@ -162,7 +162,8 @@ func (g *kvSystem) serve(i int) {
 		result.Count = kv.Uncounted
 	}
 	o := r.Operation("")
-	if o.Process = 10 + i; g.serial || g.IntN(8) > 0 {
+	o.Process = 10 + i
+	if g.serial || g.IntN(8) > 0 {
 		o.Outcome, o.Output = history.OK, kvOutput(r, result, g.revisions)
 		g.acknowledged = append(g.acknowledged, after.changes[len(g.states[i].changes):]...)
 	} else if g.IntN(3) == 0 {

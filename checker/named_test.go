@@ -149,7 +149,8 @@ func drawEffects(r *rand.Rand, apply func(o *history.Operation)) []history.Opera
 		at := time.Duration(10 + 2*i)
 		o := &operations[i]
 		*o = history.Operation{Process: i, Invoke: at - time.Duration(r.IntN(6)), Complete: at + time.Duration(r.IntN(6)), Outcome: history.OK}
-		if apply(o); r.IntN(6) == 0 {
+		apply(o)
+		if r.IntN(6) == 0 {
 			o.Outcome, o.Output = history.Info, history.Value{}
 		}
 	}
@@ -170,7 +171,8 @@ func agreeWithPorcupine(t *testing.T, model Model, step func(state int64, call C
 			want = Valid
 		}
 		got := Check(t.Context(), &history.Run{History: history.History{Operations: operations}}, model, Options{})
-		if seen[want]++; got.Verdict != want || strings.Contains(explanation(got), "92233720") {
+		seen[want]++
+		if got.Verdict != want || strings.Contains(explanation(got), "92233720") {
 			t.Fatalf("got %s (%s), want %s:\n%s", got.Verdict, explanation(got), want, script.List(operations))
 		}
 		if want == Valid && slices.ContainsFunc(got.Decisions, func(d Decision) bool { return strings.Contains(d.Why, "delete") }) && got.StaleReads.Possible > 0 {
@@ -198,7 +200,8 @@ func TestMutexAgreesWithPorcupine(t *testing.T) {
 			if r.IntN(4) > 0 {
 				held = !held
 			}
-			if o.Kind = history.Release; held {
+			o.Kind = history.Release
+			if held {
 				o.Kind = history.Acquire
 			}
 		})
@@ -232,13 +235,15 @@ func TestDeletesAgreeWithPorcupine(t *testing.T) {
 				o.Kind, o.Input, value = history.Write, history.Ints(fresh), fresh
 			case 3:
 				fresh++
-				if o.Kind, o.Input = history.CompareAndSet, history.Ints(max(1, fresh-1), fresh+1); value == o.Input.At(0) {
+				o.Kind, o.Input = history.CompareAndSet, history.Ints(max(1, fresh-1), fresh+1)
+				if value == o.Input.At(0) {
 					value = fresh + 1
 				} else {
 					o.Outcome = history.Fail
 				}
 			default:
-				if o.Kind = history.Read; value != 0 {
+				o.Kind = history.Read
+				if value != 0 {
 					o.Output = history.Ints(value)
 				}
 			}

@@ -124,7 +124,8 @@ func (s *sources) observed(o *history.Operation) (contents []content) {
 	case o.Kind == history.CompareAndSet:
 		values = o.Input.Ints()[:1]
 	case o.Kind == history.Read:
-		if values = output; s.versioned && len(output) > 0 {
+		values = output
+		if s.versioned && len(output) > 0 {
 			values = output[1:]
 		}
 		if _, initialized := s.initial[o.Key]; initialized && len(values) == 0 {

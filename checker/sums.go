@@ -30,7 +30,8 @@ func (r *Result) checkSums(ctx context.Context, run *history.Run, budget Budget)
 			}
 		case r.Bank != nil && slices.Contains(history.Isolation, claimed.Name):
 			const caveat = "A bank tests isolation only by its totals and balances; the list-append workload finds more anomalies."
-			if g.Verdict, g.Reason = r.bankIsolation(claimed.Name); g.Verdict == guarantees.Holds && !r.Bank.Ordered && !slices.Contains(r.Warnings, caveat) {
+			g.Verdict, g.Reason = r.bankIsolation(claimed.Name)
+			if g.Verdict == guarantees.Holds && !r.Bank.Ordered && !slices.Contains(r.Warnings, caveat) {
 				r.Warnings = append(r.Warnings, caveat)
 			}
 		}

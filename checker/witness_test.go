@@ -21,7 +21,8 @@ func scattered(r *rand.Rand, n int, fill func(o *history.Operation)) []history.O
 	for i := range operations {
 		o := &operations[i]
 		o.Process, o.Invoke, o.Complete, o.Outcome = i, time.Duration(2*i), time.Duration(2*i+1+r.IntN(5)), history.OK
-		if fill(o); r.IntN(8) == 0 {
+		fill(o)
+		if r.IntN(8) == 0 {
 			o.Outcome, o.Output = history.Info, history.Value{}
 		}
 	}
@@ -124,7 +125,8 @@ func TestWitnessesAreRecordedOperations(t *testing.T) {
 		{Kafka, func(r *rand.Rand) []history.Operation {
 			return scattered(r, 6, func(o *history.Operation) {
 				messages := [][]any{{"a", r.IntN(4), r.IntN(6)}, {"b", o.Process, o.Process}}
-				if o.Kind, o.Output = history.Poll, history.JSON([]any{messages}); r.IntN(2) == 0 {
+				o.Kind, o.Output = history.Poll, history.JSON([]any{messages})
+				if r.IntN(2) == 0 {
 					o.Kind, o.Input, o.Output = history.Send, history.JSON(messages), history.JSON(messages)
 				}
 			})
@@ -137,7 +139,8 @@ func TestWitnessesAreRecordedOperations(t *testing.T) {
 				result := Check(t.Context(), &history.Run{History: history.History{Operations: operations}}, test.model, Options{})
 				for _, v := range result.Violations {
 					for index := range v.Witness {
-						if checked++; !isRecorded(v, index, operations) {
+						checked++
+						if !isRecorded(v, index, operations) {
 							t.Fatalf("seed %d: operation %d of the witness, with omissions %v, was not recorded:\n%s\nof\n%s", seed, index, v.Omissions, script.List(v.Witness), script.List(operations))
 						}
 					}

@@ -131,7 +131,8 @@ func (a *ager) run(ctx context.Context) (err error) {
 		}
 		for deadline := time.Now().Add(stepTimeout); writes < end; a.progress.Add(writes, disks.CodeReached()) {
 			a.sample.takesAll.Store(end-writes <= lastWrites)
-			if writes = min(writes+aging.Stride, end); !a.awaitWrites(ctx, writes, deadline) {
+			writes = min(writes+aging.Stride, end)
+			if !a.awaitWrites(ctx, writes, deadline) {
 				a.progress.Stop()
 				counts := a.load.Counts()
 				return fmt.Errorf("the cluster stopped serving after %d writes, with %d of its nodes down: %s", counts.Answered, len(absentNodes(a.members.Nodes())), counts.Example)

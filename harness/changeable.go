@@ -29,7 +29,8 @@ func (t *Trial) changeable() error {
 // Supports returns nil if the trial can inject faults of this kind, and otherwise the reason. That depends on the
 // world and, for faults such as membership changes, on the target.
 func (t Trial) Supports(ctx context.Context, fault cluster.Fault) error {
-	switch t.World = cmp.Or(t.World, t.Target.World); {
+	t.World = cmp.Or(t.World, t.Target.World)
+	switch {
 	case t.World == nil:
 		return errors.New("the trial has no world")
 	case fault == cluster.MembersFault:

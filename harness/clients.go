@@ -92,7 +92,8 @@ func (c *clients) binds(ctx context.Context) (lack, err error) {
 		if kinds := optional.Load(); kinds != nil {
 			c.trial.optional = *kinds
 		}
-		if c.connects = c.connects || connects.Load(); cannotSwap.Load() {
+		c.connects = c.connects || connects.Load()
+		if cannotSwap.Load() {
 			c.trial.Target.Lacks = append(slices.Clip(c.trial.Target.Lacks), history.CompareAndSet)
 		}
 	}()

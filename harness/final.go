@@ -157,10 +157,12 @@ func (f finalReads) repeat(ctx context.Context, stopped time.Duration, last sett
 		if round.Complete {
 			timeout = f.trial.settleLimit(round.Disagree)
 		}
-		if clean++; unsettled(round) != "" || !round.Complete {
+		clean++
+		if unsettled(round) != "" || !round.Complete {
 			clean = 0
 		}
-		switch last, amiss = round, cmp.Or(unsettled(round), amiss); {
+		last, amiss = round, cmp.Or(unsettled(round), amiss)
+		switch {
 		case timedOut:
 			failures = maxFailedRounds
 		case recorded && due && round.Missing && !round.Improved: // reads that failed do not excuse this
@@ -221,7 +223,8 @@ func (f finalReads) round(ctx context.Context, recorded bool) (round settle.Resu
 	ctx, cancel := context.WithTimeout(ctx, f.trial.atMost(f.trial.finalTimeout(), closeReserve+checkReserve))
 	defer cancel()
 	round = f.load.FinalRound(ctx, f.generator, recorded, max(finalPatience, 2*f.trial.Timeout))
-	if timedOut = errors.Is(context.Cause(ctx), context.DeadlineExceeded); timedOut {
+	timedOut = errors.Is(context.Cause(ctx), context.DeadlineExceeded)
+	if timedOut {
 		f.trial.tell("the final operations timed out and were stopped")
 	}
 	return round, timedOut

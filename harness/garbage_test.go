@@ -51,7 +51,8 @@ func TestUnscheduledCollectionIsReported(t *testing.T) {
 func TestLargeHistoryIsCheckedWithTheCollectorOn(t *testing.T) {
 	runWithoutCollector(t, 1<<40, 30*time.Second, func(string) error {
 		percent := debug.SetGCPercent(-1)
-		if debug.SetGCPercent(percent); percent < 0 {
+		debug.SetGCPercent(percent)
+		if percent < 0 {
 			t.Error("the garbage collector is off while the report is written")
 		}
 		return nil

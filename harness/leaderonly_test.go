@@ -31,7 +31,8 @@ func (c refusingClient) role() (leads bool, old map[string]int64) {
 		isolated := !slices.ContainsFunc(s.Nodes(), func(other cluster.Node) bool {
 			return other != c.node && !s.cut[cluster.Link{From: c.node, To: other}]
 		})
-		if leads = s.primary == c.node; c.stale == nil {
+		leads = s.primary == c.node
+		if c.stale == nil {
 			return
 		}
 		switch {

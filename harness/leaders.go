@@ -89,7 +89,8 @@ func (q *leaderQuery) measure(ctx context.Context) {
 		if err != nil {
 			return
 		}
-		if q.healthy, took = answer.claims, time.Since(began); factor*took <= quickLeaderTimeout || q.timeout > 0 {
+		q.healthy, took = answer.claims, time.Since(began)
+		if factor*took <= quickLeaderTimeout || q.timeout > 0 {
 			return
 		}
 	}
@@ -151,7 +152,8 @@ func (q *leaderQuery) ask(ctx context.Context, timeout time.Duration, aim bool) 
 	}
 	began := time.Now()
 	answer, err := q.source(ctx, aim, func() { <-q.calling })
-	if answer.claims = pacing.Current(answer.claims); err != nil {
+	answer.claims = pacing.Current(answer.claims)
+	if err != nil {
 		answer = leaderAnswer{}
 	} else if len(answer.claims) == 0 {
 		err = errors.New("no node is the leader")

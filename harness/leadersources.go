@@ -76,7 +76,8 @@ func (r *run) observedLeaders(ctx context.Context) (query *leaderQuery, release 
 		return nil, func() {}
 	}
 	query = newLeaderQuery(r.Trial, probedLeaders(r.members, r.sampler.Read))
-	if query.measure(ctx); len(query.healthy) == 0 { // the probe has no leader field
+	query.measure(ctx)
+	if len(query.healthy) == 0 { // the probe has no leader field
 		return nil, func() {}
 	}
 	return query, func() {}

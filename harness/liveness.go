@@ -79,7 +79,8 @@ func (a availability) awaitProgress(ctx context.Context, quorum []cluster.Node, 
 	timeout := a.timeout()
 	since := healed + min(quorumHold, timeout/2)
 	for announced := false; ; {
-		if missing = a.load.Unacknowledged(quorum, since); len(missing) == 0 {
+		missing = a.load.Unacknowledged(quorum, since)
+		if len(missing) == 0 {
 			return nil, nil
 		}
 		for _, node := range quorum {

@@ -38,7 +38,8 @@ func (r *run) recordSoftware() error {
 	if r.manifest.Version == 0 { // The cluster is only being examined, and there is no such file.
 		return nil
 	}
-	if r.manifest.Software = r.programs.software(); len(r.manifest.Software) == 0 {
+	r.manifest.Software = r.programs.software()
+	if len(r.manifest.Software) == 0 {
 		return nil
 	}
 	return history.WriteManifest(r.Dir, r.manifest)

@@ -128,7 +128,8 @@ func (s *primarySystem) refuses(node cluster.Node) bool {
 
 func (s *primarySystem) Dial(_ context.Context, node string) (conn net.Conn, err error) {
 	s.update(func() {
-		if err = errRefused; !s.refuses(node) {
+		err = errRefused
+		if !s.refuses(node) {
 			conn, _ = net.Pipe()
 			err = nil
 		}

@@ -75,7 +75,8 @@ func TestProbe(t *testing.T) {
 					trial.Target.Probe.Read = func(_ context.Context, _ cluster.Cluster, node cluster.Node) (state, error) {
 						seconds := uint64(time.Since(began).Seconds())
 						healthy := at(min(end, 200*seconds))
-						if healthy.Leader = node == "n1"; node == "n2" {
+						healthy.Leader = node == "n1"
+						if node == "n2" {
 							return test.n2(healthy, seconds)
 						}
 						return healthy, nil

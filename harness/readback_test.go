@@ -325,7 +325,8 @@ func TestClientsAreReplacedAfterTheRestart(t *testing.T) {
 				return oneConnection{&storeClient{w.store, node}, w, w.kills}, nil
 			}
 		})
-		if expectOutcome(t, recorded, result, checker.AsClaimed, ""); w.kills == 0 {
+		expectOutcome(t, recorded, result, checker.AsClaimed, "")
+		if w.kills == 0 {
 			t.Error("the nodes were not restarted")
 		}
 	})
@@ -347,7 +348,8 @@ func TestARequestThatIsDroppedAfterTheRestart(t *testing.T) {
 			brief(trial)
 			trial.World, trial.Nemesis, trial.Timeout, trial.Timeouts.Recovery = w, killsAll{}, 5*time.Minute, 0
 		})
-		if expectOutcome(t, recorded, result, checker.AsClaimed, ""); w.kills == 0 {
+		expectOutcome(t, recorded, result, checker.AsClaimed, "")
+		if w.kills == 0 {
 			t.Error("the nodes were not restarted")
 		}
 	})

@@ -92,7 +92,8 @@ func (r *run) execute(ctx context.Context) (_ *history.Run, _ checker.Result, le
 		}
 		r.aside(func(ctx context.Context) {
 			var checked *history.Run
-			if checked, result, err = r.check(ctx); checked != nil {
+			checked, result, err = r.check(ctx)
+			if checked != nil {
 				recorded = checked
 			}
 		})
@@ -140,7 +141,8 @@ func (r *run) onCluster(ctx context.Context, do func(context.Context) error) (le
 	if !r.isVirtual() { // Before the load, because it reads the executables, and also if the start has failed.
 		err = cmp.Or(err, r.recordSoftware())
 	}
-	if r.startup = s.took; errors.Is(err, errNotReady) {
+	r.startup = s.took
+	if errors.Is(err, errNotReady) {
 		r.saveStacks(ctx)
 	}
 	if _, stormed := stormOf(ctx); err != nil && !stormed { // a storm is a violation even at the start

@@ -114,14 +114,16 @@ func checkFix(t testing.TB, replay Trial, brief summary.Summary) summary.Summary
 	}
 	m, _ := history.ReadManifest(dir) // a list of faults has none
 	if !before.Counted() {
-		if before.Seed = m.Seed; !fixcheck.AlwaysChecked(m) {
+		before.Seed = m.Seed
+		if !fixcheck.AlwaysChecked(m) {
 			return brief
 		}
 	}
 	try := func(v variation, seed uint64) fixcheck.Outcome {
 		v.Seed = seed
 		trial, err := replay.vary(v)
-		if trial.Progress = nil; err == nil {
+		trial.Progress = nil
+		if err == nil {
 			trial.Dir, err = createCheckDir(t, trial)
 		}
 		if err != nil {

@@ -54,7 +54,8 @@ func TestCheckConfirmsTheFixOfASavedRun(t *testing.T) {
 				s, writes := new(store), 0
 				s.around = func(_ context.Context, _, kind string, do func()) error {
 					if kind == "write" {
-						if writes++; writes == c.lostWrite {
+						writes++
+						if writes == c.lostWrite {
 							clear(s.values) // all runs share them
 							return nil
 						}

@@ -81,7 +81,8 @@ func (w *watch) restartEarly(node cluster.Node, status string) bool {
 	exit := w.describeExit(node, status)
 	s.exits[node] = append(s.exits[node], exit)
 	n := len(s.exits[node])
-	if s.pending++; s.pending == 1 {
+	s.pending++
+	if s.pending == 1 {
 		s.done = make(chan struct{})
 	}
 	s.unverified = true
@@ -96,7 +97,8 @@ func (w *watch) restartEarly(node cluster.Node, status string) bool {
 		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.pending--; s.pending == 0 {
+		s.pending--
+		if s.pending == 0 {
 			close(s.done)
 		}
 	}()
@@ -108,7 +110,8 @@ func (w *watch) restartEarly(node cluster.Node, status string) bool {
 func (s *startRestarts) settled() bool {
 	s.mu.Lock()
 	settled, done := !s.unverified, s.done
-	if s.unverified = false; settled {
+	s.unverified = false
+	if settled {
 		s.starting = nil
 	}
 	s.mu.Unlock()

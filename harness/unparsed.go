@@ -38,7 +38,8 @@ func (u *unparsedAnswers) add(o *history.Operation) error {
 		u.counts = map[history.Kind]int{}
 	}
 	u.first = append(u.first, *o)
-	if u.counts[o.Kind]++; u.counts[o.Kind] < maxUnparsed {
+	u.counts[o.Kind]++
+	if u.counts[o.Kind] < maxUnparsed {
 		return nil
 	}
 	return u.blame(o)

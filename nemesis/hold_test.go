@@ -126,7 +126,8 @@ func TestSeedPicksTheWrite(t *testing.T) {
 		skips = append(skips, hold.Skip)
 	}
 	slices.Sort(skips)
-	if skips = slices.Compact(skips); !slices.Equal(skips, []int{0, 1, 2}) {
+	skips = slices.Compact(skips)
+	if !slices.Equal(skips, []int{0, 1, 2}) {
 		t.Errorf("the holds skip %v writes", skips)
 	}
 }

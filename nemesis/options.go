@@ -41,7 +41,8 @@ func cutOptions(word string) (rest string, o options, err error) {
 		case i > 0 && key == "writes" && o.writes != 0:
 			return "", o, errors.New("writes= is given twice")
 		case i > 0 && key == "writes" && isPair:
-			if o.writes, err = strconv.Atoi(value); err != nil || o.writes < 1 {
+			o.writes, err = strconv.Atoi(value)
+			if err != nil || o.writes < 1 {
 				return "", o, errors.New("writes= needs a positive number, such as 8")
 			}
 		case i == 0 || !isPair || field == nil:
@@ -51,7 +52,8 @@ func cutOptions(word string) (rest string, o options, err error) {
 		case part == "for=always":
 			*field = forever
 		default:
-			if *field, err = time.ParseDuration(value); err != nil || *field <= 0 || *field > maxOption {
+			*field, err = time.ParseDuration(value)
+			if err != nil || *field <= 0 || *field > maxOption {
 				return "", o, fmt.Errorf("%s= needs a positive duration of at most %v, such as 50ms", key, maxOption)
 			}
 		}

@@ -40,7 +40,8 @@ func (p *player) aimTransfer(ctx context.Context, f *fault) (err error) {
 			return err
 		}
 	}
-	if f.hit.Nodes = without(f.hit.Nodes, []cluster.Node{f.leader}); len(f.hit.Nodes) == 0 {
+	f.hit.Nodes = without(f.hit.Nodes, []cluster.Node{f.leader})
+	if len(f.hit.Nodes) == 0 {
 		return fmt.Errorf("%s leads already", f.leader)
 	}
 	return nil

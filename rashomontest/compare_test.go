@@ -54,7 +54,8 @@ func TestCompareFailsOnlyTheSystemsAtFault(t *testing.T) {
 	rashomontest.Compare(r, correct, buggy, broken)
 	t.Log(r.logs.String(), r.failures.String())
 	wantMatches(t, r.failures.String(), `FAIL: buggy has `, `@2/stale-read-`, `-rashomon.trial=\w+`, `(?s)broken could not be tested.*still\s+starting`)
-	if report(t, r.logs.String()); strings.Contains(r.failures.String(), "correct") {
+	report(t, r.logs.String())
+	if strings.Contains(r.failures.String(), "correct") {
 		t.Error(r.failures.String())
 	}
 }

@@ -49,13 +49,15 @@ type memory struct {
 func (*memory) Close() error { return nil }
 
 func (m *memory) do(_ context.Context, key string, add int) (*reply, error) {
-	if m.requests++; m.requests == m.forgetAt {
+	m.requests++
+	if m.requests == m.forgetAt {
 		clear(m.sums)
 	}
 	if m.down || m.requests%14 == 0 && m.requests > m.reliable {
 		return nil, errStarting
 	}
-	if m.sums[key] += add; m.requests%7 == 0 && m.requests > m.reliable {
+	m.sums[key] += add
+	if m.requests%7 == 0 && m.requests > m.reliable {
 		return nil, errStarting
 	}
 	return &reply{sum: m.sums[key]}, nil
@@ -90,7 +92,8 @@ func counter() counters {
 func changed(change func(*counters, *porcupine.Model)) counters {
 	c := counter()
 	model := c.Model.(porcupine.Model)
-	if change(&c, &model); model.Init != nil {
+	change(&c, &model)
+	if model.Init != nil {
 		c.Model = model
 	}
 	return c
@@ -373,7 +376,8 @@ func TestHuntWithModel(t *testing.T) {
 	setFlag(t, "rashomon.seeds", "3")
 	r, correct, buggy := record(t), replicated(false), replicated(true)
 	correct.Model, buggy.Model, buggy.Engine = registers, registers, "porcupine"
-	if rashomontest.Hunt(r, correct); r.failures.Len() > 0 {
+	rashomontest.Hunt(r, correct)
+	if r.failures.Len() > 0 {
 		t.Fatal(r.failures.String())
 	}
 	rashomontest.Hunt(r, buggy)

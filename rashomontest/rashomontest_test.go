@@ -104,7 +104,8 @@ func TestHuntPassesCorrectStore(t *testing.T) {
 	setFlag(t, "rashomon.seed", "1")
 	setFlag(t, "rashomon.seeds", "3")
 	r := record(t)
-	if rashomontest.Hunt(r, store); r.failures.Len() > 0 || !strings.Contains(r.logs.String(), "3 trials") {
+	rashomontest.Hunt(r, store)
+	if r.failures.Len() > 0 || !strings.Contains(r.logs.String(), "3 trials") {
 		t.Errorf("%s\n%s", &r.failures, &r.logs)
 	}
 }
@@ -116,7 +117,8 @@ func TestHuntFindsLostCommit(t *testing.T) {
 	unsynced.Faults = "powerloss:all"
 	unsynced.Args = func(n rashomontest.Node) []string { return append(store.Args(n), "-sync=false") }
 	rashomontest.Hunt(r, unsynced)
-	if report(t, r.failures.String()); !strings.Contains(r.failures.String(), "FAIL: gostore has ") {
+	report(t, r.failures.String())
+	if !strings.Contains(r.failures.String(), "FAIL: gostore has ") {
 		t.Error(r.failures.String())
 	}
 }

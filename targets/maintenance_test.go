@@ -116,7 +116,8 @@ func TestRollingRestart(t *testing.T) {
 		}
 		stopped = append(stopped, e.Nodes...)
 	}
-	if slices.Sort(stopped); !slices.Equal(stopped, cluster.Names(5)) {
+	slices.Sort(stopped)
+	if !slices.Equal(stopped, cluster.Names(5)) {
 		t.Errorf("the stopped nodes are %q, want each one once", stopped)
 	}
 }
@@ -210,7 +211,8 @@ func TestOperations(t *testing.T) {
 			if !strings.Contains(result.Vacuous, "no such endpoint") {
 				t.Errorf("an operation that always fails gave %s (%s)", result.Judgement(), result.Why())
 			}
-			if result = try(new(memorySet), nil); !strings.Contains(result.Vacuous, "has no "+family+" operation") {
+			result = try(new(memorySet), nil)
+			if !strings.Contains(result.Vacuous, "has no "+family+" operation") {
 				t.Errorf("a missing operation gave %s (%s)", result.Judgement(), result.Why())
 			}
 		})

@@ -89,7 +89,8 @@ func drawKVMix(weights map[history.Kind]int, workers []harness.Worker) kvMix {
 		case 0:
 			mix[i] *= 4
 		case 1:
-			if mix[i] /= 4; kind != kv.Put && kind != kv.Get { // every store has those, and some have no others
+			mix[i] /= 4
+			if kind != kv.Put && kind != kv.Get { // every store has those, and some have no others
 				mix[i] /= 8
 			}
 		}
@@ -120,7 +121,8 @@ func (m kvMix) setDeletes(percent int) {
 func (m kvMix) draw(random *rand.Rand) (kind history.Kind) {
 	total := 0
 	for i, weight := range m {
-		if total += weight; weight > 0 && random.IntN(total) < weight {
+		total += weight
+		if weight > 0 && random.IntN(total) < weight {
 			kind = kvKinds[i]
 		}
 	}

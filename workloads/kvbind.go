@@ -85,7 +85,8 @@ func (s *kvSession) call(ctx context.Context, namespace string, request kvop.Req
 		return history.Value{}, fmt.Errorf("the client's %s returned %.200s: %w", request.Kind, output, err)
 	}
 	if request.Kind == kv.Watch {
-		if s.watch = sent.Query; request.Revision == 0 && reply.Revision != 0 {
+		s.watch = sent.Query
+		if request.Revision == 0 && reply.Revision != 0 {
 			s.watch.Revision = reply.Revision + 1
 		}
 	}

@@ -128,7 +128,8 @@ func callLease(ctx context.Context, c LeaseClient, kind history.Kind, lease kv.L
 		reply.TTL, reply.Lease = lease.TTL, lease.ID
 	case kv.Renew:
 		var renewed bool
-		if renewed, err = c.RenewLease(ctx, lease); err == nil && !renewed {
+		renewed, err = c.RenewLease(ctx, lease)
+		if err == nil && !renewed {
 			err = harness.ErrPrecondition
 		}
 	default:
@@ -181,7 +182,8 @@ func (m *methodCaller) poll(ctx context.Context, request kvop.Request, wait time
 			poll.Ended = poll.Ended[1 : len(poll.Ended)-1]
 			m.closeStream()
 		case len(batch.Events) > 0 || batch.Progress != 0 || batch.Compacted != 0:
-			if poll.Batches, events = append(poll.Batches, batch), events+max(len(batch.Events), 1); batch.Compacted != 0 {
+			poll.Batches, events = append(poll.Batches, batch), events+max(len(batch.Events), 1)
+			if batch.Compacted != 0 {
 				m.closeStream()
 			}
 		}

@@ -50,7 +50,8 @@ func (k *kvKnowledge) learn(request kvop.Request, reply kvop.Reply, began time.T
 	k.revision = max(k.revision, reply.Revision)
 	steps, results := []kv.Step{request.Step}, []kv.Result{reply.Result}
 	if t := request.Txn; t != nil {
-		if steps, results = t.Else, reply.Steps; reply.Succeeded {
+		steps, results = t.Else, reply.Steps
+		if reply.Succeeded {
 			steps = t.Then
 		}
 	}
@@ -66,7 +67,8 @@ func (k *kvKnowledge) learn(request kvop.Request, reply kvop.Reply, began time.T
 			k.see(kv.Entry{Key: step.Key, Value: step.Value, Revision: reply.Revision})
 			k.changed[step.Key], k.putAt[step.Key] = max(k.changed[step.Key], reply.Revision), began
 		case step.Kind == kv.Delete && results[i].Count != 0:
-			if k.see(kv.Entry{Key: step.Key, Revision: reply.Revision, Deleted: true}); results[i].Count > 0 {
+			k.see(kv.Entry{Key: step.Key, Revision: reply.Revision, Deleted: true})
+			if results[i].Count > 0 {
 				k.changed[step.Key], k.deleted = max(k.changed[step.Key], reply.Revision), max(k.deleted, reply.Revision)
 			}
 		case step.Revision == 0 && len(k.leases) == 0: // the keys of leases are not read again

@@ -76,7 +76,8 @@ func (w *Watch) Samples(turn int) []history.Operation {
 		sampleQuery(kv.Watch, prefix), t.put("a1", 2), kvRequest(kv.Delete, "a1", 0), sampleTxn(nil, t.put("a1", 3), t.put("a2", 4)), t.put("a0", 5), poll,
 		sampleQuery(kv.Watch, key), t.put("a0", 6), progress,
 	}
-	if key.Revision = t.revision(&w.known, "b0"); key.Revision != 0 {
+	key.Revision = t.revision(&w.known, "b0")
+	if key.Revision != 0 {
 		requests = append(requests, sampleQuery(kv.Watch, key), t.put("a0", 7), poll)
 	}
 	return sampleOperations(watchNamespace, requests)

@@ -80,7 +80,8 @@ func (l *Lease) generator(worker harness.Worker) harness.Generator {
 		case previous.Outcome == history.OK:
 			due = previous.Invoke + ttl/renewalsPerTTL
 		case previous.Answered() || !granted:
-			if renewals, due = 0, turn.Now+ttl/20; previous.Kind == kv.Grant && previous.Outcome == history.Fail {
+			renewals, due = 0, turn.Now+ttl/20
+			if previous.Kind == kv.Grant && previous.Outcome == history.Fail {
 				l.forget(worker.Index, held)
 			}
 		default:
@@ -95,7 +96,8 @@ func (l *Lease) generator(worker harness.Worker) harness.Generator {
 			return kvRequest(kv.Get, other, 0).Operation(leaseNamespace), true
 		}
 		other = ""
-		if turn.At = due; renewals > 0 { // whatever the rate
+		turn.At = due
+		if renewals > 0 { // whatever the rate
 			renewals--
 			return kvRequest(kv.Renew, held, 0).Operation(leaseNamespace), true
 		}

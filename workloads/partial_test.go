@@ -69,10 +69,12 @@ func TestFailedGrantsAreNotRead(t *testing.T) {
 	reads := map[string]bool{}
 	for ; turn.Now < 10*time.Second; turn.Now += 10 * time.Millisecond {
 		o, _ := generator.Next(&turn)
-		if o.Outcome, o.Error, turn.At = history.Fail, "refused", 0; turn.Now == 0 {
+		o.Outcome, o.Error, turn.At = history.Fail, "refused", 0
+		if turn.Now == 0 {
 			o.Outcome, o.Error = history.OK, ""
 		}
-		if turn.Previous = &o; o.Kind == kv.Get {
+		turn.Previous = &o
+		if o.Kind == kv.Get {
 			reads[o.Input.String()] = true
 		}
 	}

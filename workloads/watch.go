@@ -41,7 +41,8 @@ func (w *Watch) Generators(workers []harness.Worker) []harness.Generator {
 	for i, worker := range workers {
 		updates := newKVGenerator(worker, watchNamespace, &w.known, mix)
 		generators[i] = updates
-		if atNode[worker.Node]++; atNode[worker.Node]%2 == 0 || i == len(workers)-1 && len(w.watchers) == 0 {
+		atNode[worker.Node]++
+		if atNode[worker.Node]%2 == 0 || i == len(workers)-1 && len(w.watchers) == 0 {
 			w.watchers[worker.Index] = &watcher{random: worker.Rand, known: &w.known, left: &w.left}
 			generators[i] = w.watchers[worker.Index]
 		}

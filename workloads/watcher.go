@@ -42,12 +42,14 @@ func (w *watcher) note(o *history.Operation) {
 	if o == nil || o == w.noted {
 		return
 	}
-	switch w.noted = o; {
+	w.noted = o
+	switch {
 	case o.Outcome == history.Info: // its client has been closed
 		w.open = false
 	case o.Kind == kv.Watch:
 		reply, _ := kvop.ParseReply(&kvop.Request{}, o.Output) // the session has checked it
-		if w.open = o.Outcome == history.OK; w.query.Revision == 0 && reply.Revision != 0 {
+		w.open = o.Outcome == history.OK
+		if w.query.Revision == 0 && reply.Revision != 0 {
 			w.query.Revision = reply.Revision + 1
 		}
 		if !w.open && (o.Answered() || kvop.IsUnsupported(o)) {
@@ -61,7 +63,8 @@ func (w *watcher) note(o *history.Operation) {
 				w.view[event.Key], w.unrevisioned = event, w.unrevisioned || event.Revision == 0
 				w.events++
 			}
-			if w.query.Revision = resumeAt(w.query.Revision, batch); batch.Compacted != 0 {
+			w.query.Revision = resumeAt(w.query.Revision, batch)
+			if batch.Compacted != 0 {
 				w.query.Revision, w.open = batch.Compacted, false
 			}
 		}
@@ -84,7 +87,8 @@ func (w *watcher) Next(turn *harness.Turn) (history.Operation, bool) {
 		w.query.Revision = 0 // nobody resumes it, which makes room for a new one
 	}
 	var resumes bool
-	if w.query, resumes = w.left.exchange(w.query); !resumes || !w.known.supports(w.request()) {
+	w.query, resumes = w.left.exchange(w.query)
+	if !resumes || !w.known.supports(w.request()) {
 		w.drawQuery()
 	}
 	turn.At = turn.Now + between(w.random, 5*time.Millisecond, 50*time.Millisecond)
@@ -92,7 +96,8 @@ func (w *watcher) Next(turn *harness.Turn) (history.Operation, bool) {
 	// At first there is no past to start from, so no watch outlasts the run so far by much.
 	w.until = turn.At + between(w.random, 100*time.Millisecond, time.Second+30*turn.Now)
 	w.pause, w.progressShare = between(w.random, 5*time.Millisecond, 50*time.Millisecond), []int{0, 10, 60}[w.random.IntN(3)]
-	switch w.limit = 0; w.random.IntN(6) {
+	w.limit = 0
+	switch w.random.IntN(6) {
 	case 0: // the server's buffers fill up and drain
 		w.pause = between(w.random, 200*time.Millisecond, 3*time.Second)
 	case 1: // they stay full
@@ -161,13 +166,15 @@ const (
 // Next implements harness.Generator.
 func (c *catchUp) Next(turn *harness.Turn) (history.Operation, bool) {
 	previous, before := turn.Previous, c.events
-	if c.note(previous); c.deadline == 0 {
+	c.note(previous)
+	if c.deadline == 0 {
 		c.deadline = turn.Now + catchUpLimit
 	}
 	if c.reads != nil && previous.Outcome == history.OK {
 		request, _ := kvop.ParseRequest(previous)
 		reply, _ := kvop.ParseReply(&request, previous.Output)
-		if c.read[request.Key] = (kv.Entry{Key: request.Key, Deleted: true}); len(reply.Entries) > 0 {
+		c.read[request.Key] = kv.Entry{Key: request.Key, Deleted: true}
+		if len(reply.Entries) > 0 {
 			c.read[request.Key] = reply.Entries[0]
 		}
 	}
@@ -176,7 +183,8 @@ func (c *catchUp) Next(turn *harness.Turn) (history.Operation, bool) {
 	case turn.Now > c.deadline || c.opens > mostFinalWatches:
 		return history.Operation{}, false
 	case !c.open:
-		if c.opens, c.reads, c.read = c.opens+1, nil, nil; !c.known.supports(c.request()) {
+		c.opens, c.reads, c.read = c.opens+1, nil, nil
+		if !c.known.supports(c.request()) {
 			c.query.Revision = 0
 		}
 		return c.request().Operation(watchNamespace), true

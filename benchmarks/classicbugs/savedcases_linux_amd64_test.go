@@ -87,7 +87,8 @@ func editedTarget(b *testing.B, before, statement string) string {
 	dir := b.TempDir()
 	yaml, unread := os.ReadFile("store.yaml")
 	source, err := os.ReadFile("server/main.go")
-	if err = errors.Join(unread, err, os.CopyFS(filepath.Join(dir, "server"), os.DirFS("server"))); err != nil || !strings.Contains(string(source), before) {
+	err = errors.Join(unread, err, os.CopyFS(filepath.Join(dir, "server"), os.DirFS("server")))
+	if err != nil || !strings.Contains(string(source), before) {
 		b.Fatalf("cannot insert before %q: %v", before, err)
 	}
 	for name, text := range map[string]string{

@@ -33,7 +33,8 @@ func choose(names []string) ([]mutant.Library, error) {
 				mutants = append(mutants, m)
 			}
 		}
-		if library.Mutants = mutants; all || len(mutants) > 0 {
+		library.Mutants = mutants
+		if all || len(mutants) > 0 {
 			chosen = append(chosen, library)
 		}
 	}

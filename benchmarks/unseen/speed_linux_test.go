@@ -29,7 +29,8 @@ func BenchmarkSpeed(b *testing.B) {
 			for i, binary := range binaries {
 				args := []string{"hunt", file, "--world=sim", "--seed=1", "--seeds=15", "--parallel=1", "--timeout=500ms", "--sync-time=1ms", "--concurrency=10"}
 				output, cost := execute(b, binary, append(args, trial...)...)
-				if took[i] += cost; !strings.Contains(output, "PASS: no violations found in 15 trials") {
+				took[i] += cost
+				if !strings.Contains(output, "PASS: no violations found in 15 trials") {
 					b.Fatal(output)
 				}
 			}

@@ -92,7 +92,8 @@ func hunt(b *testing.B, binary, target string) (found string, took time.Duration
 		took = max(took, processorTime(run.Process.Pid))
 		text, _ = os.ReadFile(output.Name())
 		text = allowed.ReplaceAll(text, nil)
-		if found = strings.TrimSpace(string(finding.Find(text))); over && found == "" {
+		found = strings.TrimSpace(string(finding.Find(text)))
+		if over && found == "" {
 			b.Fatalf("the hunt has ended early:\n%s", text)
 		}
 	}

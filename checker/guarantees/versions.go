@@ -34,7 +34,8 @@ func (j *judge) staleByVersion(ctx context.Context, i int, g history.Guarantee, 
 		}
 	}
 	if witness == nil && g.Name != history.LinearizableWrites {
-		if witness = k.outdated(g); witness == nil {
+		witness = k.outdated(g)
+		if witness == nil {
 			var searchErr error
 			witness, searchErr = k.searchVersions(ctx, g, j.MemoryBytes)
 			err = cmp.Or(err, searchErr)

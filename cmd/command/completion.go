@@ -80,7 +80,8 @@ func (c Command) completeWorkload(_ *cobra.Command, _ []string, typed string) ([
 
 func completeWorld(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
 	names := xslices.Map(worlds, cluster.World.Name)
-	if names = startingWith(typed, append(names, attachWord)); slices.Equal(names, []string{attachWord}) {
+	names = startingWith(typed, append(names, attachWord))
+	if slices.Equal(names, []string{attachWord}) {
 		return names, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 	}
 	return names, cobra.ShellCompDirectiveNoFileComp

@@ -97,13 +97,16 @@ func (f *debugFlags) complete(command *cobra.Command, failing *failedrun.Case) e
 		node, at = witness[len(witness)-1].Node, witness[len(witness)-1].Invoke
 	}
 	if explanation, err := failedrun.ReadExplanation(failing.Run.Dir); err == nil && explanation.Unclear == "" {
-		if at = explanation.From; len(explanation.Lines) > 0 {
-			if node = explanation.Lines[0].Node; explanation.Lines[0].Time < at || explanation.Lines[0].Time > explanation.To {
+		at = explanation.From
+		if len(explanation.Lines) > 0 {
+			node = explanation.Lines[0].Node
+			if explanation.Lines[0].Time < at || explanation.Lines[0].Time > explanation.To {
 				at = explanation.Lines[0].Time
 			}
 		}
 	}
-	if f.node = cmp.Or(f.node, node); !command.Flags().Changed("at") {
+	f.node = cmp.Or(f.node, node)
+	if !command.Flags().Changed("at") {
 		f.at = at
 	}
 	host, _, err := net.SplitHostPort(f.listen)

@@ -38,7 +38,8 @@ func (c Command) openReplayed(command *cobra.Command, described spec.Trial) (run
 	if filepath.Base(described.Replay) != history.NemesisFile {
 		return nil, false, nil
 	}
-	if run, err = c.open(command, fixcheck.RunDir(described.Replay), ""); errors.Is(err, fs.ErrNotExist) { // only a list of faults
+	run, err = c.open(command, fixcheck.RunDir(described.Replay), "")
+	if errors.Is(err, fs.ErrNotExist) { // only a list of faults
 		return nil, false, nil
 	} else if err != nil {
 		return nil, false, err
@@ -63,7 +64,8 @@ func (c Command) checkFix(command *cobra.Command, described spec.Trial, trial ha
 	check, unconfirmed := replayed.Confirm(described, fixcheck.MaxRuns, limit, func(similar spec.Trial, outcome pool.Outcome) {
 		again = similar
 		var run *history.Run
-		if err = outcome.Keep(filepath.Join(trial.Dir, failingNeighbourDir)); err != nil || outcome.Result.Verdict == "" {
+		err = outcome.Keep(filepath.Join(trial.Dir, failingNeighbourDir))
+		if err != nil || outcome.Result.Verdict == "" {
 			return
 		}
 		if run, err = history.ReadRun(outcome.Dir); err == nil {

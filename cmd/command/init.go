@@ -63,7 +63,8 @@ guess at the nodes, their client ports, their data directories and the client.`,
 				}
 				return c.initCompose(command, options.Dir, options.Claim)
 			}
-			if source = cmp.Or(source, releaseVersion); source == "" {
+			source = cmp.Or(source, releaseVersion)
+			if source == "" {
 				options.Rashomon = scaffold.OwnSource(command.Context())
 			} else if options.Rashomon, err = scaffold.ParseSource(source); err != nil {
 				return fmt.Errorf("--rashomon: %w", err)

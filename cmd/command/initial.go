@@ -33,7 +33,8 @@ func suggestInitial(made *jepsen.Import) []string {
 	var sightings []sighting
 	count := 0
 	for o := range made.History.Each() {
-		if count++; count > initialWindow {
+		count++
+		if count > initialWindow {
 			break
 		}
 		reads, writes := accesses(o, made.Model)
@@ -82,7 +83,8 @@ func accesses(o *history.Operation, model string) (reads, writes []access) {
 	case o.Kind == history.Write, o.Kind == history.Increment:
 		writes = []access{{o.Key, o.Input.At(0)}}
 	case o.Kind == history.CompareAndSet:
-		if writes = []access{{o.Key, o.Input.At(1)}}; ok {
+		writes = []access{{o.Key, o.Input.At(1)}}
+		if ok {
 			reads = []access{{o.Key, o.Input.At(0)}}
 		}
 	case o.Kind == history.Transact:

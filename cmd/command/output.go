@@ -71,7 +71,8 @@ func printsResult(command *cobra.Command, document string) {
 	command.Annotations = map[string]string{resultAnnotation: document}
 	run := command.RunE
 	command.RunE = func(command *cobra.Command, args []string) error {
-		if outputOf(command).json = *asJSON; *asJSON {
+		outputOf(command).json = *asJSON
+		if *asJSON {
 			command.SetOut(io.Discard)
 		}
 		return run(command, args)
@@ -139,7 +140,8 @@ func (o *output) finish(stdout, stderr io.Writer, code int, failure error) error
 		if o.brief == nil {
 			o.brief = &summary.Summary{Reason: reason}
 		}
-		if o.brief.Verdict = word; failure != nil {
+		o.brief.Verdict = word
+		if failure != nil {
 			o.brief.Reason = reason
 		}
 		brief := o.brief.String()

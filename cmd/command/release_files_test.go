@@ -78,7 +78,8 @@ func remove(value any, keys ...string) {
 	switch value := value.(type) {
 	case map[string]any:
 		for key, field := range value {
-			if remove(field, keys...); slices.Contains(keys, key) {
+			remove(field, keys...)
+			if slices.Contains(keys, key) {
 				delete(value, key)
 			}
 		}

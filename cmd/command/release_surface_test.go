@@ -56,7 +56,8 @@ func TestReleasedSurfaceStillExists(t *testing.T) {
 	}
 	for _, file := range files {
 		for line := range strings.Lines(read(t, file)) {
-			if line = strings.TrimSpace(line); !current[line] && !current[resolveAlias(commands, line)] {
+			line = strings.TrimSpace(line)
+			if !current[line] && !current[resolveAlias(commands, line)] {
 				t.Errorf("%s: removed or changed: %s", file, line)
 			}
 		}

@@ -23,7 +23,8 @@ func TestInitializationIsCheap(t *testing.T) {
 	total := 0
 	for _, match := range regexp.MustCompile(`(?m)^init github.com/rashomon-io/rashomon/(\S+) .* (\d+) bytes`).FindAllSubmatch(output, -1) {
 		size, _ := strconv.Atoi(string(match[2])) // the pattern admits only digits
-		if total += size; size > packageLimit {
+		total += size
+		if size > packageLimit {
 			t.Errorf("initializing %s allocates %d bytes, want at most %d", match[1], size, packageLimit)
 		}
 	}

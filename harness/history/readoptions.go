@@ -47,7 +47,8 @@ func (o ReadOptions) limited(pairs *pairing) func(*record) error {
 	}
 	var used uint64
 	return func(r *record) error {
-		if used += pairs.memory(r); used > o.MemoryBytes {
+		used += pairs.memory(r)
+		if used > o.MemoryBytes {
 			return fmt.Errorf("%w of %d MiB", ErrMemoryLimit, o.MemoryBytes>>20)
 		}
 		return pairs.add(r)

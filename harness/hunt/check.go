@@ -213,7 +213,8 @@ func (c *checkCall) run(ctx context.Context) (Result, error) {
 			return result, err
 		}
 		s.options.Shrink = shrink
-		if s.examine(ctx, result.Findings); shrink > 0 {
+		s.examine(ctx, result.Findings)
+		if shrink > 0 {
 			c.saveFindings(result.Findings)
 		}
 		if requested.Replay != "" && shrink == 0 {
@@ -330,7 +331,8 @@ func (c *checkCall) completeOptions() (Options, error) {
 		o.Dir = filepath.Join(worker.StartDir, gotest.RunsDir)
 	}
 	if o.Report == nil {
-		if o.Report = c.trial.Report; o.Report == nil {
+		o.Report = c.trial.Report
+		if o.Report == nil {
 			o.Report = runreport.Write
 		}
 	}

@@ -38,7 +38,8 @@ func init() {
 	flag.IntVar(&testFlags.repeatEvery, "rashomon.repeat-every", 0, "run one in `n` simulated seeds twice, to check determinism")
 	flag.StringVar(&testFlags.trial, trialFlag, "", "run only the trial of the saved failure with this `ID`")
 	flag.Func(worldFlag, "sim runs the nodes in the simulation, instead of the system's own `world`", func(name string) error {
-		if testFlags.simulate = name == sim.World().Name(); !testFlags.simulate {
+		testFlags.simulate = name == sim.World().Name()
+		if !testFlags.simulate {
 			return errors.New("want sim; set other worlds in the test, as in World: process.World()")
 		}
 		return nil

@@ -32,7 +32,8 @@ func (c *checkCall) relayProgress(out io.Writer) error {
 		var line []byte
 		for ended := false; ; {
 			more, err := lines.ReadBytes('\n')
-			switch line = append(line, more...); {
+			line = append(line, more...)
+			switch {
 			case err == nil:
 				_, _ = out.Write(line) // progress is not worth failing for
 				line = line[:0]

@@ -46,7 +46,8 @@ func (c *checkCall) requestedTrial() (trial spec.Trial, shrink time.Duration, ok
 	if request.Seed == 0 && request.Replay == "" {
 		return trial, 0, false, fmt.Errorf(`invalid %s: it needs a "seed" or a "replay"`, TrialVariable)
 	}
-	if shrink, err = time.ParseDuration(cmp.Or(request.Shrink, "0")); err != nil || shrink < 0 {
+	shrink, err = time.ParseDuration(cmp.Or(request.Shrink, "0"))
+	if err != nil || shrink < 0 {
 		return trial, 0, false, fmt.Errorf(`invalid %s: "shrink" must be a duration such as "1m", not %q`, TrialVariable, request.Shrink)
 	}
 	return request.Trial, shrink, cmp.Or(request.Check, 1) == c.id.Call, nil

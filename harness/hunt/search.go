@@ -81,7 +81,8 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	loop := trials.Loop{
 		Workers: []*trials.Workers{s.workers}, Parallel: s.options.Parallel, RepeatEvery: cmp.Or(s.options.RepeatEvery, defaultRepeatEvery),
 		Next: func() (*trials.Series, uint64) {
-			if started++; started > s.options.Seeds {
+			started++
+			if started > s.options.Seeds {
 				return nil, 0
 			}
 			return series, s.firstSeed + uint64(started-1)
@@ -201,7 +202,8 @@ func (s *search) examineRun(failed *failedrun.Run, finding *Finding) {
 	}
 	if s.options.Shrink > 0 {
 		shrunk, err := failed.Shrink(s.options.Shrink, s.options.Dir)
-		if failed.Warn("shrink", err); shrunk.Run != nil {
+		failed.Warn("shrink", err)
+		if shrunk.Run != nil {
 			finding.shrunk, finding.ShrunkDir, finding.similar = &shrunk.Result, shrunk.Run.Dir, shrunk.Similar
 		}
 	}

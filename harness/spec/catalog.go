@@ -171,7 +171,8 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 		if err != nil {
 			return trial, err
 		}
-		if trial.Workload = workload; claim != nil {
+		trial.Workload = workload
+		if claim != nil {
 			known := trial.Target.Claim.Known
 			trial.Target.Claim = *claim
 			if len(claim.Known) == 0 { // The system has its bugs under any workload.

@@ -42,7 +42,8 @@ func (c Catalog) ChooseWorld(t Trial, target harness.Target) (world cluster.Worl
 	switch {
 	case t.World == "":
 		// The catalog may refuse the simulation, or have no containers.
-		if world, err = c.ChooseWorld(Trial{World: name}, target); err != nil && (name == choice.Sim || c.World == nil) {
+		world, err = c.ChooseWorld(Trial{World: name}, target)
+		if err != nil && (name == choice.Sim || c.World == nil) {
 			return c.ChooseWorld(Trial{World: choice.Process}, target)
 		}
 		return world, err

@@ -40,7 +40,8 @@ func readLayers(t *testing.T) layers {
 // of returns 0 for a directory that is in no layer.
 func (l layers) of(dir string) int {
 	for l[dir] == 0 && path.Dir(dir) != "." {
-		if dir = path.Dir(dir); l[dir+"/*"] > 0 {
+		dir = path.Dir(dir)
+		if l[dir+"/*"] > 0 {
 			return l[dir+"/*"]
 		}
 	}
@@ -68,7 +69,8 @@ func TestImportsFollowTheLayers(t *testing.T) {
 		}
 		for _, imported := range file.Imports {
 			if dir, ours := strings.CutPrefix(strings.Trim(imported.Path.Value, `"`), module+"/"); ours {
-				if imports++; table.of(dir) > layer {
+				imports++
+				if table.of(dir) > layer {
 					t.Errorf("%s, in layer %d, imports %s, in layer %d", name, layer, dir, table.of(dir))
 				}
 			}

@@ -33,7 +33,8 @@ func (p page) anchors() []string {
 		}
 		text := strings.ToLower(linkPattern.ReplaceAllString(heading[1], ""))
 		anchor := strings.ReplaceAll(notInAnchor.ReplaceAllString(text, ""), " ", "-")
-		if seen[anchor]++; seen[anchor] > 1 {
+		seen[anchor]++
+		if seen[anchor] > 1 {
 			anchor = fmt.Sprintf("%s-%d", anchor, seen[anchor]-1)
 		}
 		anchors = append(anchors, anchor)

@@ -59,7 +59,8 @@ func (w *watch) create(ctx context.Context, query kv.Query) (created *pb.WatchRe
 	if err := w.stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: request}}); err != nil {
 		return nil, err
 	}
-	if created, err = w.stream.Recv(); err == nil && (!created.Created || created.Canceled) {
+	created, err = w.stream.Recv()
+	if err == nil && (!created.Created || created.Canceled) {
 		err = fmt.Errorf("the watch was not created: %s", created.CancelReason)
 	}
 	return created, err
@@ -69,7 +70,8 @@ func (w *watch) receive(ctx context.Context) {
 	defer close(w.responses)
 	for w.err == nil {
 		var response *pb.WatchResponse
-		if response, w.err = w.stream.Recv(); w.err == nil {
+		response, w.err = w.stream.Recv()
+		if w.err == nil {
 			select {
 			case w.responses <- response:
 			case <-ctx.Done():

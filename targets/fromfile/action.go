@@ -144,7 +144,8 @@ func (a *asker) act(ctx context.Context, s *step, q question, output io.Writer) 
 	}
 	r.Address, r.Ports = inside(q.network, q.Address, q.Ports)
 	executor, contained := cluster.As[cluster.Executor](a.cluster)
-	if contained = contained && s.Go == ""; contained { // A Go package runs where the clients do.
+	contained = contained && s.Go == ""
+	if contained { // A Go package runs where the clients do.
 		r.Address, r.Ports = q.place.Listen, map[string]string{}
 		for name, port := range q.place.Ports {
 			r.Ports[name] = port.Listen
@@ -166,10 +167,14 @@ func (a *asker) act(ctx context.Context, s *step, q question, output io.Writer) 
 	var stdout bounded
 	if both, stderr := io.MultiWriter(&stdout, output), io.MultiWriter(sink, output); contained {
 		err = executor.Execute(ctx, q.Node, words, both, stderr)
-	} else if err = a.runCommand(ctx, s, q, words, both, stderr); errors.Is(err, exec.ErrWaitDelay) {
-		err = nil // it has succeeded, and left a process in the background
+	} else {
+		err = a.runCommand(ctx, s, q, words, both, stderr)
+		if errors.Is(err, exec.ErrWaitDelay) {
+			err = nil // it has succeeded, and left a process in the background
+		}
 	}
-	if r.Reply = stdout.String(); err != nil {
+	r.Reply = stdout.String()
+	if err != nil {
 		r.Error = err.Error()
 		return s.readError(r, fmt.Errorf("%s: %w", words[0], err))
 	}
@@ -188,7 +193,8 @@ type transcript struct {
 func (t *transcript) Write(text []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.written += len(text); t.written <= replyLimit {
+	t.written += len(text)
+	if t.written <= replyLimit {
 		if _, err := t.log.Write(text); err != nil {
 			return 0, err
 		}

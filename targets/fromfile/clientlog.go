@@ -92,7 +92,8 @@ func (l *boundedLog) add(source, message string) {
 }
 
 func (l *boundedLog) write(text []byte) {
-	if l.written += len(text); l.file == nil && l.err == nil {
+	l.written += len(text)
+	if l.file == nil && l.err == nil {
 		l.file, l.err = os.Create(l.path)
 		text = append([]byte("# rashomon client log, version 1\n"), text...)
 	}
@@ -108,7 +109,8 @@ func (l *boundedLog) close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	wasClosed := l.closed
-	if l.closed = true; wasClosed || l.file == nil {
+	l.closed = true
+	if wasClosed || l.file == nil {
 		return l.err
 	}
 	if l.omitted > 0 {
@@ -177,7 +179,8 @@ func (s *stderrSink) quote() string {
 	}
 	quoted := ""
 	for _, line := range slices.Backward(lines) {
-		if line = secrets.MaskNamed(strings.TrimSpace(line)); quoted == "" {
+		line = secrets.MaskNamed(strings.TrimSpace(line))
+		if quoted == "" {
 			quoted = line
 		} else if len(line)+len(quoted) < quoteLimit {
 			quoted = line + " | " + quoted

@@ -182,7 +182,8 @@ func (e expander) walkPattern(p *pattern) error {
 		return e.file.refuseDotless(p.String())
 	}
 	source, err := e.fill(p.String())
-	if p.Regexp = nil; err == nil && source != "" {
+	p.Regexp = nil
+	if err == nil && source != "" {
 		p.Regexp, err = regexp.Compile(source)
 	}
 	return err

@@ -127,7 +127,8 @@ func TestTemplatesAreExpandedOrRefusedEverywhere(t *testing.T) {
 		if err != nil {
 			continue
 		}
-		if f.Client.program, err = f.clientCommand(f.chosen, nil); err != nil || hasBraces(reflect.ValueOf(f)) {
+		f.Client.program, err = f.clientCommand(f.chosen, nil)
+		if err != nil || hasBraces(reflect.ValueOf(f)) {
 			t.Errorf("%s keeps its template; %v", path, err)
 		}
 		expanded = append(expanded, path)

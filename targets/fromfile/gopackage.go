@@ -42,7 +42,8 @@ func programIn(dir, pkg string, flags []string) cluster.Program {
 // with returns the program of a command. If there is a package, it replaces the first word.
 func (g goPackage) with(command []string) cluster.Program {
 	program := g.program
-	if program.Args = command[1:]; program.Package == "" {
+	program.Args = command[1:]
+	if program.Package == "" {
 		program.Path = command[0]
 	}
 	return program

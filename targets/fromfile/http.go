@@ -50,7 +50,8 @@ func (a *asker) askHTTP(ctx context.Context, address string, s *step, r *reply) 
 		case next.Scheme != "http":
 			return harness.Definite(fmt.Errorf("redirected to a %.20q URL, but steps support only http", next.Scheme))
 		}
-		if path = next.RequestURI(); next.Host == address {
+		path = next.RequestURI()
+		if next.Host == address {
 			continue
 		}
 		if address, err = a.system.redirect(a.cluster, net.JoinHostPort(next.Hostname(), cmp.Or(next.Port(), "80"))); err != nil {

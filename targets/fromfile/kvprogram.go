@@ -49,7 +49,8 @@ func (p *programs) kvRequest(o history.Operation) (request, error) {
 			missing = append(missing, name)
 		}
 	}
-	if slices.Sort(missing); len(missing) > 0 {
+	slices.Sort(missing)
+	if len(missing) > 0 {
 		return request{}, unsupported("the target file does not list %s under request-fields", strings.Join(missing, " and "))
 	}
 	return request{Op: o.Kind, Key: newTxnStep(r.Step).Key, Value: o.Input}, nil

@@ -143,7 +143,8 @@ type perturbation struct {
 
 func alter[T comparable](p *perturbation, name string, field *T, to T) {
 	if original := *field; p.ignored == "" && original != to {
-		if *field = to; p.unnoticed() {
+		*field = to
+		if p.unnoticed() {
 			p.ignored = name
 		}
 		*field = original
@@ -170,7 +171,8 @@ func (p *perturbation) step(s *kv.Step, inTxn bool) {
 func (p *perturbation) condition(c *kv.Condition) {
 	alter(p, ".Key of a condition", &c.Key, c.Key+"x")
 	name := map[kv.Test]string{kv.HasValue: ".Value", kv.HasRevision: ".Revision", kv.IsAbsent: ".Absent"}[c.Test] + " of a condition"
-	if alter(p, name, &c.Operand, 2*c.Operand); c.Test == kv.IsAbsent {
+	alter(p, name, &c.Operand, 2*c.Operand)
+	if c.Test == kv.IsAbsent {
 		alter(p, name, &c.Test, kv.HasValue)
 	}
 }

@@ -85,7 +85,8 @@ func (d *direct) askKV(ctx context.Context, s *step, at question, r kvop.Request
 	}
 	var steps []kv.Step
 	if t := r.Txn; t != nil {
-		if steps = t.Then; refused {
+		steps = t.Then
+		if refused {
 			steps = t.Else
 		}
 	}

@@ -11,7 +11,8 @@ import (
 func TestMaintenanceSteps(t *testing.T) {
 	paths := make(chan string, 8)
 	nodes := fleet{t: t, addresses: []string{serveHTTP(t, func(w http.ResponseWriter, r *http.Request) {
-		if paths <- r.URL.Path; r.URL.Path == "/busy" {
+		paths <- r.URL.Path
+		if r.URL.Path == "/busy" {
 			w.WriteHeader(http.StatusTooEarly)
 		}
 		fmt.Fprint(w, 42)

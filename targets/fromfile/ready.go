@@ -180,7 +180,8 @@ func (f *file) suggestLeaderOnly(ctx context.Context, c cluster.Cluster, err err
 // anyServes returns nil if try succeeds on some node that clients ask, and otherwise its last error.
 func (f *file) anyServes(c cluster.Cluster, try func(cluster.Node) error) (err error) {
 	for _, node := range f.serving(c) {
-		if err = try(node); err == nil || isBroken(err) {
+		err = try(node)
+		if err == nil || isBroken(err) {
 			break
 		}
 	}

@@ -39,7 +39,8 @@ func (s *system) identify(c cluster.Cluster, server string) cluster.Node {
 	if _, rest, isURL := strings.Cut(server, "://"); isURL {
 		server, _, _ = strings.Cut(rest, "/")
 	}
-	if _, server = cutCredentials(server); server == "" {
+	_, server = cutCredentials(server)
+	if server == "" {
 		return ""
 	}
 	if at, ok := s.locate(c, server); ok {

@@ -148,7 +148,8 @@ func (a answer) output(codec harness.ValueCodec, kind history.Kind) (value histo
 		}
 		return decodeOutput(codec, kind, words)
 	}
-	if err = value.UnmarshalJSON(a.Value); err != nil && corrupt.HasValues(kind, a.Outcome == "no") {
+	err = value.UnmarshalJSON(a.Value)
+	if err != nil && corrupt.HasValues(kind, a.Outcome == "no") {
 		err = harness.Corrupt(string(a.Value))
 	}
 	return value, err

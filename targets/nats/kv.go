@@ -130,7 +130,8 @@ func (w *watch) Next(ctx context.Context) (kv.Batch, error) {
 		if err != nil {
 			return kv.Batch{}, err
 		}
-		if w.heard = time.Now(); message.Header.Get("Status") != "" {
+		w.heard = time.Now()
+		if message.Header.Get("Status") != "" {
 			// A request for flow control has a reply subject. Anything else must be a heartbeat, which names that
 			// subject again while the consumer waits for the answer.
 			if message.Reply == "" && message.Header.Get("Nats-Last-Consumer") != strconv.FormatUint(w.delivered, 10) {
@@ -155,11 +156,13 @@ func (w *watch) event(message *nats.Msg) (event kv.Entry, err error) {
 	if err != nil {
 		return event, err
 	}
-	if w.delivered++; meta.Sequence.Consumer != w.delivered {
+	w.delivered++
+	if meta.Sequence.Consumer != w.delivered {
 		return event, fmt.Errorf("message %d of the consumer was lost", w.delivered)
 	}
 	event = kv.Entry{Key: subjectKey(message.Subject), Revision: int64(meta.Sequence.Stream)} //nolint:gosec // Sequences are small.
-	if event.Deleted = message.Header.Get(operationHeader) == deleteOperation; !event.Deleted {
+	event.Deleted = message.Header.Get(operationHeader) == deleteOperation
+	if !event.Deleted {
 		event.Value, err = w.client.codec.Decode(string(message.Data))
 	}
 	return event, err

@@ -74,7 +74,8 @@ func leaderOfLongest(copies []streamCopy) (best cluster.Node, err error) {
 	votes := map[cluster.Node]int{}
 	for _, s := range copies {
 		if named := s.Cluster.Leader; s.Name == longest.Name && named != "" {
-			if votes[named]++; votes[named] > votes[best] {
+			votes[named]++
+			if votes[named] > votes[best] {
 				best = named
 			}
 		}

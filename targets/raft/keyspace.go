@@ -67,7 +67,8 @@ func (k *keyspace) execute(r kvop.Request) (reply kvop.Reply, err error) {
 		steps[0].Kind = kv.Put
 		defer k.grant(r.Key, r.TTL)
 	case kv.Transact:
-		if steps, reply.Succeeded = r.Txn.Then, k.holds(r.Txn.If); !reply.Succeeded {
+		steps, reply.Succeeded = r.Txn.Then, k.holds(r.Txn.If)
+		if !reply.Succeeded {
 			steps = r.Txn.Else
 		}
 	}
@@ -76,7 +77,8 @@ func (k *keyspace) execute(r kvop.Request) (reply kvop.Reply, err error) {
 			return reply, err
 		}
 	}
-	if reply.Steps, reply.Revision = k.run(steps); r.Txn == nil {
+	reply.Steps, reply.Revision = k.run(steps)
+	if r.Txn == nil {
 		reply.Entries, reply.Count = reply.Steps[0].Entries, reply.Steps[0].Count
 	}
 	return reply, nil
@@ -125,7 +127,8 @@ func (k *keyspace) run(steps []kv.Step) (results []kv.Result, revision int64) {
 
 func applyChanges(entries map[string]kv.Entry, changes ...kv.Entry) {
 	for _, change := range changes {
-		if entries[change.Key] = change; change.Deleted {
+		entries[change.Key] = change
+		if change.Deleted {
 			delete(entries, change.Key)
 		}
 	}
@@ -149,10 +152,12 @@ func (k *keyspace) read(q kv.Query) (result kv.Result) {
 		}
 	}
 	slices.SortFunc(result.Entries, compareKeys)
-	if result.Count = len(result.Entries); q.CountOnly {
+	result.Count = len(result.Entries)
+	if q.CountOnly {
 		result.Entries = nil
 	} else if q.Limit != 0 && q.Limit < result.Count {
-		if result.Entries = result.Entries[:q.Limit]; k.bug == LimitedCount {
+		result.Entries = result.Entries[:q.Limit]
+		if k.bug == LimitedCount {
 			result.Count = q.Limit
 		}
 	}

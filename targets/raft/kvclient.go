@@ -155,13 +155,16 @@ func (s *stream) Next(ctx context.Context) (batch kv.Batch, err error) {
 		case <-ctx.Done():
 			return batch, ctx.Err()
 		case err = <-s.receiving:
-			if s.receiving = nil; err != nil {
+			s.receiving = nil
+			if err != nil {
 				return batch, err
 			}
 		}
 	}
-	if batch, s.batches = s.batches[0], s.batches[1:]; s.hides {
-		if hideRevisions(batch.Events); batch.Compacted != 0 {
+	batch, s.batches = s.batches[0], s.batches[1:]
+	if s.hides {
+		hideRevisions(batch.Events)
+		if batch.Compacted != 0 {
 			return kv.Batch{}, kv.ErrCompacted
 		}
 		batch.Progress = 0
@@ -179,7 +182,8 @@ func (s *stream) receive() error {
 		return err
 	}
 	poll, err := kvop.ParsePoll(output)
-	if s.batches = poll.Batches; err == nil && len(s.batches) == 0 {
+	s.batches = poll.Batches
+	if err == nil && len(s.batches) == 0 {
 		return errors.New("a line of the watch has no batch")
 	}
 	return err

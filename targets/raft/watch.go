@@ -45,7 +45,8 @@ func (s *store) serveWatch(ctx context.Context, conn *line.Conn, query kv.Query)
 	for wantsProgress := false; err == nil; {
 		batch, changed := s.nextBatch(&w, wantsProgress)
 		if changed == nil {
-			if err = conn.Send(kvop.Poll{Batches: s.bug.frame(batch)}.Value().String()); batch.Compacted != 0 {
+			err = conn.Send(kvop.Poll{Batches: s.bug.frame(batch)}.Value().String())
+			if batch.Compacted != 0 {
 				return
 			}
 			wantsProgress = wantsProgress && batch.Progress == 0
@@ -73,7 +74,8 @@ func (s *store) nextBatch(w *watcher, wantsProgress bool) (batch kv.Batch, chang
 		if w.query.Revision < k.Compacted {
 			return kv.Batch{Compacted: k.Compacted}, nil
 		}
-		if batch.Events = w.take(k); len(batch.Events) > 0 {
+		batch.Events = w.take(k)
+		if len(batch.Events) > 0 {
 			if s.bug == EagerProgress && w.query.Revision <= k.Revision {
 				batch.Progress = k.Revision
 			}
@@ -102,7 +104,8 @@ func (w *watcher) take(k *keyspace) (events []kv.Entry) {
 	next := max(w.query.Revision, k.Revision+1)
 	for _, change := range k.Changes[k.firstChange(w.query.Revision):] {
 		if n := len(events); n >= batchEvents && change.Revision != events[n-1].Revision {
-			if next = change.Revision; k.bug == OverlappingBatches {
+			next = change.Revision
+			if k.bug == OverlappingBatches {
 				next = events[n-1].Revision
 			}
 			break

@@ -43,7 +43,8 @@ type znode struct {
 }
 
 func (z *znode) get(conn *zk.Conn, path string) (err error) {
-	if z.data, z.stat, err = conn.Get(path); errors.Is(err, zk.ErrNoNode) {
+	z.data, z.stat, err = conn.Get(path)
+	if errors.Is(err, zk.ErrNoNode) {
 		*z = znode{}
 		return nil
 	}
@@ -138,7 +139,8 @@ func (c *client) RunTxn(ctx context.Context, txn kv.Txn) (kv.Result, error) {
 		if err != nil {
 			return kv.Result{}, harness.Definite(err)
 		}
-		if result.Revision, err = c.multi(ctx, requests...); !errors.Is(err, zk.ErrBadVersion) {
+		result.Revision, err = c.multi(ctx, requests...)
+		if !errors.Is(err, zk.ErrBadVersion) {
 			return result, err
 		}
 	}
@@ -152,7 +154,8 @@ func plan(txn kv.Txn, parent znode, seen map[string]*znode) (result kv.Result, r
 	requests = []any{&zk.CheckVersionRequest{Path: keys, Version: parent.stat.Version}}
 	read := func(key string) kv.Result {
 		found, invalid := seen[key].result(key)
-		if err = errors.Join(err, invalid); seen[key].stat != nil {
+		err = errors.Join(err, invalid)
+		if seen[key].stat != nil {
 			requests = append(requests, &zk.CheckVersionRequest{Path: keyPath(key), Version: seen[key].stat.Version})
 		}
 		return found

@@ -39,7 +39,8 @@ func (w *watch) read(ctx context.Context, plain bool) error {
 	var trigger <-chan zk.Event
 	if err := w.client.read(ctx, keys, plain, func(conn *zk.Conn) (err error) {
 		for exists := true; exists && err == nil; {
-			if z.data, z.stat, trigger, err = conn.GetW(keyPath(w.key)); !errors.Is(err, zk.ErrNoNode) {
+			z.data, z.stat, trigger, err = conn.GetW(keyPath(w.key))
+			if !errors.Is(err, zk.ErrNoNode) {
 				return err
 			}
 			z = znode{}
@@ -53,7 +54,8 @@ func (w *watch) read(ctx context.Context, plain bool) error {
 	if err != nil {
 		return err
 	}
-	if w.last, w.trigger = (kv.Entry{Key: w.key, Deleted: true}), trigger; len(found.Entries) > 0 {
+	w.last, w.trigger = kv.Entry{Key: w.key, Deleted: true}, trigger
+	if len(found.Entries) > 0 {
 		w.last = found.Entries[0]
 	}
 	return nil
@@ -66,7 +68,8 @@ func (w *watch) Next(ctx context.Context) (kv.Batch, error) {
 			case <-ctx.Done():
 				return kv.Batch{}, ctx.Err()
 			case event := <-w.trigger:
-				if w.trigger = nil; event.Type == zk.EventNotWatching {
+				w.trigger = nil
+				if event.Type == zk.EventNotWatching {
 					return kv.Batch{}, fmt.Errorf("the watch is gone: %w", event.Err)
 				}
 			}

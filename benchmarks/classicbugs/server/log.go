@@ -98,7 +98,8 @@ func (s *logStore) syncForever() {
 		s.mu.Unlock()
 		s.sync()
 		s.mu.Lock()
-		if s.synced = before; *bug == "group-commit" {
+		s.synced = before
+		if *bug == "group-commit" {
 			s.synced = s.written
 		}
 		if *engine == "compacting" && s.written-s.compacted >= compactAfter {
@@ -124,7 +125,8 @@ func (s *logStore) compact() {
 	check(next.Sync())
 	check(os.Rename(path+".new", path))
 	syncDirectory()
-	if s.compacted = s.written; *bug != "old-log-kept-open" {
+	s.compacted = s.written
+	if *bug != "old-log-kept-open" {
 		check(s.file.Close())
 		s.file = next
 	}

@@ -69,7 +69,8 @@ func main() {
 			owners = append(owners, newPeer(address))
 			continue
 		}
-		if owners = append(owners, nil); *backup {
+		owners = append(owners, nil)
+		if *backup {
 			_, previous, _ := strings.Cut(all[(i+len(all)-1)%len(all)], "=")
 			go backUp(previous)
 			go primary.sendHeartbeats()

@@ -70,7 +70,8 @@ func (p *peer) relay(ctx context.Context, request string) (string, error) {
 	value, err := p.try(ctx, request)
 	for tries := 0; *bug == "late-message" && errors.Is(err, os.ErrDeadlineExceeded) && tries < 50; tries++ {
 		// The request may still arrive on the old connection, after this copy has been acknowledged.
-		if value, err = p.try(context.WithoutCancel(ctx), request); isUnsent(err) {
+		value, err = p.try(context.WithoutCancel(ctx), request)
+		if isUnsent(err) {
 			err = os.ErrDeadlineExceeded
 		}
 	}

@@ -51,7 +51,8 @@ func BenchmarkExplain(b *testing.B) {
 				functions, ran := editedCode(b, s, m, timeline(b, command, dir, slot))
 				var inWindow, slots, width float64
 				for _, part := range e.Window() {
-					if width += float64(part.To - part.From); ran.Next(inspect.SlotAt(part.From, slot)) <= inspect.SlotAt(part.To-1, slot) {
+					width += float64(part.To - part.From)
+					if ran.Next(inspect.SlotAt(part.From, slot)) <= inspect.SlotAt(part.To-1, slot) {
 						inWindow = 1
 					}
 				}

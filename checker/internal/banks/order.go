@@ -19,7 +19,8 @@ func (b *bank) findsOrder(ctx context.Context) bool {
 	h := sums.History{Initial: b.rules.Balances, Overdraft: b.rules.Negative}
 	for _, s := range b.steps {
 		var step sums.Step
-		if step.Call, step.Return = s.Interval(); s.Kind == history.ReadAll {
+		step.Call, step.Return = s.Interval()
+		if s.Kind == history.ReadAll {
 			step.Balances = s.Output.Ints()
 		} else {
 			step.Move = sums.Move{From: int(s.Input.At(0)), To: int(s.Input.At(1)), Amount: s.Input.At(2)}

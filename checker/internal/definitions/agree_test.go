@@ -167,7 +167,8 @@ func TestConvergenceAgreesWithDefinition(t *testing.T) {
 		random := anyDefects(seed, diverges)
 		s := drawRegisters(random, 7, seed%8 == 4)
 		model, agree := s.model(), s.registersAgree
-		switch random.final = false; seed % 4 {
+		random.final = false
+		switch seed % 4 {
 		case 1:
 			s, model, agree = drawSet(random, 7), checker.Set, setsAgree
 		case 2:

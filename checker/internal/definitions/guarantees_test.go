@@ -218,7 +218,8 @@ func (s sample) hasOrder(guarantees []string, by writeOrder) bool {
 	var writes []int
 	options := make([][]int, len(s.operations)) // the writes that each operation may stand for
 	for i, o := range s.operations {
-		if options[i] = s.visible(i, by.realTime); s.isUpdate(o) {
+		options[i] = s.visible(i, by.realTime)
+		if s.isUpdate(o) {
 			writes, options[i] = append(writes, i), []int{i}
 		}
 	}

@@ -26,11 +26,13 @@ func drawLog(s *simulation, size int) sample {
 			}
 			return
 		}
-		if o.Kind, o.Input = history.Append, history.Ints(s.fresh()); !s.takesEffect(o) {
+		o.Kind, o.Input = history.Append, history.Ints(s.fresh())
+		if !s.takesEffect(o) {
 			return
 		}
 		entries, offset := slices.Clone(states[len(states)-1]), next
-		switch next++; {
+		next++
+		switch {
 		case s.strikes(anomaly.Gap):
 			offset, next = next, next+1
 		case s.strikes(anomaly.OffsetReused), s.strikes(anomaly.OffsetWentBack):

@@ -103,7 +103,8 @@ func drawSet(s *simulation, size int) sample {
 		case s.strikes(forks) && len(seen) > 1:
 			seen = slices.Delete(seen, len(seen)-2, len(seen)-1)
 		}
-		if o.Kind = history.ReadAll; acknowledged(*o) {
+		o.Kind = history.ReadAll
+		if acknowledged(*o) {
 			o.Output = history.Ints(seen...)
 		}
 	})
@@ -164,7 +165,8 @@ func drawCounter(s *simulation, size int) sample {
 		} else if s.strikes(guesses) {
 			seen++
 		}
-		if o.Kind = history.Read; acknowledged(*o) && (seen != 0 || s.IntN(2) == 0) {
+		o.Kind = history.Read
+		if acknowledged(*o) && (seen != 0 || s.IntN(2) == 0) {
 			o.Output = history.Ints(seen)
 		}
 	})
@@ -283,8 +285,11 @@ func drawLock(s *simulation, size int) sample {
 		case holds:
 			if s.strikes(anomaly.FenceBroken) {
 				token = s.Int64N(token)
-			} else if token = s.last * 100; slices.Contains(s.defects, anomaly.TokenWentBack) {
-				token = 0
+			} else {
+				token = s.last * 100
+				if slices.Contains(s.defects, anomaly.TokenWentBack) {
+					token = 0
+				}
 			}
 			o.Kind, o.Input = history.Use, history.Ints(token)
 		case o.Outcome == history.Info:
@@ -335,7 +340,8 @@ func drawIDs(s *simulation, size int) sample {
 		if !s.strikes(anomaly.DuplicateID) {
 			s.fresh()
 		}
-		if o.Kind = history.Generate; s.takesEffect(o) && acknowledged(*o) {
+		o.Kind = history.Generate
+		if s.takesEffect(o) && acknowledged(*o) {
 			o.Output = history.Ints(s.last)
 		}
 	})

@@ -161,7 +161,8 @@ func somePermutation(items []int, holds func([]int) bool) bool {
 		for i := fixed; i < len(items); i++ {
 			items[fixed], items[i] = items[i], items[fixed]
 			found := permute(fixed + 1)
-			if items[fixed], items[i] = items[i], items[fixed]; found {
+			items[fixed], items[i] = items[i], items[fixed]
+			if found {
 				return true
 			}
 		}

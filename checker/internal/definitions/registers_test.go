@@ -94,7 +94,8 @@ func (s sample) inEveryCase(holds func(choice) bool) bool {
 	options := make([][]int, len(s.operations))
 	for i, o := range s.operations {
 		value, sees := s.sees(o)
-		if sees = sees && o.Outcome != history.Info; sees && value == s.initial {
+		sees = sees && o.Outcome != history.Info
+		if sees && value == s.initial {
 			options[i] = append(options[i], theInitial)
 		}
 		for j, w := range s.operations {
@@ -128,7 +129,8 @@ func (c choice) lostAtEnd(w int) bool {
 	found := false
 	for i, o := range c.operations {
 		if c.isRead(o) && o.Invoke >= c.final {
-			if found = true; !c.sawOlder(i, w) && (c.source[w] == ignored || c.source[w] != c.source[i]) {
+			found = true
+			if !c.sawOlder(i, w) && (c.source[w] == ignored || c.source[w] != c.source[i]) {
 				return false
 			}
 		}
@@ -196,7 +198,8 @@ func (s sample) missedSurvivor() bool {
 func (s sample) readsAtOdds() bool {
 	options := make([][]int, len(s.operations))
 	for i, o := range s.operations {
-		if options[i] = []int{0}; o.Kind == history.CompareAndSet && !s.isRead(o) {
+		options[i] = []int{0}
+		if o.Kind == history.CompareAndSet && !s.isRead(o) {
 			options[i] = []int{0, 1}
 		}
 	}

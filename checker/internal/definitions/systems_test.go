@@ -71,7 +71,8 @@ func (s *simulation) generate(size, finalReads int, system func(*operation)) sam
 		system(&made.operations[i])
 	}
 	slices.SortStableFunc(made.operations, func(a, b operation) int { return cmp.Compare(a.Invoke, b.Invoke) })
-	if s.final = finalReads > 0; s.final {
+	s.final = finalReads > 0
+	if s.final {
 		made.final = max(end+1, recovery+1) + time.Duration(s.IntN(recovery))
 	}
 	for i := range finalReads {
@@ -141,7 +142,8 @@ func (r *registers) apply(o *operation) {
 	case kind < 8 && r.swaps:
 		r.swap(o, held.value)
 	case kind == 8 && r.deletes:
-		if o.Kind = history.Delete; r.takesEffect(o) {
+		o.Kind = history.Delete
+		if r.takesEffect(o) {
 			r.store(o, absent)
 		}
 	default:
@@ -177,7 +179,8 @@ func (r *registers) read(o *operation, states []state) {
 	case r.strikes(anomaly.DirtyRead) && len(states) > 1:
 		r.states[o.Key] = states[:len(states)-1]
 	}
-	if o.Kind = history.Read; o.Outcome != history.OK {
+	o.Kind = history.Read
+	if o.Outcome != history.OK {
 		return
 	}
 	var output []int64
@@ -204,7 +207,8 @@ func (r *registers) swap(o *operation, held int64) {
 	o.Kind, o.Input = history.CompareAndSet, history.Ints(expected, r.value())
 	switch spurious := matches && r.strikes(anomaly.Disorder); {
 	case (!matches || spurious) && o.Outcome == history.OK:
-		if o.Outcome = history.Fail; !spurious && held != absent && !r.versioned && r.IntN(3) == 0 {
+		o.Outcome = history.Fail
+		if !spurious && held != absent && !r.versioned && r.IntN(3) == 0 {
 			o.Output = history.Ints(held)
 		}
 	case matches && r.takesEffect(o) && (expected != o.Input.At(1) || r.versioned):

@@ -132,7 +132,8 @@ func missed(elements []*element, reads []*history.Operation, final time.Duration
 // was read and not lost.
 func (e *element) count(total *counts.Set, reads []*history.Operation, missedBy *history.Operation, found *model.Evident, lost *model.Losses) bool {
 	note := func(count *int, named *[]int64) {
-		if *count++; len(*named) < maxNamed {
+		*count++
+		if len(*named) < maxNamed {
 			*named = append(*named, e.number)
 		}
 	}

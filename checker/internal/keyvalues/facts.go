@@ -110,7 +110,8 @@ func (s *store) observe(e kv.Entry, observer part, phantom anomaly.Name) bool {
 	case o.decided && o.succeeded != p.succeeded:
 		problem = "the transaction that would have put it took its other branch"
 	case e.Revision != 0 && o.revision != 0 && e.Revision != o.revision:
-		if problem = fmt.Sprintf("that value was put at revision %d", o.revision); phantom == anomaly.PhantomRead {
+		problem = fmt.Sprintf("that value was put at revision %d", o.revision)
+		if phantom == anomaly.PhantomRead {
 			phantom = anomaly.WrongResult
 		}
 	default:

@@ -87,7 +87,8 @@ func (s *store) decide(ctx context.Context, budget court.Budget, answer *model.A
 	s.checkRevisions()
 	s.checkRealTime()
 	watchErr := cmp.Or(s.checkWatches(ctx), s.unwatched)
-	if s.replays = s.reportsRevisions() && !s.admits(anomaly.InconsistentSnapshot); s.replays {
+	s.replays = s.reportsRevisions() && !s.admits(anomaly.InconsistentSnapshot)
+	if s.replays {
 		answer.Decided(model.Polynomial, "the operations were replayed in the order of their revisions", s.name)
 		return errors.Join(watchErr, s.replay(ctx))
 	}

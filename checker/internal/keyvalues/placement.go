@@ -79,7 +79,8 @@ func (p *placement) explain(ctx context.Context, failed []*test) (err error) {
 			break
 		}
 		var problem error
-		if solved, problem = p.explainOne(ctx, solved, x); ctx.Err() != nil {
+		solved, problem = p.explainOne(ctx, solved, x)
+		if ctx.Err() != nil {
 			return ctx.Err()
 		} else if problem != nil {
 			err = problem
@@ -137,7 +138,8 @@ func (p *placement) refutes(ctx context.Context, others []solution, group []*tes
 	}
 	p.budget = mostInsertions
 	refuted := !p.solve(ctx, group) && p.budget >= 0
-	if p.truncate(0); refuted {
+	p.truncate(0)
+	if refuted {
 		p.reportTest(group[0])
 	}
 	for _, s := range others {
@@ -153,7 +155,8 @@ func (p *placement) refutes(ctx context.Context, others []solution, group []*tes
 func (p *placement) solve(ctx context.Context, pending []*test) bool {
 	var m *mismatch
 	for ; len(pending) > 0; pending = pending[:len(pending)-1] {
-		if m = p.evaluate(pending[len(pending)-1]); m != nil {
+		m = p.evaluate(pending[len(pending)-1])
+		if m != nil {
 			break
 		}
 	}
@@ -164,7 +167,8 @@ func (p *placement) solve(ctx context.Context, pending []*test) bool {
 	for _, n := range m.needs {
 		for at := range p.slots(failing, n) {
 			for c := range p.meeting(n, at) {
-				if p.budget--; p.budget < 0 || ctx.Err() != nil {
+				p.budget--
+				if p.budget < 0 || ctx.Err() != nil {
 					p.budget = -1
 					return false
 				}
@@ -220,7 +224,8 @@ func (p *placement) meeting(n need, at place) func(func(candidate) bool) {
 			if !meets || p.used[c.op] || c.anonymous && tried[c.step.Kind] {
 				continue
 			}
-			if tried[c.step.Kind] = tried[c.step.Kind] || c.anonymous; !yield(c) {
+			tried[c.step.Kind] = tried[c.step.Kind] || c.anonymous
+			if !yield(c) {
 				return
 			}
 		}

@@ -189,7 +189,8 @@ func (s *store) replay(ctx context.Context) error {
 		if i%1024 == 0 && ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if x.ignored = t.evaluate(x) != nil; x.ignored && (x.op == nil || !x.op.refuted) {
+		x.ignored = t.evaluate(x) != nil
+		if x.ignored && (x.op == nil || !x.op.refuted) {
 			failed = append(failed, x)
 		}
 	}

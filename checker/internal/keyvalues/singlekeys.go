@@ -32,7 +32,8 @@ func (s *store) projections() map[string][]*op {
 				if succeeded || len(own) == len(o.If) { // otherwise another key may have failed the transaction
 					p.If = own
 				}
-				if p.succeeded = succeeded || len(p.If) == 0; p.succeeded {
+				p.succeeded = succeeded || len(p.If) == 0
+				if p.succeeded {
 					p.Then = steps
 				} else {
 					p.Else = steps
@@ -51,7 +52,8 @@ func (p *op) project(o *op, succeeded bool, key string) (steps []kv.Step) {
 	for i, step := range o.branch(succeeded) {
 		switch {
 		case !kvop.IsRead(step) && step.Key == key:
-			if steps = append(steps, step); o.results != nil {
+			steps = append(steps, step)
+			if o.results != nil {
 				p.results = append(p.results, o.results[i])
 			}
 		case kvop.IsRead(step) && step.Revision == 0 && o.results != nil && covers(step.Query, o.results[i], key):
@@ -113,7 +115,8 @@ func (o *op) asRegister(key string) (history.Operation, bool) {
 	case len(steps) == 0:
 		return register, false
 	case i < 0:
-		if register.Kind = history.Read; len(o.results[0].Entries) > 0 {
+		register.Kind = history.Read
+		if len(o.results[0].Entries) > 0 {
 			register.Output = history.Ints(o.results[0].Entries[0].Value)
 		}
 	case steps[i].Kind == kv.Delete:

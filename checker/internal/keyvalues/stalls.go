@@ -39,7 +39,8 @@ func (w *watcher) checkCaughtUp() {
 	behind := false
 	for _, read := range reads {
 		name, parts, lacks := w.lacks(read)
-		if behind = behind || name != ""; name == "" {
+		behind = behind || name != ""
+		if name == "" {
 			continue
 		}
 		polls := xslices.Filter(w.polls, func(o *history.Operation) bool { return o.Invoke >= read.Complete })

@@ -144,7 +144,8 @@ func (s *store) parseOne(recorded *history.Operation, keys map[string]string, op
 		return errors.New("it belongs to the lease model")
 	case kv.Compact:
 	case kv.Watch:
-		if delete(open, recorded.Process); acknowledged {
+		delete(open, recorded.Process)
+		if acknowledged {
 			watch = &stream{opened: recorded, query: request.Query, start: request.Revision}
 			if watch.start == 0 && reply.Revision != 0 {
 				watch.start = reply.Revision + 1
@@ -181,7 +182,8 @@ func newOp(recorded *history.Operation, request kvop.Request, result kv.Result) 
 		o.Txn, o.succeeded, o.results = *request.Txn, result.Succeeded, result.Steps
 		return o
 	}
-	if o.Then = []kv.Step{request.Step}; o.decided {
+	o.Then = []kv.Step{request.Step}
+	if o.decided {
 		o.results = []kv.Result{result}
 	}
 	return o
@@ -235,7 +237,8 @@ func (s *store) reportsRevisions() bool {
 		}
 	}
 	for _, o := range s.ops {
-		if reported = reported || o.reported; o.Outcome == history.OK && !o.isPlaced(firstUpdate) {
+		reported = reported || o.reported
+		if o.Outcome == history.OK && !o.isPlaced(firstUpdate) {
 			return false
 		}
 	}

@@ -138,7 +138,8 @@ func (s *store) problem(ops []*op, withReads bool) anymodel.Problem {
 		}
 		end := int64(o.Complete)
 		if o.Outcome == history.Info {
-			if end = math.MaxInt64; o.decided {
+			end = math.MaxInt64
+			if o.decided {
 				end = int64(o.revealer.Complete)
 			}
 		}
@@ -192,7 +193,8 @@ func (s *store) reportDisorder(p anymodel.Problem, answer anymodel.Answer) {
 	last := p.Operations[answer.Last].Input.(*op)
 	name := anomaly.Disorder
 	if !s.admits(anomaly.InconsistentSnapshot) && len(s.keysOf(last)) > 1 && last.onlyReads() {
-		if name = anomaly.InconsistentSnapshot; s.reportTorn(last) {
+		name = anomaly.InconsistentSnapshot
+		if s.reportTorn(last) {
 			return
 		}
 	}

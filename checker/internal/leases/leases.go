@@ -115,7 +115,8 @@ func (l *lease) add(o *history.Operation, request kvop.Request, reply kvop.Reply
 	case o.Kind == kv.Grant && l.grant != nil:
 		return fmt.Errorf("%s is granted twice, but each lease needs its own key", l.key)
 	case o.Kind == kv.Grant:
-		if l.grant, l.value, l.ttl = o, request.Value, request.TTL; reply.TTL > 0 {
+		l.grant, l.value, l.ttl = o, request.Value, request.TTL
+		if reply.TTL > 0 {
 			l.ttl = reply.TTL
 		}
 	case o.Outcome == history.OK:

@@ -39,7 +39,8 @@ func (c *Candidate) WitnessTold(recorded map[*history.Operation]*history.Operati
 // Abridged returns a copy of an operation with a part of its output, to pass to the next Add.
 func (e *Evident) Abridged(o *history.Operation, output history.Value) *history.Operation {
 	part := *o
-	if part.Output = output; e.recorded == nil {
+	part.Output = output
+	if e.recorded == nil {
 		e.recorded = map[*history.Operation]*history.Operation{}
 	}
 	e.recorded[&part] = o

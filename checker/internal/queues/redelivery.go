@@ -82,7 +82,8 @@ func deliveries(operations []*history.Operation) (all []*delivery, unsure []*his
 		case o.Outcome == history.Fail:
 		case o.Kind == history.Enqueue:
 			d := of(o.Input.At(0))
-			if d.attempts++; d.enqueue == nil {
+			d.attempts++
+			if d.enqueue == nil {
 				d.enqueue = o
 			}
 			if o.Outcome == history.OK {
@@ -92,7 +93,8 @@ func deliveries(operations []*history.Operation) (all []*delivery, unsure []*his
 			unsure = append(unsure, o)
 		case o.Output.Len() > 0:
 			d := of(o.Output.At(0))
-			if d.dequeued = append(d.dequeued, o); d.dequeue == nil || o.Complete < d.dequeue.Complete {
+			d.dequeued = append(d.dequeued, o)
+			if d.dequeue == nil || o.Complete < d.dequeue.Complete {
 				d.dequeue = o
 			}
 		}

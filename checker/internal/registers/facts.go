@@ -111,7 +111,8 @@ func (f *facts) date() {
 	var certain []int32 // steps that took effect
 	for i := range int32(len(f.steps)) {
 		f.overBy[i] = f.steps[i].Ret
-		if f.effective[i] = f.steps[i].Ret != register.Never; f.effective[i] {
+		f.effective[i] = f.steps[i].Ret != register.Never
+		if f.effective[i] {
 			certain = append(certain, i)
 		}
 	}
@@ -165,8 +166,11 @@ func (f *facts) findTwins() {
 		var source int32
 		if sources := f.sourcesOf(i); len(sources) == 1 {
 			source = sources[0]
-		} else if source = origins.onlySource(i); source < 0 {
-			continue
+		} else {
+			source = origins.onlySource(i)
+			if source < 0 {
+				continue
+			}
 		}
 		replacing[source] = append(replacing[source], i)
 	}
@@ -197,7 +201,8 @@ func (f *facts) findOutdated() {
 	var all, single []int32
 	for i := range int32(len(f.steps)) {
 		if s := &f.steps[i]; s.Writes() && s.Ret != register.Never {
-			if all = append(all, i); !f.doubled(i) {
+			all = append(all, i)
+			if !f.doubled(i) {
 				single = append(single, i)
 			}
 		}
@@ -281,7 +286,8 @@ func (f *facts) dirtyReads(ctx context.Context) (found [][]int32) {
 	oldest := make([]int64, len(f.steps)+1) // the earliest end of anything observed from each step on
 	oldest[len(f.steps)] = register.Never
 	for i := int32(len(f.steps)) - 1; i >= 0; i-- {
-		if oldest[i] = oldest[i+1]; f.observed(i) {
+		oldest[i] = oldest[i+1]
+		if f.observed(i) {
 			oldest[i] = min(oldest[i], f.over(i))
 		}
 	}

@@ -49,7 +49,8 @@ func (h *object) review(ctx context.Context, memory *court.Memory, v *verdict) {
 	}
 	var doubtful []confirmed
 	for _, c := range v.found {
-		if c = r.named(c); r.isFact(c) {
+		c = r.named(c)
+		if r.isFact(c) {
 			r.found = append(r.found, c)
 		} else {
 			doubtful = append(doubtful, c)
@@ -79,7 +80,8 @@ func (h *object) review(ctx context.Context, memory *court.Memory, v *verdict) {
 
 // named gives a violation the name that its witness suggests.
 func (r *review) named(c confirmed) confirmed {
-	if c.name = c.anomaly; c.atOdds {
+	c.name = c.anomaly
+	if c.atOdds {
 		c.name, c.reversal = anomaly.StaleRead, r.reversalIn(c.witness)
 	} else if c.anomaly == refused {
 		c.name = anomaly.Disorder

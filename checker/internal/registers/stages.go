@@ -71,7 +71,8 @@ func (r *review) withAnyStaleness(refusals bool) *object {
 // their own name does. A read can look stale because of a double swap among repeated values, or
 // because a swap failed without reason.
 func (r *review) unexplained(ctx context.Context, h *object) (found []confirmed, decided bool) {
-	if found, decided = r.refute(ctx, h); len(found) == 0 || !r.decisive() {
+	found, decided = r.refute(ctx, h)
+	if len(found) == 0 || !r.decisive() {
 		return found, decided
 	}
 	if r.admits(anomaly.Disorder) && !r.admits(anomaly.StaleRead) && slices.ContainsFunc(h.steps, func(s register.Step) bool { return s.Not }) {
@@ -84,7 +85,8 @@ func (r *review) unexplained(ctx context.Context, h *object) (found []confirmed,
 		h = h.only(kept)
 		h.order()
 		refusals := found
-		if found, decided = r.refute(ctx, h); len(found) == 0 && decided {
+		found, decided = r.refute(ctx, h)
+		if len(found) == 0 && decided {
 			r.add(ctx, refusals, anomaly.Disorder, refused)
 		}
 	}
@@ -111,7 +113,8 @@ func (r *review) refute(ctx context.Context, h *object) (found []confirmed, deci
 		return nil, true
 	}
 	v := verdict{counts: &ledger.Counts{}}
-	if h.confirm(ctx, r.memory, &v); len(v.found) > 0 {
+	h.confirm(ctx, r.memory, &v)
+	if len(v.found) > 0 {
 		return v.found, true
 	}
 	effort := searchEffort
@@ -141,7 +144,8 @@ func (r *review) add(ctx context.Context, found []confirmed, name anomaly.Name, 
 			c.anomaly, c.told = anomaly.Disorder, c.witness
 		}
 		c.atOdds = name == anomaly.StaleRead && c.anomaly != anomaly.StaleRead
-		if c = r.named(c); c.name != anomaly.DirtyRead || r.admits(anomaly.DirtyRead) != r.admits(anomaly.StaleRead) {
+		c = r.named(c)
+		if c.name != anomaly.DirtyRead || r.admits(anomaly.DirtyRead) != r.admits(anomaly.StaleRead) {
 			c.name = name
 		}
 		if c.name != anomaly.DirtyRead && c.reversal != nil && c.reversal.rolledBack {

@@ -113,7 +113,8 @@ func (r *registerPass) happen(k int32, slot int32) {
 	for w := range done {
 		newly := (hit[w] | r.excluders[w]&^notHit[w]) &^ done[w]
 		observed = observed || newly&^r.writes[w] != 0
-		if done[w] |= newly; isWrite {
+		done[w] |= newly
+		if isWrite {
 			done[w] |= r.writes[w]
 		}
 	}

@@ -124,13 +124,15 @@ func (b *beam) extensions(v *variant, base int32) (writes []int32, cost float64)
 		if b.has(i) || n.optional {
 			continue
 		}
-		if cost += b.weight(i, base); len(writes) >= branches || b.missing[i] > 0 {
+		cost += b.weight(i, base)
+		if len(writes) >= branches || b.missing[i] > 0 {
 			continue
 		}
 		if !b.fits(i) {
 			required := b.required[b.list(n)]
 			required = required[sort.Search(len(required), func(k int) bool { return b.rank[required[k]] >= v.next }):]
-			if i = b.firstFree(required[:min(len(required), len(b.weights))]); i == none {
+			i = b.firstFree(required[:min(len(required), len(b.weights))])
+			if i == none {
 				i = b.firstFree(b.optional[b.list(n)])
 			}
 		}

@@ -27,7 +27,8 @@ func TestReplicasWithFewValues(t *testing.T) {
 		if o.Observes() && o.From != held[o.Register] || i < last[o.Session] {
 			t.Fatalf("operation %d is out of place: %+v", i, o)
 		}
-		if last[o.Session] = i; o.Writes() {
+		last[o.Session] = i
+		if o.Writes() {
 			held[o.Register] = o.To
 		}
 	}

@@ -63,7 +63,8 @@ func newGraph(operations []Operation, before [][]int32) *graph {
 		if n.optional {
 			n.time = o.Call
 		}
-		if g.nodes[i] = n; n.to != none {
+		g.nodes[i] = n
+		if n.to != none {
 			g.writers[n.to] = append(g.writers[n.to], int32(i))
 		}
 	}
@@ -113,7 +114,8 @@ func (g *graph) byHeight() []int32 {
 	source := slices.Repeat([]int32{none}, len(g.nodes))
 	var done []int32
 	for i, n := range g.nodes {
-		if open[i] = len(g.after[i]); n.to != none {
+		open[i] = len(g.after[i])
+		if n.to != none {
 			open[i] += len(g.readers[n.to])
 			for _, r := range g.readers[n.to] {
 				source[r] = int32(i)
@@ -125,7 +127,8 @@ func (g *graph) byHeight() []int32 {
 	}
 	raise := func(p, successor int32) {
 		height[p] = max(height[p], height[successor]+1)
-		if open[p]--; open[p] == 0 {
+		open[p]--
+		if open[p] == 0 {
 			done = append(done, p)
 		}
 	}

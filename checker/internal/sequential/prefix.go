@@ -28,7 +28,8 @@ func newPrefix(g *graph) prefix {
 		p.current[x] = none
 	}
 	for i := range int32(n) {
-		if p.position[i], p.missing[i] = none, int32(len(g.before[i])); p.missing[i] == 0 {
+		p.position[i], p.missing[i] = none, int32(len(g.before[i]))
+		if p.missing[i] == 0 {
 			p.wait(i)
 		}
 	}
@@ -96,7 +97,8 @@ func (p *prefix) push(i int32) {
 		p.changed = append(p.changed, int(n.to), len(p.writers)+int(n.register))
 	}
 	for _, next := range p.after[i] {
-		if p.missing[next]--; p.missing[next] == 0 {
+		p.missing[next]--
+		if p.missing[next] == 0 {
 			p.wait(next)
 		}
 	}
@@ -124,7 +126,8 @@ func (p *prefix) pop() int32 {
 	i := p.placed[len(p.placed)-1]
 	p.position[i], p.placed = none, p.placed[:len(p.placed)-1]
 	for _, next := range p.after[i] {
-		if p.missing[next]++; p.missing[next] == 1 {
+		p.missing[next]++
+		if p.missing[next] == 1 {
 			p.stopWaiting(next)
 		}
 	}

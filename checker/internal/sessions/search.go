@@ -31,7 +31,8 @@ func Search(ctx context.Context, h History, claimed Guarantee) Answer {
 	if _, broken := refute(answer.Tested); !broken {
 		return answer
 	}
-	if _, answer.Disordered = refute(0); answer.Disordered {
+	_, answer.Disordered = refute(0)
+	if answer.Disordered {
 		return Answer{Disordered: true}
 	}
 	kept := answer.Tested

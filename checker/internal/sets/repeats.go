@@ -35,7 +35,8 @@ func Repeats(run *history.Run, answer *model.Answer) (warnings []string) {
 			if sorted[i] != sorted[i-1] {
 				continue
 			}
-			if reads++; reads == 1 {
+			reads++
+			if reads == 1 {
 				first = fmt.Sprintf("p%d's read of %s returned %d", o.Process, sentence.Teller{Run: run, Key: o.Key}.Name(o.Kind), sorted[i])
 			}
 			if forbidden && reads <= model.PerKey {

@@ -24,12 +24,14 @@ func (s *subsets) arrange(old int) {
 	for _, c := range s.taken {
 		a.left[c]++
 	}
-	if s.effort -= len(s.taken) + len(s.nearer); s.skipsRead(a.left) {
+	s.effort -= len(s.taken) + len(s.nearer)
+	if s.skipsRead(a.left) {
 		return
 	}
 	a.isDone = func(p *prefix) bool { return p.reads > s.from.reads }
 	p := a.from(s.from)
-	if s.effort -= stepEffort * (len(s.taken) + detours - a.detours); p == nil {
+	s.effort -= stepEffort * (len(s.taken) + detours - a.detours)
+	if p == nil {
 		return
 	}
 	s.age(p)
@@ -73,7 +75,8 @@ func (a *arrangement) from(p *prefix) *prefix {
 		// Only the last few choices can be revised.
 		stack = append(stack[max(0, len(stack)-detours):], frame{prefix: p, untried: a.choices(p)})
 		for len(stack[len(stack)-1].untried) == 0 {
-			if stack, a.detours = stack[:len(stack)-1], a.detours-1; len(stack) == 0 || a.detours <= 0 {
+			stack, a.detours = stack[:len(stack)-1], a.detours-1
+			if len(stack) == 0 || a.detours <= 0 {
 				return nil
 			}
 			a.change(stack[len(stack)-1].last, 1)
@@ -102,7 +105,8 @@ func (a *arrangement) choices(p *prefix) []choice {
 	}
 	var refusing []int // the accounts that must run low
 	for _, i := range p.open {
-		if add(choice{step: i}); a.Steps[i].Refused {
+		add(choice{step: i})
+		if a.Steps[i].Refused {
 			refusing = append(refusing, a.Steps[i].From)
 		}
 	}

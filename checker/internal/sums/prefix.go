@@ -42,7 +42,8 @@ func newIndex(h *History) *index {
 	x.unknown = make([][]int32, len(x.moves))
 	for i, s := range h.Steps {
 		class, _ := slices.BinarySearchFunc(x.moves, s.Move, byAccount)
-		if x.class[i] = int32(class); s.Return == history.Never {
+		x.class[i] = int32(class)
+		if s.Return == history.Never {
 			x.unknown[class], x.largest = append(x.unknown[class], int32(i)), max(x.largest, s.Amount, -s.Amount)
 		}
 	}
@@ -142,7 +143,8 @@ func changeCount(old []oldMoves, class, change int32) []oldMoves {
 	if !found {
 		return slices.Insert(old, at, oldMoves{class, change})
 	}
-	if old[at].count += change; old[at].count == 0 {
+	old[at].count += change
+	if old[at].count == 0 {
 		return slices.Delete(old, at, at+1)
 	}
 	return old

@@ -75,10 +75,12 @@ func (s *search) best(all []*prefix) []*prefix {
 // round extends the prefixes with the given number of reads. It returns a complete one, or nil.
 func (s *search) round(reads int) *prefix {
 	entries := s.best(s.waiting[reads])
-	if delete(s.waiting, reads); len(entries) == 0 {
+	delete(s.waiting, reads)
+	if len(entries) == 0 {
 		return nil
 	}
-	if s.furthest = entries[0]; reads == s.allReads {
+	s.furthest = entries[0]
+	if reads == s.allReads {
 		return s.finish(entries)
 	}
 	var longer []*prefix

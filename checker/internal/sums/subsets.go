@@ -67,7 +67,8 @@ func (s *subsets) extensions(p *prefix, width, mostOld int) []*prefix {
 	s.from, s.found, s.nearer, s.effort = p, nil, s.nearer[:0], width*effortPerWidth
 	for old := 0; old <= mostOld && len(s.found) <= width/4 && (old == 0 || len(p.old) > 0); old++ {
 		for _, read := range reads {
-			if s.wanted, s.ownSets = 2*width, len(s.nearer); s.aimAt(read, moves, old) {
+			s.wanted, s.ownSets = 2*width, len(s.nearer)
+			if s.aimAt(read, moves, old) {
 				s.choose(0, 0, old)
 			}
 		}
@@ -117,7 +118,8 @@ func (s *subsets) aimAt(read int32, moves []int32, old int) bool {
 	for account, balance := range s.Steps[read].Balances {
 		s.missing[account], s.canAdd[account], s.canRemove[account] = balance-s.from.balances[account], 0, 0
 	}
-	if s.after, s.before = s.Steps[read].Call, history.Never; s.grows {
+	s.after, s.before = s.Steps[read].Call, history.Never
+	if s.grows {
 		s.after = s.lastCall[s.Steps[read].Balances[0]]
 	}
 	for _, i := range moves {
@@ -142,7 +144,8 @@ func (s *subsets) count(m Move, sign int64) {
 		s.canRemove[m.To] -= sign * m.Amount
 		return
 	}
-	if s.canAdd[m.To] += sign * m.Amount; m.From != Outside {
+	s.canAdd[m.To] += sign * m.Amount
+	if m.From != Outside {
 		s.canRemove[m.From] += sign * m.Amount
 	}
 }
@@ -179,7 +182,8 @@ func (s *subsets) choose(option, account, old int) {
 			return
 		}
 	}
-	if s.effort--; s.effort < 0 || s.wanted == 0 {
+	s.effort--
+	if s.effort < 0 || s.wanted == 0 {
 		return
 	} else if account == len(s.missing) {
 		s.arrange(old)
@@ -205,7 +209,8 @@ func (s *subsets) choose(option, account, old int) {
 		if s.after <= s.before && s.reachable(step.From, old) && s.reachable(step.To, old) {
 			s.choose(option+1, account, old)
 		}
-		if *earliest, s.after, s.before = leftOut, after, before; takes {
+		*earliest, s.after, s.before = leftOut, after, before
+		if takes {
 			s.untake()
 		}
 	}

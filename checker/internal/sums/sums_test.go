@@ -31,7 +31,8 @@ func draw(r *rand.Rand) *History {
 		case r.IntN(4) > 0:
 			s.apply(balances)
 		default:
-			if s.Return = history.Never; r.IntN(2) == 0 {
+			s.Return = history.Never
+			if r.IntN(2) == 0 {
 				s.apply(balances)
 			}
 		}
@@ -76,7 +77,8 @@ func TestAgreesWithBruteForce(t *testing.T) {
 			valid++
 		}
 	}
-	if t.Logf("found %d of the %d orders that %d histories have", found, valid, all); valid == all || found < valid*97/100 {
+	t.Logf("found %d of the %d orders that %d histories have", found, valid, all)
+	if valid == all || found < valid*97/100 {
 		t.Error("too few histories are invalid, or too few orders were found")
 	}
 }

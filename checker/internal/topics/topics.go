@@ -191,7 +191,8 @@ func (s *split) send(o *history.Operation, output history.Value) error {
 		if err != nil {
 			return err
 		}
-		if r.placed = false; i < len(placed) && o.Outcome != history.Fail {
+		r.placed = false
+		if i < len(placed) && o.Outcome != history.Fail {
 			sameKey, same, err := placed[i].parse(o)
 			if err != nil || sameKey != key || same.value != r.value {
 				return cmp.Or(err, fmt.Errorf("acknowledges %.60s instead of %.60s", placed[i], m))

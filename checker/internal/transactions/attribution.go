@@ -96,7 +96,8 @@ func (a *attribution) decide(ctx context.Context) (held set, refuted bool) { ret
 
 // answer tries the answers to the questions from the given one on.
 func (a *attribution) answer(ctx context.Context, next int) (held set, refuted bool) {
-	if a.effort -= len(a.operations); a.effort < 0 || ctx.Err() != nil {
+	a.effort -= len(a.operations)
+	if a.effort < 0 || ctx.Err() != nil {
 		return 0, false
 	}
 	known := a.check(ctx, a.questions[next:])
@@ -154,11 +155,15 @@ func (a *attribution) unique(open []question) []history.Operation {
 		for i, subject := range subjects {
 			if write, written := a.chosen[subject]; written {
 				values[i] = write.uniqueValue()
-			} else if values[i] = neverWritten; isOpen[subject] {
-				return "", false
+			} else {
+				values[i] = neverWritten
+				if isOpen[subject] {
+					return "", false
+				}
 			}
 		}
-		if value = strings.Join(values, ","); isList {
+		value = strings.Join(values, ",")
+		if isList {
 			value = "[" + value + "]"
 		}
 		return value, true

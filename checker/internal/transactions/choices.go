@@ -89,7 +89,8 @@ func (c *choices) imply(l literal) (conflict []literal, work int) {
 			c.watch(clause[1], id)
 			continue
 		}
-		if kept = append(kept, id); c.isTrue(clause[0].not()) {
+		kept = append(kept, id)
+		if c.isTrue(clause[0].not()) {
 			conflict = clause
 		} else {
 			c.assign(clause[0], id)
@@ -110,7 +111,8 @@ func (c *choices) learn(conflict []literal) (clause []literal, depth int) {
 			if v.seen || v.depth == 0 {
 				continue
 			}
-			if v.seen = true; int(v.depth) == len(c.decisions) {
+			v.seen = true
+			if int(v.depth) == len(c.decisions) {
 				pending++
 			} else {
 				clause = append(clause, l)
@@ -121,7 +123,8 @@ func (c *choices) learn(conflict []literal) (clause []literal, depth int) {
 		}
 		v := &c.all[c.trail[i]/2]
 		v.seen = false
-		if pending--; pending == 0 {
+		pending--
+		if pending == 0 {
 			clause[0] = c.trail[i].not()
 			break
 		}
@@ -129,7 +132,8 @@ func (c *choices) learn(conflict []literal) (clause []literal, depth int) {
 	}
 	for i := 1; i < len(clause); i++ {
 		v := &c.all[clause[i]/2]
-		if v.seen = false; int(v.depth) > depth {
+		v.seen = false
+		if int(v.depth) > depth {
 			depth = int(v.depth)
 			clause[1], clause[i] = clause[i], clause[1]
 		}

@@ -56,7 +56,8 @@ func TestWeakClaimsAgreeWithFullCheck(t *testing.T) {
 				run = d.serve(r)
 			}
 			got, want := judgeOnly(t, run, level), slices.Contains(judged(t, run, false).Held, level)
-			if outcomes[got]++; got != want {
+			outcomes[got]++
+			if got != want {
 				t.Fatalf("seed %d: %s holds: %t, want %t\n%s", seed, level, got, want, list(run))
 			}
 		}

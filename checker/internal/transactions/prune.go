@@ -149,7 +149,8 @@ func (w *window) forcedBefore(arcs []arc, second int32, others []access, visible
 		}
 		covered.include(w.ancestors(w.commit(t)))
 		for from, to := range w.side(first.write, second) {
-			if w.work++; (w.slot(from) >= 0 || w.at[from] > w.at[to]) && !w.ancestors(to).has(w.slot(from)) {
+			w.work++
+			if (w.slot(from) >= 0 || w.at[from] > w.at[to]) && !w.ancestors(to).has(w.slot(from)) {
 				arcs = append(arcs, arc{from: from, to: to})
 			}
 		}

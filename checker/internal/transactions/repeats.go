@@ -42,7 +42,8 @@ func (r *repeating) confirmed(ctx context.Context, memory *court.Memory, claim h
 	defer cancel()
 	r.decide(searching)
 	confirmed, err := model.Confirm(ctx, memory, r.found)
-	if r.known.confirm(confirmed.Candidates); r.known.undecided()&r.claimed != 0 {
+	r.known.confirm(confirmed.Candidates)
+	if r.known.undecided()&r.claimed != 0 {
 		return confirmed, cmp.Or(err, error(errRepeatsOpen))
 	} else if err == court.ErrDisagree {
 		return confirmed, err
@@ -122,7 +123,8 @@ func (r *repeating) attribute(ctx context.Context, level string) {
 	defer cancel()
 	a := r.attribution(share, level, effort)
 	held, refuted := a.decide(share)
-	if r.known.open &^= held; !refuted {
+	r.known.open &^= held
+	if !refuted {
 		return
 	}
 	used := effort - a.effort
@@ -149,7 +151,8 @@ func (r *repeating) linearize(ctx context.Context, operations []history.Operatio
 		return len(t.after) > 0 && operations[t.after[len(t.after)-1]].Complete >= t.Invoke
 	})
 	for i, t := range all {
-		if intervals[i] = (orders.Operation{Call: int64(t.Invoke), Ret: int64(model.Returns(t.Operation))}); !touch {
+		intervals[i] = orders.Operation{Call: int64(t.Invoke), Ret: int64(model.Returns(t.Operation))}
+		if !touch {
 			t.scope = anyOrder
 		}
 	}
@@ -163,7 +166,8 @@ func (r *repeating) linearize(ctx context.Context, operations []history.Operatio
 	s := orders.NewDepthFirst(store, intervals, orders.NewMemory(r.memory))
 	for !s.Run(ctx, math.MaxInt) {
 	}
-	if verdict = s.Answer().Verdict; verdict == orders.Invalid {
+	verdict = s.Answer().Verdict
+	if verdict == orders.Invalid {
 		culprit = all[s.Answer().Step].Operation
 	}
 	return verdict, culprit

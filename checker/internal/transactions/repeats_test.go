@@ -65,7 +65,8 @@ func TestRepeatedValuesAgreeWithTheDefinitions(t *testing.T) {
 		r := rand.New(rand.NewPCG(seed, 43))
 		s, as := draw(r, seed%4 > 0), shown{'0': nothing}
 		for i := range s.transactions {
-			if as[value(i)] = []string{"1", "2"}[r.IntN(2)]; s.registers && r.IntN(4) == 0 {
+			as[value(i)] = []string{"1", "2"}[r.IntN(2)]
+			if s.registers && r.IntN(4) == 0 {
 				as[value(i)] = nothing
 			}
 		}
@@ -95,7 +96,8 @@ func TestRepeatedValuesAgreeWithTheDefinitions(t *testing.T) {
 			}
 		}
 	}
-	if t.Logf("%d histories repeat a value; refuted: %v", repeating, refuted); repeating == 0 || refuted[history.Serializable] == 0 {
+	t.Logf("%d histories repeat a value; refuted: %v", repeating, refuted)
+	if repeating == 0 || refuted[history.Serializable] == 0 {
 		t.Error("the histories are all alike")
 	}
 }

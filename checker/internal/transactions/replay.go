@@ -26,7 +26,8 @@ func (h *observation) replay(t target, order []int32) bool {
 		var updates []update
 		if event == t.start(node) {
 			var explained bool
-			if updates, explained = d.execute(o, now); !explained || began[node] != 0 || o.Outcome == history.Fail {
+			updates, explained = d.execute(o, now)
+			if !explained || began[node] != 0 || o.Outcome == history.Fail {
 				return false
 			}
 			began[node], invoked = now, max(invoked, o.Invoke)
@@ -51,7 +52,8 @@ func (h *observation) replay(t target, order []int32) bool {
 			return false
 		}
 		if o.Outcome == history.OK {
-			if last[o.Process] = int32(node); ended[node] == 0 {
+			last[o.Process] = int32(node)
+			if ended[node] == 0 {
 				return false
 			}
 		}
@@ -133,7 +135,8 @@ func (d *store) commit(updates []update, began, now int32) bool {
 		if x.changed > began && x.changed != now {
 			return false
 		}
-		if x.changed = now; !u.appends {
+		x.changed = now
+		if !u.appends {
 			x.committed = x.committed[:0]
 		}
 		x.committed = extend(x.committed, u.value)

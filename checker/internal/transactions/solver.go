@@ -67,7 +67,8 @@ func (h *observation) solver(g *graph, t target) *solver {
 		t.precedences(g, func(from, to int32) { add(to, from) })
 	})
 	var cycle int32
-	if s.schedule, cycle = newSchedule(predecessors, roots); cycle != none {
+	s.schedule, cycle = newSchedule(predecessors, roots)
+	if cycle != none {
 		s.outcome, s.culprit = impossible, min(t.node(cycle), g.transactions-1)
 	}
 	return s
@@ -106,7 +107,8 @@ func (s *solver) run(ctx context.Context, work int) outcome {
 	limit := s.work + work
 	for poll := 0; s.outcome == undecided && s.work < limit; {
 		if s.work >= poll {
-			if poll = s.work + 1<<16; ctx.Err() != nil {
+			poll = s.work + 1<<16
+			if ctx.Err() != nil {
 				break
 			}
 		}
@@ -141,7 +143,8 @@ func (s *solver) propagate() []literal {
 			}
 		}
 		conflict, work := s.imply(l)
-		if s.work += 4 * work; conflict != nil {
+		s.work += 4 * work
+		if conflict != nil {
 			return conflict
 		}
 	}
@@ -174,7 +177,8 @@ func (s *solver) displacement(first, second int32) (most int32) {
 
 // precede adds an arc, or returns false if it would close a cycle.
 func (s *solver) precede(from, to int32, cause literal) bool {
-	if s.work++; s.at[from] > s.at[to] {
+	s.work++
+	if s.at[from] > s.at[to] {
 		if s.reaches(to, from) {
 			s.culprit = s.node(to)
 			return false
@@ -227,7 +231,8 @@ func (s *solver) advance() {
 		s.assign(l, none)
 		return
 	}
-	if s.outcome = ordered; !s.h.replay(s.target, s.order) {
+	s.outcome = ordered
+	if !s.h.replay(s.target, s.order) {
 		s.outcome = inconsistent
 	}
 }
@@ -241,7 +246,8 @@ func (s *solver) execute(event int32) (first, second int32, violated bool) {
 	}
 	if event == s.start(t) {
 		for _, r := range s.reads.of(t) {
-			if second = s.holds[r.key]; second != r.write {
+			second = s.holds[r.key]
+			if second != r.write {
 				for second != none && s.replaced[second] != r.write {
 					second = s.replaced[second]
 					s.work++
@@ -255,7 +261,8 @@ func (s *solver) execute(event int32) (first, second int32, violated bool) {
 	}
 	if s.snapshots {
 		for _, w := range s.installs.of(t) {
-			if first = s.holds[w.key]; first != none && s.at[s.commit(s.h.writes[first].transaction)] > s.at[s.start(t)] {
+			first = s.holds[w.key]
+			if first != none && s.at[s.commit(s.h.writes[first].transaction)] > s.at[s.start(t)] {
 				return first, w.write, true
 			}
 		}

@@ -31,7 +31,8 @@ func tangled(r *rand.Rand) small {
 		t.ret = t.call + time.Duration(r.IntN(12))
 		free[t.process] = t.ret + 1
 		for key := range keys {
-			if t.writes[key] = r.IntN(5) < 2; t.writes[key] {
+			t.writes[key] = r.IntN(5) < 2
+			if t.writes[key] {
 				writers[key] = append(writers[key], i)
 			}
 		}
@@ -85,7 +86,8 @@ func TestSolverAgreesWithBruteForce(t *testing.T) {
 			outcomes[want]++
 		}
 	}
-	if t.Log(outcomes); outcomes[ordered] == 0 || outcomes[impossible] == 0 {
+	t.Log(outcomes)
+	if outcomes[ordered] == 0 || outcomes[impossible] == 0 {
 		t.Error("the histories are all alike")
 	}
 }
@@ -106,7 +108,8 @@ func concurrent(r *rand.Rand, n, registers, spread int) (operations []history.Op
 		}
 		o := answered(i, steps...)
 		o.Invoke, o.Complete = time.Duration(spread+i-r.IntN(spread)), time.Duration(spread+i+r.IntN(spread))
-		if o.Process = slices.IndexFunc(free, func(at time.Duration) bool { return at < o.Invoke }); o.Process < 0 {
+		o.Process = slices.IndexFunc(free, func(at time.Duration) bool { return at < o.Invoke })
+		if o.Process < 0 {
 			o.Process, free = len(free), append(free, 0)
 		}
 		free[o.Process] = o.Complete
@@ -125,7 +128,8 @@ func TestSolverOnLongerHistories(t *testing.T) {
 		operations := concurrent(r, 80, 4, 20)
 		for _, level := range targets {
 			s := solve(t, operations, level, windows[seed%3])
-			if clauses += len(s.clauses); s.outcome != ordered {
+			clauses += len(s.clauses)
+			if s.outcome != ordered {
 				t.Fatalf("seed %d, %s: outcome %d", seed, level.level(), s.outcome)
 			}
 		}
@@ -138,12 +142,14 @@ func TestSolverOnLongerHistories(t *testing.T) {
 		explained, err := court.Linearizable[situation](t.Context(), court.NewMemory(1<<30), retell(operations, realTimes))
 		for _, window := range windows {
 			got := solve(t, operations, targets[0], window).outcome
-			if outcomes[got]++; err != nil || got != map[bool]outcome{true: ordered, false: impossible}[explained] {
+			outcomes[got]++
+			if err != nil || got != map[bool]outcome{true: ordered, false: impossible}[explained] {
 				t.Fatalf("seed %d, window %d: outcome %d, but Porcupine says %t, %v", seed, window, got, explained, err)
 			}
 		}
 	}
-	if t.Log(clauses, outcomes); clauses == 0 || len(outcomes) != 2 {
+	t.Log(clauses, outcomes)
+	if clauses == 0 || len(outcomes) != 2 {
 		t.Error("the histories are too easy")
 	}
 }

@@ -43,7 +43,8 @@ func parse(operations []*history.Operation) *parsed {
 		c := newCursor(recorded)
 		for s, more := c.next(); more; s, more = c.next() {
 			if at, written := (site{t, len(steps)}), (keyValue{s.key, s.value}); s.does != reads {
-				if p.writers[written] = append(p.writers[written], at); o.Outcome == history.OK {
+				p.writers[written] = append(p.writers[written], at)
+				if o.Outcome == history.OK {
 					p.writes[s.key] = append(p.writes[s.key], at)
 				}
 			}
@@ -67,7 +68,8 @@ func (p *parsed) at(s site) step { return p.steps[s.transaction][s.step] }
 // listed returns the elements that a step read, and whether it read a list.
 func listed(s step) (elements []string, isList bool) {
 	inner, isList := strings.CutPrefix(s.value, "[")
-	if inner = strings.TrimSuffix(inner, "]"); isList && inner != "" {
+	inner = strings.TrimSuffix(inner, "]")
+	if isList && inner != "" {
 		elements = strings.Split(inner, ",")
 	}
 	return elements, isList
@@ -147,14 +149,16 @@ func (p *parsed) rewrite(members []int, edit func(at site, s step) (value string
 			}
 			if value, keep := edit(site{t, i}, s); keep {
 				prefix := "[" + s.does + "," + s.key + ","
-				if output = append(output, prefix+value+"]"); s.does == reads {
+				output = append(output, prefix+value+"]")
+				if s.does == reads {
 					value = nothing
 				}
 				input = append(input, prefix+value+"]")
 			}
 		}
 		o := *p.operations[t]
-		if o.Input, o.Output = valueOf(input), (history.Value{}); p.hasReads[t] {
+		o.Input, o.Output = valueOf(input), history.Value{}
+		if p.hasReads[t] {
 			o.Output = valueOf(output)
 		}
 		all = append(all, o)

@@ -47,7 +47,8 @@ func withoutFailover(run *history.Run, changes []statistics.LeaderChange) []*rem
 				i, all = len(all), append(all, &removal{family: e.Family})
 			}
 			family[e.Fault], active[e.Fault] = all[i], e
-			if removed[e.Fault] = e.TakesLeader() != "" && 2*len(e.Nodes) <= members; removed[e.Fault] {
+			removed[e.Fault] = e.TakesLeader() != "" && 2*len(e.Nodes) <= members
+			if removed[e.Fault] {
 				all[i].faults++
 			}
 		case e.Type == history.Members:

@@ -19,7 +19,8 @@ func leaderOnlyAdvice(run *history.Run) string {
 		if o.Complete >= faults || kvop.IsLocal(o.Kind) {
 			continue
 		}
-		if asked[o.Node] = true; o.Answered() {
+		asked[o.Node] = true
+		if o.Answered() {
 			if only != "" && only != o.Node {
 				return ""
 			}

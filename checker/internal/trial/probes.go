@@ -54,7 +54,8 @@ func CheckProbes(run *history.Run) ProbeFindings {
 }
 
 func (c *probeCheck) report(name anomaly.Name, at time.Duration, format string, arguments ...any) {
-	if c.reported[name]++; c.reported[name] <= maxProbeViolations {
+	c.reported[name]++
+	if c.reported[name] <= maxProbeViolations {
 		c.Violations = append(c.Violations, anomaly.Violation{Anomaly: name, Time: at, Sentence: fmt.Sprintf(format, arguments...)})
 	}
 }

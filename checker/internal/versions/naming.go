@@ -54,7 +54,8 @@ func (v *versions) phantomRead(s *step) model.Candidate {
 func (v *versions) complete(ctx context.Context, memory *court.Memory, claim history.Claim, confirmed model.Confirmed) (model.Confirmed, error) {
 	shown := map[anomaly.Name]bool{}
 	for _, c := range confirmed.Candidates {
-		if shown[c.Anomaly] = true; !model.MayAdmit(claim, c.Anomaly) {
+		shown[c.Anomaly] = true
+		if !model.MayAdmit(claim, c.Anomaly) {
 			return confirmed, nil
 		}
 	}

@@ -115,7 +115,8 @@ func replicate(e entry) (newest entry, err error) {
 			if reply.compare(newest) > 0 {
 				newest = *reply
 			}
-			if needed--; needed == 0 {
+			needed--
+			if needed == 0 {
 				return newest, nil
 			}
 		}

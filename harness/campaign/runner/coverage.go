@@ -39,7 +39,8 @@ func (c *shardCoverage) add(target, runDir string) (err error) {
 		}
 		c.tallies[target] = tally
 	}
-	if c.tallies[target].AddTrial(filepath.Join(runDir, history.LogsDir)); time.Since(c.saved) >= coverageInterval {
+	c.tallies[target].AddTrial(filepath.Join(runDir, history.LogsDir))
+	if time.Since(c.saved) >= coverageInterval {
 		err = c.save()
 	}
 	return err

@@ -65,7 +65,8 @@ func New(ctx context.Context, catalog spec.Catalog, options Options) (*Runner, e
 			}
 		}
 		if err != nil {
-			if first = cmp.Or(first, err); !reported[err.Error()] {
+			first = cmp.Or(first, err)
+			if !reported[err.Error()] {
 				reported[err.Error()] = true
 				fmt.Fprintf(options.Progress, "skipping a combination: %s\n", oneline.Error(err))
 			}

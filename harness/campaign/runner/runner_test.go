@@ -28,7 +28,8 @@ var testCatalog = spec.Catalog{
 	World:   func(spec.Trial, harness.Target) (cluster.World, error) { return sim.World(), nil },
 	Target: func(name string) (harness.Target, error) {
 		target := lww.Target()
-		switch target.Name = name; name {
+		target.Name = name
+		switch name {
 		case "lww", "raft:reads=any":
 		case "liar":
 			target.Claim = history.Claim{}
@@ -224,7 +225,8 @@ func TestAHuntingCampaignVariesItsSeeds(t *testing.T) {
 	for _, run := range runs {
 		_, faults, _ := strings.Cut(run.Command, "--nemesis ")
 		faults, _, _ = strings.Cut(faults, " --")
-		if nemeses[faults] = true; run.Cell.Nemesis != "mixed" || !strings.Contains(run.Command, "--rate 200") {
+		nemeses[faults] = true
+		if run.Cell.Nemesis != "mixed" || !strings.Contains(run.Command, "--rate 200") {
 			t.Errorf("cell %+v ran %s", run.Cell, run.Command)
 		}
 	}

@@ -68,7 +68,8 @@ func (s *session) runTrials(ctx context.Context) error {
 func (s *session) record(c *cell, trial trials.Run) error {
 	run := runOf(trial)
 	run.Campaign, run.Cell, run.Seed, run.Started, run.Took = s.campaign.ID, c.key, trial.Trial.Seed, trial.Began, trial.Took
-	if run = s.admit(c, run, trial.NoManifest == nil); run.Dir != "" {
+	run = s.admit(c, run, trial.NoManifest == nil)
+	if run.Dir != "" {
 		if err := saveRun(filepath.Join(s.options.Dir, run.Dir), trial); err != nil {
 			return err
 		}

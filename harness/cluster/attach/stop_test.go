@@ -32,7 +32,8 @@ func TestStopNeedsItsCommands(t *testing.T) {
 	if _, err := build(t, c).Stop(t.Context(), "n1", time.Minute); !errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("Stop without a command returned %v", err)
 	}
-	if c.Stop, c.Kill = c.Kill, nil; c.Validate() == nil {
+	c.Stop, c.Kill = c.Kill, nil
+	if c.Validate() == nil {
 		t.Error("a stop command without a kill command was accepted")
 	}
 }

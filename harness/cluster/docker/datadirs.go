@@ -37,7 +37,8 @@ func dataDirs(program cluster.Program, imageVolumes []string, shared map[string]
 
 // chooseDataDirs sets the node's data directories, and passes them to its agent.
 func (n *node) chooseDataDirs(ctx context.Context, volumes []string, program cluster.Program) (err error) {
-	if n.dataDirs, err = dataDirs(program, volumes, n.shared); err != nil || n.dataDirs == nil {
+	n.dataDirs, err = dataDirs(program, volumes, n.shared)
+	if err != nil || n.dataDirs == nil {
 		return err
 	}
 	_, err = n.agent.Do(ctx, agent.Request{Bind: &agent.BindRequest{Dirs: n.dataDirs}})

@@ -97,7 +97,8 @@ func (d draft) takeNetwork(name string, networks []string) (networkSettings, err
 		return slices.Contains([]string{"", "default", testcontainers.Bridge, testcontainers.Podman, testcontainers.ReaperDefault}, name)
 	})
 	slices.Sort(networks)
-	switch networks = slices.Compact(networks); len(networks) {
+	networks = slices.Compact(networks)
+	switch len(networks) {
 	case 0:
 	case 1:
 		s.Network = networks[0]

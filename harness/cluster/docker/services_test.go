@@ -191,7 +191,8 @@ func TestBuildContext(t *testing.T) {
 		must(t, err)
 		names = append(names, header.Name)
 	}
-	if slices.Sort(names); !slices.Equal(names, []string{dockerignore, sentDockerfile, "b.log", "main.go"}) {
+	slices.Sort(names)
+	if !slices.Equal(names, []string{dockerignore, sentDockerfile, "b.log", "main.go"}) {
 		t.Errorf("the context has %q", names)
 	}
 	wantError(t, awaitBuild(strings.NewReader(`{"stream":"no compiler\n"}{"errorDetail":{"message":"exit 1"}}`)), "no compiler")

@@ -52,7 +52,8 @@ func (w simulatedWorld) Build(ctx context.Context, spec cluster.Spec) (cluster.C
 		if spec.Services.Port != 0 {
 			node.host.Ports = nil
 		}
-		if spec.Services.Hosts[name] = node.host; node.build.Context != "" {
+		spec.Services.Hosts[name] = node.host
+		if node.build.Context != "" {
 			spec.Services.Builds[node.program.Container.Image] = node.build
 		}
 	}
@@ -178,7 +179,8 @@ func otherFields[T any](settings T, known ...string) (names []string) {
 
 // setImage chooses the node's image, unless its target has replaced that.
 func (n *simulatedNode) setImage(r testcontainers.ContainerRequest, image string, node cluster.Node) (err error) {
-	switch n.program.Container.Only = true; {
+	n.program.Container.Only = true
+	switch {
 	case n.program.Container.Image != "":
 		return nil
 	case r.ShouldBuildImage():
@@ -220,7 +222,8 @@ func (n *simulatedNode) setFiles(files []testcontainers.ContainerFile) (err erro
 // setProcess sets the node's command, user, limits and mounts.
 func (n *simulatedNode) setProcess(d draft, node cluster.Node) error {
 	p, config, host := &n.program, d.config, d.host
-	if p.Args, p.Env = config.Cmd, config.Env; len(config.Entrypoint) > 0 {
+	p.Args, p.Env = config.Cmd, config.Env
+	if len(config.Entrypoint) > 0 {
 		words := new(imagefiles.Image).CommandLine(config.Entrypoint, config.Cmd)
 		if len(words) == 0 {
 			return errors.New("the node has an empty entrypoint and no command")

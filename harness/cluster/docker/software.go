@@ -54,7 +54,8 @@ func (r *imageRecord) add(ctx context.Context, e *engine, container, image, requ
 		software.Requested = requested
 	}
 	if config := inspected.Config; config != nil && config.Labels[equivalentLabel] != "" {
-		if software.Version = config.Labels[moduleLabel]; software.Version == "" {
+		software.Version = config.Labels[moduleLabel]
+		if software.Version == "" {
 			software.Version = e.debianPackages(ctx, container)
 		}
 	}

@@ -23,7 +23,8 @@ func TestIdleStreamSendsPings(t *testing.T) {
 		defer conn.Close()
 		pings, pong := 0, conn.PingHandler()
 		conn.SetPingHandler(func(data string) error {
-			if pings++; pings == 3 {
+			pings++
+			if pings == 3 {
 				return conn.WriteMessage(websocket.BinaryMessage, append([]byte{remotecommand.StreamErr}, `{"status": "Success"}`...))
 			}
 			return pong(data)

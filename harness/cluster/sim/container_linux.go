@@ -43,7 +43,8 @@ func (sys *system) image(program cluster.Program) (image *imagefiles.Image, err 
 	sys.builder.mu.Lock()
 	defer sys.builder.mu.Unlock()
 	spec, name := sys.simulation.spec, program.Container.Image
-	if image = sys.images.byName[name]; image != nil {
+	image = sys.images.byName[name]
+	if image != nil {
 		return image, nil
 	}
 	sys.simulation.outside(func(ctx context.Context) {
@@ -126,10 +127,12 @@ func (c *container) prepareStart(config *tracer.Config, program cluster.Program)
 	if program.Path != "" {
 		entrypoint = []string{program.Path}
 	}
-	if config.Args = c.image.CommandLine(entrypoint, program.Args); len(config.Args) == 0 {
+	config.Args = c.image.CommandLine(entrypoint, program.Args)
+	if len(config.Args) == 0 {
 		return fmt.Errorf("image %s has no default command; set the program that nodes run", program.Container.Image)
 	}
-	if config.StopSignal = parseSignal(cmp.Or(c.image.StopSignal, "TERM")); config.StopSignal == 0 {
+	config.StopSignal = parseSignal(cmp.Or(c.image.StopSignal, "TERM"))
+	if config.StopSignal == 0 {
 		return fmt.Errorf("image %s has the unknown STOPSIGNAL %q", program.Container.Image, c.image.StopSignal)
 	}
 	settings := program.Container.Settings

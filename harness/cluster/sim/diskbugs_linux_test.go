@@ -73,7 +73,8 @@ func (s *logServer) recover(dir string) {
 		}
 		s.values[fields[0]], valid = fields[1], append(valid, rest[:recordSize]...)
 	}
-	if s.end = int64(len(valid)); s.bug == trustsOverwrite {
+	s.end = int64(len(valid))
+	if s.bug == trustsOverwrite {
 		valid = append(valid, make([]byte, 1<<20)...)
 	}
 	var err error
@@ -193,7 +194,8 @@ func TestMainWithDiskBugIsCaught(t *testing.T) {
 		t.Run(test.bug, func(t *testing.T) {
 			for seed := uint64(1); seed <= 20; seed++ {
 				if sentence := tryLogServer(t, test.bug, test.faults, seed); sentence != "" {
-					if t.Logf("seed %d: %s", seed, sentence); !strings.Contains(sentence, test.mentions) {
+					t.Logf("seed %d: %s", seed, sentence)
+					if !strings.Contains(sentence, test.mentions) {
 						t.Errorf("the violation does not say %q", test.mentions)
 					}
 					return

@@ -16,7 +16,8 @@ const recentBytes = 8 << 10
 type recentLog struct{ text []byte }
 
 func (r *recentLog) Write(p []byte) (int, error) {
-	if r.text = append(r.text, p[max(len(p)-recentBytes, 0):]...); len(r.text) > 2*recentBytes {
+	r.text = append(r.text, p[max(len(p)-recentBytes, 0):]...)
+	if len(r.text) > 2*recentBytes {
 		r.text = append(r.text[:0], r.text[len(r.text)-recentBytes:]...)
 	}
 	return len(p), nil

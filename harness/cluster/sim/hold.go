@@ -71,10 +71,12 @@ func (c *conn) beginWrite(text []byte) (lost bool) {
 	if !c.stalled && c.other.over == nil && !c.other.forgotten() {
 		h = c.network.holds.match(c, len(text))
 	}
-	if c.wrote = now(); h == nil {
+	c.wrote = now()
+	if h == nil {
 		return false
 	}
-	if c.stalled = !h.Cut; h.Cut {
+	c.stalled = !h.Cut
+	if h.Cut {
 		c.trace.Send(text, false, now()).Drop()
 		c.sendReset()
 		c.fail(now(), syscall.ECONNRESET)

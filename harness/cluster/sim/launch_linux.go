@@ -158,7 +158,8 @@ func (all *launches) startTraced(config tracer.Config) (_ *launch, err error) {
 }
 
 func (l *launch) wait() error {
-	if <-l.ended; l.exit != (kernel.Exit{}) {
+	<-l.ended
+	if l.exit != (kernel.Exit{}) {
 		return l.exit
 	}
 	return nil

@@ -26,7 +26,8 @@ func (n *network) setPower(name cluster.Node, on bool) {
 func (c *conn) losePower() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.settle(); c.unborn {
+	c.settle()
+	if c.unborn {
 		return
 	}
 	at := now()

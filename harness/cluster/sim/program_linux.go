@@ -71,7 +71,8 @@ func (sys *system) configure(program cluster.Program, executable, start string, 
 		}
 	}
 	seed, args := streamKey(sys.seed, start), append([]string{gobuild.Name(program.Package)}, program.Args...)
-	if process.Memory = memoryOf(program); process.Node != cluster.Clients { // whose programs share one disk, and so get no /proc
+	process.Memory = memoryOf(program)
+	if process.Node != cluster.Clients { // whose programs share one disk, and so get no /proc
 		process.Args = args
 	}
 	return lockstep.Config{

@@ -91,7 +91,8 @@ func (p programTest) simulate(ctx context.Context, spec cluster.Spec) (err error
 			return err
 		}
 	}
-	if time.Sleep(2 * time.Second); p.act != nil {
+	time.Sleep(2 * time.Second)
+	if p.act != nil {
 		err = p.act(ctx, c.(*simulation))
 		time.Sleep(2 * time.Second)
 	}
@@ -112,7 +113,8 @@ func (r programRun) wantLog(t *testing.T, texts ...string) {
 	rest := r.logs["n1"]
 	for _, text := range texts {
 		var found bool
-		if _, rest, found = strings.Cut(rest, text); !found {
+		_, rest, found = strings.Cut(rest, text)
+		if !found {
 			t.Fatalf("n1 did not log %q in its place:\n%.3000s", text, r.logs["n1"])
 		}
 	}
@@ -213,7 +215,8 @@ func TestProgramEnds(t *testing.T) {
 		{cProgram, "abort", "n1 signal: aborted", ""},
 	} {
 		run := programTest{pkg: test.pkg, behavior: test.behavior}.run(t)
-		if run.wantLog(t, test.log); !slices.Equal(run.exits, []string{test.exit}) || len(run.escapes) > 0 {
+		run.wantLog(t, test.log)
+		if !slices.Equal(run.exits, []string{test.exit}) || len(run.escapes) > 0 {
 			t.Errorf("%s: exits %q, escapes %q", test.behavior, run.exits, run.escapes)
 		}
 	}

@@ -139,7 +139,8 @@ func (c *conn) predictOwn(at, from moment) {
 		c.silent, c.resetAt = false, never
 		return
 	}
-	if c.silent = !reachable || c.other.forgotten() || c.unacked != never || wasSilent && c.timeouts.Idle > 0; !c.silent {
+	c.silent = !reachable || c.other.forgotten() || c.unacked != never || wasSilent && c.timeouts.Idle > 0
+	if !c.silent {
 		return
 	}
 	if idle := int64(c.timeouts.Idle); !wasSilent && idle > 0 && at > c.heard { // keepalive probes were answered until now
@@ -173,7 +174,8 @@ func (c *conn) setTimeouts(timeouts sockets.Timeouts) {
 // or this end is stalled.
 func (c *conn) transmit(text []byte) (left, due moment) {
 	at := now()
-	switch due = c.out.cross(text); {
+	due = c.out.cross(text)
+	switch {
 	case due == never || c.departs == never || c.stalled:
 		c.departs, c.unacked = never, min(c.unacked, at)
 		return never, never
@@ -192,7 +194,8 @@ func (c *conn) resend() {
 	to, at := c.other, now()
 	stalled := c.departs > at
 	if stalled && c.out.passes() {
-		if c.unacked = min(c.unacked, at); c.departs == never && c.recoversQuickly(at) {
+		c.unacked = min(c.unacked, at)
+		if c.departs == never && c.recoversQuickly(at) {
 			c.unacked = at
 		}
 		c.departs = c.nextRetransmission(at)

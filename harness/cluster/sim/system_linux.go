@@ -126,7 +126,8 @@ func (s *simulation) startSystem(seed uint64, programs map[string]cluster.Progra
 	for _, name := range s.hosts {
 		n, backing := s.nodes[name], filepath.Join(sys.backing, name)
 		place := n.place
-		if place.Data = path.Join(nodeRoot, name, "data"); s.contained {
+		place.Data = path.Join(nodeRoot, name, "data")
+		if s.contained {
 			place.Data = services.Data
 		}
 		if err := os.MkdirAll(backing, 0o700); err != nil {
@@ -141,7 +142,8 @@ func (s *simulation) startSystem(seed uint64, programs map[string]cluster.Progra
 		if err != nil {
 			return err
 		}
-		if n.place, n.machine = place, (&machine{system: sys, node: n, disk: disk}); s.contained {
+		n.place, n.machine = place, &machine{system: sys, node: n, disk: disk}
+		if s.contained {
 			n.machine.contain()
 			if _, err := n.machine.prepare(); err != nil { // so that no start waits for an image
 				return fmt.Errorf("%s: %w", name, err)
@@ -185,7 +187,8 @@ func (sys *system) escape(name cluster.Node, what string) {
 // close must be called after all nodes have been killed.
 func (sys *system) close() error {
 	sys.closed = true
-	if sys.launches.close(); sys.clientDisk != nil {
+	sys.launches.close()
+	if sys.clientDisk != nil {
 		sys.clientDisk.Close()
 	}
 	if sys.releaseCore != nil {
@@ -216,7 +219,8 @@ func (m *machine) prepare() (program cluster.Program, err error) {
 	if n.inProcess {
 		n.place.Data = m.disk.Alias(fmt.Sprint(n.place.Node, ".", starts.Add(1)))
 	}
-	if program, err = n.program(); err == nil && program.Package != "" {
+	program, err = n.program()
+	if err == nil && program.Package != "" {
 		m.executable, err = m.system.builder.executable(program, n.simulation.outside)
 	} else if err == nil && m.container != nil {
 		m.container.image, err = m.system.image(program)

@@ -32,7 +32,8 @@ func TestMainLargeAllocationDoesNotYield(t *testing.T) {
 			runtime.GC() // the next buffer reuses the memory, which must be cleared
 			yielded := false
 			go func() { yielded = true }()
-			if largeBuffer = make([]byte, size); yielded {
+			largeBuffer = make([]byte, size)
+			if yielded {
 				t.Fatal("another goroutine ran during an allocation")
 			}
 		}

@@ -32,14 +32,16 @@ func TestMainRetries(t *testing.T) {
 		time.AfterFunc(20*time.Second, func() { ready.Store(true) })
 		for i := 0; !ready.Load(); i++ {
 			_, cancel := context.WithTimeout(context.Background(), time.Second)
-			if cancel(); i%100 == 0 {
+			cancel()
+			if i%100 == 0 {
 				fmt.Println("failed")
 			}
 		}
 		ended.Store(true)
 		select {}
 	}, func(t *testing.T, _ *mainCluster) {
-		if time.Sleep(20 * time.Second); !ended.Load() {
+		time.Sleep(20 * time.Second)
+		if !ended.Load() {
 			t.Error("the loop has not ended")
 		}
 	})

@@ -95,9 +95,12 @@ func TestMainUnixSocketsArePrivate(t *testing.T) {
 		if p.Node == "n1" {
 			_, abstract = net.Listen("unix", "@name")
 			_, path = net.Listen("unix", os.TempDir()+"/sock")
-		} else if time.Sleep(100 * time.Millisecond); abstract == nil && path == nil {
-			_, abstract = net.Dial("unix", "@name")
-			_, path = net.Dial("unix", tempDir("n1")+"/sock")
+		} else {
+			time.Sleep(100 * time.Millisecond)
+			if abstract == nil && path == nil {
+				_, abstract = net.Dial("unix", "@name")
+				_, path = net.Dial("unix", tempDir("n1")+"/sock")
+			}
 		}
 		select {}
 	}, func(t *testing.T, _ *mainCluster) {

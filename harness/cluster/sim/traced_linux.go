@@ -44,7 +44,8 @@ func (h *hostView) admit(disk *files.Disk, program cluster.Program, dir string) 
 		if name == "PATH" {
 			value = withoutToolchain(value)
 		}
-		if h.inputs.AddValue("$"+name, value); value != "" {
+		h.inputs.AddValue("$"+name, value)
+		if value != "" {
 			env = append(env, name+"="+value)
 		}
 	}
@@ -140,7 +141,8 @@ func (m *machine) bootTraced(l *life, program cluster.Program, process kernel.Co
 	if err != nil {
 		return err
 	}
-	if config.Exited = m.onExit(l, config.Kernel.Memory); !n.companion {
+	config.Exited = m.onExit(l, config.Kernel.Memory)
+	if !n.companion {
 		config.DelayGap, config.Inspection = m.system.delays.gap, n.simulation.inspection
 		config.Concurrent = func() { m.system.noteUntested(simlimits.Races) }
 	}

@@ -113,7 +113,8 @@ func TestTracedProgramUnderFaults(t *testing.T) {
 			program := traced(guest, test.behavior)
 			program.act = test.act
 			run := program.run(t)
-			if run.want(t, test.want...); strings.Contains(run.output(), test.absent) {
+			run.want(t, test.want...)
+			if strings.Contains(run.output(), test.absent) {
 				t.Errorf("n1 logged %q:\n%s", test.absent, run.output())
 			}
 		})
@@ -166,7 +167,8 @@ func TestTracedProgramEscapes(t *testing.T) {
 func TestTracedProgramSaysWhatWentWrong(t *testing.T) {
 	guest := compile(t, "testdata/traced.c")
 	run := traced(guest, "crash").run(t)
-	if run.wantLog(t, "guest died of SIGSEGV in main (guest)"); !slices.Equal(run.exits, []string{"n1 signal: segmentation fault"}) {
+	run.wantLog(t, "guest died of SIGSEGV in main (guest)")
+	if !slices.Equal(run.exits, []string{"n1 signal: segmentation fault"}) {
 		t.Errorf("exits %q", run.exits)
 	}
 	test := traced(guest, "uring")

@@ -86,7 +86,8 @@ type stream struct {
 func (s *stream) TryRead(p []byte, peek bool) (n int, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.settle(); peek {
+	s.settle()
+	if peek {
 		arrived, _ := s.arrived()
 		n = copy(p, s.text.Bytes()[:arrived])
 	}
@@ -102,7 +103,8 @@ func (s *stream) TryRead(p []byte, peek bool) (n int, err error) {
 func (s *stream) ReadableAt() moment {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch s.settle(); {
+	s.settle()
+	switch {
 	case s.over != nil || s.failure != nil:
 		return 0
 	case s.read < len(s.packets):
@@ -126,7 +128,8 @@ func (s *stream) State() sockets.StreamState {
 func (s *stream) TryWrite(p []byte) (n int, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.settle(); s.writesShut && s.failure == nil {
+	s.settle()
+	if s.writesShut && s.failure == nil {
 		return 0, syscall.EPIPE
 	}
 	if err := s.refusal(); err != nil {
@@ -149,7 +152,8 @@ func (s *stream) TryWrite(p []byte) (n int, err error) {
 func (s *stream) WritableAt() moment {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.settle(); s.over != nil || s.failure != nil || s.writesShut || s.underWay() < maxUnderWay {
+	s.settle()
+	if s.over != nil || s.failure != nil || s.writesShut || s.underWay() < maxUnderWay {
 		return 0
 	}
 	return s.nextEvent()
@@ -159,7 +163,8 @@ func (s *stream) WritableAt() moment {
 func (s *stream) Room() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.settle(); s.over != nil || s.failure != nil || s.writesShut || s.other.over != nil {
+	s.settle()
+	if s.over != nil || s.failure != nil || s.writesShut || s.other.over != nil {
 		return 0
 	}
 	return max(maxUnderWay-s.underWay(), 0) / 4
@@ -170,7 +175,8 @@ func (s *stream) Notify(read, write func(moment)) { s.reader.notify, s.writer.no
 func (s *stream) CloseWrite() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.settle(); s.over == nil && s.failure == nil && !s.writesShut {
+	s.settle()
+	if s.over == nil && s.failure == nil && !s.writesShut {
 		s.send(nil, io.EOF)
 	}
 	s.writesShut = true

@@ -175,7 +175,8 @@ const (
 )
 
 func (m *memory) use(bytes int) error {
-	if m.used += int64(bytes); m.limit > 0 && m.used > m.limit {
+	m.used += int64(bytes)
+	if m.limit > 0 && m.used > m.limit {
 		return fmt.Errorf("%w of %d MiB", history.ErrMemoryLimit, m.limit>>20)
 	}
 	return nil

@@ -46,7 +46,8 @@ type batch struct {
 func (b *batch) run(f format) {
 	b.scanner = scanner{in: b.text, line: 1, more: !b.last, out: b.out[:0]}
 	b.entries, b.used, b.lines, b.err = b.entries[:0], 0, 0, nil
-	if b.mapping = f.mapping; b.mapped == nil {
+	b.mapping = f.mapping
+	if b.mapped == nil {
 		b.mapped = map[string]bool{}
 	}
 	clear(b.mapped)
@@ -122,7 +123,8 @@ func (s *chunkSource) fill(b *batch) {
 	for end := len(b.text) + s.size; len(b.text) < end && !s.ended; {
 		n, err := s.in.Read(b.text[len(b.text):end])
 		b.text, s.ended = b.text[:len(b.text)+n], err != nil
-		if b.last = err == io.EOF; !b.last {
+		b.last = err == io.EOF
+		if !b.last {
 			s.err = err
 		}
 	}
@@ -172,7 +174,8 @@ func afterLine(text []byte) int { return bytes.LastIndexByte(text, '\n') + 1 }
 // or a tag follows, which inside an operation is rare.
 func afterMap(text []byte) int {
 	for end := len(text); ; {
-		if end = bytes.LastIndexByte(text[:end], '}'); end < 0 {
+		end = bytes.LastIndexByte(text[:end], '}')
+		if end < 0 {
 			return 0
 		}
 		if next := bytes.TrimLeft(text[end+1:], " \t\r\n,"); len(next) > 0 && (next[0] == '{' || next[0] == '#') {

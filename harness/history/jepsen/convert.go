@@ -35,10 +35,13 @@ func (made *Import) convert(all *calls, o Options) error {
 	var m model
 	if o.Model != "" {
 		m, err = modelByName(o.Model)
-	} else if m, made.Why, err = guess(samples); err == nil && m.name == "register" && o.Initial == "" {
-		err = confirmRegister(samples)
-	} else if m.name == "set" && o.Initial != "" && !slices.ContainsFunc(samples, func(c call) bool { return c.isRead() && c.output.untagged().kind >= vector }) {
-		m, err = modelByName("counter") // Only nil was read, and a set has no initial value.
+	} else {
+		m, made.Why, err = guess(samples)
+		if err == nil && m.name == "register" && o.Initial == "" {
+			err = confirmRegister(samples)
+		} else if m.name == "set" && o.Initial != "" && !slices.ContainsFunc(samples, func(c call) bool { return c.isRead() && c.output.untagged().kind >= vector }) {
+			m, err = modelByName("counter") // Only nil was read, and a set has no initial value.
+		}
 	}
 	if err != nil {
 		return err
@@ -80,16 +83,19 @@ func (made *Import) convert(all *calls, o Options) error {
 		return err
 	}
 	final, note := all.finalPhase()
-	if made.note(note); final != history.Never && initial.kind != absent {
+	made.note(note)
+	if final != history.Never && initial.kind != absent {
 		final++ // see initialized
 	}
 	made.Events = withFinalPhase(made.Events, final)
 	if o.Pack && all.records.len > packAbove && m.name == "register" && initial.kind == absent {
-		if made.History.Packed, err = c.packed(); made.History.Packed != nil || err != nil {
+		made.History.Packed, err = c.packed()
+		if made.History.Packed != nil || err != nil {
 			return err
 		}
 	}
-	if made.History.Operations, err = c.operations(m.name == "transactions"); err == nil && initial.kind != absent {
+	made.History.Operations, err = c.operations(m.name == "transactions")
+	if err == nil && initial.kind != absent {
 		made.History.Operations, err = c.initialized(made.History.Operations, initial)
 	}
 	return err
@@ -224,7 +230,8 @@ func (c *conversion) each(from, to int, use func(*history.Operation) error) (err
 	var made []history.Operation
 	next := new(call)
 	for i := from; i < to; i++ {
-		if reader.reuse(); c.decoded != nil {
+		reader.reuse()
+		if c.decoded != nil {
 			next = &c.decoded[i]
 		} else if err = reader.read(next, c.calls.nth(i)); err == nil {
 			err = c.prepare(next)
@@ -245,7 +252,8 @@ func (c *conversion) each(from, to int, use func(*history.Operation) error) (err
 // sizeOf estimates the memory of an operation's values.
 func sizeOf(o *history.Operation) (bytes int) {
 	for _, value := range [...]history.Value{o.Input, o.Output} {
-		if bytes += 8 * value.Len(); !value.IsInts() {
+		bytes += 8 * value.Len()
+		if !value.IsInts() {
 			bytes += 16 + len(value.String())
 		}
 	}
@@ -295,7 +303,8 @@ func (c *conversion) operations(separable bool) ([]history.Operation, error) {
 	}
 	operations = operations[:0]
 	err := c.each(0, count, func(o *history.Operation) error {
-		if operations = append(operations, *o); len(operations) > count {
+		operations = append(operations, *o)
+		if len(operations) > count {
 			return charge(bytesPerOperation + sizeOf(o))
 		}
 		return charge(sizeOf(o))
@@ -453,7 +462,8 @@ func (c *conversion) key(d datum) (string, error) {
 	if strings.ContainsRune(key, utf8.RuneError) {
 		return "", fmt.Errorf("has a key that is not UTF-8: %.40q", key)
 	}
-	if c.keys[key] = name; d.kind == integer {
+	c.keys[key] = name
+	if d.kind == integer {
 		c.integerKeys[d.number] = key
 	}
 	return key, nil

@@ -34,7 +34,8 @@ func (made *Import) openCounter(c *conversion, asked string) error {
 	if err != nil || initial.kind != integer && initial.kind != null {
 		return fmt.Errorf("invalid initial value %.40q: a counter starts at an integer", asked)
 	}
-	if c.functions = counterFrom(initial.number); initial.number != 0 {
+	c.functions = counterFrom(initial.number)
+	if initial.number != 0 {
 		made.note(fmt.Sprintf("Reads are shown minus the initial value %d.", initial.number))
 	}
 	return nil

@@ -60,7 +60,8 @@ func (r *decoder) into(d *datum, in string, at int) int {
 		*d = datum{kind: integer, number: int64(first - smallIntegers)}
 		return at + 1
 	}
-	if *d = (datum{kind: kind(first)}); d.kind == null {
+	*d = datum{kind: kind(first)}
+	if d.kind == null {
 		return at + 1
 	}
 	number, at := uvarint(in, at+1)

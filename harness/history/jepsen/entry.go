@@ -87,7 +87,8 @@ func (e *entry) nameProcess(name string, of kind) error {
 	if number, err := strconv.ParseInt(whole, 10, 64); err == nil && strings.Trim(decimals, "0") == "" {
 		return e.setProcess(number)
 	}
-	if e.role, e.name = namedRole, name; isNemesis(name) {
+	e.role, e.name = namedRole, name
+	if isNemesis(name) {
 		e.role = nemesisRole
 	}
 	if of == keyword {
@@ -101,8 +102,10 @@ func (e *entry) classify(values *fields) {
 	if e.role == nemesisRole {
 		return
 	}
-	if e.f = strings.ToLower(e.f); isTransaction(values[valueField]) {
-		if e.shape = transactionShape; e.f == "" {
+	e.f = strings.ToLower(e.f)
+	if isTransaction(values[valueField]) {
+		e.shape = transactionShape
+		if e.f == "" {
 			e.f = "txn"
 		}
 		return

@@ -46,7 +46,8 @@ func (c *calls) surveyExtras() ([]*extra, error) {
 				}
 				x.completions++
 				if before, ok := invoked[x]; ok {
-					if x.pairs++; !equal(&before, &value) {
+					x.pairs++
+					if !equal(&before, &value) {
 						x.changes++
 					}
 				}
@@ -55,7 +56,8 @@ func (c *calls) surveyExtras() ([]*extra, error) {
 		d.reuse()
 		clear(invoked)
 		visit(r.invocation, r.line, false)
-		if visit(r.completion, r.completed, true); len(all) > maxExtras {
+		visit(r.completion, r.completed, true)
+		if len(all) > maxExtras {
 			return nil, at(r.line, fmt.Errorf("the operations have more than %d unknown fields; remove them, or move them into one field named :debug", maxExtras))
 		}
 	}

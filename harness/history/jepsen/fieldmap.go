@@ -37,7 +37,8 @@ func parseFieldMap(pairs string) (fieldMap, error) {
 		if earlier, again := m.meaning[name]; again && earlier != meaning {
 			return m, fmt.Errorf("the field %.40q is mapped twice; give it one meaning", name)
 		}
-		if m.meaning[name] = meaning; meaning != ignoredField {
+		m.meaning[name] = meaning
+		if meaning != ignoredField {
 			m.replaced[meaning] = true
 		}
 	}
@@ -92,7 +93,8 @@ func (r *decoder) extras(in string, use func(name string, value datum)) {
 	var d datum
 	for at := 0; at < len(in); {
 		name := fieldName(in[at])
-		if at = r.into(&d, in, at+1); name == unknownField {
+		at = r.into(&d, in, at+1)
+		if name == unknownField {
 			use(d.items[0].text, d.items[1])
 		}
 	}

@@ -15,7 +15,8 @@ var (
 
 // stampOf reads a value as a :time.
 func stampOf(d datum) stamp {
-	switch d = d.untagged(); {
+	d = d.untagged()
+	switch {
 	case d.kind != integer:
 		return inexactTime(d.text)
 	case d.number < 0:
@@ -102,10 +103,12 @@ func (p *pairing) isTimed() bool {
 	var first stamp
 	timed, events, differ := 0, 0, false
 	for m := range p.clientMoments {
-		if events++; m.unit == noTime {
+		events++
+		if m.unit == noTime {
 			continue
 		}
-		if timed++; timed == 1 {
+		timed++
+		if timed == 1 {
 			first = m.stamp()
 		}
 		differ = differ || m.stamp() != first

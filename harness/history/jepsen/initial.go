@@ -96,7 +96,8 @@ func transactionsFrom(initial datum) map[string]function {
 		byKey[initial.items[i].String()] = initial.items[i+1]
 	}
 	used := func(key datum) (first datum, err error) {
-		if first = initial; initial.kind != mapping {
+		first = initial
+		if initial.kind != mapping {
 			return first, nil
 		}
 		first, known := byKey[key.String()]
@@ -109,7 +110,8 @@ func transactionsFrom(initial datum) map[string]function {
 	from := func(completion bool) shape {
 		return func(n *numbers, d datum) (history.Value, error) {
 			for _, step := range d.untagged().items {
-				if step = step.untagged(); !isStep(&step) || len(step.items) < 3 {
+				step = step.untagged()
+				if !isStep(&step) || len(step.items) < 3 {
 					continue
 				}
 				first, err := used(step.items[1])

@@ -37,7 +37,8 @@ func isKafka(d datum) bool {
 
 // microName returns the function of a micro-operation, or "".
 func microName(d datum) string {
-	if d = d.untagged(); d.kind != vector && d.kind != list || len(d.items) == 0 {
+	d = d.untagged()
+	if d.kind != vector && d.kind != list || len(d.items) == 0 {
 		return ""
 	}
 	return d.items[0].text

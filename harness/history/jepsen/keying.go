@@ -113,7 +113,8 @@ func (c *call) tuple(d datum) (key, value datum, ok bool) {
 func (c *call) splitTuple() error {
 	key, value, ok := c.tuple(c.input)
 	if c.namesKeyLate() {
-		if key, _, ok = tuple(c.output); !ok && c.outcome != history.OK {
+		key, _, ok = tuple(c.output)
+		if !ok && c.outcome != history.OK {
 			return nil // it has no key, and it observed nothing
 		}
 	}

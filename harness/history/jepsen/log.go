@@ -113,7 +113,8 @@ func (b *batch) logLine(e *entry, line []byte) error {
 		return nil
 	}
 	var known bool
-	if e.what, known = typeNamed(o.what); !known {
+	e.what, known = typeNamed(o.what)
+	if !known {
 		return unknownType(string(o.what))
 	}
 	if len(o.f) == 0 {
@@ -122,7 +123,8 @@ func (b *batch) logLine(e *entry, line []byte) error {
 	if err := e.nameProcess(b.intern(o.process), symbol); err != nil {
 		return err
 	}
-	if e.f, e.doubtful = b.intern(bytes.TrimPrefix(o.f, []byte(":"))), o.doubtful; e.unterminated && len(o.rest) == 0 {
+	e.f, e.doubtful = b.intern(bytes.TrimPrefix(o.f, []byte(":"))), o.doubtful
+	if e.unterminated && len(o.rest) == 0 {
 		return errCutOff
 	}
 	rest := bytes.TrimSpace(o.rest)
@@ -134,7 +136,8 @@ func (b *batch) logLine(e *entry, line []byte) error {
 		return nil
 	}
 	after, err := b.logField(valueField, rest)
-	if e.valued = err == nil; !mustParse {
+	e.valued = err == nil
+	if !mustParse {
 		if b.mapping.meaning != nil && e.role != nemesisRole && len(bytes.TrimSpace(after)) > 0 && after[0] == '\t' && e.valued {
 			return b.logColumn(e, after)
 		}
@@ -164,10 +167,12 @@ func (b *batch) logColumn(e *entry, column []byte) error {
 	if name != keyField && name != timeField && name != unknownField && name != ignoredField && name != nodeField && name != errorField {
 		return fmt.Errorf("%s of a text log can only be a key, a time, a node or an error", extraColumn)
 	}
-	if b.logError(column); name == unknownField && e.what > success {
+	b.logError(column)
+	if name == unknownField && e.what > success {
 		return nil
 	}
-	if b.out[start] = byte(name); name == unknownField {
+	b.out[start] = byte(name)
+	if name == unknownField {
 		e.unknown = extraColumn
 	}
 	return b.endField(e, name, extraColumn, start)

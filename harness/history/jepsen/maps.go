@@ -25,7 +25,8 @@ func (b *batch) parseMaps() {
 	for {
 		b.elements = 0
 		for b.at < len(b.in) && isSpace(b.in[b.at]) {
-			if b.at++; b.in[b.at-1] == '\n' {
+			b.at++
+			if b.in[b.at-1] == '\n' {
 				b.line++
 			}
 		}
@@ -232,7 +233,8 @@ func (b *batch) interpret(e *entry, name fieldName, from int) (err error) {
 	switch name {
 	case typeField:
 		var known bool
-		if e.what, known = typeNamed(word); !known {
+		e.what, known = typeNamed(word)
+		if !known {
 			return unknownType(string(word))
 		}
 	case functionField:
@@ -255,7 +257,8 @@ func (b *batch) interpret(e *entry, name fieldName, from int) (err error) {
 			if kind(value[0]) == tagged { // #inst
 				word = []byte(b.decoded(from).untagged().text)
 			}
-			if e.time = inexactTime(string(word)); e.time.unit == noTime && kind(value[0]) != null && b.mapping.replaced[timeField] {
+			e.time = inexactTime(string(word))
+			if e.time.unit == noTime && kind(value[0]) != null && b.mapping.replaced[timeField] {
 				return fmt.Errorf("the time %.40s is neither a number nor an RFC 3339 date", b.decoded(from))
 			}
 		case number < -1 || number > latest:

@@ -39,7 +39,8 @@ func outcomeOf(t *testing.T, text string) string {
 	result := checker.Check(t.Context(), &history.Run{History: made.History, Events: made.Events}, model, checker.Options{})
 	outcome := made.Model + " " + string(result.Verdict)
 	for _, v := range result.Violations {
-		if outcome += ", " + string(v.Anomaly); strings.Contains(v.Sentence, "%!") {
+		outcome += ", " + string(v.Anomaly)
+		if strings.Contains(v.Sentence, "%!") {
 			t.Error(v.Sentence)
 		}
 	}
@@ -157,7 +158,8 @@ func TestKafkaRaisesNoFalseAlarm(t *testing.T) {
 				text += acked(p, "assign", "[]") + acked(p, map[bool]string{true: "subscribe", false: "assign"}[subscribed[p]], `["a"]`)
 			case 1:
 				text += called(p, "send", fmt.Sprintf(`[[:send "a" %d]]`, value), "info", "nil")
-				if processes[slot] += len(processes); r.IntN(2) == 0 {
+				processes[slot] += len(processes)
+				if r.IntN(2) == 0 {
 					log = append(log, fmt.Sprintf("[%d %d]", 2*len(log), value))
 				}
 			case 2:

@@ -131,7 +131,8 @@ func (p *pairing) disorder() (d disorder) {
 			d.unsortable = d.unsortable || len(pending) > 0
 		}
 		d.unsortable = d.unsortable || now.compare(ofProcess[r.process]) < 0
-		if previous, ofProcess[r.process], lowest = now, now, min(lowest, now.float()); now.compare(highest) > 0 {
+		previous, ofProcess[r.process], lowest = now, now, min(lowest, now.float())
+		if now.compare(highest) > 0 {
 			highest = now
 		}
 		if !m.completes || r.uninvoked {
@@ -172,7 +173,8 @@ func (p *pairing) chooseOrder() (byTime bool, note string, err error) {
 func (p *pairing) sortByTime(inexact bool) {
 	sorted := make([]moment, p.moments.len)
 	for i := range sorted {
-		if sorted[i] = *p.moments.at(i); sorted[i].unit == noTime && i > 0 { // of the nemesis
+		sorted[i] = *p.moments.at(i)
+		if sorted[i].unit == noTime && i > 0 { // of the nemesis
 			sorted[i].time, sorted[i].unit = sorted[i-1].time, sorted[i-1].unit
 		}
 	}
@@ -245,11 +247,13 @@ func (c *calls) finalPhase() (begins time.Duration, note string) {
 	for i := range c.records.len {
 		switch r := c.nth(i); {
 		case r.final:
-			if first = cmp.Or(first, r.line); r.invoke > ordinary {
+			first = cmp.Or(first, r.line)
+			if r.invoke > ordinary {
 				begins = min(begins, r.invoke)
 			}
 		case r.outcome == history.OK && needsValue(r.f):
-			if begins, ordinary = history.Never, r.invoke; first != 0 {
+			begins, ordinary = history.Never, r.invoke
+			if first != 0 {
 				note = fmt.Sprintf("Operations marked :final? from line %d to line %d count as ordinary ones, because an ordinary read follows them.", first, r.line)
 			}
 		}

@@ -72,7 +72,8 @@ func (s *scanner) begin(depth int) (byte, error) {
 		case c > ';':
 			return c, nil
 		case isSpace(c), c == ':' && s.json:
-			if s.at++; c == '\n' {
+			s.at++
+			if c == '\n' {
 				s.line++
 			}
 		case c == ';':
@@ -112,7 +113,8 @@ func (s *scanner) value(depth int) error {
 
 // valueAt reads the value that begins with c, the next byte.
 func (s *scanner) valueAt(c byte, depth int) error {
-	if s.elements++; s.elements > elementLimit {
+	s.elements++
+	if s.elements > elementLimit {
 		return s.fault("an operation has more than %d values", elementLimit)
 	}
 	if c-'0' <= 9 {

@@ -41,7 +41,8 @@ func decode(r io.Reader) (*decoded, error) {
 	d := &decoded{}
 	in := bufio.NewReaderSize(r, 64<<10)
 	start, err := in.Peek(peek)
-	if d.compressed = strings.HasPrefix(string(start), gzipMagic); d.compressed {
+	d.compressed = strings.HasPrefix(string(start), gzipMagic)
+	if d.compressed {
 		var unzipped *gzip.Reader
 		if unzipped, err = gzip.NewReader(in); err != nil {
 			return nil, gzipError(err)

@@ -76,7 +76,8 @@ next:
 			}
 		}
 		rest := slices.Clone(sessions)
-		if rest[i] = session[1:]; serial(rest, after) {
+		rest[i] = session[1:]
+		if serial(rest, after) {
 			return true
 		}
 	}
@@ -94,7 +95,8 @@ func TestPlumeAgainstBruteForce(t *testing.T) {
 			steps := make([]step, 1+random.IntN(2))
 			for i := range steps {
 				s, kind := step{write: random.IntN(2) == 0, key: random.IntN(2)}, "r"
-				if s.value = max(0, written[s.key]-random.IntN(2)); s.write {
+				s.value = max(0, written[s.key]-random.IntN(2))
+				if s.write {
 					written[s.key]++
 					s.value, kind = written[s.key], "w"
 				}
@@ -110,7 +112,8 @@ func TestPlumeAgainstBruteForce(t *testing.T) {
 			t.Fatalf("%s, but a serial order exists: %v\n%s", got.AsClaimed, want, text)
 		}
 	}
-	if t.Log(seen); seen[checker.AsClaimed] < 100 || seen[checker.NotAsClaimed] < 100 {
+	t.Log(seen)
+	if seen[checker.AsClaimed] < 100 || seen[checker.NotAsClaimed] < 100 {
 		t.Errorf("too few histories were decided: %v", seen)
 	}
 }

@@ -97,7 +97,8 @@ func (t *Tally) addAntithesis(node string, event antithesisEvent) {
 	case "sometimes":
 		k.kind = history.Sometimes
 	case "reachability":
-		if holds = a.MustHit; a.MustHit {
+		holds = a.MustHit
+		if a.MustHit {
 			k.kind = history.Sometimes
 		}
 	default:

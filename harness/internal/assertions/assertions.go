@@ -110,8 +110,11 @@ func (t *Tally) add(node string, k key, holds bool, details string) *history.Ass
 	}
 	if holds {
 		a.Held++
-	} else if a.Failed++; violation && a.Failed == 1 {
-		a.Node, a.Details, t.failed = node, details, true
+	} else {
+		a.Failed++
+		if violation && a.Failed == 1 {
+			a.Node, a.Details, t.failed = node, details, true
+		}
 	}
 	return a
 }

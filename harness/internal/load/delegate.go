@@ -101,8 +101,11 @@ func (s *seat) await(r *Round, step plannedStep) bool {
 		// the other worker waiting.
 		if wait := step.due - r.now(); wait <= 0 || r.tries > 1 || s.load.LeaderOnly || s.unanswered > 0 {
 			r.sleep(wait)
-		} else if r.delegate = s.awaitDelegation(r, wait); r.delegate != nil {
-			r.operation, r.planned = r.delegate.operation, step
+		} else {
+			r.delegate = s.awaitDelegation(r, wait)
+			if r.delegate != nil {
+				r.operation, r.planned = r.delegate.operation, step
+			}
 		}
 		if r.ctx.Err() != nil {
 			r.End(nil)

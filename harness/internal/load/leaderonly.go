@@ -55,7 +55,8 @@ func (s *leaderSearch) leaves(o *history.Operation, meaning history.Meaning, tim
 	switch {
 	case kvop.IsLocal(o.Kind): // which goes to no node
 	case o.Answered():
-		if s.led = s.led || meaning.Updates; s.arrived == 0 {
+		s.led = s.led || meaning.Updates
+		if s.arrived == 0 {
 			s.arrived = o.Complete
 		}
 		leaves = s.habit == roaming && faulty && o.Complete-s.arrived >= roamEvery && o.Kind != history.Acquire // it must release the lock first

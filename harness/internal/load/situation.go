@@ -25,7 +25,8 @@ type Situation struct {
 func (s *Situation) Note(event history.Event, now time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.backoff.Note(event, now); event.Type == history.Heal {
+	s.backoff.Note(event, now)
+	if event.Type == history.Heal {
 		s.healed = now
 	}
 	if family := event.Of(); event.Type == history.Inject && (family.Ends || family.Exits || family.Instant) || event.Type == history.Heal && event.Fault == 0 {

@@ -38,7 +38,8 @@ func (d Dir) Follow(ctx context.Context, nodes func() []cluster.Node, written fu
 			}
 		}
 		if written == nil || more || written() != seen {
-			if more = false; written != nil {
+			more = false
+			if written != nil {
 				seen = written()
 			}
 			for _, t := range tails {

@@ -67,7 +67,8 @@ func (d Dir) exception(node cluster.Node) []string {
 // findCause returns the index of the first line to quote, and whether the lines have a Go panic or
 // end with a stack trace.
 func findCause(lines []string) (first int, traced bool) {
-	if first = slices.IndexFunc(lines, goPanic.MatchString); first >= 0 {
+	first = slices.IndexFunc(lines, goPanic.MatchString)
+	if first >= 0 {
 		return first, true
 	}
 	trace := len(lines)
@@ -130,7 +131,8 @@ func Shorten(lines []string) []string { return shorten(lines, quotedBytes) }
 
 func shorten(lines []string, limit int) (short []string) {
 	for _, line := range lines {
-		if line = Clip(line, limit); line == "" {
+		line = Clip(line, limit)
+		if line == "" {
 			break
 		}
 		short = append(short, line)

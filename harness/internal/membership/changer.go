@@ -218,7 +218,8 @@ func (x *Changer) agree(ctx context.Context, c change, refusal error) error {
 	defer cancel()
 	x.reporting.Lock()
 	m.mu.Lock()
-	if m.open = slices.DeleteFunc(m.open, func(open change) bool { return open == c }); len(m.open) == 0 {
+	m.open = slices.DeleteFunc(m.open, func(open change) bool { return open == c })
+	if len(m.open) == 0 {
 		m.open = nil
 	}
 	if c.joins {

@@ -28,7 +28,8 @@ func (s *scripted) Kill(_ context.Context, node cluster.Node) error {
 }
 
 func (s *scripted) request(context.Context, cluster.Cluster, cluster.Node) error {
-	if s.refusals--; s.refusals >= 0 {
+	s.refusals--
+	if s.refusals >= 0 {
 		return errors.New("no leader")
 	}
 	return nil

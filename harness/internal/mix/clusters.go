@@ -28,9 +28,10 @@ func possibleSizes(ctx context.Context, c Config, expression string) []option[in
 		}
 	}
 	for _, sizes := range [][]option[int]{clusterSizes, {{6, 2}, {7, 1}}} {
-		if sizes = xslices.Filter(sizes, func(size option[int]) bool {
+		sizes = xslices.Filter(sizes, func(size option[int]) bool {
 			return faults.Possible(ctx, trialWorld{c.Trial.World, c}, cluster.Names(size.value), nil) == nil
-		}); len(sizes) > 0 {
+		})
+		if len(sizes) > 0 {
 			return sizes
 		}
 	}

@@ -29,7 +29,8 @@ func TestPOSIX(t *testing.T) {
 			if retried != (isStrict && !claimed) || retried && other.Nemesis != strings.ReplaceAll(trial.Nemesis, ":posix", "") {
 				t.Fatalf("claimed: %t: %s is tried again as %s: %t", claimed, trial.Nemesis, other.Nemesis, retried)
 			}
-			if m.Learn(index, failed); isStrict && index >= 100 {
+			m.Learn(index, failed)
+			if isStrict && index >= 100 {
 				strict++
 			}
 		}

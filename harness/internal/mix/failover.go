@@ -38,7 +38,8 @@ func (m *Mix) measureFailover(seed uint64) (f failoverTrial) {
 		m.replaced[pacedSeeds].Store(&err)
 	}
 	took := xslices.FilterMap(result.Statistics.LeaderChanges, func(c statistics.LeaderChange) (time.Duration, bool) { return c.Took, c.Took > 0 })
-	if slices.Sort(took); len(took) > 0 {
+	slices.Sort(took)
+	if len(took) > 0 {
 		f.median = took[len(took)/2]
 	}
 	f.failed = result.AsClaimed == checker.NotAsClaimed

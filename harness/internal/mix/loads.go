@@ -51,7 +51,8 @@ const (
 // prefer adapts the load to a pattern. If it raises the rate, it shortens a simulated trial, and the reverse.
 func (l load) prefer(p preference, virtual bool) load {
 	const mostOperations, shortest = 1000, 3 * time.Second
-	if l.clientsPerNode = cmp.Or(p.clientsPerNode, l.clientsPerNode); l.rate < p.leastRate {
+	l.clientsPerNode = cmp.Or(p.clientsPerNode, l.clientsPerNode)
+	if l.rate < p.leastRate {
 		l.rate, l.clientsPerNode = p.leastRate, cmp.Or(p.clientsPerNode, l.clientsPerNode/2*2) // one client could not keep up
 		if virtual {
 			l.duration = min(l.duration, max(shortest, time.Duration(mostOperations/l.rate)*time.Second))

@@ -43,7 +43,8 @@ func TestStretch(t *testing.T) {
 		`kill:after=1.2s@log:"a:for=1s"`:        named("kill").waiting(300*ms, "a:for=1s"),
 	} {
 		p := plan{faults: faults{f}}
-		if p.stretch(4, spec.Trial{}); p.faults.String() != want {
+		p.stretch(4, spec.Trial{})
+		if p.faults.String() != want {
 			t.Errorf("got %s, want %s", p.faults, want)
 		}
 	}

@@ -127,17 +127,21 @@ func New(ctx context.Context, c Config) *Mix {
 	m.deleting = m.deletingWorkloads(ctx, c)
 	if m.fixed.Nemesis == "" {
 		m.faults = newVocabulary(ctx, c, size)
-	} else if m.request = requestedFaults(c, m.fixed); len(m.request.words) > 0 {
-		m.faults = m.request.restrict(ctx, c, size)
 	} else {
-		return m
+		m.request = requestedFaults(c, m.fixed)
+		if len(m.request.words) > 0 {
+			m.faults = m.request.restrict(ctx, c, size)
+		} else {
+			return m
+		}
 	}
 	m.learner = newLearner(newAvoidance(m.target.Claim, c.KeepsGoing))
 	if m.virtual && len(m.nodes) > 0 && len(m.faults.forSize(outages, 1)) > 0 {
 		m.nodes = append(slices.Clip(m.nodes), singleNode)
 	}
 	m.posix = m.faults != nil && (c.TriesPOSIX || m.target.Claim.POSIX) && (!m.virtual || isUnmodified(m.target))
-	if m.freeServer = m.virtual && m.fixed.Interval == 0 && len(m.fixed.Waits) == 0 && isUnmodified(m.target); m.freeServer {
+	m.freeServer = m.virtual && m.fixed.Interval == 0 && len(m.fixed.Waits) == 0 && isUnmodified(m.target)
+	if m.freeServer {
 		m.values = newValueSupport(ctx, c, m.fixed)
 		f := m.fixed
 		freeLoad := f.Rate == 0 && f.Duration == 0 && max(f.Operations, f.Concurrency, f.ValueSize, c.Trial.ValueSize, f.Age) == 0
@@ -193,7 +197,8 @@ func (m *Mix) Draw(ctx context.Context, index, seed uint64) (spec.Trial, error) 
 	}
 	d := newDraw(index, seed, learned, m.dealer.dealt)
 	if m.freeServer && index == 0 {
-		if m.failover = m.measureFailover(seed); m.failover.failed {
+		m.failover = m.measureFailover(seed)
+		if m.failover.failed {
 			return m.finish(d, m.failover.plan), nil
 		}
 	}
@@ -222,7 +227,8 @@ func (m *Mix) finish(d *draw, p plan) spec.Trial {
 		f.ifSupported = slices.Contains(m.request.optional, f.family)
 		return f
 	})
-	if p.Nemesis = p.faults.String(); p.posix {
+	p.Nemesis = p.faults.String()
+	if p.posix {
 		onExt4 := p.Nemesis
 		p.Nemesis = faults(xslices.Map(p.faults, func(f fault) fault {
 			if f.family == "powerloss" {

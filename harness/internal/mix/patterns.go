@@ -289,7 +289,8 @@ func (s *schedule) takeTurns() {
 		}
 		s.words.add(f)
 	}
-	if s.usesInterval = len(s.words) > 0; s.usesInterval && usually(s.random) {
+	s.usesInterval = len(s.words) > 0
+	if s.usesInterval && usually(s.random) {
 		s.words.add(named("overlap"))
 	}
 	if !s.untimed && usually(s.random) {
@@ -332,7 +333,8 @@ func (s *schedule) skewClocks() {
 // holdMessage stalls or cuts single connections. Messages of elections are rare, so it usually passes over busy ones.
 func (s *schedule) holdMessage() {
 	f, length := s.choose(holds), span{200 * ms, 1200 * ms}
-	if f.writes = 1 + s.random.IntN(6); usually(s.random) {
+	f.writes = 1 + s.random.IntN(6)
+	if usually(s.random) {
 		f.quiet = span{60 * ms, 250 * ms}.choose(s.random)
 	}
 	if f.family == "loss" {

@@ -31,7 +31,8 @@ func (m *Mix) draw(d *draw, fixed spec.Trial, ahead int) plan {
 		p.Trial = p.Or(spec.Trial{Nodes: deal(d, "nodes", m.nodes), Settings: m.drawSettings(d)})
 	}
 	s := m.drawFaults(d, p.Or(spec.Trial{Duration: chosen.duration}))
-	if p.faults = s.words; s.prefer.fewestNodes && fixed.Nodes == 0 && p.Nodes > 1 {
+	p.faults = s.words
+	if s.prefer.fewestNodes && fixed.Nodes == 0 && p.Nodes > 1 {
 		p.Nodes = m.fewestNodes()
 	}
 	if s.usesInterval && len(p.Waits) == 0 {

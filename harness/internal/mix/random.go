@@ -18,7 +18,8 @@ type option[T any] struct {
 func choose[T any](random *rand.Rand, options []option[T]) (value T) {
 	total := 0
 	for _, o := range options {
-		if total += o.weight; random.IntN(total) < o.weight {
+		total += o.weight
+		if random.IntN(total) < o.weight {
 			value = o.value
 		}
 	}

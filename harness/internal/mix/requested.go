@@ -107,7 +107,8 @@ func (r request) isAll() bool {
 // drawRequested chooses the faults of a seed that keeps the request's words. Some seeds inject
 // only one of them, after a log line.
 func (s *schedule) drawRequested(d *draw, r request) {
-	if s.usesInterval = true; s.triggers.available() && deal(d, "log line", []option[bool]{{false, 2}, {true, 1}}) {
+	s.usesInterval = true
+	if s.triggers.available() && deal(d, "log line", []option[bool]{{false, 2}, {true, 1}}) {
 		s.words.add(named(r.words[s.random.IntN(len(r.words))]).waiting(0, s.triggers.choose(s.random, 5)))
 		return
 	}
@@ -121,7 +122,8 @@ func (s *schedule) drawMixed(d *draw, r request) {
 		return
 	}
 	// A wrong clock matters together with other faults and takes no time from them, so every seed has one.
-	if s.draw(d); slices.Contains(r.required, "clock") && !s.words.has("clock") {
+	s.draw(d)
+	if slices.Contains(r.required, "clock") && !s.words.has("clock") {
 		if s.ordersByClock {
 			s.driftClocks()
 		} else {

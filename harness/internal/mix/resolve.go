@@ -30,7 +30,8 @@ func WithSupportedWorkload(t spec.Trial, resolve func(spec.Trial) (harness.Trial
 		return resolve(t)
 	}
 	for _, t.Workload = range workloadNames {
-		if trial, err = resolve(t); !errors.Is(err, spec.ErrUnsupportedWorkload) {
+		trial, err = resolve(t)
+		if !errors.Is(err, spec.ErrUnsupportedWorkload) {
 			return trial, err
 		}
 	}

@@ -51,7 +51,8 @@ func (s *schedule) draw(d *draw) {
 	if s.allowsAbsence && !s.aged && s.nodes != 1 {
 		options = s.withAbsence(options)
 	}
-	if s.apply(d, dimension, options); s.prefer.noAdditions {
+	s.apply(d, dimension, options)
+	if s.prefer.noAdditions {
 		return
 	}
 	if !slices.ContainsFunc(s.words, func(f fault) bool { return f.delay == 0 }) { // the vocabulary lacks its outages
@@ -95,7 +96,8 @@ func (s *schedule) repeat(f fault, length, gap span) {
 	switch {
 	case f.family == "":
 	case s.untimed:
-		if s.words.add(f); len(s.words) > 1 {
+		s.words.add(f)
+		if len(s.words) > 1 {
 			s.words.add(named("overlap"))
 		}
 		s.usesInterval = true

@@ -73,7 +73,8 @@ func (table siteTable) weighted(trials []yield) []option[knownSite] {
 		if k.Running == 0 && !k.Kind.IsFile() { // nothing competes with initialization, whereas recovery changes files
 			weight /= 3
 		}
-		if k.common = 3*k.visitors > len(trials) && k.trial.Age == 0; !k.common {
+		k.common = 3*k.visitors > len(trials) && k.trial.Age == 0
+		if !k.common {
 			weight *= 3
 		}
 		return option[knownSite]{k, 1 + int(weight)}
@@ -173,7 +174,8 @@ func (k knownSite) aim(random *rand.Rand, f fault, duration time.Duration, count
 	f.every, f.point = rounded(f.every), pointAt(k.Site)
 	// The first visit is usually as good as any, because the wait begins at a random time. A later one reaches into a
 	// loop, such as one that replays a log.
-	if f.point.After = f.shape != sites.FailedCall && either(random); !usually(random) {
+	f.point.After = f.shape != sites.FailedCall && either(random)
+	if !usually(random) {
 		f.point.Visit = int(math.Pow(min(max(k.total()/max(duration.Seconds(), 1)/2, 3), mostVisits), random.Float64()) + 0.5)
 	}
 	return f

@@ -75,11 +75,13 @@ func (w Wait) Run(ctx context.Context) history.CatchUp {
 }
 
 func (w Wait) update(ctx context.Context, r *replica) {
-	if r.running = w.Running(r.node); !r.running {
+	r.running = w.Running(r.node)
+	if !r.running {
 		return
 	}
 	var now Position
-	if now, r.err = w.Read(ctx, r.node); r.err != nil {
+	now, r.err = w.Read(ctx, r.node)
+	if r.err != nil {
 		return
 	}
 	if now.Index > r.highest || now.Index == 0 && now.Hash != r.Hash {

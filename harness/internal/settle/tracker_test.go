@@ -10,7 +10,8 @@ import (
 // at returns an operation on one key that takes a second.
 func at(second int, kind history.Kind, outcome history.Outcome, values ...int64) history.Operation {
 	o := history.Operation{Kind: kind, Key: "k", Node: "n1", Outcome: outcome, Invoke: time.Duration(second) * time.Second, Input: history.Ints(values...)}
-	if o.Complete = o.Invoke + time.Second; history.Kinds(nil).Of(kind).Reads {
+	o.Complete = o.Invoke + time.Second
+	if history.Kinds(nil).Of(kind).Reads {
 		o.Input, o.Output = history.Value{}, o.Input
 	}
 	return o

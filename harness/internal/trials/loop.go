@@ -131,7 +131,8 @@ func (l *Loop) mayStart(ctx context.Context) bool {
 func (l *Loop) next() (series *Series, index, seed uint64) {
 	l.calls.Lock()
 	defer l.calls.Unlock()
-	if series, seed = l.Next(); series != nil {
+	series, seed = l.Next()
+	if series != nil {
 		index = series.started
 		series.started++
 	}
@@ -140,7 +141,8 @@ func (l *Loop) next() (series *Series, index, seed uint64) {
 
 func (l *Loop) run(ctx context.Context, series *Series, index, seed uint64) error {
 	trial, workers, learn := series.Trial, series.Workers, func(string) {}
-	if trial.Seed = seed; series.Mix != nil {
+	trial.Seed = seed
+	if series.Mix != nil {
 		trial, _ = series.Mix.Draw(ctx, index, seed) // it fails only if ctx has ended
 		learn = func(dir string) { series.Mix.Learn(index, dir) }
 	}

@@ -59,7 +59,8 @@ func readLog(path, node string) (lines []Line) {
 	for whole := range strings.Lines(string(text)) {
 		line := strings.TrimSpace(whole[:min(len(whole), maxLineBytes)])
 		at, _ := times.At(int64(offset))
-		if offset += len(whole); logs.IsMark(line, node) {
+		offset += len(whole)
+		if logs.IsMark(line, node) {
 			continue
 		}
 		if template := Template(line); template != "" {

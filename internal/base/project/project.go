@@ -76,10 +76,13 @@ func (f File) Locate(recorded, runDir string) string {
 	if f.Path == "" { // The run is from 0.3.0 or earlier.
 		if !exists(recorded) {
 			paths = suffixes(recorded)
-		} else if f.Module = moduleOf(recorded); f.Module != "" {
-			paths[0] = describe(recorded, roots(filepath.Dir(recorded))[0]).Path
 		} else {
-			return recorded
+			f.Module = moduleOf(recorded)
+			if f.Module != "" {
+				paths[0] = describe(recorded, roots(filepath.Dir(recorded))[0]).Path
+			} else {
+				return recorded
+			}
 		}
 	}
 	dirs := slices.Concat(bases(runDir), bases(work))

@@ -48,7 +48,8 @@ func TestLocate(t *testing.T) {
 			if file.Path != "faults/store.yaml" {
 				t.Errorf("recorded %+v", file)
 			}
-			if t.Chdir(filepath.Join(top, test.work)); test.remove != "" {
+			t.Chdir(filepath.Join(top, test.work))
+			if test.remove != "" {
 				if err := os.RemoveAll(filepath.Join(top, test.remove)); err != nil {
 					t.Fatal(err)
 				}

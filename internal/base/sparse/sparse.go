@@ -38,7 +38,8 @@ func CopyLimited(to *os.File, content io.Reader, size, limit int64) (stored int6
 			offset = min(skipHole(file, offset), size)
 		}
 		n, err := fill(buffer[:min(int64(len(buffer)), size-offset)], content)
-		if end = err == io.EOF; err != nil && !end {
+		end = err == io.EOF
+		if err != nil && !end {
 			return stored, err
 		}
 		for start := 0; start < n; {

@@ -96,7 +96,8 @@ func (p *parser) read(line string) {
 		p.current = &Group{Count: 1, State: strings.TrimSuffix(header[1], " (durable)")}
 		if wait := goWait.FindStringSubmatch(header[2]); wait != nil {
 			n, _ := strconv.ParseInt(wait[1], 10, 64) // the largest value if it is too long
-			if p.current.Longest = time.Duration(n); wait[2] == "minutes" {
+			p.current.Longest = time.Duration(n)
+			if wait[2] == "minutes" {
 				p.current.Longest = min(p.current.Longest, 1e6) * time.Minute
 			}
 			p.current.Shortest = p.current.Longest
@@ -132,7 +133,8 @@ func (p *parser) add(f Frame) {
 // end adds the current stack trace to its group.
 func (p *parser) end() {
 	g := p.current
-	if p.current = nil; g == nil || len(g.Frames) == 0 {
+	p.current = nil
+	if g == nil || len(g.Frames) == 0 {
 		return
 	}
 	var key strings.Builder

@@ -77,7 +77,8 @@ func (u *utf16Reader) decode() error {
 			if len(rest) < 4 {
 				break
 			}
-			if r, size = utf16.DecodeRune(r, rune(u.order.Uint16(rest[2:]))), 4; r == utf8.RuneError {
+			r, size = utf16.DecodeRune(r, rune(u.order.Uint16(rest[2:]))), 4
+			if r == utf8.RuneError {
 				return errUTF16
 			}
 		}

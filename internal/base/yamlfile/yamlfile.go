@@ -113,7 +113,8 @@ func checkTokens(tokens token.Tokens) error {
 		if t.Type == token.CommentType {
 			continue
 		}
-		if count++; count > maxTokens {
+		count++
+		if count > maxTokens {
 			return errorAt(t, "the file has more than %d keys, values and punctuation marks; shorten it", maxTokens)
 		}
 		if entry == nil || t.Position.Line != previous.Position.Line && t.Type != token.MappingValueType {
@@ -126,7 +127,8 @@ func checkTokens(tokens token.Tokens) error {
 			closeFrom(0)
 			open = open[:max(len(open)-1, 1)]
 		case token.DocumentHeaderType, token.DocumentEndType:
-			if documents++; documents > maxDocuments {
+			documents++
+			if documents > maxDocuments {
 				return errorAt(t, "the file has more than %d document separators; remove some", maxDocuments)
 			}
 			open, entry = open[:1], nil
@@ -207,7 +209,8 @@ func (v visitor) Visit(node ast.Node) ast.Visitor {
 	}
 	switch node := node.(type) {
 	case *ast.MappingNode, *ast.SequenceNode:
-		if v.depth++; v.depth > maxDepth {
+		v.depth++
+		if v.depth > maxDepth {
 			v.err = tooDeep(at)
 		}
 	case *ast.AliasNode:

@@ -61,7 +61,8 @@ func abridge(run *history.Run, jump, end time.Duration, seed uint64) *history.Ru
 	}
 	for _, o := range run.History.Operations {
 		var kept bool
-		if o.Invoke, kept = moved(o.Invoke); kept {
+		o.Invoke, kept = moved(o.Invoke)
+		if kept {
 			o.Complete = o.Invoke
 			plan.History.Operations = append(plan.History.Operations, o)
 		}

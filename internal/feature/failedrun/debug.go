@@ -59,7 +59,8 @@ func (r *Run) Debug(node string, at time.Duration, attach func(inspect.Stopped) 
 	}()
 	hide := replayers.progress.Time(fmt.Sprintf("replaying up to %.3f s", at.Seconds()), "%.0f s so far …")
 	stopped, err := awaitStop(ctx, dir, ended)
-	if hide(); errors.Is(err, errNeverStopped) {
+	hide()
+	if errors.Is(err, errNeverStopped) {
 		return false, fmt.Errorf("%s does not run at %.3f s or later; choose an earlier time", node, at.Seconds())
 	} else if err == nil {
 		err = attach(stopped)
@@ -106,7 +107,8 @@ func (r *Run) debuggable(c *Case) (pool.Binary, error) {
 	hide := replayers.progress.Time("building the nodes without optimizations", "%.0f s so far …")
 	outcome, err := replayers.replayExactly(c, inspect.Plan{})
 	hide()
-	if outcome.Discard(); errors.Is(err, ErrDiffers) {
+	outcome.Discard()
+	if errors.Is(err, ErrDiffers) {
 		fmt.Fprintln(progress, "the run does not repeat without optimizations, so some variables and lines are not available")
 		return binary, nil
 	}

@@ -41,7 +41,8 @@ func (c *Case) events(trace inspect.Trace) (events []event) {
 	faults, firstLoss := cause.Faults(c.Run, c.Violation), history.Never
 	for rank := range faults {
 		f, prior := &faults[rank], faultPrior
-		if f.Lost = trace.Lost[f.Fault]; len(f.Lost) > 0 {
+		f.Lost = trace.Lost[f.Fault]
+		if len(f.Lost) > 0 {
 			firstLoss = min(firstLoss, f.Begin)
 		}
 		if f.Linked {

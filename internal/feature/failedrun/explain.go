@@ -68,7 +68,8 @@ func (r *replayers) explain(c *Case, limit time.Duration) (history.Explanation, 
 		return history.Explanation{}, err
 	}
 	original, err := codecoverage.ReadTimeline(outcome.Dir)
-	if outcome.Discard(); err != nil {
+	outcome.Discard()
+	if err != nil {
 		return history.Explanation{}, err
 	}
 	if x.planned, err = c.planned(); err != nil {
@@ -101,13 +102,15 @@ func (r *replayers) explain(c *Case, limit time.Duration) (history.Explanation, 
 	if e.Unclear == "" {
 		e.Lines = x.ranking.rank(x.search.evidence(e))
 	}
-	if e.Lines = x.ranking.withEvents(e.Lines, found.Events); e.Unclear == "" {
+	e.Lines = x.ranking.withEvents(e.Lines, found.Events)
+	if e.Unclear == "" {
 		x.search.setWindow(&e, e.Lines, x.slot)
 	}
 	if earlier, err := ReadExplanation(c.Run.Dir); err == nil && earlier.Unclear == "" && r.ctx.Err() != nil {
 		return history.Explanation{}, r.ctx.Err() // an interrupted search knows less
 	}
-	if err = history.WriteJSON(filepath.Join(c.Run.Dir, history.ExplanationFile), e); err == nil && r.ctx.Err() == nil {
+	err = history.WriteJSON(filepath.Join(c.Run.Dir, history.ExplanationFile), e)
+	if err == nil && r.ctx.Err() == nil {
 		_, err = r.trace(c, e.Window()...)
 	}
 	return e, err
@@ -161,7 +164,8 @@ func (x *explainer) step() bool {
 	x.mu.Lock()
 	next, needed := x.search.next()
 	x.mu.Unlock()
-	if x.finished = x.finished || !needed || time.Now().After(x.deadline); x.finished {
+	x.finished = x.finished || !needed || time.Now().After(x.deadline)
+	if x.finished {
 		x.choosing.Unlock()
 		return false
 	}
@@ -178,7 +182,8 @@ func (x *explainer) takeResults(left int) {
 	for ; len(x.pending) > left; x.pending = x.pending[1:] {
 		r := <-x.pending[0]
 		x.mu.Lock()
-		if x.firstErr = cmp.Or(x.firstErr, r.err); r.decided {
+		x.firstErr = cmp.Or(x.firstErr, r.err)
+		if r.decided {
 			x.search.add(r.continuation, r.violated, r.ran)
 		}
 		x.mu.Unlock()

@@ -55,10 +55,12 @@ func (r *replayers) needed(c *Case, trace inspect.Trace, limit budget) cause.Cau
 		var broken atomic.Bool
 		for i, a := range batch {
 			kept := search.without(a)
-			if replays, plans[i] = replays+1, failing; a.exactUntil == 0 {
+			replays, plans[i] = replays+1, failing
+			if a.exactUntil == 0 {
 				plans[i].Seed, plans[i].At = uint64(replays), branchTime(events, kept) //nolint:gosec // It is positive.
 			}
-			if plans[i].Only = selection(events, kept); plans[i].Only.Losses != nil {
+			plans[i].Only = selection(events, kept)
+			if plans[i].Only.Losses != nil {
 				plans[i].Spans = []history.Interval{{}} // which makes the callers known
 			}
 			all.Go(func() {

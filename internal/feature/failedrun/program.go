@@ -140,7 +140,8 @@ func (r *Run) buildTest(call caller.Call) error {
 		fmt.Fprintln(r.options.Progress, "the test's earlier trials are skipped and return an empty result; if it checks that, move this one to a test of its own")
 	}
 	binary, remove, err := worker.Test(r.ctx, call, dir, r.Manifest.Virtual, r.options.Progress)
-	if r.remove = remove; err == nil {
+	r.remove = remove
+	if err == nil {
 		r.options.Worker = binary
 	}
 	return err

@@ -51,7 +51,8 @@ type ranking struct {
 func newRanking(original []codecoverage.Execution, slot, violated time.Duration) *ranking {
 	r := &ranking{slot: slot, indexes: map[codecoverage.Place]int{}}
 	for _, e := range original {
-		if e.Slots = e.Slots.Until(inspect.SlotAt(violated, slot)); e.Slots.Count() == 0 {
+		e.Slots = e.Slots.Until(inspect.SlotAt(violated, slot))
+		if e.Slots.Count() == 0 {
 			continue
 		}
 		r.original = append(r.original, e)
@@ -138,7 +139,8 @@ func (r *ranking) suspects(all evidence) (found []suspect) {
 		i, s := r.indexes[e.Place], suspect{Execution: e}
 		p, f, harmless, needed := inPassing[i], inFailing[i], harmless[i].ever, needed[i].ever
 		consider := func(reason suspect) {
-			if reason.Execution = e; reason.score > s.score {
+			reason.Execution = e
+			if reason.score > s.score {
 				s = reason
 			}
 		}
@@ -155,7 +157,8 @@ func (r *ranking) suspects(all evidence) (found []suspect) {
 			coincidence := float64(occasions*(jump-before+2)) / float64(jump) // the chance that one of them is so near
 			consider(suspect{slot: before, score: max(1-coincidence, 0) * f.ever, occasions: occasions})
 		}
-		if s.score *= (1 - harmlessPenalty*harmless*trustPassing) * (1 - (1-needed)*trustFailing); s.score >= minScore {
+		s.score *= (1 - harmlessPenalty*harmless*trustPassing) * (1 - (1-needed)*trustFailing)
+		if s.score >= minScore {
 			found = append(found, s)
 		}
 	}
@@ -195,7 +198,8 @@ func (r *ranking) rank(all evidence) (lines []history.SuspectLine) {
 		if _, known := files[name]; !known {
 			files[name] = readSource(name)
 		}
-		if rest = rest[1:]; files[name].generated {
+		rest = rest[1:]
+		if files[name].generated {
 			continue
 		}
 		lines = append(lines, history.SuspectLine{

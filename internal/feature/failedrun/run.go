@@ -69,7 +69,8 @@ func Open(ctx context.Context, dir string, options Options) (_ *Run, err error) 
 	if r.seed, err = readSeed(r.Dir); err != nil {
 		return nil, err
 	}
-	if r.Manifest, err = history.ReadManifest(r.Dir); err != nil && (r.seed == nil || !errors.Is(err, fs.ErrNotExist)) {
+	r.Manifest, err = history.ReadManifest(r.Dir)
+	if err != nil && (r.seed == nil || !errors.Is(err, fs.ErrNotExist)) {
 		return nil, err
 	}
 	if r.Similar, err = fixcheck.Read(r.Dir); err != nil {
@@ -91,7 +92,8 @@ func (r *Run) Close() {
 
 // Case reads the run's history and selects its violation.
 func (r *Run) Case() (_ *Case, err error) {
-	if err = r.refuseSaved(); err == nil && r.failure == nil {
+	err = r.refuseSaved()
+	if err == nil && r.failure == nil {
 		r.failure, err = Load(r.Dir, r.options.Anomaly)
 	}
 	return r.failure, err
@@ -216,7 +218,8 @@ func (r *Run) Shrink(limit time.Duration, parent string) (shrunk Shrunk, err err
 
 // Finding reads the run as [Run.Shrink] does.
 func (r *Run) Finding() (_ *shrink.Finding, err error) {
-	if err = r.refuseSaved(); err == nil && r.finding == nil {
+	err = r.refuseSaved()
+	if err == nil && r.finding == nil {
 		r.finding, err = shrink.Load(r.name, r.options.Anomaly)
 	}
 	return r.finding, err

@@ -31,7 +31,8 @@ const SavedRoot = "testdata/rashomon"
 func SavedDir(call caller.Call) string {
 	parts := []string{SavedRoot}
 	for name := range strings.SplitSeq(call.Name, "/") {
-		if name = url.QueryEscape(name); strings.Trim(name, ".") == "" {
+		name = url.QueryEscape(name)
+		if strings.Trim(name, ".") == "" {
 			name += "_"
 		}
 		parts = append(parts, name)

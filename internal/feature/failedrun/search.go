@@ -80,8 +80,10 @@ func (s *search) next() (continuation, bool) {
 	end := s.end + max(minAftermath, s.length/10)
 	// Abridged runs get all turns once the jump is located. Before that they get some, in case the time runs out.
 	located, soon := to-from <= s.share(resolutionShare), to-from <= s.share(maxWindowShare) && !s.justAbridged
-	if s.justAbridged = j.logOdds >= math.Log(minOdds) && s.startedAbridged < abridgedSamples && (located || soon); s.justAbridged {
-		if s.startedAbridged++; s.method == healing {
+	s.justAbridged = j.logOdds >= math.Log(minOdds) && s.startedAbridged < abridgedSamples && (located || soon)
+	if s.justAbridged {
+		s.startedAbridged++
+		if s.method == healing {
 			end = to + s.margin()
 		}
 		return continuation{to, end, s.method, true}, true
@@ -190,7 +192,8 @@ func (s *search) evidence(e history.Explanation) evidence {
 	all := evidence{jump: e.After.From, window: history.Interval{From: e.From, To: e.To}}
 	all.abridged.passing, all.abridged.failing = partition(s.abridged)
 	for distance, near := max(s.margin(), 1), &all.near; ; distance *= 2 {
-		if near.passing, near.failing = s.sides(e.Before.To, e.After.From, distance); min(len(near.passing), len(near.failing)) >= minSide || distance > s.end {
+		near.passing, near.failing = s.sides(e.Before.To, e.After.From, distance)
+		if min(len(near.passing), len(near.failing)) >= minSide || distance > s.end {
 			return all
 		}
 	}

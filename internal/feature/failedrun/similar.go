@@ -27,7 +27,8 @@ func (r *Run) completeRecord() (err error) {
 		return nil
 	}
 	origin := cmp.Or(r.seed, r.origin())
-	if r.Similar.Seed = r.Manifest.Seed; origin != nil {
+	r.Similar.Seed = r.Manifest.Seed
+	if origin != nil {
 		r.Similar.Seed = cmp.Or(r.Manifest.Seed, origin.Seed)
 		r.Similar.Trial, err = json.Marshal(origin)
 	}
@@ -54,7 +55,8 @@ func (r *Run) similar(replay spec.Trial, redrawn bool, seed uint64) spec.Trial {
 	}
 	var trial spec.Trial
 	_ = json.Unmarshal(r.Similar.Trial, &trial) // completeRecord has tried
-	if trial.Seed, trial.Target = seed, cmp.Or(replay.Target, r.Manifest.Asked()); r.Manifest.Test != "" {
+	trial.Seed, trial.Target = seed, cmp.Or(replay.Target, r.Manifest.Asked())
+	if r.Manifest.Test != "" {
 		trial.Target = replay.Target
 	}
 	if yamlfile.HasExtension(trial.Workload) {

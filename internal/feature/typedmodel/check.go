@@ -100,7 +100,8 @@ func (w *Workload) check(ctx context.Context, run *history.Run, options checker.
 	case result.KeysInvalid > 0 && doubt != "":
 		strict := result
 		r.lenient = true
-		if result = checker.Check(ctx, run, r.adapted(parts), options); result.KeysInvalid < strict.KeysInvalid {
+		result = checker.Check(ctx, run, r.adapted(parts), options)
+		if result.KeysInvalid < strict.KeysInvalid {
 			result.KeysUnknown += strict.KeysInvalid - result.KeysInvalid
 			result.Reason = "No ordering was found, but operations with unknown outcome may explain that: " + doubt +
 				". Set the model's Unknown to an output that its Step accepts in place of any other."

@@ -63,7 +63,8 @@ func Text(err error) string {
 }
 
 func cutMarker(text string) (detail string, marked bool) {
-	if detail, marked = strings.CutPrefix(text, unparsable); marked {
+	detail, marked = strings.CutPrefix(text, unparsable)
+	if marked {
 		return detail, true
 	}
 	return strings.CutPrefix(text, damaged)

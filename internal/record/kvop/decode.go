@@ -94,7 +94,8 @@ func (s *scanner) txnField(field string, t *kv.Txn) {
 func (s *scanner) condition() (c kv.Condition) {
 	tests := 0
 	for field := range s.fields() {
-		switch tests++; field {
+		tests++
+		switch field {
 		case "key":
 			c.Key, tests = s.string(), tests-1
 		case "value":
@@ -102,7 +103,8 @@ func (s *scanner) condition() (c kv.Condition) {
 		case "revision":
 			c.Test, c.Operand = kv.HasRevision, s.natural()
 		case "absent":
-			if c.Test = kv.IsAbsent; !s.accept("true") {
+			c.Test = kv.IsAbsent
+			if !s.accept("true") {
 				s.want("true")
 			}
 		default:
@@ -126,7 +128,8 @@ func (s *scanner) steps() (steps []kv.Step) {
 			}
 		}
 		updates := step.Kind == kv.Put || step.Kind == kv.Delete
-		if s.checkStep(step); !updates && !IsRead(step) {
+		s.checkStep(step)
+		if !updates && !IsRead(step) {
 			s.fail(`invalid "op" %q in a transaction (want get, range, put or del)`, step.Kind)
 		}
 		if updates && slices.ContainsFunc(steps, func(other kv.Step) bool { return !IsRead(other) && other.Key == step.Key }) {
@@ -199,10 +202,12 @@ func (s *scanner) entries(to []kv.Entry) []kv.Entry {
 		if !s.accept("[") {
 			s.want("[key, value, revision]")
 		}
-		if e.Key = s.string(); !s.accept(",") {
+		e.Key = s.string()
+		if !s.accept(",") {
 			s.want("a value")
 		}
-		if e.Deleted = s.accept("null"); !e.Deleted {
+		e.Deleted = s.accept("null")
+		if !e.Deleted {
 			e.Value = s.integer()
 		}
 		if s.accept(",") {
@@ -240,7 +245,8 @@ func (r *PollParser) Parse(output history.Value) (Poll, error) {
 			events = s.entries(events)
 			batch.Events = slices.Clip(events[before:])
 		default:
-			if s.notice(&batch, &p); batch.Progress == 0 && batch.Compacted == 0 && p.Ended != "" {
+			s.notice(&batch, &p)
+			if batch.Progress == 0 && batch.Compacted == 0 && p.Ended != "" {
 				continue
 			}
 		}

@@ -26,7 +26,8 @@ func (s *scanner) want(what string) { s.fail("want %s at %.30q", what, s.text) }
 
 // accept consumes the token if it comes next.
 func (s *scanner) accept(token string) (found bool) {
-	if found = strings.HasPrefix(s.text, token); found {
+	found = strings.HasPrefix(s.text, token)
+	if found {
 		s.text = s.text[len(token):]
 	}
 	return found
@@ -98,7 +99,8 @@ func (s *scanner) integer() int64 {
 		s.want("an integer")
 		return 0
 	}
-	if s.text = s.text[end:]; quoted && !s.accept(`"`) {
+	s.text = s.text[end:]
+	if quoted && !s.accept(`"`) {
 		s.want("an integer")
 	}
 	return n

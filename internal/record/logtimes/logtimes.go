@@ -60,7 +60,8 @@ func (w *Writer) Add(n int, at time.Time) {
 	if at.UnixNano() != w.at {
 		w.endEntry()
 	}
-	if w.length, w.at = w.length+int64(n), at.UnixNano(); len(w.buffer) > 32<<10 {
+	w.length, w.at = w.length+int64(n), at.UnixNano()
+	if len(w.buffer) > 32<<10 {
 		w.flush()
 	}
 }
@@ -82,7 +83,8 @@ func (w *Writer) flush() {
 // Close writes what is left.
 func (w *Writer) Close() {
 	w.endEntry()
-	if w.flush(); w.file != nil {
+	w.flush()
+	if w.file != nil {
 		_ = w.file.Close()
 	}
 }
@@ -120,7 +122,8 @@ func Poll(ctx context.Context, dir string) {
 				w.flush()
 			}
 		}
-		if timer.Reset(PollInterval); len(writers) == 0 {
+		timer.Reset(PollInterval)
+		if len(writers) == 0 {
 			timer.Reset(idleInterval)
 		}
 	}

@@ -84,7 +84,8 @@ func linkFailover(faults []Fault, update history.Operation) {
 func heal(faults []Fault, e history.Event) {
 	for i, f := range slices.Backward(faults) {
 		if f.Fault == e.Fault {
-			if faults[i].End = e.Time; e.Activity != nil {
+			faults[i].End = e.Time
+			if e.Activity != nil {
 				faults[i].Lost = e.Activity.Lost
 			}
 			return
@@ -95,10 +96,12 @@ func heal(faults []Fault, e history.Event) {
 // decisiveOperations returns the last two operations of the witness, which usually are an update and the read that has missed
 // it, and the end of the violation. For a violation without a witness, it makes up an operation on the node that crashed then.
 func decisiveOperations(run *history.Run, v anomaly.Violation) (operations []history.Operation, end time.Duration) {
-	if end = v.At(); end == 0 && len(run.Events) > 0 {
+	end = v.At()
+	if end == 0 && len(run.Events) > 0 {
 		end = run.Events[len(run.Events)-1].Time
 	}
-	if operations = v.Witness[max(len(v.Witness)-2, 0):]; len(operations) > 0 {
+	operations = v.Witness[max(len(v.Witness)-2, 0):]
+	if len(operations) > 0 {
 		return xslices.Map(operations, func(o history.Operation) history.Operation {
 			if o.Outcome == history.Info {
 				o.Complete = o.Invoke
@@ -117,7 +120,8 @@ func (f *Fault) relate(decisive []history.Operation) {
 	family, from := f.Of(), decisive[0].Invoke
 	f.distance, f.gap = from-min(f.End, from), history.Never
 	damages := len(f.Lost) > 0 || family.Ends && family.Exits || family.Is(history.FamilyWipe)
-	if f.destroys = damages && len(decisive) > 1 && f.Begin >= from; f.destroys {
+	f.destroys = damages && len(decisive) > 1 && f.Begin >= from
+	if f.destroys {
 		f.Linked, f.gap = true, f.Begin-from // the first one has the best chance to find the update unsynced
 		return
 	}

@@ -120,7 +120,8 @@ func (t Tally) String() string { return fmt.Sprintf("%d of %d", t.Failed, t.Runs
 
 // Add counts a run.
 func (t *Tally) Add(failed bool) {
-	if t.Runs++; failed {
+	t.Runs++
+	if failed {
 		t.Failed++
 	}
 }

@@ -117,12 +117,14 @@ func (r Runner) Count(ctx context.Context, record *Record, usual, limit time.Dur
 		if best.Runs+running >= usualRuns && best.Failed >= enoughFailures || started >= maxCountedRuns || started > earlier && late {
 			return false, false
 		}
-		if running++; started < 2*probeRuns || best.Failed < 2 {
+		running++
+		if started < 2*probeRuns || best.Failed < 2 {
 			return started%2 == 1, true
 		}
 		return record.redrawnIsBetter(), true
 	}, func(redrawn bool, o Outcome) bool {
-		if running--; o.Decided() && redrawn {
+		running--
+		if o.Decided() && redrawn {
 			record.Redrawn.Add(len(o.Failures) > 0)
 		} else if o.Decided() {
 			record.Replayed.Add(len(o.Failures) > 0)
@@ -158,7 +160,8 @@ func (r Runner) Check(ctx context.Context, before Record, most int, limit time.D
 			thin++
 		}
 		check.Now.Add(len(o.Failures) > 0)
-		if keep = len(o.Failures) > 0 && check.Failure == ""; keep {
+		keep = len(o.Failures) > 0 && check.Failure == ""
+		if keep {
 			check.Failure = o.Failures[0].Anomaly
 		}
 		return keep

@@ -45,10 +45,12 @@ func TestAnInterruptedCountIsContinued(t *testing.T) {
 		return seed%2 == 0
 	})
 	var record Record
-	if runner.Count(ctx, &record, time.Hour, time.Hour); record.Best() != (Tally{2, 5}) || record.Sufficient() {
+	runner.Count(ctx, &record, time.Hour, time.Hour)
+	if record.Best() != (Tally{2, 5}) || record.Sufficient() {
 		t.Fatalf("counted %v before the interruption", record.Best())
 	}
-	if runner.Count(t.Context(), &record, time.Hour, time.Hour); record.Best() != (Tally{25, 50}) {
+	runner.Count(t.Context(), &record, time.Hour, time.Hour)
+	if record.Best() != (Tally{25, 50}) {
 		t.Errorf("counted %v", record.Best())
 	}
 }

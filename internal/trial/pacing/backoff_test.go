@@ -10,7 +10,8 @@ import (
 func TestRateFallsWhileNothingIsServed(t *testing.T) {
 	c := NewCalibration(MinTimeout, 100, history.Derived{})
 	for unserved, want := range map[time.Duration]float64{0: 100, 4 * time.Second: 100, 5 * time.Second: 10, 19 * time.Second: 10, 20 * time.Second: 2} {
-		if c.BackOff(unserved); c.OfferedRate() != want {
+		c.BackOff(unserved)
+		if c.OfferedRate() != want {
 			t.Errorf("after %v the rate is %v, want %v", unserved, c.OfferedRate(), want)
 		}
 	}

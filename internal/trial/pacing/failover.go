@@ -148,11 +148,13 @@ func (p *Pacer) Leaders(asked, now time.Duration, claims []Leadership) (failover
 		if !d.hitsLeader || d.successor != "" {
 			continue
 		}
-		if d.successor = successor(d.leaders, p.leaders.last, d.fault.Nodes); d.successor == "" {
+		d.successor = successor(d.leaders, p.leaders.last, d.fault.Nodes)
+		if d.successor == "" {
 			d.unchanged = max(d.unchanged, asked)
 			continue
 		}
-		if d.elected = now; p.observes(d) {
+		d.elected = now
+		if p.observes(d) {
 			failovers = append(failovers, history.Event{Type: history.Failover, Fault: d.fault.Fault, Leader: d.successor, Took: now - d.unchanged})
 		}
 	}

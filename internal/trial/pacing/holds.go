@@ -127,7 +127,8 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 		}
 		reference, essential = slices.Max(slices.Collect(maps.Values(p.slowest))), !proven
 	}
-	if essential = essential && p.essential < maxEssential; essential {
+	essential = essential && p.essential < maxEssential
+	if essential {
 		p.essential++
 	}
 	w := p.newWait(now, forFailover, essential, d.fault.Of().Cuts && !class.oneWay)

@@ -44,7 +44,8 @@ func (l *leaders) update(claims []Leadership) {
 		l.last = l.named // the system named a leader, but the query for its shards failed
 	}
 	unnamed := xslices.Count(l.last, func(claim Leadership) bool { return claim.Shard == "" })
-	if l.unnamed = cmp.Or(l.unnamed, unnamed); unnamed >= l.unnamed {
+	l.unnamed = cmp.Or(l.unnamed, unnamed)
+	if unnamed >= l.unnamed {
 		l.complete = slices.Clone(l.last)
 	}
 	if l.unnamed > 1 { // a new term may be another election in the node's own shard

@@ -169,7 +169,8 @@ func (p *Pacer) Decide(now time.Duration, next history.Event, recovered bool) De
 func (p *Pacer) Abandon(now time.Duration, next history.Event) []history.Event {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.stage = arriving; p.current == nil {
+	p.stage = arriving
+	if p.current == nil {
 		return nil
 	}
 	return p.finish(now, next, true)
@@ -182,7 +183,8 @@ func (p *Pacer) arrive(now time.Duration, next history.Event) *wait {
 	delay := max(0, now-p.config.Began-next.Planned).Round(time.Millisecond)
 	if p.config.Waits == nil {
 		p.adapting = p.config.Extends || p.config.Allowance > 0
-		if delay = min(delay, p.left(now, forService, false)); p.adapting && delay >= minDelay {
+		delay = min(delay, p.left(now, forService, false))
+		if p.adapting && delay >= minDelay {
 			p.add(next, forService, delay)
 		}
 		return nil
@@ -260,7 +262,8 @@ func (p *Pacer) finish(now time.Duration, next history.Event, done bool) []histo
 	p.add(next, w.cause, took)
 	event := history.Event{Type: history.Waited, Fault: next.Fault, Mode: string(next.Type), Detail: w.cause, Took: took}
 	if !done && (w.met == nil || !w.met()) {
-		if event.Reason = w.reason; w.expired != nil {
+		event.Reason = w.reason
+		if w.expired != nil {
 			w.expired()
 		}
 	}

@@ -53,7 +53,8 @@ func play(config Config, leaders []Leadership, script []step) (lines []string, m
 				}
 			}
 			if s.commits == 0 || now < injected+s.commits {
-				if o.ServedBy = s.victim; !s.deposed {
+				o.ServedBy = s.victim
+				if !s.deposed {
 					o.ServedBy, o.Outcome = "", history.Info
 				}
 			}
@@ -72,7 +73,8 @@ func play(config Config, leaders []Leadership, script []step) (lines []string, m
 		for next.Planned = now; ; {
 			decision := p.Decide(now, next, now >= serves)
 			note(decision.Events)
-			if minLoad = min(minLoad, decision.Load); decision.Sleep == 0 {
+			minLoad = min(minLoad, decision.Load)
+			if decision.Sleep == 0 {
 				return
 			}
 			tick(decision.Sleep)
@@ -83,7 +85,8 @@ func play(config Config, leaders []Leadership, script []step) (lines []string, m
 		pace(fault)
 		fault.Nodes, fault.NoLeader = []string{s.victim}, leaders == nil
 		if s.family == "partition" {
-			if fault.Links = []string{s.victim + ">n9", "n9>" + s.victim}; s.oneWay {
+			fault.Links = []string{s.victim + ">n9", "n9>" + s.victim}
+			if s.oneWay {
 				fault.Links = fault.Links[:1]
 			}
 		}

@@ -15,7 +15,8 @@ func TestWarmUpOutlastsALoneAnswer(t *testing.T) {
 		{Completed: 9, Answered: 3}: false,
 		{Completed: 2, Answered: 2}: false,
 	} {
-		if w.Now, w.Planned = time.Second, time.Second; c.Extends(w) != want {
+		w.Now, w.Planned = time.Second, time.Second
+		if c.Extends(w) != want {
 			t.Errorf("%+v: got %t, want %t", w, !want, want)
 		}
 	}

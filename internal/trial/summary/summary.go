@@ -169,7 +169,8 @@ func allot(blocks []*block, lines int) (omitted []string) {
 		b.shown, lines = b.shown+more, lines-more
 	}
 	for _, b := range blocks {
-		if b.shown = 0; b.essential {
+		b.shown = 0
+		if b.essential {
 			grow(b, 1)
 		}
 	}

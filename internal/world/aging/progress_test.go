@@ -39,7 +39,8 @@ func TestAFailureIsAThreshold(t *testing.T) {
 	var p Progress
 	p.Add(Stride, 1000)
 	p.Add(5000, 1000)
-	if p.Stop(); !slices.Equal(p.Starts(), []Start{{4950, 100}}) {
+	p.Stop()
+	if !slices.Equal(p.Starts(), []Start{{4950, 100}}) {
 		t.Errorf("got %v", p.Starts())
 	}
 }

@@ -45,7 +45,8 @@ type Target struct {
 // empty, it returns the default, and a reason if the simulation is not possible or addresses are needed.
 func (p Platform) Choose(t Target, asked string) (world, reason string, err error) {
 	unfit := p.obstacle(t)
-	switch world = cmp.Or(asked, t.Own); {
+	world = cmp.Or(asked, t.Own)
+	switch {
 	case world == Sim && unfit != "":
 		return "", "", fmt.Errorf("the sim world cannot run %s, because %s; use the process world for real processes", t.Name, unfit)
 	case world == Sim && t.Separate && p != Platform{"linux", "amd64"}:
@@ -66,7 +67,8 @@ func (p Platform) Choose(t Target, asked string) (world, reason string, err erro
 		return Docker, "", nil
 	}
 	if t.Simulate && !t.Separate {
-		if reason = cmp.Or(t.Obstacle, unfit); reason == "" {
+		reason = cmp.Or(t.Obstacle, unfit)
+		if reason == "" {
 			return Sim, "", nil
 		}
 	}

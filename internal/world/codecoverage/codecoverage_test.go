@@ -57,7 +57,8 @@ func TestSummary(t *testing.T) {
 func TestVersionsStayApart(t *testing.T) {
 	all, upgraded := sample("", 0), sample("", 1)
 	upgraded.Packages[0].Hash = "other"
-	if all.Add(upgraded, 2); len(all.Packages) != 2 || all.Packages[0].Functions[0].Blocks[1][firstTrial] != 0 {
+	all.Add(upgraded, 2)
+	if len(all.Packages) != 2 || all.Packages[0].Functions[0].Blocks[1][firstTrial] != 0 {
 		t.Errorf("got %+v", all)
 	}
 }

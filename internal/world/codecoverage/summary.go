@@ -120,7 +120,8 @@ func (s *Summary) addStatements(f Function, u Unreached, errorPaths []span) {
 		if size == 0 { // it is empty, or in another function
 			continue
 		}
-		if s.ErrorPaths++; ran > 0 {
+		s.ErrorPaths++
+		if ran > 0 {
 			s.ErrorPathsReached++
 		} else if reached > 0 {
 			s.Paths = append(s.Paths, Unreached{Function: u.Function, File: u.File, Line: body.start.Line, Statements: size})

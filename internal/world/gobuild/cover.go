@@ -19,11 +19,13 @@ func splitCoverFlags(flags []string) (rest []string, patterns string, enabled bo
 		switch name, value, joined := flagAt(flags, i); name {
 		case "cover":
 			on, err := strconv.ParseBool(value)
-			if enabled = on || !joined; joined && err != nil {
+			enabled = on || !joined
+			if joined && err != nil {
 				rest = append(rest, flags[i]) // the go command reports it
 			}
 		case "coverpkg":
-			if patterns = value; !joined {
+			patterns = value
+			if !joined {
 				i++
 			}
 		default:
@@ -46,7 +48,8 @@ func withCoverage(flags []string, packages []listed, output string) ([]string, e
 	covered = slices.DeleteFunc(covered, func(pattern string) bool { return pattern == "all" })
 	dirs := map[string]string{}
 	for _, p := range packages {
-		if dirs[p.ImportPath] = p.Dir; all || patterns == "" && p.Module == packages[len(packages)-1].Module {
+		dirs[p.ImportPath] = p.Dir
+		if all || patterns == "" && p.Module == packages[len(packages)-1].Module {
 			covered = append(covered, p.ImportPath)
 		}
 	}

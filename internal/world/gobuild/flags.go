@@ -34,7 +34,8 @@ func splitDirectory(flags []string) (dir string, rest []string, err error) {
 		if value == "" {
 			return "", nil, errors.New("the build flag -C needs a directory")
 		}
-		if dir, flags = within(dir, value), flags[1:]; !joined {
+		dir, flags = within(dir, value), flags[1:]
+		if !joined {
 			flags = flags[1:]
 		}
 	}

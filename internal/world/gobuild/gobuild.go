@@ -156,7 +156,8 @@ func (b build) compile(ctx context.Context, work, output string) error {
 	if err != nil {
 		return err
 	}
-	if flags = withAntithesis(string(goflags), flags); b.simulated {
+	flags = withAntithesis(string(goflags), flags)
+	if b.simulated {
 		if flags, err = simulationFlags(string(goflags), flags); err != nil {
 			return err
 		}
@@ -222,7 +223,8 @@ const maxMessages = 12
 func messages(output string) string {
 	var lines []string
 	for line := range strings.Lines(output) {
-		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "go: downloading ") {
+		line = strings.TrimSpace(line)
+		if line != "" && !strings.HasPrefix(line, "go: downloading ") {
 			lines = append(lines, fmt.Sprintf("%.500s", strings.TrimPrefix(line, "# ")))
 		}
 	}

@@ -13,7 +13,8 @@ func TestOnlySDKUsesCgo(t *testing.T) {
 	}{
 		{[]listed{sdk, pure}, "", true}, {[]listed{sdk, pure}, "1", false}, {[]listed{sdk, sqlite, pure}, "", false}, {[]listed{pure}, "", false},
 	} {
-		if t.Setenv("CGO_ENABLED", test.enabled); onlySDKUsesCgo(test.packages) != test.want {
+		t.Setenv("CGO_ENABLED", test.enabled)
+		if onlySDKUsesCgo(test.packages) != test.want {
 			t.Errorf("%v with CGO_ENABLED=%s: got %t", test.packages, test.enabled, !test.want)
 		}
 	}

@@ -71,7 +71,8 @@ func readArchive(archive io.Reader, dir string) (map[string]File, error) {
 				return nil, fmt.Errorf("%q: %w", h.Name, err)
 			}
 		case tar.TypeLink:
-			if f = files[path.Clean("/"+h.Linkname)]; f.Path == "" {
+			f = files[path.Clean("/"+h.Linkname)]
+			if f.Path == "" {
 				return nil, fmt.Errorf("%q is a hard link to the missing file %q", h.Name, h.Linkname)
 			}
 		default:

@@ -40,7 +40,8 @@ func (r *frameReader) read(text []byte) (label string) {
 	for len(text) > 0 {
 		if missing := frameHeaderSize - len(r.header); missing > 0 {
 			n := min(missing, len(text))
-			if r.header, text = append(r.header, text[:n]...), text[n:]; n < missing {
+			r.header, text = append(r.header, text[:n]...), text[n:]
+			if n < missing {
 				break
 			}
 			r.left = int(binary.BigEndian.Uint32(r.header) >> 8)
@@ -51,7 +52,8 @@ func (r *frameReader) read(text []byte) (label string) {
 		if hasHeaders && len(r.block)+len(r.payload) < maxHeaderBlock {
 			r.payload = append(r.payload, text[:n]...)
 		}
-		if r.left, text = r.left-n, text[n:]; r.left == 0 {
+		r.left, text = r.left-n, text[n:]
+		if r.left == 0 {
 			if hasHeaders {
 				r.endHeaders(stream)
 			}
@@ -86,7 +88,8 @@ func (r *frameReader) endHeaders(stream uint32) {
 	if kind == headersFrame && flags&hasPriority != 0 {
 		payload = payload[min(5, len(payload)):]
 	}
-	if r.block, r.payload = append(r.block, payload...), r.payload[:0]; flags&endsHeaders != 0 {
+	r.block, r.payload = append(r.block, payload...), r.payload[:0]
+	if flags&endsHeaders != 0 {
 		r.requests.add(stream, r.block)
 		r.block = r.block[:0]
 	}
@@ -148,7 +151,8 @@ func (r *requests) next(d *headerDecoder) field {
 	if index == 0 {
 		f.name = d.text()
 	}
-	if f.value = d.text(); prefix == 6 {
+	f.value = d.text()
+	if prefix == 6 {
 		r.fields = append(r.fields[max(len(r.fields)-maxFields, 0):], f)
 	}
 	return f
@@ -179,7 +183,8 @@ func (d *headerDecoder) integer(prefixBits int) int {
 	}
 	full := 1<<prefixBits - 1
 	value := int(d.rest[0]) & full
-	if d.rest = d.rest[1:]; value < full {
+	d.rest = d.rest[1:]
+	if value < full {
 		return value
 	}
 	more, n := binary.Uvarint(d.rest)
@@ -195,7 +200,8 @@ func (d *headerDecoder) text() string {
 	isHuffman := len(d.rest) > 0 && d.rest[0]&0x80 != 0
 	length := d.integer(7)
 	raw := d.rest[:min(length, len(d.rest))]
-	if d.rest = d.rest[len(raw):]; isHuffman {
+	d.rest = d.rest[len(raw):]
+	if isHuffman {
 		return decodeHuffman(raw)
 	}
 	return string(raw[:min(len(raw), maxLabel)])

@@ -103,7 +103,8 @@ func (s *Session) Begin() {
 	if s == nil {
 		return
 	}
-	if s.origin = time.Now().UnixNano(); s.onBegin != nil {
+	s.origin = time.Now().UnixNano()
+	if s.onBegin != nil {
 		s.onBegin(s.origin+int64(s.plan.At), s.salt())
 	}
 }

@@ -39,7 +39,8 @@ func (s *Stream) Send(packet []byte, full bool, due int64) *Message {
 	if isNew {
 		m = &Message{From: s.from, To: s.to, sent: at, opens: !s.greeted}
 	}
-	if m.Schedule(due); m.opens {
+	m.Schedule(due)
+	if m.opens {
 		m.Label = "TCP handshake"
 	} else if label := s.label(packet, isNew); m.Label == "" {
 		m.Label = label

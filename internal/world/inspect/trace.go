@@ -98,7 +98,8 @@ func (s *Session) Datagram(from, to string, payload []byte, arrivals []int64) {
 	}
 	s.followDatagram(from, to, payload, arrivals)
 	m := &Message{From: from, To: to, Bytes: len(payload), sent: time.Now().UnixNano(), Fate: Dropped}
-	if m.due = m.sent; len(arrivals) > 0 {
+	m.due = m.sent
+	if len(arrivals) > 0 {
 		m.due, m.Fate = arrivals[0], ""
 	}
 	s.keep(m)
@@ -120,7 +121,8 @@ func (m *Message) Schedule(due int64) {
 	if m == nil || m.Fate == Dropped {
 		return
 	}
-	if m.due = due; due == Never {
+	m.due = due
+	if due == Never {
 		m.Fate = Held
 	}
 }
@@ -175,7 +177,8 @@ func (d Disk) add(what, caller string) {
 // SetCaller names the code that makes the next system call of a node with a process of its own. The function may be empty.
 func (s *Session) SetCaller(node, function, file string, line int) {
 	s.callerStack = nil
-	if s.caller.node, s.caller.text = node, ""; function != "" {
+	s.caller.node, s.caller.text = node, ""
+	if function != "" {
 		s.caller.text = DescribeCall(function, file, line)
 	}
 }
@@ -208,7 +211,8 @@ func (s *Session) Caller(node string) string {
 	frames := runtime.CallersFrames(counters[:runtime.Callers(2, counters[:])])
 	for more := true; more; {
 		var frame runtime.Frame
-		if frame, more = frames.Next(); isOwn(frame.Function) {
+		frame, more = frames.Next()
+		if isOwn(frame.Function) {
 			return DescribeCall(frame.Function, frame.File, frame.Line)
 		}
 	}
@@ -250,7 +254,8 @@ func (s *Session) Save(dir string) (err error) {
 		case m.Fate == "" && m.due-m.sent > int64(maxUsualTransit):
 			m.Fate = Delayed
 		}
-		if m.Sent = time.Duration(m.sent - s.origin); m.Fate != Dropped {
+		m.Sent = time.Duration(m.sent - s.origin)
+		if m.Fate != Dropped {
 			m.Arrived = time.Duration(m.due - s.origin)
 		}
 		if !m.opens || m.Fate != "" {

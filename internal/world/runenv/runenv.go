@@ -51,7 +51,8 @@ func Keep[T io.Closer](e *Env, key any, create func() T) T {
 		e.kept = map[any]io.Closer{}
 	}
 	value := create()
-	if e.kept[key] = value; e.closed {
+	e.kept[key] = value
+	if e.closed {
 		_ = value.Close() // It has not been used.
 	}
 	return value

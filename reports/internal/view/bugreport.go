@@ -141,7 +141,8 @@ func (b *markdown) faults(e Cleaned) {
 
 // code returns a single line of text as a code span.
 func code(text string) string {
-	if text = strings.TrimSpace(text); text == "" {
+	text = strings.TrimSpace(text)
+	if text == "" {
 		return Unmeasured
 	}
 	if strings.Contains(text, "`") {

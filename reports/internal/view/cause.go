@@ -105,7 +105,8 @@ func describeCause(e history.Explanation) *cause {
 		c.WindowParts = append(c.WindowParts, windowPart{x(part.From), max(x(part.To)-x(part.From), 1)})
 	}
 	if len(texts) > 0 {
-		if c.Window = texts[0]; len(texts) > 1 {
+		c.Window = texts[0]
+		if len(texts) > 1 {
 			c.Window += " around the jump, and " + strings.Join(texts[1:], " and ") + " for the first lines"
 		}
 		c.Window += " (" + Percent(float64(total)/float64(max(e.Length, 1))) + " of the run)"

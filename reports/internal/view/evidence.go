@@ -89,7 +89,8 @@ func newEvidence(e Cleaned) (*evidence, focus) {
 		return nil, f
 	}
 	var err error
-	if f.trace, err = inspect.ReadTrace(run.Dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	f.trace, err = inspect.ReadTrace(run.Dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		all.Notes = append(all.Notes, Clean("The trace cannot be read: "+err.Error(), 300))
 	} else if f.trace.Omitted {
 		all.Notes = append(all.Notes, "The trace is incomplete, because there were too many messages or disk operations.")
@@ -144,7 +145,8 @@ func (f focus) landmarks() (rows []mergedRow) {
 	}
 	for _, o := range f.witness {
 		call := fmt.Sprintf("p%d %s", o.Process, Call(o, nil))
-		if rows = append(rows, newMergedRow(o.Invoke, o.Node, witnessRow, "begins: "+call)); o.Complete >= o.Invoke && o.Complete != history.Never {
+		rows = append(rows, newMergedRow(o.Invoke, o.Node, witnessRow, "begins: "+call))
+		if o.Complete >= o.Invoke && o.Complete != history.Never {
 			rows = append(rows, newMergedRow(o.Complete, o.Node, witnessRow, "ends: "+call+"  "+Outcome(o)))
 		}
 	}

@@ -60,7 +60,8 @@ func (f focus) diagram() *messageDiagram {
 		if far == history.Never {
 			continue
 		}
-		if total++; m.From == cluster.Clients || m.To == cluster.Clients { // these are many, and the history has most of them
+		total++
+		if m.From == cluster.Clients || m.To == cluster.Clients { // these are many, and the history has most of them
 			far = 3*far + time.Millisecond
 		}
 		chosen.add(m, far)
@@ -97,7 +98,8 @@ func (d *messageDiagram) layOut(hosts []string, rows []diagramRow) {
 	}
 	for i := range rows {
 		r, m := &rows[i], rows[i].message
-		if r.Y, r.Time = y(i), instant(r.at); !r.Arrow {
+		r.Y, r.Time = y(i), instant(r.at)
+		if !r.Arrow {
 			continue
 		}
 		later, _ := slices.BinarySearchFunc(rows, m.Arrived, func(r diagramRow, at time.Duration) int { return cmp.Compare(r.at, at) })

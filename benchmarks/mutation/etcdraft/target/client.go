@@ -31,7 +31,8 @@ func (c *client) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	conn := c.conn
-	if c.conn = nil; conn == nil {
+	c.conn = nil
+	if conn == nil {
 		return nil
 	}
 	return conn.Close()

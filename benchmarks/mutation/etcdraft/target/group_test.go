@@ -160,7 +160,8 @@ func (g *group) elect(id uint64, voters ...uint64) {
 func (g *group) submit(id uint64, req request, succeeded func(values []int64)) *bool {
 	ok := new(bool)
 	g.nodes[id].submit(req, func(r response) {
-		if *ok = r.outcome == done; *ok {
+		*ok = r.outcome == done
+		if *ok {
 			succeeded(r.values)
 		}
 	})

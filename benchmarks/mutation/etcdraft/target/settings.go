@@ -47,7 +47,8 @@ func parseSettings(values map[string]string) (s settings, err error) {
 		if !set {
 			text = t.Values[0]
 		}
-		if *t.field, err = strconv.Atoi(text); err != nil || *t.field < t.least {
+		*t.field, err = strconv.Atoi(text)
+		if err != nil || *t.field < t.least {
 			return settings{}, fmt.Errorf("invalid setting %s=%q (want an integer of at least %d)", t.Name, text, t.least)
 		}
 	}

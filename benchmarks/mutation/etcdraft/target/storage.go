@@ -160,7 +160,8 @@ func (s *storage) write(file cluster.File, entries []pb.Entry, snapshot pb.Snaps
 
 // contents returns the snapshot and the entries after it.
 func (s *storage) contents() (snapshot pb.Snapshot, entries []pb.Entry, err error) {
-	if snapshot, err = s.Snapshot(); err == nil && snapshot.Metadata.Index < s.last() {
+	snapshot, err = s.Snapshot()
+	if err == nil && snapshot.Metadata.Index < s.last() {
 		entries, err = s.Entries(snapshot.Metadata.Index+1, s.last()+1, math.MaxUint64)
 	}
 	return snapshot, entries, err

@@ -101,7 +101,8 @@ func cutInts(b []byte) (values []int64, rest []byte, err error) {
 	values = make([]int64, count)
 	for i := range values {
 		b = b[n:]
-		if values[i], n = binary.Varint(b); n <= 0 {
+		values[i], n = binary.Varint(b)
+		if n <= 0 {
 			return nil, nil, errMalformed
 		}
 	}

@@ -124,7 +124,8 @@ func (s *scaffold) writeGoMod(ctx context.Context) error {
 			edits = append(edits, "-exclude="+excluded)
 		}
 		var err error
-		if sums, err = os.ReadFile(filepath.Join(p.dir, "go.sum")); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		sums, err = os.ReadFile(filepath.Join(p.dir, "go.sum"))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}

@@ -90,7 +90,8 @@ func (p *production) readDirectives(ctx context.Context, kind, path string) erro
 			p.goVersion = file.Go
 		}
 		for _, r := range file.Replace {
-			if r.New.Dir = r.New.Path; !filepath.IsAbs(r.New.Dir) {
+			r.New.Dir = r.New.Path
+			if !filepath.IsAbs(r.New.Dir) {
 				r.New.Dir = filepath.Join(filepath.Dir(path), r.New.Dir)
 			}
 			p.replace[strings.TrimSuffix(r.Old.Path+"@"+r.Old.Version, "@")] = r.New.source()

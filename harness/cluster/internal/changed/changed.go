@@ -77,7 +77,8 @@ func list(dir string) (files map[string]Version, complete bool) {
 		if err == nil {
 			info, err = entry.Info()
 		}
-		switch entries++; {
+		entries++
+		switch {
 		case entries > maxEntries:
 			return fs.SkipAll
 		case errors.Is(err, fs.ErrNotExist): // the node removed it meanwhile

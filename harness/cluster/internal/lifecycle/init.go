@@ -35,7 +35,8 @@ func (d *Disk) Initialize(program cluster.Program, run func(cluster.Program) err
 	case d.Initialized:
 		program.Init = cluster.Init{}
 	case program.Init.HasCommand():
-		if command.Args = program.Init.Args; program.Init.Path != "" {
+		command.Args = program.Init.Args
+		if program.Init.Path != "" {
 			command.Path = program.Init.Path
 		}
 		program.Init, err = cluster.Init{}, run(command)

@@ -21,7 +21,8 @@ func TestFailedInitEndsTheTrial(t *testing.T) {
 					t.Errorf("started %s %q", program.Path, program.Args)
 				}
 				f := &fake{status: 3, ended: make(chan struct{})}
-				if f.end = sync.OnceFunc(func() { close(f.ended) }); exits {
+				f.end = sync.OnceFunc(func() { close(f.ended) })
+				if exits {
 					f.end()
 				}
 				return f, nil

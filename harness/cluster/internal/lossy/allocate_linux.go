@@ -12,7 +12,8 @@ func ParseAllocation(mode int, at, length int64) (Allocation, error) {
 		a.Zero = true
 		return a, nil
 	case unix.FALLOC_FL_PUNCH_HOLE:
-		if a.Zero, a.Punch = true, true; a.KeepSize {
+		a.Zero, a.Punch = true, true
+		if a.KeepSize {
 			return a, nil
 		}
 	}

@@ -94,7 +94,8 @@ func (f *Fault) Fit(c *Content, at int64, length int) int {
 	}
 	for _, gap := range gaps {
 		taken := min(gap.end-gap.start, f.free)
-		if f.free -= taken; gap.start+taken < gap.end {
+		f.free -= taken
+		if gap.start+taken < gap.end {
 			return int(max((gap.start+taken)*block-at, 0))
 		}
 	}

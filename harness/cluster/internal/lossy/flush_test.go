@@ -46,7 +46,8 @@ func TestOverlappingFlushes(t *testing.T) {
 					continue
 				}
 				i := rapid.IntRange(0, len(running)-1).Draw(t, "flush")
-				if running[i].flush.Finish(); running[i].step > durable.step {
+				running[i].flush.Finish()
+				if running[i].step > durable.step {
 					durable = running[i]
 				}
 				running = slices.Delete(running, i, i+1)

@@ -124,7 +124,8 @@ func (j *journal) commit(epoch, names int64) {
 		if c.number > names {
 			continue
 		}
-		if count, bytes = count+1, bytes+c.Freed; count > maxCommitted || bytes > maxCommittedBytes {
+		count, bytes = count+1, bytes+c.Freed
+		if count > maxCommitted || bytes > maxCommittedBytes {
 			j.settle(func(other numberedChange) bool { return other.number <= c.number })
 			return
 		}
@@ -153,7 +154,8 @@ func (j *journal) settle(match func(numberedChange) bool) {
 		if c.Removed == 0 {
 			continue
 		}
-		if j.restorable[c.Removed]--; j.restorable[c.Removed] == 0 {
+		j.restorable[c.Removed]--
+		if j.restorable[c.Removed] == 0 {
 			delete(j.restorable, c.Removed)
 			j.released(c.Removed, c.Freed > 0)
 		}

@@ -26,7 +26,8 @@ const (
 func Ports(spec cluster.Spec, node cluster.Node, preferred int, provisional func() (cluster.Program, imagefiles.Image, error)) (map[string]int, error) {
 	ports, chosen := map[string]int{}, spec.Services.Hosts[node].Ports
 	for i, name := range slices.Concat([]string{""}, spec.Ports) {
-		if ports[name] = cmp.Or(chosen[name], cmp.Or(spec.Services.Port, UsualPort)+i); ports[name] != cluster.ExposedPort {
+		ports[name] = cmp.Or(chosen[name], cmp.Or(spec.Services.Port, UsualPort)+i)
+		if ports[name] != cluster.ExposedPort {
 			continue
 		}
 		_, image, err := provisional()

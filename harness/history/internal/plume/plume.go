@@ -95,7 +95,8 @@ func Read(r io.Reader, memoryBytes uint64) (history.History, error) {
 		if err := in.add(s, line); err != nil {
 			return h, err
 		}
-		if steps++; memoryBytes > 0 && steps*stepBytes+uint64(len(in.all))*transactionBytes > memoryBytes {
+		steps++
+		if memoryBytes > 0 && steps*stepBytes+uint64(len(in.all))*transactionBytes > memoryBytes {
 			return h, errorAt(line, "%w of %d MiB", history.ErrMemoryLimit, memoryBytes>>20)
 		}
 	}
@@ -142,7 +143,8 @@ func (r *reader) switchTo(s step, line int) error {
 		}
 	}
 	t := r.find(s.transaction)
-	if r.resumed = t != nil; !r.resumed {
+	r.resumed = t != nil
+	if !r.resumed {
 		t = &transaction{id: s.transaction, session: s.session, line: line, onlyZeros: true, text: r.buffer}
 		r.all, r.highest = append(r.all, t), max(r.highest, t.id)
 	} else if t.text == nil {
@@ -185,7 +187,8 @@ func parse(text []byte) (s step, ok bool) {
 	default:
 		return s, false
 	}
-	if text = bytes.TrimSpace(text[1:]); len(text) == 0 || text[0] != '(' {
+	text = bytes.TrimSpace(text[1:])
+	if len(text) == 0 || text[0] != '(' {
 		return s, false
 	}
 	text = text[1:]
@@ -248,7 +251,8 @@ func (r *reader) operations() ([]history.Operation, error) {
 		if t.id == aborted {
 			o.Outcome, o.Error, o.Input, o.Output = history.Fail, "aborted", t.value, history.Value{}
 		} else if !started[t.session] {
-			if started[t.session], t.first = true, true; t.onlyZeros {
+			started[t.session], t.first = true, true
+			if t.onlyZeros {
 				continue
 			}
 		}

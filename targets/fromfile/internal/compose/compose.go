@@ -175,7 +175,8 @@ func (p *Project) program(service string) cluster.Program {
 
 func (p *Project) changeHost(service string, change func(*cluster.Host)) {
 	host := p.Hosts[p.called[service]]
-	if change(&host); !reflect.ValueOf(host).IsZero() {
+	change(&host)
+	if !reflect.ValueOf(host).IsZero() {
 		p.Hosts[p.called[service]] = host
 	}
 }
@@ -266,7 +267,8 @@ func (p *Project) order(service types.ServiceConfig, called map[string]string) e
 		if called[other] == "" { // it is not required
 			continue
 		}
-		if after[called[other]] = stages[dependency.Condition]; after[called[other]] == "" {
+		after[called[other]] = stages[dependency.Condition]
+		if after[called[other]] == "" {
 			return fmt.Errorf("depends on %s with the unknown condition %q", other, dependency.Condition)
 		}
 	}
@@ -304,7 +306,8 @@ func (p *Project) Node(at cluster.Place, options map[string]string) (cluster.Pro
 	if err != nil {
 		return program, fmt.Errorf("compose: service %s: %w", service.Name, err)
 	}
-	if setCommand(&program, service); service.Build == nil {
+	setCommand(&program, service)
+	if service.Build == nil {
 		program.Container.Image, program.Container.Equivalent = service.Image, images.Equivalent(service.Image)
 	}
 	if _, memory := program.Container.Settings.Tmpfs[at.Data]; memory {

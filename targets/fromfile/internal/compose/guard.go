@@ -95,7 +95,8 @@ func (g *guard) watchInterpolation(options *loader.Options) {
 }
 
 func (g *guard) Accept(path string) bool {
-	if g.references++; g.err == nil && g.references > maxReferences {
+	g.references++
+	if g.err == nil && g.references > maxReferences {
 		g.err = fmt.Errorf("the project refers to other Compose files more than %d times; use include and extends less", maxReferences)
 	}
 	for _, candidate := range g.candidates(path) {

@@ -172,7 +172,8 @@ func notes(of *types.Project) (all []string) {
 	for _, note := range slices.Sorted(maps.Keys(places)) {
 		all = append(all, fmt.Sprintf("compose: ignored in %s: %s", strings.Join(places[note], ", "), note))
 	}
-	if slices.Sort(unused); len(unused) > 0 {
+	slices.Sort(unused)
+	if len(unused) > 0 {
 		all = append(all, "compose: these keys have no effect in a trial: "+strings.Join(slices.Compact(unused), ", "))
 	}
 	return all

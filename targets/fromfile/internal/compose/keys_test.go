@@ -29,8 +29,11 @@ func composeKeys(of reflect.Type, path string, visit func(key string, set func(r
 			inner := path
 			if key := keyOf(field); key != "" && path != "" && path != "/" {
 				inner += "." + key
-			} else if inner += key; key == "" && !field.Anonymous {
-				continue
+			} else {
+				inner += key
+				if key == "" && !field.Anonymous {
+					continue
+				}
 			}
 			within(inner, field.Type, func(v reflect.Value, set func(reflect.Value)) { set(v.FieldByIndex(field.Index)) })
 		}
@@ -44,7 +47,8 @@ func composeKeys(of reflect.Type, path string, visit func(key string, set func(r
 // addElement gives a pointer, slice or map one element.
 func addElement(v reflect.Value, set func(reflect.Value)) {
 	element := reflect.New(v.Type().Elem())
-	switch set(element.Elem()); v.Kind() {
+	set(element.Elem())
+	switch v.Kind() {
 	case reflect.Pointer:
 		v.Set(element)
 	case reflect.Slice:

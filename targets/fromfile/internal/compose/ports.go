@@ -60,7 +60,8 @@ func (p *Project) addPorts(c Config, clientPorts []string) {
 		case serves:
 			client = cluster.ExposedPort
 		}
-		if p.Port = cmp.Or(p.Port, max(client, 0)); client != p.Port && client != 0 {
+		p.Port = cmp.Or(p.Port, max(client, 0))
+		if client != p.Port && client != 0 {
 			ports[""] = client
 		}
 		for j, extra := range extraNames {
@@ -69,7 +70,8 @@ func (p *Project) addPorts(c Config, clientPorts []string) {
 			}
 		}
 		p.changeHost(name, func(host *cluster.Host) {
-			if host.Published = p.published(service, c.ClientsFollow); len(ports) > 0 {
+			host.Published = p.published(service, c.ClientsFollow)
+			if len(ports) > 0 {
 				host.Ports = ports
 			}
 		})

@@ -59,7 +59,8 @@ func mustCompose(t *testing.T, keys, compose string, files ...string) harness.Ta
 func withoutDefaultNames(services cluster.Services) cluster.Services {
 	hosts := map[string]cluster.Host{}
 	for name, host := range services.Hosts {
-		if host.Aliases = slices.DeleteFunc(slices.Clone(host.Aliases), func(alias string) bool { return strings.HasSuffix(alias, "-1") }); len(host.Aliases) == 0 {
+		host.Aliases = slices.DeleteFunc(slices.Clone(host.Aliases), func(alias string) bool { return strings.HasSuffix(alias, "-1") })
+		if len(host.Aliases) == 0 {
 			host.Aliases = nil
 		}
 		if !reflect.ValueOf(host).IsZero() {

@@ -206,7 +206,8 @@ func (p *Project) likelyData(nodes []types.ServiceConfig) (dirs []string) {
 		})
 	}
 	slices.Sort(dirs)
-	if dirs = slices.Compact(dirs); len(dirs) > cluster.MaxDataDirs || slices.ContainsFunc(dirs, overlaps) {
+	dirs = slices.Compact(dirs)
+	if len(dirs) > cluster.MaxDataDirs || slices.ContainsFunc(dirs, overlaps) {
 		return nil
 	}
 	return dirs

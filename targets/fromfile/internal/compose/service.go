@@ -105,7 +105,8 @@ type given struct {
 // givenTo are the service's configs and secrets.
 func givenTo(service types.ServiceConfig, of *types.Project) (all []given) {
 	add := func(dir string, file types.FileReferenceConfig, from types.FileObjectConfig) {
-		if file.Target = cmp.Or(file.Target, file.Source); !path.IsAbs(file.Target) {
+		file.Target = cmp.Or(file.Target, file.Source)
+		if !path.IsAbs(file.Target) {
 			file.Target = path.Join(dir, file.Target)
 		}
 		all = append(all, given{file, from})
@@ -203,7 +204,8 @@ func mount(files map[string][]byte, source, target string) error {
 		if err != nil {
 			return err
 		}
-		if size += int(info.Size()); !info.Mode().IsRegular() || size > mountLimit {
+		size += int(info.Size())
+		if !info.Mode().IsRegular() || size > mountLimit {
 			return fmt.Errorf("only regular files can be mounted, up to %d MiB in total", mountLimit>>20)
 		}
 		files[to], err = os.ReadFile(name)

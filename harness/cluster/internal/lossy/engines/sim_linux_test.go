@@ -46,7 +46,8 @@ func simulate(t *testing.T, seed uint64, main func(cluster.Place) error, drive f
 	var broken, ended error
 	err := sim.World().Live(t.Context(), seed, t.TempDir(), func(ctx context.Context, dir string, _ func(func())) {
 		logs := filepath.Join(dir, "logs")
-		if broken = os.Mkdir(logs, 0o777); broken != nil {
+		broken = os.Mkdir(logs, 0o777)
+		if broken != nil {
 			return
 		}
 		var c cluster.Cluster

@@ -70,7 +70,8 @@ func (s *sqliteStore) commit(key string, value []byte, deleted string) error {
 	if err := errors.Join(inserting, deleting, tx.Commit()); err != nil {
 		return err
 	}
-	if s.commits++; s.wal && s.commits%2 == 0 { // truncates the log without syncing it
+	s.commits++
+	if s.wal && s.commits%2 == 0 { // truncates the log without syncing it
 		_, err = s.db.Exec("pragma wal_checkpoint(truncate)")
 	}
 	return err

@@ -227,7 +227,8 @@ func (n *node) Link(ctx context.Context, target gofs.InodeEmbedder, name string,
 	failed := linked.use(func(_ int, source string) error {
 		n.mount.mu.Lock()
 		defer n.mount.mu.Unlock()
-		if errno = n.addName(name, 0, func(path string) error { return link(source, path) }); errno == 0 {
+		errno = n.addName(name, 0, func(path string) error { return link(source, path) })
+		if errno == 0 {
 			inode, errno = n.child(ctx, name, out)
 		}
 		return nil

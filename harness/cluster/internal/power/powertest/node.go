@@ -112,7 +112,8 @@ func (n *node) do(verb, name string, wait time.Duration) error {
 	case "send":
 		_, err = conn.Write([]byte{0})
 	case "flood": // more than TCP sends without an acknowledgement, so that a FIN has to wait behind it
-		if _, err = conn.Write(make([]byte, 1<<20)); errors.Is(err, os.ErrDeadlineExceeded) {
+		_, err = conn.Write(make([]byte, 1<<20))
+		if errors.Is(err, os.ErrDeadlineExceeded) {
 			err = nil
 		}
 	case "receive":

@@ -46,7 +46,8 @@ func (b *backing) open() *backing {
 }
 
 func (b *backing) Close() error {
-	if b.users--; b.users == 0 {
+	b.users--
+	if b.users == 0 {
 		b.closeReal()
 	}
 	b.reap()

@@ -148,7 +148,8 @@ func (d *Disk) makeDirs(name string) (*inode, error) {
 		if err != nil {
 			return nil, err
 		}
-		if dir = at.node; dir == nil {
+		dir = at.node
+		if dir == nil {
 			if at.dir.zone == hostZone {
 				return nil, unix.EROFS
 			}

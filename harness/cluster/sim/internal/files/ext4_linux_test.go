@@ -195,7 +195,8 @@ func TestGeneratedCrashStatesOfExt4(t *testing.T) {
 		files := e.crash(func(c crashDir) {
 			step := uint64(0)
 			calls = randomCalls(c, seed, func() {
-				if step++; step == seed%16 { // the kernel may write back at any time, without the model's knowledge
+				step++
+				if step == seed%16 { // the kernel may write back at any time, without the model's knowledge
 					c.must(unix.SYS_SYNCFS, c.dir)
 				}
 				nextTick()

@@ -92,7 +92,8 @@ func TestLastingFaults(t *testing.T) {
 			t.Helper()
 			var want error
 			if slices.Contains(strings.Fields(failing), name) {
-				if want = unix.EIO; fault == cluster.Full {
+				want = unix.EIO
+				if fault == cluster.Full {
 					want = unix.ENOSPC
 				}
 			}

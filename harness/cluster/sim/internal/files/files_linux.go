@@ -194,7 +194,8 @@ func (d *Disk) install(name string, content []byte) error {
 		if dir.child(part) == nil {
 			dir.link(part, d.newInode(dataZone, unix.S_IFDIR|0o755))
 		}
-		if dir = dir.child(part); !dir.isDir() {
+		dir = dir.child(part)
+		if !dir.isDir() {
 			return unix.ENOTDIR
 		}
 	}

@@ -123,7 +123,8 @@ func (n *inode) openReal() error {
 		return nil
 	}
 	if n.backing.original == "" {
-		if n.backing.original = n.path(); n.disk.input != nil {
+		n.backing.original = n.path()
+		if n.disk.input != nil {
 			n.disk.input(n.backing.original)
 		}
 	}

@@ -101,7 +101,8 @@ func TestDescriptorsFromBeforeTheSimulation(t *testing.T) {
 	p.must(unix.SYS_CLOSE, fd)
 	p.must(unix.SYS_WRITE, fd, []byte("text"))
 	var stat unix.Stat_t
-	if p.must(unix.SYS_FSTAT, fd, &stat); stat.Size != 4 {
+	p.must(unix.SYS_FSTAT, fd, &stat)
+	if stat.Size != 4 {
 		t.Errorf("the file has %d bytes, want 4", stat.Size)
 	}
 	p.escapes("opened before the simulation", unix.SYS_FSYNC, fd)

@@ -104,7 +104,8 @@ func (in importer) fill(parent *inode, entries []imageEntry) (err error) {
 		}
 		n := parent.disk.newInode(dataZone, e.Mode)
 		in.inodes[e.Number], n.uid, n.gid, n.target, n.evidence = n, e.UID, e.GID, string(e.Target), e.Evidence
-		if parent.link(string(e.Name), n); n.backing != nil {
+		parent.link(string(e.Name), n)
+		if n.backing != nil {
 			err = n.backing.load(contentPath(in.dir, e.Number), e.Length, in.buffer)
 		} else {
 			err = in.fill(n, e.Entries)

@@ -51,7 +51,8 @@ func (f *mappedFile) allowStores() error {
 
 // release accounts for the end of one mapping.
 func (f *mappedFile) release() {
-	if f.mappings--; f.mappings > 0 {
+	f.mappings--
+	if f.mappings > 0 {
 		return
 	}
 	n, d := f.node, f.node.disk

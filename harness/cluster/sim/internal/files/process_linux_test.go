@@ -202,7 +202,8 @@ func (p *process) tree(dirfd int) map[string]string {
 	files := map[string]string{}
 	for dirs := []string{""}; len(dirs) > 0; dirs = dirs[1:] {
 		for _, name := range p.list(dirfd, dirs[0]+".") {
-			switch name = dirs[0] + name; p.stat(dirfd, name).Mode & unix.S_IFMT {
+			name = dirs[0] + name
+			switch p.stat(dirfd, name).Mode & unix.S_IFMT {
 			case unix.S_IFDIR:
 				files[name+"/"], dirs = "", append(dirs, name+"/")
 			case unix.S_IFLNK:

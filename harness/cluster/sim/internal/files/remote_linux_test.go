@@ -84,7 +84,8 @@ func TestRemoteProcessJoinsTheBuffersOfPwritev2(t *testing.T) {
 	p.table.SetRemote()
 	fd, read := p.append("file", "old "), make([]byte, 7)
 	p.must(unix.SYS_PWRITEV2, fd, []byte("new"), 0, 0, unix.RWF_DSYNC)
-	if p.must(unix.SYS_PREADV2, fd, read, 0, 0, 0); string(read) != "old new" {
+	p.must(unix.SYS_PREADV2, fd, read, 0, 0, 0)
+	if string(read) != "old new" {
 		t.Errorf("read %q", read)
 	}
 }

@@ -107,7 +107,8 @@ func (v view) walk(n *inode, rest string, follow following) (location, error) {
 			if v.root != nil && !bound {
 				dir = v.root
 			}
-			if rest = strings.TrimLeft(rest, "/"); rest == "" {
+			rest = strings.TrimLeft(rest, "/")
+			if rest == "" {
 				rest = "."
 			}
 		}
@@ -124,7 +125,8 @@ func (v view) walk(n *inode, rest string, follow following) (location, error) {
 		case err != nil:
 			return location{}, err
 		case child != nil && child.kind() == unix.S_IFLNK && (after != "" || child.bound || follow.applies(slash)):
-			if symlinks++; symlinks > maxSymlinks {
+			symlinks++
+			if symlinks > maxSymlinks {
 				return location{}, unix.ELOOP
 			}
 			rest, bound = child.target+rest[len(name):], child.bound

@@ -91,7 +91,8 @@ func (b *backing) updateShadow(from, to int64, changing func(from, to int64) err
 		} else if err != nil {
 			return b.hostFailure(err)
 		}
-		if from = data / blockSize * blockSize; from >= to {
+		from = data / blockSize * blockSize
+		if from >= to {
 			return nil
 		}
 		chunk := b.node.disk.scan[:min(scanSize, to-from)]

@@ -136,7 +136,8 @@ func (t *Table) drop(f *openFile) {
 		return
 	}
 	f.node.unlockAll(t)
-	if f.descriptors--; f.descriptors > 0 {
+	f.descriptors--
+	if f.descriptors > 0 {
 		return
 	}
 	f.node.unlockAll(f)
@@ -288,7 +289,8 @@ func (f *openFile) prepare(truncate bool) (err error) {
 			return err
 		}
 	}
-	if f.contents, err = n.openRegular(); err != nil || !truncate {
+	f.contents, err = n.openRegular()
+	if err != nil || !truncate {
 		return err
 	}
 	if err = f.resize(0); err != nil {

@@ -157,7 +157,8 @@ func (p *Process) Execute(c *syscalls.Call) (result uintptr, errno syscall.Errno
 		return ^uintptr(0), errno, ""
 	}
 	errno, isErrno := err.(syscall.Errno)
-	if escape, _ = err.(syscalls.Escape); escape != "" {
+	escape, _ = err.(syscalls.Escape)
+	if escape != "" {
 		errno = unix.EPERM
 	} else if !isErrno && !errors.As(err, &errno) {
 		errno = unix.EIO

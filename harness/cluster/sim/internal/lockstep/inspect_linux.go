@@ -29,7 +29,8 @@ func (p *Process) Stacks() []byte {
 	if h == nil {
 		return nil
 	}
-	if h.Now = now() - p.origin; !p.command(protocol.DumpStacks) { // the next turn sets the clock again
+	h.Now = now() - p.origin
+	if !p.command(protocol.DumpStacks) { // the next turn sets the clock again
 		return nil
 	}
 	return slices.Clone(p.child.memory[protocol.Stacks:][:h.StackBytes])
@@ -37,7 +38,8 @@ func (p *Process) Stacks() []byte {
 
 // awaitDebugger returns when a descendant of the given process has attached to the program.
 func (p *Process) awaitDebugger(debugger int) {
-	if p.child.header.Debugger = int64(debugger); p.command(protocol.AllowDebugger) {
+	p.child.header.Debugger = int64(debugger)
+	if p.command(protocol.AllowDebugger) {
 		p.config.Inspection.AwaitDebugger(p.child.pid, p.config.Path, sleepBriefly)
 	}
 }

@@ -163,7 +163,8 @@ func (p *Process) run() {
 	for p.child.await() {
 		p.randomAddresses = p.child.header.RandomAddresses
 		p.recordDelays()
-		if p.executeRequests(true); p.child.header.Idle {
+		p.executeRequests(true)
+		if p.child.header.Idle {
 			for p.awaitEvent(); !p.deliverEvents(); {
 				p.awaitEvent()
 			}
@@ -262,7 +263,8 @@ func (p *Process) deliverEvents() (found bool) {
 				s.Wants, s.Ready, found = s.Wants&^direction, s.Ready|direction, true
 			}
 		}
-		if s.AtEOF = false; s.Ready&protocol.Read != 0 && s.Start == s.End {
+		s.AtEOF = false
+		if s.Ready&protocol.Read != 0 && s.Start == s.End {
 			n, atEOF := p.kernel.Sockets().ReadAhead(int(s.FD), p.child.memory[protocol.Buffers+i*protocol.BufferSize:][:protocol.BufferSize])
 			s.Start, s.End, s.AtEOF = 0, int32(n), atEOF
 		}
@@ -276,7 +278,8 @@ func (p *Process) deliverEvents() (found bool) {
 // describeConnection answers the usual questions about a socket in advance, if that is an established TCP connection.
 func (p *Process) describeConnection(fd int) {
 	c := protocol.Connection{FD: int32(fd)}
-	if c.Size = p.kernel.Sockets().Addresses(fd, c.Local[:], c.Peer[:]); c.Size > 0 {
+	c.Size = p.kernel.Sockets().Addresses(fd, c.Local[:], c.Peer[:])
+	if c.Size > 0 {
 		p.child.header.Connections[fd%protocol.MaxConnections] = c
 	}
 }

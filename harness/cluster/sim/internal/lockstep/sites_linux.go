@@ -62,7 +62,8 @@ func (p *Process) collectVisits() {
 // updateBreakpoints passes the changes of Config.Sites to the program.
 func (p *Process) updateBreakpoints() {
 	h, all := p.child.header, p.config.Sites
-	if h.CountsVisits = all.Counting; p.breakpoints == all.breakpoints {
+	h.CountsVisits = all.Counting
+	if p.breakpoints == all.breakpoints {
 		return
 	}
 	h.UsedBreakpoints = 0
@@ -72,7 +73,8 @@ func (p *Process) updateBreakpoints() {
 			shared.Visits = 0
 			continue
 		}
-		if h.UsedBreakpoints = int32(i) + 1; b != p.breakpoints[i] {
+		h.UsedBreakpoints = int32(i) + 1
+		if b != p.breakpoints[i] {
 			*shared = protocol.Breakpoint{Line: int32(b.Line), After: b.After, Visits: int32(b.Visit)}
 			shared.File.Length = uint8(copy(shared.File.Bytes[:], b.File))
 		}

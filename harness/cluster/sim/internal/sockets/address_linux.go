@@ -24,7 +24,8 @@ func (s *socket) decode(raw []byte) (a address, err error) {
 	if len(raw) < 2 || len(raw) > unix.SizeofSockaddrUnix || binary.NativeEndian.Uint16(raw) != unix.AF_UNIX {
 		return a, unix.EINVAL
 	}
-	if a.name = string(raw[2:]); !isAbstract(a.name) {
+	a.name = string(raw[2:])
+	if !isAbstract(a.name) {
 		a.name, _, _ = strings.Cut(a.name, "\x00")
 	}
 	return a, nil
@@ -59,15 +60,18 @@ func encodeAddress(into unsafe.Pointer, length *uint32, family int, address addr
 	binary.BigEndian.PutUint16(raw[2:], address.Port())
 	switch family {
 	case unix.AF_INET:
-		if size = unix.SizeofSockaddrInet4; ip.Is4() {
+		size = unix.SizeofSockaddrInet4
+		if ip.Is4() {
 			*(*[4]byte)(raw[4:]) = ip.As4()
 		}
 	case unix.AF_INET6:
-		if size = unix.SizeofSockaddrInet6; !ip.IsUnspecified() {
+		size = unix.SizeofSockaddrInet6
+		if !ip.IsUnspecified() {
 			*(*[16]byte)(raw[8:]) = ip.As16()
 		}
 	case unix.AF_UNIX:
-		if size += copy(raw[2:], address.name); address.name != "" && !isAbstract(address.name) {
+		size += copy(raw[2:], address.name)
+		if address.name != "" && !isAbstract(address.name) {
 			size++
 		}
 	case unix.AF_NETLINK:

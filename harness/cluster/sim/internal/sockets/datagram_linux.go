@@ -45,7 +45,8 @@ func (s *socket) sendDatagram(p []byte, to netip.AddrPort) error {
 	}
 	target, to, source := s.destination(to)
 	source = cmp.Or(s.nextSend.source, source)
-	switch s.admitDatagrams(); {
+	s.admitDatagrams()
+	switch {
 	case len(p) > maxDatagram:
 		return unix.EMSGSIZE
 	case s.owner.stack.vacated[to.Addr()]:
@@ -86,7 +87,8 @@ func (e *endpoint) overflows() bool {
 }
 
 func (e *endpoint) enqueue(d datagram) {
-	if e.admitDatagrams(); len(e.inbox) >= maxInbox {
+	e.admitDatagrams()
+	if len(e.inbox) >= maxInbox {
 		return
 	}
 	i := len(e.inbox)
@@ -115,7 +117,8 @@ func (e *endpoint) admitDatagrams() {
 
 // datagramAt returns when receiveDatagram may stop returning EAGAIN.
 func (e *endpoint) datagramAt() Moment {
-	switch e.admitDatagrams(); {
+	e.admitDatagrams()
+	switch {
 	case e.failure != 0 || e.readsShut:
 		return 0
 	case len(e.inbox) > 0:

@@ -45,7 +45,8 @@ func (w *waiter) wakeBy(at Moment) {
 func (w *waiter) wake() { w.wakeBy(0) }
 
 func (w *waiter) setTimeout(timeout int64) {
-	if w.deadline = now() + timeout; timeout == 0 || timeout > 0 && w.deadline < 0 {
+	w.deadline = now() + timeout
+	if timeout == 0 || timeout > 0 && w.deadline < 0 {
 		w.deadline = 0
 	} else {
 		w.deadline = max(w.deadline, 1)

@@ -52,7 +52,8 @@ func (t *Table) Readiness(fd int, at Moment, alarm *Alarm) Readiness {
 			eventsIf(ended || failed, unix.EPOLLIN|unix.EPOLLRDHUP) | eventsIf(failed && !s.broken, unix.EPOLLERR) |
 			eventsIf(failed || ended && (state.WritesShut || s.peer != nil && len(s.peer.descriptors) == 0), unix.EPOLLHUP)
 	}
-	if s.readiness, s.reader.alarm, s.writer.alarm = r, alarm, nil; r.Events&unix.EPOLLOUT == 0 {
+	s.readiness, s.reader.alarm, s.writer.alarm = r, alarm, nil
+	if r.Events&unix.EPOLLOUT == 0 {
 		s.writer.alarm = alarm
 	}
 	return r

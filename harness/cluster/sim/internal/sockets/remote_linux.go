@@ -38,7 +38,8 @@ func (t *Table) Watch(fd, mode int, at Moment, alarm *Alarm) Moment {
 		w = &s.writer
 	}
 	if w.watchedUntil <= at {
-		if w.watchedUntil, w.alarm = s.readyAt(mode), alarm; w.watchedUntil <= at {
+		w.watchedUntil, w.alarm = s.readyAt(mode), alarm
+		if w.watchedUntil <= at {
 			w.alarm = nil
 		}
 	}

@@ -38,7 +38,8 @@ func (t *Table) Release() {
 		if s.owner != t || s.closed {
 			continue
 		}
-		if s.close(false); t.node {
+		s.close(false)
+		if t.node {
 			t.stack.sockets[fd] = dead
 		}
 	}

@@ -120,7 +120,8 @@ func (s *socket) findUnix(name string) (found *endpoint, err error) {
 			return nil, err
 		}
 	}
-	switch found = s.owner.boundUnix(key); {
+	found = s.owner.boundUnix(key)
+	switch {
 	case found == nil:
 		return nil, unix.ECONNREFUSED
 	case found.kind != s.kind:

@@ -114,7 +114,8 @@ func (f *File) Varying() (found []Instruction) {
 		text := array[byte](f, part.Off, part.Size)
 		for i := 0; i+3 <= len(text); i++ {
 			skipped := bytes.IndexByte(text[i:len(text)-2], 0x0f)
-			if i += skipped; skipped < 0 {
+			i += skipped
+			if skipped < 0 {
 				break
 			} else if kindAt(text[i:]) == "" {
 				continue

@@ -76,19 +76,22 @@ func decode(text []byte) Instruction {
 		case prefix == 0xf3:
 			repeats = true
 		case prefix&0xf0 == 0x40: // REX
-			if in.Register = int(prefix&1) << 3; prefix&8 != 0 {
+			in.Register = int(prefix&1) << 3
+			if prefix&8 != 0 {
 				in.Size = 8
 			}
 		}
 	}
-	if in.Kind, in.Register = kindAt(code[at:]), in.Register|int(code[at+2]&7); in.Kind == RDRAND && repeats {
+	in.Kind, in.Register = kindAt(code[at:]), in.Register|int(code[at+2]&7)
+	if in.Kind == RDRAND && repeats {
 		in.Kind = RDPID
 	}
 	if isExchange := code[at]&^1 == 0x86; isExchange && code[at+1]>>6 != 3 {
 		in.atomic = true
 	}
 	length, operands := opcode(code[at:])
-	if in.Length = at + length + operandsLength(code[at+length:], operands, in.Size); operands == 'x' || in.Length > available {
+	in.Length = at + length + operandsLength(code[at+length:], operands, in.Size)
+	if operands == 'x' || in.Length > available {
 		return Instruction{}
 	}
 	return in

@@ -158,7 +158,8 @@ func (c *simCall) firstMessage() int {
 		return 0
 	}
 	length := c.args[1] + unsafe.Sizeof(simMessage{}) // the other field of struct mmsghdr
-	if c.args[2] = c.args[3] &^ waitForOne; c.trap == simSendmmsg {
+	c.args[2] = c.args[3] &^ waitForOne
+	if c.trap == simSendmmsg {
 		c.trap = simSendmsg
 	}
 	result := c.message()
@@ -197,7 +198,8 @@ func (c *simCall) size(i int, arg protocol.Arg) uintptr {
 	case protocol.Path:
 		return min(uintptr(findnull((*byte)(c.pointer(c.args[i])))), maxPath) + 1
 	case protocol.InBuffer, protocol.OutBuffer:
-		if c.args[i+1] = min(c.args[i+1], protocol.MaxTransfer); i > 1 {
+		c.args[i+1] = min(c.args[i+1], protocol.MaxTransfer)
+		if i > 1 {
 			c.args[i+1] = min(c.args[i+1], protocol.Batch/4) // so that two buffers fit in one area
 		}
 		return c.args[i+1]
@@ -225,7 +227,8 @@ func (c *simCall) size(i int, arg protocol.Arg) uintptr {
 // send adds the call to the requests. No other goroutine may run until it returns.
 func (c *simCall) send(kind protocol.Kind, ticket uint32) {
 	h := simHeader()
-	if simState.calls++; simState.calls+simTurnCalls*simState.turns > simSpinCalls {
+	simState.calls++
+	if simState.calls+simTurnCalls*simState.turns > simSpinCalls {
 		simFail(simSpinProblem, c.context)
 	}
 	if h.RequestBytes >= protocol.Batch {
@@ -244,7 +247,8 @@ func (c *simCall) send(kind protocol.Kind, ticket uint32) {
 			continue
 		}
 		size := c.size(i, arg)
-		if request.Sizes[i] = uint32(size); arg.Class != protocol.OutBuffer {
+		request.Sizes[i] = uint32(size)
+		if arg.Class != protocol.OutBuffer {
 			c.transfer(i, at, size, true)
 			at += alignUp(size, 8)
 		}

@@ -32,7 +32,8 @@ func simDelay(site int32, after bool) {
 	}
 	uptime, visited := simState.now-simState.startedAt, &simDelays.visited[site-1][bool2int(after)]
 	weight := float64(min(uptime-*visited, simMaxDelayWeight))
-	if *visited = uptime; weight == 0 {
+	*visited = uptime
+	if weight == 0 {
 		return
 	}
 	simDelays.weights += weight

@@ -36,7 +36,8 @@ func (c *simCall) changeMemory() int {
 	a := &c.args
 	switch c.trap {
 	case simMmap:
-		if a[3] &^= populate | locked; a[3]&(_MAP_FIXED|simMapNoReplace) == 0 {
+		a[3] &^= populate | locked
+		if a[3]&(_MAP_FIXED|simMapNoReplace) == 0 {
 			a[0] = simNextAddress(a[1])
 		}
 		if a[3]&_MAP_ANON == 0 {

@@ -226,7 +226,8 @@ func simBreak(site int32, after bool) (fail bool) {
 		if b.Line != s.Line || b.After != after || b.Visits == 0 || !simEndsWith(&s.File, &b.File) {
 			continue
 		}
-		if b.Visits--; b.Visits > 0 {
+		b.Visits--
+		if b.Visits > 0 {
 			continue
 		}
 		ask := simCall{trap: protocol.Break, args: [6]uintptr{uintptr(i), uintptr(site - 1)}, immediate: true}

@@ -32,7 +32,8 @@ func simAddSlot(fd int32) int {
 	if i >= 0 {
 		return i
 	}
-	if i = simFindSlot(protocol.Free); i < 0 {
+	i = simFindSlot(protocol.Free)
+	if i < 0 {
 		if h.UsedSlots == protocol.MaxSlots {
 			return -1
 		}
@@ -88,7 +89,8 @@ func (c *simCall) read() int {
 		*(*uint32)(c.pointer(c.args[5])) = 0 // a stream has no sender's address
 	}
 	if c.trap == simRead || c.args[3]&peek == 0 {
-		if s.Start += int32(n); s.Start == s.End && !simSlots[i].blocking {
+		s.Start += int32(n)
+		if s.Start == s.End && !simSlots[i].blocking {
 			s.Wants |= protocol.Read
 		}
 	}
@@ -151,7 +153,8 @@ func (c *simCall) write() int {
 	result := int(c.args[2])
 	if slots := &simHeader().Slots; i >= 0 && c.args[2] <= uintptr(slots[i].Room) && result > 0 &&
 		(c.trap == simWrite || c.args[3] < maxOffset && c.args[0] > 2 && c.args[0] < protocol.FirstSocket) {
-		if slots[i].Room -= int32(result); c.trap == simWrite {
+		slots[i].Room -= int32(result)
+		if c.trap == simWrite {
 			slots[i].Offset += int64(result)
 		}
 		c.post()
@@ -170,7 +173,8 @@ func (c *simCall) changeDescriptor() int {
 	}
 	if c.trap == simClose { // see protocol.UnreadArg
 		simConnection(c.args[0]).FD = 0
-		if c.args[protocol.UnreadArg] = 0; i >= 0 {
+		c.args[protocol.UnreadArg] = 0
+		if i >= 0 {
 			c.args[protocol.UnreadArg] = uintptr(simHeader().Slots[i].End - simHeader().Slots[i].Start)
 		}
 	}
@@ -188,7 +192,8 @@ func (c *simCall) changeDescriptor() int {
 		c.post()
 		return 0
 	case c.trap == simFcntl && c.args[1] == setFlags:
-		if simSlots[i].blocking = c.args[2]&_O_NONBLOCK == 0; simSlots[i].blocking {
+		simSlots[i].blocking = c.args[2]&_O_NONBLOCK == 0
+		if simSlots[i].blocking {
 			simHeader().Slots[i].Wants = 0
 		}
 	}
@@ -236,7 +241,8 @@ func simReceiveReadiness() {
 			continue
 		}
 		mode := [...]int32{protocol.Read: 'r', protocol.Write: 'w', protocol.Read | protocol.Write: 'r' + 'w'}[s.Ready]
-		if s.Ready = 0; simSlots[i].poll == nil {
+		s.Ready = 0
+		if simSlots[i].poll == nil {
 			continue
 		}
 		var woken gList

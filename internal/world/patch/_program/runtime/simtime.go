@@ -17,7 +17,8 @@ func simCanPark() bool {
 
 // simPoll records work that a loop might do while it waits, and sleeps if there has been too much.
 func simPoll(cost int) {
-	if simLoop.polls += cost; simLoop.polls > simPollLimit && mainStarted && simCanPark() && !isSystemGoroutine(getg(), false) {
+	simLoop.polls += cost
+	if simLoop.polls > simPollLimit && mainStarted && simCanPark() && !isSystemGoroutine(getg(), false) {
 		simLoop.pause(simState.now)
 	}
 }
@@ -67,7 +68,8 @@ func simNow() (sec int64, nsec int32, mono int64) {
 	if wall == simWall.set {
 		wall = simWall.returned
 	}
-	if sec, nsec = wall/1e9, int32(wall%1e9); nsec < 0 {
+	sec, nsec = wall/1e9, int32(wall%1e9)
+	if nsec < 0 {
 		sec, nsec = sec-1, nsec+1e9
 	}
 	return sec, nsec, simState.now
@@ -95,7 +97,8 @@ var simProcs = simCPUs
 const simCPUs = 4
 
 func simSetProcs(n int) (old int) {
-	if old = simProcs; n > 0 {
+	old = simProcs
+	if n > 0 {
 		simProcs = n
 	}
 	return old

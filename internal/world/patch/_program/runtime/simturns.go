@@ -69,7 +69,8 @@ func simYield(idle bool) {
 	h := simHeader()
 	h.Idle, h.Allocated = idle, gcController.totalAlloc.Load()
 	simAwaitHarness()
-	if simState.turns++; h.Now != simState.now {
+	simState.turns++
+	if h.Now != simState.now {
 		simState.now, simState.turns, simState.calls, simLoop.polls = h.Now, 0, 0, 0
 	}
 	// The order of goroutines, select cases and map entries depends only on the seed and the time, so that

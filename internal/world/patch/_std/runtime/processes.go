@@ -338,7 +338,8 @@ func simNow() (sec int64, nsec int32, mono int64) {
 	}
 	gp.process.poll(simClockCost)
 	wall := gp.process.handler.Wall(gp.bubble.now)
-	if sec, nsec = wall/1e9, int32(wall%1e9); nsec < 0 {
+	sec, nsec = wall/1e9, int32(wall%1e9)
+	if nsec < 0 {
 		sec, nsec = sec-1, nsec+1e9
 	}
 	return sec, nsec, simEpoch - gp.bubble.now - 1

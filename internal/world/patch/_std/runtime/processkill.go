@@ -229,7 +229,8 @@ func simUnlock(address unsafe.Pointer) {
 	held, found := getg().bubble.held, -1
 	for i := len(held) - 1; i >= 0; i-- {
 		if (*iface)(unsafe.Pointer(&held[i].lock)).data == address {
-			if found = i; held[i].process == p {
+			found = i
+			if held[i].process == p {
 				break
 			}
 		}

@@ -38,7 +38,8 @@ type simLoopState struct {
 // pause makes the caller sleep.
 func (l *simLoopState) pause(now int64) {
 	length, goid := int64(simPollSleep), getg().goid
-	if l.polls = 0; now > l.pausedUntil+simLoopGap {
+	l.polls = 0
+	if now > l.pausedUntil+simLoopGap {
 		l.goid, l.pauses = goid, 0
 	}
 	if goid == l.goid {
