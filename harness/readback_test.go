@@ -59,7 +59,7 @@ func (w *restartWorld) SaveDisks(dir string) error {
 }
 
 func (w *restartWorld) LoadDisks(dir string) error {
-	text, err := os.ReadFile(filepath.Join(dir, "values")) //nolint:gosec // The test has written it.
+	text, err := os.ReadFile(filepath.Join(dir, "values"))
 	return errors.Join(err, json.Unmarshal(text, &w.store.values))
 }
 

@@ -29,7 +29,7 @@ func (s *swapper) RunTxn(_ context.Context, txn kv.Txn) (kv.Result, error) {
 }
 
 func oneWorker(index int) []harness.Worker {
-	return []harness.Worker{{Of: 1, Rand: rand.New(rand.NewPCG(1, uint64(index)))}} //nolint:gosec // The index is small.
+	return []harness.Worker{{Of: 1, Rand: rand.New(rand.NewPCG(1, uint64(index)))}}
 }
 
 func TestRefusedTransactionsDoNotStopTheOthers(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 
 func mustRun(t *testing.T, stdin []byte, args ...string) string {
 	t.Helper()
-	command := exec.Command(args[0], args[1:]...) //nolint:gosec,noctx // The test has chosen it, and cleanups use it too.
+	command := exec.Command(args[0], args[1:]...)
 	command.Stdin = bytes.NewReader(stdin)
 	output, err := command.CombinedOutput()
 	if err != nil {
@@ -44,7 +44,7 @@ func emptyImage(t *testing.T) string {
 
 // linkedCache returns a build cache to which any user can add, and that has the host's entries.
 func linkedCache(t *testing.T, host string) string {
-	dir, err := os.MkdirTemp(filepath.Dir(host), "rashomon-test-") //nolint:usetesting // Links need the same file system.
+	dir, err := os.MkdirTemp(filepath.Dir(host), "rashomon-test-") // Links need the same file system.
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +53,7 @@ func linkedCache(t *testing.T, host string) string {
 		switch copied := filepath.Join(dir, name); {
 		case err != nil || !entry.IsDir() && filepath.Dir(name) == ".": // such as trim.txt
 		case entry.IsDir():
-			return errors.Join(os.MkdirAll(copied, 0o700), os.Chmod(copied, 0o777)) //nolint:gosec // For the container's user.
+			return errors.Join(os.MkdirAll(copied, 0o700), os.Chmod(copied, 0o777))
 		default:
 			_ = os.Link(filepath.Join(host, name), copied) // the container compiles what is missing
 		}

@@ -16,7 +16,7 @@ import (
 // expectInReport requires that a run's report matches each pattern, in which a space also stands for tags between cells.
 func expectInReport(t *testing.T, dir string, patterns ...string) {
 	t.Helper()
-	page, err := os.ReadFile(filepath.Join(dir, history.ReportFile)) //nolint:gosec // The test has made the directory.
+	page, err := os.ReadFile(filepath.Join(dir, history.ReportFile))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +57,7 @@ func testLostWrites(t *testing.T, binary string) {
 		t.Errorf("report.txt does not say where the element was lost: %v\n%s", err, text)
 	}
 
-	debug := exec.CommandContext(t.Context(), binary, "debug", run, "--at=100ms") //nolint:gosec // The test has built it.
+	debug := exec.CommandContext(t.Context(), binary, "debug", run, "--at=100ms")
 	debug.Stdin = strings.NewReader("break main.(*logStore).append\ncontinue\nnext\nprint s.written > 0\nclearall\ncontinue\nquit\n")
 	if output, err := debug.CombinedOutput(); err != nil || !strings.Contains(string(output), "true") || !strings.Contains(string(output), "has had the recorded history") {
 		t.Errorf("debug: %v\n%s", err, output)
@@ -84,7 +84,7 @@ func missTheBug(t *testing.T, run string) {
 		"neighbours.json":   {`"replayed": \{[^}]*\}`, `"replayed": {}`},
 	} {
 		path := filepath.Join(run, name)
-		text, err := os.ReadFile(path) //nolint:gosec // The test has made the directory.
+		text, err := os.ReadFile(path)
 		if err == nil {
 			err = os.WriteFile(path, regexp.MustCompile(edit[0]).ReplaceAll(text, []byte(edit[1])), 0o600)
 		}

@@ -51,7 +51,7 @@ func (p project) must(err error) {
 }
 
 func (p project) command(line string) *exec.Cmd {
-	command := exec.CommandContext(p.Context(), p.binary, strings.Fields(line)...) //nolint:gosec // The test has built it.
+	command := exec.CommandContext(p.Context(), p.binary, strings.Fields(line)...)
 	command.Dir = p.dir
 	return command
 }
@@ -76,7 +76,7 @@ func (p project) run(line string, patterns ...string) time.Duration {
 
 func (p project) read(name string) string {
 	p.Helper()
-	text, err := os.ReadFile(filepath.Join(p.dir, name)) //nolint:gosec // It is temporary.
+	text, err := os.ReadFile(filepath.Join(p.dir, name))
 	p.must(err)
 	return string(text)
 }
@@ -162,7 +162,7 @@ func TestZooKeeperReadsAreStale(t *testing.T) {
 func children(pid int) (all []int) {
 	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
 	for _, list := range lists {
-		text, _ := os.ReadFile(list) //nolint:gosec // It is in /proc.
+		text, _ := os.ReadFile(list)
 		for word := range strings.FieldsSeq(string(text)) {
 			child, _ := strconv.Atoi(word)
 			all = append(all, child)

@@ -15,7 +15,7 @@ func TestAFailureThatExt4Prevents(t *testing.T) {
 	testtier.Nightly(t, "builds a store, and hunts it three times")
 	const warning = "after a power loss, if the file system is not ext4"
 	file, _ := bugsOf(t, "raft")
-	text, err := os.ReadFile(file) //nolint:gosec // It is in testdata.
+	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +29,7 @@ func TestAFailureThatExt4Prevents(t *testing.T) {
 		{"none", "claims: {posix: true}", "PASS: ", false},
 	} {
 		edited := filepath.Join(t.TempDir(), "store.yaml")
-		if err := os.WriteFile(edited, []byte(compactsOften+test.claims), 0o600); err != nil { //nolint:gosec // It is temporary.
+		if err := os.WriteFile(edited, []byte(compactsOften+test.claims), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		output, _ := execute(t, command(t), "hunt", edited+":bug="+test.bug, "--nemesis=powerloss", "--nodes=3", "--rate=60", "--seed=1", "--seeds=16", "--shrink=0")

@@ -38,7 +38,7 @@ func bugsOf(t testing.TB, store string) (file string, bugs []string) {
 		parent = ".."
 	}
 	file, err := filepath.Abs(filepath.Join(parent, store, "store.yaml"))
-	text, readErr := os.ReadFile(file) //nolint:gosec // It is in testdata.
+	text, readErr := os.ReadFile(file)
 	if err := errors.Join(err, readErr, yaml.Unmarshal(text, &target)); err != nil || len(target.Options.Bug) < 2 {
 		t.Fatalf("%s has the bugs %q: %v", file, target.Options.Bug, err)
 	}
@@ -49,7 +49,7 @@ func bugsOf(t testing.TB, store string) (file string, bugs []string) {
 func TestBugsAreHarmful(t *testing.T) {
 	testtier.Nightly(t, "runs the tests of two modules")
 	for _, store := range stores {
-		output, err := exec.CommandContext(t.Context(), "go", "test", "-C", filepath.Join("testdata", store), "-count=1", ".").CombinedOutput() //nolint:gosec // The names are fixed.
+		output, err := exec.CommandContext(t.Context(), "go", "test", "-C", filepath.Join("testdata", store), "-count=1", ".").CombinedOutput()
 		if _, bugs := bugsOf(t, store); err != nil || len(bugs) != 12 {
 			t.Errorf("%s has %d bugs, and its tests give %v:\n%s", store, len(bugs), err, output)
 		}
@@ -76,7 +76,7 @@ var allowed = regexp.MustCompile(`(?m)^.* \(allowed\)$`)
 // hunt returns the first finding of a default hunt within the budget, or "", and the processor time until then.
 func hunt(b *testing.B, binary, target string) (found string, took time.Duration) {
 	b.Helper()
-	run := exec.CommandContext(b.Context(), binary, "hunt", target, fmt.Sprint("--seed=", *firstSeed), "--parallel=1") //nolint:gosec // The user has chosen it.
+	run := exec.CommandContext(b.Context(), binary, "hunt", target, fmt.Sprint("--seed=", *firstSeed), "--parallel=1")
 	run.Dir = b.TempDir()
 	output, err := os.Create(filepath.Join(run.Dir, "output"))
 	run.Stdout, run.Stderr = output, output
@@ -118,7 +118,7 @@ func command(t testing.TB) string {
 // execute runs the binary to its end, and returns its output and its processor time.
 func execute(t testing.TB, binary string, args ...string) (output string, took time.Duration) {
 	t.Helper()
-	run := exec.CommandContext(t.Context(), binary, args...) //nolint:gosec // The user has chosen it.
+	run := exec.CommandContext(t.Context(), binary, args...)
 	run.Dir = t.TempDir()
 	text, err := run.CombinedOutput()
 	if run.ProcessState == nil {

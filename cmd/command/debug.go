@@ -156,7 +156,7 @@ func (f *debugFlags) attach(command *cobra.Command, delve string, stopped inspec
 		if err != nil {
 			return err
 		}
-		defer os.Remove(script) //nolint:errcheck // It is temporary.
+		defer os.Remove(script) // It is temporary.
 		args = append(args, "--init", script, "--allow-non-terminal-interactive")
 	}
 	// Ctrl-C is for Delve, which gets it from the terminal too. It must not end the command's context, nor be ignored by its children.
@@ -213,7 +213,7 @@ func (f *debugFlags) launchConfiguration(rules []failedrun.PathRule) []byte {
 	}
 	host, port, _ := net.SplitHostPort(f.listen) // complete has tried
 	number, _ := strconv.Atoi(port)
-	text, _ := json.Marshal(map[string]any{ //nolint:errchkjson // It has only strings and a number.
+	text, _ := json.Marshal(map[string]any{ // It has only strings and a number.
 		"name": "rashomon", "type": "go", "request": "attach", "mode": "remote", "host": host, "port": number, "substitutePath": paths,
 	})
 	return text

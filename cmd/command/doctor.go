@@ -63,7 +63,7 @@ func tryPackage(ctx context.Context) error {
 			return err
 		}
 	}
-	run := exec.CommandContext(ctx, self, "run", filepath.Join(dir.Path, "store.yaml"), "--dir", filepath.Join(dir.Path, "run"), //nolint:gosec // It is this program.
+	run := exec.CommandContext(ctx, self, "run", filepath.Join(dir.Path, "store.yaml"), "--dir", filepath.Join(dir.Path, "run"),
 		"--world=sim", "--nodes=1", "--concurrency=1", "--nemesis=none", "--duration=2s", "--seed=1")
 	run.Cancel = func() error { return run.Process.Signal(syscall.SIGTERM) } // so that it stops its compilers
 	if output, err := run.CombinedOutput(); err != nil {

@@ -143,7 +143,7 @@ func WriteProbes(dir string, probes *Probes) error {
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(path+".tmp", append(text, '\n'), 0o666); err != nil { //nolint:gosec // Like the other files of a run.
+	if err := os.WriteFile(path+".tmp", append(text, '\n'), 0o666); err != nil {
 		return err
 	}
 	return os.Rename(path+".tmp", path)

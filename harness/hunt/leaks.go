@@ -46,7 +46,7 @@ func (s *search) checkLeaks(ctx context.Context, totals *tally, mustSurvive bool
 	run, release := s.runExtra(ctx, s.workers.Binary, spec.Trial{
 		Nemesis: strings.Join(faults, ","), Interval: time.Second, Rate: 10, Warmup: 2 * time.Second, Duration: time.Minute, Recovery: 320 * time.Second,
 	}, &plan)
-	defer release() //nolint:errcheck // It removes a temporary directory.
+	defer release() // It removes a temporary directory.
 	if mustSurvive && run.Result.AsClaimed == checker.NotAsClaimed {
 		_, err := totals.add(run)
 		return err

@@ -38,9 +38,9 @@ func (s *search) checkRaces(ctx context.Context, totals *tally) error {
 	}
 	binary.Env = append(binary.Env, "GOFLAGS=-race "+strings.TrimSpace(string(goflags)))
 	run, release := s.runExtra(ctx, binary, spec.Trial{World: process.World().Name(), Nemesis: "pause,kill", Interval: time.Second, Duration: 4 * time.Second}, nil)
-	defer release() //nolint:errcheck // It removes a temporary directory.
+	defer release() // It removes a temporary directory.
 	for _, node := range run.Manifest.Nodes {
-		text, _ := os.ReadFile(filepath.Join(run.Dir, history.LogsDir, node, "stderr.log")) //nolint:gosec // A node may not have started.
+		text, _ := os.ReadFile(filepath.Join(run.Dir, history.LogsDir, node, "stderr.log"))
 		found := raceReport.FindStringSubmatch(string(text))
 		if found == nil || ignoresRaces(s.config.Trial.Target) {
 			continue

@@ -30,7 +30,7 @@ func storedKeys(ctx context.Context, c cluster.Cluster, node cluster.Node) (stat
 		for _, entry := range all.Kvs {
 			listing = fmt.Appendf(listing, "%q %d %d %d\n", entry.Key, entry.CreateRevision, entry.ModRevision, entry.Version)
 		}
-		state.Applied = uint64(all.Header.Revision) //nolint:gosec // Revisions are positive.
+		state.Applied = uint64(all.Header.Revision)
 		state.Hash = fmt.Sprintf("%d keys, %.8x", all.Count, sha256.Sum256(listing))
 		return nil
 	})

@@ -160,7 +160,7 @@ func (w *watch) event(message *nats.Msg) (event kv.Entry, err error) {
 	if meta.Sequence.Consumer != w.delivered {
 		return event, fmt.Errorf("message %d of the consumer was lost", w.delivered)
 	}
-	event = kv.Entry{Key: subjectKey(message.Subject), Revision: int64(meta.Sequence.Stream)} //nolint:gosec // Sequences are small.
+	event = kv.Entry{Key: subjectKey(message.Subject), Revision: int64(meta.Sequence.Stream)}
 	event.Deleted = message.Header.Get(operationHeader) == deleteOperation
 	if !event.Deleted {
 		event.Value, err = w.client.codec.Decode(string(message.Data))

@@ -27,7 +27,7 @@ type streamCopy struct {
 // copiesOn queries the monitoring endpoint of one server, which answers without asking others.
 func copiesOn(ctx context.Context, c cluster.Cluster, server cluster.Node) (copies []streamCopy, err error) {
 	admin := administer(c, server)
-	defer admin.Close() //nolint:errcheck // It cannot fail.
+	defer admin.Close() // It cannot fail.
 	conn, err := admin.connection(ctx)
 	if err != nil {
 		return nil, err

@@ -44,7 +44,6 @@ func (k *keyspace) clone() keyspace {
 
 func (k *keyspace) isUnused() bool { return k.Revision == 1 && k.Compacted == 0 && len(k.Current) == 0 }
 
-//nolint:gosec // Only the bits of the integers matter.
 func (k *keyspace) hash() (sum uint64) {
 	for key, e := range k.Current {
 		sum += consensus.Fold(consensus.Fold(consensus.FoldText(6, key), uint64(e.Value)), uint64(e.Revision))

@@ -41,7 +41,7 @@ func (s *store) probe() (applied, hash uint64) {
 
 // hash sums the hashes of all items, so the order of map iteration does not matter.
 //
-//nolint:gosec // Only the bits of the integers matter.
+
 func (s state) hash() (sum uint64) {
 	for key, value := range s.values {
 		sum += consensus.Fold(consensus.FoldText(1, key), uint64(value))

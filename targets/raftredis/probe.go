@@ -48,6 +48,6 @@ func (m *machine) probe() (applied, hash uint64, err error) {
 
 func askState(ctx context.Context, c cluster.Cluster, node cluster.Node) (string, error) {
 	server := redis.Connect(c.Dial, c.Address(node))
-	defer server.Close() //nolint:errcheck // The reply has been read.
+	defer server.Close() // The reply has been read.
 	return server.Do(ctx, "state").Text()
 }

@@ -99,7 +99,7 @@ func timeline(b *testing.B, command, dir string, slot time.Duration) []codecover
 	if err != nil {
 		b.Fatal(err)
 	}
-	defer workers.Close() //nolint:errcheck // It only removes temporary files.
+	defer workers.Close() // It only removes temporary files.
 	outcome := workers.Inspect(spec.Trial{Replay: dir}, &inspect.Plan{Slot: slot})
 	all, err := codecoverage.ReadTimeline(outcome.Dir)
 	if err != nil || outcome.Err != nil {
@@ -118,7 +118,7 @@ func editedCode(b *testing.B, s server, m mutant.Mutant, all []codecoverage.Exec
 	}
 	fewest := codecoverage.NumSlots + 1
 	for _, edit := range m.Edits {
-		text, err := os.ReadFile(filepath.Join(source, edit.File)) //nolint:gosec // It is in the module cache.
+		text, err := os.ReadFile(filepath.Join(source, edit.File))
 		if err != nil {
 			b.Fatal(err)
 		}

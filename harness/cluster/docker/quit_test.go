@@ -25,7 +25,7 @@ func TestNodePrintsItsStacks(t *testing.T) {
 	}})
 	must(t, c.Signal(t.Context(), "n1", "", syscall.SIGQUIT))
 	eventually.Holds(t, "the log has a stack trace", func() bool {
-		text, _ := os.ReadFile(filepath.Join(logs, "n1", "stderr.log")) //nolint:gosec // It is the test's own.
+		text, _ := os.ReadFile(filepath.Join(logs, "n1", "stderr.log"))
 		return strings.Contains(string(text), "\ngoroutine ")
 	})
 }

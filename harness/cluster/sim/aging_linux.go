@@ -53,7 +53,7 @@ func (s *simulation) LoadDisks(dir string) error {
 		return err
 	}
 	var saved savedDisks
-	text, err := os.ReadFile(filepath.Join(dir, savedFile)) //nolint:gosec // The harness has written it.
+	text, err := os.ReadFile(filepath.Join(dir, savedFile))
 	if err != nil {
 		return err
 	}

@@ -66,7 +66,7 @@ func (s *simulation) saveStacks() {
 			text = stacksOf(name, shared)
 		}
 		if len(text) > 0 {
-			_ = os.WriteFile(filepath.Join(s.spec.Logs, name, stacks.File), text, 0o666) //nolint:gosec // The report does without it.
+			_ = os.WriteFile(filepath.Join(s.spec.Logs, name, stacks.File), text, 0o666)
 		}
 	}
 }
@@ -75,7 +75,7 @@ func (s *simulation) takeCensus() {
 	for _, name := range s.spec.Nodes {
 		if n := s.nodes[name]; n.alive() && n.life.takeCensus != nil {
 			n.life.census = append(append(n.life.census, n.life.takeCensus()...), '\f')
-			_ = os.WriteFile(filepath.Join(s.spec.Logs, name, fmt.Sprint(inspect.CensusFile, n.starts)), n.life.census, 0o666) //nolint:gosec // The hunt says if it has none.
+			_ = os.WriteFile(filepath.Join(s.spec.Logs, name, fmt.Sprint(inspect.CensusFile, n.starts)), n.life.census, 0o666)
 		}
 	}
 }

@@ -124,11 +124,11 @@ func TestMainKeepsRealSocketsFromItsHosts(t *testing.T) {
 		return syscall.Connect(-1, &syscall.SockaddrInet4{Addr: [4]byte{10, 77, 0, 1}, Port: 7000})
 	}
 	simulateMain(t, 1, func(cluster.Place) error { select {} }, func(t *testing.T, _ *mainCluster) {
-		if err := connect(); err != syscall.ECONNREFUSED { //nolint:errorlint // It is not wrapped.
+		if err := connect(); err != syscall.ECONNREFUSED { // It is not wrapped.
 			t.Errorf("during a simulation: %v", err)
 		}
 	})
-	if err := connect(); err != syscall.EBADF { //nolint:errorlint // Likewise.
+	if err := connect(); err != syscall.EBADF { // Likewise.
 		t.Errorf("afterwards: %v", err)
 	}
 }

@@ -56,7 +56,7 @@ func (sys *system) chooseImagePorts(n *node, usual cluster.Place) error {
 		return program, *cmp.Or(image, new(imagefiles.Image)), err
 	})
 	for i, name := range slices.Concat([]string{""}, s.spec.Ports) {
-		n.ports[i] = uint16(ports[name]) //nolint:gosec // They are port numbers.
+		n.ports[i] = uint16(ports[name])
 	}
 	return err
 }

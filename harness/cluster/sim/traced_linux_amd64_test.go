@@ -26,7 +26,7 @@ func compile(t *testing.T, pattern string) string {
 	sources, err := filepath.Glob(pattern)
 	must(t, err)
 	path := filepath.Join(t.TempDir(), "guest")
-	if output, err := exec.CommandContext(t.Context(), "gcc", append([]string{"-O1", "-w", "-pthread", "-o", path}, sources...)...).CombinedOutput(); err != nil { //nolint:gosec // The sources are in testdata.
+	if output, err := exec.CommandContext(t.Context(), "gcc", append([]string{"-O1", "-w", "-pthread", "-o", path}, sources...)...).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, output)
 	}
 	return path
@@ -44,11 +44,11 @@ func (r programRun) output() string {
 
 func TestTracedCallsAgreeWithLinux(t *testing.T) {
 	guest := compile(t, "testdata/calls/*.c")
-	names, err := exec.CommandContext(t.Context(), guest).Output() //nolint:gosec // The test has built it.
+	names, err := exec.CommandContext(t.Context(), guest).Output()
 	must(t, err)
 	for name := range strings.FieldsSeq(string(names)) {
 		t.Run(name, func(t *testing.T) {
-			real := exec.CommandContext(t.Context(), guest, name) //nolint:gosec // Likewise.
+			real := exec.CommandContext(t.Context(), guest, name)
 			real.Dir = t.TempDir()
 			want, err := real.CombinedOutput()
 			if err != nil || len(want) == 0 {
@@ -126,7 +126,7 @@ func TestTracedProgramStaysInside(t *testing.T) {
 	must(t, os.WriteFile(file, []byte("kept"), 0o600))
 	programTest{nodes: 2, edit: func(p *cluster.Program) { p.Path, p.Args, p.Env = guest, []string{"outside"}, []string{"FILE=" + file} }}.run(t).
 		want(t, "write EROFS", "unlink EROFS", "connect ENETUNREACH", "n2 is 10.77.0.2")
-	if text, err := os.ReadFile(file); string(text) != "kept" { //nolint:gosec // It is temporary.
+	if text, err := os.ReadFile(file); string(text) != "kept" {
 		t.Errorf("the host's file has %q, %v", text, err)
 	}
 }

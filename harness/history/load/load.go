@@ -201,7 +201,7 @@ func store(paths []string, o Options) (Result, error) {
 	}
 	second, err := Path(paths[1], o)
 	if err != nil || second.Import == nil || second.Import.MissingPolls || len(second.Run.History.Operations) != len(first.Run.History.Operations) {
-		return first, nil //nolint:nilerr // the first file is still usable, and its notes say what it lacks
+		return first, nil // the first file is still usable, and its notes say what it lacks
 	}
 	second.Import.Notes = append(second.Import.Notes, fmt.Sprintf("Read %s, because %s lacks the results of some polls.", filepath.Base(paths[1]), filepath.Base(paths[0])))
 	return second, nil

@@ -78,13 +78,13 @@ func saveStacks(ctx context.Context, c cluster.Cluster, node cluster.Node, dir s
 	}
 	var text strings.Builder
 	for i, path := range paths {
-		if file, err := os.Open(path); err == nil { //nolint:gosec // The run directory is the harness's own.
+		if file, err := os.Open(path); err == nil {
 			_, _ = io.Copy(&text, io.NewSectionReader(file, before[i], stacks.MaxBytes/2))
 			_ = file.Close()
 		}
 	}
 	if text.Len() > 0 {
-		_ = os.WriteFile(filepath.Join(dir, stacks.File), []byte(text.String()), 0o666) //nolint:gosec // The logs have them too.
+		_ = os.WriteFile(filepath.Join(dir, stacks.File), []byte(text.String()), 0o666)
 	}
 	return text.String()
 }

@@ -31,7 +31,7 @@ func (f AntithesisFile) Variable() string { return AntithesisVariable + "=" + st
 
 // Write appends to the file. The SDKs write only the first few results of each assertion, so it is not kept open.
 func (f AntithesisFile) Write(text []byte) (int, error) {
-	file, err := os.OpenFile(string(f), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o666) //nolint:gosec // Like the other logs.
+	file, err := os.OpenFile(string(f), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o666)
 	if err != nil {
 		return 0, err
 	}

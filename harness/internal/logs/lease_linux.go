@@ -16,7 +16,7 @@ type lease struct {
 
 // takeLease creates the file and leases it. It returns nil if it cannot, as on some network file systems.
 func takeLease(path string) *lease {
-	file, err := os.OpenFile(path, os.O_RDONLY|os.O_CREATE, 0o666) //nolint:gosec // Like the other logs.
+	file, err := os.OpenFile(path, os.O_RDONLY|os.O_CREATE, 0o666)
 	if err != nil {
 		return nil
 	}

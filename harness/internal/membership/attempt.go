@@ -40,7 +40,7 @@ func (x *Changer) Attempt(ctx context.Context, leaving cluster.Node) (node clust
 	m.open = append(m.open, c)
 	m.mu.Unlock()
 	if refusal := x.request(ctx, c); refusal != nil {
-		return c.node, false, nil //nolint:nilerr // The change stays open, which is the purpose of an attempt.
+		return c.node, false, nil // The change stays open, which is the purpose of an attempt.
 	}
 	return c.node, true, x.agree(ctx, c, nil)
 }

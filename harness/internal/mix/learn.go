@@ -114,7 +114,7 @@ func (l *learner) add(trial plan, seen observation) {
 	failed, result := seen.AsClaimed == checker.NotAsClaimed, yield{choices: trial.choices, cost: seen.cost(trial)}
 	for _, state := range seen.states {
 		if _, known := l.states[state]; !known && len(l.states) < maxStates {
-			l.states[state] = int32(len(l.states)) //nolint:gosec // It is bounded.
+			l.states[state] = int32(len(l.states))
 		}
 		if number, known := l.states[state]; known {
 			result.states = append(result.states, number)

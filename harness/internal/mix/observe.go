@@ -44,7 +44,7 @@ func observe(runDir string) (seen observation) {
 	}
 	var probes history.Probes
 	for name, value := range map[string]any{history.ResultFile: &seen.Result, history.ProbesFile: &probes} {
-		text, _ := os.ReadFile(filepath.Join(runDir, name)) //nolint:gosec // The harness has written it.
+		text, _ := os.ReadFile(filepath.Join(runDir, name))
 		_ = json.Unmarshal(text, value)
 	}
 	states := map[string]bool{}

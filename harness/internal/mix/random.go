@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func newRandom(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, 0)) } //nolint:gosec // It must repeat.
+func newRandom(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, 0)) }
 
 // An option is a value and its weight relative to the other options in its list.
 type option[T any] struct {

@@ -70,7 +70,7 @@ func deal[T any](d *draw, dimension string, options []option[T]) (value T) {
 	size := max(deckSize, len(options))
 	round, position := d.dealt[dimension]/uint64(size), d.dealt[dimension]%uint64(size)
 	d.dealt[dimension]++
-	random := rand.New(rand.NewPCG(d.firstSeed+round*deckSize, 1+uint64(crc32.ChecksumIEEE([]byte(dimension))))) //nolint:gosec // It must repeat.
+	random := rand.New(rand.NewPCG(d.firstSeed+round*deckSize, 1+uint64(crc32.ChecksumIEEE([]byte(dimension)))))
 	deck, order, owed := make([]int, len(options), size), make([]float64, len(options)), make([]float64, len(options))
 	for i, o := range options {
 		deck[i], order[i] = i, random.ExpFloat64()/float64(o.weight)

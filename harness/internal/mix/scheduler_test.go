@@ -12,7 +12,7 @@ var letters = []option[string]{{"rare", 1}, {"usual", 80}, {"other", 19}, {"none
 // dealAll returns the options of consecutive seeds.
 func dealAll(firstSeed uint64, seeds int, learned knowledge) (dealt []string) {
 	used := map[string]uint64{}
-	for index := range uint64(seeds) { //nolint:gosec // It is positive.
+	for index := range uint64(seeds) {
 		dealt = append(dealt, deal(newDraw(index, firstSeed+index, learned, used), "letter", letters))
 	}
 	return dealt

@@ -143,7 +143,7 @@ func (p *Prober) findAssertions() (found []history.Assertion, reasons []string) 
 				if err != nil || !entry.Type().IsRegular() {
 					return err
 				}
-				file, err := os.Open(path) //nolint:gosec // The run directory is the harness's own.
+				file, err := os.Open(path)
 				if err != nil {
 					return err
 				}
@@ -154,7 +154,7 @@ func (p *Prober) findAssertions() (found []history.Assertion, reasons []string) 
 			}
 		}
 		for _, path := range logs.AntithesisFiles(filepath.Join(p.Dir, history.LogsDir, node)) {
-			file, err := os.Open(path) //nolint:gosec // As above.
+			file, err := os.Open(path)
 			if err == nil {
 				err = errors.Join(tally.ScanAntithesis(node, file), file.Close())
 			}

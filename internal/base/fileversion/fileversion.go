@@ -80,7 +80,7 @@ func Read(path string, current int, value any) error {
 	if !info.Mode().IsRegular() || info.Size() > maxRead {
 		return fmt.Errorf("%s is not a regular file of at most %d MiB", path, maxRead>>20)
 	}
-	text, err := os.ReadFile(path) //nolint:gosec // The user names the run directory.
+	text, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 func RefuseEmptyEntries(content []byte) error {
 	file, err := parser.ParseBytes(content, 0)
 	if err != nil {
-		return nil //nolint:nilerr // the caller's parser reports it
+		return nil // the caller's parser reports it
 	}
 	for _, document := range file.Docs {
 		for _, node := range ast.Filter(ast.SequenceType, document) {

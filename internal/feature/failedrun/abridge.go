@@ -30,7 +30,7 @@ func abridge(run *history.Run, jump, end time.Duration, seed uint64) *history.Ru
 			last = e.Time - e.Took
 		}
 	}
-	random := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // It only varies the times.
+	random := rand.New(rand.NewPCG(seed, 0))
 	// Both ends of the interval are at their limits in one of four runs.
 	pick := func() time.Duration { return min(max(time.Duration((2*random.Float64()-0.5)*float64(last)), 0), last) }
 	from, to := pick(), pick()

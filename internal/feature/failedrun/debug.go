@@ -42,7 +42,7 @@ func (r *Run) Debug(node string, at time.Duration, attach func(inspect.Stopped) 
 	if err != nil {
 		return false, err
 	}
-	defer os.RemoveAll(dir) //nolint:errcheck // It is temporary.
+	defer os.RemoveAll(dir) // It is temporary.
 	// In a debugger, Ctrl-C stops the program, and must not end the replay.
 	replaying, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()

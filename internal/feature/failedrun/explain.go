@@ -61,7 +61,7 @@ func (r *replayers) explain(c *Case, limit time.Duration) (history.Explanation, 
 	began := time.Now()
 	x := &explainer{
 		replayers: r, c: c, slot: c.Slot(),
-		search: search{length: c.withoutWaits(c.Length()), end: c.withoutWaits(c.At()), random: rand.New(rand.NewPCG(c.Run.Manifest.Seed, 0))}, //nolint:gosec // It only varies the times.
+		search: search{length: c.withoutWaits(c.Length()), end: c.withoutWaits(c.At()), random: rand.New(rand.NewPCG(c.Run.Manifest.Seed, 0))},
 	}
 	outcome, err := r.replayExactly(c, inspect.Plan{Slot: x.slot})
 	if err != nil {
@@ -196,7 +196,7 @@ func (x *explainer) run(next continuation, seed uint64) result {
 	if next.abridged {
 		var err error
 		if dir, err = x.pool.TempDir(); err == nil {
-			defer os.RemoveAll(dir) //nolint:errcheck // The pool removes what is left.
+			defer os.RemoveAll(dir) // The pool removes what is left.
 			err = history.WriteRun(dir, abridge(x.planned, next.at, next.end, seed))
 		}
 		if err != nil {

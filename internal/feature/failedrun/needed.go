@@ -57,7 +57,7 @@ func (r *replayers) needed(c *Case, trace inspect.Trace, limit budget) cause.Cau
 			kept := search.without(a)
 			replays, plans[i] = replays+1, failing
 			if a.exactUntil == 0 {
-				plans[i].Seed, plans[i].At = uint64(replays), branchTime(events, kept) //nolint:gosec // It is positive.
+				plans[i].Seed, plans[i].At = uint64(replays), branchTime(events, kept)
 			}
 			plans[i].Only = selection(events, kept)
 			if plans[i].Only.Losses != nil {

@@ -274,7 +274,7 @@ var generatedMarker = regexp.MustCompile(`(?m)^// Code generated .* DO NOT EDIT\
 
 // readSource returns a file without lines if it cannot be read.
 func readSource(name string) sourceFile {
-	text, _ := os.ReadFile(name) //nolint:gosec // The go command has named it.
+	text, _ := os.ReadFile(name)
 	return sourceFile{strings.Split(string(text), "\n"), generatedMarker.Match(text)}
 }
 

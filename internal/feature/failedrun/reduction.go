@@ -64,7 +64,7 @@ const (
 var rates = [...]float64{0.02, 0.1, 0.25, 0.5, 0.75, 0.95}
 
 func newReduction(events []weight) *reduction {
-	return &reduction{events: events, kept: xslices.Indices[int](len(events)), random: rand.New(rand.NewPCG(1, 0))} //nolint:gosec // It only samples.
+	return &reduction{events: events, kept: xslices.Indices[int](len(events)), random: rand.New(rand.NewPCG(1, 0))}
 }
 
 // fails returns the probability that an attempt fails if the hypothesis is true.

@@ -21,7 +21,7 @@ func (p plantedFailure) reduce(seed uint64, attempts int) (kept, needed []int) {
 		at := time.Duration(i+1) * time.Second
 		events[i] = weight{prior: faultPrior / float64(count-i), worth: 1, begins: at, acts: at}
 	}
-	r, random := newReduction(events), rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // The test is seeded.
+	r, random := newReduction(events), rand.New(rand.NewPCG(seed, 0))
 	for ; attempts > 0; attempts -= 2 {
 		batch := r.next(2)
 		if len(batch) == 0 {

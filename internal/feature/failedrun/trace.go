@@ -77,14 +77,14 @@ func (r *replayers) examine(c *Case, limit budget) (cause.Cause, error) {
 }
 
 func copyFile(to, from string) error {
-	text, err := os.ReadFile(from) //nolint:gosec // Both are in run directories.
+	text, err := os.ReadFile(from)
 	if err == nil {
-		err = os.MkdirAll(filepath.Dir(to), 0o777) //nolint:gosec // Like the other files of a run.
+		err = os.MkdirAll(filepath.Dir(to), 0o777)
 	}
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(to, text, 0o666) //nolint:gosec // Likewise.
+	return os.WriteFile(to, text, 0o666)
 }
 
 // witnessSpans returns the times around the last operations of the witness.

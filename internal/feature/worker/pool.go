@@ -81,7 +81,7 @@ func (p *Pool) Inspect(trial spec.Trial, inspection *inspect.Plan) pool.Outcome 
 func (p *Pool) Prepare(trial spec.Trial) (aging.Plan, error) {
 	whole, err := trial.WithReplayed()
 	if err != nil || whole.Age <= 0 {
-		return aging.Plan{}, nil //nolint:nilerr // The worker reports it.
+		return aging.Plan{}, nil // The worker reports it.
 	}
 	p.mu.Lock()
 	search := p.aged[agingKey{clusterOf(whole), 0}]

@@ -41,7 +41,7 @@ func Append(log string) *Writer {
 	if info, err := os.Stat(log); err == nil {
 		w.length = info.Size()
 	}
-	file, err := os.OpenFile(log+Suffix, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o666) //nolint:gosec // Like the log itself.
+	file, err := os.OpenFile(log+Suffix, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o666)
 	if err != nil {
 		return w
 	}
@@ -162,7 +162,7 @@ func Open(log string) *Reader {
 	if info, err := os.Stat(log + Suffix); err != nil || !info.Mode().IsRegular() {
 		return nil
 	}
-	file, err := os.Open(log + Suffix) //nolint:gosec // The user names the run directory.
+	file, err := os.Open(log + Suffix)
 	if err != nil {
 		return nil
 	}

@@ -37,7 +37,7 @@ func callsIn(file *ast.File, positions *token.FileSet) (calls []call) {
 				body = spanOf(declared.Body, positions)
 			}
 		}
-		line := uint32(positions.PositionFor(expr.Pos(), false).Line) //nolint:gosec // It is positive.
+		line := uint32(positions.PositionFor(expr.Pos(), false).Line)
 		switch f := expr.Fun.(type) {
 		case *ast.Ident:
 			calls = append(calls, call{callee{file.Name.Name, f.Name}, line, body})

@@ -58,10 +58,10 @@ func (t *Tally) save(path string) error {
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil { //nolint:gosec // Like run directories.
+	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 		return err
 	}
-	if err := os.WriteFile(path+".part", append(text, '\n'), 0o666); err != nil { //nolint:gosec // Like the files of a run.
+	if err := os.WriteFile(path+".part", append(text, '\n'), 0o666); err != nil {
 		return err
 	}
 	return os.Rename(path+".part", path)

@@ -97,7 +97,7 @@ func (p *Profile) Write(logs string) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(logs, File), append(text, '\n'), 0o666) //nolint:gosec // Like the other files of a run.
+	return os.WriteFile(filepath.Join(logs, File), append(text, '\n'), 0o666)
 }
 
 // Add merges the profile of the trial with that number into p, which may keep its memory.

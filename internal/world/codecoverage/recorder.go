@@ -83,7 +83,7 @@ func (p *program) packages() ([]Package, error) {
 
 // SourceDirs returns the directories of an executable's packages, by import path. It returns nil if they are unknown.
 func SourceDirs(executable string) (dirs map[string]string) {
-	if text, err := os.ReadFile(executable + SourcesSuffix); err == nil { //nolint:gosec // The file is in the build cache.
+	if text, err := os.ReadFile(executable + SourcesSuffix); err == nil {
 		_ = json.Unmarshal(text, &dirs) // a summary says so if it lacks the sources
 	}
 	return dirs
@@ -137,7 +137,7 @@ func (d *decoder) varint() uint32 {
 		return 0
 	}
 	d.rest = d.rest[n:]
-	return uint32(value) //nolint:gosec // The format has 32 bits.
+	return uint32(value)
 }
 
 func decodePackages(metadata []byte) (packages []Package, err error) {

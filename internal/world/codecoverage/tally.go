@@ -73,10 +73,10 @@ func (t *Tally) Report(path string) Report {
 }
 
 func (t *Tally) writeTextFile(path string) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil { //nolint:gosec // Like run directories.
+	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 		return err
 	}
-	file, err := os.Create(path) //nolint:gosec // The user chose the directory.
+	file, err := os.Create(path)
 	if err != nil {
 		return err
 	}

@@ -135,7 +135,7 @@ func (t *Timeline) Write(dir string) error {
 			}
 		})
 	}
-	file, err := os.Create(filepath.Join(dir, timelineFile)) //nolint:gosec // The run directory is the harness's own.
+	file, err := os.Create(filepath.Join(dir, timelineFile))
 	if err != nil {
 		return err
 	}
@@ -144,7 +144,7 @@ func (t *Timeline) Write(dir string) error {
 
 // ReadTimeline returns what [Timeline.Write] has stored in a directory, if anything.
 func ReadTimeline(dir string) (all []Execution, err error) {
-	file, err := os.Open(filepath.Join(dir, timelineFile)) //nolint:gosec // The run directory is the harness's own.
+	file, err := os.Open(filepath.Join(dir, timelineFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {

@@ -86,7 +86,7 @@ func statefulImports(packages []listed) (paths []string) {
 func (p listed) listensOrStores() bool {
 	var listens, syncs, replaces bool
 	for _, name := range p.GoFiles {
-		text, _ := os.ReadFile(filepath.Join(p.Dir, name)) //nolint:gosec // The build reports a file that cannot be read.
+		text, _ := os.ReadFile(filepath.Join(p.Dir, name))
 		for line := range strings.Lines(string(text)) {
 			code, _, _ := strings.Cut(line, "//")
 			listens = listens || strings.Contains(strings.ReplaceAll(code, "net.Listener", ""), "net.Listen")

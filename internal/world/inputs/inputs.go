@@ -53,7 +53,7 @@ func (r *Recorder) Write(logs string) error {
 		all.Inputs[pair[0]] = checksum(strings.NewReader(pair[1]))
 	}
 	for _, path := range slices.Compact(slices.Sorted(slices.Values(r.files))) {
-		if file, err := os.Open(path); err == nil { //nolint:gosec // A node has read it.
+		if file, err := os.Open(path); err == nil {
 			all.Inputs[path] = checksum(file)
 			_ = file.Close() // It was only read.
 		}
@@ -62,7 +62,7 @@ func (r *Recorder) Write(logs string) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(logs, File), append(text, '\n'), 0o666) //nolint:gosec // Like the logs.
+	return os.WriteFile(filepath.Join(logs, File), append(text, '\n'), 0o666)
 }
 
 // checksum uses CRC-32C, because each trial reads a whole Java runtime, for example.
@@ -96,7 +96,7 @@ func Changes(recorded, replayed string) string {
 // read returns nil if a run has no record of this version.
 func read(logs string) map[string]string {
 	var all record
-	text, _ := os.ReadFile(filepath.Join(logs, File)) //nolint:gosec // It is in a run directory.
+	text, _ := os.ReadFile(filepath.Join(logs, File))
 	if json.Unmarshal(text, &all) != nil || all.Version != version {
 		return nil
 	}

@@ -56,7 +56,7 @@ func (s *Session) AwaitDebugger(pid int, executable string, sleep func()) {
 		if os.Getppid() != s.plan.Stop.Debugger {
 			_ = os.RemoveAll(dir) // nobody else will
 		}
-		text, err := os.ReadFile(status) //nolint:gosec // The path is in /proc.
+		text, err := os.ReadFile(status)
 		if _, removed := os.Stat(dir); err != nil || removed != nil || !strings.Contains(string(text), "\nTracerPid:\t0\n") {
 			return
 		}
@@ -65,7 +65,7 @@ func (s *Session) AwaitDebugger(pid int, executable string, sleep func()) {
 
 // ReadStopped returns the process that waits, or false if none does yet.
 func ReadStopped(dir string) (stopped Stopped, ok bool) {
-	text, err := os.ReadFile(filepath.Join(dir, stoppedFile)) //nolint:gosec // The directory is the caller's own.
+	text, err := os.ReadFile(filepath.Join(dir, stoppedFile))
 	if err == nil {
 		_, err = fmt.Sscanf(string(text), "%d %d %q", &stopped.PID, &stopped.At, &stopped.Executable)
 	}

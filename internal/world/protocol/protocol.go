@@ -148,8 +148,8 @@ func SiteHash(file []byte, line int32) uint16 {
 	for _, c := range file {
 		hash = (hash ^ uint32(c)) * prime
 	}
-	hash = (hash ^ uint32(line)) * prime //nolint:gosec // Only the bits matter.
-	return uint16(hash ^ hash>>16)       //nolint:gosec // Likewise.
+	hash = (hash ^ uint32(line)) * prime
+	return uint16(hash ^ hash>>16)
 }
 
 // A Command changes nothing that the program can see.

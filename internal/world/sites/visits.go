@@ -54,7 +54,7 @@ func (c Counts) Write(logs string, own []string) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(logs, File), append(text, '\n'), 0o666) //nolint:gosec // Like the other files of a run.
+	return os.WriteFile(filepath.Join(logs, File), append(text, '\n'), 0o666)
 }
 
 // ReadVisits returns the counts in a directory of logs.

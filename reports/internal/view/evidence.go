@@ -228,11 +228,11 @@ func readGroups(path string) []stacks.Group {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return nil
 	}
-	file, err := os.Open(path) //nolint:gosec // The user names the run directory.
+	file, err := os.Open(path)
 	if err != nil {
 		return nil
 	}
-	defer file.Close() //nolint:errcheck // It is only read.
+	defer file.Close() // It is only read.
 	return stacks.Read(file)
 }
 

@@ -67,7 +67,7 @@ func (s *storage) load() error {
 		var record pb.Message
 		payload, rest, err := cutFrame(data)
 		if err != nil || len(payload) == 0 || len(rest) < 4 || binary.BigEndian.Uint32(rest) != crc32.ChecksumIEEE(payload) {
-			return nil //nolint:nilerr // An invalid record is the end of the log.
+			return nil // An invalid record is the end of the log.
 		}
 		if err := record.Unmarshal(payload); err != nil {
 			return err

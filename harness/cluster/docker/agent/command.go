@@ -27,5 +27,5 @@ func become(args []string) error {
 	if err != nil {
 		return err
 	}
-	return fmt.Errorf("start %s: %w", path, syscall.Exec(path, args, os.Environ())) //nolint:gosec // It is the node's program.
+	return fmt.Errorf("start %s: %w", path, syscall.Exec(path, args, os.Environ()))
 }

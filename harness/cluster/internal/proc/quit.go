@@ -39,7 +39,7 @@ func printsStacks(pid int) bool {
 func isJava(pid int) bool {
 	names, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/comm", pid)) // the pattern is valid
 	return slices.ContainsFunc(names, func(path string) bool {
-		name, _ := os.ReadFile(path) //nolint:gosec // It is in /proc.
+		name, _ := os.ReadFile(path)
 		return string(name) == "java\n" || string(name) == "VM Thread\n"
 	})
 }

@@ -35,7 +35,7 @@ func checkDotEnv(path string) error {
 // checkEnvText returns an error if Compose would not see the lines of a file of variables.
 func checkEnvText(path string) error {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > maxDotEnv {
-		return nil //nolint:nilerr // compose-go reports a missing file
+		return nil // compose-go reports a missing file
 	}
 	content, _ := os.ReadFile(path) // and an unreadable one
 	switch {

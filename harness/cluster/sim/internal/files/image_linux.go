@@ -69,7 +69,7 @@ func exportEntries(parent *inode, dir string, buffer []byte) (entries []imageEnt
 }
 
 func (b *backing) export(path string, buffer []byte) error {
-	file, err := os.Create(path) //nolint:gosec // The harness chose the directory.
+	file, err := os.Create(path)
 	if err != nil {
 		return err
 	}
@@ -80,7 +80,7 @@ func (b *backing) export(path string, buffer []byte) error {
 // Import fills the data directory of a disk that has not been used with what Export has written. It is durable at once.
 func (d *Disk) Import(dir string) error {
 	var entries []imageEntry
-	text, err := os.ReadFile(filepath.Join(dir, imageIndex)) //nolint:gosec // The harness chose the directory.
+	text, err := os.ReadFile(filepath.Join(dir, imageIndex))
 	if err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func (in importer) fill(parent *inode, entries []imageEntry) (err error) {
 }
 
 func (b *backing) load(path string, length int64, buffer []byte) error {
-	file, err := os.Open(path) //nolint:gosec // The harness chose the directory.
+	file, err := os.Open(path)
 	if err != nil {
 		return err
 	}

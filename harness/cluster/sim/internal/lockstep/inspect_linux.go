@@ -46,7 +46,7 @@ func (p *Process) awaitDebugger(debugger int) {
 
 // AwaitDebugger returns when a descendant of the given process has attached to the harness itself.
 func AwaitDebugger(session *inspect.Session, debugger int) {
-	_ = unix.Prctl(unix.PR_SET_PTRACER, uintptr(debugger), 0, 0, 0) //nolint:gosec // A PID. It fails where no permission is needed.
+	_ = unix.Prctl(unix.PR_SET_PTRACER, uintptr(debugger), 0, 0, 0)
 	session.AwaitDebugger(unix.Getpid(), "", sleepBriefly)
 }
 
