@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
+	"github.com/rashomon-io/rashomon/internal/base/usercache"
 )
 
 // A Published is a server that is the program of a published module.
@@ -37,7 +38,7 @@ func (p Published) Build(ctx context.Context, goos, goarch string, progress func
 		return "", err
 	}
 	path = p.Path(goos, goarch)
-	if _, err := os.Stat(path); err == nil {
+	if usercache.Hold(path) == nil {
 		return path, nil
 	}
 	defer lifecycle.Progress(progress, fmt.Sprintf("building %s with the Go toolchain", p))()
@@ -54,7 +55,8 @@ func (p Published) Build(ctx context.Context, goos, goarch string, progress func
 	case err != nil:
 		return "", fmt.Errorf("build %s: %w", p, err)
 	}
-	return path, nil
+	usercache.Trim(filepath.Dir(path))
+	return path, usercache.Hold(path)
 }
 
 // compile builds in a module of its own, which requires the server's. The lock must be held.

@@ -21,8 +21,11 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
+	"github.com/rashomon-io/rashomon/internal/base/usercache"
 )
 
 // Module is the path of this module.
@@ -112,8 +115,9 @@ func (p Program) Build(ctx context.Context, kind Kind, progress func(string)) (s
 	}
 	defer unlock()
 	if last, _ := os.ReadFile(path + pairSuffix); len(last) > 0 && string(last) == pair(path) {
-		builds.paths[name] = path
-		return path, nil
+		if builds.paths[name], err = pin(path); err == nil {
+			return builds.paths[name], nil
+		}
 	}
 	dir = cmp.Or(gocommand.Env(ctx, "GOTMPDIR"), dir)
 	removeAbandoned(dir)
@@ -125,8 +129,29 @@ func (p Program) Build(ctx context.Context, kind Kind, progress func(string)) (s
 	if err := p.compile(ctx, kind, path, work); err != nil {
 		return "", err
 	}
-	builds.paths[name] = path
-	return path, os.WriteFile(path+pairSuffix, []byte(pair(path)), 0o644)
+	if builds.paths[name], err = pin(path); err != nil {
+		return "", err
+	}
+	usercache.Trim(filepath.Dir(path))
+	return builds.paths[name], os.WriteFile(path+pairSuffix, []byte(pair(path)), 0o644)
+}
+
+// pin returns a second name for a built program, which stays valid when the next build replaces the file. It removes the
+// earlier builds that no process uses.
+func pin(path string) (string, error) {
+	var stat unix.Stat_t
+	if err := cmp.Or(usercache.Hold(path), unix.Stat(path, &stat)); err != nil {
+		return "", err
+	}
+	earlier, _ := filepath.Glob(path + "-*")
+	for _, other := range earlier {
+		usercache.Remove(other)
+	}
+	pinned := fmt.Sprintf("%s-%016x", path, stat.Ino)
+	if err := os.Link(path, pinned); err != nil && !errors.Is(err, os.ErrExist) {
+		return path, nil // the file system has no hard links
+	}
+	return pinned, nil
 }
 
 // inherit returns k with all its flags and variables, given the settings of the binary that is built again.
@@ -233,6 +258,9 @@ func (p Program) failed(ctx context.Context, err error) error {
 func Cache() (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
+		return "", err
+	}
+	if _, err := usercache.Limit(); err != nil {
 		return "", err
 	}
 	dir := filepath.Join(cache, "rashomon")

@@ -10,12 +10,10 @@ import (
 	"path/filepath"
 	"slices"
 	"sync/atomic"
-	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
+	"github.com/rashomon-io/rashomon/internal/base/usercache"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 )
@@ -33,7 +31,7 @@ const (
 	invocations = "invocations"
 )
 
-// kept is how many unused directories of each kind stay in the cache.
+// kept is how many unused workspaces and invocations stay in the cache. Binaries count towards its size.
 const kept = 20
 
 // invocationVariable passes the directory of an invocation to its workers.
@@ -42,7 +40,6 @@ const invocationVariable = "RASHOMON_BUILDS"
 // A cache is one invocation's view of the built programs.
 type cache struct {
 	root, invocation string
-	held             []*os.File // locked until the process exits
 }
 
 // opened is set by the first build.
@@ -77,7 +74,7 @@ func openCache() (*cache, error) {
 		return c, nil
 	}
 	c := &cache{root: root, invocation: os.Getenv(invocationVariable)}
-	if c.invocation == "" || c.hold(c.invocation) != nil {
+	if c.invocation == "" || usercache.Hold(c.invocation) != nil {
 		parent := filepath.Join(root, invocations)
 		if err := os.MkdirAll(parent, 0o755); err != nil {
 			return nil, err
@@ -86,7 +83,7 @@ func openCache() (*cache, error) {
 		if c.invocation, err = os.MkdirTemp(parent, ""); err != nil {
 			return nil, err
 		}
-		if err := c.hold(c.invocation); err != nil {
+		if err := usercache.Hold(c.invocation); err != nil {
 			return nil, err
 		}
 	}
@@ -94,31 +91,13 @@ func openCache() (*cache, error) {
 	return c, nil
 }
 
-// hold marks a directory as recently used, and keeps it in the cache until the process exits.
-func (c *cache) hold(dir string) error {
-	file, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	err = unix.Flock(int(file.Fd()), unix.LOCK_SH)
-	if err == nil {
-		err = os.Chtimes(dir, time.Time{}, time.Now()) // fails if trim came first
-	}
-	if err != nil {
-		file.Close()
-		return err
-	}
-	c.held = append(c.held, file)
-	return nil
-}
-
-// create is like hold, but creates the directory if necessary.
+// create is like [usercache.Hold], but creates the directory if necessary.
 func (c *cache) create(dir string) error {
 	for {
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return err
 		}
-		if err := c.hold(dir); !errors.Is(err, os.ErrNotExist) {
+		if err := usercache.Hold(dir); !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
 	}
@@ -127,7 +106,7 @@ func (c *cache) create(dir string) error {
 // recorded returns the binary that a process of this invocation has built for the key.
 func (c *cache) recorded(key string) (path string, ok bool) {
 	path, err := os.Readlink(filepath.Join(c.invocation, key))
-	return path, err == nil && c.hold(filepath.Dir(path)) == nil
+	return path, err == nil && usercache.Hold(filepath.Dir(path)) == nil
 }
 
 // add calls compile, stores its output under the name, and records it for the invocation.
@@ -169,7 +148,7 @@ func (c *cache) add(ctx context.Context, key, name string, compile func(work, ou
 			return "", err
 		}
 	}
-	for _, kind := range []string{binaries, workspaces, invocations} {
+	for _, kind := range []string{workspaces, invocations} {
 		trim(filepath.Join(c.root, kind))
 	}
 	return path, nil
@@ -194,6 +173,7 @@ func (c *cache) store(output, name string) (string, error) {
 	if _, err := os.Stat(path); err == nil {
 		return path, nil
 	}
+	defer usercache.Trim(filepath.Dir(c.root))
 	return path, os.Rename(output, path)
 }
 
@@ -206,14 +186,7 @@ func trim(parent string) {
 	})
 	slices.SortFunc(infos, func(a, b os.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
 	for _, info := range infos[min(kept, len(infos)):] {
-		dir, err := os.Open(filepath.Join(parent, info.Name()))
-		if err != nil {
-			continue
-		}
-		if unix.Flock(int(dir.Fd()), unix.LOCK_EX|unix.LOCK_NB) == nil {
-			os.RemoveAll(dir.Name())
-		}
-		dir.Close()
+		usercache.Remove(filepath.Join(parent, info.Name()))
 	}
 }
 

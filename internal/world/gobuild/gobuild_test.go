@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/usercache"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
@@ -228,19 +229,18 @@ func TestSimulationFlags(t *testing.T) {
 }
 
 func TestTrimKeepsRecentAndHeldDirectories(t *testing.T) {
-	parent, c := t.TempDir(), &cache{}
+	parent := t.TempDir()
 	for i := range kept + 3 {
 		dir := filepath.Join(parent, fmt.Sprint(i))
 		err := os.Mkdir(dir, 0o755)
 		if i == 0 {
-			err = c.hold(dir)
+			err = usercache.Hold(dir)
 		}
 		if err := errors.Join(err, os.Chtimes(dir, time.Time{}, time.Unix(int64(1000+i), 0))); err != nil {
 			t.Fatal(err)
 		}
 	}
 	trim(parent)
-	c.held[0].Close()
 	for i := range kept + 3 {
 		if _, err := os.Stat(filepath.Join(parent, fmt.Sprint(i))); (err != nil) != (i == 1 || i == 2) {
 			t.Errorf("directory %d: %v", i, err)

@@ -1,6 +1,7 @@
 package imagefiles
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -17,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
+	"github.com/rashomon-io/rashomon/internal/base/usercache"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -25,7 +27,6 @@ import (
 // A process holds a shared lock on each entry that it uses, which protects it from trim.
 const (
 	indexName = "index"
-	kept      = 10  // how many of the most recently used entries stay
 	stamp     = 1e9 // the modification time of every numbered file, which reveals a later write
 )
 
@@ -119,12 +120,14 @@ func store(ctx context.Context, root string, engine Engine, image Image) (string
 		os.Remove(filepath.Join(dir, indexName))
 	}
 	dir := fmt.Sprintf("%s-%016x", prefix, time.Now().UnixNano())
-	if err := os.Mkdir(dir, 0o755); err != nil {
+	if err := cmp.Or(os.Mkdir(dir, 0o755), usercache.Hold(dir)); err != nil {
 		return "", err
 	}
 	if err := engine.Export(ctx, image.ID, func(archive io.Reader) error { return image.unpack(archive, dir) }); err != nil {
+		os.RemoveAll(dir)
 		return "", err
 	}
+	usercache.Trim(filepath.Dir(root))
 	return dir, os.WriteFile(filepath.Join(dir, indexName), encode(&image), 0o444)
 }
 
@@ -142,17 +145,11 @@ func entries(root string) (dirs []string) {
 	return dirs
 }
 
-// trim removes old entries and those without an index, unless a process holds them. No export may be running.
+// trim removes the entries without an index, unless a process holds them.
 func trim(root string) {
-	room := kept
 	for _, dir := range entries(root) {
-		index := filepath.Join(dir, indexName)
-		if _, err := os.Stat(index); err == nil && room > 0 {
-			room--
-		} else if fd, err := lock(dir, unix.LOCK_EX); err == nil {
-			os.Remove(index) // first, in case the rest is interrupted
-			os.RemoveAll(dir)
-			unix.Close(fd)
+		if _, err := os.Stat(filepath.Join(dir, indexName)); err != nil {
+			usercache.Remove(dir)
 		}
 	}
 }

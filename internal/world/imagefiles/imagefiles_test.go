@@ -15,8 +15,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/usercache"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
@@ -171,11 +173,15 @@ func TestInterruptionThenConcurrentCalls(t *testing.T) {
 func TestTrimKeepsWhatIsInUse(t *testing.T) {
 	root := emptyCache(t)
 	used := filepath.Dir(get(t, "1", nil, "resolve", "export").Files[0].Contents)
-	for n := range kept + 3 {
-		_, err := store(t.Context(), root, fake(func(string) {}), Image{ID: strconv.Itoa(n + 2)})
-		must(t, err)
+	t.Setenv(usercache.Variable, "0")
+	unused := filepath.Join(root, "unused-1")
+	must(t, os.CopyFS(unused, os.DirFS(used)))
+	for _, dir := range []string{used, unused} {
+		must(t, os.Chtimes(dir, time.Time{}, time.Unix(1, 0)))
 	}
-	if left := entries(root); len(left) > kept+1 || len(left) < kept || !slices.Contains(left, used) {
+	_, err := store(t.Context(), root, fake(func(string) {}), Image{ID: "2"})
+	must(t, err)
+	if left := entries(root); slices.Contains(left, unused) || !slices.Contains(left, used) {
 		t.Errorf("got the entries %q", left)
 	}
 }

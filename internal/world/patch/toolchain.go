@@ -5,6 +5,7 @@ package patch
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	_ "embed"
 	"encoding/json"
@@ -22,6 +23,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
+	"github.com/rashomon-io/rashomon/internal/base/usercache"
 )
 
 // supported names the Go releases whose sources the edits are tested against.
@@ -117,7 +119,7 @@ func (env goEnv) install(files map[string]string) (Toolchain, error) {
 		return Toolchain{}, err
 	}
 	dir := filepath.Join(cache, fmt.Sprintf("%s-%x", env.GOVERSION, hash.Sum32()))
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := cmp.Or(os.MkdirAll(dir, 0o755), usercache.Hold(dir)); err != nil {
 		return Toolchain{}, err
 	}
 	goroot := env.GOROOT
