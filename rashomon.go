@@ -1,4 +1,25 @@
-// Package rashomon builds the complete command line (run, compare, check, export and the
+// Package rashomon is the root of a Jepsen-style test harness for replicated systems.
+//
+// To test a system from go test, start with [github.com/rashomon-io/rashomon/rashomontest].
+// It starts a cluster, injects faults, and checks what the clients saw.
+//
+// # Which packages to use
+//
+// Most tests import only the first one or two of these:
+//
+//   - [github.com/rashomon-io/rashomon/rashomontest] runs trials, hunts and comparisons.
+//   - [github.com/rashomon-io/rashomon/rashomontest/containers] runs the nodes in containers.
+//   - [github.com/rashomon-io/rashomon/workloads] lists a client's methods for sets, queues, transactions and more.
+//   - [github.com/rashomon-io/rashomon/harness] and [github.com/rashomon-io/rashomon/nemesis] add roles,
+//     probes, membership changes and custom faults.
+//   - [github.com/rashomon-io/rashomon/checker] checks a history without a cluster.
+//
+// The other packages hold the types that these refer to, the built-in targets, and the parts of the command.
+// The guide begins at https://github.com/rashomon-io/rashomon/blob/main/docs/tutorial.md.
+//
+// # A custom command
+//
+// This package builds the complete command line (run, compare, check, export and the
 // other commands) for a custom system. This is a whole main.go:
 //
 //	package main
@@ -21,9 +42,6 @@
 //
 //	go run . run mystore --nemesis kill:leader,partition
 //	go run . check runs/latest
-//
-// See docs/your-own-system.md for what a target needs, and for how to test it from go test
-// without a command line.
 package rashomon
 
 import "github.com/rashomon-io/rashomon/cmd/command"

@@ -45,7 +45,7 @@ const (
 	Undecided        Name = "undecided"         // a participant had not decided long after all failures were over
 
 	// What transactions show of their isolation, by the names of Adya, Liskov & O'Neil (2000),
-	// Berenson et al. (1995) and Kingsbury & Alvaro (2020). docs/workloads.md#transactions explains them.
+	// Berenson et al. (1995) and Kingsbury & Alvaro (2020). docs/reference/workloads.md#transactions explains them.
 	G0                 Name = "G0"                            // transactions wrote over each other in a circle
 	G1a                Name = "G1a"                           // one saw what a failed one wrote: aborted read
 	G1b                Name = "G1b"                           // one saw what another wrote over before it committed: intermediate read

@@ -168,7 +168,7 @@ func (l listing) printWorlds(out io.Writer) {
 		printListLine(out, "%-11s needs %s", "", world.Needs)
 	}
 	fmt.Fprintf(out, "\nRun \"%[1]s list faults\" for the faults of each world, and \"%[1]s doctor\" to check this machine.\n", l.command)
-	fmt.Fprintf(out, "To test an existing cluster, see %sworlds.md#an-existing-cluster\n", pages)
+	fmt.Fprintf(out, "To test an existing cluster, see %sreference/worlds.md#an-existing-cluster\n", pages)
 }
 
 func (l listing) printAnomalies(out io.Writer) {

@@ -17,7 +17,7 @@ import (
 
 var updateReference = flag.Bool("update", false, "regenerate the tables in the reference pages")
 
-// referencePages maps each page in docs/ to its generated sections.
+// referencePages maps each page in docs/reference to its generated sections.
 var referencePages = map[string]map[string]func(*testing.T, *markdown){
 	"cli.md":        {"commands": writeCommands},
 	"faults.md":     {"faults": writeFaults, "fault support": writeFaultSupport, "fault variants": writeFaultVariants},
@@ -30,7 +30,7 @@ var referencePages = map[string]map[string]func(*testing.T, *markdown){
 func TestReference(t *testing.T) {
 	for page, sections := range referencePages {
 		t.Run(page, func(t *testing.T) {
-			path := filepath.Join("../../docs", page)
+			path := filepath.Join("../../docs/reference", page)
 			old := read(t, path)
 			if got := strings.Count(old, "<!-- generated: "); got != len(sections) {
 				t.Fatalf("the page has %d generated sections, want %d", got, len(sections))
@@ -51,7 +51,7 @@ func TestReference(t *testing.T) {
 				return
 			}
 			if !*updateReference {
-				t.Fatalf("docs/%s is out of date; run: go test ./cmd/command -run TestReference -update\n%s", page, cmp.Diff(old, text))
+				t.Fatalf("docs/reference/%s is out of date; run: go test ./cmd/command -run TestReference -update\n%s", page, cmp.Diff(old, text))
 			}
 			write(t, path, text)
 		})

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json
-# The target file for server.py. See docs/target-file.md for all keys.
+# The target file for server.py. See docs/reference/target-file.md for all keys.
 name: python-store
 failover: false # n1 is always the primary
 options:

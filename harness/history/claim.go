@@ -70,7 +70,7 @@ func (c Claim) Linearizable() bool {
 	return len(c.Expect) == 0 && (len(c.Guarantees) == 0 || slices.ContainsFunc(c.Guarantees, func(text string) bool { return spelled(text) == Linearizable }))
 }
 
-// The names of guarantees. docs/guarantees.md says what each means.
+// The names of guarantees. docs/reference/guarantees.md says what each means.
 const (
 	Linearizable       = "linearizable"
 	Sequential         = "sequential"
@@ -94,7 +94,7 @@ const (
 	LosesAtMost = "loses at most"
 )
 
-// The levels of isolation of transactions, which are guarantees, too. docs/workloads.md#transactions
+// The levels of isolation of transactions, which are guarantees, too. docs/reference/workloads.md#transactions
 // says what each means.
 const (
 	ReadUncommitted           = "read uncommitted"

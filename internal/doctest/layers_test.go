@@ -15,12 +15,12 @@ import (
 
 const module = "github.com/rashomon-io/rashomon"
 
-// layers maps each directory that the table in docs/architecture.md names to its layer. A directory's layer includes
+// layers maps each directory that the table in docs/maintainers/architecture.md names to its layer. A directory's layer includes
 // the directories below it, unless the table names those too.
 type layers map[string]int
 
 func readLayers(t *testing.T) layers {
-	text, err := os.ReadFile(filepath.Join(root, "docs/architecture.md"))
+	text, err := os.ReadFile(filepath.Join(root, "docs/maintainers/architecture.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func TestImportsFollowTheLayers(t *testing.T) {
 		}
 		layer := table.of(path.Dir(name))
 		if layer == 0 {
-			t.Errorf("%s is in no layer of docs/architecture.md", name)
+			t.Errorf("%s is in no layer of docs/maintainers/architecture.md", name)
 		}
 		for _, imported := range file.Imports {
 			if dir, ours := strings.CutPrefix(strings.Trim(imported.Path.Value, `"`), module+"/"); ours {

@@ -19,7 +19,7 @@ var (
 	codeSpan       = regexp.MustCompile("`[^`]*`")
 	headingPattern = regexp.MustCompile(`^#+ +(.*)`)
 	notInAnchor    = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
-	pageInSource   = regexp.MustCompile(`\bdocs/[a-z-]+\.md(#[a-z0-9-]+)?`)
+	pageInSource   = regexp.MustCompile(`\bdocs/[a-z/-]+\.md(#[a-z0-9-]+)?`)
 )
 
 // anchors returns the anchors that GitHub gives the page's headings.
@@ -106,7 +106,7 @@ func TestReadmeListsEveryPage(t *testing.T) {
 	readme := readPage(t, "README.md")
 	for _, p := range allPages(t) {
 		listed := slices.ContainsFunc(readme.prose, func(l line) bool { return strings.Contains(l.text, "]("+p.path+")") })
-		if path.Dir(p.path) == "docs" && !listed {
+		if strings.HasPrefix(p.path, "docs/") && !listed {
 			t.Errorf("README.md does not link to %s", p.path)
 		}
 	}

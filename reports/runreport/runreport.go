@@ -33,4 +33,6 @@ func WriteRun(run *history.Run, result checker.Result) error {
 }
 
 // WriteHunt writes the page of a hunt. It is for package hunt, which calls it if its Options.Report is set.
+//
+// Deprecated: For Rashomon's own use. Its argument has an internal type.
 func WriteHunt(path string, hunt findings.Hunt) error { return view.WriteHunt(path, hunt) }

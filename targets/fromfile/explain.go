@@ -17,7 +17,7 @@ import (
 // name Go types, which mean nothing to the author of a target file.
 
 // reference is the page that documents target files.
-const reference = "https://github.com/rashomon-io/rashomon/blob/main/docs/target-file.md"
+const reference = "https://github.com/rashomon-io/rashomon/blob/main/docs/reference/target-file.md"
 
 const (
 	wantList    = "want a list, such as [a, b]"

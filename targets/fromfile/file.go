@@ -1,6 +1,6 @@
 // Package fromfile makes a target of a file: any system, with a client in any language.
 //
-// docs/target-file.md has what stands in the file, and the lines that a client reads and writes.
+// docs/reference/target-file.md has what stands in the file, and the lines that a client reads and writes.
 package fromfile
 
 import (

@@ -69,7 +69,7 @@ func TestSchema(t *testing.T) {
 	schema.Properties["leader"].AnyOf = inquiryOf(byClient)
 	schema.Properties["lacks"].Items.Enum = []any{history.CompareAndSet}
 	schema.Schema, schema.Title = "https://json-schema.org/draft/2020-12/schema", "Rashomon target file"
-	schema.Description = "See https://github.com/rashomon-io/rashomon/blob/main/docs/target-file.md"
+	schema.Description = "See https://github.com/rashomon-io/rashomon/blob/main/docs/reference/target-file.md"
 	text, err := json.MarshalIndent(schema, "", "  ")
 	if err != nil {
 		t.Fatal(err)

@@ -3,7 +3,7 @@ package hashicorpraft
 import "github.com/rashomon-io/rashomon/benchmarks/mutation/mutant"
 
 // leaderlessFix corrects a bug that leaves a cluster without a leader after membership changes
-// (see docs/published-bugs.md). With it, a node campaigns until its own removal is committed, and a
+// (see docs/results/published-bugs.md). With it, a node campaigns until its own removal is committed, and a
 // voter disregards its configuration if the candidate's log is ahead of its own.
 var leaderlessFix = []mutant.Edit{
 	{File: "raft.go", Anchor: "hasVote(r.configurations.latest, r.localID) {\n\t\t\t\t\tr.logger.Warn(\"heartbeat", Replacement: "$mutant && hasVote(r.configurations.committed, r.localID) || $0"},

@@ -2,6 +2,6 @@
 // tries every possibility, and compare the checker with these programs on generated histories.
 // RASHOMON_HISTORIES sets how many histories each test generates.
 //
-// The definitions follow docs/guarantees.md and the documentation of packages checker and anomaly.
+// The definitions follow docs/reference/guarantees.md and the documentation of packages checker and anomaly.
 // They share no code with the checker.
 package definitions

@@ -138,7 +138,7 @@ func (c *pods) build(ctx context.Context) (err error) {
 		return errors.New("services from a compose file require --world docker")
 	}
 	if c.own = os.Getenv(Image); c.own == "" {
-		return fmt.Errorf("%s is not set; set it to an image that contains this program (see docs/worlds.md#kubernetes)", Image)
+		return fmt.Errorf("%s is not set; set it to an image that contains this program (see docs/reference/worlds.md#kubernetes)", Image)
 	}
 	if c.api, err = connect(); err != nil {
 		return err

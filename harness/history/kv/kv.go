@@ -16,7 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// The kinds of operations. docs/formats.md describes their inputs and outputs.
+// The kinds of operations. docs/reference/formats.md describes their inputs and outputs.
 const (
 	Get      history.Kind = "get"
 	Range    history.Kind = "range"

@@ -1,6 +1,6 @@
 // Package yamlfile reads YAML files within limits on size, nesting and alias expansion, so that a
 // small file cannot make a parser use unbounded time or memory. All YAML from users goes through
-// Read. docs/worlds.md#limits lists the limits.
+// Read. docs/reference/worlds.md#limits lists the limits.
 package yamlfile
 
 import (

@@ -1,5 +1,5 @@
 // Package patch edits the sources of Go's runtime and standard library for deterministic simulation,
-// and writes them as an overlay for the go command. docs/simulation-internals.md describes the edits,
+// and writes them as an overlay for the go command. docs/maintainers/simulation-internals.md describes the edits,
 // and how to port them to a new Go release.
 package patch
 

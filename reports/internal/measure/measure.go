@@ -1,5 +1,5 @@
 // Package measure derives the figures of a comparison from one run: who could read and write during each fault, what
-// was lost, how stale reads were, and which guarantees held. docs/comparison-figures.md describes the methods.
+// was lost, how stale reads were, and which guarantees held. docs/reference/comparisons.md describes the methods.
 package measure
 
 import (

@@ -12,7 +12,7 @@ import (
 )
 
 // TestLibraryStaysLeaderless documents a liveness bug in hashicorp/raft, using only its public API, its
-// in-memory transport and stores, and its default configuration. See docs/published-bugs.md. The cases
+// in-memory transport and stores, and its default configuration. See docs/results/published-bugs.md. The cases
 // that want no leader fail once the library is fixed.
 func TestLibraryStaysLeaderless(t *testing.T) {
 	for _, c := range []struct {
