@@ -12,8 +12,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/internal/record/eventfile"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 )
@@ -140,7 +140,7 @@ func (t Trial) replayFaults(dir string, reissue bool) (Trial, error) {
 // the file if reissue is set or the run was shrunk. Otherwise it is better to generate them again: recorded
 // operations cannot react to the replies, so their final reads may be incomplete.
 func (t Trial) replayEvents(path string, reissue bool) (Trial, error) {
-	events, err := evidence.ReadEvents(path)
+	events, err := eventfile.Read(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) { // a run that was written by hand may have none
 		return t, fmt.Errorf("replay: %w", err)
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/evidence"
+	"github.com/rashomon-io/rashomon/internal/record/eventfile"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 )
 
@@ -139,7 +139,7 @@ func (r *run) finishManifest(recorded *history.Run) error {
 
 // digestOfEvents returns the digest of a run directory's events, or "" if they cannot be read.
 func digestOfEvents(dir string) string {
-	events, err := evidence.ReadEvents(filepath.Join(dir, history.NemesisFile))
+	events, err := eventfile.Read(filepath.Join(dir, history.NemesisFile))
 	if err != nil {
 		return ""
 	}

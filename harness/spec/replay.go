@@ -13,8 +13,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
+	"github.com/rashomon-io/rashomon/internal/record/eventfile"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -61,7 +61,7 @@ func (t Trial) WithReplayed() (Trial, error) {
 
 // withReplayedDuration takes the length of the faults phase from a schedule that has no trial.json.
 func (t Trial) withReplayedDuration() (Trial, error) {
-	events, err := evidence.ReadEvents(t.Replay)
+	events, err := eventfile.Read(t.Replay)
 	if err != nil {
 		return t, fmt.Errorf("--replay %w", err)
 	}

@@ -17,8 +17,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/power"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/harness/cluster/netns/internal/host"
-	"github.com/rashomon-io/rashomon/harness/internal/logs"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
+	"github.com/rashomon-io/rashomon/internal/world/logs"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 

@@ -23,10 +23,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/tracer"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/logs"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 	"github.com/rashomon-io/rashomon/internal/world/inputs"
+	"github.com/rashomon-io/rashomon/internal/world/logs"
 )
 
 // containerPath is Docker's PATH for an image that sets none.

@@ -1,0 +1,353 @@
+package hunting
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/feature/mix"
+	"github.com/rashomon-io/rashomon/internal/feature/programs"
+	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/trial/gotest"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
+	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/reports/runreport"
+)
+
+// The defaults of [Check] for [Options].
+const (
+	checkSeeds         = 100
+	checkRealTimeSeeds = 3
+	checkShrink        = 10 * time.Second
+)
+
+// maxReserve is the most time that Check keeps before go test's timeout, to stop its workers.
+const maxReserve = 15 * time.Second
+
+var errTestTimeout = errors.New("go test is about to reach its -timeout")
+
+// Check implements hunt.Check.
+func Check(t testing.TB, trial harness.Trial, options Options) Result {
+	t.Helper()
+	system, _ := t.(systemtest.T)
+	if system.Compared != nil {
+		compare(t, system.Compared)
+		return Result{}
+	}
+	c := newCheckCall(t, trial, options, system.Single)
+	if result, isWorker := c.asWorker(); isWorker {
+		return result
+	}
+	gotest.DisableCache()
+	ctx, done := testContext(t)
+	defer done()
+	defer func() { c.stopProgress() }()
+	result, err := c.run(ctx)
+	if err != nil {
+		c.fatal(ctx, err)
+	}
+	c.id.Remember(result)
+	return result
+}
+
+// fatal ends the test because of an error, unless that only follows from a call of t.Skip.
+func (c *checkCall) fatal(ctx context.Context, err error) {
+	c.t.Helper()
+	c.relay.endIfSkipped()
+	gotest.PrintIfInterrupted(ctx, c.t, oneline.Lines(err.Error()))
+	c.t.Fatal(oneline.Lines(err.Error()))
+}
+
+func newCheckCall(t testing.TB, trial harness.Trial, options Options, single bool) *checkCall {
+	t.Helper()
+	applyTestFlags(&trial, &options)
+	c := &checkCall{t: t, trial: trial, options: options, single: single, relay: newRelay(t), stopProgress: func() {}}
+	c.id, c.assigned = caller.Begin(t, true)
+	if trial.World == nil {
+		var err error
+		if c.trial.World, err = (spec.Catalog{PreferSimulation: true}).ChooseWorld(spec.Trial{}, trial.Target); err != nil {
+			t.Fatalf("hunt: set the trial's World: %v", err)
+		}
+		if _, reason, _ := programs.World(trial.Target, "", true); reason != "" {
+			c.trial.Target.World, c.trial.Target.WorldReason = c.trial.World, reason // so that the trial prints it
+		}
+	}
+	c.options.Catalog = spec.Catalog{Workloads: options.Catalog.Workloads, Families: options.Catalog.Families}
+	if testFlags.simulate {
+		return c.simulated()
+	}
+	return c
+}
+
+// simulated returns the call as -rashomon.world sim makes it.
+func (c *checkCall) simulated() *checkCall {
+	moved := *c
+	if !worker.IsVirtual(c.trial.World) {
+		moved.trial.World, moved.trial.Target.WorldReason, moved.movedToSimulation = choice.Simulation(c.trial.World, sim.World()), "", true
+		moved.trial.Target.World = c.trial.World // which decides the nodes' addresses
+		moved.progressFile = ""
+	}
+	return &moved
+}
+
+// callFor returns the call that repeats a trial. A program that runs in real time by default is simulated if it was then,
+// because a pass in real time would say little about that failure.
+func (c *checkCall) callFor(trial spec.Trial) *checkCall {
+	recorded, _ := trial.WithReplayed() // The replay reports an error.
+	if recorded.World != choice.Sim || worker.IsVirtual(c.trial.World) || !programs.UsesProcesses(c.trial.Target) || programs.UsesPackages(c.trial.Target) {
+		return c
+	} else if _, _, err := programs.World(c.trial.Target, choice.Sim, false); err != nil {
+		return c
+	}
+	return c.simulated()
+}
+
+// A checkCall is one call of Check.
+type checkCall struct {
+	t        testing.TB
+	id       caller.Call
+	assigned *caller.Assignment // nil unless this process is a worker or a node
+	trial    harness.Trial
+	options  Options
+	relay    *relay
+	// single replaces the hunt by one trial with the defaults of the run command.
+	single bool
+	// fromSeed is the first seed, once the call runs new trials instead of saved or requested ones.
+	fromSeed uint64
+	// movedToSimulation means that the trial is simulated although its own world runs in real time.
+	movedToSimulation bool
+	// progressFile, if not empty, is the file through which workers report the progress of their trials.
+	progressFile string
+	stopProgress func()
+}
+
+// testContext returns a context that ends at an interrupt or before go test's timeout. The caller must report its
+// result before it calls done.
+func testContext(t testing.TB) (ctx context.Context, done func()) {
+	ctx, cancel := beforeTimeout(t)
+	t.Cleanup(cancel)
+	return gotest.UntilInterrupt(ctx)
+}
+
+// beforeTimeout returns a context that ends shortly before go test would panic.
+func beforeTimeout(t testing.TB) (context.Context, context.CancelFunc) {
+	if reworded, ok := t.(systemtest.T); ok {
+		t = reworded.TB
+	}
+	if test, ok := t.(interface{ Deadline() (time.Time, bool) }); ok {
+		if deadline, ok := test.Deadline(); ok {
+			return context.WithDeadlineCause(t.Context(), deadline.Add(-min(maxReserve, time.Until(deadline)/4)), errTestTimeout)
+		}
+	}
+	return context.WithCancel(t.Context())
+}
+
+func (c *checkCall) run(ctx context.Context) (Result, error) {
+	c.t.Helper()
+	requested, shrink, ok, err := c.requestedTrial()
+	if err != nil {
+		return Result{}, err
+	} else if ok {
+		c = c.callFor(requested)
+	}
+	s, err := c.newSearch(ctx)
+	switch {
+	case err != nil:
+		return Result{}, err
+	case ok:
+		result, err := s.runEach(ctx, []spec.Trial{requested})
+		if err != nil {
+			return result, err
+		}
+		s.options.Shrink = shrink
+		s.examine(ctx, result.Findings)
+		if shrink > 0 {
+			c.saveFindings(result.Findings)
+		}
+		if requested.Replay != "" && shrink == 0 {
+			if result, checked, err := c.confirmRequested(ctx, s, requested, result); checked || err != nil {
+				return result, err
+			}
+		}
+		c.report(ctx, s, result)
+		return result, nil
+	}
+	if result, failed, err := c.replaySaved(ctx, s); failed || err != nil {
+		return result, err
+	}
+	run := s.run
+	if c.single {
+		run = s.runDefault
+	}
+	c.fromSeed = s.firstSeed
+	result, err := run(ctx)
+	foundBeforeSkip := errors.Is(err, errSkipped) && result.Conformance() == checker.NotAsClaimed
+	if err != nil && !foundBeforeSkip {
+		return result, err
+	}
+	c.saveFindings(result.Findings)
+	c.report(ctx, s, result)
+	return result, nil
+}
+
+// newSearch validates the call and builds the worker binary.
+func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
+	c.t.Helper()
+	if c.trial.Target.Open == nil {
+		return nil, errors.New("hunt: the trial's target must set Program and Open")
+	}
+	fixed := spec.Trial{Seed: c.trial.Seed}
+	var example spec.Trial
+	if c.trial.Workload != nil {
+		example.Workload = c.trial.Workload.Name()
+	} else {
+		example.Workload = c.trial.Target.Defaults.Workload
+	}
+	resolved, err := mix.WithSupportedWorkload(example, func(t spec.Trial) (harness.Trial, error) { return c.options.Catalog.Apply(ctx, t, c.trial) })
+	if err != nil {
+		return nil, fmt.Errorf("hunt: %w", err)
+	}
+	if c.trial.Workload == nil {
+		// A client may need a cluster to show what it supports, and then no workload would be left.
+		if _, known := harness.Serves(ctx, resolved.Target, resolved.Workload); !known {
+			fixed.Workload = resolved.Workload.Name()
+		}
+	}
+	options, err := c.completeOptions()
+	if err != nil {
+		return nil, err
+	}
+	if err := worker.BuildPackages(ctx, c.trial, options.Progress); err != nil {
+		return nil, fmt.Errorf("hunt: %w", err)
+	}
+	binary, unpatched, err := worker.ThisTest(ctx, c.id, c.trial.World, options.Progress)
+	if err != nil {
+		return nil, fmt.Errorf("hunt: build the test with the deterministic runtime: %w", err)
+	}
+	if unpatched != nil {
+		c.t.Logf("warning: %s, so failures may not reproduce: %v", worker.NotDeterministic, unpatched)
+	}
+	if warning := worker.HiddenFlags(); binary.Repeats && warning != "" {
+		c.t.Log(warning)
+	}
+	if err := c.relayProgress(options.Progress); err != nil {
+		return nil, err
+	}
+	assignment, err := c.id.Assign(c.t.TempDir(), c.progressFile)
+	if err != nil {
+		return nil, err
+	}
+	binary.Env = append(binary.Env, assignment)
+	if c.movedToSimulation && !testFlags.simulate {
+		binary.Arguments = append([]string{"-" + worldFlag + "=" + choice.Sim}, binary.Arguments...)
+	}
+	s := newSearch(options, binary, mix.NewConfig(c.options.Catalog, fixed, c.trial, binary.Repeats))
+	s.config.KeepTrial, s.workload = true, resolved.Workload.Name()
+	s.relay = c.relay
+	if c.options.Progress == nil && !testing.Verbose() {
+		s.urgent = os.Stdout
+	}
+	if caller.BuildSetting("-race") == "true" {
+		s.wantsRaces = binary.Repeats
+		s.raceWorker = func(ctx context.Context) (pool.Binary, error) {
+			binary, _, err := worker.ThisTest(ctx, c.id, process.World(), options.Progress)
+			binary.Env = append(binary.Env, assignment)
+			return binary, err
+		}
+	}
+	if options.Dir != filepath.Join(worker.StartDir, gotest.RunsDir) { // a passing test leaves nothing there
+		s.profileDir = options.Dir
+	}
+	return s, nil
+}
+
+func (c *checkCall) completeOptions() (Options, error) {
+	o, seeds := c.options, checkRealTimeSeeds
+	if worker.IsVirtual(c.trial.World) {
+		seeds, o.Shrink = checkSeeds, cmp.Or(o.Shrink, checkShrink)
+	}
+	if o.For == 0 {
+		o.Seeds = cmp.Or(o.Seeds, seeds)
+	}
+	switch {
+	case o.Dir != "" || c.trial.Dir != "":
+		o.Dir = cmp.Or(o.Dir, c.trial.Dir)
+	case gotest.Artifacts():
+		o.Dir = c.t.ArtifactDir()
+	default:
+		o.Dir = filepath.Join(worker.StartDir, gotest.RunsDir)
+	}
+	if o.Report == nil {
+		o.Report = c.trial.Report
+		if o.Report == nil {
+			o.Report = runreport.Write
+		}
+	}
+	if o.Progress == nil && testing.Verbose() {
+		o.Progress = c.t.Output()
+	}
+	var err error
+	if o.Dir, err = filepath.Abs(o.Dir); err != nil { // workers start in the package's directory
+		return o, err
+	}
+	return o, o.complete(c.trial.World)
+}
+
+// report fails the test unless the result is a pass.
+func (c *checkCall) report(ctx context.Context, s *search, result Result) {
+	c.t.Helper()
+	brief := c.summarize(ctx, result)
+	if brief.Verdict == summary.Pass && len(result.saved) == 0 {
+		c.removeRuns(s, &result)
+	}
+	c.print(ctx, brief)
+}
+
+// print logs a summary, and fails the test unless it is a pass.
+func (c *checkCall) print(ctx context.Context, brief summary.Summary) {
+	c.t.Helper()
+	gotest.PrintIfInterrupted(ctx, c.t, brief.String())
+	if brief.Verdict == summary.Pass {
+		c.t.Logf("%s", brief.ForTest())
+	} else {
+		c.t.Error(brief.ForTest())
+	}
+}
+
+// removeRuns deletes the runs that a passing hunt saved for expected findings, unless the user chose
+// a place for them.
+func (c *checkCall) removeRuns(s *search, result *Result) {
+	if s.options.Dir != filepath.Join(worker.StartDir, gotest.RunsDir) {
+		return
+	}
+	for i := range result.Findings {
+		finding := &result.Findings[i]
+		gotest.RemoveRun(c.t, finding.Dir)
+		finding.Dir = ""
+		for j := range finding.Others {
+			gotest.RemoveRun(c.t, finding.Others[j].Dir)
+			finding.Others[j].Dir = ""
+		}
+	}
+}
+
+func whyInterrupted(ctx context.Context) string {
+	if errors.Is(context.Cause(ctx), errTestTimeout) {
+		return errTestTimeout.Error() + "; raise it, or lower Options.Seeds or Options.For"
+	}
+	return "it was interrupted"
+}

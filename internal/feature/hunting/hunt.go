@@ -1,0 +1,118 @@
+// Package hunting implements hunts, and the trials and comparisons of Go tests, for package hunt, package rashomontest
+// and the hunt command.
+package hunting
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"runtime"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/feature/mix"
+	"github.com/rashomon-io/rashomon/internal/feature/programs"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
+)
+
+// The default and the limits of [Options].
+const (
+	DefaultSeeds = 1000
+	MaxSeeds     = 100_000_000
+	MaxParallel  = 1024
+)
+
+// Options has the fields of hunt.Options, which documents them.
+type Options struct {
+	Catalog     spec.Catalog
+	Seeds       int
+	For         time.Duration
+	Parallel    int
+	KeepGoing   bool
+	RepeatEvery int
+	Shrink      time.Duration
+	Explain     time.Duration
+	Dir         string
+	Progress    io.Writer
+	Report      func(dir string) error
+}
+
+// complete validates the options and fills in the defaults for the world.
+func (o *Options) complete(world cluster.World) error {
+	switch {
+	case o.Seeds < 0 || o.Seeds > MaxSeeds:
+		return fmt.Errorf("hunt: invalid Seeds %d (want 1 to %d)", o.Seeds, MaxSeeds)
+	case o.Parallel < 0 || o.Parallel > MaxParallel:
+		return fmt.Errorf("hunt: invalid Parallel %d (want 1 to %d)", o.Parallel, MaxParallel)
+	case o.RepeatEvery < 0:
+		return fmt.Errorf("hunt: invalid RepeatEvery %d (want a positive number)", o.RepeatEvery)
+	case o.For < 0:
+		return fmt.Errorf("hunt: invalid For %v (want a positive duration)", o.For)
+	case o.Explain < 0:
+		return fmt.Errorf("hunt: invalid Explain %v (want a positive duration)", o.Explain)
+	case o.Explain > 0 && !worker.IsVirtual(world):
+		return fmt.Errorf("hunt: Explain requires the simulation, not the %s world", world.Name())
+	}
+	if o.For > 0 {
+		o.Seeds = cmp.Or(o.Seeds, MaxSeeds)
+	}
+	if worker.IsVirtual(world) {
+		o.Parallel = cmp.Or(o.Parallel, min(runtime.GOMAXPROCS(0), MaxParallel))
+	}
+	o.Seeds, o.Parallel, o.Dir = cmp.Or(o.Seeds, DefaultSeeds), cmp.Or(o.Parallel, 1), cmp.Or(o.Dir, "runs")
+	o.Progress = live.To(cmp.Or(o.Progress, io.Discard))
+	return nil
+}
+
+// Run implements hunt.Run.
+func Run(ctx context.Context, trial spec.Trial, options Options) (Result, error) {
+	if worker.IsWorker() {
+		return Result{}, errors.New("hunt: Run was called in a worker process; call hunt.Main first in main")
+	}
+	fixed, base, err := mix.Resolve(ctx, trial, options.Catalog)
+	if err != nil {
+		return Result{}, err
+	}
+	if err := options.complete(base.World); err != nil {
+		return Result{}, err
+	}
+	if _, reason, _ := programs.World(base.Target, "", true); trial.World == "" && reason != "" {
+		oneline.Fprintf(options.Progress, "%s: using the %s world, because %s\n", base.Target, base.World.Name(), reason)
+	}
+	for _, note := range base.Target.Notes {
+		oneline.Fprintf(options.Progress, "%s: %s\n", base.Target, note)
+	}
+	probe := base
+	probe.Progress = options.Progress
+	if world, err := harness.ChooseWorld(ctx, probe); err != nil {
+		return Result{}, err
+	} else if world.Name() != base.World.Name() {
+		trial.World = world.Name()
+		if fixed, base, err = mix.Resolve(ctx, trial, options.Catalog); err != nil {
+			return Result{}, err
+		}
+	}
+	binary, err := worker.Self(ctx, options.Catalog.Program, base, options.Progress)
+	if err != nil {
+		return Result{}, err
+	}
+	s := newSearch(options, binary, mix.NewConfig(options.Catalog, fixed, base, binary.Repeats))
+	s.profileDir, s.workload = options.Dir, base.Workload.Name()
+	if trial.World == "" {
+		s.raceWorker = func(ctx context.Context) (pool.Binary, error) {
+			return worker.Self(ctx, options.Catalog.Program, harness.Trial{World: process.World()}, options.Progress)
+		}
+	}
+	result, err := s.run(ctx)
+	*summary.Held(&result) = result.summarize()
+	return result, err
+}

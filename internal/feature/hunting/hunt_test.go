@@ -1,0 +1,65 @@
+package hunting
+
+import (
+	"context"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/targets"
+)
+
+var catalog = spec.Catalog{
+	Program: "mine",
+	Target:  func(name string) (harness.Target, error) { return harness.ParseTarget(targets.All, name) },
+}
+
+func TestMain(m *testing.M) {
+	worker.Main(catalog.Resolve)
+	os.Exit(m.Run())
+}
+
+func small(target string) spec.Trial {
+	return spec.Trial{Target: target, Workload: "register", Nemesis: "none", Nodes: 3, Rate: 150, Duration: time.Second, Seed: 1}
+}
+
+func TestRunStopsAtAPlantedBug(t *testing.T) {
+	result, err := Run(t.Context(), small("raft:bug=blind-cas"), Options{Catalog: catalog, Dir: t.TempDir(), Parallel: 1})
+	if err != nil || result.Conformance() != checker.NotAsClaimed || result.Trials == DefaultSeeds {
+		t.Fatalf("%v\n%s", err, result.Summary())
+	}
+	found := result.Findings[0]
+	if found.Trial.World != "sim" || found.Command != found.Trial.Command("mine") {
+		t.Errorf("the command %q does not describe %+v", found.Command, found.Trial)
+	}
+}
+
+func TestRunPassesACorrectSystem(t *testing.T) {
+	result, err := Run(t.Context(), small("raft"), Options{Catalog: catalog, Dir: t.TempDir(), Seeds: 2})
+	if err != nil || result.Conformance() != checker.AsClaimed || result.Trials != 2 {
+		t.Errorf("%v\n%s", err, result.Summary())
+	}
+}
+
+func TestAnInterruptedRunIsNoPass(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	result, err := Run(ctx, small("raft"), Options{Catalog: catalog, Dir: t.TempDir()})
+	if err == nil && result.Conformance() != checker.Undecided {
+		t.Error(result.Summary())
+	}
+}
+
+func TestRunRejectsInvalidOptions(t *testing.T) {
+	for field, options := range map[string]Options{"Seeds": {Seeds: -1}, "Parallel": {Parallel: MaxParallel + 1}, "For": {For: -1}, "Explain": {Explain: -1}} {
+		options.Catalog = catalog
+		if _, err := Run(t.Context(), small("raft"), options); err == nil || !strings.Contains(err.Error(), field) {
+			t.Errorf("%s: got %v", field, err)
+		}
+	}
+}

@@ -1,0 +1,126 @@
+package hunting
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
+)
+
+// censusSeconds are when the trial for leaks lists the goroutines and descriptors: before a minute of faults, after each of its
+// faultPeriods, after recovery, after a minute of load without faults, and after most timeouts have expired.
+var censusSeconds = []time.Duration{2, 12, 22, 32, 42, 52, 62, 80, 140, 380}
+
+const faultPeriods, leastLeaked = 6, 8
+
+// goroutine matches a stack trace, and captures its ID, its state, and the function, goroutine and line that created it.
+var goroutine = regexp.MustCompile(`(?m)^goroutine (\d+) \[(.*)\n(?:.+\n)*?created by (\S+) in goroutine (\d+)\n\t(\S+)`)
+
+// descriptor matches the line of an open file or connection, and captures its ID and the call that opened it.
+var descriptor = regexp.MustCompile(`(?m)^descriptor (\d+) \[opened by (.*)\]$`)
+
+// checkLeaks warns of goroutines and descriptors that the faults leave behind. It kills only one node, so that the others keep theirs.
+// If the system must survive these faults, a violation is a finding like that of a seed.
+func (s *search) checkLeaks(ctx context.Context, totals *tally, mustSurvive bool) error {
+	defer live.To(s.options.Progress).Time("looking for leaks", "%.0f s so far …")()
+	r := &totals.Result
+	faults := xslices.Filter([]string{"partition", "pause", "kill:n1"}, func(f string) bool { return r.Faults[strings.TrimSuffix(f, ":n1")] > 0 })
+	if len(faults) == 0 {
+		return nil
+	}
+	plan := inspect.Plan{Census: xslices.Map(censusSeconds, func(n time.Duration) time.Duration { return n * time.Second })}
+	run, release := s.runExtra(ctx, s.workers.Binary, spec.Trial{
+		Nemesis: strings.Join(faults, ","), Interval: time.Second, Rate: 10, Warmup: 2 * time.Second, Duration: time.Minute, Recovery: 320 * time.Second,
+	}, &plan)
+	defer release() // It removes a temporary directory.
+	if mustSurvive && run.Result.AsClaimed == checker.NotAsClaimed {
+		_, err := totals.add(run)
+		return err
+	}
+	names, _ := fs.Glob(os.DirFS(run.Dir), path.Join(history.LogsDir, "*", inspect.CensusFile+"*")) // the pattern is valid
+	if run.Err != nil || run.Result.AsClaimed == checker.NotAsClaimed || len(names) == 0 {
+		r.skipped = append(r.skipped, "leaks, because this trial failed: "+run.Manifest.Command)
+		return nil
+	}
+	for _, name := range names {
+		text, _ := fs.ReadFile(os.DirFS(run.Dir), name)
+		r.Leak = cmp.Or(r.Leak, describeLeak(path.Base(path.Dir(name)), string(text)))
+	}
+	return nil
+}
+
+// describeLeak returns the warning about one life of a node, or "".
+func describeLeak(node, text string) string {
+	const warning = "%s leak: the faults added %d on %s that remained 5 minutes later, %s by %s"
+	censuses := strings.Split(strings.TrimSuffix(text, "\f"), "\f")
+	if len(censuses) != len(censusSeconds) { // the life was too short
+		return ""
+	}
+	if origin, count := leakIn(goroutineBirths(censuses)); count > 0 {
+		return fmt.Sprintf(warning, "goroutines", count, node, "created", origin)
+	}
+	// Faults replace the connections of a pool, but do not add to them.
+	births := descriptorBirths(censuses)
+	if origin, count := leakIn(births); count > 0 && len(births[origin]) >= leastLeaked+strings.Count(censuses[0], origin+"]") {
+		return fmt.Sprintf(warning, "descriptors", count, node, "opened", origin)
+	}
+	return ""
+}
+
+// births has the first census of each goroutine or descriptor of the last one, by the line that created it.
+type births map[string][]int
+
+func (b births) add(origin, name string, censuses []string) {
+	b[origin] = append(b[origin], slices.IndexFunc(censuses, func(census string) bool { return strings.Contains(census, name+" [") }))
+}
+
+// goroutineBirths ignores the goroutines of open connections, which a pool may keep for good.
+func goroutineBirths(censuses []string) births {
+	result, found := births{}, goroutine.FindAllStringSubmatch(censuses[len(censuses)-1], -1)
+	readers := xslices.Filter(found, func(g []string) bool {
+		return strings.HasPrefix(g[2], "IO wait") && !strings.Contains(g[0], ".Accept(")
+	})
+	for _, g := range found {
+		// A connection's other goroutines have the reader's parent and another line, or are its parent or its children.
+		if !slices.ContainsFunc(readers, func(r []string) bool {
+			return r[1] == g[1] || r[1] == g[4] || r[4] == g[1] || r[4] == g[4] && r[5] != g[5] && g[4] != "1"
+		}) {
+			result.add(fmt.Sprintf("%s (%s)", path.Base(g[3]), path.Base(g[5])), "goroutine "+g[1], censuses)
+		}
+	}
+	return result
+}
+
+func descriptorBirths(censuses []string) births {
+	result := births{}
+	for _, d := range descriptor.FindAllStringSubmatch(censuses[len(censuses)-1], -1) {
+		result.add(d[2], "descriptor "+d[1], censuses)
+	}
+	return result
+}
+
+// leakIn returns the origin that most periods of faults added to, and that the load alone did not.
+func leakIn(b births) (origin string, count int) {
+	const leastPeriods, control = 4, faultPeriods + 2
+	for _, candidate := range slices.Sorted(maps.Keys(b)) {
+		added := xslices.Filter(b[candidate], func(period int) bool { return 0 < period && period <= faultPeriods })
+		if len(added) >= max(leastLeaked, count+1) && len(xslices.Distinct(added)) >= leastPeriods && !slices.Contains(b[candidate], control) {
+			origin, count = candidate, len(added)
+		}
+	}
+	return origin, count
+}

@@ -1,0 +1,69 @@
+package hunting
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestLeakIn(t *testing.T) {
+	const forever = 100
+	for name, test := range map[string]struct {
+		periods  []int // in each of which three goroutines start
+		lastSeen int
+		state    string
+		reader   bool // each has a twin that reads a connection
+		want     int
+	}{
+		"leak":              {periods: []int{1, 2, 4, 6}, lastSeen: forever, state: "select", want: 12},
+		"timeout":           {periods: []int{1, 2, 4, 6}, lastSeen: 8, state: "select"},
+		"pool that fills":   {periods: []int{1, 1, 1, 2, 5}, lastSeen: forever, state: "select"},
+		"load":              {periods: []int{1, 2, 3, 4, 5, 6, 7, 8}, lastSeen: forever, state: "select"},
+		"idle connections":  {periods: []int{1, 2, 4, 6}, lastSeen: forever, state: "IO wait"},
+		"their writers":     {periods: []int{1, 2, 4, 6}, lastSeen: forever, state: "select", reader: true},
+		"before the faults": {periods: []int{0, 0, 0, 0}, lastSeen: forever, state: "select"},
+	} {
+		var text strings.Builder
+		const trace = "goroutine %d [%s, 5 ns]:\nmain.f()\n\tm/a.go:3 +0x1\ncreated by example.com/m.start in goroutine %d\n\tm/a.go:%d +0x2\n\n"
+		for census := range censusSeconds {
+			for i := range 3 * len(test.periods) {
+				if test.periods[i/3] > census || census > test.lastSeen {
+					continue
+				}
+				fmt.Fprintf(&text, trace, 100+i, test.state, 10+i, 7)
+				if test.reader {
+					fmt.Fprintf(&text, trace, 200+i, "IO wait", 10+i, 8)
+				}
+			}
+			text.WriteString("\f")
+		}
+		want := fmt.Sprintf("goroutines leak: the faults added %d on n1 that remained 5 minutes later, created by m.start (a.go:7)", test.want)
+		if got := describeLeak("n1", text.String()); got != want && (got != "" || test.want > 0) {
+			t.Errorf("%s: got %q, want %d", name, got, test.want)
+		}
+	}
+}
+
+func TestDescriptorLeak(t *testing.T) {
+	const each = 2 // are opened in each period of faults
+	for name, test := range map[string]struct {
+		closed func(serial, census int) bool
+		want   string
+	}{
+		"leak": {func(int, int) bool { return false }, "descriptors leak: the faults added 12 on n1 that remained 5 minutes later, opened by m.dial (a.go:7)"},
+		"pool": {closed: func(serial, census int) bool { return serial <= each*min(census, faultPeriods) }},
+	} {
+		var text strings.Builder
+		for census := range censusSeconds {
+			for serial := 1; serial <= 10+each*min(census, faultPeriods); serial++ {
+				if !test.closed(serial, census) {
+					fmt.Fprintf(&text, "descriptor %d [opened by m.dial (a.go:7)]\n", serial)
+				}
+			}
+			text.WriteString("\f")
+		}
+		if got := describeLeak("n1", text.String()); got != test.want {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}

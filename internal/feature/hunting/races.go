@@ -1,0 +1,79 @@
+package hunting
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/trial/testlog"
+)
+
+// access matches one side of a data race, and captures its kind, and the innermost function and line outside the runtime.
+const access = `(?i:previous )?(.+) at 0x.*\n(?:  (?:runtime\.|internal/|sync/).*\n.*\n)*(?:  (.+)\(\)\n +(.+:\d+).*\n)?(?:.+\n)*\n`
+
+var raceReport = regexp.MustCompile(`WARNING: DATA RACE\n` + access + access)
+
+// checkRaces runs the nodes as real processes with the race detector. Nothing else that happens in that trial is a finding.
+func (s *search) checkRaces(ctx context.Context, totals *tally) error {
+	defer live.To(s.options.Progress).Time("looking for data races with real processes", "%.0f s so far …")()
+	goflags, _ := exec.CommandContext(ctx, "go", "env", "GOFLAGS").Output() // the build reports a broken toolchain
+	binary, err := s.raceWorker(ctx)
+	if err != nil {
+		return err
+	}
+	binary.Env = append(binary.Env, "GOFLAGS=-race "+strings.TrimSpace(string(goflags)))
+	run, release := s.runExtra(ctx, binary, spec.Trial{World: process.World().Name(), Nemesis: "pause,kill", Interval: time.Second, Duration: 4 * time.Second}, nil)
+	defer release() // It removes a temporary directory.
+	for _, node := range run.Manifest.Nodes {
+		text, _ := os.ReadFile(filepath.Join(run.Dir, history.LogsDir, node, "stderr.log"))
+		found := raceReport.FindStringSubmatch(string(text))
+		if found == nil || ignoresRaces(s.config.Trial.Target) {
+			continue
+		}
+		side := func(m []string) string {
+			return fmt.Sprintf("%s in %s (%s)", strings.ToLower(m[0]), path.Base(m[1]), path.Base(m[2]))
+		}
+		race := Example{Trial: run.Trial, Command: "GOFLAGS=-race " + run.Manifest.Command, Violation: anomaly.Violation{Anomaly: anomaly.LogPattern}}
+		race.Violation.Sentence = fmt.Sprintf("%s has a data race between the %s and the %s.", node, side(found[1:]), side(found[4:]))
+		race.Dir, err = totals.copy(run, s.options.Report)
+		totals.races = append(totals.races, Finding{Example: race, Seeds: 1, FirstSeed: run.Trial.Seed, FoundAfter: time.Since(totals.began)})
+		totals.Unexpected = append(totals.Unexpected, race.Title())
+		return err
+	}
+	if run.Test.Status == testlog.Failed { // such as by a race in the client
+		_, err = totals.add(run)
+		return err
+	}
+	if run.Err != nil {
+		reason, _, _ := strings.Cut(oneline.Error(run.Err), "; the partial run is in ")
+		totals.skipped = append(totals.skipped, "data races: "+reason)
+	}
+	return nil
+}
+
+func ignoresRaces(target harness.Target) bool {
+	return slices.ContainsFunc(target.IgnoreLogs, func(p *regexp.Regexp) bool { return p.MatchString("WARNING: DATA RACE") })
+}
+
+// checkWantedRaces follows simulated trials that have passed under go test -race.
+func (s *search) checkWantedRaces(ctx context.Context, totals *tally) error {
+	if !s.wantsRaces || ctx.Err() != nil || totals.result().Conformance() != checker.AsClaimed {
+		return nil
+	}
+	return s.checkRaces(ctx, totals)
+}

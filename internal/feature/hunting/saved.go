@@ -1,0 +1,198 @@
+package hunting
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
+	"github.com/rashomon-io/rashomon/internal/feature/trials"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
+	"github.com/rashomon-io/rashomon/internal/world/choice"
+)
+
+// savedDir returns the directory of this call's saved failures.
+func (c *checkCall) savedDir() string {
+	return filepath.Join(worker.StartDir, failedrun.SavedDir(c.id))
+}
+
+var notInName = regexp.MustCompile(`[^a-z0-9]+`)
+
+// saveFindings saves the unexpected findings that came from a seed.
+func (c *checkCall) saveFindings(findings []Finding) {
+	c.t.Helper()
+	for i := range findings {
+		if finding := &findings[i]; !finding.Expected && finding.Trial.Replay == "" && !c.looksForRaces(finding.Trial) && finding.Violation.Anomaly != trials.TestFailed {
+			var err error
+			if finding.SavedDir, err = c.save(*finding); err != nil {
+				c.t.Errorf("cannot save the failure: %v", err)
+			}
+		}
+	}
+}
+
+// save writes a finding to testdata and returns its directory.
+func (c *checkCall) save(finding Finding) (string, error) {
+	if c.movedToSimulation {
+		finding.Trial.World = choice.Sim
+	}
+	encoded, err := json.MarshalIndent(finding.Trial, "", "  ")
+	if err != nil {
+		return "", err
+	}
+	if c.id.Call > 1 { // Compared systems run the same trials, but need different IDs.
+		encoded = fmt.Append(encoded, c.id.Call)
+	}
+	hash := sha256.Sum256(encoded)
+	name := notInName.ReplaceAllString(strings.ToLower(string(finding.Violation.Anomaly)), "-")
+	dir := filepath.Join(c.savedDir(), fmt.Sprintf("%s-%x", name, hash[:4]))
+	if err := failedrun.SaveSeed(dir, finding.Trial); err != nil {
+		return "", err
+	}
+	if finding.shrunk != nil {
+		return dir, finding.shrunk.WritePlan(dir)
+	}
+	return dir, nil
+}
+
+// replaySaved replays every saved failure. If any still fails, it fails the test and returns that result.
+func (c *checkCall) replaySaved(ctx context.Context, s *search) (last Result, failed bool, err error) {
+	c.t.Helper()
+	entries, err := os.ReadDir(c.savedDir())
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return last, false, err
+	}
+	for _, entry := range entries {
+		if !entry.IsDir() {
+			continue
+		}
+		dir := filepath.Join(c.savedDir(), entry.Name())
+		saved, err := s.open(ctx, dir)
+		switch {
+		case errors.Is(err, fs.ErrNotExist): // such as the directory of a subtest
+			continue
+		case errors.Is(err, fileversion.ErrNewer):
+			return last, false, fmt.Errorf("cannot replay the saved failure %s: %w", relative(dir), err)
+		case err != nil:
+			return last, false, fmt.Errorf("the saved failure %s is damaged; restore or delete it: %w", relative(dir), err)
+		}
+		result, stillFails, err := c.replayInItsWorld(ctx, s, saved, dir)
+		saved.Close()
+		if err != nil {
+			return last, false, err
+		} else if stillFails {
+			last, failed = result, true
+		}
+	}
+	return last, failed, nil
+}
+
+// replayInItsWorld is like replayOne, but does not let a pass in one kind of time confirm the fix of a failure in the other.
+func (c *checkCall) replayInItsWorld(ctx context.Context, s *search, saved *failedrun.Run, dir string) (_ Result, failed bool, err error) {
+	c.t.Helper()
+	first, _ := saved.Replays()[0].WithReplayed() // The replay reports an error.
+	if c.movedToSimulation && first.World != choice.Sim {
+		c.t.Logf("the saved failure %s is from real time, so it is replayed only without -%s", relative(dir), worldFlag)
+		return Result{}, false, nil
+	}
+	if other := c.callFor(first); other != c {
+		if s, err = other.newSearch(ctx); err == nil {
+			saved, err = s.open(ctx, dir)
+		}
+		if err != nil {
+			return Result{}, false, err
+		}
+		defer saved.Close()
+		c = other
+	}
+	return c.replayOne(ctx, s, saved, dir)
+}
+
+// replayOne replays the saved failure in dir, and fails the test unless the bug is gone.
+func (c *checkCall) replayOne(ctx context.Context, s *search, saved *failedrun.Run, dir string) (_ Result, failed bool, _ error) {
+	c.t.Helper()
+	result, err := s.runEach(ctx, saved.Replays())
+	switch {
+	case err != nil:
+		return result, false, err
+	case result.Conformance() == checker.NotAsClaimed:
+		s.options.Shrink, result.Findings[0].SavedDir = 0, dir
+		s.examine(ctx, result.Findings)
+		if !saved.Similar.Sufficient() && s.workers.Virtual { // while the bug is there to be counted
+			saved.Warn("count the similar runs of", saved.Count(checkShrink/2, checkShrink))
+		}
+		brief := c.summarize(ctx, result)
+		brief.Reason = fmt.Sprintf("%s still has a saved failure (%s)", result.Target, strings.Join(result.Unexpected, ", "))
+		c.print(ctx, brief)
+		return result, true, nil
+	case result.Interrupted:
+		return result, false, fmt.Errorf("cannot replay %s: %s", relative(dir), whyInterrupted(ctx))
+	case len(result.NotRun) > 0:
+		brief := c.summarize(ctx, result)
+		brief.Reason = fmt.Sprintf("cannot replay %s; delete it if it no longer applies", relative(dir))
+		c.print(ctx, brief)
+		return result, true, nil
+	}
+	c.removeRuns(s, &result)
+	if summary.OnlyKnown(result.Promises) != "" {
+		c.t.Logf("the saved failure %s shows a known finding", relative(dir))
+		return result, false, nil
+	}
+	return c.confirm(ctx, s, saved, "the saved failure "+relative(dir), result)
+}
+
+// confirmRequested follows the replay that an environment variable has asked for, if that has passed. It reports
+// whether it has checked a fix, which then decides the test.
+func (c *checkCall) confirmRequested(ctx context.Context, s *search, requested spec.Trial, replayed Result) (_ Result, checked bool, _ error) {
+	c.t.Helper()
+	run, err := s.open(ctx, requested.Replay)
+	if err != nil || len(requested.Flags()) > 2 || replayed.Conformance() == checker.NotAsClaimed || replayed.Interrupted || len(replayed.NotRun) > 0 {
+		return replayed, false, nil // The replay has reported a damaged run.
+	}
+	defer run.Close()
+	if summary.OnlyKnown(replayed.Promises) != "" || !run.Similar.Counted() && !fixcheck.AlwaysChecked(run.Manifest) {
+		return replayed, false, nil
+	}
+	c.removeRuns(s, &replayed)
+	result, _, err := c.confirm(ctx, s, run, "the failure in "+relative(run.Dir), replayed)
+	return result, true, err // The replay of a shrunk run is often too small to be a pass by itself.
+}
+
+// confirm runs the similar runs of a failure that has not recurred, and fails the test unless they pass. If one fails, it
+// runs that again in order to save it, and returns its result instead of the replay's.
+func (c *checkCall) confirm(ctx context.Context, s *search, run *failedrun.Run, name string, result Result) (_ Result, failed bool, _ error) {
+	c.t.Helper()
+	var failing spec.Trial
+	check, err := run.Confirm(spec.Trial{Replay: run.Dir}, run.Similar.Best().TestRuns(), history.Never, func(t spec.Trial, _ pool.Outcome) { failing = t })
+	if err == nil && check.Failure != "" {
+		result, err = s.runEach(ctx, []spec.Trial{failing})
+	}
+	switch {
+	case err != nil:
+		return result, false, err
+	case check.Interrupted && check.Failure == "" && !check.Passed():
+		result.Interrupted = true
+		return result, false, fmt.Errorf("cannot replay %s: %s", relative(run.Dir), whyInterrupted(ctx))
+	}
+	var brief summary.Summary
+	if result.Conformance() == checker.NotAsClaimed { // A similar run may not fail twice.
+		brief = c.summarize(ctx, result)
+	}
+	brief.Conclude(check, name+" did not recur", relative(run.Dir))
+	c.print(ctx, brief)
+	return result, !check.Passed(), nil
+}

@@ -1,0 +1,215 @@
+package hunting
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
+	"github.com/rashomon-io/rashomon/internal/feature/mix"
+	"github.com/rashomon-io/rashomon/internal/feature/programs"
+	"github.com/rashomon-io/rashomon/internal/feature/trials"
+	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
+)
+
+// defaultRepeatEvery is the default of Options.RepeatEvery.
+const defaultRepeatEvery = 100
+
+// A search is one hunt, with everything resolved.
+type search struct {
+	options    Options
+	workers    *trials.Workers
+	config     mix.Config
+	firstSeed  uint64
+	workload   string // the first one that the target supports
+	profileDir string // where run writes the coverage profile; may be empty
+	savesAll   bool   // whether runEach saves every run, whatever its result
+	// raceWorker returns the worker for real processes. It is nil if run must not start any to look for data races.
+	raceWorker func(context.Context) (pool.Binary, error)
+	// wantsRaces means that the user has asked for the race detector, so even a short simulated hunt looks for races.
+	wantsRaces bool
+	relay      *relay // nil unless a test hunts
+	// urgent receives what the user must see at once. A test without -v shows no progress.
+	urgent io.Writer
+}
+
+func newSearch(options Options, binary pool.Binary, config mix.Config) *search {
+	workers := &trials.Workers{Binary: binary, Virtual: worker.IsVirtual(config.Trial.World), Limit: worker.Limit(config.Trial)}
+	return &search{options: options, workers: workers, config: config, firstSeed: cmp.Or(config.Fixed.Seed, spec.RandomSeed()), urgent: options.Progress}
+}
+
+func (s *search) newTally(firstSeed uint64) *tally {
+	totals := newTally(s.config.Trial.Target.String(), firstSeed, s.options)
+	totals.relay, totals.savesAll = s.relay, s.savesAll
+	return totals
+}
+
+// announce prints a failure before the work that delays the summary.
+func (s *search) announce(e Example) {
+	summary.Announce(s.urgent, s.config.Trial.Target.String(), e.Title(), e.Dir)
+}
+
+func (s *search) run(ctx context.Context) (Result, error) {
+	s.config.Ages, s.config.Run, s.config.TriesPOSIX = s.workers.Ages, s.workers.Run, true
+	s.config.KeepsGoing = s.options.KeepGoing
+	if _, own := s.config.Trial.Workload.(*typedmodel.Workload); own { // its initial state is that of a new cluster
+		s.config.Ages = nil
+	}
+	engine := cmp.Or(s.config.Fixed.Engine, s.config.Trial.Options.Engine)
+	s.config.Workloads = xslices.Filter(s.config.Workloads, func(w harness.Workload) bool { return capability.CheckEngine(ctx, w, engine) == nil })
+	series := &trials.Series{Workers: s.workers, Mix: mix.New(ctx, s.config)}
+	s.workers.Limit += series.Mix.Longest()
+	totals := s.newTally(s.firstSeed)
+	if s.options.KeepGoing {
+		totals.announce = s.announce
+	}
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	started := 0
+	unused := series.Mix.Workloads()
+	loop := trials.Loop{
+		Workers: []*trials.Workers{s.workers}, Parallel: s.options.Parallel, RepeatEvery: cmp.Or(s.options.RepeatEvery, defaultRepeatEvery),
+		Next: func() (*trials.Series, uint64) {
+			started++
+			if started > s.options.Seeds {
+				return nil, 0
+			}
+			return series, s.firstSeed + uint64(started-1)
+		},
+		Done: func(run trials.Run) error {
+			unused = slices.DeleteFunc(unused, func(name string) bool { return name == run.Trial.Workload })
+			news, err := totals.add(run)
+			if news != "" {
+				oneline.Fprintf(s.options.Progress, "%s\n", news)
+			}
+			if totals.Trials == 0 || totals.violated() && !s.options.KeepGoing {
+				stop()
+			}
+			return err
+		},
+	}
+	if s.options.For > 0 {
+		loop.Deadline = time.Now().Add(s.options.For)
+	}
+	hideProgress := live.To(s.options.Progress).Show(totals.progress)
+	err := loop.Run(running)
+	hideProgress()
+	if err == nil && totals.Trials >= leastSeedsForExtras && s.workers.Virtual && programs.UsesPackages(s.config.Trial.Target) {
+		err = s.runExtras(ctx, totals, series.Mix.ChoosesVictims())
+	} else if err == nil {
+		err = s.checkWantedRaces(ctx, totals)
+	}
+	result := totals.result()
+	result.Code, result.replaced = codeCoverage(&totals.code, s.profileDir), series.Mix.Replaced()
+	result.accountFor(series.Mix.Requested())
+	result.listUnused(unused)
+	if err == nil {
+		s.examine(ctx, result.Findings)
+	}
+	result.Interrupted = ctx.Err() != nil
+	if err == nil {
+		result.Page, err = s.writePage(result, totals.seeds)
+	}
+	return result, err
+}
+
+// runEach runs the trials one after another, until one violates the claim or cannot be run.
+func (s *search) runEach(ctx context.Context, each []spec.Trial) (Result, error) {
+	totals := s.newTally(each[0].Seed)
+	err := s.runWhile(ctx, totals, each, func() bool { return !totals.violated() && len(totals.NotRun) == 0 })
+	result := totals.result()
+	result.Interrupted = ctx.Err() != nil
+	return result, err
+}
+
+// runWhile runs the trials one after another as long as more returns true, and adds them to totals.
+func (s *search) runWhile(ctx context.Context, totals *tally, each []spec.Trial, more func() bool) error {
+	loop := trials.Loop{
+		Workers: []*trials.Workers{s.workers}, Parallel: 1,
+		Next: func() (*trials.Series, uint64) {
+			if len(each) == 0 || !more() {
+				return nil, 0
+			}
+			trial := each[0]
+			each = each[1:]
+			return &trials.Series{Workers: s.workers, Trial: trial}, trial.Seed
+		},
+		Done: func(run trials.Run) error {
+			_, err := totals.add(run)
+			return err
+		},
+	}
+	return loop.Run(ctx)
+}
+
+// runDefault runs the trial that the run command would, and saves it whatever its result.
+func (s *search) runDefault(ctx context.Context) (Result, error) {
+	trial := spec.Trial{Seed: s.firstSeed}.WithDefaults(s.config.Trial.Target.Defaults)
+	s.savesAll = true
+	totals := s.newTally(trial.Seed)
+	stopWaiting := s.adviseIfSlow()
+	err := s.runWhile(ctx, totals, []spec.Trial{trial.Or(spec.Trial{Workload: s.workload, Nemesis: spec.DefaultNemesis})}, func() bool { return true })
+	stopWaiting()
+	if err == nil {
+		err = s.checkWantedRaces(ctx, totals)
+	}
+	result := totals.result()
+	result.Interrupted = ctx.Err() != nil
+	if err == nil {
+		s.examine(ctx, result.Findings)
+	}
+	return result, err
+}
+
+// examine shrinks and explains the saved run of each unexpected finding, if the options allow time for that, and adds
+// the evidence of a replay to its report.
+func (s *search) examine(ctx context.Context, findings []Finding) {
+	for i := range findings {
+		if finding := &findings[i]; !finding.Expected && finding.Checked && ctx.Err() == nil {
+			if !s.options.KeepGoing && (s.workers.Binary.Repeats || s.options.Shrink > 0) {
+				s.announce(finding.Example)
+			}
+			failed, err := s.open(ctx, finding.Dir)
+			if err != nil {
+				oneline.Fprintf(s.options.Progress, "could not replay %s: %s\n", finding.Dir, oneline.Error(err))
+				continue
+			}
+			s.examineRun(failed, finding)
+			failed.Close()
+			finding.identify()
+		}
+	}
+}
+
+func (s *search) examineRun(failed *failedrun.Run, finding *Finding) {
+	if s.options.Explain <= 0 {
+		failed.Warn("trace", failed.Trace())
+	} else if explanation, err := failed.Explain(s.options.Explain); err != nil {
+		failed.Warn("explain", err)
+	} else {
+		finding.Explanation, finding.similar = &explanation, failed.Similar
+	}
+	if s.options.Shrink > 0 {
+		shrunk, err := failed.Shrink(s.options.Shrink, s.options.Dir)
+		failed.Warn("shrink", err)
+		if shrunk.Run != nil {
+			finding.shrunk, finding.ShrunkDir, finding.similar = &shrunk.Result, shrunk.Run.Dir, shrunk.Similar
+		}
+	}
+}
+
+// open opens a run or a saved failure that the hunt's workers replay.
+func (s *search) open(ctx context.Context, dir string) (*failedrun.Run, error) {
+	return failedrun.Open(ctx, dir, failedrun.Options{Worker: s.workers.Binary, Catalog: s.options.Catalog, Report: s.options.Report, Progress: s.options.Progress})
+}
