@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/internal/base/testflags"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
+	"github.com/rashomon-io/rashomon/internal/world/nodekind"
 )
 
 // programs installs and builds what the nodes run.
@@ -47,13 +48,13 @@ func (p *programs) program(place cluster.Place) (program cluster.Program) {
 	place.Members, place.Settings = p.members.FoundBy(place.Node), maps.Clone(p.trial.Settings)
 	program = p.versions.program(p.trial.Target, place)
 	p.place.Store(&place)
-	if p.trial.isVirtual() && !program.IsFunction() && program.Package == "" {
+	if p.trial.isVirtual() && nodekind.Of(program) == nodekind.Traced {
 		p.traced.Store(true)
 	}
 	p.note(place, program)
 	p.noteSoftware(program)
 	p.redactor.AddNode(place, program)
-	if program.IsFunction() && program.Path == "" && program.Package == "" && program.Args == nil && program.Container.Image == "" && program.Image == "" { //nolint:staticcheck // The deprecated field still selects an image.
+	if nodekind.Of(program).IsFunction() && program.Path == "" && program.Args == nil && program.Container.Image == "" && program.Image == "" { //nolint:staticcheck // The deprecated field still selects an image.
 		if !p.trial.isVirtual() { // the node is another process of this binary
 			program.Args = p.trial.Target.runs(place)
 			program.Env = slices.Concat(program.Env, testflags.Environ())

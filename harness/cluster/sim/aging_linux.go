@@ -23,7 +23,7 @@ type savedDisks struct {
 }
 
 func (s *simulation) canAge() error {
-	if slices.ContainsFunc(s.spec.Nodes, func(name cluster.Node) bool { return s.nodes[name].inProcess }) {
+	if slices.ContainsFunc(s.spec.Nodes, func(name cluster.Node) bool { return s.nodes[name].kind.IsFunction() }) {
 		return aging.ErrUnsupported
 	}
 	return nil

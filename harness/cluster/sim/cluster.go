@@ -24,6 +24,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/internal/world/calendar"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
+	"github.com/rashomon-io/rashomon/internal/world/nodekind"
 )
 
 // A simulation is a cluster.Cluster of goroutines.
@@ -109,14 +110,15 @@ func (s *simulation) identifyPrograms() (map[string]cluster.Program, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
-		programs[name], n.isPackage = program, program.Package != ""
-		if n.inProcess = !n.isPackage && program.IsFunction(); !n.inProcess {
+		programs[name], n.kind = program, nodekind.Of(program)
+		if !n.kind.IsFunction() {
 			n.clock.ahead = programsAhead
 		}
 		if i > 0 {
 			continue
 		}
-		if s.usesRun, s.contained = n.inProcess && program.Run != nil, runsImage(program); s.contained {
+		s.usesRun, s.contained = n.kind == nodekind.Run, runsImage(program)
+		if s.contained {
 			for _, name := range slices.Sorted(maps.Keys(s.spec.Services.Companions)) {
 				s.addNode(cluster.Place{World: world{}.Name(), Node: name}).companion = true
 			}
@@ -274,7 +276,7 @@ func (s *simulation) Resume(_ context.Context, name cluster.Node) error {
 }
 
 func (s *simulation) Signal(_ context.Context, name cluster.Node, process string, signal syscall.Signal) error {
-	if n := s.nodes[name]; n != nil && !n.inProcess {
+	if n := s.nodes[name]; n != nil && !n.kind.IsFunction() {
 		return s.act("signal", name, func(n *node) error { return n.send(process, signal) })
 	}
 	return fmt.Errorf("%s: cannot signal only %s: a simulated Go function has no processes; kill or pause the whole node: %w", name, process, errors.ErrUnsupported)

@@ -11,7 +11,7 @@ func (s *simulation) setDate(dates *calendar.Calendar) {
 	s.calendar = dates
 	s.postponed = dates.Date().Sub(calendar.Default)
 	for _, name := range s.hosts {
-		if n := s.nodes[name]; !n.inProcess {
+		if n := s.nodes[name]; !n.kind.IsFunction() {
 			n.clock.ahead = programsAhead + int64(s.postponed)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
+	"github.com/rashomon-io/rashomon/internal/world/nodekind"
 )
 
 // runInit runs an init command to its end, and syncs the disk. The caller holds the node's mu, which is
@@ -44,7 +45,7 @@ func (m *machine) runInit(command cluster.Program) error {
 func (m *machine) launchInit(command cluster.Program, process kernel.Config) (_ *launch, err error) {
 	n, sys := m.node, m.system
 	start := fmt.Sprint(n.place.Node, " init ", n.starts)
-	if isTraced(command) {
+	if nodekind.Of(command) == nodekind.Traced {
 		config, err := m.configureTraced(command, start, process)
 		if err != nil {
 			return nil, fmt.Errorf("its init command: %w", err)

@@ -27,7 +27,7 @@ func (s *simulation) inspectAtBeats(ctx context.Context) {
 	if !ok || s.inspection == nil {
 		return
 	}
-	if s.nodes[s.spec.Nodes[0]].inProcess {
+	if s.nodes[s.spec.Nodes[0]].kind.IsFunction() {
 		s.network.onPacket = s.stopIfDue
 	}
 	b.onBeat.Store(new(func() {

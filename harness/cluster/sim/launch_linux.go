@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/tracer"
+	"github.com/rashomon-io/rashomon/internal/world/nodekind"
 )
 
 // clientHome is the home directory of the programs that clients run.
@@ -41,7 +42,8 @@ func (s *simulation) Launch(program cluster.Program, dir string, direct bool, st
 		return nil, nil, errors.New("a simulated client program cannot be combined with nodes that use Program.Run")
 	}
 	var executable string
-	if program.Package != "" {
+	isPackage := nodekind.Of(program) == nodekind.Package
+	if isPackage {
 		if executable, err = sys.builder.executable(program, s.outside); err != nil {
 			return nil, nil, err
 		}
@@ -61,7 +63,8 @@ func (s *simulation) Launch(program cluster.Program, dir string, direct bool, st
 		config.Route = sockets.PastLinks
 	}
 	var l *launch
-	if start := fmt.Sprint("client ", sys.launched); program.Package == "" {
+	start := fmt.Sprint("client ", sys.launched)
+	if !isPackage {
 		l, err = sys.launchTraced(program, dir, start, config, stdin)
 	} else if err = enterDir(table, dir); err == nil {
 		table.SetStdin(stdin)

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/internal/record/logtimes"
 	"github.com/rashomon-io/rashomon/internal/world/logs"
+	"github.com/rashomon-io/rashomon/internal/world/nodekind"
 )
 
 // endBudget is for the goroutines of nodes to end, in virtual time.
@@ -29,10 +30,9 @@ type node struct {
 	simulation *simulation
 	number     int // from 1
 	place      cluster.Place
-	disk       *disk    // for Program.Run
-	machine    *machine // nil if the nodes use Run
-	inProcess  bool     // its program is a function
-	isPackage  bool
+	disk       *disk                                  // for Program.Run
+	machine    *machine                               // nil if the nodes use Run
+	kind       nodekind.Kind                          // of its first program
 	companion  bool                                   // it is one of Services.Companions
 	ports      []uint16                               // the main one, and those of Spec.Ports
 	onCrash    func(name cluster.Node, status string) // may be nil
@@ -92,12 +92,9 @@ func (n *node) currentState() cluster.State {
 // alive returns whether the present life goes on. The caller holds mu.
 func (n *node) alive() bool { return n.state == cluster.Running || n.state == cluster.Paused }
 
-// isTraced reports whether a program is neither a Go package nor a function.
-func isTraced(program cluster.Program) bool { return program.Package == "" && !program.IsFunction() }
-
 // runsImage reports whether a program needs its image. Otherwise it uses this machine's files, as in the process world.
 func runsImage(program cluster.Program) bool {
-	return isTraced(program) && program.Container.Image != "" && (program.Container.Only || program.Path == "")
+	return nodekind.Of(program) == nodekind.Traced && program.Container.Image != "" && (program.Container.Only || program.Path == "")
 }
 
 func (n *node) program() (cluster.Program, error) {
@@ -110,22 +107,23 @@ func (n *node) program() (cluster.Program, error) {
 		}
 	}
 	program, err := spec.ProgramAt(n.place)
-	isFunction := program.Package == "" && program.IsFunction()
+	kind := nodekind.Of(program)
+	isFunction := kind.IsFunction()
 	switch {
 	case err != nil:
 	case n.machine != nil && runsImage(program) != n.simulation.contained:
 		err = errors.New("in the simulation, either all nodes must run images, or none")
-	case program.Package != "" && program.Path != "":
+	case kind == nodekind.Package && program.Path != "":
 		err = errors.New("a program cannot have both a Package and a Path")
-	case n.machine != nil && isFunction && program.Main == nil, n.simulation.usesRun && (program.Run == nil || program.Package != ""):
+	case n.machine != nil && isFunction && program.Main == nil, n.simulation.usesRun && kind != nodekind.Run:
 		err = errors.New("either all simulated nodes must use Program.Run, or none")
-	case isFunction && program.Path == "" && (n.machine != nil || program.Run == nil) && len(program.Args)+len(program.Env) > 0:
+	case isFunction && program.Path == "" && (n.machine != nil || kind == nodekind.Main) && len(program.Args)+len(program.Env) > 0:
 		err = errors.New("Program.Args and Program.Env cannot apply to a simulated Program.Main, because all nodes share one process; use Program.Package")
-	case isFunction && (program.Init.HasCommand() || n.machine == nil && program.Run != nil && !program.Init.IsZero()):
+	case isFunction && (program.Init.HasCommand() || n.machine == nil && kind == nodekind.Run && !program.Init.IsZero()):
 		err = errors.New("in a simulation, Init.Args do not apply to a Go function, and Init.Files do not apply to Program.Run")
 	case program.SimulatedMemory != 0 && (program.SimulatedMemory < leastLimit || isFunction):
 		err = errors.New("Program.SimulatedMemory must be at least 16 MiB, and does not apply to a Go function")
-	case program.SimulatedDisk != 0 && (program.SimulatedDisk < leastLimit || isFunction && program.Run != nil):
+	case program.SimulatedDisk != 0 && (program.SimulatedDisk < leastLimit || kind == nodekind.Run):
 		err = errors.New("Program.SimulatedDisk must be at least 16 MiB, and does not apply to Program.Run")
 	}
 	return program, err
@@ -144,7 +142,7 @@ func (n *node) stagger() {
 }
 
 func (n *node) start() error {
-	if n.inProcess {
+	if n.kind.IsFunction() {
 		n.stagger()
 	}
 	prepare := n.program

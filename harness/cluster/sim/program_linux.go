@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 	"github.com/rashomon-io/rashomon/internal/world/logs"
+	"github.com/rashomon-io/rashomon/internal/world/nodekind"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
@@ -131,7 +132,7 @@ func (sys *system) writeCoverage() error {
 
 // Break implements sites.Breaker.
 func (s *simulation) Break(b sites.Breakpoint) (cancel func(), err error) {
-	if !slices.ContainsFunc(s.spec.Nodes, func(name cluster.Node) bool { return s.nodes[name].isPackage }) {
+	if !slices.ContainsFunc(s.spec.Nodes, func(name cluster.Node) bool { return s.nodes[name].kind == nodekind.Package }) {
 		return nil, sites.ErrUnsupported
 	}
 	return s.system.sites.Break(b)

@@ -23,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/simlimits"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
+	"github.com/rashomon-io/rashomon/internal/world/nodekind"
 )
 
 // nodeRoot is the parent of the directories that nodes see.
@@ -103,7 +104,7 @@ func (s *simulation) startSystem(seed uint64, programs map[string]cluster.Progra
 				return err
 			}
 		}
-	} else if s.spec.Services.Port == 0 && !s.spec.Services.HostNames && !slices.ContainsFunc(s.hosts, func(name string) bool { return !isTraced(programs[name]) }) {
+	} else if s.spec.Services.Port == 0 && !s.spec.Services.HostNames && !slices.ContainsFunc(s.hosts, func(name string) bool { return s.nodes[name].kind != nodekind.Traced }) {
 		s.useLoopback()
 	}
 	s.directDistance = directDistance(s.spec, programs[s.hosts[0]])
@@ -156,7 +157,7 @@ func (s *simulation) startSystem(seed uint64, programs map[string]cluster.Progra
 // directDistance returns how far the direct ports are from the nodes' own, or 0 if they need none.
 func directDistance(spec cluster.Spec, program cluster.Program) uint16 {
 	switch {
-	case !isTraced(program):
+	case nodekind.Of(program) != nodekind.Traced:
 		return 20000
 	case slices.Contains(spec.Faults, cluster.ClientFault):
 		return 20511 // A server's undeclared ports are often a round number away, as Sentinel's is from that of Redis.
@@ -216,11 +217,11 @@ func (m *machine) storage() storage {
 // has locked in a global variable, which survives a kill.
 func (m *machine) prepare() (program cluster.Program, err error) {
 	n := m.node
-	if n.inProcess {
+	if n.kind.IsFunction() {
 		n.place.Data = m.disk.Alias(fmt.Sprint(n.place.Node, ".", starts.Add(1)))
 	}
 	program, err = n.program()
-	if err == nil && program.Package != "" {
+	if err == nil && nodekind.Of(program) == nodekind.Package {
 		m.executable, err = m.system.builder.executable(program, n.simulation.outside)
 	} else if err == nil && m.container != nil {
 		m.container.image, err = m.system.image(program)
@@ -244,11 +245,12 @@ func (m *machine) boot(ctx context.Context, l *life, program cluster.Program) (e
 	n, place := m.node, m.node.place
 	config := m.configure(1000*n.number+n.starts, l.log)
 	m.refusals = config.Refusals
-	if isTraced(program) {
+	kind := nodekind.Of(program) // An upgrade may change it.
+	if kind == nodekind.Traced {
 		return m.bootTraced(l, program, config)
 	}
 	var recent recentLog
-	if program.Package == "" {
+	if kind.IsFunction() {
 		config.Stderr = io.MultiWriter(&recent, l.log)
 	}
 	if config.Files, err = m.disk.Start(program, config.Stderr, config.Stderr); err != nil {
@@ -256,7 +258,7 @@ func (m *machine) boot(ctx context.Context, l *life, program cluster.Program) (e
 	}
 	config.Args, config.Memory, config.StallOdds = []string{"node"}, memoryOf(program), m.system.delays.stallOdds
 	config.Exited = func(status string) { m.exited(l, recent.explain(status)) }
-	if program.Package != "" {
+	if kind == nodekind.Package {
 		return m.bootProgram(l, program, config)
 	}
 	if config.StallOdds > 0 && !n.simulation.inspection.KeepsMainDelays() {

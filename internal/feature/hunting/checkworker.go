@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/world/nodekind"
 )
 
 // nodeArgument and a cluster.Place in JSON end the arguments of a test binary that runs as a node.
@@ -61,7 +62,7 @@ func (c *checkCall) looksForRaces(t spec.Trial) bool {
 
 // asTest makes a node that is only a Go function start as this test, which needs no TestMain.
 func (c *checkCall) asTest(program cluster.Program, place cluster.Place) cluster.Program {
-	if program.IsFunction() && program.Path == "" && program.Package == "" && program.Args == nil {
+	if nodekind.Of(program).IsFunction() && program.Path == "" && program.Args == nil {
 		encoded, _ := json.Marshal(place)                                                                            // it has only strings
 		program.Args = slices.Concat([]string{"-test.v"}, c.id.Arguments(), []string{nodeArgument, string(encoded)}) // t.Log then writes to the node's log
 	}
