@@ -6,10 +6,10 @@ import (
 	"reflect"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/project"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/trial/settings"
 )
 
 // writeManifest writes trial.json before the cluster starts.
@@ -23,11 +23,10 @@ func (r *run) writeManifest() error {
 		Version: history.Version, Target: r.Target.Name, Options: r.Target.Options, File: r.Target.File, WorkloadFile: r.WorkloadFile,
 		Workload: r.Workload.Name(), Nemesis: r.nemesisName(), World: r.World.Name(), Virtual: r.isVirtual(), Claim: r.Target.Claim, Kinds: r.kinds(), Elected: elected,
 		NoFailover: r.Target.NoFailover, LeaderOnly: r.Target.LeaderOnly,
-		Nodes: cluster.Names(r.Nodes), Roles: r.layout.roles, Concurrency: r.Concurrency, RatePerSecond: max(r.Rate, 0), Operations: r.Operations,
-		Quiet: r.Quiet, Faults: r.Duration, Recovery: r.Recovery, Timeout: r.Timeout,
-		Derived: history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}, Timeouts: r.Timeouts, Engine: string(r.Options.Engine),
-		Seed: r.Seed, ValueSize: r.ValueSize, Deletes: r.Deletes, Settings: r.Settings, SyncTime: r.SyncTime, Age: r.Age, Replayed: replayed, Test: call.Name, TestFlags: call.Flags, Command: r.Command, KeyPrefix: r.keyPrefix, Started: time.Now(),
+		Roles: r.layout.roles, Derived: history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate},
+		Replayed: replayed, Test: call.Name, TestFlags: call.Flags, Command: r.Command, KeyPrefix: r.keyPrefix, Started: time.Now(),
 	}
+	settings.Copy(&r.manifest, *r.Trial)
 	r.manifest.Source = project.Source{Target: project.Describe(r.Target.File), Workload: project.Describe(r.WorkloadFile), Test: call.Test}
 	r.manifest.Request, r.manifest.RecordedAnomaly = r.request(), r.replayedAnomaly()
 	return errors.Join(history.WriteManifest(r.Dir, r.manifest), r.writePlan())

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/eventfile"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/trial/settings"
 )
 
 // Again returns the workload whose clients do what they did in the run, and nothing else:
@@ -132,7 +133,7 @@ func (t Trial) replayFaults(dir string, reissue bool) (Trial, error) {
 	if err != nil {
 		return t, fmt.Errorf("replay: %w", err)
 	}
-	t.adoptSettings(manifest)
+	t.adoptSettings(settings.Of(manifest))
 	return t.replayEvents(filepath.Join(plan, history.NemesisFile), reissue)
 }
 

@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/eventfile"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/trial/settings"
 )
 
 // A Scheduler is a Nemesis whose faults follow from its name, its interval and the trial's seed.
@@ -62,21 +63,20 @@ func (t Trial) Rerun(dir string) (Trial, bool) {
 	case t.Nemesis == nil || t.Nemesis.Name() != was.Nemesis:
 		return t, false
 	}
-	rerun.adoptSettings(was)
-	rerun.Rate, rerun.Quiet, rerun.Duration, rerun.Timeout = request.Rate, request.Quiet, request.Faults, request.Timeout
-	rerun.Waits, rerun.FailFast, rerun.ReplayOf = request.Waits, request.FailFast, ""
+	rerun.adoptSettings(settings.Of(was))
+	settings.Copy(&rerun, *request)
+	rerun.ReplayOf = ""
 	rerun.recordedAnomaly, rerun.replay = recordedAnomaly(dir), replaySource{dir, rerun.Nemesis}
 	return rerun, true
 }
 
-// adoptSettings gives the trial the settings of a recorded run.
-func (t *Trial) adoptSettings(was history.Manifest) {
-	t.Nodes, t.Concurrency, t.Rate, t.Operations = len(was.Nodes), was.Concurrency, cmp.Or(was.RatePerSecond, -1), was.Operations
-	t.Quiet, t.Duration, t.Recovery, t.Timeout = was.Quiet, was.Faults, was.Recovery, was.Timeout
-	t.Seed, t.ValueSize, t.Settings, t.SyncTime, t.Age = was.Seed, was.ValueSize, t.declared(was.Settings), was.SyncTime, was.Age
-	t.Deletes = was.Deletes
-	t.Options.Engine = cmp.Or(t.Options.Engine, checker.Engine(was.Engine))
-	t.Timeouts, t.Waits, t.FailFast, t.automatic = withDefaults(t.Timeouts, was.Timeouts), nil, false, automatic{}
+// adoptSettings gives the trial the settings of a recorded run. Its own timeouts and checker options take precedence.
+func (t *Trial) adoptSettings(was settings.Values) {
+	timeouts, options := t.Timeouts, t.Options
+	options.Engine = cmp.Or(options.Engine, was.Engine)
+	settings.Copy(t, was)
+	settings.Override(t, Trial{Timeouts: timeouts})
+	t.Options, t.Settings, t.automatic = options, t.declared(was.Settings), automatic{}
 }
 
 // declared returns the settings that the target has. It may be another one than was recorded.
@@ -100,18 +100,19 @@ func (t *Trial) request() *history.Request {
 	if _, fixed := t.Workload.(again); fixed || t.ReplayOf != "" || !t.deterministic() {
 		return nil
 	}
-	request := &history.Request{Build: buildVersion(), NoNemesis: t.Nemesis == nil, Waits: t.Waits, Quiet: t.Quiet, FailFast: t.FailFast}
+	request := &history.Request{Build: buildVersion(), NoNemesis: t.Nemesis == nil}
+	settings.Copy(request, *t)
 	if scheduler, ok := t.Nemesis.(Scheduler); ok {
 		request.Interval = scheduler.FaultInterval()
 	}
-	if !t.automatic.rate {
-		request.Rate = t.Rate
+	if t.automatic.rate {
+		request.Rate = 0
 	}
-	if !t.automatic.duration {
-		request.Faults = t.Duration
+	if t.automatic.duration {
+		request.Faults = 0
 	}
-	if !t.automatic.timeout {
-		request.Timeout = t.Timeout
+	if t.automatic.timeout {
+		request.Timeout = 0
 	}
 	return request
 }

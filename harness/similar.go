@@ -7,7 +7,6 @@ import (
 	"errors"
 	"os"
 	"testing"
-	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -16,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/trial/gotest"
+	"github.com/rashomon-io/rashomon/internal/trial/settings"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
@@ -26,23 +26,8 @@ type replaySource struct {
 	nemesis Nemesis
 }
 
-// A variation has the fields of a spec.Trial in which a similar run may differ from the trial of a test. Package spec
-// imports this one.
-type variation struct {
-	Replay, Nemesis                string
-	Interval                       time.Duration `json:"interval_ns"`
-	Waits                          []history.Wait
-	Nodes, Concurrency, Operations int
-	Rate                           float64
-	Warmup                         time.Duration `json:"warmup_ns"`
-	Duration                       time.Duration `json:"duration_ns"`
-	Recovery                       time.Duration `json:"recovery_ns"`
-	Timeout                        time.Duration `json:"timeout_ns"`
-	Seed                           uint64
-}
-
 // vary returns the exact replay of a run, its replay with another seed, or a trial that draws its faults again.
-func (t Trial) vary(v variation) (_ Trial, err error) {
+func (t Trial) vary(v settings.Values) (_ Trial, err error) {
 	if fixed, ok := t.Workload.(again); ok {
 		t.Workload = fixed.Workload
 	}
@@ -60,8 +45,7 @@ func (t Trial) vary(v variation) (_ Trial, err error) {
 		} else if v.Nemesis == "none" {
 			t.Nemesis = nil
 		}
-		t.Nodes, t.Concurrency, t.Operations, t.Rate, t.Waits = v.Nodes, v.Concurrency, v.Operations, v.Rate, v.Waits
-		t.Quiet, t.Duration, t.Recovery, t.Timeout = v.Warmup, v.Duration, v.Recovery, v.Timeout
+		t.adoptSettings(v)
 	}
 	t.Seed = v.Seed
 	return t, err
@@ -75,7 +59,7 @@ func serve(t testing.TB, trial Trial, assigned *caller.Assignment) (earlier chec
 	}
 	err := pool.Receive(t.Context(), os.Stdin, os.Stdout, func(ctx context.Context, order pool.Order) (checker.Result, error) {
 		var described struct {
-			variation
+			settings.Values
 			Inspection *inspect.Plan
 		}
 		if len(order.Arguments) > 0 {
@@ -83,7 +67,7 @@ func serve(t testing.TB, trial Trial, assigned *caller.Assignment) (earlier chec
 		} else if err := json.Unmarshal(order.Trial, &described); err != nil {
 			return checker.Result{}, err
 		}
-		varied, err := trial.vary(described.variation)
+		varied, err := trial.vary(described.Values)
 		if err != nil {
 			return checker.Result{}, err
 		}
@@ -105,7 +89,7 @@ func checkFix(t testing.TB, replay Trial, brief summary.Summary) summary.Summary
 	t.Helper()
 	dir := replay.replay.dir
 	before, err := fixcheck.Read(dir)
-	var origin variation
+	var origin settings.Values
 	if err == nil && before.Trial != nil {
 		err = json.Unmarshal(before.Trial, &origin)
 	}
@@ -119,7 +103,7 @@ func checkFix(t testing.TB, replay Trial, brief summary.Summary) summary.Summary
 			return brief
 		}
 	}
-	try := func(v variation, seed uint64) fixcheck.Outcome {
+	try := func(v settings.Values, seed uint64) fixcheck.Outcome {
 		v.Seed = seed
 		trial, err := replay.vary(v)
 		trial.Progress = nil
@@ -141,14 +125,15 @@ func checkFix(t testing.TB, replay Trial, brief summary.Summary) summary.Summary
 		}
 		return outcome
 	}
-	control := variation{Nemesis: "none", Nodes: replay.Nodes, Rate: fixcheck.ControlRate, Duration: fixcheck.ControlDuration}
+	control := fixcheck.Control(settings.Of(replay))
+	control.Warmup, control.Recovery = 0, 0 // A shrunk run has hardly any.
 	runner := fixcheck.Runner{
 		Virtual: m.Virtual,
 		Run: func(redrawn bool, seed uint64) fixcheck.Outcome {
 			if redrawn {
 				return try(origin, seed)
 			}
-			return try(variation{Replay: dir}, seed)
+			return try(settings.Values{Replay: dir}, seed)
 		},
 		Control: func(seed uint64) fixcheck.Outcome { return try(control, seed) },
 	}

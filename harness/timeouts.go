@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
+	"github.com/rashomon-io/rashomon/internal/trial/settings"
 )
 
 // Timeouts limit how long the harness waits for the system.
@@ -61,15 +62,11 @@ type automatic struct{ timeout, rate, duration bool }
 // applyDefaults fills the zero fields from the target's Defaults and notes what is still open.
 // It may be called again.
 func (t *Trial) applyDefaults() error {
-	d := t.Target.Defaults
-	t.Nodes, t.Concurrency, t.Rate = cmp.Or(t.Nodes, d.Nodes), cmp.Or(t.Concurrency, d.Concurrency), cmp.Or(t.Rate, d.Rate)
-	t.Quiet, t.Duration = cmp.Or(t.Quiet, d.Quiet), cmp.Or(t.Duration, d.Duration)
-	t.Recovery, t.Timeout = cmp.Or(t.Recovery, d.Recovery), cmp.Or(t.Timeout, d.Timeout)
+	settings.Fill(t, t.Target.Defaults)
 	t.automatic.timeout = t.automatic.timeout || t.Timeout == 0
 	t.automatic.rate = t.automatic.rate || t.Rate == 0
 	t.automatic.duration = t.automatic.duration || t.Duration == 0
 
-	t.Timeouts = withDefaults(t.Timeouts, d.Timeouts)
 	if o := t.Timeouts; min(o.Start, o.Ready, o.Leader, o.Failover, o.Recovery, o.Membership, o.Settle) < 0 {
 		return errors.New("trial: Timeouts must not be negative")
 	}
@@ -79,14 +76,6 @@ func (t *Trial) applyDefaults() error {
 		}
 	}
 	return nil
-}
-
-func withDefaults(t, defaults Timeouts) Timeouts {
-	return Timeouts{
-		Start: cmp.Or(t.Start, defaults.Start), Ready: cmp.Or(t.Ready, defaults.Ready), Leader: cmp.Or(t.Leader, defaults.Leader),
-		Failover: cmp.Or(t.Failover, defaults.Failover), Recovery: cmp.Or(t.Recovery, defaults.Recovery), Membership: cmp.Or(t.Membership, defaults.Membership),
-		Settle: cmp.Or(t.Settle, defaults.Settle),
-	}
 }
 
 // faultsForClaim returns the nemesis and the length of the faults phase, adapted to the target's claim.

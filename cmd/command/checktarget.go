@@ -21,6 +21,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	worldchoice "github.com/rashomon-io/rashomon/internal/feature/worlds"
+	"github.com/rashomon-io/rashomon/internal/trial/settings"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -61,11 +63,11 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 	if err != nil {
 		return err
 	}
-	var named spec.Trial
+	request := worldchoice.Request{Lookup: func(name string) (cluster.World, error) { return f.of.catalog().World(spec.Trial{World: name}, target) }}
 	if command.Flags().Changed("world") {
-		named.World = f.given.World
+		request.Name = f.given.World
 	}
-	world, err := f.of.catalog().ChooseWorld(named, target)
+	trial, err := worldchoice.Choose(command.Context(), harness.Trial{Target: target}, request)
 	if err != nil {
 		return err
 	}
@@ -75,7 +77,8 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 	if !command.Flags().Changed("timeout") {
 		f.given.Timeout = max(f.given.Timeout, target.Defaults.Timeout)
 	}
-	if _, standing := world.(cluster.Standing); standing {
+	settings.Override(&trial, f.given)
+	if _, standing := trial.World.(cluster.Standing); standing {
 		return fmt.Errorf("--world %s: check-target kills a node, so it cannot use an existing cluster; use --world process or docker", f.given.World)
 	}
 	var samplers []harness.Sampler
@@ -88,7 +91,7 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 			samplers = append(samplers, sampler)
 		}
 	}
-	if err := repeatably(command, harness.Trial{Target: target, World: world, Nodes: f.given.Nodes}); err != nil {
+	if err := repeatably(command, trial); err != nil {
 		return err
 	}
 	dir, err := os.MkdirTemp("", "rashomon-check-")
@@ -101,11 +104,7 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 			os.RemoveAll(dir)
 		}
 	}()
-	trial := harness.Trial{Target: target, World: world, Nodes: f.given.Nodes, Timeout: f.given.Timeout, Dir: dir, Progress: command.ErrOrStderr()}
-	trial.Timeouts = harness.Timeouts{Start: f.given.StartTimeout, Ready: f.given.ReadyTimeout, Leader: f.given.LeaderTimeout, Recovery: f.given.RecoveryTimeout}
-	if named.World == "" {
-		trial = f.of.catalog().AdaptWorld(command.Context(), trial)
-	}
+	trial.Dir, trial.Progress = dir, command.ErrOrStderr()
 	found, err := harness.Examine(command.Context(), trial, samplers)
 	if err != nil {
 		keep = strings.Contains(err.Error(), dir)

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io/fs"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -44,10 +43,7 @@ func (c Command) openReplayed(command *cobra.Command, described spec.Trial) (run
 	} else if err != nil {
 		return nil, false, err
 	}
-	recorded, err := spec.Trial{Replay: described.Replay}.WithReplayed()
-	recorded.Nemesis, recorded.Interval = described.Nemesis, described.Interval // which a replay ignores
-	recorded.Engine, recorded.CheckTime, recorded.CheckMemoryMiB = described.Engine, described.CheckTime, described.CheckMemoryMiB
-	return run, slices.Equal(described.Flags(), recorded.Flags()), err
+	return run, failedrun.CanConfirm(described), nil
 }
 
 // failingNeighbourDir, in the directory of a replay, has the first similar run that has failed.

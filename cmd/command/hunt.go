@@ -150,7 +150,7 @@ func (f *huntFlags) hunt(command *cobra.Command, args []string) error {
 
 // huntInRealTime returns the command that tries the races which a simulated hunt cannot reach.
 func (c Command) huntInRealTime(ctx context.Context, trial spec.Trial) summary.Row {
-	trial.World, trial.Seed, trial.SyncTime = "", 0, 0
+	trial.World, trial.Seed, trial.SyncTime, trial.Age = "", 0, 0, 0
 	if _, example, err := hunt.Resolve(ctx, trial, c.catalog()); err == nil && worker.IsVirtual(example.World) {
 		trial.World = choice.Process
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/rashomontest"
 	"github.com/rashomon-io/rashomon/targets/fromfile"
@@ -47,7 +46,7 @@ func TestWorldOfPackageByPlatform(t *testing.T) {
 			if err != nil || hunted.World.Name() != want {
 				t.Fatalf("%v: a hunt of %s got %v, %v; want %s", platform, name, hunted.World, err, want)
 			}
-			if _, reason, _ := programs.World(hunted.Target, "", true); strings.Contains(reason, "cannot simulate") != (want != "sim") {
+			if reason := hunted.Target.WorldReason; strings.Contains(reason, "cannot simulate") != (want != "sim") {
 				t.Errorf("%v: the reason for %s is %q", platform, name, reason)
 			}
 			if run, err := catalog.Resolve(t.Context(), trial); err != nil || name != "plain" && run.World.Name() != want {

@@ -18,8 +18,10 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
+	"github.com/rashomon-io/rashomon/internal/feature/worlds"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
+	"github.com/rashomon-io/rashomon/internal/trial/settings"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -43,7 +45,7 @@ type Catalog struct {
 	// Target returns the target that Trial.Target names.
 	Target func(name string) (harness.Target, error)
 	// World returns the world that Trial.World names, or the target's default if that is empty.
-	// If World is nil or returns nil, [Catalog.ChooseWorld] chooses among the target's own, process and sim.
+	// If World is nil or returns nil, [Catalog.Resolve] chooses among the target's own, process and sim.
 	World func(t Trial, target harness.Target) (cluster.World, error)
 	// PreferSimulation replaces the default process world with the simulation, for a target that can run there.
 	PreferSimulation bool
@@ -94,10 +96,9 @@ func (t Trial) WithDefaults(d harness.Defaults) Trial {
 	if len(t.Waits) > 0 {
 		d.Interval = 0
 	}
-	return t.Or(Trial{
-		Workload: d.Workload, Nemesis: d.Nemesis, Interval: d.Interval, Nodes: d.Nodes, Concurrency: d.Concurrency,
-		Rate: d.Rate, Warmup: d.Quiet, Duration: d.Duration, Recovery: d.Recovery, Timeout: d.Timeout,
-	})
+	d.Timeouts = harness.Timeouts{}
+	settings.Fill(&t, d)
+	return t
 }
 
 // Resolve returns the trial that the run command would run for t. It chooses a seed if t has none.
@@ -113,19 +114,23 @@ func (c Catalog) Resolve(ctx context.Context, t Trial) (harness.Trial, error) {
 	if err != nil {
 		return harness.Trial{}, err
 	}
-	if trial.World, err = c.ChooseWorld(t, target); err != nil {
+	// A replay depends on the world that it names, whereas a default world depends on the faults.
+	if t.World != "" {
+		trial, err = worlds.Choose(ctx, trial, c.worldRequest(t, target))
+	}
+	if err == nil {
+		trial, err = c.applySettings(withDefaults, trial)
+	}
+	if err == nil && t.World == "" {
+		trial, err = worlds.Choose(ctx, trial, c.worldRequest(t, target))
+	}
+	if err != nil {
 		return harness.Trial{}, err
 	}
 	if _, attached := trial.World.(cluster.Standing); !attached {
-		trial.Nodes = cmp.Or(len(target.Services.Names), target.Defaults.Nodes, 5)
+		trial.Nodes = cmp.Or(trial.Nodes, len(target.Services.Names), target.Defaults.Nodes, 5)
 	} else if program, err := programs.First(target, ""); err == nil && !program.Init.IsZero() {
 		return harness.Trial{}, fmt.Errorf("%s has an init step, which cannot be applied to an attached cluster; remove it, or choose another world", target)
-	}
-	if trial, err = c.applySettings(withDefaults, trial); err != nil {
-		return harness.Trial{}, err
-	}
-	if t.World == "" {
-		trial = c.AdaptWorld(ctx, trial)
 	}
 	if c.Program != "" {
 		trial.Command = t.Command(c.Program)
@@ -201,7 +206,7 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 	if trial.Target.Claim, err = t.applyExceptions(trial.Target.Claim.For(trial.Workload.Name()), trial.Workload); err != nil {
 		return trial, err
 	}
-	override(&trial.Options.Engine, t.Engine)
+	trial.Options.Engine = cmp.Or(t.Engine, trial.Options.Engine)
 	if lack, _ := harness.Serves(ctx, trial.Target, trial.Workload); lack != nil {
 		return trial, c.unsupported(ctx, trial, cmp.Or(t.Workload, trial.Workload.Name()), lack)
 	}
@@ -298,44 +303,15 @@ func (c Catalog) applySettings(t Trial, trial harness.Trial) (_ harness.Trial, e
 	if err != nil {
 		return trial, err
 	}
-	if len(t.Waits) > 0 {
-		trial.Waits = t.Waits
-	}
-	trial.Settings = t.Or(Trial{Settings: trial.Settings}).Settings
+	settings.Override(&trial, t.Or(Trial{Settings: trial.Settings}))
 	if _, err := trial.Target.ResolveSettings(trial.Settings); err != nil {
 		return trial, fmt.Errorf("--set: %w", err)
 	}
-	override(&trial.Nodes, t.Nodes)
-	override(&trial.Concurrency, t.Concurrency)
-	override(&trial.Rate, t.Rate)
-	override(&trial.Operations, t.Operations)
-	override(&trial.Deletes, t.Deletes)
-	override(&trial.Quiet, t.Warmup)
-	override(&trial.Duration, t.Duration)
-	override(&trial.Recovery, t.Recovery)
-	override(&trial.Timeout, t.Timeout)
-	override(&trial.ValueSize, t.ValueSize)
-	override(&trial.Options.Budget.Time, t.CheckTime)
-	override(&trial.Options.Budget.MemoryBytes, t.CheckMemoryMiB<<20)
-	override(&trial.Timeouts.Failover, t.FailoverTimeout)
-	override(&trial.Timeouts.Leader, t.LeaderTimeout)
-	override(&trial.Timeouts.Membership, t.MembershipTimeout)
-	override(&trial.Timeouts.Settle, t.SettleTimeout)
-	override(&trial.Timeouts.Ready, t.ReadyTimeout)
-	override(&trial.Timeouts.Recovery, t.RecoveryTimeout)
-	override(&trial.Timeouts.Start, t.StartTimeout)
-	override(&trial.SyncTime, t.SyncTime)
-	override(&trial.Age, t.Age)
-	override(&trial.FailFast, t.FailFast)
-	override(&trial.Seed, t.Seed)
 	if t.Replay != "" {
 		return c.applyReplay(t, trial)
 	}
 	return trial, nil
 }
-
-// override stores value in field unless it is zero.
-func override[T comparable](field *T, value T) { *field = cmp.Or(value, *field) }
 
 // reschedule parses t.Nemesis, which may also name the custom families of the schedule that it replaces.
 func (c Catalog) reschedule(schedule nemesis.Schedule, t Trial, target harness.Target) (harness.Nemesis, error) {

@@ -7,14 +7,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
 	"github.com/rashomon-io/rashomon/internal/record/eventfile"
+	"github.com/rashomon-io/rashomon/internal/trial/settings"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -40,18 +39,13 @@ func (t Trial) WithReplayed() (Trial, error) {
 		return t, fmt.Errorf("--replay: %w", err)
 	}
 	m.Source.Resolve(filepath.Dir(path), &m.File, &m.WorkloadFile)
-	recorded := Trial{
-		Target: m.Asked(), Workload: cmp.Or(m.WorkloadFile, m.Workload), World: m.World, Nodes: len(m.Nodes), Concurrency: m.Concurrency,
-		Rate: cmp.Or(m.RatePerSecond, -1), Operations: m.Operations, Seed: m.Seed, ValueSize: m.ValueSize,
-		Warmup: m.Quiet, Duration: m.Faults, Recovery: m.Recovery, Timeout: m.Timeout, Settings: m.Settings, SyncTime: m.SyncTime, Age: m.Age,
-		FailoverTimeout: m.Timeouts.Failover, LeaderTimeout: m.Timeouts.Leader, MembershipTimeout: m.Timeouts.Membership, SettleTimeout: m.Timeouts.Settle,
-		ReadyTimeout: m.Timeouts.Ready, RecoveryTimeout: m.Timeouts.Recovery, StartTimeout: m.Timeouts.Start, Engine: checker.Engine(m.Engine),
-	}
+	recorded := Trial{Target: m.Asked(), Workload: cmp.Or(m.WorkloadFile, m.Workload)}
+	settings.Copy(&recorded, m)
 	if name, _, _ := strings.Cut(t.Target, ":"); name != "" && name != m.Target && (m.File == "" || !yamlfile.HasExtension(name)) {
 		recorded.Settings = nil // they belong to another target
 	}
-	if t.Workload == "" || t.Workload == recorded.Workload {
-		recorded.Deletes = m.Deletes
+	if t.Workload != "" && t.Workload != recorded.Workload {
+		recorded.Deletes = 0 // they belong to another workload
 	}
 	if len(t.Allow)+len(t.Forbid) == 0 {
 		recorded.Allow, recorded.Forbid = m.Claim.Allow, m.Claim.Forbid
@@ -76,10 +70,8 @@ func (t Trial) withReplayedDuration() (Trial, error) {
 // changesReplay reports whether t differs from the replayed run in anything that affects its history.
 func (t Trial) changesReplay() bool {
 	recorded, err := Trial{Replay: t.Replay}.WithReplayed()
-	recorded.Nemesis, recorded.Interval = t.Nemesis, t.Interval // which a replay ignores
-	recorded.Engine = t.Engine
-	recorded.CheckTime, recorded.CheckMemoryMiB, recorded.Allow, recorded.Forbid = t.CheckTime, t.CheckMemoryMiB, t.Allow, t.Forbid
-	return err != nil || filepath.Base(t.Replay) != history.NemesisFile || t.Target != recorded.Target || !slices.Equal(t.Flags(), recorded.Flags())
+	changes := settings.Compare(settings.Values(t), settings.Values(recorded))
+	return err != nil || filepath.Base(t.Replay) != history.NemesisFile || changes.Target || changes.Run
 }
 
 // applyReplay leaves the replay to the harness, with a nemesis that knows the catalog's faults.

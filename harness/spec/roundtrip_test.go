@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/targets/raft"
 )
 
-// A setting is copied by hand from a Trial to the harness, to trial.json and back. A new field fails this test until
+// A setting is carried from a Trial to the harness, to trial.json and back. A new field fails this test until
 // it makes that trip, or is listed as one that does not.
 func TestEverySettingComesBackFromARun(t *testing.T) {
 	elsewhere := []string{

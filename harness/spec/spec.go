@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/trial/settings"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -82,20 +83,8 @@ func (t Trial) Or(defaults Trial) Trial {
 		maps.Copy(merged, t.Settings)
 		t.Settings = merged
 	}
-	fields, others := reflect.ValueOf(&t).Elem(), reflect.ValueOf(defaults)
-	for i := range fields.NumField() {
-		if !isSet(fields.Field(i)) {
-			fields.Field(i).Set(others.Field(i))
-		}
-	}
+	settings.Fill(&t, defaults)
 	return t
-}
-
-func isSet(field reflect.Value) bool {
-	if kind := field.Kind(); kind == reflect.Slice || kind == reflect.Map {
-		return field.Len() > 0
-	}
-	return !field.IsZero()
 }
 
 // Flags returns the flags of the run command for the fields that are set, without the target.
@@ -103,7 +92,7 @@ func (t Trial) Flags() []string {
 	var words []string
 	for field, value := range reflect.ValueOf(t).Fields() {
 		name := field.Tag.Get("flag")
-		if name == "" || !isSet(value) {
+		if name == "" || !settings.IsSet(value) {
 			continue
 		}
 		flag := "--" + name

@@ -13,12 +13,14 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/feature/worlds"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 )
 
@@ -111,7 +113,11 @@ func (r *Run) Build() (err error) {
 		return fmt.Errorf("%s: %w; %w", r.Dir, err, ErrUnknownTarget)
 	}
 	r.NameTargetFile()
-	if trial.World, err = catalog.ChooseWorld(spec.Trial{World: m.World}, trial.Target); err != nil {
+	request := worlds.Request{Name: m.World}
+	if catalog.World != nil {
+		request.Lookup = func(name string) (cluster.World, error) { return catalog.World(spec.Trial{World: name}, trial.Target) }
+	}
+	if trial, err = worlds.Choose(r.ctx, trial, request); err != nil {
 		return err
 	}
 	return r.BuildFor(trial)

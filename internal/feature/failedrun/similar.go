@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/trial/settings"
 )
 
 // completeRecord checks a stored record, and gives a new one its seed and the trial that found the run.
@@ -42,8 +43,8 @@ func (r *Run) origin() *spec.Trial {
 	if err != nil || asked == nil {
 		return nil
 	}
-	trial.Target, trial.Replay, trial.Nemesis, trial.Interval, trial.Waits = "", "", r.Manifest.Nemesis, asked.Interval, asked.Waits
-	trial.Rate, trial.Warmup, trial.Duration, trial.Timeout = asked.Rate, asked.Quiet, asked.Faults, asked.Timeout
+	trial.Target, trial.Replay, trial.Nemesis = "", "", r.Manifest.Nemesis
+	settings.Copy(&trial, *asked)
 	return &trial
 }
 
@@ -62,7 +63,7 @@ func (r *Run) similar(replay spec.Trial, redrawn bool, seed uint64) spec.Trial {
 	if yamlfile.HasExtension(trial.Workload) {
 		trial.Workload = cmp.Or(r.Manifest.WorkloadFile, trial.Workload)
 	}
-	return trial
+	return checkedLike(replay, trial)
 }
 
 // runner returns the runner of a replay's similar runs. It passes the first that fails in a check to keep.
@@ -99,10 +100,12 @@ func (r *Run) control(replay spec.Trial, seed uint64) spec.Trial {
 		recorded.Target, recorded.Replay, recorded.Seed = trial.Target, "", seed
 		trial = recorded
 	}
-	trial.Nemesis, trial.Interval, trial.Waits = "none", 0, nil
-	trial.Concurrency, trial.Operations, trial.Timeout = 0, 0, 0
-	trial.Rate, trial.Duration = fixcheck.ControlRate, fixcheck.ControlDuration
-	return trial
+	return checkedLike(replay, spec.Trial(fixcheck.Control(settings.Values(trial))))
+}
+
+// checkedLike returns the trial with the engine and the budget that a replay sets.
+func checkedLike(replay, trial spec.Trial) spec.Trial {
+	return spec.Trial{Engine: replay.Engine, CheckTime: replay.CheckTime, CheckMemoryMiB: replay.CheckMemoryMiB}.Or(trial)
 }
 
 // judge returns whether a replay counts as failing. Only is as in a [fixcheck.Record].
@@ -127,6 +130,17 @@ func (r *Run) Count(usual, limit time.Duration) error {
 	}
 	runner.Count(r.ctx, &r.Similar, usual, limit)
 	return r.Similar.Write(r.Dir)
+}
+
+// CanConfirm reports whether a replay changes at most the target of its run, so that [Run.Confirm] may follow it.
+func CanConfirm(replay spec.Trial) bool {
+	replay, err := replay.WithReplayed()
+	if err != nil {
+		return false
+	}
+	recorded, err := spec.Trial{Replay: replay.Replay}.WithReplayed()
+	changes := settings.Compare(settings.Values(replay), settings.Values(recorded))
+	return err == nil && !changes.Run && !changes.Claim
 }
 
 // Confirm follows a replay in which the violation has not recurred, and whose target may differ from the run's. It runs

@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/feature/worlds"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/gotest"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
@@ -79,11 +80,8 @@ func newCheckCall(t testing.TB, trial harness.Trial, options Options, single boo
 	c.id, c.assigned = caller.Begin(t, true)
 	if trial.World == nil {
 		var err error
-		if c.trial.World, err = (spec.Catalog{PreferSimulation: true}).ChooseWorld(spec.Trial{}, trial.Target); err != nil {
+		if c.trial, err = worlds.Choose(t.Context(), trial, worlds.Request{Simulate: true}); err != nil {
 			t.Fatalf("hunt: set the trial's World: %v", err)
-		}
-		if _, reason, _ := programs.World(trial.Target, "", true); reason != "" {
-			c.trial.Target.World, c.trial.Target.WorldReason = c.trial.World, reason // so that the trial prints it
 		}
 	}
 	c.options.Catalog = spec.Catalog{Workloads: options.Catalog.Workloads, Families: options.Catalog.Families}
@@ -110,7 +108,7 @@ func (c *checkCall) callFor(trial spec.Trial) *checkCall {
 	recorded, _ := trial.WithReplayed() // The replay reports an error.
 	if recorded.World != choice.Sim || worker.IsVirtual(c.trial.World) || !programs.UsesProcesses(c.trial.Target) || programs.UsesPackages(c.trial.Target) {
 		return c
-	} else if _, _, err := programs.World(c.trial.Target, choice.Sim, false); err != nil {
+	} else if _, err := worlds.Choose(c.t.Context(), c.trial, worlds.Request{Name: choice.Sim}); err != nil {
 		return c
 	}
 	return c.simulated()

@@ -19,7 +19,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/feature/mix"
-	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
@@ -85,7 +84,7 @@ func Run(ctx context.Context, trial spec.Trial, options Options) (Result, error)
 	if err := options.complete(base.World); err != nil {
 		return Result{}, err
 	}
-	if _, reason, _ := programs.World(base.Target, "", true); trial.World == "" && reason != "" {
+	if reason := base.Target.WorldReason; trial.World == "" && reason != "" {
 		oneline.Fprintf(options.Progress, "%s: using the %s world, because %s\n", base.Target, base.World.Name(), reason)
 	}
 	for _, note := range base.Target.Notes {

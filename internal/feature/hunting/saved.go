@@ -152,7 +152,7 @@ func (c *checkCall) replayOne(ctx context.Context, s *search, saved *failedrun.R
 		c.t.Logf("the saved failure %s shows a known finding", relative(dir))
 		return result, false, nil
 	}
-	return c.confirm(ctx, s, saved, "the saved failure "+relative(dir), result)
+	return c.confirm(ctx, s, saved, spec.Trial{}, "the saved failure "+relative(dir), result)
 }
 
 // confirmRequested follows the replay that an environment variable has asked for, if that has passed. It reports
@@ -160,7 +160,7 @@ func (c *checkCall) replayOne(ctx context.Context, s *search, saved *failedrun.R
 func (c *checkCall) confirmRequested(ctx context.Context, s *search, requested spec.Trial, replayed Result) (_ Result, checked bool, _ error) {
 	c.t.Helper()
 	run, err := s.open(ctx, requested.Replay)
-	if err != nil || len(requested.Flags()) > 2 || replayed.Conformance() == checker.NotAsClaimed || replayed.Interrupted || len(replayed.NotRun) > 0 {
+	if err != nil || !failedrun.CanConfirm(requested) || replayed.Conformance() == checker.NotAsClaimed || replayed.Interrupted || len(replayed.NotRun) > 0 {
 		return replayed, false, nil // The replay has reported a damaged run.
 	}
 	defer run.Close()
@@ -168,16 +168,16 @@ func (c *checkCall) confirmRequested(ctx context.Context, s *search, requested s
 		return replayed, false, nil
 	}
 	c.removeRuns(s, &replayed)
-	result, _, err := c.confirm(ctx, s, run, "the failure in "+relative(run.Dir), replayed)
+	result, _, err := c.confirm(ctx, s, run, requested, "the failure in "+relative(run.Dir), replayed)
 	return result, true, err // The replay of a shrunk run is often too small to be a pass by itself.
 }
 
 // confirm runs the similar runs of a failure that has not recurred, and fails the test unless they pass. If one fails, it
 // runs that again in order to save it, and returns its result instead of the replay's.
-func (c *checkCall) confirm(ctx context.Context, s *search, run *failedrun.Run, name string, result Result) (_ Result, failed bool, _ error) {
+func (c *checkCall) confirm(ctx context.Context, s *search, run *failedrun.Run, requested spec.Trial, name string, result Result) (_ Result, failed bool, _ error) {
 	c.t.Helper()
 	var failing spec.Trial
-	check, err := run.Confirm(spec.Trial{Replay: run.Dir}, run.Similar.Best().TestRuns(), history.Never, func(t spec.Trial, _ pool.Outcome) { failing = t })
+	check, err := run.Confirm(spec.Trial{Replay: run.Dir}.Or(requested), run.Similar.Best().TestRuns(), history.Never, func(t spec.Trial, _ pool.Outcome) { failing = t })
 	if err == nil && check.Failure != "" {
 		result, err = s.runEach(ctx, []spec.Trial{failing})
 	}

@@ -27,6 +27,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
+	"github.com/rashomon-io/rashomon/internal/trial/settings"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
@@ -158,12 +159,10 @@ func isUnmodified(target harness.Target) bool {
 	return err == nil && program.Main != nil || programs.UsesProcesses(target)
 }
 
-// fieldsOf returns the fields of t that a seed could vary.
+// fieldsOf returns the settings of t that every seed keeps.
 func fieldsOf(t harness.Trial) spec.Trial {
-	fields := spec.Trial{
-		Nodes: t.Nodes, Concurrency: t.Concurrency, Rate: t.Rate, Warmup: t.Quiet, Duration: t.Duration, Recovery: t.Recovery,
-		Timeout: t.Timeout, Settings: t.Settings, SyncTime: t.SyncTime, Deletes: t.Deletes,
-	}
+	fields := spec.Trial(settings.Of(t))
+	fields.Seed, fields.Age = 0, 0 // Every drawn trial names these itself.
 	if t.Workload != nil {
 		fields.Workload = t.Workload.Name()
 	}

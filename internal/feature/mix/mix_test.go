@@ -219,3 +219,13 @@ func TestDrawStopsWaitingWhenCanceled(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestKeptWaitsPaceEverySeed(t *testing.T) {
+	c := raftConfig()
+	c.KeepTrial, c.Trial.Waits = true, []history.Wait{{Fault: 1, Length: time.Second}}
+	for _, got := range drawAll(t, c, 20, 1, nil) {
+		if got.Interval != 0 {
+			t.Fatalf("%v has an interval, which turns the waits off", got.Flags())
+		}
+	}
+}

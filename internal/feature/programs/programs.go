@@ -32,26 +32,6 @@ func UsesProcesses(target harness.Target) bool {
 	return target.File != "" || err == nil && !program.IsFunction() || UsesPackages(target)
 }
 
-// World applies [choice.Platform.Choose] to a target on this machine. Simulate makes the simulation the default, if
-// the target has no world of its own.
-func World(target harness.Target, asked string, simulate bool) (world, reason string, err error) {
-	program, unknown := First(target, choice.Docker)
-	t := choice.Target{
-		Name: target.String(), Package: UsesPackages(target), Main: program.Main != nil && program.Run == nil,
-		ImageOnly: program.Container.Only, Simulate: simulate, Contain: len(target.Services.Names) > 0, Obstacle: target.WorldReason,
-	}
-	// A target file has no functions. It may refuse containers, or a single node.
-	t.Separate = (target.File != "" || unknown == nil && !program.IsFunction()) && !t.Package
-	if asked != "" && asked != choice.Sim { // a target may be a package only in the simulation
-		t.Package = len(Packages(harness.Trial{Target: target}, choice.Netns)) > 0
-	}
-	if target.World != nil {
-		t.Own = target.World.Name()
-	}
-	world, reason, err = choice.Host.Choose(t, asked)
-	return world, cmp.Or(target.WorldReason, reason), err
-}
-
 // Packages returns the programs with a Package among those of the trial's nodes, their upgrades, and
 // their variants with one setting changed. It leaves out invalid programs, which a trial reports.
 func Packages(trial harness.Trial, world string) (programs []cluster.Program) {

@@ -11,13 +11,16 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/trial/settings"
 )
 
-// A control run has no faults, and generates its operations at ControlRate for ControlDuration.
-const (
-	ControlRate     = 100
-	ControlDuration = time.Second
-)
+// Control returns the settings of the control run for a failure with the given ones: a short, light load without faults.
+func Control(v settings.Values) settings.Values {
+	v.Nemesis, v.Interval, v.Waits = "none", 0, nil
+	v.Concurrency, v.Operations, v.Timeout = 0, 0, 0
+	v.Rate, v.Duration = 100, time.Second
+	return v
+}
 
 // OutcomeOf derives the outcome of a run from its promises. Only is as in a [Record].
 func OutcomeOf(result checker.Result, m history.Manifest, only anomaly.Name, err error) Outcome {

@@ -1,4 +1,5 @@
-// Package choice decides in which world a target runs. Commands, target files and Go tests all ask it.
+// Package choice has the rules for which worlds suit a target on a platform. Package worlds applies them to a
+// trial. Target files and rashomontest apply them to name a target's own world.
 package choice
 
 import (
