@@ -218,8 +218,8 @@ func meanwhile(run *history.Run, v anomaly.Violation) (all []porcupine.Annotatio
 			continue
 		}
 		all = append(all, porcupine.Annotation{
-			Tag: inert(cmp.Or(f.Family, string(f.Type))), Start: int64(max(f.Time, began)), End: int64(v.At()),
-			Description: inert(strings.Join(f.Nodes, " ")), Details: inert(fmt.Sprintf("%s %s since %s", f.Shape, f.Detail, sentence.Seconds(f.Time))),
+			Tag: inert(cmp.Or(f.Family, string(f.Type))), Start: int64(max(f.Begin, began)), End: int64(v.At()),
+			Description: inert(strings.Join(f.Nodes, " ")), Details: inert(fmt.Sprintf("%s %s since %s", f.Shape, f.Detail, sentence.Seconds(f.Begin))),
 		})
 	}
 	return all

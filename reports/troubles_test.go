@@ -84,7 +84,7 @@ func TestWhatWentWrongIsTold(t *testing.T) {
 			t.Errorf("%q is missing on the page:\n%s", want, page)
 		}
 	}
-	if got := view.Faults(e.Run.Events, 20*s); !slices.Contains(got, view.Fault{Hue: "crash", Lane: "crash", Label: "crash of n2 (exit status 2)", From: 4 * s, To: 4 * s, Nodes: "n2"}) {
+	if got := view.Faults(e.Run.Events, 20*s); !slices.Contains(got, view.Fault{Hue: "crash", Lane: "crash", Name: "crash of n2", Label: "crash of n2 (exit status 2)", From: 4 * s, To: 4 * s, Nodes: "n2"}) {
 		t.Errorf("no crash among the faults %v", got)
 	}
 }

@@ -44,7 +44,7 @@ func (r *Report) Unexplained(ctx context.Context) *anomaly.Violation {
 // back to the start.
 func disturbances(run *history.Run) (spans []sentence.Span) {
 	for _, f := range sentence.FaultsUntil(run.Events, history.Never) {
-		span := sentence.Span{From: max(f.Time, 0), To: f.Until()}
+		span := sentence.Span{From: max(f.Begin, 0), To: f.End}
 		if family := f.Of(); family.On == history.OnMembers || family.Ends && family.Exits || family.Is(history.FamilyWipe) {
 			span.From = 0
 		}

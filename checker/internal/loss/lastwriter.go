@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/account"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
 )
 
 // LastWriter is what a run shows of the guarantee "last writer wins".
@@ -26,8 +27,8 @@ func (r *Report) LastWriterWins(tolerance time.Duration) LastWriter {
 	found := LastWriter{UntestedFrom: history.Never}
 	clocks := clockFaults(r.run)
 	for _, f := range clocks {
-		if r.longest > 0 && clockError(clocks, f.Time) > r.longest {
-			found.UntestedFrom = min(found.UntestedFrom, f.Time)
+		if r.longest > 0 && clockError(clocks, f.Begin) > r.longest {
+			found.UntestedFrom = min(found.UntestedFrom, f.Begin)
 		}
 	}
 	for _, c := range r.amiss {
@@ -78,7 +79,7 @@ func winner(read *account.Read, lost *account.Update) (latest *account.Update) {
 }
 
 // clockFaults returns the faults that may have changed a clock.
-func clockFaults(run *history.Run) (faults []sentence.Fault) {
+func clockFaults(run *history.Run) (faults []incident.Incident) {
 	for _, f := range sentence.FaultsUntil(run.Events, history.Never) {
 		if f.Clock != nil || f.Of().On == history.OnClocks {
 			faults = append(faults, f)
@@ -89,16 +90,16 @@ func clockFaults(run *history.Run) (faults []sentence.Fault) {
 
 // clockError returns how far apart the faults may have moved two timestamps by the given time. Healed faults count,
 // because hybrid clocks keep their errors. A fault of unknown size may have moved them any distance.
-func clockError(faults []sentence.Fault, at time.Duration) time.Duration {
+func clockError(faults []incident.Incident, at time.Duration) time.Duration {
 	const unbounded = history.Never / 4
 	sum := 0.0
 	for _, f := range faults {
 		switch {
-		case f.Time > at:
+		case f.Begin > at:
 		case f.Clock == nil:
 			return unbounded
 		default:
-			sum += math.Abs(float64(f.Clock.Offset)) + math.Abs(f.Clock.Drift)*float64(min(at, f.Until())-f.Time)
+			sum += math.Abs(float64(f.Clock.Offset)) + math.Abs(f.Clock.Drift)*float64(min(at, f.End)-f.Begin)
 		}
 	}
 	return time.Duration(min(sum, float64(unbounded)))

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
 )
 
 // crashes are the nodes that ended by themselves, one violation for each node and signature; those that did not
@@ -75,7 +76,7 @@ func excused(run *history.Run, e history.Event) bool {
 	if e.Type == history.Logged && strings.Contains(e.Reason, "DATA RACE") {
 		return false
 	}
-	return slices.ContainsFunc(sentence.FaultsUntil(run.Events, e.Time), func(f sentence.Fault) bool {
+	return slices.ContainsFunc(sentence.FaultsUntil(run.Events, e.Time), func(f incident.Incident) bool {
 		family := f.Of()
 		meanwhile := !f.Over()
 		if e.Type == history.Logged { // nobody knows when, but since when the node had run
@@ -86,7 +87,7 @@ func excused(run *history.Run, e history.Event) bool {
 }
 
 // stays: what the fault did to its nodes' files is not undone.
-func stays(f sentence.Fault) bool { return f.Of().Ends && f.Of().Exits }
+func stays(f incident.Incident) bool { return f.Of().Ends && f.Of().Exits }
 
 // forbiddenLines are the lines in logs that match the target's patterns.
 func forbiddenLines(run *history.Run) []anomaly.Violation {

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
 )
 
 // maxProbeViolations bounds the violations of each anomaly that the probes report.
@@ -196,14 +197,14 @@ func describeLag(lag history.Lag, fromLog bool) string {
 
 // damagedBy reports whether a fault had permanently changed the node's files by that time.
 func damagedBy(run *history.Run, node string, at time.Duration) bool {
-	return slices.ContainsFunc(sentence.FaultsUntil(run.Events, at), func(f sentence.Fault) bool {
+	return slices.ContainsFunc(sentence.FaultsUntil(run.Events, at), func(f incident.Incident) bool {
 		return stays(f) && slices.Contains(f.Nodes, node)
 	})
 }
 
 // wipedBetween reports whether the node was down for a wipe at some time in the period.
 func wipedBetween(run *history.Run, node string, from, to time.Duration) bool {
-	return slices.ContainsFunc(sentence.FaultsUntil(run.Events, to), func(f sentence.Fault) bool {
-		return f.Of().Is(history.FamilyWipe) && slices.Contains(f.Nodes, node) && f.Until() > from
+	return slices.ContainsFunc(sentence.FaultsUntil(run.Events, to), func(f incident.Incident) bool {
+		return f.Of().Is(history.FamilyWipe) && slices.Contains(f.Nodes, node) && f.End > from
 	})
 }

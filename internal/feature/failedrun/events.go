@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
@@ -149,7 +150,7 @@ func selection(events []event, kept []int) inspect.Selection {
 func (c *Case) describe(e event, losses []string, trace inspect.Trace) cause.Event {
 	switch d := e.delay; {
 	case e.restart:
-		return cause.Event{Text: "kill and restart of all nodes after the load, at " + cause.Seconds(e.begins), Kind: identity.Restart, Time: e.begins}
+		return cause.Event{Text: "kill and restart of all nodes after the load, at " + incident.Seconds(e.begins), Kind: identity.Restart, Time: e.begins}
 	case e.setting != nil:
 		return cause.Event{Text: e.setting.Text}
 	case d != nil && d.Site == "":
@@ -159,7 +160,7 @@ func (c *Case) describe(e event, losses []string, trace inspect.Trace) cause.Eve
 		if d.Thread != "" {
 			who = "the thread " + d.Thread
 		}
-		text := fmt.Sprintf("%s of %s delayed by %.1f ms at %s, %s in %s", who, d.Node, d.Length.Seconds()*1000, cause.Seconds(d.Time), d.Where, d.Caller)
+		text := fmt.Sprintf("%s of %s delayed by %.1f ms at %s, %s in %s", who, d.Node, d.Length.Seconds()*1000, incident.Seconds(d.Time), d.Where, d.Caller)
 		return cause.Event{Text: text, Calls: []string{d.Caller}, Node: d.Node, Time: d.Time}
 	}
 	f := e.fault

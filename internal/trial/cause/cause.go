@@ -90,7 +90,7 @@ func evidenceRows(run *history.Run, v anomaly.Violation) (rows []Row) {
 	for ; len(near) > 0 && near[0].Linked && len(rows) < maxLinked; near = near[1:] {
 		rows = append(rows, Row{likely, near[0].String() + near[0].Loss(v.Key, "")})
 	}
-	switch families := xslices.Distinct(xslices.Map(near, Fault.noun)); {
+	switch families := xslices.Distinct(xslices.Map(near, Fault.Noun)); {
 	case len(near) > 1:
 		text := fmt.Sprintf("%s (%s)", plural.Count(len(near), "fault"), strings.Join(plural.Abridge(families, maxEvents), ", "))
 		return append(rows, Row{coincident, text + ", which may merely have coincided"})

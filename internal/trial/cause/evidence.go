@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
 )
 
 const (
@@ -19,9 +20,7 @@ const (
 
 // A Fault is one that began before a violation was complete.
 type Fault struct {
-	history.Event
-	// Begin is when its injection began. End is when it was healed, or history.Never.
-	Begin, End time.Duration
+	incident.Incident
 	// Lost is the [history.Activity.Lost] of a power loss.
 	Lost []string
 	// Linked reports whether it destroyed data between the last operations of the witness, or hit their nodes meanwhile.
@@ -36,14 +35,9 @@ type Fault struct {
 // Faults returns the faults that can have caused a violation, the most suspect first.
 func Faults(run *history.Run, v anomaly.Violation) (faults []Fault) {
 	decisive, end := decisiveOperations(run, v)
-	for _, e := range run.Events {
-		if begin := e.Time - e.Took; e.Type == history.Inject && begin <= end {
-			faults = append(faults, Fault{Event: e, Begin: begin, End: history.Never})
-			if e.Of().Instant {
-				faults[len(faults)-1].End = e.Time
-			}
-		} else if e.Type == history.Heal {
-			heal(faults, e)
+	for _, f := range incident.Until(run.Events, history.Never) {
+		if f.Type == history.Inject && f.Begin <= end {
+			faults = append(faults, newFault(f))
 		}
 	}
 	for i := range faults {
@@ -81,16 +75,16 @@ func linkFailover(faults []Fault, update history.Operation) {
 	}
 }
 
-func heal(faults []Fault, e history.Event) {
-	for i, f := range slices.Backward(faults) {
-		if f.Fault == e.Fault {
-			faults[i].End = e.Time
-			if e.Activity != nil {
-				faults[i].Lost = e.Activity.Lost
-			}
-			return
-		}
+func newFault(injected incident.Incident) Fault {
+	f := Fault{Incident: injected}
+	if f.Heal == nil {
+		return f
 	}
+	f.End = f.Heal.Time // Even an instant fault is a suspect until then.
+	if f.Heal.Activity != nil {
+		f.Lost = f.Heal.Activity.Lost
+	}
+	return f
 }
 
 // decisiveOperations returns the last two operations of the witness, which usually are an update and the read that has missed

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // HoldFault is what a world must support for its clusters to be a [Holder].
@@ -13,7 +14,7 @@ const HoldFault cluster.Fault = "hold"
 // The modes of latency and loss that act on one connection.
 const (
 	Stall = "stall"
-	Cut   = "cut"
+	Cut   = marks.Cut
 )
 
 // ErrNoHolds is the error of a cluster that is not a [Holder].

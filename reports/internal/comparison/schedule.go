@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
@@ -38,7 +39,9 @@ type ScheduledFault struct {
 	// it was skipped; "–" where the run has no such fault.
 	Became []string `json:"became"`
 
-	plan plan
+	plan    plan
+	victims []string // one list for each system that had the fault
+	lacking bool     // it was skipped or failed in some system
 }
 
 // A plan is what a schedule decides about a fault.
@@ -104,9 +107,14 @@ func (s *Schedule) add(entry view.Cleaned, system, systems int) {
 		}
 		if !found || strings.Contains(fault.plan.shape, history.Random) { // better the words of a system that has leaders
 			fault.plan = planned
-			fault.Fault = view.Describe(history.Event{Family: e.Family, Shape: e.Shape, Mode: e.Mode, Processes: e.Processes, Detail: e.Detail, Moment: awaited(e.Moment)})
+			fault.Fault = incident.Label(history.Event{Family: e.Family, Shape: e.Shape, Mode: e.Mode, Processes: e.Processes, Detail: e.Detail, Moment: awaited(e.Moment)})
 		}
 		fault.Became[system] = became(e)
+		if e.Type == history.Skip || e.Type == history.Trouble {
+			fault.lacking = true
+		} else {
+			fault.victims = append(fault.victims, strings.Join(e.Nodes, " "))
+		}
 	}
 	if !leads {
 		s.leaderless = append(s.leaderless, entry.Name())
@@ -145,22 +153,10 @@ func (s Schedule) line() string {
 	}
 	var elsewhere, skipped []string
 	for _, f := range s.Faults {
-		var hits []string
-		lacking := false
-		for _, became := range f.Became {
-			switch {
-			case strings.HasPrefix(became, "skipped") || strings.HasPrefix(became, "failed"):
-				lacking = true
-			case became != view.Unmeasured:
-				nodes, _, _ := strings.Cut(became, " (")
-				hits = append(hits, nodes)
-			}
-		}
-		if lacking {
+		if f.lacking {
 			skipped = append(skipped, fmt.Sprint("#", f.Number))
 		}
-		slices.Sort(hits)
-		if len(slices.Compact(hits)) > 1 {
+		if len(xslices.Distinct(f.victims)) > 1 {
 			elsewhere = append(elsewhere, fmt.Sprint("#", f.Number))
 		}
 	}

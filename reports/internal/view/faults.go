@@ -9,12 +9,14 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
 )
 
 // A Fault is a stretch of the run with one fault in force.
 type Fault struct {
 	Hue   string        `json:"hue"`  // one of hues
 	Lane  string        `json:"lane"` // its family, or "other"
+	Name  string        `json:"-"`    // the label without its details
 	Label string        `json:"label"`
 	Nodes string        `json:"nodes"` // with spaces between them
 	From  time.Duration `json:"from"`
@@ -54,33 +56,21 @@ func tints() string {
 // each crash among them. What was never healed lasts until end.
 func Faults(events []history.Event, end time.Duration) []Fault {
 	var all []Fault
-	open := map[int]int{} // from a fault's number to its place in all
-	for _, event := range events {
-		switch event.Type {
-		case history.Inject:
-			if len(all) < maxFaults {
-				until := end
-				if event.Of().Instant {
-					until = event.Time
-				} else {
-					open[event.Fault] = len(all)
-				}
-				from := event.Time
-				if event.Of().On == history.OnMembers {
-					from -= event.Took
-				}
-				all = append(all, Fault{hue(event.Family), cmp.Or(event.Family, other), Describe(event), strings.Join(event.Nodes, " "), from, until})
-			}
-		case history.Heal:
-			if i, found := open[event.Fault]; found {
-				all[i].To = max(all[i].From, event.Time)
-				delete(open, event.Fault)
-			}
-		case history.Crash: // a moment; when the node came back, other events tell
-			if len(all) < maxFaults {
-				all = append(all, Fault{crash, crash, Describe(event), strings.Join(event.Nodes, " "), event.Time, event.Time})
-			}
+	incidents := incident.Until(events, history.Never)
+	for _, f := range incidents[:min(len(incidents), maxFaults)] {
+		drawn := Fault{
+			Hue: hue(f.Family), Lane: cmp.Or(f.Family, other), Name: incident.Name(f.Event), Label: incident.Label(f.Event),
+			Nodes: strings.Join(f.Nodes, " "), From: f.Time, To: end,
 		}
+		if f.Of().On == history.OnMembers {
+			drawn.From = f.Begin
+		}
+		if f.Type == history.Crash { // a moment; other events show when the node came back
+			drawn.Hue, drawn.Lane, drawn.To = crash, crash, f.Time
+		} else if f.Over() {
+			drawn.To = max(drawn.From, f.End)
+		}
+		all = append(all, drawn)
 	}
 	return all
 }
@@ -111,35 +101,6 @@ func Lanes(faults []Fault) []string {
 	return slices.DeleteFunc(slices.Concat(hues, own), func(lane string) bool {
 		return !slices.ContainsFunc(faults, func(f Fault) bool { return f.Lane == lane })
 	})
-}
-
-// Describe is a fault in a few words: "partition majority-minority n1 n2".
-func Describe(event history.Event) string {
-	const limit = 12
-	words := []string{event.Family, event.Shape}
-	if event.Type == history.Crash {
-		words = []string{"crash of"}
-	}
-	words = append(words, event.Nodes[:min(len(event.Nodes), limit)]...)
-	if more := len(event.Nodes) - limit; more > 0 {
-		words = append(words, "and "+Count(more)+" more")
-	}
-	if event.Processes != "" {
-		words = append(words, "@"+event.Processes)
-	}
-	how := []string{event.Mode, event.Detail}
-	if event.Moment != nil {
-		how = append(how, event.Moment.String())
-	}
-	asShaped := event.Type == history.Inject && strings.HasPrefix(event.Shape, "leader") && slices.Contains(event.Nodes, event.Leader)
-	if event.Leader != "" && !asShaped {
-		how = append(how, "leader was "+event.Leader)
-	}
-	how = slices.DeleteFunc(how, func(part string) bool { return part == "" })
-	if len(how) > 0 {
-		words = append(words, "("+strings.Join(how, ", ")+")")
-	}
-	return strings.Join(slices.DeleteFunc(words, func(word string) bool { return word == "" }), " ")
 }
 
 // A Phase is where one begins.

@@ -25,6 +25,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
 	statement "github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
@@ -390,7 +391,7 @@ func operationRows(operations []history.Operation, about []int64) []operationRow
 }
 
 func newEvent(event history.Event) eventRow {
-	row := eventRow{Time: fmt.Sprintf("%.3f s", event.Time.Seconds()), Type: string(event.Type), What: Describe(event)}
+	row := eventRow{Time: fmt.Sprintf("%.3f s", event.Time.Seconds()), Type: string(event.Type), What: incident.Label(event)}
 	if event.Family != "" {
 		row.Hue = hue(event.Family)
 	}

@@ -182,12 +182,11 @@ func newFaultBar(f Fault, scale scale, y float64) faultBar {
 	if seconds(f.To) != when {
 		when += " to " + seconds(f.To)
 	}
-	short, _, _ := strings.Cut(f.Label, " (")
 	from := min(scale.x(f.From), timelineRight-4)
 	to := max(scale.x(f.To), from+4)
 	return faultBar{
 		Hue: f.Hue, Family: fitting(f.Lane, laneLabels-8), Title: f.Label + ", " + when, X: from, Y: y, Width: to - from,
-		Label: newLabel(strings.TrimPrefix(short+", "+when, f.Lane+" "), laneLabels, from, to, timelineRight),
+		Label: newLabel(strings.TrimPrefix(f.Name+", "+when, f.Lane+" "), laneLabels, from, to, timelineRight),
 	}
 }
 

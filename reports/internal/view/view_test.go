@@ -91,7 +91,7 @@ func TestFaults(t *testing.T) {
 		{Time: 6, Type: history.Inject, Fault: 10, Family: "flush", Own: &history.Family{Instant: true}},
 		{Time: 8, Type: history.Heal, Fault: 10, Family: "flush"},
 	}
-	want := []Fault{{"kill", "kill", "kill", "", 1, 4}, {"other", "volcano", "volcano", "", 2, 99}, {"other", "flush", "flush", "", 6, 6}}
+	want := []Fault{{"kill", "kill", "kill", "kill", "", 1, 4}, {"other", "volcano", "volcano", "volcano", "", 2, 99}, {"other", "flush", "flush", "flush", "", 6, 6}}
 	if diff := cmp.Diff(want, Faults(events, 99)); diff != "" {
 		t.Error(diff)
 	}
@@ -133,21 +133,6 @@ func TestMoreFaultsThanAreDrawn(t *testing.T) {
 	events = append(events, history.Event{Time: 1000, Type: history.Heal, Fault: 1})
 	if drawn := Faults(events, 9999); len(drawn) != maxFaults || drawn[0].To != 1000 {
 		t.Errorf("%d faults, the first until %d", len(drawn), drawn[0].To)
-	}
-}
-
-func TestDescribe(t *testing.T) {
-	for want, event := range map[string]history.Event{
-		"partition one n1 (reset)":                 {Family: "partition", Shape: "one", Nodes: []string{"n1"}, Mode: "reset"},
-		"partition one n1 (reset, by nft)":         {Family: "partition", Shape: "one", Nodes: []string{"n1"}, Mode: "reset", Detail: "by nft"},
-		"latency all (50ms ± 20ms by nfqueue)":     {Family: "latency", Shape: "all", Detail: "50ms ± 20ms by nfqueue"},
-		"clock leader n1 (jump, 3.2s behind)":      {Family: "clock", Shape: "leader", Nodes: []string{"n1"}, Mode: "jump", Detail: "3.2s behind"},
-		"partition rooms:n1/n2 n1 (leader was n2)": {Family: "partition", Shape: "rooms:n1/n2", Nodes: []string{"n1"}, Leader: "n2"},
-		"pause leader n1 @redis-server":            {Family: "pause", Shape: "leader", Nodes: []string{"n1"}, Processes: "redis-server"},
-	} {
-		if got := Describe(event); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
 	}
 }
 

@@ -1,0 +1,98 @@
+package incident
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
+)
+
+// maxNodes is the number of nodes that String names.
+const maxNodes = 5
+
+// nouns has the names of the families whose own names are not ordinary words for them.
+var nouns = map[string]string{
+	"powerloss": "power loss", "loss": "packet loss", "flaky": "flaky network", "slow": "slow network", "clock": "wrong clock",
+	"eio": "disk error", "enospc": "full disk", "slowdisk": "slow disk", "bitflip": "bit flip", "truncate": "file truncation",
+	"rollback": "disk rollback", "members": "membership change", "transfer": "leadership transfer", "compact": "compaction",
+	"defrag": "defragmentation", "admin": "administrative request", "newip": "address change",
+}
+
+// Noun returns the ordinary words for the kind of fault, such as "power loss".
+func (f Incident) Noun() string {
+	if f.Shape == marks.StalledGoroutine && f.Moment != nil {
+		return "goroutine stall"
+	}
+	if f.Write != nil && f.Mode == marks.Cut {
+		return "lost message"
+	} else if f.Write != nil {
+		return "late message"
+	}
+	return cmp.Or(nouns[f.Family], f.Family, "fault")
+}
+
+// String returns a text such as "partition of n2 from 0.600 s to 1.700 s".
+func (f Incident) String() string {
+	text, family := f.Noun(), f.Of()
+	if place := f.place(); place != "" {
+		text += " " + place
+	}
+	detail, _, _ := strings.Cut(" "+f.Detail, " via ") // In a stored event, the rest is how the world did it.
+	text += aside(strings.TrimSpace(detail)) + " " + f.period(family.Ends || family.Instant || f.Write != nil && f.Mode == marks.Cut)
+	if f.Moment != nil && f.Moment.Writer != "" {
+		text += ", when " + f.Moment.String()
+	}
+	return text
+}
+
+func (f Incident) place() string {
+	nodes, links := plural.And(plural.Abridge(slices.Sorted(slices.Values(f.Nodes)), maxNodes)), f.Directed()
+	switch family := f.Of(); {
+	case len(links) == 1:
+		return "from " + links[0].From + " to " + links[0].To
+	case len(links) == 2 && links[0] == links[1].Opposite():
+		return "between " + links[0].From + " and " + links[0].To
+	case len(links) > 0 && nodes == "":
+		return "on " + plural.Count(len(links), "link")
+	case nodes == "":
+		return ""
+	case f.OnlyClients():
+		return "between the clients and " + nodes
+	case family.Cuts || family.Away && !family.Exits && f.Noun() != "goroutine stall":
+		return "of " + nodes
+	}
+	return "on " + nodes
+}
+
+// Name names an event in the words of a schedule, such as "partition majority-minority n1 n2".
+func Name(e history.Event) string {
+	const limit = 12
+	words := []string{e.Family, e.Shape}
+	if e.Type == history.Crash {
+		words = []string{"crash of"}
+	}
+	words = append(words, e.Nodes[:min(len(e.Nodes), limit)]...)
+	if more := len(e.Nodes) - limit; more > 0 {
+		words = append(words, "and "+plural.Digits(more)+" more")
+	}
+	if e.Processes != "" {
+		words = append(words, "@"+e.Processes)
+	}
+	return join(words, " ")
+}
+
+// Label is like Name, but adds the details in parentheses.
+func Label(e history.Event) string {
+	how := []string{e.Mode, e.Detail}
+	if e.Moment != nil {
+		how = append(how, e.Moment.String())
+	}
+	asShaped := e.Type == history.Inject && strings.HasPrefix(e.Shape, "leader") && slices.Contains(e.Nodes, e.Leader)
+	if e.Leader != "" && !asShaped {
+		how = append(how, "leader was "+e.Leader)
+	}
+	return strings.TrimSpace(Name(e) + aside(how...))
+}
