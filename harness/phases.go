@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
@@ -210,7 +211,15 @@ func (r *run) failure(ctx context.Context) error {
 	if cause := context.Cause(ctx); errors.As(cause, new(*guard.Panic)) || errors.As(cause, new(*load.UnkeyedError)) || errors.As(cause, new(misconfigured)) || errors.As(cause, new(lost)) {
 		how = "aborted"
 	}
-	return fmt.Errorf("%s at %.1f s: %w; the partial run is in %s", how, r.recorder.Now().Seconds(), context.Cause(ctx), r.Dir)
+	return r.partial(fmt.Errorf("%s at %.1f s: %w", how, r.recorder.Now().Seconds(), context.Cause(ctx)))
+}
+
+// partial adds the run directory to the error that has ended the run, unless the directory is temporary.
+func (r *run) partial(err error) error {
+	if caller.ArgsOf(r.Trial).Temporary {
+		return err
+	}
+	return fmt.Errorf("%w; the partial run is in %s", err, r.Dir)
 }
 
 // play lets the nemesis work until heal is called, which returns when all is

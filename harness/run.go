@@ -105,7 +105,7 @@ func (r *run) execute(ctx context.Context) (_ *history.Run, _ checker.Result, le
 		return err
 	})
 	if errors.As(err, new(unfinished)) { // the function above may still set recorded and result
-		return &history.Run{Dir: r.Dir}, checker.Result{}, nil, fmt.Errorf("%w; the partial run is in %s", err, r.Dir)
+		return &history.Run{Dir: r.Dir}, checker.Result{}, nil, r.partial(err)
 	}
 	if r.replay.dir != "" {
 		if changes := inputs.Changes(filepath.Join(r.replay.dir, history.LogsDir), filepath.Join(r.Dir, history.LogsDir)); changes != "" {

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 )
 
 // A starter brings up the cluster of a trial.
@@ -102,7 +103,8 @@ func (s *starter) startError(starting context.Context, err error) error {
 		err = fmt.Errorf("%w%s", err, closedPort(context.WithoutCancel(starting), s.members, s.trial.Target.Ports))
 	}
 	logs := filepath.Join(s.trial.Dir, history.LogsDir)
-	if clientLogs, _ := filepath.Glob(filepath.Join(logs, "client-*.log")); len(clientLogs) > 0 || !logsIn(s.trial.Dir).Empty() {
+	clientLogs, _ := filepath.Glob(filepath.Join(logs, "client-*.log"))
+	if !caller.ArgsOf(s.trial).Temporary && (len(clientLogs) > 0 || !logsIn(s.trial.Dir).Empty()) {
 		err = fmt.Errorf("%w; see %s", err, logs)
 	}
 	return fmt.Errorf("start %s: %w", s.trial.Target, err)

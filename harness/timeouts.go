@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 	"github.com/rashomon-io/rashomon/internal/trial/settings"
 )
@@ -158,9 +159,11 @@ func healthCheckTime(services cluster.Services) time.Duration {
 // describeTimeout names a field of Timeouts, its value, and how the user can change it.
 func (t *Trial) describeTimeout(field string, value time.Duration) string {
 	name := strings.ToLower(field)
-	setting := "Trial.Timeouts." + field
-	if t.Target.File != "" {
-		setting = name + "-timeout under trial: in the target file"
+	setting := "--" + name + "-timeout, or Trial.Timeouts." + field
+	if caller.ArgsOf(t).OfSystem {
+		setting = "System.Timeouts." + field
+	} else if t.Target.File != "" {
+		setting = fmt.Sprintf("--%s-timeout, or %[1]s-timeout under trial: in the target file", name)
 	}
-	return fmt.Sprintf("the %s timeout of %v (--%s-timeout, or %s)", name, value.Round(time.Millisecond), name, setting)
+	return fmt.Sprintf("the %s timeout of %v (%s)", name, value.Round(time.Millisecond), setting)
 }

@@ -9,9 +9,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
+	"github.com/rashomon-io/rashomon/internal/feature/hunting"
 )
 
 // Compare measures how long each system takes to fail over and to recover. It then runs one trial of each, with the
@@ -36,7 +35,7 @@ func Compare(t testing.TB, systems ...System) {
 		return
 	}
 	trials := xslices.Map(systems, func(system System) harness.Trial { return trialOf(t, system) })
-	hunt.Check(systemtest.T{TB: t, Compared: trials}, trials[0], hunt.Options{})
+	hunting.Compare(t, trials)
 }
 
 // aligned returns copies of the systems that have distinct names and the same settings.

@@ -4,8 +4,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/hunt"
-	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
+	"github.com/rashomon-io/rashomon/internal/feature/hunting"
 )
 
 // Run runs one trial, and fails the test unless the system keeps its promises. Like the command "rashomon run", it
@@ -19,21 +18,21 @@ func Run(t testing.TB, system System) {
 		recheck(t, system)
 		return
 	}
-	hunt.Check(systemtest.T{TB: t, Single: true}, trialOf(t, system), hunt.Options{})
+	hunting.Check(t, hunting.RunSystem, trialOf(t, system), hunting.Options{})
 }
 
 // Hunt runs many trials, and fails the test unless the system keeps its promises in all of them. Like the command
 // "rashomon hunt", it varies whatever the system leaves unset from seed to seed: the faults, the load, the number of
 // nodes, and the workload among those that the client supports. It saves the runs that fail, with their reports.
 //
-// For more control, pass [System.Trial] to [hunt.Check].
+// For more control, pass [System.Trial] to [github.com/rashomon-io/rashomon/harness/hunt.Check].
 func Hunt(t testing.TB, system System) {
 	t.Helper()
 	if savedRun != "" {
 		recheck(t, system)
 		return
 	}
-	hunt.Check(systemtest.T{TB: t}, trialOf(t, system), hunt.Options{})
+	hunting.Check(t, hunting.HuntSystem, trialOf(t, system), hunting.Options{})
 }
 
 func trialOf(t testing.TB, system System) harness.Trial {

@@ -108,7 +108,7 @@ func (s System) checkSaved(ctx context.Context, run *history.Run) (summary.Summa
 	}
 	result := model.Recheck(ctx, run, checker.Options{Engine: checker.Engine(s.Engine)}, stored.Verdict)
 	brief := summary.Of(run, result)
-	brief.Reword = systemtest.Reword
+	brief.Rows = append(systemtest.Advice(run.Manifest.Claim, result), brief.Rows...)
 	if stored.AsClaimed != "" && stored.AsClaimed != result.AsClaimed {
 		brief.Rows = slices.Insert(brief.Rows, 0, summary.Row{Label: "stored verdict", Text: summary.Verdict(stored.AsClaimed) + ", which the run's report still shows"})
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/feature/hunting"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -34,7 +35,7 @@ func TestOutputEscapesNamesAndKeepsLongCommands(t *testing.T) {
 	}{
 		"run":      {func(w io.Writer) { reports.Text(w, run, result) }, true},
 		"campaign": {func(w io.Writer) { reports.Campaign(w, "runs", campaign.Sum([]campaign.Run{trial}, nil)) }, true},
-		"hunt":     {func(w io.Writer) { _, _ = io.WriteString(w, findings{Result: found}.text()) }, true},
+		"hunt":     {func(w io.Writer) { _, _ = io.WriteString(w, hunting.Describe(found).Text("rashomon")) }, true},
 		"go test":  {func(w io.Writer) { _, _ = io.WriteString(w, harness.Summary(run, result)) }, false},
 		"target":   {func(w io.Writer) { _, _ = io.WriteString(w, harness.Target{Name: hostile}.String()) }, false},
 		"progress": {func(w io.Writer) { live.To(w).Notice().Set(hostile) }, false},

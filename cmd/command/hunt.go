@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/feature/hunting"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/record/simlimits"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
@@ -130,9 +131,10 @@ func (f *huntFlags) hunt(command *cobra.Command, args []string) error {
 	if err != nil {
 		return failureError{err}
 	}
-	found := findings{result, f.of.Name}
-	fmt.Fprint(details(command), found.text())
-	for _, row := range summary.Held(&result).Cause {
+	found, described := findings{result}, hunting.Describe(result)
+	brief := described.Brief()
+	fmt.Fprint(details(command), described.Text(f.of.Name))
+	for _, row := range brief.Cause {
 		oneline.Fprintf(details(command), "%-14s %s\n", row.Label, row.Text)
 	}
 	path := result.Page
@@ -140,7 +142,7 @@ func (f *huntFlags) hunt(command *cobra.Command, args []string) error {
 	err = found.conclude()
 	out := outputOf(command)
 	out.document, out.report = found.document(trial.Target, path, err), path
-	brief := f.of.summarizeHunt(result, worker.IsVirtual(example.World), path)
+	brief = f.of.summarizeHunt(brief, result, worker.IsVirtual(example.World), path)
 	if brief.Verdict == summary.Pass && slices.Contains(result.Caveats, counts.Caveat{Text: simlimits.Races}) {
 		brief.Next = f.of.huntInRealTime(command.Context(), trial)
 	}
@@ -160,8 +162,7 @@ func (c Command) huntInRealTime(ctx context.Context, trial spec.Trial) summary.R
 }
 
 // summarizeHunt adds the next command and the hunt's page to the summary of a hunt.
-func (c Command) summarizeHunt(result hunt.Result, simulated bool, page string) summary.Summary {
-	s := *summary.Held(&result)
+func (c Command) summarizeHunt(s summary.Summary, result hunt.Result, simulated bool, page string) summary.Summary {
 	if s.Verdict != summary.Fail {
 		s.Path = summary.Row{Label: "report", Text: page}
 		return s

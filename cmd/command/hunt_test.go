@@ -9,16 +9,17 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/hunt"
+	"github.com/rashomon-io/rashomon/internal/feature/hunting"
 )
 
 // A shrunk run is printed in place of the command that would shrink it.
 func TestMadeSmall(t *testing.T) {
-	found := findings{hunt.Result{Findings: []hunt.Finding{{Example: hunt.Example{Dir: "runs/found", Checked: true}}}}, "rashomon"}
-	if text := found.text(); !strings.Contains(text, "    shrink         rashomon shrink runs/found\n") {
+	found := hunt.Result{Findings: []hunt.Finding{{Example: hunt.Example{Dir: "runs/found", Checked: true}}}}
+	if text := hunting.Describe(found).Text("rashomon"); !strings.Contains(text, "    shrink         rashomon shrink runs/found\n") {
 		t.Error(text)
 	}
 	found.Findings[0].ShrunkDir = "runs/small"
-	if text := found.text(); !strings.Contains(text, "shrunk run     runs/small\n") || strings.Contains(text, "rashomon shrink") {
+	if text := hunting.Describe(found).Text("rashomon"); !strings.Contains(text, "shrunk run     runs/small\n") || strings.Contains(text, "rashomon shrink") {
 		t.Error(text)
 	}
 }

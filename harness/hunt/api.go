@@ -122,7 +122,7 @@ type CodeCoverage = hunting.CodeCoverage
 // it has found so far. A pass is not cached.
 func Check(t testing.TB, trial harness.Trial, options Options) Result {
 	t.Helper()
-	return hunting.Check(t, trial, hunting.Options(options))
+	return hunting.Check(t, hunting.HuntTrial, trial, hunting.Options(options))
 }
 
 // Run hunts the trial's target, starting at trial.Seed or at a random seed. Fields that the trial

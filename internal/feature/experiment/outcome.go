@@ -31,7 +31,7 @@ func (o Outcome) violated() bool { return o.Result.AsClaimed == checker.NotAsCla
 func OutcomeOf(run trials.Run, dir string) Outcome {
 	outcome := Outcome{Result: run.Result, Err: run.Err}
 	if run.Err != nil && run.Dir != dir { // The worker's directory is temporary.
-		outcome.Err = errors.New(strings.ReplaceAll(run.Err.Error(), run.Dir, dir))
+		outcome.Err = errors.New(strings.ReplaceAll(run.Err.Error(), run.Dir, dir) + "; the partial run is in " + dir)
 	}
 	recorded, err := history.ReadOptions{Pack: true, LeaveSteps: true}.ReadRun(dir)
 	if err != nil {

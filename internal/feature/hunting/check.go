@@ -19,7 +19,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/feature/mix"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
-	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/feature/worlds"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
@@ -41,15 +40,22 @@ const maxReserve = 15 * time.Second
 
 var errTestTimeout = errors.New("go test is about to reach its -timeout")
 
-// Check implements hunt.Check.
-func Check(t testing.TB, trial harness.Trial, options Options) Result {
+// A Mode is what a test has called. Messages name the settings that its caller has.
+type Mode int
+
+// The modes.
+const (
+	HuntTrial  Mode = iota // hunt.Check
+	HuntSystem             // rashomontest.Hunt
+	RunSystem              // rashomontest.Run: one trial with the defaults of the run command
+)
+
+func (m Mode) ofSystem() bool { return m != HuntTrial }
+
+// Check runs trials from a test, as hunt.Check documents.
+func Check(t testing.TB, mode Mode, trial harness.Trial, options Options) Result {
 	t.Helper()
-	system, _ := t.(systemtest.T)
-	if system.Compared != nil {
-		compare(t, system.Compared)
-		return Result{}
-	}
-	c := newCheckCall(t, trial, options, system.Single)
+	c := newCheckCall(t, mode, trial, options)
 	if result, isWorker := c.asWorker(); isWorker {
 		return result
 	}
@@ -69,14 +75,17 @@ func Check(t testing.TB, trial harness.Trial, options Options) Result {
 func (c *checkCall) fatal(ctx context.Context, err error) {
 	c.t.Helper()
 	c.relay.endIfSkipped()
+	if c.mode.ofSystem() && errors.Is(err, spec.ErrUnsupportedWorkload) {
+		err = fmt.Errorf("%w (in this test, System.Workload)", err)
+	}
 	gotest.PrintIfInterrupted(ctx, c.t, oneline.Lines(err.Error()))
 	c.t.Fatal(oneline.Lines(err.Error()))
 }
 
-func newCheckCall(t testing.TB, trial harness.Trial, options Options, single bool) *checkCall {
+func newCheckCall(t testing.TB, mode Mode, trial harness.Trial, options Options) *checkCall {
 	t.Helper()
 	applyTestFlags(&trial, &options)
-	c := &checkCall{t: t, trial: trial, options: options, single: single, relay: newRelay(t), stopProgress: func() {}}
+	c := &checkCall{t: t, trial: trial, options: options, mode: mode, relay: newRelay(t), stopProgress: func() {}}
 	c.id, c.assigned = caller.Begin(t, true)
 	if trial.World == nil {
 		var err error
@@ -122,8 +131,7 @@ type checkCall struct {
 	trial    harness.Trial
 	options  Options
 	relay    *relay
-	// single replaces the hunt by one trial with the defaults of the run command.
-	single bool
+	mode     Mode
 	// fromSeed is the first seed, once the call runs new trials instead of saved or requested ones.
 	fromSeed uint64
 	// movedToSimulation means that the trial is simulated although its own world runs in real time.
@@ -143,9 +151,6 @@ func testContext(t testing.TB) (ctx context.Context, done func()) {
 
 // beforeTimeout returns a context that ends shortly before go test would panic.
 func beforeTimeout(t testing.TB) (context.Context, context.CancelFunc) {
-	if reworded, ok := t.(systemtest.T); ok {
-		t = reworded.TB
-	}
 	if test, ok := t.(interface{ Deadline() (time.Time, bool) }); ok {
 		if deadline, ok := test.Deadline(); ok {
 			return context.WithDeadlineCause(t.Context(), deadline.Add(-min(maxReserve, time.Until(deadline)/4)), errTestTimeout)
@@ -188,7 +193,7 @@ func (c *checkCall) run(ctx context.Context) (Result, error) {
 		return result, err
 	}
 	run := s.run
-	if c.single {
+	if c.mode == RunSystem {
 		run = s.runDefault
 	}
 	c.fromSeed = s.firstSeed
@@ -217,7 +222,7 @@ func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 	}
 	resolved, err := mix.WithSupportedWorkload(example, func(t spec.Trial) (harness.Trial, error) { return c.options.Catalog.Apply(ctx, t, c.trial) })
 	if err != nil {
-		return nil, fmt.Errorf("hunt: %w", err)
+		return nil, err
 	}
 	if c.trial.Workload == nil {
 		// A client may need a cluster to show what it supports, and then no workload would be left.
@@ -230,11 +235,11 @@ func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 		return nil, err
 	}
 	if err := worker.BuildPackages(ctx, c.trial, options.Progress); err != nil {
-		return nil, fmt.Errorf("hunt: %w", err)
+		return nil, err
 	}
 	binary, unpatched, err := worker.ThisTest(ctx, c.id, c.trial.World, options.Progress)
 	if err != nil {
-		return nil, fmt.Errorf("hunt: build the test with the deterministic runtime: %w", err)
+		return nil, fmt.Errorf("build the test with the deterministic runtime: %w", err)
 	}
 	if unpatched != nil {
 		c.t.Logf("warning: %s, so failures may not reproduce: %v", worker.NotDeterministic, unpatched)
@@ -343,9 +348,12 @@ func (c *checkCall) removeRuns(s *search, result *Result) {
 	}
 }
 
-func whyInterrupted(ctx context.Context) string {
-	if errors.Is(context.Cause(ctx), errTestTimeout) {
-		return errTestTimeout.Error() + "; raise it, or lower Options.Seeds or Options.For"
+func (c *checkCall) whyInterrupted(ctx context.Context) string {
+	switch {
+	case !errors.Is(context.Cause(ctx), errTestTimeout):
+		return "it was interrupted"
+	case c.mode.ofSystem():
+		return errTestTimeout.Error() + "; raise it, or lower -rashomon.seeds or -rashomon.for"
 	}
-	return "it was interrupted"
+	return errTestTimeout.Error() + "; raise it, or lower Options.Seeds or Options.For"
 }

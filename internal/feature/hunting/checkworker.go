@@ -49,6 +49,7 @@ func (c *checkCall) resolve(ctx context.Context, described spec.Trial) (harness.
 	trial, err := c.options.Catalog.Apply(ctx, described.Or(spec.Trial{Engine: c.trial.Options.Engine}), base) // not a replayed run's engine
 	trial.Command, trial.Repeat, trial.Progress = command, nil, c.workerProgress()
 	caller.ArgsOf(&trial).Call = c.id
+	caller.ArgsOf(&trial).OfSystem = c.mode.ofSystem()
 	if program := trial.Target.Program; program != nil && (trial.World.Name() == process.World().Name() || trial.World.Name() == "netns") {
 		trial.Target.Program = func(place cluster.Place) cluster.Program { return c.asTest(program(place), place) }
 	}

@@ -1,19 +1,13 @@
 package hunting
 
 import (
-	"fmt"
 	"path/filepath"
-	"strings"
 
-	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 )
 
 // profileFile is the coverage profile of the last hunt, beside its run directories.
 const profileFile = "coverage.out"
-
-// unreachedInSummary is how many of the functions and error paths that never ran a summary names.
-const unreachedInSummary = 3
 
 // CodeCoverage says how much of the nodes' code ran in any trial of a hunt. Generated files do not count.
 type CodeCoverage struct {
@@ -30,7 +24,7 @@ type CodeCoverage struct {
 
 	headline     string
 	dependencies []string
-	rareCount    int
+	rareNames    []string
 	problem      error // why the figures or the profile may be incomplete
 }
 
@@ -45,27 +39,6 @@ func codeCoverage(tally *codecoverage.Tally, dir string) *CodeCoverage {
 	r := tally.Report(dir)
 	return &CodeCoverage{
 		Statements: r.Statements, Reached: r.Reached, Functions: r.Functions, ErrorPaths: r.ErrorPaths, Profile: r.Profile,
-		Rare: r.Rare, rareCount: r.RareCount, dependencies: r.Dependencies, headline: r.Headline, problem: r.Problem,
-	}
-}
-
-func (c *CodeCoverage) writeSummary(b *strings.Builder) {
-	oneline.Fprintf(b, "code reached: %s\n", c.headline)
-	if len(c.dependencies) > 0 {
-		oneline.Fprintf(b, "dependencies reached: %s\n", strings.Join(c.dependencies, ", "))
-	}
-	list := func(what string, all []string) {
-		if len(all) > 0 {
-			oneline.Fprintf(b, "%s: %s\n", what, strings.Join(all[:min(len(all), unreachedInSummary)], ", "))
-		}
-	}
-	list("functions that never ran", c.Functions)
-	list("largest error paths that never ran", c.ErrorPaths)
-	list("largest functions that only one or two seeds reached", c.Rare)
-	if c.Profile != "" {
-		oneline.Fprintf(b, "coverage profile: %s\n", c.Profile)
-	}
-	if c.problem != nil {
-		fmt.Fprintf(b, "the coverage is incomplete: %s\n", oneline.Error(c.problem))
+		Rare: r.Rare, rareNames: r.RareNames, dependencies: r.Dependencies, headline: r.Headline, problem: r.Problem,
 	}
 }

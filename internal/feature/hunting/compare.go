@@ -17,7 +17,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/feature/experiment"
 	"github.com/rashomon-io/rashomon/internal/feature/mix"
-	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/feature/trials"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/gotest"
@@ -36,12 +35,12 @@ type side struct {
 	totals, measured *tally
 }
 
-// compare runs the same trials against each target. The targets must have distinct names and the same Defaults.
-func compare(t testing.TB, all []harness.Trial) {
+// Compare runs the same trials against each target. The targets must have distinct names and the same Defaults.
+func Compare(t testing.TB, all []harness.Trial) {
 	t.Helper()
 	sides, isWorker := make([]*side, len(all)), false
 	for i, trial := range all {
-		sides[i] = &side{checkCall: newCheckCall(t, trial, Options{}, true)}
+		sides[i] = &side{checkCall: newCheckCall(t, RunSystem, trial, Options{})}
 		sides[i].relay = sides[0].relay
 		_, isWorker = sides[i].asWorker()
 		defer func() { sides[i].stopProgress() }()
@@ -204,7 +203,7 @@ func reportComparison(ctx context.Context, t testing.TB, sides []*side, outcome 
 	if outcome.Shortened != "" {
 		summary += outcome.Shortened + "; raise go test's -timeout\n"
 	}
-	t.Logf("comparison of %d systems\n\n%sreproduce: %s\nreport: %s", len(sides), systemtest.Reword(summary), command, filepath.Join(dir, history.ReportFile))
+	t.Logf("comparison of %d systems\n\n%sreproduce: %s\nreport: %s", len(sides), summary, command, filepath.Join(dir, history.ReportFile))
 	if err != nil {
 		t.Errorf("%v; set System.Faults to faults that the worlds of all systems support", err)
 	}

@@ -19,7 +19,7 @@ func TestWorldFlag(t *testing.T) {
 	if err := flag.Set("rashomon.world", "sim"); err != nil {
 		t.Fatal(err)
 	}
-	if world := newCheckCall(t, harness.Trial{World: process.World()}, Options{}, false).trial.World; world.Name() != "sim" {
+	if world := newCheckCall(t, HuntTrial, harness.Trial{World: process.World()}, Options{}).trial.World; world.Name() != "sim" {
 		t.Errorf("the world is %s", world.Name())
 	}
 }

@@ -20,7 +20,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/feature/mix"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
-	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 // The default and the limits of [Options].
@@ -111,7 +110,5 @@ func Run(ctx context.Context, trial spec.Trial, options Options) (Result, error)
 			return worker.Self(ctx, options.Catalog.Program, harness.Trial{World: process.World()}, options.Progress)
 		}
 	}
-	result, err := s.run(ctx)
-	*summary.Held(&result) = result.summarize()
-	return result, err
+	return s.run(ctx)
 }

@@ -27,8 +27,8 @@ var censusSeconds = []time.Duration{2, 12, 22, 32, 42, 52, 62, 80, 140, 380}
 
 const faultPeriods, leastLeaked = 6, 8
 
-// goroutine matches a stack trace, and captures its ID, its state, and the function, goroutine and line that created it.
-var goroutine = regexp.MustCompile(`(?m)^goroutine (\d+) \[(.*)\n(?:.+\n)*?created by (\S+) in goroutine (\d+)\n\t(\S+)`)
+// stackTrace matches a stack trace, and captures its ID, its state, and the function, goroutine and line that created it.
+var stackTrace = regexp.MustCompile(`(?m)^goroutine (\d+) \[(.*)\n(?:.+\n)*?created by (\S+) in goroutine (\d+)\n\t(\S+)`)
 
 // descriptor matches the line of an open file or connection, and captures its ID and the call that opened it.
 var descriptor = regexp.MustCompile(`(?m)^descriptor (\d+) \[opened by (.*)\]$`)
@@ -88,18 +88,35 @@ func (b births) add(origin, name string, censuses []string) {
 	b[origin] = append(b[origin], slices.IndexFunc(censuses, func(census string) bool { return strings.Contains(census, name+" [") }))
 }
 
+// A goroutine is an entry of a census.
+type goroutine struct {
+	id, parent     string
+	function, line string // that created it
+	reads          bool   // it waits for input on a connection
+}
+
+func goroutinesIn(census string) []goroutine {
+	return xslices.Map(stackTrace.FindAllStringSubmatch(census, -1), func(match []string) goroutine {
+		stack, state := match[0], match[2]
+		reads := strings.HasPrefix(state, "IO wait") && !strings.Contains(stack, ".Accept(")
+		return goroutine{id: match[1], function: match[3], parent: match[4], line: match[5], reads: reads}
+	})
+}
+
+// sharesConnection reports whether g is the reader, its child or its parent, or was created by its parent at another line.
+func (g goroutine) sharesConnection(reader goroutine) bool {
+	const mainID = "1"
+	sibling := g.parent == reader.parent && g.parent != mainID && g.line != reader.line
+	return g.id == reader.id || g.parent == reader.id || g.id == reader.parent || sibling
+}
+
 // goroutineBirths ignores the goroutines of open connections, which a pool may keep for good.
 func goroutineBirths(censuses []string) births {
-	result, found := births{}, goroutine.FindAllStringSubmatch(censuses[len(censuses)-1], -1)
-	readers := xslices.Filter(found, func(g []string) bool {
-		return strings.HasPrefix(g[2], "IO wait") && !strings.Contains(g[0], ".Accept(")
-	})
+	result, found := births{}, goroutinesIn(censuses[len(censuses)-1])
+	readers := xslices.Filter(found, func(g goroutine) bool { return g.reads })
 	for _, g := range found {
-		// A connection's other goroutines have the reader's parent and another line, or are its parent or its children.
-		if !slices.ContainsFunc(readers, func(r []string) bool {
-			return r[1] == g[1] || r[1] == g[4] || r[4] == g[1] || r[4] == g[4] && r[5] != g[5] && g[4] != "1"
-		}) {
-			result.add(fmt.Sprintf("%s (%s)", path.Base(g[3]), path.Base(g[5])), "goroutine "+g[1], censuses)
+		if !slices.ContainsFunc(readers, g.sharesConnection) {
+			result.add(fmt.Sprintf("%s (%s)", path.Base(g.function), path.Base(g.line)), "goroutine "+g.id, censuses)
 		}
 	}
 	return result

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 func TestHuntAddsUpEvidence(t *testing.T) {
@@ -32,7 +33,7 @@ func TestHuntAddsUpEvidence(t *testing.T) {
 			tally.promises.Add(uint64(seed), result.Promises)
 		}
 		r := tally.result()
-		if r.Conformance() != c.want || r.Promises[0].Evidence != c.evidence || strings.Join(r.warnings(), "") != c.warns {
+		if r.Conformance() != c.want || r.Promises[0].Evidence != c.evidence || strings.Join(xslices.Map(r.warnings(), func(w warning) string { return w.text }), "") != c.warns {
 			t.Errorf("%s: %s, %+v, %q", name, r.Conformance(), r.Promises, r.warnings())
 		}
 	}

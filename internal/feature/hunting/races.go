@@ -60,8 +60,7 @@ func (s *search) checkRaces(ctx context.Context, totals *tally) error {
 		return err
 	}
 	if run.Err != nil {
-		reason, _, _ := strings.Cut(oneline.Error(run.Err), "; the partial run is in ")
-		totals.skipped = append(totals.skipped, "data races: "+reason)
+		totals.skipped = append(totals.skipped, "data races: "+oneline.Error(run.Err))
 	}
 	return nil
 }

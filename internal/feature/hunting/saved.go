@@ -140,7 +140,7 @@ func (c *checkCall) replayOne(ctx context.Context, s *search, saved *failedrun.R
 		c.print(ctx, brief)
 		return result, true, nil
 	case result.Interrupted:
-		return result, false, fmt.Errorf("cannot replay %s: %s", relative(dir), whyInterrupted(ctx))
+		return result, false, fmt.Errorf("cannot replay %s: %s", relative(dir), c.whyInterrupted(ctx))
 	case len(result.NotRun) > 0:
 		brief := c.summarize(ctx, result)
 		brief.Reason = fmt.Sprintf("cannot replay %s; delete it if it no longer applies", relative(dir))
@@ -186,7 +186,7 @@ func (c *checkCall) confirm(ctx context.Context, s *search, run *failedrun.Run, 
 		return result, false, err
 	case check.Interrupted && check.Failure == "" && !check.Passed():
 		result.Interrupted = true
-		return result, false, fmt.Errorf("cannot replay %s: %s", relative(run.Dir), whyInterrupted(ctx))
+		return result, false, fmt.Errorf("cannot replay %s: %s", relative(run.Dir), c.whyInterrupted(ctx))
 	}
 	var brief summary.Summary
 	if result.Conformance() == checker.NotAsClaimed { // A similar run may not fail twice.

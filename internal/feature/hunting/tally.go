@@ -21,12 +21,14 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/feature/trials"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/eventfile"
 	"github.com/rashomon-io/rashomon/internal/trial/findings"
 	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
 	"github.com/rashomon-io/rashomon/internal/trial/promises"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/internal/trial/testlog"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 )
@@ -56,7 +58,7 @@ func newTally(target string, firstSeed uint64, options Options) *tally {
 	return &tally{
 		options: options, began: time.Now(), sometimes: map[string]bool{},
 		Result: Result{
-			Target: target, FirstSeed: firstSeed,
+			Target: target, FirstSeed: firstSeed, advice: map[checker.Conformance][]summary.Row{},
 			Avoided: map[string]int{}, Allowed: map[string]int{}, Faults: map[string]int{}, Vacuous: map[string]int{}, Undecided: map[string]int{}, NotRun: map[string]int{},
 		},
 	}
@@ -127,6 +129,8 @@ func (t *tally) add(run trials.Run) (news string, err error) {
 		t.promises.Add(run.Trial.Seed, run.Result.Promises)
 		t.addAllowed(run.Result, unexpected)
 		t.addElections(run)
+		verdict := run.Result.AsClaimed
+		t.advice[verdict] = xslices.Distinct(append(t.advice[verdict], systemtest.Advice(manifest.Claim, run.Result)...))
 	}
 	t.Unexpected = xslices.Distinct(append(t.Unexpected, unexpected...))
 	seed.Verdict, seed.Outcome = outcomeOf(run.Result, violations, violated)
@@ -179,7 +183,6 @@ func outcomeOf(result checker.Result, violations []anomaly.Violation, violated b
 func (t *tally) addFailure(run trials.Run, seed *findings.Seed) (err error) {
 	reason, started := oneline.Error(run.Err), run.NoManifest == nil
 	if started { // the directory is temporary, and differs from seed to seed
-		reason = regexp.MustCompile(`; (see|the partial run is in) `+regexp.QuoteMeta(run.Dir)+`(/logs)?($|;)`).ReplaceAllString(reason, "$3")
 		if t.NotRunDir == "" {
 			t.NotRunDir, err = t.save(run, nil)
 		}

@@ -1,67 +1,46 @@
-// Package systemtest has what package rashomontest passes to hunt.Check, and gets from package containers, without
-// adding to their APIs.
+// Package systemtest has what other packages know about the tests of a rashomontest.System.
 package systemtest
 
 import (
-	"fmt"
-	"regexp"
-	"strings"
-	"testing"
+	"slices"
 
-	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 // Containers returns the docker world. It is nil unless the program imports rashomontest/containers, which
 // keeps Docker's modules out of other programs.
 var Containers func() cluster.World
 
-// A T is a test of a rashomontest.System. Its failures name the fields of System in place of the command's
-// flags, which its author cannot use.
-type T struct {
-	testing.TB
-	// Single replaces the hunt by one trial with the defaults of the run command.
-	Single bool
-	// Compared, if not nil, replaces it by a comparison of these trials.
-	Compared []harness.Trial
-}
-
-func (t T) Error(args ...any) {
-	t.Helper()
-	t.TB.Error(Reword(fmt.Sprint(args...)))
-}
-
-func (t T) Errorf(format string, args ...any) {
-	t.Helper()
-	t.Error(fmt.Sprintf(format, args...))
-}
-
-func (t T) Fatal(args ...any) {
-	t.Helper()
-	t.TB.Fatal(Reword(strings.TrimPrefix(fmt.Sprint(args...), "hunt: ")))
-}
-
-const smallerSearch = "return rashomontest.Definite errors where possible; with a Model, also set ReadOnly, and use Draw.Key or RunKey"
-
 var (
-	timeoutAdvice = regexp.MustCompile(`(\(|raise )--([a-z]+)-timeout(, or Trial\.Timeouts\.\w+)?`)
-	otherAdvice   = strings.NewReplacer(
-		"choose another --workload", "choose another System.Workload",
-		"use --workload ", "set System.Workload to ",
-		"raise --check-time, or spread the operations over more keys", smallerSearch,
-		"raise --check-memory, or spread the operations over more keys", smallerSearch,
-		"raise --check-time or --check-memory", smallerSearch,
-		"Name the data directory in Program.DataDirs, or store data in Place.Data", "Store data in Node.Data, or mount a volume at the data directory",
-		"Place.Data", "Node.Data",
-		"; raise Budget.Witness", "",
-		"Options.Seeds or Options.For", "-rashomon.seeds or -rashomon.for",
-	)
+	// tooSlow are the anomalies that a longer recovery timeout may remove.
+	tooSlow      = []anomaly.Name{anomaly.NoRecovery, anomaly.NoProgress, anomaly.NoCatchUp, anomaly.MembersDiffer}
+	diskFamilies = []history.Family{
+		history.FamilyPowerLoss, history.FamilyEIO, history.FamilyENOSPC, history.FamilySlowDisk,
+		history.FamilyBitFlip, history.FamilyTruncate, history.FamilyRollback,
+	}
 )
 
-// Reword replaces advice about the command's flags by the fields of System.
-func Reword(message string) string {
-	return timeoutAdvice.ReplaceAllStringFunc(otherAdvice.Replace(message), func(advice string) string {
-		parts := timeoutAdvice.FindStringSubmatch(advice)
-		return parts[1] + "System.Timeouts." + strings.ToUpper(parts[2][:1]) + parts[2][1:]
-	})
+// Advice returns the rows that a System's author needs besides the result, whose own advice is for the command line.
+func Advice(claim history.Claim, result checker.Result) (rows []summary.Row) {
+	add := func(text string) { rows = append(rows, summary.Row{Label: "in this test", Text: text}) }
+	failed, undecided := result.AsClaimed == checker.NotAsClaimed, result.AsClaimed == checker.Undecided
+	if failed && slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool { return slices.Contains(tooSlow, v.Anomaly) }) {
+		add("--recovery-timeout is System.Timeouts.Recovery")
+	}
+	mayBeLate := !claim.Linearizable() || len(claim.Allow) > 0
+	if result.Statistics.Settling < 0 && (undecided || failed && mayBeLate) {
+		add("--settle-timeout is System.Timeouts.Settle")
+	}
+	if undecided && result.Verdict == checker.Unknown {
+		add("for a smaller search, return rashomontest.Definite errors where possible; with a Model, also set ReadOnly, and use Draw.Key or RunKey")
+	}
+	if !failed && slices.ContainsFunc(diskFamilies, func(f history.Family) bool { return slices.Contains(result.Caveats, counts.Unreached(f.Name)) }) {
+		add("store data in Node.Data, or mount a container's volume at the data directory")
+	}
+	return rows
 }

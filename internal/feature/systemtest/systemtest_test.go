@@ -1,15 +1,32 @@
 package systemtest
 
-import "testing"
+import (
+	"strings"
+	"testing"
 
-func TestRewordNamesFieldsOfSystem(t *testing.T) {
-	for advice, want := range map[string]string{
-		"the ready timeout of 10s (--ready-timeout, or Trial.Timeouts.Ready)": "the ready timeout of 10s (System.Timeouts.Ready)",
-		"If the system needs longer, raise --recovery-timeout.":               "If the system needs longer, raise System.Timeouts.Recovery.",
-		"found by --workload set --start-timeout 1s":                          "found by --workload set --start-timeout 1s",
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/checker/statistics"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+func TestAdviceNamesFieldsOfSystem(t *testing.T) {
+	for want, result := range map[string]checker.Result{
+		"System.Timeouts.Recovery": {AsClaimed: checker.NotAsClaimed, Violations: []anomaly.Violation{{Anomaly: anomaly.NoRecovery}}},
+		"System.Timeouts.Settle":   {AsClaimed: checker.Undecided, Statistics: statistics.Statistics{Settling: -1}},
+		"rashomontest.Definite":    {AsClaimed: checker.Undecided, Verdict: checker.Unknown},
+		"Node.Data":                {AsClaimed: checker.AsClaimed, Caveats: counts.Caveats{counts.Unreached("powerloss")}},
 	} {
-		if got := Reword(advice); got != want {
-			t.Errorf("got %q, want %q", got, want)
+		if got := Advice(history.Claim{}, result); len(got) != 1 || !strings.Contains(got[0].Text, want) {
+			t.Errorf("got %q, want one row with %s", got, want)
 		}
+	}
+}
+
+func TestAdviceIgnoresTheWordsOfAViolation(t *testing.T) {
+	crash := anomaly.Violation{Anomaly: anomaly.LogPattern, Sentence: "n1 logged: raise --recovery-timeout"}
+	if got := Advice(history.Claim{}, checker.Result{AsClaimed: checker.NotAsClaimed, Violations: []anomaly.Violation{crash}}); got != nil {
+		t.Errorf("got %q", got)
 	}
 }

@@ -65,6 +65,7 @@ func serve(ctx context.Context, resolve Resolver, parse func([]string) (spec.Tri
 		trial.Dir, trial.Report = sent.Dir, nil
 		trial.Pack = ChecksPacked(trial.Workload)
 		args := caller.ArgsOf(&trial)
+		args.Temporary = true
 		args.Aging, args.Inspection = described.Aging, inspect.NewSession(described.Inspection)
 		if trial.Age > 0 {
 			args.AgedBy = AgingWorkload(ctx, trial)

@@ -13,6 +13,8 @@ type Args struct {
 	AgedBy     any              // the harness.Workload that aged the cluster, if the trial has an age
 	Inspection *inspect.Session // may be nil
 	Call       Call             // zero unless a Go test runs the trial
+	OfSystem   bool             // the user wrote a rashomontest.System, so advice names its fields
+	Temporary  bool             // the run directory will be moved or removed, so errors do not refer the user to it
 }
 
 // A Holder is embedded in harness.Trial. It adds no exported name to that.

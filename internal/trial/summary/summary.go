@@ -36,6 +36,7 @@ const (
 
 // A Summary is a result in words. Its texts need not be escaped, and may be of any length.
 type Summary struct {
+	// Without a Verdict, the summary begins with the Sentence.
 	Verdict, Reason string
 	// Sentence describes a violation, and Witness has the operations or the stack that prove it.
 	Sentence string
@@ -53,8 +54,6 @@ type Summary struct {
 	Rows []Row
 	// Path and Next are printed whole: the report or directory, and the command to run next.
 	Path, Next Row
-	// Reword, if not nil, rewrites prose before it is wrapped.
-	Reword func(string) string
 }
 
 // A Row is a text with a label of at most 14 columns. A row without a text is not printed.
@@ -79,14 +78,6 @@ func (s Summary) ForPipe() string {
 // ForTest is like String, but leaves room for the indentation of a test's log.
 func (s Summary) ForTest() string { return s.render(maxColumns-testIndent, maxLines) }
 
-// A Holder is embedded in hunt.Result, to which it adds no exported name.
-type Holder struct{ summary Summary }
-
-func (h *Holder) held() *Summary { return &h.summary }
-
-// Held returns the summary in a *hunt.Result.
-func Held(result interface{ held() *Summary }) *Summary { return result.held() }
-
 // A block is a part of a summary.
 type block struct {
 	label     string // names the block if it is left out
@@ -98,9 +89,6 @@ type block struct {
 
 func (s Summary) render(columns, limit int) string {
 	prose := func(label, first, rest, text string, want int) *block {
-		if s.Reword != nil {
-			text = s.Reword(text)
-		}
 		return &block{label: label, lines: Wrap(first, rest, text, columns), want: want}
 	}
 	row := func(r Row) *block { return prose(r.Label, pad(r.Label), pad(""), r.Text, 2) }
@@ -138,6 +126,9 @@ func (s Summary) render(columns, limit int) string {
 		witness.lines = append([]string{"    [… " + plural.Count(cut+1, "earlier line") + "]"}, witness.lines[cut+1:]...)
 	}
 	blocks := slices.Concat([]*block{verdict, above, sentence, witness, below, client}, causes, []*block{finding, lost}, known, rows, []*block{untested, left, path, next})
+	if s.Verdict == "" {
+		blocks = blocks[slices.Index(blocks, sentence):]
+	}
 	lines := xslices.FlatMap(blocks, func(b *block) []string { return b.cut(columns) })
 	return strings.TrimRight(strings.Join(lines, "\n"), "\n")
 }

@@ -44,8 +44,8 @@ type Report struct {
 	Statements, Reached int
 	// These describe the first entries of the lists in a [Summary].
 	Functions, ErrorPaths, Rare, Dependencies []string
-	// RareCount is the number of all rare functions.
-	RareCount int
+	// RareNames has the names of all rare functions.
+	RareNames []string
 	// Profile is the path of the file for go tool cover, if one was written.
 	Profile string
 	// Problem is why the figures or the file may be incomplete.
@@ -59,7 +59,7 @@ func (t *Tally) Report(path string) Report {
 	r := Report{
 		Target: t.Target, Headline: s.String(), Statements: s.Statements, Reached: s.Reached,
 		Functions: describe(s.Functions), ErrorPaths: describe(s.Paths), Problem: t.problem,
-		Rare: describe(s.Rare), RareCount: len(s.Rare), Dependencies: s.Dependencies,
+		Rare: describe(s.Rare), RareNames: xslices.Map(s.Rare, func(u Unreached) string { return u.Function }), Dependencies: s.Dependencies,
 	}
 	if path == "" {
 		return r

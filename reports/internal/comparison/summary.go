@@ -3,7 +3,6 @@ package comparison
 import (
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
@@ -40,8 +39,7 @@ func (c Comparison) Summary(w io.Writer) {
 		if violations := worst.Result.Foremost(worst.Run.Manifest.Claim); len(violations) > 0 {
 			var brief summary.Summary
 			brief.Show(worst.Run, violations[0])
-			_, witness, _ := strings.Cut(brief.ForTest(), "\n\n") // The verdict is above the table.
-			fmt.Fprintln(w, witness)
+			fmt.Fprintln(w, brief.ForTest()) // The verdict is above the table.
 		}
 	}
 }

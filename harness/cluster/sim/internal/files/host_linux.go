@@ -68,7 +68,7 @@ func (d *Disk) outside(path string) error {
 	if d.visible != nil {
 		return ReadOnlyError(path)
 	}
-	return syscalls.Escape("tried to modify " + path + ", which is outside the simulated disk; keep files under Place.Data")
+	return syscalls.Escape("tried to modify " + path + ", which is outside the simulated disk; keep files under Place.Data or Node.Data")
 }
 
 // A ReadOnlyError is the path of a file of the host that a process could not modify.
@@ -209,9 +209,9 @@ func callReal(c *syscalls.Call) (uintptr, error) {
 			return result(unix.FcntlInt(uintptr(fd), command, 0))
 		}
 	case unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_SYNCFS:
-		return 0, syscalls.Escape("synced a file that was opened before the simulation; open files in Program.Main, under Place.Data")
+		return 0, syscalls.Escape("synced a file that was opened before the simulation; open files in Program.Main, under Place.Data or Node.Data")
 	}
 	return 0, errRealDescriptor
 }
 
-const errRealDescriptor = syscalls.Escape("used a file that was opened before the simulation for more than reading and writing; open files in Program.Main, under Place.Data")
+const errRealDescriptor = syscalls.Escape("used a file that was opened before the simulation for more than reading and writing; open files in Program.Main, under Place.Data or Node.Data")

@@ -29,7 +29,7 @@ func TestHostFilesAreReadOnly(t *testing.T) {
 	file, fresh, fd := dir+"/file", dir+"/new", p.open(dir+"/link", unix.O_RDONLY)
 	p.append("own", "")
 	p.must(unix.SYS_SYMLINKAT, dir, cwd, "out")
-	const advice = ", which is outside the simulated disk; keep files under Place.Data"
+	const advice = ", which is outside the simulated disk; keep files under Place.Data or Node.Data"
 	p.escapes(file+advice, unix.SYS_OPENAT, cwd, file, unix.O_WRONLY)
 	p.escapes(file, unix.SYS_OPENAT, cwd, file, unix.O_RDONLY|unix.O_TRUNC)
 	p.escapes(file, unix.SYS_OPENAT, cwd, "out/link", unix.O_RDWR)

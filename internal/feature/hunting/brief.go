@@ -1,0 +1,146 @@
+package hunting
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/feature/trials"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
+)
+
+// maxStackCalls is how much of a panic's stack a summary shows.
+const maxStackCalls = 4
+
+// stackFrame matches the function and the position of a call in a stack trace.
+var stackFrame = regexp.MustCompile(`(?m)^(\S+)\(.*\)\n\t(.+:\d+)`)
+
+// Brief returns the summary that the command and Check print, without a next command.
+func (d Description) Brief() summary.Summary {
+	r := d.result
+	s := summary.Summary{Verdict: summary.Verdict(r.Conformance()), Reason: d.reason, Client: r.client, Lost: d.lost, Known: d.known, Path: summary.PathOf(r.UndecidedDir)}
+	if r.NotRunDir != "" {
+		s.Path = summary.Row{Label: "logs", Text: filepath.Join(r.NotRunDir, history.LogsDir)}
+	}
+	if len(r.Findings) > 0 {
+		s.NameHeld(r.Promises)
+	}
+	for _, w := range d.warnings {
+		s.Add("warning", w.text)
+	}
+	switch s.Verdict {
+	case summary.Fail:
+		d.addFailure(&s)
+	case summary.Pass:
+		d.addPass(&s)
+	default:
+		s.NotTested = slices.Concat(d.caveats, d.gaps)
+		d.addTested(&s, "")
+		for _, setback := range d.setbacks {
+			s.AddFrequent(setback.shortLabel, "trial", setback.reasons)
+		}
+	}
+	return s
+}
+
+func (d Description) addFailure(s *summary.Summary) {
+	s.NotTested = d.caveats // The gaps say little, because the hunt may have stopped after any number of seeds.
+	d.findings[0].show(s)
+	for _, other := range d.findings[1:] {
+		if !other.Expected {
+			s.Add("also found", cmp.Or(other.ID, other.Title())+"; see "+relative(other.Dir))
+		}
+	}
+	d.addTested(s, fmt.Sprintf("found in %d of ", d.findings[0].Seeds))
+	s.AddFrequent("could not run", "trial", d.result.NotRun)
+	if s.Finding != "" {
+		s.Add("advice", `to hunt past it, add claims: {known: {"FINDING": "why"}} or System.Known`)
+	}
+}
+
+func (d Description) addPass(s *summary.Summary) {
+	s.NotTested = slices.Concat(d.caveats, d.gaps, d.unused)
+	d.addTested(s, "")
+	code := d.result.Code
+	if code == nil {
+		return
+	}
+	s.Add("code reached", code.headline)
+	if rare := code.rareNames; len(rare) > 0 {
+		s.Add("barely tested", fmt.Sprintf("%s ran in only one or two seeds, such as %s; hunt longer", plural.Count(len(rare), "function"), rare[0]))
+	}
+}
+
+func (d Description) addTested(s *summary.Summary, prefix string) {
+	r := d.result
+	tested := prefix + plural.Count(r.Trials, "trial")
+	if r.FirstSeed != 0 { // A replay has none.
+		tested += fmt.Sprintf(" from seed %d", r.FirstSeed)
+	}
+	if r.Trials > 0 {
+		s.Add("tested", fmt.Sprintf("%s, with %s, in %.0f s", tested, summary.Faults(r.Faults), r.Elapsed.Seconds()))
+	}
+}
+
+// show makes the finding the summary's witness. It prefers the shrunk run.
+func (f Finding) show(s *summary.Summary) {
+	if f.shrunk != nil {
+		s.Show(f.shrunk.Run, f.shrunk.Violation)
+		if f.shrunk.From == f.shrunk.To {
+			s.Add("not shrunk", "no smaller run was found in time; rashomon shrink tries for longer")
+		} else {
+			s.Add("shrunk", fmt.Sprintf("from %v to %v; recurred %s", f.shrunk.From, f.shrunk.To, f.shrunk.Recurrence()))
+		}
+	} else if f.Violation.Anomaly == trials.TestFailed {
+		s.Sentence = f.Violation.Sentence
+	} else if run, _, _ := readRun(f.Dir); run != nil {
+		s.Show(run, f.Violation)
+	} else { // A panic has ended the run before it had a history.
+		s.Show(&history.Run{Dir: f.Dir}, f.Violation)
+	}
+	if stack := panicStack(f.Dir); stack != nil {
+		s.Witness = stack
+	}
+	if f.Explanation != nil {
+		s.Add("explanation", f.Explanation.String()+"; see "+filepath.Join(relative(f.Dir), history.ReportFile))
+	}
+	if f.similar.Counted() {
+		s.Add("similar runs", f.similar.Best().String()+" fail")
+	}
+	s.Path = summary.PathOf(cmp.Or(f.ShrunkDir, f.Dir))
+}
+
+// readRun returns the run also if only its result cannot be read.
+func readRun(dir string) (run *history.Run, result checker.Result, err error) {
+	if run, err = (history.ReadOptions{Pack: true, LeaveSteps: true}).ReadRun(dir); err != nil {
+		return nil, result, err
+	}
+	err = fileversion.Read(filepath.Join(dir, history.ResultFile), fileversion.Result, &result)
+	return run, result, err
+}
+
+// panicStack returns the innermost calls of the stack trace that a crashed worker left, one in each line.
+func panicStack(dir string) (calls []string) {
+	text, _ := os.ReadFile(filepath.Join(dir, pool.CrashFile)) // most runs have none
+	_, stack, _ := strings.Cut(string(text), "\ngoroutine ")
+	stack, _, _ = strings.Cut(stack, "\n\n")
+	for _, frame := range stackFrame.FindAllStringSubmatch(stack, -1) {
+		if len(calls) == maxStackCalls {
+			return append(calls, "[… the rest is in "+pool.CrashFile+"]")
+		}
+		if frame[1] != "panic" && !strings.HasPrefix(frame[1], "runtime.") {
+			calls = append(calls, path.Base(frame[1])+"  "+path.Base(frame[2]))
+		}
+	}
+	return calls
+}
