@@ -19,12 +19,13 @@ var updateReference = flag.Bool("update", false, "regenerate the tables in the r
 
 // referencePages maps each page in docs/reference to its generated sections.
 var referencePages = map[string]map[string]func(*testing.T, *markdown){
-	"cli.md":        {"commands": writeCommands},
-	"faults.md":     {"faults": writeFaults, "fault support": writeFaultSupport, "fault variants": writeFaultVariants},
-	"workloads.md":  {"workloads": writeWorkloads, "workloads by target": writeWorkloadsByTarget},
-	"guarantees.md": {"anomalies": writeAnomalies},
-	"targets.md":    {"targets": writeTargets, "options": writeOptions, "planted bugs": writePlantedBugs},
-	"worlds.md":     {"worlds": writeWorlds},
+	"cli.md":         {"commands": writeCommands},
+	"faults.md":      {"faults": writeFaults, "fault support": writeFaultSupport, "fault variants": writeFaultVariants},
+	"workloads.md":   {"workloads": writeWorkloads, "workloads by target": writeWorkloadsByTarget},
+	"guarantees.md":  {"anomalies": writeAnomalies},
+	"targets.md":     {"targets": writeTargets, "options": writeOptions, "planted bugs": writePlantedBugs},
+	"target-file.md": {"keys": writeTargetKeys, "step keys": writeStepKeys},
+	"worlds.md":      {"worlds": writeWorlds},
 }
 
 func TestReference(t *testing.T) {

@@ -9,11 +9,11 @@ import (
 	"github.com/rashomon-io/rashomon/targets/fromfile"
 )
 
-func TestReadmeTargetIsValid(t *testing.T) {
-	blocks := readPage(t, "README.md").blocks
+func TestGuideTargetIsValid(t *testing.T) {
+	blocks := readPage(t, "docs/any-language.md").blocks
 	i := slices.IndexFunc(blocks, func(b block) bool { return b.language == "yaml" })
 	if i < 0 {
-		t.Fatal("README.md has no target file")
+		t.Fatal("docs/any-language.md has no target file")
 	}
 	path := filepath.Join(t.TempDir(), "store.yaml")
 	if err := os.WriteFile(path, []byte(blocks[i].code), 0o666); err != nil {

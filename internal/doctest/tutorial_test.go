@@ -15,6 +15,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/world/choice"
 )
 
+const tutorial = "docs/tutorial.md"
+
 var (
 	fileInIntro = regexp.MustCompile("`([^`]+)`:$")
 	number      = regexp.MustCompile(`[0-9]([0-9,.T]*[0-9])?`)
@@ -25,9 +27,37 @@ var (
 //   - A diff block is applied to the file that is named in the same way.
 //   - An sh block is run. It must succeed, unless it has the comment "exits with status 1".
 //   - A text block shows output of the last sh block. Numbers may differ, and "…" stands for anything.
-//   - The workflow's rashomon commands are run and must succeed.
+//   - The rashomon commands of the workflow in docs/hunting.md must then pass the fixed store.
 func TestTutorial(t *testing.T) {
 	testtier.Full(t, "builds a store for the simulation")
+	shell := simulatingShell(t)
+	var output string
+	for _, b := range readPage(t, tutorial).blocks {
+		switch b.language {
+		case "go", "yaml":
+			save(t, fileOf(t, shell.dir, b), b.code)
+		case "diff":
+			applyDiff(t, fileOf(t, shell.dir, b), b.code)
+		case "sh":
+			output = runBlock(shell, b.code)
+		case "text":
+			expectOutput(t, tutorial, b, output)
+		default:
+			t.Fatalf("tutorial.md:%d: cannot test a %q block", b.line, b.language)
+		}
+	}
+	for _, b := range readPage(t, "docs/hunting.md").blocks {
+		for _, script := range workflowCommands(t, b) {
+			expectStatus(shell, script, 0)
+		}
+	}
+	if _, err := os.Stat(filepath.Join(shell.dir, "runs/ci/report.html")); err != nil {
+		t.Errorf("the workflow wrote no report: %v", err)
+	}
+}
+
+// simulatingShell returns a shell whose rashomon can simulate.
+func simulatingShell(t *testing.T) shell {
 	if !choice.Host.SimulatesPackages() {
 		t.Skip("this platform cannot simulate packages")
 	}
@@ -39,34 +69,24 @@ func TestTutorial(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var output string
-	for _, b := range readPage(t, "docs/tutorial.md").blocks {
-		switch b.language {
-		case "go", "yaml":
-			save(t, fileOf(t, shell.dir, b), b.code)
-			for _, script := range workflowCommands(t, b) {
-				expectStatus(shell, script, 0)
-			}
-		case "diff":
-			applyDiff(t, fileOf(t, shell.dir, b), b.code)
-		case "sh":
-			status := 0
-			if strings.Contains(b.code, "# exits with status 1") {
-				status = 1
-			}
-			output = expectStatus(shell, b.code, status)
-		case "text":
-			for line := range strings.Lines(b.code) {
-				if !outputPattern(line).MatchString(output) {
-					t.Errorf("tutorial.md:%d: the output has no line like %q:\n%s", b.line, line, output)
-				}
-			}
-		default:
-			t.Fatalf("tutorial.md:%d: cannot test a %q block", b.line, b.language)
-		}
+	return shell
+}
+
+// runBlock runs the code of an sh block, and returns its standard output.
+func runBlock(s shell, code string) string {
+	s.t.Helper()
+	if strings.Contains(code, "# exits with status 1") {
+		return expectStatus(s, code, 1)
 	}
-	if _, err := os.Stat(filepath.Join(shell.dir, "runs/ci/report.html")); err != nil {
-		t.Errorf("the workflow wrote no report: %v", err)
+	return expectStatus(s, code, 0)
+}
+
+func expectOutput(t *testing.T, pagePath string, want block, output string) {
+	t.Helper()
+	for line := range strings.Lines(want.code) {
+		if !outputPattern(line).MatchString(output) {
+			t.Errorf("%s:%d: the output has no line like %q:\n%s", pagePath, want.line, line, output)
+		}
 	}
 }
 
@@ -123,7 +143,7 @@ func workflowCommands(t *testing.T, b block) []string {
 		Jobs map[string]struct{ Steps []struct{ Run string } }
 	}
 	if err := yaml.Unmarshal([]byte(b.code), &workflow); err != nil {
-		t.Fatalf("tutorial.md:%d: %v", b.line, err)
+		t.Fatalf("hunting.md:%d: %v", b.line, err)
 	}
 	var scripts []string
 	for _, job := range workflow.Jobs {

@@ -60,7 +60,7 @@ type file struct {
 	Files           map[string]text   `json:"files,omitempty" jsonschema:"files to write into a node's directory before each start, as a map from name to content"`
 	Init            initialization    `json:"init,omitzero" jsonschema:"files to write and a command to run once for each node, before its first start"`
 	Data            []text            `json:"data,omitempty" jsonschema:"absolute paths of container directories that disk faults affect, in addition to .Data (default: the volumes of the image and the Compose service)"`
-	Port            *int              `json:"port,omitempty" jsonschema:"main port of every node, which the extra ports follow; each node then needs its own IP address, so the default world of a program is netns (default in docker: the image's only exposed TCP port, or else 7000)"`
+	Port            *int              `json:"port,omitempty" jsonschema:"main port of every node, which the extra ports follow; each node then needs its own IP address, so the default world of a program is netns (default in docker: the image's lowest exposed TCP port, or else 7000)"`
 	HostNames       bool              `json:"host-names,omitempty" jsonschema:"whether nodes know each other by host name instead of IP address, and listen on 0.0.0.0; the newip fault needs it, and the default world of a program is then netns"`
 	Ports           []string          `json:"ports,omitempty" jsonschema:"names of the extra ports that each node needs; with compose, NAME:NUMBER or the name of a port in the Compose file"`
 	Image           text              `json:"image,omitempty" jsonschema:"container image; the nodes run in containers if there is no program, or if this machine lacks its executable"`
