@@ -37,7 +37,7 @@ func TestSimulatedFailureOfAProgramIsReplayedInTheSimulation(t *testing.T) {
 		{cluster.Program{Package: "./store"}, "sim", "process"}, // The test has chosen that world.
 	} {
 		target := harness.Target{Program: func(cluster.Place) cluster.Program { return test.program }}
-		c := &checkCall{trial: harness.Trial{World: process.World(), Target: target}}
+		c := &checkCall{t: t, trial: harness.Trial{World: process.World(), Target: target}}
 		if got := c.callFor(spec.Trial{World: test.saved}).trial.World.Name(); got != test.want {
 			t.Errorf("%+v: replayed in %s", test, got)
 		}
