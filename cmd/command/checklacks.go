@@ -2,7 +2,6 @@ package command
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,29 +11,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
-	"github.com/rashomon-io/rashomon/workloads"
 )
-
-// withDeletes adds its delete or remove to a workload, if the client declares that or the target's own
-// workload sends it.
-func (c Command) withDeletes(ctx context.Context, target harness.Target, workload harness.Workload) harness.Workload {
-	own, _ := c.catalog().Workload(target.Defaults.Workload)
-	lack, known := catalog.CanDelete(ctx, target, workload)
-	declared := lack == nil && known
-	switch workload.(type) {
-	case workloads.Register:
-		if register, _ := own.(workloads.Register); declared || register.DeletePercent > 0 {
-			return workloads.Register{DeletePercent: 1}
-		}
-	case workloads.Set:
-		if set, _ := own.(workloads.Set); declared || set.RemovePercent > 0 {
-			return workloads.Set{RemovePercent: 1}
-		}
-	}
-	return workload
-}
 
 // unsampled are the optional operations that an examination may leave out, with the reasons.
 var unsampled = []struct {

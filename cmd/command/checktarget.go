@@ -18,13 +18,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	worldchoice "github.com/rashomon-io/rashomon/internal/feature/worlds"
-	"github.com/rashomon-io/rashomon/internal/trial/settings"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/reports"
-	"github.com/rashomon-io/rashomon/workloads"
 )
 
 func (c Command) checkTargetCommand() *cobra.Command {
@@ -63,35 +60,26 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 	if err != nil {
 		return err
 	}
-	request := worldchoice.Request{Lookup: func(name string) (cluster.World, error) { return f.of.catalog().World(spec.Trial{World: name}, target) }}
-	if command.Flags().Changed("world") {
-		request.Name = f.given.World
-	}
-	trial, err := worldchoice.Choose(command.Context(), harness.Trial{Target: target}, request)
-	if err != nil {
-		return err
-	}
 	if !command.Flags().Changed("nodes") {
 		f.given.Nodes = cmp.Or(len(target.Services.Names), target.Defaults.Nodes, f.given.Nodes)
 	}
 	if !command.Flags().Changed("timeout") {
 		f.given.Timeout = max(f.given.Timeout, target.Defaults.Timeout)
 	}
-	settings.Override(&trial, f.given)
+	described := f.given
+	described.Target = name
+	if !command.Flags().Changed("world") {
+		described.World = ""
+	}
+	trial, err := worker.TrialToExamine(command.Context(), f.of.catalog(), described, target)
+	if err != nil {
+		return err
+	}
 	if _, standing := trial.World.(cluster.Standing); standing {
 		return fmt.Errorf("--world %s: check-target kills a node, so it cannot use an existing cluster; use --world process or docker", f.given.World)
 	}
-	var samplers []harness.Sampler
-	for _, workload := range f.of.workloads() {
-		if t, ok := workload.(*workloads.Transactions); ok && len(t.Mix.Shapes) > 0 {
-			continue // its operations are those of others, too
-		}
-		workload = f.of.withDeletes(command.Context(), target, workload)
-		if sampler, ok := workload.(harness.Sampler); ok {
-			samplers = append(samplers, sampler)
-		}
-	}
-	if err := repeatably(command, trial); err != nil {
+	foreground, err := f.of.foreground(command, trial)
+	if err != nil {
 		return err
 	}
 	dir, err := os.MkdirTemp("", "rashomon-check-")
@@ -105,10 +93,10 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 		}
 	}()
 	trial.Dir, trial.Progress = dir, command.ErrOrStderr()
-	found, err := harness.Examine(command.Context(), trial, samplers)
+	found, err := foreground.Examine(command.Context(), f.of.catalog(), described, trial)
 	if err != nil {
 		keep = strings.Contains(err.Error(), dir)
-		return failureError{err}
+		return trialError(err)
 	}
 	out := command.OutOrStdout()
 	p := page{Examination: found, out: out}

@@ -129,7 +129,7 @@ func exitCode(ctx context.Context, err error) (int, error) {
 		return exitViolation, nil
 	case errors.Is(err, ErrUndecided):
 		return exitUndecided, nil
-	case ctx.Err() != nil:
+	case ctx.Err() != nil, errors.As(err, new(crashError)):
 		return exitUndecided, err
 	case errors.As(err, new(failureError)) && !errors.As(err, new(*gobuild.Error)):
 		return exitCrash, err

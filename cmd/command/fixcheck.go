@@ -12,7 +12,6 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
@@ -98,7 +97,7 @@ const maxTracedRun = time.Minute
 
 // traceFailure adds the evidence of a replay to a simulated run with an unexpected violation, and writes its report again.
 func (c Command) traceFailure(command *cobra.Command, trial harness.Trial, result checker.Result, took time.Duration) {
-	if result.AsClaimed != checker.NotAsClaimed || !worker.IsVirtual(trial.World) || !overlay.Repeats() || took > maxTracedRun || command.Context().Err() != nil {
+	if result.AsClaimed != checker.NotAsClaimed || !worker.IsVirtual(trial.World) || took > maxTracedRun || command.Context().Err() != nil {
 		return
 	}
 	summary.Announce(command.ErrOrStderr(), trial.Target.String(), strings.Join(result.Unexpected(trial.Target.Claim), ", "), trial.Dir)

@@ -5,36 +5,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
-	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
-	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
-
-// repeatably has a program that repeats carry out the present command line, in place of this
-// process, with these further words. It returns if there is none. It first builds the trial's packages.
-func repeatably(command *cobra.Command, trial harness.Trial, words ...string) error {
-	if overlay.Repeats() {
-		return nil
-	}
-	if err := worker.BuildPackages(command.Context(), trial, command.ErrOrStderr()); err != nil {
-		return failureError{err}
-	}
-	path, err := worker.Deterministic(command.Context(), trial, command.ErrOrStderr())
-	if err != nil {
-		return failureError{err}
-	}
-	if path != "" && command.Context().Err() == nil {
-		worker.WarnNotDeterministic(command.ErrOrStderr(), replaceProcess(path, slices.Concat(os.Args, words), slices.Concat(overlay.Environment, gobuild.Environment())))
-	}
-	return nil
-}
 
 // replaceProcess returns only if it fails.
 func replaceProcess(path string, args, environment []string) error {

@@ -27,7 +27,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/nemesis"
@@ -287,7 +286,8 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 					return err
 				}
 			}
-			if err := repeatably(command, trial, "--seed", fmt.Sprint(trial.Seed)); err != nil { // before runs/latest is another
+			foreground, err := c.foreground(command, trial) // before runs/latest is another
+			if err != nil {
 				return err
 			}
 			if replayed != nil && len(args) == 0 {
@@ -297,18 +297,14 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 				return err
 			}
 			trial.Dir, trial.Progress, trial.Report = flags.dir, command.ErrOrStderr(), reports.Write
-			trial.Pack = worker.ChecksPacked(trial.Workload)
-			removeDisks, err := c.ageDisks(command, described, &trial)
-			if err != nil {
-				return failureError{err}
-			}
-			defer removeDisks()
 			began := time.Now()
-			run, result, err := harness.Run(command.Context(), trial)
+			run, result, err := foreground.Run(command.Context(), described, trial)
 			if err != nil && result.Verdict == "" {
-				return failureError{err}
+				return trialError(err)
 			}
-			c.traceFailure(command, trial, result, time.Since(began))
+			if foreground.Repeats() {
+				c.traceFailure(command, trial, result, time.Since(began))
+			}
 			reports.Text(details(command), run, result)
 			out := outputOf(command)
 			out.summarize(c.summarizeRun(run, result), result.Caveats)

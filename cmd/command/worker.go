@@ -1,8 +1,11 @@
 package command
 
 import (
+	"errors"
+
 	"github.com/spf13/cobra"
 
+	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
@@ -18,7 +21,7 @@ func (c Command) trialCommand() *cobra.Command {
 		Args:   cobra.ExactArgs(1),
 		RunE: func(command *cobra.Command, args []string) error {
 			c.Name = args[0]
-			return worker.Serve(command.Context(), c.catalog().Resolve, c.parseSpec)
+			return worker.ServeCommand(command.Context(), c.catalog(), c.parseSpec)
 		},
 	}
 }
@@ -32,4 +35,24 @@ func (c Command) parseSpec(args []string) (spec.Trial, error) {
 		return spec.Trial{}, flagError(err)
 	}
 	return flags.asked(run, run.Flags().Args())
+}
+
+// foreground builds what runs the command's single trial.
+func (c Command) foreground(command *cobra.Command, trial harness.Trial) (worker.Foreground, error) {
+	foreground, err := worker.NewForeground(command.Context(), c.Name, trial, command.OutOrStdout(), command.ErrOrStderr())
+	if err != nil {
+		return foreground, failureError{err}
+	}
+	return foreground, nil
+}
+
+// A crashError means that the process of a command's single trial has died. It has the exit code of a Go panic.
+type crashError struct{ error }
+
+// trialError returns the error of a command whose single trial has no result.
+func trialError(err error) error {
+	if errors.As(err, new(*pool.Death)) {
+		return crashError{err}
+	}
+	return failureError{err}
 }

@@ -67,6 +67,12 @@ type process struct {
 }
 
 func start(ctx context.Context, binary Binary, room string) (*process, error) {
+	p := newProcess(ctx, binary)
+	p.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C is for the pool, which dismisses
+	return p, p.start(room)
+}
+
+func newProcess(ctx context.Context, binary Binary) *process {
 	arguments := binary.Arguments
 	if arguments == nil {
 		arguments = []string{Word}
@@ -75,18 +81,21 @@ func start(ctx context.Context, binary Binary, room string) (*process, error) {
 	p.command.Dir = binary.Dir
 	p.command.Env = slices.Concat(os.Environ(), gobuild.Environment(), binary.Env)
 	p.command.Stdout, p.command.Stderr = &p.answer, &p.said
+	p.command.Cancel, p.command.WaitDelay = p.dismissed, endBudget
+	return p
+}
+
+func (p *process) start(room string) error {
 	stdin, err := p.command.StdinPipe()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	p.stdin = stdin
-	p.command.Cancel, p.command.WaitDelay = p.dismissed, endBudget
-	p.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C is for the pool, which dismisses
 	if err := p.command.Start(); err != nil {
-		return nil, err
+		return err
 	}
 	p.tell(room) // if that fails, the order does
-	return p, nil
+	return nil
 }
 
 func (p *process) tell(what any) error { return json.NewEncoder(p.stdin).Encode(what) }

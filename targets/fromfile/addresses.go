@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -158,3 +159,12 @@ func (q question) IP() (string, error) { return q.place.IP() }
 
 // Data returns the node's data directory.
 func (q question) Data() string { return q.place.Data }
+
+// maxRedirects limits the redirects that one step follows.
+const maxRedirects = 5
+
+// cutCredentials splits user:secret@host:port after the @.
+func cutCredentials(address string) (credentials, hostPort string) {
+	host := strings.LastIndexByte(address, '@') + 1
+	return address[:host], address[host:]
+}

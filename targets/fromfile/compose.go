@@ -1,3 +1,5 @@
+//go:build !rashomon_slim || rashomon_compose
+
 package fromfile
 
 import (
@@ -25,6 +27,8 @@ func Propose(path string) (target []byte, notes []string, err error) {
 	}
 	return fmt.Appendf(nil, "# yaml-language-server: $schema=%s\n# All keys: %s\n%s", schemaURL, reference, keys), notes, nil
 }
+
+type composeProject = compose.Project
 
 // readCompose sets f.project. It removes the port numbers from f.Ports.
 func (f *file) readCompose() (err error) {

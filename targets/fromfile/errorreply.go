@@ -8,8 +8,6 @@ import (
 	"strings"
 	"text/template"
 
-	"github.com/go-sql-driver/mysql"
-
 	"github.com/rashomon-io/rashomon/harness"
 )
 
@@ -47,19 +45,4 @@ func (s *step) checkErrorHandling(example question) error {
 	}
 	return s.Answer.wrong(fmt.Errorf("this answer yields ok or no for any error reply; yield nothing for unexpected errors, as in %s",
 		`'{{if contains "duplicate" .Error}}no{{else if not .Error}}ok{{end}}'`))
-}
-
-// sqlError returns the error that the database server has sent, or "" if err is another failure.
-func sqlError(err error) string {
-	type stated interface {
-		error
-		SQLState() string
-	}
-	if sent, ok := errors.AsType[stated](err); ok {
-		return sent.Error()
-	}
-	if sent, ok := errors.AsType[*mysql.MySQLError](err); ok {
-		return sent.Error()
-	}
-	return ""
 }

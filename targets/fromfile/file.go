@@ -27,13 +27,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
 	nodeprograms "github.com/rashomon-io/rashomon/internal/feature/programs"
-	"github.com/rashomon-io/rashomon/targets/fromfile/internal/compose"
 )
 
 // A file is what the YAML says. docs/target.schema.json is made of it.
 type file struct {
-	path    string           // absolute
-	project *compose.Project // of the compose file; nil if there is none
+	path    string          // absolute
+	project *composeProject // of the compose file; nil if there is none
 
 	clientPackage goPackage         // of the client program, if it has one
 	memory, disk  int64             // SimulatedMemory and SimulatedDisk, in bytes

@@ -3,13 +3,11 @@ package fromfile
 import (
 	"os/exec"
 	"syscall"
-
-	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 )
 
 // launch starts a client's command in a cluster's network, or on the machine's if that is nil. The
 // function kill ends the command's process group, and wait is like cmd.Wait.
-func launch(cmd *exec.Cmd, network *netns.Network) (kill func(), wait func() error, err error) {
+func launch(cmd *exec.Cmd, network *netnsNetwork) (kill func(), wait func() error, err error) {
 	if network != nil {
 		return network.Start(cmd)
 	}
@@ -22,15 +20,15 @@ func launch(cmd *exec.Cmd, network *netns.Network) (kill func(), wait func() err
 
 // A clientNetwork is where a client's command runs. The zero value is the machine's own network.
 type clientNetwork struct {
-	namespace  *netns.Network // in the netns world
-	simulation launcher       // in the simulation
-	direct     bool           // the simulated command bypasses the clients' links
+	namespace  *netnsNetwork // in the netns world
+	simulation launcher      // in the simulation
+	direct     bool          // the simulated command bypasses the clients' links
 }
 
 // networkOf returns the network from which the harness's connections to an address come. The simulation may be nil.
 func networkOf(simulation launcher, address string) clientNetwork {
 	if simulation == nil {
-		return clientNetwork{namespace: netns.NetworkOf(address)}
+		return clientNetwork{namespace: netnsNetworkOf(address)}
 	}
 	_, direct := simulation.LaunchedAddress(address)
 	return clientNetwork{simulation: simulation, direct: direct}

@@ -16,10 +16,9 @@ import (
 	"github.com/goccy/go-yaml/token"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/docker"
-	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/targets/images"
 )
 
@@ -74,9 +73,9 @@ func (f *file) fits(world string) error {
 		return errors.New("go: a Go package cannot run in a container; use --world sim, process or netns, or replace go with image")
 	case cluster.Contained(world) && f.Image.isEmpty() && f.project == nil:
 		return errors.New("missing key \"image\", which is required to run nodes in containers; add it, or use --world process")
-	case world != docker.World().Name() && f.project != nil:
+	case world != choice.Docker && f.project != nil:
 		return errors.New("a target that uses a Compose file requires --world docker or sim")
-	case world != "" && world != netns.World().Name() && world != docker.World().Name() && f.needsAddresses() != "":
+	case world != "" && world != choice.Netns && world != choice.Docker && f.needsAddresses() != "":
 		return fmt.Errorf("the target file %s, which requires --world netns, docker or sim", f.needsAddresses())
 	}
 	return nil

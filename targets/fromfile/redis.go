@@ -1,3 +1,5 @@
+//go:build !rashomon_slim || rashomon_redis
+
 package fromfile
 
 import (
@@ -15,9 +17,6 @@ import (
 	"github.com/rashomon-io/rashomon/targets/redis"
 )
 
-// maxRedirects limits the redirects that one step follows.
-const maxRedirects = 5
-
 var (
 	// redisRedirect captures the kind of a redirect, its host and its port.
 	redisRedirect = regexp.MustCompile(`^(MOVED|ASK) \d+ (\S*):(\d+)$`)
@@ -26,6 +25,8 @@ var (
 	// scriptFailure matches the suffix of an error that ended a script, which may have written before.
 	scriptFailure = regexp.MustCompile(` script: \w+, on @`)
 )
+
+type redisClient = *goredis.Client
 
 // askRedis sends the step's command and stores the reply in r.
 //
@@ -68,12 +69,6 @@ func (a *asker) askRedis(ctx context.Context, address string, s *step, r *reply)
 		a.system.servedBy(ctx, a.cluster, address)
 		asking = redirect[1] == "ASK"
 	}
-}
-
-// cutCredentials splits user:secret@host:port after the @.
-func cutCredentials(address string) (credentials, hostPort string) {
-	host := strings.LastIndexByte(address, '@') + 1
-	return address[:host], address[host:]
 }
 
 // hostAt returns the host on which the node behind a client address listens.

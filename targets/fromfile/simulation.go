@@ -10,9 +10,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/docker"
-	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/internal/world/choice"
 )
 
 // A launcher is a simulated cluster. Launch starts a program as a deterministic process on the
@@ -38,14 +37,14 @@ func (f *file) commandObstacle() string {
 // realWorld returns the name of the simplest world that runs the file's nodes as real processes.
 func (f *file) realWorld() string {
 	if f.needsAddresses() != "" {
-		return netns.World().Name()
+		return choice.Netns
 	}
 	return process.World().Name()
 }
 
 // simulatesImage reports whether the nodes use their image in the simulation. They do if they would in their default world.
 func (f *file) simulatesImage() bool {
-	return f.project != nil || !f.runsOnHost() || !f.Image.isEmpty() && f.Trial.World == docker.World().Name() || f.lacksProgram
+	return f.project != nil || !f.runsOnHost() || !f.Image.isEmpty() && f.Trial.World == choice.Docker || f.lacksProgram
 }
 
 // runCommand runs a run or go step to its end, or kills it when ctx ends.

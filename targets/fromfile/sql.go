@@ -14,7 +14,6 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/targets/internal/sqlclient"
 	"github.com/rashomon-io/rashomon/workloads/sqltxn"
 )
 
@@ -126,7 +125,7 @@ func (a *asker) connect(d *database, q question) (c connection, err error) {
 	if known, ok := a.databases[url]; ok {
 		return known, nil
 	}
-	if c.DB, c.dialect, err = sqlclient.Open(url, a.dial); err != nil {
+	if c, err = a.openDatabase(url); err != nil {
 		return c, d.URL.wrong(err)
 	}
 	a.databases[url] = c

@@ -16,8 +16,6 @@ import (
 	"sync"
 	"time"
 
-	goredis "github.com/redis/go-redis/v9"
-
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -252,12 +250,12 @@ type asker struct {
 	http    http.Client
 
 	mu        sync.Mutex
-	servers   map[string]*goredis.Client // Redis', by address
-	databases map[string]connection      // by URL
+	servers   map[string]redisClient // Redis', by address
+	databases map[string]connection  // by URL
 }
 
 func (s *system) newAsker(c cluster.Cluster) *asker {
-	a := &asker{system: s, session: s.sessionOf(c), cluster: c, servers: map[string]*goredis.Client{}, databases: map[string]connection{}}
+	a := &asker{system: s, session: s.sessionOf(c), cluster: c, servers: map[string]redisClient{}, databases: map[string]connection{}}
 	a.dial = func(ctx context.Context, address string) (net.Conn, error) { return s.dial(ctx, c, address) }
 	a.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // the next request may be another one
 	a.http.Transport = &http.Transport{DialContext: func(ctx context.Context, _, address string) (net.Conn, error) { return a.dial(ctx, address) }}

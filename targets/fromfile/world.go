@@ -13,8 +13,6 @@ import (
 	tree "text/template/parse"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/docker"
-	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
@@ -56,13 +54,13 @@ func (p place) Hosts() map[cluster.Node]string {
 // world returns the file's default world and the reason for it, or nil if any real world will do.
 // The reason then says why Go packages are not simulated.
 func (f *file) world() (cluster.World, string) {
-	for _, world := range []cluster.World{sim.World(), process.World(), netns.World(), docker.World()} {
+	for _, world := range []cluster.World{sim.World(), process.World(), netnsWorld(), dockerWorld()} {
 		if world.Name() == f.Trial.World {
 			return world, "the target file names it"
 		}
 	}
 	if missing := f.onlyInImage(); missing != "" {
-		return docker.World(), "the target file has an image, and " + missing + " is not on this machine"
+		return dockerWorld(), "the target file has an image, and " + missing + " is not on this machine"
 	}
 	t := choice.Target{Package: !f.Go.isEmpty(), Simulate: !f.Go.isEmpty(), Obstacle: f.commandObstacle()}
 	if need := f.needsAddresses(); need != "" && f.runsOnHost() && f.Compose == "" {
@@ -72,7 +70,7 @@ func (f *file) world() (cluster.World, string) {
 	case choice.Sim:
 		return sim.World(), "the nodes are Go packages (--world " + f.realWorld() + " runs them as real processes)"
 	case choice.Netns:
-		return netns.World(), reason
+		return netnsWorld(), reason
 	default:
 		return nil, reason
 	}
@@ -112,7 +110,7 @@ func (f *file) validateWorld() error {
 	if world, _ := f.world(); world == nil || world.Name() != f.Trial.World {
 		return fmt.Errorf("trial: world: invalid value %q (want sim, process, netns or docker)", f.Trial.World)
 	}
-	if f.Trial.World != docker.World().Name() && f.Trial.World != choice.Sim && !f.runsOnHost() {
+	if f.Trial.World != choice.Docker && f.Trial.World != choice.Sim && !f.runsOnHost() {
 		return errors.New("trial: world: a target without program runs only in docker or sim")
 	}
 	if f.Compose != "" {

@@ -1,3 +1,5 @@
+//go:build !rashomon_slim
+
 package images
 
 import (
@@ -14,7 +16,6 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -25,26 +26,10 @@ import (
 )
 
 const (
-	suite = "bookworm" // of Debian: its stable release 12, with updates and security
-
 	tellEvery    = 2 * time.Second
 	pollEvery    = 200 * time.Millisecond
 	cleanUpGrace = 30 * time.Second // for mmdebstrap to remove its files
 )
-
-// arguments returns mmdebstrap's.
-func (d Definition) arguments(architecture string) []string {
-	// base-files brings /tmp and the like; dash is the shell.
-	packages := slices.Concat([]string{"base-files", "dash", "coreutils"}, d.Packages)
-	return []string{
-		"--variant=extract",
-		"--architectures=" + architecture,
-		"--include=" + strings.Join(packages, ","),
-		// The docker world records these versions in each run.
-		`--extract-hook=for name in ` + strings.Join(d.Packages, " ") + `; do dpkg-deb --show "$1"/var/cache/apt/archives/"$name"_*.deb; done >"$1"/etc/rashomon-packages || true`,
-		suite, "-",
-	}
-}
 
 // build makes the local equivalent.
 func build(ctx context.Context, engine *client.Client, d Definition, say func(string)) error {
@@ -112,9 +97,6 @@ func discard(ctx context.Context, engine *client.Client, d Definition) error {
 	}
 	return err
 }
-
-// programs is where a published server's is.
-const programs = "usr/local/bin"
 
 // write writes a tar of the root file system. The lock must be held.
 func (d Definition) write(ctx context.Context, architecture string, into io.Writer, say func(string)) error {

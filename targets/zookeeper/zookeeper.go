@@ -54,9 +54,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/docker"
-	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/targets/images"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
 	"github.com/rashomon-io/rashomon/targets/options"
@@ -161,7 +160,7 @@ func Target(options Options) harness.Target {
 		Join:        all.join,
 		Leave:       all.leave,
 		Members:     all.members,
-		MembersIn:   netns.World().Name() + "," + docker.World().Name(),
+		MembersIn:   choice.Netns + "," + choice.Docker,
 
 		ReplicatedLog: harness.ReplicatedLog{Files: []string{logFiles}, Read: readLog, Forgets: true},
 	}

@@ -93,6 +93,7 @@ func New(ctx context.Context, catalog spec.Catalog, options Options) (*Runner, e
 type workerKind struct {
 	world    string
 	packages bool
+	variant  string // see worker.Variant
 }
 
 // varies names the workload or the nemesis of a cell in which each seed chooses its own.
@@ -134,7 +135,11 @@ func (c *cell) resolve(ctx context.Context, catalog spec.Catalog, hunt bool) (er
 	}
 	c.key.World = cmp.Or(c.key.World, c.example.World.Name())
 	c.trial.World = c.key.World
-	c.workers = workerKind{c.key.World, worker.IsVirtual(c.example.World) && programs.UsesProcesses(c.example.Target)}
+	c.workers = workerKind{world: c.key.World}
+	if worker.IsVirtual(c.example.World) {
+		c.workers.packages = programs.UsesProcesses(c.example.Target)
+		c.workers.variant = worker.Variant(c.example.Target)
+	}
 	return nil
 }
 

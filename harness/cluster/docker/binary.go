@@ -13,11 +13,13 @@ import (
 	"os"
 	"runtime"
 	"slices"
+	"strings"
 
 	"github.com/containerd/errdefs"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/world/slim"
 )
 
 // binary is the path of rashomon in its own image, too.
@@ -28,6 +30,19 @@ var command = rebuild.Command
 
 // own is the package of the running binary.
 func own(ctx context.Context) (rebuild.Program, error) { return rebuild.Own(ctx, command) }
+
+// partsOfNode returns what a built-in node of the rashomon command needs, given its arguments. It returns nil for other programs.
+func partsOfNode(args []string) []slim.Part {
+	if !slim.Replaces() || len(args) < 2 || args[0] != "node" {
+		return nil
+	}
+	name, _, _ := strings.Cut(args[1], ":")
+	part, builtIn := slim.OfTarget[name]
+	if !builtIn {
+		return nil
+	}
+	return []slim.Part{slim.Agent, part}
+}
 
 const imageLabel = "io.rashomon.binary"
 
@@ -41,8 +56,9 @@ ENTRYPOINT ["` + binary + `"]
 // image returns the name of the engine's image of the running binary or, if that cannot
 // run in containers, of the program. It builds what there is not. The image stays, named by
 // its content, for the trials to come. Who holds no images may lose it before a container needs it.
-func (e *engine) image(ctx context.Context, of func(context.Context) (rebuild.Program, error), progress func(string)) (string, error) {
-	path, err := executable(ctx, of, "linux", e.arch, progress)
+// If there are parts, a slim program with those replaces the program.
+func (e *engine) image(ctx context.Context, of func(context.Context) (rebuild.Program, error), progress func(string), parts ...slim.Part) (string, error) {
+	path, err := executable(ctx, of, "linux", e.arch, progress, parts...)
 	if err != nil {
 		return "", err
 	}
@@ -69,7 +85,7 @@ func (e *engine) image(ctx context.Context, of func(context.Context) (rebuild.Pr
 
 // executable returns the path of an executable for that platform: of this very binary if it
 // serves there, else of the one shipped beside it, else of the program, which the Go toolchain builds.
-func executable(ctx context.Context, of func(context.Context) (rebuild.Program, error), goos, goarch string, progress func(string)) (string, error) {
+func executable(ctx context.Context, of func(context.Context) (rebuild.Program, error), goos, goarch string, progress func(string), parts ...slim.Part) (string, error) {
 	path, err := os.Executable()
 	if err != nil {
 		return "", err
@@ -85,8 +101,13 @@ func executable(ctx context.Context, of func(context.Context) (rebuild.Program, 
 		why = fmt.Errorf("%w, %w", why, err)
 	}
 	what, err := of(ctx)
-	if err == nil {
-		path, err = what.Build(ctx, rebuild.Kind{Purpose: "for containers", GOOS: goos, GOARCH: goarch}, progress)
+	kind := rebuild.Kind{Purpose: "for containers", GOOS: goos, GOARCH: goarch}
+	switch {
+	case err != nil:
+	case len(parts) > 0:
+		path, err = slim.Build(ctx, slim.Tags(parts...), kind, progress)
+	default:
+		path, err = what.Build(ctx, kind, progress)
 	}
 	if err != nil && ctx.Err() == nil {
 		err = fmt.Errorf("no executable for %s/%s: %w, and rebuilding it failed: %w", goos, goarch, why, err)

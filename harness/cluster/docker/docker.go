@@ -278,7 +278,7 @@ func (c *containers) createTargets(ctx context.Context) error {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 		if program := programs[name]; c.own == "" && program.Container.Image == "" && program.Path == "" && !slices.Equal(program.Args, idle) {
-			if c.own, err = c.engine.image(ctx, own, c.spec.Progress); err != nil {
+			if c.own, err = c.engine.image(ctx, own, c.spec.Progress, partsOfNode(program.Args)...); err != nil {
 				return err
 			}
 		}

@@ -22,6 +22,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
+	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 )
 
 // NotDeterministic starts the warning that one seed may give different histories.
@@ -36,25 +37,30 @@ func WarnNotDeterministic(out io.Writer, reason error) {
 // testcontainers from listing all processes of the machine when it is initialized.
 var deterministicEnv = append([]string{"HOST_PROC=/dev/null"}, overlay.Environment...)
 
-// Self returns the running program as a worker for trials like this one, whose packages it builds.
+// Self returns the running program as a worker for trials like this one, whose packages it builds. It may
+// lack the code for targets of another [Variant]. If the build for the simulation fails, that is an
+// error for nodes that are processes, and a warning for others.
+//
 // The worker is started with the arguments [pool.Word] and program, the name to use in reproduce commands.
 func Self(ctx context.Context, program string, trial harness.Trial, progress io.Writer) (pool.Binary, error) {
 	arguments := []string{pool.Word, program}
 	if err := BuildPackages(ctx, trial, progress); err != nil {
 		return pool.Binary{}, err
 	}
-	path, err := Deterministic(ctx, trial, progress)
-	if err != nil {
+	if !IsVirtual(trial.World) || testing.Testing() {
+		return running(trial.World, arguments)
+	}
+	binary, err := deterministic(ctx, trial.Target, progress)
+	switch {
+	case err == nil:
+		binary.Arguments = arguments
+		return binary, nil
+	case ctx.Err() != nil:
 		return pool.Binary{}, err
+	case programs.UsesProcesses(trial.Target):
+		return pool.Binary{}, fmt.Errorf("cannot build this program for the simulation (--world process does not need that): %w", err)
 	}
-	if IsVirtual(trial.World) && overlay.Repeats() && !testing.Testing() {
-		if path, err = os.Executable(); err != nil {
-			return pool.Binary{}, err
-		}
-	}
-	if path != "" {
-		return pool.Binary{Path: path, Arguments: arguments, Env: slices.Clone(deterministicEnv), Repeats: true}, nil
-	}
+	WarnNotDeterministic(progress, err)
 	return running(trial.World, arguments)
 }
 
@@ -71,31 +77,21 @@ func running(world cluster.World, arguments []string) (pool.Binary, error) {
 	return binary, nil
 }
 
-// Deterministic returns the path of the running program with the patched runtime, and builds it
-// if necessary. The path is empty if the world is not virtual, or if this process is deterministic
-// already or is a test. If the build fails, that is an error for nodes that are processes. For
-// others it is reported to progress, and the path is empty.
-func Deterministic(ctx context.Context, trial harness.Trial, progress io.Writer) (string, error) {
-	if !IsVirtual(trial.World) || overlay.Repeats() || testing.Testing() {
-		return "", nil
+// deterministic returns a worker for the target that has the patched runtime, and builds it if necessary.
+func deterministic(ctx context.Context, target harness.Target, progress io.Writer) (pool.Binary, error) {
+	self, err := os.Executable()
+	binary := pool.Binary{Path: self, Env: slices.Clone(deterministicEnv), Repeats: true}
+	if err != nil || overlay.Applied() || overlay.Repeats() {
+		return binary, err
 	}
-	path, err := os.Executable()
-	if !overlay.Applied() {
-		if warning := HiddenFlags(); warning != "" {
-			fmt.Fprintln(progress, warning)
-		}
-		stop := showBuild(progress)
-		path, err = overlay.Binary(ctx, rebuild.Command, nil)
-		stop()
+	variant := Variant(target)
+	if variant != "" {
+		binary.Env = append(binary.Env, imagefiles.HelperVariable+"="+self)
+	} else if warning := HiddenFlags(); warning != "" {
+		fmt.Fprintln(progress, warning)
 	}
-	switch {
-	case err == nil:
-		return path, nil
-	case programs.UsesProcesses(trial.Target):
-		return "", fmt.Errorf("cannot build this program for the simulation (--world process does not need that): %w", err)
-	}
-	WarnNotDeterministic(progress, err)
-	return "", nil
+	binary.Path, err = buildVariant(ctx, variant, progress)
+	return binary, err
 }
 
 // WithSymbols returns a worker of [Self] that a debugger can read. Self's own has no symbols, because they take long to link.
@@ -103,19 +99,11 @@ func WithSymbols(ctx context.Context, binary pool.Binary, progress io.Writer) (p
 	if overlay.Applied() { // it is the running program, as the user has built it
 		return binary, nil
 	}
-	defer showBuild(progress)()
-	program, err := rebuild.Own(ctx, rebuild.Command)
+	variant, err := variantOf(binary.Path)
 	if err != nil {
 		return binary, err
 	}
-	toolchain, err := overlay.Prepare(ctx, program.In)
-	if err != nil {
-		return binary, err
-	}
-	binary.Path, err = program.Build(ctx, rebuild.Kind{
-		GOOS: runtime.GOOS, GOARCH: runtime.GOARCH, Go: toolchain.Go,
-		Env: append(toolchain.Env, "GOTOOLCHAIN=local"), Flags: append(toolchain.Flags, "-ldflags=-s=false -w=false"),
-	}, nil)
+	binary.Path, err = buildVariant(ctx, variant, progress, "-ldflags=-s=false -w=false")
 	return binary, err
 }
 

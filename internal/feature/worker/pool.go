@@ -28,6 +28,8 @@ type order struct {
 	spec.Trial
 	Aging      aging.Plan    `json:"aging,omitzero"`
 	Inspection *inspect.Plan `json:"inspection,omitempty"`
+	Foreground bool          `json:"foreground,omitempty"` // the user sees standard error, and keeps the run directory
+	Examine    bool          `json:"examine,omitempty"`    // call harness.Examine instead of harness.Run
 }
 
 // A Pool runs trials in worker processes. It ages the clusters that they start from, and keeps the disks until it is closed.
@@ -74,7 +76,7 @@ func (p *Pool) Inspect(trial spec.Trial, inspection *inspect.Plan) pool.Outcome 
 	if err != nil {
 		return pool.Outcome{Err: err}
 	}
-	return p.Send(order{trial, plan, inspection})
+	return p.Send(order{Trial: trial, Aging: plan, Inspection: inspection})
 }
 
 // Prepare returns the plan with which the trial must be run. If that has an age, it first ages a cluster, once.

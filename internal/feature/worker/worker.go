@@ -29,25 +29,30 @@ const Slack = 5 * time.Minute
 // A Resolver turns a description into a trial, like [spec.Catalog.Resolve].
 type Resolver func(context.Context, spec.Trial) (harness.Trial, error)
 
-// Serve runs the one trial that a pool sends on standard input. The process should then exit.
+// ServeCommand runs the one trial or examination that a pool sends on standard input. The process should then exit.
 // Parse converts the arguments of the deprecated [pool.Pool.Try]; it may be nil.
-func Serve(ctx context.Context, resolve Resolver, parse func(arguments []string) (spec.Trial, error)) error {
-	_, err := serve(ctx, resolve, parse)
+func ServeCommand(ctx context.Context, catalog spec.Catalog, parse func(arguments []string) (spec.Trial, error)) error {
+	_, err := serve(ctx, parse, func(ctx context.Context, described order, dir string) (checker.Result, error) {
+		if described.Examine {
+			return checker.Result{}, serveExamination(ctx, catalog, described.Trial, dir)
+		}
+		return Resolver(catalog.Resolve).run(ctx, described, dir)
+	})
 	return err
 }
 
-// ServeTest is like Serve in a test binary. It ends the test instead of returning.
+// ServeTest runs the one trial that a pool sends to a test binary. It ends the test instead of returning.
 func ServeTest(t testing.TB, resolve Resolver) {
 	end := testlog.Begin(t)
-	passed, err := serve(t.Context(), resolve, nil)
+	passed, err := serve(t.Context(), nil, resolve.run)
 	if err != nil {
 		t.Fatal(err)
 	}
 	end(passed)
 }
 
-// serve also reports whether the trial has passed, or none was sent.
-func serve(ctx context.Context, resolve Resolver, parse func([]string) (spec.Trial, error)) (passed bool, err error) {
+// serve reports whether the trial has passed, or none was sent.
+func serve(ctx context.Context, parse func([]string) (spec.Trial, error), run func(context.Context, order, string) (checker.Result, error)) (passed bool, err error) {
 	passed = true
 	err = pool.Receive(ctx, os.Stdin, os.Stdout, func(ctx context.Context, sent pool.Order) (checker.Result, error) {
 		passed = false
@@ -55,29 +60,38 @@ func serve(ctx context.Context, resolve Resolver, parse func([]string) (spec.Tri
 		if err != nil {
 			return checker.Result{}, err
 		}
-		trial, err := resolve(ctx, described.Trial)
-		if err == nil && described.Aging.Ages {
-			trial, err = agingTrial(ctx, trial)
-		}
-		if err != nil {
-			return checker.Result{}, err
-		}
-		trial.Dir, trial.Report = sent.Dir, nil
-		trial.Pack = ChecksPacked(trial.Workload)
-		args := caller.ArgsOf(&trial)
-		args.Temporary = true
-		args.Aging, args.Inspection = described.Aging, inspect.NewSession(described.Inspection)
-		if trial.Age > 0 {
-			args.AgedBy = AgingWorkload(ctx, trial)
-		}
-		_, result, err := harness.Run(ctx, trial)
-		if failed := args.Inspection.Save(sent.Dir); failed != nil {
-			return result, errors.Join(err, failed)
-		}
+		result, err := run(ctx, described, sent.Dir)
 		passed = err == nil && result.AsClaimed == checker.AsClaimed
 		return result, err
 	})
 	return passed, err
+}
+
+// run runs the trial of an order in this process.
+func (resolve Resolver) run(ctx context.Context, described order, dir string) (checker.Result, error) {
+	trial, err := resolve(ctx, described.Trial)
+	if err == nil && described.Aging.Ages {
+		trial, err = agingTrial(ctx, trial)
+	}
+	if err != nil {
+		return checker.Result{}, err
+	}
+	trial.Dir, trial.Report = dir, nil
+	if described.Foreground {
+		trial.Progress = os.Stderr
+	}
+	trial.Pack = ChecksPacked(trial.Workload)
+	args := caller.ArgsOf(&trial)
+	args.Temporary = !described.Foreground
+	args.Aging, args.Inspection = described.Aging, inspect.NewSession(described.Inspection)
+	if trial.Age > 0 {
+		args.AgedBy = AgingWorkload(ctx, trial)
+	}
+	_, result, err := harness.Run(ctx, trial)
+	if failed := args.Inspection.Save(dir); failed != nil {
+		return result, errors.Join(err, failed)
+	}
+	return result, err
 }
 
 // ChecksPacked reports whether the workload can check a packed history. A custom workload may read
@@ -95,7 +109,7 @@ func Main(resolve Resolver) {
 	if !IsWorker() {
 		return
 	}
-	if err := Serve(context.Background(), resolve, nil); err != nil {
+	if _, err := serve(context.Background(), nil, resolve.run); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}

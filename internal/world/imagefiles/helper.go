@@ -39,6 +39,17 @@ const (
 	failurePrefix  = "!" // Other messages are progress.
 )
 
+// HelperVariable names the executable that is the helper of a program without a Docker client.
+const HelperVariable = "RASHOMON_IMAGE_HELPER"
+
+// helperPath returns the executable of the helper.
+func helperPath() (string, error) {
+	if connect == nil {
+		return os.Getenv(HelperVariable), nil
+	}
+	return os.Executable()
+}
+
 // Register sets the function that connects to the engine. Call it from an init function: in the helper
 // process, it serves the request and exits.
 func Register(hook func(ctx context.Context, progress func(string)) (Engine, error)) {
@@ -63,7 +74,7 @@ func Register(hook func(ctx context.Context, progress func(string)) (Engine, err
 
 // runHelper returns when the helper has exited. Unless it fails, it must use no sync.Pool, and so no fmt.
 func runHelper(ctx context.Context, encoded []byte, progress func(string)) (failure error) {
-	self, err := os.Executable()
+	path, err := helperPath()
 	if err != nil {
 		return err
 	}
@@ -72,7 +83,7 @@ func runHelper(ctx context.Context, encoded []byte, progress func(string)) (fail
 		return err
 	}
 	defer messages.Close()
-	helper := exec.CommandContext(ctx, self, helperArgument)
+	helper := exec.CommandContext(ctx, path, helperArgument)
 	helper.Env, helper.Stderr, helper.ExtraFiles = runenv.ForChildren(), os.Stderr, []*os.File{theirs}
 	helper.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // It must survive Ctrl-C to remove its container.
 	input, err := helper.StdinPipe()

@@ -91,7 +91,7 @@ func Get(ctx context.Context, container cluster.Container, builds map[string]clu
 	if image, err := openPin(pin); err == nil {
 		return image, nil
 	}
-	if connect == nil {
+	if connect == nil && os.Getenv(HelperVariable) == "" {
 		err = r.useLast(pin, errNotLinked, progress)
 	} else {
 		err = runHelper(ctx, encoded, progress)

@@ -11,9 +11,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/targets/images"
 )
 
@@ -68,16 +68,10 @@ func (s Server) install(ctx context.Context, world, version string, progress fun
 		_, err := s.at(version).Build(ctx, runtime.GOOS, runtime.GOARCH, progress)
 		return err
 	}
-	if world != docker.World().Name() {
+	if world != choice.Docker {
 		return nil // who has the engines gets the image
 	}
-	engine, err := docker.Client(ctx)
-	if err != nil {
-		return err
-	}
-	defer engine.Close()
-	_, err = images.Published(s.Image+version, s.at(version)).Ensure(ctx, engine, progress)
-	return err
+	return ensure(ctx, images.Published(s.Image+version, s.at(version)), progress)
 }
 
 // Upgrade is a harness.Target's, from one version to another, which the program runs; nil if there is no
