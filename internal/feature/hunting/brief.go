@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/feature/trials"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
@@ -44,7 +45,7 @@ func (d Description) Brief() summary.Summary {
 	case summary.Pass:
 		d.addPass(&s)
 	default:
-		s.NotTested = slices.Concat(d.caveats, d.gaps)
+		s.NotTested = slices.Concat(d.caveats, d.neverHeld, d.gaps)
 		d.addTested(&s, "")
 		for _, setback := range d.setbacks {
 			s.AddFrequent(setback.shortLabel, "trial", setback.reasons)
@@ -69,7 +70,11 @@ func (d Description) addFailure(s *summary.Summary) {
 }
 
 func (d Description) addPass(s *summary.Summary) {
-	s.NotTested = slices.Concat(d.caveats, d.gaps, d.unused)
+	var vacuous []string
+	if n := frequency.Total(d.result.Vacuous); n > 0 {
+		vacuous = []string{plural.Count(n, "trial") + " tested too little to count"}
+	}
+	s.NotTested = slices.Concat(d.caveats, d.neverHeld, vacuous, d.gaps, d.unused)
 	d.addTested(s, "")
 	code := d.result.Code
 	if code == nil {

@@ -15,7 +15,7 @@ import (
 
 // A user of Check must not need the dependencies of the command line, of containers or of campaigns.
 func TestDependencies(t *testing.T) {
-	list, err := exec.CommandContext(t.Context(), "go", "list", "-deps", ".").Output()
+	list, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "github.com/rashomon-io/rashomon/harness/hunt").Output()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -28,8 +28,8 @@ type Description struct {
 	// Warnings do not change the verdict. Known has the known findings, and what the seeds have avoided.
 	warnings []warning
 	known    rows
-	// Caveats were asked for and not tested. Gaps are what else was not, and unused names the faults that no seed injected.
-	caveats, gaps, unused []string
+	// These say what was not tested: what the user asked for, sometimes assertions, sorts of trial, and fault families.
+	caveats, neverHeld, gaps, unused []string
 	// These have the figures about leaders, about all violations, and about code and determinism.
 	leaders, violations, coverage rows
 	setbacks                      []setback
@@ -87,6 +87,9 @@ func Describe(r Result) Description {
 	}
 	if len(r.Caveats) > 0 && r.Trials > 0 {
 		d.caveats = []string{r.Caveats.String()}
+	}
+	if len(r.NeverHappened) > 0 {
+		d.neverHeld = []string{"sometimes assertions that never held: " + strings.Join(r.NeverHappened, ", ")}
 	}
 	unused := xslices.FilterMap(history.Families, func(f history.Family) (string, bool) { return f.Name, r.Faults[f.Name] == 0 })
 	if len(unused) > 0 && r.FirstSeed != 0 { // A replay has no seed.
@@ -164,12 +167,6 @@ func (r Result) warnings() (all []warning) {
 }
 
 func (r Result) gaps() (clauses []string) {
-	if len(r.NeverHappened) > 0 {
-		clauses = append(clauses, "sometimes assertions that never held: "+strings.Join(r.NeverHappened, ", "))
-	}
-	if n := frequency.Total(r.Vacuous); n > 0 && r.Conformance() != checker.Undecided { // which lists its setbacks
-		clauses = append(clauses, plural.Count(n, "trial")+" tested too little to count")
-	}
 	for _, reason := range r.replaced {
 		if !errors.Is(reason, context.Canceled) {
 			clauses = append(clauses, oneline.Error(reason))

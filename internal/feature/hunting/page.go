@@ -105,7 +105,7 @@ func (d Description) page(seeds findings.Tally) findings.Hunt {
 		}
 		page.Groups = append(page.Groups, group)
 	}
-	page.NotTested = slices.Concat(d.caveats, d.gaps, d.unused, d.setbackLines())
+	page.NotTested = slices.Concat(d.caveats, d.neverHeld, d.gaps, d.unused, d.setbackLines())
 	page.Coverage = slices.Concat(d.coverage, d.leaders, d.known).lines()
 	if code := r.Code; code != nil {
 		page.Functions, page.ErrorPaths, page.Rare = code.Functions, code.ErrorPaths, code.Rare

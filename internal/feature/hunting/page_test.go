@@ -54,7 +54,7 @@ func TestPageListsEverySeed(t *testing.T) {
 	for _, want := range []string{
 		"FAIL: store has an unexpected violation (stale read) seeds 4 failed 1", "Finding: stale read, unexpected: 1 of 3 seeds",
 		"4 FAIL stale read – – kill 2 2 INCONCLUSIVE nothing succeeded", `3 INCONCLUSIVE could not be run: no &lt;disk&gt;\x1b`, "1 PASS no violations",
-		"kill 1 seed, 1 failed", "1 trial tested too little", "could not be run is saved in " + result.NotRunDir, "faults that no seed injected: partition, pause,",
+		"kill 1 seed, 1 failed", "tested too little (1 trial): nothing succeeded", "could not be run is saved in " + result.NotRunDir, "faults that no seed injected: partition, pause,",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page lacks %q:\n%s", want, text[strings.LastIndex(text, "Hunt of"):])

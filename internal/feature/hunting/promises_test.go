@@ -12,7 +12,7 @@ func TestHuntAddsUpEvidence(t *testing.T) {
 	held := checker.Promise{Name: "converges", Status: checker.Held, Required: true, Evidence: 5}
 	oneNode := checker.Promise{Name: "converges", Status: checker.NotChecked, Required: true, Unexercised: true}
 	outOfTime := checker.Promise{Name: "converges", Status: checker.NotChecked, Required: true}
-	warning := checker.Promise{Name: "converges", Status: checker.Broken, Detail: "n2 lacks 1"}
+	tolerated := checker.Promise{Name: "converges", Status: checker.Broken, Detail: "n2 lacks 1"}
 	for name, c := range map[string]struct {
 		trials   []checker.Promise
 		want     checker.Conformance
@@ -22,7 +22,7 @@ func TestHuntAddsUpEvidence(t *testing.T) {
 		"another trial makes up for it": {[]checker.Promise{oneNode, held, oneNode, held}, checker.AsClaimed, 10, ""},
 		"never exercised":               {[]checker.Promise{oneNode, oneNode}, checker.Undecided, 0, ""},
 		"a violation may be hidden":     {[]checker.Promise{held, outOfTime}, checker.Undecided, 5, ""},
-		"a warning stays":               {[]checker.Promise{held, warning, held}, checker.AsClaimed, 0, "in 1 trial, first with seed 1: n2 lacks 1"},
+		"a warning stays":               {[]checker.Promise{held, tolerated, held}, checker.AsClaimed, 0, "in 1 trial, first with seed 1: n2 lacks 1"},
 	} {
 		tally := newTally("store", 1, Options{})
 		for seed, p := range c.trials {

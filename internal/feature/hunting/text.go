@@ -56,7 +56,7 @@ func (d Description) overview() string {
 	all.add(r.Target, strings.TrimSpace(progressLine(r.Elapsed, r.TestTime, r.Trials, violations)))
 	all.add("faults injected", strings.Join(append([]string{faults}, d.leaders.lines()...), "; "))
 	all = append(all, d.violations...)
-	for _, text := range slices.Concat(d.caveats, d.gaps) {
+	for _, text := range slices.Concat(d.caveats, d.neverHeld, d.gaps) {
 		all.add("not tested", text)
 	}
 	all = append(all, d.known...)
