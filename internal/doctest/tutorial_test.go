@@ -167,6 +167,7 @@ func outputPattern(sample string) *regexp.Regexp {
 		words[i] = strings.Join(parts, number.String())
 	}
 	pattern := regexp.MustCompile(`s\b`).ReplaceAllString(strings.Join(words, " +"), "s?")
-	pattern = strings.ReplaceAll(pattern, "fault,", "faults?,") // how far shrinking gets in its time depends on the machine
+	pattern = strings.ReplaceAll(pattern, "fault,", "faults?,")              // how far shrinking gets in its time depends on the machine
+	pattern = strings.ReplaceAll(pattern, "needed", "(needed|likely cause)") // and so does the search for the cause
 	return regexp.MustCompile("(?m)^ *" + pattern + " *$")
 }
