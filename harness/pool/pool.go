@@ -10,6 +10,7 @@ package pool
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -172,6 +173,15 @@ type Order struct {
 	Dir       string          `json:"dir"`             // the run directory
 }
 
+// A dismissal reads as an Order without a Dir. It becomes the cause with which a running trial is canceled.
+type dismissal struct {
+	Cause string `json:"cause,omitempty"`
+}
+
+func (d dismissal) Error() string { return cmp.Or(d.Cause, context.Canceled.Error()) }
+
+func (dismissal) Unwrap() error { return context.Canceled }
+
 // An answer is what it says, on its standard output.
 type answer struct {
 	Result checker.Result `json:"result"`
@@ -227,13 +237,14 @@ func Receive(ctx context.Context, in, out *os.File, run func(context.Context, Or
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() { // until the process ends
-		if orders.Decode(&Order{}) != nil {
+		var why dismissal
+		if orders.Decode(&why) != nil {
 			cancel(errOrphaned)
 			time.Sleep(orphanTimeout)
 			os.RemoveAll(room)
 			os.Exit(1)
 		}
-		cancel(nil)
+		cancel(why)
 	}()
 	said := answer{}
 	var err error

@@ -81,7 +81,8 @@ func newProcess(ctx context.Context, binary Binary) *process {
 	p.command.Dir = binary.Dir
 	p.command.Env = slices.Concat(os.Environ(), gobuild.Environment(), binary.Env)
 	p.command.Stdout, p.command.Stderr = &p.answer, &p.said
-	p.command.Cancel, p.command.WaitDelay = p.dismissed, endBudget
+	p.command.Cancel = func() error { return p.dismissed(dismissal{Cause: context.Cause(ctx).Error()}) }
+	p.command.WaitDelay = endBudget
 	return p
 }
 
@@ -100,14 +101,14 @@ func (p *process) start(room string) error {
 
 func (p *process) tell(what any) error { return json.NewEncoder(p.stdin).Encode(what) }
 
-func (p *process) dismissed() error {
-	p.tell(Order{})
+func (p *process) dismissed(why dismissal) error {
+	p.tell(why)
 	return p.stdin.Close()
 }
 
 // dismiss ends a process that waits.
 func (p *process) dismiss() {
-	p.dismissed()
+	p.dismissed(dismissal{})
 	p.command.Wait()
 }
 
