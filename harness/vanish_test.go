@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/testtier/speed"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -27,6 +28,7 @@ import (
 // The test binary is also a node, of the store that vanishes.
 func TestMain(m *testing.M) {
 	harness.NodeMain([]harness.System{{Name: "vanishing", Target: func(how string) (harness.Target, error) { return vanishingTarget(how), nil }}})
+	speed.Up()
 	os.Exit(m.Run())
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier/speed"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/reports/internal/chromium"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
@@ -49,7 +50,10 @@ const look = `({
 	}),
 })`
 
-func TestMain(m *testing.M) { chromium.Main(m) }
+func TestMain(m *testing.M) {
+	speed.Up()
+	chromium.Main(m)
+}
 
 // browse opens the file in a Chromium, which ends with the test.
 func browse(t testing.TB, path string) (context.Context, *chromium.Traffic) {

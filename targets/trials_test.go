@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/testtier/speed"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
@@ -26,6 +27,7 @@ import (
 
 func TestMain(m *testing.M) {
 	targets.Main()
+	speed.Up()
 	os.Exit(m.Run())
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/testtier/speed"
 	"github.com/rashomon-io/rashomon/targets"
 )
 
@@ -39,6 +40,7 @@ func TestMain(m *testing.M) {
 	default:
 		rashomon.Main()
 	}
+	speed.Up()
 	testscript.Main(m, map[string]func(){"rashomon": rashomon.Main, "mystore-trials": own.Main})
 }
 
@@ -48,6 +50,7 @@ func TestScripts(t *testing.T) {
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){"json": requireJSON, "tier": markTier},
 		Setup: func(env *testscript.Env) error {
 			env.Values["test"] = env.T()
+			env.Vars = append(env.Vars, speed.NoProcessList)
 			return nil
 		},
 	})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/cmd/command"
 	"github.com/rashomon-io/rashomon/cmd/textbook"
+	"github.com/rashomon-io/rashomon/internal/testtier/speed"
 	"github.com/rashomon-io/rashomon/targets"
 )
 
@@ -22,6 +23,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(asCommand) != "" {
 		command.Command{Name: "rashomon", Targets: targets.All, Commands: []*cobra.Command{textbook.Command(targets.All)}}.Main()
 	}
+	speed.Up()
 	os.Exit(m.Run())
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/testtier/speed"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -41,6 +42,7 @@ func TestMain(m *testing.M) {
 		time.Sleep(time.Minute) // until it is killed
 	}
 	os.Setenv("PATH", "/usr/bin"+string(os.PathListSeparator)+os.Getenv("PATH")) // elsewhere, python3 may be a slow wrapper
+	speed.Up()
 	os.Exit(m.Run())
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/testtier/speed"
 	"github.com/rashomon-io/rashomon/targets/lww"
 )
 
@@ -44,6 +45,7 @@ var testCatalog = spec.Catalog{
 
 func TestMain(m *testing.M) {
 	Main(testCatalog)
+	speed.Up()
 	os.Exit(m.Run())
 }
 

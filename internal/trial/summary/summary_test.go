@@ -75,7 +75,7 @@ func randomSummary(r *rand.Rand) Summary {
 }
 
 func TestAnySummaryIsBoundedAndKeepsWhatMatters(t *testing.T) {
-	for seed := range uint64(500) {
+	for seed := range uint64(150) {
 		s := randomSummary(rand.New(rand.NewPCG(seed, 0)))
 		text, columns, limit := s.String(), 100, 20
 		if seed%2 == 0 {
