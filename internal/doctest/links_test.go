@@ -106,7 +106,8 @@ func TestReadmeListsEveryPage(t *testing.T) {
 	readme := readPage(t, "README.md")
 	for _, p := range allPages(t) {
 		listed := slices.ContainsFunc(readme.prose, func(l line) bool { return strings.Contains(l.text, "]("+p.path+")") })
-		if strings.HasPrefix(p.path, "docs/") && !listed {
+		const forwarding = "docs/target-file.md" // the files that released versions of init wrote link to it
+		if strings.HasPrefix(p.path, "docs/") && !listed && p.path != forwarding {
 			t.Errorf("README.md does not link to %s", p.path)
 		}
 	}
