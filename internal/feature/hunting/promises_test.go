@@ -34,7 +34,7 @@ func TestHuntAddsUpEvidence(t *testing.T) {
 		}
 		r := tally.result()
 		if r.Conformance() != c.want || r.Promises[0].Evidence != c.evidence || strings.Join(xslices.Map(r.warnings(), func(w warning) string { return w.text }), "") != c.warns {
-			t.Errorf("%s: %s, %+v, %q", name, r.Conformance(), r.Promises, r.warnings())
+			t.Errorf("%s: %s, %+v, %+v", name, r.Conformance(), r.Promises, r.warnings())
 		}
 	}
 }

@@ -24,7 +24,7 @@ type aioContext struct {
 }
 
 // An aioRing is the header of a ring, which the events follow.
-type aioRing struct{ id, size, head, tail, magic, features, incompatible, headerLength uint32 }
+type aioRing struct{ id, size, head, tail, magic, features, _, headerLength uint32 }
 
 // An aioEvent is a struct io_event.
 type aioEvent struct {

@@ -28,7 +28,7 @@ type sharedAnswers struct {
 	waiters  [futexBuckets]uint16 // by the position of their futex in its page
 }
 
-const answersAddress = pageAddress + unsafe.Offsetof(sharedPage{}.answers)
+const answersAddress = pageAddress + unsafe.Offsetof(sharedPage{}.answers) //nolint:unused // The assembly uses it.
 
 func (m *program) waitersNear(key futexKey) *uint16 {
 	return &m.stub.page.answers.waiters[key.offset/4%futexBuckets]
