@@ -186,7 +186,7 @@ func (c *checkCall) confirm(ctx context.Context, s *search, run *failedrun.Run, 
 		return result, false, err
 	case check.Interrupted && check.Failure == "" && !check.Passed():
 		result.Interrupted = true
-		return result, false, fmt.Errorf("cannot replay %s: %s", relative(run.Dir), c.whyInterrupted(ctx))
+		return result, false, fmt.Errorf("the replay of %s passed, but a fix is not confirmed: %s", relative(run.Dir), c.whyInterrupted(ctx))
 	}
 	var brief summary.Summary
 	if result.Conformance() == checker.NotAsClaimed { // A similar run may not fail twice.
