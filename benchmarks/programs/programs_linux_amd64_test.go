@@ -158,14 +158,15 @@ func TestZooKeeperReadsAreStale(t *testing.T) {
 	newProject(t).run("run zookeeper"+trial, "PASS: no violations")
 }
 
-// children returns the IDs of a process's children.
-func children(pid int) (all []int) {
+// descendants returns the IDs of a process's children, and of theirs.
+func descendants(pid int) (all []int) {
 	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
 	for _, list := range lists {
 		text, _ := os.ReadFile(list)
 		for word := range strings.FieldsSeq(string(text)) {
 			child, _ := strconv.Atoi(word)
 			all = append(all, child)
+			all = append(all, descendants(child)...)
 		}
 	}
 	return all
@@ -186,7 +187,7 @@ func TestNoProgramOutlivesTheHarness(t *testing.T) {
 		}
 	}
 	var nodes []int
-	await("the servers", func() bool { nodes = children(command.Process.Pid); return len(nodes) >= 6 })
+	await("the servers", func() bool { nodes = descendants(command.Process.Pid); return len(nodes) > 6 })
 	p.must(command.Process.Signal(syscall.SIGKILL))
 	_ = command.Wait() // It was killed.
 	for _, pid := range nodes {
