@@ -285,19 +285,20 @@ func TestProgramAsClient(t *testing.T) {
 	var stdout, stderr strings.Builder
 	var exit, killed error
 	programTest{pkg: goProgram, behavior: "echo", act: func(_ context.Context, s *simulation) error {
-		client := cluster.Program{Package: goProgram, Args: []string{"client", s.Address("n1")}}
-		_, wait, err := s.Launch(client, dir, false, strings.NewReader("a\nb\n"), &stdout, &stderr)
+		address, direct := s.LaunchedAddress(s.Address("n1"))
+		client := cluster.Program{Package: goProgram, Args: []string{"client", address}}
+		_, wait, err := s.Launch(client, dir, direct, strings.NewReader("a\nb\n"), &stdout, &stderr)
 		if err != nil {
 			return err
 		}
 		open, _ := io.Pipe()
-		kill, waitForSecond, err := s.Launch(client, dir, false, open, io.Discard, io.Discard)
+		kill, waitForSecond, err := s.Launch(client, dir, direct, open, io.Discard, io.Discard)
 		if err != nil {
 			return err
 		}
 		time.AfterFunc(time.Second, kill)
 		exit, killed = wait(), waitForSecond()
-		_, _, err = s.Launch(client, dir, false, open, io.Discard, io.Discard) // for Close to end
+		_, _, err = s.Launch(client, dir, direct, open, io.Discard, io.Discard) // for Close to end
 		return err
 	}}.run(t).want(t)
 	if stdout.String() != "a\nb\n" || stderr.String() != "hello" || exit.Error() != "exit status 4" || killed.Error() != "signal: killed" {
