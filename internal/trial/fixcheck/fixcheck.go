@@ -13,6 +13,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"sort"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -147,6 +148,11 @@ func (t Tally) ConfirmedBy(passes int) bool {
 	return t.chanceOfAtMost(Tally{Runs: passes / slack}) < significance
 }
 
+// passesNeeded returns the least number of later runs that confirms a fix, or limit if that is smaller.
+func (t Tally) passesNeeded(limit int) int {
+	return sort.Search(limit, t.ConfirmedBy)
+}
+
 // TestRuns returns the most similar runs that a test runs. It is a number and not a time, so that the test's result does not
 // depend on the speed of the machine.
 func (t Tally) TestRuns() int { return min(testRunsFactor*t.Runs, MaxRuns) }
@@ -164,6 +170,8 @@ type Check struct {
 	// Uncounted means that nothing was counted before the change, so the check can only find the bug again.
 	Uncounted   bool
 	Interrupted bool
+
+	planned int // the number of passes after which the check can end
 }
 
 // Passed reports whether the fix is confirmed or, without counts, whether all runs have passed.
@@ -187,6 +195,14 @@ func (c Check) counts() string {
 	return counts
 }
 
+// Progress returns the counts of a check that has not ended, and how many runs remain.
+func (c Check) Progress() string {
+	if left := c.planned - c.Now.Runs; left > 0 && c.Now.Failed == 0 {
+		return fmt.Sprintf("%s, with %d to go", c.counts(), left)
+	}
+	return c.counts()
+}
+
 // Confirmed reports whether enough runs have passed to show that the bug is gone, or much rarer.
 func (c Check) Confirmed() bool {
 	return c.clean() && c.Before.ConfirmedBy(c.Now.Runs)
@@ -205,7 +221,7 @@ func (c Check) String() string {
 	case c.Passed():
 		return counts + "; none were counted before the change, so the bug may only be rare"
 	case c.Interrupted:
-		return "the check of the fix was interrupted: " + counts
+		return "the check of the fix was interrupted: " + c.Progress()
 	case c.Idle != "":
 		return "a fix is not confirmed, because a run without faults tested too little: " + c.Idle
 	case c.Err != nil && c.Undecided >= c.Now.Runs:

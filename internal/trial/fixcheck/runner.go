@@ -130,7 +130,14 @@ func (r Runner) Count(ctx context.Context, record *Record, usual, limit time.Dur
 			record.Replayed.Add(len(o.Failures) > 0)
 		}
 		return false
-	}, func() string { return fmt.Sprintf("counting how often similar runs fail: %s", record.Best()) })
+	}, func() string { return countingStatus(record.Best()) })
+}
+
+func countingStatus(t Tally) string {
+	if t.Failed < leastFailures {
+		return fmt.Sprintf("counting how often similar runs fail: %s (confirming a fix needs %d failures)", t, leastFailures)
+	}
+	return fmt.Sprintf("counting how often similar runs fail: %s", t)
 }
 
 // Check runs similar runs until one fails, the fix is confirmed, most have run, or the limit has passed. If the record
@@ -145,6 +152,7 @@ func (r Runner) Check(ctx context.Context, before Record, most int, limit time.D
 	case !check.Before.ConfirmedBy(most): // no number of passes would do, but a failure still decides
 		most = min(most, max(check.Before.Runs, usualRuns))
 	}
+	check.planned = check.Before.passesNeeded(most)
 	thin := 0
 	r.loop(ctx, &before, 0, func(started int) (redrawn, more bool) {
 		took, decided := time.Since(began), check.Failure != "" || check.Before.ConfirmedBy(started-check.Undecided)
@@ -165,7 +173,7 @@ func (r Runner) Check(ctx context.Context, before Record, most int, limit time.D
 			check.Failure = o.Failures[0].Anomaly
 		}
 		return keep
-	}, func() string { return "checking the fix: " + check.counts() })
+	}, func() string { return "checking the fix: " + check.Progress() })
 	if check.Passed() && 2*thin > check.Now.Runs {
 		r.control(ctx, &check, before.Seed)
 	}

@@ -120,3 +120,25 @@ func TestOnlyAPassCountsAsOne(t *testing.T) {
 		}
 	}
 }
+
+func TestAnInterruptedCheckSaysHowManyRunsRemain(t *testing.T) {
+	before := Record{Replayed: Tally{4, 4}}
+	passing, _ := scripted(func(bool, uint64) bool { return false })
+	whole := passing.Check(t.Context(), before, MaxRuns, time.Hour)
+	if !whole.Confirmed() || whole.Now.Runs != 15 {
+		t.Fatalf("got %q, want a confirmation by 15 runs", whole)
+	}
+
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	interrupted, _ := scripted(func(_ bool, seed uint64) bool {
+		if seed == 5 {
+			interrupt()
+		}
+		return false
+	})
+	part := interrupted.Check(ctx, before, MaxRuns, time.Hour)
+	if want := "0 of 4 now, with 11 to go"; !strings.HasSuffix(part.String(), want) {
+		t.Errorf("got %q, want it to end with %q", part, want)
+	}
+}
