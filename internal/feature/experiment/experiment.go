@@ -92,6 +92,7 @@ func (e *experiment) measure(ctx context.Context, system System) measurement {
 	if m.Checked() {
 		oneline.Fprintf(e.Progress, "%s: %s\n", system.Name, m)
 	}
+	e.reportError(ctx, system, outcome)
 	return m
 }
 
@@ -129,12 +130,17 @@ func (e *experiment) runTrial(ctx context.Context, i int, trial spec.Trial) (out
 		outcome.Err = fmt.Errorf("interrupted: %w", context.Cause(ctx))
 	default:
 		outcome = e.systems[i].Run(ctx, trial)
+		e.reportError(ctx, e.systems[i], outcome)
 	}
 	outcome.Seed = trial.Seed
-	if !outcome.Checked() && outcome.Err != nil && ctx.Err() == nil {
-		oneline.Fprintf(e.Progress, "%s could not be run: %s\n", e.systems[i].Name, oneline.Error(outcome.Err))
-	}
 	return outcome
+}
+
+// reportError says at once why a trial could not be run, because the other systems may take minutes.
+func (e *experiment) reportError(ctx context.Context, system System, outcome Outcome) {
+	if !outcome.Checked() && outcome.Err != nil && ctx.Err() == nil {
+		oneline.Fprintf(e.Progress, "%s could not be run: %s\n", system.Name, oneline.Error(outcome.Err))
+	}
 }
 
 // announce reports that a trial begins, and estimates the remaining time from the trials that are done.
