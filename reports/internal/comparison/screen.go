@@ -205,6 +205,8 @@ func (c Comparison) costs() view.Grid {
 		}}
 		if missing := s.Recovered.Of - s.Recovered.Count; missing > 0 {
 			row.Notes = []string{fmt.Sprintf("no recovery from the last fault was seen in %d of %s", missing, view.Counted(s.Recovered.Of, "run"))}
+		} else if s.recoveryInWords() == recoveryNotSeen {
+			row.Notes = []string{"after one fault, the next began before every node had answered again"}
 		}
 		return row, len(s.Runs) > 0
 	})
@@ -214,6 +216,8 @@ func (c Comparison) costs() view.Grid {
 	return grid
 }
 
+const recoveryNotSeen = "not seen"
+
 // recoveryInWords covers the decided cases. Without any, it covers the last fault of each run.
 func (s System) recoveryInWords() string {
 	times := xslices.FilterMap(s.Cases, func(c Case) (time.Duration, bool) { return c.LongestRecovery, c.Decided > 0 && c.key().single() })
@@ -221,7 +225,7 @@ func (s System) recoveryInWords() string {
 	case len(times) == 0:
 		return none(s.Recovery, seconds(s.Recovery.Mean))
 	case longestRecovery(times) < 0:
-		return "not seen"
+		return recoveryNotSeen
 	}
 	return brief(longestRecovery(times))
 }
