@@ -31,7 +31,7 @@ var refusals sync.Map // of references to errors
 // that later processes do not wait for the registry again; "docker pull" ends
 // its use.
 //
-// Pulls are anonymous. Steps are told to progress, a line each. Ensure may be
+// Pulls are anonymous. Each step writes one line to progress. Ensure may be
 // called concurrently; concurrent builds, of other processes too, wait for each
 // other. When ctx ends, an unfinished build leaves nothing behind. An error is
 // one line, with what was tried and what to do.

@@ -26,8 +26,11 @@ const maxStackCalls = 4
 // stackFrame matches the function and the position of a call in a stack trace.
 var stackFrame = regexp.MustCompile(`(?m)^(\S+)\(.*\)\n\t(.+:\d+)`)
 
-// Brief returns the summary that the command and Check print, without a next command.
-func (d Description) Brief() summary.Summary {
+// Brief returns the summary that the command prints, without a next command.
+func (d Description) Brief() summary.Summary { return d.brief("claims.known in the target file") }
+
+// brief returns the summary for a user who lists known findings in the named setting.
+func (d Description) brief(knownFindings string) summary.Summary {
 	r := d.result
 	s := summary.Summary{Verdict: summary.Verdict(r.Conformance()), Reason: d.reason, Client: r.client, Lost: d.lost, Known: d.known, Path: summary.PathOf(r.UndecidedDir)}
 	if r.NotRunDir != "" {
@@ -41,7 +44,7 @@ func (d Description) Brief() summary.Summary {
 	}
 	switch s.Verdict {
 	case summary.Fail:
-		d.addFailure(&s)
+		d.addFailure(&s, knownFindings)
 	case summary.Pass:
 		d.addPass(&s)
 	default:
@@ -54,7 +57,7 @@ func (d Description) Brief() summary.Summary {
 	return s
 }
 
-func (d Description) addFailure(s *summary.Summary) {
+func (d Description) addFailure(s *summary.Summary, knownFindings string) {
 	s.NotTested = d.caveats // The gaps say little, because the hunt may have stopped after any number of seeds.
 	d.findings[0].show(s)
 	for _, other := range d.findings[1:] {
@@ -65,7 +68,7 @@ func (d Description) addFailure(s *summary.Summary) {
 	d.addTested(s, fmt.Sprintf("found in %d of ", d.findings[0].Seeds))
 	s.AddFrequent("could not run", "trial", d.result.NotRun)
 	if s.Finding != "" {
-		s.Add("advice", `to hunt past it, add claims: {known: {"FINDING": "why"}} or System.Known`)
+		s.Add("advice", "to look for other bugs first, add the finding to "+knownFindings)
 	}
 }
 

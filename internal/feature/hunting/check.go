@@ -348,12 +348,9 @@ func (c *checkCall) removeRuns(s *search, result *Result) {
 	}
 }
 
-func (c *checkCall) whyInterrupted(ctx context.Context) string {
-	switch {
-	case !errors.Is(context.Cause(ctx), errTestTimeout):
-		return "it was interrupted"
-	case c.mode.ofSystem():
-		return errTestTimeout.Error() + "; raise it, or lower -rashomon.seeds or -rashomon.for"
+func whyInterrupted(ctx context.Context) string {
+	if errors.Is(context.Cause(ctx), errTestTimeout) {
+		return errTestTimeout.Error() + "; raise it"
 	}
-	return errTestTimeout.Error() + "; raise it, or lower Options.Seeds or Options.For"
+	return "it was interrupted"
 }

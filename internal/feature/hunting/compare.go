@@ -203,6 +203,9 @@ func reportComparison(ctx context.Context, t testing.TB, sides []*side, outcome 
 	if outcome.Shortened != "" {
 		summary += outcome.Shortened + "; raise go test's -timeout\n"
 	}
+	if ctx.Err() != nil {
+		summary = "the comparison is incomplete, because " + whyInterrupted(ctx) + "\n\n" + summary
+	}
 	t.Logf("comparison of %d systems\n\n%sreproduce: %s\nreport: %s", len(sides), summary, command, filepath.Join(dir, history.ReportFile))
 	if err != nil {
 		t.Errorf("%v; set System.Faults to faults that the worlds of all systems support", err)

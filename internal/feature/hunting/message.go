@@ -15,9 +15,23 @@ import (
 // relative shortens a path within the package's directory.
 func relative(path string) string { return worker.InPackage(worker.StartDir, path) }
 
+// shorterHunt continues the advice to raise go test's timeout.
+var shorterHunt = map[Mode]string{
+	HuntTrial:  ", or lower Options.Seeds or Options.For",
+	HuntSystem: ", or lower -rashomon.seeds or -rashomon.for",
+}
+
+// knownFindings names the setting in which the test lists its known findings.
+func (m Mode) knownFindings() string {
+	if m.ofSystem() {
+		return "System.Known"
+	}
+	return "the target's Claim.Known"
+}
+
 // summarize describes a result for the test, with what is needed to reproduce it.
 func (c *checkCall) summarize(ctx context.Context, result Result) summary.Summary {
-	s := Describe(result).Brief()
+	s := Describe(result).brief(c.mode.knownFindings())
 	if c.mode.ofSystem() && s.Verdict != summary.Pass {
 		s.Rows = slices.Concat(result.advice[result.Conformance()], s.Rows)
 	}
@@ -29,7 +43,7 @@ func (c *checkCall) summarize(ctx context.Context, result Result) summary.Summar
 		}
 	}
 	if s.Verdict == summary.Inconclusive && errors.Is(context.Cause(ctx), errTestTimeout) {
-		s.Reason = c.whyInterrupted(ctx)
+		s.Reason = whyInterrupted(ctx) + shorterHunt[c.mode]
 	}
 	if result.Page != "" && s.Verdict != summary.Pass {
 		s.Add("all seeds", result.Page)
@@ -43,6 +57,9 @@ func (c *checkCall) summarize(ctx context.Context, result Result) summary.Summar
 		if finding.SavedDir != "" {
 			saved := summary.Row{Label: "saved in", Text: relative(finding.SavedDir) + " (replayed first from now on; commit it as a regression test)"}
 			s.Rows = slices.Insert(s.Rows, 0, saved)
+			if finding.Checked && worker.IsVirtual(c.trial.World) && !finding.similar.Sufficient() {
+				s.Rows = slices.Insert(s.Rows, 1, summary.Row{Label: "before a fix", Text: "run the test again; too few similar runs have failed to confirm one"})
+			}
 		}
 	}
 	return s

@@ -135,12 +135,13 @@ func (c *checkCall) replayOne(ctx context.Context, s *search, saved *failedrun.R
 		if !saved.Similar.Sufficient() && s.workers.Virtual { // while the bug is there to be counted
 			saved.Warn("count the similar runs of", saved.Count(checkShrink/2, checkShrink))
 		}
+		result.Findings[0].similar = saved.Similar
 		brief := c.summarize(ctx, result)
 		brief.Reason = fmt.Sprintf("%s still has a saved failure (%s)", result.Target, strings.Join(result.Unexpected, ", "))
 		c.print(ctx, brief)
 		return result, true, nil
 	case result.Interrupted:
-		return result, false, fmt.Errorf("cannot replay %s: %s", relative(dir), c.whyInterrupted(ctx))
+		return result, false, fmt.Errorf("cannot replay %s: %s", relative(dir), whyInterrupted(ctx))
 	case len(result.NotRun) > 0:
 		brief := c.summarize(ctx, result)
 		brief.Reason = fmt.Sprintf("cannot replay %s; delete it if it no longer applies", relative(dir))
@@ -186,7 +187,7 @@ func (c *checkCall) confirm(ctx context.Context, s *search, run *failedrun.Run, 
 		return result, false, err
 	case check.Interrupted && check.Failure == "" && !check.Passed():
 		result.Interrupted = true
-		return result, false, fmt.Errorf("the replay of %s passed, but a fix is not confirmed: %s", relative(run.Dir), c.whyInterrupted(ctx))
+		return result, false, fmt.Errorf("the replay of %s passed, but a fix is not confirmed: %s (%s)", relative(run.Dir), whyInterrupted(ctx), check.Progress())
 	}
 	var brief summary.Summary
 	if result.Conformance() == checker.NotAsClaimed { // A similar run may not fail twice.

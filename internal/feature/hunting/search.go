@@ -180,6 +180,9 @@ func (s *search) examine(ctx context.Context, findings []Finding) {
 			if !s.options.KeepGoing && (s.workers.Binary.Repeats || s.options.Shrink > 0) {
 				s.announce(finding.Example)
 			}
+			if s.options.Shrink > 0 || s.options.Explain > 0 {
+				summary.Preview(s.options.Progress, finding.Violation)
+			}
 			failed, err := s.open(ctx, finding.Dir)
 			if err != nil {
 				oneline.Fprintf(s.options.Progress, "could not replay %s: %s\n", finding.Dir, oneline.Error(err))

@@ -62,7 +62,7 @@ func (f Incident) about(node string) string {
 		return whose(f.Nodes, "clock") + " had " + family.Did + aside(f.Detail)
 	case family.Away || family.Cuts:
 		return who + " had " + family.Did
-	case family.On == history.OnLinks: // nobody knows which
+	case family.On == history.OnLinks: // The event does not list the links.
 		return who + " had been affected by " + f.Family + aside(f.Detail)
 	default:
 		return who + " had " + family.Did + aside(f.Detail)

@@ -170,3 +170,13 @@ func (s *Summary) AddFrequent(label, noun string, reasons map[string]int) {
 func Announce(out io.Writer, system, title, dir string) {
 	oneline.Fprintf(out, "%s: %s (%s); see %s\n", system, Fail, title, PathOf(dir).Text)
 }
+
+// Preview prints a violation's sentence, so that the user can study it while the run is shrunk or explained.
+func Preview(out io.Writer, v anomaly.Violation) {
+	const previewLines, columns = 4, maxColumns - testIndent
+	text := block{lines: Wrap("  ", "  ", v.Sentence, columns)}
+	text.shown = min(len(text.lines), previewLines)
+	for _, line := range text.cut(columns) {
+		fmt.Fprintln(out, line)
+	}
+}
