@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/experiment"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -160,6 +161,7 @@ func (c playedCase) firstWrite(run *history.Run) time.Duration {
 }
 
 func TestComparisonSuitsTheSlowestSystem(t *testing.T) {
+	testtier.Full(t, "simulates slow failovers")
 	t.Parallel()
 	stores := []comparedStore{
 		{routing: forwarded, detection: 2 * time.Second, restart: 7 * time.Second, namesLeader: true},

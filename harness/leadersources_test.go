@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -151,6 +152,7 @@ func TestServedByIsRecorded(t *testing.T) {
 
 // However the faults overlap, a correct system with a slow failover gets a verdict.
 func TestOverlappingFaultsReachAFailover(t *testing.T) {
+	testtier.Full(t, "simulates slow failovers")
 	for seed := range uint64(25) {
 		recorded, result := runPrimary(t, &primarySystem{detection: 6 * time.Second}, func(trial *harness.Trial) {
 			schedule := nemesis.Combine(nemesis.Kills(), nemesis.Partitions())

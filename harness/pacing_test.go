@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -129,6 +130,7 @@ func TestPacingGivesUpOnASystemThatNeverFailsOver(t *testing.T) {
 
 // Slow restarts must not use up the time that the first partition needs.
 func TestTimeIsReservedForAPartition(t *testing.T) {
+	testtier.Full(t, "simulates slow failovers")
 	for seed := range uint64(3) {
 		system := &primarySystem{detection: 40 * time.Second, restart: 44 * time.Second, unsafe: true}
 		recorded, result := runPrimary(t, system, func(trial *harness.Trial) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -61,6 +62,7 @@ func TestUnpersistedVoteIsCaughtAcrossPowerLoss(t *testing.T) {
 
 // The trace keeps steps that a disk fault takes from the log. They are no violation.
 func TestTraceOfCorrectRaftUnderDiskFaults(t *testing.T) {
+	testtier.Full(t, "simulates long trials")
 	for _, faults := range []string{"powerloss,slowdisk,overlap", "powerloss:all:torn", "powerloss,eio,enospc,partition,overlap"} {
 		for seed := range *traceSeeds {
 			t.Run(faults+"/"+strconv.Itoa(seed+1), func(t *testing.T) {

@@ -71,6 +71,7 @@ func TestEtcdSurvivesMaintenance(t *testing.T) {
 }
 
 func TestRaftMaintenanceBugs(t *testing.T) {
+	testtier.Full(t, "simulates long trials")
 	t.Parallel()
 	for bug, fault := range map[string]string{"lossy-stop": "stop:all", "lossy-transfer": "transfer"} {
 		t.Run(bug, func(t *testing.T) {

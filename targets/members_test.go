@@ -31,6 +31,7 @@ func joined(run *history.Run) (nodes []string) {
 
 // Clients and faults follow the members, and nothing is lost.
 func TestMembersChange(t *testing.T) {
+	testtier.Full(t, "simulates long trials")
 	for seed := range uint64(4) {
 		trial := newTrial(t, nemesis.DefaultInterval, virtual, "raft", "members,kill,partition,overlap", workloads.Set{})
 		trial.Seed = seed + 1

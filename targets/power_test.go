@@ -18,6 +18,7 @@ import (
 
 // What is durable before it counts survives a power loss, and what is not is missed.
 func TestPowerLoss(t *testing.T) {
+	testtier.Full(t, "simulates long trials")
 	for _, c := range []struct {
 		target, faults string
 		workload       harness.Workload

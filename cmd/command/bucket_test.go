@@ -9,10 +9,12 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/campaign/bucket/gateway"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // Shards leave what they found in a bucket, go on with it on another machine, and are merged from there.
 func TestShardsInABucket(t *testing.T) {
+	testtier.Full(t, "runs several campaigns")
 	address := gateway.Serve(t)
 	rashomon := func(arguments ...string) (said string, status int) {
 		c := exec.CommandContext(t.Context(), os.Args[0], append([]string{"campaign"}, arguments...)...)

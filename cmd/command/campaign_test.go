@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rashomon-io/rashomon/harness/campaign"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // asked are the cells that a file asks for, as arguments of the command run.
@@ -105,6 +106,7 @@ weight: {lww: 2, "kill:all,pause": 3}
 
 // A campaign that is killed again and again loses no trial that it has recorded, and repeats none.
 func TestAKilledCampaignGoesOn(t *testing.T) {
+	testtier.Full(t, "runs several campaigns")
 	const trials = 16
 	dir := filepath.Join(t.TempDir(), "runs")
 	begin := func() *exec.Cmd {

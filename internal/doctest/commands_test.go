@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/cmd/command"
 	"github.com/rashomon-io/rashomon/cmd/textbook"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/testtier/speed"
 	"github.com/rashomon-io/rashomon/targets"
 )
@@ -66,6 +67,7 @@ var (
 
 // The pages use only commands and flags that the help lists, so no removed flag or hidden alias.
 func TestCommandsMatchHelp(t *testing.T) {
+	testtier.Full(t, "checks every command in the manual")
 	shell := newShell(t)
 	helps := map[string]string{}
 	checked := 0

@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/localport"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // What cannot be injected is refused with a reason, not passed over.
@@ -446,6 +447,7 @@ func TestKillReachesTheWholeGroup(t *testing.T) {
 }
 
 func TestManyStartsDoNotCollide(t *testing.T) {
+	testtier.Full(t, "starts many processes")
 	const clusters, nodes, starts = 8, 5, 3 // 120
 	var group sync.WaitGroup
 	for range clusters {

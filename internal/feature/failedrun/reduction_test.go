@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // A plantedFailure needs some of 30 faults, which come one second apart and of which the last ones are the most suspect.
@@ -39,6 +41,7 @@ func (p plantedFailure) reduce(seed uint64, attempts int) (kept, needed []int) {
 }
 
 func TestReductionFindsTheNeededEvents(t *testing.T) {
+	testtier.Full(t, "runs many reductions")
 	const seeds = 4
 	for _, c := range []struct {
 		plantedFailure

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 var seeds = flag.Int("seeds", 30, "number of seeds for the comparison with the real file system")
@@ -123,6 +124,7 @@ func (f *fuzzer) step() string {
 // Random calls return the same as on the real file system and leave the same files. A power loss or a
 // rollback then undoes exactly what further calls have changed, and no backing file is left over.
 func TestMatchesRealFileSystem(t *testing.T) {
+	testtier.Full(t, "makes many calls on a real disk")
 	for seed := range uint64(*seeds) {
 		t.Run(strconv.Itoa(int(seed)), func(t *testing.T) {
 			p := newProcess(t, seed)
