@@ -89,7 +89,7 @@ func (t *thread) confine() {
 	t.mapPage()
 	t.startTicks()
 	t.mustInject(unix.SYS_PRCTL, unix.PR_SET_NO_NEW_PRIVS, 1)
-	t.mustInject(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, unix.SECCOMP_FILTER_FLAG_SPEC_ALLOW, t.program.stub.pass(seccompProgram()))
+	t.mustInject(unix.SYS_SECCOMP, seccompSetModeFilter, seccompFlagSpecAllow, t.program.stub.pass(seccompProgram()))
 }
 
 func (t *thread) mapPage() {

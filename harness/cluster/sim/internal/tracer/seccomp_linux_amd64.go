@@ -32,14 +32,14 @@ func seccompProgram() []byte {
 		}
 		code = append(code, unix.SockFilter{Code: unix.BPF_RET, K: action})
 	}
-	rule(unix.SECCOMP_RET_KILL_PROCESS, test{architecture, all, unix.AUDIT_ARCH_X86_64, true})
-	rule(unix.SECCOMP_RET_ALLOW, test{instruction, all, uint32((injectAddress + 2) & all), false}, test{instruction + 4, all, uint32(injectAddress >> 32), false})
-	rule(unix.SECCOMP_RET_ALLOW, call(unix.SYS_BRK))
-	rule(unix.SECCOMP_RET_ALLOW, call(unix.SYS_MMAP), notShared, notCode, argument(3, unix.MAP_ANONYMOUS|unix.MAP_SHARED|unix.MAP_HUGETLB|unix.MAP_LOCKED, unix.MAP_ANONYMOUS))
-	rule(unix.SECCOMP_RET_ALLOW, call(unix.SYS_MPROTECT), notShared, notCode)
-	rule(unix.SECCOMP_RET_ALLOW, call(unix.SYS_MUNMAP), notShared)
-	rule(unix.SECCOMP_RET_ALLOW, call(unix.SYS_MREMAP), notShared)
-	rule(unix.SECCOMP_RET_ALLOW, call(unix.SYS_MADVISE), argument(2, all, unix.MADV_DONTNEED))
-	rule(unix.SECCOMP_RET_TRACE)
+	rule(seccompRetKillProcess, test{architecture, all, unix.AUDIT_ARCH_X86_64, true})
+	rule(seccompRetAllow, test{instruction, all, uint32((injectAddress + 2) & all), false}, test{instruction + 4, all, uint32(injectAddress >> 32), false})
+	rule(seccompRetAllow, call(unix.SYS_BRK))
+	rule(seccompRetAllow, call(unix.SYS_MMAP), notShared, notCode, argument(3, unix.MAP_ANONYMOUS|unix.MAP_SHARED|unix.MAP_HUGETLB|unix.MAP_LOCKED, unix.MAP_ANONYMOUS))
+	rule(seccompRetAllow, call(unix.SYS_MPROTECT), notShared, notCode)
+	rule(seccompRetAllow, call(unix.SYS_MUNMAP), notShared)
+	rule(seccompRetAllow, call(unix.SYS_MREMAP), notShared)
+	rule(seccompRetAllow, call(unix.SYS_MADVISE), argument(2, all, unix.MADV_DONTNEED))
+	rule(seccompRetTrace)
 	return slices.Concat(bytesOf(uintptr(len(code)), argumentAddress+unix.SizeofSockFprog), bytesOf(code...))
 }

@@ -42,8 +42,8 @@ func (t *thread) vectorRegisters() (area []byte, set func()) {
 	const largest = 16 << 10
 	area = t.program.scratch(largest)
 	vector := &unix.Iovec{Base: &area[0], Len: largest}
-	t.ptrace(unix.PTRACE_GETREGSET, unix.NT_X86_XSTATE, unsafe.Pointer(vector))
-	return area[:vector.Len], func() { t.ptrace(unix.PTRACE_SETREGSET, unix.NT_X86_XSTATE, unsafe.Pointer(vector)) }
+	t.ptrace(unix.PTRACE_GETREGSET, ntX86XState, unsafe.Pointer(vector))
+	return area[:vector.Len], func() { t.ptrace(unix.PTRACE_SETREGSET, ntX86XState, unsafe.Pointer(vector)) }
 }
 
 // currentAltStack returns the alternate stack with the flags that sigaltstack reports.
