@@ -11,7 +11,7 @@ import (
 )
 
 // testShrunkSiteFault kills a server that has just truncated a file, and requires that the shrunk run keeps that
-// site and replays.
+// site and replays. The set is one file, so every such kill loses data, whereas a register may still be empty.
 func testShrunkSiteFault(t *testing.T, binary string) {
 	source, err := os.ReadFile("server/files.go")
 	if err != nil {
@@ -21,7 +21,7 @@ func testShrunkSiteFault(t *testing.T, binary string) {
 	site := fmt.Sprint("server/files.go:", strings.Count(before, "\n")+1)
 
 	dir := t.TempDir()
-	if output, verdict := execute(t, binary, dir, "run", target(t, "engine=files,bug=overwrite-in-place"), "--world=sim", "--workload=register",
+	if output, verdict := execute(t, binary, dir, "run", target(t, "engine=files,bug=overwrite-in-place"), "--world=sim", "--workload=set",
 		"--nemesis=pause,kill:writer@after:"+site, "--nodes=1", "--rate=30", "--duration=5s", "--seed=1", "--dir=whole"); !strings.HasPrefix(verdict, "FAIL") {
 		t.Fatal(output)
 	}
