@@ -18,12 +18,12 @@ import (
 var (
 	firstSeed    = flag.Int("seed", 1, "first seed")
 	correctSeeds = flag.Int("seeds", 8, "number of seeds for each correct server")
-	withRare     = flag.Bool("rare", false, "also hunt the bugs that take most of their 100 seeds")
+	withRare     = flag.Bool("rare", false, "also hunt the bugs that 100 seeds may miss")
 )
 
 // commonBugs are the options of the bugs that a hunt finds soon.
 var commonBugs = []string{
-	"bug=group-commit", "bug=fsync-error-ignored", "bug=short-write", "bug=dsync-covers-file", "bug=torn-tail-kept", "bug=long-record-dropped",
+	"bug=group-commit", "bug=fsync-error-ignored", "bug=dsync-covers-file", "bug=torn-tail-kept", "bug=long-record-dropped",
 	"engine=files,bug=directory-not-synced", "engine=files,bug=rename-without-sync", "engine=files,bug=overwrite-in-place",
 	"bug=eof-ends-message", "bug=late-message", "bug=reused-after-timeout", "bug=reset-means-failed",
 }
@@ -34,7 +34,7 @@ func TestDefaultHunt(t *testing.T) {
 	binary := buildCommand(t)
 	bugs := slices.Clone(commonBugs)
 	if *withRare {
-		bugs = append(bugs, "bug=read-before-sync", "backup=true,bug=no-read-timeout")
+		bugs = append(bugs, "bug=short-write", "bug=read-before-sync", "backup=true,bug=no-read-timeout")
 	}
 	for _, options := range bugs {
 		t.Run(options, func(t *testing.T) {
@@ -46,6 +46,13 @@ func TestDefaultHunt(t *testing.T) {
 			t.Log(regexp.MustCompile(`(?m)^seed \d+: .*`).FindString(output))
 		})
 	}
+	// Only a few seeds in 100 fill a disk, so this hunt names the fault. It still chooses the nodes, timing and load.
+	t.Run("full disk", func(t *testing.T) {
+		output, verdict := execute(t, binary, t.TempDir(), "hunt", target(t, "bug=short-write"), "--nemesis=enospc", fmt.Sprint("--seed=", *firstSeed), "--seeds=100")
+		if !strings.HasPrefix(verdict, "FAIL") || strings.Contains(verdict, "crashed") {
+			t.Fatal(output)
+		}
+	})
 	t.Run("old cluster", func(t *testing.T) { testOldCluster(t, binary) })
 	t.Run("shrunk site fault", func(t *testing.T) { testShrunkSiteFault(t, binary) })
 	for _, options := range []string{"engine=log", "engine=files", "backup=true"} {
