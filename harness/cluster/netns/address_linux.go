@@ -67,18 +67,38 @@ func (c *namespaces) writeHosts() error {
 // dialer returns a function that connects from a network to an IP address or to a node's host name.
 func (c *namespaces) dialer(from *Network) proxy.Dialer {
 	return func(ctx context.Context, address string) (net.Conn, error) {
-		name, port, err := net.SplitHostPort(address)
+		resolved, err := c.resolve(address)
 		if err != nil {
-			return nil, &net.OpError{Op: "dial", Net: "tcp", Err: err}
+			return nil, err
 		}
-		ip, err := netip.ParseAddr(name)
-		if err != nil {
-			m := c.names[strings.ToLower(name)]
-			if m == nil {
-				return nil, &net.OpError{Op: "dial", Net: "tcp", Err: &net.DNSError{Err: "no such node", Name: name, IsNotFound: true}}
-			}
-			ip = m.IP()
-		}
-		return from.host.Dial(ctx, net.JoinHostPort(ip.String(), port))
+		return from.host.Dial(ctx, resolved)
 	}
+}
+
+// prober returns a probe of such an address that bypasses all links.
+func (c *namespaces) prober(address string) proxy.Probe {
+	return func(ctx context.Context) error {
+		resolved, err := c.resolve(address)
+		if err != nil {
+			return err
+		}
+		return c.direct.host.Probe(ctx, resolved)
+	}
+}
+
+// resolve replaces a node's host name with its current IP address.
+func (c *namespaces) resolve(address string) (string, error) {
+	name, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return "", &net.OpError{Op: "dial", Net: "tcp", Err: err}
+	}
+	ip, err := netip.ParseAddr(name)
+	if err != nil {
+		m := c.names[strings.ToLower(name)]
+		if m == nil {
+			return "", &net.OpError{Op: "dial", Net: "tcp", Err: &net.DNSError{Err: "no such node", Name: name, IsNotFound: true}}
+		}
+		ip = m.IP()
+	}
+	return net.JoinHostPort(ip.String(), port), nil
 }

@@ -59,7 +59,7 @@ func (c *namespaces) forwardFrom(network *Network) error {
 			if err != nil {
 				return fmt.Errorf("reserve a loopback port for %s: %w", name, err)
 			}
-			door := c.proxies.Door(cluster.Link{From: cluster.Clients, To: name}, address, destination).Through(c.dialer(network), proxy.DialProbe(c.dialer(c.direct), destination))
+			door := c.proxies.Door(cluster.Link{From: cluster.Clients, To: name}, address, destination).Through(c.dialer(network), c.prober(destination))
 			f := &forward{address: address, destination: destination, from: network, door: door, reservation: reservation}
 			n.doors = append(n.doors, door)
 			network.loopback[endpoint{name, port}], c.forwards[address] = address, f

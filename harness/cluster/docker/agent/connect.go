@@ -6,6 +6,8 @@ import (
 	"net"
 	"syscall"
 	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/tcpprobe"
 )
 
 // connectTimeout limits a connection within the node. Only a listener whose backlog is full takes that long.
@@ -19,9 +21,6 @@ func (c *Client) Refuses(ctx context.Context, address string) bool {
 }
 
 func refuses(address string) bool {
-	conn, err := net.DialTimeout("tcp", address, connectTimeout)
-	if err == nil {
-		_ = conn.Close() // Nothing was sent.
-	}
+	err := tcpprobe.Probe(context.Background(), net.Dialer{Timeout: connectTimeout}, "tcp", address)
 	return errors.Is(err, syscall.ECONNREFUSED)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/tcpprobe"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
@@ -36,28 +37,13 @@ type Door struct {
 // A Probe returns nil if a door's destination accepts connections, and ECONNREFUSED if it refuses them.
 type Probe func(context.Context) error
 
-// DialProbe returns a Probe that connects to the address.
-func DialProbe(dial Dialer, address string) Probe {
-	return func(ctx context.Context) error {
-		conn, err := dial(ctx, address)
-		if err == nil {
-			conn.Close()
-		}
-		return err
-	}
-}
-
 // Door returns a closed door at the address, which must be the caller's own.
 func (n *Network) Door(way cluster.Link, address, destination string) *Door {
 	there, back := n.link(way), n.link(way.Opposite())
 	p := newProxy(destination, func(*net.TCPConn) (*link, *link, bool) { return there, back, true })
 	n.proxies = append(n.proxies, p)
-	return &Door{proxy: p, address: address, probe: DialProbe(dialHost, destination), power: back.sender, forget: func() {}}
-}
-
-// Via is like Through, with a probe that connects to the destination.
-func (d *Door) Via(connect, probe Dialer) *Door {
-	return d.Through(connect, DialProbe(probe, d.proxy.destination))
+	probe := func(ctx context.Context) error { return tcpprobe.Probe(ctx, net.Dialer{}, "tcp4", destination) }
+	return &Door{proxy: p, address: address, probe: probe, power: back.sender, forget: func() {}}
 }
 
 // Through makes the door reach its destination with connect, and check whether that accepts connections

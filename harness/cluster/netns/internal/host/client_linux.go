@@ -11,6 +11,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/tcpprobe"
 )
 
 // A Host is the harness's connection to a process that runs Serve. Its methods may be called concurrently.
@@ -123,9 +125,19 @@ func lost(err error) error {
 
 // Dial connects from the host's network namespace to an IPv4 address and port.
 func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
+	dialer := h.dialer()
+	return dialer.DialContext(ctx, "tcp4", address)
+}
+
+// Probe returns the error that Dial would, but the server sees no connection.
+func (h *Host) Probe(ctx context.Context, address string) error {
+	return tcpprobe.Probe(ctx, h.dialer(), "tcp4", address)
+}
+
+func (h *Host) dialer() net.Dialer {
 	// A socket stays in the namespace where it was created. Swapping it in before the connect
 	// keeps the deadlines and errors of package net.
-	dialer := net.Dialer{Control: func(_, _ string, raw syscall.RawConn) error {
+	return net.Dialer{Control: func(_, _ string, raw syscall.RawConn) error {
 		socket, err := h.socket()
 		if err != nil {
 			return err
@@ -136,7 +148,6 @@ func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 		}
 		return os.NewSyscallError("dup3", err)
 	}}
-	return dialer.DialContext(ctx, "tcp4", address)
 }
 
 func (h *Host) socket() (int, error) {
