@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -52,7 +53,10 @@ func TestCheckConfirmsTheFixOfASavedRun(t *testing.T) {
 			t.Setenv(harness.ReplayVariable, savedWriteAndRead(t, c.neighbours))
 			synctest.Test(t, func(t *testing.T) {
 				s, writes := new(store), 0
+				var mu sync.Mutex // The control run has concurrent clients.
 				s.around = func(_ context.Context, _, kind string, do func()) error {
+					mu.Lock()
+					defer mu.Unlock()
 					if kind == "write" {
 						writes++
 						if writes == c.lostWrite {
