@@ -176,7 +176,11 @@ func (t *thread) caller() (function, file string) {
 		code, offset, found := t.process.memory.codeAt(word)
 		isSystem := func(prefix string) bool { return strings.HasPrefix(path.Base(code.path), prefix) }
 		if found && !slices.ContainsFunc(systemLibraries, isSystem) && (i == 0 || code.FollowsCall(offset)) {
-			return cmp.Or(code.Function(offset-uint64(min(i, 1))), "thread "+t.name), code.path
+			function = code.Function(offset - uint64(min(i, 1)))
+			if isGoSystemCall(function) {
+				function = goCaller(t.regs.Rbp, t.readFrame)
+			}
+			return cmp.Or(function, "thread "+t.name), code.path
 		}
 	}
 	return "thread " + t.name, t.process.executable
