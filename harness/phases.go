@@ -140,7 +140,7 @@ func (r *run) warmUp(ctx context.Context) error {
 	}
 	if state(r.recorder.Now()).Silent() && ctx.Err() == nil {
 		counts := r.load.Counts()
-		return fmt.Errorf("none of the %d operations in the warm-up got an answer: %d failed and %d have an unknown outcome, for example %s; check the client, the target's Ready and Prepare, and the timeout of %v",
+		return fmt.Errorf("none of the %d operations in the warm-up got an answer: %d failed and %d have an unknown outcome, for example %s; check the client, the setup of the cluster, and the timeout of %v",
 			counts.All(), counts.Failed, counts.Unknown, counts.Example, calibration.Timeout())
 	}
 	if only := r.load.OnlyServer(); only != "" {

@@ -203,7 +203,11 @@ func (s *seat) complete(operation *history.Operation) {
 		s.leave()
 	}
 	if operation.Error != "" {
-		s.load.counts.example.Store(fmt.Sprintf("%q (%s via %s)", operation.Error, operation.Kind, operation.Node))
+		request := string(operation.Kind)
+		if operation.Key != "" {
+			request += fmt.Sprintf(" of %q", operation.Key)
+		}
+		s.load.counts.example.Store(fmt.Sprintf("%q (%s via %s)", operation.Error, request, operation.Node))
 	}
 }
 

@@ -135,7 +135,7 @@ func (r Runner) Count(ctx context.Context, record *Record, usual, limit time.Dur
 
 func countingStatus(t Tally) string {
 	if t.Failed < leastFailures {
-		return fmt.Sprintf("counting how often similar runs fail: %s (confirming a fix needs %d failures)", t, leastFailures)
+		return fmt.Sprintf("counting how often similar runs fail, until %d have: %s so far", leastFailures, t)
 	}
 	return fmt.Sprintf("counting how often similar runs fail: %s", t)
 }
