@@ -98,8 +98,11 @@ func useAttributes(data string) error {
 	if dir, err := os.Getwd(); dir != data {
 		return fmt.Errorf("the working directory is %q, %v", dir, err)
 	}
-	if _, err := os.Stat("/proc/self"); !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("/proc/self: got error %v", err)
+	// The simulation generates parts of /proc, and must hide the rest of the host's.
+	for _, name := range []string{"/proc/interrupts", "/proc/self/pagemap"} {
+		if _, err := os.Stat(name); !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("%s: got error %v", name, err)
+		}
 	}
 	return nil
 }
