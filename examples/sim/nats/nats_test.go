@@ -11,7 +11,8 @@ import (
 func TestDefaultSyncIntervalLosesMessages(t *testing.T) {
 	target := Target("2m")
 	target.Claim.Expect = anomaly.OfLostLog()
-	result := hunt.Check(t, harness.Trial{Target: target, Seed: 1}, hunt.Options{Seeds: 10})
+	// These are enough seeds for every pattern of faults to have a turn, including the one that cuts the power.
+	result := hunt.Check(t, harness.Trial{Target: target, Seed: 1}, hunt.Options{Seeds: 30})
 	for _, finding := range result.Findings {
 		for _, example := range append(finding.Others, finding.Example) {
 			if example.Violation.Anomaly == anomaly.LostCommit {
