@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
 // A project is a copy of testdata, in which the command runs.
@@ -136,6 +137,27 @@ func TestComposeFile(t *testing.T) {
 func TestRedisLosesCommitsInAFailover(t *testing.T) {
 	testtier.Full(t, "simulates Redis with Sentinel")
 	newProject(t, "redis-server").repeat("run redis --nodes 3 --duration 6s --nemesis partition:leader:for=4s:every=1s"+brief, "lost commit.* expected")
+}
+
+func TestMessagesNameTheirSenders(t *testing.T) {
+	testtier.Full(t, "simulates Redis")
+	p := newProject(t, "redis-server")
+	p.run("run replicated.yaml --dir stale --forbid stale-read --nodes 2 --duration 3s --nemesis partition:n2:for=1s:every=1s"+brief, "FAIL: ")
+	trace, err := inspect.ReadTrace(filepath.Join(p.dir, "stale"))
+	p.must(err)
+	senders := map[string]bool{}
+	for _, m := range trace.Messages {
+		if m.From != "n1" && m.From != "n2" {
+			continue
+		}
+		senders[m.From] = true
+		if (m.Sender == "") != (m.Label == "TCP handshake") {
+			t.Errorf("message %+v: want a sender unless the kernel sent it", m)
+		}
+	}
+	if len(senders) != 2 {
+		t.Errorf("the trace has messages only from %v", senders)
+	}
 }
 
 func TestNodesHaveTheAddressesOfTheirRealWorld(t *testing.T) {

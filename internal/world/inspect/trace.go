@@ -112,7 +112,10 @@ func (s *Session) keep(m *Message) {
 	case len(s.messages) == maxTraced:
 		s.omitted = true
 	default:
-		m.Sender, s.messages = s.Caller(m.From), append(s.messages, m)
+		if !m.opens { // The kernel sends the handshake, whatever the node is doing.
+			m.Sender = s.Caller(m.From)
+		}
+		s.messages = append(s.messages, m)
 	}
 }
 

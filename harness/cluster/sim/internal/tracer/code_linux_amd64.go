@@ -26,7 +26,23 @@ const breakpoint = 0xcc
 type object struct {
 	*x86.File // nil unless it is an ELF file
 	varying   []x86.Instruction
-	atomics   []uint64 // see atomicOffsets
+	atomics   []uint64   // see atomicOffsets
+	callSites []callSite // sorted by offset
+}
+
+type callSite struct {
+	offset   uint64
+	function string
+}
+
+// functionAt is like Function, but searches the symbols only once for each offset. A map would draw
+// a random number, and so make a traced replay differ from its run.
+func (o *object) functionAt(offset uint64) string {
+	i, found := slices.BinarySearchFunc(o.callSites, offset, func(s callSite, offset uint64) int { return cmp.Compare(s.offset, offset) })
+	if !found {
+		o.callSites = slices.Insert(o.callSites, i, callSite{offset, o.Function(offset)})
+	}
+	return o.callSites[i].function
 }
 
 // objects has the files of the host and of images by their real path, and others by a checksum of their contents. They
@@ -176,7 +192,7 @@ func (t *thread) caller() (function, file string) {
 		code, offset, found := t.process.memory.codeAt(word)
 		isSystem := func(prefix string) bool { return strings.HasPrefix(path.Base(code.path), prefix) }
 		if found && !slices.ContainsFunc(systemLibraries, isSystem) && (i == 0 || code.FollowsCall(offset)) {
-			function = code.Function(offset - uint64(min(i, 1)))
+			function = code.functionAt(offset - uint64(min(i, 1)))
 			if isGoSystemCall(function) {
 				function = goCaller(t.regs.Rbp, t.readFrame)
 			}

@@ -35,7 +35,7 @@ func (t *thread) lacks(what string, errno unix.Errno) result {
 
 func addressOf(p []byte) uintptr { return uintptr(unsafe.Pointer(unsafe.SliceData(p))) }
 
-// announcement returns a function that names the thread's present function as the caller in the trace of the disk.
+// announcement returns a function that names the thread's present function as the caller in the trace.
 func (t *thread) announcement() func() {
 	session := t.program.config.Inspection
 	if !session.Traces() {

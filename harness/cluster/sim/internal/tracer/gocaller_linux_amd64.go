@@ -54,5 +54,5 @@ func (t *thread) readFrame(pointer uint64) goFrame {
 	if !found {
 		return goFrame{}
 	}
-	return goFrame{outer: outer, caller: code.Function(offset - 1)}
+	return goFrame{outer: outer, caller: code.functionAt(offset - 1)}
 }

@@ -133,6 +133,7 @@ func (t *thread) sendToSocket(x *transfer, p []byte) result {
 		t.process.kernel.Imitate("MSG_MORE for a datagram")
 	}
 	length := copy(m.address[:], x.peer)
+	t.announcement()()
 	r := t.execute(unix.SYS_SENDTO, arguments{uintptr(f.fd), addressOf(p), uintptr(len(p)), uintptr(x.flags & unix.MSG_FASTOPEN), addressOf(m.address[:]), uintptr(length)})
 	if r >= 0 && len(x.passed) > 0 {
 		for _, passed := range x.passed {
