@@ -13,12 +13,17 @@ import (
 
 // start runs a server in a directory, $1. What Debian has in PATH changes the user. The cookie is in
 // a file because RabbitMQ 4 finds its peers through a helper node, where a second -setcookie voids both.
+//
+// The first node to import the definitions starts the virtual host only on nodes that have finished
+// booting. A node that has almost finished would refuse clients forever, so each node starts the
+// virtual host itself after its first boot. Recovery after a restart is left to RabbitMQ.
 const start = `
 cd "$1" && PATH=/usr/lib/rabbitmq/bin:$PATH || exit 1
 command -v rabbitmq-server >/dev/null || { echo "rabbitmq-server is missing: install Debian's package of that name, or use --world docker" >&2; exit 1; }
 [ -e erl_epmd.beam ] || erlc erl_epmd.erl || exit 1
 (umask 077 && printf trial >.erlang.cookie) || exit 1
-exec rabbitmq-server
+[ -d mnesia ] && exec rabbitmq-server
+exec rabbitmq-server -eval 'catch rabbit_vhost_sup_sup:start_vhost(<<"/">>)'
 `
 
 // epmd takes the place of Erlang's module of that name, and tells a server where the others are.

@@ -85,8 +85,10 @@ func (c *Cluster) end() {
 		return
 	}
 	for _, node := range c.Nodes() {
-		text, _ := os.ReadFile(filepath.Join(c.logs, node, "stderr.log"))
-		c.t.Logf("log of %s:\n%s", node, text)
+		for _, name := range []string{"stdout.log", "stderr.log"} {
+			text, _ := os.ReadFile(filepath.Join(c.logs, node, name))
+			c.t.Logf("%s of %s:\n%s", name, node, text)
+		}
 	}
 }
 
