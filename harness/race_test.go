@@ -6,6 +6,7 @@ import (
 	"context"
 	"os"
 	"os/exec"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -44,4 +45,33 @@ func TestDataRaceInVirtualTime(t *testing.T) {
 		Target: target, World: sim.World(), Workload: workloads.Register{}, Nodes: 3, Rate: 100, Seed: 1, Duration: time.Second, Dir: t.TempDir(),
 	})
 	t.Logf("the trial ended: %s, %v", result.Verdict, err)
+}
+
+// Timers that are due at once do not crash the race detector, and overlapping simulations restore GOMAXPROCS.
+func TestDueTimersInVirtualTime(t *testing.T) {
+	const threads = 4
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(threads))
+	fireTimers := func(context.Context, string, func(func())) {
+		var goroutines sync.WaitGroup
+		for range 8 {
+			goroutines.Go(func() {
+				for range 20_000 {
+					<-time.After(0)
+				}
+			})
+		}
+		goroutines.Wait()
+	}
+	var simulations sync.WaitGroup
+	for range 2 {
+		simulations.Go(func() {
+			if err := sim.World().Live(t.Context(), 1, "", fireTimers); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	simulations.Wait()
+	if got := runtime.GOMAXPROCS(0); got != threads {
+		t.Errorf("GOMAXPROCS = %d after the simulations, want %d", got, threads)
+	}
 }
