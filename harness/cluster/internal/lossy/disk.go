@@ -23,6 +23,10 @@ type Disk struct {
 	tree  Tree
 	meter Meter
 
+	// harming is held throughout Harm, which uses files while mu is unlocked. It keeps CloseFiles and
+	// Close from closing those files or canceling their flushes. It is taken before all other locks.
+	harming sync.Mutex
+
 	mu      sync.Mutex
 	random  *rand.Rand       // decides what faults destroy
 	fault   *Fault           // the lasting fault that is active
@@ -88,6 +92,8 @@ func (d *Disk) Activity() cluster.DiskActivity { return d.meter.Activity() }
 
 // Close closes all files and leaves the tree as processes last saw it.
 func (d *Disk) Close() {
+	d.harming.Lock()
+	defer d.harming.Unlock()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.forget()
@@ -95,6 +101,8 @@ func (d *Disk) Close() {
 
 // Harm injects a fault. If the fault is AtRest, no file may be open.
 func (d *Disk) Harm(harm cluster.Harm) error {
+	d.harming.Lock()
+	defer d.harming.Unlock()
 	if harm == cluster.Synced {
 		d.BeginSyncAll().complete()
 		return nil

@@ -45,8 +45,11 @@ func (d *Disk) Open(id uint64, open func() (Backing, error)) (*File, error) {
 	return f, nil
 }
 
-// CloseFiles closes the files that killed processes have left open. Unsynced changes stay unsynced.
+// CloseFiles closes the files that killed processes have left open, and cancels their syncs. Unsynced
+// changes stay unsynced. It waits for a running call of Harm.
 func (d *Disk) CloseFiles() {
+	d.harming.Lock()
+	defer d.harming.Unlock()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, f := range d.files {
