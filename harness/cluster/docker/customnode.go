@@ -67,7 +67,11 @@ func (n *customNode) start(ctx context.Context) error {
 		return nil
 	}
 	err = n.awaitReady(ctx, s)
-	if err == nil || n.hasExited(ctx) { // Spec.Exited reports an exit, with the node's last words.
+	if err == nil {
+		n.forwards.Refresh(ctx, n.name)
+		return nil
+	}
+	if n.hasExited(ctx) { // Spec.Exited reports an exit, with the node's last words.
 		return nil
 	}
 	return fmt.Errorf("%w; see %s", err, n.life.Logs)

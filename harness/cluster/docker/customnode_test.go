@@ -104,6 +104,18 @@ func TestHooksAndWaitStrategy(t *testing.T) {
 	then("stop, stopped, terminate, terminated")
 }
 
+// The proxy in front of a slow node looks for its listener less often than this wait strategy reads its log.
+func TestReadyNodeAcceptsConnections(t *testing.T) {
+	image := serverImage(t, engineOf(t), "EXPOSE 8080\nENV LISTEN_AFTER=2s")
+	strategy := wait.ForLog("serves").WithPollInterval(5 * time.Millisecond)
+	c, err := buildCustom(t, cluster.Spec{Nodes: cluster.Names(2)}, asModule(image, testcontainers.WithWaitStrategy(strategy)))
+	must(t, err)
+	for _, node := range c.Nodes() {
+		must(t, c.Start(t.Context(), node))
+		expect(t, c, node, "ping", "pong from "+node)
+	}
+}
+
 func TestFirstStartFails(t *testing.T) {
 	image := serverImage(t, engineOf(t), "")
 	exited := make(chan string, 1)

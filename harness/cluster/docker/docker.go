@@ -335,7 +335,14 @@ func (c *containers) Stop(ctx context.Context, name cluster.Node, timeout time.D
 
 // AwaitCompanions implements cluster.Accompanied.
 func (c *containers) AwaitCompanions(ctx context.Context) error {
-	return c.startup.AwaitCompanions(ctx)
+	if err := c.startup.AwaitCompanions(ctx); err != nil {
+		return err
+	}
+	// Health checks and companions do not use the forwarded addresses, so they may have reached a node first.
+	for _, name := range c.spec.Nodes {
+		c.forwards.Refresh(ctx, name)
+	}
+	return nil
 }
 
 func (c *containers) Means(fault cluster.Fault) string {

@@ -135,6 +135,14 @@ func (t *Table) Accept(node cluster.Node) {
 	}
 }
 
+// Refresh opens the addresses of the ports on which the node listens now. Accept alone opens them only
+// at its next probe, which is too late for a caller that is about to report the node as ready.
+func (t *Table) Refresh(ctx context.Context, node cluster.Node) {
+	for _, door := range t.byNode[node] {
+		door.Refresh(ctx)
+	}
+}
+
 // Refuse makes the node's addresses refuse new connections until the next Accept.
 func (t *Table) Refuse(node cluster.Node) {
 	for _, door := range t.byNode[node] {

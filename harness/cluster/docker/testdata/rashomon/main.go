@@ -63,6 +63,9 @@ func check(address string) {
 
 // serve is a node: it answers lines.
 func serve(name, listen, peers string) {
+	if delay, err := time.ParseDuration(os.Getenv("LISTEN_AFTER")); err == nil {
+		time.Sleep(delay)
+	}
 	listener, err := net.Listen("tcp4", listen)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
