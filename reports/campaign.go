@@ -206,11 +206,11 @@ func Metrics(w io.Writer, c campaign.Campaign, tallies []campaign.Tally) error {
 	if err != nil {
 		return err
 	}
-	encoder := expfmt.NewEncoder(w, expfmt.NewFormat(expfmt.TypeOpenMetrics))
 	for _, family := range families {
-		if err := encoder.Encode(family); err != nil {
+		if _, err := expfmt.MetricFamilyToOpenMetrics(w, family); err != nil {
 			return err
 		}
 	}
-	return encoder.(expfmt.Closer).Close() // which writes the end of the file
+	_, err = expfmt.FinalizeOpenMetrics(w)
+	return err
 }

@@ -10,7 +10,6 @@ require (
 	github.com/hashicorp/go-hclog v1.6.2
 	github.com/hashicorp/raft v1.7.2
 	github.com/mattn/go-runewidth v0.0.16 // indirect
-	github.com/vbauerster/cupwriter v0.0.4 // indirect
 	golang.org/x/sync v0.23.0 // indirect
 	golang.org/x/sys v0.48.0 // indirect
 )

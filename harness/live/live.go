@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/mattn/go-runewidth"
-	"github.com/vbauerster/cupwriter"
 
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 )
@@ -34,19 +33,16 @@ const (
 type Display struct {
 	mu       sync.Mutex
 	out      io.Writer
-	terminal *cupwriter.Writer // onto out; nil if that is none
-	shown    []*Notice         // a line each
+	terminal *terminal // onto out; nil if that is none
+	shown    []*Notice // a line each
 }
 
 // Terminal returns the display of a whole program, whose standard error is out. While it shows
 // something, nothing else may write to that terminal.
 func Terminal(out io.Writer) *Display {
 	d := &Display{out: out}
-	if file, is := out.(*os.File); is && os.Getenv("TERM") != "dumb" {
-		terminal := cupwriter.New(fromLeft{file}, false)
-		if terminal.SetTermFd(int(file.Fd())); terminal.IsTerminal() {
-			d.terminal = terminal
-		}
+	if os.Getenv("TERM") != "dumb" {
+		d.terminal = terminalOf(out)
 	}
 	return d
 }
@@ -83,17 +79,15 @@ func (d *Display) Write(lines []byte) (int, error) {
 
 // Columns is how wide out is: most, or less if it is a terminal that is narrower.
 func Columns(out io.Writer, most int) int {
-	if terminal := cupwriter.New(out, false); terminal.IsTerminal() {
-		if width, _, err := terminal.GetTermSize(); err == nil && width > 0 {
-			return min(width, most)
-		}
+	if terminal := terminalOf(out); terminal != nil {
+		return min(cmp.Or(terminal.width(), most), most)
 	}
 	return most
 }
 
 // draw writes the lines that have come over what was shown, and below them what is.
 func (d *Display) draw() error {
-	width, _, _ := d.terminal.GetTermSize()
+	width := d.terminal.width()
 	lines := 0
 	for _, line := range slices.Backward(d.shown) {
 		if line.text != "" && lines == 0 { // The latest notice hides the others.
@@ -101,7 +95,7 @@ func (d *Display) draw() error {
 			lines++
 		}
 	}
-	return d.terminal.Flush(lines)
+	return d.terminal.flush(lines)
 }
 
 // A Notice is a waiting message. In a terminal, it is a status line that shows the latest text.

@@ -112,7 +112,7 @@ func setText(t *transaction, arguments []string) ([]byte, error) {
 		err = t.remove(key, old)
 	}
 	if err == nil {
-		err = t.put(key, r)
+		t.put(key, r)
 	}
 	return redcon.AppendOK(nil), err
 }
@@ -137,7 +137,8 @@ func incrementBy(t *transaction, arguments []string) ([]byte, error) {
 		return nil, errOverflow
 	}
 	r.kind, r.value = text, strconv.FormatInt(sum+delta, 10)
-	return redcon.AppendInt(nil, sum+delta), t.put(key, r)
+	t.put(key, r)
+	return redcon.AppendInt(nil, sum+delta), nil
 }
 
 // integer reads what Redis takes for one: no plus, no leading zero.
@@ -161,10 +162,9 @@ func addMember(t *transaction, arguments []string) ([]byte, error) {
 		}
 	}
 	r.kind = set
-	if err := t.put(key, r); err != nil {
-		return nil, err
-	}
-	return redcon.AppendInt(nil, 1), t.changes.Set(member, nil, nil)
+	t.put(key, r)
+	t.changes.Put(member, nil)
+	return redcon.AppendInt(nil, 1), nil
 }
 
 func listMembers(t *transaction, arguments []string) ([]byte, error) {
@@ -182,12 +182,11 @@ func push(t *transaction, arguments []string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := t.changes.Set(elementKey(key, position(r.next)), []byte(element), nil); err != nil {
-		return nil, err
-	}
+	t.changes.Put(elementKey(key, position(r.next)), []byte(element))
 	r.kind = list
 	r.next++
-	return redcon.AppendInt(nil, int64(r.next-r.first)), t.put(key, r)
+	t.put(key, r)
+	return redcon.AppendInt(nil, int64(r.next-r.first)), nil
 }
 
 func pop(t *transaction, arguments []string) ([]byte, error) {
@@ -204,10 +203,9 @@ func pop(t *transaction, arguments []string) ([]byte, error) {
 	if r.first++; r.first == r.next {
 		return redcon.AppendBulk(nil, element), t.remove(key, r)
 	}
-	if err := t.changes.Delete(first, nil); err != nil {
-		return nil, err
-	}
-	return redcon.AppendBulk(nil, element), t.put(key, r)
+	t.changes.Delete(first)
+	t.put(key, r)
+	return redcon.AppendBulk(nil, element), nil
 }
 
 func evaluate(t *transaction, arguments []string) ([]byte, error) {
@@ -230,7 +228,8 @@ func compareAndSet(t *transaction, arguments []string) ([]byte, error) {
 	case r.value != old:
 		return encode(r.value), nil
 	}
-	return redcon.AppendBulkString(nil, "swapped"), t.put(key, record{kind: text, value: new})
+	t.put(key, record{kind: text, value: new})
+	return redcon.AppendBulkString(nil, "swapped"), nil
 }
 
 func deleteIfMine(t *transaction, arguments []string) ([]byte, error) {

@@ -6,15 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strconv"
 	"sync"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/go-hclog"
 	hraft "github.com/hashicorp/raft"
+	"github.com/syndtr/goleveldb/leveldb"
+	"github.com/syndtr/goleveldb/leveldb/storage"
 )
 
 // A machine is the replicated state machine. It implements hraft.FSM.
@@ -26,7 +25,7 @@ import (
 // the snapshot, of which it skips those that it has already.
 type machine struct {
 	mu      sync.RWMutex // held for writing while the state changes
-	db      *pebble.DB
+	db      *leveldb.DB
 	applied uint64 // the index of the last entry that made the state
 	torn    bool   // a snapshot was not restored whole
 }
@@ -35,10 +34,10 @@ var errTorn = errors.New("inconsistent state: a snapshot was only partly restore
 
 var appliedKey = []byte{appliedByte}
 
-func openMachine(fs vfs.FS, directory string, logger hclog.Logger) (*machine, error) {
-	db, err := pebble.Open(directory, &pebble.Options{FS: fs, FormatMajorVersion: pebble.FormatNewest, Logger: pebbleLogger{logger}})
+func openMachine(files storage.Storage, logger hclog.Logger) (*machine, error) {
+	db, err := openStore(files, logger)
 	if err != nil {
-		return nil, fmt.Errorf("open state in %s: %w", directory, err)
+		return nil, fmt.Errorf("open state: %w", err)
 	}
 	m := &machine{db: db}
 	bytes, found, err := (&transaction{state: db}).get(appliedKey)
@@ -46,7 +45,7 @@ func openMachine(fs vfs.FS, directory string, logger hclog.Logger) (*machine, er
 		m.applied, err = index(bytes)
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open state in %s: %w", directory, err), db.Close())
+		return nil, errors.Join(fmt.Errorf("open state: %w", err), db.Close())
 	}
 	return m, nil
 }
@@ -85,19 +84,17 @@ func (m *machine) Apply(log *hraft.Log) any {
 	if err != nil {
 		panic(fmt.Sprintf("entry %d has no timestamp: %v", log.Index, err))
 	}
-	changes := m.db.NewBatch()
+	changes := new(leveldb.Batch)
 	reply, err := m.run(&transaction{state: m.db, changes: changes, now: now}, words[1:])
 	if refused, ok := errors.AsType[refusal](err); ok {
 		reply, err = refuse(refused), nil
 	}
 	if err == nil {
-		err = changes.Set(appliedKey, binary.BigEndian.AppendUint64(nil, log.Index), nil)
-	}
-	if err == nil {
+		changes.Put(appliedKey, binary.BigEndian.AppendUint64(nil, log.Index))
 		err = m.extendDigest(changes)
 	}
 	if err == nil {
-		err = changes.Commit(pebble.NoSync)
+		err = m.db.Write(changes, nil)
 	}
 	if err != nil {
 		panic(fmt.Sprintf("cannot apply entry %d: %v", log.Index, err))
@@ -129,15 +126,19 @@ func (m *machine) read(request []string) ([]byte, error) {
 func (m *machine) Snapshot() (hraft.FSMSnapshot, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	return snapshot{m.db.NewSnapshot()}, nil
+	state, err := m.db.GetSnapshot()
+	if err != nil {
+		return nil, err
+	}
+	return snapshot{state}, nil
 }
 
 // A snapshot is a state on its way to disk: all of its keys and values in order,
 // each of the two after its length, a varint. The first key is that of the last
 // entry's index.
-type snapshot struct{ state *pebble.Snapshot }
+type snapshot struct{ state *leveldb.Snapshot }
 
-func (s snapshot) Release() { s.state.Close() }
+func (s snapshot) Release() { s.state.Release() }
 
 func (s snapshot) Persist(sink hraft.SnapshotSink) error {
 	if err := s.write(sink); err != nil {
@@ -147,22 +148,16 @@ func (s snapshot) Persist(sink hraft.SnapshotSink) error {
 }
 
 func (s snapshot) write(to io.Writer) error {
-	iterator, err := s.state.NewIter(nil)
-	if err != nil {
-		return err
-	}
+	iterator := s.state.NewIterator(nil, nil)
+	defer iterator.Release()
 	buffer := bufio.NewWriter(to)
-	for iterator.First(); iterator.Valid(); iterator.Next() {
-		value, err := iterator.ValueAndErr()
-		if err != nil {
-			return errors.Join(err, iterator.Close())
-		}
-		for _, part := range [][]byte{iterator.Key(), value} {
+	for iterator.Next() {
+		for _, part := range [][]byte{iterator.Key(), iterator.Value()} {
 			buffer.Write(binary.AppendUvarint(nil, uint64(len(part))))
 			buffer.Write(part)
 		}
 	}
-	return errors.Join(iterator.Close(), buffer.Flush())
+	return errors.Join(iterator.Error(), buffer.Flush())
 }
 
 // maxPart bounds each key and value of a snapshot, and chunk what is restored at a
@@ -203,8 +198,8 @@ func (m *machine) restore(from *bufio.Reader) error {
 	// The index goes first and comes back last, so that a state in between is one
 	// that every snapshot is ahead of.
 	m.torn, m.applied = true, 0
-	changes := m.db.NewBatch()
-	if err := changes.DeleteRange([]byte{appliedByte}, []byte{lastByte}, nil); err != nil {
+	changes := new(leveldb.Batch)
+	if err := (&transaction{state: m.db, changes: changes}).deleteRange(nil, nil); err != nil {
 		return err
 	}
 	for {
@@ -216,20 +211,18 @@ func (m *machine) restore(from *bufio.Reader) error {
 			err = fmt.Errorf("unknown key %.100q", key)
 		}
 		if err == nil {
-			err = changes.Set(key, value, nil)
+			changes.Put(key, value)
 		}
-		if err == nil && changes.Len() > chunk {
-			err = changes.Commit(pebble.NoSync)
-			changes = m.db.NewBatch()
+		if err == nil && len(changes.Dump()) > chunk {
+			err = m.db.Write(changes, nil)
+			changes.Reset()
 		}
 		if err != nil {
 			return err
 		}
 	}
-	if err := changes.Set(appliedKey, bytes, nil); err != nil {
-		return err
-	}
-	if err := changes.Commit(pebble.NoSync); err != nil {
+	changes.Put(appliedKey, bytes)
+	if err := m.db.Write(changes, nil); err != nil {
 		return err
 	}
 	m.torn, m.applied = false, applied
@@ -264,18 +257,4 @@ func part(from *bufio.Reader) ([]byte, error) {
 	bytes := make([]byte, length)
 	_, err = io.ReadFull(from, bytes)
 	return bytes, err
-}
-
-// A pebbleLogger is told what goes wrong, and not the rest, which is much.
-type pebbleLogger struct{ hclog.Logger }
-
-func (l pebbleLogger) Infof(string, ...any) {}
-
-func (l pebbleLogger) Errorf(format string, args ...any) {
-	l.Error(fmt.Sprintf(format, args...))
-}
-
-func (l pebbleLogger) Fatalf(format string, args ...any) {
-	l.Errorf(format, args...)
-	os.Exit(1)
 }

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/go-hclog"
 	hraft "github.com/hashicorp/raft"
+	"github.com/syndtr/goleveldb/leveldb/storage"
 	"pgregory.net/rapid"
 
 	"github.com/rashomon-io/rashomon/targets/redis"
@@ -25,9 +25,9 @@ type fatal interface {
 }
 
 // open opens a machine until the test ends.
-func open(t fatal, fs vfs.FS) *machine {
+func open(t fatal, fs storage.Storage) *machine {
 	t.Helper()
-	m, err := openMachine(fs, "state", hclog.NewNullLogger())
+	m, err := openMachine(fs, hclog.NewNullLogger())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,7 +109,7 @@ func TestCrash(t *testing.T) {
 		crash := rapid.IntRange(0, len(log)).Draw(t, "crash")
 		atSnapshot := rapid.IntRange(0, crash).Draw(t, "snapshot")
 
-		fs := vfs.NewCrashableMem()
+		fs := newCrashable()
 		before, snapshot := open(t, fs), ""
 		var replies []any
 		for i, entry := range log[:crash] {
@@ -117,19 +117,15 @@ func TestCrash(t *testing.T) {
 				snapshot = dump(t, before)
 			}
 			if rapid.IntRange(0, 9).Draw(t, "flush") == 0 {
-				if err := before.db.Flush(); err != nil {
-					t.Fatal(err)
-				}
+				flush(t, before)
 			}
 			replies = append(replies, before.Apply(entry))
 		}
 		if atSnapshot == crash {
 			snapshot = dump(t, before)
 		}
-		disk := fs.CrashClone(vfs.CrashCloneCfg{
-			UnsyncedDataPercent: rapid.SampledFrom([]int{0, 50, 100}).Draw(t, "survives"),
-			RNG:                 rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0)),
-		})
+		survives := rapid.SampledFrom([]int{0, 50, 100}).Draw(t, "survives")
+		disk := fs.crash(t, keeping(survives, rapid.Uint64().Draw(t, "seed")))
 
 		after := open(t, disk)
 		if after.applied < before.applied {
@@ -153,7 +149,7 @@ func TestCrash(t *testing.T) {
 			}
 		}
 
-		whole := open(t, vfs.NewMem())
+		whole := open(t, storage.NewMemStorage())
 		for _, entry := range log {
 			whole.Apply(entry)
 		}
@@ -169,11 +165,11 @@ func TestCrash(t *testing.T) {
 // A snapshot of many chunks replaces what is there; one that is behind does not.
 func TestRestore(t *testing.T) {
 	const many = 3000
-	large := open(t, vfs.NewMem())
+	large := open(t, storage.NewMemStorage())
 	for i := range many {
 		large.Apply(&hraft.Log{Index: uint64(i + 1), Data: entry(time.Now(), []string{"RPUSH", "k", strings.Repeat("x", 1000) + fmt.Sprint(i)})})
 	}
-	small := open(t, vfs.NewMem())
+	small := open(t, storage.NewMemStorage())
 	small.Apply(&hraft.Log{Index: 1, Data: entry(time.Now(), []string{"SET", "forgotten", "1"})})
 	behind := dump(t, small)
 	if err := restore(small, dump(t, large)); err != nil {
@@ -188,17 +184,15 @@ func TestRestore(t *testing.T) {
 }
 
 // nextLife is the machine after a crash that lost nothing.
-func nextLife(t fatal, m *machine, fs *vfs.MemFS) *machine {
+func nextLife(t fatal, m *machine, fs *crashable) *machine {
 	t.Helper()
-	if err := m.db.Flush(); err != nil {
-		t.Fatal(err)
-	}
-	return open(t, fs.CrashClone(vfs.CrashCloneCfg{}))
+	flush(t, m)
+	return open(t, fs.crash(t, keeping(100, 0)))
 }
 
 // What a machine has applied it does not apply again, in this life or the next.
 func TestAppliedOnce(t *testing.T) {
-	fs := vfs.NewCrashableMem()
+	fs := newCrashable()
 	m := open(t, fs)
 	push := func(index uint64) string {
 		reply, _ := m.Apply(&hraft.Log{Index: index, Data: entry(time.Now(), []string{"RPUSH", "k", "x"})}).([]byte)
@@ -221,12 +215,12 @@ func TestAppliedOnce(t *testing.T) {
 // A snapshot that ends too early leaves a machine that answers nothing, until the
 // node is started again and given a whole one.
 func TestTorn(t *testing.T) {
-	large := open(t, vfs.NewMem())
+	large := open(t, storage.NewMemStorage())
 	for i := range 3000 {
 		large.Apply(&hraft.Log{Index: uint64(i + 2), Data: entry(time.Now(), []string{"RPUSH", "k", strings.Repeat("x", 1000)})})
 	}
 	whole := dump(t, large)
-	fs := vfs.NewCrashableMem()
+	fs := newCrashable()
 	m := open(t, fs)
 	first := &hraft.Log{Index: 1, Data: entry(time.Now(), []string{"SET", "k", "1"})}
 	m.Apply(first)
@@ -256,7 +250,7 @@ func TestTorn(t *testing.T) {
 // FuzzRestore holds arbitrary files against what must remain: a state that is as it
 // was, or the file's, or is known to be torn.
 func FuzzRestore(f *testing.F) {
-	m := open(f, vfs.NewMem())
+	m := open(f, storage.NewMemStorage())
 	empty := dump(f, m)
 	m.Apply(&hraft.Log{Index: 7, Data: entry(time.Now(), []string{"SADD", "k", "1"})})
 	whole := dump(f, m)
@@ -264,7 +258,7 @@ func FuzzRestore(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, file string) {
-		m := open(t, vfs.NewMem())
+		m := open(t, storage.NewMemStorage())
 		old := dump(t, m)
 		err := restore(m, file)
 		switch got := dump(t, m); {
@@ -283,7 +277,7 @@ func FuzzRestore(f *testing.F) {
 // Whoever applies an entry, and whenever, a key expires at one place in the log,
 // also if the next leader's clock is behind.
 func TestExpiry(t *testing.T) {
-	m := open(t, vfs.NewMem())
+	m := open(t, storage.NewMemStorage())
 	start, index := time.UnixMilli(1e12), uint64(0)
 	for _, step := range []struct {
 		after   time.Duration
@@ -314,7 +308,7 @@ func TestExpiry(t *testing.T) {
 }
 
 func TestReadThatNeedsTheLog(t *testing.T) {
-	m := open(t, vfs.NewMem())
+	m := open(t, storage.NewMemStorage())
 	m.Apply(&hraft.Log{Index: 1, Data: entry(time.Now(), []string{"SET", "lock", "a", "PX", "100"})})
 	if _, err := m.read([]string{"GET", "lock"}); err != errMayExpire {
 		t.Errorf("read of a key that may expire: %v", err)

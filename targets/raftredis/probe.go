@@ -4,8 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 
-	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/batchrepr"
+	"github.com/syndtr/goleveldb/leveldb"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/targets/internal/consensus"
@@ -26,13 +25,14 @@ func (m *machine) digest() (uint64, error) {
 }
 
 // extendDigest adds to a batch the running hash that includes its changes. The caller holds mu.
-func (m *machine) extendDigest(changes *pebble.Batch) error {
+func (m *machine) extendDigest(changes *leveldb.Batch) error {
 	hash, err := m.digest()
 	if err != nil {
 		return err
 	}
-	hash = consensus.FoldText(hash, changes.Repr()[batchrepr.HeaderLen:])
-	return changes.Set(digestKey, binary.BigEndian.AppendUint64(nil, hash), nil)
+	hash = consensus.FoldText(hash, changes.Dump())
+	changes.Put(digestKey, binary.BigEndian.AppendUint64(nil, hash))
+	return nil
 }
 
 // probe returns the index of the last entry and the running hash.

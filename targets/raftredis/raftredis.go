@@ -6,12 +6,12 @@
 //
 // # How a node is built
 //
-//	connection ─ package consensus ─┬─▶ hashicorp/raft ─▶ machine ─▶ pebble
+//	connection ─ package consensus ─┬─▶ hashicorp/raft ─▶ machine ─▶ LevelDB
 //	                                └─▶ server: a request in, a reply out
 //
 // One grammar serves two purposes: the request that a client sends is, with the
 // leader's time before it, the entry in the log, and what an entry does is the
-// reply (command.go). The state lives in pebble (state.go), whose keys and values
+// reply (command.go). The state lives in LevelDB (state.go), whose keys and values
 // are the snapshot, too (machine.go).
 //
 // A follower answers as a Redis replica does, which sends the client on: it names

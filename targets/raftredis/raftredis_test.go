@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/google/go-cmp/cmp"
 	hraft "github.com/hashicorp/raft"
 	goredis "github.com/redis/go-redis/v9"
+	"github.com/syndtr/goleveldb/leveldb/storage"
 	"pgregory.net/rapid"
 
 	"github.com/rashomon-io/rashomon/checker/replicas"
@@ -78,7 +78,7 @@ func redisServer(t *testing.T) *goredis.Client {
 // alone serves a machine without raft, until the test ends.
 func alone(t *testing.T) *goredis.Client {
 	t.Helper()
-	m := open(t, vfs.NewMem())
+	m := open(t, storage.NewMemStorage())
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
 	hraft "github.com/hashicorp/raft"
 	"github.com/tidwall/redcon"
 
@@ -44,12 +43,17 @@ func run(ctx context.Context, listener net.Listener, e cluster.Env, chosen strin
 		return err
 	}
 	defer func() { err = errors.Join(err, disk.Close()) }()
-	files := vfs.Default
-	if e.Place.Data == "" { // the state may be lost: see machine
-		files = vfs.NewMem()
+	directory := "" // in memory, where the state may be lost: see machine
+	if e.Place.Data != "" {
+		directory = filepath.Join(e.Place.Data, "state")
 	}
+	files, err := openFiles(directory)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, files.Close()) }()
 	s := &server{env: e, options: options}
-	if s.machine, err = openMachine(files, filepath.Join(e.Place.Data, "state"), disk.Logger.Named("pebble")); err != nil {
+	if s.machine, err = openMachine(files, disk.Logger.Named("state")); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.machine.Close()) }()

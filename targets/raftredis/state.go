@@ -5,10 +5,11 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/cockroachdb/pebble/v2"
+	"github.com/syndtr/goleveldb/leveldb"
+	"github.com/syndtr/goleveldb/leveldb/util"
 )
 
-// The state's keys in pebble are
+// The state's keys in LevelDB are
 //
 //	applied                        the index of the last entry that made it
 //	digest                         a running hash of all changes
@@ -23,7 +24,6 @@ const (
 	digestByte  = 'd'
 	elementByte = 'e'
 	keyByte     = 'k'
-	lastByte    = 'z'
 )
 
 // A kind is what a key holds.
@@ -96,9 +96,9 @@ func afterAll(prefix []byte) []byte {
 // A transaction is how one command sees and changes the state. A command reads
 // before it writes: what it has changed it does not see.
 type transaction struct {
-	state   pebble.Reader
-	changes *pebble.Batch // nil if it only reads
-	now     int64         // the entry's time, in milliseconds since 1970
+	state   leveldb.Reader
+	changes *leveldb.Batch // nil if it only reads
+	now     int64          // the entry's time, in milliseconds since 1970
 }
 
 // A refusal is an error reply that is part of the state's rules: all replicas
@@ -136,39 +136,48 @@ func (t *transaction) find(key string, want kind) (r record, found bool, err err
 }
 
 func (t *transaction) get(key []byte) (value []byte, found bool, err error) {
-	value, closer, err := t.state.Get(key)
-	if errors.Is(err, pebble.ErrNotFound) {
+	value, err = t.state.Get(key, nil)
+	if errors.Is(err, leveldb.ErrNotFound) {
 		return nil, false, nil
 	}
 	if err != nil {
 		return nil, false, err
 	}
-	return append([]byte(nil), value...), true, closer.Close()
+	return value, true, nil
 }
 
-func (t *transaction) put(key string, r record) error {
-	return t.changes.Set(recordKey(key), r.encode(), nil)
+func (t *transaction) put(key string, r record) {
+	t.changes.Put(recordKey(key), r.encode())
 }
 
 func (t *transaction) remove(key string, r record) error {
 	if r.kind != text {
 		all := elementKey(key, "")
-		if err := t.changes.DeleteRange(all, afterAll(all), nil); err != nil {
+		if err := t.deleteRange(all, afterAll(all)); err != nil {
 			return err
 		}
 	}
-	return t.changes.Delete(recordKey(key), nil)
+	t.changes.Delete(recordKey(key))
+	return nil
+}
+
+// deleteRange deletes the keys from start up to, but not including, limit. A nil bound is open.
+func (t *transaction) deleteRange(start, limit []byte) error {
+	iterator := t.state.NewIterator(&util.Range{Start: start, Limit: limit}, nil)
+	defer iterator.Release()
+	for iterator.Next() {
+		t.changes.Delete(iterator.Key())
+	}
+	return iterator.Error()
 }
 
 // members returns the elements of a set, in order of bytes.
 func (t *transaction) members(key string) (members []string, err error) {
 	all := elementKey(key, "")
-	iterator, err := t.state.NewIter(&pebble.IterOptions{LowerBound: all, UpperBound: afterAll(all)})
-	if err != nil {
-		return nil, err
-	}
-	for iterator.First(); iterator.Valid(); iterator.Next() {
+	iterator := t.state.NewIterator(&util.Range{Start: all, Limit: afterAll(all)}, nil)
+	defer iterator.Release()
+	for iterator.Next() {
 		members = append(members, string(iterator.Key()[len(all):]))
 	}
-	return members, iterator.Close()
+	return members, iterator.Error()
 }

@@ -46,7 +46,7 @@ func TestHasEveryBuiltInTarget(t *testing.T) {
 func TestDependencies(t *testing.T) {
 	const (
 		engines = `testcontainers|moby/|k8s\.io|cluster/(docker|kubernetes|netns)$|sqlite|minio-go|cobra`
-		clients = `|compose|go-redis|pgx|mysql|grpc|pebble|prometheus`
+		clients = `|compose|go-redis|pgx|mysql|grpc|leveldb|prometheus`
 	)
 	builtIn := slices.Collect(maps.Values(slim.OfTarget))
 	for _, c := range []struct{ pkg, tags, unwanted string }{
