@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 // A Sampler is a Workload that can be tried before any trial.
@@ -280,7 +281,7 @@ func (v *visit) carryOut(ctx context.Context, o history.Operation, patience time
 	for pause := load.RetryPause; ; pause *= 2 {
 		done := v.try(ctx, o)
 		harmless := func() bool {
-			return done.Outcome == history.Fail || meaning.Reads && !meaning.Updates && !meaning.Grants
+			return serving.IsRefused(&done) || meaning.Reads && !meaning.Updates && !meaning.Grants
 		}
 		for tried := 1; v.Target.LeaderOnly && !isFinal(&done); tried++ {
 			v.moveOn()

@@ -83,7 +83,7 @@ func (d *direct) Invoke(ctx context.Context, o history.Operation) (history.Value
 		return none, err
 	}
 	r := reply{question: at}
-	words, err := d.exchange(ctx, asked, &r)
+	words, err := d.perform(ctx, asked, &r)
 	refused := errors.Is(err, harness.ErrPrecondition)
 	if err != nil && !refused || !corrupt.HasValues(o.Kind, refused) {
 		return none, err

@@ -42,6 +42,8 @@ func (a *asker) askHTTP(ctx context.Context, address string, s *step, r *reply) 
 		response.Body.Close()
 		repeat := r.Status == http.StatusTemporaryRedirect || r.Status == http.StatusPermanentRedirect
 		next, invalid := response.Location()
+		seeOther := r.Status == http.StatusFound || r.Status == http.StatusSeeOther
+		r.leadsToResult = seeOther && invalid == nil && next.Host == address
 		switch {
 		case err != nil || !s.redirects || !repeat || invalid != nil:
 			return err

@@ -9,7 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
 // Most answer templates are written for successful replies. Applied to an error, "ok {{.Reply.value}}" would say that
@@ -33,7 +33,8 @@ const statusHint = "; to accept this reply, test .Status in the answer"
 const missingKeyHint = `; if this means that the key does not exist, begin the answer with {{if and (eq .Status %d) (contains "THE MESSAGE" .Reply)}}ok, or set ready: write`
 
 // answerTo returns the step's answer to a reply, or else the default one. The hint belongs after a resulting error.
-func (s *step) answerTo(r reply) (said, hint string, err error) {
+func (s *step) answerTo(received *reply) (said, hint string, err error) {
+	r := *received
 	said, err = s.Answer.fill(r)
 	isError := r.Status >= http.StatusMultipleChoices
 	switch outcome, _ := splitAnswer(said); {
@@ -41,8 +42,9 @@ func (s *step) answerTo(r reply) (said, hint string, err error) {
 		return "", "", err
 	case strings.TrimSpace(said) == "":
 	case !isError || s.appliesToError(r, said):
+		received.answered = true
 		return said, "", nil
-	case outcome == "ok" && !s.seesStatus && (r.operation() == "" || s.recognizes(r, outcome)):
+	case outcome == "ok" && !s.seesStatus && (r.operation() == "" || s.quotes(r)):
 		hint = statusHint
 	}
 	readsMissingKey := r.Key == readyKey && slices.Contains(mayFindNothing, r.operation())
@@ -64,6 +66,8 @@ func (s *step) appliesToError(r reply, said string) bool {
 		return false
 	case r.operation() == "", outcome == "unknown", outcome == "unsupported": // The checker relies on none of these.
 		return true
+	case outcome == "ok" && r.leadsToResult && kvop.Kinds.Of(r.Op).Updates:
+		return true
 	case outcome == "no" && slices.Contains(refusals, r.Status):
 		return true
 	case outcome == "fail" && (r.Status < http.StatusInternalServerError || r.Status == http.StatusServiceUnavailable):
@@ -75,41 +79,7 @@ func (s *step) appliesToError(r reply, said string) bool {
 			return true
 		}
 	}
-	return s.recognizes(r, outcome)
-}
-
-// recognizes reports whether the template chose the outcome by the content of an error reply: it has another
-// outcome for an error of the same shape that it cannot know.
-func (s *step) recognizes(r reply, outcome string) bool {
-	r.Reply = unfamiliar(r.Reply)
-	said, _ := s.Answer.fill(r) // A failure is another outcome.
-	other, _ := splitAnswer(said)
-	return other != outcome
-}
-
-// unfamiliar returns a decoded reply with other messages and codes. Empty strings and zeros stay.
-func unfamiliar(value any) any {
-	switch value := value.(type) {
-	case nil, bool:
-		return value
-	case []any:
-		return xslices.Map(value, unfamiliar)
-	case map[string]any:
-		fields := make(map[string]any, len(value))
-		for name, field := range value {
-			fields[name] = unfamiliar(field)
-		}
-		return fields
-	case string:
-		if value == "" {
-			return value
-		}
-		return "zzzz" // which unbase64 accepts too
-	}
-	if asText(value) == "0" {
-		return value
-	}
-	return int64(987654321)
+	return s.quotes(r)
 }
 
 // unavailable matches the message of a server that cannot serve a request at present.

@@ -52,6 +52,10 @@ func TestAnswersToHTTPErrors(t *testing.T) {
 		{history.CompareAndSet, swapped, 429, failure, "fail"},
 		{history.CompareAndSet, swapped, 503, failure, "unknown"},
 		{history.CompareAndSet, `{{if eq .Reply.code 101}}no{{end}}`, 400, `{"code":101}`, "no"},
+		{history.CompareAndSet, `{{if eq .Reply.code 10}}ok{{else}}no{{end}}`, 400, `{"code":101}`, "fail"},
+		{history.Write, `{{if find "not (?:the )?leader" .Reply}}fail{{end}}`, 500, "not leader", "fail"},
+		{history.Write, `{{if eq .Status 409}}fail{{end}}`, 409, "", "fail"},
+		{history.Write, "ok", 409, "", "unknown"},
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(test.status)
@@ -73,6 +77,26 @@ func TestAnswersToHTTPErrors(t *testing.T) {
 		}
 		if got != test.want {
 			t.Errorf("%+v: got %s (%v)", test, got, err)
+		}
+	}
+}
+
+func TestRedirectAfterAnUpdate(t *testing.T) {
+	for _, test := range []struct {
+		status   int
+		location string
+		ok       bool
+	}{
+		{http.StatusSeeOther, "/result", true},
+		{http.StatusFound, "/result", true},
+		{http.StatusSeeOther, "http://127.0.0.1:1/", false}, // perhaps the leader
+		{http.StatusMovedPermanently, "/new", false},
+	} {
+		server := httptest.NewServer(http.RedirectHandler(test.location, test.status))
+		_, err := open(t, server, "{write: {http: PUT /, answer: ok}}").Invoke(t.Context(), history.Operation{Kind: history.Write, Input: history.Ints(1)})
+		server.Close()
+		if (err == nil) != test.ok || harness.IsDefinite(err) {
+			t.Errorf("%+v: got %v", test, err)
 		}
 	}
 }

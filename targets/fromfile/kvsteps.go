@@ -78,7 +78,7 @@ func (d *direct) invokeKV(ctx context.Context, o history.Operation) (history.Val
 // a transaction and those of its steps.
 func (d *direct) askKV(ctx context.Context, s *step, at question, r kvop.Request) (result kvop.Reply, poll kvop.Poll, err error) {
 	received := &reply{question: at.with(r)}
-	words, err := d.exchange(ctx, s, received)
+	words, err := d.perform(ctx, s, received)
 	refused := r.Txn != nil && errors.Is(err, harness.ErrPrecondition)
 	if err != nil && !refused {
 		return result, poll, err

@@ -21,6 +21,7 @@ type session struct {
 	checked  atomic.Bool     // the client program has passed its readiness check once
 
 	readiness readyPacer
+	missing   missingKeys
 }
 
 // sessionOf returns the cluster's session. Outside a run, each call returns a new one without logs.

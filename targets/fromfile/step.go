@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 // A step is a question to a node, and how its reply is read. It has one of SQL, Redis, HTTP, Run and Go.
@@ -46,6 +47,8 @@ type step struct {
 	seesErrors bool // Answer uses .Error
 	seesStatus bool // Answer uses .Status
 	action     bool // it belongs to prepare, a fault or a maintenance operation
+
+	quoted []*regexp.Regexp // the messages and codes that Answer looks for
 }
 
 // A question is what a step's templates are filled in from.
@@ -119,6 +122,9 @@ type reply struct {
 	body     string // of HTTP
 	null     bool   // Redis has replied with nil
 	unframed bool   // the body ended with the connection, so it may be incomplete
+
+	answered      bool // the step's own answer applied, not the default
+	leadsToResult bool // the status is 302 or 303, and the location is on the same server
 }
 
 // refusable are the operations that a system may rightly refuse. A reply of Redis or SQL alone does not say that it has.
@@ -130,10 +136,12 @@ const (
 	runAnswer   = `{{.Reply}}`
 	httpAnswer  = `{{if and (lt .Status 300) (or (ne .Status 202) (not .Op))}}ok {{.Reply}}` + // which means "not yet"; of members, the list tells when
 		`{{else if and (eq .Status 404) (eq .Op "read" "get")}}ok` +
+		`{{else if and (eq .Status 409) (eq .Op "write" "cas" "put" "add" "increment" "enqueue" "dequeue" "append" "delete" "remove" "del")}}` +
+		`unknown: ` + serving.Conflict + `HTTP status {{.Status}}` + // A server that retries an update can conflict with its own first attempt.
 		`{{else if and .Op (eq .Status 400 409) (or (contains "timeout" (lower .Reply)) (contains "timed out" (lower .Reply)) (contains "leadership lost" (lower .Reply)))}}` +
 		`unknown: HTTP status {{.Status}}` + // Some servers use those for every error.
 		`{{else if and (eq .Status 409 412) (eq .Op "read" "write" "get" "put" "add" "increment" "enqueue" "append" "read-all")}}fail: HTTP status {{.Status}}` + // which have no precondition
-		`{{else if or (eq .Status 412) (and (eq .Status 409) (ne .Op "cas"))}}no` + // where a conflict need not be another value
+		`{{else if eq .Status 409 412}}no` +
 		`{{else if and (ge .Status 400) (lt .Status 500) (ne .Status 408) (ne .Status 499)}}fail: HTTP status {{.Status}}` +
 		`{{else}}unknown: HTTP status {{.Status}}{{end}}`
 )
@@ -189,6 +197,7 @@ func (s *step) complete(example question) error {
 	}
 	s.seesErrors = s.answerUses(errorField)
 	s.seesStatus = s.answerUses(statusField)
+	s.quoted = s.quotedErrors()
 	if isOperation := history.Kinds(nil).Of(example.Op).Object != "" || isKV(example.Op); isOperation && len(s.Redis)+len(s.SQL) > 0 {
 		if err := s.checkErrorHandling(example); err != nil {
 			return err
@@ -356,7 +365,7 @@ func (r *reply) summary() string {
 // read returns the words of the reply's answer after ok or no.
 func (s *step) read(received *reply) ([]string, error) {
 	r := *received
-	said, hint, err := s.answerTo(r)
+	said, hint, err := s.answerTo(received)
 	if err != nil {
 		return nil, r.templateError(err)
 	}

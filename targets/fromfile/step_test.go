@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -83,7 +84,9 @@ client:
 		{history.Write, "404/", fail, history.Value{}},
 		{history.Write, "408/", unknown, history.Value{}},
 		{history.Write, "499/", unknown, history.Value{}}, // cancelled, as gateways of gRPC say it
-		{history.Write, "409/", fail, history.Value{}},    // as some followers answer
+		{history.Write, "409/", unknown, history.Value{}}, // as a server answers that has retried the write
+		{history.Read, "409/", fail, history.Value{}},
+		{history.Release, "409/", no, history.Value{}},
 		{history.Write, "409/Timed out waiting for commit", unknown, history.Value{}},
 		{history.Write, "503/", unknown, history.Value{}},
 		{history.CompareAndSet, `200/{"done":true}`, "", history.Value{}},
@@ -168,14 +171,14 @@ func TestNobodyToFollow(t *testing.T) {
 	}
 }
 
-// A compare-and-set that another client has got in the way of has not seen another value.
+// A compare-and-set that another client has got in the way of has not seen another value, and may have taken effect.
 func TestConflict(t *testing.T) {
 	for status, seen := range map[int]bool{http.StatusConflict: false, http.StatusPreconditionFailed: true} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { w.WriteHeader(status) }))
 		defer server.Close()
 		client := open(t, server, "{cas: {http: PUT /}}")
 		_, err := client.Invoke(t.Context(), history.Operation{Kind: history.CompareAndSet, Input: history.Ints(1, 2)})
-		if !harness.IsDefinite(err) || errors.Is(err, harness.ErrPrecondition) != seen {
+		if err == nil || harness.IsDefinite(err) != seen || errors.Is(err, harness.ErrPrecondition) != seen || strings.HasPrefix(err.Error(), serving.Conflict) == seen {
 			t.Errorf("%d: %v", status, err)
 		}
 	}

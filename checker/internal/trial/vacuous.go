@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 // Fewer operations than enough, or a smaller share of them than enoughShare,
@@ -135,7 +136,7 @@ func idle(run *history.Run) string {
 			unclear := meaning == history.Meaning{}
 			observed = observed || unclear || meaning.Observes()
 			updated = updated || unclear || meaning.Updates
-		case o.Outcome == history.Fail && !o.Answered():
+		case serving.IsRefused(o) && !o.Answered():
 			refused[o.Kind]++
 		}
 	}

@@ -7,6 +7,7 @@
 package serving
 
 import (
+	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -39,7 +40,7 @@ func (c Class) other() Class { return Reads + Updates - c }
 func ClassOf(o *history.Operation, kinds history.Kinds) (Class, bool) {
 	meaning := kinds.OfOperation(o)
 	switch {
-	case kvop.IsLocal(o.Kind), kvop.IsUnsupported(o), o.Kind == history.Acquire, meaning.Compares && o.Outcome == history.Fail:
+	case kvop.IsLocal(o.Kind), kvop.IsUnsupported(o), o.Kind == history.Acquire, meaning.Compares && IsRefused(o):
 		return 0, false
 	case meaning.Updates, meaning.Reads && meaning.Grants:
 		return Updates, true
@@ -47,13 +48,21 @@ func ClassOf(o *history.Operation, kinds history.Kinds) (Class, bool) {
 	return Reads, meaning.Reads
 }
 
-// A Reply is how a node dealt with a request. It does not depend on the text of an error.
+// Conflict begins the error of an update that a node has refused, but that may still have taken effect.
+const Conflict = "conflict with an unknown effect: "
+
+// IsRefused reports whether an operation failed, or ended with a [Conflict].
+func IsRefused(o *history.Operation) bool {
+	return o.Outcome == history.Fail || o.Outcome == history.Info && strings.HasPrefix(o.Error, Conflict)
+}
+
+// A Reply is how a node dealt with a request. It does not depend on the text of the node's error.
 type Reply int
 
 // The replies.
 const (
 	Answered Reply = iota
-	Refused        // promptly, and with no effect
+	Refused        // promptly, and on purpose
 	Failed         // promptly, with an unknown outcome
 	TimedOut
 )
@@ -65,7 +74,7 @@ func ReplyTo(o *history.Operation, timeout time.Duration) Reply {
 		return Answered
 	case o.Complete-o.Invoke >= timeout/2:
 		return TimedOut
-	case o.Outcome == history.Fail:
+	case IsRefused(o):
 		return Refused
 	}
 	return Failed
