@@ -53,9 +53,6 @@ func explainYAML(err yaml.Error) string {
 	if strings.HasPrefix(message, "found character '\t'") {
 		return "YAML does not allow tabs here; indent with spaces"
 	}
-	if at := err.GetToken(); at != nil && strings.Contains(at.Origin, ":\u00a0") {
-		return message + "; replace the non-breaking space (U+00A0) after the colon with an ordinary space"
-	}
 	// YAML reads an unquoted {{ as the start of a mapping.
 	if strings.Contains(message, "flow map") || strings.Contains(message, "must be specified") {
 		return message + `; a template needs quotes: "{{.Listen}}"`

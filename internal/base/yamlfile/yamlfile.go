@@ -38,8 +38,8 @@ func HasExtension(path string) bool {
 	return extension == ".yaml" || extension == ".yml"
 }
 
-// Read returns the content of a YAML file in UTF-8, or an error if it exceeds a limit. It leaves
-// syntax errors to the caller's parser.
+// Read returns the content of a YAML file in UTF-8, or an error if it exceeds a limit or has a
+// misplaced non-breaking space. It leaves other syntax errors to the caller's parser.
 func Read(path string) ([]byte, error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -73,6 +73,9 @@ func check(content []byte) error {
 		return err
 	}
 	file, err := parser.Parse(tokens, 0, parser.AllowDuplicateMapKey())
+	if err := checkSpaces(content, tokens, err == nil); err != nil {
+		return err
+	}
 	if err != nil {
 		return nil // The caller's parser reports it.
 	}
