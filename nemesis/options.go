@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 // maxOption is the largest duration that an option accepts.
@@ -52,7 +53,7 @@ func cutOptions(word string) (rest string, o options, err error) {
 		case part == "for=always":
 			*field = forever
 		default:
-			*field, err = time.ParseDuration(value)
+			*field, err = timespan.Parse(value)
 			if err != nil || *field <= 0 || *field > maxOption {
 				return "", o, fmt.Errorf("%s= needs a positive duration of at most %v, such as 50ms", key, maxOption)
 			}

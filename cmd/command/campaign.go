@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/campaign/runner"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -97,9 +98,9 @@ func (f *campaignFlags) register(command *cobra.Command) {
 	flags.BoolVar(&f.options.Hunt, "hunt", false, "let each seed choose the workload, faults and settings that are not given, as the hunt command does")
 	flags.IntVar(&f.options.Seeds, "seeds", runner.DefaultSeeds, "number of trials per combination; unlimited if only --for is set")
 	flags.Uint64Var(&f.options.Seed, "seed", 0, "`number` of each combination's first seed (default: random)")
-	flags.DurationVar(&f.options.For, "for", 0, "start no new trials after this long (default: no limit)")
+	flags.Var(timespan.NewFlag(&f.options.For, 0), "for", "start no new trials after this long (default: no limit)")
 	flags.IntVar(&f.options.Parallel, "parallel", 0, "number of concurrent trials (default: one per CPU in the simulation, otherwise 1)")
-	flags.DurationVar(&f.options.Shrink, "shrink", time.Minute, "time to spend at the end shrinking each new violation found in the simulation; 0 turns it off")
+	flags.Var(timespan.NewFlag(&f.options.Shrink, time.Minute), "shrink", "time to spend at the end shrinking each new violation found in the simulation; 0 turns it off")
 	flags.StringVar(&f.options.Dir, "dir", runner.DefaultDir, "`directory` for the database and the saved runs")
 	flags.StringVar(&f.metrics, "metrics", "", "also write metrics to this `file` in OpenMetrics format")
 	flags.StringVar(&f.options.Name, "name", "", "`name` of the campaign; results are compared with the previous campaign of that name (default: FILE's base name)")

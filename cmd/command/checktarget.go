@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/reports"
@@ -45,7 +46,7 @@ line or target file, 255 if the cluster does not start.`,
 	command.Flags().StringVar(&flags.given.World, "world", process.World().Name(), "`name` of the environment that runs the nodes: process, netns, docker or sim")
 	command.Flags().IntVar(&flags.given.Nodes, "nodes", 3, "number of nodes")
 	group(command.Flags(), clusterFlags, "world", "nodes")
-	command.Flags().DurationVar(&flags.given.Timeout, "timeout", time.Second, "timeout of each client operation")
+	command.Flags().Var(timespan.NewFlag(&flags.given.Timeout, time.Second), "timeout", "timeout of each client operation")
 	group(command.Flags(), waitFlags, "timeout")
 	flags.registerTimeouts(command.Flags(), "start-timeout", "ready-timeout", "leader-timeout", "recovery-timeout")
 	printsVerdict(command, "the findings")
@@ -99,7 +100,7 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 		return trialError(err)
 	}
 	out := command.OutOrStdout()
-	p := page{Examination: found, out: out}
+	p := page{Examination: found, out: out, leaderOnly: target.LeaderOnly}
 	for i := range p.Looks {
 		p.lacks = append(p.lacks, takeLacks(&p.Looks[i])...)
 	}
@@ -130,6 +131,8 @@ type page struct {
 	harness.Examination
 	out   io.Writer
 	lacks []string // optional operations of the supported workloads
+
+	leaderOnly bool // the target declares that only the leader serves
 }
 
 // table tells how each operation ended, through each node.
@@ -222,7 +225,12 @@ func (p page) unsupported() (names []string) {
 
 func (p page) problems() (all []string) {
 	all = xslices.FlatMap(xslices.Filter(p.Looks, func(look harness.Look) bool { return look.Lack == nil }), failures)
-	if node := p.onlyServer(); node != "" && len(all) > 0 {
+	switch node := p.onlyServer(); {
+	case node == "" || len(all) == 0:
+	case p.leaderOnly:
+		all = append(all, fmt.Sprintf(`only %s acknowledged updates; an update moves on to the leader only after a definite failure, `+
+			`so a follower's refusal must answer fail, as in answer: '{{if contains "not the leader" .Reply}}fail{{end}}' (in Go, return harness.Definite)`, node))
+	default:
 		all = append(all, fmt.Sprintf(`only %s acknowledged updates; if only the leader serves clients, add "leader-only: true" to the target file, or set Target.LeaderOnly`, node))
 	}
 	if p.LeaderErr != nil {

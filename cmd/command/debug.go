@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
@@ -54,7 +55,7 @@ With --listen, Delve waits for an editor instead of reading commands.`),
 	}
 	flags := command.Flags()
 	flags.StringVar(&f.node, "node", "", "`name` of the node to stop, such as n2")
-	flags.DurationVar(&f.at, "at", 0, "when to stop it, on the report's clock")
+	flags.Var(timespan.NewFlag(&f.at, 0), "at", "when to stop it, on the report's clock")
 	flags.StringVar(&f.listen, "listen", "", "loopback `address` at which Delve waits for an editor")
 	return command
 }

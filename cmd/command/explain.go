@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
@@ -53,7 +54,7 @@ The exit code is 0 if there is a decisive window and 2 if there is no clear answ
 	}
 	flags := command.Flags()
 	flags.StringVar(&name, "anomaly", "", "`name` of the only anomaly that counts as a failure (default: any unexpected one)")
-	flags.DurationVar(&limit, "for", failedrun.DefaultExplainLimit, "time limit, not counting builds")
+	flags.Var(timespan.NewFlag(&limit, failedrun.DefaultExplainLimit), "for", "time limit, not counting builds")
 	printsSummary(command, "the explanation (the contents of explanation.json)")
 	return command
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/feature/hunting"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/record/simlimits"
@@ -69,9 +70,9 @@ the command that reproduces it. The other runs are discarded.`,
 	flags.register(command, runDuration)
 	own := command.Flags()
 	own.IntVar(&flags.seeds, "seeds", hunt.DefaultSeeds, "maximum number of seeds to run; no limit with --for unless given")
-	own.DurationVar(&flags.length, "for", 0, "start no new trials after this long (default: no limit)")
+	own.Var(timespan.NewFlag(&flags.length, 0), "for", "start no new trials after this long (default: no limit)")
 	own.IntVar(&flags.parallel, "parallel", 0, "number of concurrent trials (default: one per CPU in the simulation, otherwise 1)")
-	own.DurationVar(&flags.shrink, "shrink", 0, "time to spend shrinking one run of each unexpected violation (--world sim only)")
+	own.Var(timespan.NewFlag(&flags.shrink, 0), "shrink", "time to spend shrinking one run of each unexpected violation (--world sim only)")
 	own.BoolVar(&flags.keepGoing, "keep-going", false, "continue after the first unexpected violation")
 	own.IntVar(&flags.repeatEvery, "repeat-every", 0, "run one in `n` simulated seeds twice, to check that they repeat (default: 100)")
 	own.Lookup("seed").Usage = "`number` of the first seed (default: random, and printed)"

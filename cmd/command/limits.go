@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
@@ -71,7 +72,7 @@ type budgetFlags struct {
 
 func (b *budgetFlags) register(command *cobra.Command) {
 	flags := command.Flags()
-	flags.DurationVar(&b.time, "check-time", checker.DefaultBudget.Time, "time limit for checking the history")
+	flags.Var(timespan.NewFlag(&b.time, checker.DefaultBudget.Time), "check-time", "time limit for checking the history")
 	flags.Uint64Var(&b.memoryMB, "check-memory", checker.DefaultBudget.MemoryBytes>>20, "memory limit for loading and checking the history, in `MiB`")
 	group(flags, checkerFlags, "check-time", "check-memory")
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/reports"
@@ -52,7 +53,7 @@ The exit code is 0 if the violation was reproduced and 2 if it was not.`,
 	command.Long = c.example(command.Long)
 	flags := command.Flags()
 	flags.StringVar((*string)(&s.anomaly), "anomaly", "", "`name` of the anomaly to keep, such as \"stale read\" (default: the first unexpected one, or else the first)")
-	flags.DurationVar(&s.limit, "for", 0, "time limit of the search and the final replays (default: 1m in the simulation, otherwise 20 times the run's length)")
+	flags.Var(timespan.NewFlag(&s.limit, 0), "for", "time limit of the search and the final replays (default: 1m in the simulation, otherwise 20 times the run's length)")
 	flags.BoolVar(&s.test, "test", false, "also write a Go test that fails while the violation occurs")
 	printsSummary(command, "the shrunk run")
 	return command

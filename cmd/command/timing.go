@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 var timeoutUsage = map[string]string{
@@ -27,7 +29,7 @@ func timeoutFlagNames() []string { return slices.Sorted(maps.Keys(timeoutUsage))
 func (f *trialFlags) registerTimeouts(flags *pflag.FlagSet, names ...string) {
 	for field, value := range reflect.ValueOf(&f.given).Elem().Fields() {
 		if name := field.Tag.Get("flag"); slices.Contains(names, name) {
-			flags.DurationVar(value.Addr().Interface().(*time.Duration), name, 0, timeoutUsage[name])
+			flags.Var(timespan.NewFlag(value.Addr().Interface().(*time.Duration), 0), name, timeoutUsage[name])
 		}
 	}
 	group(flags, waitFlags, names...)

@@ -26,6 +26,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
@@ -62,7 +63,7 @@ func (f *trialFlags) register(command *cobra.Command, duration time.Duration) {
 	flags.StringVar(&f.given.Consent, "consent", "", "`name` of the attached cluster, to confirm that faults may damage it (--world attach:FILE only)")
 	flags.IntVar(&f.given.Nodes, "nodes", 5, "number of nodes")
 	flags.StringArrayVar(&f.settings, "set", nil, "`NAME=VALUE` of a setting that the target declares; may be repeated")
-	flags.DurationVar(&f.given.SyncTime, "sync-time", harness.DefaultSyncTime, "typical duration of an fsync (--world sim only)")
+	flags.Var(timespan.NewFlag(&f.given.SyncTime, harness.DefaultSyncTime), "sync-time", "typical duration of an fsync (--world sim only)")
 	flags.IntVar(&f.given.Age, "age", 0, "start from the disks of a cluster that has stored this `number` of writes, which its last node has missed (Go packages in --world sim only)")
 	group(flags, clusterFlags, "world", "consent", "nodes", "set", "sync-time", "age")
 
@@ -77,17 +78,17 @@ func (f *trialFlags) register(command *cobra.Command, duration time.Duration) {
 
 	flags.StringVar(&f.given.Nemesis, "nemesis", spec.DefaultNemesis, "comma-separated `faults` to inject, or none (see \"list faults\")")
 	flags.StringVar(&f.given.Replay, "replay", "", "replay the faults of the run directory or nemesis.jsonl at `path`; flags that are not given default to that run's settings")
-	flags.DurationVar(&f.given.Interval, "interval", nemesis.DefaultInterval, "mean time between faults; if not set, the schedule also waits for failovers and for the cluster to serve again")
+	flags.Var(timespan.NewFlag(&f.given.Interval, nemesis.DefaultInterval), "interval", "mean time between faults; if not set, the schedule also waits for failovers and for the cluster to serve again")
 	flags.StringVar(&f.waits, "waits", "", "`list` of the waits in an earlier run's schedule, as printed in its reproduce command")
 	group(flags, faultFlags, "nemesis", "replay", "interval", "waits")
 
-	flags.DurationVar(&f.given.Warmup, "warmup", 2*time.Second, "how long to run the workload before the first fault")
+	flags.Var(timespan.NewFlag(&f.given.Warmup, 2*time.Second), "warmup", "how long to run the workload before the first fault")
 	alias(flags, "warmup", "quiet")
-	flags.DurationVar(&f.given.Duration, "duration", duration, "how long to inject faults; if not set, a run may extend it while the schedule waits")
-	flags.DurationVar(&f.given.Recovery, "recovery", 3*time.Second, "how long to run the workload after the faults are healed")
+	flags.Var(timespan.NewFlag(&f.given.Duration, duration), "duration", "how long to inject faults; if not set, a run may extend it while the schedule waits")
+	flags.Var(timespan.NewFlag(&f.given.Recovery, 3*time.Second), "recovery", "how long to run the workload after the faults are healed")
 	group(flags, phaseFlags, "warmup", "duration", "recovery")
 
-	flags.DurationVar(&f.given.Timeout, "timeout", 250*time.Millisecond, "timeout of each client operation; if not set, it is raised for a slow system")
+	flags.Var(timespan.NewFlag(&f.given.Timeout, 250*time.Millisecond), "timeout", "timeout of each client operation; if not set, it is raised for a slow system")
 	group(flags, waitFlags, "timeout")
 	f.registerTimeouts(flags, timeoutFlagNames()...)
 
@@ -326,7 +327,7 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 	flags.register(command, runDuration)
 	flags.exceptions.register(command)
 	flags.ci.register(command)
-	command.Flags().DurationVar(&confirmFor, "confirm-for", defaultFixCheckLimit, "time limit of the similar runs that follow a passing --replay, or 0 for none")
+	command.Flags().Var(timespan.NewFlag(&confirmFor, defaultFixCheckLimit), "confirm-for", "time limit of the similar runs that follow a passing --replay, or 0 for none")
 	printsSummary(command, "the result (the contents of result.json)")
 	return command
 }

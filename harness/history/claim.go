@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 // A Claim is what a target promises, in its own words and in ours.
@@ -179,7 +181,7 @@ func ParseGuarantee(text string) (Guarantee, error) {
 		if !timed {
 			continue
 		}
-		limit, err := time.ParseDuration(bound)
+		limit, err := timespan.Parse(bound)
 		if err != nil || limit <= 0 {
 			return Guarantee{}, fmt.Errorf("invalid guarantee %q: want a positive duration, as in %q", text, form.prefix+"2s")
 		}
@@ -199,7 +201,7 @@ func ParseGuarantee(text string) (Guarantee, error) {
 		}
 		return Guarantee{Name: StaleByVersions, Versions: n}, nil
 	}
-	limit, err := time.ParseDuration(bound)
+	limit, err := timespan.Parse(bound)
 	if err != nil || limit <= 0 {
 		return Guarantee{}, fmt.Errorf("invalid guarantee %q: want a positive duration or number of versions, as in %q or %q", text, staleBy+"500ms", staleBy+"2 versions")
 	}

@@ -210,8 +210,14 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 	if lack, _ := harness.Serves(ctx, trial.Target, trial.Workload); lack != nil {
 		return trial, c.unsupported(ctx, trial, cmp.Or(t.Workload, trial.Workload.Name()), lack)
 	}
-	if t.Replay == "" && claimsOnlyAP(trial.Target) && !slices.Contains(trial.Target.Notes, onlyAPWarning) {
-		trial.Target.Notes = append(slices.Clip(trial.Target.Notes), onlyAPWarning)
+	warnings := c.unknownEvents(trial.Target)
+	if t.Replay == "" && claimsOnlyAP(trial.Target) {
+		warnings = append(warnings, onlyAPWarning)
+	}
+	for _, warning := range warnings {
+		if !slices.Contains(trial.Target.Notes, warning) {
+			trial.Target.Notes = append(slices.Clip(trial.Target.Notes), warning)
+		}
 	}
 	if err := capability.CheckEngine(ctx, trial.Workload, trial.Options.Engine); err != nil {
 		return trial, fmt.Errorf("%w, or %w", err, ErrUnsupportedWorkload)

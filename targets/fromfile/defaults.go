@@ -11,6 +11,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 // trialDefaults is the trial section of a file. Its keys are flags of the run command.
@@ -81,9 +82,9 @@ type duration time.Duration
 // UnmarshalYAML implements yaml.NodeUnmarshaler.
 func (d *duration) UnmarshalYAML(node ast.Node) error {
 	return parse(node, func(source string) error {
-		length, err := time.ParseDuration(source)
+		length, err := timespan.Parse(source)
 		if err != nil || length <= 0 {
-			return fmt.Errorf("invalid duration %q (want a positive number with a unit, such as 500ms, 90s or 2m)", source)
+			return fmt.Errorf("invalid duration %q (want a positive number with a unit, such as 500ms, 90s, 2m or 10d)", source)
 		}
 		*d = duration(length)
 		return nil

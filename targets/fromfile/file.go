@@ -239,6 +239,9 @@ func (f *file) validate() error {
 	if err := f.Claims.Validate(); err != nil {
 		return fmt.Errorf("claims: guarantees: %w", err)
 	}
+	if err := validateKnown(f.Claims.Known); err != nil {
+		return err
+	}
 	if f.Compose != "" { // before the steps, which use the names of ports
 		if err := f.readCompose(); err != nil {
 			return err

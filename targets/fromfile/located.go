@@ -9,6 +9,14 @@ import (
 	"github.com/goccy/go-yaml/parser"
 )
 
+// An entryError is an error in the entry that the keys lead to.
+type entryError struct {
+	keys []string
+	err  error
+}
+
+func (e *entryError) Error() string { return e.err.Error() }
+
 // located has an error that does not know where in the file it is say so. It begins with the keys
 // that lead there, as in "client: read: …"; one of what is missing is where the file begins.
 func located(content []byte, err error) error {
@@ -24,7 +32,11 @@ func located(content []byte, err error) error {
 		return err
 	}
 	token := at.Values[0].Key.GetToken()
-	for word := range strings.SplitSeq(err.Error(), ": ") {
+	keys := strings.Split(err.Error(), ": ")
+	if entry, ok := errors.AsType[*entryError](err); ok {
+		keys = entry.keys
+	}
+	for _, word := range keys {
 		var next ast.Node
 		for _, value := range at.Values {
 			if value.Key.GetToken().Value == word {

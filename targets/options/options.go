@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -157,7 +158,7 @@ func Duration(key string, to *time.Duration, usual, least, most, unit time.Durat
 	return Option{
 		key,
 		func(value string) error {
-			d, err := time.ParseDuration(value)
+			d, err := timespan.Parse(value)
 			if err != nil || d < least || d > most || d%unit != 0 {
 				return fmt.Errorf("want %v to %v, in whole %s", least, most, units[unit])
 			}

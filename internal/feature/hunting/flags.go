@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 // testFlags are the flags of go test that override the arguments of [Check]. Zero means that one is not set.
@@ -33,7 +34,7 @@ func init() {
 	}
 	flag.Uint64Var(&testFlags.seed, seedFlag, 0, "the first `seed` (default: a random one)")
 	flag.IntVar(&testFlags.seeds, "rashomon.seeds", 0, "the `number` of trials of a hunt")
-	flag.DurationVar(&testFlags.length, "rashomon.for", 0, "hunt for this long")
+	flag.Var(timespan.NewFlag(&testFlags.length, 0), "rashomon.for", "hunt for this long")
 	flag.BoolVar(&testFlags.keepGoing, "rashomon.keep-going", false, "continue a hunt after the first failure")
 	flag.IntVar(&testFlags.repeatEvery, "rashomon.repeat-every", 0, "run one in `n` simulated seeds twice, to check determinism")
 	flag.StringVar(&testFlags.trial, trialFlag, "", "run only the trial of the saved failure with this `ID`")

@@ -1,0 +1,31 @@
+package spec
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/identity"
+)
+
+// unknownEvents returns a warning for each event in the target's known findings that no fault of the catalog causes.
+// That is no error, because another program may define the fault.
+func (c Catalog) unknownEvents(target harness.Target) (warnings []string) {
+	kinds := []identity.Kind{identity.Restart}
+	for _, family := range history.Families {
+		kinds = append(kinds, identity.KindOf(family.Name))
+	}
+	for _, family := range c.FamiliesOf(target) {
+		kinds = append(kinds, identity.KindOf(family.Name))
+	}
+	known, _ := identity.KnownOf(target.Claim) // The trial reports the error.
+	for _, finding := range known {
+		for _, need := range finding.Needs {
+			if !slices.Contains(kinds, need) {
+				warnings = append(warnings, fmt.Sprintf("warning: %q in the known finding %q is not the name of a fault; check its spelling", need, finding.Text))
+			}
+		}
+	}
+	return warnings
+}

@@ -1,0 +1,24 @@
+package spec
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+func TestMisspelledEventOfAKnownFinding(t *testing.T) {
+	target := harness.Target{
+		Faults: []harness.Fault{{Family: history.Family{Name: "readonly"}}},
+		Claim: history.Claim{Known: map[string]string{
+			"stale read after clock and pouse":    "bug 1",
+			"lost commit after kill and readonly": "bug 2",
+			"lost commit after restart":           "bug 3",
+		}},
+	}
+	warnings := Catalog{}.unknownEvents(target)
+	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], `warning: "pouse"`) {
+		t.Errorf("got %q, want one warning about pouse", warnings)
+	}
+}
