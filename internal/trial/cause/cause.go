@@ -101,7 +101,7 @@ func evidenceRows(run *history.Run, v anomaly.Violation) (rows []Row) {
 	}
 	text := "no fault"
 	if len(faults) > 0 {
-		text += " (the last was a " + faults[0].String() + ")"
+		text += " (the last was the " + faults[0].String() + ")"
 	}
 	if run.Manifest.Virtual {
 		text += ", but the simulation also delays messages and goroutines at random"

@@ -76,6 +76,14 @@ func TestEvidence(t *testing.T) {
 	}
 }
 
+func TestDistantFault(t *testing.T) {
+	late := anomaly.Violation{Anomaly: anomaly.StaleRead, Witness: []history.Operation{{Node: "n1", Invoke: time.Hour, Complete: time.Hour + ms}}}
+	rows := Of(runWith(fault("newip", 4000, 4100, "n3")), late).Rows
+	if diff := cmp.Diff([]Row{{coincident, "no fault (the last was the address change of n3 at 4.000 s)"}}, rows); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
 func TestReplaysComeBeforeEvidence(t *testing.T) {
 	run := runWith(fault("partition", 7000, 9500, "n2"))
 	run.Dir = t.TempDir()
