@@ -221,6 +221,9 @@ func pair(program string) string {
 	return files.String()
 }
 
+// staticFlags override those in GOFLAGS that need cgo or a dynamic linker.
+var staticFlags = []string{"-race=false", "-msan=false", "-asan=false", "-linkshared=false", "-buildmode=default"}
+
 func (p Program) compile(ctx context.Context, kind Kind, path, work string) error {
 	args := []string{"build", "-C", p.In}
 	if p.Test {
@@ -231,6 +234,9 @@ func (p Program) compile(ctx context.Context, kind Kind, path, work string) erro
 		// These sources are a module of their own, whatever module or workspace this
 		// program is of: what it requires for itself is not what they need.
 		args, env = append(args, "-mod=readonly"), append(env, "GOWORK=off")
+	}
+	if !slices.Contains((&exec.Cmd{Env: kind.Env}).Environ(), "CGO_ENABLED=1") {
+		args = append(args, staticFlags...)
 	}
 	args = append(append(args, kind.Flags...), "-buildvcs=false", "-o", path, p.Path)
 	if err := toolchain(ctx, cmp.Or(kind.Go, "go"), append(env, kind.Env...), args...); err != nil {
