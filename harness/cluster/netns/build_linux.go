@@ -197,11 +197,13 @@ func (c *namespaces) sharedSetup() (host.Setup, error) {
 	setup.Mounts = map[string]string{
 		"/etc/hosts":       filepath.Join(etc, "hosts"),
 		"/etc/resolv.conf": filepath.Join(etc, "resolv.conf"),
+		nsswitchFile:       filepath.Join(etc, "nsswitch.conf"),
 		"/run/nscd":        filepath.Join(etc, "empty"), // the machine's name cache does not know the nodes
 	}
 	return setup, errors.Join(
 		os.MkdirAll(filepath.Join(etc, "empty"), 0o755),
 		c.writeHosts(),
+		writeNsswitch(nsswitchFile, setup.Mounts[nsswitchFile]),
 		os.WriteFile(filepath.Join(etc, "resolv.conf"), []byte("nameserver 127.0.0.1\n"), 0o644), // other names fail at once
 	)
 }

@@ -24,6 +24,7 @@ func TestNodesAreSeparateHosts(t *testing.T) {
 	f.expect("n2", "whoami", "n2 root=false")
 	f.expect("n2", "sh cat /proc/[0-9]*/cmdline | tr '\\0' ' ' | grep -o 'test-node 1[0-9.]*:7000'", "test-node 10.77.0.2:7000")
 	f.expect("n1", "sh grep -c eth0 /proc/net/if_inet6 2>/dev/null | tr -d 0", "") // IPv6 would evade faults
+	f.expect("n1", "sh tail -n 1 /etc/nsswitch.conf", "hosts: files dns")
 
 	for _, address := range []string{"n2:7000", "10.77.0.2:7000"} {
 		if got, err := exchange(f.dial, "tcp", address, "whoami", longWait); got != "n2 root=false" {
