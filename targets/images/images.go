@@ -132,6 +132,7 @@ func List() []Definition {
 		},
 		{
 			// OpenLDAP has no official image. This one has Debian's paths. Callers run slapd in place of its entrypoint.
+			// It has OpenLDAP 2.4.57, whereas the equivalent, which is the one that was tested, has 2.5.13.
 			Image:        "osixia/openldap:1.5.0",
 			Packages:     []string{"slapd"},
 			instructions: []string{"EXPOSE 389"},
