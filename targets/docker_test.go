@@ -7,6 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/targets/internal/dockertest"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -48,7 +49,7 @@ func TestInContainers(t *testing.T) {
 // Redis acknowledges before it replicates, and loses what it acknowledged.
 func TestRedisLosesCommits(t *testing.T) {
 	t.Parallel()
-	nodetest.InWorlds(t, "redis:7", programs["redis"], func(t *testing.T, world cluster.World) {
+	dockertest.InWorlds(t, "redis:7", programs["redis"], func(t *testing.T, world cluster.World) {
 		result := deposedPrimary.run(t, world, "redis")
 		nodetest.WantAnomaly(t, result, anomaly.LostCommit)
 		nodetest.WantAsClaimed(t, result)
@@ -79,7 +80,7 @@ func TestFollowersAreBehind(t *testing.T) {
 			t.Parallel()
 			world := processes
 			if c.name == "zookeeper" { // whose processes hold elections past the links
-				world = nodetest.Containers(t, "zookeeper:3.8")
+				world = dockertest.Containers(t, "zookeeper:3.8")
 			} else {
 				nodetest.Installed(t, programs[c.name])
 			}

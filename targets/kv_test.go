@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
+	"github.com/rashomon-io/rashomon/targets/internal/dockertest"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -112,7 +113,7 @@ func TestServersServeKV(t *testing.T) {
 func TestEtcdServesKVInContainers(t *testing.T) {
 	testtier.Nightly(t, "repeats with real servers what simulated ones show")
 	t.Parallel()
-	world := nodetest.Containers(t, "quay.io/coreos/etcd:v3.5.21")
+	world := dockertest.Containers(t, "quay.io/coreos/etcd:v3.5.21")
 	for _, name := range []string{"watch", "lease"} {
 		trial := newKVTrial(t, world, "etcd", name, "stop:one,transfer,defrag", 6*time.Second)
 		trial.Concurrency, trial.Rate, trial.Timeout = 12, 100, 2*time.Second

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/targets/internal/dockertest"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 )
 
@@ -101,7 +102,7 @@ func TestOutcome(t *testing.T) {
 // trio runs a test on three members that are ready, in each world.
 func trio(t *testing.T, options Options, test func(*testing.T, *nodetest.Cluster, harness.Target)) {
 	t.Parallel()
-	nodetest.InWorlds(t, image, []string{"etcd"}, func(t *testing.T, world cluster.World) {
+	dockertest.InWorlds(t, image, []string{"etcd"}, func(t *testing.T, world cluster.World) {
 		target := Target(options)
 		test(t, nodetest.StartIn(t, world, target, 3, cluster.CutFault, cluster.KillFault), target)
 	})

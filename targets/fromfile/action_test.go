@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/targets/internal/dockertest"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 )
 
@@ -119,7 +120,7 @@ func TestCustomFaultIsHealedOnInterrupt(t *testing.T) {
 
 func TestActionsRunInContainers(t *testing.T) {
 	t.Parallel()
-	world := nodetest.Containers(t, "redis:7")
+	world := dockertest.Containers(t, "redis:7")
 	trial := resolve(t, spec.Trial{Target: write(t, strings.ReplaceAll(lockedRedis, "[redis-cli,", `[sh, -c, 'test -e /.dockerenv && redis-cli "$@"', sh,`)),
 		Nemesis: "wipe:one", Interval: 300 * time.Millisecond})
 	trial.World = world

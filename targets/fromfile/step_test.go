@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/targets/internal/dockertest"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -228,12 +229,12 @@ func TestExamples(t *testing.T) {
 	t.Run("mariadb.yaml", func(t *testing.T) {
 		testtier.Nightly(t, "runs more real servers")
 		t.Parallel()
-		works(t, "mariadb.yaml", nodetest.Containers(t, "mariadb:10.11"), 1, workloads.Counter{})
+		works(t, "mariadb.yaml", dockertest.Containers(t, "mariadb:10.11"), 1, workloads.Counter{})
 	})
 	t.Run("postgres.yaml", func(t *testing.T) {
 		testtier.Nightly(t, "runs more real servers")
 		t.Parallel()
-		works(t, "postgres.yaml", nodetest.Containers(t, "postgres:15"), 2, workloads.Register{}, workloads.Bank{}, &workloads.Transactions{})
+		works(t, "postgres.yaml", dockertest.Containers(t, "postgres:15"), 2, workloads.Register{}, workloads.Bank{}, &workloads.Transactions{})
 	})
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/targets/internal/dockertest"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -44,7 +45,7 @@ func TestParseOptions(t *testing.T) {
 func TestReplicas(t *testing.T) {
 	testtier.Nightly(t, "runs MariaDB")
 	target := Target(Options{ReplicaReads: true})
-	c := nodetest.StartIn(t, nodetest.Containers(t, image), target, 2)
+	c := nodetest.StartIn(t, dockertest.Containers(t, image), target, 2)
 	c.Conforms(Target(Options{}))
 	learns(t, c, target)
 }
@@ -53,7 +54,7 @@ func TestReplicas(t *testing.T) {
 func TestGalera(t *testing.T) {
 	testtier.Nightly(t, "runs MariaDB")
 	target := Target(Options{Galera: true})
-	c := nodetest.StartIn(t, nodetest.Containers(t, image), target, 3)
+	c := nodetest.StartIn(t, dockertest.Containers(t, image), target, 3)
 	learns(t, c, target)
 	for _, node := range c.Nodes() {
 		db, err := connect(c, c.Address(node))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/targets/internal/dockertest"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 )
 
@@ -26,7 +27,7 @@ func TestServerFlags(t *testing.T) {
 func TestPrepareNoticesBrokenReplication(t *testing.T) {
 	testtier.Nightly(t, "runs MariaDB")
 	target := Target(Options{})
-	c := nodetest.StartIn(t, nodetest.Containers(t, image), target, 2)
+	c := nodetest.StartIn(t, dockertest.Containers(t, image), target, 2)
 	execute := func(node cluster.Node, statement string) {
 		t.Helper()
 		db, err := connect(c, c.Address(node))

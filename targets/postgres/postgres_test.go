@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/targets/internal/dockertest"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 )
 
@@ -40,7 +41,7 @@ func TestParseOptions(t *testing.T) {
 func TestServers(t *testing.T) {
 	testtier.Nightly(t, "runs PostgreSQL")
 	target := Target(Options{Isolation: sql.LevelSerializable, Synchronous: true, StandbyReads: true})
-	c := nodetest.StartIn(t, nodetest.Containers(t, image), target, 2)
+	c := nodetest.StartIn(t, dockertest.Containers(t, image), target, 2)
 	c.Conforms(target)
 	// Servers are another user's, and are paused before their data are copied, whatever the faults.
 	if err := c.Pause(t.Context(), first); err != nil {
@@ -52,7 +53,7 @@ func TestServers(t *testing.T) {
 func TestPatroni(t *testing.T) {
 	testtier.Nightly(t, "runs PostgreSQL")
 	target := Target(Options{Patroni: true})
-	nodetest.StartIn(t, nodetest.Containers(t, patroniImage), target, 2).Conforms(target)
+	nodetest.StartIn(t, dockertest.Containers(t, patroniImage), target, 2).Conforms(target)
 }
 
 // Snapshots allow write skew, and no more.

@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/targets/internal/dockertest"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -39,7 +40,7 @@ type trio struct {
 // withTrio runs the test in each world, on nodes that are ready.
 func withTrio(t *testing.T, options Options, test func(trio)) {
 	t.Parallel()
-	nodetest.InWorlds(t, image, []string{"redis-server", "redis-cli"}, func(t *testing.T, world cluster.World) {
+	dockertest.InWorlds(t, image, []string{"redis-server", "redis-cli"}, func(t *testing.T, world cluster.World) {
 		c := trio{T: t, target: Target(options), clients: map[cluster.Node]*client{}}
 		c.Cluster = nodetest.StartIn(t, world, c.target, 3, cluster.CutFault, cluster.KillFault, cluster.PauseFault)
 		for _, node := range c.Nodes() {

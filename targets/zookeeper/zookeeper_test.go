@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/targets/internal/dockertest"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -119,7 +120,7 @@ var programs = []string{"java", "/usr/share/java/zookeeper.jar"}
 // trio runs a test on three servers that are ready, in each world.
 func trio(t *testing.T, options Options, test func(*testing.T, *nodetest.Cluster, harness.Target)) {
 	t.Parallel()
-	nodetest.InWorlds(t, image, programs, func(t *testing.T, world cluster.World) {
+	dockertest.InWorlds(t, image, programs, func(t *testing.T, world cluster.World) {
 		target := Target(options)
 		test(t, nodetest.StartIn(t, world, target, 3, cluster.CutFault, cluster.KillFault), target)
 	})

@@ -24,12 +24,11 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/nemesis"
-	"github.com/rashomon-io/rashomon/targets/raft"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
 func raftConfig() Config {
-	return Config{Trial: harness.Trial{Target: raft.Target(raft.Options{}), World: sim.World()}, Workloads: workloads.All(), Repeats: true}
+	return Config{Trial: harness.Trial{Target: raftLike(), World: sim.World()}, Workloads: workloads.All(), Repeats: true}
 }
 
 // drawAll draws the first seeds on some goroutines. runDir returns each trial's directory, or is nil.

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/harness/history"
+	statement "github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/reports/internal/fixture"
 )
 
@@ -22,7 +23,7 @@ func bugReportOf(t *testing.T, e Entry) string {
 }
 
 func TestBugReport(t *testing.T) {
-	e := crowded()
+	e := fixture.Crowded()
 	e.Run.Manifest.Options = strings.Repeat("a=b,", 30) + "last=option"
 	report := bugReportOf(t, e)
 	for _, want := range []string{
@@ -100,5 +101,26 @@ func TestConclusion(t *testing.T) {
 		if got := conclude(Enter(e)); !strings.HasPrefix(got.Status+": "+got.Reason, want) {
 			t.Errorf("got %v, want %q", got, want)
 		}
+	}
+}
+
+func TestCauseIsShownAndEscaped(t *testing.T) {
+	e := Enter(staleRaft())
+	violations, _ := e.Violations(1)
+	s := NewSystem(e, 1)
+	s.Violations[0] = newViolation(violations[0], statement.Statement{Sentence: "a read\x1b", Rows: []statement.Row{
+		{Label: "needed", Text: "power loss of <n1>"}, {Text: "a delay\n"},
+	}}, nil)
+	var page strings.Builder
+	if err := (Page{Systems: []System{s}}).Render(&page); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{`</b> a read\x1b</summary>`, `<dt>needed</dt><dd>power loss of &lt;n1&gt;</dd><dd>a delay\n</dd>`, "✕ impossible"} {
+		if !strings.Contains(page.String(), want) {
+			t.Errorf("the page lacks %q", want)
+		}
+	}
+	if report, want := bugReport(e, s), "```text\nneeded  power loss of <n1>\n        a delay\\n\n```"; !strings.Contains(report, want) {
+		t.Errorf("the bug report lacks %q:\n%s", want, report)
 	}
 }

@@ -1,15 +1,12 @@
 package view
 
 import (
-	"context"
-	"net/url"
 	"os"
 	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/reports/internal/chromium"
 	"github.com/rashomon-io/rashomon/reports/internal/fixture"
 )
 
@@ -20,8 +17,6 @@ const (
 )
 
 func staleRaft() Entry { return fixture.StaleRaft() }
-
-func TestMain(m *testing.M) { chromium.Main(m) }
 
 // writePage writes the page of a run to a temporary file and returns its path.
 func writePage(t testing.TB, e Entry) string {
@@ -44,9 +39,4 @@ func pageOf(t *testing.T, e Entry) string {
 		t.Fatal(err)
 	}
 	return string(page)
-}
-
-func browse(t testing.TB, path string) (context.Context, *chromium.Traffic) {
-	t.Helper()
-	return chromium.Open(t, (&url.URL{Scheme: "file", Path: path}).String())
 }

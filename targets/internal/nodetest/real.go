@@ -14,43 +14,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/docker"
-	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/internal/testtier"
-	"github.com/rashomon-io/rashomon/targets/images"
 	"github.com/rashomon-io/rashomon/workloads"
 )
-
-// InWorlds runs a test of a real system in containers and among processes. See Containers and
-// Installed for when it is skipped.
-func InWorlds(t *testing.T, image string, programs []string, test func(*testing.T, cluster.World)) {
-	t.Helper()
-	t.Run("docker", func(t *testing.T) {
-		t.Parallel()
-		test(t, Containers(t, image))
-	})
-	t.Run("process", func(t *testing.T) {
-		t.Parallel()
-		Installed(t, programs)
-		test(t, process.World())
-	})
-}
-
-// Containers pulls or builds the image and returns the Docker world. The test belongs to the full
-// tier, and is skipped if there is no usable engine.
-func Containers(t *testing.T, image string) cluster.World {
-	t.Helper()
-	testtier.RealTime(t, "runs the image "+image)
-	world := docker.World()
-	if err := world.Supports(t.Context(), cluster.CutFault); err != nil {
-		testtier.Missing(t, "world docker: ", err)
-	}
-	if err := ensure(t.Context(), image); err != nil {
-		t.Fatal(err)
-	}
-	return world
-}
 
 // Installed puts a test that runs other programs in the full tier. It skips the test where a
 // program is not in PATH, or a file not where its absolute path says.
@@ -66,16 +32,6 @@ func Installed(t *testing.T, programs []string) {
 			testtier.Missing(t, "world process: ", err)
 		}
 	}
-}
-
-func ensure(ctx context.Context, image string) error {
-	engine, err := docker.Client(ctx)
-	if err != nil {
-		return err
-	}
-	defer engine.Close()
-	_, err = images.Ensure(ctx, engine, image, os.Stderr)
-	return err
 }
 
 // Conforms carries out every operation of every workload that the target's client

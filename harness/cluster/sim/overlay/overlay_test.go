@@ -86,13 +86,17 @@ func runSimTests(t *testing.T, nightly bool, example string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	slow := testsThatReach(t, "..", "Nightly")
-	marked := slices.DeleteFunc(testsThatReach(t, "..", "NeedsPatchedRuntime"), func(name string) bool { return slices.Contains(slow, name) != nightly })
+	var marked []string
+	for _, dir := range []string{"..", "../internal/simtest"} {
+		slow := testsThatReach(t, dir, "Nightly")
+		otherTier := func(name string) bool { return slices.Contains(slow, name) != nightly }
+		marked = append(marked, slices.DeleteFunc(testsThatReach(t, dir, "NeedsPatchedRuntime"), otherTier)...)
+	}
 	test := toolchain.Command(t.Context(), "test", "-vet=off", "-run=^("+strings.Join(marked, "|")+")$", "-count=1", "-v", "-timeout=20m",
-		"-exec=env "+strings.Join(Environment, " "), rebuild.Module+"/harness/cluster/sim")
+		"-exec=env "+strings.Join(Environment, " "), rebuild.Module+"/harness/cluster/sim", rebuild.Module+"/harness/cluster/sim/internal/simtest")
 	test.Env = append(test.Env, "CGO_ENABLED=0")
 	output, err := test.CombinedOutput()
-	if text := string(output); err != nil || strings.Contains(text, "--- SKIP") || !nightly && !strings.Contains(text, "--- PASS: TestPause") ||
+	if text := string(output); err != nil || strings.Contains(text, "--- SKIP") || !nightly && !strings.Contains(text, "--- PASS: TestPauseInTrials") ||
 		runtime.GOOS == "linux" && !strings.Contains(text, "--- PASS: "+example) {
 		t.Errorf("%v:\n%s", err, text)
 	}

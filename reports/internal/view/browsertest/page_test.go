@@ -1,41 +1,20 @@
-package view
+package browsertest
 
 import (
 	"context"
-	"math"
-	"regexp"
 	"slices"
-	"strconv"
-	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/checker/anomaly"
-	statement "github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/reports/internal/chromium"
+	"github.com/rashomon-io/rashomon/reports/internal/fixture"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
-
-// crowded is a run with the most violations that a result lists, of four anomalies, and with
-// long explanations and several notes.
-func crowded() Entry {
-	e := explored(1000)
-	e.Result.AsClaimed = checker.NotAsClaimed
-	e.Result.Warnings = slices.Repeat([]string{strings.Repeat("A long warning. ", 12)}, 4)
-	v := e.Result.Violations[0]
-	v.Sentence += "; " + v.Sentence
-	e.Result.Violations = nil
-	for i := range checker.MaxViolations {
-		v.Anomaly = []anomaly.Name{anomaly.StaleRead, anomaly.LostCommit, anomaly.Disorder, anomaly.HeldTwice}[i%4]
-		e.Result.Violations = append(e.Result.Violations, v)
-	}
-	return e
-}
 
 // The subtests share one page, to keep the test quick.
 func TestRunPageInChromium(t *testing.T) {
-	e := crowded()
+	e := fixture.Crowded()
 	browser, seen := whole(t, e)
 	act(t, browser, chromedp.EmulateViewport(1280, 800))
 	t.Run("first screen", func(t *testing.T) { testFirstScreen(t, browser) })
@@ -112,8 +91,8 @@ func testNavigation(t *testing.T, browser context.Context) {
 	}
 }
 
-func testCopy(t *testing.T, browser context.Context, e Entry) {
-	page, err := NewPage(e)
+func testCopy(t *testing.T, browser context.Context, e view.Entry) {
+	page, err := view.NewPage(e)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,50 +116,6 @@ func testCopy(t *testing.T, browser context.Context, e Entry) {
 		}
 		if got := chromium.Evaluate[string](t, browser, test.result); got != page.Systems[0].BugReport {
 			t.Errorf("%s: got\n%s", test.name, got)
-		}
-	}
-}
-
-func TestCauseIsShownAndEscaped(t *testing.T) {
-	e := Enter(staleRaft())
-	violations, _ := e.Violations(1)
-	s := NewSystem(e, 1)
-	s.Violations[0] = newViolation(violations[0], statement.Statement{Sentence: "a read\x1b", Rows: []statement.Row{
-		{Label: "needed", Text: "power loss of <n1>"}, {Text: "a delay\n"},
-	}}, nil)
-	var page strings.Builder
-	if err := (Page{Systems: []System{s}}).Render(&page); err != nil {
-		t.Fatal(err)
-	}
-	for _, want := range []string{`</b> a read\x1b</summary>`, `<dt>needed</dt><dd>power loss of &lt;n1&gt;</dd><dd>a delay\n</dd>`, "✕ impossible"} {
-		if !strings.Contains(page.String(), want) {
-			t.Errorf("the page lacks %q", want)
-		}
-	}
-	if report, want := bugReport(e, s), "```text\nneeded  power loss of <n1>\n        a delay\\n\n```"; !strings.Contains(report, want) {
-		t.Errorf("the bug report lacks %q:\n%s", want, report)
-	}
-}
-
-func TestCommonFaultsHaveDistinctColours(t *testing.T) {
-	light, dark, _ := strings.Cut(styleSource, "prefers-color-scheme: dark")
-	families := []string{"partition", "kill", "pause", "latency", "loss", "clock", "powerloss"}
-	for _, style := range []string{light, dark} {
-		colour := func(family string) []string {
-			return regexp.MustCompile(`--` + family + `: #(..)(..)(..)`).FindStringSubmatch(style)[1:]
-		}
-		for i, a := range families {
-			for _, b := range families[:i] {
-				distance := 0.0
-				for channel := range 3 {
-					x, _ := strconv.ParseInt(colour(a)[channel], 16, 0)
-					y, _ := strconv.ParseInt(colour(b)[channel], 16, 0)
-					distance = math.Hypot(distance, float64(x-y))
-				}
-				if distance < 70 {
-					t.Errorf("%s %v and %s %v are only %.0f apart", a, colour(a), b, colour(b), distance)
-				}
-			}
 		}
 	}
 }

@@ -1,4 +1,6 @@
-package spec_test
+// Package spectest tests package spec with a built-in target and the reports. Nothing imports it, so
+// users do not download what those need.
+package spectest
 
 import (
 	"bytes"

@@ -1,6 +1,6 @@
 //go:build unix
 
-package sim_test
+package simtest
 
 import (
 	"path/filepath"

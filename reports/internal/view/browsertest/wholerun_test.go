@@ -1,7 +1,6 @@
-package view
+package browsertest
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,36 +13,15 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/reports/internal/chromium"
 	"github.com/rashomon-io/rashomon/reports/internal/fixture"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
-// explored is a run of so many operations, the witness of its first violation among them.
-func explored(operations int) Entry {
-	e := staleRaft()
-	e.Run.History.Operations = nil
-	fixture.Load(e.Run, &e.Result, 20*s, operations-3)
-	witness := slices.Clone(e.Result.Violations[0].Witness)
-	for i := range witness {
-		witness[i].Process += 1 << 20 // of clients that do nothing else
-		witness[i].Input, witness[i].Output = history.Ints(-7), history.Value{}
-	}
-	e.Result.Violations[0].Witness = witness
-	for i := range e.Run.History.Operations {
-		o := &e.Run.History.Operations[i]
-		o.Complete = min(o.Complete, 20*s)
-	}
-	e.Run.History.Operations[operations-4].Complete = 20 * s // the last one
-	e.Run.History.Operations = append(e.Run.History.Operations, witness...)
-	slices.SortStableFunc(e.Run.History.Operations, func(a, b history.Operation) int { return cmp.Compare(a.Invoke, b.Invoke) })
-	return e
-}
-
 // whole opens a page and waits until the whole run is drawn.
-func whole(t testing.TB, e Entry) (browser context.Context, seen *chromium.Traffic) {
+func whole(t testing.TB, e view.Entry) (browser context.Context, seen *chromium.Traffic) {
 	t.Helper()
 	path := writePage(t, e)
 	browser, seen = browse(t, path)
@@ -109,7 +87,7 @@ func written(t testing.TB, browser context.Context, key string) []string {
 // A run without nodes, faults and phases is drawn. Lanes name the processes that are to be seen,
 // and the keyboard goes from one operation to the next.
 func TestBareRun(t *testing.T) {
-	e := Entry{Run: &history.Run{History: history.History{Operations: []history.Operation{
+	e := view.Entry{Run: &history.Run{History: history.History{Operations: []history.Operation{
 		{Process: 1, Kind: history.Write, Key: "x", Input: history.Ints(7), Invoke: 1 * ms, Complete: 2 * ms, Outcome: history.Info, Error: "time-out"},
 		{Process: 2, Kind: history.Write, Key: "x", Input: history.Ints(8), Invoke: 3 * ms, Complete: 4 * ms, Outcome: history.OK},
 		{Process: 5, Kind: history.Read, Key: "x", Output: history.Ints(8), Invoke: 3 * ms, Complete: 10 * ms, Outcome: history.OK},
@@ -159,41 +137,19 @@ func TestLeadersAreDrawn(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	browser, _ := whole(t, Entry{Run: run})
+	browser, _ := whole(t, view.Entry{Run: run})
 	if words := written(t, browser, "0"); !slices.Contains(words, "n1, term 2") || !slices.Contains(words, "n3, term 3") {
 		t.Errorf("the page writes %q", words)
 	}
 }
 
-// An order alone is not drawn as time.
-func TestUntimedRun(t *testing.T) {
-	e := explored(10)
-	for _, untimed := range []bool{false, true} {
-		e.Run.History.Untimed = untimed
-		if drawn, err := newWholeRun(e.Run, Enter(e)); err != nil || (drawn == nil) != untimed {
-			t.Errorf("untimed %t: %v, %v", untimed, drawn, err)
-		}
-	}
-}
-
-// Errors beyond those that are told apart are not taken for one of these.
-func TestManyErrors(t *testing.T) {
-	p := packing{sides: statistics.SidesOf(&history.Run{})}
-	for i := range maxDrawnErrors + 2 {
-		p.add(&history.Operation{Process: i, Error: fmt.Sprint("error ", i)})
-	}
-	if n, last := len(p.packed.Errors), p.packed.Errors[p.operations[maxDrawnErrors+1].fail]; n != maxDrawnErrors+1 || last != "other error (see history.jsonl)" {
-		t.Errorf("%d errors, the last of which is %q", n, last)
-	}
-}
-
 func TestWholeRun(t *testing.T) {
 	for _, operations := range []int{1000, 1_000_000} {
-		t.Run(Count(operations), func(t *testing.T) {
+		t.Run(view.Count(operations), func(t *testing.T) {
 			if operations > 1000 {
 				testtier.Nightly(t, "draws a million operations")
 			}
-			e := explored(operations)
+			e := fixture.Explored(operations)
 			browser, seen := whole(t, e)
 			expect := func(what, want string) {
 				t.Helper()
@@ -201,7 +157,7 @@ func TestWholeRun(t *testing.T) {
 					t.Errorf("%s: %q, want %q", what, got, want)
 				}
 			}
-			all := fmt.Sprintf("%s of %[1]s operations, ", Count(operations))
+			all := fmt.Sprintf("%s of %[1]s operations, ", view.Count(operations))
 			expect("at first", all+"0.000000 s – 20.000000 s")
 			act(t, browser, chromedp.Focus("#whole-run canvas"), chromedp.KeyEvent("++"))
 			expect("after zooming twice", all+"7.500000 s – 12.500000 s")
@@ -225,9 +181,9 @@ func TestWholeRun(t *testing.T) {
 				}
 			}
 			act(t, browser, chromedp.Click(`#whole-run input[name="ok"]`), chromedp.Click(`#whole-run input[name="info"]`))
-			expect("what failed", fmt.Sprintf("%s of %s operations, 2.835000 s – 3.485000 s", Count(fails), Count(operations)))
+			expect("what failed", fmt.Sprintf("%s of %s operations, 2.835000 s – 3.485000 s", view.Count(fails), view.Count(operations)))
 			act(t, browser, chromedp.Click(`#whole-run input[name="ok"]`), chromedp.SendKeys(`#whole-run input[name="value"]`, "-7"))
-			expect("what has a value", fmt.Sprintf("3 of %s operations, 2.835000 s – 3.485000 s", Count(operations)))
+			expect("what has a value", fmt.Sprintf("3 of %s operations, 2.835000 s – 3.485000 s", view.Count(operations)))
 			if requests, trouble := seen.All(); len(requests)+len(trouble) > 0 {
 				t.Errorf("the page asked for %q and caused %q", requests, trouble)
 			}
@@ -237,7 +193,7 @@ func TestWholeRun(t *testing.T) {
 
 // The page of a million operations: its size, when it is drawn, and how often it is as one zooms.
 func BenchmarkWholeRun(b *testing.B) {
-	path := writePage(b, explored(1_000_000))
+	path := writePage(b, fixture.Explored(1_000_000))
 	info, err := os.Stat(path)
 	if err != nil {
 		b.Fatal(err)

@@ -1,4 +1,6 @@
-package hunting
+// Package huntingtest runs hunts on the built-in targets. Nothing imports it, so users do not
+// download what those targets need.
+package huntingtest
 
 import (
 	"context"
@@ -10,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/feature/hunting"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/targets"
 )
@@ -29,8 +32,8 @@ func small(target string) spec.Trial {
 }
 
 func TestRunStopsAtAPlantedBug(t *testing.T) {
-	result, err := Run(t.Context(), small("raft:bug=blind-cas"), Options{Catalog: catalog, Dir: t.TempDir(), Parallel: 1})
-	if err != nil || result.Conformance() != checker.NotAsClaimed || result.Trials == DefaultSeeds {
+	result, err := hunting.Run(t.Context(), small("raft:bug=blind-cas"), hunting.Options{Catalog: catalog, Dir: t.TempDir(), Parallel: 1})
+	if err != nil || result.Conformance() != checker.NotAsClaimed || result.Trials == hunting.DefaultSeeds {
 		t.Fatalf("%v\n%s", err, result.Summary())
 	}
 	found := result.Findings[0]
@@ -40,7 +43,7 @@ func TestRunStopsAtAPlantedBug(t *testing.T) {
 }
 
 func TestRunPassesACorrectSystem(t *testing.T) {
-	result, err := Run(t.Context(), small("raft"), Options{Catalog: catalog, Dir: t.TempDir(), Seeds: 2})
+	result, err := hunting.Run(t.Context(), small("raft"), hunting.Options{Catalog: catalog, Dir: t.TempDir(), Seeds: 2})
 	if err != nil || result.Conformance() != checker.AsClaimed || result.Trials != 2 {
 		t.Errorf("%v\n%s", err, result.Summary())
 	}
@@ -49,16 +52,16 @@ func TestRunPassesACorrectSystem(t *testing.T) {
 func TestAnInterruptedRunIsNoPass(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	result, err := Run(ctx, small("raft"), Options{Catalog: catalog, Dir: t.TempDir()})
+	result, err := hunting.Run(ctx, small("raft"), hunting.Options{Catalog: catalog, Dir: t.TempDir()})
 	if err == nil && result.Conformance() != checker.Undecided {
 		t.Error(result.Summary())
 	}
 }
 
 func TestRunRejectsInvalidOptions(t *testing.T) {
-	for field, options := range map[string]Options{"Seeds": {Seeds: -1}, "Parallel": {Parallel: MaxParallel + 1}, "For": {For: -1}, "Explain": {Explain: -1}} {
+	for field, options := range map[string]hunting.Options{"Seeds": {Seeds: -1}, "Parallel": {Parallel: hunting.MaxParallel + 1}, "For": {For: -1}, "Explain": {Explain: -1}} {
 		options.Catalog = catalog
-		if _, err := Run(t.Context(), small("raft"), options); err == nil || !strings.Contains(err.Error(), field) {
+		if _, err := hunting.Run(t.Context(), small("raft"), options); err == nil || !strings.Contains(err.Error(), field) {
 			t.Errorf("%s: got %v", field, err)
 		}
 	}

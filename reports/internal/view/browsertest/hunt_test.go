@@ -1,4 +1,4 @@
-package view
+package browsertest
 
 import (
 	"path/filepath"
@@ -11,9 +11,11 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/internal/trial/findings"
 	"github.com/rashomon-io/rashomon/reports/internal/chromium"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
 func TestHuntPageInChromium(t *testing.T) {
+	const openSeeds = 12 // The page folds the others.
 	lines := []string{hostile}
 	hunt := findings.Hunt{
 		Target: hostile, Subtitle: hostile, Verdict: checker.NotAsClaimed, Reason: hostile, Counts: [][]string{{hostile, hostile}},
@@ -24,7 +26,7 @@ func TestHuntPageInChromium(t *testing.T) {
 		hunt.Add(findings.Seed{Seed: seed, Verdict: checker.AsClaimed, Outcome: hostile, Workload: hostile, Command: hostile, Faults: map[string]int{hostile: 1}})
 	}
 	path := filepath.Join(t.TempDir(), "hunt.html")
-	if err := WriteHunt(path, hunt); err != nil {
+	if err := view.WriteHunt(path, hunt); err != nil {
 		t.Fatal(err)
 	}
 	browser, seen := browse(t, path)

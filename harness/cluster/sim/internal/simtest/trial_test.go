@@ -1,4 +1,6 @@
-package sim_test
+// Package simtest runs the built-in targets in simulation. Nothing imports it, so users do not
+// download what those targets need.
+package simtest
 
 import (
 	"context"
