@@ -100,5 +100,5 @@ func learns(t *testing.T, c *nodetest.Cluster, target harness.Target) {
 
 func TestLostUpdate(t *testing.T) {
 	testtier.Nightly(t, "runs MariaDB")
-	nodetest.Admits(t, image, Target(Options{}), "txn-lock", anomaly.LostUpdate)
+	dockertest.Admits(t, image, Target(Options{}), "txn-lock", anomaly.LostUpdate)
 }

@@ -59,10 +59,10 @@ func TestPatroni(t *testing.T) {
 // Snapshots allow write skew, and no more.
 func TestRepeatableRead(t *testing.T) {
 	testtier.Nightly(t, "runs PostgreSQL")
-	nodetest.Admits(t, image, Target(Options{Isolation: sql.LevelRepeatableRead}), "write-skew", anomaly.G2Item)
+	dockertest.Admits(t, image, Target(Options{Isolation: sql.LevelRepeatableRead}), "write-skew", anomaly.G2Item)
 }
 
 func TestSerializable(t *testing.T) {
 	testtier.Nightly(t, "runs PostgreSQL")
-	nodetest.Admits(t, image, Target(Options{Isolation: sql.LevelSerializable}), "write-skew", "")
+	dockertest.Admits(t, image, Target(Options{Isolation: sql.LevelSerializable}), "write-skew", "")
 }

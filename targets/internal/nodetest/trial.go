@@ -5,13 +5,11 @@ import (
 	"os"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/workloads"
 )
 
 // Run runs the trial once, by default with seed 1. An error fails the test.
@@ -50,25 +48,5 @@ func WantAnomaly(t testing.TB, result checker.Result, anomalies ...anomaly.Name)
 	t.Helper()
 	if !Shows(result, anomalies...) {
 		t.Errorf("%s (%s), want a violation of %q: %v", result.Judgement(), result.Why(), anomalies, result.Violations)
-	}
-}
-
-// Admits runs a trial of a database on one node of the image. The result must be as claimed and,
-// unless want is empty, show that anomaly. The trial is bounded by a number of operations, so that
-// a slow machine sees as many conflicts as a fast one.
-func Admits(t *testing.T, image string, target harness.Target, workload string, want anomaly.Name) {
-	t.Helper()
-	target.World = Containers(t, image)
-	clients, err := workloads.ByName(workload)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, result := Run(t, harness.Trial{
-		Target: target, Workload: clients, Nodes: 1, Concurrency: 20, Rate: -1, Operations: 3000,
-		Quiet: 2 * time.Second, Duration: time.Minute, Recovery: 100 * time.Millisecond, Timeout: 5 * time.Second,
-	})
-	WantAsClaimed(t, result)
-	if want != "" {
-		WantAnomaly(t, result, want)
 	}
 }
