@@ -12,8 +12,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"go.etcd.io/etcd/api/v3/etcdserverpb"
-
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
 )
@@ -164,15 +162,25 @@ func (w *wal) command(kind uint64, data []byte) string {
 		return "nothing"
 	}
 	text := fmt.Sprintf("%08x request", crc32.ChecksumIEEE(data))
-	var request etcdserverpb.InternalRaftRequest
-	if err := request.Unmarshal(data); err != nil {
+	// The fields of an InternalRaftRequest and of a PutRequest. The generated types have no method
+	// of decoding that all versions of etcd's API share.
+	const (
+		v2Field, putField, txnField = 2, 4, 6
+		keyField, valueField        = 1, 2
+	)
+	request, err := fields(data)
+	if err != nil || request.bytes[v2Field] != nil {
 		return text
 	}
 	switch {
-	case request.Put != nil:
-		_, name, _ := strings.Cut(string(request.Put.Key), "/")
-		return strings.TrimSpace(fmt.Sprintf("%.8s put %s %s", text, strings.ReplaceAll(name, "/", " "), request.Put.Value))
-	case request.Txn != nil:
+	case request.bytes[putField] != nil:
+		put, err := fields(request.bytes[putField])
+		if err != nil {
+			return text
+		}
+		_, name, _ := strings.Cut(string(put.bytes[keyField]), "/")
+		return strings.TrimSpace(fmt.Sprintf("%.8s put %s %s", text, strings.ReplaceAll(name, "/", " "), put.bytes[valueField]))
+	case request.bytes[txnField] != nil:
 		return text[:8] + " transaction"
 	}
 	return text
@@ -189,8 +197,8 @@ func (w *wal) member(change []byte) {
 
 // A message has the first fields of a protocol buffer, by their numbers.
 type message struct {
-	numbers [5]uint64
-	bytes   [5][]byte
+	numbers [7]uint64
+	bytes   [7][]byte
 }
 
 var errMessage = errors.New("record is not a valid protobuf message")

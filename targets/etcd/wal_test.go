@@ -89,6 +89,22 @@ func TestWAL(t *testing.T) {
 	}
 }
 
+// The entries are those that etcd's API 3.5 encodes.
+func TestWALCommands(t *testing.T) {
+	const header = "\xa2\x06\x02\x08\x07"
+	for entry, want := range map[string]string{
+		"\x22\x14\x0a\x0eregister/k1/20\x12\x0242" + header: "put k1 20 42",
+		"\x32\x00" + header:                    "transaction",
+		"\x2a\x03\x0a\x01k" + header:           "request", // a delete
+		"\x08\x01\x12\x03PUT\x22\x03\x0a\x01k": "request", // of version 2
+		"\x22\x02\x0a\x05":                     "request", // a put that is cut off
+	} {
+		if _, got, _ := strings.Cut(new(wal).command(0, []byte(entry)), " "); got != want {
+			t.Errorf("%q is %q, want %q", entry, got, want)
+		}
+	}
+}
+
 // Whatever a log is, what is left of one that was cut off says the same as far as it goes.
 func FuzzWAL(f *testing.F) {
 	text, _ := sample()
