@@ -6,7 +6,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -41,10 +40,14 @@ func Propose(compose string) (target []byte, notes []string, err error) {
 	nodes, backs := frontsLast(from, nodes)
 	c := Config{File: filepath.Base(compose), Serves: func(index int) bool { return index >= backs }}
 	for _, node := range nodes {
-		c.Nodes = append(c.Nodes, strings.TrimSuffix(fmt.Sprintf("%s:%d", node.Name, likelyPort(node)), ":0"))
+		port, doubt := likelyPort(from, node)
+		c.Nodes = append(c.Nodes, strings.TrimSuffix(fmt.Sprintf("%s:%d", node.Name, port), ":0"))
+		if doubt != "" {
+			notes = append(notes, doubt)
+		}
 	}
 	p := newProject(from, c)
-	notes = slices.Concat(p.Notes, overrideNote(compose))
+	notes = slices.Concat(notes, p.Notes, overrideNote(compose))
 	for _, problem := range p.problems {
 		notes = append(notes, "The cluster cannot start yet: "+problem)
 	}
@@ -139,23 +142,6 @@ func dependencies(project *types.Project, group []types.ServiceConfig) map[strin
 		delete(found, service.Name)
 	}
 	return found
-}
-
-var portSetting = regexp.MustCompile(`(?:^|\s)--?port[ =](\d+)\b`)
-
-// likelyPort returns the client port of a service, or 0 to use the one that its image exposes.
-func likelyPort(service types.ServiceConfig) int {
-	listed, system := listedPorts(service), systemOf(service)
-	if match := portSetting.FindStringSubmatch(commandOf(service)); match != nil && portNumber(service, match[1]) != 0 {
-		return portNumber(service, match[1])
-	}
-	switch {
-	case system != nil && (len(listed) == 0 || slices.Contains(listed, system.port)):
-		return system.port
-	case len(listed) > 0:
-		return listed[0]
-	}
-	return 0
 }
 
 // frontsLast recognizes a cluster whose clients use only some nodes, such as routers: those list ports,
