@@ -122,6 +122,7 @@ func TestGoScaffoldPassesWithProductionVersions(t *testing.T) {
 			goIn(t, filepath.Join(root, in), words[1:]...)
 		}
 	}
+	upload, _, _ = strings.Cut(upload, "\n") // The second line excludes links.
 	uploaded := slices.Collect(maps.Keys(contents(t, filepath.Join(root, upload))))
 	if !slices.ContainsFunc(uploaded, func(name string) bool { return filepath.Base(name) == "report.html" }) {
 		t.Errorf("the workflow uploads no report, only %q", uploaded)
