@@ -20,9 +20,17 @@ var store = rashomontest.System{
 		return []string{"-id", n.Name, "-listen", n.Listen, "-dir", n.Data, "-peers", n.JoinPeers(",", "%s=%s")}
 	},
 	Dial: func(_ context.Context, address string) (rashomontest.Client, error) {
-		return client{"http://" + address + "/", &http.Client{Transport: &http.Transport{}}}, nil
+		return client{"http://" + address + "/", &http.Client{Transport: &http.Transport{}, CheckRedirect: keepMethod}}, nil
 	},
 	NoFailover: true, // it has no leader
+}
+
+// keepMethod stops at a redirect that would turn a write into a GET, which succeeds without writing.
+func keepMethod(next *http.Request, via []*http.Request) error {
+	if next.Method != via[0].Method || len(via) >= 10 {
+		return http.ErrUseLastResponse
+	}
+	return nil
 }
 
 // A client has Read and Write, so the store is tested as a set of registers.

@@ -27,9 +27,17 @@ func Target(localReads bool) harness.Target {
 		Name: "raft", Ports: []string{"raft"}, Elected: regexp.MustCompile(`election won: term=(\d+)`),
 		Program: func(cluster.Place) cluster.Program { return cluster.Program{Main: serve} },
 		Open: func(_ context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
-			return client{"http://" + c.Address(node), &http.Client{Transport: &http.Transport{}}}, nil
+			return client{"http://" + c.Address(node), &http.Client{Transport: &http.Transport{}, CheckRedirect: keepMethod}}, nil
 		},
 	}
+}
+
+// keepMethod stops at a redirect that would turn a write into a GET, which succeeds without writing.
+func keepMethod(next *http.Request, via []*http.Request) error {
+	if next.Method != via[0].Method || len(via) >= 10 {
+		return http.ErrUseLastResponse
+	}
+	return nil
 }
 
 type client struct {
