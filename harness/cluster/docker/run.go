@@ -22,6 +22,7 @@ type run struct {
 	id      string // the container's
 	node    *node  // nil if it is a companion's
 	stdio   *stdio
+	output  logs.Output
 	waiting context.Context    // ended by forget
 	forget  context.CancelFunc // no longer awaits the exit
 	exit    client.ContainerWaitResult
@@ -33,7 +34,7 @@ type run struct {
 
 // run starts a container.
 func (e *engine) run(ctx context.Context, id string, output logs.Output, n *node) (r *run, err error) {
-	r = &run{engine: e, id: id, node: n, ended: make(chan struct{})}
+	r = &run{engine: e, id: id, node: n, output: output, ended: make(chan struct{})}
 	if r.stdio, err = e.attach(ctx, id, false, output.Stdout, output.Stderr); err != nil {
 		return nil, err
 	}
@@ -123,6 +124,9 @@ func (r *run) told() string {
 	inspected, err := r.engine.api.ContainerInspect(ctx, r.id, client.ContainerInspectOptions{})
 	if err == nil && inspected.Container.State != nil && inspected.Container.State.OOMKilled {
 		how += ", out of memory"
+	}
+	if r.node != nil && r.status != 0 {
+		how += pid1Advice(r.output.LastLine())
 	}
 	return how
 }

@@ -141,7 +141,7 @@ func answer(name string, peers map[string]string, words []string) string {
 		return fmt.Sprint(len(slices.Repeat([]byte(name), 128<<20)))
 	case "exit":
 		status, _ := strconv.Atoi(words[1])
-		fmt.Fprintln(os.Stderr, "out of luck")
+		fmt.Fprintln(os.Stderr, strings.Join(append([]string{"out of luck"}, words[2:]...), " "))
 		os.Exit(status)
 	}
 	return "what?"
