@@ -45,9 +45,13 @@ func (n *node) createAgent(ctx context.Context) error {
 }
 
 func (n *node) startAgent(ctx context.Context, name string, devices container.Resources) error {
+	command := []string{"agent"}
+	if n.changesAddresses() {
+		command = append(command, "-short-ttl")
+	}
 	id, err := n.create(ctx, name, testcontainers.ContainerRequest{
 		Image: n.image,
-		Cmd:   []string{"agent"},
+		Cmd:   command,
 		ConfigModifier: func(config *container.Config) {
 			// Its input ends when we detach, for whatever reason.
 			config.OpenStdin, config.StdinOnce, config.AttachStdin = true, true, true
@@ -57,7 +61,7 @@ func (n *node) startAgent(ctx context.Context, name string, devices container.Re
 			host.Resources = devices
 			host.CapDrop = []string{"ALL"}
 			host.CapAdd = agent.Capabilities(n.spec.Faults)
-			if n.mayFallBack() && !slices.Contains(host.CapAdd, "NET_ADMIN") {
+			if (n.mayFallBack() || n.changesAddresses()) && !slices.Contains(host.CapAdd, "NET_ADMIN") {
 				host.CapAdd = append(host.CapAdd, "NET_ADMIN")
 			}
 			if n.disks {

@@ -18,7 +18,7 @@ import (
 // told that its packet was dropped, which no network does, and TCP, which sees its
 // packets stay on the machine, collapses under a delay.
 //
-// Cuts, loss and duplicates are rules of nft. Delay, rate, reordering and
+// Cuts are rules of nft. Delay, rate, loss, duplication, reordering and
 // corruption are done by a queue, one a peer. netem is not used, even where the
 // kernel has it: it works on whole interfaces on the way out, so that a fault of
 // one peer's packets on the way in takes a second interface, a redirection

@@ -18,14 +18,20 @@ import (
 // exit. Only what could not be undone, and what made the agent give up (a fault
 // that it cannot keep in force, a panic), is an error.
 func Main(args []string) error {
-	if len(args) > 0 {
-		return fmt.Errorf("the agent takes no arguments, got %q", args)
+	shortTTL := len(args) == 1 && args[0] == shortTTLFlag
+	if len(args) > 0 && !shortTTL {
+		return fmt.Errorf("the agent takes no arguments but %s, got %q", shortTTLFlag, args)
 	}
-	return Run(Data)
+	return run(Data, shortTTL)
 }
 
+// shortTTLFlag makes the agent shorten the time to live of Docker's DNS answers.
+const shortTTLFlag = "-short-ttl"
+
 // Run is Main for a node whose data directory is data. If that is empty, there are no disk faults.
-func Run(data string) error {
+func Run(data string) error { return run(data, false) }
+
+func run(data string, shortTTL bool) error {
 	// A harness that is gone must not kill the agent before it has undone.
 	ossignal.Ignore(syscall.SIGPIPE)
 	ctx, stop := ossignal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
@@ -34,6 +40,14 @@ func Run(data string) error {
 	defer fail(nil)
 
 	links, clocks, disk := newLinks(fail), vdso.New(), newDisk(data)
+	restoreTTLs := func() error { return nil }
+	if shortTTL {
+		if restore, err := links.shortenTTLs(); err == nil {
+			restoreTTLs = restore
+		} else {
+			fmt.Fprintf(os.Stderr, "DNS answers keep their time to live: %v\n", err)
+		}
+	}
 	return serve(ctx, os.Stdin, os.Stdout, hands{
 		links:  links.set,
 		moved:  links.follow,
@@ -59,6 +73,6 @@ func Run(data string) error {
 			}
 			return means, lacks
 		},
-		undo: func() error { return errors.Join(links.undo(), clocks.Close(), disk.close()) },
+		undo: func() error { return errors.Join(links.undo(), restoreTTLs(), clocks.Close(), disk.close()) },
 	})
 }

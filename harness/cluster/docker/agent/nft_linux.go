@@ -105,13 +105,12 @@ func rulesFor(peer netip.Addr, c cluster.Condition, queue rule) []rule {
 		}
 	}
 	var rules []rule
-	if c.Loss > 0 {
-		rules = append(rules, slices.Concat(from, drawn(c.Loss), drop))
-	}
 	if c.Duplicate > 0 {
 		// The copy is sent to the packet's own destination, and so comes in
 		// again through lo: that tells it from an original.
-		rules = append(rules, slices.Concat(from, fromOutside(), drawn(c.Duplicate), load(expr.PayloadBaseNetworkHeader, 16, 4), rule{&expr.Dup{RegAddr: 1}}))
+		duplicate := slices.Concat(load(expr.PayloadBaseNetworkHeader, 16, 4), rule{&expr.Dup{RegAddr: 1}})
+		rules = append(rules, slices.Concat(from, takeMark(duplicateMark), duplicate, verdict(expr.VerdictAccept)))
+		from = slices.Concat(from, fromOutside())
 	}
 	if queue != nil {
 		rules = append(rules, slices.Concat(from, queue))
@@ -157,13 +156,17 @@ func notLoopback(device expr.MetaKey) rule {
 	}
 }
 
-// drawn matches that share of packets, at random.
-func drawn(share float64) rule {
-	const all = 1_000_000
+// duplicateMark is the mark with which a queue sends a packet through the chain
+// again, to have it duplicated.
+const duplicateMark = 0x72736d6e
+
+// takeMark matches packets with that mark, and clears it.
+func takeMark(mark uint32) rule {
 	return rule{
-		&expr.Numgen{Register: 1, Modulus: all, Type: unix.NFT_NG_RANDOM},
-		&expr.Byteorder{SourceRegister: 1, DestRegister: 1, Op: expr.ByteorderHton, Len: 4, Size: 4},
-		&expr.Cmp{Op: expr.CmpOpLt, Register: 1, Data: binaryutil.BigEndian.PutUint32(uint32(share * all))},
+		&expr.Meta{Key: expr.MetaKeyMARK, Register: 1},
+		&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: binaryutil.NativeEndian.PutUint32(mark)},
+		&expr.Immediate{Register: 1, Data: make([]byte, 4)},
+		&expr.Meta{Key: expr.MetaKeyMARK, SourceRegister: true, Register: 1},
 	}
 }
 

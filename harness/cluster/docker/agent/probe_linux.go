@@ -42,7 +42,7 @@ func (l *links) probe() {
 	}
 	loss := queue
 	if loss == nil {
-		loss = try(cluster.Condition{Loss: 0.5, Duplicate: 0.5}, nil)
+		loss = try(cluster.Condition{Duplicate: 0.5}, nil)
 	}
 
 	note := func(fault cluster.Fault, means string, err error, modules string) {
@@ -59,5 +59,5 @@ func (l *links) probe() {
 	note(cluster.CutFault, "nft", cut, "nf_tables and nft_reject_ipv4")
 	note(cluster.DelayFault, "nfqueue", queue, queues)
 	note(cluster.RateFault, "nfqueue", queue, queues)
-	note(cluster.LossFault, "nft, nfqueue", loss, "nft_numgen, nft_dup_ipv4, and "+queues)
+	note(cluster.LossFault, "nft, nfqueue", loss, "nft_dup_ipv4, and "+queues)
 }

@@ -28,9 +28,10 @@ import (
 // read) lets packets pass.
 type queue struct {
 	nf      *nfqueue.Nfqueue
-	cancel  context.CancelFunc // of nf's goroutine
-	fail    func(error)        // it cannot go on
-	wake    chan struct{}      // the first of held has changed
+	cancel  context.CancelFunc  // of nf's goroutine
+	fail    func(error)         // it cannot go on
+	wake    chan struct{}       // the first of held has changed
+	alter   func([]byte) []byte // may be nil
 	stop    chan struct{}
 	stopped chan struct{}
 
@@ -51,15 +52,32 @@ type packet struct {
 	at      time.Time
 	id      uint32 // ascending
 	changed []byte // nil: as it came
+	twice   bool   // it is to be duplicated
 }
 
 // needsQueue reports whether nft alone cannot make the condition.
 func needsQueue(c cluster.Condition) bool {
-	return c.Cut == cluster.Whole && (c.Delay > 0 || c.Jitter > 0 || c.BytesPerSecond > 0 || c.Reorder > 0 || c.Corrupt > 0)
+	slows := c.Delay > 0 || c.Jitter > 0 || c.BytesPerSecond > 0
+	draws := max(c.Loss, c.Duplicate, c.Reorder, c.Corrupt) > 0
+	return c.Cut == cluster.Whole && (slows || draws)
 }
 
 // openQueue listens to the queue of that number until close.
 func openQueue(number uint16, c cluster.Condition, fail func(error)) (*queue, error) {
+	if c.Corrupt == 0 {
+		return openAlteringQueue(number, c, nil, fail)
+	}
+	return openAlteringQueue(number, c, func(content []byte) (changed []byte) {
+		if chance(c.Corrupt) {
+			changed, _ = corrupt(content, c.Repair)
+		}
+		return changed
+	}, fail)
+}
+
+// openAlteringQueue is openQueue with a function that returns the new content of
+// a packet, or nil to keep it. The function may be nil.
+func openAlteringQueue(number uint16, c cluster.Condition, alter func([]byte) []byte, fail func(error)) (*queue, error) {
 	config := nfqueue.Config{
 		NfQueue:      number,
 		AfFamily:     unix.AF_INET,
@@ -68,7 +86,7 @@ func openQueue(number uint16, c cluster.Condition, fail func(error)) (*queue, er
 		MaxQueueLen:  maxHeld,
 		Flags:        nfqueue.NfQaCfgFlagFailOpen | nfqueue.NfQaCfgFlagGSO,
 	}
-	if c.Corrupt > 0 {
+	if alter != nil {
 		config.MaxPacketLen = 0xffff
 		config.Flags = nfqueue.NfQaCfgFlagFailOpen
 	}
@@ -81,6 +99,7 @@ func openQueue(number uint16, c cluster.Condition, fail func(error)) (*queue, er
 		nf:      nf,
 		cancel:  cancel,
 		fail:    fail,
+		alter:   alter,
 		wake:    make(chan struct{}, 1),
 		stop:    make(chan struct{}),
 		stopped: make(chan struct{}),
@@ -154,9 +173,9 @@ func (q *queue) arrive(news nfqueue.Attribute) int {
 		q.check(q.nf.SetVerdict(p.id, nfqueue.NfDrop))
 		return 0
 	}
-	p.at = at
-	if chance(q.wire.Corrupt) {
-		p.changed, _ = corrupt(content, q.wire.Repair)
+	p.at, p.twice = at, chance(q.wire.Duplicate)
+	if q.alter != nil {
+		p.changed = q.alter(content)
 	}
 	place := len(q.held)
 	for place > 0 && q.held[place-1].at.After(at) {
@@ -204,14 +223,27 @@ func (q *queue) run() {
 func (q *queue) accept(due []packet) {
 	for i, p := range due {
 		switch {
-		case p.changed != nil:
-			q.check(q.nf.SetVerdictWithOption(p.id, nfqueue.NfAccept, nfqueue.WithAlteredPacket(p.changed)))
-		case q.wire.Reorder > 0:
-			q.check(q.nf.SetVerdict(p.id, nfqueue.NfAccept))
-		case i == len(due)-1 || due[i+1].changed != nil:
+		case !p.isPlain() || q.wire.Reorder > 0:
+			q.acceptAlone(p)
+		case i == len(due)-1 || !due[i+1].isPlain():
 			q.check(q.nf.SetVerdictBatch(p.id, nfqueue.NfAccept))
 		}
 	}
+}
+
+func (p packet) isPlain() bool { return p.changed == nil && !p.twice }
+
+// acceptAlone gives a packet its own verdict.
+func (q *queue) acceptAlone(p packet) {
+	verdict := nfqueue.NfAccept
+	var options []nfqueue.VerdictOption
+	if p.changed != nil {
+		options = append(options, nfqueue.WithAlteredPacket(p.changed))
+	}
+	if p.twice {
+		verdict, options = nfqueue.NfRepeat, append(options, nfqueue.WithMark(duplicateMark))
+	}
+	q.check(q.nf.SetVerdictWithOption(p.id, verdict, options...))
 }
 
 func (q *queue) check(err error) {

@@ -40,8 +40,11 @@ type wire struct {
 }
 
 // arrival returns when a packet of that many bytes that was sent now arrives.
-// False means never: too many wait already.
+// False means never: it is lost, or too many wait already.
 func (w *wire) arrival(now time.Time, size int) (time.Time, bool) {
+	if chance(w.Loss) {
+		return time.Time{}, false
+	}
 	sent := now
 	if w.BytesPerSecond > 0 {
 		if w.free.Sub(now) > backlog {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -24,11 +25,14 @@ import (
 // The test binary is the agent, when it is told so.
 const asAgent = "RASHOMON_TEST_AS_AGENT"
 
+// agentFlag is the variable that holds the arguments of that agent.
+const agentFlag = "RASHOMON_TEST_AGENT_FLAG"
+
 func TestMain(m *testing.M) {
 	run := func() error { os.Exit(m.Run()); return nil }
 	switch {
 	case os.Getenv(asAgent) != "":
-		run = func() error { return Main(nil) }
+		run = func() error { return Main(strings.Fields(os.Getenv(agentFlag))) }
 	case os.Getenv(asHolder) != "":
 		run = holder
 	}
