@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
 // Containers describes a system's nodes in the terms of testcontainers-go. Create it with package
@@ -61,7 +62,6 @@ func (s System) name() string {
 
 // world returns the system's world, and the reason if that should have been the simulation.
 func (s System) world() (cluster.World, string, error) {
-	world, reason, err := choice.Host.Choose(choice.Target{Package: s.Package != "", Main: s.Main != nil, Simulate: s.Command == ""}, "")
 	switch {
 	case s.Containers != nil && s.World != nil:
 		return choice.Simulation(s.Containers(nodeAt), sim.World()), "", nil
@@ -73,7 +73,13 @@ func (s System) world() (cluster.World, string, error) {
 		return nil, "", errors.New(`a System with an Image needs: import _ "github.com/rashomon-io/rashomon/rashomontest/containers"`)
 	case s.Image != "":
 		return systemtest.Containers(), "", nil
-	case world == choice.Sim:
+	}
+	target := choice.Target{Package: s.Package != "", Main: s.Main != nil, Simulate: s.Command == ""}
+	if target.Simulate {
+		target.Obstacle = gobuild.SimulationObstacle(cluster.Program{Package: s.Package})
+	}
+	world, reason, err := choice.Host.Choose(target, "")
+	if world == choice.Sim {
 		return sim.World(), "", nil
 	}
 	return process.World(), reason, err

@@ -10,9 +10,11 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/claimed"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
 // doctorFiles are a store for one client, and its target file.
@@ -30,7 +32,8 @@ func main() {
 
 // diagnosePackage says whether a Go package runs in the simulation. What needs no compiler is checked first.
 func diagnosePackage(ctx context.Context, quick bool, progress io.Writer) string {
-	_, obstacle, _ := choice.Host.Choose(choice.Target{Package: true, Simulate: true}, "") // a default is never an error
+	target := choice.Target{Package: true, Simulate: true, Obstacle: gobuild.SimulationObstacle(cluster.Program{})}
+	_, obstacle, _ := choice.Host.Choose(target, "") // a default is never an error
 	switch {
 	case obstacle != "":
 		return "no: " + obstacle

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
 // A launcher is a simulated cluster. Launch starts a program as a deterministic process on the
@@ -32,6 +33,15 @@ func (f *file) commandObstacle() string {
 		}
 	}
 	return ""
+}
+
+// toolchainObstacle returns why no installed Go toolchain can build the nodes' package for the simulation, or "".
+func (f *file) toolchainObstacle() string {
+	program, err := f.exampleProgram()
+	if err != nil { // A trial reports that.
+		return ""
+	}
+	return gobuild.SimulationObstacle(program)
 }
 
 // realWorld returns the name of the simplest world that runs the file's nodes as real processes.

@@ -63,6 +63,9 @@ func (f *file) world() (cluster.World, string) {
 		return dockerWorld(), "the target file has an image, and " + missing + " is not on this machine"
 	}
 	t := choice.Target{Package: !f.Go.isEmpty(), Simulate: !f.Go.isEmpty(), Obstacle: f.commandObstacle()}
+	if t.Package && t.Obstacle == "" {
+		t.Obstacle = f.toolchainObstacle()
+	}
 	if need := f.needsAddresses(); need != "" && f.runsOnHost() && f.Compose == "" {
 		t.Addresses = "the target file " + need
 	}
@@ -83,11 +86,7 @@ func (f *file) onlyInImage() string {
 		slices.ContainsFunc(fieldsIn(f.Program[0].template.Root), func(field string) bool { return field == "Dir" || field == "Data" }) {
 		return ""
 	}
-	at := f.example()
-	if len(f.Roles) > 0 {
-		at.Roles = map[cluster.Node]string{at.Node: f.Roles[0].Name}
-	}
-	program, err := f.program(at, f.chosen)
+	program, err := f.exampleProgram()
 	if err != nil || program.Container.Image == "" {
 		return ""
 	}
@@ -95,6 +94,15 @@ func (f *file) onlyInImage() string {
 		return program.Path
 	}
 	return ""
+}
+
+// exampleProgram returns the program of a node of the first role, without a cluster.
+func (f *file) exampleProgram() (cluster.Program, error) {
+	at := f.example()
+	if len(f.Roles) > 0 {
+		at.Roles = map[cluster.Node]string{at.Node: f.Roles[0].Name}
+	}
+	return f.program(at, f.chosen)
 }
 
 func (f *file) validateWorld() error {

@@ -238,8 +238,11 @@ func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 		return nil, err
 	}
 	binary, unpatched, err := worker.ThisTest(ctx, c.id, c.trial.World, options.Progress)
+	if err == nil && worker.NeedsPatchedRuntime(c.trial.Target) {
+		err = unpatched
+	}
 	if err != nil {
-		return nil, fmt.Errorf("build the test with the deterministic runtime: %w", err)
+		return nil, fmt.Errorf("cannot build the test for the simulation: %w", err)
 	}
 	if unpatched != nil {
 		c.t.Logf("warning: %s, so failures may not reproduce: %v", worker.NotDeterministic, unpatched)

@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/record/simlimits"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
+	"github.com/rashomon-io/rashomon/internal/world/patch"
 )
 
 // relative shortens a path within the package's directory.
@@ -45,6 +46,7 @@ func (c *checkCall) summarize(ctx context.Context, result Result) summary.Summar
 	if s.Verdict == summary.Inconclusive && errors.Is(context.Cause(ctx), errTestTimeout) {
 		s.Reason = whyInterrupted(ctx) + shorterHunt[c.mode]
 	}
+	s.Add("world", c.worldNote())
 	if result.Page != "" && s.Verdict != summary.Pass {
 		s.Add("all seeds", result.Page)
 	}
@@ -63,4 +65,15 @@ func (c *checkCall) summarize(ctx context.Context, result Result) summary.Summar
 		}
 	}
 	return s
+}
+
+// worldNote says why the trials did not run as they usually would, or is empty.
+func (c *checkCall) worldNote() string {
+	if worker.IsVirtual(c.trial.World) {
+		return patch.Substitution()
+	}
+	if own := c.trial.Target.World; own != nil && own.Name() == c.trial.World.Name() && c.trial.Target.WorldReason != "" {
+		return own.Name() + ", because " + c.trial.Target.WorldReason
+	}
+	return ""
 }

@@ -21,8 +21,11 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
+	"github.com/rashomon-io/rashomon/internal/world/nodekind"
+	"github.com/rashomon-io/rashomon/internal/world/patch"
 )
 
 // NotDeterministic starts the warning that one seed may give different histories.
@@ -51,17 +54,26 @@ func Self(ctx context.Context, program string, trial harness.Trial, progress io.
 		return running(trial.World, arguments)
 	}
 	binary, err := deterministic(ctx, trial.Target, progress)
+	if note := patch.Substitution(); note != "" {
+		fmt.Fprintln(progress, note)
+	}
 	switch {
 	case err == nil:
 		binary.Arguments = arguments
 		return binary, nil
 	case ctx.Err() != nil:
 		return pool.Binary{}, err
-	case programs.UsesProcesses(trial.Target):
+	case NeedsPatchedRuntime(trial.Target):
 		return pool.Binary{}, fmt.Errorf("cannot build this program for the simulation (--world process does not need that): %w", err)
 	}
 	WarnNotDeterministic(progress, err)
 	return running(trial.World, arguments)
+}
+
+// NeedsPatchedRuntime reports whether the target cannot be simulated at all without the patched runtime.
+func NeedsPatchedRuntime(target harness.Target) bool {
+	program, err := programs.First(target, choice.Sim)
+	return programs.UsesProcesses(target) || err == nil && nodekind.Of(program) == nodekind.Main
 }
 
 // running returns the running executable as a worker.

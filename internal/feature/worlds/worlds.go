@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 	"github.com/rashomon-io/rashomon/internal/world/nodekind"
 )
 
@@ -107,8 +108,18 @@ func (r Request) describe(target harness.Target, asked string) choice.Target {
 	}
 	if target.World != nil {
 		t.Own = target.World.Name()
+	} else if asked == "" && t.Simulate && t.Obstacle == "" && (t.Package || t.Main) {
+		t.Obstacle = gobuild.SimulationObstacle(simulated(target))
 	}
 	return t
+}
+
+// simulated returns the first Go package that the simulation would build for the target, or else the zero Program.
+func simulated(target harness.Target) cluster.Program {
+	if packages := programs.Packages(harness.Trial{Target: target}, choice.Sim); len(packages) > 0 {
+		return packages[0]
+	}
+	return cluster.Program{}
 }
 
 // fitFaults makes netns the World or the Fallback of a trial of local processes, if its faults call for that.

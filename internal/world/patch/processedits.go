@@ -4,7 +4,6 @@ import (
 	"embed"
 	"fmt"
 	"go/version"
-	"maps"
 	"slices"
 	"strings"
 )
@@ -159,16 +158,15 @@ var hashEdits = []edit{
 	{"runtime/proc.go", "	doInit(runtime_inittasks)", "	simUseStableHash(); doInit(runtime_inittasks)"},
 }
 
-// hashMatches has the number of occurrences of each of hashEdits, for the releases in which they cover every
-// place that hashes a key. Missing one would corrupt maps, so other releases keep hashing addresses.
+// hashMatches has the number of occurrences of each of hashEdits, for each supported release. They must cover every
+// place that hashes a key, because missing one would corrupt maps.
 var hashMatches = map[string][]int{
 	"go1.26": {5, 4, 3, 4, 0, 1, 1},
 	"go1.27": {5, 4, 2, 0, 3, 1, 1},
 }
 
 func (env goEnv) applyHashEdits(files map[string]string) error {
-	release, _, _ := strings.Cut(env.GOVERSION, " ") // experiments may follow
-	for i, want := range hashMatches[version.Lang(release)] {
+	for i, want := range hashMatches[version.Lang(env.release())] {
 		e := hashEdits[i]
 		if err := load(files, e.file, env.GOROOT); err != nil {
 			return err
@@ -179,28 +177,4 @@ func (env goEnv) applyHashEdits(files map[string]string) error {
 		files[e.file] = strings.ReplaceAll(files[e.file], e.old, e.new)
 	}
 	return nil
-}
-
-// mismatchFile tells package hooks why the runtime lacks processEdits.
-const mismatchFile = `package runtime
-
-import _ "unsafe"
-
-//go:linkname simMismatch github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.mismatch
-var simMismatch = %q
-`
-
-// withProcesses returns the files with processEdits and processFiles. If an edit does not apply, the
-// result still runs nodes that use cluster.Env, and explains the problem to those that do not.
-func (env goEnv) withProcesses(base map[string]string) (map[string]string, error) {
-	files := maps.Clone(base)
-	err := apply(files, processEdits, env.GOROOT)
-	if err == nil {
-		err = env.applyHashEdits(files)
-	}
-	if err != nil {
-		base["runtime/mismatch.go"] = fmt.Sprintf(mismatchFile, env.cannotPatch(err))
-		return base, nil
-	}
-	return files, addFiles(files, processFiles, "_std")
 }

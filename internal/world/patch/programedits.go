@@ -29,13 +29,13 @@ func ForProgram(ctx context.Context, dir string) (Toolchain, error) {
 	if host := choice.Host; !host.SimulatesPackages() {
 		return Toolchain{}, fmt.Errorf("programs can be simulated only on linux/amd64 and linux/arm64, not %s/%s; use the process world", host.OS, host.Arch)
 	}
-	selected, err := selectedIn(ctx, dir)
+	selected, err := toolchainFor(ctx, dir)
 	if err != nil {
 		return Toolchain{}, err
 	}
 	files := map[string]string{"internal/runtime/protocol/protocol.go": protocol.Source}
 	if err := apply(files, programEdits, selected.GOROOT); err != nil {
-		return Toolchain{}, selected.cannotPatch(err)
+		return Toolchain{}, err
 	}
 	for _, name := range sharedFiles {
 		text, err := processFiles.ReadFile("_std/" + name)

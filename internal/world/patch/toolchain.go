@@ -4,7 +4,6 @@
 package patch
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	_ "embed"
@@ -15,7 +14,6 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"os/exec"
 	"path"
 	"path/filepath"
 	"slices"
@@ -25,9 +23,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/usercache"
 )
-
-// supported names the Go releases whose sources the edits are tested against.
-const supported = "Go 1.26 and 1.27"
 
 //go:embed _runtime/turns.go
 var turns string
@@ -39,9 +34,10 @@ type Toolchain struct {
 	Flags []string
 }
 
-// ForHarness writes the overlay of the process that runs a trial, for the toolchain that is selected in dir.
+// ForHarness writes the overlay of the process that runs a trial, for the toolchain that is selected in dir or one that
+// takes its place.
 func ForHarness(ctx context.Context, dir string) (Toolchain, error) {
-	selected, err := selectedIn(ctx, dir)
+	selected, err := toolchainFor(ctx, dir)
 	if err != nil {
 		return Toolchain{}, err
 	}
@@ -54,35 +50,14 @@ func Flags(ctx context.Context, dir string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	if unsupported := selected.check(); unsupported != nil {
+		return nil, unsupported
+	}
 	if selected.inModuleCache() {
 		return nil, fmt.Errorf("%s is in the module cache, where flags alone cannot change its runtime; use overlay.Prepare", selected.GOVERSION)
 	}
 	toolchain, err := selected.prepare()
 	return toolchain.Flags, err
-}
-
-// goEnv is the part of the output of go env that locates a toolchain.
-type goEnv struct {
-	GOROOT, GOVERSION, GOMODCACHE string
-}
-
-func selectedIn(ctx context.Context, dir string) (env goEnv, err error) {
-	ask := exec.CommandContext(ctx, "go", "env", "-json", "GOROOT", "GOVERSION", "GOMODCACHE")
-	ask.Dir = dir
-	output, err := ask.Output()
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
-		err = fmt.Errorf("%w: %s", err, bytes.TrimSpace(exit.Stderr))
-	}
-	if err == nil {
-		err = json.Unmarshal(output, &env)
-	}
-	switch {
-	case errors.Is(err, exec.ErrNotFound):
-		return env, fmt.Errorf("%w (install Go, or use a release archive, which needs no toolchain)", err)
-	case err != nil:
-		return env, fmt.Errorf("find the Go toolchain: go env: %w", err)
-	}
-	return env, nil
 }
 
 // inModuleCache reports whether the go command downloaded this toolchain. Like the go command's
@@ -92,16 +67,9 @@ func (env goEnv) inModuleCache() bool {
 	return err == nil && filepath.IsLocal(relative)
 }
 
-func (env goEnv) cannotPatch(err error) error {
-	return fmt.Errorf("cannot patch the runtime of %s (%s are supported; select one with GOTOOLCHAIN, or upgrade rashomon): %w", env.GOVERSION, supported, err)
-}
-
 func (env goEnv) prepare() (Toolchain, error) {
-	files, err := edited(env.GOROOT)
+	files, err := env.harnessFiles()
 	if err != nil {
-		return Toolchain{}, env.cannotPatch(err)
-	}
-	if files, err = env.withProcesses(files); err != nil {
 		return Toolchain{}, err
 	}
 	return env.install(files)
@@ -135,13 +103,23 @@ func (env goEnv) install(files map[string]string) (Toolchain, error) {
 		return Toolchain{}, err
 	}
 	// The go command in PATH would reset GOROOT when it switches to the selected toolchain.
-	return Toolchain{Go: filepath.Join(goroot, "bin", "go"), Env: []string{"GOROOT=" + goroot}, Flags: flags}, nil
+	toolchain := Toolchain{Go: filepath.Join(goroot, "bin", "go"), Env: []string{"GOROOT=" + goroot}, Flags: flags}
+	if env.replaces != "" {
+		toolchain.Env = append(toolchain.Env, "GOTOOLCHAIN=local")
+	}
+	return toolchain, nil
 }
 
-// edited returns the files of the toolchain's sources as they should be.
-func edited(goroot string) (map[string]string, error) {
+// harnessFiles returns the overlay of the process that runs a trial, by the names of the toolchain's sources.
+func (env goEnv) harnessFiles() (map[string]string, error) {
 	files := map[string]string{"runtime/turns.go": turns}
-	return files, apply(files, edits, goroot)
+	if err := apply(files, slices.Concat(edits, processEdits), env.GOROOT); err != nil {
+		return nil, err
+	}
+	if err := env.applyHashEdits(files); err != nil {
+		return nil, err
+	}
+	return files, addFiles(files, processFiles, "_std")
 }
 
 // apply makes the edits in files, to which it adds the toolchain's sources as needed.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func must(t *testing.T, err error) {
@@ -18,10 +20,10 @@ func must(t *testing.T, err error) {
 
 // copyEditedFiles returns a GOROOT in dir that has only the files that the overlay edits.
 func copyEditedFiles(t *testing.T, dir string) string {
-	env, err := selectedIn(t.Context(), ".")
+	env, err := toolchainFor(t.Context(), ".")
 	must(t, err)
 	goroot := filepath.Join(dir, "toolchain")
-	for _, e := range slices.Concat(edits, processEdits, hashEdits) {
+	for _, e := range slices.Concat(edits, processEdits, hashEdits, programEdits) {
 		if e.file == "runtime/turns.go" {
 			continue
 		}
@@ -36,7 +38,9 @@ func copyEditedFiles(t *testing.T, dir string) string {
 
 func TestToolchainInModuleCache(t *testing.T) {
 	modules := t.TempDir()
-	env := goEnv{GOROOT: copyEditedFiles(t, modules), GOVERSION: "go1.26.0", GOMODCACHE: modules}
+	selected, err := toolchainFor(t.Context(), ".")
+	must(t, err)
+	env := goEnv{GOROOT: copyEditedFiles(t, modules), GOVERSION: selected.GOVERSION, GOMODCACHE: modules}
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	for range 2 { // the second call finds the link
 		toolchain, err := env.prepare()
@@ -53,31 +57,17 @@ func TestToolchainInModuleCache(t *testing.T) {
 }
 
 func TestEditThatDoesNotApply(t *testing.T) {
-	env := goEnv{GOROOT: copyEditedFiles(t, t.TempDir()), GOVERSION: "go1.99.0"}
-	must(t, os.WriteFile(filepath.Join(env.GOROOT, "src", "runtime", "select.go"), []byte("package runtime\n"), 0o644))
-	_, err := env.prepare()
-	for _, want := range []string{"cannot patch the runtime of go1.99.0", supported, "GOTOOLCHAIN", "src/runtime/select.go, found it 0 times"} {
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got error %v, want %q in it", err, want)
-		}
-	}
-}
-
-// If only an edit for Program.Main does not apply, other nodes still get their runtime.
-func TestProcessEditThatDoesNotApply(t *testing.T) {
-	env := goEnv{GOROOT: copyEditedFiles(t, t.TempDir()), GOVERSION: "go1.99.0"}
-	must(t, os.WriteFile(filepath.Join(env.GOROOT, "src", "net", "lookup.go"), []byte("package net\n"), 0o644))
-	base, err := edited(env.GOROOT)
+	selected, err := toolchainFor(t.Context(), ".")
 	must(t, err)
-	files, err := env.withProcesses(base)
-	must(t, err)
-	for _, want := range []string{"cannot patch the runtime of go1.99.0", supported, "src/net/lookup.go, found it 0 times"} {
-		if !strings.Contains(files["runtime/mismatch.go"], want) {
-			t.Errorf("the runtime would report %q, want %q in it", files["runtime/mismatch.go"], want)
+	for _, file := range []string{"runtime/select.go", "net/lookup.go"} {
+		env := goEnv{GOROOT: copyEditedFiles(t, t.TempDir()), GOVERSION: selected.GOVERSION}
+		must(t, os.WriteFile(filepath.Join(env.GOROOT, "src", file), []byte("package empty\n"), 0o644))
+		err := env.check()
+		for _, want := range []string{"cannot patch the runtime of " + env.GOVERSION, "GOTOOLCHAIN", "src/" + file + ", found it 0 times"} {
+			if err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("got error %v, want %q in it", err, want)
+			}
 		}
-	}
-	if files["runtime/turns.go"] != turns || files["sync/mutex.go"] != "" {
-		t.Error("some process edits were applied")
 	}
 }
 
@@ -86,6 +76,9 @@ func TestEditsApply(t *testing.T) {
 	env, err := selectedIn(t.Context(), ".")
 	must(t, err)
 	t.Log(env.GOVERSION)
+	if hashMatches[version.Lang(env.release())] == nil { // A fresh clone must pass its tests with next year's Go too.
+		testtier.Nightly(t, "the simulation does not support this release yet")
+	}
 	check := func(files map[string]string, edits []edit) {
 		for _, e := range edits {
 			if err := apply(files, []edit{e}, env.GOROOT); err != nil {
@@ -96,8 +89,8 @@ func TestEditsApply(t *testing.T) {
 	check(map[string]string{}, programEdits)
 	files := map[string]string{"runtime/turns.go": turns}
 	check(files, slices.Concat(edits, processEdits))
-	if release, _, _ := strings.Cut(env.GOVERSION, " "); hashMatches[version.Lang(release)] == nil {
-		t.Errorf("hashMatches has no entry for %s", release)
+	if hashMatches[version.Lang(env.release())] == nil {
+		t.Errorf("hashMatches has no entry for %s", env.release())
 	}
 	must(t, env.applyHashEdits(files))
 }

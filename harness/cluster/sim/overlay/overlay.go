@@ -45,7 +45,8 @@ type Toolchain struct {
 }
 
 // Prepare writes the overlay for the toolchain that the go command selects in dir, which
-// depends on GOTOOLCHAIN and on the go.mod or go.work file there. The files are kept in the
+// depends on GOTOOLCHAIN and on the go.mod or go.work file there. If the simulation does not
+// support that release, Prepare uses an installed one that it does. The files are kept in the
 // user's cache directory.
 func Prepare(ctx context.Context, dir string) (Toolchain, error) {
 	toolchain, err := patch.ForHarness(ctx, dir)

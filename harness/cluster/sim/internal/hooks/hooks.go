@@ -4,7 +4,6 @@ package hooks
 
 import (
 	"errors"
-	"fmt"
 	"sync"
 	"syscall"
 	"unsafe"
@@ -58,7 +57,6 @@ const (
 //go:linkname deliver
 //go:linkname redirect
 //go:linkname race
-//go:linkname mismatch
 var (
 	newProcess  func(handler Handler, node bool, socketTrap uintptr, stallOdds uint64) unsafe.Pointer
 	enter       func(unsafe.Pointer)
@@ -68,7 +66,6 @@ var (
 	deliver     func(unsafe.Pointer, syscall.Signal) bool // nil if the program does not import os/signal
 	redirect    func() bool
 	race        bool
-	mismatch    string
 )
 
 // ErrUnpatched means that the program was not built with the patched runtime.
@@ -77,8 +74,6 @@ var ErrUnpatched = errors.New("every node but a Program.Run can be simulated onl
 // Available returns nil, or why this program cannot simulate processes.
 func Available() error {
 	switch {
-	case mismatch != "":
-		return fmt.Errorf("Program.Main cannot be simulated: %s", mismatch)
 	case newProcess == nil:
 		return ErrUnpatched
 	case race:
