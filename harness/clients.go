@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
@@ -88,6 +89,7 @@ func (c *clients) binds(ctx context.Context) (lack, err error) {
 	var connects, cannotSwap atomic.Bool // the call may outlive this function
 	var optional atomic.Pointer[[]history.Kind]
 	workload, lacks := c.trial.Workload.Name(), c.trial.Target.Lacks
+	deletesRequested := c.trial.Deletes > 0 && !caller.ArgsOf(c.trial).MayLackDeletes
 	defer func() {
 		if kinds := optional.Load(); kinds != nil {
 			c.trial.optional = *kinds
@@ -106,7 +108,11 @@ func (c *clients) binds(ctx context.Context) (lack, err error) {
 		connects.Store(isConnector)
 		_, onlyReadsAndWrites := capability.OnlyReadsAndWrites(client)
 		cannotSwap.Store(onlyReadsAndWrites)
-		optional.Store(new(capability.Optional(client, workload, lacks)))
+		kinds := capability.Optional(client, workload, lacks)
+		if deletesRequested && capability.Inherited(client, workload) {
+			kinds = append(kinds, capability.Removals[workload])
+		}
+		optional.Store(&kinds)
 		if _, err := c.trial.bind(client); err != nil {
 			lack = fmt.Errorf("%s does not support this workload: %w", c.trial.Target, err)
 		}

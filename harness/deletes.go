@@ -25,7 +25,7 @@ func (t *Trial) deletion() (percent int, canDelete bool) {
 	kind := capability.Removals[t.Workload.Name()]
 	canDelete = slices.Contains(t.optional, kind)
 	if t.Deletes > 0 && !canDelete {
-		t.tell("warning: the client has no %s, so this trial deletes nothing", kind)
+		t.tell("warning: the client declares no %s, so this trial deletes nothing", kind)
 		return -1, false
 	}
 	return t.Deletes, canDelete

@@ -33,6 +33,9 @@ type RegisterClient interface {
 
 // A RegisterDeleter is a RegisterClient that can also remove keys. Hunts then use Delete, and so
 // does a trial with Deletes or Register.DeletePercent. It may leave CompareAndSet out.
+//
+// A hunt does not choose to call a Delete that the client only inherits from an embedded value, such as a library's
+// client, while it declares both Read and Write itself.
 type RegisterDeleter interface {
 	RegisterClient
 	// Delete removes the key, so that Read finds nothing. Deleting a missing key succeeds.

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/feature/worlds"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/internal/trial/settings"
 	"github.com/rashomon-io/rashomon/nemesis"
@@ -223,9 +224,11 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 		return trial, fmt.Errorf("%w, or %w", err, ErrUnsupportedWorkload)
 	}
 	if cmp.Or(t.Deletes, trial.Deletes) > 0 {
-		if lack, _ := catalog.CanDelete(ctx, trial.Target, trial.Workload); lack != nil {
+		lack, known := catalog.CanDelete(ctx, trial.Target, trial.Workload)
+		if lack != nil && !errors.Is(lack, catalog.ErrInherited) {
 			return trial, fmt.Errorf("--deletes: %w; omit the flag, or %w", lack, ErrUnsupportedWorkload)
 		}
+		caller.ArgsOf(&trial).MayLackDeletes = !known && trial.Deletes == 0
 	}
 	if err := harness.CheckValueSize(ctx, trial.Target, trial.Workload, t.ValueSize); err != nil {
 		return trial, fmt.Errorf("--value-size: %s: %w", trial.Target, err)

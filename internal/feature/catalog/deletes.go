@@ -11,6 +11,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
+// ErrInherited means that a client has a method that deletes, but may not mean to offer it. It is used only on request.
+var ErrInherited = errors.New("the client only inherits its method from an embedded value")
+
 // CanDelete is like harness.Serves, for the workload's optional delete or remove.
 func CanDelete(ctx context.Context, target harness.Target, workload harness.Workload) (lack error, known bool) {
 	kind, ok := capability.Removals[workload.Name()]
@@ -18,7 +21,7 @@ func CanDelete(ctx context.Context, target harness.Target, workload harness.Work
 		return fmt.Errorf("it applies to the register, set and kv workloads, not to %s", workload.Name()), true
 	}
 	lack, known = harness.Serves(ctx, target, optionalProbe{workload, kind, target.Lacks})
-	if lack != nil {
+	if lack != nil && !errors.Is(lack, ErrInherited) {
 		lack = fmt.Errorf("the client of %s declares no %s", target, kind)
 	}
 	return lack, known
@@ -32,6 +35,9 @@ type optionalProbe struct {
 }
 
 func (p optionalProbe) Bind(client harness.Client) (harness.Invoke, error) {
+	if capability.Inherited(client, p.Name()) && !slices.Contains(p.lacks, p.kind) {
+		return nil, ErrInherited
+	}
 	if !slices.Contains(capability.Optional(client, p.Name(), p.lacks), p.kind) {
 		return nil, errors.ErrUnsupported
 	}

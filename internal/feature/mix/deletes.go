@@ -2,6 +2,7 @@ package mix
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -17,24 +18,35 @@ const usualDeletes = 25
 // deleteShares are percentages of the updates. Some seeds have none, because a delete can hide a lost write.
 var deleteShares = []option[int]{{usualDeletes, 5}, {10, 3}, {0, 3}}
 
-// mayDelete reports whether the client can delete in the workload, or needs a cluster to say.
-func mayDelete(ctx context.Context, target harness.Target, workload harness.Workload) bool {
+// deletesOnRequest reports whether the client has any method that deletes in the workload, or needs a cluster to say.
+func deletesOnRequest(ctx context.Context, target harness.Target, workload harness.Workload) bool {
 	lack, _ := catalog.CanDelete(ctx, target, workload)
-	return lack == nil
+	return lack == nil || errors.Is(lack, catalog.ErrInherited)
 }
 
-// deletingWorkloads returns the hunt's workloads in which the client can delete, unless the user has fixed their mix.
+// deletingWorkloads returns the hunt's workloads in which the client can delete or needs a cluster to say, unless the
+// user has fixed their mix.
 func (m *Mix) deletingWorkloads(ctx context.Context, c Config) (deleting []option[string]) {
 	if m.fixed.Deletes < 0 || c.Fixed.Engine == checker.Zones || c.Trial.Options.Engine == checker.Zones || c.KeepTrial && hasOwnMix(c.Trial.Workload) {
 		return nil
 	}
 	for _, w := range []option[harness.Workload]{{workloads.Register{}, 2}, {workloads.Set{}, 1}, {&workloads.KV{}, 1}} {
-		if m.serves(w.value.Name()) && mayDelete(ctx, m.target, w.value) {
+		if !m.serves(w.value.Name()) {
+			continue
+		}
+		lack, _ := catalog.CanDelete(ctx, m.target, w.value)
+		inherited := errors.Is(lack, catalog.ErrInherited)
+		if lack == nil || inherited && max(m.fixed.Deletes, c.Trial.Deletes) > 0 {
 			deleting = append(deleting, option[string]{w.value.Name(), w.weight})
+		} else if inherited {
+			m.ignoresDeletes = true
 		}
 	}
 	return deleting
 }
+
+// IgnoresDeletes reports whether the seeds leave out a method that deletes, because the client only inherits it.
+func (m *Mix) IgnoresDeletes() bool { return m.ignoresDeletes }
 
 // hasOwnMix reports whether a workload, which may be nil, chooses the shares of its operations.
 func hasOwnMix(workload harness.Workload) bool {

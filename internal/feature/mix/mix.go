@@ -63,21 +63,22 @@ type Config struct {
 
 // A Mix chooses the trials of one hunt. It is safe for concurrent use.
 type Mix struct {
-	fixed     spec.Trial // including what KeepTrial keeps
-	kept      spec.Trial // what KeepTrial keeps
-	target    harness.Target
-	virtual   bool
-	nodes     []option[int]
-	workloads []option[string]
-	deleting  []option[string] // the workloads in which seeds may delete
-	request   request
-	families  []nemesis.Family
-	dealer    dealer
-	faults    vocabulary
-	posix     bool                                         // power losses may have that mode
-	values    *valueSupport                                // nil if no seed chooses a value size
-	learner   *learner                                     // nil if the faults are fixed
-	ages      func(spec.Trial, int) ([]aging.Start, error) // nil if no seed starts from an old cluster
+	fixed          spec.Trial // including what KeepTrial keeps
+	kept           spec.Trial // what KeepTrial keeps
+	target         harness.Target
+	virtual        bool
+	nodes          []option[int]
+	workloads      []option[string]
+	deleting       []option[string] // the workloads in which seeds may delete
+	ignoresDeletes bool
+	request        request
+	families       []nemesis.Family
+	dealer         dealer
+	faults         vocabulary
+	posix          bool                                         // power losses may have that mode
+	values         *valueSupport                                // nil if no seed chooses a value size
+	learner        *learner                                     // nil if the faults are fixed
+	ages           func(spec.Trial, int) ([]aging.Start, error) // nil if no seed starts from an old cluster
 
 	// freeServer means that the target is an unmodified server in simulation, and that seeds choose
 	// its faults and their timing. Only then do they vary the tempo, the values and the sites.

@@ -35,7 +35,7 @@ func servedWorkloads(ctx context.Context, c Config) (served []option[string]) {
 			continue
 		}
 		if lack, known := harness.Serves(ctx, c.Trial.Target, workload); lack != nil || !known ||
-			max(c.Fixed.Deletes, c.Trial.Deletes) > 0 && !mayDelete(ctx, c.Trial.Target, workload) ||
+			max(c.Fixed.Deletes, c.Trial.Deletes) > 0 && !deletesOnRequest(ctx, c.Trial.Target, workload) ||
 			failFast && harness.CanFailFast(workload) != nil ||
 			harness.CheckValueSize(ctx, c.Trial.Target, workload, valueSize) != nil {
 			continue

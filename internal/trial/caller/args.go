@@ -15,6 +15,9 @@ type Args struct {
 	Call       Call             // zero unless a Go test runs the trial
 	OfSystem   bool             // the user wrote a rashomontest.System, so advice names its fields
 	Temporary  bool             // the run directory will be moved or removed, so errors do not refer the user to it
+
+	// MayLackDeletes means that a hunt may have set Deletes without knowing whether the client offers them.
+	MayLackDeletes bool
 }
 
 // A Holder is embedded in harness.Trial. It adds no exported name to that.

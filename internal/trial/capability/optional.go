@@ -35,10 +35,24 @@ func Optional(client any, workload string, lacks []history.Kind) (kinds []histor
 	if _, cannotSwap := OnlyReadsAndWrites(client); workload == "register" && !cannotSwap {
 		kinds = append(kinds, history.CompareAndSet)
 	}
-	if kind, ok := Removals[workload]; ok && removes(client, kind) {
+	if kind, ok := Removals[workload]; ok && removes(client, kind) && !Inherited(client, workload) {
 		kinds = append(kinds, kind)
 	}
 	return slices.DeleteFunc(kinds, func(kind history.Kind) bool { return slices.Contains(lacks, kind) })
+}
+
+// Inherited reports whether the client has the method that deletes data in the workload only through an embedded value,
+// and so may not mean to offer it.
+func Inherited(client any, workload string) bool {
+	switch Removals[workload] {
+	case history.Delete:
+		_, deletes := client.(Deleter)
+		return deletes && inherits(client, "Delete", "Read", "Write")
+	case history.Remove:
+		_, removes := client.(remover)
+		return removes && inherits(client, "RemoveFromSet", "Add", "Elements")
+	}
+	return false
 }
 
 // removes reports whether the client has one of Removals. As in the workloads, its own methods
