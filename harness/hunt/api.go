@@ -114,9 +114,15 @@ type CodeCoverage = hunting.CodeCoverage
 // These processes get the test's environment, its own flags and arguments, and -short. If the test fails, is skipped or
 // logs there, it does so here too.
 //
+// Deferred and cleanup functions run there as well, but the code after the call does not. A failure in them therefore
+// counts only if they pass in a process that runs no trial, and if their messages do not mention goroutines, which a
+// trial leaves behind. A mock's expectations and a check for leaks apply to the test's own process as usual.
+//
 // For the simulation, the Go toolchain builds the test binary again with a deterministic runtime, with
 // the same -tags and -ldflags but without -race and -cover. The first build takes a few minutes. If
-// there is no toolchain or source, Check logs a warning and continues without determinism.
+// there is no toolchain or source, Check logs a warning and continues without determinism, provided that each node is a
+// Program.Run. With a Go release that the simulation does not support, it uses another installed one. If there is none,
+// the default world is real processes.
 //
 // Check stops before go test's -timeout, and fails if the hunt is not done by then. After an interrupt, it prints what
 // it has found so far. A pass is not cached.

@@ -74,6 +74,8 @@ type Pool struct {
 	ready  chan *process
 	failed error // why no more are started, once ready is closed
 	tries  sync.WaitGroup
+
+	withoutTrial func() string // as of a process, but it runs only once
 }
 
 // New returns a pool in which so many processes wait, besides those that are trying. A trial
@@ -89,6 +91,7 @@ func New(ctx context.Context, binary Binary, ahead int, limit time.Duration) (*P
 	}
 	p := &Pool{binary: binary, limit: limit, room: room, ready: make(chan *process, max(ahead-1, 0))}
 	p.ctx, p.cancel = context.WithCancel(ctx)
+	p.withoutTrial = sync.OnceValue(func() string { return outputWithoutTrial(ctx, binary) })
 	go p.startAhead()
 	return p, nil
 }
@@ -144,6 +147,7 @@ func (p *Pool) run(order Order) Outcome {
 		return out
 	}
 	order.Dir = dir
+	next.withoutTrial = p.withoutTrial
 	out.Result, out.Err = next.try(order, p.limit)
 	if ended := p.ctx.Err(); out.Err != nil && ended != nil {
 		out.Err = ended

@@ -25,8 +25,9 @@ import (
 )
 
 const (
-	endBudget = 10 * time.Second // for a process to end once it is dismissed
-	saidLimit = 1 << 20          // bytes kept of what a process says beside its answer
+	endBudget  = 14 * time.Second // for a process to end once it is dismissed, which includes a check of its trial so far
+	idleBudget = 5 * time.Minute  // for a test to reach its call and end without a trial
+	saidLimit  = 1 << 20          // bytes kept of what a process says beside its answer
 )
 
 // A Death is how a process ended that has told nothing of its trial.
@@ -64,6 +65,8 @@ type process struct {
 	stdin   io.WriteCloser
 	answer  bytes.Buffer
 	said    head
+	// withoutTrial returns the standard output of another process of the binary, which is dismissed at once.
+	withoutTrial func() string
 }
 
 func start(ctx context.Context, binary Binary, room string) (*process, error) {
@@ -83,7 +86,21 @@ func newProcess(ctx context.Context, binary Binary) *process {
 	p.command.Stdout, p.command.Stderr = &p.answer, &p.said
 	p.command.Cancel = func() error { return p.dismissed(dismissal{Cause: context.Cause(ctx).Error()}) }
 	p.command.WaitDelay = endBudget
+	p.withoutTrial = func() string { return outputWithoutTrial(ctx, binary) }
 	return p
+}
+
+// outputWithoutTrial returns what a process prints if it gets no order, even if ctx has ended. Such a process removes its
+// room only if it is orphaned, so it needs none.
+func outputWithoutTrial(ctx context.Context, binary Binary) string {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), idleBudget)
+	defer cancel()
+	p, err := start(ctx, binary, "")
+	if err != nil {
+		return ""
+	}
+	p.dismiss()
+	return p.answer.String()
 }
 
 func (p *process) start(room string) error {
@@ -118,7 +135,7 @@ func (p *process) try(o Order, limit time.Duration) (checker.Result, error) {
 	defer late.Stop()
 	ended := p.command.Wait()
 	a, answered := findAnswer(p.answer.Bytes())
-	if err := testlog.Save(o.Dir, p.answer.String(), p.said.String()); err != nil {
+	if err := testlog.Save(o.Dir, p.answer.String(), p.said.String(), p.withoutTrial); err != nil {
 		return a.Result, err
 	}
 	if answered {

@@ -23,6 +23,15 @@ func TestWorkersActOnTheUsersTest(t *testing.T) {
 	run("ACTION=fatal"+test+" -test.v", false, "FAIL: the test failed during a trial", "the message")
 	run("ACTION=cleanup"+test, false, "the message")
 	run("ACTION=skip PLACE=prepare"+test+" -test.v", true, "the message", "--- SKIP")
+	for _, check := range []string{"mock", "leaks"} {
+		run("CHECK="+check+" ./store.test -test.run TestLateChecks", true)
+	}
+	const deletes = " ./store.test -test.run TestDelete -test.v"
+	run("DELETE=inherited"+deletes, true)
+	run("DELETE=inherited OFFLINE=1"+deletes, true, "deletes, because the client only inherits")
+	for _, how := range []string{"DELETE=declared", "DELETE=requested", "DELETE=requested OFFLINE=1"} {
+		run("rm -rf testdata && "+how+deletes, false, "value resurrected")
+	}
 
 	endless := exec.CommandContext(t.Context(), "./store.test", "-test.run", "TestEndless")
 	endless.Dir, endless.Env = dir, append(os.Environ(), "GOFLAGS=-mod=mod", "GOWORK=off")

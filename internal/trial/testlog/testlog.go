@@ -34,6 +34,11 @@ type Log struct {
 	Messages []string
 	// Output has the other lines of the standard output and error.
 	Output []string
+
+	// failedLate means that the test failed only after the trial, in a deferred or cleanup function. Early is the
+	// number of Messages before the trial's end.
+	failedLate bool
+	early      int
 }
 
 // The marks that a worker leaves in its output.
@@ -41,6 +46,7 @@ const (
 	markPrefix = "rashomon-worker: "
 	serving    = markPrefix + "serving"
 	begins     = markPrefix + "the trial begins"
+	ends       = markPrefix + "the trial has ended without a failure of the test"
 	skipped    = markPrefix + "skipped by the user"
 	ownFailure = markPrefix + "failed only to print the log"
 )
@@ -72,6 +78,9 @@ func Begin(t testing.TB) (end func(passed bool)) {
 	})
 	return func(passed bool) {
 		ended, keepLog = !t.Skipped(), !passed
+		if !t.Failed() {
+			_, _ = fmt.Fprintln(t.Output(), ends)
+		}
 		t.SkipNow()
 	}
 }
@@ -103,6 +112,8 @@ func parse(stdout, stderr string) Log {
 		switch {
 		case strings.HasSuffix(line, begins):
 			log.Messages, margin = nil, ""
+		case strings.HasSuffix(line, ends):
+			log.failedLate, log.early, margin = log.Status == Failed, len(log.Messages), ""
 		case framing().MatchString(line):
 			margin = ""
 		case margin != "" && strings.HasPrefix(line, margin+indent):
@@ -123,8 +134,12 @@ func parse(stdout, stderr string) Log {
 }
 
 // Save writes the log of a worker to its run directory. It does nothing unless the worker has called [Begin].
-func Save(dir, stdout, stderr string) error {
+// WithoutTrial returns the standard output of a worker of the same test that is given no trial.
+func Save(dir, stdout, stderr string, withoutTrial func() (stdout string)) error {
 	log := parse(stdout, stderr)
+	if log.failedLate && log.Race() == "" && !blamesTrial(log.Messages[log.early:], withoutTrial) {
+		log.Status, log.Messages = Passed, log.Messages[:log.early]
+	}
 	if log.Status == Passed && len(log.Messages)+len(log.Output) == 0 {
 		return nil
 	}

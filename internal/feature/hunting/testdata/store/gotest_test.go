@@ -1,8 +1,11 @@
 package store
 
 import (
+	"bytes"
 	"context"
+	"net"
 	"os"
+	"runtime"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -63,6 +66,77 @@ func TestAction(t *testing.T) {
 			opened, err := plain.Open(ctx, c, node)
 			return hooked{opened.(client), action}, err
 		}
+	}
+	hunt.Check(t, trial, hunt.Options{Seeds: 2, Shrink: -1})
+}
+
+// TestLateChecks has checks that can pass only in a process that runs the whole test and no trial.
+func TestLateChecks(t *testing.T) {
+	published := false
+	switch os.Getenv("CHECK") {
+	case "mock":
+		t.Cleanup(func() {
+			if !published {
+				t.Error("missing call")
+			}
+		})
+	case "leaks":
+		defer func() {
+			stacks := make([]byte, 1<<20)
+			if stacks = stacks[:runtime.Stack(stacks, true)]; bytes.Contains(stacks, []byte("harness/pool.")) {
+				t.Errorf("found unexpected goroutines:\n%s", stacks)
+			}
+		}()
+	}
+	hunt.Check(t, harness.Trial{Target: target(""), Nodes: 1, Seed: 1, Duration: 3 * time.Second}, hunt.Options{Seeds: 2})
+	published = true
+}
+
+// A library has a Delete that knows nothing of its users' keys.
+type library struct{}
+
+func (library) Delete(context.Context, string) error { return nil }
+
+// An inheriting client does not mean to offer that.
+type inheriting struct {
+	library
+	own client
+}
+
+func (c inheriting) Read(ctx context.Context, key string) (int64, bool, error) {
+	return c.own.Read(ctx, key)
+}
+func (c inheriting) Write(ctx context.Context, key string, value int64) error {
+	return c.own.Write(ctx, key, value)
+}
+func (c inheriting) Close() error { return c.own.Close() }
+
+// A declaring client does.
+type declaring struct{ inheriting }
+
+func (declaring) Delete(context.Context, string) error { return nil }
+
+// TestDelete has a Delete that does nothing. DELETE says how the trial comes by it, and OFFLINE lets clients open
+// without a cluster.
+func TestDelete(t *testing.T) {
+	plain := target("")
+	trial := harness.Trial{Target: plain, Nodes: 1, Seed: 1, Duration: 3 * time.Second}
+	trial.Target.Open = func(ctx context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
+		opened, err := plain.Open(ctx, c, node)
+		if err != nil && os.Getenv("OFFLINE") != "" && c.ClientAddress(node, "") == "127.0.0.1:1" {
+			unused, _ := net.Pipe()
+			opened, err = client{unused}, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		if os.Getenv("DELETE") == "declared" {
+			return declaring{inheriting{own: opened.(client)}}, nil
+		}
+		return inheriting{own: opened.(client)}, nil
+	}
+	if os.Getenv("DELETE") == "requested" {
+		trial.Deletes = 25
 	}
 	hunt.Check(t, trial, hunt.Options{Seeds: 2, Shrink: -1})
 }
