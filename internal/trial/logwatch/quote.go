@@ -86,7 +86,7 @@ func findCause(lines []string) (first int, traced bool) {
 
 // Excerpt returns one line of text for an error message about a node that failed. Unless the node
 // printed a stack trace, it quotes both the first and the last lines, because a program that cannot
-// start often prints the cause followed by a long usage text. Of the lines between them, it
+// start often prints the cause followed by advice. Of the lines between them, it
 // quotes the last that reports an error.
 func (d Dir) Excerpt(node cluster.Node) string {
 	first, last := d.window(node, readStart), d.window(node, readEnd)
@@ -141,14 +141,17 @@ func shorten(lines []string, limit int) (short []string) {
 	return short
 }
 
-// window returns the lines in the part that read selects from the node's first non-empty log.
-func (d Dir) window(node cluster.Node, read func(path string) []byte) []string {
+// window returns the lines in the part that read selects from the node's first non-empty log. They have no
+// usage text, unless the node has printed nothing else.
+func (d Dir) window(node cluster.Node, read func(path string) []byte) (usage []string) {
 	for _, name := range outputNames {
-		if lines := sinceLastStart(read(d.path(node, name)), node); len(lines) > 0 {
-			return lines
+		lines := sinceLastStart(read(d.path(node, name)), node)
+		if kept := withoutUsage(lines); len(kept) > 0 {
+			return kept
 		}
+		usage = append(usage, lines...)
 	}
-	return nil
+	return usage
 }
 
 func readStart(path string) []byte { return readWindow(path, false) }
