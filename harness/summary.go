@@ -6,6 +6,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
-// Summary describes a result in at most 20 lines, as the command does: PASS, FAIL or INCONCLUSIVE with the
+// Summary describes a result in about 20 lines, as the command does: PASS, FAIL or INCONCLUSIVE with the
 // reason, one violation with its witness and cause, what was not tested, and where the run is.
 func Summary(run *history.Run, result checker.Result) string { return summary.Of(run, result).String() }

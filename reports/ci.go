@@ -76,7 +76,7 @@ func Markdown(w io.Writer, entries ...Entry) {
 			tablewriter.WithHeaderAlignment(tw.AlignLeft), tablewriter.WithRowAlignment(tw.AlignLeft))
 		table.Header([]string{"metric", plainMarkdown.Replace(shown.Name())})
 		for _, row := range view.Rows(shown) {
-			_ = table.Append([]string{row[0], plainMarkdown.Replace(row[1])}) // fails only where w does
+			_ = table.Append([]string{plainMarkdown.Replace(row[0]), plainMarkdown.Replace(row[1])}) // fails only where w does
 		}
 		_ = table.Render()
 		for _, line := range again(shown) {

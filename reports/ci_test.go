@@ -19,6 +19,7 @@ func TestMachinesAreTold(t *testing.T) {
 	vacuous := others()[1]
 	spoilt := hostileEntry(hostile + "\n::error::planted")
 	spoilt.Result.AsClaimed = checker.NotAsClaimed
+	spoilt.Result.Promises = append(spoilt.Result.Promises, checker.Promise{Name: "known finding: <img src=x>", Status: checker.Held})
 	entries := []Entry{sound, broken, vacuous, spoilt}
 
 	var text bytes.Buffer

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
@@ -57,7 +58,7 @@ func WriteTable(w io.Writer, header []string, rows [][]string) {
 	// Bulk and Render fail only where their writer does.
 	_ = table.Bulk(xslices.Map(rows, join))
 	_ = table.Render()
-	fmt.Fprint(w, strings.ReplaceAll(text.String(), joined, spaced))
+	fmt.Fprint(w, oneline.WithoutCommands(strings.ReplaceAll(text.String(), joined, spaced)))
 }
 
 // cellWidth is the greatest width of a cell, with its padding, with which the rows take so many

@@ -39,18 +39,19 @@ func Line(text string) string {
 	return Escape(text, lineHead) + Escape(text[tail:], lineTail)
 }
 
-// Lines is like [Line], but keeps line breaks and tabs.
+// Lines is like [Line], but keeps line breaks and tabs. It also applies [WithoutCommands].
 func Lines(text string) string {
 	var b strings.Builder
 	for text != "" {
 		end := strings.IndexAny(text, "\n\t")
 		if end < 0 {
-			return b.String() + Line(text)
+			b.WriteString(Line(text))
+			break
 		}
 		b.WriteString(Line(text[:end]) + text[end:end+1])
 		text = text[end+1:]
 	}
-	return b.String()
+	return WithoutCommands(b.String())
 }
 
 // Fprintf is like [fmt.Fprintf], but passes each string, error and [fmt.Stringer] among the arguments
@@ -64,7 +65,7 @@ func Fprintf(w io.Writer, format string, arguments ...any) {
 		}
 		escaped[i] = argument
 	}
-	fmt.Fprintf(w, format, escaped...)
+	fmt.Fprint(w, WithoutCommands(fmt.Sprintf(format, escaped...)))
 }
 
 // Escape cuts the text after limit runes, and escapes what cannot be printed as Go would.

@@ -57,7 +57,7 @@ func (r *relay) print(texts []string, count *int, limit int) {
 		*count++
 		r.seen[text] = true
 		for line := range strings.SplitSeq(strings.ReplaceAll(text, "\t", "    "), "\n") {
-			_, _ = fmt.Fprintln(r.t.Output(), oneline.Line(line))
+			_, _ = fmt.Fprintln(r.t.Output(), oneline.Lines(line))
 		}
 	}
 }

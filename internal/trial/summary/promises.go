@@ -34,7 +34,7 @@ func (s *Summary) addPromises(result checker.Result) (warnings []string) {
 		}
 	}
 	s.NotTested = xslices.Distinct(s.NotTested)
-	s.AddSome("warning", warnings)
+	s.addWarnings(warnings)
 	if s.Verdict != Fail {
 		s.AddSome("held", margins)
 	}

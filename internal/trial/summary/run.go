@@ -69,6 +69,7 @@ func Of(run *history.Run, result checker.Result) Summary {
 	if figures.Settling < 0 { // An update that seems lost may only be late.
 		s.Add("timing", run.Timing())
 	}
+	s.addWarnings(xslices.Filter(result.Warnings, func(text string) bool { return !slices.Contains(warned, text) }))
 	if violations := result.Foremost(claim); s.Verdict == Fail {
 		if len(violations) > 0 {
 			s.Show(run, violations[0])
@@ -79,7 +80,6 @@ func Of(run *history.Run, result checker.Result) Summary {
 	if s.Verdict == Pass && run.IsTrial() && !restarted && s.Lost == "" {
 		s.NotTested = append(s.NotTested, "whether the data survives a restart of all nodes")
 	}
-	s.AddSome("warning", xslices.Filter(result.Warnings, func(text string) bool { return !slices.Contains(warned, text) }))
 	s.AddSome("fault error", figures.Troubles)
 	if s.Verdict == Inconclusive || len(result.Caveats) > 0 {
 		s.AddFrequent("skipped", "fault", figures.Skipped)
@@ -91,6 +91,9 @@ func Of(run *history.Run, result checker.Result) Summary {
 	}
 	return s
 }
+
+// Finished reports whether a trial ran to its end. Only then can it be shrunk.
+func Finished(run *history.Run) bool { return run.PhaseBegins(history.Done) != history.Never }
 
 // Show makes a violation of the run the summary's witness.
 func (s *Summary) Show(run *history.Run, v anomaly.Violation) {
@@ -144,7 +147,14 @@ func Faults(byFamily map[string]int) string {
 	return plural.Count(total, "fault") + " (" + frequency.List(byFamily) + ")"
 }
 
-// maxListed is the number of rows with one label.
+// addWarnings adds a row for each distinct text.
+func (s *Summary) addWarnings(texts []string) {
+	for _, text := range xslices.Distinct(texts) {
+		s.Add("warning", text)
+	}
+}
+
+// maxListed is the number of rows with one label, other than warnings.
 const maxListed = 3
 
 // AddSome adds a row for each of the first few texts, and counts the others.
@@ -174,9 +184,7 @@ func Announce(out io.Writer, system, title, dir string) {
 // Preview prints a violation's sentence, so that the user can study it while the run is shrunk or explained.
 func Preview(out io.Writer, v anomaly.Violation) {
 	const previewLines, columns = 4, maxColumns - testIndent
-	text := block{lines: Wrap("  ", "  ", v.Sentence, columns)}
-	text.shown = min(len(text.lines), previewLines)
-	for _, line := range text.cut(columns) {
+	for _, line := range firstLines(Wrap("  ", "  ", v.Sentence, columns), previewLines, columns) {
 		fmt.Fprintln(out, line)
 	}
 }

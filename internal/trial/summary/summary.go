@@ -1,8 +1,9 @@
 // Package summary prints the result of a run or a hunt in a few lines, for the command line and for
 // go test alike: the verdict, one witness, its cause, what was not tested, the report and one command.
 //
-// A summary has at most 20 lines of 100 columns, and a pass at most 8 lines, besides the known findings. Only a path, a command
-// or an identity can be wider, because it must survive being pasted. All texts are escaped.
+// A summary has lines of 100 columns. Only a path, a command or an identity can be wider, because it must survive being
+// pasted. It aims at 20 lines, for which it shortens the witness and its description, but it never leaves out or cuts
+// the verdict or a row. All texts are escaped.
 package summary
 
 import (
@@ -26,15 +27,17 @@ const (
 )
 
 const (
-	maxLines      = 20
-	maxPassLines  = 8
-	maxKnownLines = 4 // of one row
-	maxColumns    = 100
-	labelColumns  = 15
-	testIndent    = 8 // of the lines of a message, by package testing
+	screenLines = 20
+	// The sentence and the witness get this many lines even if the summary is then longer than the screen.
+	leastSentenceLines = 4
+	leastWitnessLines  = 5
+
+	maxColumns   = 100
+	labelColumns = 15
+	testIndent   = 8 // of the lines of a message, by package testing
 )
 
-// A Summary is a result in words. Its texts need not be escaped, and may be of any length.
+// A Summary is a result in words. Its texts need not be escaped, and are cut after 2,000 characters.
 type Summary struct {
 	// Without a Verdict, the summary begins with the Sentence.
 	Verdict, Reason string
@@ -44,14 +47,13 @@ type Summary struct {
 	Cause    []Row
 	// Finding is the identity of the violation, and is printed whole.
 	Finding string
-	// Known has rows about known findings. They do not count towards the limit of lines.
+	// Known has rows about known findings.
 	Known []Row
-	// Client, Lost and NotTested may be shortened, but are never left out. Client says why the client seems wrong.
+	// Client says why the client seems wrong.
 	Client    string
 	Lost      string
 	NotTested []string
-	// Rows are left out from the end if there is no room.
-	Rows []Row
+	Rows      []Row
 	// Path and Next are printed whole: the report or directory, and the command to run next.
 	Path, Next Row
 }
@@ -63,74 +65,64 @@ type Row = cause.Row
 func (s *Summary) Add(label, text string) { s.Rows = append(s.Rows, Row{Label: label, Text: text}) }
 
 // String returns the lines, without a final line break.
-func (s Summary) String() string { return s.render(maxColumns, maxLines) }
+func (s Summary) String() string { return s.render(maxColumns, screenLines) }
 
 // ForPipe is like String, but repeats the verdict in the last line, where scripts look for it.
 func (s Summary) ForPipe() string {
-	text := s.render(maxColumns, maxLines-1)
+	text := s.render(maxColumns, screenLines-1)
 	if !strings.Contains(text, "\n") {
 		return text
 	}
-	verdict := block{lines: Wrap("", "", s.Verdict+": "+s.Reason, maxColumns), shown: 1}
-	return text + "\n" + verdict.cut(maxColumns)[0]
+	return text + "\n" + oneline.WithoutCommands(oneline.Text(s.Verdict+": "+s.Reason))
 }
 
 // ForTest is like String, but leaves room for the indentation of a test's log.
-func (s Summary) ForTest() string { return s.render(maxColumns-testIndent, maxLines) }
+func (s Summary) ForTest() string { return s.render(maxColumns-testIndent, screenLines) }
 
-// A block is a part of a summary.
-type block struct {
-	label     string // names the block if it is left out
-	lines     []string
-	shown     int
-	want      int  // lines that it gets before a less important block gets any
-	essential bool // it gets one line in any case
+func (s Summary) render(columns, screen int) string {
+	var verdict []string
+	if s.Verdict != "" {
+		verdict = Wrap("", "  ", s.Verdict+": "+s.Reason, columns)
+	}
+	sentence, witness, rows := Wrap("  ", "  ", s.Sentence, columns), witnessBlock(s.Witness, columns), s.rowLines(columns)
+	var above, below []string
+	if len(sentence) > 0 {
+		below = []string{""}
+		if len(verdict) > 0 {
+			above = below
+		}
+	}
+	room := screen - len(verdict) - len(above) - len(below) - len(rows)
+	sentence = firstLines(sentence, max(room-min(len(witness), leastWitnessLines), leastSentenceLines), columns)
+	if cut := len(witness) - max(room-len(sentence), leastWitnessLines); cut > 0 { // The contradiction is at the end.
+		witness = append([]string{"    [… " + plural.Count(cut+1, "earlier line") + "]"}, witness[cut+1:]...)
+	}
+	text := strings.Join(slices.Concat(verdict, above, sentence, witness, below, rows), "\n")
+	return oneline.WithoutCommands(strings.TrimRight(text, "\n"))
 }
 
-func (s Summary) render(columns, limit int) string {
-	prose := func(label, first, rest, text string, want int) *block {
-		return &block{label: label, lines: Wrap(first, rest, text, columns), want: want}
+// rowLines returns all that follows the witness.
+func (s Summary) rowLines(columns int) []string {
+	wrapped := func(rows ...Row) []string {
+		return xslices.FlatMap(rows, func(r Row) []string { return Wrap(pad(r.Label), pad(""), r.Text, columns) })
 	}
-	row := func(r Row) *block { return prose(r.Label, pad(r.Label), pad(""), r.Text, 2) }
-	whole := func(r Row) *block {
+	oneLine := func(r Row) []string {
 		if r.Text == "" {
-			return &block{}
+			return nil
 		}
-		return &block{lines: []string{pad(r.Label) + oneline.Line(r.Text)}}
+		return []string{pad(r.Label) + oneline.Line(r.Text)}
 	}
-	verdict, sentence := prose("", "", "  ", s.Verdict+": "+s.Reason, 3), prose("", "  ", "  ", s.Sentence, 4)
-	witness, causes, rows := witnessBlock(s.Witness, columns), xslices.Map(s.Cause, row), xslices.Map(s.Rows, row)
-	lost, untested := row(Row{Label: "data loss", Text: s.Lost}), row(Row{Label: "not tested", Text: strings.Join(s.NotTested, "; ")})
-	path, next, above, below := whole(s.Path), whole(s.Next), &block{}, &block{}
-	if len(sentence.lines) > 0 {
-		above, below = &block{lines: []string{""}, want: 1}, &block{lines: []string{""}, want: 1}
-	}
-	client := prose("", pad("warning"), pad(""), s.Client, 3)
-	finding, known := whole(Row{Label: "finding", Text: s.Finding}), xslices.Map(s.Known, row)
-	for _, b := range known {
-		b.shown = min(len(b.lines), maxKnownLines)
-	}
-	for _, b := range []*block{verdict, finding, client, sentence, lost, untested, path, next} {
-		b.essential = true
-	}
-	if s.Verdict == Pass {
-		limit, untested.want = maxPassLines, 3
-	}
-	ranked := slices.Concat([]*block{verdict, client, sentence, witness}, causes, []*block{untested, lost, finding, path, next, below, above}, rows)
-	left := &block{}
-	if len(allot(ranked, limit)) > 0 {
-		left = row(Row{Label: "not shown", Text: strings.Join(allot(ranked, limit-1), ", ")})
-		left.shown = 1
-	}
-	if cut := len(witness.lines) - witness.shown; cut > 0 && witness.shown > 0 { // The contradiction is at the end.
-		witness.lines = append([]string{"    [… " + plural.Count(cut+1, "earlier line") + "]"}, witness.lines[cut+1:]...)
-	}
-	blocks := slices.Concat([]*block{verdict, above, sentence, witness, below, client}, causes, []*block{finding, lost}, known, rows, []*block{untested, left, path, next})
-	if s.Verdict == "" {
-		blocks = blocks[slices.Index(blocks, sentence):]
-	}
-	lines := xslices.FlatMap(blocks, func(b *block) []string { return b.cut(columns) })
-	return strings.TrimRight(strings.Join(lines, "\n"), "\n")
+	return slices.Concat(
+		wrapped(Row{Label: "warning", Text: s.Client}),
+		wrapped(s.Cause...),
+		oneLine(Row{Label: "finding", Text: s.Finding}),
+		wrapped(Row{Label: "data loss", Text: s.Lost}),
+		wrapped(s.Known...),
+		wrapped(s.Rows...),
+		wrapped(Row{Label: "not tested", Text: strings.Join(s.NotTested, "; ")}),
+		oneLine(s.Path),
+		oneLine(s.Next),
+	)
 }
 
 func pad(label string) string {
@@ -138,60 +130,24 @@ func pad(label string) string {
 }
 
 // witnessBlock keeps the alignment of the lines that fit, and gives each of the others two lines.
-func witnessBlock(lines []string, columns int) *block {
-	b := &block{label: "witness", want: 5}
-	for _, text := range lines {
+func witnessBlock(texts []string, columns int) (lines []string) {
+	for _, text := range texts {
 		if line := "    " + oneline.Line(text); runewidth.StringWidth(line) <= columns {
-			b.lines = append(b.lines, line)
-			continue
+			lines = append(lines, line)
+		} else {
+			lines = append(lines, firstLines(Wrap("    ", "      ", text, columns), 2, columns)...)
 		}
-		long := block{lines: Wrap("    ", "      ", text, columns)}
-		long.shown = min(len(long.lines), 2)
-		b.lines = append(b.lines, long.cut(columns)...)
 	}
-	return b
+	return lines
 }
 
-// allot shares lines among blocks, of which the most important comes first. It returns the labels of
-// those that get none.
-func allot(blocks []*block, lines int) (omitted []string) {
-	grow := func(b *block, to int) {
-		more := min(max(min(to, len(b.lines))-b.shown, 0), lines)
-		b.shown, lines = b.shown+more, lines-more
-	}
-	for _, b := range blocks {
-		b.shown = 0
-		if b.essential {
-			grow(b, 1)
-		}
-	}
-	for _, b := range blocks {
-		grow(b, b.want)
-	}
-	label := ""
-	for _, b := range blocks {
-		grow(b, len(b.lines))
-		if len(b.lines) == 0 || b.lines[0] == "" {
-			continue
-		}
-		if b.label != "" {
-			label = b.label
-		}
-		if b.shown == 0 {
-			omitted = append(omitted, label)
-		}
-	}
-	return xslices.Distinct(omitted)
-}
-
-// cut returns the lines that are shown, with a mark at the end if there are more.
-func (b *block) cut(columns int) []string {
+// firstLines returns up to n lines, with a mark at the end if there are more.
+func firstLines(lines []string, n, columns int) []string {
 	const mark = " […]"
-	lines := slices.Clone(b.lines[:b.shown])
-	if b.shown == 0 || b.shown == len(b.lines) {
+	if len(lines) <= n {
 		return lines
 	}
-	last := lines[b.shown-1]
+	last := lines[n-1]
 	for room := columns - runewidth.StringWidth(mark); runewidth.StringWidth(last) > room; {
 		if space := strings.LastIndexByte(last, ' '); space > labelColumns {
 			last = last[:space]
@@ -199,8 +155,7 @@ func (b *block) cut(columns int) []string {
 			last = runewidth.Truncate(last, room, "")
 		}
 	}
-	lines[b.shown-1] = last + mark
-	return lines
+	return append(slices.Clone(lines[:n-1]), last+mark)
 }
 
 // unbroken matches what stays on one line: a quoted command, a time or percentage with its unit, or a word.
@@ -229,7 +184,7 @@ func Wrap(first, rest, text string, columns int) (lines []string) {
 	if empty {
 		return nil
 	}
-	return append(lines, line)
+	return xslices.Map(append(lines, line), oneline.WithoutCommands)
 }
 
 func isPath(word string) bool { return strings.Contains(word, "/") && !strings.Contains(word, " ") }

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 )
 
 func TestLayout(t *testing.T) {
@@ -74,29 +75,65 @@ func randomSummary(r *rand.Rand) Summary {
 	return s
 }
 
-func TestAnySummaryIsBoundedAndKeepsWhatMatters(t *testing.T) {
+func TestAnySummaryKeepsItsVerdictAndRows(t *testing.T) {
+	squeezed := func(text string) string { return strings.Join(strings.Fields(text), "") }
 	for seed := range uint64(150) {
 		s := randomSummary(rand.New(rand.NewPCG(seed, 0)))
-		text, columns, limit := s.String(), 100, 20
+		text, columns := s.String(), 100
 		if seed%2 == 0 {
 			text, columns = s.ForTest(), 92
 		}
-		if s.Verdict == Pass {
-			limit = 8
+		ending := "\nreport         " + s.Path.Text + "\nnext           " + s.Next.Text
+		if !strings.HasPrefix(squeezed(text), squeezed(oneline.Text(s.Verdict+": "+s.Reason))) || !strings.HasSuffix(text, ending) {
+			t.Fatalf("seed %d: the verdict or the next step is not whole:\n%s", seed, text)
+		}
+		for _, row := range append(s.Rows, Row{Label: "data loss", Text: s.Lost}, Row{Label: "not tested", Text: strings.Join(s.NotTested, "; ")}) {
+			if !strings.Contains(squeezed(text), squeezed(row.Label+oneline.Text(row.Text))) {
+				t.Fatalf("seed %d: the row %q is not whole:\n%s", seed, row.Label, text)
+			}
 		}
 		lines := strings.Split(text, "\n")
-		ending := "\nreport         " + s.Path.Text + "\nnext           " + s.Next.Text
-		if len(lines) > limit || !strings.HasPrefix(text, s.Verdict+":") || !strings.HasSuffix(text, ending) ||
-			!strings.Contains(text, "\ndata loss      lost") || !strings.Contains(text, "\nnot tested     this") {
-			t.Fatalf("seed %d: %d lines:\n%s", seed, len(lines), text)
-		}
 		for _, line := range lines[:len(lines)-2] {
 			if runewidth.StringWidth(line) > columns || strings.ContainsFunc(line, func(r rune) bool { return !unicode.IsPrint(r) }) {
 				t.Fatalf("seed %d: line %q", seed, line)
 			}
 		}
-		if n := len(s.Rows); n > 0 && !strings.Contains(text, "\n"+pad(s.Rows[n-1].Label)) && !strings.Contains(text, "\nnot shown ") {
-			t.Fatalf("seed %d: a row is left out silently:\n%s", seed, text)
+		s.Sentence, s.Witness = "", nil
+		const blankLines = 2
+		needed := strings.Count(s.render(columns, screenLines), "\n") + 1 + blankLines + leastSentenceLines + leastWitnessLines
+		if len(lines) > max(screenLines, needed) {
+			t.Fatalf("seed %d: the witness makes it %d lines long:\n%s", seed, len(lines), text)
+		}
+	}
+}
+
+func TestLastLineHasTheWholeVerdict(t *testing.T) {
+	s := Summary{Verdict: Inconclusive, Reason: strings.Repeat("word ", 50) + "end"}
+	if text := s.ForPipe(); !strings.HasSuffix(text, "\nINCONCLUSIVE: "+s.Reason) {
+		t.Error(text)
+	}
+}
+
+func TestEveryWarningIsShown(t *testing.T) {
+	warnings := []string{"first", "second", "third", "fourth", "fifth"}
+	for _, conformance := range []checker.Conformance{checker.AsClaimed, checker.NotAsClaimed, checker.Undecided} {
+		text := Of(&history.Run{}, checker.Result{AsClaimed: conformance, Warnings: warnings}).String()
+		for _, warning := range warnings {
+			if !strings.Contains(text, "\nwarning        "+warning) {
+				t.Errorf("the %s warning is missing:\n%s", warning, text)
+			}
+		}
+	}
+}
+
+func TestNoLineIsAWorkflowCommand(t *testing.T) {
+	for padding := range maxColumns {
+		logged := strings.Repeat("x", padding) + " ::warning::from-a-node ##[error]x"
+		s := Summary{Verdict: Fail, Reason: logged, Sentence: logged, Witness: []string{logged}, Cause: []Row{{Text: logged}}}
+		for line := range strings.Lines(s.ForPipe()) {
+			if strings.HasPrefix(strings.TrimSpace(line), "::") || strings.Contains(line, "##[") {
+				t.Fatalf("line %q", line)
+			}
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 	"github.com/rashomon-io/rashomon/internal/world/inspect/keylife"
@@ -135,6 +136,6 @@ func writeLife(w io.Writer, run *history.Run) {
 	trace, err := inspect.ReadTrace(run.Dir)
 	if err == nil && trace.Life != nil {
 		l := newLife(trace.Life, run)
-		fmt.Fprintf(w, "\n%s\n\n%s", l.Title, l.text())
+		fmt.Fprintf(w, "\n%s\n\n%s", l.Title, oneline.WithoutCommands(l.text()))
 	}
 }

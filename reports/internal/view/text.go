@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	statement "github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
@@ -22,7 +23,7 @@ const textFile = "report.txt"
 func WriteText(entry Cleaned) error {
 	text := bytes.NewBufferString(VerdictLine(entry) + "\n\n")
 	WriteDetails(text, entry, func(w io.Writer, header []string, rows [][]string) {
-		fmt.Fprintln(w, aligned(append([][]string{header}, rows...)))
+		fmt.Fprintln(w, oneline.WithoutCommands(aligned(append([][]string{header}, rows...))))
 	})
 	return textfile.Replace(filepath.Join(entry.Run.Dir, textFile), text.Bytes(), 0o644)
 }
@@ -63,7 +64,7 @@ func WriteViolations(w io.Writer, entry Cleaned, limit int) {
 		WriteViolation(w, entry, violation)
 		if i == 0 {
 			for _, row := range statement.Of(entry.Unclean.Run, violation.unclean).Rows {
-				fmt.Fprintf(w, "%-14s %s\n", row.Label, Clean(row.Text, 400))
+				oneline.Fprintf(w, "%-14s %s\n", row.Label, Clean(row.Text, 400))
 			}
 		}
 	}
@@ -74,9 +75,9 @@ func WriteViolations(w io.Writer, entry Cleaned, limit int) {
 
 // WriteViolation writes one violation.
 func WriteViolation(w io.Writer, entry Cleaned, violation Explained) {
-	fmt.Fprintf(w, "%s: %s\n", violation.Title(), violation.Sentence)
+	oneline.Fprintf(w, "%s: %s\n", violation.Title(), violation.Sentence)
 	for _, line := range summary.WitnessLines(violation.Witness, violation.Elements, entry.Run.History.Untimed) {
-		fmt.Fprintf(w, "    %s\n", line)
+		oneline.Fprintf(w, "    %s\n", line)
 	}
 	if more := violation.More(); more != "" {
 		fmt.Fprintf(w, "    %s\n", more)
@@ -86,6 +87,6 @@ func WriteViolation(w io.Writer, entry Cleaned, violation Explained) {
 // WriteLines writes each of the lines.
 func WriteLines(w io.Writer, lines []string) {
 	for _, line := range lines {
-		fmt.Fprintln(w, line)
+		fmt.Fprintln(w, oneline.WithoutCommands(line))
 	}
 }
