@@ -79,7 +79,7 @@ func Check(t testing.TB, trial Trial) checker.Result {
 		brief = checkFix(t, given, brief)
 	}
 	switch {
-	case result.AsClaimed == checker.NotAsClaimed && ours:
+	case result.AsClaimed == checker.NotAsClaimed && ours && summary.Finished(run):
 		brief.Next = summary.Row{Label: "next", Text: shellwords.Join([]string{"rashomon", "shrink", trial.Dir})}
 	case result.AsClaimed == checker.AsClaimed && ours && err == nil && !gotest.Artifacts():
 		gotest.RemoveRun(t, trial.Dir)

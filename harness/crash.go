@@ -25,6 +25,7 @@ type watch struct {
 	logs     logwatch.Dir // where the nodes' logs are
 	early    chan error   // the first that ended too early
 	restarts startRestarts
+	recent   chan struct{} // has a value if a crash has been recorded since it was last read
 
 	mu      sync.Mutex
 	serves  bool
@@ -37,7 +38,7 @@ type watch struct {
 }
 
 func newWatch(t *Trial, g *guard.Guard, logs logwatch.Dir) *watch {
-	return &watch{trial: t, guard: g, logs: logs, early: make(chan error, 1), quoted: map[cluster.Node][]string{}}
+	return &watch{trial: t, guard: g, logs: logs, early: make(chan error, 1), recent: make(chan struct{}, 1), quoted: map[cluster.Node][]string{}}
 }
 
 // exited is a cluster.Spec's Exited.
@@ -92,7 +93,15 @@ func (w *watch) crashed(node cluster.Node, status string) {
 		w.pending = append(w.pending, event)
 		return
 	}
+	w.recordCrash(event)
+}
+
+func (w *watch) recordCrash(event history.Event) {
 	w.record(event)
+	select {
+	case w.recent <- struct{}{}:
+	default:
+	}
 }
 
 // sawCrash reports whether a crash has been recorded.
@@ -144,7 +153,7 @@ func (w *watch) recordBy(record func(history.Event)) {
 	defer w.mu.Unlock()
 	w.record = record
 	for _, event := range w.pending {
-		record(event)
+		w.recordCrash(event)
 	}
 	w.pending = nil
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -21,6 +22,9 @@ import (
 const (
 	// maxSettleTimeouts limits the whole wait for a system that keeps making progress, in settle timeouts.
 	maxSettleTimeouts = 30
+	// maxSettlingOfFailed limits the default wait in real time if the trial has already broken the claim. The wait can
+	// then only add lost updates to the result.
+	maxSettlingOfFailed = time.Minute
 	// cleanRounds is how many rounds in a row must find nothing amiss once one has. Where each read goes
 	// to a random replica, a single round may miss the one that lacks an update.
 	cleanRounds = 4
@@ -123,6 +127,10 @@ func (f finalReads) repeat(ctx context.Context, stopped time.Duration, last sett
 		progressed = max(stopped, resumed)
 	}
 	reportAt := progressEvery
+	hasFailed := sync.OnceValue(func() bool {
+		_, _, proven := f.trial.partialCheck().violation(ctx)
+		return proven
+	})
 	for failures, clean := 0, 0; failures < maxFailedRounds; {
 		now := f.load.Recorder.Now()
 		// The pause grows with the wait, and a round begins when the timeout has passed.
@@ -140,6 +148,10 @@ func (f finalReads) repeat(ctx context.Context, stopped time.Duration, last sett
 		}
 		if cut := f.cannotSettle(progressed-stopped, pause); cut != "" {
 			return 0, amiss, cut
+		}
+		byDefaultInRealTime := f.trial.Timeouts.Settle == 0 && !f.trial.isVirtual()
+		if byDefaultInRealTime && now-stopped > maxSettlingOfFailed && hasFailed() {
+			return 0, amiss, "the trial had already failed"
 		}
 		if now+pause-stopped > reportAt {
 			reportAt = f.reportWait(now-stopped, reportAt, amiss, last, timeout)

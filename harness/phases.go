@@ -84,6 +84,9 @@ func (r *run) phases(ctx, clean context.Context) error {
 		return err
 	}
 	r.healed = r.recorder.Now()
+	if r.endIfCollapsed(clean) {
+		return r.failure(ctx)
+	}
 	r.compareMembersBeforeRetry(ctx)
 	if err := r.changer.Settle(ctx, r.atMost(r.changer.Timeout, r.Recovery+finalReserve+checkReserve+closeReserve)); err != nil {
 		r.tell("%v", err)
@@ -93,11 +96,15 @@ func (r *run) phases(ctx, clean context.Context) error {
 	r.load.Wait(ctx, r.Recovery, 0)
 	decided := func() bool { return r.inspection.EndsEarly() && (r.watch.sawCrash() || r.availability.unserved.Load()) }
 	if !decided() {
-		r.availability.awaitRecovery(ctx, healed)
+		recovering, release := untilCollapse(ctx, clean)
+		r.availability.awaitRecovery(recovering, healed)
+		release()
 	}
 	r.load.Stop()
 	if err := r.failure(ctx); err != nil {
 		return err
+	} else if r.endIfCollapsed(clean) {
+		return nil
 	} else if decided() {
 		r.begin(history.Final)
 		return nil
@@ -117,6 +124,18 @@ func (r *run) phases(ctx, clean context.Context) error {
 		r.phase = history.Final
 	}
 	return r.failure(ctx)
+}
+
+// endIfCollapsed skips the rest of the trial if clean has ended with errCollapsed, and reports whether it has.
+func (r *run) endIfCollapsed(clean context.Context) bool {
+	if !errors.Is(context.Cause(clean), errCollapsed) {
+		return false
+	}
+	r.load.Stop()
+	r.recorder.Event(history.Event{Type: history.Stop, Reason: errCollapsed.Error()})
+	r.tell("stopped at %.1f s: %v", r.recorder.Now().Seconds(), errCollapsed)
+	r.begin(history.Final)
+	return true
 }
 
 // warmUp runs the quiet phase and then fixes the timeout and the rate. It returns an error if no

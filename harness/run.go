@@ -226,6 +226,14 @@ func (r *run) record(ctx context.Context) (err error) {
 		clean, cancel = context.WithDeadlineCause(clean, r.deadline.Add(-r.afterFaults()), errOutOfTime)
 		defer cancel()
 	}
+	if !r.isVirtual() {
+		check := r.partialCheck()
+		defer concurrently.Start(ctx, func(ctx context.Context) {
+			if awaitCollapse(ctx, r.watch.recent, r.members, check) {
+				endClean(errCollapsed)
+			}
+		})()
+	}
 	var stream *checker.Stream
 	var reporting sync.WaitGroup
 	defer reporting.Wait()

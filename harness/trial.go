@@ -40,8 +40,8 @@ const (
 // when it fails or ctx ends; the returned run has that directory's name. An
 // error means that the trial could not be carried out, not that the target
 // misbehaved: that is what the result says. An error beside a result that has a
-// verdict is of what came after: the report could not be written, or the cluster not
-// be removed.
+// verdict is of what came after: the report could not be written, the cluster not
+// be removed, or the trial not be finished after it had shown a violation.
 func Run(ctx context.Context, trial Trial) (*history.Run, checker.Result, error) {
 	none := checker.Result{}
 	if err := trial.complete(ctx); err != nil {
@@ -65,15 +65,19 @@ func Run(ctx context.Context, trial Trial) (*history.Run, checker.Result, error)
 	if left == nil && trial.fallBack(err) {
 		recorded, result, left, err = newRun(&trial).execute(ctx)
 	}
-	if err != nil {
-		return recorded, result, errors.Join(err, left)
-	}
-	if trial.Report != nil {
-		if err := trial.Report(trial.Dir); err != nil {
-			return recorded, result, errors.Join(fmt.Errorf("write the report for %s: %w", trial.Dir, err), left)
+	checked := err == nil
+	if wasCutShort(ctx, result, err) {
+		if partial, found, proven, unwritten := trial.partialCheck().conclude(ctx); proven {
+			recorded, result, checked = partial, found, unwritten == nil
+			err = errors.Join(err, unwritten)
 		}
 	}
-	return recorded, result, left
+	if checked && trial.Report != nil {
+		if failed := trial.Report(trial.Dir); failed != nil {
+			err = errors.Join(err, fmt.Errorf("write the report for %s: %w", trial.Dir, failed))
+		}
+	}
+	return recorded, result, errors.Join(err, left)
 }
 
 // makeDir makes the run directory, if that is not another run's already.

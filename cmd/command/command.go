@@ -229,7 +229,7 @@ Exit codes:
   0    PASS: no violations, or only those that the target's claim allows
   1    FAIL: the target violated its claim
   2    INCONCLUSIVE: the check did not finish, the run tested too little, or it
-       was interrupted
+       was interrupted before it showed a violation
   254  invalid command line
   255  the command could not run, for example because the cluster did not start`,
 		Example: c.example(`  NAME run TARGET --nemesis kill:all --seed 7

@@ -231,6 +231,8 @@ func (c Command) summarizeRun(run *history.Run, result checker.Result) summary.S
 	s := summary.Of(run, result)
 	switch {
 	case run.Dir == "" || !run.IsTrial():
+	case s.Verdict == summary.Fail && !summary.Finished(run):
+		s.Next = summary.Row{Label: "reproduce", Text: run.Manifest.Command}
 	case s.Verdict == summary.Fail:
 		s.Next = c.next("shrink", run.Dir)
 	case s.Verdict == summary.Inconclusive:

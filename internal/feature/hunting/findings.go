@@ -59,7 +59,7 @@ func (t *tally) addViolations(run trials.Run, violations []anomaly.Violation, ex
 	for _, violation := range violations {
 		g.titles[violation.Title()] = true
 	}
-	checked := run.Result.Verdict != ""
+	checked := run.Result.Verdict != "" && run.Finished()
 	if g.Dir != "" && (g.Checked && !checked || g.Checked == checked && foremost.At() >= g.Violation.At()) {
 		return news, nil
 	}

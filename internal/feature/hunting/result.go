@@ -117,8 +117,8 @@ type Example struct {
 	Trial spec.Trial
 	// Dir is the run directory, and Command reproduces the run.
 	Dir, Command string
-	// Checked is false if a node's panic ended the run before its history was checked. Such a run
-	// has no report and cannot be shrunk.
+	// Checked is false if a node's panic ended the run before its history was checked, so that it has no
+	// report, or if the run could not be finished after its violation. Such a run cannot be shrunk.
 	Checked bool
 }
 

@@ -3,6 +3,7 @@ package hunting
 import (
 	"cmp"
 	"context"
+	"errors"
 	"io"
 	"slices"
 	"time"
@@ -88,6 +89,9 @@ func (s *search) run(ctx context.Context) (Result, error) {
 			return series, s.firstSeed + uint64(started-1)
 		},
 		Done: func(run trials.Run) error {
+			if stoppedByHunt := running.Err() != nil && ctx.Err() == nil; stoppedByHunt && errors.Is(run.Err, context.Canceled) {
+				return nil // Its violation would make the result depend on how far the trial had come.
+			}
 			unused = slices.DeleteFunc(unused, func(name string) bool { return name == run.Trial.Workload })
 			news, err := totals.add(run)
 			if news != "" {
@@ -114,6 +118,9 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	result.Code, result.replaced = codeCoverage(&totals.code, s.profileDir), series.Mix.Replaced()
 	result.accountFor(series.Mix.Requested())
 	result.listUnused(unused)
+	if series.Mix.IgnoresDeletes() {
+		result.skipped = append(result.skipped, "deletes, because the client only inherits that method from an embedded value")
+	}
 	if err == nil {
 		s.examine(ctx, result.Findings)
 	}

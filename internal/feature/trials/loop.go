@@ -86,7 +86,8 @@ type Loop struct {
 	RepeatEvery int
 	// Next returns the trial to start now, or a nil series if none is left.
 	Next func() (series *Series, seed uint64)
-	// Done receives each trial that was not interrupted. The run's directory is removed afterwards. An error ends the loop.
+	// Done receives each trial that was not interrupted, or that had shown a violation by then. The run's directory is
+	// removed afterwards. An error ends the loop.
 	Done func(Run) error
 
 	calls   sync.Mutex   // held during Next and Done

@@ -15,7 +15,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/record/eventfile"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/internal/trial/testlog"
 )
 
@@ -63,8 +65,20 @@ func NewRun(trial spec.Trial, outcome pool.Outcome) Run {
 	return r
 }
 
-// cutShort reports whether the end of the loop may have interrupted the trial or its check.
+// Finished reports whether the trial ran to its end.
+func (r Run) Finished() bool {
+	if r.Err == nil {
+		return true
+	}
+	events, _ := eventfile.Read(filepath.Join(r.Dir, history.NemesisFile)) // A trial that did not begin has none.
+	return summary.Finished(&history.Run{Events: events})
+}
+
+// cutShort reports whether the end of the loop may have interrupted the trial or its check before it found a violation.
 func (r Run) cutShort(ended error) bool {
+	if r.Result.AsClaimed == checker.NotAsClaimed {
+		return false
+	}
 	return errors.Is(r.Err, ended) || r.Err == nil && r.Result.Verdict == checker.Unknown
 }
 

@@ -1,0 +1,60 @@
+package harness
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/load"
+)
+
+// partialCheckTimeout limits the check of an unfinished trial, for which a user or a deadline is waiting.
+const partialCheckTimeout = 4 * time.Second
+
+// A partialCheck checks the part of a trial that is in its run directory so far. Every prefix of a history is safe to
+// check, so a violation in it stands whatever happens later.
+type partialCheck struct {
+	dir      string
+	workload Workload
+	options  checker.Options
+	pack     bool
+}
+
+func (t *Trial) partialCheck() partialCheck {
+	return partialCheck{t.Dir, t.Workload, t.Options, t.Pack}
+}
+
+// violation returns the run and its result if that breaks the claim. It also works after ctx has ended.
+func (c partialCheck) violation(ctx context.Context) (recorded *history.Run, result checker.Result, proven bool) {
+	defer func() { _ = recover() }() // A workload's Check that panics proves nothing, and the full check reports it.
+	recorded, err := history.ReadOptions{Pack: c.pack, LeaveSteps: true}.ReadRun(c.dir)
+	if err != nil { // The trial had not begun.
+		return nil, result, false
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), partialCheckTimeout)
+	defer cancel()
+	result = c.workload.Check(ctx, recorded, c.options)
+	return recorded, result, result.AsClaimed == checker.NotAsClaimed
+}
+
+// conclude is like violation, and also writes the result to the run directory.
+func (c partialCheck) conclude(ctx context.Context) (recorded *history.Run, result checker.Result, proven bool, err error) {
+	recorded, result, proven = c.violation(ctx)
+	if proven {
+		err = history.WriteJSON(filepath.Join(c.dir, history.ResultFile), result)
+	}
+	return recorded, result, proven, err
+}
+
+// wasCutShort reports whether a trial ended, with this result and error, before its history had been checked to the end.
+// The history of a client or workload that has proved to be broken is no evidence.
+func wasCutShort(ctx context.Context, result checker.Result, err error) bool {
+	if errors.As(err, new(*guard.Panic)) || errors.As(err, new(*load.UnkeyedError)) || errors.As(err, new(misconfigured)) {
+		return false
+	}
+	return result.Verdict == "" || ctx.Err() != nil && result.AsClaimed == checker.Undecided
+}
