@@ -53,3 +53,6 @@ func (f *Flag) String() string {
 
 // Type returns the name of pflag's own type, so that GetDuration works.
 func (*Flag) Type() string { return "duration" }
+
+// Get implements [flag.Getter].
+func (f *Flag) Get() any { return time.Duration(*f) }
