@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"runtime/debug"
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
@@ -18,11 +19,11 @@ import (
 //go:embed sidecar/main.go
 var sidecarSource []byte
 
-// sidecar returns the program that runs beside nodes. A module that vendors this one has neither its
-// go.mod nor the sidecar's package. It does have all that the sidecar imports, so the sidecar is then
-// built in that module, from a copy of its source.
+// sidecar returns the program that runs beside nodes. If possible, it is built in the user's module, from a copy of
+// its source. That needs only the versions that the module has already downloaded or vendored, which may not be
+// those of this module's go.mod.
 func sidecar(ctx context.Context) (rebuild.Program, error) {
-	if module := vendoringModule(ctx); module != "" {
+	if module := userModule(ctx); module != "" {
 		path, err := writeSidecarSource()
 		return rebuild.Program{Path: path, In: module}, err
 	}
@@ -30,19 +31,25 @@ func sidecar(ctx context.Context) (rebuild.Program, error) {
 	return rebuild.Program{Path: rebuild.Module + "/harness/cluster/docker/sidecar", In: root}, err
 }
 
-// vendoringModule returns the directory from whose vendor directory this package was built, or "".
-func vendoringModule(ctx context.Context) string {
-	_, file, _, _ := runtime.Caller(0)
-	if !filepath.IsAbs(file) { // it was built with -trimpath, so ask the module in which it runs
-		list := exec.CommandContext(ctx, "go", "list", "-C", rebuild.StartedIn, "-find", "-f", "{{.Dir}}", rebuild.Module+"/harness/cluster/docker")
-		list.Env = append(os.Environ(), "GOPROXY=off")
-		dir, _ := list.Output() // an error means that no module vendors it
-		file = string(dir)
-	}
-	if module, _, vendored := strings.Cut(file, "/vendor/"+rebuild.Module+"/"); vendored {
+// userModule returns a directory of another module that has the sources of this package and all that the sidecar
+// imports, or "".
+func userModule(ctx context.Context) string {
+	_, file, _, _ := runtime.Caller(0) // relative if built with -trimpath
+	if module, _, vendored := strings.Cut(file, "/vendor/"+rebuild.Module+"/"); vendored && filepath.IsAbs(file) {
 		return module
 	}
-	return ""
+	if info, known := debug.ReadBuildInfo(); known && info.Main.Path == rebuild.Module {
+		return ""
+	}
+	list := exec.CommandContext(ctx, "go", "list", "-C", rebuild.StartedIn, "-f", "{{if not .DepsErrors}}{{.Dir}}{{end}}", rebuild.Module+"/harness/cluster/docker/agent")
+	list.Env = append(os.Environ(), "GOPROXY=off", "GOOS=linux", "CGO_ENABLED=0")
+	output, err := list.Output()
+	agentDir := strings.TrimSpace(string(output))
+	otherSources := filepath.IsAbs(file) && filepath.Dir(agentDir) != filepath.Dir(file)
+	if err != nil || agentDir == "" || otherSources {
+		return ""
+	}
+	return rebuild.StartedIn
 }
 
 // writeSidecarSource writes the sidecar's source to the user's cache, and returns its path.
