@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -65,10 +66,26 @@ func TestCaught(t *testing.T) {
 	for _, w := range weaknesses {
 		t.Run(w.name(), func(t *testing.T) {
 			t.Parallel()
-			_, result := nodetest.Run(t, w.trial(t, virtual))
-			nodetest.WantAnomaly(t, result, w.anomalies...)
+			nodetest.WantAnomaly(t, w.expose(t), w.anomalies...)
 		})
 	}
+}
+
+// expose runs a trial that shows the weakness whatever the order of goroutines.
+func (w weakness) expose(t *testing.T) (result checker.Result) {
+	trial := w.trial(t, virtual)
+	switch w.faults {
+	case "none": // Hundreds of operations conflict.
+		_, result = nodetest.Run(t, trial)
+	case "partition:leader,kill:leader":
+		trial.Rate = 1000 // so that the leader answers some updates before it notices the cut
+		_, result = nodetest.Run(t, discardedUpdates.Apply(trial))
+	case "kill:all": // Until the final reads, a lost element shows as a stale read.
+		_, result = nodetest.RunUntil(t, trial, anomaly.StaleRead)
+	default:
+		_, result = nodetest.RunUntil(t, trial, w.anomalies...)
+	}
+	return result
 }
 
 // A scripted schedule exposes a weakness in every world.

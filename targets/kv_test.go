@@ -76,13 +76,18 @@ func TestRaftKVBugs(t *testing.T) {
 			if c.faults == "none" {
 				duration = time.Second
 			}
-			_, result := nodetest.Run(t, newKVTrial(t, virtual, safeRaft+",bug="+c.bug, c.workload, c.faults, duration))
 			want := []anomaly.Name{c.want}
 			if c.want == anomaly.InconsistentSnapshot { // a torn range inside a transaction has no name of its own there
 				want = append(want, anomaly.Disorder)
 			}
 			if strings.HasPrefix(c.bug, "restore-") && c.workload == "watch" { // the name depends on what the watch receives after the gap
 				want = append(want, anomaly.MissedEvent, anomaly.EarlyProgress)
+			}
+			var result checker.Result
+			if trial := newKVTrial(t, virtual, safeRaft+",bug="+c.bug, c.workload, c.faults, duration); c.want == anomaly.WatchStalled || c.want == anomaly.NoExpiry {
+				_, result = nodetest.Run(t, trial) // These show only at the end, for each of many watches and leases.
+			} else {
+				_, result = nodetest.RunUntil(t, trial, want...)
 			}
 			nodetest.WantAnomaly(t, result, want...)
 		})

@@ -38,10 +38,11 @@ func TestPowerLoss(t *testing.T) {
 			if c.lost == anomaly.ForcedCommit { // any later sync of the node saves the vote
 				interval = 300 * time.Millisecond
 			}
-			_, result := nodetest.Run(t, newTrial(t, interval, virtual, c.target, c.faults, c.workload))
-			if c.lost == "" {
+			if trial := newTrial(t, interval, virtual, c.target, c.faults, c.workload); c.lost == "" {
+				_, result := nodetest.Run(t, trial)
 				nodetest.WantAsClaimed(t, result)
 			} else {
+				_, result := nodetest.RunUntil(t, trial, c.lost, anomaly.StaleRead) // which is how a lost element first shows
 				nodetest.WantAnomaly(t, result, c.lost)
 			}
 		})

@@ -133,6 +133,29 @@ var deposedPrimary = scenario{oneSet, nodetest.Script{
 	},
 }}
 
+// discardedUpdates has an isolated leader acknowledge updates, and then heals the cluster under another leader.
+var discardedUpdates = nodetest.Script{
+	Needs: []cluster.Fault{cluster.CutFault},
+	Steps: func(ctx context.Context, s *nodetest.Stage) error {
+		leader, err := s.AwaitLeader(ctx)
+		if err != nil {
+			return err
+		}
+		if err := s.Isolate(ctx, leader); err != nil {
+			return err
+		}
+		isUpdate := func(o history.Operation) bool { return o.Kind == history.Add || o.Kind == history.Increment }
+		if _, err := s.Await(ctx, "an update through the isolated leader", func(o history.Operation) bool { return o.Node == leader && isUpdate(o) }); err != nil {
+			return err
+		}
+		if _, err := s.AwaitLeader(ctx, leader); err != nil {
+			return err
+		}
+		_, err = s.Await(ctx, "an update through the other nodes", func(o history.Operation) bool { return o.Node != leader && isUpdate(o) })
+		return err
+	},
+}
+
 // isolatedLockHolder forces two holders of a lock that expires with a lease or session. Clients
 // contend for one lock, and the first holder keeps it while it cannot reach its node. The nodes stay
 // connected, so no election is needed.

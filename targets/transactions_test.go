@@ -14,8 +14,8 @@ import (
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
-// isolation runs a workload of transactions for some seconds of virtual time.
-func isolation(t *testing.T, target, faults, name string) checker.Result {
+// isolation returns a trial that runs a workload of transactions for some seconds of virtual time.
+func isolation(t *testing.T, target, faults, name string) harness.Trial {
 	t.Helper()
 	system, err := targets.Parse(target)
 	if err != nil {
@@ -35,8 +35,7 @@ func isolation(t *testing.T, target, faults, name string) checker.Result {
 	if faults == "none" { // only overlapping transactions show anything, so no client waits
 		trial.Rate, trial.Quiet, trial.Duration, trial.Recovery = -1, 50*time.Millisecond, 100*time.Millisecond, 50*time.Millisecond
 	}
-	_, result := nodetest.Run(t, trial)
-	return result
+	return trial
 }
 
 // Transactions that are commands of one log, or that keep their locks until all is decided, are
@@ -54,7 +53,7 @@ func TestTransactionsAreIsolated(t *testing.T) {
 		for _, mix := range c.mixes {
 			t.Run(c.target+" "+mix.Name, func(t *testing.T) {
 				t.Parallel()
-				r := isolation(t, c.target, c.faults, mix.Name)
+				_, r := nodetest.Run(t, isolation(t, c.target, c.faults, mix.Name))
 				if r.AsClaimed != checker.AsClaimed || len(r.Transactions.Refuted) > 0 || r.Vacuous != "" || len(r.Gaps) > 0 {
 					t.Errorf("%s (%s): %+v %v", r.Judgement(), r.Why(), r.Transactions, r.Violations)
 				}
@@ -84,7 +83,13 @@ func TestTransactionsAreCaught(t *testing.T) {
 	} {
 		t.Run(c.target+" "+c.workload, func(t *testing.T) {
 			t.Parallel()
-			nodetest.WantAnomaly(t, isolation(t, c.target, c.faults, c.workload), c.anomalies...)
+			var result checker.Result
+			if trial := isolation(t, c.target, c.faults, c.workload); c.faults == "none" { // All transactions overlap.
+				_, result = nodetest.Run(t, trial)
+			} else {
+				_, result = nodetest.RunUntil(t, trial, c.anomalies...)
+			}
+			nodetest.WantAnomaly(t, result, c.anomalies...)
 		})
 	}
 }

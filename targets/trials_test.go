@@ -95,11 +95,13 @@ func TestBrokenLogs(t *testing.T) {
 		t.Run(string(bug), func(t *testing.T) {
 			t.Parallel()
 			trial := harness.Trial{
-				Target: raft.Target(raft.Options{Bug: bug}), World: virtual, Workload: workloads.Register{}, Nemesis: lostTail{},
+				Target: raft.Target(raft.Options{Bug: bug}), World: virtual, Workload: laggardAtTheCentre.workload(),
 				Quiet: 200 * time.Millisecond, Rate: 200, Duration: time.Second, Recovery: 2 * time.Second,
 			}
-			if bug == raft.Boast {
-				trial.Workload = laggardAtTheCentre.workload()
+			switch bug {
+			case raft.KeepTail: // Every client writes during the cut, and no snapshot replaces the tail.
+				trial.Nemesis, trial.Rate, trial.Settings = lostTail{}, 600, map[string]string{"snapshot_interval": "1h"}
+			case raft.Boast:
 				trial = laggardAtTheCentre.script.Apply(trial)
 			}
 			_, result := nodetest.Run(t, trial)

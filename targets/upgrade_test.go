@@ -36,7 +36,7 @@ func TestUpgrade(t *testing.T) {
 			t.Fatal(err)
 		}
 		return nodetest.Run(t, harness.Trial{
-			Target: raft, World: virtual, Workload: workloads.Register{}, Nemesis: attack, Rate: 200, Quiet: time.Second, Duration: 12 * time.Second, Recovery: time.Second,
+			Target: raft, World: virtual, Workload: workloads.Register{}, Nemesis: attack, Rate: 120, Quiet: time.Second, Duration: 18 * time.Second, Recovery: time.Second,
 		})
 	}
 

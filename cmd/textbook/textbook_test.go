@@ -137,6 +137,16 @@ func TestClaimsArePossible(t *testing.T) {
 	}
 }
 
+// withoutSnapshots keeps a snapshot from replacing the entries that a leader would truncate.
+func withoutSnapshots(target *harness.Target) {
+	target.Settings = slices.Clone(target.Settings)
+	for i, setting := range target.Settings {
+		if setting.Name == "snapshot_interval" {
+			target.Settings[i].Values = []string{"1h"}
+		}
+	}
+}
+
 // Three quick ones, with trials of the built-in systems alone.
 func TestQuickClaims(t *testing.T) {
 	claims, err := byName([]string{"raft-majority", "raft-cut-off-leader", "raft-compaction"})
@@ -146,6 +156,9 @@ func TestQuickClaims(t *testing.T) {
 	for i := range claims {
 		once := claims[i].Setups[0]
 		once.Repeat = 1
+		if claims[i].Name == "raft-cut-off-leader" { // Every client of the leader writes before it steps down.
+			once.Rate, once.Change = 400, withoutSnapshots
+		}
 		claims[i].Setups = []Setup{once}
 	}
 	p := player{

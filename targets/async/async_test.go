@@ -6,14 +6,21 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 )
 
 func TestMain(m *testing.M) { nodetest.Main(m, Node) }
+
+// simulated starts three nodes in virtual time, where a busy machine cannot cause a failover.
+func simulated(t *testing.T) *nodetest.Cluster {
+	return nodetest.StartIn(t, sim.World(), Target(), 3)
+}
 
 func leaderOf(t *testing.T, c *nodetest.Cluster) cluster.Node {
 	t.Helper()
@@ -31,9 +38,10 @@ func TestConforms(t *testing.T) {
 	nodetest.Start(t, Target(), 1).Conforms(Target())
 }
 
-func TestNewPrimaryAfterKill(t *testing.T) {
-	t.Parallel()
-	c := nodetest.Start(t, Target(), 3)
+func TestNewPrimaryAfterKill(t *testing.T) { synctest.Test(t, testNewPrimaryAfterKill) }
+
+func testNewPrimaryAfterKill(t *testing.T) {
+	c := simulated(t)
 	old := leaderOf(t, c)
 	c.Eventually(func(ctx context.Context) error { return c.Client(old).Write(ctx, "x", 1) })
 	caughtUp(t, c)
@@ -68,8 +76,11 @@ func TestNewPrimaryAfterKill(t *testing.T) {
 // goes on acknowledging, two compare-and-sets swap from one value, its reads are
 // stale, and when the network is whole again what it acknowledged is gone.
 func TestPartitionLosesAcknowledgedWrites(t *testing.T) {
-	t.Parallel()
-	c := nodetest.Start(t, Target(), 3)
+	synctest.Test(t, testPartitionLosesAcknowledgedWrites)
+}
+
+func testPartitionLosesAcknowledgedWrites(t *testing.T) {
+	c := simulated(t)
 	old := leaderOf(t, c)
 	there := c.Client(old)
 	c.Eventually(func(ctx context.Context) error { return there.Write(ctx, "x", 1) })

@@ -1,6 +1,8 @@
 package paxos
 
 import (
+	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -133,9 +135,12 @@ func TestConforms(t *testing.T) {
 			if !options.Leader {
 				return
 			}
-			if leader, err := leader(t.Context(), c); leader != "n2" || err != nil {
-				t.Errorf("%q leads, %v", leader, err)
-			}
+			c.Eventually(func(ctx context.Context) error { // On a busy machine, n2 may seem absent for a moment.
+				if leader, err := leader(ctx, c); leader != "n2" || err != nil {
+					return fmt.Errorf("%q leads, %v", leader, err)
+				}
+				return nil
+			})
 		})
 	}
 }

@@ -88,10 +88,16 @@ func TestStandoff(t *testing.T) {
 	for bug, want := range map[Bug]checker.Verdict{"": checker.Valid, ForgetPromise: checker.Invalid} {
 		t.Run(string(bug), func(t *testing.T) {
 			t.Parallel()
-			_, result := nodetest.Run(t, harness.Trial{
+			trial := harness.Trial{
 				Target: Target(Options{Proposers: 2, Bug: bug}), World: sim.World(), Workload: workloads.Set{}, Nemesis: &standoff{}, Nodes: 3, Timeout: time.Second,
 				Quiet: 300 * time.Millisecond, Duration: 20 * time.Second, Recovery: 300 * time.Millisecond,
-			})
+			}
+			var result checker.Result
+			if want == checker.Valid {
+				_, result = nodetest.Run(t, trial)
+			} else { // Only some standoffs involve two adds.
+				_, result = nodetest.RunUntil(t, trial)
+			}
 			if result.Verdict != want {
 				t.Errorf("%s %s, want %s: %v", result.Verdict, result.Reason, want, result.Violations)
 			}

@@ -15,16 +15,24 @@ import (
 // Run runs the trial once, by default with seed 1. An error fails the test.
 func Run(t testing.TB, trial harness.Trial) (*history.Run, checker.Result) {
 	t.Helper()
-	dir, err := os.MkdirTemp(t.ArtifactDir(), "run-")
-	if err != nil {
-		t.Fatal(err)
+	if trial.Dir == "" {
+		trial.Dir = runDir(t)
 	}
-	trial.Dir, trial.Progress, trial.Seed = dir, t.Output(), cmp.Or(trial.Seed, 1)
+	trial.Progress, trial.Seed = t.Output(), cmp.Or(trial.Seed, 1)
 	run, result, err := harness.Run(t.Context(), trial)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return run, result
+}
+
+func runDir(t testing.TB) string {
+	t.Helper()
+	dir, err := os.MkdirTemp(t.ArtifactDir(), "run-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
 }
 
 // WantAsClaimed fails the test unless the target kept its claim. An undecided or vacuous
