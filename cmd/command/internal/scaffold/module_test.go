@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -162,7 +163,7 @@ replace example.com/fork v1.0.0 => "../my fork"
 	if name := strings.TrimSpace(goIn(t, dir, "list", "-m")); name != "example.com/server/v2/internal/my-faults" {
 		t.Errorf("the module is named %s", name)
 	}
-	if !strings.Contains(notes, "the test uses newer ones:\n    "+porcupine+" (production: ../../../old)\nTo test") {
+	if !strings.Contains(notes, "the test uses newer ones:\n    "+porcupine+" (production: ../../../old)\nThis affects") {
 		t.Errorf("the notes do not name the one conflict:\n%s", notes)
 	}
 	// With the tag, the test imports production's internal package.
@@ -184,9 +185,18 @@ func TestGoScaffoldWithoutAProductionModule(t *testing.T) {
 func TestGoScaffoldForAnImageCompiles(t *testing.T) {
 	testtier.Full(t, "builds a user's module")
 	t.Parallel()
-	root := tree(t, map[string]string{".git": "", "go.mod": "module example.com/store\ngo 1.26\n"})
+	const porcupine = "github.com/anishathalye/porcupine"
+	root := tree(t, map[string]string{
+		".git":     "",
+		"go.mod":   "module example.com/store\ngo 1.26\nrequire " + porcupine + " v0.1.0\nreplace " + porcupine + " => ./old\n",
+		"store.go": "package store\nimport _ \"" + porcupine + "\"\n",
+		// Rashomon does not compile with this version, which adds a note.
+		"old/go.mod":       "module " + porcupine + "\ngo 1.22\n",
+		"old/porcupine.go": "package porcupine\n",
+	})
 	dir := filepath.Join(root, "faulttest")
-	if _, err := Write(t.Context(), Options{Dir: dir, Go: true, Image: "example/store:1", Rashomon: Source{Dir: checkout(t)}, Progress: io.Discard}); err != nil {
+	result, err := Write(t.Context(), Options{Dir: dir, Go: true, Image: "example/store:1", Rashomon: Source{Dir: checkout(t)}, Progress: io.Discard})
+	if err != nil {
 		t.Fatal(err)
 	}
 	if tests := goIn(t, dir, "test", "-list=."); !strings.Contains(tests, "TestLinearizable\nTestCompare\n") {
@@ -195,5 +205,11 @@ func TestGoScaffoldForAnImageCompiles(t *testing.T) {
 	files := contents(t, root)
 	if !strings.Contains(files["faulttest/cluster_test.go"], `"example/store:1"`) || !strings.Contains(files[".github/workflows/rashomon-faulttest.yml"], `go-version-file: "go.mod"`) {
 		t.Errorf("files: %q", files)
+	}
+	said := strings.Join(slices.Concat(result.Notes, slices.Collect(maps.Values(files))), "\n")
+	for _, name := range regexp.MustCompile(`\w+_test\.go`).FindAllString(said, -1) {
+		if files["faulttest/"+name] == "" {
+			t.Errorf("a note or a file mentions %s, which was not created", name)
+		}
 	}
 }

@@ -103,6 +103,7 @@ func (s *scaffold) describePins(pins map[string]string) {
 	}
 	if unpinned != "" {
 		s.note("Warning: Rashomon does not compile with these production versions, so the test uses newer ones:%s\n"+
-			"To test exactly what you ship, upgrade them in production, or run your production binary as the node (see trial_test.go).", unpinned)
+			"This affects only code that the test imports, such as your client library or a System.Main. "+
+			"A server that runs as a Package, Command or Image keeps its own versions.", unpinned)
 	}
 }
