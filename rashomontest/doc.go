@@ -7,7 +7,7 @@
 //
 //	func TestStore(t *testing.T) {
 //		rashomontest.Hunt(t, rashomontest.System{
-//			Package: "./cmd/store",
+//			Package: "../cmd/store",
 //			Args: func(n rashomontest.Node) []string {
 //				return []string{"-id", n.Name, "-listen", n.Listen, "-dir", n.Data, "-peers", n.JoinPeers(",", "%s=%s")}
 //			},
@@ -21,6 +21,9 @@
 // schedule of faults. [Hunt] runs many, each with other faults, load and cluster size, and shrinks the first that fails.
 // [Compare] runs several systems under the same faults, and shows what each one refused and got wrong. To check
 // against a Porcupine model of your own, set [System.Model] to a [Porcupine].
+//
+// Keep the test in a module of its own, as "rashomon init --go" does. In your own module, go mod tidy would raise the
+// go line and the dependencies of the code under test to Rashomon's.
 //
 // # Where nodes run
 //

@@ -31,7 +31,8 @@ type System struct {
 
 	// Package is a Go main package: a directory such as "./cmd/store", or a path with a version such as
 	// "example.com/store@v1.2.0". It is built with its own go.mod. On Linux (amd64 or arm64) it runs in the simulation,
-	// if that supports an installed Go release, and otherwise as local processes.
+	// if that supports an installed Go release, and otherwise as local processes. An import path without a version is
+	// built with the test's go.mod.
 	Package string
 	// Command is an executable, which runs as local processes and must stay in the foreground. With an Image, it
 	// replaces the entrypoint.
