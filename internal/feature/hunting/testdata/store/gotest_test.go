@@ -116,17 +116,22 @@ type declaring struct{ inheriting }
 
 func (declaring) Delete(context.Context, string) error { return nil }
 
+func unconnected(context.Context, cluster.Cluster, cluster.Node) (harness.Client, error) {
+	unused, _ := net.Pipe()
+	return client{unused}, nil
+}
+
 // TestDelete has a Delete that does nothing. DELETE says how the trial comes by it, and OFFLINE lets clients open
 // without a cluster.
 func TestDelete(t *testing.T) {
 	plain := target("")
 	trial := harness.Trial{Target: plain, Nodes: 1, Seed: 1, Duration: 3 * time.Second}
 	trial.Target.Open = func(ctx context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
-		opened, err := plain.Open(ctx, c, node)
-		if err != nil && os.Getenv("OFFLINE") != "" && c.ClientAddress(node, "") == "127.0.0.1:1" {
-			unused, _ := net.Pipe()
-			opened, err = client{unused}, nil
+		open := plain.Open
+		if os.Getenv("OFFLINE") != "" && c.ClientAddress(node, "") == "127.0.0.1:1" {
+			open = unconnected
 		}
+		opened, err := open(ctx, c, node)
 		if err != nil {
 			return nil, err
 		}
