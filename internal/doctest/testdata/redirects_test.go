@@ -24,6 +24,7 @@ func TestRedirects(t *testing.T) {
 		leader := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if body, _ := io.ReadAll(r.Body); r.Method == http.MethodPut && string(body) == "2" {
 				written.Store(true)
+				w.WriteHeader(http.StatusCreated)
 			}
 			_, _ = io.WriteString(w, "1")
 		}))

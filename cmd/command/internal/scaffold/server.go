@@ -36,7 +36,7 @@ func (s *scaffold) proposeServer() error {
 	s.Server = server{Name: gobuild.Name(dirs[0]), Package: s.relative(dirs[0])}
 	s.Server.Others = xslices.Map(dirs[1:min(len(dirs), 1+maxOthers)], s.relative)
 	if s.Go {
-		s.note("%s tests your main package %s, and is skipped until you edit its parts marked REPLACE.", serverTest, s.Server.Name)
+		s.note("%s tests your main package %q, and is skipped until you edit its parts marked REPLACE.", serverTest, s.Server.Package)
 		return s.render(serverTest)
 	}
 	s.note("%s proposes a target for your main package %s, which can run unmodified in the deterministic simulation. "+
