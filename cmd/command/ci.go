@@ -49,7 +49,7 @@ func (c *ci) tell(command *cobra.Command, runs []reports.Entry) error {
 	if os.Getenv("GITHUB_ACTIONS") == "true" {
 		log := command.OutOrStdout()
 		if outputOf(command).json { // runners read both streams
-			log = command.ErrOrStderr()
+			log = outputOf(command).unescaped
 		}
 		reports.Annotations(log, runs...)
 		failed = onJobPage(os.Getenv("GITHUB_STEP_SUMMARY"), runs)

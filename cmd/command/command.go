@@ -74,6 +74,7 @@ func (c Command) Main() {
 // run is the whole command; it returns the exit code.
 func (c Command) run(args []string, stdout, stderr io.Writer) (code int) {
 	c.Name = cmp.Or(c.Name, called(os.Args[0]))
+	result := output{unescaped: stderr}
 	if !overlay.Repeats() { // or else a seed would have another history in a terminal
 		stderr = live.Terminal(stderr)
 	}
@@ -103,7 +104,6 @@ func (c Command) run(args []string, stdout, stderr io.Writer) (code int) {
 	root.SetArgs(shortenHelp(root, args))
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	var result output
 	executed, err := root.ExecuteContextC(context.WithValue(ctx, outputKey{}, &result))
 	code, failure := exitCode(ctx, err)
 	if failure != nil {

@@ -30,6 +30,8 @@ type output struct {
 	// brief replaces the verdict line, if short is set. Its verdict counts only if the exit code is 0,
 	// with which shrink and explain end although the run fails.
 	brief *summary.Summary
+	// unescaped is standard error without the escaping of commands for CI runners.
+	unescaped io.Writer
 }
 
 // summarize records a summary, and its reason for the verdict line.
