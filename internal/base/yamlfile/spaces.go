@@ -23,8 +23,8 @@ func checkSpaces(content []byte, tokens token.Tokens, parses bool) error {
 			continue
 		}
 		isValue := follows(t, token.MappingValueType) && t.Prev.Position.Line == t.Position.Line
-		isEntry := !isValue && mistakenEntry.MatchString(t.Value)
-		if !parses || isEntry || strings.HasPrefix(t.Value, noBreakSpace) {
+		isMisplaced := strings.HasPrefix(t.Value, noBreakSpace) || mistakenEntry.MatchString(t.Value)
+		if !parses || isMisplaced && !isValue {
 			line, column := findSpace(content, t.Position.Line)
 			return fmt.Errorf("%d:%d: replace the non-breaking space (U+00A0) with an ordinary space", line, column)
 		}

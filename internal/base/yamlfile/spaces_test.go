@@ -17,6 +17,7 @@ func TestNonBreakingSpaces(t *testing.T) {
 		"args: [a,_b]\n":                  "1:10",
 		"args:\n  -_a\n":                  "2:4",
 		"name: a_b # c:_d\n":              "",
+		"about: _a\n":                     "",
 		"name: note:_b\n":                 "",
 		"args: ['_a', \"b:_c\"]\n":        "",
 		"text: | # a comment\n  _a:_b\n":  "",
