@@ -80,7 +80,7 @@ func TestOnlyOfferedDeletesCount(t *testing.T) {
 		"embedded library":             {adapter{}, false},
 		"pointer to it":                {&adapter{}, false},
 		"wrapper of it":                {struct{ adapter }{}, false},
-		"recursive wrapper":            {recursive{}, false},
+		"recursive wrapper":            {recursive{recursive: &recursive{}}, false},
 		"embedded interface":           {overInterface{}, false},
 		"generic":                      {&generic[int]{}, false},
 		"reads and writes replaced":    {&prefixed{}, false},
