@@ -24,7 +24,8 @@ func checkSpaces(content []byte, tokens token.Tokens, parses bool) error {
 		}
 		isValue := follows(t, token.MappingValueType) && t.Prev.Position.Line == t.Position.Line
 		isMisplaced := strings.HasPrefix(t.Value, noBreakSpace) || mistakenEntry.MatchString(t.Value)
-		if !parses || isMisplaced && !isValue {
+		replacesSpace := strings.HasPrefix(t.Origin, noBreakSpace) // as in {key:value}, where none is needed
+		if !parses || replacesSpace || isMisplaced && !isValue {
 			line, column := findSpace(content, t.Position.Line)
 			return fmt.Errorf("%d:%d: replace the non-breaking space (U+00A0) with an ordinary space", line, column)
 		}
