@@ -53,7 +53,7 @@ func (w weakness) trial(t testing.TB, world cluster.World) harness.Trial {
 	trial := newTrial(t, nemesis.DefaultInterval, world, w.target, w.faults, workload)
 	switch w.faults {
 	case "latency": // needs operations on one key while an earlier one is delayed
-		trial.Rate = 1000
+		trial.Rate, trial.Duration = 1000, 5*time.Second
 	case "none": // concurrency alone exposes it
 		trial.Rate, trial.Quiet, trial.Duration, trial.Recovery = 2000, 200*time.Millisecond, 500*time.Millisecond, 200*time.Millisecond
 	}

@@ -83,12 +83,13 @@ func TestAnySummaryKeepsItsVerdictAndRows(t *testing.T) {
 		if seed%2 == 0 {
 			text, columns = s.ForTest(), 92
 		}
+		whole := squeezed(text)
 		ending := "\nreport         " + s.Path.Text + "\nnext           " + s.Next.Text
-		if !strings.HasPrefix(squeezed(text), squeezed(oneline.Text(s.Verdict+": "+s.Reason))) || !strings.HasSuffix(text, ending) {
+		if !strings.HasPrefix(whole, squeezed(oneline.Text(s.Verdict+": "+s.Reason))) || !strings.HasSuffix(text, ending) {
 			t.Fatalf("seed %d: the verdict or the next step is not whole:\n%s", seed, text)
 		}
 		for _, row := range append(s.Rows, Row{Label: "data loss", Text: s.Lost}, Row{Label: "not tested", Text: strings.Join(s.NotTested, "; ")}) {
-			if !strings.Contains(squeezed(text), squeezed(row.Label+oneline.Text(row.Text))) {
+			if !strings.Contains(whole, squeezed(row.Label+oneline.Text(row.Text))) {
 				t.Fatalf("seed %d: the row %q is not whole:\n%s", seed, row.Label, text)
 			}
 		}
