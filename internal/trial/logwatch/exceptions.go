@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/rashomon-io/rashomon/internal/base/lazy"
 )
 
 // maxNoise is how many lines may follow an exception, apart from stack traces, if it is to explain an exit.
@@ -18,10 +20,10 @@ var (
 	// jvmException matches the line that names an exception.
 	jvmException = regexp.MustCompile(`[\w$]\.[\w$]*(Exception|Error)\b`)
 	// ofShutdown matches the exceptions of threads whose process is already stopping.
-	ofShutdown = regexp.MustCompile(`Interrupt|RejectedExecution|ClosedChannel|ClosedSelector|AsynchronousClose|Cancell(ed|ation)|` +
+	ofShutdown = lazy.Regexp(`Interrupt|RejectedExecution|ClosedChannel|ClosedSelector|AsynchronousClose|Cancell(ed|ation)|` +
 		`Shutdown in progress|Socket (is )?closed|Event loop is closed|interpreter shutdown`)
 	// ofMain matches the report of an exception that ends the program.
-	ofMain = regexp.MustCompile(`thread "main"|(ERROR|FATAL|SEVERE).*\[ *main\]|\[ *main\].*(ERROR|FATAL|SEVERE)|\bFATAL\b`)
+	ofMain = lazy.Regexp(`thread "main"|(ERROR|FATAL|SEVERE).*\[ *main\]|\[ *main\].*(ERROR|FATAL|SEVERE)|\bFATAL\b`)
 )
 
 // An exception is a stack trace of the JVM or of Python, as the indexes of its lines.
@@ -43,8 +45,8 @@ func exceptionLines(lines []string) (quoted []string) {
 		}
 		own := e.quote(lines)
 		switch {
-		case ofShutdown.MatchString(lines[e.cause]), strings.HasPrefix(own[0], "Exception ignored"):
-		case slices.ContainsFunc(own, ofMain.MatchString):
+		case ofShutdown().MatchString(lines[e.cause]), strings.HasPrefix(own[0], "Exception ignored"):
+		case slices.ContainsFunc(own, ofMain().MatchString):
 			return own
 		case quoted == nil:
 			quoted = append(own, lastWords(lines[e.end:])...)
