@@ -4,12 +4,13 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/trial"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // available returns the promise that every running node answers, if the claim makes it, as it stands if no
 // violation breaks it.
-func available(run *history.Run) Promises {
-	if run.Manifest.Claim.Available != history.OnEveryNode {
+func available(run *history.Run, claim policy.Policy) Promises {
+	if claim.Available() != history.OnEveryNode {
 		return nil
 	}
 	outages, answers := trial.EveryNodeAnswers(run)

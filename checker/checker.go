@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 const resultVersion = fileversion.Result
@@ -79,13 +80,14 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	options.Budget = options.Budget.orDefault()
 	bounded, cancel := context.WithTimeout(ctx, options.Budget.Time)
 	defer cancel()
-	if !model.packed || len(run.Manifest.Claim.Guarantees) > 0 {
+	claim := policy.Of(run.Manifest.Claim)
+	if !model.packed || len(claim.Guarantees()) > 0 {
 		run = unpacked(run)
 	}
 
 	mistake := trial.CheckClient(run)
 	if mistake.Certain {
-		return checkWithoutAnswers(run, model, mistake.Text)
+		return checkWithoutAnswers(run, claim, model, mistake.Text)
 	}
 	found := draft{Result: Result{Version: resultVersion, Verdict: Valid, Model: model.name, Torn: run.History.Torn}}
 	var measured statistics.Statistics
@@ -94,30 +96,30 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	if run.History.Packed == nil { // a user's judge may need the run for itself
 		measuring.Wait()
 	}
-	model.decide(bounded, lookingPastKnown(run), options, &found)
+	model.decide(bounded, lookingPastKnown(run, claim), options, &found)
 	measuring.Wait()
 	found.Statistics = measured
 	comparing, stop := context.WithTimeout(ctx, options.Budget.Time) // a search may have used up the budget
 	defer stop()
-	data := model.checkData(comparing, run, &found)
+	data := model.checkData(comparing, run, claim, &found)
 	result := found.countLosses(run)
-	model.judgeGuarantees(bounded, run, options.Budget, &result)
-	result.checkSums(bounded, run, options.Budget)
-	result.checkAddWins(bounded, run, options.Budget)
-	model.checkHealthy(bounded, run, options, &result)
-	model.limitGuarantees(run.Manifest.Claim, &result)
-	model.markRealTime(run, &result)
+	corrupt, unparsed := corruptReads(run)
+	findings := model.checkGuarantees(bounded, run, claim, options, &result, len(corrupt) > 0 && !claim.Allows(anomaly.CorruptRead))
+	result.addGuarantees(claim, findings)
+	result.leave(model.overlooked(claim)...)
+	model.markRealTime(run, claim, &result)
 	if run.History.SessionsOnly {
 		result.withdrawRealTime()
 	}
-	result.checkAnswers(run)
+	result.addCorruptReads(corrupt)
+	result.leave(unparsed...)
 	var gaps trial.Gaps
 	if run.IsTrial() {
 		gaps = result.judgeTrial(run)
 	} else if run.History.Torn != "" {
 		result.leave("The history is truncated, and the missing part may contain a violation.")
 	}
-	result.markKnown(run)
+	result.markKnown(run, claim)
 	result.Violations = foremost(result.Violations)
 	for i, v := range result.Violations {
 		result.Violations[i].Sentence += trial.NameRule(run, v.At()) + trial.FinalNote(run, v)
@@ -132,17 +134,9 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 			result.Warnings = append(result.Warnings, fmt.Sprintf("Could not write the Porcupine visualization: %v.", err))
 		}
 	}
-	result.conclude(run, data, gaps)
-	if result.Verdict != Invalid || run.IsTrial() && !run.Manifest.Replayed && result.AsClaimed != NotAsClaimed { // a proven violation is one, however little else was tested
-		result.Vacuous = trial.Vacuous(run, result.Statistics)
-	}
-	if run.IsTrial() {
-		result.judgeCoverage(run)
-		result.Caveats = append(trial.Caveats(run, result.Statistics, result.firstLoss()), result.Caveats...)
-	}
-	if result.Vacuous != "" {
-		result.conclude(run, data, gaps)
-	}
+	promises := result.promised(run, claim, data, gaps)
+	result.judgeEffort(run, promises.Conformance() == NotAsClaimed)
+	result.conclude(run, claim, promises)
 	if mistake.Text != "" {
 		result.Promises = slices.Insert(result.Promises, 0, tolerated(claims.TrueAnswers, mistake.Text))
 	}
@@ -151,15 +145,22 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	return result
 }
 
-// judgeCoverage adds the evidence that faults reached the system. A run whose faults could not
-// is no pass, even if it shows anomalies that the claim admits. A broken claim stays broken.
-func (r *Result) judgeCoverage(run *history.Run) {
+// judgeEffort says whether the run tested enough, and adds the evidence that faults reached the system. A run whose
+// faults could not is no pass, even if it shows anomalies that the claim allows. A broken claim stays broken.
+func (r *Result) judgeEffort(run *history.Run, broken bool) {
+	if r.Verdict != Invalid || run.IsTrial() && !run.Manifest.Replayed && !broken { // a proven violation is one, however little else was tested
+		r.Vacuous = trial.Vacuous(run, r.Statistics)
+	}
+	if !run.IsTrial() {
+		return
+	}
+	r.Caveats = append(trial.Caveats(run, r.Statistics, r.firstLoss()), r.Caveats...)
 	r.Coverage = append(trial.Coverage(run, r.Statistics, r.firstLoss()), sometimesCoverage(r.Assertions)...)
 	vacuous, warnings := trial.Unreached(run, r.firstLoss())
 	vacuous = cmp.Or(vacuous, trial.UntestedFailover(run, r.Statistics))
 	switch {
 	case vacuous == "":
-	case r.AsClaimed == NotAsClaimed || r.Vacuous != "":
+	case broken || r.Vacuous != "":
 		warnings = slices.Insert(warnings, 0, vacuous)
 	default:
 		r.Vacuous = vacuous

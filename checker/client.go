@@ -7,16 +7,17 @@ import (
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // checkWithoutAnswers returns the result of a trial whose client has made up answers, as the reason says. Only what
 // does not depend on those can fail it, such as a crash.
-func checkWithoutAnswers(run *history.Run, model Model, reason string) Result {
+func checkWithoutAnswers(run *history.Run, claim policy.Policy, model Model, reason string) Result {
 	result := Result{Version: resultVersion, Verdict: Unknown, Model: model.name, Statistics: statistics.Measure(run)}
 	result.judgeTrial(run)
-	result.markKnown(run)
+	result.markKnown(run, claim)
 	result.Reason, result.Gaps, result.Uncovered = reason, []string{reason}, 0
-	result.Violations = slices.DeleteFunc(foremost(result.Violations), func(v anomaly.Violation) bool { return promiseOf(run, v) != claims.Healthy })
+	result.Violations = slices.DeleteFunc(foremost(result.Violations), func(v anomaly.Violation) bool { return promiseOf(run, claim, v) != claims.Healthy })
 	if len(result.Violations) == 0 {
 		result.Verdict = Unknown
 	}
@@ -24,7 +25,7 @@ func checkWithoutAnswers(run *history.Run, model Model, reason string) Result {
 		{Name: claims.Consistent, Status: NotChecked, Required: true, Detail: reason},
 		held(claims.Healthy, len(run.Nodes()), "node"),
 	}
-	result.Promises.blame(run, result.Violations)
+	result.Promises.blame(run, claim, result.Violations)
 	result.AsClaimed = result.Promises.Conformance()
 	return result
 }

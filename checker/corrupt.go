@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -13,9 +12,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/corrupt"
 )
 
-// checkAnswers reports corrupt reads, which models ignore because they carry no value. An
-// unparsable answer that may be the client's fault leaves the verdict unknown.
-func (r *Result) checkAnswers(run *history.Run) {
+// corruptReads returns violations for a few corrupt reads, which models ignore because they carry no value. If the
+// unparsable answers may be the client's fault, it returns a sentence about them instead.
+func corruptReads(run *history.Run) (found []anomaly.Violation, gaps []string) {
 	var marked []history.Operation
 	for o := range run.History.Each() {
 		if corrupt.Marked(o) {
@@ -23,7 +22,7 @@ func (r *Result) checkAnswers(run *history.Run) {
 		}
 	}
 	if len(marked) == 0 {
-		return
+		return nil, nil
 	}
 	var evidence corrupt.Evidence
 	for o := range run.History.Each() {
@@ -33,26 +32,15 @@ func (r *Result) checkAnswers(run *history.Run) {
 	first := marked[0]
 	marked = slices.DeleteFunc(marked, func(o history.Operation) bool { return !evidence.Violation(&o) })
 	if len(marked) == 0 {
-		r.leave("Some responses were not checked: " + evidence.Misconfigured(&first) + ".")
-		return
+		return nil, []string{"Some responses were not checked: " + evidence.Misconfigured(&first) + "."}
 	}
-	found := xslices.Map(model.Few(marked), func(o history.Operation) anomaly.Violation { return corruptRead(run, o, len(marked)) })
-	if r.FirstViolation == 0 || found[0].Time < r.FirstViolation {
-		r.FirstViolation = found[0].Time
-	}
-	r.Verdict, r.Violations = Invalid, append(r.Violations, found...)
-	if !run.Manifest.Claim.Admits(string(anomaly.CorruptRead)) {
-		r.breakGuarantees()
-	}
+	return xslices.Map(model.Few(marked), func(o history.Operation) anomaly.Violation { return corruptRead(run, o, len(marked)) }), nil
 }
 
-// breakGuarantees marks the claimed guarantees that a read of an unwritten value violates.
-func (r *Result) breakGuarantees() {
-	for i, result := range r.Guarantees {
-		g, err := history.ParseGuarantee(result.Guarantee)
-		if err == nil && g.Name != history.Converges && (result.Verdict == guarantees.Holds || result.Verdict == guarantees.Unknown) {
-			r.Guarantees[i] = guarantees.Result{Guarantee: result.Guarantee, Verdict: guarantees.Broken}
-		}
+func (r *Result) addCorruptReads(found []anomaly.Violation) {
+	if len(found) > 0 {
+		r.addViolations(found...)
+		r.FirstViolation = min(r.FirstViolation, found[0].Time)
 	}
 }
 

@@ -9,9 +9,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/loss"
-	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // ofLoss are the anomalies that may show only in the final reads.
@@ -29,11 +28,10 @@ type dataCheck struct {
 
 // checkData compares the final reads with the acknowledged updates, and adds what is lost or diverged to the result,
 // which must so far have only the model's findings.
-func (m Model) checkData(ctx context.Context, run *history.Run, r *draft) dataCheck {
-	claim := run.Manifest.Claim
+func (m Model) checkData(ctx context.Context, run *history.Run, claim policy.Policy, r *draft) dataCheck {
 	m = m.builtIn()
-	transactional := m.name == Transactions.name || m.balances != nil && len(levelsOf(claim)) > 0
-	data := dataCheck{allowsLoss: admitsLoss(claim, transactional), holdsNone: r.Lock != nil || r.IDs != nil}
+	transactional := m.name == Transactions.name || m.balances != nil && len(claim.Levels()) > 0
+	data := dataCheck{allowsLoss: claim.AllowsLoss(transactional), holdsNone: r.Lock != nil || r.IDs != nil}
 	rules, covered := loss.RulesOf(m.name, m.balances)
 	covered = covered && m.kinds != nil
 	round, final := loss.FinalRound(run)
@@ -51,8 +49,7 @@ func (m Model) checkData(ctx context.Context, run *history.Run, r *draft) dataCh
 		}
 	case !final:
 		data.unchecked = noFinalReads
-		forbids := slices.ContainsFunc(ofLoss, func(name anomaly.Name) bool { return slices.Contains(claim.Forbid, string(name)) })
-		if forbids && loss.LastReadsLack(ctx, run, rules) {
+		if slices.ContainsFunc(ofLoss, claim.Forbids) && loss.LastReadsLack(ctx, run, rules) {
 			data.mayHideLoss = "the last reads lack updates, which may be late or lost, because " + noFinalReads
 		}
 	default:
@@ -66,7 +63,7 @@ func (m Model) checkData(ctx context.Context, run *history.Run, r *draft) dataCh
 		}
 		r.addLosses(report)
 		data.diverged = r.addDivergence(ctx, claim, data.allowsLoss, report)
-		if data.allowsLoss && !claims.BoundsLoss(claim) {
+		if data.allowsLoss && !claim.LimitsLoss() {
 			data.severe = report.Severe(ctx)
 		}
 		if ctx.Err() != nil && r.KeysUnknown == 0 {
@@ -85,7 +82,7 @@ const (
 // that claim, the model counts a missed write as lost wherever it can, but a system with stale reads may have lost none.
 func (m Model) withdrawBlame(ctx context.Context, run *history.Run, options Options, blank draft, r *draft) {
 	stale := func(v anomaly.Violation) bool { return v.Anomaly == anomaly.StaleRead }
-	if m.kinds == nil || !model.BlamesLoss(run.Manifest.Claim) || r.lost.Count().Certain == 0 || !slices.ContainsFunc(r.Violations, stale) {
+	if m.kinds == nil || !policy.Of(run.Manifest.Claim).BlamesLoss() || r.lost.Count().Certain == 0 || !slices.ContainsFunc(r.Violations, stale) {
 		return
 	}
 	strict := *run
@@ -102,15 +99,6 @@ func (m Model) builtIn() Model {
 		return m.parts[i]
 	}
 	return m
-}
-
-// admitsLoss reports whether the claim admits lost commits, which an isolation level alone does not.
-func admitsLoss(claim history.Claim, transactional bool) bool {
-	v := anomaly.Violation{Anomaly: anomaly.LostCommit}
-	if transactional {
-		v.Witness = []history.Operation{{Kind: history.Transact}}
-	}
-	return admits(claim, v)
 }
 
 // countFinalReads counts the evidence in a history that is already known to have lost nothing.
@@ -149,25 +137,24 @@ func (r *Result) addViolations(found ...anomaly.Violation) {
 
 // addDivergence adds a violation or returns a warning if the replicas differ. Some correct systems repair a replica only on
 // request, so a gap that a fault explains is only a warning, unless the claim rules it out.
-func (r *Result) addDivergence(ctx context.Context, claim history.Claim, allowsLoss bool, report *loss.Report) (warning string) {
+func (r *Result) addDivergence(ctx context.Context, claim policy.Policy, allowsLoss bool, report *loss.Report) (warning string) {
 	difference := report.Difference()
 	if difference == "" {
 		return ""
 	}
 	r.Diverged = report.Lacking()
-	_, named := model.Exception(claim, anomaly.Diverged)
 	var v *anomaly.Violation
 	switch {
-	case named || model.Admits(claim, anomaly.Diverged) || claims.Has(claim, history.Converges):
+	case claim.Forbids(anomaly.Diverged) || claim.Allows(anomaly.Diverged) || claim.Has(history.Converges):
 		v = report.Disagreement()
-	case slices.Contains(claim.Forbid, string(anomaly.LostCommit)):
+	case claim.Forbids(anomaly.LostCommit):
 		v = report.Divergence()
-	case claims.Has(claim, history.LosesAtMost): // a failover may take back what a replica had shown
+	case claim.Has(history.LosesAtMost): // a failover may take back what a replica had shown
 		v = report.Unexplained(ctx)
-	case !allowsLoss || claims.BoundsLoss(claim):
+	case !allowsLoss || claim.LimitsLoss():
 		v = cmp.Or(report.Forgotten(), report.Returned(), report.Unexplained(ctx))
 	}
-	if slices.Contains(claim.Forbid, string(anomaly.Resurrected)) {
+	if claim.Forbids(anomaly.Resurrected) {
 		if returned := report.Returned(); returned != nil {
 			returned.Anomaly = anomaly.Resurrected
 			r.addViolations(*returned)

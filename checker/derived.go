@@ -5,6 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // PromisesFor returns r.Promises if they account for the verdict. They do not if an earlier release stored the
@@ -15,7 +16,8 @@ func (r Result) PromisesFor(claim history.Claim) Promises {
 	if len(r.Promises) > 0 && r.Promises.Conformance() == cmp.Or(r.AsClaimed, Undecided) && !doubtfulPass {
 		return r.Promises
 	}
-	promises := append(r.recordedGuarantees(claim), held(claims.Consistent, 0, ""), held(claims.TestedEnough, 0, ""))
+	compiled := policy.Of(claim)
+	promises := append(r.recordedGuarantees(compiled), held(claims.Consistent, 0, ""), held(claims.TestedEnough, 0, ""))
 	promises.find(claims.TestedEnough).doubt(r.Vacuous)
 	consistent := promises.find(claims.Consistent)
 	passes := r.AsClaimed == AsClaimed && !doubtfulPass
@@ -24,7 +26,7 @@ func (r Result) PromisesFor(claim history.Claim) Promises {
 		consistent.Status, consistent.Detail = NotChecked, r.Reason
 	}
 	if r.AsClaimed == NotAsClaimed {
-		promises.blame(&history.Run{Manifest: history.Manifest{Claim: claim}}, r.Violations)
+		promises.blame(&history.Run{}, compiled, r.Violations)
 		if promises.Conformance() != NotAsClaimed {
 			consistent.refute()
 		}
@@ -33,9 +35,8 @@ func (r Result) PromisesFor(claim history.Claim) Promises {
 }
 
 // recordedGuarantees returns a promise for each of r.Guarantees. Those that r.AsClaimed overrules are not required.
-func (r Result) recordedGuarantees(claim history.Claim) Promises {
-	claim.Guarantees = nil
-	promises := r.guaranteed(claim)
+func (r Result) recordedGuarantees(claim policy.Policy) Promises {
+	promises := r.guaranteed(claim, r.Guarantees)
 	for i, p := range promises {
 		if p.Status == Broken && r.AsClaimed != NotAsClaimed || p.Status == NotChecked && r.AsClaimed == AsClaimed {
 			promises[i].Required = false

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/trial"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 func TestPromisesDecideWhatIsUnexpected(t *testing.T) {
@@ -50,7 +51,9 @@ func TestDerivedPromisesKeepTheVerdict(t *testing.T) {
 func TestAGapDoesNotHideWhyTheModelGaveUp(t *testing.T) {
 	result, gaps := Result{Verdict: Unknown, Reason: "The history is malformed."}, trial.Gaps{Service: []string{"n1 never served."}}
 	result.leave(gaps.All()...)
-	result.conclude(&history.Run{}, dataCheck{}, gaps)
+	run := &history.Run{}
+	claim := policy.Of(run.Manifest.Claim)
+	result.conclude(run, claim, result.promised(run, claim, dataCheck{}, gaps))
 	if got, want := result.Why(), "The history is malformed. n1 never served"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

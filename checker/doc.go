@@ -11,7 +11,7 @@
 //	fmt.Println(result.Verdict)                // invalid
 //	fmt.Println(result.Violations[0].Sentence) // p7 read k3 = 41 via n3 at 6.000 s, 2.000 s after k3 = 57 had been acknowledged to p2 via n1.
 //
-// It knows harness/history and nothing else of this module, so it can be used alone, on
+// It needs no cluster, so it can be used alone, on
 // a history from anywhere. ModelOf holds a history against a porcupine.Model of your own,
 // CheckOperations judges Porcupine's own operations, Compose makes one model of several,
 // and a Stream watches registers while a history is being made.

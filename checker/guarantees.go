@@ -3,40 +3,39 @@ package checker
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
-	"strings"
 
-	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
-	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
-	"github.com/rashomon-io/rashomon/checker/internal/transactions"
 	"github.com/rashomon-io/rashomon/checker/internal/versions"
+	"github.com/rashomon-io/rashomon/checker/internal/weaker"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
-// judgeGuarantees holds the run against what its target claims by name. The result's
-// verdict is the model's alone.
-func (m Model) judgeGuarantees(ctx context.Context, run *history.Run, budget Budget, result *Result) {
-	parts, verdicts := m.parts, []Part{{m.name, result.Verdict, result.Reason}}
+// checkGuarantees returns a finding for each guarantee of the claim. The result must have only
+// the model's verdict and the lost updates.
+func (m Model) checkGuarantees(ctx context.Context, run *history.Run, claim policy.Policy, options Options, r *Result, corrupt bool) []weaker.Finding {
+	if len(claim.Guarantees()) == 0 {
+		return nil
+	}
+	parts, verdicts := m.parts, r.Parts
 	if parts == nil {
-		parts = []Model{m}
-	} else {
-		verdicts = result.Parts
+		parts, verdicts = []Model{m}, []Part{{m.name, r.Verdict, r.Reason}}
 	}
 	name, known := named(parts, run)
 	if !known {
-		return
+		return nil
 	}
-	linearizable, reason := linearizable(parts, verdicts)
-	if result.Transactions != nil && len(levelsOf(run.Manifest.Claim)) > 0 {
-		linearizable, reason = guarantees.NotJudged, "linearizability applies to single operations, not transactions"
-	}
-	trial := guarantees.Trial{
-		Run: run, Model: name, Reason: reason, MemoryBytes: budget.MemoryBytes, Linearizable: linearizable,
-		Isolation: result.isolation, Balances: m.builtIn().balances,
+	t := weaker.Trial{
+		Run: run, Policy: claim, Model: name, Balances: m.builtIn().balances, Budget: options.Budget.court(),
+		Ordered: linearizable(parts, verdicts),
+		Level:   r.isolation,
+		Corrupt: corrupt,
+		Healthy: func() weaker.Finding {
+			return m.checkHealthy(ctx, run, claim.WhenHealthy(r.Transactions != nil || r.Bank != nil), options)
+		},
 		Tell: func(key string, o *history.Operation) string {
 			teller := sentence.Teller{Run: run, Key: key}
 			if name == VersionedRegister.name {
@@ -45,11 +44,32 @@ func (m Model) judgeGuarantees(ctx context.Context, run *history.Run, budget Bud
 			return teller.Dated(o)
 		},
 	}
-	result.Guarantees = guarantees.Judge(ctx, trial)
-	for i := range result.Guarantees {
-		if v := result.Guarantees[i].Violation; v != nil {
-			v.Circumstances = sentence.Faults(run, sentence.SpanOf(model.Pointers(v.Witness)...))
-			v.Sentence += v.Circumstances + "."
+	if m.promise == eventualConsistency {
+		t.Converged = new(t.Ordered)
+	}
+	switch {
+	case r.Transactions != nil && len(claim.Levels()) > 0:
+		t.Ordered = weaker.Finding{Inapplicable: "linearizability applies to single operations, not transactions"}
+	case m.promise != "" && t.Ordered.Holds():
+		t.Ordered = weaker.Finding{Undecided: fmt.Sprintf("the %s model checks only %s", m, m.promise)}
+	}
+	return weaker.Check(ctx, t)
+}
+
+// addGuarantees adds the findings for the claim's guarantees.
+func (r *Result) addGuarantees(claim policy.Policy, findings []weaker.Finding) {
+	for i, f := range findings {
+		g := claim.Guarantees()[i]
+		verdict, reason := f.Verdict()
+		r.Guarantees = append(r.Guarantees, guarantees.Result{
+			Guarantee: g.Text, Verdict: guarantees.Verdict(verdict), Reason: reason,
+			Unexercised: f.IsUnexercised(), Evidence: f.Evidence, Detail: f.Detail, Violation: f.Violation,
+		})
+		if f.Caveat.Text != "" && !slices.Contains(r.Caveats, f.Caveat) {
+			r.Caveats = append(r.Caveats, f.Caveat)
+		}
+		if f.Warning != "" && !slices.Contains(r.Warnings, f.Warning) {
+			r.Warnings = append(r.Warnings, f.Warning)
 		}
 	}
 }
@@ -69,91 +89,34 @@ func named(parts []Model, run *history.Run) (name string, known bool) {
 	return "custom", known // whatever its name
 }
 
-// linearizable is the worst verdict of those models that say so, with its reason.
-func linearizable(parts []Model, verdicts []Part) (guarantees.Verdict, string) {
-	worst, reason := guarantees.NotJudged, "a custom check function does not test linearizability"
+// linearizable returns the worst result of the models that test linearizability.
+func linearizable(parts []Model, verdicts []Part) (f weaker.Finding) {
+	if !slices.ContainsFunc(parts, func(part Model) bool { return !part.function }) {
+		return weaker.Finding{Inapplicable: "a custom check function does not test linearizability"}
+	}
 	for i, part := range parts {
-		if part.function {
-			continue
-		}
 		switch said := verdicts[i]; {
+		case part.function:
 		case said.Verdict == Invalid:
-			return guarantees.Broken, said.Reason
+			f.Broken = true
 		case said.Verdict == Unknown:
-			worst, reason = guarantees.Unknown, said.Reason
-		case worst == guarantees.NotJudged:
-			worst, reason = guarantees.Holds, said.Reason
+			f.Undecided = cmp.Or(said.Reason, weaker.NoVerdict)
 		}
 	}
-	return worst, reason
+	return f
 }
 
-// isolation is what is known of a level of history.Isolation, and why it is no more.
-func (r *Result) isolation(level string) (guarantees.Verdict, string) {
+// isolation returns the model's result for an isolation level.
+func (r *Result) isolation(level string) weaker.Finding {
 	switch t := r.Transactions; {
+	case r.Bank != nil:
+		return r.bankIsolation(level)
 	case t == nil:
-		return guarantees.NotJudged, "the check needs a transactional workload"
+		return weaker.Finding{Inapplicable: "the check needs a transactional workload"}
 	case slices.Contains(t.Refuted, level):
-		return guarantees.Broken, ""
+		return weaker.Finding{Broken: true}
 	case slices.Contains(t.Held, level):
-		return guarantees.Holds, ""
+		return weaker.Finding{}
 	}
-	return guarantees.Unknown, cmp.Or(r.Reason, "the check found neither a cycle that refutes it nor a write order that proves it")
-}
-
-// admits: the claim allows the anomaly. If it names guarantees and no anomalies, it allows
-// what these allow, and whether they were kept is judged by itself.
-//
-// A level of isolation allows every anomaly of transactions that does not refute it. That what
-// they committed may be lost is no matter of isolation, and must be expected by its name.
-func admits(claim history.Claim, v anomaly.Violation) bool {
-	if v.Known != "" {
-		return true
-	}
-	admitted := false
-	for _, name := range append([]anomaly.Name{v.Anomaly}, v.Also...) {
-		if allowed, covered := model.Exception(claim, name); covered && !allowed {
-			return false
-		}
-		v.Anomaly = name
-		admitted = admitted || admitsByName(claim, v)
-	}
-	return admitted
-}
-
-// admitsByName is like admits, but ignores the violation's other names.
-func admitsByName(claim history.Claim, v anomaly.Violation) bool {
-	if allowed, covered := model.Exception(claim, v.Anomaly); covered {
-		return allowed
-	}
-	levels := levelsOf(claim)
-	switch {
-	case len(claim.Expect) > 0, model.Bounded(claim, v.Anomaly):
-	case (v.NeedsRealTime || strings.HasSuffix(string(v.Anomaly), string(anomaly.Name("").InRealTime()))) && model.IgnoresRealTime(claim):
-		return true
-	case v.Anomaly == anomaly.LostCommit && slices.ContainsFunc(v.Witness, func(o history.Operation) bool { return o.Kind == history.Transact }):
-		return false
-	case v.Anomaly == anomaly.LostCommit && len(levels) > 0 && len(v.Elements) == 0 && slices.ContainsFunc(v.Witness, func(o history.Operation) bool { return o.Kind == history.ReadAll }):
-		return false
-	case len(levels) > 0 && v.Anomaly == anomaly.WrongCount && slices.ContainsFunc(v.Witness, func(o history.Operation) bool { return o.Kind == history.ReadAll }):
-		return !claim.Linearizable() && !slices.ContainsFunc(levels, keepsTotals)
-	case len(levels) == 0 && !claim.Linearizable() && claims.Has(claim, history.Converges, history.LastWriterWins) && staleSnapshot(v.Anomaly):
-		return true
-	case len(levels) > 0 && transactions.Refutes(v.Anomaly, history.StrictSerializable):
-		return !slices.ContainsFunc(levels, func(level string) bool { return transactions.Refutes(v.Anomaly, level) })
-	}
-	return model.Admits(claim, v.Anomaly)
-}
-
-// staleSnapshot reports whether serializable transactions can show the anomaly, as they do if replicas lag.
-func staleSnapshot(name anomaly.Name) bool {
-	return transactions.Refutes(name, history.StrictSerializable) && !transactions.Refutes(name, history.Serializable)
-}
-
-// levelsOf is what a claim says of transactions.
-func levelsOf(claim history.Claim) (levels []string) {
-	return xslices.FilterMap(claim.Guarantees, func(text string) (string, bool) {
-		g, _ := history.ParseGuarantee(text)
-		return g.Name, slices.Contains(history.Isolation, g.Name)
-	})
+	return weaker.Finding{Undecided: cmp.Or(r.Reason, "the check found neither a cycle that refutes it nor a write order that proves it")}
 }

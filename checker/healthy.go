@@ -7,42 +7,21 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/checker/internal/periods"
+	"github.com/rashomon-io/rashomon/checker/internal/weaker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
-// checkHealthy decides the guarantee "linearizable when healthy". For transactions it also decides
-// the claimed isolation levels, which take the place of linearizability.
-func (m Model) checkHealthy(ctx context.Context, run *history.Run, options Options, r *Result) {
-	claim := run.Manifest.Claim
-	if !claims.Has(claim, history.LinearizableWhenHealthy) || len(r.Guarantees) == 0 {
-		return
-	}
+// checkHealthy checks the healthy periods of a run under the claim that applies to them.
+func (m Model) checkHealthy(ctx context.Context, run *history.Run, claim history.Claim, options Options) weaker.Finding {
 	options.Drawing = ""
-	check := healthyCheck{model: m.withoutFunctions(), options: options, claim: history.Claim{Allow: claim.Allow}}
-	if r.Transactions != nil || r.Bank != nil {
-		check.claim.Guarantees = levelsOf(claim)
-	}
-	found, missing := check.both(ctx, run)
+	found, missing := healthyCheck{m.withoutFunctions(), options, claim}.both(ctx, run)
 	if missing != "" {
-		r.Caveats = append(r.Caveats, counts.Caveat{Text: fmt.Sprintf("%q was checked only before the first fault, because %s", history.LinearizableWhenHealthy, missing)})
+		found.Caveat.Text = fmt.Sprintf("%q was checked only before the first fault, because %s", history.LinearizableWhenHealthy, missing)
 	}
-	for i, g := range r.Guarantees {
-		result := found
-		result.Guarantee = g.Guarantee
-		switch claimed, _ := history.ParseGuarantee(g.Guarantee); {
-		case claimed.Name == history.LinearizableWhenHealthy:
-			r.Guarantees[i] = result
-		case slices.Contains(check.claim.Guarantees, claimed.Name) && g.Verdict != guarantees.Holds:
-			result.Violation = nil // one witness is enough
-			result.Detail = "only while the system was healthy"
-			r.Guarantees[i] = result
-		}
-	}
+	return found
 }
 
 // withoutFunctions leaves out the parts that a ModelFunc decides, which may need the whole run. It
@@ -67,13 +46,13 @@ type healthyCheck struct {
 }
 
 // both returns the worse result of the two periods, and why the second is missing if it is.
-func (c healthyCheck) both(ctx context.Context, run *history.Run) (result guarantees.Result, missing string) {
+func (c healthyCheck) both(ctx context.Context, run *history.Run) (result weaker.Finding, missing string) {
 	if c.model.judge == nil || c.model.promise == eventualConsistency {
-		return guarantees.Result{Verdict: guarantees.NotJudged, Reason: "the model does not test linearizability"}, ""
+		return weaker.Finding{Inapplicable: "the model does not test linearizability"}, ""
 	}
 	before, faulty := periods.BeforeFaults(run)
 	first := c.period(ctx, before, "before any fault")
-	if !faulty || first.Verdict == guarantees.Broken {
+	if !faulty || first.Broken {
 		return first, ""
 	}
 	name, _ := named(append(slices.Clone(c.model.parts), c.model), run)
@@ -84,12 +63,12 @@ func (c healthyCheck) both(ctx context.Context, run *history.Run) (result guaran
 	second := c.period(ctx, after, "on fresh keys after the system had recovered")
 	unsettled := xslices.Find(run.Events, func(e history.Event) bool { return e.Phase == history.Healthy }).Detail
 	switch {
-	case second.Unexercised:
+	case second.IsUnexercised():
 		return first, "no fresh key was updated and read after the recovery"
-	case second.Verdict == guarantees.Broken && unsettled != "":
+	case second.Broken && unsettled != "":
 		reason := fmt.Sprintf("fresh keys showed anomalies, but the system had not settled: %s (--settle-timeout waits longer)", unsettled)
-		return guarantees.Result{Verdict: guarantees.Unknown, Reason: reason}, ""
-	case second.Verdict != guarantees.Holds, first.Unexercised:
+		return weaker.Finding{Undecided: reason}, ""
+	case !second.Holds(), first.IsUnexercised():
 		return second, ""
 	}
 	first.Evidence += second.Evidence
@@ -97,11 +76,11 @@ func (c healthyCheck) both(ctx context.Context, run *history.Run) (result guaran
 }
 
 // period checks one part of a run. The phrase says when that was.
-func (c healthyCheck) period(ctx context.Context, part *history.Run, when string) guarantees.Result {
+func (c healthyCheck) period(ctx context.Context, part *history.Run, when string) weaker.Finding {
 	part.Manifest.Claim = c.claim
 	result := Check(ctx, part, c.model, c.options)
 	if result.AsClaimed == NotAsClaimed {
-		broken := guarantees.Result{Verdict: guarantees.Broken}
+		broken := weaker.Finding{Broken: true}
 		if violations := result.Foremost(c.claim); len(violations) > 0 {
 			v := violations[0]
 			v.Sentence = fmt.Sprintf("%s %s: %s", v.Anomaly, when, v.Sentence)
@@ -114,13 +93,13 @@ func (c healthyCheck) period(ctx context.Context, part *history.Run, when string
 	open := xslices.Find(result.Guarantees, func(g guarantees.Result) bool { return g.Verdict != guarantees.Holds && g.Verdict != guarantees.Broken })
 	switch {
 	case evidence == 0:
-		return guarantees.Result{Verdict: guarantees.Unknown, Unexercised: true, Reason: "nothing was updated and read " + when}
+		return weaker.Finding{Unexercised: "nothing was updated and read " + when}
 	case result.KeysUnknown > 0, result.Verdict == Unknown && len(result.Gaps) == 0, open.Verdict != "":
-		return guarantees.Result{Verdict: guarantees.Unknown, Reason: cmp.Or(open.Reason, result.Reason)}
-	case part.History.SessionsOnly && len(c.claim.Guarantees) == 0:
-		return guarantees.Result{Verdict: guarantees.Unknown, Reason: "the history has sessions but no real-time order"}
+		return weaker.Finding{Undecided: cmp.Or(open.Reason, result.Reason, weaker.NoVerdict)}
+	case part.History.SessionsOnly && len(result.Guarantees) == 0:
+		return weaker.Finding{Undecided: "the history has sessions but no real-time order"}
 	}
-	return guarantees.Result{Verdict: guarantees.Holds, Evidence: evidence}
+	return weaker.Finding{Evidence: evidence}
 }
 
 // healthyEvidence counts the acknowledged operations. It returns 0 if they only read or only write.

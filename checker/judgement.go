@@ -9,6 +9,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // Judgement is what the result is worth, in the fewest words: "INVALID, not as
@@ -61,7 +63,7 @@ func (r Result) Why() string {
 	}
 	unexercised := map[string][]string{} // guarantees, by the reason
 	for _, p := range promises.required(NotChecked) {
-		_, notGuarantee := history.ParseGuarantee(p.Name)
+		_, notGuarantee := guarantee.Parse(p.Name)
 		switch {
 		case p.Name == claims.TestedEnough:
 			general = slices.Insert(general, 0, p.Detail)
@@ -103,11 +105,12 @@ func (r Result) Foremost(claim history.Claim) []anomaly.Violation {
 			broken = append(broken, *g.Violation)
 		}
 	}
+	allows := policy.Of(claim).AllowsViolation
 	var ranks [4][]anomaly.Violation
 	seen := map[anomaly.Name]bool{}
 	for _, v := range r.Violations {
 		rank := 0
-		if admits(claim, v) {
+		if allows(v) {
 			rank += 2
 		}
 		if seen[v.Anomaly] {

@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 var (
@@ -20,12 +21,11 @@ var (
 
 // lookingPastKnown returns the run as its model should check it. A model may stop at the first violation of a key that
 // the claim does not allow, so the anomalies of the known findings that the run could have are allowed there.
-func lookingPastKnown(run *history.Run) *history.Run {
-	known, _ := identity.KnownOf(run.Manifest.Claim) // An invalid entry accepts nothing.
-	for _, k := range known {
+func lookingPastKnown(run *history.Run, claim policy.Policy) *history.Run {
+	for _, k := range claim.Known() {
 		if !k.HasSignature() && identity.Include(identity.Before(run, 0), k.Needs) {
 			lenient := *run
-			lenient.Manifest.Claim.Allow = append(slices.Clip(run.Manifest.Claim.Allow), k.Anomaly)
+			lenient.Manifest.Claim = policy.Allowing(run.Manifest.Claim, k.Anomaly)
 			run = &lenient
 		}
 	}
@@ -33,14 +33,14 @@ func lookingPastKnown(run *history.Run) *history.Run {
 }
 
 // markKnown sets Known in the violations that would fail the run, but belong to a known finding.
-func (r *Result) markKnown(run *history.Run) {
-	known, _ := identity.KnownOf(run.Manifest.Claim)
+func (r *Result) markKnown(run *history.Run, claim policy.Policy) {
+	known := claim.Known()
 	if len(known) == 0 {
 		return
 	}
 	var failing []*anomaly.Violation
 	for i, v := range r.Violations {
-		if !admits(run.Manifest.Claim, v) {
+		if !claim.AllowsViolation(v) {
 			failing = append(failing, &r.Violations[i])
 		}
 	}
@@ -94,8 +94,8 @@ const brokenByKnown = "a known finding breaks it"
 
 // accountForKnown adds a promise for each known finding, and waives those that such a finding has broken. If the finding
 // kept nodes from serving, the promises that were not checked still need another trial.
-func (r *Result) accountForKnown(run *history.Run) {
-	known, _ := identity.KnownOf(run.Manifest.Claim)
+func (r *Result) accountForKnown(run *history.Run, claim policy.Policy) {
+	known := claim.Known()
 	if len(known) == 0 {
 		return
 	}
@@ -108,7 +108,7 @@ func (r *Result) accountForKnown(run *history.Run) {
 			occurred[k.Text] = occurred[k.Text] || isKnownAs(run, v, k.ID)
 		}
 		outage = outage || slices.Contains(crashes, v.Anomaly) || slices.Contains(outages, v.Anomaly) || v.Anomaly == anomaly.MessageStorm
-		if p := r.Promises.find(promiseOf(run, v)); p != nil {
+		if p := r.Promises.find(promiseOf(run, claim, v)); p != nil {
 			p.waive(brokenByKnown)
 		}
 	}

@@ -7,9 +7,9 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/keyvalues"
 	"github.com/rashomon-io/rashomon/checker/internal/leases"
-	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // KV is the model of key-value stores with range reads and conditional transactions (see package kv). An operation's
@@ -49,7 +49,7 @@ var Lease = Model{
 		answer, gaps := leases.Decide(ctx, run, options.Budget.court())
 		result.take(answer)
 		result.leave(gaps...)
-		if model.Admits(run.Manifest.Claim, anomaly.StaleRead) {
+		if policy.Of(run.Manifest.Claim).Allows(anomaly.StaleRead) {
 			result.Caveats = counts.Caveats{{Text: "reads may be stale, so during faults only a refused renewal can show an early expiry"}}
 		}
 	},

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/checker/internal/eventual"
 	"github.com/rashomon-io/rashomon/checker/internal/locks"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
@@ -17,6 +16,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sets"
 	"github.com/rashomon-io/rashomon/checker/internal/topics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // Named returns the model for a history that was imported under one of jepsen.Models, with the
@@ -48,9 +49,9 @@ var Mutex = Model{
 		answer, lock := locks.DecideMutex(ctx, run, options.Budget.court())
 		result.take(answer)
 		result.Lock = lock
-		allow := run.Manifest.Claim.Allow
+		allows := policy.Of(run.Manifest.Claim).OnlyExceptions().Allows
 		for _, v := range result.Violations {
-			if slices.Contains(allow, string(v.Anomaly)) && slices.Contains(allow, string(anomaly.HeldTwice)) != slices.Contains(allow, string(anomaly.NotHeld)) && v.Anomaly != anomaly.TokenWentBack {
+			if allows(v.Anomaly) && allows(anomaly.HeldTwice) != allows(anomaly.NotHeld) && v.Anomaly != anomaly.TokenWentBack {
 				result.leave("The mutex check stops at the first violation of each lock, so the allowed anomaly may not be the only one.")
 				break
 			}
@@ -161,26 +162,11 @@ var Kafka = Model{
 // Otherwise it returns "".
 func (m Model) Promise() string { return m.promise }
 
-// limitGuarantees keeps the verdict of a model that allows stale reads from being taken for
-// linearizability. The verdict of an eventually consistent model decides convergence instead.
-func (m Model) limitGuarantees(claim history.Claim, result *Result) {
-	if m.promise == "" {
-		return
-	}
-	for _, name := range m.ignores {
-		if slices.Contains(claim.Forbid, string(name)) {
-			result.leave(fmt.Sprintf("The %s model does not look for %q, which is forbidden; choose a stricter model.", m, name))
-		}
-	}
-	for i := range result.Guarantees {
-		g := &result.Guarantees[i]
-		switch claimed, _ := history.ParseGuarantee(g.Guarantee); {
-		case claimed.Name == history.Linearizable && g.Verdict == guarantees.Holds:
-			g.Verdict, g.Reason = guarantees.Unknown, fmt.Sprintf("the %s model checks only %s", m, m.promise)
-		case claimed.Name == history.Converges && claimed.Time == 0 && m.promise == eventualConsistency:
-			g.Verdict, g.Reason = map[Verdict]guarantees.Verdict{Valid: guarantees.Holds, Invalid: guarantees.Broken, Unknown: guarantees.Unknown}[result.Verdict], result.Reason
-		}
-	}
+// overlooked returns a sentence for each forbidden anomaly that the model does not look for.
+func (m Model) overlooked(claim policy.Policy) []string {
+	return xslices.FilterMap(m.ignores, func(name anomaly.Name) (string, bool) {
+		return fmt.Sprintf("The %s model does not look for %q, which is forbidden; choose a stricter model.", m, name), slices.Contains(claim.Forbidden(), name)
+	})
 }
 
 // readBack extends a model of sets or counters for imported histories. It leaves keys unknown
@@ -193,10 +179,10 @@ func readBack(strict, relaxed Model) Model {
 			result.leave(fmt.Sprintf("No successful read followed the acknowledged updates of %s, so they may or may not be lost; end the test with a read.",
 				sentence.Teller{Run: run, Key: keys[0]}.Name(strict.kinds[0])))
 		}
-		if result.Verdict == Invalid && len(run.Manifest.Claim.Guarantees) == 0 && model.FinalBegins(run) != model.CutOff {
-			weaker := newDraft()
-			relaxed.decide(ctx, run, options, &weaker)
-			if weaker.Verdict == Valid {
+		if result.Verdict == Invalid && len(policy.Of(run.Manifest.Claim).Guarantees()) == 0 && model.FinalBegins(run) != model.CutOff {
+			other := newDraft()
+			relaxed.decide(ctx, run, options, &other)
+			if other.Verdict == Valid {
 				result.Warnings = append(result.Warnings, fmt.Sprintf("The history is not linearizable, but its last reads are right; if the system promises only %s, use --model %s.", eventualConsistency, relaxed))
 			}
 		}

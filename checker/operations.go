@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // CheckOperations judges a history by any model: both are Porcupine's, and are
@@ -127,7 +128,8 @@ func checkPartitions(ctx context.Context, model porcupine.Model, count int, opti
 	if count == 0 {
 		result.Vacuous = "The history has no operations."
 	}
-	result.conclude(&history.Run{}, dataCheck{unchecked: noFinalReads}, trial.Gaps{})
+	run, linearizable := &history.Run{}, policy.Policy{}
+	result.conclude(run, linearizable, result.promised(run, linearizable, dataCheck{unchecked: noFinalReads}, trial.Gaps{}))
 	result.Took = time.Since(began)
 	return result
 }

@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // ofRealTime are the anomalies whose definitions say that one operation returned before another began.
@@ -17,8 +17,8 @@ var ofRealTime = []anomaly.Name{anomaly.OutOfOrder, anomaly.OffsetWentBack}
 
 // markRealTime sets Violation.NeedsRealTime if the claim ignores real time. A check reports only
 // the first few phantom reads, so it also adds one that needs no real time, if there is any.
-func (m Model) markRealTime(run *history.Run, result *Result) {
-	if result.Verdict != Invalid || !model.IgnoresRealTime(run.Manifest.Claim) {
+func (m Model) markRealTime(run *history.Run, claim policy.Policy, result *Result) {
+	if result.Verdict != Invalid || !claim.IgnoresRealTime() {
 		return
 	}
 	parts := m.parts

@@ -3,7 +3,6 @@ package checker
 import (
 	"slices"
 
-	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
@@ -13,16 +12,9 @@ var withoutRealTime = map[string]string{
 	history.StrictSerializable: history.StrongSessionSerializable,
 }
 
-// withdrawRealTime is for a history that has only sessions. Its transactions all appear
-// concurrent, so what seems to hold about real time is in fact unknown. A refutation stands,
-// because it refutes a weaker level too.
+// withdrawRealTime is for a history that has only sessions. Its transactions all appear concurrent, so the levels
+// that respect real time are unknown. A refutation stands, because it refutes a weaker level too.
 func (r *Result) withdrawRealTime() {
-	for i, result := range r.Guarantees {
-		g, _ := history.ParseGuarantee(result.Guarantee)
-		if (g.Name == history.Linearizable || withoutRealTime[g.Name] != "") && (result.Verdict == guarantees.Holds || result.Verdict == guarantees.Unknown) {
-			r.Guarantees[i].Verdict, r.Guarantees[i].Reason = guarantees.Unknown, "the history has sessions but no real-time order"
-		}
-	}
 	t := r.Transactions
 	if t == nil {
 		return

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // transactionDefects has, for each anomaly of transactions, a history that shows it and nothing else. Each is the
@@ -93,7 +93,7 @@ func TestAllowedTransactionDefectPassesAndHidesNoOther(t *testing.T) {
 		check(withDefects(t, uint64(i), allowed), claim, AsClaimed, "when allowed")
 		check(withDefects(t, uint64(i), allowed), history.Claim{}, NotAsClaimed, "when not allowed")
 		for k, other := range names {
-			if covered, _ := model.Exception(claim, other); !covered {
+			if !policy.Includes(allowed, other) {
 				check(withDefects(t, uint64(i*len(names)+k), allowed, other), claim, NotAsClaimed, "allowed beside "+string(other))
 			}
 		}

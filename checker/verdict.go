@@ -9,19 +9,32 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
-	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/trial"
+	"github.com/rashomon-io/rashomon/checker/internal/weaker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
-// conclude lists the promises of the run's claim, and derives r.AsClaimed from them. Gaps are those of a trial.
-func (r *Result) conclude(run *history.Run, data dataCheck, gaps trial.Gaps) {
-	claim := run.Manifest.Claim
-	r.Promises = slices.Concat(r.guaranteed(claim), r.forbidden(claim, data), available(run), r.implicit(run, data, gaps))
-	r.Promises.blame(run, r.Violations)
-	r.accountForKnown(run)
+// promised returns the promises of the run's claim, apart from those that conclude adds. Gaps are those of a trial.
+func (r *Result) promised(run *history.Run, claim policy.Policy, data dataCheck, gaps trial.Gaps) Promises {
+	found := r.Guarantees
+	for _, g := range claim.Guarantees()[len(found):] {
+		found = append(slices.Clip(found), guarantees.Result{Guarantee: g.Text, Verdict: guarantees.NotJudged, Reason: "no model could check the history"})
+	}
+	promises := slices.Concat(r.guaranteed(claim, found), r.forbidden(claim, data), available(run, claim), r.implicit(run, claim, data, gaps))
+	promises.blame(run, claim, r.Violations)
+	return promises
+}
+
+// conclude completes the promises, and derives r.AsClaimed from them.
+func (r *Result) conclude(run *history.Run, claim policy.Policy, promises Promises) {
+	enough := held(claims.TestedEnough, r.Statistics.OK, "operation")
+	enough.doubt(r.Vacuous)
+	r.Promises = append(promises, enough)
+	r.accountForKnown(run, claim)
 	for i := range r.Promises {
 		p := &r.Promises[i]
 		if p.Unexercised && run.Manifest.Replayed { // a shrunk run keeps only what its violation needs
@@ -32,16 +45,16 @@ func (r *Result) conclude(run *history.Run, data dataCheck, gaps trial.Gaps) {
 }
 
 // blame breaks an implicit promise for each violation that the run's claim does not admit.
-func (promises Promises) blame(run *history.Run, violations []anomaly.Violation) {
+func (promises Promises) blame(run *history.Run, claim policy.Policy, violations []anomaly.Violation) {
 	for _, v := range violations {
-		if !admits(run.Manifest.Claim, v) {
-			cmp.Or(promises.find(promiseOf(run, v)), promises.find(claims.Consistent)).refute(v.Title())
+		if !claim.AllowsViolation(v) {
+			cmp.Or(promises.find(promiseOf(run, claim, v)), promises.find(claims.Consistent)).refute(v.Title())
 		}
 	}
 }
 
 // promiseOf returns the name of the implicit promise that a violation breaks.
-func promiseOf(run *history.Run, v anomaly.Violation) string {
+func promiseOf(run *history.Run, claim policy.Policy, v anomaly.Violation) string {
 	switch {
 	case hasName(v, anomaly.LostCommit) && trial.AfterRestart(run, v):
 		return claims.Durable
@@ -49,7 +62,7 @@ func promiseOf(run *history.Run, v anomaly.Violation) string {
 		return claims.Kept
 	case v.Anomaly == anomaly.Diverged || v.Anomaly == anomaly.NoCatchUp:
 		return claims.Replicated
-	case v.Anomaly == anomaly.NoProgress && run.Manifest.Claim.Available == history.OnEveryNode:
+	case v.Anomaly == anomaly.NoProgress && claim.Available() == history.OnEveryNode:
 		return claims.Answers
 	case v.Anomaly == anomaly.NoRecovery || v.Anomaly == anomaly.NoProgress:
 		return claims.Serves
@@ -69,27 +82,23 @@ func held(name string, evidence int, unit string) Promise {
 
 // guaranteed returns a promise for each guarantee. One that the workload cannot check is required only if the claim
 // has nothing else to check.
-func (r *Result) guaranteed(claim history.Claim) (promises Promises) {
-	found := r.Guarantees
-	for _, text := range claim.Guarantees[min(len(found), len(claim.Guarantees)):] {
-		found = append(slices.Clip(found), guarantees.Result{Guarantee: text, Verdict: guarantees.NotJudged, Reason: "no model could check the history"})
-	}
-	checksOthers := len(claim.Expect) > 0 || slices.ContainsFunc(found, func(g guarantees.Result) bool { return g.Verdict != guarantees.NotJudged })
+func (r *Result) guaranteed(claim policy.Policy, found []guarantees.Result) (promises Promises) {
+	checksOthers := claim.ExpectsSome() || slices.ContainsFunc(found, func(g guarantees.Result) bool { return g.Verdict != guarantees.NotJudged })
 	for _, g := range found {
 		p := held(g.Guarantee, cmp.Or(g.Evidence, r.Statistics.OK), "operation")
 		p.Named, p.Detail = true, g.Detail
-		switch {
+		switch claimed, _ := guarantee.Parse(g.Guarantee); {
 		case g.Violation != nil && g.Violation.Known != "":
 			p.waive(brokenByKnown)
-		case g.Verdict == guarantees.Broken && r.brokenOnlyByAllowed(claim, g.Guarantee):
+		case g.Verdict == guarantees.Broken && claim.Excuses(claimed, r.Violations):
 			p.Detail = "apart from the allowed anomalies"
 		case g.Verdict == guarantees.Broken:
 			p.refute()
 		case g.Verdict == guarantees.Unknown:
-			p.doubt(cmp.Or(g.Reason, noVerdict))
+			p.doubt(cmp.Or(g.Reason, weaker.NoVerdict))
 			p.Unexercised = g.Unexercised
 		case g.Verdict == guarantees.NotJudged:
-			p.waive(cmp.Or(g.Reason, noVerdict))
+			p.waive(cmp.Or(g.Reason, weaker.NoVerdict))
 			p.Required = !checksOthers
 		}
 		promises = append(promises, p)
@@ -97,17 +106,14 @@ func (r *Result) guaranteed(claim history.Claim) (promises Promises) {
 	return promises
 }
 
-const noVerdict = "the checker reached no verdict"
-
 // forbidden returns a promise for each anomaly that the claim forbids by name.
-func (r *Result) forbidden(claim history.Claim, data dataCheck) (promises Promises) {
-	for _, text := range claim.Forbid {
-		name := anomaly.Name(text)
-		p := held("no "+text, r.Statistics.OK, "operation")
+func (r *Result) forbidden(claim policy.Policy, data dataCheck) (promises Promises) {
+	for _, name := range claim.Forbidden() {
+		p := held("no "+string(name), r.Statistics.OK, "operation")
 		p.Named = true
 		for _, v := range r.Violations {
-			_, covered := model.Exception(history.Claim{Forbid: []string{text}}, v.Anomaly)
-			if (covered || hasName(v, name) || name == anomaly.LostCommit && v.Anomaly == anomaly.Diverged) && !admits(claim, v) {
+			covered := policy.Includes(name, v.Anomaly) || hasName(v, name) || name == anomaly.LostCommit && v.Anomaly == anomaly.Diverged
+			if covered && !claim.AllowsViolation(v) {
 				p.refute(v.Title())
 			}
 		}
@@ -138,7 +144,7 @@ func canShow(model string, name anomaly.Name) bool {
 func (r *Result) undecided(except []string) string {
 	onlyGaps := len(r.Gaps) > 0 && r.Reason == strings.Join(r.Gaps, " ")
 	if r.KeysUnknown > 0 || r.Verdict == Unknown && !onlyGaps {
-		return cmp.Or(r.Reason, noVerdict)
+		return cmp.Or(r.Reason, weaker.NoVerdict)
 	}
 	return strings.Join(xslices.Filter(r.Gaps, func(gap string) bool { return !slices.Contains(except, gap) }), " ")
 }
@@ -146,24 +152,21 @@ func (r *Result) undecided(except []string) string {
 const oneReplica = "the final reads reached only one replica"
 
 // implicit returns the promises that the claim makes without naming them, as they stand if no violation breaks them.
-func (r *Result) implicit(run *history.Run, data dataCheck, gaps trial.Gaps) Promises {
-	claim := run.Manifest.Claim
+func (r *Result) implicit(run *history.Run, claim policy.Policy, data dataCheck, gaps trial.Gaps) Promises {
 	consistent := held(claims.Consistent, r.Statistics.OK, "operation")
 	consistent.doubt(cmp.Or(r.undecided(gaps.Service), r.hiddenByAllowed(claim)))
 	promises := Promises{consistent}
 	unread := strings.Join(gaps.Data, " ")
 
 	if !data.holdsNone {
-		promises = append(promises, data.promises(run, unread)...)
+		promises = append(promises, data.promises(run, claim, unread)...)
 	}
 	if run.IsTrial() {
 		serves := held(claims.Serves, len(run.Members(history.Never)), "node")
 		serves.doubt(strings.Join(gaps.Service, " "))
 		promises = append(promises, serves, held(claims.Healthy, len(run.Nodes()), "node"))
 	}
-	enough := held(claims.TestedEnough, r.Statistics.OK, "operation")
-	enough.doubt(r.Vacuous)
-	return append(promises, enough)
+	return promises
 }
 
 // tolerated returns a promise that the run broke, although the claim does not make it.
@@ -172,8 +175,7 @@ func tolerated(name, detail string) Promise {
 }
 
 // promises returns the implicit promises about acknowledged updates. Unread says why a trial did not read them all back.
-func (d dataCheck) promises(run *history.Run, unread string) (promises Promises) {
-	claim := run.Manifest.Claim
+func (d dataCheck) promises(run *history.Run, claim policy.Policy, unread string) (promises Promises) {
 	if d.severe != "" {
 		promises = append(promises, tolerated(claims.Kept, d.severe+`; to fail on this, claim a guarantee such as "loses at most 3s" or "last writer wins"`))
 	} else if !d.allowsLoss {
@@ -184,7 +186,7 @@ func (d dataCheck) promises(run *history.Run, unread string) (promises Promises)
 	}
 	if d.diverged != "" {
 		promises = append(promises, tolerated(claims.Replicated, d.diverged))
-	} else if !model.Admits(claim, anomaly.Diverged) {
+	} else if !claim.Allows(anomaly.Diverged) {
 		replicated := held(claims.Replicated, d.compared, "update")
 		replicated.doubt(unread)
 		replicated.waive(d.unchecked)
@@ -199,7 +201,7 @@ func (d dataCheck) promises(run *history.Run, unread string) (promises Promises)
 				"only reading repaired %s: the replicas still disagreed about it after a wait of %v (--settle-timeout), so anti-entropy may be broken", e.Detail, e.Took)))
 		}
 	}
-	if run.IsTrial() && (!d.allowsLoss || claims.BoundsLoss(claim)) {
+	if run.IsTrial() && (!d.allowsLoss || claim.LimitsLoss()) {
 		durable := held(claims.Durable, d.readBack, "update")
 		durable.waive(cmp.Or(trial.NotRestarted(run), unread))
 		promises = append(promises, durable)

@@ -9,14 +9,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
 
 const (
@@ -49,10 +48,10 @@ func (t *Trial) settleTimeout() time.Duration {
 // settleLimit is the settle timeout for a system that lacks updates, and whose nodes may disagree. Idle
 // nodes cost some real time even in simulation, so it is long only if a late update would break the claim.
 func (t *Trial) settleLimit(disagree bool) time.Duration {
-	converges := claims.Has(t.Target.Claim, history.Converges) || claims.BoundsLoss(t.Target.Claim)
-	mayBeLate := t.admits(anomaly.StaleRead) || t.admits(anomaly.OutOfOrder) || t.admits(anomaly.WrongCount)
-	switch mustArrive := mayBeLate && !t.admits(anomaly.LostCommit); {
-	case t.isVirtual() && disagree && (converges || mustArrive):
+	claim := t.policy()
+	mayBeLate := slices.ContainsFunc([]anomaly.Name{anomaly.StaleRead, anomaly.OutOfOrder, anomaly.WrongCount}, claim.Allows)
+	switch mustArrive := mayBeLate && !t.allowsLoss(); {
+	case t.isVirtual() && disagree && (claim.Needs(guarantee.Agreement) || mustArrive):
 		return cmp.Or(t.Timeouts.Settle, virtualSyncTimeout)
 	case t.isVirtual() && mustArrive:
 		return cmp.Or(t.Timeouts.Settle, virtualCacheTimeout)
@@ -60,15 +59,10 @@ func (t *Trial) settleLimit(disagree bool) time.Duration {
 	return t.settleTimeout()
 }
 
-// admits reports whether the target's claim allows the anomaly. A claim of isolation is taken to be about transactions.
-func (t *Trial) admits(name anomaly.Name) bool {
-	v := anomaly.Violation{Anomaly: name}
-	for _, text := range t.Target.Claim.Guarantees {
-		if g, _ := history.ParseGuarantee(text); slices.Contains(history.Isolation, g.Name) {
-			v.Witness = []history.Operation{{Kind: history.Transact}}
-		}
-	}
-	return checker.Result{AsClaimed: checker.NotAsClaimed, Violations: []anomaly.Violation{v}}.Unexpected(t.Target.Claim) == nil
+// allowsLoss reports whether the claim allows lost commits. One with an isolation level is taken to be about transactions.
+func (t *Trial) allowsLoss() bool {
+	claim := t.policy()
+	return claim.AllowsLoss(len(claim.Levels()) > 0)
 }
 
 // finalReads runs the settling and final phases.
@@ -100,7 +94,7 @@ func (f finalReads) run(ctx context.Context) bool {
 	}
 	if ctx.Err() == nil {
 		// Under such a claim, all nodes may rightly lack some updates.
-		resolved := claims.BoundsLoss(f.trial.Target.Claim) && settling.Reason == "" && f.load.NodesAgree()
+		resolved := f.trial.policy().LimitsLoss() && settling.Reason == "" && f.load.NodesAgree()
 		if round := f.readBack(ctx, f, (settling.Detail == "" || resolved) && !timedOut, first.Repeatable && !first.Drains); unsettled(round) != "" {
 			repeats = true
 			final.Time, settling.Detail, settling.Reason = f.repeat(ctx, f.load.Recorder.Now(), round)

@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
@@ -42,7 +42,7 @@ type healthyPhase struct {
 
 // run does nothing unless the claim needs the phase, and the workload has fresh keys. The load must have stopped.
 func (h healthyPhase) run(ctx context.Context) {
-	if !claims.Has(h.trial.Target.Claim, history.LinearizableWhenHealthy) || len(h.trial.needs()) == 0 && h.load.Situation.LastHealed() == 0 {
+	if !h.trial.policy().Needs(guarantee.HealthyPhase) || len(h.trial.needs()) == 0 && h.load.Situation.LastHealed() == 0 {
 		return
 	}
 	if replay, ok := h.trial.Workload.(again); ok {

@@ -35,7 +35,7 @@ type Liveness struct {
 // liveness returns the check for a stage. It gives up when ctx ends.
 func (a availability) liveness(ctx context.Context) *Liveness {
 	return &Liveness{
-		Claim:    a.trial.Target.Claim.Available,
+		Claim:    a.trial.policy().Available(),
 		Possible: func() error { return a.livenessPossible(ctx) },
 		Await:    func(quorum []cluster.Node) { a.awaitQuorum(ctx, quorum) },
 	}
@@ -44,7 +44,7 @@ func (a availability) liveness(ctx context.Context) *Liveness {
 func (a availability) livenessPossible(ctx context.Context) error {
 	changing := a.load.Members.Changing()
 	switch {
-	case a.trial.Target.Claim.Available == "":
+	case a.trial.policy().Available() == "":
 		return fmt.Errorf("%s does not claim to be available with a majority (Claim.Available)", a.trial.Target)
 	case len(a.trial.Target.Roles) > 0:
 		return fmt.Errorf("the nodes of %s have roles, so a majority of them may not be a quorum", a.trial.Target.Name)

@@ -22,7 +22,7 @@ func (r *run) writeManifest() error {
 	r.manifest = history.Manifest{
 		Version: history.Version, Target: r.Target.Name, Options: r.Target.Options, File: r.Target.File, WorkloadFile: r.WorkloadFile,
 		Workload: r.Workload.Name(), Nemesis: r.nemesisName(), World: r.World.Name(), Virtual: r.isVirtual(), Claim: r.Target.Claim, Kinds: r.kinds(), Elected: elected,
-		NoFailover: r.Target.NoFailover, LeaderOnly: r.Target.LeaderOnly,
+		RequestedFaults: r.requestedFaults(), NoFailover: r.Target.NoFailover, LeaderOnly: r.Target.LeaderOnly,
 		Roles: r.layout.roles, Derived: history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate},
 		Replayed: replayed, Test: call.Name, TestFlags: call.Flags, Command: r.Command, KeyPrefix: r.keyPrefix, Started: time.Now(),
 	}

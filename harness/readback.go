@@ -7,13 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
 
@@ -24,7 +22,7 @@ const inMemory = "the system seems to keep its data only in memory"
 // no data vanish, and the nemesis may kill them all or the cluster has started from old disks.
 func (t *Trial) restartsAtEnd() bool {
 	schedule, ok := t.Nemesis.(interface{ KillsAll(nodes int) bool })
-	keepsData := !t.admits(anomaly.LostCommit) || claims.BoundsLoss(t.Target.Claim)
+	keepsData := !t.allowsLoss() || t.policy().LimitsLoss()
 	return (t.Age > 0 || t.replaysRestart || ok && schedule.KillsAll(t.Nodes)) && keepsData && t.inspection.KeepsRestart()
 }
 

@@ -3,14 +3,13 @@ package harness
 import (
 	"cmp"
 	"context"
-	"slices"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
 
 // repairReads is how many more rounds of reads get the chance to repair a key. A system may repair in batches, or
@@ -19,16 +18,16 @@ const repairReads = 20
 
 // leavesKeysUnread reports whether the claim lets replicas lag, and expects them to catch up.
 func (t *Trial) leavesKeysUnread() bool {
-	claim := t.Target.Claim
+	claim := t.policy()
 	_, replayed := t.Workload.(again)
-	catchesUp := claims.Has(claim, history.Converges, history.LastWriterWins) || slices.Contains(claim.Forbid, string(anomaly.LostCommit))
-	return catchesUp && !replayed && t.Nodes > 1 && t.Workload.Name() == checker.Register.String() && t.admits(anomaly.StaleRead)
+	catchesUp := claim.Needs(guarantee.UnreadKeys) || claim.Forbids(anomaly.LostCommit)
+	return catchesUp && !replayed && t.Nodes > 1 && t.Workload.Name() == checker.Register.String() && claim.Allows(anomaly.StaleRead)
 }
 
 // detectReadRepair reads the unread keys one by one, outside the history. If that seems to repair one, it gives the
 // system time to repair the others by itself, and records an event if reading repairs one of those too.
 func (f finalReads) detectReadRepair(ctx context.Context, keys []string) {
-	if g, _ := claims.Find(f.trial.Target.Claim, history.Converges); g.Time > 0 { // the first final reads must test that bound
+	if f.trial.policy().Bound(guarantee.CalmForBound) > 0 { // the first final reads must test that bound
 		return
 	}
 	wait, waited := f.trial.settleTimeout(), false

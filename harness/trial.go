@@ -25,9 +25,10 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
-	"github.com/rashomon-io/rashomon/internal/record/identity"
+	"github.com/rashomon-io/rashomon/internal/record/requested"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 const (
@@ -202,35 +203,36 @@ func (t *Trial) resolveClaim() error {
 		return fmt.Errorf("trial: invalid claim for %s: %w", t.Target, err)
 	}
 	t.Target.Claim = t.Target.Claim.For(t.Workload.Name())
-	if t.Target.LeaderOnly && t.Target.Claim.Available == history.OnEveryNode {
+	if t.Target.LeaderOnly && t.policy().Available() == history.OnEveryNode {
 		return fmt.Errorf("trial: %s claims that every node answers, but also that only the leader does; remove one of the two", t.Target)
 	}
-	anomalies := anomaly.All
-	if own, ok := t.Workload.(OwnAnomalies); ok {
-		anomalies = slices.Concat(anomalies, own.Anomalies())
+	var own []anomaly.Name
+	if workload, ok := t.Workload.(OwnAnomalies); ok {
+		own = workload.Anomalies()
 	}
-	known, err := identity.KnownOf(t.Target.Claim)
-	if err != nil {
+	if err := policy.Validate(t.Target.Claim, t.Target.String(), own); err != nil {
 		return fmt.Errorf("trial: %w", err)
-	}
-	for _, k := range known {
-		if !slices.Contains(anomalies, anomaly.Name(k.Anomaly)) && !strings.HasPrefix(k.Anomaly, identity.Broken) {
-			return fmt.Errorf(`trial: invalid known finding %q: %q is no anomaly; copy the "finding" row of a failure`, k.Text, k.Anomaly)
-		}
-	}
-	for _, name := range slices.Concat(t.Target.Claim.Expect, t.Target.Claim.Allow, t.Target.Claim.Forbid) {
-		if !slices.Contains(anomalies, anomaly.Name(name)) {
-			return fmt.Errorf("trial: the claim of %s expects the unknown anomaly %q (available: %q)", t.Target, name, anomalies)
-		}
 	}
 	return nil
 }
+
+// policy compiles the target's claim, which resolveClaim has narrowed to the workload.
+func (t *Trial) policy() policy.Policy { return policy.Of(t.Target.Claim) }
 
 func (t *Trial) nemesisName() string {
 	if t.Nemesis == nil {
 		return "none"
 	}
 	return t.Nemesis.Name()
+}
+
+// requestedFaults returns the families that the nemesis was asked for, or nil if it is no schedule.
+func (t *Trial) requestedFaults() []requested.Family {
+	schedule, ok := t.Nemesis.(interface{ Requested() requested.Faults })
+	if !ok || schedule.Requested().Name != t.Nemesis.Name() {
+		return nil
+	}
+	return schedule.Requested().Families()
 }
 
 func (t *Trial) needs() []cluster.Fault {

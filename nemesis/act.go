@@ -54,7 +54,7 @@ func (p *player) act(ctx context.Context, f fault, do action, then func(took tim
 			bound = forever // each change has the membership timeout
 		} else if f.family == &stop {
 			bound += stopTimeout
-		} else if f.family == &wipe || f.family == &newIP { // which run an init command, or wait for a container engine
+		} else if f.family.does().Recreates { // which runs an init command, or waits for a container engine
 			bound += cluster.InitTimeout
 		}
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), bound)

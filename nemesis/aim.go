@@ -17,7 +17,7 @@ func (p *player) aim(ctx context.Context, f *fault) error {
 	if err := p.beginRoll(*f); err != nil {
 		return err
 	}
-	if f.family == &wipe && p.isCatchingUp() {
+	if f.family.does().Empties && p.isCatchingUp() {
 		return errCatchingUp
 	}
 	order := p.present(f.order)

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/effects"
 )
 
 // A Family is one kind of fault. The built-in ones are of this type, and users write
@@ -190,8 +191,8 @@ func (f *Family) validate() error {
 // replaceable reports whether a custom family may have the name of this built-in one, which such families predate.
 func (f *Family) replaceable() bool { return f.maintenance || f == &wipe || f == &newIP }
 
-// losesData reports whether its victims return without data that they had synced.
-func (f *Family) losesData() bool { return f.Ends && f.Exits || f == &wipe }
+// does returns what its faults do to a system.
+func (f *Family) does() effects.Effects { return effects.Of(f.Family) }
 
 // takesTime reports whether no other fault waits for it.
 func (f *Family) takesTime() bool {

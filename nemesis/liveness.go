@@ -74,7 +74,7 @@ func (c *livenessCheck) postpones(p *player, s step) bool {
 	if c == nil || !s.heal || !active {
 		return false
 	}
-	if f.family.losesData() {
+	if f.family.does().LosesSyncedData {
 		c.damaged = append(c.damaged, f.hit.Nodes...)
 	}
 	return s.at >= c.keepFrom && f.mayStay()
@@ -158,7 +158,7 @@ func (p *player) chooseQuorum(c *livenessCheck) ([]cluster.Node, error) {
 	members := p.stage.Cluster.Nodes()
 	candidates := without(members, c.damaged)
 	for _, f := range p.others(0) {
-		if f.family.losesData() {
+		if f.family.does().LosesSyncedData {
 			candidates = without(candidates, f.hit.Nodes)
 		}
 	}

@@ -9,7 +9,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 const (
@@ -31,8 +32,7 @@ const (
 // a partition of the leader for at least three times D. It uses only faults that it has, and does
 // without the opening if it has its own timing or the phase is too short.
 func (s Schedule) ForClaim(claim history.Claim) (adapted harness.Nemesis, extra time.Duration) {
-	guarantee, _ := claims.Find(claim, history.LosesAtMost)
-	s.lossBound = min(guarantee.Time, maxOption)
+	s.lossBound = min(policy.Of(claim).Bound(guarantee.FaultsApart), maxOption)
 	if s.lossBound <= maxExtendedBound {
 		_, extra = s.opening()
 	}

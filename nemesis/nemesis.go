@@ -266,7 +266,7 @@ func (s Schedule) Needs() []cluster.Fault { return needs(s.picks) }
 // size at once. If so, a trial restarts all nodes at its end, and repeats the final reads.
 func (s Schedule) KillsAll(nodes int) bool {
 	return slices.ContainsFunc(s.picks, func(p pick) bool {
-		kills := p.processes == "" && (p.family.Name == history.FamilyKill.Name || p.family.Name == history.FamilyPowerLoss.Name)
+		kills := p.processes == "" && p.family.Ends && p.family.does().Halts
 		return kills && (nodes == 1 || slices.ContainsFunc(p.shapes, func(shape Shape) bool { return shape.Name == "all" }))
 	})
 }

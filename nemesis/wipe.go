@@ -50,14 +50,14 @@ func (p *player) countCalm() {
 func (p *player) healed(f fault) {
 	p.countCalm()
 	delete(p.inForce, f.number)
-	if f.family == &wipe {
+	if f.family.does().Empties {
 		p.catchUp = catchUp{nodes: f.hit.Nodes, restarted: time.Now(), counted: time.Now()}
 	}
 }
 
 // isCatchingUp reports whether a member that was wiped may still lack data.
 func (p *player) isCatchingUp() bool {
-	if slices.ContainsFunc(p.others(0), func(f fault) bool { return f.family == &wipe }) {
+	if slices.ContainsFunc(p.others(0), func(f fault) bool { return f.family.does().Empties }) {
 		return true
 	}
 	c := p.catchUp

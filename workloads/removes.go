@@ -7,7 +7,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 const (
@@ -24,13 +25,15 @@ func (s Set) removeShare(worker harness.Worker) int {
 	switch {
 	case worker.Deletes != 0:
 		return worker.Deletes
-	case s == Set{} && worker.CanDelete && claims.Has(claimOf(worker), history.AddWins):
+	case s == Set{} && worker.CanDelete && policyOf(worker).Needs(guarantee.Removes):
 		return addWinsRemoves
 	}
 	return 100 * s.RemovePercent / max(100-cmp.Or(s.ReadPercent, setReadPercent), 1)
 }
 
-func claimOf(worker harness.Worker) history.Claim { return *cmp.Or(worker.Claim, &history.Claim{}) }
+func policyOf(worker harness.Worker) policy.Policy {
+	return policy.Of(*cmp.Or(worker.Claim, &history.Claim{}))
+}
 
 func onElement(kind history.Kind, element int64) history.Operation {
 	return history.Operation{Kind: kind, Input: history.Ints(element)}
@@ -60,8 +63,8 @@ type setChanger struct {
 }
 
 func newSetChanger(worker harness.Worker, readPercent, removes int, shared *setChanges) *setChanger {
-	claim := claimOf(worker)
-	addWins := claims.Has(claim, history.AddWins)
+	claim := policyOf(worker)
+	addWins := claim.Needs(guarantee.Removes)
 	return &setChanger{
 		worker: worker, shared: shared, readPercent: readPercent, removes: removes, last: int64(worker.Index),
 		restores: addWins || claim.Linearizable(), contests: addWins,

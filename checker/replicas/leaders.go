@@ -7,6 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/effects"
 )
 
 // A vote is one node's in one term.
@@ -35,7 +36,7 @@ func (j *judge) vote(term uint64, voter string, v vote) {
 // remember its vote across that. Two leaders in one term are still a violation.
 func (j *judge) lostDisk(node string) bool {
 	return slices.ContainsFunc(j.run.Events, func(e history.Event) bool {
-		return e.Type == history.Inject && (e.Family == history.FamilyRollback.Name || e.Of().Is(history.FamilyWipe)) && slices.Contains(e.Nodes, node)
+		return e.Type == history.Inject && effects.Of(e.Of()).Rewinds && slices.Contains(e.Nodes, node)
 	})
 }
 

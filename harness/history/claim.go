@@ -5,11 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/base/timespan"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
 
 // A Claim is what a target promises, in its own words and in ours.
@@ -69,7 +67,11 @@ func (c Claim) Admits(anomaly string) bool { return slices.Contains(c.Expect, an
 
 // Linearizable reports whether the target claims to be.
 func (c Claim) Linearizable() bool {
-	return len(c.Expect) == 0 && (len(c.Guarantees) == 0 || slices.ContainsFunc(c.Guarantees, func(text string) bool { return spelled(text) == Linearizable }))
+	isLinearizable := func(text string) bool {
+		g, _ := ParseGuarantee(text)
+		return g.Name == Linearizable
+	}
+	return len(c.Expect) == 0 && (len(c.Guarantees) == 0 || slices.ContainsFunc(c.Guarantees, isLinearizable))
 }
 
 // The names of guarantees. docs/reference/guarantees.md says what each means.
@@ -120,52 +122,13 @@ var Isolation = []string{
 }
 
 // MaxVersions bounds the versions by which a claim allows reads to be stale.
-const MaxVersions = 15
+const MaxVersions = guarantee.MaxVersions
 
 // A Guarantee is one of the names above, with its bound if it has one.
 type Guarantee struct {
 	Name     string
 	Time     time.Duration // of StaleByTime and LosesAtMost, positive; of Converges and LastWriterWins, or 0
 	Versions int           // of StaleByVersions, 1 to MaxVersions
-}
-
-const (
-	staleBy = "stale by at most "
-	within  = Converges + " within "
-)
-
-// guaranteeForms are what ParseGuarantee reads, for people.
-var guaranteeForms = append([]string{
-	Linearizable, Sequential, LinearizableWrites, MonotonicReads, ReadYourWrites, MonotonicWrites, WritesFollowReads,
-	staleBy + "500ms", staleBy + "2 versions", Converges, within + "2s", CounterBounds,
-	LastWriterWins, LastWriterWins + " within 1s", AddWins, LinearizableWhenHealthy, LosesAtMost + " 3s",
-}, Isolation...)
-
-// timedForms are the guarantees that end with a duration, and the text before it.
-var timedForms = []struct{ name, prefix string }{
-	{Converges, within}, {LastWriterWins, LastWriterWins + " within "}, {LosesAtMost, LosesAtMost + " "},
-}
-
-// levelAliases are other names that Elle has for isolation levels, in the form that spelled compares.
-var levelAliases = map[string]string{
-	"strong serializable": StrictSerializable,
-	"pl 1":                ReadUncommitted,
-	"pl 2":                ReadCommitted,
-	"pl 2.99":             RepeatableRead,
-	"pl 3":                Serializable,
-	"pl si":               SnapshotIsolation,
-	"pl ss":               StrictSerializable,
-}
-
-var separators = strings.NewReplacer("-", " ", "_", " ")
-
-// spelled returns the guarantee that text names in another spelling, or else text.
-func spelled(text string) string {
-	plain := separators.Replace(strings.TrimPrefix(text, ":"))
-	if slices.Contains(guaranteeForms, plain) {
-		return plain
-	}
-	return cmp.Or(levelAliases[strings.ToLower(plain)], text)
 }
 
 // ParseGuarantee reads a guarantee as a claim names it: "linearizable", "sequential",
@@ -175,37 +138,8 @@ func spelled(text string) string {
 // "add wins", "linearizable when healthy", "loses at most 3s", or a level of Isolation. A name without a bound may also be
 // spelled as in Elle, such as "snapshot-isolation" or ":PL-2".
 func ParseGuarantee(text string) (Guarantee, error) {
-	text = spelled(text)
-	for _, form := range timedForms {
-		bound, timed := strings.CutPrefix(text, form.prefix)
-		if !timed {
-			continue
-		}
-		limit, err := timespan.Parse(bound)
-		if err != nil || limit <= 0 {
-			return Guarantee{}, fmt.Errorf("invalid guarantee %q: want a positive duration, as in %q", text, form.prefix+"2s")
-		}
-		return Guarantee{Name: form.name, Time: limit}, nil
-	}
-	bound, stale := strings.CutPrefix(text, staleBy)
-	if !stale {
-		if slices.Contains(guaranteeForms, text) {
-			return Guarantee{Name: text}, nil
-		}
-		return Guarantee{}, fmt.Errorf("unknown guarantee %q (available: %s)", text, strings.Join(guaranteeForms, ", "))
-	}
-	if number, counted := strings.CutSuffix(strings.TrimSuffix(bound, "s"), " version"); counted {
-		n, err := strconv.Atoi(number)
-		if err != nil || n < 1 || n > MaxVersions {
-			return Guarantee{}, fmt.Errorf("invalid guarantee %q: want 1 to %d versions, as in %q", text, MaxVersions, staleBy+"2 versions")
-		}
-		return Guarantee{Name: StaleByVersions, Versions: n}, nil
-	}
-	limit, err := timespan.Parse(bound)
-	if err != nil || limit <= 0 {
-		return Guarantee{}, fmt.Errorf("invalid guarantee %q: want a positive duration or number of versions, as in %q or %q", text, staleBy+"500ms", staleBy+"2 versions")
-	}
-	return Guarantee{Name: StaleByTime, Time: limit}, nil
+	g, err := guarantee.Parse(text)
+	return Guarantee{Name: g.Name, Time: g.Time, Versions: g.Versions}, err
 }
 
 // Validate returns an error if a guarantee is none. The names of anomalies are

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
 
 func TestParseGuarantee(t *testing.T) {
@@ -40,7 +42,7 @@ func TestParseGuarantee(t *testing.T) {
 }
 
 func FuzzParseGuarantee(f *testing.F) {
-	for _, text := range guaranteeForms {
+	for _, text := range guarantee.Forms() {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

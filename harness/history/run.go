@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/project"
+	"github.com/rashomon-io/rashomon/internal/record/requested"
 )
 
 // A Manifest is trial.json: what was tried, and how to try it again. It is
@@ -23,7 +24,9 @@ type Manifest struct {
 	// WorkloadFile has the workload's weights, keys and claims, if a file does.
 	WorkloadFile string `json:"workload_file,omitempty"`
 	Nemesis      string `json:"nemesis"`
-	World        string `json:"world"`
+	// RequestedFaults are the families that the nemesis was asked for, if it is a schedule. Earlier releases did not record them.
+	RequestedFaults []requested.Family `json:"requested_faults,omitempty"`
+	World           string             `json:"world"`
 	// Virtual says that times are: seconds passed as soon as nobody had anything to do.
 	Virtual bool  `json:"virtual,omitempty"`
 	Claim   Claim `json:"claim"`

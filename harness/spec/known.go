@@ -7,6 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // unknownEvents returns a warning for each event in the target's known findings that no fault of the catalog causes.
@@ -19,8 +20,7 @@ func (c Catalog) unknownEvents(target harness.Target) (warnings []string) {
 	for _, family := range c.FamiliesOf(target) {
 		kinds = append(kinds, identity.KindOf(family.Name))
 	}
-	known, _ := identity.KnownOf(target.Claim) // The trial reports the error.
-	for _, finding := range known {
+	for _, finding := range policy.Of(target.Claim).Known() {
 		for _, need := range finding.Needs {
 			if !slices.Contains(kinds, need) {
 				warnings = append(warnings, fmt.Sprintf("warning: %q in the known finding %q is not the name of a fault; check its spelling", need, finding.Text))

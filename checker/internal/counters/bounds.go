@@ -7,6 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // CheckBounds checks the guarantee history.CounterBounds: a read counts every increment that was acknowledged
@@ -28,9 +29,6 @@ func CheckBounds(ctx context.Context, run *history.Run, budget court.Budget) *mo
 }
 
 // claimsOnlyBounds reports whether no ordering could change whether the claim is kept.
-func claimsOnlyBounds(claim history.Claim) bool {
-	return !claim.Linearizable() && len(claim.Expect)+len(claim.Forbid) == 0 && slices.ContainsFunc(claim.Guarantees, func(text string) bool {
-		g, _ := history.ParseGuarantee(text)
-		return g.Name == history.CounterBounds
-	})
+func claimsOnlyBounds(claim policy.Policy) bool {
+	return claim.OnlyGuarantees() && len(claim.Forbidden()) == 0 && claim.Has(history.CounterBounds)
 }

@@ -62,21 +62,22 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/account"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // Decide judges a history of counters; the engine is model.Polynomial, model.Porcupine,
 // or none.
 func Decide(ctx context.Context, run *history.Run, budget court.Budget, engine string) (*model.Answer, *counts.Counter) {
 	answer, totals := model.NewAnswer(), &counts.Counter{}
-	final, offer := model.FinalBegins(run), ""
+	claim, final, offer := policy.Of(run.Manifest.Claim), model.FinalBegins(run), ""
 	answer.EachKey(ctx, run, budget, "counter", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
 		c, err := newCounter(key, final, operations)
 		if err != nil {
 			return model.Confirmed{}, err
 		}
 		c.end = loss.EndingOf(run, account.Rules{}, operations)
-		c.boundsOnly = claimsOnlyBounds(run.Manifest.Claim)
-		c.blameLoss = model.BlamesLoss(run.Manifest.Claim)
+		c.boundsOnly = claimsOnlyBounds(claim)
+		c.blameLoss = claim.BlamesLoss()
 		found, err := c.decide(ctx, memory, engine, answer, totals)
 		if c.undecided && answer.Reason == "" {
 			offer = offerBounds
@@ -84,7 +85,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, engine s
 		if err != nil || c.boundsOnly {
 			return found, err
 		}
-		return c.review(ctx, memory, run.Manifest.Claim, found, operations)
+		return c.review(ctx, memory, claim, found, operations)
 	})
 	answer.Reason += offer
 	return answer, totals
@@ -101,7 +102,7 @@ type Counter struct {
 	end    *loss.Ending // nil for an account of a bank
 
 	boundsOnly bool // see claimsOnlyBounds
-	blameLoss  bool // see model.BlamesLoss
+	blameLoss  bool // see policy.Policy.BlamesLoss
 	undecided  bool // by the searches, although the bounds hold
 
 	sign      int64 // 1, or -1 if upside down

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // mostSums bounds the sums of subsets of the increments that impossibleReads keeps.
@@ -22,13 +23,12 @@ const errSums = court.Reason("the allowed anomalies may hide a wrong count, and 
 
 // review makes the violations of a counter fit for a claim that allows some anomalies. Bounds alone
 // miss a read that is no sum of increments, and a search alone cannot tell it from a stale read.
-func (c *Counter) review(ctx context.Context, memory *court.Memory, claim history.Claim, found model.Confirmed, operations []*history.Operation) (model.Confirmed, error) {
-	admits := func(name anomaly.Name) bool { return model.Admits(claim, name) }
+func (c *Counter) review(ctx context.Context, memory *court.Memory, claim policy.Policy, found model.Confirmed, operations []*history.Operation) (model.Confirmed, error) {
 	shows := func(name anomaly.Name) bool {
 		return slices.ContainsFunc(found.Candidates, func(f model.Candidate) bool { return f.Anomaly == name })
 	}
-	if len(found.Candidates) == 0 || slices.ContainsFunc(found.Candidates, func(f model.Candidate) bool { return !admits(f.Anomaly) && f.Anomaly != anomaly.Disorder }) ||
-		!admits(anomaly.StaleRead) && !admits(anomaly.WrongCount) && !admits(anomaly.LostCommit) ||
+	if len(found.Candidates) == 0 || slices.ContainsFunc(found.Candidates, func(f model.Candidate) bool { return !claim.Allows(f.Anomaly) && f.Anomaly != anomaly.Disorder }) ||
+		!claim.Allows(anomaly.StaleRead) && !claim.Allows(anomaly.WrongCount) && !claim.Allows(anomaly.LostCommit) ||
 		!slices.ContainsFunc(c.additions, func(a *addition) bool { return a.amount != c.divisor }) {
 		return found, nil
 	}
@@ -41,15 +41,15 @@ func (c *Counter) review(ctx context.Context, memory *court.Memory, claim histor
 		if !shows(anomaly.WrongCount) {
 			found.Candidates, found.First = append(found.Candidates, c.noSum(impossible[0])), min(found.First, impossible[0].Complete)
 		}
-		if admits(anomaly.WrongCount) && !admits(anomaly.StaleRead) && !shows(anomaly.LostCommit) {
+		if claim.Allows(anomaly.WrongCount) && !claim.Allows(anomaly.StaleRead) && !shows(anomaly.LostCommit) {
 			var rest model.Confirmed
 			rest, err = c.without(ctx, memory, impossible, operations)
 			found.Candidates = append(found.Candidates, rest.Candidates...)
 		}
 	}
 	for i := range found.Candidates {
-		if f := &found.Candidates[i]; f.Anomaly == anomaly.Disorder && !admits(anomaly.Disorder) {
-			f.Anomaly = model.Either(claim, anomaly.StaleRead, anomaly.LostCommit) // every read is a sum, so one of them missed an increment
+		if f := &found.Candidates[i]; f.Anomaly == anomaly.Disorder && !claim.Allows(anomaly.Disorder) {
+			f.Anomaly = claim.Either(anomaly.StaleRead, anomaly.LostCommit) // every read is a sum, so one of them missed an increment
 		}
 	}
 	return found, err

@@ -21,7 +21,9 @@ const (
 
 // tolerates reports whether the claim allows an anomaly or the store is known to have it, so that nothing can be
 // inferred from its absence.
-func (w *watcher) tolerates(name anomaly.Name) bool { return w.admits(name) || w.counts[name] > 0 }
+func (w *watcher) tolerates(name anomaly.Name) bool {
+	return w.claim.Allows(name) || w.counts[name] > 0
+}
 
 func (w *watcher) promisedOrder() order {
 	switch {
@@ -86,7 +88,7 @@ func (w *watcher) identifyDeletes() {
 			continue
 		}
 		taken[deletion{slices.MinFunc(free, byEnd), e.Key}] = true
-		mayBeRepeated := w.admits(anomaly.DuplicateEvent) && w.first[kv.Entry{Key: e.Key, Deleted: true}] != e
+		mayBeRepeated := w.claim.Allows(anomaly.DuplicateEvent) && w.first[kv.Entry{Key: e.Key, Deleted: true}] != e
 		if !mayBeRepeated && !w.mayBeEarly(w.deleters[e.Key][0]) {
 			inPlace = append(inPlace, e)
 		}
@@ -143,7 +145,7 @@ func (w *watcher) reportDeletes(unexplained []*event, taken map[deletion]bool) {
 		owed := update != nil && update.Outcome == history.OK && w.owesSpan(update.span())
 		twin := xslices.Find(w.events, func(other *event) bool { return other != e && other.Deleted && other.Key == e.Key })
 		switch {
-		case twin != nil && (update == nil || twin.index < e.index && (!owed || w.admits(anomaly.DuplicateEvent))):
+		case twin != nil && (update == nil || twin.index < e.index && (!owed || w.claim.Allows(anomaly.DuplicateEvent))):
 			w.violation(anomaly.DuplicateEvent, append(twin.by.spanEvidence(), twin.part, e.part), "delivered more deletes of %s than there were", e.Key)
 		case update == nil || w.mayBeEarly(w.deleters[e.Key][0]): // the former has been reported as a phantom
 		default:

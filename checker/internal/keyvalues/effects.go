@@ -70,7 +70,7 @@ func (e *effect) evidence() []part {
 // listEffects finds the effects, and the last op that saw each value.
 func (s *store) listEffects() {
 	s.lastSeen = map[int64]*op{}
-	readsAreCurrent := !s.admits(anomaly.StaleRead) && !s.admits(anomaly.LostCommit)
+	readsAreCurrent := !s.claim.Allows(anomaly.StaleRead) && !s.claim.Allows(anomaly.LostCommit)
 	puts := map[string][]*effect{} // since the last one that is known to have been removed
 	for _, o := range s.ops {
 		if !o.decided || o.onlyReads() && !readsAreCurrent {

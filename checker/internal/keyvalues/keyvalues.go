@@ -33,6 +33,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // A Report is what Decide has found.
@@ -52,6 +53,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, watches 
 	}
 	report := Report{Answer: model.NewAnswer()}
 	report.Keys = len(byNamespace)
+	claim := policy.Of(run.Manifest.Claim)
 	var used usage
 	for _, name := range slices.Sorted(maps.Keys(byNamespace)) {
 		operations := byNamespace[name]
@@ -63,6 +65,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, watches 
 			report.Left(court.Reason(err.Error()), fmt.Sprintf("namespace %q", name), len(operations), budget)
 			continue
 		}
+		s.claim = claim
 		err = s.decide(ctx, budget, report.Answer)
 		reported := min(s.counts[anomaly.StaleRead], 1)
 		report.StaleReads.Add(counts.Bounds{Certain: max(s.stale.Certain, reported), Possible: max(s.stale.Possible, reported)})
@@ -87,17 +90,11 @@ func (s *store) decide(ctx context.Context, budget court.Budget, answer *model.A
 	s.checkRevisions()
 	s.checkRealTime()
 	watchErr := cmp.Or(s.checkWatches(ctx), s.unwatched)
-	s.replays = s.reportsRevisions() && !s.admits(anomaly.InconsistentSnapshot)
+	s.replays = s.reportsRevisions() && !s.claim.Allows(anomaly.InconsistentSnapshot)
 	if s.replays {
 		answer.Decided(model.Polynomial, "the operations were replayed in the order of their revisions", s.name)
 		return errors.Join(watchErr, s.replay(ctx))
 	}
 	answer.Decided(model.Search, "some operations report no revision, or the claim is about single keys", s.name)
 	return errors.Join(watchErr, s.checkUnordered(ctx, budget))
-}
-
-func (s *store) admits(name anomaly.Name) bool { return model.Admits(s.run.Manifest.Claim, name) }
-
-func (s *store) either(first, second anomaly.Name) anomaly.Name {
-	return model.Either(s.run.Manifest.Claim, first, second)
 }

@@ -39,7 +39,7 @@ func (s *store) lostTail() *lostTail {
 		return nil
 	}
 	operations := xslices.Map(s.ops, func(o *op) *history.Operation { return o.Operation })
-	if !model.BlamesLoss(s.run.Manifest.Claim) && !loss.EndingOf(s.run, account.Rules{}, operations).AnyLost() {
+	if !s.claim.BlamesLoss() && !loss.EndingOf(s.run, account.Rules{}, operations).AnyLost() {
 		return nil // the trial does not wait for revisions that cancel each other, so they may only be late
 	}
 	for _, o := range s.ops {

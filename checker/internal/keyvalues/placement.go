@@ -91,7 +91,7 @@ func (p *placement) explain(ctx context.Context, failed []*test) (err error) {
 
 // isSettled reports whether further violations would change neither the verdict nor what the claim makes of it.
 func (p *placement) isSettled() bool {
-	return !p.wants(anomaly.WrongResult) && (!p.admits(anomaly.WrongResult) || p.admits(anomaly.PhantomEvent) || len(p.streams) == 0)
+	return !p.wants(anomaly.WrongResult) && (!p.claim.Allows(anomaly.WrongResult) || p.claim.Allows(anomaly.PhantomEvent) || len(p.streams) == 0)
 }
 
 // explainOne adds a test to the solved ones, or reports it. If earlier insertions are in its way, it solves

@@ -69,7 +69,7 @@ func (s *store) checkRealTime() {
 		name, verb := anomaly.RevisionWentBack, "got"
 		switch {
 		case !o.changedNothing():
-		case !o.onlyReads() && s.either(anomaly.StaleRead, name) == name:
+		case !o.onlyReads() && s.claim.Either(anomaly.StaleRead, name) == name:
 		case !lost.explains(o):
 			name, verb = anomaly.StaleRead, "was answered at"
 			s.stale.Add(counts.Bounds{Certain: 1, Possible: 1})

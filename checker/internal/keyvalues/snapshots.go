@@ -8,23 +8,16 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/anymodel"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
-	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/search"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
-// forbids reports whether the claim forbids an anomaly by name.
-func (s *store) forbids(name anomaly.Name) bool {
-	allowed, covered := model.Exception(s.run.Manifest.Claim, name)
-	return covered && !allowed
-}
-
 // breaksClaim reports whether a violation was found that the claim does not allow.
 func (s *store) breaksClaim() bool {
 	return slices.ContainsFunc(s.violations, func(v anomaly.Violation) bool {
-		return s.forbids(v.Anomaly) || !s.admits(v.Anomaly) && !slices.ContainsFunc(v.Also, s.admits)
+		return s.claim.Forbids(v.Anomaly) || !s.claim.Allows(v.Anomaly) && !slices.ContainsFunc(v.Also, s.claim.Allows)
 	})
 }
 
@@ -35,7 +28,7 @@ func hidden(name anomaly.Name) error {
 // hiddenDisorder returns an error if disorders are forbidden by name, and the check of single keys
 // cannot rule them out because of conditions or counts.
 func (s *store) hiddenDisorder() error {
-	if s.forbids(anomaly.Disorder) && !s.breaksClaim() && slices.ContainsFunc(s.ops, isBlind) {
+	if s.claim.Forbids(anomaly.Disorder) && !s.breaksClaim() && slices.ContainsFunc(s.ops, isBlind) {
 		return hidden(anomaly.Disorder)
 	}
 	return nil
@@ -47,14 +40,13 @@ func (s *store) hiddenDisorder() error {
 // covers that. It does not cover half a transaction. If the claim forbids the anomaly by name,
 // every read must return a state of one order of the updates.
 func (s *store) checkSnapshots(ctx context.Context, budget court.Budget) error {
-	claim, forbidden := s.run.Manifest.Claim, s.forbids(anomaly.InconsistentSnapshot)
-	onlyGuarantees := len(claim.Expect) == 0 && !claim.Linearizable()
-	if s.admits(anomaly.InconsistentSnapshot) || onlyGuarantees && !forbidden || s.breaksClaim() {
+	forbidden := s.claim.Forbids(anomaly.InconsistentSnapshot)
+	if s.claim.Allows(anomaly.InconsistentSnapshot) || s.claim.OnlyGuarantees() && !forbidden || s.breaksClaim() {
 		return nil
 	}
 	reads := xslices.Filter(s.ops, s.isSnapshot)
 	s.listDeleters()
-	mayLose := s.admits(anomaly.LostCommit)
+	mayLose := s.claim.Allows(anomaly.LostCommit)
 	if slices.ContainsFunc(reads, func(read *op) bool { return s.reportHalf(read, mayLose) }) || !forbidden || len(reads) == 0 {
 		return nil
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
@@ -51,7 +52,7 @@ func (w *watcher) checkCaughtUp() {
 			return
 		}
 	}
-	if !behind || w.admits(anomaly.MissedEvent) {
+	if !behind || w.claim.Allows(anomaly.MissedEvent) {
 		w.caughtUp++
 	}
 }
@@ -64,7 +65,7 @@ func (w *watcher) lacks(read *op) (name anomaly.Name, parts []part, text string)
 			continue
 		}
 		now := entryOf(result, key)
-		if w.first[kv.Entry{Key: key, Value: now.Value, Deleted: now.Deleted}] != nil && (!now.Deleted || w.admits(anomaly.EventWentBack)) {
+		if w.first[kv.Entry{Key: key, Value: now.Value, Deleted: now.Deleted}] != nil && (!now.Deleted || w.claim.Allows(anomaly.EventWentBack)) {
 			continue // it has arrived, and checkOrder has looked at its place
 		}
 		if last, seen := w.last[key]; seen && w.supersedes(now, read, last.Entry) {
@@ -97,7 +98,7 @@ func (w *watcher) supersedes(now kv.Entry, read *op, last kv.Entry) bool {
 	if revision := max(now.Revision, read.revision); revision != 0 && last.Revision != 0 {
 		return revision > last.Revision
 	}
-	return !w.admits(anomaly.StaleRead)
+	return !w.claim.Allows(anomaly.StaleRead)
 }
 
 // mayBeDisconnected reports whether a fault may have silenced the stream's connection without closing it.
@@ -105,7 +106,7 @@ func (w *watcher) mayBeDisconnected() bool {
 	silencing := map[int]bool{}
 	for _, e := range w.run.Events {
 		if e.Type == history.Inject {
-			silencing[e.Fault] = e.Family == history.FamilyPowerLoss.Name && slices.Contains(e.Nodes, w.opened.Node) ||
+			silencing[e.Fault] = effects.Of(e.Of()).DropsConnections && slices.Contains(e.Nodes, w.opened.Node) ||
 				slices.ContainsFunc(e.Directed(), history.Link.OfClients)
 		}
 		if e.Type == history.Heal && silencing[e.Fault] && e.Time >= w.opened.Invoke {

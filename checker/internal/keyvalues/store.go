@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // An op is a read, an update or a transaction. A single read or update is a transaction of one step.
@@ -83,6 +84,7 @@ type stream struct {
 
 // A store is the history of one namespace.
 type store struct {
+	claim policy.Policy
 	findings
 	parser  kvop.PollParser
 	ops     []*op // by invocation, without those that failed

@@ -28,13 +28,13 @@ func (s *store) checkUnordered(ctx context.Context, budget court.Budget) error {
 	share, cancel := court.Share(ctx, 2)
 	registerErr := s.checkRegisters(share, budget, byKey)
 	cancel()
-	withReads := !s.admits(anomaly.StaleRead)
+	withReads := !s.claim.Allows(anomaly.StaleRead)
 	readsConflict := s.counts[anomaly.StaleRead]+s.counts[anomaly.DirtyRead] > 0
 	if s.updatesConflict() || withReads && readsConflict { // the search would fail for the same reason
 		return cmp.Or(s.checkSnapshots(ctx, budget), s.hiddenDisorder(), registerErr)
 	}
 	var groups [][]*op
-	if s.admits(anomaly.InconsistentSnapshot) {
+	if s.claim.Allows(anomaly.InconsistentSnapshot) {
 		for _, key := range slices.Sorted(maps.Keys(byKey)) {
 			groups = append(groups, byKey[key])
 		}
@@ -192,7 +192,7 @@ func (s *store) step(cells []cell, index map[string]int, o *op) (possible bool, 
 func (s *store) reportDisorder(p anymodel.Problem, answer anymodel.Answer) {
 	last := p.Operations[answer.Last].Input.(*op)
 	name := anomaly.Disorder
-	if !s.admits(anomaly.InconsistentSnapshot) && len(s.keysOf(last)) > 1 && last.onlyReads() {
+	if !s.claim.Allows(anomaly.InconsistentSnapshot) && len(s.keysOf(last)) > 1 && last.onlyReads() {
 		name = anomaly.InconsistentSnapshot
 		if s.reportTorn(last) {
 			return
@@ -201,9 +201,9 @@ func (s *store) reportDisorder(p anymodel.Problem, answer anymodel.Answer) {
 	switch {
 	case name != anomaly.Disorder:
 	case last.changedNothing() && !last.succeeded && len(s.keysOf(last)) == 1: // its condition missed an update
-		name = s.either(anomaly.StaleRead, name)
-	case s.admits(anomaly.LostCommit) && !s.forbids(name): // it ran on one side of a split brain
-		name = s.either(name, anomaly.StaleRead)
+		name = s.claim.Either(anomaly.StaleRead, name)
+	case s.claim.Allows(anomaly.LostCommit) && !s.claim.Forbids(name): // it ran on one side of a split brain
+		name = s.claim.Either(name, anomaly.StaleRead)
 	}
 	s.reportSearch(name, p, answer)
 }

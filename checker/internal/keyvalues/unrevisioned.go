@@ -199,7 +199,7 @@ func (w *watcher) checkBatches() {
 		if len(others) == 0 {
 			continue
 		}
-		name, parts := w.either(anomaly.SplitTransaction, anomaly.MissedEvent), append(e.by.spanEvidence(), e.part)
+		name, parts := w.claim.Either(anomaly.SplitTransaction, anomaly.MissedEvent), append(e.by.spanEvidence(), e.part)
 		if elsewhere := w.first[others[0]]; elsewhere != nil && !elsewhere.Deleted {
 			name, parts = anomaly.SplitTransaction, append(parts, elsewhere.part)
 		}
@@ -229,7 +229,7 @@ func (w *watcher) checkSkipped(all latest, byKey map[string]latest) {
 			return
 		}
 		follows := c.from > begins || c.removed != nil && w.first[c.removed.Entry] != nil
-		if !kvop.Matches(w.query, c.Key) || !w.owesSpan(c.span) && (!follows || w.admits(anomaly.EarlyEvent)) ||
+		if !kvop.Matches(w.query, c.Key) || !w.owesSpan(c.span) && (!follows || w.claim.Allows(anomaly.EarlyEvent)) ||
 			c.Deleted && hasDelete(c) || !c.Deleted && w.first[c.Entry] != nil {
 			continue
 		}

@@ -18,7 +18,7 @@ type usage struct {
 
 func (u *usage) add(s *store) {
 	u.features, u.caughtUp = u.features|s.used, u.caughtUp+s.caughtUp
-	u.unordered, u.staleReads = u.unordered || !s.replays, s.admits(anomaly.StaleRead)
+	u.unordered, u.staleReads = u.unordered || !s.replays, s.claim.Allows(anomaly.StaleRead)
 	u.events, u.unrevisioned = u.events || s.hasEvents, u.unrevisioned || s.hasUnrevisioned
 }
 

@@ -150,7 +150,7 @@ func (w *watcher) receiveChange(d delivery) {
 // from now may begin before the revision that it reports, but must then go on from there.
 func (w *watcher) owedFrom() int64 {
 	switch {
-	case w.begins == 0 || w.admits(anomaly.EarlyEvent):
+	case w.begins == 0 || w.claim.Allows(anomaly.EarlyEvent):
 		return w.start
 	case w.start == 0:
 		return w.begins
@@ -169,7 +169,7 @@ func (w *watcher) owesSpan(c span) bool {
 // mayBeEarly reports whether the claim allows an event of an update at any place, because that may precede the watch.
 // The update is nil if it is unknown.
 func (w *watcher) mayBeEarly(update *op) bool {
-	return w.admits(anomaly.EarlyEvent) && (update == nil || !w.owesSpan(update.span()))
+	return w.claim.Allows(anomaly.EarlyEvent) && (update == nil || !w.owesSpan(update.span()))
 }
 
 // owes reports whether the stream must deliver a change.
@@ -200,9 +200,9 @@ func (w *watcher) overtaken(bySameKey bool) anomaly.Name {
 	case w.isSilentSince(w.lastEvent):
 		return anomaly.MissedEvent
 	case bySameKey:
-		return w.either(anomaly.MissedEvent, anomaly.EventWentBack)
+		return w.claim.Either(anomaly.MissedEvent, anomaly.EventWentBack)
 	}
-	return w.either(anomaly.MissedEvent, anomaly.EventOutOfOrder)
+	return w.claim.Either(anomaly.MissedEvent, anomaly.EventOutOfOrder)
 }
 
 // checkMissed reports the first change of each kind that the stream has passed without delivering it.
@@ -212,9 +212,9 @@ func (w *watcher) checkMissed() {
 		name := anomaly.MissedEvent
 		switch {
 		case c.Revision > w.highest.Revision:
-			name = w.either(anomaly.EarlyProgress, anomaly.MissedEvent)
+			name = w.claim.Either(anomaly.EarlyProgress, anomaly.MissedEvent)
 		case c.Revision == w.highest.Revision:
-			name = w.either(anomaly.SplitTransaction, anomaly.MissedEvent)
+			name = w.claim.Either(anomaly.SplitTransaction, anomaly.MissedEvent)
 		case c.Revision > w.progress.Revision:
 			name = w.overtaken(w.last[c.Key].Revision > c.Revision)
 		}

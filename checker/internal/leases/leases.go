@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // A key may expire early by one part in tolerance of its TTL, because no two clocks run at the same rate.
@@ -184,7 +185,7 @@ func (l *lease) mayBeStale(absent *history.Operation) bool {
 // that those explain is named so, and hides no other.
 func (l *lease) about(absent []*history.Operation, check func(gone *history.Operation) []anomaly.Violation) []anomaly.Violation {
 	found := check(l.firstAbsence(absent))
-	if len(found) == 0 || model.Either(l.run.Manifest.Claim, found[0].Anomaly, anomaly.StaleRead) != anomaly.StaleRead {
+	if len(found) == 0 || policy.Of(l.run.Manifest.Claim).Either(found[0].Anomaly, anomaly.StaleRead) != anomaly.StaleRead {
 		return found
 	}
 	if certain := check(l.firstAbsence(slices.DeleteFunc(slices.Clone(absent), l.mayBeStale))); len(certain) > 0 {

@@ -63,12 +63,14 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // Decide judges a history of locks. The process that holds a reentrant one may acquire it
 // again.
 func Decide(ctx context.Context, run *history.Run, budget court.Budget, reentrant bool) (*model.Answer, *counts.Lock) {
 	answer, counts := model.NewAnswer(), &counts.Lock{}
+	blameTokens := policy.Of(run.Manifest.Claim).Either(anomaly.HeldTwice, anomaly.TokenWentBack) == anomaly.TokenWentBack
 	answer.EachKey(ctx, run, budget, "lock", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
 		answer.Decided(model.Polynomial, "lock holds are compared as intervals", key)
 		last := map[int]*history.Operation{} // of each process
@@ -82,7 +84,6 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, reentran
 			}
 			last[o.Process] = o
 		}
-		blameTokens := model.Admits(run.Manifest.Claim, anomaly.TokenWentBack) && !model.Admits(run.Manifest.Claim, anomaly.HeldTwice)
 		return model.Confirm(ctx, memory, candidatesOf(key, reentrant, blameTokens, operations, counts))
 	})
 	return answer, counts

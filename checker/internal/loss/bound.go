@@ -69,7 +69,7 @@ func (r *Report) LosesAtMost(edges Edges, bound time.Duration) (kept time.Durati
 // UndoneDequeue returns a violation if a queue delivered an element twice, both times further than the bound from any
 // edge, so that it has lost a dequeue. A claim that allows "dequeued twice" by name is not checked.
 func (r *Report) UndoneDequeue(edges Edges, bound time.Duration) *anomaly.Violation {
-	if claim := r.run.Manifest.Claim; slices.Contains(slices.Concat(claim.Expect, claim.Allow), string(anomaly.DequeuedTwice)) {
+	if r.claim.AllowsByName(anomaly.DequeuedTwice) {
 		return nil
 	}
 	for _, queue := range r.queues {

@@ -11,7 +11,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
 // maxNamed limits the replicas and the keys that a sentence names.
@@ -109,7 +108,7 @@ func (r *Report) Disagreement() *anomaly.Violation {
 // Forgotten returns a violation if a replica lacks an update that it had shown before.
 func (r *Report) Forgotten() *anomaly.Violation {
 	// Where clocks or removals order the updates, a replica may rightly replace a later update by an earlier one.
-	reorders := claims.Has(r.run.Manifest.Claim, history.LastWriterWins, history.AddWins)
+	reorders := r.claim.Reorders()
 	for _, b := range r.behind() {
 		object, replica := b.Read.Object, Replica(b.Read.Op)
 		if source, _ := b.Read.Source(); b.Concurrent || reorders && object.Shape == account.Register && source != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // RulesOf returns the rules for the built-in model of that name, or false if the account does not cover the model.
@@ -106,6 +106,7 @@ type Report struct {
 	Obscured string
 
 	run     *history.Run
+	claim   policy.Policy
 	rules   account.Rules
 	round   Round
 	amiss   []account.Comparison // of the objects whose reads lack something or differ
@@ -116,7 +117,7 @@ type Report struct {
 // Compare compares the reads of a round. The report is incomplete if ctx has ended. Visit, if not nil, is called for
 // each update that ReadBack counts.
 func Compare(ctx context.Context, run *history.Run, rules account.Rules, round Round, visit func(*account.Update)) *Report {
-	r := &Report{run: run, rules: rules, round: round}
+	r := &Report{run: run, claim: policy.Of(run.Manifest.Claim), rules: rules, round: round}
 	for object := range Objects(ctx, run, rules) {
 		reads, began := round.lastReads(run, object)
 		if len(reads) == 0 {
@@ -144,7 +145,7 @@ func Compare(ctx context.Context, run *history.Run, rules account.Rules, round R
 			later := account.Compare(reads, began) // an imported history may update one key while it already reads another
 			c.Lost, c.Best = later.Lost, later.Best
 		}
-		if object.Shape == account.Collection && claims.Has(run.Manifest.Claim, history.AddWins) {
+		if object.Shape == account.Collection && r.claim.Has(history.AddWins) {
 			c.Lost = c.Lost.Except(removes) // Only the set model knows which adds a remove had seen.
 		}
 		if r.rules.Balances != nil && xslices.Total(c.Best.Values) != xslices.Total(r.rules.Balances) {

@@ -56,6 +56,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // Decide judges a history of queues, which keep the order of their elements, or which do
@@ -65,7 +66,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, ordered 
 	why, final := "elements are enqueued once", run.PhaseBegins(history.Final)
 	// If the trial stopped while elements were still arriving, the missing ones may only be late.
 	unsettled := final == history.Never && run.PhaseBegins(history.Settling) != history.Never
-	blameLoss := !unsettled && model.Admits(run.Manifest.Claim, anomaly.LostCommit) && !model.Admits(run.Manifest.Claim, anomaly.OutOfOrder)
+	blameLoss := !unsettled && policy.Of(run.Manifest.Claim).Either(anomaly.OutOfOrder, anomaly.LostCommit) == anomaly.LostCommit
 	if !ordered {
 		why = "elements are enqueued once, and no order is promised"
 	}

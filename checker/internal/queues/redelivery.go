@@ -3,7 +3,6 @@ package queues
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
@@ -12,13 +11,14 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // DecideAtLeastOnce checks queues that may reorder and redeliver elements. It compares the
 // multiset of enqueued elements with that of dequeued ones.
 func DecideAtLeastOnce(ctx context.Context, run *history.Run, budget court.Budget) (*model.Answer, *counts.Queue) {
 	answer, total := model.NewAnswer(), &counts.Queue{}
-	once := slices.Contains(run.Manifest.Claim.Forbid, string(anomaly.DequeuedTwice))
+	once := policy.Of(run.Manifest.Claim).Forbids(anomaly.DequeuedTwice)
 	cutOff := model.FinalBegins(run) == model.CutOff
 	answer.EachKey(ctx, run, budget, "queue", func(_ context.Context, _ *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
 		answer.Decided(model.Polynomial, "elements may be reordered and redelivered", key)

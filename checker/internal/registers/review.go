@@ -7,9 +7,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
-	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/register"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // A review names the violations of one key by its whole history, as "Naming" in package anomaly
@@ -18,7 +18,7 @@ import (
 type review struct {
 	*facts
 	memory *court.Memory
-	claim  history.Claim
+	claim  policy.Policy
 	found  []confirmed
 	// excused are the observers that a named anomaly accounts for. From then on such a swap counts
 	// as a write, and such a read is ignored.
@@ -42,9 +42,9 @@ func (h *object) review(ctx context.Context, memory *court.Memory, v *verdict) {
 	if len(v.found) == 0 {
 		return
 	}
-	r := &review{facts: h.facts(v.counts), memory: memory, claim: h.run.Manifest.Claim}
+	r := &review{facts: h.facts(v.counts), memory: memory, claim: policy.Of(h.run.Manifest.Claim)}
 	var lost []*history.Operation
-	if model.BlamesLoss(r.claim) {
+	if r.claim.BlamesLoss() {
 		lost, r.blameLoss = r.onlyLoses(ctx)
 	}
 	var doubtful []confirmed
@@ -117,7 +117,7 @@ func (r *review) isFact(c confirmed) bool {
 }
 
 func (r *review) admits(name anomaly.Name) bool {
-	return model.MayAdmit(r.claim, name) || r.blameLoss && name == anomaly.StaleRead
+	return r.claim.MayAllow(name) || r.blameLoss && name == anomaly.StaleRead
 }
 
 // either is like model.Either.

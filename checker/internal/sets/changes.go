@@ -11,11 +11,13 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // changes are the elements of one set that are removed or added again.
 type changes struct {
+	claim      policy.Policy
 	run        *history.Run
 	key        string
 	operations []*history.Operation // of the whole set
@@ -31,9 +33,9 @@ type changes struct {
 }
 
 func newChanges(run *history.Run, key string, operations []*history.Operation) *changes {
-	c := &changes{run: run, key: key, operations: operations, end: loss.EndingOf(run, account.Rules{}, operations)}
+	c := &changes{claim: policy.Of(run.Manifest.Claim), run: run, key: key, operations: operations, end: loss.EndingOf(run, account.Rules{}, operations)}
 	isRemove := func(o *history.Operation) bool { return o.Kind == history.Remove }
-	if run.Manifest.Deletes > 0 || claims.Has(run.Manifest.Claim, history.AddWins) || slices.ContainsFunc(operations, isRemove) {
+	if run.Manifest.Deletes > 0 || c.claim.Needs(guarantee.Removes) || slices.ContainsFunc(operations, isRemove) {
 		c.elements, c.byNumber = livesOf(operations, func(e *life) bool { return len(e.removes) > 0 || len(e.adds) > 1 })
 		c.fates = map[int64]fate{}
 	}
@@ -104,7 +106,7 @@ func (c *changes) nameOfMiss(e *life, missed, read *history.Operation, appears b
 	repeated := slices.ContainsFunc(slices.Concat(e.adds, e.removes), func(o *history.Operation) bool {
 		return o != missed && o.Kind == missed.Kind && model.Returns(o) >= read.Invoke
 	})
-	if (!appears || repeated) && model.Either(c.run.Manifest.Claim, anomaly.StaleRead, anomaly.LostCommit) != anomaly.StaleRead {
+	if (!appears || repeated) && c.claim.Either(anomaly.StaleRead, anomaly.LostCommit) != anomaly.StaleRead {
 		return nameOfLoss(missed)
 	}
 	return anomaly.StaleRead
@@ -118,7 +120,7 @@ func (c *changes) lostUpdate(e *life) *history.Operation {
 		return nil
 	}
 	missed, present := e.missedBy(last), e.shown.has(last)
-	if missed == nil || present && claims.Has(c.run.Manifest.Claim, history.AddWins) && e.proofOfRemoval(c.run) == nil {
+	if missed == nil || present && c.claim.Has(history.AddWins) && e.proofOfRemoval(c.run) == nil {
 		return nil
 	}
 	if c.end.Gone(missed, e.reads[last], e.lastRead(!present)) {
@@ -168,9 +170,9 @@ func (c *changes) count(set *counts.Set) {
 // disorder searches for an order of the elements with which nothing is wrong, unless what was found
 // already decides the run. Rest has the elements that do not change.
 func (c *changes) disorder(ctx context.Context, rest *growingSet, found []model.Candidate, memoryBytes uint64) ([]model.Candidate, error) {
-	claim := c.run.Manifest.Claim
+	claim := c.claim
 	decides := func(f model.Candidate) bool {
-		return f.Anomaly == anomaly.StaleRead || model.Admits(claim, anomaly.StaleRead) || !mayAdmit(claim, f.Anomaly)
+		return f.Anomaly == anomaly.StaleRead || claim.Allows(anomaly.StaleRead) || !mayAdmit(claim, f.Anomaly)
 	}
 	if len(c.elements) == 0 || slices.ContainsFunc(found, decides) {
 		return nil, nil
@@ -184,6 +186,6 @@ func (c *changes) disorder(ctx context.Context, rest *growingSet, found []model.
 }
 
 // mayAdmit reports whether the claim may allow the anomaly under any of its names.
-func mayAdmit(claim history.Claim, name anomaly.Name) bool {
-	return model.MayAdmit(claim, name) || name == anomaly.Resurrected && model.Admits(claim, anomaly.LostCommit)
+func mayAdmit(claim policy.Policy, name anomaly.Name) bool {
+	return claim.MayAllow(name) || name == anomaly.Resurrected && claim.Allows(anomaly.LostCommit)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // only returns the first occurrences of some elements in what a read returned.
@@ -21,8 +22,7 @@ func only(read history.Value, elements []int64) history.Value {
 // forbids duplicate elements, and otherwise a warning.
 func Repeats(run *history.Run, answer *model.Answer) (warnings []string) {
 	var first string
-	allowed, covered := model.Exception(run.Manifest.Claim, anomaly.DuplicateElements)
-	forbidden := covered && !allowed
+	forbidden := policy.Of(run.Manifest.Claim).Forbids(anomaly.DuplicateElements)
 	var sorted []int64
 	reads := 0
 	for o := range run.History.Each() {

@@ -67,8 +67,8 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 		}
 		staleReads = append(staleReads, stale...)
 		candidates := s.candidates()
-		if len(candidates) > 0 && !model.Admits(run.Manifest.Claim, anomaly.StaleRead) &&
-			!slices.ContainsFunc(candidates, func(c candidate) bool { return !model.Admits(run.Manifest.Claim, c.anomaly) }) {
+		if len(candidates) > 0 && !changes.claim.Allows(anomaly.StaleRead) &&
+			!slices.ContainsFunc(candidates, func(c candidate) bool { return !changes.claim.Allows(c.anomaly) }) {
 			candidates = append(candidates, s.sound().disorder()...) // which the allowed anomalies would hide
 		}
 		found := append(witnessed(key, candidates), changes.found...)

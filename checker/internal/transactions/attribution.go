@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // An attribution says which write each read saw. That turns a history with repeated values into one without,
@@ -184,7 +185,7 @@ func (a *attribution) check(ctx context.Context, open []question) (known levels)
 	_ = h.judge(ctx, &known) // what it could not decide stays open
 	known.open |= everyLevel &^ h.needed
 	for name := range h.refuted {
-		a.names[name] = a.names[name] || Refutes(name, a.level)
+		a.names[name] = a.names[name] || policy.Refutes(name, a.level)
 	}
 	return known
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // keys are those of small histories: x and y.
@@ -397,7 +398,7 @@ func judged(t *testing.T, run *history.Run, told bool) *counts.Transactions {
 		}
 		for _, v := range answer.Violations {
 			for _, level := range history.Isolation {
-				if Refutes(v.Anomaly, level) && !slices.Contains(found.Refuted, level) {
+				if policy.Refutes(v.Anomaly, level) && !slices.Contains(found.Refuted, level) {
 					t.Fatalf("%s is told, but %s is not refuted, of\n%s", v.Anomaly, level, list(run))
 				}
 			}

@@ -7,6 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // A class is of cycles. Each begins with an edge that leads out of state 0, and ends in the
@@ -110,7 +111,7 @@ func (h *observation) cycles(ctx context.Context, core *graph) (open []string) {
 		cycle, complete := f.shortest(ctx, c, c.scope)
 		h.tellCycle(c, cycle)
 		if cycle == nil && !complete {
-			open = append(open, proscribes[c.name]...)
+			open = append(open, policy.WeakestRefuted(c.name)...)
 		}
 	}
 	f.most = h.mostLooks
@@ -122,7 +123,7 @@ func (h *observation) cycles(ctx context.Context, core *graph) (open []string) {
 				h.tellCycle(c, cycle)
 			}
 		}
-		if h.needed.has(serializable[s]) && !slices.ContainsFunc(h.findings, func(f finding) bool { return Refutes(f.name, history.StrictSerializable) }) && cyclic(before, s) {
+		if h.needed.has(serializable[s]) && !slices.ContainsFunc(h.findings, func(f finding) bool { return policy.Refutes(f.name, history.StrictSerializable) }) && cyclic(before, s) {
 			cycle, _ := f.shortest(ctx, anyCycle, s)
 			h.tellCycle(anyCycle, cycle)
 		}

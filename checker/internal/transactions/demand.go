@@ -5,6 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 var everyLevel = implying(history.ReadUncommitted)
@@ -16,20 +17,16 @@ const shortHistory = 10_000
 // lists anomalies depends on all others being absent, so it needs strict serializability decided.
 // Trials and short histories are checked at every level, because their reports show the anomalies
 // that the claim allows.
-func demand(run *history.Run) (claimed, needed set) {
-	claim := run.Manifest.Claim
-	for _, text := range claim.Guarantees {
-		guarantee, _ := history.ParseGuarantee(text)
-		level := guarantee.Name
+func demand(run *history.Run, claim policy.Policy) (claimed, needed set) {
+	for _, level := range claim.Levels() {
 		if level == history.RepeatableRead { // they differ only in predicate reads
 			level = history.Serializable
 		}
-		if i := slices.Index(history.Isolation, level); i >= 0 {
-			claimed |= 1 << i
-			needed |= implied[i]
-		}
+		i := slices.Index(history.Isolation, level)
+		claimed |= 1 << i
+		needed |= implied[i]
 	}
-	if claimed == 0 || len(claim.Expect)+len(claim.Allow)+len(claim.Forbid) > 0 {
+	if claimed == 0 || claim.ExpectsSome() || claim.HasExceptions() {
 		return claimed | implying(history.StrictSerializable), everyLevel
 	}
 	if run.IsTrial() || len(run.History.Operations) <= shortHistory {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // judgeOnly checks one level, as for a long history with that claim. It reports whether the level
@@ -28,7 +29,7 @@ func judgeOnly(t *testing.T, run *history.Run, level string) bool {
 		t.Fatalf("%s: %v\n%s", level, err, list(run))
 	}
 	confirmed := slices.ContainsFunc(h.findings, func(f finding) bool {
-		if !Refutes(f.name, level) {
+		if !policy.Refutes(f.name, level) {
 			return false
 		}
 		explained, err := h.candidate("", f).Explained(t.Context(), court.NewMemory(1<<30))

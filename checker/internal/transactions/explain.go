@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // explain records a finding for a level that has no order, and returns its name. The finding has
@@ -112,7 +113,7 @@ func refuted(ctx context.Context, witness []history.Operation, t target) bool {
 	}
 	g := h.dependencies()
 	for name := range h.refuted {
-		if Refutes(name, t.level()) {
+		if policy.Refutes(name, t.level()) {
 			return true
 		}
 	}
@@ -151,7 +152,7 @@ func (h *observation) unnamed(f finding, named map[int32]bool) (needed []int32) 
 	if len(others) == 0 || len(members) > mostUnnamed {
 		return others
 	}
-	t := target{snapshots: Refutes(f.name, ofSnapshots[f.scope]), scope: f.scope}
+	t := target{snapshots: policy.Refutes(f.name, ofSnapshots[f.scope]), scope: f.scope}
 	f.closed = true
 	for _, other := range others {
 		f.told = slices.DeleteFunc(slices.Clone(members), func(t int32) bool { return t == other })

@@ -7,58 +7,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
-
-// weaker are the levels that each one implies directly.
-var weaker = map[string][]string{
-	history.ReadUncommitted:           nil,
-	history.ReadCommitted:             {history.ReadUncommitted},
-	history.MonotonicAtomicView:       {history.ReadCommitted},
-	history.ReadAtomic:                {history.MonotonicAtomicView},
-	history.Causal:                    {history.ReadAtomic},
-	history.SnapshotIsolation:         {history.ReadAtomic},
-	history.RepeatableRead:            {history.ReadAtomic},
-	history.StrongSessionSnapshot:     {history.SnapshotIsolation, history.Causal},
-	history.StrongSnapshot:            {history.StrongSessionSnapshot},
-	history.Serializable:              {history.SnapshotIsolation, history.RepeatableRead},
-	history.StrongSessionSerializable: {history.Serializable, history.StrongSessionSnapshot},
-	history.StrictSerializable:        {history.StrongSessionSerializable, history.StrongSnapshot},
-}
-
-// proscribes are the weakest levels that an anomaly refutes.
-var proscribes = func() map[anomaly.Name][]string {
-	all := map[anomaly.Name][]string{
-		// What was never written, or stands twice, is in no version at all.
-		anomaly.PhantomRead:       {history.ReadUncommitted},
-		anomaly.DuplicateElements: {history.ReadUncommitted},
-		// PL-1 and PL-2 (Adya et al. 2000). An incompatible order implies an aborted read, and
-		// a dirty update makes one of every later read (Kingsbury & Alvaro 2020).
-		anomaly.G0:                {history.ReadUncommitted},
-		anomaly.G1a:               {history.ReadCommitted},
-		anomaly.G1b:               {history.ReadCommitted},
-		anomaly.G1c:               {history.ReadCommitted},
-		anomaly.DirtyUpdate:       {history.ReadCommitted},
-		anomaly.IncompatibleOrder: {history.ReadCommitted},
-		// The axioms INT and EXT (Cerone, Bernardi & Gotsman, "A framework for transactional
-		// consistency models with atomic visibility", CONCUR 2015).
-		anomaly.Internal:           {history.ReadAtomic},
-		anomaly.FracturedRead:      {history.ReadAtomic},
-		anomaly.Vanished:           {history.MonotonicAtomicView},
-		anomaly.CausalityViolation: {history.Causal},
-		anomaly.LostUpdate:         {history.SnapshotIsolation, history.RepeatableRead},
-		anomaly.GSingle:            {history.SnapshotIsolation, history.RepeatableRead},
-		anomaly.GNonadjacent:       {history.SnapshotIsolation, history.RepeatableRead},
-		anomaly.G2Item:             {history.RepeatableRead}, // PL-2.99
-	}
-	for _, name := range []anomaly.Name{anomaly.G0, anomaly.G1c, anomaly.GSingle, anomaly.GNonadjacent} {
-		all[name.InSessions()], all[name.InRealTime()] = []string{history.StrongSessionSnapshot}, []string{history.StrongSnapshot}
-	}
-	for _, name := range []anomaly.Name{anomaly.G0, anomaly.G1c} {
-		all[name.InSessions()] = []string{history.Causal}
-	}
-	all[anomaly.G2Item.InSessions()], all[anomaly.G2Item.InRealTime()] = []string{history.StrongSessionSerializable}, []string{history.StrictSerializable}
-	return all
-}()
 
 // A set is of levels, a bit each in the order of history.Isolation.
 type set uint16
@@ -69,9 +19,10 @@ func (s set) has(level string) bool { return s>>slices.Index(history.Isolation, 
 var implied = func() []set {
 	all := make([]set, len(history.Isolation))
 	for i, level := range history.Isolation {
-		all[i] = 1 << i
-		for _, other := range weaker[level] {
-			all[i] |= all[slices.Index(history.Isolation, other)]
+		for j, other := range history.Isolation {
+			if policy.Implies(level, other) {
+				all[i] |= 1 << j
+			}
 		}
 	}
 	return all
@@ -89,14 +40,11 @@ func implying(level string) (all set) {
 
 // refutedBy are the levels that a history did not have if it shows an anomaly.
 func refutedBy(name anomaly.Name) (all set) {
-	for _, level := range proscribes[name] {
+	for _, level := range policy.WeakestRefuted(name) {
 		all |= implying(level)
 	}
 	return all
 }
-
-// Refutes reports whether an anomaly shows that a history did not have a level of isolation.
-func Refutes(name anomaly.Name, level string) bool { return refutedBy(name).has(level) }
 
 // The levels of each scope.
 var (

@@ -5,6 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 func TestRefutes(t *testing.T) {
@@ -22,7 +23,7 @@ func TestRefutes(t *testing.T) {
 		{anomaly.GSingle.InRealTime(), history.StrongSessionSerializable, false},
 		{anomaly.GSingle.InRealTime(), history.StrictSerializable, true},
 	} {
-		if got := Refutes(test.name, test.level); got != test.want {
+		if got := policy.Refutes(test.name, test.level); got != test.want {
 			t.Errorf("%s refutes %s: %t", test.name, test.level, got)
 		}
 	}

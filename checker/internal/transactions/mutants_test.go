@@ -23,8 +23,8 @@ var mutants = []struct{ file, sound, faulty string }{
 	{"dependencies.go", "k := rw", "k := ww"},
 	{"dependencies.go", "h.operations[before].Complete <= o.Invoke", "h.operations[before].Complete < o.Invoke"},
 	{"dependencies.go", "g.add(before, past, none, then)", "_ = before"},
-	{"levels.go", "anomaly.GNonadjacent:       {history.SnapshotIsolation, ", "anomaly.GNonadjacent:       {"},
-	{"levels.go", "anomaly.FracturedRead:      {history.ReadAtomic}", "anomaly.FracturedRead:      {history.Causal}"},
+	{"../../../internal/verdict/policy/isolation.go", "anomaly.GNonadjacent:       {history.SnapshotIsolation, ", "anomaly.GNonadjacent:       {"},
+	{"../../../internal/verdict/policy/isolation.go", "anomaly.FracturedRead:      {history.ReadAtomic}", "anomaly.FracturedRead:      {history.Causal}"},
 	{"visible.go", "told[s] = t.moments[n].come()", "told[s] = t.moments[n].come() - 1"},
 	{"visible.go", "if e.kind == wr || e.kind == process {", "if e.kind == wr {"},
 	{"visible.go", "edges = append(edges, edge{e.from, by, saw, ww})", "_ = by"},
@@ -48,7 +48,7 @@ func TestMutants(t *testing.T) {
 			if err != nil || strings.Count(string(source), m.sound) != 1 {
 				t.Fatalf("%s is not once in %s: %v", m.sound, m.file, err)
 			}
-			mutant, overlay := filepath.Join(t.TempDir(), m.file), filepath.Join(t.TempDir(), "overlay.json")
+			mutant, overlay := filepath.Join(t.TempDir(), filepath.Base(m.file)), filepath.Join(t.TempDir(), "overlay.json")
 			here, err := filepath.Abs(m.file)
 			if err != nil {
 				t.Fatal(err)

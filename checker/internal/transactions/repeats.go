@@ -14,6 +14,7 @@ import (
 	orders "github.com/rashomon-io/rashomon/checker/internal/search"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // errRepeats means that a value does not identify its write.
@@ -37,7 +38,7 @@ type repeating struct {
 }
 
 // confirmed checks the history, and returns the violations that Porcupine confirms.
-func (r *repeating) confirmed(ctx context.Context, memory *court.Memory, claim history.Claim) (model.Confirmed, error) {
+func (r *repeating) confirmed(ctx context.Context, memory *court.Memory, claim policy.Policy) (model.Confirmed, error) {
 	searching, cancel := beforeConfirming(ctx)
 	defer cancel()
 	r.decide(searching)
@@ -48,10 +49,7 @@ func (r *repeating) confirmed(ctx context.Context, memory *court.Memory, claim h
 	} else if err == court.ErrDisagree {
 		return confirmed, err
 	}
-	if slices.ContainsFunc(confirmed.Candidates, func(c model.Candidate) bool {
-		allowed, _ := model.Exception(claim, c.Anomaly)
-		return allowed || claim.Admits(string(c.Anomaly))
-	}) {
+	if slices.ContainsFunc(confirmed.Candidates, func(c model.Candidate) bool { return claim.AllowsByName(c.Anomaly) }) {
 		return confirmed, errRepeatsHide
 	}
 	return confirmed, nil

@@ -59,6 +59,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 const errOpen = court.Reason("the search could neither find nor rule out a valid order of the writes in time; raise --check-time, or use the list-append workload, whose reads reveal that order")
@@ -67,7 +68,8 @@ const errOpen = court.Reason("the search could neither find nor rule out a valid
 // claimed levels hold, by default strict serializability; the counts say which levels it had.
 func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.Answer, *counts.Transactions) {
 	answer, figures, known := model.NewAnswer(), &counts.Transactions{}, &levels{}
-	claimed, needed := demand(run)
+	claim := policy.Of(run.Manifest.Claim)
+	claimed, needed := demand(run, claim)
 	judged := 0
 	answer.EachKey(ctx, run, budget, "transactions", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
 		judged++
@@ -76,11 +78,11 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 		}
 		part := &levels{}
 		defer func() { known.add(*part) }()
-		h, err := observeBy(operations, !model.IgnoresRealTime(run.Manifest.Claim))
+		h, err := observeBy(operations, !claim.IgnoresRealTime())
 		if err == errRepeats {
 			answer.Decided(model.Search, err.Error(), key)
 			r := &repeating{parsed: parse(operations), key: key, claimed: claimed, memory: budget.MemoryBytes, known: part}
-			return r.confirmed(ctx, memory, run.Manifest.Claim)
+			return r.confirmed(ctx, memory, claim)
 		}
 		answer.Decided(model.Polynomial, "reads reveal the order of transactions", key)
 		if err != nil {
@@ -88,7 +90,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 			return model.Confirmed{First: history.Never}, err
 		}
 		h.claimed, h.needed, h.memory = claimed, needed, memory
-		h.exceptions = len(run.Manifest.Claim.Allow)+len(run.Manifest.Claim.Expect) > 0
+		h.exceptions = claim.AllowsSomeByName()
 		searching, cancel := beforeConfirming(ctx)
 		err = h.judge(searching, part)
 		cancel()

@@ -44,7 +44,7 @@ func uninjectedFamilies(run *history.Run) counts.Caveats {
 	}
 	skipped := xslices.Filter(attempted, func(family string) bool { return !injected[family] })
 	caveats := counts.Caveats(xslices.Map(skipped, counts.Skipped))
-	requested := requestedFamilies(run.Manifest.Nemesis)
+	requested := requestedFamilies(run.Manifest)
 	for _, family := range history.Families {
 		if _, found := requested[family.Name]; found && !stopped && !injected[family.Name] && !slices.Contains(attempted, family.Name) {
 			caveats = append(caveats, counts.Caveat{Text: "the run ended before some fault families were due", Family: family.Name})

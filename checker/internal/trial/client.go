@@ -8,6 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
@@ -90,7 +91,7 @@ func downtimesOf(run *history.Run) downtimes {
 			continue
 		}
 		whole := e.Processes == "" && e.Shape != marks.StalledGoroutine
-		stops := whole && slices.Contains([]string{history.FamilyKill.Name, history.FamilyPause.Name, history.FamilyPowerLoss.Name}, e.Family)
+		stops := whole && effects.Of(e.Of()).Halts
 		for _, node := range e.Nodes {
 			from, wasDown := since[node]
 			delete(since, node) // Any other action may have started the node at an unknown time.

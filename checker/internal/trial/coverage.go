@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
@@ -81,7 +82,7 @@ func coverFamilies(run *history.Run, firstLoss time.Duration) []*familyCoverage 
 			run:      run, total: total, effects: map[history.Counter]int64{}, firstLoss: firstLoss,
 		}
 	})
-	requested := requestedFamilies(run.Manifest.Nemesis)
+	requested := requestedFamilies(run.Manifest)
 	for _, known := range history.Families {
 		if _, found := requested[known.Name]; found {
 			family(known.Name)
@@ -252,7 +253,7 @@ func (f *familyCoverage) coverDisks(family history.Family) {
 	switch {
 	case len(f.total.Outside) > 0:
 		f.unreachable(fmt.Sprintf("the %s world cannot put %s on the faulted disk", manifest.World, strings.Join(f.total.Outside, ", ")), diskAdvice(manifest))
-	case (family.Name == history.FamilyPowerLoss.Name || family.Is(history.FamilyWipe)) && f.firstLoss <= f.injects[len(f.injects)-1].Time:
+	case (effects.Of(family).LosesUnsyncedData || effects.Of(family).Empties) && f.firstLoss <= f.injects[len(f.injects)-1].Time:
 		// The nodes lost what they kept in memory, so an unused disk does not mean that the fault missed them.
 	case f.total.NoData && len(f.total.OtherFiles) > 0:
 		f.unreachable("the faulted disk saw no writes except to "+strings.Join(f.total.OtherFiles, ", "), diskAdvice(manifest))

@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 )
@@ -32,7 +33,7 @@ func crashes(run *history.Run) []anomaly.Violation {
 func neverBack(run *history.Run, crash history.Event) bool {
 	node, lost := crash.Nodes[0], history.Never
 	for _, e := range run.Events {
-		if e.Type == history.Inject && e.Family == history.FamilyPowerLoss.Name && e.Time <= crash.Time && slices.Contains(e.Nodes, node) {
+		if e.Type == history.Inject && effects.Of(e.Of()).LosesUnsyncedData && e.Time <= crash.Time && slices.Contains(e.Nodes, node) {
 			lost = e.Time
 		}
 	}
@@ -87,7 +88,7 @@ func excused(run *history.Run, e history.Event) bool {
 }
 
 // stays: what the fault did to its nodes' files is not undone.
-func stays(f incident.Incident) bool { return f.Of().Ends && f.Of().Exits }
+func stays(f incident.Incident) bool { return effects.Of(f.Of()).Damages }
 
 // forbiddenLines are the lines in logs that match the target's patterns.
 func forbiddenLines(run *history.Run) []anomaly.Violation {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 )
 
@@ -37,7 +38,7 @@ func crashID(run *history.Run, crash history.Event) identity.ID {
 			continue
 		}
 		id.Needs = []identity.Kind{identity.Restart}
-		if e.Of().Is(history.FamilyWipe) || e.Of().Is(history.FamilyNewIP) {
+		if effects.Of(e.Of()).Recreates {
 			id.Needs = []identity.Kind{identity.KindOf(e.Family)}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // A node breaks history.OnEveryNode if it answers no reads, or no updates, for this long. A real machine
@@ -47,7 +48,7 @@ func HadLongOutage(run *history.Run) bool {
 // EveryNodeAnswers checks a claim of history.OnEveryNode. It returns the first violation of each node,
 // and the number of answers that the promise required.
 func EveryNodeAnswers(run *history.Run) (violations []anomaly.Violation, answers int) {
-	if run.Manifest.Claim.Available != history.OnEveryNode || !run.IsTrial() {
+	if policy.Of(run.Manifest.Claim).Available() != history.OnEveryNode || !run.IsTrial() {
 		return nil, 0
 	}
 	limit := outageLimit(run)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/effects"
 )
 
 const (
@@ -19,7 +20,7 @@ func NameRule(run *history.Run, at time.Duration) string {
 	var sentence string
 	unmeasured := map[int]bool{} // the power losses so far by number, and whether they have the mode posix
 	for _, e := range run.Events {
-		if e.Type == history.Inject && e.Family == history.FamilyPowerLoss.Name && e.Time <= at {
+		if e.Type == history.Inject && effects.Of(e.Of()).LosesUnsyncedData && e.Time <= at {
 			unmeasured[e.Fault] = e.Mode == string(cluster.POSIX)
 		}
 		posix, found := unmeasured[e.Fault]

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 )
 
@@ -205,6 +206,6 @@ func damagedBy(run *history.Run, node string, at time.Duration) bool {
 // wipedBetween reports whether the node was down for a wipe at some time in the period.
 func wipedBetween(run *history.Run, node string, from, to time.Duration) bool {
 	return slices.ContainsFunc(sentence.FaultsUntil(run.Events, to), func(f incident.Incident) bool {
-		return f.Of().Is(history.FamilyWipe) && slices.Contains(f.Nodes, node) && f.End > from
+		return effects.Of(f.Of()).Empties && slices.Contains(f.Nodes, node) && f.End > from
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // readBack returns the violations that the harness found when it restarted the cluster, and when it
@@ -49,8 +50,7 @@ func anyDamaged(run *history.Run) bool {
 // FinalNote returns sentences, each with a leading space, that say what preceded a violation in the
 // final reads: a restart of the cluster, or a wait that reached the settle timeout.
 func FinalNote(run *history.Run, v anomaly.Violation) (note string) {
-	claim, final := run.Manifest.Claim, run.PhaseBegins(history.Final)
-	mayBeLate := !claim.Linearizable() || len(claim.Allow) > 0
+	mayBeLate, final := policy.Of(run.Manifest.Claim).MayBeLate(), run.PhaseBegins(history.Final)
 	for _, e := range slices.Backward(run.Events) {
 		switch {
 		case v.At() < max(final, e.Time) || v.Anomaly == anomaly.NoRecovery:

@@ -2,7 +2,6 @@ package trial
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -20,7 +19,7 @@ import (
 // disks nor links, so only a bypass counts against it.
 func Unreached(run *history.Run, firstLoss time.Duration) (vacuous string, warnings []string) {
 	families := coverFamilies(run, firstLoss)
-	named := requestedFamilies(run.Manifest.Nemesis)
+	asked := requestedFamilies(run.Manifest)
 	anyPossible := slices.ContainsFunc(families, func(f *familyCoverage) bool { return f.Faults > 0 && f.Reach != counts.Unreachable })
 	for _, f := range families {
 		var reason string
@@ -28,12 +27,12 @@ func Unreached(run *history.Run, firstLoss time.Duration) (vacuous string, warni
 		switch {
 		case f.Reach == counts.Unreachable:
 			reason = fmt.Sprintf("The %s faults could not reach the system: %s. %s", f.Name, f.Detail, f.Advice)
-			excused := f.refusal != "" && onlyIfSupported(run.Manifest.Nemesis, f.Name)
-			required = named[f.Name] && !excused || f.misconfigured || !anyPossible
+			excused := f.refusal != "" && asked[f.Name].IfSupported
+			required = asked[f.Name].Named && !excused || f.misconfigured || !anyPossible
 			if run.Manifest.Replayed {
 				required = f.misconfigured && f.total.Bypass != ""
 			}
-		case f.Reach == counts.NotInjected && f.unsupported && named[f.Name] && !slices.Contains(defaultFamilies, f.Name):
+		case f.Reach == counts.NotInjected && f.unsupported && asked[f.Name].Named && !slices.Contains(defaultFamilies, f.Name):
 			reason = fmt.Sprintf("No %s fault can be injected: %s. Fix that, or remove %[1]s from the nemesis.", f.Name, strings.TrimSuffix(f.Detail, "."))
 			required = true
 		default:
@@ -48,38 +47,9 @@ func Unreached(run *history.Run, firstLoss time.Duration) (vacuous string, warni
 	return vacuous, warnings
 }
 
-var (
-	// defaultFamilies are those of the command's default nemesis, which must work in worlds
-	// that lack one of them.
-	defaultFamilies = []string{"partition", "kill", "pause"}
-	// allFamilies are the words that "all" expands to in a nemesis's name.
-	allFamilies = []string{"partition", "kill", "pause", "latency", "loss", "flaky", "slow", "clock", "powerloss", "slowdisk"}
-
-	quotedText  = regexp.MustCompile(`"[^"]*"`)
-	leadingName = regexp.MustCompile(`^[a-z][a-z0-9-]*`)
-)
-
-// requestedFamilies returns the families in the name of a nemesis. The value is false for those
-// that only "all" asks for.
-func requestedFamilies(nemesis string) map[string]bool {
-	words := strings.Split(quotedText.ReplaceAllString(nemesis, ""), ",")
-	hasAll := !slices.ContainsFunc(allFamilies, func(name string) bool { return !slices.Contains(words, name) })
-	named := map[string]bool{}
-	for _, word := range words {
-		name := leadingName.FindString(strings.TrimSpace(word))
-		custom := !slices.ContainsFunc(history.Families, func(f history.Family) bool { return f.Name == name })
-		named[name] = named[name] || !hasAll || word != name || !custom && !slices.Contains(allFamilies, name)
-	}
-	return named
-}
-
-// onlyIfSupported reports whether every word for the family in the name of a nemesis has "if-supported".
-func onlyIfSupported(nemesis, family string) bool {
-	words := strings.Split(quotedText.ReplaceAllString(nemesis, ""), ",")
-	return !slices.ContainsFunc(words, func(word string) bool {
-		return leadingName.FindString(strings.TrimSpace(word)) == family && !strings.Contains(word, ":if-supported")
-	})
-}
+// defaultFamilies are those of the command's default nemesis, which must work in worlds
+// that lack one of them.
+var defaultFamilies = []string{"partition", "kill", "pause"}
 
 const syncAdvice = "Configure the system to sync, or use powerloss to see what it loses."
 

@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // seen returns the value that a step certainly observed.
@@ -51,15 +52,15 @@ func (v *versions) phantomRead(s *step) model.Candidate {
 // complete adds what only a search finds, unless the confirmed violations settle the verdict. The
 // anomaly is a stale read if some order explains the history once reads may be arbitrarily stale,
 // and a disorder otherwise.
-func (v *versions) complete(ctx context.Context, memory *court.Memory, claim history.Claim, confirmed model.Confirmed) (model.Confirmed, error) {
+func (v *versions) complete(ctx context.Context, memory *court.Memory, claim policy.Policy, confirmed model.Confirmed) (model.Confirmed, error) {
 	shown := map[anomaly.Name]bool{}
 	for _, c := range confirmed.Candidates {
 		shown[c.Anomaly] = true
-		if !model.MayAdmit(claim, c.Anomaly) {
+		if !claim.MayAllow(c.Anomaly) {
 			return confirmed, nil
 		}
 	}
-	if shown[anomaly.Disorder] || len(shown) > 0 && model.Admits(claim, anomaly.Disorder) && model.Admits(claim, anomaly.StaleRead) {
+	if shown[anomaly.Disorder] || len(shown) > 0 && claim.Allows(anomaly.Disorder) && claim.Allows(anomaly.StaleRead) {
 		return confirmed, nil
 	}
 	rest := v.withoutPhantoms()
@@ -72,13 +73,13 @@ func (v *versions) complete(ctx context.Context, memory *court.Memory, claim his
 	explained, err := court.Linearizable[state](ctx, memory, relaxed.steps)
 	var found model.Candidate
 	switch {
-	case err != nil && (len(shown) > 0 || model.Admits(claim, anomaly.Disorder) != model.Admits(claim, anomaly.StaleRead)):
+	case err != nil && (len(shown) > 0 || claim.Allows(anomaly.Disorder) != claim.Allows(anomaly.StaleRead)):
 		return confirmed, err
 	case err != nil: // the name does not decide the verdict
 		found = rest.disorder(ctx, memory)
 	case !explained:
 		found = relaxed.disorder(ctx, memory)
-		if model.Either(claim, anomaly.Disorder, anomaly.LostCommit) != anomaly.LostCommit {
+		if claim.Either(anomaly.Disorder, anomaly.LostCommit) != anomaly.LostCommit {
 			break
 		}
 		if explained, err := court.Linearizable[state](ctx, memory, relaxed.withLostUpdates().steps); err != nil {

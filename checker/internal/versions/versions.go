@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // Decide judges a history of registers that tell the version of what they hold.
@@ -37,11 +38,11 @@ import (
 // Whatever is left Porcupine decides, and versions hardly leave it a choice.
 func Decide(ctx context.Context, run *history.Run, budget court.Budget) *model.Answer {
 	answer, initials := model.NewAnswer(), marks.InitialWrites(run.History)
-	final, blameLoss := model.FinalBegins(run), model.BlamesLoss(run.Manifest.Claim)
+	claim, final := policy.Of(run.Manifest.Claim), model.FinalBegins(run)
 	answer.EachKey(ctx, run, budget, "register", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
 		v := newVersions(key, operations)
 		_, v.initialized = initials[key]
-		v.markLosses(loss.EndingOf(run, account.Rules{Versioned: true}, operations), final, blameLoss)
+		v.markLosses(loss.EndingOf(run, account.Rules{Versioned: true}, operations), final, claim.BlamesLoss())
 		stale, candidates := v.candidates()
 		answer.StaleReads.Add(counts.Bounds{Certain: stale, Possible: stale})
 		if len(candidates) > 0 {
@@ -53,7 +54,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) *model.A
 		if err != nil {
 			return confirmed, err
 		}
-		return v.complete(ctx, memory, run.Manifest.Claim, confirmed)
+		return v.complete(ctx, memory, claim, confirmed)
 	})
 	return answer
 }

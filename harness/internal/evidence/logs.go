@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // maxLogged is the most forbidden log lines that a trial records.
@@ -29,7 +30,8 @@ func (c *Collector) SearchLogs(ctx context.Context, patterns []*regexp.Regexp, c
 		}
 	}
 	search := logwatch.Search{Dir: logs, Patterns: patterns, Harmless: c.IgnoreLogs, Spans: c.Members.Logged(), Ignore: ignore}
-	search.Known = func(line string) string { return identity.Accepts(claim, identity.OfLine(line)) }
+	accepts := policy.Of(claim).Accepts
+	search.Known = func(line string) string { return accepts(identity.OfLine(line)).Text }
 	var events []history.Event
 	for _, node := range c.Members.All() {
 		found := search.Node(ctx, node)

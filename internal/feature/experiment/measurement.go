@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -65,7 +66,7 @@ func measuringTrial(t harness.Trial, left time.Duration) spec.Trial {
 	if target.NoFailover {
 		timing.Hold = noFailoverHold
 	}
-	if !target.NoFailover || target.Claim.Available != history.OnEveryNode { // which together rule out a leader
+	if !target.NoFailover || policy.Of(target.Claim).Available() != history.OnEveryNode { // which together rule out a leader
 		timing.Search = limit
 	}
 	trial := spec.Trial{

@@ -5,15 +5,14 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -55,8 +54,8 @@ func TimingOf(t harness.Trial) spec.Trial {
 // trialFor returns what to lay over a system's trial. The timing that this sets stays as it is.
 func (p plan) trialFor(t harness.Trial) spec.Trial {
 	if t.Workload != nil { // A bound on convergence can be checked only if the final reads come later.
-		converges, _ := claims.Find(t.Target.Claim.For(t.Workload.Name()), history.Converges)
-		p.Recovery = max(p.Recovery, min(converges.Time+2*step, DefaultRecovery))
+		bound := policy.For(t.Target.Claim, t.Workload.Name()).Bound(guarantee.CalmForBound)
+		p.Recovery = max(p.Recovery, min(bound+2*step, DefaultRecovery))
 	}
 	trial := TimingOf(t).Or(p.Trial)
 	if schedule, ok := withCases(t, p.cases); ok {
@@ -211,7 +210,6 @@ func ownCases(t harness.Trial) time.Duration {
 	if len(holds) == 0 {
 		return 0
 	}
-	words := strings.Split(schedule.Name(), ",")
-	timing, _ := cases.Parse(words[len(words)-1]) // The schedule has accepted it.
+	timing := schedule.Requested().Cases
 	return layout{timing, holds}.length(cmp.Or(timing.Count, len(holds)))
 }

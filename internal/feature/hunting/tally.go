@@ -30,6 +30,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/trial/promises"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/internal/trial/testlog"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 )
 
@@ -120,7 +121,7 @@ func (t *tally) add(run trials.Run) (news string, err error) {
 	if crash != nil && crash.Known != "" {
 		violations = append(violations, *crash)
 		countReason(t.Vacuous, "a known finding ended the trial before it was checked")
-		t.promises.Add(run.Trial.Seed, checker.Promises{{Name: claims.KnownPrefix + crash.Known, Status: checker.Broken, Detail: manifest.Claim.Known[crash.Known]}})
+		t.promises.Add(run.Trial.Seed, checker.Promises{{Name: claims.KnownPrefix + crash.Known, Status: checker.Broken, Detail: policy.Of(manifest.Claim).Reason(crash.Known)}})
 	} else if crash != nil {
 		violations, unexpected = append(violations, *crash), append(unexpected, crash.Title())
 	} else {

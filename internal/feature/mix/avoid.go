@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // A sighting is a finding in one trial.
@@ -40,8 +41,7 @@ type avoidance struct {
 }
 
 func newAvoidance(claim history.Claim, keepsGoing bool) *avoidance {
-	known, _ := identity.KnownOf(claim) // A trial reports the error.
-	return &avoidance{keepsGoing: keepsGoing, known: known, trials: map[identity.Kind]int{}, seen: map[string][][]identity.Kind{}}
+	return &avoidance{keepsGoing: keepsGoing, known: policy.Of(claim).Known(), trials: map[identity.Kind]int{}, seen: map[string][][]identity.Kind{}}
 }
 
 // add records a trial with events of some kinds.

@@ -7,9 +7,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -73,7 +72,7 @@ func (m *Mix) drawDeletes(d *draw, p *plan) {
 		return
 	}
 	p.Deletes = deal(d, "deletes in "+p.Workload, deleteShares)
-	if p.Deletes == 0 && p.Workload == "set" && claims.Has(m.target.Claim.For(p.Workload), history.AddWins) {
+	if p.Deletes == 0 && p.Workload == "set" && m.policy(p.Workload).Needs(guarantee.Removes) {
 		p.Deletes = usualDeletes
 	}
 }

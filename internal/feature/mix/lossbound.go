@@ -4,10 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -39,7 +38,7 @@ func (m *Mix) boundedWorkloads() []string {
 	if len(names) == 0 {
 		names = []string{m.fixed.Workload}
 	}
-	return xslices.Filter(names, func(name string) bool { return claims.Has(m.target.Claim.For(name), history.LosesAtMost) })
+	return xslices.Filter(names, func(name string) bool { return m.policy(name).Needs(guarantee.FaultsApart) })
 }
 
 // lossBoundFaults returns the faults of such a trial, and the time that they add to it. That is zero if the

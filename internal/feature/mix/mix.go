@@ -23,11 +23,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/trial/settings"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
@@ -141,7 +142,7 @@ func New(ctx context.Context, c Config) *Mix {
 	if m.virtual && len(m.nodes) > 0 && len(m.faults.forSize(outages, 1)) > 0 {
 		m.nodes = append(slices.Clip(m.nodes), singleNode)
 	}
-	m.posix = m.faults != nil && (c.TriesPOSIX || m.target.Claim.POSIX) && (!m.virtual || isUnmodified(m.target))
+	m.posix = m.faults != nil && (c.TriesPOSIX || policy.Of(m.target.Claim).POSIX()) && (!m.virtual || isUnmodified(m.target))
 	m.freeServer = m.virtual && m.fixed.Interval == 0 && len(m.fixed.Waits) == 0 && isUnmodified(m.target)
 	if m.freeServer {
 		m.values = newValueSupport(ctx, c, m.fixed)
@@ -212,7 +213,7 @@ func (m *Mix) Draw(ctx context.Context, index, seed uint64) (spec.Trial, error) 
 		m.avoided.Store(seed, d.avoided)
 	}
 	m.keepTombstones(&p)
-	p.posix = m.posix && p.faults.has("powerloss") && (m.target.Claim.For(p.Workload).POSIX || !learned.failsPOSIX) && deal(d, "posix", []option[bool]{{true, 3}, {false, 1}})
+	p.posix = m.posix && p.faults.has("powerloss") && (m.policy(p.Workload).POSIX() || !learned.failsPOSIX) && deal(d, "posix", []option[bool]{{true, 3}, {false, 1}})
 	return m.finish(d, p), nil
 }
 
@@ -246,7 +247,7 @@ func (m *Mix) finish(d *draw, p plan) spec.Trial {
 func (m *Mix) OnExt4(index uint64, drawn spec.Trial) (spec.Trial, bool) {
 	expression, ok := m.onExt4.LoadAndDelete(index)
 	drawn.Nemesis, _ = expression.(string)
-	return drawn, ok && !m.target.Claim.For(cmp.Or(drawn.Workload, m.fixed.Workload)).POSIX
+	return drawn, ok && !m.policy(cmp.Or(drawn.Workload, m.fixed.Workload)).POSIX()
 }
 
 // Not every system can run these sorts of seed, and a hunt must not fail because it tried.
@@ -306,10 +307,8 @@ func (m *Mix) Longest() time.Duration {
 // recovery returns a recovery phase that is long enough to check a claim of convergence.
 func (m *Mix) recovery() time.Duration {
 	length := recovery
-	for _, text := range xslices.FlatMap(m.claims(), func(claim history.Claim) []string { return claim.Guarantees }) {
-		if g, _ := history.ParseGuarantee(text); g.Name == history.Converges {
-			length = max(length, g.Time)
-		}
+	for _, claim := range m.policies() {
+		length = max(length, claim.Bound(guarantee.CalmForBound))
 	}
 	return length
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/eventfile"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/trial/triggers"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
@@ -68,7 +69,7 @@ func observe(runDir string) (seen observation) {
 	seen.kinds, seen.sightings = identity.Before(run, 0), sightingsOf(run, seen.Result)
 	if text, err := os.ReadFile(filepath.Join(runDir, pool.CrashFile)); err == nil { // A node's panic has ended the worker.
 		id := identity.OfCrash("", string(text))
-		known := identity.Accepts(run.Manifest.Claim, id)
+		known := policy.Of(run.Manifest.Claim).Accepts(id).Text
 		seen.sightings = append(seen.sightings, sighting{cmp.Or(known, id.String()), known != "", seen.kinds})
 	}
 	var began time.Time

@@ -5,9 +5,9 @@ import (
 	"math"
 	"slices"
 
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
 
 // A plan is a drawn trial. Its Nemesis is printed from its faults, unless that is fixed.
@@ -47,7 +47,7 @@ func (m *Mix) draw(d *draw, fixed spec.Trial, ahead int) plan {
 		p.Workload, d.choices["workload"] = s.prefer.workload, s.prefer.workload
 	}
 	m.drawDeletes(d, &p)
-	if m.target.Claim.For(p.Workload).Available == "" && !slices.Contains(m.request.modifiers, "liveness") {
+	if m.policy(p.Workload).Available() == "" && !slices.Contains(m.request.modifiers, "liveness") {
 		p.faults = xslices.Filter(p.faults, func(f fault) bool { return f.family != "liveness" })
 	}
 	p.Timeout = cmp.Or(fixed.Timeout, s.prefer.timeout, p.Timeout)
@@ -88,7 +88,7 @@ func (m *Mix) drawFaults(d *draw, t spec.Trial) *schedule {
 		nodes: cmp.Or(t.Nodes, len(target.Services.Names)), duration: t.Duration, untimed: !m.virtual || t.Interval != 0 || len(t.Waits) > 0,
 		aged: t.Age > 0, knowsLeader: m.knowsLeader(),
 		leaderless:    m.isLeaderless(),
-		ordersByClock: m.promises(history.LastWriterWins),
+		ordersByClock: m.needs(guarantee.SmallClockErrors),
 		allowsAbsence: m.deletesIn(t.Workload) && m.fixed.Duration <= m.longestAbsence() && t.Interval == 0 && len(t.Waits) == 0,
 	}
 	for g, words := range m.faults {

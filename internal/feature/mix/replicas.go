@@ -3,7 +3,7 @@ package mix
 import (
 	"slices"
 
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
 
 var (
@@ -27,7 +27,7 @@ var (
 
 // isLeaderless reports whether the target's replicas seem to accept updates on their own, and to merge them.
 func (m *Mix) isLeaderless() bool {
-	return !m.knowsLeader() && m.promises(history.LastWriterWins, history.AddWins, history.Converges)
+	return !m.knowsLeader() && m.needs(guarantee.UnreadKeys|guarantee.Removes)
 }
 
 // withOwnMerge raises the weight of a rare workload. Without a shared log, each data type has its own code for merging.

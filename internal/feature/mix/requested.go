@@ -2,12 +2,12 @@ package mix
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/requested"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -18,6 +18,7 @@ import (
 // Otherwise it may rely on its faults not overlapping, as kill:minority does, so seeds keep its words
 // and vary only when they are injected.
 type request struct {
+	asked     requested.Faults
 	words     []string // faults; empty if there is no request
 	modifiers []string // overlap and liveness
 	mixed     bool     // seeds draw from the restricted mix
@@ -26,11 +27,6 @@ type request struct {
 	required  []string // families without which the hunt cannot pass
 }
 
-var (
-	explicitTiming = regexp.MustCompile(`:(for|every|after|delay)=|[@:](log|before|after):`)
-	nodeInList     = regexp.MustCompile(`^n[0-9]`)
-)
-
 // requestedFaults returns the request that the trial's nemesis amounts to, if any.
 func requestedFaults(c Config, fixed spec.Trial) (r request) {
 	faults := c.Trial.Nemesis
@@ -38,19 +34,16 @@ func requestedFaults(c Config, fixed spec.Trial) (r request) {
 		faults, _ = nemesis.Parse(fixed.Nemesis, 0, c.Families...) // a trial reports the error
 	}
 	schedule, ok := faults.(nemesis.Schedule)
-	if !ok || fixed.Interval != 0 || len(fixed.Waits) > 0 || explicitTiming.MatchString(schedule.Name()) {
+	if !ok || fixed.Interval != 0 || len(fixed.Waits) > 0 || schedule.Requested().Timed {
 		return r
 	}
-	for part := range strings.SplitSeq(schedule.Name(), ",") {
-		switch {
-		case part == "none":
-		case part == "overlap" || part == "liveness":
-			r.modifiers = append(r.modifiers, part)
-		case nodeInList.MatchString(part) && len(r.words) > 0 && strings.Contains(r.words[len(r.words)-1], ":"):
-			r.words[len(r.words)-1] += "," + part
-		default:
-			r.words = append(r.words, part)
-		}
+	r.asked = schedule.Requested()
+	r.words = xslices.Map(r.asked.Words, func(word requested.Word) string { return word.Text })
+	if schedule.Overlap && len(r.words) > 0 {
+		r.modifiers = append(r.modifiers, "overlap")
+	}
+	if schedule.Liveness && len(r.words) > 0 {
+		r.modifiers = append(r.modifiers, "liveness")
 	}
 	return r
 }
@@ -61,12 +54,15 @@ func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
 	all := newVocabulary(ctx, c, size)
 	known := slices.Concat(all[outages], all[degraders], all[clocks], all[members])
 	optional := strings.Split(spec.DefaultNemesis, ",") // which a trial may skip and still pass
-	if r.isAll() {
+	if r.asked.All {
 		optional = allFamilies()
 	}
 	var families, skipped, required []string
-	for _, name := range r.words {
-		family, ifSupported := strings.CutSuffix(name, ":if-supported")
+	for _, asked := range r.asked.Words {
+		if !asked.Whole {
+			return nil
+		}
+		family, ifSupported := asked.Name, asked.IfSupported
 		families = append(families, family)
 		if ifSupported {
 			r.optional = append(r.optional, family)
@@ -77,7 +73,7 @@ func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
 			return nil // if it cannot be injected, each trial says why
 		case !supported:
 			skipped = append(skipped, family)
-		case !r.isAll():
+		case !r.asked.All:
 			required = append(required, family)
 		}
 	}
@@ -96,12 +92,7 @@ func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
 // allFamilies returns the built-in families that "all" stands for.
 func allFamilies() []string {
 	all, _ := nemesis.Parse("all", 0) // which is valid
-	return strings.Split(all.Name(), ",")
-}
-
-// isAll reports whether the request includes "all".
-func (r request) isAll() bool {
-	return !slices.ContainsFunc(allFamilies(), func(family string) bool { return !slices.Contains(r.words, family) })
+	return xslices.Map(all.(nemesis.Schedule).Requested().Words, func(word requested.Word) string { return word.Name })
 }
 
 // drawRequested chooses the faults of a seed that keeps the request's words. Some seeds inject

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -50,7 +51,7 @@ func NewConfig(catalog spec.Catalog, fixed spec.Trial, example harness.Trial, re
 		c.Workloads = slices.Concat(c.Workloads, catalog.Workloads())
 	}
 	if fixed.Workload == "" && fixed.Target != "" && catalog.Target != nil { // The example has only its own workload's claim.
-		if target, err := catalog.Target(fixed.Target); err == nil && len(target.Claim.Workloads) > 0 {
+		if target, err := catalog.Target(fixed.Target); err == nil && len(policy.All(target.Claim)) > 1 {
 			c.Trial.Target.Claim = target.Claim
 		}
 	}

@@ -2,13 +2,13 @@ package mix
 
 import (
 	"context"
-	"maps"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/trial/triggers"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -135,8 +135,7 @@ func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
 
 // promisesService reports whether the claim names an availability for any workload.
 func promisesService(claim history.Claim) bool {
-	promises := func(own history.WorkloadClaim) bool { return own.Available != "" }
-	return claim.Available != "" || slices.ContainsFunc(slices.Collect(maps.Values(claim.Workloads)), promises)
+	return slices.ContainsFunc(policy.All(claim), func(p policy.Policy) bool { return p.Available() != "" })
 }
 
 // forSize returns the words of a group that suit a cluster of the given size, which is 0 if it is unknown.

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -58,15 +58,17 @@ func (m *Mix) Workloads() []string {
 	return xslices.Map(m.workloads, func(w option[string]) string { return w.value })
 }
 
-// claims returns the claims of the workloads that seeds may run.
-func (m *Mix) claims() []history.Claim {
+func (m *Mix) policy(workload string) policy.Policy { return policy.For(m.target.Claim, workload) }
+
+// policies returns those of the workloads that seeds may run.
+func (m *Mix) policies() []policy.Policy {
 	if len(m.workloads) == 0 {
-		return []history.Claim{m.target.Claim.For(m.fixed.Workload)}
+		return []policy.Policy{m.policy(m.fixed.Workload)}
 	}
-	return xslices.Map(m.Workloads(), m.target.Claim.For)
+	return xslices.Map(m.Workloads(), m.policy)
 }
 
-// promises reports whether one of those claims has one of the guarantees.
-func (m *Mix) promises(guarantees ...string) bool {
-	return slices.ContainsFunc(m.claims(), func(claim history.Claim) bool { return claims.Has(claim, guarantees...) })
+// needs reports whether one of those policies needs a trial to do something.
+func (m *Mix) needs(what guarantee.Needs) bool {
+	return slices.ContainsFunc(m.policies(), func(claim policy.Policy) bool { return claim.Needs(what) })
 }

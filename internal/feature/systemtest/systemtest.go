@@ -10,20 +10,15 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // Containers returns the docker world. It is nil unless the program imports rashomontest/containers, which
 // keeps Docker's modules out of other programs.
 var Containers func() cluster.World
 
-var (
-	// tooSlow are the anomalies that a longer recovery timeout may remove.
-	tooSlow      = []anomaly.Name{anomaly.NoRecovery, anomaly.NoProgress, anomaly.NoCatchUp, anomaly.MembersDiffer}
-	diskFamilies = []history.Family{
-		history.FamilyPowerLoss, history.FamilyEIO, history.FamilyENOSPC, history.FamilySlowDisk,
-		history.FamilyBitFlip, history.FamilyTruncate, history.FamilyRollback,
-	}
-)
+// tooSlow are the anomalies that a longer recovery timeout may remove.
+var tooSlow = []anomaly.Name{anomaly.NoRecovery, anomaly.NoProgress, anomaly.NoCatchUp, anomaly.MembersDiffer}
 
 // Advice returns the rows that a System's author needs besides the result, whose own advice is for the command line.
 func Advice(claim history.Claim, result checker.Result) (rows []summary.Row) {
@@ -32,14 +27,16 @@ func Advice(claim history.Claim, result checker.Result) (rows []summary.Row) {
 	if failed && slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool { return slices.Contains(tooSlow, v.Anomaly) }) {
 		add("--recovery-timeout is System.Timeouts.Recovery")
 	}
-	mayBeLate := !claim.Linearizable() || len(claim.Allow) > 0
-	if result.Statistics.Settling < 0 && (undecided || failed && mayBeLate) {
+	if result.Statistics.Settling < 0 && (undecided || failed && policy.Of(claim).MayBeLate()) {
 		add("--settle-timeout is System.Timeouts.Settle")
 	}
 	if undecided && result.Verdict == checker.Unknown {
 		add("for a smaller search, return rashomontest.Definite errors where possible; with a Model, also set ReadOnly, and use Draw.Key or RunKey")
 	}
-	if !failed && slices.ContainsFunc(diskFamilies, func(f history.Family) bool { return slices.Contains(result.Caveats, counts.Unreached(f.Name)) }) {
+	missedDisks := func(f history.Family) bool {
+		return f.OnDisks() && slices.Contains(result.Caveats, counts.Unreached(f.Name))
+	}
+	if !failed && slices.ContainsFunc(history.Families, missedDisks) {
 		add("store data in Node.Data, or mount a container's volume at the data directory")
 	}
 	return rows

@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/internal/trial/testlog"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // A Run is a trial and its outcome.
@@ -55,7 +56,7 @@ func NewRun(trial spec.Trial, outcome pool.Outcome) Run {
 		r.Crash = &anomaly.Violation{Anomaly: anomaly.NodeCrashed, Sentence: oneline.Error(death)}
 		text, _ := os.ReadFile(filepath.Join(r.Dir, pool.CrashFile)) // The status then names the crash.
 		id := identity.OfCrash(death.Status, string(text))
-		r.Crash.Identity, r.Crash.Known = id.String(), identity.Accepts(r.Manifest.Claim, id)
+		r.Crash.Identity, r.Crash.Known = id.String(), policy.Of(r.Manifest.Claim).Accepts(id).Text
 	}
 	if r.Test.Status == testlog.Failed && r.Crash == nil && r.NoManifest == nil && r.Result.AsClaimed != checker.NotAsClaimed {
 		r.Crash = &anomaly.Violation{Anomaly: TestFailed, Sentence: r.Test.Failure()}

@@ -1,3 +1,4 @@
+// Package claims has the names of the promises that claims make, and of the workloads that they can be about.
 package claims
 
 // The names of the promises that a claim makes without naming them. Stored results have these texts.

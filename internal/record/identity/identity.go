@@ -120,14 +120,3 @@ func KnownOf(claim history.Claim) (known []Known, err error) {
 	}
 	return known, err
 }
-
-// Accepts returns the text of the claim's known finding that has the signature of the ID, or "".
-func Accepts(claim history.Claim, found ID) string {
-	known, _ := KnownOf(claim) // An invalid entry accepts nothing.
-	for _, k := range known {
-		if k.HasSignature() && k.Covers(found) {
-			return k.Text
-		}
-	}
-	return ""
-}

@@ -35,7 +35,7 @@ func TestSignatureSurvivesEdits(t *testing.T) {
 	}
 }
 
-func TestAccepts(t *testing.T) {
+func TestCovers(t *testing.T) {
 	found := ID{Anomaly: crashed, Function: "main.load", Message: "read: unexpected EOF"}
 	for text, want := range map[string]bool{
 		"node crashed after restart in main.load: read: unexpected EOF": true,
@@ -45,8 +45,8 @@ func TestAccepts(t *testing.T) {
 		"node crashed in main.save: read: unexpected EOF":               false,
 		"log pattern: read: unexpected EOF":                             false,
 	} {
-		if got := Accepts(history.Claim{Known: map[string]string{text: "a reason"}}, found); (got == text) != want {
-			t.Errorf("%s: got %q", text, got)
+		if id, err := Parse(text); err != nil || id.Covers(found) != want {
+			t.Errorf("%s: covers it: %v, %v; want %v", text, !want, err, want)
 		}
 	}
 }

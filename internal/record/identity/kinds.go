@@ -7,6 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/effects"
 )
 
 // A Kind is a kind of event: Restart, or the name of a fault family.
@@ -25,7 +26,7 @@ func KindOf(family string) Kind {
 
 // KindsOf returns all kinds that a fault belongs to. A power loss, for example, is also a restart.
 func KindsOf(family history.Family) []Kind {
-	if family.Ends || family.Exits || family.Name == history.FamilyUpgrade.Name {
+	if effects.Of(family).Restarts {
 		return xslices.Distinct([]Kind{KindOf(family.Name), Restart})
 	}
 	return []Kind{KindOf(family.Name)}
@@ -56,7 +57,7 @@ func Include(kinds, needed []Kind) bool {
 
 // OnlyDelays reports whether events of the kind merely change the timing.
 func (k Kind) OnlyDelays() bool {
-	return slices.Contains([]Kind{"latency", "loss", "flaky", "slow", "slowdisk"}, k)
+	return effects.Of(history.Event{Family: string(k)}.Of()).OnlyDelays
 }
 
 // Essential returns the kinds that should name a finding, in order. It leaves out a restart that another kind implies,

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 const (
@@ -184,5 +185,5 @@ func (r Runner) Check(ctx context.Context, before Record, most int, limit time.D
 // AlwaysChecked reports whether the passing replay of a run is followed by a check even if nothing was counted. That is
 // so for a shrunk simulated run of a bug: its similar runs are cheap, and a small change in timing can make it pass.
 func AlwaysChecked(m history.Manifest) bool {
-	return m.Virtual && m.Replayed && m.RecordedAnomaly != "" && !slices.Contains(slices.Concat(m.Claim.Expect, m.Claim.Allow), m.RecordedAnomaly)
+	return m.Virtual && m.Replayed && m.RecordedAnomaly != "" && !policy.Of(m.Claim).AllowsByName(anomaly.Name(m.RecordedAnomaly))
 }

@@ -1,4 +1,4 @@
-package guarantees
+package weaker
 
 import (
 	"cmp"
@@ -10,12 +10,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
-
-// ofReads reports whether the guarantee is a session guarantee or a staleness bound.
-func ofReads(g history.Guarantee) bool {
-	return sessionGuarantees[g.Name] != 0 || g.Name == history.StaleByTime || g.Name == history.StaleByVersions
-}
 
 // A breach is a few updates and reads of one object that contradict a guarantee.
 type breach struct {
@@ -26,53 +22,43 @@ type breach struct {
 
 // growing checks the session guarantees and staleness bounds of sets and counters. Their updates commute, so a read is
 // as new as the updates that it contains, and there is no order to search for.
-func (j *judge) growing(ctx context.Context) {
-	objects := slices.Collect(loss.Objects(ctx, j.Run, account.Rules{}))
-	decreases := slices.ContainsFunc(objects, func(o *account.Object) bool { return o.Shape == account.Sum && !o.OnlyGrows() })
-	noSessions := j.noSessions()
-	for i, g := range j.claimed {
-		switch session := sessionGuarantees[g.Name]; {
-		case !ofReads(g):
-		case session&ofWrites != 0 && isCounter(j.Model):
-			j.notJudged(i, "a counter does not show whose increments it contains")
-		case session != 0 && decreases:
-			j.notJudged(i, "a counter with negative increments does not show which value is newer")
-		case session != 0 && noSessions != "":
-			j.unknown(i, noSessions)
-		case g.Name == history.StaleByTime && j.Run.History.Untimed:
-			j.unknown(i, untimed)
-		default:
-			j.checkGrowing(ctx, i, objects)
-		}
+func (j *judge) growing(ctx context.Context, g guarantee.Guarantee) (f Finding) {
+	if j.objects == nil {
+		j.objects = slices.Collect(loss.Objects(ctx, j.Run, account.Rules{}))
 	}
-}
-
-func (j *judge) checkGrowing(ctx context.Context, i int, objects []*account.Object) {
-	g := j.claimed[i]
-	for _, o := range objects {
-		check := setSessions
-		if sessionGuarantees[g.Name] == 0 {
-			check = staleness
-		} else if isCounter(j.Model) {
-			check = counterSessions
-		}
+	decreases := slices.ContainsFunc(j.objects, func(o *account.Object) bool { return o.Shape == account.Sum && !o.OnlyGrows() })
+	check := setSessions
+	switch session := sessionGuarantees[g.Name]; {
+	case session == 0:
+		check = staleness
+	case session&ofWrites != 0 && j.hasCounters():
+		return Finding{Inapplicable: "a counter does not show whose increments it contains"}
+	case decreases:
+		return Finding{Inapplicable: "a counter with negative increments does not show which value is newer"}
+	case j.noSessions() != "":
+		return Finding{Undecided: j.noSessions()}
+	case j.hasCounters():
+		check = counterSessions
+	}
+	for _, o := range j.objects {
 		tested, b := check(ctx, g, o)
 		if b != nil {
-			j.refute(i, new(loss.Witness(j.Run, "", b.headline, b.updates, b.reads)))
-			return
+			f.refute(j.renamed(g, new(loss.Witness(j.Run, "", b.headline, b.updates, b.reads))))
+			return f
 		}
-		j.results[i].Evidence += tested
+		f.Evidence += tested
 	}
 	if ctx.Err() != nil {
-		j.unknown(i, outOfTime)
+		f.doubt(outOfTime)
 	}
-	if j.results[i].Evidence == 0 {
-		j.unexercised(i, "no process ran the sequence of operations that would test it; run longer")
+	if f.Evidence == 0 {
+		f.Unexercised = "no process ran the sequence of operations that would test it; run longer"
 	}
+	return f
 }
 
 // staleness checks that no read lacks an update older than the bound, or more updates than the bound.
-func staleness(ctx context.Context, g history.Guarantee, o *account.Object) (tested int, _ *breach) {
+func staleness(ctx context.Context, g guarantee.Guarantee, o *account.Object) (tested int, _ *breach) {
 	due := slices.SortedFunc(slices.Values(o.Updates), func(a, b *account.Update) int { return cmp.Compare(a.Complete, b.Complete) })
 	var owed int64 // a running sum, which spares most reads of a counter a pass over its increments
 	for _, r := range o.Reads {
@@ -117,7 +103,7 @@ func inOrder(ctx context.Context, o *account.Object, update func(*account.Update
 }
 
 // counterSessions checks that a process's reads never decrease, or that they are at least the sum of its own increments.
-func counterSessions(ctx context.Context, g history.Guarantee, o *account.Object) (tested int, first *breach) {
+func counterSessions(ctx context.Context, g guarantee.Guarantee, o *account.Object) (tested int, first *breach) {
 	added, lastUpdate, lastRead := map[int]int64{}, map[int]*account.Update{}, map[int]*account.Read{}
 	inOrder(ctx, o, func(u *account.Update) {
 		added[u.Op.Process] += u.Value
@@ -214,7 +200,7 @@ var setBreaches = map[string]string{
 
 // setSessions checks that each read has what the read itself depends on or, for the guarantees about writes, what the
 // adds in it depend on.
-func setSessions(ctx context.Context, g history.Guarantee, o *account.Object) (tested int, _ *breach) {
+func setSessions(ctx context.Context, g guarantee.Guarantee, o *account.Object) (tested int, _ *breach) {
 	d := dependenciesOf(ctx, o, g.Name == history.MonotonicReads || g.Name == history.WritesFollowReads)
 	for _, r := range o.Reads {
 		if ctx.Err() != nil {

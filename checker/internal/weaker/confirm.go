@@ -1,4 +1,4 @@
-package guarantees
+package weaker
 
 import (
 	"context"
@@ -97,7 +97,7 @@ func (j *judge) confirmed(ctx context.Context, answer sequential.Answer) bool {
 	if !fits {
 		return false
 	}
-	explained, err := court.Linearizable[progress](ctx, court.NewMemory(j.MemoryBytes), steps)
+	explained, err := court.Linearizable[progress](ctx, court.NewMemory(j.Budget.MemoryBytes), steps)
 	return err == nil && !explained
 }
 

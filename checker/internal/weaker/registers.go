@@ -1,4 +1,4 @@
-package guarantees
+package weaker
 
 import (
 	"cmp"
@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
 
 var sessionGuarantees = map[string]sessions.Guarantee{
@@ -22,37 +23,19 @@ var sessionGuarantees = map[string]sessions.Guarantee{
 	history.MonotonicWrites: sessions.MonotonicWrites, history.WritesFollowReads: sessions.WritesFollowReads,
 }
 
-// registers judges what is claimed of registers.
-func (j *judge) registers(ctx context.Context, noSessions string) {
+// sessions checks all session guarantees together, key by key, because they must hold for one order of the writes.
+func (j *judge) sessions(ctx context.Context) {
 	j.split()
+	j.bySession = map[string]*Finding{}
 	var asked sessions.Guarantee
-	for i, g := range j.claimed {
-		session := sessionGuarantees[g.Name]
-		switch {
-		case (session > 0 || g.Name == history.Sequential) && noSessions != "":
-			j.unknown(i, noSessions)
-		case session > 0:
-			asked |= session
-		case g.Name == history.Sequential:
-			j.sequential(ctx, i)
-		case g.Name == history.StaleByTime && j.Run.History.Untimed:
-			j.unknown(i, "the history has no timestamps")
-		case g.Name == history.StaleByTime, g.Name == history.StaleByVersions, g.Name == history.LinearizableWrites:
-			j.stale(ctx, i, g)
+	for _, g := range j.Policy.Guarantees() {
+		if session := sessionGuarantees[g.Name]; session != 0 {
+			asked, j.bySession[g.Name] = asked|session, &Finding{}
 		}
 	}
-	if asked > 0 {
-		j.sessions(ctx, asked)
-	}
-}
-
-// sessions judges the session guarantees, key by key.
-func (j *judge) sessions(ctx context.Context, asked sessions.Guarantee) {
 	order := sessions.Any
-	for _, g := range j.claimed {
-		if g.Name == history.LinearizableWrites || g.Name == history.Linearizable {
-			order = sessions.RealTime
-		}
+	if !j.ofKeyValues && (j.Policy.Has(history.LinearizableWrites) || j.Policy.Has(history.Linearizable)) {
+		order = sessions.RealTime
 	}
 	if j.Model == "versioned-register" {
 		order = sessions.Versions
@@ -74,16 +57,14 @@ func (j *judge) sessions(ctx context.Context, asked sessions.Guarantee) {
 		}
 		cancel()
 	}
-	for i, g := range j.claimed {
-		session := sessionGuarantees[g.Name]
-		switch {
-		case session == 0:
+	for name, f := range j.bySession {
+		switch session := sessionGuarantees[name]; {
 		case reason != "":
-			j.unknown(i, reason)
+			f.doubt(reason)
 		case tested&session == 0:
-			j.unexercised(i, "no process ran the sequence of operations on one key that would test it; run longer or use fewer keys")
-		case session&ofWrites != 0 && doubted != "":
-			j.unknown(i, doubted)
+			f.Unexercised = "no process ran the sequence of operations on one key that would test it; run longer or use fewer keys"
+		case session&ofWrites != 0:
+			f.doubt(doubted)
 		}
 	}
 }
@@ -140,7 +121,7 @@ func (j *judge) mayBeReordered(ctx context.Context, h sessions.History) bool {
 
 // decideSessions uses the fastest method that is exact for one key.
 func (j *judge) decideSessions(ctx context.Context, h sessions.History, asked sessions.Guarantee) sessions.Answer {
-	if j.Linearizable == Holds && j.apart {
+	if j.Ordered.Holds() && j.apart {
 		return sessions.Answer{Tested: sessions.Tested(h)}
 	}
 	if answer := sessions.Decide(h, asked); !answer.Repeated {
@@ -159,31 +140,26 @@ func (j *judge) contradiction(ctx context.Context, k *key, h sessions.History, o
 	}
 	witness = slices.Compact(witness) // a compare-and-set may be there twice
 	var explained bool
-	var names, steps []string
+	var steps []string
 	if c.Cycle != nil {
 		explained = sessions.Explained(part, c.Together)
 	} else {
 		explained = !j.confirmed(ctx, c.Proof)
 		steps = []string{j.told(func(int32) string { return k.name }, witness)}
 	}
-	for i, g := range j.claimed {
-		if c.Together&sessionGuarantees[g.Name] != 0 {
-			names = append(names, j.results[i].Guarantee)
-		}
-	}
+	involved := xslices.Filter(j.Policy.Guarantees(), func(g guarantee.Guarantee) bool { return c.Together&sessionGuarantees[g.Name] != 0 })
+	names := xslices.Map(involved, func(g guarantee.Guarantee) string { return g.Text })
 	for _, step := range c.Cycle {
 		if text := j.why(k, h, of, step); text != "" {
 			steps = append(steps, text)
 		}
 	}
 	text := fmt.Sprintf("%s; no ordering of these writes satisfies %s", strings.Join(steps, "; "), plural.And(slices.Compact(names)))
-	for i, g := range j.claimed {
-		switch {
-		case c.Together&sessionGuarantees[g.Name] == 0:
-		case explained:
-			j.unknown(i, unconfirmed)
-		default:
-			j.broken(i, k.name, witness, text)
+	for _, g := range involved {
+		if explained {
+			j.bySession[g.Name].doubt(unconfirmed)
+		} else {
+			j.bySession[g.Name].refute(j.violation(g, k.name, witness, text))
 		}
 	}
 }
@@ -207,10 +183,11 @@ func (j *judge) why(k *key, h sessions.History, of []int32, step sessions.Step) 
 }
 
 // stale judges how stale reads are, and whether writes alone are linearizable, key by key.
-func (j *judge) stale(ctx context.Context, i int, g history.Guarantee) {
-	if j.Linearizable == Holds {
-		return
+func (j *judge) stale(ctx context.Context, g guarantee.Guarantee) (f Finding) {
+	if j.Ordered.Holds() {
+		return f
 	}
+	j.split()
 	for n, k := range j.keys {
 		steps, of := k.steps, k.of
 		if g.Name == history.LinearizableWrites {
@@ -219,21 +196,22 @@ func (j *judge) stale(ctx context.Context, i int, g history.Guarantee) {
 		share, cancel := court.Share(ctx, len(j.keys)-n)
 		var answer stale.Answer
 		if g.Name == history.StaleByVersions {
-			answer = stale.ByVersions(share, steps, k.values(), g.Versions, j.MemoryBytes)
+			answer = stale.ByVersions(share, steps, k.values(), g.Versions, j.Budget.MemoryBytes)
 		} else {
-			answer = stale.ByTime(share, steps, k.values(), int64(g.Time), j.MemoryBytes)
+			answer = stale.ByTime(share, steps, k.values(), int64(g.Time), j.Budget.MemoryBytes)
 		}
 		if j.Model == "versioned-register" && answer.Verdict != stale.Invalid {
-			j.staleByVersion(share, i, g, k)
+			j.staleByVersion(share, &f, g, k)
 		}
 		cancel()
 		switch answer.Verdict {
 		case stale.Unknown:
-			j.unknown(i, fmt.Sprintf("key %q: %v; raise the budget, or spread the operations over more keys", k.name, answer.Err))
+			f.doubt(fmt.Sprintf("key %q: %v; raise the budget, or spread the operations over more keys", k.name, answer.Err))
 		case stale.Invalid:
-			j.tooStale(ctx, i, g, k, steps, of, answer.Witness)
+			j.tooStale(ctx, &f, g, k, steps, of, answer.Witness)
 		}
 	}
+	return f
 }
 
 // writes are the steps that write, and the operations of these.
@@ -247,7 +225,7 @@ func (k *key) writes() (steps []register.Step, of []int32) {
 }
 
 // tooStale puts a witness before Porcupine, and notes it.
-func (j *judge) tooStale(ctx context.Context, i int, g history.Guarantee, k *key, steps []register.Step, of []int32, witness []int32) {
+func (j *judge) tooStale(ctx context.Context, f *Finding, g guarantee.Guarantee, k *key, steps []register.Step, of []int32, witness []int32) {
 	var part []register.Step
 	var operations []int32
 	for _, s := range witness {
@@ -256,7 +234,7 @@ func (j *judge) tooStale(ctx context.Context, i int, g history.Guarantee, k *key
 	}
 	ctx, cancel := context.WithTimeout(ctx, confirmTime)
 	defer cancel()
-	memory := court.NewMemory(j.MemoryBytes)
+	memory := court.NewMemory(j.Budget.MemoryBytes)
 	var explained bool
 	var err error
 	allowed := "even with the claimed staleness allowed"
@@ -269,18 +247,22 @@ func (j *judge) tooStale(ctx context.Context, i int, g history.Guarantee, k *key
 		allowed = "even with reads ignored"
 	}
 	if err != nil || explained {
-		j.unknown(i, fmt.Sprintf("key %q: %s", k.name, unconfirmed))
+		f.doubt(fmt.Sprintf("key %q: %s", k.name, unconfirmed))
 		return
 	}
 	key := func(int32) string { return k.name }
-	j.broken(i, k.name, operations, fmt.Sprintf("%s, no ordering explains these operations: %s", allowed, j.told(key, operations)))
+	f.refute(j.violation(g, k.name, operations, fmt.Sprintf("%s, no ordering explains these operations: %s", allowed, j.told(key, operations))))
 }
 
-// sequential judges all keys together.
-func (j *judge) sequential(ctx context.Context, i int) {
-	if j.Linearizable == Holds && j.apart { // each key, and so all of them, in an order that is each process's as well
-		return
+// Sequential checks sequential consistency, of all keys together.
+func (j *judge) Sequential(ctx context.Context, g guarantee.Guarantee) (f Finding) {
+	if j.noSessions() != "" {
+		return Finding{Undecided: j.noSessions()}
 	}
+	if j.Ordered.Holds() && j.apart { // each key, and so all of them, in an order that is each process's as well
+		return f
+	}
+	j.split()
 	h := sequential.History{Values: make([]int, len(j.keys))}
 	var of []int32
 	if j.Model == "versioned-register" {
@@ -301,13 +283,14 @@ func (j *judge) sequential(ctx context.Context, i int) {
 	switch answer.Verdict {
 	case sequential.Valid:
 		if h.Precedence != nil && !j.explainsVersions(answer.Order) {
-			j.unknown(i, "an order explains the values, but reads returned versions that could not be matched to writes; write unique values")
+			f.doubt("an order explains the values, but reads returned versions that could not be matched to writes; write unique values")
 		}
 	case sequential.Unknown:
-		j.unknown(i, fmt.Sprintf("%v; write unique values, or run fewer operations", answer.Err))
+		f.doubt(fmt.Sprintf("%v; write unique values, or run fewer operations", answer.Err))
 	case sequential.Invalid:
-		j.disordered(ctx, i, of, answer)
+		j.disordered(ctx, &f, g, of, answer)
 	}
+	return f
 }
 
 // inSessionsAndVersions is the precedence among operations of versioned registers, by their indices in j.order.
@@ -321,9 +304,9 @@ func (j *judge) inSessionsAndVersions(indices []int32, operations []sequential.O
 }
 
 // disordered puts a witness before Porcupine, and notes it.
-func (j *judge) disordered(ctx context.Context, i int, of []int32, answer sequential.Answer) {
+func (j *judge) disordered(ctx context.Context, f *Finding, g guarantee.Guarantee, of []int32, answer sequential.Answer) {
 	if !j.confirmed(ctx, answer) {
-		j.unknown(i, unconfirmed)
+		f.doubt(unconfirmed)
 		return
 	}
 	operations := xslices.Pick(of, answer.Witness)
@@ -333,5 +316,5 @@ func (j *judge) disordered(ctx context.Context, i int, of []int32, answer sequen
 		name = j.Run.History.Operations[operations[0]].Key
 	}
 	key := func(o int32) string { return j.Run.History.Operations[o].Key }
-	j.broken(i, name, operations, "no ordering that preserves each process's order explains these operations: "+j.told(key, operations))
+	f.refute(j.violation(g, name, operations, "no ordering that preserves each process's order explains these operations: "+j.told(key, operations)))
 }

@@ -1,4 +1,4 @@
-package guarantees
+package weaker
 
 import (
 	"cmp"
@@ -11,11 +11,12 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/versions"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
 
 // staleByVersion checks what the versions of one key add to linearizable writes or a staleness
 // bound. Values alone permit either order of concurrent writes, but versions name one.
-func (j *judge) staleByVersion(ctx context.Context, i int, g history.Guarantee, k *key) {
+func (j *judge) staleByVersion(ctx context.Context, f *Finding, g guarantee.Guarantee, k *key) {
 	_, updates := k.writes()
 	var operations []*history.Operation
 	index := map[*history.Operation]int32{}
@@ -26,7 +27,7 @@ func (j *judge) staleByVersion(ctx context.Context, i int, g history.Guarantee, 
 		o := &j.Run.History.Operations[at]
 		operations, index[o] = append(operations, o), at
 	}
-	found, err := versions.Refute(ctx, court.NewMemory(j.MemoryBytes), k.name, operations)
+	found, err := versions.Refute(ctx, court.NewMemory(j.Budget.MemoryBytes), k.name, operations)
 	var witness []int32
 	for _, o := range found {
 		if at, ok := index[o]; ok {
@@ -37,22 +38,22 @@ func (j *judge) staleByVersion(ctx context.Context, i int, g history.Guarantee, 
 		witness = k.outdated(g)
 		if witness == nil {
 			var searchErr error
-			witness, searchErr = k.searchVersions(ctx, g, j.MemoryBytes)
+			witness, searchErr = k.searchVersions(ctx, g, j.Budget.MemoryBytes)
 			err = cmp.Or(err, searchErr)
 		}
 	}
 	switch {
 	case witness != nil:
 		slices.Sort(witness)
-		j.broken(i, k.name, witness, "the versions of these operations contradict the guarantee: "+j.told(func(int32) string { return k.name }, witness))
+		f.refute(j.violation(g, k.name, witness, "the versions of these operations contradict the guarantee: "+j.told(func(int32) string { return k.name }, witness)))
 	case err != nil:
-		j.unknown(i, fmt.Sprintf("key %q: %v; raise the budget, or spread the operations over more keys", k.name, err))
+		f.doubt(fmt.Sprintf("key %q: %v; raise the budget, or spread the operations over more keys", k.name, err))
 	}
 }
 
 // outdated returns an operation whose version is too old for the staleness bound, one that had
 // reported a newer version, and some with versions in between. It returns nil if there is none.
-func (k *key) outdated(g history.Guarantee) []int32 {
+func (k *key) outdated(g guarantee.Guarantee) []int32 {
 	var byCall []int32
 	for s, version := range k.versions {
 		if version != sessions.NoVersion {

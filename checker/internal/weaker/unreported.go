@@ -1,4 +1,4 @@
-package guarantees
+package weaker
 
 import (
 	"cmp"
@@ -10,8 +10,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/search"
 	"github.com/rashomon-io/rashomon/checker/internal/sessions"
 	"github.com/rashomon-io/rashomon/checker/internal/stale"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
 
 // A versionWindow holds the latest states of a versioned register, the newest first. A write of
@@ -77,7 +77,7 @@ const unreportedEffort = 100_000
 
 // searchVersions searches for an order within a staleness bound if some write that matters
 // reported no version. It returns a witness if there is none.
-func (k *key) searchVersions(ctx context.Context, g history.Guarantee, bytes uint64) ([]int32, error) {
+func (k *key) searchVersions(ctx context.Context, g guarantee.Guarantee, bytes uint64) ([]int32, error) {
 	all := xslices.Indices[int32](len(k.steps))
 	kept := k.withoutUnobserved(all, func(s int32) bool { return k.steps[s].Ret == register.Never })
 	if !slices.ContainsFunc(kept, func(s int32) bool { return k.versions[s] == sessions.NoVersion }) {
@@ -110,7 +110,7 @@ func (k *key) withoutUnobserved(steps []int32, selected func(int32) bool) []int3
 	return slices.DeleteFunc(steps, func(s int32) bool { return k.steps[s].Writes() && selected(s) && !observed[k.steps[s].To] })
 }
 
-func (k *key) searchSteps(ctx context.Context, g history.Guarantee, steps []int32, bytes uint64, effort int) search.Answer {
+func (k *key) searchSteps(ctx context.Context, g guarantee.Guarantee, steps []int32, bytes uint64, effort int) search.Answer {
 	steps = slices.Clone(steps)
 	slices.SortStableFunc(steps, func(a, b int32) int { return cmp.Compare(k.callOf(a, g), k.callOf(b, g)) })
 	operations, reported := make([]search.Operation, len(steps)), map[int64]bool{sessions.NoVersion: true}
@@ -133,7 +133,7 @@ func (k *key) searchSteps(ctx context.Context, g history.Guarantee, steps []int3
 }
 
 // callOf returns the earliest time at which a step may take effect under a staleness bound.
-func (k *key) callOf(s int32, g history.Guarantee) int64 {
+func (k *key) callOf(s int32, g guarantee.Guarantee) int64 {
 	if k.steps[s].Writes() {
 		return k.steps[s].Call
 	}

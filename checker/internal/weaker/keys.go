@@ -1,4 +1,4 @@
-package guarantees
+package weaker
 
 import (
 	"cmp"
@@ -73,9 +73,9 @@ func (j *judge) session(process int) int32 {
 	return n
 }
 
-// split fills keys and order. Operations of one process that were called at the same
+// splitKeys fills keys and order. Operations of one process that were called at the same
 // moment stay as they are.
-func (j *judge) split() {
+func (j *judge) splitKeys() {
 	operations := j.Run.History.Operations
 	byInvoke := xslices.Indices[int32](len(operations))
 	slices.SortStableFunc(byInvoke, func(a, b int32) int {
@@ -149,8 +149,8 @@ func (k *key) step(o *history.Operation, versioned bool) (s register.Step, versi
 	return s, version, true
 }
 
-// noSessions says why processes are no sessions; empty if they are. It fills apart.
-func (j *judge) noSessions() string {
+// checkProcesses says why processes are no sessions; empty if they are. It fills apart.
+func (j *judge) checkProcesses() string {
 	last := map[int]*history.Operation{}
 	j.apart = true
 	byInvoke := model.Pointers(j.Run.History.Operations)

@@ -1,0 +1,93 @@
+package weaker
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/internal/loss"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/record/account"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+)
+
+// defaultTolerance is that of "last writer wins". It allows for coarse timestamps and for well synchronized clocks.
+const defaultTolerance = 50 * time.Millisecond
+
+// finalReport compares the final reads. If it cannot, it returns nil and a finding that says why.
+func (j *judge) finalReport(ctx context.Context, visit func(*account.Update)) (*loss.Report, Finding) {
+	rules, covered := loss.RulesOf(j.Model, j.Balances)
+	if !covered {
+		return nil, Finding{Inapplicable: fmt.Sprintf("the reads of this %s workload do not show which updates they contain", j.Model)}
+	}
+	round, ok := loss.FinalRound(j.Run)
+	if !ok {
+		return nil, Finding{Undecided: "the history has no final phase, so there are no final reads to compare"}
+	}
+	report := loss.Compare(ctx, j.Run, rules, round, visit)
+	if ctx.Err() != nil {
+		return nil, Finding{Undecided: outOfTime}
+	}
+	return report, Finding{}
+}
+
+// LastWriterWins checks that an update is lost only to one that a clock may have stamped later.
+func (j *judge) LastWriterWins(ctx context.Context, g guarantee.Guarantee) Finding {
+	report, f := j.finalReport(ctx, nil)
+	if report == nil {
+		return f
+	}
+	found := report.LastWriterWins(cmp.Or(g.Time, defaultTolerance))
+	f.refute(j.renamed(g, found.Violation))
+	f.doubt(report.Obscured)
+	if report.ReadBack == 0 {
+		f.Unexercised = "no final read followed an acknowledged update"
+	}
+	if j.Run.History.Untimed && found.Tolerated > 0 {
+		f.doubt(untimed)
+	}
+	var details []string
+	if found.UntestedFrom != history.Never {
+		details = append(details, "after "+sentence.Seconds(found.UntestedFrom)+", the clock errors were too large to test the order of writes")
+	}
+	if found.Excused > 0 {
+		details = append(details, "clock errors excuse "+plural.Count(found.Excused, "lost update"))
+	}
+	if found.Tolerated > 0 {
+		details = append(details, "the tolerance excuses "+plural.Count(found.Tolerated, "lost update"))
+	}
+	f.Evidence, f.Detail = report.ReadBack, strings.Join(details, "; ")
+	return f
+}
+
+// LosesAtMost checks that only updates close to a fault's start or end are lost.
+func (j *judge) LosesAtMost(ctx context.Context, g guarantee.Guarantee) Finding {
+	edges, protected := loss.EdgesOf(j.Run), 0
+	report, f := j.finalReport(ctx, func(u *account.Update) {
+		if edges.Distance(u) > g.Time {
+			protected++
+		}
+	})
+	if report == nil {
+		return f
+	}
+	if j.Run.History.Untimed && len(edges) > 0 {
+		return Finding{Undecided: untimed}
+	}
+	kept, violation := report.LosesAtMost(edges, g.Time)
+	f.refute(j.renamed(g, cmp.Or(violation, report.UndoneDequeue(edges, g.Time))))
+	f.doubt(report.Obscured)
+	if protected == 0 {
+		f.Unexercised = fmt.Sprintf("every update was within %v of a fault's start or end, so none could have broken it; lengthen --warmup or the faults", g.Time)
+		return f
+	}
+	f.Evidence, f.Detail = protected, "the smallest bound that this run kept is "+sentence.Seconds(kept)
+	if lost, known := report.Lost(); lost > len(known) {
+		f.Detail += " or more, because the reads do not show which updates are lost; the set workload does"
+	}
+	return f
+}

@@ -1,0 +1,227 @@
+// Package guarantee has the table of the guarantees that a claim can name, and their parser.
+//
+// Package history parses claims, so this package cannot import it or anything that does. A row therefore names a class
+// of anomalies, which package policy expands, and a method of [Checks], which the checker implements.
+package guarantee
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Rules are the columns of the table, apart from the check.
+type Rules struct {
+	// Name is one of the constants in package history.
+	Name string
+	// Bare means that a claim may have the name alone. With a bound, the claim has Prefix and then that bound.
+	Bare   bool
+	Prefix string
+	Bound  Bound
+	// Example is a bound to show in error messages.
+	Example string
+
+	// Allows is what the guarantee allows in a claim that lists no expected anomalies.
+	Allows Class
+	// Limits means that the check limits those anomalies, so they are allowed beside the expected ones too.
+	Limits bool
+	// LimitsLoss means that the guarantee says which updates may be lost.
+	LimitsLoss bool
+	// Reorders means that a replica may replace an update by one that was made earlier.
+	Reorders bool
+	// StaleSnapshots means that transactions may read old snapshots.
+	StaleSnapshots bool
+	// Timeless means that the guarantee says nothing about real time.
+	Timeless bool
+	// AnyValue means that the guarantee can hold even if reads return data that nobody wrote.
+	AnyValue bool
+
+	// Workloads are those whose histories can show it.
+	Workloads Workloads
+	// Needs is what a trial must do to exercise it.
+	Needs Needs
+}
+
+// A Bound is the kind of limit that follows a guarantee's name.
+type Bound int
+
+// The kinds of bounds.
+const (
+	NoBound Bound = iota
+	Duration
+	Versions
+)
+
+// A Class is a set of anomalies.
+type Class int
+
+// The classes of anomalies that a guarantee can allow.
+const (
+	// Order has the anomalies about which value was seen when, but not about one that nobody wrote.
+	Order Class = iota
+	// Nothing is allowed, whatever the claim's other guarantees allow without limits.
+	Nothing
+	// Failover has the anomalies of a system that has two primaries for a while, or continues from an earlier state.
+	Failover
+	// Unrefuted has the anomalies of transactions that do not refute the isolation level, and those of Order.
+	Unrefuted
+)
+
+// Needs is a set of things that a trial does only if a guarantee needs them.
+type Needs uint
+
+// What a trial can do for a guarantee.
+const (
+	// Agreement is a long wait for replicas that still disagree at the end.
+	Agreement Needs = 1 << iota
+	// UnreadKeys are left alone until the end, so that reading cannot repair them.
+	UnreadKeys
+	// Removes take elements out of a set, also while they are added again.
+	Removes
+	// SmallClockErrors leave the order of writes testable.
+	SmallClockErrors
+	// HealthyPhase runs the load again on fresh keys after the recovery.
+	HealthyPhase
+	// CalmForBound is a period without faults that is longer than the bound.
+	CalmForBound
+	// FaultsApart are faults whose starts and ends are further apart than the bound.
+	FaultsApart
+)
+
+// Workloads are the models, by name, to which a guarantee applies. The zero value has all.
+type Workloads struct {
+	models []string
+	// refusal says why another model will not do. It may contain that model's name as {model}.
+	refusal string
+}
+
+var (
+	registers = Workloads{[]string{"register", "versioned-register"}, "the check needs a register workload, not a {model} workload"}
+	sets      = Workloads{[]string{"set", "g-set"}, "the check needs a set workload"}
+	counters  = Workloads{[]string{"counter", "pn-counter"}, "the check needs a counter workload"}
+	readable  = Workloads{
+		slices.Concat(registers.models, sets.models, counters.models, []string{"kv", "watch"}),
+		"the check needs a register, set, counter or kv workload, not a {model} workload",
+	}
+	transactions = Workloads{[]string{"transactions", "bank"}, "the check needs a transactional workload"}
+	accounted    = Workloads{
+		slices.Concat(registers.models, transactions.models, []string{"set", "counter", "queue", "log", "kv", "watch"}),
+		"the reads of this {model} workload do not show which updates they contain",
+	}
+	replicated = Workloads{slices.Concat(accounted.models, []string{"g-set", "pn-counter"}), accounted.refusal}
+)
+
+// Checks has the functions that decide guarantees. Each returns what a run showed of one, as an F.
+type Checks[F any] interface {
+	Linearizable(context.Context, Guarantee) F
+	Sequential(context.Context, Guarantee) F
+	Session(context.Context, Guarantee) F
+	Staleness(context.Context, Guarantee) F
+	Converges(context.Context, Guarantee) F
+	CounterBounds(context.Context, Guarantee) F
+	LastWriterWins(context.Context, Guarantee) F
+	AddWins(context.Context, Guarantee) F
+	WhenHealthy(context.Context, Guarantee) F
+	LosesAtMost(context.Context, Guarantee) F
+	Isolation(context.Context, Guarantee) F
+}
+
+type row[F any] struct {
+	Rules
+	check func(Checks[F], context.Context, Guarantee) F
+}
+
+// table returns a row for each guarantee. docs/reference/guarantees.md says what they mean.
+func table[F any]() []row[F] {
+	session := func(name string) row[F] {
+		return row[F]{Rules{Name: name, Bare: true, Timeless: true, Workloads: readable}, Checks[F].Session}
+	}
+	level := func(name string, timeless bool) row[F] {
+		return row[F]{Rules{Name: name, Bare: true, Allows: Unrefuted, Timeless: timeless, Workloads: transactions}, Checks[F].Isolation}
+	}
+	const timeless, inRealTime = true, false
+	return []row[F]{
+		{Rules{Name: "linearizable", Bare: true, Allows: Nothing}, Checks[F].Linearizable},
+		{Rules{Name: "sequential", Bare: true, Timeless: true, Workloads: registers}, Checks[F].Sequential},
+		{Rules{Name: "linearizable writes", Bare: true, Workloads: registers}, Checks[F].Staleness},
+		session("monotonic reads"),
+		session("read your writes"),
+		session("monotonic writes"),
+		session("writes follow reads"),
+		{Rules{
+			Name: "stale by at most a time", Prefix: staleBy, Bound: Duration, Example: "500ms",
+			Workloads: readable,
+		}, Checks[F].Staleness},
+		{Rules{
+			Name: "stale by at most some versions", Prefix: staleBy, Bound: Versions, Example: "2 versions",
+			Workloads: readable,
+		}, Checks[F].Staleness},
+		{Rules{
+			Name: "converges", Bare: true, Prefix: "converges within ", Bound: Duration, Example: "2s",
+			StaleSnapshots: true, AnyValue: true,
+			Workloads: replicated, Needs: Agreement | UnreadKeys | CalmForBound,
+		}, Checks[F].Converges},
+		{Rules{Name: "counter bounds", Bare: true, Workloads: counters}, Checks[F].CounterBounds},
+		{Rules{
+			Name: "last writer wins", Bare: true, Prefix: "last writer wins within ", Bound: Duration, Example: "1s",
+			Limits: true, LimitsLoss: true, Reorders: true, StaleSnapshots: true,
+			Workloads: accounted, Needs: Agreement | UnreadKeys | SmallClockErrors,
+		}, Checks[F].LastWriterWins},
+		{Rules{
+			Name: "add wins", Bare: true,
+			Limits: true, LimitsLoss: true, Reorders: true,
+			Workloads: sets, Needs: Agreement | Removes,
+		}, Checks[F].AddWins},
+		{Rules{
+			Name: "linearizable when healthy", Bare: true,
+			Allows: Failover, Limits: true,
+			Needs: HealthyPhase,
+		}, Checks[F].WhenHealthy},
+		{Rules{
+			Name: "loses at most", Prefix: "loses at most ", Bound: Duration, Example: "3s",
+			Allows: Failover, Limits: true, LimitsLoss: true,
+			Workloads: accounted, Needs: Agreement | FaultsApart,
+		}, Checks[F].LosesAtMost},
+		level("read uncommitted", timeless),
+		level("read committed", timeless),
+		level("monotonic atomic view", timeless),
+		level("read atomic", timeless),
+		level("causal", timeless),
+		level("snapshot isolation", timeless),
+		level("strong session snapshot isolation", timeless),
+		level("strong snapshot isolation", inRealTime),
+		level("repeatable read", timeless),
+		level("serializable", timeless),
+		level("strong session serializable", timeless),
+		level("strict serializable", inRealTime),
+	}
+}
+
+// A Guarantee is one entry of a claim.
+type Guarantee struct {
+	Rules
+	// Text is how the claim spells it.
+	Text string
+	// Time or Versions is the bound, if it has one.
+	Time     time.Duration
+	Versions int
+}
+
+// IsLevel reports whether the guarantee is an isolation level.
+func (r Rules) IsLevel() bool { return r.Allows == Unrefuted }
+
+// Refusal returns why the histories of the named model cannot show the guarantee, or "" if they can.
+func (r Rules) Refusal(model string) string {
+	if r.Workloads.models == nil || slices.Contains(r.Workloads.models, model) {
+		return ""
+	}
+	return strings.ReplaceAll(r.Workloads.refusal, "{model}", model)
+}
+
+// Check calls the check of a guarantee that Parse has accepted.
+func Check[F any](ctx context.Context, checks Checks[F], g Guarantee) F {
+	rows := table[F]()
+	i := slices.IndexFunc(rows, func(r row[F]) bool { return r.Name == g.Name })
+	return rows[i].check(checks, ctx, g)
+}

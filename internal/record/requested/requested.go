@@ -1,0 +1,52 @@
+// Package requested describes the faults that a schedule was asked for, so that nothing has to parse its name.
+package requested
+
+import (
+	"slices"
+
+	"github.com/rashomon-io/rashomon/internal/record/cases"
+)
+
+// Faults are the parts of a schedule.
+type Faults struct {
+	// Name is that of the schedule. A custom nemesis that only embeds a schedule has another one.
+	Name  string
+	Words []Word
+	// All means that the words include those that "all" stands for.
+	All bool
+	// Timed means that some faults have a timing or a trigger of their own.
+	Timed bool
+	// Cases is the timing of a comparison's faults. Its Hold is zero in other schedules.
+	Cases cases.Timing
+}
+
+// A Word selects faults of one family.
+type Word struct {
+	Text string
+	Family
+	// Whole means that it has no shape, mode, option or trigger.
+	Whole bool
+}
+
+// A Family is one that a trial was asked to inject, as trial.json records it.
+type Family struct {
+	Name string `json:"name"`
+	// Named means that the user asked for it by its name, and not only by "all".
+	Named bool `json:"named,omitempty"`
+	// IfSupported means that the trial may pass in a world that cannot inject it.
+	IfSupported bool `json:"if_supported,omitempty"`
+}
+
+// Families returns each family of the words once.
+func (f Faults) Families() (families []Family) {
+	for _, word := range f.Words {
+		i := slices.IndexFunc(families, func(known Family) bool { return known.Name == word.Name })
+		if i < 0 {
+			families = append(families, word.Family)
+			continue
+		}
+		families[i].Named = families[i].Named || word.Named
+		families[i].IfSupported = families[i].IfSupported && word.IfSupported
+	}
+	return families
+}

@@ -1,0 +1,28 @@
+package nemesis
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/internal/record/requested"
+)
+
+// Requested returns the parts of the schedule. A trial calls it to record which families it was asked to inject.
+func (s Schedule) Requested() requested.Faults {
+	has := func(f *Family) bool {
+		return slices.ContainsFunc(s.picks, func(p pick) bool { return p.word == f.Name })
+	}
+	r := requested.Faults{Name: s.Name(), Cases: s.cases, Timed: s.cases.Hold > 0}
+	r.All = !slices.ContainsFunc(builtin, func(f *Family) bool { return !f.ByName && !has(f) })
+	for _, p := range s.picks {
+		name, o := p.family.Name, p.options
+		onlyByName := p.family.ByName && slices.Contains(builtin, p.family)
+		r.Words = append(r.Words, requested.Word{
+			Text:   p.word,
+			Family: requested.Family{Name: name, Named: !r.All || p.word != name || onlyByName, IfSupported: p.optional},
+			Whole:  p.word == name || p.word == name+":"+ifSupported,
+		})
+		r.Timed = r.Timed || p.moment != noMoment || cmp.Or(o.length, o.every, o.after, o.delay) != 0
+	}
+	return r
+}
